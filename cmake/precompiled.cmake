@@ -1,6 +1,6 @@
 # The headers that most sources include, compiled once for all of them: sources
-# then compile in half the time. Only clang's builds with sanitizers have it; in
-# the others a source that forgot an include does not compile.
+# then compile in half the time. Only the builds for tests have this. In a
+# release build a source that forgot an include does not compile.
 
 # lissom_precompiled(name FLAGS ...): these headers, as a compilation with FLAGS sees
 # them. A header of the system is the source, because clang looks for the source at
@@ -12,8 +12,7 @@ function(lissom_precompiled name)
   target_link_libraries(${name} PRIVATE GTest::gmock absl::statusor absl::synchronization lissom_flags)
   set_target_properties(${name} PROPERTIES
     CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON)
-  target_compile_options(${name} PRIVATE ${ARGN}
-    "SHELL:-x c++-header" "SHELL:-Xclang -fno-pch-timestamp" -fpch-instantiate-templates)
+  target_compile_options(${name} PRIVATE ${ARGN} "SHELL:-x c++-header")
   foreach(header algorithm array atomic chrono condition_variable deque filesystem fstream functional
           map memory mutex optional set span sstream string string_view thread utility variant vector
           absl/container/flat_hash_map.h absl/container/inlined_vector.h absl/status/statusor.h
@@ -21,23 +20,43 @@ function(lissom_precompiled name)
           absl/strings/str_split.h absl/synchronization/mutex.h absl/time/clock.h)
     target_compile_options(${name} PRIVATE "SHELL:-include ${header}")
   endforeach()
+  set(result $<TARGET_OBJECTS:${name}>)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    target_compile_options(${name} PRIVATE "SHELL:-Xclang -fno-pch-timestamp" -fpch-instantiate-templates)
+    set(use "SHELL:-include-pch ${result}")
+  else()
+    # GCC takes HEADER.gch in place of HEADER. If a source has flags that do not
+    # suit it, GCC reads the header itself, which is empty.
+    set(header ${PROJECT_BINARY_DIR}/${name}.h)
+    file(CONFIGURE OUTPUT ${header} CONTENT "")
+    add_custom_command(OUTPUT ${header}.gch
+      COMMAND ${CMAKE_COMMAND} -E copy ${result} ${header}.gch DEPENDS ${result})
+    set(result ${header}.gch)
+    set(use "SHELL:-include ${header}" -fpch-preprocess
+      $<TARGET_PROPERTY:GTest::gtest,INTERFACE_COMPILE_OPTIONS>)
+  endif()
   # The compilations of a target wait for custom targets, but not for objects.
-  add_custom_target(${name}_ready DEPENDS $<TARGET_OBJECTS:${name}>)
+  add_custom_target(${name}_ready DEPENDS ${result})
+  set_target_properties(${name} PROPERTIES LISSOM_USE "${use}")
 endfunction()
 
 function(lissom_use_precompiled target name)
   if(TARGET ${name})
     add_dependencies(${target} ${name}_ready)
-    target_compile_options(${target} PRIVATE "SHELL:-include-pch $<TARGET_OBJECTS:${name}>")
+    get_target_property(use ${name} LISSOM_USE)
+    target_compile_options(${target} PRIVATE ${use})
     set_target_properties(${target} PROPERTIES
       CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON)
   endif()
 endfunction()
 
-# Clang demands the same level of optimisation and the same -fPIC everywhere.
-if(LISSOM_SANITIZE AND LISSOM_BUILD_TESTS AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang"
-   AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND NOT BUILD_SHARED_LIBS)
+if(LISSOM_BUILD_TESTS AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND NOT BUILD_SHARED_LIBS)
   find_package(GTest REQUIRED)
-  lissom_precompiled(lissom_precompiled)
-  lissom_precompiled(lissom_precompiled_tests -O0)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    lissom_precompiled(lissom_precompiled)
+  elseif(LISSOM_SANITIZE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    # Clang demands the same level of optimisation and the same -fPIC everywhere.
+    lissom_precompiled(lissom_precompiled)
+    lissom_precompiled(lissom_precompiled_tests -O0)
+  endif()
 endif()
