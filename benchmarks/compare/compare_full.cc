@@ -23,8 +23,6 @@
 namespace lissom::bench {
 namespace {
 
-constexpr uint64_t kFullRounds = 3;
-
 // Runs `work` with a process of that engine, and cleans up behind both.
 template <typename Work>
 absl::Status WithChild(Bench& bench, const std::string& engine, Work work) {
@@ -199,7 +197,7 @@ class BeyondMemory {
 
  private:
   absl::Status AllOf(uint64_t value_size) {
-    voice_.Part("Beyond", 2 + kFullRounds);
+    voice_.Part("Beyond", 2 + bench_.plan().full_rounds);
     Request request;
     request.keys = keys_;
     request.value_size = value_size;
@@ -216,7 +214,7 @@ class BeyondMemory {
       LISSOM_RETURN_IF_ERROR(children_.back()->Call(request).status());
       LISSOM_RETURN_IF_ERROR(bench_.Settle(*children_.back()).status());
     }
-    for (uint64_t round = 0; round < kFullRounds; ++round) {
+    for (uint64_t round = 0; round < bench_.plan().full_rounds; ++round) {
       voice_.Step(absl::StrCat("round ", round + 1));
       LISSOM_RETURN_IF_ERROR(Slices("readrandom", 1, round));
       LISSOM_RETURN_IF_ERROR(Slices("multireadrandom", 32, round));
@@ -262,10 +260,10 @@ absl::Status CompareYcsb(Bench& bench, Voice& voice, Result* result) {
     result->notes.emplace_back("YCSB was left out: there are no workloads.");
     return absl::OkStatus();
   }
-  const std::vector<std::string> engines = {"lissom", "rocksdb", "leveldb",
-                                            "lmdb"};
-  voice.Part("YCSB", kFullRounds * engines.size());
-  for (uint64_t round = 0; round < kFullRounds; ++round) {
+  const std::vector<std::string>& engines = bench.plan().ycsb_engines;
+  const uint64_t rounds = bench.plan().full_rounds;
+  voice.Part("YCSB", rounds * engines.size());
+  for (uint64_t round = 0; round < rounds; ++round) {
     for (const std::string& engine : RoundOrder(engines, round)) {
       voice.Step(absl::StrCat("round ", round + 1, ": ", engine));
       LISSOM_RETURN_IF_ERROR(
@@ -280,9 +278,10 @@ absl::Status CompareYcsb(Bench& bench, Voice& voice, Result* result) {
 absl::Status CompareLargeValues(Bench& bench, Voice& voice, Result* result) {
   const std::vector<std::string> engines = {"lissom", "rocksdb",
                                             "rocksdb-blobs"};
-  voice.Part("Large", 2 * kFullRounds * engines.size());
+  const uint64_t rounds = bench.plan().full_rounds;
+  voice.Part("Large", 2 * rounds * engines.size());
   for (const uint64_t value_size : {uint64_t{4096}, uint64_t{65536}}) {
-    for (uint64_t round = 0; round < kFullRounds; ++round) {
+    for (uint64_t round = 0; round < rounds; ++round) {
       for (const std::string& engine : RoundOrder(engines, round)) {
         voice.Step(absl::StrCat(value_size >> 10, " KiB, ", engine));
         LISSOM_RETURN_IF_ERROR(

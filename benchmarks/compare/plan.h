@@ -38,6 +38,9 @@ struct Plan {
   bool latency = true;
   // Those that only a full comparison has.
   double sustained_seconds = 0;
+  uint64_t full_rounds = 3;  // Of the next three parts.
+  std::vector<std::string> ycsb_engines = {"lissom", "rocksdb", "leveldb",
+                                           "lmdb"};
   uint64_t ycsb_records = 0;
   uint64_t large_bytes = 0;  // Of data, at each size of large values.
   uint64_t beyond_left_bytes =

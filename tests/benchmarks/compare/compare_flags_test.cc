@@ -21,6 +21,9 @@ TEST(CompareFlags, AreWhatWasSaid) {
   EXPECT_EQ(plan.rounds, 3u);
   EXPECT_EQ(plan.read_keys, 1'000'000u);
   EXPECT_EQ(plan.engines, (Arguments{"lissom", "lmdb"}));
+  EXPECT_EQ(plan.ycsb_engines, plan.engines);
+  EXPECT_EQ(PlanOf(*ParseCompareFlags({"--full", "--rounds=7"})).full_rounds,
+            7u);
 }
 
 TEST(CompareFlags, OtherSizesAreNotToBeQuotedAsTheMode) {
