@@ -27,6 +27,8 @@
 #include <string>
 #include <string_view>
 
+#include "util/prefetch.h"
+
 namespace lissom {
 
 inline constexpr size_t kBloomLineSize = 64;
@@ -66,7 +68,7 @@ class BloomFilterView {
 
   // Prefetches the line that MayContain(hash) will read.
   void Prefetch(uint64_t hash) const {
-    if (lines_ != 0) __builtin_prefetch(LineOf(hash));
+    if (lines_ != 0) PrefetchLine(LineOf(hash));
   }
 
   bool MayContain(uint64_t hash) const {

@@ -10,12 +10,12 @@
 #include <utility>
 
 #include "util/check.h"
+#include "util/prefetch.h"
 #include "util/search.h"
 
 namespace lissom {
 namespace {
 
-constexpr size_t kCacheLine = 64;
 constexpr size_t kTagsAt = DataBlockLayout::kHeaderSize;
 constexpr uint32_t kTagStep = 16;
 
@@ -201,7 +201,7 @@ bool DataBlock::FetchLargeEntries(uint32_t from, bool forward) const {
   const uint32_t begin = forward ? from : from - std::min(from, kMost - 1);
   const uint32_t end = forward ? std::min(from + kMost, count_) : from + 1;
   for (uint32_t i = begin; i < end; ++i) {
-    __builtin_prefetch(bytes() + entries_at_ + offset(i));
+    PrefetchLine(bytes() + entries_at_ + offset(i));
   }
   return true;
 }
@@ -214,7 +214,7 @@ void DataBlock::FetchHeads() const {
   constexpr uint32_t kMost = 64;
   constexpr uint32_t kInLine = kCacheLine / sizeof(uint32_t);
   for (uint32_t i = 0; i < std::min(count_, kMost); i += kInLine) {
-    __builtin_prefetch(heads + i);
+    PrefetchLine(heads + i);
   }
 }
 

@@ -35,6 +35,7 @@
 #include "util/block_cache.h"
 #include "util/block_memory.h"
 #include "util/coding.h"
+#include "util/prefetch.h"
 
 namespace lissom {
 
@@ -120,9 +121,9 @@ class DataBlock final : public CachedBlock {
   void FetchEntry(uint32_t i) const {
     const char* const entries = bytes() + entries_at_;
     const char* const begin = entries + offset(i);
-    __builtin_prefetch(begin);
-    __builtin_prefetch(begin + 64);
-    __builtin_prefetch(std::min(begin + 128, entries + offset(i + 1)));
+    PrefetchLine(begin);
+    PrefetchLine(begin + 64);
+    PrefetchLine(std::min(begin + 128, entries + offset(i + 1)));
   }
   void FetchHeads() const;
 

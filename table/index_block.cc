@@ -6,6 +6,7 @@
 
 #include "util/check.h"
 #include "util/coding.h"
+#include "util/prefetch.h"
 #include "util/search.h"
 
 namespace lissom {
@@ -171,7 +172,7 @@ IndexBlock::Search IndexBlock::BeginFind(const InternalKeyView& target,
   const auto group =
       static_cast<uint32_t>(CountLess(group_ends_, kMaxGroups, head));
   const uint32_t begin = group * group_size_;
-  __builtin_prefetch(&heads_[begin]);
+  PrefetchLine(&heads_[begin]);
   if (slots_) slots_->FetchAhead(begin);
   return {.head = head, .begin = begin, .by_head = true};
 }

@@ -17,6 +17,7 @@
 #include "util/check.h"
 #include "util/error.h"
 #include "util/guarded.h"
+#include "util/prefetch.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -322,7 +323,7 @@ inline bool TableReaderImpl::ReadEntry(const LookupKey& key, Walk* walk,
 inline uint32_t TableReaderImpl::BeginGet(const LookupKey& key) const {
   const uint32_t at = top_->Find(key.seek_key(), fetcher_.order());
   if (at == top_->count()) return at;
-  __builtin_prefetch(filter_places_.LineOf(at, key.hash));
+  PrefetchLine(filter_places_.LineOf(at, key.hash));
   if (!index_.single) top_->FetchFilterOf(at);
   return at;
 }

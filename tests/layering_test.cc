@@ -265,6 +265,19 @@ TEST(Layering, IncludesPointDown) {
   }
 }
 
+// util/prefetch.h says why.
+TEST(Layering, OnlyOneFileUsesTheCompilersPrefetch) {
+  std::vector<std::string> users;
+  for (const auto& [file, includes] : ReadSources()) {
+    std::ostringstream text;
+    text << std::ifstream(LISSOM_SOURCE_DIR "/" + file).rdbuf();
+    if (text.str().find("__builtin_prefetch") != std::string::npos) {
+      users.push_back(file);
+    }
+  }
+  EXPECT_THAT(users, testing::ElementsAre("util/prefetch.h"));
+}
+
 TEST(Layering, HeadersFormNoCycle) {
   Graph graph;
   for (const auto& [file, includes] : ReadSources()) {

@@ -7,6 +7,7 @@
 
 #include "util/check.h"
 #include "util/mutex.h"
+#include "util/prefetch.h"
 
 namespace lissom {
 namespace {
@@ -55,9 +56,7 @@ BlockSlots::BlockSlots(size_t count) : count_(count) {
 }
 
 void BlockSlots::FetchBlock(size_t slot) const {
-  // Relaxed: the block is not read.
-  const CachedBlock* block = at(slot).load(std::memory_order_relaxed);
-  if (block != nullptr) CachedBlock::FetchAhead(block);
+  if (const void* block = AddressIn(slot)) CachedBlock::FetchAhead(block);
 }
 
 // A hash table of tagged pointers to blocks. The pointer for a key is in the
@@ -117,7 +116,7 @@ class BlockCache::Table final : public RefCounted {
       if (at < buckets()) {
         for (const auto& slot : buckets_[at].slots) {
           const uint64_t word = slot.load(std::memory_order_relaxed);
-          if (word != 0) __builtin_prefetch(&BlockOf(word)->key_);
+          if (word != 0) PrefetchLine(&BlockOf(word)->key_);
         }
       }
       if (at < kAhead) continue;

@@ -38,6 +38,7 @@
 
 #include "util/block_memory.h"
 #include "util/epoch.h"
+#include "util/prefetch.h"
 #include "util/ref_counted.h"
 #include "util/striped_counter.h"
 
@@ -66,9 +67,14 @@ class BlockSlots final : public RefCounted {
   size_t charge() const { return kObjectSize + count_ * sizeof(Slot); }
   // Prefetch a slot, the block that it points to, or only the first members of
   // that block, into the processor's caches.
-  void FetchAhead(size_t slot) const { __builtin_prefetch(&at(slot)); }
+  void FetchAhead(size_t slot) const { PrefetchLine(&at(slot)); }
   void FetchBlock(size_t slot) const;
   void FetchMembers(size_t slot) const;
+  // The address of the block, or null. It is only for prefetches: the block may
+  // be destroyed at any time. Relaxed, because the block is not read.
+  const void* AddressIn(size_t slot) const {
+    return at(slot).load(std::memory_order_relaxed);
+  }
 
  private:
   friend class BlockCache;
@@ -99,12 +105,11 @@ class CachedBlock : public RefCounted {
   // references, and the data, which is usually in the lines after that one.
   // Nothing is read, so the block may have been destroyed.
   static void FetchAhead(const void* block) {
-    const char* const at = static_cast<const char*>(block);
-    for (size_t line = 0; line <= 6; ++line) __builtin_prefetch(at + 64 * line);
+    PrefetchLines(block, 7 * kCacheLine);
   }
   // Prefetches only the line with the first members of the derived class.
   static void FetchMembers(const void* block) {
-    __builtin_prefetch(static_cast<const char*>(block) + 64);
+    PrefetchLine(block, kCacheLine);
   }
 
  private:
@@ -125,9 +130,7 @@ class CachedBlock : public RefCounted {
 };
 
 inline void BlockSlots::FetchMembers(size_t slot) const {
-  // Relaxed: the block is not read.
-  const CachedBlock* block = at(slot).load(std::memory_order_relaxed);
-  if (block != nullptr) CachedBlock::FetchMembers(block);
+  if (const void* block = AddressIn(slot)) CachedBlock::FetchMembers(block);
 }
 
 class BlockCache final {

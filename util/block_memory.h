@@ -19,8 +19,9 @@
 // object was freed: up to 64 MiB in each of its arenas.
 // Invariant: a slab that contains an object holds a reference to the
 //   BlockMemory, so objects may outlive their cache.
-// Threads: thread-safe. While it holds one of its locks, it takes no lock of
-//   another object.
+// Threads: thread-safe. While it holds one of its locks, it waits for no lock
+// of
+//   another object. It may start the thread of PagesAhead.
 #ifndef LISSOM_UTIL_BLOCK_MEMORY_H_
 #define LISSOM_UTIL_BLOCK_MEMORY_H_
 

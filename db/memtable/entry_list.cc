@@ -4,6 +4,7 @@
 
 #include "util/check.h"
 #include "util/mutex.h"
+#include "util/prefetch.h"
 #include "util/sync_point.h"
 
 namespace lissom {
@@ -187,10 +188,10 @@ inline void EntryList::Cursor::Show(uint32_t index) {
 // because they may be anywhere in the arena.
 inline void EntryList::Cursor::Fetch(uint32_t index) const {
   if (index >= slots_.count) return;
-  const char* entry = reinterpret_cast<const char*>(
-      list_->nodes_.EntryAt(leaf_->RefOf(slots_.at[index])));
-  __builtin_prefetch(entry);
-  __builtin_prefetch(entry + 64);
+  const StoredEntry* entry =
+      list_->nodes_.EntryAt(leaf_->RefOf(slots_.at[index]));
+  PrefetchLine(entry);
+  PrefetchLine(entry, kCacheLine);
 }
 
 void EntryList::Cursor::EnterNext() {

@@ -7,6 +7,7 @@
 
 #include "util/check.h"
 #include "util/guarded.h"
+#include "util/prefetch.h"
 #include "util/sync_point.h"
 
 namespace lissom {
@@ -295,7 +296,7 @@ void EntryTowers::BuildTop() {
   const auto next_fence = [&]() -> FenceArray::Fence {
     const Arena::Ref now = ref;
     Tower& tower = *TowerAt(now);
-    __builtin_prefetch(nodes_.EntryAt(tower.lower));
+    PrefetchLine(nodes_.EntryAt(tower.lower));
     const uint64_t next = tower.link(level).load(std::memory_order_relaxed);
     ref = static_cast<Arena::Ref>(next);
     const bool adjacent = next == tower.link(0).load(std::memory_order_relaxed);

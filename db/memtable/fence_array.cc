@@ -5,6 +5,7 @@
 #include <new>
 
 #include "util/check.h"
+#include "util/prefetch.h"
 
 namespace lissom {
 
@@ -90,8 +91,8 @@ inline uint32_t FenceArray::FindIndex(const InternalKeyView& key,
     const uint32_t slots = ((count - 1) >> (kGroupBits * level)) + 1;
     if (level == 0) {
       // Fetch these together with the heads.
-      __builtin_prefetch(&leaves_[begin]);
-      __builtin_prefetch(&towers_[begin]);
+      PrefetchLine(&leaves_[begin]);
+      PrefetchLine(&towers_[begin]);
     }
     index = FindInGroup(level, begin, std::min(kGroup, slots - begin), key);
   }

@@ -36,6 +36,7 @@
 #include <cstring>
 
 #include "util/arena.h"
+#include "util/prefetch.h"
 
 namespace lissom {
 
@@ -139,12 +140,7 @@ struct alignas(64) SlotNode {
   }
   Arena::Ref Upper() const { return upper.load(std::memory_order_acquire); }
 
-  void Prefetch() const {
-    const char* line = reinterpret_cast<const char*>(this);
-    for (size_t i = 0; i < sizeof(SlotNode); i += 64) {
-      __builtin_prefetch(line + i);
-    }
-  }
+  void Prefetch() const { PrefetchLines(this, sizeof(SlotNode)); }
 
  private:
   // Calls visit(i) for each word of an order. This is not a loop, because g++
