@@ -288,7 +288,7 @@ void EntryTowers::AddToTop(FenceArray* top, Arena::Ref ref,
 // Makes the top anew: from all towers on the lowest level that has few enough.
 void EntryTowers::BuildTop() {
   uint32_t level = 0;
-  while (counts_[level] >= kMaxTop) ++level;
+  while (level + 1 < kMaxHeight && counts_[level] >= kMaxTop) ++level;
   const uint32_t count = counts_[level] + 1;
   const uint32_t capacity =
       count + kMinMissing + (top_is_full_ ? count : count / 8);
