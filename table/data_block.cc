@@ -195,8 +195,7 @@ uint32_t DataBlock::FindVisible(uint32_t first, const LookupKey& key) const {
 }
 
 bool DataBlock::FetchLargeEntries(uint32_t from, bool forward) const {
-  constexpr size_t kLarge = 4 * kCacheLine;  // On average.
-  if (offset(count_) < kLarge * count_) return false;
+  if (offset(count_) < kLargeEntrySize * count_) return false;
   constexpr uint32_t kMost = 16;  // The scan may end soon.
   const uint32_t begin = forward ? from : from - std::min(from, kMost - 1);
   const uint32_t end = forward ? std::min(from + kMost, count_) : from + 1;

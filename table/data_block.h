@@ -122,10 +122,22 @@ class DataBlock final : public CachedBlock {
     const char* const entries = bytes() + entries_at_;
     const char* const begin = entries + offset(i);
     PrefetchLine(begin);
-    PrefetchLine(begin + 64);
+    PrefetchLine(begin, kCacheLine);
     PrefetchLine(std::min(begin + 128, entries + offset(i + 1)));
   }
   void FetchHeads() const;
+  // Prefetch the members and the header of the block at `address`, or the line
+  // with one of its bytes. They read nothing, so the block may be destroyed,
+  // and `offset` may be behind its end.
+  static void FetchHeader(const void* address) {
+    PrefetchLines(address, kObjectSize + kCacheLine);
+  }
+  static void FetchByte(const void* address, size_t offset) {
+    PrefetchLine(address, kObjectSize + offset);
+  }
+
+  // Entries of this size are so far apart that a scan has to prefetch them.
+  static constexpr size_t kLargeEntrySize = 256;
 
   // Readable bytes after the block. Some loads read more bytes than they need.
   static constexpr size_t kSlack = 32;

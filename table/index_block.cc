@@ -97,6 +97,7 @@ Flaw IndexBlock::ParseEntries(const Header& header, uint64_t limit) {
   Decoder in(header.entries);
   uint64_t offset = header.offset;
   size_t key_end = 0;
+  uint64_t raw_bytes = 0;
   key_at_[0] = 0;
   for (uint64_t i = 0; i < header.count; ++i) {
     uint32_t key_size;
@@ -126,10 +127,12 @@ Flaw IndexBlock::ParseEntries(const Header& header, uint64_t limit) {
       return {.what = "index entry names an impossible block"};
     }
     offset += handle.stored_size + kBlockTrailerSize;
+    raw_bytes += handle.raw_size;
     handles_[i] = handle;
   }
   if (!in.empty()) return {.what = "bytes behind the last index entry"};
   count_ = static_cast<uint32_t>(header.count);
+  mean_block_bytes_ = static_cast<uint32_t>(raw_bytes / count_);
   return {};
 }
 

@@ -32,8 +32,10 @@
 #ifndef LISSOM_TABLE_INDEX_BLOCK_H_
 #define LISSOM_TABLE_INDEX_BLOCK_H_
 
+#include <bit>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -75,6 +77,12 @@ class IndexBlock final : public CachedBlock {
   void FetchBlock(uint32_t i) const {
     if (slots_) slots_->FetchBlock(i);
   }
+  // The address of block `i`, for prefetches. Null: it is not in the cache.
+  const void* AddressOf(uint32_t i) const {
+    return slots_ ? slots_->AddressIn(i) : nullptr;
+  }
+  // The mean size of the listed blocks, after decompression.
+  uint32_t mean_block_bytes() const { return mean_block_bytes_; }
   // Prefetches only what a reader of the filter of partition `i` needs: the
   // members of the partition up to filter_.
   void FetchFilterOf(uint32_t i) const {
@@ -96,6 +104,25 @@ class IndexBlock final : public CachedBlock {
   Search BeginFind(const InternalKeyView& target, const KeyOrder& order) const;
   uint32_t EndFind(const Search& search, const InternalKeyView& target,
                    const KeyOrder& order) const;
+
+  // Estimates which share of the keys of block `i`, from 0 to 1, is before the
+  // target of `search`. It assumes that keys are evenly spaced between the two
+  // separators. nullopt: the heads do not tell. Requires: EndFind has returned
+  // `i`, and i < count().
+  std::optional<float> ShareBefore(const Search& search, uint32_t i) const {
+    if (!search.by_head || i == 0) return std::nullopt;
+    // The head before the group is in another cache line, but it is also here.
+    const uint64_t low =
+        i == search.begin
+            ? group_ends_[(i >> std::countr_zero(group_size_)) - 1]
+            : heads_[i - 1];
+    if (search.head <= low || search.head > heads_[i]) return std::nullopt;
+    // Signed numbers are converted with one instruction.
+    const auto half = [](uint64_t n) {
+      return static_cast<float>(static_cast<int64_t>(n / 2));
+    };
+    return half(search.head - low) / (half(heads_[i] - low) + 1);
+  }
 
   size_t charge() const override;
 
@@ -140,6 +167,7 @@ class IndexBlock final : public CachedBlock {
   Ref<BlockSlots> slots_;
   BloomFilterView filter_;
   uint32_t count_ = 0;
+  uint32_t mean_block_bytes_ = 0;
   BlockHandle* handles_ = nullptr;
   // The prefix of all separators. It is usually so short that the string
   // allocates no memory.

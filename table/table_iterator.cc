@@ -10,6 +10,13 @@
 #include "util/status_macros.h"
 
 namespace lissom {
+namespace {
+
+// A scan passes a block of a few large entries in less time than memory needs
+// to answer. So it prefetches this many of them, not only the next one.
+constexpr uint32_t kLargeBlocksAhead = 2;
+
+}  // namespace
 
 TableIterator::TableIterator(const TableIndex& index,
                              const TableReadOptions& options)
@@ -132,7 +139,9 @@ void TableIterator::ChooseBlock(const InternalKeyView& target) {
 
 bool TableIterator::ScanBlock(uint32_t b, bool forward) {
   if (!LoadBlock(b)) return false;
-  block_->FetchLargeEntries(forward ? 0 : block_->count() - 1, forward);
+  const bool large =
+      block_->FetchLargeEntries(forward ? 0 : block_->count() - 1, forward);
+  FetchBlockAhead(large ? kLargeBlocksAhead : 1, forward);
   return true;
 }
 
@@ -140,17 +149,29 @@ bool TableIterator::ScanBlock(uint32_t b, bool forward) {
 // It does nothing if the entries are small: the scan may end in this block.
 void TableIterator::BeginScan(bool forward) const {
   if (!block_->FetchLargeEntries(cursor_.index(), forward)) return;
-  if (forward && block_index_ + 1 < partition_->count()) {
-    partition_->FetchBlock(block_index_ + 1);
-  } else if (!forward && block_index_ > 0) {
-    partition_->FetchBlock(block_index_ - 1);
+  for (uint32_t distance = 1; distance <= kLargeBlocksAhead; ++distance) {
+    FetchBlockAhead(distance, forward);
   }
+}
+
+// Prefetches the block that is `distance` blocks from the current one, if the
+// partition has it.
+void TableIterator::FetchBlockAhead(uint32_t distance, bool forward) const {
+  // Before the first block this wraps around, to a number that is too large.
+  const uint32_t b =
+      forward ? block_index_ + distance : block_index_ - distance;
+  if (b >= partition_->count()) return;
+  const EntryEstimate estimate = index_.EstimateFor(*partition_);
+  if (!estimate.large()) return partition_->FetchBlock(b);
+  const void* const block = partition_->AddressOf(b);
+  if (block == nullptr) return;
+  DataBlock::FetchHeader(block);
+  estimate.ForEachEntry(
+      [block](size_t offset) { DataBlock::FetchByte(block, offset); });
 }
 
 bool TableIterator::NextBlock() {
   if (block_index_ + 1 < partition_->count()) {
-    const uint32_t after = block_index_ + 2;
-    if (after < partition_->count()) partition_->FetchBlock(after);
     return ScanBlock(block_index_ + 1, /*forward=*/true);
   }
   cursor_.Detach();
@@ -161,7 +182,6 @@ bool TableIterator::NextBlock() {
 
 bool TableIterator::PrevBlock() {
   if (block_index_ > 0) {
-    if (block_index_ > 1) partition_->FetchBlock(block_index_ - 2);
     return ScanBlock(block_index_ - 1, /*forward=*/false);
   }
   cursor_.Detach();

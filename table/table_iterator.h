@@ -17,6 +17,7 @@
 #include "table/block_fetcher.h"
 #include "table/data_block.h"
 #include "table/data_block_cursor.h"
+#include "table/entry_estimate.h"
 #include "table/index_block.h"
 #include "table/internal_iterator.h"
 #include "table/table_reader.h"
@@ -31,6 +32,11 @@ struct TableIndex {
   // The only partition, which stays in memory. Null: there are several.
   Ref<const IndexBlock> single;
   FilterId filter = FilterId::kNone;
+  uint32_t entries_per_block = 0;  // The mean.
+
+  EntryEstimate EstimateFor(const IndexBlock& partition) const {
+    return {partition.mean_block_bytes(), entries_per_block};
+  }
 
   // Requires: i < top->count().
   absl::Status Partition(uint32_t i, const TableReadOptions& options,
@@ -90,12 +96,13 @@ class TableIterator final : public InternalIterator {
   bool LoadBlock(uint32_t b);
   void ChoosePartition(const InternalKeyView& target);
   void ChooseBlock(const InternalKeyView& target);
-  // These also prefetch the block after that, which a scan needs next.
   bool NextBlock();
   bool PrevBlock();
-  // Like LoadBlock, for a scan in this direction.
+  // Like LoadBlock, but also prefetches what a scan in this direction needs
+  // next.
   bool ScanBlock(uint32_t b, bool forward);
   void BeginScan(bool forward) const;
+  void FetchBlockAhead(uint32_t distance, bool forward) const;
   void LeaveLargeValue();
 
   void Reset();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -114,6 +115,7 @@ class TableReaderImpl final : public TableReader {
   };
   friend class MultiWalk;
   absl::Status CheckBlockAt(const Walk& walk) const;
+  void FetchLikelyEntry(const Walk& walk) const;
   absl::StatusOr<bool> SearchPartition(Walk& walk, const LookupKey& key,
                                        const TableReadOptions& options,
                                        PointResult* result) const;
@@ -242,6 +244,9 @@ absl::Status TableReaderImpl::LoadIndex(Tail* tail) {
   index_.fetcher = &fetcher_;
   index_.top = top_.get();
   index_.filter = properties_.filter;
+  const uint64_t blocks = std::max<uint64_t>(properties_.data_blocks, 1);
+  index_.entries_per_block =
+      static_cast<uint32_t>((properties_.entries + blocks / 2) / blocks);
   if (top_->count() != 1) return absl::OkStatus();
   const BlockHandle handle = top_->handle(0);
   LISSOM_RETURN_IF_ERROR(TailBlock(handle, tail, &content));
@@ -304,6 +309,18 @@ inline absl::Status TableReaderImpl::CheckBlockAt(const Walk& walk) const {
                         {.what = "partition ends before the top index says"});
 }
 
+// Prefetches the lines of the block where the key probably is. Batches and
+// seeks do without this, because they have other work while they wait.
+inline void TableReaderImpl::FetchLikelyEntry(const Walk& walk) const {
+  const IndexBlock& partition = *walk.partition;
+  const void* const block = partition.AddressOf(walk.block_at);
+  const std::optional<float> share =
+      partition.ShareBefore(walk.search, walk.block_at);
+  if (block == nullptr || !share.has_value()) return;
+  index_.EstimateFor(partition).ForEntry(
+      *share, [block](size_t offset) { DataBlock::FetchByte(block, offset); });
+}
+
 // Reads the answer from the block. No other block can contain it: see
 // index_block.h. Requires: walk->begun is set.
 inline bool TableReaderImpl::ReadEntry(const LookupKey& key, Walk* walk,
@@ -353,10 +370,14 @@ inline absl::StatusOr<bool> TableReaderImpl::EndGet(
 [[gnu::noinline]] absl::StatusOr<bool> TableReaderImpl::SearchPartition(
     Walk& walk, const LookupKey& key, const TableReadOptions& options,
     PointResult* result) const {
-  walk.block_at = walk.partition->Find(key.seek_key(), fetcher_.order());
+  const IndexBlock& partition = *walk.partition;
+  walk.search = partition.BeginFind(key.seek_key(), fetcher_.order());
+  walk.block_at =
+      partition.EndFind(walk.search, key.seek_key(), fetcher_.order());
   LISSOM_RETURN_IF_ERROR(CheckBlockAt(walk));
-  LISSOM_RETURN_IF_ERROR(fetcher_.Borrow(
-      *walk.partition, walk.block_at, options, &walk.block, &walk.own_block));
+  FetchLikelyEntry(walk);
+  LISSOM_RETURN_IF_ERROR(fetcher_.Borrow(partition, walk.block_at, options,
+                                         &walk.block, &walk.own_block));
   walk.begun = walk.block->BeginFind(key);
   return ReadEntry(key, &walk, result);
 }

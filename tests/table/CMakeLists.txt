@@ -1,4 +1,5 @@
 lissom_test(data_block_cursor_test DEPS lissom::table)
+lissom_test(entry_estimate_test DEPS lissom::table)
 lissom_test(index_block_test DEPS lissom::table)
 lissom_test(lone_entry_test DEPS lissom::table)
 lissom_test(merging_iterator_test DEPS lissom::table)

@@ -109,8 +109,13 @@ void CheckRoundTrip(Random& random, const KeyOrder& order, bool trailers) {
         entries.begin(), entries.end(), [&](const Entry& e) {
           return order.Compare(e.separator.view(), target.view()) < 0;
         });
-    ASSERT_EQ(block->Find(target.view(), order),
-              static_cast<uint32_t>(expected - entries.begin()));
+    const uint32_t found = block->Find(target.view(), order);
+    ASSERT_EQ(found, static_cast<uint32_t>(expected - entries.begin()));
+    if (found == block->count()) continue;
+    const float share =
+        block->ShareBefore(block->BeginFind(target.view(), order), found)
+            .value_or(0);
+    ASSERT_TRUE(share >= 0 && share <= 1) << share;
   }
 }
 
@@ -124,6 +129,38 @@ TEST(IndexBlock, AnswersWhatWasPutIntoIt) {
       ASSERT_NO_FATAL_FAILURE(
           CheckRoundTrip(random, KeyOrder(order), random.OneIn(3)));
     }
+  }
+}
+
+TEST(IndexBlock, EstimatesWhereInItsBlockAKeyIs) {
+  const auto key_of = [](uint32_t n) {
+    return std::string{'k', static_cast<char>(n >> 8), static_cast<char>(n)};
+  };
+  constexpr uint32_t kKeysInBlock = 40;
+  constexpr uint32_t kBlocks =
+      300;  // So groups have more than the minimum size.
+  IndexBlockBuilder builder;
+  for (uint32_t i = 0; i < kBlocks; ++i) {
+    builder.Add({key_of((i + 1) * kKeysInBlock), 0},
+                {.offset = i * (100 + kBlockTrailerSize),
+                 .stored_size = 100,
+                 .raw_size = 200 + i % 2 * 100});
+  }
+  std::string bytes;
+  builder.Finish("", &bytes);
+  const KeyOrder order(BytewiseComparator());
+  const Ref<IndexBlock> block = MakeRef<IndexBlock>();
+  ASSERT_FALSE(block->Parse(bytes, order, FilterId::kNone, 1 << 20));
+  EXPECT_EQ(block->mean_block_bytes(), 250u);
+  for (uint32_t n = 1; n <= kBlocks * kKeysInBlock; ++n) {
+    const std::string key = key_of(n);
+    const InternalKeyView target = {key, kBeforeAllVersions};
+    const IndexBlock::Search search = block->BeginFind(target, order);
+    const uint32_t i = block->EndFind(search, target, order);
+    // The first block has no separator before it.
+    const double share =
+        i == 0 ? -1 : 1.0 * (n - i * kKeysInBlock) / kKeysInBlock;
+    ASSERT_NEAR(block->ShareBefore(search, i).value_or(-1), share, 0.001) << n;
   }
 }
 
