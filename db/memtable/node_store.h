@@ -123,6 +123,7 @@ inline uint32_t NodeStore::Search(const SlotNode& node, const Slots& slots,
     // would guess every second step wrong, or wait for two loads at each step.
     // (The head of a first child is never larger than that of the target.)
     uint32_t smaller = 0;
+#pragma GCC unroll 8
     for (uint32_t i = 0; i < high; ++i) smaller += node.heads[i] < head;
     low = std::max(low, smaller);
     if (low == high || node.heads[slots.at[low]] != head) return low;
