@@ -320,7 +320,7 @@ FamilyMemtable DbImpl::BeginMemtable(uint32_t family) {
   if (keyspace == nullptr) return {};
   Ref<Memtable> memtable = Memtable::Create(
       keyspace->order(), writes_->log_number(), writes_->memtable()->memory(),
-      keyspace->options().memtable_rep);
+      keyspace->options().memtable_rep, *keyspace->options().write_buffer_size);
   {
     MutexLock lock(mu_);
     keyspace->Begin(memtable);

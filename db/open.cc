@@ -340,7 +340,7 @@ class Opener {
          .memtable = Memtable::Create(
              source_->order, log_number,
              static_cast<SharedResources&>(*options_.resources).memtables(),
-             options_.memtable_rep),
+             options_.memtable_rep, *options_.write_buffer_size),
          .log = std::move(log),
          .last_sequence = last,
          .has_operands = merged.contains(0),

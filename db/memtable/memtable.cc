@@ -6,17 +6,23 @@
 #include <utility>
 
 #include "db/memtable/entry_list.h"
+#include "db/memtable/key_filter.h"
 #include "db/memtable/memtable_memory.h"
 #include "util/arena.h"
 #include "util/check.h"
+#include "util/hash.h"
 #include "util/mutex.h"
 
 namespace lissom {
 
 struct Memtable::Rep {
   Rep(const KeyOrder& o, std::shared_ptr<MemtableMemory> m,
-      std::unique_ptr<Arena> a, MemtableRep r)
-      : order(o), memory(std::move(m)), arena(std::move(a)), rep(r) {}
+      std::unique_ptr<Arena> a, MemtableRep r, size_t full)
+      : order(o),
+        memory(std::move(m)),
+        arena(std::move(a)),
+        rep(r),
+        full_bytes(full) {}
   ~Rep() {
     memory->KeepArena(std::move(arena));
     memory->Count(counted_bytes, 0);
@@ -26,6 +32,8 @@ struct Memtable::Rep {
   const std::shared_ptr<MemtableMemory> memory;
   std::unique_ptr<Arena> arena;
   const MemtableRep rep;
+  const size_t full_bytes;
+  KeyFilter filter{full_bytes};
   EntryList list{order, *arena, rep};
   RangeDeleteTree range_deletes{order, *arena};
   // Written by Add, read by all threads. Relaxed, because readers find the
@@ -37,10 +45,21 @@ struct Memtable::Rep {
   // Protects the arena while several threads insert (EntryList::Insert).
   Mutex insert_mu;
 
+  // Adds an entry that is in the arena. `shared`: as for EntryList::Insert.
+  void Insert(Arena::Ref entry, std::string_view user_key, Mutex* shared) {
+    if (!filter.begun()) return list.Insert(entry, shared);
+    const uint64_t hash = KeyHash(user_key);
+    filter.Prefetch(hash);
+    list.Insert(entry, shared);
+    filter.Add(hash, shared != nullptr);
+  }
+
+  // Requires: no other thread inserts.
   void Note(uint64_t added, SequenceNumber largest) {
     entries.store(entries.load(std::memory_order_relaxed) + added,
                   std::memory_order_relaxed);
     largest_sequence.store(largest, std::memory_order_relaxed);
+    if (filter.IsDue(arena->used_bytes())) filter.Begin(list, *arena);
   }
 };
 
@@ -110,9 +129,10 @@ class MemtableIterator final : public InternalIterator {
 
 Ref<Memtable> Memtable::Create(const KeyOrder& order, uint64_t log_number,
                                std::shared_ptr<MemtableMemory> memory,
-                               MemtableRep rep) {
+                               MemtableRep rep, size_t full_bytes) {
   return Ref<Memtable>(new Memtable(order, log_number, std::move(memory),
-                                    std::make_unique<Arena>(), rep));
+                                    std::make_unique<Arena>(), rep,
+                                    full_bytes));
 }
 
 Ref<Memtable> Memtable::Create(const KeyOrder& order, uint64_t log_number,
@@ -125,15 +145,17 @@ Ref<Memtable> Memtable::Create(const KeyOrder& order, uint64_t log_number,
 
 Ref<Memtable> Memtable::Successor(uint64_t log_number) const {
   return Ref<Memtable>(new Memtable(rep_->order, log_number, rep_->memory,
-                                    rep_->memory->TakeArena(), rep_->rep));
+                                    rep_->memory->TakeArena(), rep_->rep,
+                                    rep_->full_bytes));
 }
 
 Memtable::Memtable(const KeyOrder& order, uint64_t log_number,
                    std::shared_ptr<MemtableMemory> memory,
-                   std::unique_ptr<Arena> arena, MemtableRep rep)
+                   std::unique_ptr<Arena> arena, MemtableRep rep,
+                   size_t full_bytes)
     : log_number_(log_number),
       rep_(std::make_unique<Rep>(order, std::move(memory), std::move(arena),
-                                 rep)) {}
+                                 rep, full_bytes)) {}
 
 Memtable::~Memtable() = default;
 
@@ -148,7 +170,7 @@ void Memtable::Add(SequenceNumber sequence, EntryKind kind,
   LISSOM_DCHECK(sequence >= largest_sequence());
   const Arena::Ref entry = StoredEntry::Write(
       *rep_->arena, {user_key, PackTrailer(sequence, kind)}, value);
-  rep_->list.Insert(entry);
+  rep_->Insert(entry, user_key, /*shared=*/nullptr);
   rep_->Note(1, sequence);
   NoteUse();
 }
@@ -160,7 +182,7 @@ void Memtable::Inserter::Add(SequenceNumber sequence, EntryKind kind,
   const Arena::Ref entry = Allocate(BytesFor(user_key, value));
   StoredEntry::WriteTo(rep.arena->Resolve(entry),
                        {user_key, PackTrailer(sequence, kind)}, value);
-  rep.list.Insert(entry, &rep.insert_mu);
+  rep.Insert(entry, user_key, &rep.insert_mu);
 }
 
 // Threads that share the arena for every entry would wait for each other's
@@ -208,7 +230,9 @@ const RangeDeleteTree& Memtable::range_deletes() const {
 
 bool Memtable::Get(const LookupKey& key, Entry* entry) const {
   if (!used_.load(std::memory_order_relaxed)) return false;
-  const StoredEntry* found = rep_->list.FindVersion(key.seek_key());
+  const StoredEntry* found = rep_->filter.MayContain(key.hash)
+                                 ? rep_->list.FindVersion(key.seek_key())
+                                 : nullptr;
   if (!rep_->range_deletes.empty() &&
       FindRangeDelete(rep_->range_deletes, key, found, entry)) {
     return true;

@@ -33,10 +33,12 @@ class Memtable final : public RefCounted {
  public:
   // `log_number` is the first log with entries of this memtable. `memory`
   // counts the memory of the memtable, which is fresh. `rep` says how it finds
-  // the place of a key (README.md).
+  // the place of a key (README.md). `full_bytes` is the size at which it will
+  // be sealed. It only decides the size of the filter of its keys; 0: none.
   static Ref<Memtable> Create(const KeyOrder& order, uint64_t log_number,
                               std::shared_ptr<MemtableMemory> memory,
-                              MemtableRep rep = MemtableRep::kTree);
+                              MemtableRep rep = MemtableRep::kTree,
+                              size_t full_bytes = 0);
   // Creates a memtable that is counted alone. `keep_bytes` says how much of its
   // memory is kept for a successor.
   static Ref<Memtable> Create(const KeyOrder& order, uint64_t log_number,
@@ -132,7 +134,7 @@ class Memtable final : public RefCounted {
 
   Memtable(const KeyOrder& order, uint64_t log_number,
            std::shared_ptr<MemtableMemory> memory, std::unique_ptr<Arena> arena,
-           MemtableRep rep);
+           MemtableRep rep, size_t full_bytes);
   ~Memtable() override;
 
   void NoteUse();

@@ -1,0 +1,85 @@
+// KeyFilter is a Bloom filter of the user keys of a memtable. Most Gets are for
+// keys that the memtable does not have. With the filter they read one word, and
+// need not search the list.
+//
+// All bits of a key are in one word, so adding a key is a single store. With 12
+// bits for each key, about one absent key in a hundred passes.
+//
+// The filter takes its memory only when Begin is called, so a memtable that
+// stays small has none. Until then every key passes.
+//
+// Threads: Begin must not run at the same time as an Add. Everything else is
+//   thread-safe. A key passes if its Add happened before the call.
+// Owns: nothing. The words belong to the arena.
+#ifndef LISSOM_DB_MEMTABLE_KEY_FILTER_H_
+#define LISSOM_DB_MEMTABLE_KEY_FILTER_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+
+#include "db/memtable/entry_list.h"
+#include "util/arena.h"
+#include "util/prefetch.h"
+
+namespace lissom {
+
+class KeyFilter {
+ public:
+  // A filter for a memtable that is full at `memtable_bytes`.
+  explicit KeyFilter(size_t memtable_bytes);
+
+  // Should Begin be called, now that the memtable uses so many bytes?
+  bool IsDue(size_t used_bytes) const { return used_bytes >= due_at_bytes_; }
+  // Makes the filter of the keys that `list` has. If there is no memory for it,
+  // every key goes on passing. Requires: IsDue.
+  void Begin(const EntryList& list, Arena& arena);
+  bool begun() const { return words() != nullptr; }
+
+  // These require begun(). `hash` is the KeyHash of a user key. `shared`: other
+  // threads may add keys at the same time.
+  void Prefetch(uint64_t hash) const { PrefetchLine(&words()[IndexOf(hash)]); }
+  void Add(uint64_t hash, bool shared) { AddTo(words(), hash, shared); }
+
+  bool MayContain(uint64_t hash) const {
+    const Word* const all = words();
+    if (all == nullptr) return true;
+    const uint64_t bits = BitsOf(hash);
+    return (all[IndexOf(hash)].load(std::memory_order_relaxed) & bits) == bits;
+  }
+
+ private:
+  // Relaxed: a reader gets its sequence first, with acquire, after all keys
+  // were added that it may see.
+  using Word = std::atomic<uint64_t>;
+
+  Word* words() const { return words_.load(std::memory_order_acquire); }
+  size_t IndexOf(uint64_t hash) const { return (hash >> 32) * count_ >> 32; }
+  static uint64_t BitsOf(uint64_t hash) {
+    const auto bit = [hash](int i) {
+      return uint64_t{1} << (hash >> 6 * i & 63);
+    };
+    return bit(0) | bit(1) | bit(2) | bit(3);
+  }
+  void AddTo(Word* all, uint64_t hash, bool shared) const {
+    Word& word = all[IndexOf(hash)];
+    const uint64_t before = word.load(std::memory_order_relaxed);
+    const uint64_t bits = BitsOf(hash);
+    // Readers of a key that is written again and again keep its cache line.
+    if ((before & bits) == bits) return;
+    if (shared) {
+      word.fetch_or(bits, std::memory_order_relaxed);
+    } else {
+      word.store(before | bits, std::memory_order_relaxed);
+    }
+  }
+
+  // Release in Begin, when the words have all keys of the list.
+  std::atomic<Word*> words_{nullptr};
+  const size_t count_;  // Of words.
+  size_t due_at_bytes_;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_MEMTABLE_KEY_FILTER_H_
