@@ -267,13 +267,20 @@ class DbIterator final : public Iterator {
   void BuildInner() {
     absl::Status status;
     DropInner();
-    auto merged = NewViewIterator(core_->order, *point_.view, bounds_,
+    const View& view = *point_.view;
+    const bool range_deletes = ViewRangeDeletes::Exist(view);
+    // If the active memtable is empty, all that it will get is too new for this
+    // iterator. Range deletes need the numbers of all sources, though.
+    const bool without_active = !range_deletes && !view.memtables().empty() &&
+                                view.memtables().front()->empty();
+    first_source_ = without_active ? 1 : 0;
+    auto merged = NewViewIterator(core_->order, view, bounds_, first_source_,
                                   table_options_, &pins_, &status);
     merged_ = merged.get();
-    if (merged != nullptr && ViewRangeDeletes::Exist(*point_.view)) {
+    if (merged != nullptr && range_deletes) {
       merged = NewRangeDeleteIterator(
           std::move(merged),
-          ViewRangeDeletes(core_->order, SourcesOf(*point_.view, bounds_),
+          ViewRangeDeletes(core_->order, SourcesOf(view, bounds_),
                            point_.sequence, table_options_));
     }
     inner_ = EntryCursor(std::move(merged));
@@ -340,7 +347,7 @@ class DbIterator final : public Iterator {
   // contains the current tombstone.
   [[gnu::noinline]] void TellOfTombstones() {
     const View& view = *point_.view;
-    const size_t source = SourceOfEntry(*merged_);
+    const size_t source = first_source_ + SourceOfEntry(*merged_);
     const TableFile* const table =
         TableOfSource(view, bounds_, source, inner_.key().user_key);
     uint64_t log_number = 0;
@@ -660,7 +667,8 @@ class DbIterator final : public Iterator {
   std::vector<TablePin> pins_;  // Tables of level 0 that inner_ reads.
   EntryCursor inner_;           // Empty if it could not be created.
   const InternalIterator* merged_ = nullptr;  // Owned by inner_.
-  EntryRun run_{core_->order};                // In a block of inner_.
+  size_t first_source_ = 0;     // Of the view's sources, the first in merged_.
+  EntryRun run_{core_->order};  // In a block of inner_.
   bool valid_ = false;
   bool reverse_ = false;
   bool copied_ = false;  // Are key_ and value_ what is shown?

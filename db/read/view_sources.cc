@@ -29,14 +29,14 @@ std::vector<ViewSource> SourcesOf(const View& view, const KeyBounds& bounds) {
 
 std::unique_ptr<InternalIterator> NewViewIterator(
     const KeyOrder& order, const View& view, const KeyBounds& bounds,
-    const TableReadOptions& options, std::vector<TablePin>* pins,
-    absl::Status* status) {
+    size_t first_source, const TableReadOptions& options,
+    std::vector<TablePin>* pins, absl::Status* status) {
   std::vector<std::unique_ptr<InternalIterator>> children;
   const size_t level0 = view.version().level(0).size();
   pins->reserve(level0);
   children.reserve(view.memtables().size() + level0 + Version::kLevels - 1);
-  for (const Ref<const Memtable>& memtable : view.memtables()) {
-    children.push_back(memtable->NewIterator());
+  for (size_t i = first_source; i < view.memtables().size(); ++i) {
+    children.push_back(view.memtables()[i]->NewIterator());
   }
   for (const auto& table : view.version().level(0)) {
     if (!bounds.MayHold(order, table->meta())) continue;

@@ -47,15 +47,15 @@ std::vector<ViewSource> SourcesOf(const View& view, const KeyBounds& bounds);
 // Returns an iterator that merges the memtables and tables of `view`. Tables
 // without a key in the bounds are left out and never opened. The iterator uses
 // the tables in *pins, so *pins must outlive it. After an error it is null, and
-// *status has the error. The children are in the order of SourcesOf.
+// *status has the error. The children are those of SourcesOf, from
+// `first_source` on. Requires: the sources before that one are memtables.
 std::unique_ptr<InternalIterator> NewViewIterator(
     const KeyOrder& order, const View& view, const KeyBounds& bounds,
-    const TableReadOptions& options, std::vector<TablePin>* pins,
-    absl::Status* status);
+    size_t first_source, const TableReadOptions& options,
+    std::vector<TablePin>* pins, absl::Status* status);
 
-// `source` is the index of a source of the iterator that NewViewIterator
-// returns. Returns the table from which this source takes the entry of
-// `user_key`, or null if the source is a memtable.
+// `source` is an index into SourcesOf. Returns the table from which this source
+// takes the entry of `user_key`, or null if the source is a memtable.
 const TableFile* TableOfSource(const View& view, const KeyBounds& bounds,
                                size_t source, std::string_view user_key);
 

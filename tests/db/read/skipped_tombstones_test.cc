@@ -71,6 +71,19 @@ TEST_F(SkippedTombstones, AreCountedInTheTableThatHoldsThem) {
   EXPECT_THAT(told_, IsEmpty());
 }
 
+// The iterator leaves such a memtable out, also when it gets entries later.
+TEST_F(SkippedTombstones, AreCountedInTheRightTableBehindAnEmptyMemtable) {
+  const Ref<Memtable> active = Memtable::Create(world_.order(), 1);
+  const auto it = Over(
+      MakeRef<const View>(std::vector<Ref<const Memtable>>{active}, version_),
+      25);
+  active->Add(26, EntryKind::kPut, "a", "too new");
+  it->SeekToFirst();
+  EXPECT_EQ(Shown(*it), "z=young");
+  EXPECT_EQ(SkippedIn(0, 1), kKeys);
+  EXPECT_EQ(SkippedIn(0, 0), 0u);
+}
+
 TEST_F(SkippedTombstones, AreNotCountedIfTheReadPointIsOlder) {
   const auto it = Over(world_.ViewOf(version_), 5);
   EXPECT_EQ(Forward(*it).size(), kKeys + 1u);
