@@ -16,6 +16,7 @@
 
 #include "absl/container/btree_map.h"
 #include "benchmark/benchmark.h"
+#include "benchmarks/key_shapes.h"
 #include "db/memtable/memtable.h"
 #include "db/memtable/memtable_memory.h"
 #include "util/arena.h"
@@ -235,53 +236,10 @@ void BM_Memtable_Add(benchmark::State& state) {
       static_cast<double>(bytes) / static_cast<double>(keys.size());
 }
 
-// Bytewise, but says nothing about heads: every comparison is in full.
-class Headless final : public Comparator {
- public:
-  int Compare(std::string_view a, std::string_view b) const override {
-    return a.compare(b);
-  }
-  std::string_view Name() const override { return "bench.Headless"; }
-};
-
-std::string Text(const char* format, uint64_t a, uint64_t b = 0) {
-  char text[80];
-  std::snprintf(text, sizeof text, format, static_cast<int>(a),
-                static_cast<int>(b));
-  return text;
-}
-
-struct Shape {
-  const char* name;
-  std::string (*key)(Random& random, size_t i);
-  bool has_heads = true;
-};
-
-std::string RandomKey(Random& random, size_t) {
-  const uint64_t words[] = {random.Next(), random.Next()};
-  return std::string(reinterpret_cast<const char*>(words), sizeof words);
-}
-
-constexpr Shape kShapes[] = {
-    {"random", RandomKey},
-    {"user",
-     [](Random& r, size_t) { return Text("user%012d", r.Uniform(1000000)); }},
-    {"digits",
-     [](Random& r, size_t) { return Text("%016d", r.Uniform(1000000)); }},
-    {"url",
-     [](Random& r, size_t) {
-       return Text("https://www.example.com/%02d/item?id=%d", r.Uniform(100),
-                   r.Uniform(100000));
-     }},
-    {"integers",
-     [](Random& r, size_t) {
-       const uint64_t n = __builtin_bswap64(r.Uniform(1000000));
-       return std::string(reinterpret_cast<const char*>(&n), sizeof n);
-     }},
-    {"sorted", [](Random&, size_t i) { return Text("user%012d", i); }},
-    {"one key", [](Random&, size_t) { return std::string("the key"); }},
-    {"comparator", RandomKey, /*has_heads=*/false},
-};
+constexpr bench::KeyShape kShapes[] = {
+    bench::kRandomKeys, bench::kUserKeys,      bench::kDigitKeys,
+    bench::kUrlKeys,    bench::kIntegerKeys,   bench::kSortedKeys,
+    bench::kOneKey,     bench::kComparatorKeys};
 
 // Fills memtables with the same keys, in turn with one index and the other.
 class Race {
@@ -289,12 +247,10 @@ class Race {
   static constexpr size_t kEntries = 400000;
   static constexpr size_t kBatch = 100;
 
-  explicit Race(const Shape& shape)
-      : order_(shape.has_heads ? BytewiseComparator()
-                               : std::make_shared<Headless>()) {
+  explicit Race(const bench::KeyShape& shape) : order_(shape.comparator()) {
     Random random(1);
     for (size_t i = 0; i < kEntries; ++i) {
-      bytes_ += shape.key(random, i);
+      bytes_ += shape.key({random, i, 1000000});
       ends_.push_back(bytes_.size());
     }
   }
@@ -353,7 +309,7 @@ double Median(std::vector<double> values) {
 // the keys? Each iteration has a pair of fillings with each, in the order tree,
 // skip list, skip list, tree. `ratio` is the median of skip list by tree.
 void BM_Memtable_SkipListByTree(benchmark::State& state) {
-  const Shape& shape = kShapes[state.range(0)];
+  const bench::KeyShape& shape = kShapes[state.range(0)];
   const auto threads = static_cast<size_t>(state.range(1));
   Race race(shape);
   race.Fill(MemtableRep::kTree, threads);  // Maps the memory.
