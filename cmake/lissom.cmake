@@ -78,12 +78,14 @@ function(lissom_library name)
   lissom_use_precompiled(lissom_${name} lissom_precompiled)
 endfunction()
 
-# lissom_test(coding_test DEPS ... [LABELS slow] [TIMEOUT s] [COMPUTES]): one gtest
-# program from <name>.cc in this folder; target and ctest entry carry the folder's
-# path below tests/, as util_coding_test and util/coding_test. COMPUTES: most of
-# its time is spent in its own code.
+# lissom_test(coding_test DEPS ... [LABELS slow] [TIMEOUT s] [COMPUTES] [PLAIN_GCC]):
+# one gtest program from <name>.cc in this folder. The target and the ctest entry
+# have the folder's path below tests/, as in util_coding_test and util/coding_test.
+# COMPUTES: most of its time is spent in its own code. PLAIN_GCC: GCC compiles it
+# without the precompiled headers. With them, GCC 12 gives false warnings about the
+# bounds of some temporary strings (-Warray-bounds, -Wstringop-overread).
 function(lissom_test name)
-  cmake_parse_arguments(arg "COMPUTES" "TIMEOUT" "SRCS;DEPS;LABELS;ARGS" ${ARGN})
+  cmake_parse_arguments(arg "COMPUTES;PLAIN_GCC" "TIMEOUT" "SRCS;DEPS;LABELS;ARGS" ${ARGN})
   cmake_path(RELATIVE_PATH CMAKE_CURRENT_SOURCE_DIR
              BASE_DIRECTORY ${PROJECT_SOURCE_DIR}/tests OUTPUT_VARIABLE folder)
   set(path ${folder}/${name})
@@ -100,7 +102,9 @@ function(lissom_test name)
     lissom_use_precompiled(${target} lissom_precompiled_tests)
   else()
     target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
-    lissom_use_precompiled(${target} lissom_precompiled)
+    if(NOT (arg_PLAIN_GCC AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU"))
+      lissom_use_precompiled(${target} lissom_precompiled)
+    endif()
   endif()
   # With -O1 GCC 12 sees it in constants that are copied (std::vector's).
   target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
