@@ -1,9 +1,27 @@
 #include "db/memtable/entry_tree.h"
 
+#include <string_view>
+
 #include "util/check.h"
 #include "util/sync_point.h"
 
 namespace lissom {
+
+// Returns the index of the child that has the place of `key`.
+inline uint32_t EntryTree::IndexFor(const SlotNode& node, const Slots& slots,
+                                    const InternalKeyView& key) const {
+  if (node.edge_sample != Arena::kNull) {
+    const std::string_view sample =
+        nodes_.EntryAt(node.edge_sample)->user_key();
+    const int side =
+        nodes_.order().CompareUser(key.user_key.substr(0, node.prefix_size),
+                                   {sample.data(), node.prefix_size});
+    // Without the prefix, a key is before all fences or after all of them.
+    if (side != 0) return side < 0 ? 0 : slots.count - 1;
+  }
+  // The first child has all keys before the fence of the second one.
+  return nodes_.Search<true>(node, slots, 1, key) - 1;
+}
 
 // Returns the child at `index` of the order `slots`; kNull if the order has
 // changed since it was copied. After a split, the slot may have only the left
@@ -21,9 +39,7 @@ const SlotNode* EntryTree::FindLeaf(const InternalKeyView& key) const {
   const SlotNode* node = nodes_.NodeAt(root_.load(std::memory_order_acquire));
   while (node->level > 0) {
     const Slots slots = node->ReadSlots();
-    // The first child has all keys before the fence of the second one.
-    const uint32_t index = nodes_.Search<true>(*node, slots, 1, key) - 1;
-    const Arena::Ref child = ChildAt(*node, slots, index);
+    const Arena::Ref child = ChildAt(*node, slots, IndexFor(*node, slots, key));
     if (child == Arena::kNull) continue;  // The order has changed: try again.
     node = nodes_.NodeAt(child);
     node->Prefetch();
@@ -51,7 +67,7 @@ void EntryTree::FindPath(const InternalKeyView& key, Path* path) const {
     place.node = nodes_.NodeAt(ref);
     do {
       place.node->ReadSlots(&place.slots);
-      place.index = nodes_.Search<true>(*place.node, place.slots, 1, key) - 1;
+      place.index = IndexFor(*place.node, place.slots, key);
       ref = ChildAt(*place.node, place.slots, place.index);
     } while (ref == Arena::kNull);  // The order has changed: try again.
     nodes_.NodeAt(ref)->Prefetch();
@@ -75,27 +91,52 @@ void EntryTree::Add(Path& path, const NodeStore::Split& split) {
   Arena::Ref old = path.leaf.ref;
   for (uint32_t level = 0; level < path.levels; ++level) {
     NodeStore::Place& place = path.inner[level];
-    const SlotNode& right = *nodes_.NodeAt(halves.right);
-    const NodeStore::Item added = {
-        .head = nodes_.HeadOfLower(right, place.node->prefix_size),
-        .ref = halves.right,
-        .fence = right.lower};
     if (place.slots.count < NodeStore::kSlots) {
-      // Add the right half first. Until the left half replaces the old node,
-      // readers find the keys of the left half in the old node, which is
-      // complete.
-      place.node->AddSlot(place.slots, place.index + 1, added.head, added.ref);
-      LISSOM_SYNC_POINT("EntryList:BetweenHalves");
-      if (halves.left != Arena::kNull) {
-        place.node->refs[place.slots.at[place.index]].store(
-            halves.left, std::memory_order_release);
-      }
-      return;
+      return AddChild(path, level, halves);
+    }
+    const SlotNode& right = *nodes_.NodeAt(halves.right);
+    NodeStore::Item added = {
+        .head = 0, .ref = halves.right, .fence = right.lower};
+    if (place.node->edge_sample == Arena::kNull) {
+      added.head = nodes_.HeadOfLower(right, place.node->prefix_size);
     }
     halves = nodes_.SplitNode(place, added, halves.left);
     old = place.ref;
   }
   AddRoot(halves.left != Arena::kNull ? halves.left : old, halves.right);
+}
+
+// Puts the halves of a child into `path.inner[level]`, which has room.
+void EntryTree::AddChild(Path& path, uint32_t level,
+                         const NodeStore::Split& halves) {
+  NodeStore::Place& place = path.inner[level];
+  const SlotNode& right = *nodes_.NodeAt(halves.right);
+  const uint32_t prefix_size = nodes_.PrefixWith(place, right.lower);
+  const NodeStore::Item added = {.head = nodes_.HeadOfLower(right, prefix_size),
+                                 .ref = halves.right,
+                                 .fence = right.lower};
+  if (prefix_size != place.node->prefix_size) {
+    const Arena::Ref copy =
+        nodes_.CopyEdgeNode(place, added, halves.left, prefix_size);
+    LISSOM_SYNC_POINT("EntryList:BetweenHalves");
+    return SetChild(path, level + 1, copy);
+  }
+  // Add the right half first. Until the left half replaces the old node,
+  // readers find the keys of the left half in the old node, which is complete.
+  place.node->AddSlot(place.slots, place.index + 1, added.head, added.ref);
+  LISSOM_SYNC_POINT("EntryList:BetweenHalves");
+  if (halves.left != Arena::kNull) SetChild(path, level, halves.left);
+}
+
+// Replaces the child that the path takes from `path.inner[level]`. Above the
+// last of these nodes, it replaces the root.
+void EntryTree::SetChild(Path& path, uint32_t level, Arena::Ref child) {
+  if (level == path.levels) {
+    return root_.store(child, std::memory_order_release);
+  }
+  const NodeStore::Place& place = path.inner[level];
+  place.node->refs[place.slots.at[place.index]].store(
+      child, std::memory_order_release);
 }
 
 void EntryTree::AddRoot(Arena::Ref left, Arena::Ref right) {

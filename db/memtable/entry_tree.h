@@ -3,6 +3,9 @@
 //
 // Splits: a full inner node is replaced by two new ones, as a full leaf is. The
 //   old node stays for the readers that are in it.
+// Edges: an inner node on an edge, the root for example, leaves out the prefix
+//   that the fences of its children share. If a new child changes that prefix,
+//   a copy replaces the node.
 // Parents: after a split, the right node first gets a new slot in the parent.
 //   Then the left node takes over the slot of the old node. A reader with an
 //   older copy of the order could find the left node there, and would miss the
@@ -61,14 +64,19 @@ class EntryTree {
   bool CheckInvariants() const;
 
  private:
+  uint32_t IndexFor(const SlotNode& node, const Slots& slots,
+                    const InternalKeyView& key) const;
   Arena::Ref ChildAt(const SlotNode& node, const Slots& slots,
                      uint32_t index) const;
+  void AddChild(Path& path, uint32_t level, const NodeStore::Split& halves);
+  void SetChild(Path& path, uint32_t level, Arena::Ref child);
   void AddRoot(Arena::Ref left, Arena::Ref right);
   bool CheckNode(const SlotNode& node, Arena::Ref lower, Arena::Ref upper,
                  uint32_t level) const;
 
   NodeStore& nodes_;
-  std::atomic<Arena::Ref> root_;  // Release in AddRoot, acquire in searches.
+  std::atomic<Arena::Ref>
+      root_;  // Release when it is set, acquire in searches.
 };
 
 }  // namespace lissom

@@ -1,6 +1,5 @@
 #include "db/memtable/node_store.h"
 
-#include <array>
 #include <new>
 
 namespace lissom {
@@ -19,24 +18,36 @@ Arena::Ref NodeStore::NewNode() {
   return ref;
 }
 
-NodeStore::Split NodeStore::SplitNode(const Place& place, const Item& added,
-                                      Arena::Ref replaced) {
-  SlotNode& node = *place.node;
-  const Arena::Ref upper = node.Upper();
+// Returns the contents of a node with the changes that SplitNode describes, in
+// sorted order.
+NodeStore::Items NodeStore::ItemsWith(const Place& place, const Item& added,
+                                      Arena::Ref replaced) const {
+  const SlotNode& node = *place.node;
   const uint32_t at = place.index + (node.level > 0 ? 1 : 0);
-  std::array<Item, kSlots + 1> items;
-  for (uint32_t i = 0; i < kSlots; ++i) {
+  Items items;
+  for (uint32_t i = 0; i < place.slots.count; ++i) {
     const uint32_t slot = place.slots.at[i];
     const Arena::Ref ref = node.RefOf(slot);
     items[i < at ? i : i + 1] = {node.heads[slot], ref, Arena::kNull};
   }
   items[at] = added;
   if (replaced != Arena::kNull) items[place.index].ref = replaced;
-  for (Item& item : items) item.fence = FenceOf(node, item.ref);
+  for (Item& item : std::span(items).first(place.slots.count + 1)) {
+    item.fence = FenceOf(node, item.ref);
+  }
+  return items;
+}
+
+NodeStore::Split NodeStore::SplitNode(const Place& place, const Item& added,
+                                      Arena::Ref replaced) {
+  SlotNode& node = *place.node;
+  const Arena::Ref upper = node.Upper();
+  const Items items = ItemsWith(place, added, replaced);
 
   // Where the tree grows at one end, the nodes that it leaves behind stay full.
   uint32_t left_count = kSlots / 2;
-  if (at == kSlots && upper == Arena::kNull) left_count = kSlots;
+  if (items.back().ref == added.ref && upper == Arena::kNull)
+    left_count = kSlots;
   if (place.index == 0 && node.lower == Arena::kNull) left_count = 1;
   const std::span all(items);
   const auto left = all.first(left_count);
@@ -49,9 +60,9 @@ NodeStore::Split NodeStore::SplitNode(const Place& place, const Item& added,
   const uint32_t left_prefix = ChoosePrefix(node, node.lower, fence, left);
   // Keep the old node as the left one if possible. It is not possible if a
   // child was replaced, because readers cannot find the right half of that
-  // child yet.
+  // child yet. A node with an edge_sample is replaced, to save its check.
   if (left_count == kSlots && left_prefix == node.prefix_size &&
-      replaced == Arena::kNull) {
+      replaced == Arena::kNull && node.edge_sample == Arena::kNull) {
     node.upper.store(fence, std::memory_order_release);
   } else {
     split.left = MakeNode(node, node.lower, fence, left_prefix, left);
@@ -59,25 +70,52 @@ NodeStore::Split NodeStore::SplitNode(const Place& place, const Item& added,
   return split;
 }
 
-// Returns the prefix size for a node that is made from `node`. A longer prefix
-// than that of `node` means that every key must be read again. So it is used
-// only if some heads are equal.
+uint32_t NodeStore::PrefixWith(const Place& place, Arena::Ref added) const {
+  const SlotNode& node = *place.node;
+  const bool on_edge =
+      node.lower == Arena::kNull || node.Upper() == Arena::kNull;
+  if (!on_edge || !order_.is_stock()) return node.prefix_size;
+  const std::string_view key = EntryAt(added)->user_key();
+  const auto shared_with = [&](uint32_t index) {
+    const Arena::Ref fence = FenceOf(node, node.RefOf(place.slots.at[index]));
+    return SharedPrefix(key, EntryAt(fence)->user_key());
+  };
+  const uint32_t first = node.lower == Arena::kNull ? 1 : 0;
+  if (first == place.slots.count) return 0;
+  return std::min(shared_with(first), shared_with(place.slots.count - 1));
+}
+
+Arena::Ref NodeStore::CopyEdgeNode(const Place& place, const Item& added,
+                                   Arena::Ref replaced, uint32_t prefix_size) {
+  const SlotNode& node = *place.node;
+  const Items items = ItemsWith(place, added, replaced);
+  const Arena::Ref copy =
+      MakeNode(node, node.lower, node.Upper(), prefix_size,
+               std::span(items).first(place.slots.count + 1));
+  if (prefix_size > 0) NodeAt(copy)->edge_sample = added.fence;
+  return copy;
+}
+
+// Returns the prefix size for a half of `node`. A longer prefix than that of
+// `node` means that every key must be read again. So it is used only if some
+// heads are equal.
 uint32_t NodeStore::ChoosePrefix(const SlotNode& node, Arena::Ref lower,
                                  Arena::Ref upper,
                                  std::span<const Item> items) const {
   // Only in the two built-in orders do all keys between two keys begin with
   // their common prefix.
   if (!order_.is_stock() || lower == Arena::kNull || upper == Arena::kNull) {
-    return node.prefix_size;
+    return 0;
   }
+  // The new fences need not have a prefix that searches had to check.
+  bool choose = node.edge_sample != Arena::kNull;
   // The first head of an inner node decides nothing: no key is before it.
-  for (size_t i = node.level > 0 ? 2 : 1; i < items.size(); ++i) {
-    if (items[i - 1].head == items[i].head) {
-      return SharedPrefix(EntryAt(lower)->user_key(),
-                          EntryAt(upper)->user_key());
-    }
+  for (size_t i = node.level > 0 ? 2 : 1; i < items.size() && !choose; ++i) {
+    choose = items[i - 1].head == items[i].head;
   }
-  return node.prefix_size;
+  return choose ? SharedPrefix(EntryAt(lower)->user_key(),
+                               EntryAt(upper)->user_key())
+                : node.prefix_size;
 }
 
 Arena::Ref NodeStore::MakeNode(const SlotNode& old, Arena::Ref lower,
@@ -92,10 +130,11 @@ Arena::Ref NodeStore::MakeNode(const SlotNode& old, Arena::Ref lower,
   Slots slots;
   slots.count = static_cast<uint32_t>(items.size());
   for (uint32_t i = 0; i < kSlots; ++i) slots.at[i] = static_cast<uint8_t>(i);
+  const bool same_heads =
+      prefix_size == old.prefix_size && old.edge_sample == Arena::kNull;
   for (uint32_t i = 0; i < slots.count; ++i) {
-    node->heads[i] = prefix_size == old.prefix_size
-                         ? items[i].head
-                         : HeadOf(items[i].fence, prefix_size);
+    node->heads[i] =
+        same_heads ? items[i].head : HeadOf(items[i].fence, prefix_size);
     node->refs[i].store(items[i].ref, std::memory_order_relaxed);
   }
   node->WriteSlots(slots);
@@ -104,6 +143,9 @@ Arena::Ref NodeStore::MakeNode(const SlotNode& old, Arena::Ref lower,
 
 bool NodeStore::CheckSlots(const SlotNode& node) const {
   const Slots slots = node.ReadSlots();
+  const Arena::Ref sample =
+      node.edge_sample != Arena::kNull ? node.edge_sample : node.Upper();
+  if (node.prefix_size > 0 && sample == Arena::kNull) return false;
   Arena::Ref previous = Arena::kNull;
   for (uint32_t i = 0; i < slots.count; ++i) {
     const uint32_t slot = slots.at[i];
@@ -116,9 +158,12 @@ bool NodeStore::CheckSlots(const SlotNode& node) const {
         order_.Compare(EntryAt(previous)->key(), EntryAt(fence)->key()) >= 0) {
       return false;
     }
-    const uint64_t head =
-        fence == Arena::kNull ? 0 : HeadOf(fence, node.prefix_size);
-    if (node.heads[slot] != head) return false;
+    if (fence != Arena::kNull && node.prefix_size > 0 &&
+        SharedPrefix(EntryAt(fence)->user_key(), EntryAt(sample)->user_key()) <
+            node.prefix_size) {
+      return false;
+    }
+    if (node.heads[slot] != HeadOf(fence, node.prefix_size)) return false;
     previous = fence;
   }
   return true;

@@ -8,6 +8,7 @@
 #define LISSOM_DB_MEMTABLE_NODE_STORE_H_
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <span>
 #include <string_view>
@@ -72,7 +73,7 @@ class NodeStore {
 
   // Returns the first index, from `from` on, whose key is not before `target`;
   // with kAfterEqual, whose key is after `target`. Returns the count if there
-  // is none. Requires: `target` is between the fences, so it has the node's
+  // is none. Requires: `target` is between the fences and has the node's
   // prefix.
   template <bool kAfterEqual>
   uint32_t Search(const SlotNode& node, const Slots& slots, uint32_t from,
@@ -83,13 +84,25 @@ class NodeStore {
   // Makes the nodes that replace the full node of `place`. They have its
   // contents and `added`, and in the place of the child at `place` the child
   // `replaced`, if it is not kNull. Throws std::bad_alloc if there is no memory
-  // for two nodes.
+  // for two nodes. If the node has an edge_sample, `added.head` is not used.
   Split SplitNode(const Place& place, const Item& added, Arena::Ref replaced);
+
+  // Returns the prefix size that the inner node of `place` should have after it
+  // gets a child with the lower fence `added`. It changes only on an edge.
+  uint32_t PrefixWith(const Place& place, Arena::Ref added) const;
+  // Makes the node with this prefix size that replaces the inner node of
+  // `place`, which is not full. Otherwise like SplitNode.
+  Arena::Ref CopyEdgeNode(const Place& place, const Item& added,
+                          Arena::Ref replaced, uint32_t prefix_size);
 
   // Checks the slots of a node, for tests.
   bool CheckSlots(const SlotNode& node) const;
 
  private:
+  using Items = std::array<Item, kSlots + 1>;
+
+  Items ItemsWith(const Place& place, const Item& added,
+                  Arena::Ref replaced) const;
   uint32_t ChoosePrefix(const SlotNode& node, Arena::Ref lower,
                         Arena::Ref upper, std::span<const Item> items) const;
   Arena::Ref MakeNode(const SlotNode& old, Arena::Ref lower, Arena::Ref upper,

@@ -26,6 +26,9 @@
 //   between them. The prefix of a node never changes. A head is an integer made
 //   from the part of a key after the prefix. If two heads are equal, the
 //   internal keys are compared in full.
+// Edges: a node on an edge of the tree lacks a fence, so any key may come to
+//   it. Such a leaf has no prefix. Such an inner node may have the prefix of
+//   the fences of its children. A search must first check that its key has it.
 #ifndef LISSOM_DB_MEMTABLE_SLOT_NODE_H_
 #define LISSOM_DB_MEMTABLE_SLOT_NODE_H_
 
@@ -67,6 +70,8 @@ struct alignas(64) SlotNode {
   // the cursor.
   std::atomic<Arena::Ref> next;
   std::atomic<Arena::Ref> previous;
+  // An entry that has the prefix, if a search must check it; otherwise kNull.
+  Arena::Ref edge_sample;
 
   alignas(64) std::atomic<uint64_t> order[2][4];
 

@@ -253,6 +253,39 @@ TEST_P(EntryListTest, KeepsItsInvariantsAsItGrowsLarge) {
   }
 }
 
+// Nodes on the edges leave out a prefix that only the keys so far have. Keys
+// with less and less of it come on both sides, and each is searched for first.
+TEST_P(EntryListTest, TakesKeysWithoutThePrefixOfAllEarlierOnes) {
+  const uint64_t seed = TestSeed();
+  SCOPED_TRACE(absl::StrCat("LISSOM_SEED=", seed));
+  const std::string prefix = "mmmmmmmmmmmm";
+  for (const auto& order :
+       {BytewiseComparator(), ReverseBytewiseComparator()}) {
+    for (const uint64_t first : {100, 700, 1100, 3000}) {
+      Grove grove(order, GetParam());
+      Random random(seed + first);
+      SequenceNumber sequence = 0;
+      while (sequence < first) {
+        grove.Insert(prefix + RandomBytes(random, 3, 256), ++sequence);
+      }
+      for (size_t kept = prefix.size(); kept-- > 0;) {
+        const std::string begin =
+            prefix.substr(0, kept) + (random.OneIn(2) ? "a" : "z");
+        for (uint64_t n = random.Uniform(200); n > 0; --n) {
+          const std::string key = random.OneIn(20)
+                                      ? prefix.substr(0, kept)
+                                      : begin + RandomBytes(random, 2, 256);
+          const InternalKey target(key, SeekTrailer(kMaxSequence));
+          ASSERT_NO_FATAL_FAILURE(ExpectFinds(grove, target));
+          grove.Insert(key, ++sequence);
+          ASSERT_NO_FATAL_FAILURE(ExpectFinds(grove, target));
+        }
+        ASSERT_NO_FATAL_FAILURE(ExpectWalks(grove));
+      }
+    }
+  }
+}
+
 // The insert that splits nodes of two levels at once, with too little memory
 // left for all, some, or none of the nodes that it needs.
 TEST_P(EntryListTest, AnInsertWithoutMemoryLeavesItAsItWas) {

@@ -82,6 +82,11 @@ inline std::vector<KeyShape> KeyShapes() {
       {"up", [](Random&, uint64_t i) { return Format("user%012d", i); }},
       {"down",
        [](Random&, uint64_t i) { return Format("user%012d", 1000000 - i); }},
+      {"down to less",
+       [](Random&, uint64_t i) {
+         return std::string(100 - i / 211 % 100, 'a') +
+                Format("%08d", ~i % 211);
+       }},
       {"runs",
        [](Random& r, uint64_t i) {
          return Format("%08d/", r.Uniform(8)) + Format("%08d", i);
