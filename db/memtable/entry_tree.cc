@@ -16,7 +16,7 @@ inline uint32_t EntryTree::IndexFor(const SlotNode& node, const Slots& slots,
     const int side =
         nodes_.order().CompareUser(key.user_key.substr(0, node.prefix_size),
                                    {sample.data(), node.prefix_size});
-    // Without the prefix, a key is before all fences or after all of them.
+    // A key that lacks the prefix is before all fences or after all of them.
     if (side != 0) return side < 0 ? 0 : slots.count - 1;
   }
   // The first child has all keys before the fence of the second one.
@@ -128,8 +128,8 @@ void EntryTree::AddChild(Path& path, uint32_t level,
   if (halves.left != Arena::kNull) SetChild(path, level, halves.left);
 }
 
-// Replaces the child that the path takes from `path.inner[level]`. Above the
-// last of these nodes, it replaces the root.
+// Replaces the child that the path takes from `path.inner[level]`. If `level`
+// is `path.levels`, replaces the root.
 void EntryTree::SetChild(Path& path, uint32_t level, Arena::Ref child) {
   if (level == path.levels) {
     return root_.store(child, std::memory_order_release);

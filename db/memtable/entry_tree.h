@@ -3,9 +3,9 @@
 //
 // Splits: a full inner node is replaced by two new ones, as a full leaf is. The
 //   old node stays for the readers that are in it.
-// Edges: an inner node on an edge, the root for example, leaves out the prefix
-//   that the fences of its children share. If a new child changes that prefix,
-//   a copy replaces the node.
+// Edges: an inner node on an edge, the root for example, may leave out the
+//   prefix that the fences of its children share. If a new child changes that
+//   prefix, a copy replaces the node.
 // Parents: after a split, the right node first gets a new slot in the parent.
 //   Then the left node takes over the slot of the old node. A reader with an
 //   older copy of the order could find the left node there, and would miss the
@@ -53,8 +53,8 @@ class EntryTree {
   const SlotNode* FindLeaf(const InternalKeyView& key) const;
   const SlotNode* EdgeLeaf(bool last) const;
 
-  // Returns how many bytes Add will allocate in the arena, without padding. Add
-  // throws nothing if there is room for them. `path` is that of `entry`.
+  // Returns the most bytes that Add allocates in the arena, without padding.
+  // Add throws nothing if there is room for them. `path` is that of `entry`.
   size_t PrepareAdd(Arena::Ref entry, Path& path);
   // Learns that `split` has replaced the leaf of `path`. Requires: no other
   // leaf was split since the path was found.
@@ -75,8 +75,8 @@ class EntryTree {
                  uint32_t level) const;
 
   NodeStore& nodes_;
-  std::atomic<Arena::Ref>
-      root_;  // Release when it is set, acquire in searches.
+  // Release when it is set, acquire in searches.
+  std::atomic<Arena::Ref> root_;
 };
 
 }  // namespace lissom

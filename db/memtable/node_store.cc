@@ -3,6 +3,13 @@
 #include <new>
 
 namespace lissom {
+namespace {
+
+bool IsOnEdge(const SlotNode& node) {
+  return node.lower == Arena::kNull || node.Upper() == Arena::kNull;
+}
+
+}  // namespace
 
 uint64_t NodeStore::HeadOf(Arena::Ref entry, uint32_t prefix_size) const {
   if (entry == Arena::kNull || !order_.has_heads()) return 0;
@@ -46,8 +53,8 @@ NodeStore::Split NodeStore::SplitNode(const Place& place, const Item& added,
 
   // Where the tree grows at one end, the nodes that it leaves behind stay full.
   uint32_t left_count = kSlots / 2;
-  if (items.back().ref == added.ref && upper == Arena::kNull)
-    left_count = kSlots;
+  const bool added_last = items.back().ref == added.ref;
+  if (added_last && upper == Arena::kNull) left_count = kSlots;
   if (place.index == 0 && node.lower == Arena::kNull) left_count = 1;
   const std::span all(items);
   const auto left = all.first(left_count);
@@ -60,7 +67,8 @@ NodeStore::Split NodeStore::SplitNode(const Place& place, const Item& added,
   const uint32_t left_prefix = ChoosePrefix(node, node.lower, fence, left);
   // Keep the old node as the left one if possible. It is not possible if a
   // child was replaced, because readers cannot find the right half of that
-  // child yet. A node with an edge_sample is replaced, to save its check.
+  // child yet. A node with an edge_sample is replaced, so that searches need
+  // not check its prefix any more.
   if (left_count == kSlots && left_prefix == node.prefix_size &&
       replaced == Arena::kNull && node.edge_sample == Arena::kNull) {
     node.upper.store(fence, std::memory_order_release);
@@ -72,9 +80,7 @@ NodeStore::Split NodeStore::SplitNode(const Place& place, const Item& added,
 
 uint32_t NodeStore::PrefixWith(const Place& place, Arena::Ref added) const {
   const SlotNode& node = *place.node;
-  const bool on_edge =
-      node.lower == Arena::kNull || node.Upper() == Arena::kNull;
-  if (!on_edge || !order_.is_stock()) return node.prefix_size;
+  if (!IsOnEdge(node) || !order_.is_stock()) return node.prefix_size;
   const std::string_view key = EntryAt(added)->user_key();
   const auto shared_with = [&](uint32_t index) {
     const Arena::Ref fence = FenceOf(node, node.RefOf(place.slots.at[index]));
@@ -97,8 +103,8 @@ Arena::Ref NodeStore::CopyEdgeNode(const Place& place, const Item& added,
 }
 
 // Returns the prefix size for a half of `node`. A longer prefix than that of
-// `node` means that every key must be read again. So it is used only if some
-// heads are equal.
+// `node` means that every key must be read again. So the prefix stays, unless
+// some heads are equal or it is that of a node on an edge.
 uint32_t NodeStore::ChoosePrefix(const SlotNode& node, Arena::Ref lower,
                                  Arena::Ref upper,
                                  std::span<const Item> items) const {
@@ -107,7 +113,7 @@ uint32_t NodeStore::ChoosePrefix(const SlotNode& node, Arena::Ref lower,
   if (!order_.is_stock() || lower == Arena::kNull || upper == Arena::kNull) {
     return 0;
   }
-  // The new fences need not have a prefix that searches had to check.
+  // The prefix of a node on an edge may be too long for the fences of its half.
   bool choose = node.edge_sample != Arena::kNull;
   // The first head of an inner node decides nothing: no key is before it.
   for (size_t i = node.level > 0 ? 2 : 1; i < items.size() && !choose; ++i) {
@@ -145,7 +151,10 @@ bool NodeStore::CheckSlots(const SlotNode& node) const {
   const Slots slots = node.ReadSlots();
   const Arena::Ref sample =
       node.edge_sample != Arena::kNull ? node.edge_sample : node.Upper();
-  if (node.prefix_size > 0 && sample == Arena::kNull) return false;
+  if (node.prefix_size > 0 && node.edge_sample == Arena::kNull &&
+      IsOnEdge(node)) {
+    return false;
+  }
   Arena::Ref previous = Arena::kNull;
   for (uint32_t i = 0; i < slots.count; ++i) {
     const uint32_t slot = slots.at[i];

@@ -6,10 +6,9 @@
 // Idea: most of the time of a read goes into cache misses. So a node consists
 //   of a few adjacent cache lines, which are fetched together:
 //
-//     line 0     version, fences, prefix size, level, next, previous
-//     line 1     order A (32 bytes), order B (32 bytes)
-//     line 2-5   heads[32]
-//     line 6-7   refs[32]
+//     line 0     version, fences, prefix size, level, next, previous, edge
+//     sample line 1     order A (32 bytes), order B (32 bytes) line 2-5
+//     heads[32] line 6-7   refs[32]
 //
 // Changes: slots are filled from the first to the last. Only the *order*, a
 //   list of slot numbers, is sorted. The writer fills a free slot, writes the
@@ -28,7 +27,8 @@
 //   internal keys are compared in full.
 // Edges: a node on an edge of the tree lacks a fence, so any key may come to
 //   it. Such a leaf has no prefix. Such an inner node may have the prefix of
-//   the fences of its children. A search must first check that its key has it.
+//   the fences of its children. A search first checks that its key begins
+//   with this prefix.
 #ifndef LISSOM_DB_MEMTABLE_SLOT_NODE_H_
 #define LISSOM_DB_MEMTABLE_SLOT_NODE_H_
 
@@ -76,8 +76,8 @@ struct alignas(64) SlotNode {
   alignas(64) std::atomic<uint64_t> order[2][4];
 
   // A slot is written once, before it is in the order. Only the reference to a
-  // child changes later, when the child is split. Release when a reference is
-  // written, acquire in RefOf.
+  // child changes later, when the child is replaced. Release when a reference
+  // is written, acquire in RefOf.
   uint64_t heads[kSlots];
   std::atomic<Arena::Ref> refs[kSlots];
 
