@@ -63,6 +63,7 @@ std::string_view Value() {
 
 // The textbook: a tower of pointers an entry, in an arena, for one writer and
 // readers without locks.
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): of the arena.
 class ClassicSkipList {
  public:
   ClassicSkipList() : head_(NewNode({}, 0, {}, kMaxHeight)) {}

@@ -194,7 +194,7 @@ absl::Status DbImpl::InstallFamilies(const VersionEdit& edit,
   writes_->TakeSequence();
   versions_.RaiseLastSequence(writes_->last_sequence());
   LISSOM_SYNC_POINT("DbImpl:BeforeFamilies");
-  const absl::Status applied = Apply(edit);
+  absl::Status applied = Apply(edit);
   if (!applied.ok()) {
     Latch(applied);  // The edit may be in the manifest, completely or in part.
     return applied;

@@ -31,6 +31,8 @@
 
 namespace lissom {
 
+// The padding keeps what writers change out of the cache lines of readers.
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding)
 class Arena {
  public:
   using Ref = uint32_t;

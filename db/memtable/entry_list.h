@@ -44,6 +44,8 @@ namespace lissom {
 
 class Mutex;
 
+// The padding keeps what writers change out of the cache lines of readers.
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding)
 class EntryList {
  public:
   // `arena` must outlive the list. Throws std::bad_alloc.

@@ -154,7 +154,7 @@ bool FenceArray::Append(Arena::Ref leaf, Arena::Ref tower) {
   for (uint32_t level = 0; level < levels_; ++level) {
     const uint32_t slot = index >> (kGroupBits * level);
     if (slot << (kGroupBits * level) != index) break;
-    uint64_t* const group = heads_[level] + slot / kGroup * kGroup;
+    uint64_t* const group = heads_[level] + (slot - slot % kGroup);
     // No comparator is called here, which might throw: in an order that is not
     // built in, the leaf has this head already.
     group[slot % kGroup] =

@@ -60,7 +60,7 @@ class FenceArray {
   uint32_t SharedWith(uint32_t index, std::string_view user_key) const;
   // Returns the size of the prefix of a fence's group.
   uint32_t PrefixAt(uint32_t index) const {
-    return static_cast<uint32_t>(heads_[0][index / kGroup * kGroup]);
+    return static_cast<uint32_t>(heads_[0][index - index % kGroup]);
   }
 
   // Adds the lower fence of a leaf, which is after all others. False: there is

@@ -15,6 +15,8 @@
 
 namespace lissom {
 
+// The padding keeps what writers change out of the cache lines of readers.
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding)
 struct Memtable::Rep {
   Rep(const KeyOrder& o, std::shared_ptr<MemtableMemory> m,
       std::unique_ptr<Arena> a, MemtableRep r, size_t full)

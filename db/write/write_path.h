@@ -158,6 +158,8 @@ struct WriteRequest {
   size_t bytes() const { return batch.size() + large_value.size(); }
 };
 
+// The padding keeps what writers change out of the cache lines of readers.
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding)
 class WritePath {
  public:
   // Requires: `memtable` is empty. `log` is registered in the manifest, and its

@@ -8,6 +8,7 @@ namespace {
 
 TEST(TableAllocation, AWarmGetAllocatesNothing) {
   std::vector<TestEntry> entries;
+  entries.reserve(20'000);
   for (int i = 0; i < 20'000; ++i) {
     entries.push_back({InternalKey(absl::StrCat("user", 1'000'000 + i),
                                    PackTrailer(5, EntryKind::kPut)),
@@ -19,6 +20,7 @@ TEST(TableAllocation, AWarmGetAllocatesNothing) {
         {entries.begin(), entries.begin() + static_cast<ptrdiff_t>(count)});
     const auto reader = MustOpen(table);
     std::vector<std::string> keys;
+    keys.reserve(1000);
     for (int i = 0; i < 1000; ++i) {
       keys.push_back(absl::StrCat("user", 1'000'000 + i, i % 2 ? "x" : ""));
     }
@@ -44,6 +46,7 @@ TEST(TableAllocation, AWarmGetAllocatesNothing) {
 // Every scan makes new iterators, one for each table.
 TEST(TableAllocation, AWarmSeekAllocatesNothingButTheIterator) {
   std::vector<TestEntry> entries;
+  entries.reserve(20'000);
   for (int i = 0; i < 20'000; ++i) {
     entries.push_back({InternalKey(absl::StrCat("user", 1'000'000 + i),
                                    PackTrailer(5, EntryKind::kPut)),

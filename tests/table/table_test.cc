@@ -338,6 +338,7 @@ TEST(Table, IndexesOfLongKeysAreShort) {
 
 TEST(Table, OpensWithOneReadAndWithoutAHint) {
   std::vector<TestEntry> entries;
+  entries.reserve(100'000);
   for (int i = 0; i < 100'000; ++i) {
     entries.push_back({InternalKey(absl::StrCat(1'000'000 + i),
                                    PackTrailer(5, EntryKind::kPut)),
@@ -361,6 +362,7 @@ TEST(Table, OpensWithOneReadAndWithoutAHint) {
 
 TEST(Table, AbsentKeysCostNoBlockReadButForFilterErrors) {
   std::vector<TestEntry> entries;
+  entries.reserve(50'000);
   for (int i = 0; i < 50'000; ++i) {
     entries.push_back({InternalKey(absl::StrCat(1'000'000 + i),
                                    PackTrailer(5, EntryKind::kPut)),

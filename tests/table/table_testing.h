@@ -111,6 +111,7 @@ inline std::unique_ptr<TableReader> MustOpen(
 
 // LISSOM_SEED, or one from the system; printed, so that a run can be repeated.
 inline uint64_t TestSeed() {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread sets it.
   const char* given = std::getenv("LISSOM_SEED");
   const uint64_t seed =
       given != nullptr ? std::strtoull(given, nullptr, 10) : SystemSeed();

@@ -418,11 +418,11 @@ TEST_P(EntryListTest, FindsAnEntryWhoseLeafIsSplitDuringTheSearch) {
   for (int n = 0; n < 1000; n += 7) {
     Grove grove(BytewiseComparator(), GetParam());
     // In mixed order, so that the array on top lacks some of the leaves.
-    for (int i = 0; i < 1000; ++i) {
+    for (uint64_t i = 0; i < 1000; ++i) {
       grove.Insert(Format("%08d", i * 919 % 1000 * 100), 1);
     }
     int passes = n % 5;  // A search passes the point several times.
-    const std::string key = Format("%08d", n * 100);
+    const std::string key = Format("%08d", n * uint64_t{100});
     SyncPoints::Set("EntryTowers:LeafRead", [&] {
       if (passes-- > 0) return;
       SyncPoints::ClearAll();
