@@ -32,7 +32,8 @@ class EntryRun {
 
   // Call this before a cursor is lent for a run. If several runs in a row have
   // ended before their first step, for example because the sources take turns,
-  // it returns false for a while. So little time is lost.
+  // it returns false for a while. So little time is lost. In an order without
+  // heads it always returns false.
   bool Promising();
 
   // Begins a run at the current entry of `lent`. The first Next moves to the

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -104,6 +105,17 @@ TEST(EntryRun, IsNotTriedForAWhileAfterUselessOnes) {
   for (int move = 0; move < 1000; ++move) tried += run.Promising() ? 1 : 0;
   EXPECT_GT(tried, 10);
   EXPECT_LT(tried, 50);
+}
+
+TEST(EntryRun, IsNotTriedInAnOrderWithoutHeads) {
+  struct Headless final : Comparator {
+    int Compare(std::string_view a, std::string_view b) const override {
+      return a.compare(b);
+    }
+    std::string_view Name() const override { return "test.Headless"; }
+  };
+  const KeyOrder order(std::make_shared<Headless>());
+  EXPECT_FALSE(EntryRun(order).Promising());
 }
 
 }  // namespace
