@@ -4,6 +4,7 @@ lissom_library(table
     block_dictionary.cc
     block_fetcher.cc
     bloom_filter.cc
+    cache_filler.cc
     data_block.cc
     data_block_builder.cc
     data_block_cursor.cc
@@ -20,5 +21,6 @@ lissom_library(table
     lone_entry.cc
     properties.cc
     table_ends.cc
+    table_in_cache.cc
     table_verifier.cc
   DEPS lissom::util)

@@ -140,17 +140,12 @@ absl::Status BlockFetcher::OpenBlock(const BlockHandle& handle,
 }
 
 void BlockFetcher::Erase(const IndexBlock& index) const {
-  for (uint32_t i = 0; i < index.count(); ++i) {
-    source_.cache->Erase(DataKey(index.handle(i)));
-  }
-  source_.cache->Reclaim();
+  EraseDataBlocks(*source_.cache, key_, index);
 }
 
 void BlockFetcher::EraseAll(const IndexBlock& top) const {
   for (uint32_t i = 0; i < top.count(); ++i) {
-    const Ref<const CachedBlock> partition =
-        source_.cache->Erase(IndexKey(top.handle(i)));
-    if (partition) Erase(static_cast<const IndexBlock&>(*partition));
+    ErasePartition(*source_.cache, key_, top.handle(i));
   }
 }
 
@@ -244,8 +239,8 @@ absl::Status BlockFetcher::FinishData(const TableReadOptions& options,
   Ref<const DataBlock> result(std::move(load.data));
   // Only verified blocks enter the cache: later readers do not verify again.
   if (options.fill_cache && options.verify_checksums) {
-    result =
-        Downcast<DataBlock>(source_.cache->Insert(DataKey(handle), result));
+    result = Downcast<DataBlock>(
+        source_.cache->Insert(DataKey(key_, handle), result));
   }
   *block = std::move(result);
   return absl::OkStatus();
@@ -264,7 +259,7 @@ absl::Status BlockFetcher::FinishIndex(const TableReadOptions& options,
   Ref<const IndexBlock> result(std::move(fresh));
   if (options.fill_cache) {
     result = Downcast<IndexBlock>(source_.cache->Insert(
-        IndexKey(handle), result, BlockCache::Rank::kIndex));
+        IndexKey(key_, handle), result, BlockCache::Rank::kIndex));
   }
   *block = std::move(result);
   return absl::OkStatus();

@@ -24,6 +24,7 @@
 #include "table/format.h"
 #include "table/index_block.h"
 #include "table/internal_key.h"
+#include "table/table_in_cache.h"
 #include "table/table_reader.h"
 #include "util/block_cache.h"
 #include "util/compression.h"
@@ -179,18 +180,33 @@ class BlockFetcher {
     if (block != nullptr) {
       CachedBlock::FetchAhead(block);
     } else {
-      block = source_.cache->Find(DataKey(index.handle(i)), index.slots(), i);
+      block =
+          source_.cache->Find(DataKey(key_, index.handle(i)), index.slots(), i);
     }
     return static_cast<const DataBlock*>(block);
   }
   // The same for partition `i` of the top index, but it prefetches nothing:
   // some callers read only the filter.
   const IndexBlock* FindPartition(const IndexBlock& top, uint32_t i) const {
-    const CachedBlock* block = source_.cache->FindInSlot(top.slots(), i);
-    if (block == nullptr) {
-      block = source_.cache->Find(IndexKey(top.handle(i)), top.slots(), i);
-    }
-    return static_cast<const IndexBlock*>(block);
+    if (const IndexBlock* block = PartitionInSlot(top, i)) return block;
+    return static_cast<const IndexBlock*>(
+        source_.cache->Find(IndexKey(key_, top.handle(i)), top.slots(), i));
+  }
+  // The first step of FindPartition. Null: it may be in the cache anyway.
+  const IndexBlock* PartitionInSlot(const IndexBlock& top, uint32_t i) const {
+    return static_cast<const IndexBlock*>(
+        source_.cache->FindInSlot(top.slots(), i));
+  }
+
+  // Return the block if it is in the cache, otherwise null. This does not count
+  // as a use of it. Requires: the caller is inside an EpochGuard.
+  const DataBlock* PeekData(const BlockHandle& handle) const {
+    return static_cast<const DataBlock*>(
+        source_.cache->Peek(DataKey(key_, handle)));
+  }
+  const IndexBlock* PeekPartition(const BlockHandle& handle) const {
+    return static_cast<const IndexBlock*>(
+        source_.cache->Peek(IndexKey(key_, handle)));
   }
 
   // Call this before `index` is destroyed, if blocks were found through it.
@@ -237,15 +253,6 @@ class BlockFetcher {
     return Ref<const T>(static_cast<const T*>(block.get()));
   }
 
-  // Data blocks have even keys in the cache, and index blocks odd ones.
-  // Otherwise a malicious file could give both kinds the same key, and a reader
-  // would use a cached block of the wrong kind.
-  BlockKey DataKey(const BlockHandle& handle) const {
-    return {key_, handle.offset * 2};
-  }
-  BlockKey IndexKey(const BlockHandle& handle) const {
-    return {key_, handle.offset * 2 + 1};
-  }
   absl::Status LoadData(const IndexBlock& index, uint32_t i,
                         const TableReadOptions& options,
                         ReadaheadBuffer* readahead,

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "table/block_dictionary.h"
 #include "table/bloom_filter.h"
+#include "table/cache_filler.h"
 #include "table/data_block_builder.h"
 #include "table/format.h"
 #include "table/index_block.h"
@@ -320,8 +321,9 @@ absl::Status TableBuilderImpl::CutBlock(const InternalKeyView* next) {
 absl::Status TableBuilderImpl::PlaceBlock(std::string_view raw,
                                           const InternalKeyView& separator,
                                           bool is_last) {
-  IndexBlockAt(WriteBlock(raw, options_.compression.enabled()), separator,
-               is_last);
+  const BlockHandle handle = WriteBlock(raw, options_.compression.enabled());
+  if (options_.filler != nullptr) options_.filler->AddData(handle, raw);
+  IndexBlockAt(handle, separator, is_last);
   return out_.size() >= kWriteSize && !is_last ? WriteOut() : absl::OkStatus();
 }
 
@@ -534,7 +536,11 @@ absl::StatusOr<TableSummary> TableBuilderImpl::Finish(
   uint64_t tail_at = offset();
   IndexBlockBuilder top;
   for (const Partition& partition : partitions_) {
-    top.Add(partition.last.view(), WriteBlock(partition.bytes, false));
+    const BlockHandle handle = WriteBlock(partition.bytes, false);
+    top.Add(partition.last.view(), handle);
+    if (options_.filler == nullptr) continue;
+    options_.filler->AddPartition(handle, partition.bytes, options_.order,
+                                  properties_.filter);
   }
   if (partitions_.size() > 1) tail_at = offset();
   if (!dictionary_.empty()) {

@@ -26,6 +26,8 @@
 
 namespace lissom {
 
+class CacheFiller;
+
 struct TableBuilderOptions {
   KeyOrder order;
   FileId id;                 // Part of every checksum of the file.
@@ -42,6 +44,8 @@ struct TableBuilderOptions {
   // For the properties.
   uint32_t family = 0;
   std::string family_name = {};
+  // Gets the blocks, too. May be null. It must outlive the builder.
+  CacheFiller* filler = nullptr;
 };
 
 // What the manifest stores about a finished table.

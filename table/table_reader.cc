@@ -81,6 +81,7 @@ class TableReaderImpl final : public TableReader {
       fetcher_.EraseAll(*top_);
     }
   }
+  bool IsCachedAt(uint64_t offset) const override;
   const RangeDeletes& range_deletes() const override { return range_deletes_; }
   const TableProperties& properties() const override { return properties_; }
   size_t memory_bytes() const override {
@@ -300,6 +301,23 @@ absl::StatusOr<uint64_t> TableReaderImpl::ApproximateOffset(
   return static_cast<uint64_t>(static_cast<double>(offset) /
                                static_cast<double>(data_end) *
                                static_cast<double>(fetcher_.file_size()));
+}
+
+bool TableReaderImpl::IsCachedAt(uint64_t offset) const {
+  // Assumes that all partitions have the same size, and all their blocks, too.
+  double place =
+      static_cast<double>(offset) / static_cast<double>(fetcher_.file_size());
+  const auto choose = [&place](const IndexBlock& index) {
+    place *= index.count();
+    const uint32_t i =
+        std::min(static_cast<uint32_t>(place), index.count() - 1);
+    place -= i;
+    return index.handle(i);
+  };
+  const IndexBlock* partition = index_.single.get();
+  if (partition == nullptr) partition = fetcher_.PeekPartition(choose(*top_));
+  return partition != nullptr &&
+         fetcher_.PeekData(choose(*partition)) != nullptr;
 }
 
 // Checks that the search in the partition has found a block.

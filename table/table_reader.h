@@ -167,6 +167,11 @@ class TableReader {
   // they are evicted later.
   virtual void EraseBlocks() const = 0;
 
+  // Is the data block in the cache that is about at `offset` of the file? This
+  // does not count as a use of it. Requires: `offset` is in the file, and the
+  // caller is inside an EpochGuard.
+  virtual bool IsCachedAt(uint64_t offset) const = 0;
+
   // The range deletes of the table. Get and the iterators ignore them: the
   // caller knows which other tables they concern.
   virtual const RangeDeletes& range_deletes() const = 0;

@@ -264,33 +264,25 @@ class alignas(64) BlockCache::Shard {
       return there;
     }
     if (charge > capacity_) return nullptr;
-    LISSOM_DCHECK(block->key_ == Key());
-    const bool full = !owner_ || 2 * (count_ + 1) > owner_->slots();
-    if (full) Grow(retired);
-    if (!owner_) return nullptr;
     MakeRoom(charge, evicted);
-    block->key_ = key;
-    if (!owner_->Add(block, hash)) {
-      // Both buckets are full. The table grows if at least a quarter of it is
-      // used. In an emptier table this almost never happens, and the block is
-      // not kept.
-      if (4 * count_ > owner_->slots()) Grow(retired);
-      if (!owner_->Add(block, hash)) return nullptr;
-    }
-    block->AddRef();
-    ++count_;
-    const bool main = rank == Rank::kIndex || owner_->WentLately(hash);
-    block->uses_.store(rank == Rank::kIndex ? 1 : 0, std::memory_order_relaxed);
-    Push(block, main);
+    Add(key, hash, block, rank, retired);
     return nullptr;
   }
 
-  // Stores a pointer to `block` in the slot, if the block is still in the
-  // cache.
-  void Link(const CachedBlock* block, uint64_t hash,
-            const Ref<BlockSlots>& slots, uint32_t slot) {
+  bool InsertIfRoom(const Key& key, uint64_t hash, const CachedBlock* block,
+                    Rank rank, RetireList& retired) {
+    const size_t charge = block->charge() + kOverhead;
     MutexLock lock(mu_);
-    if (Find(block->key_, hash) != block) return;
+    return small_.bytes() + main_.bytes() + charge <= capacity_ &&
+           Find(key, hash) == nullptr && Add(key, hash, block, rank, retired);
+  }
+
+  // Stores a pointer to the block in the slot, if the block is in the cache.
+  void Link(const Key& key, uint64_t hash, const Ref<BlockSlots>& slots,
+            uint32_t slot) {
+    MutexLock lock(mu_);
+    const CachedBlock* const block = Find(key, hash);
+    if (block == nullptr) return;
     Unlink(block);
     block->home_ = slots;
     block->home_slot_ = slot;
@@ -317,6 +309,30 @@ class alignas(64) BlockCache::Shard {
   }
 
  private:
+  // Returns false if the hash table has no place for the block. Requires: the
+  // shard has room for it, and has no block for the key.
+  bool Add(const Key& key, uint64_t hash, const CachedBlock* block, Rank rank,
+           RetireList& retired) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    LISSOM_DCHECK(block->key_ == Key());
+    const bool full = !owner_ || 2 * (count_ + 1) > owner_->slots();
+    if (full) Grow(retired);
+    if (!owner_) return false;
+    block->key_ = key;
+    if (!owner_->Add(block, hash)) {
+      // Both buckets are full. The table grows if at least a quarter of it is
+      // used. In an emptier table this almost never happens, and the block is
+      // not kept.
+      if (4 * count_ > owner_->slots()) Grow(retired);
+      if (!owner_->Add(block, hash)) return false;
+    }
+    block->AddRef();
+    ++count_;
+    const bool main = rank == Rank::kIndex || owner_->WentLately(hash);
+    block->uses_.store(rank == Rank::kIndex ? 1 : 0, std::memory_order_relaxed);
+    Push(block, main);
+    return true;
+  }
+
   // Doubles the table. If there is no memory, the table stays as it is.
   void Grow(RetireList& retired) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     constexpr size_t kFirstBuckets = 16;
@@ -424,19 +440,38 @@ void BlockCache::Release(size_t bytes) {
   SetRoom();
 }
 
+size_t BlockCache::Room() const {
+  const size_t reserved = reserved_.load(std::memory_order_relaxed) +
+                          lent_.load(std::memory_order_relaxed);
+  const size_t least = capacity_ / 8;
+  return capacity_ - std::min(reserved, capacity_ - least);
+}
+
 // If two threads call this at the same time, a shard may keep the room of the
 // earlier call until the next one. The error is only what was reserved between
 // the two calls.
 void BlockCache::SetRoom() {
-  const size_t reserved = reserved_.load(std::memory_order_relaxed) +
-                          lent_.load(std::memory_order_relaxed);
-  const size_t least = capacity_ / 8;
-  const size_t room = capacity_ - std::min(reserved, capacity_ - least);
+  const size_t room = Room();
   for (size_t i = 0; i < shard_count_; ++i) {
     const CachedBlock* evicted = nullptr;
     shards_[i].SetCapacity(room / shard_count_, &evicted);
     RetireEvicted(evicted);
   }
+  KeepEmptyMemory();
+}
+
+// Each compaction of cached tables frees about as many blocks as the next one
+// caches. New memory would have to be cleared by the system, which takes longer
+// than filling it. So free room of the cache may keep its memory.
+void BlockCache::KeepEmptyMemory() {
+  const size_t room = Room();
+  const size_t used = std::min(usage(), room);
+  memory_->KeepEmpty(std::min(used, room - used) / 2);
+}
+
+void BlockCache::Reclaim() {
+  KeepEmptyMemory();
+  retired_.Reclaim();
 }
 
 BlockCache::~BlockCache() = default;
@@ -462,11 +497,27 @@ const CachedBlock* BlockCache::Find(const Key& key,
   const CachedBlock* block = FindInSlot(slots, slot);
   if (block != nullptr) return block;
   block = Find(key);
-  if (block != nullptr) {
-    const uint64_t hash = HashOf(key);
-    ShardOf(hash).Link(block, hash, slots, slot);
-  }
+  if (block != nullptr) Link(key, slots, slot);
   return block;
+}
+
+const CachedBlock* BlockCache::Peek(const Key& key) const {
+  const uint64_t hash = HashOf(key);
+  return ShardOf(hash).Find(key, hash);
+}
+
+void BlockCache::Link(const Key& key, const Ref<BlockSlots>& slots,
+                      uint32_t slot) {
+  if (!slots || !direct_) return;
+  const uint64_t hash = HashOf(key);
+  ShardOf(hash).Link(key, hash, slots, slot);
+}
+
+bool BlockCache::InsertIfRoom(const Key& key, const CachedBlock& block,
+                              Rank rank) {
+  const uint64_t hash = HashOf(key);
+  return !TooMuchWaits() &&
+         ShardOf(hash).InsertIfRoom(key, hash, &block, rank, retired_);
 }
 
 Ref<const CachedBlock> BlockCache::Insert(const Key& key,

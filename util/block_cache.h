@@ -67,7 +67,9 @@ class BlockSlots final : public RefCounted {
   size_t charge() const { return kObjectSize + count_ * sizeof(Slot); }
   // Prefetch a slot, the block that it points to, or only the first members of
   // that block, into the processor's caches.
-  void FetchAhead(size_t slot) const { PrefetchLine(&at(slot)); }
+  void FetchAhead(size_t slot) const {
+    PrefetchLine(this, kObjectSize + slot * sizeof(Slot));
+  }
   void FetchBlock(size_t slot) const;
   void FetchMembers(size_t slot) const;
   // The address of the block, or null. It is only for prefetches: the block may
@@ -165,7 +167,10 @@ class BlockCache final {
     const CachedBlock* block = slots->at(slot).load(std::memory_order_acquire);
     return block == nullptr ? nullptr : Hit(block);
   }
-  // The same, but needs no EpochGuard, because it returns a Ref.
+  // Like Find(key), but it counts neither a hit nor a miss, and does not keep
+  // the block in the cache any longer.
+  const CachedBlock* Peek(const Key& key) const;
+  // Like Find(key), but needs no EpochGuard, because it returns a Ref.
   Ref<const CachedBlock> Lookup(const Key& key) {
     EpochGuard guard;
     return Ref<const CachedBlock>(Find(key));
@@ -178,6 +183,15 @@ class BlockCache final {
   Ref<const CachedBlock> Insert(const Key& key, Ref<const CachedBlock> block,
                                 Rank rank = Rank::kData);
 
+  // Adds `block` only if no other block has to be evicted for it. Returns
+  // whether it was added. Requires: as for Insert.
+  bool InsertIfRoom(const Key& key, const CachedBlock& block,
+                    Rank rank = Rank::kData);
+
+  // Stores a pointer to the block in its slot, if the block is in the cache.
+  // The first hit would do the same. `slots` may be null.
+  void Link(const Key& key, const Ref<BlockSlots>& slots, uint32_t slot);
+
   // Removes a block that will not be read again. Returns it, or null if it was
   // not in the cache. Reclaim frees the memory: call it after the last Erase.
   Ref<const CachedBlock> Erase(const Key& key);
@@ -189,7 +203,7 @@ class BlockCache final {
 
   // Frees evicted and erased blocks that no reader uses any more. Insert also
   // does this from time to time.
-  void Reclaim() { retired_.Reclaim(); }
+  void Reclaim();
 
   uint64_t NewFileKey();  // 1, 2, 3, ...
 
@@ -238,7 +252,9 @@ class BlockCache final {
   static constexpr size_t kMinShardBytes = size_t{8} << 20;
 
   Shard& ShardOf(uint64_t hash) const;
+  size_t Room() const;  // For blocks: the capacity without what is reserved.
   void SetRoom();
+  void KeepEmptyMemory();
   const CachedBlock* Hit(const CachedBlock* block) {
     counters_.Add(kHits);
     const uint8_t uses = block->uses_.load(std::memory_order_relaxed);

@@ -170,18 +170,41 @@ BlockMemory::Slab* BlockMemory::TakeSlab() {
   return ::new (memory) Slab;
 }
 
+size_t BlockMemory::MaxEmpty() const {
+  return std::max(allowed_empty_.load(std::memory_order_relaxed),
+                  std::clamp<size_t>(mapped_bytes() / kSlabBytes / 64,
+                                     kLeastEmpty, kMostEmpty));
+}
+
+void BlockMemory::KeepEmpty(size_t bytes) {
+  const size_t slabs = bytes / kSlabBytes;
+  if (allowed_empty_.exchange(slabs, std::memory_order_relaxed) <= slabs)
+    return;
+  while (Lock(empty_mu_)) {
+    Slab* const slab = empty_count_ > MaxEmpty() ? empty_ : nullptr;
+    if (slab != nullptr) {
+      empty_ = slab->next;
+      --empty_count_;
+    }
+    empty_mu_.Unlock();
+    if (slab == nullptr) return;
+    Unmap(slab);
+  }
+}
+
 void BlockMemory::GiveBack(Slab* slab) {
   if (!Lock(empty_mu_)) return;
-  const bool keep =
-      empty_count_ < std::clamp<size_t>(mapped_bytes() / kSlabBytes / 64,
-                                        kLeastEmpty, kMostEmpty);
+  const bool keep = empty_count_ < MaxEmpty();
   if (keep) {
     slab->next = empty_;
     empty_ = slab;
     ++empty_count_;
   }
   empty_mu_.Unlock();
-  if (keep) return;
+  if (!keep) Unmap(slab);
+}
+
+void BlockMemory::Unmap(Slab* slab) {
   munmap(slab, kSlabBytes);
   slabs_.fetch_sub(1, std::memory_order_relaxed);
 }
@@ -204,6 +227,7 @@ void* BlockMemory::MapLarge(size_t bytes) {
 void* BlockMemory::Allocate(size_t bytes) {
   if (!kActive) return nullptr;
   if (bytes > kMaxBytes) {
+    KeepEmpty(0);
     return bytes >= kLargeBytes ? MapLarge(bytes) : nullptr;
   }
   const size_t which = ClassOf(bytes);

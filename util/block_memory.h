@@ -20,8 +20,7 @@
 // Invariant: a slab that contains an object holds a reference to the
 //   BlockMemory, so objects may outlive their cache.
 // Threads: thread-safe. While it holds one of its locks, it waits for no lock
-// of
-//   another object. It may start the thread of PagesAhead.
+//   of another object. It may start the thread of PagesAhead.
 #ifndef LISSOM_UTIL_BLOCK_MEMORY_H_
 #define LISSOM_UTIL_BLOCK_MEMORY_H_
 
@@ -65,6 +64,11 @@ class BlockMemory final : public RefCounted {
   // Requires: Allocate returned `object`.
   static void Free(void* object);
 
+  // A few empty slabs are always kept for later objects. This allows `bytes` of
+  // them, and gives the others back to the system. The allowance ends when an
+  // object is too large for a slab, because that one cannot use them.
+  void KeepEmpty(size_t bytes);
+
   // Should an object of `bytes` bytes be in a slab? False if it is too large,
   // or so small that it would waste memory even in the smallest class.
   static bool Suits(size_t bytes);
@@ -87,12 +91,15 @@ class BlockMemory final : public RefCounted {
   void FreeFrom(Slab* slab, void* object);
   Slab* TakeSlab() ABSL_LOCKS_EXCLUDED(empty_mu_);
   void GiveBack(Slab* slab) ABSL_LOCKS_EXCLUDED(empty_mu_);
+  size_t MaxEmpty() const;
+  void Unmap(Slab* slab);
 
   const OpenMark mark_;
   const size_t most_bytes_;
   const std::unique_ptr<Class[]> classes_;
   std::atomic<size_t> slabs_{0};
-  Mutex empty_mu_;  // Taken after Class::mu.
+  std::atomic<size_t> allowed_empty_{0};  // Slabs. Relaxed: only a limit.
+  Mutex empty_mu_;                        // Taken after Class::mu.
   Slab* empty_ ABSL_GUARDED_BY(empty_mu_) = nullptr;
   size_t empty_count_ ABSL_GUARDED_BY(empty_mu_) = 0;
   std::unique_ptr<PagesAhead> pages_ahead_ = std::make_unique<PagesAhead>();

@@ -12,6 +12,7 @@
 #include "db/compaction/part_runner.h"
 #include "db/compaction/plan_maker.h"
 #include "db/compaction/plan_parts.h"
+#include "db/output/cache_use.h"
 #include "db/output/deeper_levels.h"
 #include "db/version/level_iterator.h"
 #include "table/merging_iterator.h"
@@ -135,6 +136,7 @@ OutputOptions OutputOptionsOf(const CompactionInput& input) {
   options.grandparents = plan.grandparents;
   options.creation_time = OldestCreationTime(plan);
   options.version = plan.version;
+  options.fill_cache = IsMuchCached({plan.inputs, plan.overlapping});
   // In level 0 the number of tables counts, so one table is better than
   // several. Small tables must also be merged into one table. Otherwise the
   // result could be divided and merged again forever: while a table is written,

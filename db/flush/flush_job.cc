@@ -3,6 +3,7 @@
 #include <limits>
 #include <memory>
 
+#include "db/output/cache_use.h"
 #include "table/merging_iterator.h"
 #include "util/status_macros.h"
 
@@ -29,6 +30,7 @@ absl::StatusOr<FlushResult> RunFlush(const OutputDeps& deps,
   options.target_bytes = std::numeric_limits<uint64_t>::max();
   options.max_range_bytes = input.max_range_bytes;
   options.priority = IoContext::Priority::kFlush;
+  options.fill_cache = input.version != nullptr && IsMuchCached(*input.version);
   if (!range_deletes.empty()) {
     options.range_deletes = std::make_shared<const RangeDeletes>(
         RangeDeletes::Build(deps.source.order, range_deletes, input.snapshots));

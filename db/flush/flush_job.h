@@ -42,7 +42,8 @@ struct FlushInput {
   // The sequences of the snapshots, ascending. The last element is the sequence
   // of reads without a snapshot.
   std::vector<SequenceNumber> snapshots;
-  // The tables so far, which range deletes may hide. May be null.
+  // The tables so far. Range deletes may hide them, and if they are cached, the
+  // new table is cached, too. May be null.
   std::shared_ptr<const Version> version = nullptr;
   // When the range deletes of a table need this much memory, another table
   // begins (FlushResult::more_tables). By default there is only one table, and

@@ -5,6 +5,6 @@ lissom_library(output
     entry_filter.cc
     operand_writer.cc
     table_output.cc
-  COLD covers.cc limited_file.cc
+  COLD cache_use.cc covers.cc limited_file.cc
   DEPS
     lissom::history lissom::tables lissom::version lissom::table lissom::filename lissom::util)

@@ -8,6 +8,7 @@
 #include "db/history/visibility.h"
 #include "db/output/covers.h"
 #include "db/output/operand_writer.h"
+#include "table/cache_filler.h"
 #include "util/check.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
@@ -153,6 +154,9 @@ absl::Status TableOutput::StartTable() {
     smallest_limit = EndLimit{.user_key = tables_.back().largest.user_key,
                               .inclusive = tables_.back().largest_exclusive};
   }
+  if (options_.fill_cache) {
+    filler_ = std::make_shared<CacheFiller>(deps_.source.cache);
+  }
   builder_ = deps_.new_builder({.order = deps_.source.order,
                                 .id = id_,
                                 .block_size = options_.block_size,
@@ -161,7 +165,8 @@ absl::Status TableOutput::StartTable() {
                                 .io = io,
                                 .smallest_limit = smallest_limit,
                                 .family = deps_.source.family,
-                                .family_name = deps_.source.family_name},
+                                .family_name = deps_.source.family_name,
+                                .filler = filler_.get()},
                                std::move(path), std::move(file));
   grandparent_bytes_ = 0;
   return absl::OkStatus();
@@ -207,6 +212,7 @@ absl::Status TableOutput::FinishTable(
   tables_.back().creation_time = CreationTime();
   tables_.back().family = deps_.source.family;
   tables_.back().covers = std::move(covers);
+  tables_.back().filled.filler = std::move(filler_);
   return absl::OkStatus();
 }
 

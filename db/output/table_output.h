@@ -93,6 +93,8 @@ struct OutputOptions {
   // the entries are new, and the creation time is the present time.
   uint64_t creation_time = 0;
   const MergeOperator* merge_operator = nullptr;  // Outlives the output.
+  // Put the new blocks into the block cache, too (cache_use.h).
+  bool fill_cache = false;
 };
 
 // Returns the options for tables of `level`.
@@ -168,6 +170,7 @@ class TableOutput {
 
   const OutputDeps& deps_;
   const OutputOptions options_;
+  std::shared_ptr<CacheFiller> filler_;    // For builder_, with fill_cache.
   std::unique_ptr<TableBuilder> builder_;  // Of the current table, or null.
   std::vector<uint64_t> numbers_;  // Of all files; the last is the current one.
   FileId id_;                      // Of the current table.

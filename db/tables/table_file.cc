@@ -4,6 +4,7 @@
 
 #include "db/filename.h"
 #include "lissom/status.h"
+#include "table/cache_filler.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 
@@ -34,14 +35,21 @@ std::shared_ptr<BlockCache> CacheOf(const TableSource* source) {
   return source == nullptr ? nullptr : source->cache;
 }
 
+uint64_t CacheKeyOf(const TableSource* source, const CacheFiller* filler) {
+  if (filler != nullptr) return filler->cache_key();
+  const std::shared_ptr<BlockCache> cache = CacheOf(source);
+  return cache == nullptr ? 0 : cache->NewFileKey();
+}
+
 }  // namespace
 
 TableFile::TableFile(std::shared_ptr<const TableSource> source,
                      TableMetadata metadata)
     : source_(std::move(source)),
+      filler_(std::move(metadata.filled.filler)),
+      cache_key_(CacheKeyOf(source_.get(), filler_.get())),
       metadata_(std::move(metadata)),
-      share_(CacheOf(source_.get()), MetadataBytes(metadata_)),
-      cache_key_(share_.cache() == nullptr ? 0 : share_.cache()->NewFileKey()) {
+      share_(CacheOf(source_.get()), MetadataBytes(metadata_)) {
   if (source_ != nullptr) source_->open_tables->AddMetadata(share_.bytes());
 }
 

@@ -21,6 +21,8 @@
 
 namespace lissom {
 
+class CacheFiller;
+
 // Keys under range deletes of a table that hide whole older tables. Such tables
 // are removed without being read (db/compaction/hidden_tables.h).
 struct Cover {
@@ -33,6 +35,16 @@ struct Cover {
 };
 
 inline constexpr uint64_t kHiddenByRangeDelete = 1000;
+
+// The blocks of a new table that were put into the cache while it was written.
+// The TableFile takes them over. They are not in the manifest, so they do not
+// count when tables are compared.
+struct FilledBlocks {
+  std::shared_ptr<const CacheFiller> filler = nullptr;  // Null: there are none.
+  friend bool operator==(const FilledBlocks&, const FilledBlocks&) {
+    return true;
+  }
+};
 
 struct TableMetadata {
   uint64_t number = 0;
@@ -62,6 +74,7 @@ struct TableMetadata {
   std::vector<uint64_t> blob_files;  // Reserved.
   uint32_t family = 0;               // The id of its column family.
   std::vector<Cover> covers;         // Only guides compactions.
+  FilledBlocks filled = {};
   friend bool operator==(const TableMetadata&, const TableMetadata&) = default;
 
   // For choosing compactions: how many entries the table probably hides in
@@ -130,9 +143,13 @@ class TableFile {
   // Takes no lock. Requires: the caller is inside an EpochGuard, and uses the
   // reader only there.
   const TableReader* Borrow() const {
-    const TableReader* reader = place_.reader.load(std::memory_order_acquire);
+    const TableReader* reader = Peek();
     if (reader != nullptr) place_.Touch();
     return reader;
+  }
+  // Like Borrow, but this is no use that keeps the table open any longer.
+  const TableReader* Peek() const {
+    return place_.reader.load(std::memory_order_acquire);
   }
 
   // Opens the table if it is not open, and keeps it open as long as the pin
@@ -162,12 +179,13 @@ class TableFile {
   TablePin PinOpen() const;
 
   const std::shared_ptr<const TableSource> source_;
-  const TableMetadata metadata_;
-  // Reserves the memory for the metadata in the block cache.
-  const CacheReservation share_;
+  const std::shared_ptr<const CacheFiller> filler_;  // May be null.
   // The key stays the same when the table is closed and opened again, so its
   // blocks in the cache stay usable.
   const uint64_t cache_key_;
+  const TableMetadata metadata_;
+  // Reserves the memory for the metadata in the block cache.
+  const CacheReservation share_;
   mutable Mutex mu_;  // Serialises opening. Taken before OpenTables::mu_.
   mutable TablePlace place_;
   // Relaxed: it is only used to choose compactions.

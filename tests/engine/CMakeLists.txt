@@ -1,5 +1,6 @@
 # Tests of whole databases, through the public API.
 lissom_test(allocation_test DEPS lissom::db)
+lissom_test(cached_output_test DEPS lissom::db)
 lissom_test(checkpoint_test DEPS lissom::db)
 lissom_test(column_families_sharing_test DEPS lissom::db TIMEOUT 900)
 lissom_test(column_families_test DEPS lissom::db TIMEOUT 900)

@@ -70,6 +70,27 @@ TEST(BlockCache, HandsBackWhatDoesNotFit) {
   EXPECT_TRUE(cache.Lookup({1, 0}));  // And pushed nothing out.
 }
 
+TEST(BlockCache, InsertIfRoomEvictsNothing) {
+  BlockCache cache(1000);
+  EXPECT_TRUE(cache.InsertIfRoom({1, 0}, *Block({1, 0}, 600)));
+  EXPECT_FALSE(cache.InsertIfRoom({1, 0}, *Block({1, 0}, 100))) << "is there";
+  EXPECT_FALSE(cache.InsertIfRoom({1, 1}, *Block({1, 1}, 401)));
+  EXPECT_TRUE(cache.InsertIfRoom({1, 1}, *Block({1, 1}, 400)));
+  EXPECT_EQ(cache.usage(), 1000u);
+  EXPECT_EQ(cache.counters().evictions, 0u);
+}
+
+TEST(BlockCache, APeekIsNoUse) {
+  BlockCache cache(1000);
+  cache.Insert({1, 0}, Block({1, 0}, 500));
+  cache.Insert({1, 1}, Block({1, 1}, 500));
+  const EpochGuard guard;
+  EXPECT_NE(cache.Peek({1, 0}), nullptr);
+  cache.Insert({1, 2}, Block({1, 2}, 500));
+  EXPECT_EQ(cache.Peek({1, 0}), nullptr);
+  EXPECT_EQ(cache.counters().hits + cache.counters().misses, 0u);
+}
+
 TEST(BlockCache, KeepsNothingWithoutCapacity) {
   BlockCache cache(0);
   EXPECT_TRUE(cache.Insert({1, 0}, Block({1, 0}, kOverhead)));

@@ -216,6 +216,24 @@ TEST_F(BlockMemoryTest, ThreadsShareOneMemory) {
   EXPECT_LE(memory_->mapped_bytes(), size_t{1} << 20);
 }
 
+TEST_F(BlockMemoryTest, KeepsAsManyEmptySlabsAsItMay) {
+  constexpr size_t kSlab = BlockMemory::kSlabBytes;
+  const auto fill_and_free = [this] {
+    std::vector<Object> objects;
+    while (objects.size() < 160) objects.push_back(Allocate(60'000, 'x'));
+    for (const Object& object : objects) BlockMemory::Free(object.at);
+  };
+  memory_->KeepEmpty(20 * kSlab);
+  fill_and_free();
+  EXPECT_EQ(memory_->mapped_bytes(), 20 * kSlab);
+  memory_->KeepEmpty(10 * kSlab);
+  EXPECT_EQ(memory_->mapped_bytes(), 10 * kSlab);
+  EXPECT_EQ(memory_->Allocate(BlockMemory::kMaxBytes + 1), nullptr);
+  EXPECT_LE(memory_->mapped_bytes(), 4 * kSlab) << "malloc needs the memory";
+  fill_and_free();
+  EXPECT_LE(memory_->mapped_bytes(), 4 * kSlab);
+}
+
 // Past a certain size slabs come from memory that was made ready.
 TEST_F(BlockMemoryTest, ALargeMemoryKeepsEveryByteToo) {
   constexpr size_t kSize = 60'000;
