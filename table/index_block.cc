@@ -56,7 +56,10 @@ Flaw IndexBlock::Parse(std::string_view bytes, const KeyOrder& order,
     }
   }
   if (Flaw flaw = ParseEntries(header, limit)) return flaw;
-  if (heads_ != nullptr) MakeHeads(order);
+  if (heads_ != nullptr) {
+    MakeHeads(order);
+    MakeTies(order);
+  }
   // If there is no memory for the slots, the index works without them.
   slots_ = BlockSlots::Create(count_);
   return {};
@@ -136,11 +139,13 @@ Flaw IndexBlock::ParseEntries(const Header& header, uint64_t limit) {
   return {};
 }
 
-std::string_view IndexBlock::CommonPrefix(const KeyOrder& order) const {
-  const std::string_view first = separator(0).user_key;
+// Returns the prefix that the separators [begin, end) share.
+std::string_view IndexBlock::CommonPrefix(const KeyOrder& order, uint32_t begin,
+                                          uint32_t end) const {
+  const std::string_view first = separator(begin).user_key;
   size_t prefix_size = first.size();
   // In the built-in orders all keys share what the first and last key share.
-  for (uint32_t i = order.is_stock() ? count_ - 1 : 0; i < count_; ++i) {
+  for (uint32_t i = order.is_stock() ? end - 1 : begin; i < end; ++i) {
     const std::string_view key = separator(i).user_key;
     size_t same = 0;
     const size_t most = std::min(prefix_size, key.size());
@@ -151,7 +156,7 @@ std::string_view IndexBlock::CommonPrefix(const KeyOrder& order) const {
 }
 
 void IndexBlock::MakeHeads(const KeyOrder& order) {
-  prefix_.assign(CommonPrefix(order));
+  prefix_.assign(CommonPrefix(order, 0, count_));
   uint32_t i = 0;
   for (; i < count_; ++i) {
     const std::string_view key = separator(i).user_key;
@@ -165,34 +170,58 @@ void IndexBlock::MakeHeads(const KeyOrder& order) {
   }
 }
 
-IndexBlock::Search IndexBlock::BeginFind(const InternalKeyView& target,
-                                         const KeyOrder& order) const {
-  // Heads can be compared only if the target has the common prefix, too.
-  if (heads_ == nullptr || !HasPrefix(target.user_key, prefix_)) {
-    return {.head = 0, .begin = 0, .by_head = false};
+// If three or more separators have the same head, they get second heads.
+void IndexBlock::MakeTies(const KeyOrder& order) {
+  constexpr uint32_t kMinRun = 3;
+  for (uint32_t begin = 0, end = 0; begin < count_; begin = end) {
+    while (end < count_ && heads_[end] == heads_[begin]) ++end;
+    if (end - begin < kMinRun) continue;
+    if (ties_.empty()) ties_.resize(count_);
+    const size_t shared = CommonPrefix(order, begin, end).size();
+    for (uint32_t i = begin; i < end; ++i) {
+      // A key can be without the prefix only if the block is out of order.
+      const std::string_view key = separator(i).user_key;
+      ties_[i] = {.head = order.Head(key.substr(std::min(shared, key.size()))),
+                  .end = end,
+                  .prefix_size = static_cast<uint32_t>(shared)};
+    }
   }
-  const uint64_t head = order.Head(target.user_key.substr(prefix_.size()));
-  const auto group =
-      static_cast<uint32_t>(CountLess(group_ends_, kMaxGroups, head));
-  const uint32_t begin = group * group_size_;
-  PrefetchLine(&heads_[begin]);
-  if (slots_) slots_->FetchAhead(begin);
-  return {.head = head, .begin = begin, .by_head = true};
 }
 
-uint32_t IndexBlock::EndFind(const Search& search,
-                             const InternalKeyView& target,
-                             const KeyOrder& order) const {
-  uint32_t low = 0;
-  uint32_t high = count_;
-  if (search.by_head) {
-    const uint64_t* group = heads_ + search.begin;
-    low = search.begin +
-          static_cast<uint32_t>(CountLess(group, group_size_, search.head));
-    if (low == count_ || heads_[low] != search.head) return low;
-    high = static_cast<uint32_t>(
-        std::upper_bound(heads_ + low, heads_ + count_, search.head) - heads_);
+// A binary search of whole keys would wait for memory at each step.
+void IndexBlock::FetchSeparators() const {
+  constexpr size_t kMaxBytes = 2048;
+  const char* const begin = reinterpret_cast<const char*>(key_at_);
+  const char* const end = room_.front().bytes + room_.size() * sizeof(Line);
+  PrefetchLines(begin, std::min(static_cast<size_t>(end - begin), kMaxBytes));
+}
+
+uint32_t IndexBlock::FindAmongEqualHeads(uint32_t low,
+                                         const InternalKeyView& target,
+                                         const KeyOrder& order) const {
+  if (ties_.empty() || ties_[low].end == 0) {
+    uint32_t high = low + 1;
+    while (high < count_ && heads_[high] == heads_[low]) ++high;
+    return FindByKeys(low, high, target, order);
   }
+  uint32_t high = ties_[low].end;
+  const std::string_view prefix =
+      separator(low).user_key.substr(0, ties_[low].prefix_size);
+  if (HasPrefix(target.user_key, prefix)) {
+    const uint64_t head = order.Head(target.user_key.substr(prefix.size()));
+    // No branches, which would be predicted wrongly half of the time.
+    for (uint32_t count = high - low; count > 0; count /= 2) {
+      low +=
+          -uint32_t{ties_[low + count / 2].head < head} & (count - count / 2);
+    }
+    if (low == high || ties_[low].head != head) return low;
+  }
+  return FindByKeys(low, high, target, order);
+}
+
+uint32_t IndexBlock::FindByKeys(uint32_t low, uint32_t high,
+                                const InternalKeyView& target,
+                                const KeyOrder& order) const {
   while (low < high) {
     const uint32_t middle = low + (high - low) / 2;
     if (order.Compare(separator(middle), target) < 0) {
@@ -204,15 +233,9 @@ uint32_t IndexBlock::EndFind(const Search& search,
   return low;
 }
 
-// Flatten: a Get calls this for each table, so both steps are inline here.
-[[gnu::flatten]] uint32_t IndexBlock::Find(const InternalKeyView& target,
-                                           const KeyOrder& order) const {
-  return EndFind(BeginFind(target, order), target, order);
-}
-
 size_t IndexBlock::charge() const {
   const size_t room = room_.capacity() * sizeof(Line);
-  return sizeof(*this) + prefix_.capacity() +
+  return sizeof(*this) + prefix_.capacity() + ties_.capacity() * sizeof(Tie) +
          (BlockMemory::Suits(room) ? BlockMemory::TakenBy(room) : room) +
          (slots_ ? slots_->charge() : 0);
 }

@@ -28,10 +28,14 @@
 // long as a group is one cache line (192 blocks): for the object and for one
 // group. A binary search of all heads would wait up to five times.
 //
+// Keys such as URLs have several parts, and many separators may have the same
+// head. These have second heads, which are taken after their own common prefix.
+//
 // Threads: immutable after Parse, thread-safe.
 #ifndef LISSOM_TABLE_INDEX_BLOCK_H_
 #define LISSOM_TABLE_INDEX_BLOCK_H_
 
+#include <algorithm>
 #include <bit>
 #include <cstddef>
 #include <cstdint>
@@ -45,6 +49,8 @@
 #include "table/internal_key.h"
 #include "util/block_cache.h"
 #include "util/block_memory.h"
+#include "util/prefetch.h"
+#include "util/search.h"
 
 namespace lissom {
 
@@ -91,7 +97,11 @@ class IndexBlock final : public CachedBlock {
 
   // Returns the first block that may contain an entry not before `target`, or
   // count() if there is none. Requires: `order` is the same as in Parse.
-  uint32_t Find(const InternalKeyView& target, const KeyOrder& order) const;
+  // It prefetches nothing, so it is for an index that is read often.
+  [[gnu::always_inline]] uint32_t Find(const InternalKeyView& target,
+                                       const KeyOrder& order) const {
+    return EndFind(FindGroup(target, order), target, order);
+  }
 
   // The two steps of Find. The first one prefetches what the second one reads,
   // and the slots of the blocks that may be the result. Do other work between
@@ -139,6 +149,12 @@ class IndexBlock final : public CachedBlock {
     size_t frame() const { return has_trailers ? 3 + sizeof(uint64_t) : 3; }
     size_t max_key_bytes() const { return entries.size() - count * frame(); }
   };
+  // For a separator in a run of separators that have the same head.
+  struct Tie {
+    uint64_t head = 0;         // The second head.
+    uint32_t end = 0;          // Of the run. 0: there are no second heads.
+    uint32_t prefix_size = 0;  // What all separators of the run share.
+  };
   struct alignas(kBloomLineSize) Line {
     Line() {}  // With "= default" a vector would zero the bytes.
     char bytes[kBloomLineSize];
@@ -155,7 +171,19 @@ class IndexBlock final : public CachedBlock {
   void MakeRoom(const Header& header, bool has_heads);
   Flaw ParseEntries(const Header& header, uint64_t limit);
   void MakeHeads(const KeyOrder& order);
-  std::string_view CommonPrefix(const KeyOrder& order) const;
+  void MakeTies(const KeyOrder& order);
+  std::string_view CommonPrefix(const KeyOrder& order, uint32_t begin,
+                                uint32_t end) const;
+
+  Search FindGroup(const InternalKeyView& target, const KeyOrder& order) const;
+  void FetchSeparators() const;
+  // Requires: `low` is the first separator with the head of the target.
+  uint32_t FindAmongEqualHeads(uint32_t low, const InternalKeyView& target,
+                               const KeyOrder& order) const;
+  // Compares whole keys. Requires: the result is in [low, high].
+  uint32_t FindByKeys(uint32_t low, uint32_t high,
+                      const InternalKeyView& target,
+                      const KeyOrder& order) const;
 
   // Point reads use the members up to group_ends_. They are next to each other,
   // so that they are in few cache lines. The filter belongs to the first line
@@ -179,7 +207,52 @@ class IndexBlock final : public CachedBlock {
   // kMaxHead: then a search never goes beyond the last group.
   alignas(kBloomLineSize) uint64_t group_ends_[kMaxGroups];
   std::vector<Line, BlockAllocator<Line>> room_;
+  std::vector<Tie> ties_;  // For each separator. Empty: there are no runs.
 };
+
+[[gnu::always_inline]] inline IndexBlock::Search IndexBlock::FindGroup(
+    const InternalKeyView& target, const KeyOrder& order) const {
+  // Heads can be compared only if the target has the common prefix, too.
+  if (heads_ == nullptr || !HasPrefix(target.user_key, prefix_)) [[unlikely]] {
+    return {.head = 0, .begin = 0, .by_head = false};
+  }
+  std::string_view suffix = target.user_key;
+  suffix.remove_prefix(prefix_.size());
+  const uint64_t head = order.Head(suffix);
+  const auto group =
+      static_cast<uint32_t>(CountLess(group_ends_, kMaxGroups, head));
+  return {.head = head, .begin = group * group_size_, .by_head = true};
+}
+
+inline IndexBlock::Search IndexBlock::BeginFind(const InternalKeyView& target,
+                                                const KeyOrder& order) const {
+  const Search search = FindGroup(target, order);
+  if (!search.by_head) {
+    FetchSeparators();
+    return search;
+  }
+  // A group has more than one line if the blocks have few, large entries.
+  const uint32_t end = search.begin + std::min(group_size_, 4 * kMinGroupSize);
+  uint32_t i = search.begin;
+  do {
+    PrefetchLine(&heads_[i]);
+    if (slots_) slots_->FetchAhead(i);
+    i += kMinGroupSize;
+  } while (i < end);
+  return search;
+}
+
+[[gnu::always_inline]] inline uint32_t IndexBlock::EndFind(
+    const Search& search, const InternalKeyView& target,
+    const KeyOrder& order) const {
+  if (!search.by_head) return FindByKeys(0, count_, target, order);
+  const uint32_t i =
+      search.begin + static_cast<uint32_t>(CountLess(heads_ + search.begin,
+                                                     group_size_, search.head));
+  if (i == count_ || heads_[i] != search.head) [[likely]]
+    return i;
+  return FindAmongEqualHeads(i, target, order);
+}
 
 // Collects the entries of one index block. Thread-compatible.
 class IndexBlockBuilder {

@@ -48,14 +48,24 @@ std::string RandomKey(Random& random, std::string_view prefix) {
   return key;
 }
 
+// Like the middle of a URL: many keys have the same head. Some of the parts are
+// so long that the second heads are equal, too.
+std::string RandomPart(Random& random) {
+  std::string part(1, static_cast<char>(random.Uniform(4)));
+  part.append(7 + random.Uniform(3) * 6, '/');
+  return part;
+}
+
 std::vector<Entry> RandomEntries(Random& random, const KeyOrder& order,
                                  bool trailers) {
+  const bool has_parts = random.OneIn(3);
   const std::string prefix(random.Uniform(20), 'p');
   std::vector<InternalKey> keys;
   const uint64_t count = 1 + random.Uniform(random.OneIn(4) ? 500 : 10);
   for (uint64_t i = 0; i < count; ++i) {
-    keys.emplace_back(RandomKey(random, prefix),
-                      trailers && random.OneIn(2) ? random.Uniform(99) : 0);
+    keys.emplace_back(
+        RandomKey(random, has_parts ? prefix + RandomPart(random) : prefix),
+        trailers && random.OneIn(2) ? random.Uniform(99) : 0);
   }
   const auto compare = [&](const InternalKey& a, const InternalKey& b) {
     return order.Compare(a.view(), b.view());
@@ -103,6 +113,10 @@ void CheckRoundTrip(Random& random, const KeyOrder& order, bool trailers) {
   for (int n = 0; n < 50; ++n) {
     InternalKey target = entries[random.Uniform(entries.size())].separator;
     if (!target.user_key.empty() && random.OneIn(2)) target.user_key.pop_back();
+    if (random.OneIn(4)) {
+      target.user_key.resize(random.Uniform(target.user_key.size() + 1));
+      target.user_key = RandomKey(random, target.user_key);
+    }
     if (random.OneIn(4)) target.user_key = RandomKey(random, "p");
     if (random.OneIn(2)) target.trailer = random.Uniform(99);
     const auto expected = std::partition_point(
