@@ -58,6 +58,17 @@ class TableReaderImpl final : public TableReader {
   absl::StatusOr<bool> EndGet(uint32_t partition_at, const LookupKey& key,
                               const TableReadOptions& options,
                               PointResult* result) const;
+  // The parts of EndGet, for a partition that is in memory. Cached returns it,
+  // or null; then only EndGet can go on. MayContain asks its filter.
+  // SearchPartition looks for a key that the filter has not ruled out.
+  const IndexBlock* Cached(uint32_t partition_at) const;
+  bool MayContain(uint32_t partition_at, const IndexBlock& partition,
+                  const LookupKey& key) const;
+  absl::StatusOr<bool> SearchPartition(uint32_t partition_at,
+                                       const IndexBlock& partition,
+                                       const LookupKey& key,
+                                       const TableReadOptions& options,
+                                       PointResult* result) const;
   std::unique_ptr<InternalIterator> NewIterator(
       const TableReadOptions& options) const override {
     return std::make_unique<TableIterator>(index_, options);
@@ -117,9 +128,6 @@ class TableReaderImpl final : public TableReader {
   friend class MultiWalk;
   absl::Status CheckBlockAt(const Walk& walk) const;
   void FetchLikelyEntry(const Walk& walk) const;
-  absl::StatusOr<bool> SearchPartition(Walk& walk, const LookupKey& key,
-                                       const TableReadOptions& options,
-                                       PointResult* result) const;
   static bool ReadEntry(const LookupKey& key, Walk* walk, PointResult* result);
 
   absl::Status ReadTail(uint64_t size, Tail* tail) const;
@@ -355,7 +363,8 @@ inline bool TableReaderImpl::ReadEntry(const LookupKey& key, Walk* walk,
   return true;
 }
 
-inline uint32_t TableReaderImpl::BeginGet(const LookupKey& key) const {
+[[gnu::always_inline]] inline uint32_t TableReaderImpl::BeginGet(
+    const LookupKey& key) const {
   const uint32_t at = top_->Find(key.seek_key(), fetcher_.order());
   if (at == top_->count()) return at;
   PrefetchLine(filter_places_.LineOf(at, key.hash));
@@ -363,7 +372,20 @@ inline uint32_t TableReaderImpl::BeginGet(const LookupKey& key) const {
   return at;
 }
 
-inline absl::StatusOr<bool> TableReaderImpl::EndGet(
+inline const IndexBlock* TableReaderImpl::Cached(uint32_t partition_at) const {
+  if (partition_at == top_->count()) return nullptr;
+  if (index_.single) return index_.single.get();
+  return fetcher_.PartitionInSlot(*top_, partition_at);
+}
+
+inline bool TableReaderImpl::MayContain(uint32_t partition_at,
+                                        const IndexBlock& partition,
+                                        const LookupKey& key) const {
+  filter_places_.Note(partition_at, partition.filter());
+  return partition.filter().MayContain(key.hash);
+}
+
+[[gnu::noinline]] absl::StatusOr<bool> TableReaderImpl::EndGet(
     uint32_t partition_at, const LookupKey& key,
     const TableReadOptions& options, PointResult* result) const {
   if (partition_at == top_->count()) return false;
@@ -373,22 +395,19 @@ inline absl::StatusOr<bool> TableReaderImpl::EndGet(
     LISSOM_RETURN_IF_ERROR(fetcher_.Borrow(*top_, partition_at, index_.filter,
                                            options, &partition, &own));
   }
-  filter_places_.Note(partition_at, partition->filter());
-  if (!partition->filter().MayContain(key.hash)) {
+  if (!MayContain(partition_at, *partition, key)) {
     result->ruled_out = true;
     return false;
   }
-  Walk walk;
-  walk.partition_at = partition_at;
-  walk.partition = partition;
-  return SearchPartition(walk, key, options, result);
+  return SearchPartition(partition_at, *partition, key, options, result);
 }
 
-// Looks for the key in a partition whose filter has not ruled it out.
 [[gnu::noinline]] absl::StatusOr<bool> TableReaderImpl::SearchPartition(
-    Walk& walk, const LookupKey& key, const TableReadOptions& options,
-    PointResult* result) const {
-  const IndexBlock& partition = *walk.partition;
+    uint32_t partition_at, const IndexBlock& partition, const LookupKey& key,
+    const TableReadOptions& options, PointResult* result) const {
+  Walk walk;
+  walk.partition_at = partition_at;
+  walk.partition = &partition;
   walk.search = partition.BeginFind(key.seek_key(), fetcher_.order());
   walk.block_at =
       partition.EndFind(walk.search, key.seek_key(), fetcher_.order());
@@ -668,19 +687,28 @@ absl::Status TableReader::GetFirst(std::span<const TableReader* const> tables,
   };
   std::array<uint32_t, kMaxTables> partitions;
   size_t begun = 0;
-  *asked = {};
-  size_t& n = asked->answered;
-  for (; n < tables.size(); ++n) {
+  asked->in_vain = 0;
+  for (size_t n = 0; n < tables.size(); ++n) {
     for (; begun < std::min(n + kAhead, tables.size()); ++begun) {
       partitions[begun] = table_at(begun).BeginGet(key);
     }
+    const IndexBlock* const partition = table_at(n).Cached(partitions[n]);
+    if (partition != nullptr &&
+        !table_at(n).MayContain(partitions[n], *partition, key)) {
+      continue;
+    }
+    asked->answered = n;
     result->ruled_out = false;
     LISSOM_ASSIGN_OR_RETURN(
         const bool found,
-        table_at(n).EndGet(partitions[n], key, options, result));
+        partition != nullptr
+            ? table_at(n).SearchPartition(partitions[n], *partition, key,
+                                          options, result)
+            : table_at(n).EndGet(partitions[n], key, options, result));
     if (found) return absl::OkStatus();
-    ++(result->ruled_out ? asked->ruled_out : asked->in_vain);
+    if (!result->ruled_out) ++asked->in_vain;
   }
+  asked->answered = tables.size();
   return absl::OkStatus();
 }
 

@@ -90,9 +90,8 @@ struct TablesAsked {
   // The index of the table that had an answer or failed. The number of tables:
   // there was no answer.
   size_t answered = 0;
-  // Tables before it whose filters ruled the key out.
-  uint32_t ruled_out = 0;
-  // Other tables before it, which were searched in vain.
+  // Tables before it that were searched in vain. The filters of the others have
+  // ruled the key out.
   uint32_t in_vain = 0;
 };
 

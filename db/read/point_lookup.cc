@@ -46,8 +46,10 @@ void CountMiss(const PointResult& entry, LookupResult* result) {
 
 // If `memtable` has an entry for the key, returns true and sets *status to the
 // result of the lookup.
-bool LookupInMemtable(const Memtable& memtable, const LookupKey& key,
-                      LookupResult* result, absl::Status* status) {
+[[gnu::always_inline]] inline bool LookupInMemtable(const Memtable& memtable,
+                                                    const LookupKey& key,
+                                                    LookupResult* result,
+                                                    absl::Status* status) {
   Memtable::Entry entry;
   if (!memtable.Get(key, &entry)) return false;
   result->found_in = LookupResult::kMemtables;
@@ -119,8 +121,8 @@ class Candidates {
     absl::Status status = TableReader::GetFirst(
         std::span(readers_).first(count_), key_, options_, &entry, &asked);
     const size_t count = std::exchange(count_, 0);
-    result_->ruled_out += asked.ruled_out;
-    result_->in_vain += asked.in_vain;
+    result_->ruled_out += static_cast<uint32_t>(asked.answered) - asked.in_vain;
+    if (asked.in_vain != 0) result_->in_vain += asked.in_vain;
     if (asked.answered == count) return false;
     result_->found_in = levels_[asked.answered];
     if constexpr (kRangeDeletes) {
@@ -311,8 +313,9 @@ template <bool kRangeDeletes>
       return std::move(candidates).status();
     }
   }
-  for (int level = 1; level < Version::kLevels; ++level) {
-    if (version.level(level).empty()) continue;
+  for (uint32_t left = version.used_levels() & ~1u; left != 0;
+       left &= left - 1) {
+    const int level = __builtin_ctz(left);
     const TableFile* const table = version.TableFor(level, target);
     if (table != nullptr && candidates.Add(*table, level)) {
       return std::move(candidates).status();

@@ -39,8 +39,9 @@ void HandOut(const LookupResult& result, PinnedValue* value) {
              &RefCounted::UnrefOwner);
 }
 
-void Count(MetricsRecorder::Local& metrics, const absl::Status& status,
-           const LookupResult& result) {
+[[gnu::always_inline]] inline void Count(MetricsRecorder::Local& metrics,
+                                         const absl::Status& status,
+                                         const LookupResult& result) {
   if (status.ok()) {
     metrics.Add(Counter::kKeysFound);
   } else if (absl::IsNotFound(status)) {
@@ -78,8 +79,8 @@ Reader::Reader(ReaderDeps deps)
   core_->merge_operator = deps_.merge_operator;
 }
 
-absl::StatusOr<SequenceNumber> Reader::ReadSequence(
-    const ReadOptions& options) const {
+[[gnu::always_inline]] inline absl::StatusOr<SequenceNumber>
+Reader::ReadSequence(const ReadOptions& options) const {
   if (options.snapshot == nullptr) return LatestSequence();
   if (!deps_.snapshots->Owns(*options.snapshot)) return ForeignSnapshot();
   return options.snapshot->sequence();
@@ -109,8 +110,8 @@ template <typename Use>
 }
 
 template <typename Use>
-absl::Status Reader::Lookup(const ReadOptions& options, std::string_view key,
-                            Use use) const {
+[[gnu::always_inline]] inline absl::Status Reader::Lookup(
+    const ReadOptions& options, std::string_view key, Use use) const {
   if (closed()) return ClosedError();
   if (key.size() > WriteBatch::kMaxKeyBytes) {
     return TooLongKey();

@@ -157,6 +157,7 @@ void Extend(const KeyOrder& order, const TableMetadata& table, KeySpan* span) {
 Version::Version(KeyOrder order, std::array<Level, kLevels> levels)
     : order_(std::move(order)), levels_(std::move(levels)) {
   for (size_t n = 0; n < levels_.size(); ++n) {
+    if (!levels_[n].empty()) used_levels_ |= uint32_t{1} << n;
     for (const TablePtr& table : levels_[n]) {
       level_bytes_[n] += table->meta().size;
       if (table->meta().range_deletes == 0) continue;
@@ -200,15 +201,6 @@ size_t Version::TableCount() const {
   size_t count = 0;
   for (const Level& tables : levels_) count += tables.size();
   return count;
-}
-
-Version::Target Version::TargetOf(std::string_view user_key) const {
-  if (heads_.empty() || !HasPrefix(user_key, prefix_)) {
-    return {.user_key = user_key};
-  }
-  return {.user_key = user_key,
-          .head = order_.Head(user_key.substr(prefix_.size())),
-          .has_head = true};
 }
 
 bool Version::BeginsBy(int level, size_t i, const Target& target) const {
@@ -257,7 +249,7 @@ size_t Version::FindTable(int level, const Target& target) const {
   return first;
 }
 
-const TableFile* Version::TableFor(int level, const Target& target) const {
+const TableFile* Version::TableByKeys(int level, const Target& target) const {
   const Level& tables = this->level(level);
   const size_t i = FindTable(level, target);
   return i < tables.size() && BeginsBy(level, i, target) ? tables[i].get()

@@ -21,6 +21,7 @@
 
 #include "absl/status/status.h"
 #include "db/tables/table_file.h"
+#include "util/search.h"
 
 namespace lissom {
 
@@ -78,6 +79,8 @@ class Version {
   // Returns the only table of a level that may contain the key, or null.
   // Requires: `level` > 0.
   const TableFile* TableFor(int level, const Target& target) const;
+  // Bit n is set if level n has tables.
+  uint32_t used_levels() const { return used_levels_; }
   // Is the key between the ends of table `i` of the level?
   bool Covers(int level, size_t i, const Target& target) const {
     return BeginsBy(level, i, target) && !EndsBefore(level, i, target);
@@ -116,6 +119,7 @@ class Version {
   };
 
   void MakeHeads();
+  const TableFile* TableByKeys(int level, const Target& target) const;
   // Is the smallest key of the table at or before the target?
   bool BeginsBy(int level, size_t i, const Target& target) const;
   // Is the largest key of the table before the target?
@@ -130,9 +134,34 @@ class Version {
   bool has_range_deletes_ = false;
   std::array<uint64_t, kLevels> level_bytes_{};
   std::string prefix_;  // Of the ends of all tables.
+  uint32_t used_levels_ = 0;
   // Of each level. Empty if there are no tables, or the order has no heads.
   std::vector<Heads> heads_;
 };
+
+// Each Get calls these two, so they are inline.
+inline Version::Target Version::TargetOf(std::string_view user_key) const {
+  if (heads_.empty() || !HasPrefix(user_key, prefix_)) {
+    return {.user_key = user_key};
+  }
+  std::string_view suffix = user_key;
+  suffix.remove_prefix(prefix_.size());
+  return {.user_key = user_key, .head = order_.Head(suffix), .has_head = true};
+}
+
+inline const TableFile* Version::TableFor(int level,
+                                          const Target& target) const {
+  if (target.has_head) {
+    const Heads& heads = heads_[static_cast<size_t>(level)];
+    const size_t count = heads.largest.size();
+    const size_t i = CountLess(heads.largest.data(), count, target.head);
+    if (i == count || target.head < heads.smallest[i]) return nullptr;
+    if (target.head != heads.smallest[i] && target.head != heads.largest[i]) {
+      return this->level(level)[i].get();
+    }
+  }
+  return TableByKeys(level, target);
+}
 
 }  // namespace lissom
 

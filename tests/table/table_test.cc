@@ -408,6 +408,8 @@ TEST(Table, GetFirstFindsTheFirstTableThatHasTheKey) {
       readers.push_back(MustOpen(BuildTable(options, entries), cache));
       tables.push_back(readers.back().get());
     }
+    size_t passed = 0;
+    size_t in_vain = 0;
     for (int i = 0; i < 20'000; ++i) {
       const uint64_t k = random.Uniform(kKeys);
       const std::string key = absl::StrCat("user", 100'000 + k);
@@ -418,11 +420,15 @@ TEST(Table, GetFirstFindsTheFirstTableThatHasTheKey) {
                                         {}, &result, &asked)
                       .ok());
       ASSERT_EQ(asked.answered, first[k]) << key;
-      EXPECT_EQ(asked.ruled_out + asked.in_vain, asked.answered);
+      EXPECT_LE(asked.in_vain, asked.answered);
+      passed += asked.answered;
+      in_vain += asked.in_vain;
       if (first[k] < kTables) {
         EXPECT_EQ(result.value, absl::StrCat(first[k], " has ", k));
       }
     }
+    EXPECT_GT(in_vain, 0u);
+    EXPECT_LT(in_vain, passed / 20) << "filters rule out most tables";
   }
 }
 
