@@ -192,7 +192,7 @@ void IndexBlock::MakeTies(const KeyOrder& order) {
 void IndexBlock::FetchSeparators() const {
   constexpr size_t kMaxBytes = 2048;
   const char* const begin = reinterpret_cast<const char*>(key_at_);
-  const char* const end = room_.front().bytes + room_.size() * sizeof(Line);
+  const auto* end = reinterpret_cast<const char*>(room_.data() + room_.size());
   PrefetchLines(begin, std::min(static_cast<size_t>(end - begin), kMaxBytes));
 }
 
