@@ -15,9 +15,9 @@
 
 namespace lissom {
 
-// Is at least an eighth of the bytes of these tables in the cache? Caching a
-// new block costs about an eighth of loading it later. The answer is estimated
-// from a sample of fixed size. Opens no table and reads no file.
+// Is at least an eighth of the bytes of these tables in the cache? The share
+// is low because caching a new block costs less than loading it later. The
+// answer is estimated from a sample. Opens no table and reads no file.
 bool IsMuchCached(std::initializer_list<Version::Tables> lists);
 // The same for all tables of the version.
 bool IsMuchCached(const Version& version);
