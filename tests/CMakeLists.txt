@@ -19,7 +19,7 @@ if(LISSOM_BUILD_TOOLS AND LISSOM_CLUSTER)
   add_subdirectory(src/tools/cluster_demo)
 endif()
 if(LISSOM_BUILD_BENCHMARKS)
-  add_subdirectory(benchmarks)
+  add_subdirectory(benchmarks/bench)
   add_subdirectory(benchmarks/compare)
 endif()
 include(toplevel.cmake)  # Tests of the source tree as a whole.

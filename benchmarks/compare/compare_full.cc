@@ -15,8 +15,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "benchmarks/bench/workload.h"
 #include "benchmarks/compare/compare.h"
-#include "benchmarks/workload.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 

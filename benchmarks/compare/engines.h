@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "benchmarks/bench/engine.h"
 #include "benchmarks/compare/engine_settings.h"
 #include "benchmarks/compare/result.h"
-#include "benchmarks/engine.h"
 
 namespace lissom::bench {
 

@@ -20,13 +20,13 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "benchmarks/bench/runner.h"
+#include "benchmarks/bench/worker.h"
+#include "benchmarks/bench/workload.h"
 #include "benchmarks/compare/child.h"
 #include "benchmarks/compare/engines.h"
 #include "benchmarks/compare/offered_load.h"
 #include "benchmarks/compare/shuffle.h"
-#include "benchmarks/runner.h"
-#include "benchmarks/worker.h"
-#include "benchmarks/workload.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 

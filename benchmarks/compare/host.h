@@ -7,8 +7,8 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "benchmarks/bench/engine.h"
 #include "benchmarks/compare/protocol.h"
-#include "benchmarks/engine.h"
 
 namespace lissom::bench {
 

@@ -8,8 +8,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "benchmarks/bench/engine.h"
 #include "benchmarks/compare/engine_settings.h"
-#include "benchmarks/engine.h"
 
 namespace lissom::bench {
 

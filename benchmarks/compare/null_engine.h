@@ -5,7 +5,7 @@
 
 #include <memory>
 
-#include "benchmarks/engine.h"
+#include "benchmarks/bench/engine.h"
 
 namespace lissom::bench {
 

@@ -8,7 +8,7 @@
 #include <memory>
 #include <string_view>
 
-#include "benchmarks/worker.h"
+#include "benchmarks/bench/worker.h"
 #include "util/status_macros.h"
 
 namespace lissom::bench {

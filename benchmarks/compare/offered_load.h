@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "benchmarks/bench/engine.h"
 #include "benchmarks/compare/result.h"
-#include "benchmarks/engine.h"
 
 namespace lissom::bench {
 

@@ -4,7 +4,7 @@
 add_executable(lissom_stress lissom_stress.cc curve.cc load.cc oracle.cc
   picture.cc reads.cc session.cc stress_flags.cc tally.cc temporary_family.cc
   upkeep.cc violation.cc worker.cc writes.cc
-  ${PROJECT_SOURCE_DIR}/benchmarks/flag_parser.cc)
+  ${PROJECT_SOURCE_DIR}/benchmarks/bench/flag_parser.cc)
 target_link_libraries(lissom_stress PRIVATE
   lissom::db lissom::util lissom::terminal lissom_flags)
 add_test(NAME stress/lissom_stress COMMAND lissom_stress --duration=5

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "benchmarks/flag_parser.h"
+#include "benchmarks/bench/flag_parser.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 

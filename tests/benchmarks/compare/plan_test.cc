@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "benchmarks/bench/workload.h"
 #include "benchmarks/compare/engines.h"
-#include "benchmarks/workload.h"
 
 namespace lissom::bench {
 namespace {

@@ -6,5 +6,5 @@ foreach(test changing_simulation history long_simulation planted_bug scenario si
   lissom_test(${test}_test DEPS lissom::cluster_simulation)
 endforeach()
 # A program for long runs. ctest does not run it.
-add_executable(lissom_sim lissom_sim.cc ${PROJECT_SOURCE_DIR}/benchmarks/flag_parser.cc)
+add_executable(lissom_sim lissom_sim.cc ${PROJECT_SOURCE_DIR}/benchmarks/bench/flag_parser.cc)
 target_link_libraries(lissom_sim PRIVATE lissom::cluster_simulation lissom_flags)

@@ -16,7 +16,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "benchmarks/flag_parser.h"
+#include "benchmarks/bench/flag_parser.h"
 #include "tests/cluster/sim/simulation.h"
 
 namespace lissom::cluster {
