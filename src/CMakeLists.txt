@@ -1,5 +1,5 @@
-# Programs and the cluster layer. They use the public headers. Tools may also use
-# the headers of the engine, and the cluster layer those of util.
+# Programs and the cluster layer. They use the public headers. Tools and demonstrations
+# may also use the headers of the engine, and the cluster layer those of util.
 if(LISSOM_CLUSTER)
   add_subdirectory(cluster)
   add_subdirectory(net)
@@ -9,3 +9,6 @@ if(LISSOM_CLUSTER)
   endif()
 endif()
 add_subdirectory(tools)
+if(LISSOM_BUILD_TOOLS)
+  add_subdirectory(demo)
+endif()

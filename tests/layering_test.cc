@@ -157,7 +157,9 @@ std::optional<std::string> Complaint(const std::string& file,
     if (auto complaint = ClusterComplaint(file, target)) return complaint;
     if (to->layer == 7 || to->layer == 0) return std::nullopt;
     if (to->layer == 1 && MayUseUtil(file)) return std::nullopt;
-    if (StartsWith(file, "src/tools/")) return std::nullopt;
+    if (StartsWith(file, "src/tools/") || StartsWith(file, "src/demo/")) {
+      return std::nullopt;
+    }
     return start +
            "programs use the public headers only (tools may look "
            "inside): extend include/lissom/ if something is missing";
@@ -324,6 +326,7 @@ TEST(LayeringRules, AllowWhatPointsDown) {
            {"src/cluster/lane/a.cc", "src/cluster/map/b.h"},
            {"src/cluster/lane/a.cc", "util/b.h"},
            {"src/cluster/store/a.cc", "lissom/db.h"},
+           {"src/demo/a.cc", "db/version/b.h"},
            {"src/tools/a.cc", "db/wal/b.h"}}) {
     EXPECT_EQ(Complaint(file, target), std::nullopt);
   }

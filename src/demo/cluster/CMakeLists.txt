@@ -1,0 +1,18 @@
+# `./dev cluster`: the servers of a cluster on this machine, and clients that check
+# what they answer.
+find_package(CLI11 REQUIRED)
+lissom_library(cluster_demo
+  SRCS bulk_writes.cc checked_cluster.cc checked_writers.cc known_key.cc local_cluster.cc moved_copies.cc
+    network_cuts.cc package_load.cc redis_client.cc server_changes.cc server_failures.cc stored_copies.cc
+    versioned_key.cc wait_until.cc
+  DEPS lissom::child_process lissom::cluster_store lissom::db lissom::member lissom::package_index
+    lissom::resp lissom::terminal lissom::util absl::status absl::statusor absl::strings absl::str_format
+    absl::time)
+target_link_libraries(lissom_cluster_demo PUBLIC Threads::Threads)
+
+add_executable(lissom_cluster_demo_program cluster_demo.cc)
+# Users' scripts know the program by this path.
+set_target_properties(lissom_cluster_demo_program PROPERTIES OUTPUT_NAME lissom_cluster_demo
+  RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/src/tools/cluster_demo)
+target_link_libraries(lissom_cluster_demo_program PRIVATE
+  lissom::cluster_demo CLI11::CLI11 lissom_flags)

@@ -1,0 +1,77 @@
+// CheckedCluster is a cluster on this machine, with all keys that the clients
+// of the demonstration have written. So it can tell at any time whether
+// something is missing.
+//
+// The parts of the demonstration work on it, one after the other.
+//
+// Threads: as LocalCluster.
+#ifndef LISSOM_SRC_DEMO_CLUSTER_CHECKED_CLUSTER_H_
+#define LISSOM_SRC_DEMO_CLUSTER_CHECKED_CLUSTER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "src/demo/cluster/checked_writers.h"
+#include "src/demo/cluster/known_key.h"
+#include "src/demo/cluster/local_cluster.h"
+#include "src/demo/cluster/stored_copies.h"
+#include "src/demo/cluster/versioned_key.h"
+
+namespace lissom::tools {
+
+class CheckedCluster {
+ public:
+  static constexpr size_t kCopies = 3;    // Of each key.
+  static constexpr size_t kWriters = 16;  // Clients of StartWriters.
+
+  explicit CheckedCluster(LocalCluster::Options options)
+      : servers_(std::move(options)) {}
+
+  LocalCluster& servers() { return servers_; }
+  const LocalCluster& servers() const { return servers_; }
+
+  // Keys that clients have written, and how many of their writes were
+  // acknowledged.
+  void AddKeys(std::vector<KnownKey> keys, uint64_t acknowledged);
+  void AddKeys(std::vector<VersionedKey> keys, uint64_t acknowledged);
+  uint64_t acknowledged() const { return acknowledged_; }
+
+  // Clients that write without a pause through all servers. `name` is that of
+  // their keys.
+  CheckedWriters StartWriters(const std::string& name) const;
+  // Prints what they have done since the last report.
+  void ReportWrites(const std::string& label, CheckedWriters& writers);
+  // Ends them, and adds their keys. kDataLoss: one is wrong at some server.
+  absl::Status EndWriters(CheckedWriters& writers);
+  // Of any client, in all reports.
+  absl::Duration longest_pause() const { return longest_pause_; }
+
+  // Compares all keys, each of them through one server, and those of the
+  // eventual database through all. kDataLoss: one is wrong.
+  absl::Status ReadOnce();
+  // Compares `keys` through every server.
+  absl::Status ReadEverywhere(std::span<KnownKey> keys);
+
+  absl::StatusOr<StoredCopies> CompareCopies() const;
+  // Waits until all keys have kCopies equal copies. Looks into the directories
+  // only: reads by clients could repair the keys. Nobody may write meanwhile.
+  absl::StatusOr<StoredCopies> AwaitEqualCopies(const std::string& label) const;
+
+ private:
+  LocalCluster servers_;
+  std::vector<KnownKey> keys_;
+  std::vector<VersionedKey> versioned_keys_;
+  uint64_t acknowledged_ = 0;
+  absl::Duration longest_pause_;
+};
+
+}  // namespace lissom::tools
+
+#endif  // LISSOM_SRC_DEMO_CLUSTER_CHECKED_CLUSTER_H_

@@ -1,0 +1,35 @@
+// What a change of the cluster has moved: copies of partitions, from the maps
+// that a server has stored before and after it.
+#ifndef LISSOM_SRC_DEMO_CLUSTER_MOVED_COPIES_H_
+#define LISSOM_SRC_DEMO_CLUSTER_MOVED_COPIES_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "src/cluster/map/map.h"
+
+namespace lissom::tools {
+
+// The map in the directory of a server, which may run. Errors: those of
+// DB::OpenReadOnly; kNotFound: it has none.
+absl::StatusOr<std::shared_ptr<const cluster::Map>> ReadMap(
+    const std::string& directory);
+
+// How many partitions the server has a copy of.
+uint64_t CountCopies(const cluster::Map& map, cluster::ServerNumber server);
+
+// How many copies are at a server that had none of the partition before. Those
+// that have moved twice count once.
+uint64_t CountMovedCopies(const cluster::Map& before,
+                          const cluster::Map& after);
+
+// How many copies any plan has to move: those of the servers that are gone, and
+// an equal share for each new one.
+// Requires: all servers have the same weight.
+uint64_t MinimumMoves(const cluster::Map& before, const cluster::Map& after);
+
+}  // namespace lissom::tools
+
+#endif  // LISSOM_SRC_DEMO_CLUSTER_MOVED_COPIES_H_

@@ -1,0 +1,70 @@
+// RedisClient is a connection to a server that speaks Redis's protocol (RESP2).
+//
+// Its errors say what a write has done:
+//
+//   kUnavailable   certainly nothing: the server says so, or cannot be reached
+//   kUnknown       perhaps it was written: the server says so, or the
+//                  connection broke before the answer came
+//
+// Thread-compatible.
+#ifndef LISSOM_SRC_DEMO_CLUSTER_REDIS_CLIENT_H_
+#define LISSOM_SRC_DEMO_CLUSTER_REDIS_CLIENT_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "src/member/numeric_address.h"
+
+namespace lissom::tools {
+
+class RedisClient {
+ public:
+  using Command = std::vector<std::string>;  // The name first.
+  // nullopt: null. An array is its elements, each in a line.
+  using Reply = absl::StatusOr<std::optional<std::string>>;
+
+  enum class Database : uint8_t { kStrong, kEventual };  // 0 and 1.
+
+  static absl::StatusOr<std::unique_ptr<RedisClient>> Connect(
+      const NumericAddress& server, Database database = Database::kStrong);
+  ~RedisClient();
+  RedisClient(const RedisClient&) = delete;
+  RedisClient& operator=(const RedisClient&) = delete;
+
+  // A command as it is sent.
+  static std::string Encode(const Command& command);
+
+  // An answer that takes longer than 10 seconds breaks the connection. Then all
+  // further calls fail.
+  Reply Ask(const Command& command);
+
+  // Makes the calls 0 to `count` - 1, many at the same time, and hands on the
+  // replies in order. Requires: the commands are short.
+  void AskAll(size_t count, absl::FunctionRef<Command(size_t)> command,
+              absl::FunctionRef<void(size_t, const Reply&)> take);
+
+ private:
+  explicit RedisClient(int socket) : socket_(socket) {}
+  // The reply to the first command that has none.
+  Reply Receive();
+  void SendWaiting();
+  void ReceiveMore();
+  void Break(const char* why);
+
+  const int socket_;
+  absl::Status broken_;
+  std::string unsent_;
+  std::string received_;
+  size_t taken_ = 0;  // So much of received_ was returned.
+};
+
+}  // namespace lissom::tools
+
+#endif  // LISSOM_SRC_DEMO_CLUSTER_REDIS_CLIENT_H_

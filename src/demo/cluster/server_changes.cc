@@ -1,0 +1,162 @@
+#include "src/demo/cluster/server_changes.h"
+
+#include <cstdint>
+#include <memory>
+#include <numeric>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/time.h"
+#include "src/cluster/map/map.h"
+#include "src/demo/cluster/checked_writers.h"
+#include "src/demo/cluster/moved_copies.h"
+#include "src/demo/cluster/redis_client.h"
+#include "src/demo/cluster/stored_copies.h"
+#include "src/demo/cluster/wait_until.h"
+#include "src/tools/terminal.h"
+#include "util/status_macros.h"
+
+namespace lissom::tools {
+namespace {
+
+// Gives the newest server a command, again and again until it succeeds.
+absl::Status Do(const RedisClient::Command& command, CheckedCluster& cluster) {
+  LISSOM_ASSIGN_OR_RETURN(
+      const std::unique_ptr<RedisClient> client,
+      RedisClient::Connect(cluster.servers().addresses().back()));
+  const std::string text = absl::StrJoin(command, " ");
+  std::string refusal;
+  Progress progress(text, 0);
+  progress.SetText([&refusal] { return refusal; });
+  const auto ask = [&]() -> absl::StatusOr<bool> {
+    const RedisClient::Reply reply = client->Ask(command);
+    if (reply.ok()) return true;
+    if (!absl::IsUnavailable(reply.status())) return reply.status();
+    refusal = std::string(reply.status().message());
+    progress.MoveTo(0);
+    return false;
+  };
+  absl::Status status = WaitUntil(text + " succeeds", absl::Minutes(2), ask);
+  if (!absl::IsDeadlineExceeded(status)) return status;
+  return absl::DeadlineExceededError(
+      absl::StrCat(status.message(), ": ", refusal));
+}
+
+absl::Status AwaitSettled(CheckedCluster& cluster) {
+  return Do({"LISSOM", "WAIT", "200"}, cluster);  // Then it says what is left.
+}
+
+void PrintShares(std::span<const uint64_t> records) {
+  const auto all = static_cast<double>(
+      std::accumulate(records.begin(), records.end(), uint64_t{0}));
+  const double share = all / static_cast<double>(records.size());
+  const auto print = [&](std::string* out, uint64_t count) {
+    absl::StrAppendFormat(out, "%.1f",
+                          100 * static_cast<double>(count) / share);
+  };
+  PrintFact("  records of each server",
+            absl::StrCat(absl::StrJoin(records, ", ", print),
+                         " % of an equal share"));
+}
+
+// Of the newest server.
+absl::StatusOr<std::shared_ptr<const cluster::Map>> ReadMap(
+    const CheckedCluster& cluster) {
+  return tools::ReadMap(cluster.servers().directories().back());
+}
+
+// Ends the writers, and looks at everything that the change may have broken.
+absl::Status CheckAll(CheckedWriters& writers, CheckedCluster& cluster) {
+  LISSOM_RETURN_IF_ERROR(cluster.EndWriters(writers));
+  LISSOM_ASSIGN_OR_RETURN(const StoredCopies copies,
+                          cluster.AwaitEqualCopies("compare all copies"));
+  PrintFact(
+      "  what is missing",
+      absl::StrCat("0 writes; all ", WithCommas(copies.keys), " keys have ",
+                   CheckedCluster::kCopies, " equal copies"));
+  PrintShares(copies.records);
+  return absl::OkStatus();
+}
+
+// Clients write while `change` runs. It returns when the cluster has settled,
+// and prints what it has done. `name` is that of the clients' keys.
+absl::Status ChangeUnderWrites(const std::string& name, CheckedCluster& cluster,
+                               absl::FunctionRef<absl::Status()> change) {
+  CheckedWriters writers = cluster.StartWriters(name);
+  LISSOM_ASSIGN_OR_RETURN(const auto before, ReadMap(cluster));
+  LISSOM_RETURN_IF_ERROR(change());
+  cluster.ReportWrites("  meanwhile", writers);
+  LISSOM_ASSIGN_OR_RETURN(const auto after, ReadMap(cluster));
+  PrintFact("  what has moved",
+            absl::StrCat(CountMovedCopies(*before, *after),
+                         " copies of partitions; the minimum is ",
+                         MinimumMoves(*before, *after)));
+  return CheckAll(writers, cluster);
+}
+
+}  // namespace
+
+absl::Status JoinServer(CheckedCluster& cluster) {
+  return ChangeUnderWrites("join", cluster, [&]() -> absl::Status {
+    const Progress progress("a server joins", 0);
+    LISSOM_ASSIGN_OR_RETURN(const size_t number, cluster.servers().Add());
+    const double ready = progress.seconds();
+    LISSOM_RETURN_IF_ERROR(AwaitSettled(cluster));
+    const double settled = progress.seconds();
+    LISSOM_ASSIGN_OR_RETURN(const auto map, ReadMap(cluster));
+    PrintFact(absl::StrCat("server ", number, " joins"),
+              absl::StrCat("it answers after ", HumanSeconds(ready),
+                           "; LISSOM WAIT returns after ",
+                           HumanSeconds(settled), ", when it has ",
+                           CountCopies(*map, number), " copies of partitions"));
+    return absl::OkStatus();
+  });
+}
+
+absl::Status ReplaceServer(size_t number, CheckedCluster& cluster) {
+  return ChangeUnderWrites("replace", cluster, [&]() -> absl::Status {
+    cluster.servers().Kill(number);
+    const Progress progress("a server is lost", 0);
+    LISSOM_RETURN_IF_ERROR(
+        Do({"LISSOM", "REPLACE", absl::StrCat(number)}, cluster));
+    const double replaced = progress.seconds();
+    cluster.servers().Remove(number);
+    LISSOM_RETURN_IF_ERROR(AwaitSettled(cluster));
+    PrintFact(absl::StrCat("server ", number, " is lost"),
+              absl::StrCat("kill -9 for good; LISSOM REPLACE removes it after ",
+                           HumanSeconds(replaced),
+                           "; its copies are made again after ",
+                           HumanSeconds(progress.seconds())));
+    return absl::OkStatus();
+  });
+}
+
+absl::Status LeaveCluster(size_t number, CheckedCluster& cluster) {
+  return ChangeUnderWrites("leave", cluster, [&]() -> absl::Status {
+    const Progress progress("a server leaves", 0);
+    LISSOM_RETURN_IF_ERROR(
+        Do({"LISSOM", "LEAVE", absl::StrCat(number)}, cluster));
+    LISSOM_RETURN_IF_ERROR(AwaitSettled(cluster));
+    LISSOM_RETURN_IF_ERROR(cluster.servers().AwaitEnd(number));
+    const double ended = progress.seconds();
+    const std::string directory = cluster.servers().directory(number);
+    cluster.servers().Remove(number);
+    LISSOM_ASSIGN_OR_RETURN(const StoredCopies left,
+                            CompareCopies({&directory, 1}, 1));
+    PrintFact(absl::StrCat("server ", number, " leaves"),
+              absl::StrCat("LISSOM LEAVE; after ", HumanSeconds(ended),
+                           " its process ends with exit code 0, and has ",
+                           left.keys, " records"));
+    if (left.keys == 0) return absl::OkStatus();
+    return absl::InternalError(
+        absl::StrCat(directory, " should have no records"));
+  });
+}
+
+}  // namespace lissom::tools

@@ -1,0 +1,23 @@
+// A part of the demonstration: servers fail, and come back.
+#ifndef LISSOM_SRC_DEMO_CLUSTER_SERVER_FAILURES_H_
+#define LISSOM_SRC_DEMO_CLUSTER_SERVER_FAILURES_H_
+
+#include <cstddef>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "src/demo/cluster/checked_cluster.h"
+
+namespace lissom::tools {
+
+// Clients write for `time`. Meanwhile each server in turn is killed with -9 and
+// started again. Then all keys are read.
+absl::Status KillEachServer(absl::Duration time, CheckedCluster& cluster);
+
+// A server is away while so many keys are written. It must get what it has
+// missed.
+absl::Status MissWrites(size_t keys, CheckedCluster& cluster);
+
+}  // namespace lissom::tools
+
+#endif  // LISSOM_SRC_DEMO_CLUSTER_SERVER_FAILURES_H_

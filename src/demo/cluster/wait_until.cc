@@ -1,0 +1,25 @@
+#include "src/demo/cluster/wait_until.h"
+
+#include <memory>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "lissom/clock.h"
+#include "util/status_macros.h"
+
+namespace lissom::tools {
+
+absl::Status WaitUntil(const std::string& what, absl::Duration patience,
+                       absl::FunctionRef<absl::StatusOr<bool>()> done) {
+  const std::shared_ptr<Clock> clock = Clock::System();
+  const absl::Duration end = clock->Monotonic() + patience;
+  while (clock->Monotonic() < end) {
+    LISSOM_ASSIGN_OR_RETURN(const bool is_done, done());
+    if (is_done) return absl::OkStatus();
+    absl::SleepFor(absl::Milliseconds(5));
+  }
+  return absl::DeadlineExceededError(absl::StrCat(
+      "waited ", absl::FormatDuration(patience), " in vain until ", what));
+}
+
+}  // namespace lissom::tools

@@ -1,0 +1,1 @@
+lissom_test(package_index_test DEPS lissom::package_index)

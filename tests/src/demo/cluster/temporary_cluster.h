@@ -1,0 +1,47 @@
+// Where the clusters of these tests listen, and keep their files.
+#ifndef LISSOM_TESTS_SRC_DEMO_CLUSTER_TEMPORARY_CLUSTER_H_
+#define LISSOM_TESTS_SRC_DEMO_CLUSTER_TEMPORARY_CLUSTER_H_
+
+#include <unistd.h>
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "gtest/gtest.h"
+#include "src/demo/cluster/local_cluster.h"
+#include "src/member/numeric_address.h"
+#include "tests/src/server/test_client.h"
+
+namespace lissom::tools {
+
+// A directory that ends with this object.
+class TemporaryDirectory {
+ public:
+  explicit TemporaryDirectory(const std::string& name)
+      : path_(absl::StrCat(testing::TempDir(), "/", name, "_", getpid())) {
+    std::filesystem::create_directories(path_);
+  }
+  ~TemporaryDirectory() { std::filesystem::remove_all(path_); }
+  TemporaryDirectory(const TemporaryDirectory&) = delete;
+  TemporaryDirectory& operator=(const TemporaryDirectory&) = delete;
+
+  const std::string& path() const { return path_; }
+
+ private:
+  const std::string path_;
+};
+
+// A server that is alone, at an address of this test.
+inline LocalCluster::Options OneServer(const TemporaryDirectory& directory,
+                                       uint16_t port) {
+  return {.lissomd = LISSOMD_PROGRAM,
+          .directory = directory.path(),
+          .first = {.host = server::OwnAddress(), .port = port},
+          .servers = 1};
+}
+
+}  // namespace lissom::tools
+
+#endif  // LISSOM_TESTS_SRC_DEMO_CLUSTER_TEMPORARY_CLUSTER_H_
