@@ -94,7 +94,8 @@ function(lissom_test name)
   endif()
   string(REPLACE "/" "_" target ${path})
   add_executable(${target} ${name}.cc ${arg_SRCS})
-  target_link_libraries(${target} PRIVATE ${arg_DEPS} GTest::gmock GTest::gtest_main lissom_flags)
+  target_link_libraries(${target} PRIVATE ${arg_DEPS} lissom::fake_file_systems
+    GTest::gmock GTest::gtest_main lissom_flags)
   # The work is done in the libraries. What a compiler takes longer for a test's
   # own code is a third of its time with -O2, and half with sanitizers and -O1.
   if(LISSOM_SANITIZE AND NOT arg_COMPUTES)

@@ -1,6 +1,6 @@
 # What users link and install: the folders' libraries as one, static or shared
-# (BUILD_SHARED_LIBS), and the cluster layer as another one; their CMake package,
-# their pkg-config files, the programs.
+# (BUILD_SHARED_LIBS), and the fake file systems and the cluster layer as two more;
+# their CMake package, their pkg-config files, the programs.
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
@@ -28,10 +28,8 @@ endfunction()
 # libraries.
 function(lissom_product target)
   cmake_parse_arguments(arg "" "" "PARTS" ${ARGN})
-  # The file systems that tests run on are not shipped.
-  set(fakes "(memory_disk|memory_file_system|fault_injection_file_system)\\.cc")
   foreach(part ${arg_PARTS})
-    list(APPEND objects $<FILTER:$<TARGET_OBJECTS:lissom_${part}>,EXCLUDE,${fakes}>)
+    list(APPEND objects $<TARGET_OBJECTS:lissom_${part}>)
   endforeach()
   join_objects(${target} objects)
   add_library(${target} ${objects})
@@ -58,20 +56,34 @@ if(BUILD_SHARED_LIBS)
   target_compile_definitions(lissom PUBLIC LISSOM_SHARED)
 endif()
 
-if(LISSOM_CLUSTER)
-  lissom_product(lissom_cluster PARTS cluster_map cluster_record cluster_store cluster_proto
-    cluster_control cluster_frames cluster_lane cluster_node links member)
-  add_library(lissom::cluster ALIAS lissom_cluster)
-  set_target_properties(lissom_cluster PROPERTIES EXPORT_NAME cluster)
-  target_link_libraries(lissom_cluster
-    PUBLIC lissom
-    PRIVATE absl::strings absl::flat_hash_map PkgConfig::protobuf Threads::Threads)
+# lissom_addition(x PARTS ...): the library lissom::x, which users link in addition
+# to the engine.
+function(lissom_addition name)
+  lissom_product(lissom_${name} ${ARGN})
+  add_library(lissom::${name} ALIAS lissom_${name})
+  set_target_properties(lissom_${name} PROPERTIES EXPORT_NAME ${name})
+  target_link_libraries(lissom_${name} PUBLIC lissom)
   if(BUILD_SHARED_LIBS)
     # The shared lissom hides util, so this library has a copy of what it needs of
     # that, and hides it, too. What lissom shows is taken from there.
-    target_link_libraries(lissom_cluster PRIVATE lissom_util)
-    target_link_options(lissom_cluster PRIVATE LINKER:--exclude-libs,ALL)
+    target_link_libraries(lissom_${name} PRIVATE lissom_util)
+    target_link_options(lissom_${name} PRIVATE LINKER:--exclude-libs,ALL)
   endif()
+endfunction()
+
+lissom_addition(testing PARTS fake_file_systems)
+target_link_libraries(lissom_testing
+  PRIVATE absl::strings absl::flat_hash_map absl::flat_hash_set Threads::Threads)
+if(NOT LISSOM_INSTALL)
+  # A project that includes lissom compiles them only if it links them.
+  set_target_properties(lissom_testing lissom_fake_file_systems PROPERTIES EXCLUDE_FROM_ALL ON)
+endif()
+
+if(LISSOM_CLUSTER)
+  lissom_addition(cluster PARTS cluster_map cluster_record cluster_store cluster_proto
+    cluster_control cluster_frames cluster_lane cluster_node links member)
+  target_link_libraries(lissom_cluster
+    PRIVATE absl::strings absl::flat_hash_map PkgConfig::protobuf Threads::Threads)
 endif()
 
 if(NOT LISSOM_INSTALL)
@@ -123,6 +135,9 @@ endfunction()
 lissom_package(lissom EXPORT lissomTargets DESCRIPTION "${PROJECT_DESCRIPTION}"
   REQUIRES absl_status absl_statusor absl_time absl_function_ref
   PRIVATE absl_strings absl_str_format absl_cord absl_flat_hash_map libxxhash libzstd)
+lissom_package(lissom_testing EXPORT lissomTestingTargets
+  DESCRIPTION "${PROJECT_DESCRIPTION} (file systems for tests)"
+  REQUIRES lissom PRIVATE absl_flat_hash_set)
 set(not_installed PATTERN "cluster.h" EXCLUDE)
 if(LISSOM_CLUSTER)
   lissom_package(lissom_cluster EXPORT lissomClusterTargets

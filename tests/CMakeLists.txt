@@ -2,7 +2,7 @@
 # CMakeLists.txt of its folder.
 foreach(folder support util table db/wal db/memtable db/batch db/tables db/version db/history db/output
         db/metrics db/flush db/compaction db/write db/read db/recovery db/files db/keyspace db engine
-        stress)
+        stress src/testing)
   add_subdirectory(${folder})
 endforeach()
 if(LISSOM_BUILD_TOOLS)

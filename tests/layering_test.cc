@@ -89,11 +89,12 @@ std::optional<Place> PlaceOf(const std::string& path) {
   return std::nullopt;
 }
 
-// The cluster and the programs that run it use util, too, so that mutexes,
-// coding, hashes and random numbers exist once.
+// The cluster, the programs that run it and the fake file systems use util,
+// too, so that mutexes, coding, hashes and random numbers exist once.
 bool MayUseUtil(const std::string& file) {
   return StartsWith(file, "src/cluster/") || StartsWith(file, "src/net/") ||
-         StartsWith(file, "src/member/") || StartsWith(file, "src/server/");
+         StartsWith(file, "src/member/") || StartsWith(file, "src/server/") ||
+         StartsWith(file, "src/testing/");
 }
 
 // The layer of a file within src/cluster, from 0; nullopt: it is not in one of
@@ -133,6 +134,12 @@ std::optional<std::string> Complaint(const std::string& file,
     return file +
            ": unknown folder: say in tests/layering_test.cc which layer "
            "it belongs to, and whether it is a component or a path";
+  }
+  if (StartsWith(target, "lissom/testing/") && from->layer != 7 &&
+      !StartsWith(file, "include/lissom/testing/")) {
+    return start +
+           "the engine does not link lissom::testing: take a FileSystem as an "
+           "argument";
   }
   if (from->layer == 0) {
     if (StartsWith(target, "lissom/") || StartsWith(target, "absl/")) {
@@ -323,6 +330,9 @@ TEST(LayeringRules, AllowWhatPointsDown) {
            {"src/server/a.cc", "src/net/b.h"},
            {"src/server/a.cc", "util/b.h"},
            {"src/member/a.cc", "util/b.h"},
+           {"src/testing/a.cc", "util/b.h"},
+           {"src/testing/a.cc", "lissom/testing/b.h"},
+           {"include/lissom/testing/a.h", "lissom/testing/b.h"},
            {"src/cluster/lane/a.cc", "src/cluster/map/b.h"},
            {"src/cluster/lane/a.cc", "util/b.h"},
            {"src/cluster/store/a.cc", "lissom/db.h"},
@@ -360,6 +370,9 @@ TEST(LayeringRules, RefuseWhatPointsUpOrAside) {
            {"db/open.cc", "src/tools/b.h", "nothing may include src/"},
            {"util/a.cc", "src/tools/b.h", "nothing may include src/"},
            {"util/a.cc", "tests/support/b.h", "may not include tests"},
+           {"db/open.cc", "lissom/testing/b.h", "does not link"},
+           {"include/lissom/a.h", "lissom/testing/b.h", "does not link"},
+           {"src/testing/a.cc", "db/db_impl.h", "public headers only"},
            {"src/viewer/a.cc", "util/b.h", "public headers only"},
            {"src/server/a.cc", "table/b.h", "public headers only"},
            {"src/cluster/store/a.cc", "db/db_impl.h", "public headers only"},

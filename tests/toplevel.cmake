@@ -24,7 +24,7 @@ function(lissom_collect_libraries folder result)
 endfunction()
 
 set(libraries)
-set(folders util table db)
+set(folders util table db src/testing)
 if(LISSOM_CLUSTER)
   list(APPEND folders src/cluster)
 endif()
@@ -55,7 +55,8 @@ endif()
 file(GLOB headers CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
   ${PROJECT_SOURCE_DIR}/include/lissom/*.h ${PROJECT_SOURCE_DIR}/util/*.h
   ${PROJECT_SOURCE_DIR}/table/*.h ${PROJECT_SOURCE_DIR}/db/*.h
-  ${PROJECT_SOURCE_DIR}/db/*/*.h)
+  ${PROJECT_SOURCE_DIR}/db/*/*.h ${PROJECT_SOURCE_DIR}/include/lissom/testing/*.h
+  ${PROJECT_SOURCE_DIR}/src/testing/*.h)
 if(LISSOM_CLUSTER)
   file(GLOB cluster_headers CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
     ${PROJECT_SOURCE_DIR}/src/cluster/*/*.h)

@@ -18,11 +18,6 @@ lissom_library(util
     random.cc
     strings.cc
     thread_slot.cc
-    # These are for tests; cmake/product.cmake leaves them out of the library
-    # that users link.
-    fault_injection_file_system.cc
-    memory_disk.cc
-    memory_file_system.cc
   COLD
     background_thread.cc
     clock.cc

@@ -9,7 +9,7 @@
 
 #include "benchmark/benchmark.h"
 #include "lissom/db.h"
-#include "util/memory_file_system.h"
+#include "lissom/testing/memory_file_system.h"
 #include "util/random.h"
 
 namespace lissom {

@@ -9,8 +9,8 @@
 
 #include "db/wal/log_reader.h"
 #include "db/wal/log_writer.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/support/null_file_system.h"
-#include "util/memory_file_system.h"
 
 namespace lissom {
 namespace {

@@ -13,8 +13,8 @@
 #include "db/filename.h"
 #include "db/read/point_lookup.h"
 #include "db/version/version.h"
+#include "lissom/testing/memory_file_system.h"
 #include "table/table_builder.h"
-#include "util/memory_file_system.h"
 #include "util/random.h"
 
 namespace lissom {

@@ -15,11 +15,11 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/testing/fault_injection_file_system.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/fault_injection_file_system.h"
 #include "util/forwarding_file_system.h"
-#include "util/memory_file_system.h"
 
 namespace lissom {
 namespace {

@@ -12,10 +12,10 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/event_listener.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/manual_clock.h"
-#include "util/memory_file_system.h"
 #include "util/sync_point.h"
 
 namespace lissom {

@@ -12,12 +12,12 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/engine/column_families_world.h"
 #include "tests/support/allocated_bytes.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/manual_clock.h"
-#include "util/memory_file_system.h"
 #include "util/sync_point.h"
 
 namespace lissom {

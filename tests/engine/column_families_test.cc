@@ -16,9 +16,9 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/event_listener.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/engine/column_families_world.h"
 #include "tests/support/simulated_executor.h"
-#include "util/memory_file_system.h"
 
 namespace lissom {
 namespace {

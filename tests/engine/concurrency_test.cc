@@ -9,8 +9,8 @@
 
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/support/test_env.h"
-#include "util/memory_file_system.h"
 #include "util/random.h"
 
 namespace lissom {

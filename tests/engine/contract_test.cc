@@ -12,11 +12,11 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/event_listener.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/support/hooked_executor.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/check.h"
-#include "util/memory_file_system.h"
 
 namespace lissom {
 namespace {

@@ -15,7 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
-#include "util/fault_injection_file_system.h"
+#include "lissom/testing/fault_injection_file_system.h"
 #include "util/forwarding_file_system.h"
 
 namespace lissom {

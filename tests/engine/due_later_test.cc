@@ -8,10 +8,10 @@
 #include "absl/strings/str_format.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/manual_clock.h"
-#include "util/memory_file_system.h"
 
 namespace lissom {
 namespace {

@@ -17,6 +17,7 @@
 
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/engine/crossings.h"
 #include "tests/engine/model.h"
 #include "tests/engine/model_cursor.h"
@@ -26,7 +27,6 @@
 #include "tests/support/test_env.h"
 #include "util/hash.h"
 #include "util/manual_clock.h"
-#include "util/memory_file_system.h"
 #include "util/random.h"
 #include "util/strings.h"
 

@@ -10,12 +10,12 @@
 #include "absl/strings/str_format.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/testing/fault_injection_file_system.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/support/hooked_executor.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/fault_injection_file_system.h"
 #include "util/manual_clock.h"
-#include "util/memory_file_system.h"
 
 namespace lissom {
 namespace {

@@ -16,9 +16,9 @@
 #include "absl/strings/str_format.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/support/counting_file_system.h"
 #include "tests/support/test_env.h"
-#include "util/memory_file_system.h"
 #include "util/random.h"
 
 namespace lissom {

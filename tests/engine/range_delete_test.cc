@@ -16,10 +16,10 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/merge_operator.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/memory_file_system.h"
 #include "util/random.h"
 #include "util/sync_point.h"
 

@@ -16,15 +16,15 @@
 #include "db/filename.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/testing/fault_injection_file_system.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/engine/resume_options.h"
 #include "tests/support/allocation_counter.h"
 #include "tests/support/history.h"
 #include "tests/support/hooked_executor.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/fault_injection_file_system.h"
 #include "util/manual_clock.h"
-#include "util/memory_file_system.h"
 #include "util/sync_point.h"
 
 namespace lissom {

@@ -17,9 +17,9 @@
 #include <utility>
 
 #include "lissom/file_system.h"
+#include "lissom/testing/memory_file_system.h"
 #include "util/error.h"
 #include "util/forwarding_file_system.h"
-#include "util/memory_file_system.h"
 #include "util/mutex.h"
 
 namespace lissom {

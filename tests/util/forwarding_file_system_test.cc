@@ -8,7 +8,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "util/memory_file_system.h"
+#include "lissom/testing/memory_file_system.h"
 
 namespace lissom {
 namespace {

@@ -12,9 +12,9 @@
 #include "absl/time/civil_time.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "util/fault_injection_file_system.h"
+#include "lissom/testing/fault_injection_file_system.h"
+#include "lissom/testing/memory_file_system.h"
 #include "util/manual_clock.h"
-#include "util/memory_file_system.h"
 
 namespace lissom {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
-#include "util/memory_file_system.h"
+#include "lissom/testing/memory_file_system.h"
 
 namespace lissom {
 namespace {

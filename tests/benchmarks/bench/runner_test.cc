@@ -14,7 +14,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/rate_limiter.h"
-#include "util/memory_file_system.h"
+#include "lissom/testing/memory_file_system.h"
 
 namespace lissom::bench {
 namespace {

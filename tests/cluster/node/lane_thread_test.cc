@@ -14,11 +14,11 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "lissom/testing/memory_file_system.h"
 #include "src/cluster/store/stored_keys.h"
 #include "tests/support/allocation_counter.h"
 #include "tests/support/test_env.h"
 #include "util/manual_clock.h"
-#include "util/memory_file_system.h"
 
 namespace lissom::cluster {
 namespace {

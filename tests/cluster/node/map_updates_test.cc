@@ -8,12 +8,12 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/cluster/map/created_map.h"
 #include "tests/support/allocation_counter.h"
 #include "tests/support/test_env.h"
 #include "util/guarded.h"
 #include "util/manual_clock.h"
-#include "util/memory_file_system.h"
 
 namespace lissom::cluster {
 namespace {

@@ -15,14 +15,14 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "lissom/testing/fault_injection_file_system.h"
+#include "lissom/testing/memory_file_system.h"
 #include "src/cluster/map/map_bytes.h"
 #include "src/cluster/node/node_place.h"
 #include "tests/cluster/node/memory_network.h"
 #include "tests/support/allocation_counter.h"
 #include "tests/support/test_env.h"
-#include "util/fault_injection_file_system.h"
 #include "util/manual_clock.h"
-#include "util/memory_file_system.h"
 
 namespace lissom::cluster {
 namespace {

@@ -7,9 +7,9 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/cluster/map/created_map.h"
 #include "tests/support/test_env.h"
-#include "util/memory_file_system.h"
 
 namespace lissom::cluster {
 namespace {

@@ -20,13 +20,13 @@
 
 #include "absl/status/status.h"
 #include "lissom/db.h"
+#include "lissom/testing/memory_file_system.h"
 #include "src/cluster/lane/lane.h"
 #include "src/cluster/lane/link_changes.h"
 #include "src/cluster/lane/timers.h"
 #include "src/cluster/store/numbers.h"
 #include "tests/cluster/sim/faulty_store.h"
 #include "tests/cluster/sim/world.h"
-#include "util/memory_file_system.h"
 
 namespace lissom::cluster {
 

@@ -8,12 +8,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "lissom/testing/memory_file_system.h"
 #include "src/cluster/map/slot16.h"
 #include "src/cluster/store/db_store.h"
 #include "src/cluster/store/stored_keys.h"
 #include "tests/cluster/store/map_store.h"
 #include "tests/support/test_env.h"
-#include "util/memory_file_system.h"
 #include "util/random.h"
 
 namespace lissom::cluster {

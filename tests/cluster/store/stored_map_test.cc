@@ -4,8 +4,8 @@
 #include <string>
 
 #include "gtest/gtest.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/support/test_env.h"
-#include "util/memory_file_system.h"
 
 namespace lissom::cluster {
 namespace {

@@ -4,8 +4,8 @@
 #include <memory>
 
 #include "gtest/gtest.h"
+#include "lissom/testing/fault_injection_file_system.h"
 #include "tests/support/small_disk.h"
-#include "util/fault_injection_file_system.h"
 
 namespace lissom {
 namespace {

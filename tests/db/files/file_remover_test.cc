@@ -17,10 +17,10 @@
 #include "db/files/new_log.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/version/version_set_testing.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/fault_injection_file_system.h"
 #include "util/manual_clock.h"
 #include "util/thread_scheduler.h"
 

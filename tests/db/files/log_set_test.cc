@@ -11,8 +11,8 @@
 #include "db/files/new_log.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/version/version_set_testing.h"
-#include "util/fault_injection_file_system.h"
 
 namespace lissom {
 namespace {

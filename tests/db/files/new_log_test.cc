@@ -11,8 +11,8 @@
 #include "db/filename.h"
 #include "db/wal/log_reader.h"
 #include "gtest/gtest.h"
+#include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/version/version_set_testing.h"
-#include "util/fault_injection_file_system.h"
 
 namespace lissom {
 namespace {

@@ -11,9 +11,9 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/logger.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/db/metrics/sample_metrics.h"
 #include "util/manual_clock.h"
-#include "util/memory_file_system.h"
 #include "util/mutex.h"
 
 namespace lissom {

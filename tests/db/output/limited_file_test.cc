@@ -11,7 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
-#include "util/memory_file_system.h"
+#include "lissom/testing/memory_file_system.h"
 
 namespace lissom {
 namespace {

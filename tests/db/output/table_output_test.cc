@@ -11,11 +11,11 @@
 #include "db/filename.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "lissom/testing/fault_injection_file_system.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/db/output/failing_file_system.h"
 #include "tests/support/shape.h"
 #include "tests/table/vector_iterator.h"
-#include "util/fault_injection_file_system.h"
-#include "util/memory_file_system.h"
 
 namespace lissom {
 namespace {

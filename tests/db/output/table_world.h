@@ -16,10 +16,10 @@
 #include "db/version/level_iterator.h"
 #include "db/version/version.h"
 #include "gtest/gtest.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/db/output/failing_file_system.h"
 #include "tests/table/vector_iterator.h"
 #include "util/block_cache.h"
-#include "util/memory_file_system.h"
 #include "util/random.h"
 
 namespace lissom {

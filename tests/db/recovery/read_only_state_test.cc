@@ -10,11 +10,11 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/status.h"
+#include "lissom/testing/fault_injection_file_system.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/db/version/table_looks.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/fault_injection_file_system.h"
-#include "util/memory_file_system.h"
 
 namespace lissom {
 namespace {

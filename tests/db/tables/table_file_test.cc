@@ -14,8 +14,8 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/status.h"
+#include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/output/table_world.h"
-#include "util/fault_injection_file_system.h"
 
 namespace lissom {
 namespace {

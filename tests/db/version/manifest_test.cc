@@ -17,8 +17,8 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/status.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/support/shape.h"
-#include "util/memory_file_system.h"
 
 namespace lissom {
 namespace {

@@ -20,11 +20,11 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/status.h"
+#include "lissom/testing/fault_injection_file_system.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/db/version/version_set_testing.h"
 #include "tests/support/shape.h"
 #include "tests/support/test_env.h"
-#include "util/fault_injection_file_system.h"
-#include "util/memory_file_system.h"
 #include "util/random.h"
 
 namespace lissom {

@@ -14,11 +14,11 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/status.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/db/version/table_looks.h"
 #include "tests/db/version/version_set_testing.h"
 #include "tests/support/allocation_counter.h"
 #include "tests/support/shape.h"
-#include "util/memory_file_system.h"
 
 namespace lissom {
 namespace {

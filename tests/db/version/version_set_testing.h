@@ -12,8 +12,8 @@
 
 #include "db/version/version_set.h"
 #include "gtest/gtest.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/support/shape.h"
-#include "util/memory_file_system.h"
 
 namespace lissom {
 

@@ -8,9 +8,9 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/status.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/support/shape.h"
 #include "tests/support/test_env.h"
-#include "util/memory_file_system.h"
 #include "util/random.h"
 
 namespace lissom {

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "tests/db/wal/log_test_util.h"
+#include "util/random.h"
 
 namespace lissom {
 namespace {

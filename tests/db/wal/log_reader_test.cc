@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "lissom/status.h"
+#include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/wal/log_test_util.h"
 #include "tests/support/test_env.h"
-#include "util/fault_injection_file_system.h"
 
 namespace lissom {
 namespace {

@@ -16,8 +16,8 @@
 #include "db/wal/log_format.h"
 #include "db/wal/log_reader.h"
 #include "db/wal/log_writer.h"
+#include "lissom/testing/memory_file_system.h"
 #include "util/coding.h"
-#include "util/memory_file_system.h"
 
 namespace lissom {
 

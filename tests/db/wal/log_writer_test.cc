@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
+#include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/wal/log_test_util.h"
 #include "tests/support/allocation_counter.h"
 #include "tests/support/null_file_system.h"
-#include "util/fault_injection_file_system.h"
 
 namespace lissom {
 namespace {

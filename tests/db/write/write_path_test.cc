@@ -22,12 +22,12 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/status.h"
+#include "lissom/testing/fault_injection_file_system.h"
+#include "lissom/testing/memory_file_system.h"
 #include "lissom/write_batch.h"
 #include "tests/db/wal/log_test_util.h"
 #include "tests/db/write/write_path_world.h"
 #include "tests/support/test_env.h"
-#include "util/fault_injection_file_system.h"
-#include "util/memory_file_system.h"
 
 namespace lissom {
 namespace {

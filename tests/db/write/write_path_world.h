@@ -17,11 +17,11 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/status.h"
+#include "lissom/testing/fault_injection_file_system.h"
+#include "lissom/testing/memory_file_system.h"
 #include "lissom/write_batch.h"
 #include "tests/db/wal/log_test_util.h"
-#include "util/fault_injection_file_system.h"
 #include "util/manual_clock.h"
-#include "util/memory_file_system.h"
 
 namespace lissom {
 

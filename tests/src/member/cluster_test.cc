@@ -17,9 +17,9 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "lissom/testing/memory_file_system.h"
 #include "tests/src/member/await.h"
 #include "tests/src/member/reserved_port.h"
-#include "util/memory_file_system.h"
 
 namespace lissom {
 namespace {

@@ -8,10 +8,10 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "lissom/testing/memory_file_system.h"
 #include "src/cluster/node/node_place.h"
 #include "src/cluster/store/stored_map.h"
 #include "tests/support/test_env.h"
-#include "util/memory_file_system.h"
 
 namespace lissom {
 namespace {

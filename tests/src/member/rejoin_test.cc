@@ -10,12 +10,12 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "lissom/testing/memory_file_system.h"
 #include "src/cluster/map/map_bytes.h"
 #include "src/cluster/node/node_place.h"
 #include "src/cluster/store/stored_map.h"
 #include "tests/support/test_env.h"
 #include "util/forwarding_file_system.h"
-#include "util/memory_file_system.h"
 
 namespace lissom {
 namespace {

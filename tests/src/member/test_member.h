@@ -12,10 +12,10 @@
 
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/testing/memory_file_system.h"
 #include "src/member/member.h"
 #include "tests/src/member/await.h"
 #include "tests/support/test_env.h"
-#include "util/memory_file_system.h"
 
 namespace lissom {
 

@@ -11,6 +11,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/testing/memory_file_system.h"
 #include "lissom/write_batch.h"
 #include "src/tools/inspect/beside_writer.h"
 #include "src/tools/inspect/manifest_dump.h"
@@ -21,7 +22,6 @@
 #include "tests/support/test_env.h"
 #include "util/forwarding_file_system.h"
 #include "util/manual_clock.h"
-#include "util/memory_file_system.h"
 
 namespace lissom::tools {
 namespace {

@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/testing/memory_file_system.h"
 #include "util/manual_clock.h"
-#include "util/memory_file_system.h"
 
 namespace lissom::tools {
 namespace {

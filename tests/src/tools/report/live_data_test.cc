@@ -9,8 +9,8 @@
 #include "absl/strings/str_format.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/testing/memory_file_system.h"
 #include "src/tools/report/report.h"
-#include "util/memory_file_system.h"
 #include "util/random.h"
 
 namespace lissom::tools {

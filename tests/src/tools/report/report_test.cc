@@ -18,9 +18,9 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/testing/memory_file_system.h"
 #include "src/tools/report/html.h"
 #include "tests/support/shape.h"
-#include "util/memory_file_system.h"
 
 namespace lissom::tools {
 namespace {

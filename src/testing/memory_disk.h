@@ -12,20 +12,12 @@
 // changes only through operations, so replaying a log of them gives the same
 // disk.
 //
-// After a crash each dirty page is old or new, independently of the others. A
-// file has any length that it may have had meanwhile. Each changed name has any
-// of its states. But if a rename has removed a name, the new name has the
-// renamed file or a newer state. Synced bytes and names are always there.
-//
-// A file may have several names (hard links), also in several directories. Each
-// name is durable after a sync of its own directory. So if a file is linked and
-// its old name is removed, a crash may lose both names, unless the new one was
-// synced before.
+// lissom/testing/memory_file_system.h says what a crash may leave.
 //
 // Threads: thread-compatible. Pages and frozen contents are immutable, so
 //   different threads may use disks that share them.
-#ifndef LISSOM_UTIL_MEMORY_DISK_H_
-#define LISSOM_UTIL_MEMORY_DISK_H_
+#ifndef LISSOM_SRC_TESTING_MEMORY_DISK_H_
+#define LISSOM_SRC_TESTING_MEMORY_DISK_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -39,61 +31,10 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "lissom/testing/memory_file_system.h"
 #include "util/random.h"
 
 namespace lissom {
-
-// Which unsynced changes survive a crash.
-struct CrashPolicy {
-  enum class Kind : uint8_t {
-    kSyncedOnly,    // None.
-    kEverything,    // All, as after kill -9.
-    kRandomSubset,  // A random choice for each page, length and name.
-    kTorn,          // The same, and pages may be torn, even inside a sector.
-  };
-
-  Kind kind = Kind::kSyncedOnly;
-  uint64_t seed = 0;  // The same seed gives the same result.
-
-  static CrashPolicy SyncedOnly() { return {Kind::kSyncedOnly, 0}; }
-  static CrashPolicy Everything() { return {Kind::kEverything, 0}; }
-  static CrashPolicy RandomSubset(uint64_t seed) {
-    return {Kind::kRandomSubset, seed};
-  }
-  static CrashPolicy Torn(uint64_t seed) { return {Kind::kTorn, seed}; }
-};
-
-std::string ToString(const CrashPolicy& policy);
-
-// One change of a MemoryDisk.
-struct MemoryOperation {
-  enum class Kind : uint8_t {
-    kCreate,
-    kAppend,
-    kSync,
-    kAllocate,
-    kTrim,
-    kClose,
-    kRemove,
-    kRename,
-    kLink,
-    kMakeDirectory,
-    kRemoveDirectory,
-    kSyncDirectory,
-    kDropUnsynced,  // A sync failed. The dirty pages now count as clean.
-    kSetBytes,      // Made by a test. Name and bytes are durable at once.
-  };
-
-  Kind kind = Kind::kCreate;
-  std::string path;     // Of an open file: the path when it was created.
-  std::string to;       // kRename, kLink.
-  uint64_t handle = 0;  // kCreate to kClose: the open file.
-  uint64_t offset = 0;  // kAppend: the position. kAllocate, kTrim: the size.
-  std::string bytes;    // kAppend, kSetBytes.
-};
-
-// "append /db/000003.log 120 bytes at 4096".
-std::string ToString(const MemoryOperation& operation);
 
 // The content of a file, as shared pages.
 struct FileContent {
@@ -252,4 +193,4 @@ class MemoryDisk {
 
 }  // namespace lissom
 
-#endif  // LISSOM_UTIL_MEMORY_DISK_H_
+#endif  // LISSOM_SRC_TESTING_MEMORY_DISK_H_

@@ -1,5 +1,5 @@
 // Each kind of call fails as armed, and no other does.
-#include "util/fault_injection_file_system.h"
+#include "lissom/testing/fault_injection_file_system.h"
 
 #include <atomic>
 #include <cerrno>
@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "lissom/status.h"
-#include "util/memory_file_system.h"
+#include "lissom/testing/memory_file_system.h"
 
 namespace lissom {
 namespace {

@@ -1,4 +1,4 @@
-#include "util/fault_injection_file_system.h"
+#include "lissom/testing/fault_injection_file_system.h"
 
 #include <algorithm>
 #include <utility>

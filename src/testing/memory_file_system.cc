@@ -1,4 +1,4 @@
-#include "util/memory_file_system.h"
+#include "lissom/testing/memory_file_system.h"
 
 #include <cerrno>
 #include <optional>
@@ -6,6 +6,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
+#include "src/testing/memory_disk.h"
 #include "util/check.h"
 #include "util/error.h"
 #include "util/mutex.h"
@@ -353,8 +354,11 @@ CrashReplayer::CrashReplayer(const MemoryFileSystem& fs) : state_(fs.state_) {
   LISSOM_DCHECK(state_->record);
   const MemoryDisk& start =
       state_->base.has_value() ? *state_->base : state_->disk;
-  disk_ = start.AfterCrash(CrashPolicy::Everything());
+  disk_ =
+      std::make_unique<MemoryDisk>(start.AfterCrash(CrashPolicy::Everything()));
 }
+
+CrashReplayer::~CrashReplayer() = default;
 
 void CrashReplayer::AdvanceTo(size_t after_operations) {
   std::vector<std::shared_ptr<const MemoryOperation>> next;
@@ -366,7 +370,7 @@ void CrashReplayer::AdvanceTo(size_t after_operations) {
                 state_->log.begin() + static_cast<ptrdiff_t>(after_operations));
   }
   for (const auto& operation : next) {
-    const absl::Status status = disk_.Apply(*operation);
+    const absl::Status status = disk_->Apply(*operation);
     LISSOM_DCHECK(status.ok());  // It succeeded the first time.
     status.IgnoreError();
   }
@@ -376,7 +380,7 @@ void CrashReplayer::AdvanceTo(size_t after_operations) {
 std::shared_ptr<MemoryFileSystem> CrashReplayer::Image(
     const CrashPolicy& policy) const {
   return std::shared_ptr<MemoryFileSystem>(
-      new MemoryFileSystem(disk_.AfterCrash(policy)));
+      new MemoryFileSystem(disk_->AfterCrash(policy)));
 }
 
 }  // namespace lissom

@@ -1,5 +1,5 @@
 // The files and directories themselves, and what a power cut may leave of them.
-#include "util/memory_file_system.h"
+#include "lissom/testing/memory_file_system.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -15,6 +15,8 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/status.h"
+#include "src/testing/memory_disk.h"
+#include "util/random.h"
 
 namespace lissom {
 namespace {

@@ -1,4 +1,4 @@
-#include "util/memory_disk.h"
+#include "src/testing/memory_disk.h"
 
 #include <algorithm>
 #include <cerrno>

@@ -2,25 +2,39 @@
 // power cut after any of its operations might have left:
 //
 //   auto fs = std::make_shared<MemoryFileSystem>();
-//   ... use it ...
+//   options.file_system = fs;
+//   ... open a database and use it ...
 //   CrashReplayer replayer(*fs);
 //   for (size_t n = 0; n <= fs->operation_count(); ++n) {
 //     replayer.AdvanceTo(n);
-//     auto image = replayer.Image(CrashPolicy::Torn(seed + n));
-//     ... open the database in *image ...
+//     options.file_system = replayer.Image(CrashPolicy::Torn(seed + n));
+//     ... open the database again and check it ...
 //   }
 //
 // Every change is an operation in a log, so its bytes stay in memory as long as
-// the file system exists. util/memory_disk.h says what a crash may leave. An
-// image is a file system of its own: everything in it is durable, nothing is
-// locked, and its log is empty. It shares unchanged pages with the original.
+// the file system exists. An image is a file system of its own: everything in
+// it is durable, nothing is locked, and its log is empty. It shares unchanged
+// pages with the original.
+//
+// After a crash each page of 4 KiB that was not synced is old or new,
+// independently of the others. A file has any length that it may have had
+// meanwhile. Each changed name has any of its states. But if a rename has
+// removed a name, the new name has the renamed file or a newer state. Synced
+// bytes and names are always there.
+//
+// A file may have several names (hard links), also in several directories. Each
+// name is durable after a sync of its own directory. So if a file is linked and
+// its old name is removed, a crash may lose both names, unless the new one was
+// synced before.
 //
 // The root directory always exists, and relative paths start there. Open files
 // stay usable after they were removed or renamed, as in POSIX.
+//
+// Link: lissom::testing (pkg-config: lissom-testing).
 // Threads: thread-safe, as FileSystem requires. Open files may outlive the file
 //   system.
-#ifndef LISSOM_UTIL_MEMORY_FILE_SYSTEM_H_
-#define LISSOM_UTIL_MEMORY_FILE_SYSTEM_H_
+#ifndef LISSOM_TESTING_MEMORY_FILE_SYSTEM_H_
+#define LISSOM_TESTING_MEMORY_FILE_SYSTEM_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -31,12 +45,66 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "lissom/export.h"
 #include "lissom/file_system.h"
-#include "util/memory_disk.h"
 
 namespace lissom {
 
-class MemoryFileSystem final : public FileSystem {
+// Which unsynced changes survive a crash.
+struct CrashPolicy {
+  enum class Kind : uint8_t {
+    kSyncedOnly,    // None.
+    kEverything,    // All, as after kill -9.
+    kRandomSubset,  // A random choice for each page, length and name.
+    kTorn,          // The same, and pages may be torn, even inside a sector.
+  };
+
+  Kind kind = Kind::kSyncedOnly;
+  uint64_t seed = 0;  // The same seed gives the same result.
+
+  static CrashPolicy SyncedOnly() { return {Kind::kSyncedOnly, 0}; }
+  static CrashPolicy Everything() { return {Kind::kEverything, 0}; }
+  static CrashPolicy RandomSubset(uint64_t seed) {
+    return {Kind::kRandomSubset, seed};
+  }
+  static CrashPolicy Torn(uint64_t seed) { return {Kind::kTorn, seed}; }
+};
+
+LISSOM_EXPORT std::string ToString(const CrashPolicy& policy);
+
+// One change of a MemoryFileSystem, as its log records it.
+struct MemoryOperation {
+  enum class Kind : uint8_t {
+    kCreate,
+    kAppend,
+    kSync,
+    kAllocate,
+    kTrim,
+    kClose,
+    kRemove,
+    kRename,
+    kLink,
+    kMakeDirectory,
+    kRemoveDirectory,
+    kSyncDirectory,
+    kDropUnsynced,  // A sync failed. The dirty pages now count as clean.
+    kSetBytes,      // Made by a test. Name and bytes are durable at once.
+  };
+
+  Kind kind = Kind::kCreate;
+  std::string path;     // Of an open file: the path when it was created.
+  std::string to;       // kRename, kLink.
+  uint64_t handle = 0;  // kCreate to kClose: the open file.
+  uint64_t offset = 0;  // kAppend: the position. kAllocate, kTrim: the size.
+  std::string bytes;    // kAppend, kSetBytes.
+};
+
+// "append /db/000003.log 120 bytes at 4096".
+LISSOM_EXPORT std::string ToString(const MemoryOperation& operation);
+
+class MemoryDisk;
+
+class LISSOM_EXPORT MemoryFileSystem final : public FileSystem {
  public:
   struct Options {
     // If false, there is no log. Then CrashImageNow works, but CrashImage and
@@ -122,10 +190,13 @@ class MemoryFileSystem final : public FileSystem {
 // and of unsynced pages.
 // Threads: thread-compatible. Several replayers may read one log, even while it
 //   grows.
-class CrashReplayer {
+class LISSOM_EXPORT CrashReplayer {
  public:
   // Starts at operation 0. `fs` may be destroyed before the replayer.
   explicit CrashReplayer(const MemoryFileSystem& fs);
+  CrashReplayer(const CrashReplayer&) = delete;
+  CrashReplayer& operator=(const CrashReplayer&) = delete;
+  ~CrashReplayer();
 
   size_t position() const { return position_; }
   // Requires: position() <= after_operations <= the log's length.
@@ -134,10 +205,10 @@ class CrashReplayer {
 
  private:
   std::shared_ptr<MemoryFileSystem::State> state_;
-  MemoryDisk disk_;
+  std::unique_ptr<MemoryDisk> disk_;
   size_t position_ = 0;
 };
 
 }  // namespace lissom
 
-#endif  // LISSOM_UTIL_MEMORY_FILE_SYSTEM_H_
+#endif  // LISSOM_TESTING_MEMORY_FILE_SYSTEM_H_

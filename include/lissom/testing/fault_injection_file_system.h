@@ -2,6 +2,7 @@
 // them. A test can choose calls that fail.
 //
 //   auto faulty = std::make_shared<FaultInjectionFileSystem>(base);
+//   options.file_system = faulty;
 //   faulty->Arm({.op = FileOp::kSync, .kind = IoContext::Kind::kWal,
 //                .skip = 2, .error_number = EIO});   // The third WAL sync.
 //
@@ -13,11 +14,12 @@
 // To model a sync that fails and loses the dirty pages, arm a kSync fault whose
 // on_hit calls MemoryFileSystem::DropUnsynced(path).
 //
+// Link: lissom::testing (pkg-config: lissom-testing).
 // Threads: thread-safe. Tests may arm faults, disarm them and read counters
 //   while other threads use the files. on_hit runs in the thread whose call
 //   fails, and no lock is held. Open files may outlive the file system.
-#ifndef LISSOM_UTIL_FAULT_INJECTION_FILE_SYSTEM_H_
-#define LISSOM_UTIL_FAULT_INJECTION_FILE_SYSTEM_H_
+#ifndef LISSOM_TESTING_FAULT_INJECTION_FILE_SYSTEM_H_
+#define LISSOM_TESTING_FAULT_INJECTION_FILE_SYSTEM_H_
 
 #include <cerrno>
 #include <cstddef>
@@ -28,6 +30,7 @@
 #include <string>
 #include <vector>
 
+#include "lissom/export.h"
 #include "lissom/file_system.h"
 
 namespace lissom {
@@ -53,7 +56,7 @@ enum class FileOp : uint8_t {
 };
 inline constexpr size_t kFileOpCount = static_cast<size_t>(FileOp::kLock) + 1;
 
-const char* ToString(FileOp op);
+LISSOM_EXPORT const char* ToString(FileOp op);
 
 // Which calls fail, and how.
 struct Fault {
@@ -79,7 +82,7 @@ struct Fault {
   std::function<void(const std::string& path)> on_hit = nullptr;
 };
 
-class FaultInjectionFileSystem final : public FileSystem {
+class LISSOM_EXPORT FaultInjectionFileSystem final : public FileSystem {
  public:
   explicit FaultInjectionFileSystem(std::shared_ptr<FileSystem> base);
   ~FaultInjectionFileSystem() override;
@@ -147,4 +150,4 @@ class FaultInjectionFileSystem final : public FileSystem {
 
 }  // namespace lissom
 
-#endif  // LISSOM_UTIL_FAULT_INJECTION_FILE_SYSTEM_H_
+#endif  // LISSOM_TESTING_FAULT_INJECTION_FILE_SYSTEM_H_
