@@ -5,6 +5,12 @@
 // Numbers are plain: digits, with a sign where the least value is negative.
 // What is no flag is an error, too: a value behind a switch is a mistake that
 // should not pass unseen.
+//
+// No library can take its place. CLI11 2.1 does not accept a long name after
+// one dash (-num=5), and has no --undefok. gflags 2.2 and Abseil's flags read
+// these forms, but on a mistake they print a message of their own and exit with
+// status 1, and they also exit with 1 after --help. Our programs exit with 2
+// and 0, name the allowed range, and say which flags are db_bench's.
 #ifndef LISSOM_BENCHMARKS_BENCH_FLAG_PARSER_H_
 #define LISSOM_BENCHMARKS_BENCH_FLAG_PARSER_H_
 
