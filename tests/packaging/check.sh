@@ -12,9 +12,11 @@ build=$(cd "$1" && pwd)
 rm -rf "$2" && mkdir -p "$2"
 scratch=$(cd "$2" && pwd)
 # The users' projects: what each needs of pkg-config, and what it prints.
-declare -A module=([consumer]=lissom [cluster_consumer]=lissom-cluster)
+declare -A module=([consumer]=lissom [cluster_consumer]=lissom-cluster
+  [testing_consumer]=lissom-testing)
 declare -A expected=([consumer]='stoat otter sequence 2, 1 table'
-  [cluster_consumer]='otter eats urchins')
+  [cluster_consumer]='otter eats urchins'
+  [testing_consumer]='failed sync, synced only: otter kept, stoat lost')
 strict='-Wall -Wextra -Wpedantic -Werror'
 
 fail() {
@@ -39,9 +41,11 @@ logged() {  # logged LABEL COMMAND...: its output only if it fails.
 
 libdir_of() { dirname -- "$(find "$1" -name 'liblissom.*' | head -1)"; }
 
-# The projects that can be built with what is installed in PREFIX.
+# The projects that can be built with what is installed in PREFIX. That the
+# installed tree may be moved is shown without testing_consumer, to save time.
 projects_for() {
   printf 'consumer\n'
+  [[ $1 == "$scratch"/moved/* ]] || printf 'testing_consumer\n'
   [[ ! -e $1/include/lissom/cluster.h ]] || printf 'cluster_consumer\n'
 }
 
@@ -86,6 +90,9 @@ strip --strip-unneeded -o "$scratch/stripped.a" "$(libdir_of "$scratch/moved")/l
 bytes=$(stat -c %s "$scratch/stripped.a")
 ((bytes < 3000000)) || fail "the static library, stripped, has $bytes bytes: over 3 MB"
 printf '  %-50s %d bytes\n' 'static, stripped' "$bytes"
+fakes=$(nm -C "$(libdir_of "$scratch/moved")/liblissom.a" |
+  grep -E 'MemoryFileSystem|FaultInjectionFileSystem' || true)
+[[ -z $fakes ]] || fail "the engine's library contains or needs the fake file systems"
 
 # --- Shared, as a subdirectory of a project that brings its own Abseil.
 parent=$scratch/parent
@@ -98,7 +105,7 @@ logged "add_subdirectory" cmake -S "$source/tests/packaging/parent" -B "$parent"
   -DCMAKE_CXX_COMPILER_LAUNCHER="$(command -v ccache || true)"
 grep -q -- ' -O2 .*table_reader\.cc' "$parent/compile_commands.json" ||
   fail "a project without a build type gets a library that is not optimised"
-logged "the build with add_subdirectory" cmake --build "$parent"
+logged "the build with add_subdirectory" cmake --build "$parent" --target all testing_consumer
 logged "the install of the shared library" cmake --install "$parent"
 for project in $(projects_for "$scratch/shared"); do
   runs "shared: add_subdirectory" "$project" "$parent/$project"
@@ -112,7 +119,7 @@ for library in "$(libdir_of "$scratch/shared")"/liblissom*.so; do
     sed -n 's/^[0-9a-f]* . \(vtable for \|typeinfo for \|typeinfo name for \|non-virtual thunk to \)\?lissom::\([A-Za-z_]*\).*/\2/p' | sort -u)
   [[ -n $shown ]] || fail "$library shows nothing"
   for name in $shown; do
-    grep -qw "LISSOM_EXPORT.*[ *&]$name" "$source"/include/lissom/*.h ||
+    grep -qrw "LISSOM_EXPORT.*[ *&]$name" "$source/include/lissom" ||
       fail "$library shows lissom::$name, which no header marks"
   done
   printf '  %-50s %d names, all of public headers\n' \
@@ -137,4 +144,12 @@ logged "the install of the engine alone" cmake --install "$parent"
 grep -q 'installed without its cluster layer' "$scratch/log" ||
   fail "find_package does not say that the cluster layer is not installed"
 printf '  %-50s refused with the reason\n' 'the engine alone: COMPONENTS cluster'
+
+# --- As a subdirectory that is not installed, which is the default.
+logged "add_subdirectory without install" cmake -DLISSOM_INSTALL=OFF "$parent"
+[[ $(ninja -C "$parent" -t commands testing_consumer) == *memory_disk.cc* ]] ||
+  fail "a project that links lissom::testing does not compile it"
+[[ $(ninja -C "$parent" -t commands all) != *memory_disk.cc* ]] ||
+  fail "a project compiles lissom::testing without linking it"
+printf '  %-50s built only if linked\n' 'add_subdirectory: lissom::testing'
 rm -rf "$scratch"
