@@ -9,7 +9,7 @@
 namespace lissom::bench {
 namespace {
 
-absl::Status ReadRandom(Worker& worker) {
+absl::Status ReadBesideWriter(Worker& worker) {
   Budget budget(worker, worker.settings.Reads());
   while (budget.Next() > 0) {
     worker.PaceReads(1);
@@ -91,7 +91,7 @@ std::vector<Workload> MixedWorkloads() {
   return {
       {.name = "readwhilewriting",
        .help = "get random keys while one more thread puts random keys",
-       .run = ReadRandom,
+       .run = ReadBesideWriter,
        .beside = WriteUntilStopped},
       {.name = "readrandomwriterandom",
        .help = "get and put random keys, --readwritepercent of them gets",

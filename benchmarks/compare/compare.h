@@ -21,6 +21,9 @@ absl::Status Compare(const Plan& plan, const std::string& program,
 
 // --- Its parts, each adding to the result.
 
+// The bytes of a key and its value, as the parts write them.
+inline constexpr double kEntryBytes = 116;
+
 // Empty databases, filled and overwritten, round by round.
 absl::Status CompareWrites(Bench& bench, Voice& voice, Result* result);
 // Databases loaded once, asked in turns; then at a fixed load.

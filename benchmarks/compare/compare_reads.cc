@@ -20,7 +20,6 @@
 namespace lissom::bench {
 namespace {
 
-constexpr double kEntryBytes = 116;
 constexpr double kPartOfPeak = 0.7;
 
 class ReadRun {

@@ -10,7 +10,6 @@
 namespace lissom::bench {
 namespace {
 
-constexpr double kEntryBytes = 116;
 constexpr uint64_t kManyThreads = 8;
 
 // A workload that puts, and the time until what it left behind is done.

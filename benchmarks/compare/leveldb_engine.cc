@@ -22,7 +22,7 @@
 namespace lissom::bench {
 namespace {
 
-leveldb::Slice ToSlice(std::string_view bytes) {
+leveldb::Slice ToLevelDb(std::string_view bytes) {
   return {bytes.data(), bytes.size()};
 }
 std::string_view ToView(const leveldb::Slice& slice) {
@@ -58,7 +58,7 @@ class LevelDbCursor final : public Cursor {
   explicit LevelDbCursor(leveldb::Iterator* it) : it_(it) {}
 
   absl::StatusOr<bool> Seek(std::string_view key) override {
-    it_->Seek(ToSlice(key));
+    it_->Seek(ToLevelDb(key));
     if (it_->Valid()) return true;
     LISSOM_RETURN_IF_ERROR(ToStatus(it_->status()));
     return false;
@@ -98,9 +98,9 @@ class LevelDbSession final : public Session {
   explicit LevelDbSession(leveldb::DB& db) : db_(db), read_(Reading()) {}
 
   void Put(std::string_view key, std::string_view value) override {
-    batch_.Put(ToSlice(key), ToSlice(value));
+    batch_.Put(ToLevelDb(key), ToLevelDb(value));
   }
-  void Delete(std::string_view key) override { batch_.Delete(ToSlice(key)); }
+  void Delete(std::string_view key) override { batch_.Delete(ToLevelDb(key)); }
 
   absl::Status Commit(bool sync) override {
     leveldb::WriteOptions options;
@@ -111,7 +111,7 @@ class LevelDbSession final : public Session {
   }
 
   absl::StatusOr<Found> Get(std::string_view key) override {
-    const leveldb::Status status = db_.Get(read_, ToSlice(key), &value_);
+    const leveldb::Status status = db_.Get(read_, ToLevelDb(key), &value_);
     if (status.IsNotFound()) return Found{};
     LISSOM_RETURN_IF_ERROR(ToStatus(status));
     return Found{.entries = 1, .bytes = key.size() + value_.size()};
