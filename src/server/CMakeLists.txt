@@ -8,10 +8,9 @@ target_link_libraries(lissom_server PRIVATE lissom::asio)
 target_link_libraries(lissom_server PUBLIC Threads::Threads)
 
 # The program lissomd. All but its main function is a library, for the tests.
-find_package(CLI11 REQUIRED)
 lissom_library(lissomd_parts SRCS lissomd_options.cc lissomd_server.cc
   DEPS lissom::member lissom::server)
-target_link_libraries(lissom_lissomd_parts PRIVATE CLI11::CLI11)
+target_link_libraries(lissom_lissomd_parts PRIVATE lissom::arguments)
 add_executable(lissomd lissomd.cc)
 target_link_libraries(lissomd PRIVATE lissom::lissomd_parts lissom_flags)
 foreach(target lissom_lissomd_parts lissomd)

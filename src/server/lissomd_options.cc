@@ -1,6 +1,5 @@
 #include "src/server/lissomd_options.h"
 
-#include <algorithm>
 #include <charconv>
 #include <cstdint>
 #include <limits>
@@ -10,13 +9,13 @@
 #include <system_error>
 #include <utility>
 
-#include "CLI/CLI.hpp"
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "src/member/cluster_status.h"
 #include "src/member/weight.h"
+#include "src/tools/arguments.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -65,80 +64,77 @@ struct Flags {
   bool trusted_network = false;
 };
 
-void AddFlags(CLI::App& app, Flags& flags) {
-  app.add_option(
+void AddFlags(tools::Arguments app, Flags& flags) {
+  app.AddOption(
          "--dir", flags.directory,
          "The directory of the database. It is created if it is missing.")
-      ->required()
-      ->type_name("DIR");
-  app.add_option(
-         "--listen", flags.listen,
-         "Where clients connect. Port 0: any that is free, for a server "
-         "that is alone.")
-      ->type_name("ADDRESS:PORT")
-      ->capture_default_str();
-  app.add_option("--servers", flags.servers,
-                 "Creates a cluster of these servers: where clients connect to "
-                 "each of them, with this one. (default: the list from the "
-                 "first start in this directory; in a new directory, this "
-                 "server alone)")
-      ->type_name("A,B,C");
-  app.add_option("--copies", flags.copies,
-                 "How many servers keep each key, as soon as there are so "
-                 "many: 1, 3, 5 or 7. Fixed when the cluster is created. "
-                 "(default: 3)")
-      ->type_name("N");
-  app.add_option(
-         "--partitions", flags.partitions,
-         "Into how many parts the keys are divided: a power of two from "
-         "64 to 16384. Fixed when the cluster is created. (default: "
-         "1024)")
-      ->type_name("N");
-  app.add_option("--join", flags.join,
-                 "Joins a cluster that exists: where clients connect to any of "
-                 "its servers. Without effect when the directory belongs to a "
-                 "cluster.")
-      ->type_name("ADDRESS:PORT");
-  app.add_option("--rejoin", flags.rejoin,
-                 "Brings server N back as a new one, without data: it was "
-                 "replaced, has left, or has an old copy of its directory. "
-                 "That gets another name, such as DIR.old-1. Without effect "
-                 "when the directory is that of another server, so the option "
-                 "can stay at later starts.")
-      ->type_name("N");
-  app.add_option("--weight", flags.weight,
-                 "The server's share of the data: 2 is twice the usual one. "
-                 "0: it keeps none, and passes calls on. Up to 1000, with up "
-                 "to two decimals. For a server that joins, and for the first "
-                 "one, which cannot have 0; later use LISSOM WEIGHT. (default: "
-                 "1)")
-      ->type_name("W");
-  app.add_option("--rack", flags.rack,
-                 "The rack of a server that joins, or of the first one. The "
-                 "copies of a key are in different racks if there are enough.")
-      ->type_name("NAME");
-  app.add_option("--dc", flags.data_center,
-                 "Its data centre. The copies of a key are in different ones "
-                 "if there are enough.")
-      ->type_name("NAME");
-  app.add_option("--sync", flags.sync,
-                 "When writes are made safe from a power cut: always (before "
-                 "they are acknowledged) or second (once a second).")
-      ->type_name("WHEN")
-      ->capture_default_str();
-  app.add_option("--timeout", flags.timeout,
-                 "After how many milliseconds a command fails if other servers "
-                 "do not answer.")
-      ->type_name("MS")
-      ->capture_default_str();
-  app.add_flag("--enable-debug", flags.debug,
-               "Allow the command DEBUG, which makes links between servers "
-               "fail.");
-  app.add_flag("--trusted-network", flags.trusted_network,
-               "Allow addresses that other machines can reach. Nothing is "
-               "encrypted, and everybody there can read and write everything.");
-  app.set_version_flag("--version", "lissomd " LISSOM_VERSION);
-  app.footer(kFooter);
+      .Required()
+      .ValueName("DIR");
+  app.AddOption("--listen", flags.listen,
+                "Where clients connect. Port 0: any that is free, for a server "
+                "that is alone.")
+      .ValueName("ADDRESS:PORT")
+      .ShowDefault();
+  app.AddOption("--servers", flags.servers,
+                "Creates a cluster of these servers: where clients connect to "
+                "each of them, with this one. (default: the list from the "
+                "first start in this directory; in a new directory, this "
+                "server alone)")
+      .ValueName("A,B,C");
+  app.AddOption("--copies", flags.copies,
+                "How many servers keep each key, as soon as there are so "
+                "many: 1, 3, 5 or 7. Fixed when the cluster is created. "
+                "(default: 3)")
+      .ValueName("N");
+  app.AddOption("--partitions", flags.partitions,
+                "Into how many parts the keys are divided: a power of two from "
+                "64 to 16384. Fixed when the cluster is created. (default: "
+                "1024)")
+      .ValueName("N");
+  app.AddOption("--join", flags.join,
+                "Joins a cluster that exists: where clients connect to any of "
+                "its servers. Without effect when the directory belongs to a "
+                "cluster.")
+      .ValueName("ADDRESS:PORT");
+  app.AddOption("--rejoin", flags.rejoin,
+                "Brings server N back as a new one, without data: it was "
+                "replaced, has left, or has an old copy of its directory. "
+                "That gets another name, such as DIR.old-1. Without effect "
+                "when the directory is that of another server, so the option "
+                "can stay at later starts.")
+      .ValueName("N");
+  app.AddOption("--weight", flags.weight,
+                "The server's share of the data: 2 is twice the usual one. "
+                "0: it keeps none, and passes calls on. Up to 1000, with up "
+                "to two decimals. For a server that joins, and for the first "
+                "one, which cannot have 0; later use LISSOM WEIGHT. (default: "
+                "1)")
+      .ValueName("W");
+  app.AddOption("--rack", flags.rack,
+                "The rack of a server that joins, or of the first one. The "
+                "copies of a key are in different racks if there are enough.")
+      .ValueName("NAME");
+  app.AddOption("--dc", flags.data_center,
+                "Its data centre. The copies of a key are in different ones "
+                "if there are enough.")
+      .ValueName("NAME");
+  app.AddOption("--sync", flags.sync,
+                "When writes are made safe from a power cut: always (before "
+                "they are acknowledged) or second (once a second).")
+      .ValueName("WHEN")
+      .ShowDefault();
+  app.AddOption("--timeout", flags.timeout,
+                "After how many milliseconds a command fails if other servers "
+                "do not answer.")
+      .ValueName("MS")
+      .ShowDefault();
+  app.AddFlag("--enable-debug", flags.debug,
+              "Allow the command DEBUG, which makes links between servers "
+              "fail.");
+  app.AddFlag("--trusted-network", flags.trusted_network,
+              "Allow addresses that other machines can reach. Nothing is "
+              "encrypted, and everybody there can read and write everything.");
+  app.SetFooter(kFooter);
 }
 
 absl::Status UsageError(std::string_view option, std::string_view problem) {
@@ -151,14 +147,13 @@ absl::Status UsageError(std::string_view option, std::string_view problem) {
 constexpr char kNoValue[] = "its value is missing";
 
 // CLI11's complaint, in our words where it speaks of how it works inside.
-absl::Status Refused(const CLI::App& app, const CLI::ParseError& error) {
-  std::vector<std::string> extra = app.remaining();
+absl::Status Refused(tools::Arguments app, const std::string& message) {
+  std::vector<std::string> extra = app.Unexpected();
   std::erase(extra, "--");
   if (!extra.empty()) {
     return absl::InvalidArgumentError(
         absl::StrCat("unexpected argument \"", Escape(extra.front()), "\""));
   }
-  const std::string message = error.what();
   const std::string option = message.substr(0, message.find_first_of(": "));
   if (absl::EndsWith(message, " missing")) return UsageError(option, kNoValue);
   if (absl::StrContains(message, "At Most 1 required")) {
@@ -170,11 +165,11 @@ absl::Status Refused(const CLI::App& app, const CLI::ParseError& error) {
 // CLI11 takes whatever follows for a value: of a forgotten one, the next
 // option. An empty value comes from a variable of the shell that is not set.
 // Without this check, an empty list of servers would create a cluster of one.
-absl::Status CheckValues(const CLI::App& app) {
-  for (const CLI::Option* option : app.get_options()) {
-    for (const std::string& value : option->results()) {
+absl::Status CheckValues(tools::Arguments app) {
+  for (const tools::ArgumentInfo& option : app.List()) {
+    for (const std::string& value : option.values) {
       if (value.empty() || value.starts_with("--")) {
-        return UsageError(option->get_name(), kNoValue);
+        return UsageError(option.name, kNoValue);
       }
     }
   }
@@ -191,19 +186,15 @@ absl::StatusOr<std::string> ParseFlags(std::vector<std::string> arguments,
       return UsageError(argument.substr(0, argument.size() - 1), kNoValue);
     }
   }
-  CLI::App app("A server that keeps keys and values for Redis clients.",
-               "lissomd");
+  tools::ArgumentParser parser(
+      "lissomd", "A server that keeps keys and values for Redis clients.");
+  const tools::Arguments app = parser.arguments();
   AddFlags(app, flags);
-  std::reverse(arguments.begin(), arguments.end());  // As CLI11 wants them.
-  try {
-    app.parse(std::move(arguments));
-  } catch (const CLI::CallForVersion& version) {
-    return absl::StrCat(version.what(), "\n");
-  } catch (const CLI::Success&) {
-    return app.help();
-  } catch (const CLI::ParseError& error) {
-    return Refused(app, error);
-  }
+  parser.AddVersion("lissomd " LISSOM_VERSION);
+  using Kind = tools::ArgumentParser::Result::Kind;
+  const auto result = parser.Parse(std::move(arguments));
+  if (result.kind == Kind::kAnswered) return result.text;
+  if (result.kind == Kind::kRefused) return Refused(app, result.text);
   LISSOM_RETURN_IF_ERROR(CheckValues(app));
   return "";
 }

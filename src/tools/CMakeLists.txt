@@ -1,5 +1,14 @@
 # Programs of the tests and the benchmarks use this library, too.
 lissom_library(terminal SRCS terminal.cc DEPS absl::strings absl::str_format)
+
+# The only source that includes CLI11. lissomd needs it, which is also built for
+# the tests alone.
+if(LISSOM_BUILD_TOOLS OR (LISSOM_CLUSTER AND LISSOM_BUILD_TESTS))
+  find_package(CLI11 REQUIRED)
+  lissom_library(arguments SRCS arguments.cc DEPS absl::status)
+  target_link_libraries(lissom_arguments PRIVATE CLI11::CLI11)
+endif()
+
 if(NOT LISSOM_BUILD_TOOLS)
   return()
 endif()

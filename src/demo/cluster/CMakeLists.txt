@@ -1,6 +1,5 @@
 # `./dev cluster`: the servers of a cluster on this machine, and clients that check
 # what they answer.
-find_package(CLI11 REQUIRED)
 lissom_library(cluster_demo
   SRCS bulk_writes.cc checked_cluster.cc checked_writers.cc known_key.cc local_cluster.cc moved_copies.cc
     network_cuts.cc package_load.cc redis_client.cc server_changes.cc server_failures.cc stored_copies.cc
@@ -15,4 +14,4 @@ add_executable(lissom_cluster_demo_program cluster_demo.cc)
 set_target_properties(lissom_cluster_demo_program PROPERTIES OUTPUT_NAME lissom_cluster_demo
   RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/src/tools/cluster_demo)
 target_link_libraries(lissom_cluster_demo_program PRIVATE
-  lissom::cluster_demo CLI11::CLI11 lissom_flags)
+  lissom::cluster_demo lissom::arguments lissom_flags)

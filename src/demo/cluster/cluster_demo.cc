@@ -15,7 +15,6 @@
 #include <string>
 #include <vector>
 
-#include "CLI/CLI.hpp"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
@@ -26,6 +25,7 @@
 #include "src/demo/cluster/server_failures.h"
 #include "src/demo/package_index.h"
 #include "src/member/numeric_address.h"
+#include "src/tools/arguments.h"
 #include "src/tools/terminal.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -44,30 +44,29 @@ struct Flags {
   double max_pause_ms = 500;
 };
 
-void AddFlags(CLI::App& app, Flags& flags) {
-  app.add_option("--lissomd", flags.lissomd, "The server's program.")
-      ->required();
-  app.add_option("--input", flags.input,
-                 "Debian package stanzas (default: what apt-cache dumpavail "
-                 "prints).");
-  app.add_option("--dir", flags.directory,
-                 "Where the servers keep their databases. Those of an earlier "
-                 "run are removed.")
-      ->capture_default_str();
-  app.add_option("--listen", flags.listen,
-                 "Where the first server listens. The others take the ports "
-                 "that follow.")
-      ->capture_default_str();
-  app.add_option("--seconds", flags.seconds,
-                 "How long clients write while servers are killed.")
-      ->capture_default_str();
-  app.add_option("--missed-keys", flags.missed_keys,
-                 "How many keys are written while a server is away.")
-      ->capture_default_str();
-  app.add_option("--max-pause", flags.max_pause_ms,
-                 "For how many milliseconds a client's writes may fail after a "
-                 "kill.")
-      ->capture_default_str();
+void AddFlags(Arguments app, Flags& flags) {
+  app.AddOption("--lissomd", flags.lissomd, "The server's program.").Required();
+  app.AddOption("--input", flags.input,
+                "Debian package stanzas (default: what apt-cache dumpavail "
+                "prints).");
+  app.AddOption("--dir", flags.directory,
+                "Where the servers keep their databases. Those of an earlier "
+                "run are removed.")
+      .ShowDefault();
+  app.AddOption("--listen", flags.listen,
+                "Where the first server listens. The others take the ports "
+                "that follow.")
+      .ShowDefault();
+  app.AddOption("--seconds", flags.seconds,
+                "How long clients write while servers are killed.")
+      .ShowDefault();
+  app.AddOption("--missed-keys", flags.missed_keys,
+                "How many keys are written while a server is away.")
+      .ShowDefault();
+  app.AddOption("--max-pause", flags.max_pause_ms,
+                "For how many milliseconds a client's writes may fail after a "
+                "kill.")
+      .ShowDefault();
 }
 
 absl::Status StartServers(CheckedCluster& cluster) {
@@ -137,16 +136,20 @@ int Main(int argc, char** argv) {
   int exit_code = 0;
   const absl::Status status = Guarded([&]() -> absl::Status {
     Flags flags;
-    CLI::App app("Shows that a cluster of lissomd loses nothing.",
-                 "lissom_cluster_demo");
-    AddFlags(app, flags);
-    try {
-      app.parse(argc, argv);
-    } catch (const CLI::ParseError& error) {  // Or --help.
-      exit_code = app.exit(error);
-      return absl::OkStatus();
+    ArgumentParser parser("lissom_cluster_demo",
+                          "Shows that a cluster of lissomd loses nothing.");
+    AddFlags(parser.arguments(), flags);
+    using Kind = ArgumentParser::Result::Kind;
+    const ArgumentParser::Result result = parser.Parse({argv + 1, argv + argc});
+    if (result.kind == Kind::kAccepted) return Run(flags);
+    if (result.kind == Kind::kAnswered) {
+      std::fputs(result.text.c_str(), stdout);
+    } else {
+      std::fprintf(stderr, "%s\nRun with --help for more information.\n",
+                   result.text.c_str());
     }
-    return Run(flags);
+    exit_code = result.exit_code;
+    return absl::OkStatus();
   });
   if (status.ok()) return exit_code;
   std::fprintf(stderr, "lissom_cluster_demo: FAILED: %s\n",

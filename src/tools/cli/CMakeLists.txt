@@ -1,5 +1,4 @@
 # `lissom`, the command line program. No other program uses the libraries here.
-find_package(CLI11 REQUIRED)
 find_package(nlohmann_json REQUIRED)
 pkg_check_modules(libedit REQUIRED IMPORTED_TARGET libedit)
 
@@ -13,14 +12,13 @@ lissom_library(cli_record
     absl::strings nlohmann_json::nlohmann_json)
 
 add_executable(lissom_cli main.cc command.cc checkpoint.cc compact.cc dump.cc
-  entries.cc families.cc format_flags.cc load.cc man_page.cc merge.cc metrics_json.cc
-  read_meter.cc scan.cc
-  shell.cc state.cc verify.cc walk.cc)
+  entries.cc families.cc format_flags.cc load.cc man_page.cc merge.cc read_meter.cc scan.cc
+  shell.cc state.cc state_json.cc verify.cc walk.cc)
 set_target_properties(lissom_cli PROPERTIES OUTPUT_NAME lissom)
 target_compile_definitions(lissom_cli PRIVATE LISSOM_VERSION="${PROJECT_VERSION}")
 target_link_libraries(lissom_cli PRIVATE
   lissom::db lissom::util lissom::terminal lissom::cli_record
-  CLI11::CLI11 nlohmann_json::nlohmann_json PkgConfig::libedit lissom_flags)
+  lissom::arguments nlohmann_json::nlohmann_json PkgConfig::libedit lissom_flags)
 
 # The program writes its own manual page. If it is built for another machine, it can
 # do that only with an emulator.

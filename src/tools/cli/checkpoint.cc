@@ -35,7 +35,7 @@ absl::Status MakeCheckpoint(DB& db, const std::string& copy) {
 
 void AddCheckpoint(Cli& cli) {
   auto copy = std::make_shared<std::string>();
-  CLI::App& verb = cli.AddVerb(
+  Arguments verb = cli.AddVerb(
       {.name = "checkpoint",
        .what = "Make a second database with the same content, in a new "
                "directory.",
@@ -45,9 +45,9 @@ void AddCheckpoint(Cli& cli) {
            "tables are copied. Afterwards both can be\nchanged, and "
            "neither changes the other."},
       [&cli, copy] { return Checkpoint(cli, *copy); });
-  verb.add_option("COPY", *copy,
-                  "The new directory. It must not exist, or be empty.")
-      ->required();
+  verb.AddOption("COPY", *copy,
+                 "The new directory. It must not exist, or be empty.")
+      .Required();
 }
 
 }  // namespace lissom::tools

@@ -9,6 +9,8 @@
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
+#include <iterator>
+#include <new>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -48,31 +50,6 @@ constexpr char kExitCodes[] =
     "Exit codes: 0 done; 1 no such key; 2 the command is wrong; 3 an error\n"
     "(I/O, locked, no database, a broken record); 4 the database is damaged.\n"
     "Put '--' before arguments that begin with '-'.";
-
-class HelpFormatter final : public CLI::Formatter {
- public:
-  HelpFormatter() {
-    label("SUBCOMMAND", "VERB");
-    label("Positionals", "Arguments");
-  }
-  // Required arguments are those without brackets in the line of usage.
-  std::string make_option_opts(const CLI::Option* option) const override {
-    return option->get_positional() ? ""
-                                    : CLI::Formatter::make_option_opts(option);
-  }
-  std::string make_option_name(const CLI::Option* option,
-                               bool positional) const override {
-    std::string name = CLI::Formatter::make_option_name(option, positional);
-    if (!positional && option->get_positional()) {  // DIR, or --db DIR.
-      absl::StrAppend(&name, " ", option->get_name(true));
-    }
-    return name;
-  }
-  std::string make_footer(const CLI::App* app) const override {
-    const std::string footer = app->get_footer();
-    return absl::StrCat(footer, footer.empty() ? "" : "\n\n", kExitCodes, "\n");
-  }
-};
 
 class NoLog final : public Logger {
  public:
@@ -162,16 +139,14 @@ absl::Status CheckParent(std::string_view directory) {
 // CLI11 takes whatever follows for a value: of "--from=" the next argument, of
 // a forgotten value the next flag. The first is given its empty value, the
 // second refused.
-absl::Status GiveValues(const CLI::App& verb,
-                        std::vector<std::string>& arguments) {
-  const auto takes_value = [&verb](const std::string& name) {
-    if (!name.starts_with('-')) return false;  // DIR is an option, too.
-    const CLI::Option* option = verb.get_option_no_throw(name);
-    return option != nullptr && option->get_items_expected_min() > 0;
+absl::Status GiveValues(Arguments verb, std::vector<std::string>& arguments) {
+  const auto takes_value = [verb](const std::string& name) {
+    return name.starts_with('-') &&
+           verb.NeedsValue(name);  // DIR has a value, too.
   };
   // CLI11 reads "[a,b]" as the two arguments a and b where an option takes
   // several, as FILE does. "./[a,b]" is one argument.
-  const bool takes_files = verb.get_option_no_throw("FILE") != nullptr;
+  const bool takes_files = verb.Has("FILE");
   const auto as_name = [takes_files](const std::string& argument) {
     return takes_files && argument.starts_with('[') ? "./" + argument
                                                     : argument;
@@ -197,7 +172,7 @@ absl::Status GiveValues(const CLI::App& verb,
     if (!takes_value(argument) || i + 1 == arguments.size()) continue;
     const std::string& value = arguments[i + 1];
     const std::string name = value.substr(0, value.find('='));
-    if (value.starts_with('-') && verb.get_option_no_throw(name) != nullptr) {
+    if (value.starts_with('-') && verb.Has(name)) {
       return UsageError(absl::StrCat(argument, ": its value is missing; if '",
                                      Named(value), "' is meant, write ",
                                      argument, "=", Named(value)));
@@ -265,71 +240,70 @@ absl::Status UsageError(std::string_view message) {
 }
 
 Cli::Cli()
-    : app_("Read, write, check and draw lissom databases.", "lissom"),
+    : parser_("lissom", "Read, write, check and draw lissom databases."),
       out_(STDOUT_FILENO, "the output") {
-  app_.formatter(std::make_shared<HelpFormatter>());
-  app_.footer(kExamples);
-  app_.require_subcommand(1);
-  app_.set_version_flag("--version", kVersion);
-  app_.add_flag_callback(
+  parser_.RequireVerb(kExitCodes);
+  parser_.AddVersion(kVersion);
+  parser_.arguments().SetFooter(kExamples);
+  parser_.arguments().AddFlagCallback(
       "--man-page", [] {},  // Parse answers it.
       "Print the manual page; read it with 'man -l -'.");
 }
 
 Cli::~Cli() = default;
 
-CLI::App& Cli::AddVerb(const VerbInfo& info,
+Arguments Cli::AddVerb(const VerbInfo& info,
                        std::function<absl::Status()> run) {
-  verbs_.insert(info.name);
-  CLI::App& verb = *app_.add_subcommand(info.name, info.what);
-  verb.footer(info.footer);
+  Arguments verb = parser_.AddVerb(
+      info.name, info.what, [this, name = info.name, run = std::move(run)] {
+        verb_ = name;
+        run_ = run;
+      });
+  verb.SetFooter(info.footer);
   if (info.database) {
-    verb.add_option("DIR,--db", directory_, "The database's directory.")
-        ->required();
-    verb.add_option("--comparator", comparator_,
-                    "The order of keys: bytewise or reverse-bytewise. Only new "
-                    "databases and column families need it.")
-        ->type_name("NAME");
+    verb.AddOption("DIR,--db", directory_, "The database's directory.")
+        .Required();
+    verb.AddOption("--comparator", comparator_,
+                   "The order of keys: bytewise or reverse-bytewise. Only new "
+                   "databases and column families need it.")
+        .ValueName("NAME");
   }
   if (info.family) {
     AddFamily(verb, "--family",
               "The column family to work on; 'lissom families' lists them.")
-        .type_name("NAME");
+        .ValueName("NAME");
   }
   if (info.hex) {
-    verb.add_flag("--hex", hex_,
-                  "Keys and values are shown and given as hexadecimal digits, "
-                  "with or without 0x.");
+    verb.AddFlag("--hex", hex_,
+                 "Keys and values are shown and given as hexadecimal digits, "
+                 "with or without 0x.");
   }
   if (info.escapes || info.family) {
-    verb.add_flag("-e,--escapes", escapes_,
-                  "Keys, values and names are given with the escapes that are "
-                  "shown: \\xNN, \\\\.");
+    verb.AddFlag("-e,--escapes", escapes_,
+                 "Keys, values and names are given with the escapes that are "
+                 "shown: \\xNN, \\\\.");
   }
-  if (info.json) verb.add_flag("--json", json_, "Show JSON.");
+  if (info.json) verb.AddFlag("--json", json_, "Show JSON.");
   if (info.tables) {
-    verb.add_option("--compression", compression_,
-                    "Of the tables that this writes: none, zstd or zstd:LEVEL "
-                    "(default: as lissom/options.h has it).")
-        ->type_name("CODEC");
+    verb.AddOption("--compression", compression_,
+                   "Of the tables that this writes: none, zstd or zstd:LEVEL "
+                   "(default: as lissom/options.h has it).")
+        .ValueName("CODEC");
     AddNumber(verb, "--bloom-bits", bloom_bits_,
               "Filter bits a key of the tables that this writes; 0: no filter "
               "(default: 10).");
   }
-  verb.callback([this, name = info.name, run = std::move(run)] {
-    verb_ = name;
-    run_ = run;
-  });
   return verb;
 }
 
-CLI::Option& Cli::AddFamily(CLI::App& verb, const std::string& name,
-                            const std::string& help) {
-  return *verb.add_option_function<std::string>(
+Argument Cli::AddFamily(Arguments verb, const std::string& name,
+                        const std::string& help) {
+  return verb.AddOptionCallback(
       name,
       [this](const std::string& family) {
         family_ = family;
         one_family_ = true;
+        return absl::OkStatus();
       },
       help);
 }
@@ -337,7 +311,7 @@ CLI::Option& Cli::AddFamily(CLI::App& verb, const std::string& name,
 // CLI11 would speak of subcommands.
 absl::Status Cli::CheckVerb(const std::vector<std::string>& arguments) const {
   for (const std::string& argument : arguments) {
-    if (verbs_.count(argument) != 0 || argument == "--help" ||
+    if (parser_.FindVerb(argument).has_value() || argument == "--help" ||
         argument == "-h" || argument == "--version") {
       return absl::OkStatus();
     }
@@ -354,38 +328,32 @@ absl::Status Cli::Parse(int argc, char** argv, bool* done) {
   std::vector<std::string> arguments = DbFirst(argc, argv);
   if (arguments.size() == 1 && arguments[0] == "--man-page") {
     *done = true;
-    out_.Write(ManPage(app_, kVersion, kExitCodes));
+    out_.Write(ManPage(parser_, kVersion, kExitCodes));
     return absl::OkStatus();
   }
   if (arguments.empty()) arguments.emplace_back("--help");
   LISSOM_RETURN_IF_ERROR(CheckVerb(arguments));
-  const auto verb = std::find_if(
-      arguments.begin(), arguments.end(),
-      [this](const std::string& s) { return verbs_.count(s) != 0; });
-  if (verb != arguments.end()) {
-    verb_ = *verb;
-    LISSOM_RETURN_IF_ERROR(GiveValues(*app_.get_subcommand(verb_), arguments));
+  for (const std::string& argument : arguments) {
+    const std::optional<Arguments> verb = parser_.FindVerb(argument);
+    if (!verb.has_value()) continue;
+    verb_ = argument;
+    LISSOM_RETURN_IF_ERROR(GiveValues(*verb, arguments));
+    break;
   }
-  std::reverse(arguments.begin(), arguments.end());  // As CLI11 wants them.
-  try {
-    app_.parse(arguments);
-  } catch (const CLI::Success& e) {  // --help, --version.
-    *done = true;
-    out_.Write(dynamic_cast<const CLI::CallForVersion*>(&e) != nullptr
-                   ? std::string(e.what()) + "\n"
-                   : app_.help());
-  } catch (const CLI::ParseError& e) {
-    return Refused(e);
-  }
+  using Kind = ArgumentParser::Result::Kind;
+  const ArgumentParser::Result result = parser_.Parse(std::move(arguments));
+  if (result.kind == Kind::kRefused) return Refused(result.text);
+  *done = result.kind == Kind::kAnswered;
+  if (*done) out_.Write(result.text);
   return absl::OkStatus();
 }
 
 // CLI11's complaint in our words, where it speaks of how it works inside.
-absl::Status Cli::Refused(const CLI::ParseError& error) {
+absl::Status Cli::Refused(const std::string& complaint) {
   std::vector<std::string> extra;
-  for (const CLI::App* verb : app_.get_subcommands()) {
-    verb_ = verb->get_name();
-    extra = verb->remaining();
+  if (const std::optional<Arguments> verb = parser_.GivenVerb()) {
+    verb_ = verb->name();
+    extra = verb->Unexpected();
   }
   if (!extra.empty()) {
     return UsageError(
@@ -394,7 +362,7 @@ absl::Status Cli::Refused(const CLI::ParseError& error) {
                          ? "; put '--' before a key that begins with '-'"
                          : ""));
   }
-  const std::string message = OneLine(error.what());
+  const std::string message = OneLine(complaint);
   const std::string option = message.substr(0, message.find(": "));
   if (absl::EndsWith(message, " missing")) {
     return UsageError(option + ": its value is missing");
@@ -447,12 +415,6 @@ int Cli::Guarded(int argc, char** argv) {
   // So is a file that may not grow: the verb is to clean up behind itself.
   std::signal(SIGXFSZ, SIG_IGN);
   RaiseFileLimit();
-  for (const std::string& name : verbs_) {
-    // --reverse=2 is a mistake, not a flag given twice.
-    for (CLI::Option* option : app_.get_subcommand(name)->get_options()) {
-      if (option->get_expected_max() == 0) option->disable_flag_override();
-    }
-  }
   backslash_ = std::any_of(argv, argv + argc, [](const char* argument) {
     return std::strchr(argument, '\\') != nullptr;
   });
@@ -606,36 +568,37 @@ void Cli::Warn(std::string_view message) const {
                verb_.empty() ? "" : ": ", PrintableText(message).c_str());
 }
 
-void AddNumber(CLI::App& verb, const std::string& flag,
+void AddNumber(Arguments verb, const std::string& flag,
                std::optional<uint64_t>& number, const std::string& help) {
-  verb.add_option_function<std::string>(
+  verb.AddOptionCallback(
           flag,
-          [flag, &number](const std::string& text) {
+          [&number](const std::string& text) {
             uint64_t value = 0;
             const char* const end = text.data() + text.size();
             const auto parsed = std::from_chars(text.data(), end, value);
             if (parsed.ec != std::errc() || parsed.ptr != end) {
-              throw CLI::ValidationError(
-                  flag, "'" + Named(text) + "' is not a number");
+              return absl::InvalidArgumentError(
+                  absl::StrCat("'", Named(text), "' is not a number"));
             }
             number = value;
+            return absl::OkStatus();
           },
           help)
-      ->type_name("N");
+      .ValueName("N");
 }
 
-void AddLimit(CLI::App& verb, RangeFlags& flags) {
+void AddLimit(Arguments verb, RangeFlags& flags) {
   AddNumber(verb, "--limit", flags.limit, "Stop after so many entries.");
 }
 
-void AddRange(CLI::App& verb, RangeFlags& flags) {
-  verb.add_option("--from", flags.from, "Begin at this key (inclusive).")
-      ->type_name("KEY");
-  verb.add_option("--to", flags.to, "End before this key (exclusive).")
-      ->type_name("KEY");
-  verb.add_option("--prefix", flags.prefix,
-                  "Only keys that begin with these bytes.")
-      ->type_name("BYTES");
+void AddRange(Arguments verb, RangeFlags& flags) {
+  verb.AddOption("--from", flags.from, "Begin at this key (inclusive).")
+      .ValueName("KEY");
+  verb.AddOption("--to", flags.to, "End before this key (exclusive).")
+      .ValueName("KEY");
+  verb.AddOption("--prefix", flags.prefix,
+                 "Only keys that begin with these bytes.")
+      .ValueName("BYTES");
 }
 
 namespace {

@@ -7,7 +7,7 @@
 //   void AddCount(Cli& cli) {
 //     struct Flags { std::optional<std::string> from; };
 //     auto flags = std::make_shared<Flags>();          // Lives in the lambda.
-//     CLI::App& verb = cli.AddVerb(
+//     Arguments verb = cli.AddVerb(
 //         {.name = "count", .what = "Print how many keys there are.",
 //          .json = true},
 //         [&cli, flags]() -> absl::Status {
@@ -16,7 +16,7 @@
 //           cli.out().Write(absl::StrCat(count, "\n"));
 //           return absl::OkStatus();
 //         });
-//     verb.add_option("--from", flags->from, "First key to count.");
+//     verb.AddOption("--from", flags->from, "First key to count.");
 //   }
 //
 // and one line in the table of main.cc. The database directory is the verb's
@@ -37,16 +37,15 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "CLI/CLI.hpp"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "lissom/db.h"
 #include "lissom/options.h"
+#include "src/tools/arguments.h"
 #include "src/tools/cli/output.h"
 
 namespace lissom::tools {
@@ -98,11 +97,11 @@ class Cli {
   Cli& operator=(const Cli&) = delete;
 
   // Adds a verb that is executed by `run`. Options are added to the result.
-  CLI::App& AddVerb(const VerbInfo& info, std::function<absl::Status()> run);
+  Arguments AddVerb(const VerbInfo& info, std::function<absl::Status()> run);
 
   // Adds the option or the argument `name`, which sets family().
-  CLI::Option& AddFamily(CLI::App& verb, const std::string& name,
-                         const std::string& help);
+  Argument AddFamily(Arguments verb, const std::string& name,
+                     const std::string& help);
 
   // Parses the arguments, runs the verb; the exit code.
   int Main(int argc, char** argv);
@@ -169,7 +168,7 @@ class Cli {
   int Guarded(int argc, char** argv);  // Main, but for bad_alloc.
   absl::Status Parse(int argc, char** argv, bool* done);
   absl::Status CheckVerb(const std::vector<std::string>& arguments) const;
-  absl::Status Refused(const CLI::ParseError& error);
+  absl::Status Refused(const std::string& complaint);
   absl::Status RunVerb();
   void ReadStored();
   absl::Status ReadFamilyName();  // Applies --escapes to it.
@@ -178,8 +177,7 @@ class Cli {
   std::string Advice(const absl::Status& status,
                      std::string_view message) const;
 
-  CLI::App app_;
-  std::set<std::string> verbs_;
+  ArgumentParser parser_;
   Output out_;
   std::function<absl::Status()> run_;
   std::string verb_;
@@ -204,7 +202,7 @@ class Cli {
 };
 
 // Adds a flag that takes a plain decimal number, and nothing else.
-void AddNumber(CLI::App& verb, const std::string& flag,
+void AddNumber(Arguments verb, const std::string& flag,
                std::optional<uint64_t>& number, const std::string& help);
 
 // --from, --to, --prefix and --limit: which keys a verb works on.
@@ -214,8 +212,8 @@ struct RangeFlags {
   std::optional<std::string> prefix = std::nullopt;  // Keys begin with it.
   std::optional<uint64_t> limit = std::nullopt;      // Entries.
 };
-void AddRange(CLI::App& verb, RangeFlags& flags);
-void AddLimit(CLI::App& verb, RangeFlags& flags);
+void AddRange(Arguments verb, RangeFlags& flags);
+void AddLimit(Arguments verb, RangeFlags& flags);
 
 // The bounds as bytes, in the fields iterate_lower_bound and
 // iterate_upper_bound. Of several flags all hold. A UsageError: --from comes

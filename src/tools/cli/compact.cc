@@ -156,7 +156,7 @@ absl::Status Compact(Cli& cli, const CompactFlags& flags) {
 
 void AddCompact(Cli& cli) {
   auto flags = std::make_shared<CompactFlags>();
-  CLI::App& verb = cli.AddVerb(
+  Arguments verb = cli.AddVerb(
       {.name = "compact",
        .what = "Remove deleted and overwritten data from the disk: move all "
                "entries, or those of a range, to the last level.",
@@ -170,8 +170,8 @@ void AddCompact(Cli& cli) {
        .tables = true},
       [&cli, flags] { return Compact(cli, *flags); });
   AddRange(verb, flags->range);
-  verb.add_flag("--rewrite", flags->rewrite,
-                "Also rewrite what is in the last level already.");
+  verb.AddFlag("--rewrite", flags->rewrite,
+               "Also rewrite what is in the last level already.");
 }
 
 }  // namespace lissom::tools

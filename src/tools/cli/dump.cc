@@ -95,7 +95,7 @@ absl::Status Dump(Cli& cli, const DumpFlags& flags) {
 
 void AddDump(Cli& cli) {
   auto flags = std::make_shared<DumpFlags>();
-  CLI::App& verb = cli.AddVerb(
+  Arguments verb = cli.AddVerb(
       {.name = "dump",
        .what = "Write entries in a format that load reads.",
        .footer =
@@ -109,11 +109,11 @@ void AddDump(Cli& cli) {
         flags->format.hex = cli.hex();
         return Dump(cli, *flags);
       });
-  verb.add_option("FILE", flags->file, "Where to; -, or none: to stdout.");
+  verb.AddOption("FILE", flags->file, "Where to; -, or none: to stdout.");
   AddFormat(verb, flags->format);
   AddRange(verb, flags->range);
   AddLimit(verb, flags->range);
-  verb.add_flag("--force", flags->force, "Replace FILE if it exists.");
+  verb.AddFlag("--force", flags->force, "Replace FILE if it exists.");
 }
 
 }  // namespace lissom::tools

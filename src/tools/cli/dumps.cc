@@ -69,7 +69,7 @@ absl::Status TableDump(Cli& cli, const TableFlags& flags) {
 
 void AddWalDump(Cli& cli) {
   auto flags = std::make_shared<WalFlags>();
-  CLI::App& verb = cli.AddVerb(
+  Arguments verb = cli.AddVerb(
       {.name = "wal-dump",
        .what = "Show the records of a log, or of all logs of a database.",
        .database = false,
@@ -83,16 +83,16 @@ void AddWalDump(Cli& cli) {
                         .values = flags->values},
                        sink);
       });
-  verb.add_option("PATH", flags->path, "A log, or a database's directory.")
-      ->required();
-  verb.add_flag("--keys", flags->keys, "Show each change and its key.");
-  verb.add_flag("--values", flags->values,
-                "Show each change with its key and value.");
+  verb.AddOption("PATH", flags->path, "A log, or a database's directory.")
+      .Required();
+  verb.AddFlag("--keys", flags->keys, "Show each change and its key.");
+  verb.AddFlag("--values", flags->values,
+               "Show each change with its key and value.");
 }
 
 void AddManifestDump(Cli& cli) {
   auto path = std::make_shared<std::string>();
-  CLI::App& verb = cli.AddVerb(
+  Arguments verb = cli.AddVerb(
       {.name = "manifest-dump",
        .what = "Show the edits of a manifest, and the tree they make.",
        .database = false,
@@ -103,13 +103,13 @@ void AddManifestDump(Cli& cli) {
         return DumpManifest(*FileSystem::Posix(), *path,
                             {.style = StyleOf(cli)}, sink);
       });
-  verb.add_option("PATH", *path, "A manifest, or a database's directory.")
-      ->required();
+  verb.AddOption("PATH", *path, "A manifest, or a database's directory.")
+      .Required();
 }
 
 void AddTableDump(Cli& cli) {
   auto flags = std::make_shared<TableFlags>();
-  CLI::App& verb = cli.AddVerb(
+  Arguments verb = cli.AddVerb(
       {.name = "table-dump",
        .what = "Show a table: properties, blocks, entries.",
        .footer = "Blocks are shown unless --entries or --verify ask for "
@@ -119,12 +119,12 @@ void AddTableDump(Cli& cli) {
        .escapes = true,
        .json = true},
       [&cli, flags] { return TableDump(cli, *flags); });
-  verb.add_option("FILE", flags->path, "A table.")->required();
-  verb.add_flag("--layout", flags->layout, "Show every block.");
-  verb.add_flag("--entries", flags->entries,
-                "Show the entries: key, sequence, kind, value.");
-  verb.add_flag("--verify", flags->verify,
-                "Check everything that the table says of itself.");
+  verb.AddOption("FILE", flags->path, "A table.").Required();
+  verb.AddFlag("--layout", flags->layout, "Show every block.");
+  verb.AddFlag("--entries", flags->entries,
+               "Show the entries: key, sequence, kind, value.");
+  verb.AddFlag("--verify", flags->verify,
+               "Check everything that the table says of itself.");
   AddRange(verb, flags->range);
   AddLimit(verb, flags->range);
 }

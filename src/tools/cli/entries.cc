@@ -141,38 +141,38 @@ absl::Status Delete(Cli& cli, const DeleteFlags& flags) {
 
 void AddGet(Cli& cli) {
   auto flags = std::make_shared<GetFlags>();
-  CLI::App& verb = cli.AddVerb({.name = "get",
+  Arguments verb = cli.AddVerb({.name = "get",
                                 .what = "Print the value of a key.",
                                 .family = true,
                                 .hex = true,
                                 .escapes = true,
                                 .json = true},
                                [&cli, flags] { return Get(cli, *flags); });
-  verb.add_option("KEY", flags->key, "The key.")->required();
-  verb.add_flag("--raw", flags->raw,
-                "Print the value's bytes as they are, and no newline.");
+  verb.AddOption("KEY", flags->key, "The key.").Required();
+  verb.AddFlag("--raw", flags->raw,
+               "Print the value's bytes as they are, and no newline.");
 }
 
 void AddPut(Cli& cli) {
   auto flags = std::make_shared<PutFlags>();
-  CLI::App& verb = cli.AddVerb({.name = "put",
+  Arguments verb = cli.AddVerb({.name = "put",
                                 .what = "Store a value under a key, for good.",
                                 .family = true,
                                 .hex = true,
                                 .escapes = true},
                                [&cli, flags] { return Put(cli, *flags); });
-  verb.add_option("KEY", flags->key, "The key.")->required();
-  verb.add_option("VALUE", flags->value, "The value.");
-  verb.add_flag("--stdin", flags->from_stdin,
-                "The value is what stdin holds, byte for byte.");
-  verb.add_flag("--create", flags->create,
-                "Create the database and the column family if they do not "
-                "exist. The parent directory must exist.");
+  verb.AddOption("KEY", flags->key, "The key.").Required();
+  verb.AddOption("VALUE", flags->value, "The value.");
+  verb.AddFlag("--stdin", flags->from_stdin,
+               "The value is what stdin holds, byte for byte.");
+  verb.AddFlag("--create", flags->create,
+               "Create the database and the column family if they do not "
+               "exist. The parent directory must exist.");
 }
 
 void AddDelete(Cli& cli) {
   auto flags = std::make_shared<DeleteFlags>();
-  CLI::App& verb = cli.AddVerb(
+  Arguments verb = cli.AddVerb(
       {.name = "delete",
        .what = "Delete a key, or a range of keys, for good. A key that is not "
                "there is no error.",
@@ -180,13 +180,13 @@ void AddDelete(Cli& cli) {
        .hex = true,
        .escapes = true},
       [&cli, flags] { return Delete(cli, *flags); });
-  verb.add_option("KEY", flags->key, "The key.");
-  verb.add_option("--from", flags->range.from,
-                  "Delete the keys from this one on (inclusive).")
-      ->type_name("KEY");
-  verb.add_option("--to", flags->range.to,
-                  "Delete the keys before this one (exclusive).")
-      ->type_name("KEY");
+  verb.AddOption("KEY", flags->key, "The key.");
+  verb.AddOption("--from", flags->range.from,
+                 "Delete the keys from this one on (inclusive).")
+      .ValueName("KEY");
+  verb.AddOption("--to", flags->range.to,
+                 "Delete the keys before this one (exclusive).")
+      .ValueName("KEY");
 }
 
 }  // namespace lissom::tools

@@ -1,6 +1,4 @@
 // The verbs for column families: "families", "create-family", "drop-family".
-#include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -9,16 +7,14 @@
 #include "absl/strings/str_cat.h"
 #include "db/version/manifest.h"
 #include "lissom/file_system.h"
-#include "nlohmann/json.hpp"
 #include "src/tools/cli/state.h"
+#include "src/tools/cli/state_json.h"
 #include "src/tools/cli/text.h"
 #include "src/tools/report/report.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 // --- families ----------------------------------------------------------------
 
@@ -30,8 +26,6 @@ absl::Status PrintNames(Cli& cli) {
   }
   return absl::OkStatus();
 }
-
-using EntryCounts = std::map<uint32_t, uint64_t>;  // By the ids of families.
 
 // Only an open database can count the entries that are in no table yet.
 absl::StatusOr<EntryCounts> CountEntriesInLogs(const Cli& cli) {
@@ -52,58 +46,6 @@ bool HasUnknownOrder(const absl::Status& status) {
   return detail.has_value() && detail->kind == ErrorKind::kComparator;
 }
 
-// Adds the member `name`, or `name`_hex if the bytes are not UTF-8.
-void AddText(const std::string& name, const std::string& bytes, Json* json) {
-  if (IsUtf8(bytes)) {
-    (*json)[name] = bytes;
-  } else {
-    (*json)[name + "_hex"] = ToBareHex(bytes);
-  }
-}
-
-std::vector<VersionEdit::Family> FamiliesOf(const ManifestState& manifest) {
-  std::vector<VersionEdit::Family> families = {
-      {.name = "default",
-       .comparator = manifest.comparator,
-       .merge_operator = MergeOperatorOf(manifest)}};
-  for (const VersionEdit::Family& family : manifest.families) {
-    if (family.id != 0) families.push_back(family);
-  }
-  return families;
-}
-
-// Without `in_logs` these counts are null.
-Json Describe(const ManifestState& manifest, const EntryCounts* in_logs) {
-  struct Tables {
-    uint64_t count = 0;
-    uint64_t bytes = 0;
-  };
-  std::map<uint32_t, Tables> tables;
-  for (const VersionEdit::NewTable& added : manifest.tables) {
-    Tables& its = tables[added.table.family];
-    ++its.count;
-    its.bytes += added.table.size;
-  }
-  Json list = Json::array();
-  for (const VersionEdit::Family& family : FamiliesOf(manifest)) {
-    Json json;
-    AddText("name", family.name, &json);
-    json["id"] = family.id;
-    AddText("comparator", family.comparator, &json);
-    if (!family.merge_operator.empty()) {
-      AddText("merge_operator", family.merge_operator, &json);
-    }
-    json["tables"] = tables[family.id].count;
-    json["table_bytes"] = tables[family.id].bytes;
-    json["entries_in_logs"] = nullptr;
-    if (in_logs != nullptr && in_logs->contains(family.id)) {
-      json["entries_in_logs"] = in_logs->at(family.id);
-    }
-    list.push_back(std::move(json));
-  }
-  return list;
-}
-
 absl::Status PrintJson(Cli& cli) {
   const absl::StatusOr<EntryCounts> in_logs = CountEntriesInLogs(cli);
   if (!in_logs.ok()) {
@@ -114,8 +56,7 @@ absl::Status PrintJson(Cli& cli) {
   LISSOM_ASSIGN_OR_RETURN(
       const ManifestState manifest,
       ReadManifestBesideWriter(*FileSystem::Posix(), cli.directory()));
-  const Json list = Describe(manifest, in_logs.ok() ? &*in_logs : nullptr);
-  cli.out().Write(list.dump(2) + "\n");
+  cli.out().Write(FamiliesJson(manifest, in_logs.ok() ? &*in_logs : nullptr));
   return absl::OkStatus();
 }
 
@@ -159,23 +100,23 @@ void AddFamilies(Cli& cli) {
 }
 
 void AddCreateFamily(Cli& cli) {
-  CLI::App& verb = cli.AddVerb(
+  Arguments verb = cli.AddVerb(
       {.name = "create-family",
        .what = "Create an empty column family, unless it exists already.",
        .escapes = true},
       [&cli] { return CreateFamily(cli); });
-  cli.AddFamily(verb, "NAME", "The name of the column family.").required();
+  cli.AddFamily(verb, "NAME", "The name of the column family.").Required();
 }
 
 void AddDropFamily(Cli& cli) {
   auto force = std::make_shared<bool>(false);
-  CLI::App& verb =
+  Arguments verb =
       cli.AddVerb({.name = "drop-family",
                    .what = "Remove a column family, for good.",
                    .escapes = true},
                   [&cli, force] { return DropFamily(cli, *force); });
-  cli.AddFamily(verb, "NAME", "The name of the column family.").required();
-  verb.add_flag("--force", *force, "Remove it even if it has keys.");
+  cli.AddFamily(verb, "NAME", "The name of the column family.").Required();
+  verb.AddFlag("--force", *force, "Remove it even if it has keys.");
 }
 
 }  // namespace lissom::tools

@@ -35,67 +35,69 @@ absl::Status CheckFits(const RecordFormat& format) {
   return absl::OkStatus();
 }
 
-CLI::Option* AddTsvText(CLI::App& verb, const std::string& flag, TsvText text,
-                        RecordFormat& format, const std::string& help) {
-  return verb.add_flag_callback(
+Argument AddTsvText(Arguments verb, const std::string& flag, TsvText text,
+                    RecordFormat& format, const std::string& help) {
+  return verb.AddFlagCallback(
       flag, [&format, text] { format.tsv_text = text; }, help);
 }
 
 }  // namespace
 
-void AddFormat(CLI::App& verb, RecordFormat& format) {
-  verb.add_option("-f,--format", format.name,
-                  std::string("One of ") + kFormatNames + ".")
-      ->type_name("NAME")
-      ->required();
-  verb.add_option_function<std::string>(
+void AddFormat(Arguments verb, RecordFormat& format) {
+  verb.AddOption("-f,--format", format.name,
+                 std::string("One of ") + kFormatNames + ".")
+      .ValueName("NAME")
+      .Required();
+  verb.AddOptionCallback(
           "--key-field",
           [&format](const std::string& names) {
             format.key_fields = absl::StrSplit(names, ',');
+            return absl::OkStatus();
           },
           "deb822: the field that is the key (default: Package); of several, "
           "A,B, the texts are joined by '/'.")
-      ->type_name("FIELD");
-  CLI::Option* const quotes = AddTsvText(
+      .ValueName("FIELD");
+  const Argument quotes = AddTsvText(
       verb, "--quotes", TsvText::kQuoted, format,
       "tsv: fields may be in double quotes, as spreadsheets write them; "
       "a backslash is text.");
   AddTsvText(verb, "--plain", TsvText::kPlain, format,
              "tsv: backslashes and quotes are text.")
-      ->excludes(quotes);
-  verb.add_option_function<std::string>(
+      .Excludes(quotes);
+  verb.AddOptionCallback(
           "--delimiter",
           [&format](const std::string& text) {
             const bool tab = text == "TAB" || text == "tab" || text == "\\t";
             format.delimiter = tab                ? '\t'
                                : text.size() == 1 ? text.front()
                                                   : '\0';
+            return absl::OkStatus();
           },
           "csv: what stands between fields, one character or TAB (load: by "
           "default the comma, semicolon or TAB of the header).")
-      ->type_name("CHAR");
-  verb.add_option("--key-column", format.key_column,
-                  "csv: the column that is the key, by name or number "
-                  "(default: the first).")
-      ->type_name("COLUMN");
-  verb.add_option("--value-column", format.value_column,
-                  "csv: the column that is the value (default: the other one "
-                  "of two; of more, a JSON object of all but the key).")
-      ->type_name("COLUMN");
+      .ValueName("CHAR");
+  verb.AddOption("--key-column", format.key_column,
+                 "csv: the column that is the key, by name or number "
+                 "(default: the first).")
+      .ValueName("COLUMN");
+  verb.AddOption("--value-column", format.value_column,
+                 "csv: the column that is the value (default: the other one "
+                 "of two; of more, a JSON object of all but the key).")
+      .ValueName("COLUMN");
 }
 
-void AddReading(CLI::App& verb, RecordFormat& format, std::string& encoding) {
+void AddReading(Arguments verb, RecordFormat& format, std::string& encoding) {
   AddNumber(verb, "--header-line", format.header_line,
             "csv: the line with the names of the columns (default: the first "
             "one that is not empty); 0: there is none.");
-  verb.add_flag_callback(
+  verb.AddFlagCallback(
       "--no-count", [&format] { format.counted = false; },
       "ldb: the input is from 'ldb scan', which does not end with a count.");
-  verb.add_option("--encoding", encoding,
-                  "Encoding of the files, as 'iconv -l' lists them (default: "
-                  "UTF-8, or as their byte-order marks say); bytes: take them "
-                  "as they are.")
-      ->type_name("NAME");
+  verb.AddOption("--encoding", encoding,
+                 "Encoding of the files, as 'iconv -l' lists them (default: "
+                 "UTF-8, or as their byte-order marks say); bytes: take them "
+                 "as they are.")
+      .ValueName("NAME");
 }
 
 absl::Status CheckFormat(const RecordFormat& format) {

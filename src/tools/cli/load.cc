@@ -347,7 +347,7 @@ absl::Status Load(Cli& cli, const LoadFlags& flags) {
 
 void AddLoad(Cli& cli) {
   auto flags = std::make_shared<LoadFlags>();
-  CLI::App& verb = cli.AddVerb(
+  Arguments verb = cli.AddVerb(
       {.name = "load",
        .what = "Store the records of files or of a pipe.",
        .footer =
@@ -358,14 +358,14 @@ void AddLoad(Cli& cli) {
        .json = true,
        .tables = true},
       [&cli, flags] { return Load(cli, *flags); });
-  verb.add_option("FILE", flags->files, "Files to read; -, or none: stdin.");
+  verb.AddOption("FILE", flags->files, "Files to read; -, or none: stdin.");
   AddFormat(verb, flags->format);
   AddReading(verb, flags->format, flags->encoding);
-  verb.add_flag("--create", flags->create,
-                "Create the database and the column family if they do not "
-                "exist. The parent directory must exist.");
-  verb.add_flag("--skip-bad", flags->skip_bad,
-                "Pass over broken records, and say how many there were.");
+  verb.AddFlag("--create", flags->create,
+               "Create the database and the column family if they do not "
+               "exist. The parent directory must exist.");
+  verb.AddFlag("--skip-bad", flags->skip_bad,
+               "Pass over broken records, and say how many there were.");
   AddNumber(verb, "--skip", flags->skip,
             "Pass over the first N records, for example those that an earlier "
             "load stored before it stopped.");

@@ -25,47 +25,44 @@ std::string Lines(std::string_view text) {
 }
 
 // "-e, --escapes", "--from KEY", "DIR".
-std::string NameOf(const CLI::Option& option) {
-  const std::string name = absl::StrReplaceAll(
-      option.get_name(option.get_positional(), true), {{",", ", "}});
-  const std::string type = option.get_type_name();
-  const bool takes_value = option.get_items_expected_max() > 0;
-  return option.get_positional() || !takes_value || type.empty()
+std::string NameOf(const ArgumentInfo& argument) {
+  const std::string name =
+      absl::StrReplaceAll(argument.all_names, {{",", ", "}});
+  return argument.positional || argument.value_name.empty()
              ? name
-             : absl::StrCat(name, " ", type);
+             : absl::StrCat(name, " ", argument.value_name);
 }
 
-void AddVerb(const CLI::App& verb, std::string* page) {
-  std::string usage = verb.get_name();
+void DescribeVerb(Arguments verb, std::string* page) {
+  std::string usage = verb.name();
   std::string options;
-  for (const CLI::Option* option : verb.get_options()) {
-    if (option->get_positional()) {
-      const std::string name = option->get_name(true);
-      absl::StrAppend(&usage, " ",
-                      option->get_required() ? name : "[" + name + "]");
+  for (const ArgumentInfo& argument : verb.List()) {
+    if (argument.positional) {
+      absl::StrAppend(
+          &usage, " ",
+          argument.required ? argument.name : "[" + argument.name + "]");
     }
-    absl::StrAppend(&options, ".TP\n.B ", Plain(NameOf(*option)), "\n",
-                    Paragraph(option->get_description()));
+    absl::StrAppend(&options, ".TP\n.B ", Plain(NameOf(argument)), "\n",
+                    Paragraph(argument.help));
   }
   absl::StrAppend(page, ".SS ", Plain(usage), "\n",
-                  Paragraph(verb.get_description()), options);
-  if (!verb.get_footer().empty()) {
-    absl::StrAppend(page, ".PP\n", Paragraph(verb.get_footer()));
+                  Paragraph(verb.description()), options);
+  if (!verb.footer().empty()) {
+    absl::StrAppend(page, ".PP\n", Paragraph(verb.footer()));
   }
 }
 
 }  // namespace
 
-std::string ManPage(const CLI::App& program, std::string_view version,
+std::string ManPage(const ArgumentParser& parser, std::string_view version,
                     std::string_view exit_codes) {
+  const Arguments program = parser.arguments();
   std::string page = absl::StrCat(
       ".TH LISSOM 1 \"\" \"", Plain(version), "\" \"User Commands\"\n",
-      ".SH NAME\nlissom \\- ", Paragraph(program.get_description()),
+      ".SH NAME\nlissom \\- ", Paragraph(program.description()),
       ".SH SYNOPSIS\n.B lissom\n.I VERB\n[\\fIarguments\\fR]\n",
-      ".SH DESCRIPTION\n", Lines(program.get_footer()), ".SH VERBS\n");
-  for (const CLI::App* verb : program.get_subcommands({})) {
-    AddVerb(*verb, &page);
-  }
+      ".SH DESCRIPTION\n", Lines(program.footer()), ".SH VERBS\n");
+  for (const Arguments verb : parser.verbs()) DescribeVerb(verb, &page);
   return absl::StrCat(page, ".SH EXIT STATUS\n", Lines(exit_codes));
 }
 

@@ -6,13 +6,13 @@
 #include <string>
 #include <string_view>
 
-#include "CLI/CLI.hpp"
+#include "src/tools/arguments.h"
 
 namespace lissom::tools {
 
 // In the language of man(7). `version`: "lissom 0.1.0". `exit_codes`: what all
 // verbs have in common.
-std::string ManPage(const CLI::App& program, std::string_view version,
+std::string ManPage(const ArgumentParser& parser, std::string_view version,
                     std::string_view exit_codes);
 
 }  // namespace lissom::tools

@@ -107,7 +107,7 @@ absl::Status CheckMerge(DB& db, const ColumnFamily& family,
 
 void AddMerge(Cli& cli) {
   auto flags = std::make_shared<MergeFlags>();
-  CLI::App& verb = cli.AddVerb(
+  Arguments verb = cli.AddVerb(
       {.name = "merge",
        .what = "Merge an operand into the value of a key, for good.",
        .footer = "The merge operator decides what that does: lissom.UInt64Add "
@@ -118,14 +118,14 @@ void AddMerge(Cli& cli) {
        .hex = true,
        .escapes = true},
       [&cli, flags] { return Merge(cli, *flags); });
-  verb.add_option("KEY", flags->key, "The key.")->required();
-  verb.add_option("OPERAND", flags->operand, "The operand.")->required();
-  verb.add_option("--operator", flags->merge_operator,
-                  "The merge operator. Only the first merge into a database "
-                  "needs it: the database stores the name.")
-      ->type_name("NAME");
-  verb.add_flag("--number", flags->number,
-                "OPERAND is a decimal number, for lissom.UInt64Add.");
+  verb.AddOption("KEY", flags->key, "The key.").Required();
+  verb.AddOption("OPERAND", flags->operand, "The operand.").Required();
+  verb.AddOption("--operator", flags->merge_operator,
+                 "The merge operator. Only the first merge into a database "
+                 "needs it: the database stores the name.")
+      .ValueName("NAME");
+  verb.AddFlag("--number", flags->number,
+               "OPERAND is a decimal number, for lissom.UInt64Add.");
 }
 
 }  // namespace lissom::tools

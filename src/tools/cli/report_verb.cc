@@ -47,19 +47,19 @@ absl::Status Report(Cli& cli, const Flags& flags) {
 
 void AddReport(Cli& cli) {
   auto flags = std::make_shared<Flags>();
-  CLI::App& verb = cli.AddVerb(
+  Arguments verb = cli.AddVerb(
       {.name = "report",
        .what = "Draw the database as a page of HTML.",
        .footer = "The page shows the tree and what LOG tells of the past. It "
                  "loads nothing and needs no script.",
        .family = true},
       [&cli, flags] { return Report(cli, *flags); });
-  verb.add_option("--html", flags->html,
-                  "The page to write; -: to stdout. A file that is there is "
-                  "replaced if it is a report.")
-      ->type_name("FILE")
-      ->required();
-  verb.add_flag("--force", flags->force, "Replace any file.");
+  verb.AddOption("--html", flags->html,
+                 "The page to write; -: to stdout. A file that is there is "
+                 "replaced if it is a report.")
+      .ValueName("FILE")
+      .Required();
+  verb.AddFlag("--force", flags->force, "Replace any file.");
 }
 
 }  // namespace lissom::tools

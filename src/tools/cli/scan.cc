@@ -47,7 +47,7 @@ absl::Status Scan(Cli& cli, const ScanFlags& flags) {
 
 void AddScan(Cli& cli) {
   auto flags = std::make_shared<ScanFlags>();
-  CLI::App& verb = cli.AddVerb(
+  Arguments verb = cli.AddVerb(
       {.name = "scan",
        .what = "Print entries in the order of their keys: key TAB value.",
        .family = true,
@@ -57,9 +57,9 @@ void AddScan(Cli& cli) {
       [&cli, flags] { return Scan(cli, *flags); });
   AddRange(verb, flags->range);
   AddLimit(verb, flags->range);
-  verb.add_flag("--reverse", flags->reverse,
-                "From the last key of the range to its first.");
-  verb.add_flag("--keys", flags->keys_only, "Only the keys.");
+  verb.AddFlag("--reverse", flags->reverse,
+               "From the last key of the range to its first.");
+  verb.AddFlag("--keys", flags->keys_only, "Only the keys.");
 }
 
 }  // namespace lissom::tools

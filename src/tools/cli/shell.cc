@@ -362,7 +362,7 @@ absl::Status Shell(Cli& cli, bool read_only) {
 
 void AddShell(Cli& cli) {
   auto read_only = std::make_shared<bool>(false);
-  CLI::App& verb = cli.AddVerb(
+  Arguments verb = cli.AddVerb(
       {.name = "shell",
        .what = "Get, put, delete, merge, scan and count, line by line.",
        .footer = "Commands come from the terminal or from a pipe. A command "
@@ -371,8 +371,8 @@ void AddShell(Cli& cli) {
        .family = true,
        .hex = true},
       [&cli, read_only] { return Shell(cli, *read_only); });
-  verb.add_flag("--read-only", *read_only,
-                "Only read. Another process may write meanwhile.");
+  verb.AddFlag("--read-only", *read_only,
+               "Only read. Another process may write meanwhile.");
 }
 
 }  // namespace lissom::tools

@@ -3,9 +3,10 @@
 #include <memory>
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "lissom/file_system.h"
-#include "src/tools/cli/metrics_json.h"
+#include "src/tools/cli/state_json.h"
 #include "src/tools/report/live_data.h"
 #include "src/tools/report/report.h"
 #include "src/tools/terminal.h"
@@ -14,12 +15,6 @@
 
 namespace lissom::tools {
 namespace {
-
-using Json = nlohmann::ordered_json;
-
-void WriteJson(Cli& cli, const Json& json) {
-  cli.out().Write(json.dump(2) + "\n");
-}
 
 // With --family of that family, else of the whole database.
 absl::StatusOr<Metrics> MetricsOf(const Cli& cli, DB& db) {
@@ -39,7 +34,7 @@ absl::Status Stats(Cli& cli) {
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db, cli.OpenToRead());
   if (cli.json()) {
     LISSOM_ASSIGN_OR_RETURN(const Metrics metrics, MetricsOf(cli, *db));
-    WriteJson(cli, ToJson(metrics));
+    cli.out().Write(MetricsJson(metrics));
     return absl::OkStatus();
   }
   LISSOM_ASSIGN_OR_RETURN(const std::string text,
@@ -81,26 +76,6 @@ std::string Summary(const Metrics& metrics, const LiveData& live) {
   return text + "\n";
 }
 
-Json ShapeJson(const Metrics& metrics, const LiveData& live) {
-  Json levels = Json::array();
-  for (size_t level = 0; level < metrics.levels.size(); ++level) {
-    const LevelMetrics& m = metrics.levels[level];
-    levels.push_back({{"level", level},
-                      {"tables", m.tables},
-                      {"bytes", m.bytes},
-                      {"raw_bytes", m.raw_bytes},
-                      {"target_bytes", m.target_bytes},
-                      {"score", m.score}});
-  }
-  return {{"levels", levels},
-          {"tables", metrics.tables},
-          {"table_bytes", metrics.table_bytes},
-          {"memtable_entries", metrics.memtable_entries},
-          {"estimated_keys", live.keys},
-          {"estimated_live_bytes", live.bytes},
-          {"base_level", metrics.base_level}};
-}
-
 std::string LevelsTable(const Metrics& metrics) {
   Table table(
       {"level", "tables", "bytes", "keys and values", "target", "score"});
@@ -126,7 +101,7 @@ absl::Status Shape(Cli& cli) {
   LISSOM_ASSIGN_OR_RETURN(const Metrics metrics, db->GetMetrics(family));
   const LiveData live = LiveDataOf(cli, *db, family, metrics);
   if (cli.json()) {
-    WriteJson(cli, ShapeJson(metrics, live));
+    cli.out().Write(ShapeJson(metrics, live));
     return absl::OkStatus();
   }
   LISSOM_ASSIGN_OR_RETURN(std::string picture,
@@ -162,7 +137,8 @@ absl::Status Property(Cli& cli, const PropertyFlags& flags) {
     const absl::StatusOr<uint64_t> number =
         cli.one_family() ? db->GetIntProperty(*cli.FamilyIn(*db), name)
                          : db->GetIntProperty(name);
-    WriteJson(cli, {{name, number.ok() ? Json(*number) : Json(*text)}});
+    cli.out().Write(number.ok() ? PropertyJson(name, *number)
+                                : PropertyJson(name, *text));
     return absl::OkStatus();
   }
   if (text->empty() || text->back() != '\n') *text += '\n';
@@ -193,14 +169,14 @@ void AddShape(Cli& cli) {
 
 void AddProperty(Cli& cli) {
   auto flags = std::make_shared<PropertyFlags>();
-  CLI::App& verb = cli.AddVerb(
+  Arguments verb = cli.AddVerb(
       {.name = "property",
        .what = "Print one property, by lissom's, RocksDB's or LevelDB's name.",
        .family = true,
        .json = true},
       [&cli, flags] { return Property(cli, *flags); });
-  verb.add_option("NAME", flags->name, "lissom.stats, say.");
-  verb.add_flag("--list", flags->list, "Print the names that there are.");
+  verb.AddOption("NAME", flags->name, "lissom.stats, say.");
+  verb.AddFlag("--list", flags->list, "Print the names that there are.");
 }
 
 }  // namespace lissom::tools

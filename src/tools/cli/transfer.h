@@ -16,8 +16,8 @@ void AddDump(Cli& cli);
 
 // --format and its options: those that load and dump share, and those that say
 // how load reads. CheckFormat: a UsageError says what is wrong with them.
-void AddFormat(CLI::App& verb, RecordFormat& format);
-void AddReading(CLI::App& verb, RecordFormat& format, std::string& encoding);
+void AddFormat(Arguments verb, RecordFormat& format);
+void AddReading(Arguments verb, RecordFormat& format, std::string& encoding);
 absl::Status CheckFormat(const RecordFormat& format);
 
 }  // namespace lissom::tools

@@ -16,7 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "db/version/version_set.h"
+#include "db/version/manifest.h"
 #include "lissom/file_system.h"
 #include "lissom/metrics.h"
 #include "src/tools/report/history.h"

@@ -1,2 +1,3 @@
+lissom_test(arguments_test DEPS lissom::arguments)
 lissom_test(child_process_test DEPS lissom::child_process)
 lissom_test(terminal_test DEPS lissom::terminal)

@@ -1,6 +1,12 @@
-#include "src/tools/cli/metrics_json.h"
+#include "src/tools/cli/state_json.h"
 
+#include <cstddef>
 #include <string>
+#include <utility>
+#include <vector>
+
+#include "nlohmann/json.hpp"
+#include "src/tools/cli/text.h"
 
 namespace lissom::tools {
 namespace {
@@ -102,8 +108,6 @@ Json Numbers(const Metrics& m) {
   };
 }
 
-}  // namespace
-
 Json ToJson(const LevelMetrics& m, size_t level) {
   return {
       {"level", level},
@@ -122,7 +126,31 @@ Json ToJson(const LevelMetrics& m, size_t level) {
   };
 }
 
-Json ToJson(const Metrics& m) {
+// Adds the member `name`, or `name`_hex if the bytes are not UTF-8.
+void AddText(const std::string& name, const std::string& bytes, Json* json) {
+  if (IsUtf8(bytes)) {
+    (*json)[name] = bytes;
+  } else {
+    (*json)[name + "_hex"] = ToBareHex(bytes);
+  }
+}
+
+std::vector<VersionEdit::Family> FamiliesOf(const ManifestState& manifest) {
+  std::vector<VersionEdit::Family> families = {
+      {.name = "default",
+       .comparator = manifest.comparator,
+       .merge_operator = MergeOperatorOf(manifest)}};
+  for (const VersionEdit::Family& family : manifest.families) {
+    if (family.id != 0) families.push_back(family);
+  }
+  return families;
+}
+
+std::string TextOf(const Json& json) { return json.dump(2) + "\n"; }
+
+}  // namespace
+
+std::string MetricsJson(const Metrics& m) {
   Json json = Numbers(m);
   json["levels"] = Json::array();
   for (size_t level = 0; level < m.levels.size(); ++level) {
@@ -140,7 +168,67 @@ Json ToJson(const Metrics& m) {
   json["wal_sync_latency"] = ToJson(m.wal_sync_latency);
   json["flush_latency"] = ToJson(m.flush_latency);
   json["compaction_latency"] = ToJson(m.compaction_latency);
-  return json;
+  return TextOf(json);
+}
+
+std::string ShapeJson(const Metrics& metrics, const LiveData& live) {
+  Json levels = Json::array();
+  for (size_t level = 0; level < metrics.levels.size(); ++level) {
+    const LevelMetrics& m = metrics.levels[level];
+    levels.push_back({{"level", level},
+                      {"tables", m.tables},
+                      {"bytes", m.bytes},
+                      {"raw_bytes", m.raw_bytes},
+                      {"target_bytes", m.target_bytes},
+                      {"score", m.score}});
+  }
+  return TextOf({{"levels", levels},
+                 {"tables", metrics.tables},
+                 {"table_bytes", metrics.table_bytes},
+                 {"memtable_entries", metrics.memtable_entries},
+                 {"estimated_keys", live.keys},
+                 {"estimated_live_bytes", live.bytes},
+                 {"base_level", metrics.base_level}});
+}
+
+std::string PropertyJson(const std::string& name, uint64_t value) {
+  return TextOf({{name, Json(value)}});
+}
+
+std::string PropertyJson(const std::string& name, const std::string& value) {
+  return TextOf({{name, Json(value)}});
+}
+
+std::string FamiliesJson(const ManifestState& manifest,
+                         const EntryCounts* in_logs) {
+  struct Tables {
+    uint64_t count = 0;
+    uint64_t bytes = 0;
+  };
+  std::map<uint32_t, Tables> tables;
+  for (const VersionEdit::NewTable& added : manifest.tables) {
+    Tables& its = tables[added.table.family];
+    ++its.count;
+    its.bytes += added.table.size;
+  }
+  Json list = Json::array();
+  for (const VersionEdit::Family& family : FamiliesOf(manifest)) {
+    Json json;
+    AddText("name", family.name, &json);
+    json["id"] = family.id;
+    AddText("comparator", family.comparator, &json);
+    if (!family.merge_operator.empty()) {
+      AddText("merge_operator", family.merge_operator, &json);
+    }
+    json["tables"] = tables[family.id].count;
+    json["table_bytes"] = tables[family.id].bytes;
+    json["entries_in_logs"] = nullptr;
+    if (in_logs != nullptr && in_logs->contains(family.id)) {
+      json["entries_in_logs"] = in_logs->at(family.id);
+    }
+    list.push_back(std::move(json));
+  }
+  return TextOf(list);
 }
 
 }  // namespace lissom::tools

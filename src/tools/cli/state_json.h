@@ -1,0 +1,38 @@
+// What the verbs stats, shape, property and families print with --json. Each
+// function returns the whole text, indented and with a newline at its end.
+//
+// They are in one source because the JSON library takes seconds to compile.
+#ifndef LISSOM_SRC_TOOLS_CLI_STATE_JSON_H_
+#define LISSOM_SRC_TOOLS_CLI_STATE_JSON_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "db/version/manifest.h"
+#include "lissom/metrics.h"
+#include "src/tools/report/live_data.h"
+
+namespace lissom::tools {
+
+// The names of lissom/metrics.h, in its order. A ratio that the struct computes
+// is a member, too ("write_amplification"); levels and stalls are arrays of
+// objects, latencies objects, in nanoseconds.
+std::string MetricsJson(const Metrics& metrics);
+
+std::string ShapeJson(const Metrics& metrics, const LiveData& live);
+
+// An object with one member.
+std::string PropertyJson(const std::string& name, uint64_t value);
+std::string PropertyJson(const std::string& name, const std::string& value);
+
+using EntryCounts = std::map<uint32_t, uint64_t>;  // By the ids of families.
+
+// `in_logs`: the entries that are in no table yet. Without it these counts are
+// null.
+std::string FamiliesJson(const ManifestState& manifest,
+                         const EntryCounts* in_logs);
+
+}  // namespace lissom::tools
+
+#endif  // LISSOM_SRC_TOOLS_CLI_STATE_JSON_H_
