@@ -12,7 +12,7 @@ lissom_library(compare_result
   SRCS charts.cc headline.cc machine.cc page.cc processes.cc result.cc
        statistics.cc summary.cc svg.cc
   COLD protocol.cc result_json.cc
-  DEPS lissom::util lissom::terminal absl::status absl::statusor absl::strings
+  DEPS lissom::util lissom::markup lissom::terminal absl::status absl::statusor absl::strings
        absl::str_format absl::time)
 
 # An adapter for each engine, so that the same workloads run on all of them.

@@ -103,32 +103,6 @@ Frame Begin(Svg& svg, const PlotWords& words, const std::vector<Line>& lines) {
 
 }  // namespace
 
-std::string EscapeMarkup(std::string_view text) {
-  std::string result;
-  for (const char c : text) {
-    switch (c) {
-      case '&':
-        result += "&amp;";
-        break;
-      case '<':
-        result += "&lt;";
-        break;
-      case '>':
-        result += "&gt;";
-        break;
-      case '"':
-        result += "&quot;";
-        break;
-      case '\'':
-        result += "&#39;";
-        break;
-      default:
-        result += c;
-    }
-  }
-  return result;
-}
-
 std::string ShortNumber(double value) {
   struct Unit {
     double size;

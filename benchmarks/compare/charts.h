@@ -18,9 +18,6 @@ namespace lissom::bench {
 
 inline constexpr int kChartWidth = 400;
 
-// For HTML and SVG, in texts and in quoted attributes.
-std::string EscapeMarkup(std::string_view text);
-
 // "1.23 M", "845 k", "12.3", "0.45": three digits.
 std::string ShortNumber(double value);
 // "4.2x" with a multiplication sign; two digits below 10.

@@ -11,11 +11,14 @@
 #include "absl/strings/str_join.h"
 #include "benchmarks/compare/charts.h"
 #include "benchmarks/compare/summary.h"
+#include "src/tools/markup.h"
 #include "src/tools/terminal.h"
 #include "util/strings.h"
 
 namespace lissom::bench {
 namespace {
+
+using tools::EscapeMarkup;
 
 constexpr std::string_view kPageStyle = R"(
 :root{color-scheme:light dark;--ink:#1c2330;--dim:#5c6675;--paper:#fff;

@@ -1,4 +1,4 @@
-// A few shapes of SVG, written one after the other. Thread-compatible.
+// The shapes of a chart, written one after the other. Thread-compatible.
 #ifndef LISSOM_BENCHMARKS_COMPARE_SVG_H_
 #define LISSOM_BENCHMARKS_COMPARE_SVG_H_
 

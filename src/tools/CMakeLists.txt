@@ -1,4 +1,9 @@
-# Programs of the tests and the benchmarks use this library, too.
+# What our programs share, also those of the tests and the benchmarks. None of it
+# is part of the library that users link.
+if(NOT (LISSOM_BUILD_TOOLS OR LISSOM_BUILD_TESTS OR LISSOM_BUILD_BENCHMARKS))
+  return()
+endif()
+lissom_library(markup SRCS markup.cc DEPS absl::str_format)
 lissom_library(terminal SRCS terminal.cc DEPS absl::strings absl::str_format)
 
 # The only source that includes CLI11. lissomd needs it, which is also built for

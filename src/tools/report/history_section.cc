@@ -15,7 +15,6 @@
 namespace lissom::tools {
 namespace {
 
-constexpr double kWidth = 1000;  // Of a chart, in the units of its picture.
 constexpr double kHeight = 100;
 constexpr size_t kBuckets = 96;    // Of the chart of writes.
 constexpr size_t kCells = 400;     // Of the strip of stalls.
@@ -144,19 +143,18 @@ class Past {
                         "</h3><span class=\"soft\">", note, "</span></div>\n");
   }
 
-  static std::string Svg(const char* css, double height) {
-    return absl::StrCat("<svg class=\"", css, "\" viewBox=\"0 0 1000 ",
-                        Number(height), "\" height=\"", Number(height),
-                        "\" preserveAspectRatio=\"none\">\n");
-  }
-
   // Dashes where a session begins behind another.
   std::string Sessions(double height) const {
     std::string html;
     for (size_t s = 1; s < history_.sessions.size(); ++s) {
       const std::string x = Number(axis_.StartOf(s) * kWidth);
-      absl::StrAppend(&html, "<line class=\"open\" x1=\"", x, "\" x2=\"", x,
-                      "\" y1=\"0\" y2=\"", Number(height), "\"/>\n");
+      html += SvgElement("line")
+                  .Set("class", "open")
+                  .Set("x1", x)
+                  .Set("x2", x)
+                  .Set("y1", "0")
+                  .Set("y2", Number(height))
+                  .Empty();
     }
     return html;
   }
@@ -226,7 +224,7 @@ class Past {
              absl::StrCat("at most ",
                           BytesText(static_cast<uint64_t>(most / seconds)),
                           "/s")),
-        Svg("plot", 130));
+        StretchedSvg("plot", 130).StartTag());
     for (size_t i = 0; i < buckets.size(); ++i) {
       DrawBucket(i, buckets[i], most, seconds, &html);
     }
@@ -251,14 +249,15 @@ class Past {
       const double height = bucket[n] / most * (kTall - 6);
       if (height < 0.05) continue;
       y -= height;
-      absl::StrAppend(
-          html, "<rect class=\"l", n, "\" x=\"",
-          Number(static_cast<double>(i) * step), "\" y=\"", Number(y),
-          "\" width=\"", Number(step * 0.86), "\" height=\"", Number(height),
-          "\"><title>",
+      const std::string title = absl::StrCat(
           n == 0 ? std::string("flushes") : absl::StrCat("to level ", n), ": ",
-          BytesText(static_cast<uint64_t>(bucket[n] / seconds)),
-          "/s</title></rect>\n");
+          BytesText(static_cast<uint64_t>(bucket[n] / seconds)), "/s");
+      *html += TitledRect(absl::StrCat("l", n),
+                          {.x = static_cast<double>(i) * step,
+                           .y = y,
+                           .width = step * 0.86,
+                           .height = height},
+                          title);
     }
   }
 
@@ -308,18 +307,17 @@ class Past {
     const bool none = seconds[kDelayed] + seconds[kStopped] <= 0;
     std::string html = absl::StrCat("<div class=\"chart wide\" id=\"stalls\">",
                                     Head("Write stalls", none ? "none" : ""),
-                                    Svg("strip", 16));
+                                    StretchedSvg("strip", 16).StartTag());
     for (size_t i = 0; i < cells.size();) {
       size_t end = i + 1;
       while (end < cells.size() && cells[end] == cells[i]) ++end;
       if (cells[i] != StallCondition::kNormal) {
         const double step = kWidth / kCells;
-        absl::StrAppend(&html, "<rect class=\"", NameOf(cells[i]), "\" x=\"",
-                        Number(static_cast<double>(i) * step),
-                        "\" y=\"0\" width=\"",
-                        Number(static_cast<double>(end - i) * step),
-                        "\" height=\"16\"><title>writes ", NameOf(cells[i]),
-                        "</title></rect>\n");
+        html += TitledRect(NameOf(cells[i]),
+                           {.x = static_cast<double>(i) * step,
+                            .width = static_cast<double>(end - i) * step,
+                            .height = 16},
+                           absl::StrCat("writes ", NameOf(cells[i])));
       }
       i = end;
     }
@@ -418,10 +416,13 @@ class Past {
     }
     absl::StrAppend(&html,
                     "<div class=\"ends\" style=\"margin:0 0 2px\"><span>",
-                    chart.text(most), "</span></div>", Svg("plot", kHeight));
+                    chart.text(most), "</span></div>",
+                    StretchedSvg("plot", kHeight).StartTag());
     for (const Line& line : chart.lines) {
-      absl::StrAppend(&html, "<path class=\"", line.css, "\" d=\"",
-                      PathOf(line, most), "\"/>\n");
+      html += SvgElement("path")
+                  .Set("class", line.css)
+                  .Set("d", PathOf(line, most))
+                  .Empty();
     }
     absl::StrAppend(&html, Sessions(kHeight), Hits(chart), "</svg>\n", Ends());
     if (chart.lines.size() > 1) {
@@ -481,9 +482,8 @@ class Past {
         absl::StrAppend(&title, "\n", line.name, ": ",
                         value.has_value() ? chart.text(*value) : "–");
       }
-      absl::StrAppend(&html, "<rect class=\"hit\" x=\"", Number(begin),
-                      "\" y=\"0\" width=\"", Number(end - begin),
-                      "\" height=\"100\"><title>", title, "</title></rect>\n");
+      html += TitledRect(
+          "hit", {.x = begin, .width = end - begin, .height = kHeight}, title);
     }
     return html;
   }

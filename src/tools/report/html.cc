@@ -10,35 +10,8 @@
 
 namespace lissom::tools {
 
-std::string Escaped(std::string_view text) {
-  std::string html;
-  html.reserve(text.size());
-  for (const char c : text) {
-    switch (c) {
-      case '&':
-        html += "&amp;";
-        break;
-      case '<':
-        html += "&lt;";
-        break;
-      case '>':
-        html += "&gt;";
-        break;
-      case '"':
-        html += "&quot;";
-        break;
-      case '\'':
-        html += "&#39;";
-        break;
-      default:
-        html += c;
-    }
-  }
-  return html;
-}
-
 std::string KeyText(std::string_view key, size_t max_bytes) {
-  return Escaped(ToReadable(key, max_bytes));
+  return EscapeMarkup(ToReadable(key, max_bytes));
 }
 
 std::string HexText(std::string_view key, size_t max_bytes) {
@@ -87,11 +60,26 @@ std::string AgeText(absl::Duration age) {
 }
 
 std::string Number(double value) {
-  if (!std::isfinite(value)) return "0";
-  std::string text = absl::StrFormat("%.2f", value);
-  while (text.back() == '0') text.pop_back();
-  if (text.back() == '.') text.pop_back();
-  return text == "-0" ? "0" : text;
+  return std::isfinite(value) ? SvgNumber(value, 2) : "0";
+}
+
+SvgElement StretchedSvg(std::string_view css, double height) {
+  return SvgElement("svg")
+      .Set("class", css)
+      .Set("viewBox", absl::StrCat("0 0 ", Number(kWidth), " ", Number(height)))
+      .Set("height", Number(height))
+      .Set("preserveAspectRatio", "none");
+}
+
+std::string TitledRect(std::string_view css, const Box& box,
+                       const std::string& title) {
+  return SvgElement("rect")
+      .Set("class", css)
+      .Set("x", Number(box.x))
+      .Set("y", Number(box.y))
+      .Set("width", Number(box.width))
+      .Set("height", Number(box.height))
+      .Around("<title>" + title + "</title>");
 }
 
 std::string Commas(uint64_t number) { return WithCommas(number); }

@@ -1,5 +1,5 @@
 // Pieces of HTML and SVG. Keys, names and messages of a database may be any
-// bytes: all of them go through Escaped, KeyText or HexText.
+// bytes: all of them go through EscapeMarkup, KeyText or HexText.
 #ifndef LISSOM_SRC_TOOLS_REPORT_HTML_H_
 #define LISSOM_SRC_TOOLS_REPORT_HTML_H_
 
@@ -10,11 +10,9 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "src/tools/markup.h"
 
 namespace lissom::tools {
-
-// Text as HTML shows it, in elements and attributes.
-std::string Escaped(std::string_view text);
 
 // The first `max_bytes` of a key, as `lissom scan` shows them, or as it does
 // with --hex; then as HTML.
@@ -40,6 +38,21 @@ std::string AgeText(absl::Duration age);
 
 // An SVG number: two decimals at most.
 std::string Number(double value);
+
+// A picture that is stretched to the width of the page. In its own units it is
+// kWidth wide.
+inline constexpr double kWidth = 1000;
+SvgElement StretchedSvg(std::string_view css, double height);
+
+// A rectangle that shows `title`, which is markup, when it is pointed at.
+struct Box {
+  double x = 0;
+  double y = 0;
+  double width = 0;
+  double height = 0;
+};
+std::string TitledRect(std::string_view css, const Box& box,
+                       const std::string& title);
 
 // 1234567 as "1,234,567".
 std::string Commas(uint64_t number);

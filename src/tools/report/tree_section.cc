@@ -24,7 +24,6 @@ using NewTable = VersionEdit::NewTable;
 
 // More tables of a level than this share bars: the page stays small.
 constexpr size_t kMaxBars = 500;
-constexpr double kWidth = 1000;      // Of a row, in the units of its picture.
 constexpr double kLeastWidth = 1.4;  // Of a bar: to be seen at all.
 constexpr double kOutlined = 6;      // From here on bars are set apart.
 
@@ -309,11 +308,10 @@ class Tree {
     const double lane = std::clamp(150.0 / static_cast<double>(lane_count), 2.0,
                                    lane_count == 1 ? 28.0 : 15.0);
     const double height = lane * static_cast<double>(lane_count);
-    absl::StrAppend(&rows_, "<svg class=\"bars\" viewBox=\"0 0 1000 ",
-                    Number(height), "\" height=\"", Number(height),
-                    "\" preserveAspectRatio=\"none\" role=\"img\" "
-                    "aria-label=\"tables of level ",
-                    level, "\">\n");
+    rows_ += StretchedSvg("bars", height)
+                 .Set("role", "img")
+                 .Set("aria-label", absl::StrCat("tables of level ", level))
+                 .StartTag();
     for (size_t i = 0; i < bars.size(); ++i) {
       DrawBar(level, bars[i], lane * static_cast<double>(lanes[i]),
               lane_count > 1 && lane > 4 ? lane - 1.5 : lane);
@@ -347,11 +345,11 @@ class Tree {
     const double width =
         std::max(kLeastWidth, (bar.span.end - bar.span.begin) * kWidth);
     const double x = std::min(bar.span.begin * kWidth, kWidth - width);
-    absl::StrAppend(&rows_, "<rect class=\"", width < kOutlined ? "n " : "",
-                    "a", age, " t", tomb, " s", size, " c", bar.codec,
-                    "\" x=\"", Number(x), "\" y=\"", Number(y), "\" width=\"",
-                    Number(width), "\" height=\"", Number(height), "\"><title>",
-                    TitleOf(level, bar, share), "</title></rect>\n");
+    const std::string css =
+        absl::StrCat(width < kOutlined ? "n " : "", "a", age, " t", tomb, " s",
+                     size, " c", bar.codec);
+    rows_ += TitledRect(css, {.x = x, .y = y, .width = width, .height = height},
+                        TitleOf(level, bar, share));
   }
 
   std::string TitleOf(int level, const Bar& bar, double share) const {
