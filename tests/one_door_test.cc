@@ -13,6 +13,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "src/tools/child_process.h"
 
 namespace lissom {
 namespace {
@@ -192,17 +193,10 @@ std::vector<std::string> Violations(std::istream& symbols) {
 
 // What nm says of one library.
 std::string UndefinedSymbols(const std::string& library) {
-  const std::string command =
-      std::string(LISSOM_NM) + " -A -C -u '" + library + "' 2>&1";
-  std::string output;
-  FILE* pipe = popen(command.c_str(), "r");
-  if (pipe == nullptr) return output;
-  std::array<char, 4096> buffer;
-  for (size_t n; (n = fread(buffer.data(), 1, buffer.size(), pipe)) > 0;) {
-    output.append(buffer.data(), n);
-  }
-  EXPECT_EQ(pclose(pipe), 0) << output;
-  return output;
+  const tools::ProgramResult nm =
+      tools::RunProgram({LISSOM_NM, "-A", "-C", "-u", library}).value();
+  EXPECT_EQ(nm.exit_code, 0) << library;
+  return nm.output;
 }
 
 TEST(OneDoor, OnlyTheDoorsReachTheWorld) {

@@ -35,7 +35,7 @@ endforeach()
 
 # Files, time, randomness and threads are asked for in one file each.
 if(CMAKE_NM)
-  lissom_test(one_door_test PLAIN_GCC)
+  lissom_test(one_door_test DEPS lissom::child_process PLAIN_GCC)
   add_dependencies(one_door_test ${libraries})
   set(list ${CMAKE_CURRENT_BINARY_DIR}/one_door_libraries.txt)
   set(files ${libraries})

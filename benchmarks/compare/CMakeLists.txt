@@ -28,6 +28,6 @@ lissom_library(compare_driver
   SRCS calibrate.cc child.cc compare.cc compare_flags.cc compare_full.cc
        compare_reads.cc compare_writes.cc host.cc interrupt.cc measure.cc
        offered_load.cc plan.cc
-  DEPS lissom::compare_engines lissom::compare_result lissom::bench_workloads)
+  DEPS lissom::compare_engines lissom::compare_result lissom::bench_workloads lissom::child_process)
 
 lissom_program(lissom_compare DEPS lissom::compare_driver)

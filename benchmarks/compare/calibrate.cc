@@ -1,14 +1,11 @@
 #include "benchmarks/compare/calibrate.h"
 
-#include <fcntl.h>
-#include <spawn.h>
-#include <sys/resource.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cmath>
+#include <csignal>
 #include <cstddef>
 #include <filesystem>
 #include <memory>
@@ -21,6 +18,7 @@
 #include "absl/strings/str_join.h"
 #include "benchmarks/compare/child.h"
 #include "benchmarks/compare/interrupt.h"
+#include "src/tools/child_process.h"
 #include "src/tools/terminal.h"
 #include "util/status_macros.h"
 
@@ -93,34 +91,25 @@ std::vector<std::string> DbBenchFlags(const CalibrationRequest& request,
 
 // Processor seconds of a program's whole life; what it says is thrown away.
 absl::StatusOr<double> CpuOfProgram(const std::vector<std::string>& words) {
-  std::vector<char*> arguments;
-  arguments.reserve(words.size() + 1);
-  for (const std::string& word : words) {
-    arguments.push_back(const_cast<char*>(word.c_str()));
+  // A path, even if it has no slash: the program is not looked for in PATH.
+  std::vector<std::string> command = words;
+  if (!command[0].starts_with('/')) command[0].insert(0, "./");
+  if (access(command[0].c_str(), X_OK) != 0) {
+    return absl::ErrnoToStatus(errno, words[0]);
   }
-  arguments.push_back(nullptr);
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  for (const int fd : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
-    posix_spawn_file_actions_addopen(&actions, fd, "/dev/null", O_RDWR, 0);
-  }
-  pid_t pid = 0;
-  const int error = posix_spawn(&pid, words[0].c_str(), &actions, nullptr,
-                                arguments.data(), environ);
-  posix_spawn_file_actions_destroy(&actions);
-  if (error != 0) return absl::ErrnoToStatus(error, words[0]);
-  int status = 0;
-  rusage usage = {};
-  while (wait4(pid, &status, 0, &usage) < 0) {
-    if (errno != EINTR) return absl::ErrnoToStatus(errno, "wait4");
-    if (Interrupted()) kill(pid, SIGTERM);
-  }
-  if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
+  LISSOM_ASSIGN_OR_RETURN(
+      tools::ChildProcess process,
+      tools::ChildProcess::Start(
+          {.command = command, .input = "/dev/null", .output = "/dev/null"}));
+  const int exit_code = process.Await([&process] {
+    if (Interrupted()) process.Signal(SIGTERM);
+  });
+  if (exit_code != 0) {
     return absl::InternalError(
         absl::StrCat(words[0], " failed; it was given: ",
                      absl::StrJoin(words.begin() + 1, words.end(), " ")));
   }
-  return CpuSecondsOf(usage);
+  return process.cpu_seconds();
 }
 
 class Calibrator {

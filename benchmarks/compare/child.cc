@@ -1,10 +1,6 @@
 #include "benchmarks/compare/child.h"
 
-#include <fcntl.h>
-#include <sys/prctl.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -22,25 +18,6 @@
 #include "util/strings.h"
 
 namespace lissom::bench {
-namespace {
-
-// In the child, between fork and exec: only what is safe there.
-[[noreturn]] void Become(const char* program, int socket) {
-  // It must not outlive us: it would hold its database, and the processor.
-  prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (socket == Child::kSocket) {
-    fcntl(socket, F_SETFD, 0);
-  } else {
-    dup2(socket, Child::kSocket);
-  }
-  const int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-  dup2(null, STDIN_FILENO);
-  dup2(STDERR_FILENO, STDOUT_FILENO);  // What a library prints is no result.
-  execl(program, program, "--serve", nullptr);
-  _exit(127);
-}
-
-}  // namespace
 
 absl::StatusOr<std::unique_ptr<Child>> Child::Start(const std::string& program,
                                                     const std::string& engine) {
@@ -48,51 +25,39 @@ absl::StatusOr<std::unique_ptr<Child>> Child::Start(const std::string& program,
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sockets) != 0) {
     return absl::ErrnoToStatus(errno, "socketpair");
   }
-  const pid_t pid = fork();
-  if (pid == 0) Become(program.c_str(), sockets[1]);
-  const int error = errno;
+  absl::StatusOr<tools::ChildProcess> process = tools::ChildProcess::Start(
+      {.command = {program, "--serve"},
+       .input = "/dev/null",
+       .descriptors = {{.ours = sockets[1], .its = kSocket},
+                       // What a library prints is no result.
+                       {.ours = STDERR_FILENO, .its = STDOUT_FILENO}}});
   close(sockets[1]);
-  if (pid < 0) {
+  if (!process.ok()) {
     close(sockets[0]);
-    return absl::ErrnoToStatus(error, "fork");
+    return process.status();
   }
-  return std::unique_ptr<Child>(new Child(pid, sockets[0], engine));
+  return std::unique_ptr<Child>(
+      new Child(*std::move(process), sockets[0], engine));
 }
 
-Child::Child(pid_t pid, int socket, std::string engine)
-    : pid_(pid), socket_(socket), engine_(std::move(engine)) {}
+Child::Child(tools::ChildProcess process, int socket, std::string engine)
+    : process_(std::move(process)),
+      socket_(socket),
+      engine_(std::move(engine)) {}
 
 absl::StatusOr<double> Child::Finish() {
   shutdown(socket_, SHUT_WR);  // It ends when nobody speaks any more.
-  int status = 0;
-  rusage usage = {};
-  while (wait4(pid_, &status, 0, &usage) < 0) {
-    if (errno != EINTR) return absl::ErrnoToStatus(errno, "wait4");
-  }
-  pid_ = 0;
-  if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
+  if (process_.Await() != 0) {
     return absl::InternalError(absl::StrCat(engine_, ": its process failed"));
   }
-  return CpuSecondsOf(usage);
-}
-
-double CpuSecondsOf(const rusage& usage) {
-  return static_cast<double>(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
-         static_cast<double>(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) /
-             1e6;
+  return process_.cpu_seconds();
 }
 
 Child::~Child() {
   close(socket_);  // It ends when it finds nobody there.
-  if (pid_ == 0) return;
-  constexpr auto kStep = std::chrono::milliseconds(10);
-  for (int i = 0; i < 1000; ++i) {
-    const pid_t ended = waitpid(pid_, nullptr, WNOHANG);
-    if (ended == pid_ || (ended < 0 && errno != EINTR)) return;
-    std::this_thread::sleep_for(kStep);
+  for (int i = 0; i < 1000 && !process_.ExitCode().has_value(); ++i) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
   }
-  kill(pid_, SIGKILL);
-  waitpid(pid_, nullptr, 0);
 }
 
 absl::StatusOr<Reply> Child::Call(const Request& request) {
@@ -131,7 +96,7 @@ absl::StatusOr<std::string> Child::ReadLine() {
     char buffer[16384];
     const ssize_t got = read(socket_, buffer, sizeof buffer);
     if (Interrupted()) {
-      kill(pid_, SIGKILL);
+      process_.Signal(SIGKILL);
       return absl::CancelledError("interrupted");
     }
     if (got < 0 && errno == EINTR) continue;

@@ -4,7 +4,6 @@
 #ifndef LISSOM_BENCHMARKS_COMPARE_CHILD_H_
 #define LISSOM_BENCHMARKS_COMPARE_CHILD_H_
 
-#include <sys/resource.h>
 #include <sys/types.h>
 
 #include <memory>
@@ -12,11 +11,9 @@
 
 #include "absl/status/statusor.h"
 #include "benchmarks/compare/protocol.h"
+#include "src/tools/child_process.h"
 
 namespace lissom::bench {
-
-// User and system.
-double CpuSecondsOf(const rusage& usage);
 
 class Child {
  public:
@@ -39,14 +36,14 @@ class Child {
   // Has it end by itself, and returns the processor seconds of its whole life.
   absl::StatusOr<double> Finish();
 
-  pid_t pid() const { return pid_; }
+  pid_t pid() const { return process_.pid(); }
   const std::string& engine() const { return engine_; }
 
  private:
-  Child(pid_t pid, int socket, std::string engine);
+  Child(tools::ChildProcess process, int socket, std::string engine);
   absl::StatusOr<std::string> ReadLine();
 
-  pid_t pid_;  // 0: it has ended.
+  tools::ChildProcess process_;
   int socket_;
   const std::string engine_;
   std::string input_;

@@ -27,6 +27,7 @@
 #include "benchmarks/compare/engines.h"
 #include "benchmarks/compare/offered_load.h"
 #include "benchmarks/compare/shuffle.h"
+#include "src/tools/child_process.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -42,7 +43,7 @@ double SecondsSince(Clock::time_point start) {
 double CpuSeconds() {
   rusage usage = {};
   getrusage(RUSAGE_SELF, &usage);
-  return CpuSecondsOf(usage);
+  return tools::CpuSecondsOf(usage);
 }
 
 // The number behind `name` in a file of "name: number" lines; 0 without it.

@@ -1,6 +1,6 @@
 # `./dev demo`: loads the Debian package index and checks the library's promises on it.
 lissom_library(package_index SRCS package_index.cc
-  DEPS lissom_api lissom::util absl::flat_hash_map absl::strings)
+  DEPS lissom_api lissom::child_process lissom::util absl::flat_hash_map absl::strings)
 
 add_executable(lissom_demo demo.cc demo_kill.cc)
 target_link_libraries(lissom_demo PRIVATE

@@ -10,6 +10,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "src/tools/child_process.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -43,16 +44,15 @@ absl::StatusOr<std::string> ReadFile(const std::string& path) {
 }
 
 absl::StatusOr<std::string> ReadFromApt() {
-  std::FILE* pipe = popen("apt-cache dumpavail", "r");
-  if (pipe == nullptr) {
+  absl::StatusOr<ProgramResult> apt = RunProgram({"apt-cache", "dumpavail"});
+  if (!apt.ok()) {
     return absl::InvalidArgumentError("cannot run apt-cache dumpavail");
   }
-  absl::StatusOr<std::string> text = ReadAll(pipe, "apt-cache's output");
-  if (pclose(pipe) != 0 && text.ok()) {
+  if (apt->exit_code != 0) {
     return absl::InvalidArgumentError(
         "apt-cache dumpavail failed; give a file of stanzas instead: --input");
   }
-  return text;
+  return std::move(apt->output);
 }
 
 // The text of the stanza's name field; empty if it has none.

@@ -3,6 +3,8 @@
 if(NOT (LISSOM_BUILD_TOOLS OR LISSOM_BUILD_TESTS OR LISSOM_BUILD_BENCHMARKS))
   return()
 endif()
+lissom_library(child_process SRCS child_process.cc
+  DEPS lissom_api lissom::util absl::statusor absl::strings)
 lissom_library(markup SRCS markup.cc DEPS absl::str_format)
 lissom_library(terminal SRCS terminal.cc DEPS absl::strings absl::str_format)
 
@@ -17,9 +19,6 @@ endif()
 if(NOT LISSOM_BUILD_TOOLS)
   return()
 endif()
-
-lissom_library(child_process SRCS child_process.cc
-  DEPS lissom_api lissom::util absl::statusor absl::strings)
 
 add_subdirectory(inspect)
 add_subdirectory(report)

@@ -15,6 +15,7 @@
 #include "absl/strings/match.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "tests/support/in_child.h"
 #include "util/manual_clock.h"
 #include "util/sync_point.h"
 
@@ -40,18 +41,6 @@ class ForkTest : public ::testing::Test {
     absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options_, path);
     EXPECT_TRUE(db.ok()) << db.status();
     return db.ok() ? *std::move(db) : nullptr;
-  }
-
-  // Runs `child` in a forked process. Returns its result; -1 if it hangs.
-  static int InChild(const std::function<int()>& child) {
-    const pid_t pid = ::fork();
-    if (pid == 0) {
-      ::alarm(60);
-      ::_exit(child());
-    }
-    int status = 0;
-    EXPECT_EQ(::waitpid(pid, &status, 0), pid);
-    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
   }
 
   static bool Refused(const absl::Status& status) {

@@ -6,19 +6,10 @@
 #include <memory>
 
 #include "gtest/gtest.h"
+#include "tests/support/in_child.h"
 
 namespace lissom {
 namespace {
-
-// Runs `child` in a forked process and returns its result.
-template <typename Child>
-int InChild(Child child) {
-  const pid_t pid = ::fork();
-  if (pid == 0) ::_exit(child());
-  int status = 0;
-  EXPECT_EQ(::waitpid(pid, &status, 0), pid);
-  return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
-}
 
 TEST(OpenMark, IsOpenUntilCloseInTheProcessThatMadeIt) {
   OpenMark mark;

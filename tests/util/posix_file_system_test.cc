@@ -23,6 +23,7 @@
 #include "gtest/gtest.h"
 #include "lissom/file_system.h"
 #include "lissom/status.h"
+#include "tests/support/in_child.h"
 #include "util/manual_clock.h"
 #include "util/posix_file_lock.h"
 #include "util/sync_point.h"
@@ -441,17 +442,6 @@ bool IsLocked(const absl::Status& status) {
   return status.code() == absl::StatusCode::kFailedPrecondition &&
          DetailOf(status).has_value() &&
          DetailOf(status)->kind == ErrorKind::kLocked;
-}
-
-// Runs `child` in a forked process and returns its result; forks before any
-// thread of the test starts.
-template <typename Child>
-int InChild(Child child) {
-  const pid_t pid = ::fork();
-  if (pid == 0) ::_exit(child());
-  int status = 0;
-  EXPECT_EQ(::waitpid(pid, &status, 0), pid);
-  return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
 TEST_F(PosixFileSystemTest, NeverTakesTheDescriptorsThatOthersPrintTo) {

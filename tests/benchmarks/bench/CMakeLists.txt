@@ -1,7 +1,7 @@
 # Some of these tests run the program lissom_bench, and need its path.
 find_package(nlohmann_json REQUIRED)
 function(lissom_bench_program_test name)
-  lissom_test(${name} DEPS ${ARGN})
+  lissom_test(${name} DEPS lissom::child_process ${ARGN})
   add_dependencies(benchmarks_bench_${name} lissom_bench)
   target_compile_definitions(benchmarks_bench_${name} PRIVATE
     LISSOM_BENCH_PROGRAM="$<TARGET_FILE:lissom_bench>"

@@ -2,17 +2,17 @@
 #ifndef LISSOM_TESTS_BENCHMARKS_BENCH_PROGRAM_H_
 #define LISSOM_TESTS_BENCHMARKS_BENCH_PROGRAM_H_
 
-#include <fcntl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "src/tools/child_process.h"
 
 namespace lissom::bench {
 
@@ -54,37 +54,32 @@ struct Ended {
 class Started {
  public:
   Started(const TestFolder& folder, std::vector<std::string> arguments)
-      : out_(folder / "stdout"), err_(folder / "stderr") {
-    arguments.insert(arguments.begin(), LISSOM_BENCH_PROGRAM);
-    std::vector<char*> argv;
-    argv.reserve(arguments.size() + 1);
-    for (std::string& argument : arguments) argv.push_back(argument.data());
-    argv.push_back(nullptr);
-    pid_ = fork();
-    if (pid_ != 0) return;
-    const int out = open(out_.c_str(), O_CREAT | O_TRUNC | O_WRONLY, 0600);
-    const int err = open(err_.c_str(), O_CREAT | O_TRUNC | O_WRONLY, 0600);
-    dup2(out, STDOUT_FILENO);
-    dup2(err, STDERR_FILENO);
-    execv(argv[0], argv.data());
-    _exit(127);
-  }
+      : out_(folder / "stdout"),
+        err_(folder / "stderr"),
+        process_(Start(std::move(arguments))) {}
 
-  pid_t pid() const { return pid_; }
+  pid_t pid() const { return process_.pid(); }
 
   Ended Await() {
-    int status = 0;
-    waitpid(pid_, &status, 0);
-    return {.code = WIFEXITED(status) ? WEXITSTATUS(status)
-                                      : 128 + WTERMSIG(status),
+    return {.code = process_.Await(),
             .out = ReadWhole(out_),
             .err = ReadWhole(err_)};
   }
 
  private:
+  tools::ChildProcess Start(std::vector<std::string> arguments) const {
+    arguments.insert(arguments.begin(), LISSOM_BENCH_PROGRAM);
+    std::filesystem::remove(out_);  // That of an earlier run.
+    std::filesystem::remove(err_);
+    return tools::ChildProcess::Start({.command = std::move(arguments),
+                                       .output = out_,
+                                       .errors = err_})
+        .value();
+  }
+
   const std::string out_;
   const std::string err_;
-  pid_t pid_ = -1;
+  tools::ChildProcess process_;
 };
 
 inline Ended Run(const TestFolder& folder,

@@ -12,7 +12,7 @@ lissom_test(plan_test DEPS lissom::compare_driver)
 lissom_test(compare_flags_test DEPS lissom::compare_driver)
 # These tests start the program lissom_compare.
 lissom_test(full_parts_test DEPS lissom::compare_driver)
-lissom_test(lissom_compare_test DEPS lissom::compare_result)
+lissom_test(lissom_compare_test DEPS lissom::child_process lissom::compare_result)
 add_dependencies(benchmarks_compare_full_parts_test lissom_compare)
 add_dependencies(benchmarks_compare_lissom_compare_test lissom_compare)
 foreach(test result page full_parts lissom_compare)

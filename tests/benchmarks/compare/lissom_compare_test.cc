@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <signal.h>
-#include <sys/wait.h>
+#include <unistd.h>
 
 #include <cstdio>
 #include <cstdlib>
@@ -12,6 +12,7 @@
 #include <string>
 
 #include "benchmarks/compare/result.h"
+#include "src/tools/child_process.h"
 
 namespace lissom::bench {
 namespace {
@@ -34,20 +35,22 @@ class LissomCompareTest : public testing::Test {
   // Interrupts it as soon as it has said `last_words`, if that is not empty.
   static Outcome Run(const std::string& arguments,
                      const std::string& last_words = "") {
-    const std::string command =
-        "echo $$; exec " LISSOM_COMPARE_PROGRAM " " + arguments + " 2>&1";
+    tools::ChildProcess process =
+        tools::ChildProcess::Start(
+            {.command = {"sh", "-c",
+                         "exec " LISSOM_COMPARE_PROGRAM " " + arguments},
+             .piped = {STDOUT_FILENO, STDERR_FILENO}})
+            .value();
     Outcome outcome;
-    FILE* const pipe = popen(command.c_str(), "r");
-    int pid = 0;
-    EXPECT_EQ(std::fscanf(pipe, "%d\n", &pid), 1);
-    for (int c = 0; (c = std::fgetc(pipe)) != EOF;) {
-      outcome.out += static_cast<char>(c);
-      if (!last_words.empty() && outcome.out.ends_with(last_words)) {
-        kill(pid, SIGINT);
+    for (std::string piece; process.Read(&piece); piece.clear()) {
+      for (const char c : piece) {
+        outcome.out += c;
+        if (!last_words.empty() && outcome.out.ends_with(last_words)) {
+          process.Signal(SIGINT);
+        }
       }
     }
-    const int status = pclose(pipe);
-    if (WIFEXITED(status)) outcome.exit_code = WEXITSTATUS(status);
+    outcome.exit_code = process.Await();
     return outcome;
   }
 

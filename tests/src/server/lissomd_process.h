@@ -3,14 +3,10 @@
 #ifndef LISSOM_TESTS_SRC_SERVER_LISSOMD_PROCESS_H_
 #define LISSOM_TESTS_SRC_SERVER_LISSOMD_PROCESS_H_
 
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include <array>
 #include <cstdint>
 #include <cstdlib>
 #include <string>
@@ -20,39 +16,14 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "gtest/gtest.h"
+#include "src/tools/child_process.h"
 
 namespace lissom::server {
 
 class LissomdProcess {
  public:
-  explicit LissomdProcess(std::vector<std::string> arguments) {
-    arguments.insert(arguments.begin(), LISSOMD_PROGRAM);
-    std::vector<char*> argv;
-    for (std::string& argument : arguments) argv.push_back(argument.data());
-    argv.push_back(nullptr);
-    std::array<int, 2> ends = {};
-    EXPECT_EQ(pipe2(ends.data(), O_CLOEXEC), 0);
-    const pid_t test = getpid();
-    pid_ = fork();
-    if (pid_ == 0) {
-      prctl(PR_SET_PDEATHSIG, SIGKILL);
-      if (getppid() != test) _exit(127);
-      dup2(ends[1], STDERR_FILENO);
-      execv(argv[0], argv.data());
-      _exit(127);
-    }
-    close(ends[1]);
-    errors_ = ends[0];
-  }
-  ~LissomdProcess() {
-    if (pid_ > 0) {
-      kill(pid_, SIGKILL);
-      waitpid(pid_, nullptr, 0);
-    }
-    close(errors_);
-  }
-  LissomdProcess(const LissomdProcess&) = delete;
-  LissomdProcess& operator=(const LissomdProcess&) = delete;
+  explicit LissomdProcess(std::vector<std::string> arguments)
+      : process_(Start(std::move(arguments))) {}
 
   // Reads what it writes to stderr up to a line with `words`, and returns that
   // line. A failure: it ends before, or is silent for a minute.
@@ -80,38 +51,39 @@ class LissomdProcess {
     return static_cast<uint16_t>(std::atoi(line.c_str() + colon + 1));
   }
 
-  void Signal(int signal) const { kill(pid_, signal); }
+  void Signal(int signal) const { process_.Signal(signal); }
 
   // Waits for its end. Returns its exit code, or 128 + the signal that ended
   // it.
   int Await() {
     while (Read()) {  // Until it closes stderr.
     }
-    int status = 0;
-    EXPECT_GT(waitpid(std::exchange(pid_, -1), &status, 0), 0);
-    return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+    return process_.Await();
   }
   // What it has written to stderr and nobody has read.
   const std::string& unread() const { return unread_; }
 
  private:
+  static tools::ChildProcess Start(std::vector<std::string> arguments) {
+    arguments.insert(arguments.begin(), LISSOMD_PROGRAM);
+    return tools::ChildProcess::Start(
+               {.command = std::move(arguments), .piped = {STDERR_FILENO}})
+        .value();
+  }
+
   // False: it has ended, or is silent for too long, which is a failure.
   bool Read() {
-    pollfd what = {.fd = errors_, .events = POLLIN, .revents = 0};
+    pollfd what = {.fd = process_.pipe(), .events = POLLIN, .revents = 0};
     constexpr int kPatienceMs = 60'000;
     if (poll(&what, 1, kPatienceMs) <= 0) {
       ADD_FAILURE() << "lissomd is silent";
       Signal(SIGKILL);
       return false;
     }
-    std::array<char, 4096> bytes;
-    const ssize_t size = read(errors_, bytes.data(), bytes.size());
-    if (size > 0) unread_.append(bytes.data(), static_cast<size_t>(size));
-    return size > 0;
+    return process_.Read(&unread_);
   }
 
-  pid_t pid_ = -1;
-  int errors_ = -1;
+  tools::ChildProcess process_;
   std::string unread_;
 };
 

@@ -48,5 +48,47 @@ TEST(ChildProcess, ReadsAndWritesFiles) {
   std::filesystem::remove(file);
 }
 
+TEST(ChildProcess, WritesErrorsToAFileOfTheirOwn) {
+  const std::string file =
+      absl::StrCat(testing::TempDir(), "/child_process_errors_", getpid());
+  absl::StatusOr<ChildProcess> child = ChildProcess::Start(
+      {.command = {"sh", "-c", "echo right; echo wrong >&2"},
+       .output = file + ".out",
+       .errors = file});
+  ASSERT_TRUE(child.ok()) << child.status();
+  EXPECT_EQ(child->Await(), 0);
+  EXPECT_EQ(child->Output(), "right\n");
+  std::string line;
+  std::getline(std::ifstream(file), line);
+  EXPECT_EQ(line, "wrong");
+  std::filesystem::remove(file);
+  std::filesystem::remove(file + ".out");
+}
+
+TEST(ChildProcess, GetsDescriptorsAndWritesToAPipe) {
+  absl::StatusOr<ChildProcess> first = ChildProcess::Start(
+      {.command = {"sh", "-c", "echo word >&2"}, .piped = {STDERR_FILENO}});
+  ASSERT_TRUE(first.ok()) << first.status();
+  absl::StatusOr<ChildProcess> second = ChildProcess::Start(
+      {.command = {"tr", "a-z", "A-Z"},
+       .descriptors = {{.ours = first->pipe(), .its = STDIN_FILENO}},
+       .piped = {STDOUT_FILENO}});
+  ASSERT_TRUE(second.ok()) << second.status();
+  std::string text;
+  while (second->Read(&text)) {
+  }
+  EXPECT_EQ(text, "WORD\n");
+  EXPECT_EQ(second->Await(), 0);
+  EXPECT_GT(second->cpu_seconds(), 0);
+}
+
+TEST(RunProgram, ReturnsAllOutputAndTheExitCode) {
+  const absl::StatusOr<ProgramResult> result =
+      RunProgram({"sh", "-c", "head -c 200000 /dev/zero; exit 3"});
+  ASSERT_TRUE(result.ok()) << result.status();
+  EXPECT_EQ(result->exit_code, 3);
+  EXPECT_EQ(result->output, std::string(200000, '\0'));
+}
+
 }  // namespace
 }  // namespace lissom::tools

@@ -1,4 +1,4 @@
-lissom_library(transcript SRCS transcript.cc DEPS GTest::gtest)
+lissom_library(transcript SRCS transcript.cc DEPS lissom::child_process GTest::gtest)
 add_dependencies(lissom_transcript lissom_cli)
 target_compile_definitions(lissom_transcript
   PRIVATE LISSOM_PROGRAM="$<TARGET_FILE:lissom_cli>"

@@ -1,15 +1,14 @@
 #include "tests/src/tools/cli/transcript.h"
 
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <cstdlib>
 #include <fstream>
 #include <sstream>
 
 #include "gtest/gtest.h"
+#include "src/tools/child_process.h"
 
 namespace lissom::tools {
 namespace {
@@ -80,10 +79,9 @@ std::vector<std::string> MissingPrograms(const Transcript& transcript) {
         step.comment.find('\n', at) - at - sizeof kNeeds + 1));
     std::string word;
     while (words >> word) {
-      const std::string test = "command -v " + word + " >/dev/null 2>&1";
-      // The tests' own words, one at a time.
-      // NOLINTNEXTLINE(concurrency-mt-unsafe)
-      if (std::system(test.c_str()) != 0) missing.push_back(word);
+      const ProgramResult found =
+          RunProgram({"sh", "-c", "command -v " + word}).value();
+      if (found.exit_code != 0) missing.push_back(word);
     }
   }
   return missing;
@@ -109,20 +107,9 @@ std::string Shell::Run(const std::string& command) {
                            " && PATH=" + (root_ / "bin").string() +
                            ":$PATH LC_ALL=C.UTF-8 bash ../script 2>&1 " +
                            "</dev/null";
-  std::FILE* pipe = popen(line.c_str(), "r");
-  if (pipe == nullptr) return "popen failed\n";
-  std::string output;
-  char buffer[4096];
-  size_t count = 0;
-  while ((count = std::fread(buffer, 1, sizeof buffer, pipe)) > 0) {
-    output.append(buffer, count);
-  }
-  const int status = pclose(pipe);
+  auto [exit_code, output] = RunProgram({"sh", "-c", line}).value();
   if (!output.empty() && output.back() != '\n') output += "[no newline]\n";
-  if (status != 0) {
-    const int code = WIFEXITED(status) ? WEXITSTATUS(status) : status;
-    output += "[exit " + std::to_string(code) + "]\n";
-  }
+  if (exit_code != 0) output += "[exit " + std::to_string(exit_code) + "]\n";
   return output;
 }
 
