@@ -1,120 +1,83 @@
 #include "src/demo/cluster/redis_client.h"
 
-#include <netdb.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <sys/socket.h>
+#include <fcntl.h>
+#include <hiredis/hiredis.h>
+#include <signal.h>
 #include <sys/time.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
-#include <cstdint>
-#include <cstring>
-#include <string_view>
+#include <cstdlib>
+#include <ctime>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "src/net/resp/integer.h"
-#include "src/net/resp/writer.h"
-#include "util/strings.h"
 
 namespace lissom::tools {
 namespace {
 
-using Reply = RedisClient::Reply;
-using Text = std::optional<std::string>;
+constexpr timeval kSocketTimeout = {.tv_sec = 10, .tv_usec = 0};
 
-// --- Replies -----------------------------------------------------------------
-
-// Each takes what it returns off the front of `input`. nullopt: that is not
-// complete, and what is left of `input` has no meaning.
-std::optional<Reply> TakeReply(std::string_view* input);
-
-std::optional<Reply> TakeString(int64_t size, std::string_view* input) {
-  if (size < 0) return Reply(Text());
-  const auto bytes = static_cast<size_t>(size);
-  if (input->size() < bytes + 2) return std::nullopt;
-  Text text(input->substr(0, bytes));
-  input->remove_prefix(bytes + 2);
-  return Reply(std::move(text));
-}
-
-std::optional<Reply> TakeArray(int64_t size, std::string_view* input) {
-  std::string lines;
-  for (int64_t i = 0; i < size; ++i) {
-    const std::optional<Reply> element = TakeReply(input);
-    if (!element.has_value()) return std::nullopt;
-    absl::StrAppend(&lines,
-                    element->ok() ? (*element)->value_or("null")
-                                  : std::string(element->status().message()),
-                    "\n");
+RedisClient::Reply ReplyOf(const redisReply& reply) {
+  if (reply.type == REDIS_REPLY_NIL) return std::nullopt;
+  if (reply.type == REDIS_REPLY_INTEGER) return absl::StrCat(reply.integer);
+  if (reply.type == REDIS_REPLY_ARRAY) {
+    std::string lines;
+    for (size_t i = 0; i < reply.elements; ++i) {
+      const RedisClient::Reply element = ReplyOf(*reply.element[i]);
+      absl::StrAppend(&lines,
+                      element.ok() ? element->value_or("null")
+                                   : std::string(element.status().message()),
+                      "\n");
+    }
+    return lines;
   }
-  return Reply(Text(std::move(lines)));
+  std::string text(reply.str, reply.len);
+  if (reply.type != REDIS_REPLY_ERROR) return text;
+  return text.starts_with("UNKNOWN") ? absl::UnknownError(text)
+                                     : absl::UnavailableError(text);
 }
 
-Reply ErrorOf(std::string_view text) {
-  if (text.starts_with("UNKNOWN")) return absl::UnknownError(ToAbsl(text));
-  return absl::UnavailableError(ToAbsl(text));
-}
+// Sends the commands that wait, and reads a reply. Returns why the connection
+// broke; nullptr: it did not.
+//
+// hiredis sends with write(), which raises SIGPIPE if the server was killed.
+// This thread blocks that signal meanwhile, and discards it.
+const char* Exchange(redisContext* context, void** reply) {
+  sigset_t broken_pipe;
+  sigemptyset(&broken_pipe);
+  sigaddset(&broken_pipe, SIGPIPE);
+  sigset_t before;
+  pthread_sigmask(SIG_BLOCK, &broken_pipe, &before);
+  const bool failed = redisGetReply(context, reply) != REDIS_OK;
+  const int error = errno;
+  const timespec no_wait = {};
+  if (failed) sigtimedwait(&broken_pipe, nullptr, &no_wait);
+  pthread_sigmask(SIG_SETMASK, &before, nullptr);
 
-std::optional<Reply> TakeReply(std::string_view* input) {
-  const size_t end = input->find("\r\n");
-  if (end == std::string_view::npos) return std::nullopt;
-  const char type = input->front();
-  const std::string_view line = input->substr(1, std::max<size_t>(end, 1) - 1);
-  input->remove_prefix(end + 2);
-  if (type == '+' || type == ':') return Reply(Text(line));
-  if (type == '-') return ErrorOf(line);
-  const std::optional<int64_t> size = resp::ParseInteger(line);
-  if (type == '$' && size.has_value()) return TakeString(*size, input);
-  if (type == '*' && size.has_value()) return TakeArray(*size, input);
-  return Reply(absl::UnknownError("the answer is not in Redis's protocol"));
-}
-
-// --- Connections -------------------------------------------------------------
-
-void SetOptions(int socket) {
-  const int on = 1;
-  setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  const timeval patience = {.tv_sec = 10, .tv_usec = 0};
-  setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
-  setsockopt(socket, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
-}
-
-// A connected socket; negative: errno says why not.
-int OpenSocket(const addrinfo& to) {
-  // Not for the servers that are started later: then it would stay open there.
-  const int opened = socket(to.ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (opened < 0) return opened;
-  SetOptions(opened);
-  if (connect(opened, to.ai_addr, to.ai_addrlen) == 0) return opened;
-  const int why = errno;
-  close(opened);
-  errno = why;
-  return -1;
+  if (!failed) return nullptr;
+  if (context->err == REDIS_ERR_EOF) return "the server has closed it";
+  if (context->err == REDIS_ERR_PROTOCOL) {
+    return "the answer is not in Redis's protocol";
+  }
+  return error == EAGAIN ? "no answer within 10 seconds" : context->errstr;
 }
 
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<RedisClient>> RedisClient::Connect(
     const NumericAddress& server, Database database) {
-  addrinfo hints = {};
-  hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  const int error = getaddrinfo(
-      server.host.c_str(), absl::StrCat(server.port).c_str(), &hints, &found);
-  if (error != 0) return absl::UnavailableError(gai_strerror(error));
-  const int socket = OpenSocket(*found);
-  const int why = errno;
-  freeaddrinfo(found);
-  if (socket < 0) {
+  redisContext* const context =
+      redisConnectWithTimeout(server.host.c_str(), server.port, kSocketTimeout);
+  if (context == nullptr) return absl::UnavailableError("out of memory");
+  std::unique_ptr<RedisClient> client(new RedisClient(context));
+  if (context->err != 0 ||
+      redisSetTimeout(context, kSocketTimeout) != REDIS_OK) {
     return absl::UnavailableError(absl::StrCat(
-        "cannot connect to ", server.ToString(), ": ", std::strerror(why)));
+        "cannot connect to ", server.ToString(), ": ", context->errstr));
   }
-  std::unique_ptr<RedisClient> client(new RedisClient(socket));
+  // Not for the servers that are started later: then it would stay open there.
+  fcntl(context->fd, F_SETFD, FD_CLOEXEC);
   if (database == Database::kStrong) return client;
   const Reply selected =
       client->Ask({"SELECT", absl::StrCat(static_cast<int>(database))});
@@ -122,18 +85,28 @@ absl::StatusOr<std::unique_ptr<RedisClient>> RedisClient::Connect(
   return absl::UnavailableError(selected.status().message());
 }
 
-RedisClient::~RedisClient() { close(socket_); }
+RedisClient::~RedisClient() { redisFree(context_); }
 
 std::string RedisClient::Encode(const Command& command) {
-  std::string bytes;
-  resp::Writer out(&bytes);  // Commands are arrays of strings, as replies are.
-  out.Array(command.size());
-  for (const std::string& argument : command) out.String(argument);
-  return bytes;
+  std::vector<const char*> words;
+  std::vector<size_t> sizes;
+  words.reserve(command.size());
+  sizes.reserve(command.size());
+  for (const std::string& word : command) {
+    words.push_back(word.data());
+    sizes.push_back(word.size());
+  }
+  char* bytes = nullptr;
+  const auto size = redisFormatCommandArgv(
+      &bytes, static_cast<int>(words.size()), words.data(), sizes.data());
+  if (size < 0) std::abort();  // There is no memory.
+  std::string encoded(bytes, static_cast<size_t>(size));
+  redisFreeCommand(bytes);
+  return encoded;
 }
 
-Reply RedisClient::Ask(const Command& command) {
-  unsent_ += Encode(command);
+RedisClient::Reply RedisClient::Ask(const Command& command) {
+  Queue(command);
   return Receive();
 }
 
@@ -144,54 +117,30 @@ void RedisClient::AskAll(size_t count,
   constexpr size_t kUnderWay = 256;
   size_t sent = 0;
   for (size_t i = 0; i < count; ++i) {
-    for (; sent < std::min(count, i + kUnderWay); ++sent) {
-      unsent_ += Encode(command(sent));
-    }
+    for (; sent < std::min(count, i + kUnderWay); ++sent) Queue(command(sent));
     take(i, Receive());
   }
 }
 
-Reply RedisClient::Receive() {
-  while (broken_.ok()) {
-    std::string_view rest = std::string_view(received_).substr(taken_);
-    std::optional<Reply> reply = TakeReply(&rest);
-    if (reply.has_value()) {
-      taken_ = received_.size() - rest.size();
-      return *std::move(reply);
-    }
-    received_.erase(0, std::exchange(taken_, 0));
-    SendWaiting();
-    ReceiveMore();
-  }
-  return broken_;
-}
-
-void RedisClient::SendWaiting() {
-  std::string_view rest = unsent_;
-  while (!rest.empty()) {
-    const ssize_t sent = send(socket_, rest.data(), rest.size(), MSG_NOSIGNAL);
-    if (sent >= 0) {
-      rest.remove_prefix(static_cast<size_t>(sent));
-    } else if (errno != EINTR) {
-      return Break(std::strerror(errno));
-    }
-  }
-  unsent_.clear();
-}
-
-void RedisClient::ReceiveMore() {
+void RedisClient::Queue(const Command& command) {
   if (!broken_.ok()) return;
-  std::array<char, 1 << 16> bytes;
-  const ssize_t size = recv(socket_, bytes.data(), bytes.size(), 0);
-  if (size > 0) {
-    received_.append(bytes.data(), static_cast<size_t>(size));
-  } else if (size == 0) {
-    Break("the server has closed it");
-  } else if (errno == EAGAIN) {
-    Break("no answer within 10 seconds");
-  } else if (errno != EINTR) {
-    Break(std::strerror(errno));
+  const std::string bytes = Encode(command);
+  if (redisAppendFormattedCommand(context_, bytes.data(), bytes.size()) !=
+      REDIS_OK) {
+    Break(context_->errstr);
   }
+}
+
+RedisClient::Reply RedisClient::Receive() {
+  if (!broken_.ok()) return broken_;
+  void* received = nullptr;
+  if (const char* const why = Exchange(context_, &received)) {
+    Break(why);
+    return broken_;
+  }
+  Reply reply = ReplyOf(*static_cast<redisReply*>(received));
+  freeReplyObject(received);
+  return reply;
 }
 
 void RedisClient::Break(const char* why) {

@@ -1,4 +1,5 @@
 // RedisClient is a connection to a server that speaks Redis's protocol (RESP2).
+// hiredis does the work.
 //
 // Its errors say what a write has done:
 //
@@ -21,6 +22,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "src/member/numeric_address.h"
+
+struct redisContext;  // NOLINT(readability-identifier-naming): hiredis's name.
 
 namespace lissom::tools {
 
@@ -51,18 +54,14 @@ class RedisClient {
               absl::FunctionRef<void(size_t, const Reply&)> take);
 
  private:
-  explicit RedisClient(int socket) : socket_(socket) {}
+  explicit RedisClient(redisContext* context) : context_(context) {}
+  void Queue(const Command& command);  // Receive sends it.
   // The reply to the first command that has none.
   Reply Receive();
-  void SendWaiting();
-  void ReceiveMore();
   void Break(const char* why);
 
-  const int socket_;
+  redisContext* const context_;  // Owned.
   absl::Status broken_;
-  std::string unsent_;
-  std::string received_;
-  size_t taken_ = 0;  // So much of received_ was returned.
 };
 
 }  // namespace lissom::tools

@@ -1,4 +1,7 @@
-foreach(name known_key_test moved_copies_test stored_copies_test versioned_key_test)
+if(NOT TARGET lissom_cluster_demo)  # hiredis is missing.
+  return()
+endif()
+foreach(name known_key_test moved_copies_test redis_client_test stored_copies_test versioned_key_test)
   lissom_test(${name} DEPS lissom::cluster_demo)
 endforeach()
 foreach(name checked_writers_test cluster_demo_test)
