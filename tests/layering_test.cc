@@ -20,7 +20,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace lissom {
+namespace lissom::layering_test {
 namespace {
 
 const std::set<std::string> kComponents = {
@@ -405,4 +405,4 @@ TEST(LayeringRules, ReadIncludeLines) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::layering_test

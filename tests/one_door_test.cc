@@ -15,7 +15,7 @@
 #include "gtest/gtest.h"
 #include "src/tools/child_process.h"
 
-namespace lissom {
+namespace lissom::one_door_test {
 namespace {
 
 struct Door {
@@ -243,4 +243,4 @@ TEST(OneDoorRules, NameWhoCallsWhat) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::one_door_test

@@ -14,7 +14,7 @@
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 
-namespace lissom {
+namespace lissom::background_job_test {
 namespace {
 
 // Passes tasks on, or refuses them; remembers their priorities.
@@ -302,4 +302,4 @@ TEST(BackgroundJob, WakesWhoeverWaitsForIt) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::background_job_test

@@ -21,7 +21,7 @@
 #include "tests/support/test_env.h"
 #include "util/forwarding_file_system.h"
 
-namespace lissom {
+namespace lissom::checkpoint_test {
 namespace {
 
 using absl::StatusCode;
@@ -219,4 +219,4 @@ TEST_F(CheckpointTest, SaysWhatIsWrongWithAPath) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::checkpoint_test

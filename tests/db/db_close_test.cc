@@ -18,7 +18,7 @@
 #include "tests/support/test_env.h"
 #include "util/sync_point.h"
 
-namespace lissom {
+namespace lissom::db_close_test {
 namespace {
 
 class DbCloseTest : public testing::Test {
@@ -151,4 +151,4 @@ TEST_F(DbCloseTest, TheFilesOfEachStepAreRemovedBeforeTheNext) {
 #endif  // LISSOM_CHECKS
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::db_close_test

@@ -5,7 +5,7 @@
 
 #include "gtest/gtest.h"
 
-namespace lissom {
+namespace lissom::filename_test {
 namespace {
 
 TEST(FileName, IsMadeWithSixDigitsOrMore) {
@@ -91,4 +91,4 @@ TEST(FileName, EveryNameOfOursIsTheOnlyOneOfItsNumber) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::filename_test

@@ -13,7 +13,7 @@
 #include "lissom/event_listener.h"
 #include "lissom/options.h"
 
-namespace lissom {
+namespace lissom::options_check_test {
 namespace {
 
 constexpr size_t kKiB = 1024;
@@ -504,4 +504,4 @@ TEST(OptionsCheck, NamesTheFaultsOfAllColumnFamilies) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::options_check_test

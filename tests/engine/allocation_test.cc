@@ -9,7 +9,7 @@
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 
-namespace lissom {
+namespace lissom::allocation_test {
 namespace {
 
 std::string Key(int n) { return "user" + std::to_string(1000000 + n); }
@@ -66,4 +66,4 @@ TEST_F(AllocationTest, AGetThroughSeveralTablesAllocatesNothing) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::allocation_test

@@ -12,7 +12,7 @@
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 
-namespace lissom {
+namespace lissom::cached_output_test {
 namespace {
 
 constexpr int kKeys = 12'000;
@@ -149,4 +149,4 @@ TEST_F(CachedOutputTest, NoBlockIsEvictedForANewTable) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::cached_output_test

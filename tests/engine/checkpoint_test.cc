@@ -27,7 +27,7 @@
 #include "tests/support/test_env.h"
 #include "util/sync_point.h"
 
-namespace lissom {
+namespace lissom::checkpoint_test {
 namespace {
 
 constexpr char kParent[] = "/backups";
@@ -507,4 +507,4 @@ TEST_F(CheckpointTest, CloseEndsItAndWaitsUntilItHasCleanedUp) {
 #endif  // LISSOM_CHECKS
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::checkpoint_test

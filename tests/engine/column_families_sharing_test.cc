@@ -20,7 +20,7 @@
 #include "util/manual_clock.h"
 #include "util/sync_point.h"
 
-namespace lissom {
+namespace lissom::column_families_sharing_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -306,4 +306,4 @@ TEST_F(ColumnFamiliesTest, AFamilyMayBeDroppedWhileItIsFlushed) {
 #endif
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::column_families_sharing_test

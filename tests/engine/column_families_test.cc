@@ -20,7 +20,7 @@
 #include "tests/engine/column_families_world.h"
 #include "tests/support/simulated_executor.h"
 
-namespace lissom {
+namespace lissom::column_families_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -543,4 +543,4 @@ TEST_F(ColumnFamiliesTest, AReadOnlyDatabaseHasThem) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::column_families_test

@@ -13,7 +13,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::concurrency_test {
 namespace {
 
 constexpr int kWriters = 3;
@@ -190,4 +190,4 @@ TEST_F(ConcurrencyTest, CloseRacesWithEverything) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::concurrency_test

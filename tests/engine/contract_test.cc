@@ -18,7 +18,7 @@
 #include "tests/support/test_env.h"
 #include "util/check.h"
 
-namespace lissom {
+namespace lissom::contract_test {
 namespace {
 
 using absl::StatusCode;
@@ -265,4 +265,4 @@ TEST_F(TasksInAWait, AListenerMayClose) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::contract_test

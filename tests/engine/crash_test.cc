@@ -28,7 +28,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::crash_test {
 namespace {
 
 ColumnFamilyOptions FamilyOptions() {
@@ -503,4 +503,4 @@ TEST_F(CrashTest, EveryOperationLeavesAPrefixOfTheHistory) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::crash_test

@@ -18,7 +18,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::damage_test {
 namespace {
 
 Options DamageOptions(std::shared_ptr<FileSystem> files, uint64_t seed) {
@@ -283,4 +283,4 @@ INSTANTIATE_TEST_SUITE_P(Stops, DamageTest, testing::Values(true, false),
                          });
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::damage_test

@@ -11,7 +11,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::dictionary_test {
 namespace {
 
 std::string Key(uint64_t n) { return "user" + std::to_string(1'000'000 + n); }
@@ -94,4 +94,4 @@ TEST_F(DictionaryTest, ItsMemoryIsThatOfOpenTables) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::dictionary_test

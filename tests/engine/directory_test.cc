@@ -18,7 +18,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "util/forwarding_file_system.h"
 
-namespace lissom {
+namespace lissom::directory_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -304,4 +304,4 @@ TEST(DirectoryAbove, NeedNotBeReadable) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::directory_test

@@ -13,7 +13,7 @@
 #include "tests/support/test_env.h"
 #include "util/manual_clock.h"
 
-namespace lissom {
+namespace lissom::due_later_test {
 namespace {
 
 constexpr int kKeys = 200;
@@ -207,4 +207,4 @@ TEST_F(DueLater, SnapshotsAndTimersMayOutliveTheDatabase) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::due_later_test

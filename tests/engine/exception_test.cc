@@ -26,7 +26,7 @@
 #include "tests/support/test_env.h"
 #include "util/forwarding_file_system.h"
 
-namespace lissom {
+namespace lissom::exception_test {
 namespace {
 
 // Throws at a chosen call, once or from then on.
@@ -416,4 +416,4 @@ TEST(Exception, MemoryThatRunsOutIsAnErrorOfTheCall) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::exception_test

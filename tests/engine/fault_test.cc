@@ -26,7 +26,7 @@
 #include "util/manual_clock.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::fault_test {
 namespace {
 
 class FaultyRun {
@@ -429,4 +429,4 @@ TEST(BackgroundFault, AWriterBeginsTheCompactionThatItWaitsFor) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::fault_test

@@ -19,7 +19,7 @@
 #include "util/manual_clock.h"
 #include "util/sync_point.h"
 
-namespace lissom {
+namespace lissom::fork_test {
 namespace {
 
 class ForkTest : public ::testing::Test {
@@ -218,4 +218,4 @@ TEST_F(ForkTest, AChildMayOpenItsOwn) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::fork_test

@@ -22,7 +22,7 @@
 #include "util/manual_clock.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::full_disk_test {
 namespace {
 
 constexpr uint64_t kMiB = uint64_t{1} << 20;
@@ -268,4 +268,4 @@ TEST(FullLevel0, PutsAreRefusedWithTheCauseUntilCompactionsGoOn) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::full_disk_test

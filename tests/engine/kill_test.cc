@@ -23,7 +23,7 @@
 #include "util/coding.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::kill_test {
 namespace {
 
 constexpr int kThreads = 4;
@@ -207,4 +207,4 @@ TEST_F(KillTest, AcknowledgedWritesSurviveKill9) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::kill_test

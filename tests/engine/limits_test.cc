@@ -15,7 +15,7 @@
 #include "tests/support/test_env.h"
 #include "util/sync_point.h"
 
-namespace lissom {
+namespace lissom::limits_test {
 namespace {
 
 class LimitsTest : public testing::Test {
@@ -285,4 +285,4 @@ TEST_F(LimitsTest, EightWritersShareSyncs) {
 #endif
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::limits_test

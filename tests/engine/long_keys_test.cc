@@ -29,7 +29,7 @@
 #endif
 #endif
 
-namespace lissom {
+namespace lissom::long_keys_test {
 namespace {
 
 // Bytes that do not compress, the same for the same seed.
@@ -215,4 +215,4 @@ INSTANTIATE_TEST_SUITE_P(Orders, LongKeysModel, testing::Bool(),
                          });
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::long_keys_test

@@ -14,7 +14,7 @@
 #include "lissom/db.h"
 #include "tests/engine/refusals_world.h"
 
-namespace lissom {
+namespace lissom::merge_refusals_test {
 namespace {
 
 using absl::StatusCode;
@@ -276,4 +276,4 @@ TEST(MergeRefusalsTest, BadInputGetsItsStatusAndChangesNothing) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::merge_refusals_test

@@ -28,7 +28,7 @@
 #include "util/random.h"
 #include "util/sync_point.h"
 
-namespace lissom {
+namespace lissom::merge_test {
 namespace {
 
 using absl::StatusCode;
@@ -622,4 +622,4 @@ TEST_F(MergeModelTest, AnswersLikeAMap) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::merge_test

@@ -31,7 +31,7 @@
 #include "util/random.h"
 #include "util/strings.h"
 
-namespace lissom::model {
+namespace lissom::model::model_test {
 namespace {
 
 constexpr size_t kPlain = 2;
@@ -479,4 +479,4 @@ INSTANTIATE_TEST_SUITE_P(Histories, ModelTest,
                          });
 
 }  // namespace
-}  // namespace lissom::model
+}  // namespace lissom::model::model_test

@@ -12,7 +12,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::multi_get_test {
 namespace {
 
 class MultiGetTest : public testing::Test {
@@ -200,4 +200,4 @@ TEST_F(MultiGetTest, AnswersStayGoodWhileTablesAreOpened) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::multi_get_test

@@ -17,7 +17,7 @@
 #include "tests/support/test_env.h"
 #include "util/manual_clock.h"
 
-namespace lissom {
+namespace lissom::next_log_test {
 namespace {
 
 constexpr IoContext::Kind kWal = IoContext::Kind::kWal;
@@ -262,4 +262,4 @@ TEST_F(NextLog, AResumeForgetsIt) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::next_log_test

@@ -21,7 +21,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::open_tables_test {
 namespace {
 
 constexpr size_t kMiB = size_t{1} << 20;
@@ -218,4 +218,4 @@ TEST(OpenTables, SoItIsOnTheMachinesFilesWithFewDescriptors) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::open_tables_test

@@ -18,7 +18,7 @@
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 
-namespace lissom {
+namespace lissom::open_test {
 namespace {
 
 using absl::StatusCode;
@@ -500,4 +500,4 @@ TEST_F(OpenTest, AnOpenThatCannotMakeItsLogFileLeavesNoTables) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::open_test

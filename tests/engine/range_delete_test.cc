@@ -23,7 +23,7 @@
 #include "util/random.h"
 #include "util/sync_point.h"
 
-namespace lissom {
+namespace lissom::range_delete_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -544,4 +544,4 @@ TEST_F(RandomRangeDeletes, AnswerLikeAMap) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::range_delete_test

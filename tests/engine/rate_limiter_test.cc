@@ -30,7 +30,7 @@
 #include "util/manual_clock.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::rate_limiter_test {
 namespace {
 
 using Priority = IoContext::Priority;
@@ -505,4 +505,4 @@ TEST_F(RateLimitedDb, AnUnsafeLimiterBreaksNothing) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::rate_limiter_test

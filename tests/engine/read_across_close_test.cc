@@ -16,7 +16,7 @@
 #include "tests/support/test_env.h"
 #include "util/forwarding_file_system.h"
 
-namespace lissom {
+namespace lissom::read_across_close_test {
 namespace {
 
 constexpr char kPath[] = "/db";
@@ -137,4 +137,4 @@ TEST_F(ReadAcrossClose, VerifyChecksumsIsCancelled) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::read_across_close_test

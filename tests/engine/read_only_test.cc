@@ -23,7 +23,7 @@
 #include "util/random.h"
 #include "util/sync_point.h"
 
-namespace lissom {
+namespace lissom::read_only_test {
 namespace {
 
 using Map = std::map<std::string, std::string>;
@@ -552,4 +552,4 @@ TEST_P(ReadOnlyTest, AFailedReadIsItsErrorAndLeavesNothing) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::read_only_test

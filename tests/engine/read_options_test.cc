@@ -13,7 +13,7 @@
 #include "tests/support/test_env.h"
 #include "util/manual_clock.h"
 
-namespace lissom {
+namespace lissom::read_options_test {
 namespace {
 
 std::string Key(int n) { return "key" + std::to_string(100'000 + n); }
@@ -304,4 +304,4 @@ TEST_F(ReadOptionsTest, AScanReadsFewTimesAndSeeksReadABlock) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::read_options_test

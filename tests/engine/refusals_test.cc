@@ -17,7 +17,7 @@
 #include "lissom/db.h"
 #include "tests/engine/refusals_world.h"
 
-namespace lissom {
+namespace lissom::refusals_test {
 namespace {
 
 using absl::StatusCode;
@@ -496,4 +496,4 @@ TEST(RefusalsTest, BadInputGetsItsStatusAndChangesNothing) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::refusals_test

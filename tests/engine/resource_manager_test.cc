@@ -13,7 +13,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/simulated_executor.h"
 
-namespace lissom {
+namespace lissom::resource_manager_test {
 namespace {
 
 constexpr size_t kMiB = size_t{1} << 20;
@@ -155,4 +155,4 @@ TEST_F(ResourceManagerTest, ABudgetHasBounds) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::resource_manager_test

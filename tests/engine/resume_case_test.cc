@@ -27,7 +27,7 @@
 #include "util/manual_clock.h"
 #include "util/sync_point.h"
 
-namespace lissom {
+namespace lissom::resume_case_test {
 namespace {
 
 using Kind = IoContext::Kind;
@@ -611,4 +611,4 @@ TEST_F(ResumeCase, WritersGoOnAsSoonAsTheyMay) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::resume_case_test

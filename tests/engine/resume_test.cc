@@ -36,7 +36,7 @@
 #include "util/random.h"
 #include "util/sync_point.h"
 
-namespace lissom {
+namespace lissom::resume_test {
 namespace {
 
 constexpr size_t kNever = std::numeric_limits<size_t>::max();
@@ -562,4 +562,4 @@ TEST(ResumeFails, AtEachOfItsOperationsAndCanBeCalledAgain) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::resume_test

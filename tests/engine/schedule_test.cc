@@ -28,7 +28,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::schedule_test {
 namespace {
 
 constexpr int kWriters = 3;
@@ -312,4 +312,4 @@ TEST(Schedule, EveryOrderGivesRightAnswersWhileFilesFail) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::schedule_test

@@ -16,7 +16,7 @@
 #include "tests/support/test_env.h"
 #include "util/manual_clock.h"
 
-namespace lissom {
+namespace lissom::short_runs_test {
 namespace {
 
 class ShortRuns : public testing::TestWithParam<bool> {
@@ -80,4 +80,4 @@ INSTANTIATE_TEST_SUITE_P(Keys, ShortRuns, testing::Bool(),
                          });
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::short_runs_test

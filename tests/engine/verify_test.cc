@@ -14,7 +14,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::verify_test {
 namespace {
 
 std::string Key(int n) { return "key" + std::to_string(100'000 + n); }
@@ -224,4 +224,4 @@ TEST_F(VerifyTest, AReversedRangeIsNamed) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::verify_test

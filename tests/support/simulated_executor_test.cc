@@ -13,7 +13,7 @@
 #include "tests/support/test_env.h"
 #include "util/manual_clock.h"
 
-namespace lissom {
+namespace lissom::simulated_executor_test {
 namespace {
 
 using Priority = Executor::Priority;
@@ -208,4 +208,4 @@ TEST(SimulatedExecutor, AWaitLetsTimePassWhenNothingElseIsLeft) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::simulated_executor_test

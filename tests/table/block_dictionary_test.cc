@@ -10,7 +10,7 @@
 #include "tests/table/table_testing.h"
 #include "util/compression.h"
 
-namespace lissom {
+namespace lissom::block_dictionary_test {
 namespace {
 
 constexpr Compression kSmall = Compression::Zstd(1, 1024);
@@ -116,4 +116,4 @@ TEST(BlockDictionary, SamplesAreBounded) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::block_dictionary_test

@@ -4,7 +4,7 @@
 
 #include "tests/table/table_testing.h"
 
-namespace lissom {
+namespace lissom::bloom_filter_test {
 namespace {
 
 TEST(BloomFilter, NeverForgetsAKeyAndErrsAsOftenAsComputed) {
@@ -51,4 +51,4 @@ TEST(BloomFilter, RefusesWhatIsNoFilter) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::bloom_filter_test

@@ -11,7 +11,7 @@
 #include "gtest/gtest.h"
 #include "tests/table/table_testing.h"
 
-namespace lissom {
+namespace lissom::cache_filler_test {
 namespace {
 
 class CacheFillerTest : public testing::Test {
@@ -85,4 +85,4 @@ TEST_F(CacheFillerTest, NothingStaysOfATableThatWasNotFinished) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::cache_filler_test

@@ -13,7 +13,7 @@
 #include "tests/table/table_testing.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::data_block_cursor_test {
 namespace {
 
 TEST(DataBlockCursor, SeeksLikeASortedList) {
@@ -52,4 +52,4 @@ TEST(DataBlockCursor, SeeksLikeASortedList) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::data_block_cursor_test

@@ -11,7 +11,7 @@
 #include "table/data_block_builder.h"
 #include "util/hash.h"
 
-namespace lissom {
+namespace lissom::entry_estimate_test {
 namespace {
 
 // A block of entries of one size, with sequences that need three bytes.
@@ -93,4 +93,4 @@ TEST(EntryEstimate, DoesLittleWorkWhateverAFileSays) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::entry_estimate_test

@@ -6,7 +6,7 @@
 
 #include "tests/table/table_testing.h"
 
-namespace lissom {
+namespace lissom::filter_places_test {
 namespace {
 
 // A filter that all keys pass, in memory that begins at a cache line.
@@ -72,4 +72,4 @@ TEST(FilterPlaces, ThreadsMayNoteDifferentPlaces) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::filter_places_test

@@ -12,7 +12,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::index_block_test {
 namespace {
 
 // Bytewise, but the engine does not know it.
@@ -179,4 +179,4 @@ TEST(IndexBlock, EstimatesWhereInItsBlockAKeyIs) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::index_block_test

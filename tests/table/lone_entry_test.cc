@@ -21,7 +21,7 @@
 #include "util/hash.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::lone_entry_test {
 namespace {
 
 constexpr size_t kMiB = size_t{1} << 20;
@@ -199,4 +199,4 @@ TEST(LoneEntry, AMergeLoadsTheValueThatItShows) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::lone_entry_test

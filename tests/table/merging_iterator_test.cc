@@ -11,7 +11,7 @@
 #include "tests/table/vector_iterator.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::merging_iterator_test {
 namespace {
 
 using Runs = std::vector<std::vector<TestEntry>>;
@@ -300,4 +300,4 @@ TEST(MergingIterator, EndsWithAnErrorMetWhileTurningRound) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::merging_iterator_test

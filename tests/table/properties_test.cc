@@ -8,7 +8,7 @@
 
 #include "gtest/gtest.h"
 
-namespace lissom {
+namespace lissom::properties_test {
 namespace {
 
 // Are properties read that say that this block has `size` bytes?
@@ -30,4 +30,4 @@ TEST(TableProperties, OnlyTheBlockOfRangeDeletesMayBeLargerThanOthers) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::properties_test

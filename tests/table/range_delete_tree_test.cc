@@ -25,7 +25,7 @@
 #include "util/arena.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::range_delete_tree_test {
 namespace {
 
 // --- Work --------------------------------------------------------------------
@@ -285,4 +285,4 @@ TEST(RangeDeleteTree, ReadersBesideAWriterSeeWhatBelongsToTheirSequence) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::range_delete_tree_test

@@ -24,7 +24,7 @@
 #include "util/random.h"
 #include "util/sync_point.h"
 
-namespace lissom {
+namespace lissom::range_deletes_test {
 namespace {
 
 // Compares the piece around `key`, also with the answer for another key.
@@ -458,4 +458,4 @@ TEST(RangeDeletesBlock, DamagedIsRefusedOrSafeToUse) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::range_deletes_test

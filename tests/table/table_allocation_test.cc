@@ -3,7 +3,7 @@
 #include "tests/support/allocation_counter.h"
 #include "tests/table/table_testing.h"
 
-namespace lissom {
+namespace lissom::table_allocation_test {
 namespace {
 
 TEST(TableAllocation, AWarmGetAllocatesNothing) {
@@ -90,4 +90,4 @@ TEST(TableAllocation, AddingAllocatesByTheBlockNotByTheEntry) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::table_allocation_test

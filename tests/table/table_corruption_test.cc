@@ -13,7 +13,7 @@
 #include "tests/table/table_testing.h"
 #include "util/coding.h"
 
-namespace lissom {
+namespace lissom::table_corruption_test {
 namespace {
 
 std::vector<TestEntry> SmallEntries() {
@@ -360,4 +360,4 @@ TEST(TableProperties, UnknownFieldsAreSkippedOrRefusedAsTheySay) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::table_corruption_test

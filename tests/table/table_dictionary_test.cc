@@ -12,7 +12,7 @@
 #include "table/properties.h"
 #include "tests/table/table_testing.h"
 
-namespace lissom {
+namespace lissom::table_dictionary_test {
 namespace {
 
 using testing::HasSubstr;
@@ -321,4 +321,4 @@ TEST(TableDictionary, ItsPlaceInThePropertiesReadsBackAndMustBeUnderstood) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::table_dictionary_test

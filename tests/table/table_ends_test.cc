@@ -12,7 +12,7 @@
 #include "tests/table/table_testing.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::table_ends_test {
 namespace {
 
 constexpr uint64_t kTrailer = PackTrailer(7, EntryKind::kPut);
@@ -172,4 +172,4 @@ TEST(TableEnds, ATableWithLongKeysIsHardlyLargerThanTheKeys) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::table_ends_test

@@ -4,7 +4,7 @@
 
 #include "tests/table/table_testing.h"
 
-namespace lissom {
+namespace lissom::table_format_test {
 namespace {
 
 std::string HexDump(std::string_view bytes) {
@@ -38,4 +38,4 @@ TEST(TableFormat, TheDumpInTheFormatPageIsTheSmallestTable) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::table_format_test

@@ -16,7 +16,7 @@
 #include "util/epoch.h"
 #include "util/manual_clock.h"
 
-namespace lissom {
+namespace lissom::table_io_test {
 namespace {
 
 using ::testing::Each;
@@ -448,4 +448,4 @@ TEST_F(TableIoTest, AfterTheDeadlineNothingIsRead) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::table_io_test

@@ -10,7 +10,7 @@
 #include "tests/support/by_length.h"
 #include "tests/table/table_testing.h"
 
-namespace lissom {
+namespace lissom::table_test {
 namespace {
 
 std::shared_ptr<const Comparator> RandomComparator(Random& random) {
@@ -505,4 +505,4 @@ TEST(TableBuilder, ForeseesTheFileSize) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::table_test

@@ -15,7 +15,7 @@
 #include "table/data_block_builder.h"
 #include "tests/table/table_testing.h"
 
-namespace lissom {
+namespace lissom::table_verifier_test {
 namespace {
 
 absl::Status GoOn() { return absl::OkStatus(); }
@@ -263,4 +263,4 @@ TEST(ApproximateOffset, GrowsWithTheKeyFromNothingToTheFileSize) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::table_verifier_test

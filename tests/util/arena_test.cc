@@ -10,7 +10,7 @@
 
 #include "gtest/gtest.h"
 
-namespace lissom {
+namespace lissom::arena_test {
 namespace {
 
 TEST(Arena, HandsOutRoomThatDoesNotOverlap) {
@@ -187,4 +187,4 @@ TEST(Arena, ReserveMakesRoomInOnePlace) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::arena_test

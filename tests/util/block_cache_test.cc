@@ -11,7 +11,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::block_cache_test {
 namespace {
 
 constexpr size_t kOverhead = BlockCache::kOverhead;
@@ -438,4 +438,4 @@ TEST(BlockCache, ServesManyThreads) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::block_cache_test

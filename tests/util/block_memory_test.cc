@@ -20,7 +20,7 @@
 #include "util/random.h"
 #include "util/sync_point.h"
 
-namespace lissom {
+namespace lissom::block_memory_test {
 namespace {
 
 // False under AddressSanitizer.
@@ -333,4 +333,4 @@ TEST_F(BlockMemoryTest, AForkedChildFreesWithoutWaitingForTheParentsThreads) {
 #endif
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::block_memory_test

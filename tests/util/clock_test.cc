@@ -4,7 +4,7 @@
 #include "gtest/gtest.h"
 #include "util/manual_clock.h"
 
-namespace lissom {
+namespace lissom::clock_test {
 namespace {
 
 TEST(SystemClock, GoesForward) {
@@ -33,4 +33,4 @@ TEST(ManualClock, MovesWhenItIsTold) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::clock_test

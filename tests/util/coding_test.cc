@@ -9,7 +9,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::coding_test {
 namespace {
 
 std::vector<uint64_t> EdgeValues() {
@@ -159,4 +159,4 @@ TEST(Decoder, StaysInsideRandomBytes) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::coding_test

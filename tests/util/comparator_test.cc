@@ -9,7 +9,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::comparator_test {
 namespace {
 
 int Sign(int v) { return (v > 0) - (v < 0); }
@@ -121,4 +121,4 @@ TEST(Comparators, HaveNamesOfTheirOwn) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::comparator_test

@@ -11,7 +11,7 @@
 #include "lissom/status.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::compression_test {
 namespace {
 
 uint64_t Seed() {
@@ -325,4 +325,4 @@ TEST(Compression, ServesManyThreads) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::compression_test

@@ -16,7 +16,7 @@
 #include "gtest/gtest.h"
 #include "util/mutex.h"
 
-namespace lissom {
+namespace lissom::epoch_test {
 namespace {
 
 class Tracked final : public RefCounted {
@@ -332,4 +332,4 @@ TEST(Epoch, AForkedChildWaitsForNoThreadOfItsParent) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::epoch_test

@@ -13,7 +13,7 @@
 #include "util/status_macros.h"
 #include "util/strings.h"
 
-namespace lissom {
+namespace lissom::error_test {
 namespace {
 
 using ::testing::EndsWith;
@@ -205,4 +205,4 @@ TEST(StatusMacros, PassErrorsOnAndValuesThrough) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::error_test

@@ -25,7 +25,7 @@
 #include "util/mutex.h"
 #include "util/sync_point.h"
 
-namespace lissom {
+namespace lissom::executor_test {
 namespace {
 
 using Priority = Executor::Priority;
@@ -607,4 +607,4 @@ TEST(ThreadPool, GetsAThreadLaterIfItCan) {
 #endif  // LISSOM_CHECKS
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::executor_test

@@ -6,7 +6,7 @@
 
 #include "gtest/gtest.h"
 
-namespace lissom {
+namespace lissom::file_limit_test {
 namespace {
 
 TEST(FileLimit, IsTheSoftOneAsItIsNow) {
@@ -31,4 +31,4 @@ TEST(FileLimit, KnowsHowLargeAFileMayBe) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::file_limit_test

@@ -4,7 +4,7 @@
 #include "gtest/gtest.h"
 #include "tests/support/null_file_system.h"
 
-namespace lissom {
+namespace lissom::file_system_test {
 namespace {
 
 TEST(FileSystemDefaults, SayWhatAFileSystemCannotDo) {
@@ -18,4 +18,4 @@ TEST(FileSystemDefaults, SayWhatAFileSystemCannotDo) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::file_system_test

@@ -8,7 +8,7 @@
 #include "gtest/gtest.h"
 #include "tests/support/in_child.h"
 
-namespace lissom {
+namespace lissom::fork_test {
 namespace {
 
 TEST(OpenMark, IsOpenUntilCloseInTheProcessThatMadeIt) {
@@ -50,4 +50,4 @@ TEST(KeepForever, DestroysNothing) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::fork_test

@@ -10,7 +10,7 @@
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
 
-namespace lissom {
+namespace lissom::forwarding_file_system_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -86,4 +86,4 @@ TEST_F(ForwardingFileSystemTest, AFileIsReadThrough) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::forwarding_file_system_test

@@ -8,7 +8,7 @@
 #include "gtest/gtest.h"
 #include "lissom/status.h"
 
-namespace lissom {
+namespace lissom::guarded_test {
 namespace {
 
 template <typename Thrown>
@@ -51,4 +51,4 @@ TEST(Quietly, IsContentWithWhateverHappens) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::guarded_test

@@ -12,7 +12,7 @@
 #include "util/file_id.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::hash_test {
 namespace {
 
 TEST(Hash, NeverChanges) {
@@ -69,4 +69,4 @@ TEST(FileChecksum, IsBoundToFileAndPlace) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::hash_test

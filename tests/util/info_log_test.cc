@@ -16,7 +16,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "util/manual_clock.h"
 
-namespace lissom {
+namespace lissom::info_log_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -129,4 +129,4 @@ TEST_F(InfoLogTest, LinesOfManyThreadsDoNotMix) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::info_log_test

@@ -11,7 +11,7 @@
 #include "gtest/gtest.h"
 #include "tests/support/test_env.h"
 
-namespace lissom {
+namespace lissom::json_line_test {
 namespace {
 
 std::string Json(std::string_view bytes) {
@@ -129,4 +129,4 @@ TEST(JsonString, IsOneLineOfAsciiWhateverTheBytes) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::json_line_test

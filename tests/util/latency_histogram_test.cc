@@ -6,7 +6,7 @@
 #include "gtest/gtest.h"
 #include "tests/support/test_env.h"
 
-namespace lissom {
+namespace lissom::latency_histogram_test {
 namespace {
 
 TEST(LatencyHistogram, APercentileIsNeverBelowAndAtMostAnEighthAbove) {
@@ -71,4 +71,4 @@ TEST(ConcurrentLatencyHistogram, LosesNothingAmongThreads) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::latency_histogram_test

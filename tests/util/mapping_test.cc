@@ -7,7 +7,7 @@
 
 #include "gtest/gtest.h"
 
-namespace lissom {
+namespace lissom::mapping_test {
 namespace {
 
 TEST(Mapping, IsAlignedZeroedAndWritableToItsEnd) {
@@ -37,4 +37,4 @@ TEST(Mapping, TooMuchIsNull) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::mapping_test

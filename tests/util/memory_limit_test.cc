@@ -11,7 +11,7 @@
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
 
-namespace lissom {
+namespace lissom::memory_limit_test {
 namespace {
 
 constexpr uint64_t kNoLimit = std::numeric_limits<uint64_t>::max();
@@ -157,4 +157,4 @@ TEST(MemoryLimit, IsAtMostTheMachines) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::memory_limit_test

@@ -18,7 +18,7 @@
 #include "util/coding.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::merge_operator_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -350,4 +350,4 @@ TEST(Folds, OneOperandNeedsNoFold) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::merge_operator_test

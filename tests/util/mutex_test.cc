@@ -13,7 +13,7 @@
 #include "tests/support/simulated_executor.h"
 #include "util/manual_clock.h"
 
-namespace lissom {
+namespace lissom::mutex_test {
 namespace {
 
 struct Counter {
@@ -293,4 +293,4 @@ TEST(CondVar, WaitForLetsOthersIn) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::mutex_test

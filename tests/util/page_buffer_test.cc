@@ -7,7 +7,7 @@
 
 #include "gtest/gtest.h"
 
-namespace lissom {
+namespace lissom::page_buffer_test {
 namespace {
 
 TEST(PageBuffer, EverySizeHasRoomForItsBytes) {
@@ -46,4 +46,4 @@ TEST(PageBuffer, WithoutMemoryItIsEmpty) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::page_buffer_test

@@ -12,7 +12,7 @@
 #include "util/mapping.h"
 #include "util/sync_point.h"
 
-namespace lissom {
+namespace lissom::pages_ahead_test {
 namespace {
 
 constexpr size_t kPieces = kHugePageBytes / PagesAhead::kPieceBytes;
@@ -84,4 +84,4 @@ TEST_F(PagesAheadTest, AForkedChildTakesWhatIsReady) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::pages_ahead_test

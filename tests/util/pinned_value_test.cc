@@ -5,7 +5,7 @@
 
 #include "gtest/gtest.h"
 
-namespace lissom {
+namespace lissom::pinned_value_test {
 namespace {
 
 // An owner that counts its releases.
@@ -96,4 +96,4 @@ TEST(PinnedValue, MovesInlineBytesIntoItself) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::pinned_value_test

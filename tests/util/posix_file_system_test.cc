@@ -28,7 +28,7 @@
 #include "util/posix_file_lock.h"
 #include "util/sync_point.h"
 
-namespace lissom {
+namespace lissom::posix_file_system_test {
 namespace {
 
 using ::testing::IsEmpty;
@@ -709,4 +709,4 @@ TEST_F(PosixFileSystemTest, OneOfManyThreadsGetsTheLock) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::posix_file_system_test

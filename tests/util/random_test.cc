@@ -4,7 +4,7 @@
 
 #include "gtest/gtest.h"
 
-namespace lissom {
+namespace lissom::random_test {
 namespace {
 
 // Replaying a seed of an old failure needs the old sequence.
@@ -45,4 +45,4 @@ TEST(Random, DrawsFileIdsThatDiffer) {
 TEST(SystemSeed, Differs) { EXPECT_NE(SystemSeed(), SystemSeed()); }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::random_test

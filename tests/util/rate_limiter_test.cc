@@ -21,7 +21,7 @@
 #include "util/manual_clock.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::rate_limiter_test {
 namespace {
 
 using Priority = IoContext::Priority;
@@ -311,4 +311,4 @@ TEST_F(RateLimiterTest, ManyMayAskAtOnce) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::rate_limiter_test

@@ -6,7 +6,7 @@
 
 #include "gtest/gtest.h"
 
-namespace lissom {
+namespace lissom::ref_counted_test {
 namespace {
 
 class Base : public RefCounted {
@@ -92,4 +92,4 @@ TEST(RefCounted, CountsFromManyThreads) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::ref_counted_test

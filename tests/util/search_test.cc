@@ -8,7 +8,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::search_test {
 namespace {
 
 TEST(Search, CountLessAgreesWithTheStandardLibrary) {
@@ -63,4 +63,4 @@ TEST(Search, SameBytesFindsEveryDifference) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::search_test

@@ -4,7 +4,7 @@
 
 #include "gtest/gtest.h"
 
-namespace lissom {
+namespace lissom::strings_test {
 namespace {
 
 TEST(Escape, ShowsAnyBytesAsPrintableOnes) {
@@ -79,4 +79,4 @@ TEST(DurationText, HasTheUnitThatFits) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::strings_test

@@ -12,7 +12,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace lissom {
+namespace lissom::striped_counter_test {
 namespace {
 
 // The slots of `count` threads that are alive together.
@@ -128,4 +128,4 @@ TEST(StripedCounters, CountInDestructorsOfAThread) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::striped_counter_test

@@ -2,7 +2,7 @@
 
 #include "gtest/gtest.h"
 
-namespace lissom {
+namespace lissom::sync_point_test {
 namespace {
 
 #ifdef LISSOM_CHECKS
@@ -39,4 +39,4 @@ TEST(SyncPoint, IsNothingWithoutChecks) { LISSOM_SYNC_POINT("Test:Here"); }
 #endif
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::sync_point_test

@@ -10,7 +10,7 @@
 #include "lissom/status.h"
 #include "tests/benchmarks/bench/program.h"
 
-namespace lissom::bench {
+namespace lissom::bench::bench_flags_test {
 namespace {
 
 using testing::HasSubstr;
@@ -339,4 +339,4 @@ TEST(BenchFlags, SizesFollowTheBudgetUnlessTheyAreSet) {
 }
 
 }  // namespace
-}  // namespace lissom::bench
+}  // namespace lissom::bench::bench_flags_test

@@ -19,7 +19,7 @@
 #include "gtest/gtest.h"
 #include "tests/benchmarks/bench/program.h"
 
-namespace lissom::bench {
+namespace lissom::bench::lissom_bench_test {
 namespace {
 
 using Json = nlohmann::json;
@@ -384,4 +384,4 @@ TEST_F(LissomBench, CtrlCLeavesTheDatabaseUsable) {
 }
 
 }  // namespace
-}  // namespace lissom::bench
+}  // namespace lissom::bench::lissom_bench_test

@@ -8,7 +8,7 @@
 #include "gtest/gtest.h"
 #include "lissom/status.h"
 
-namespace lissom::bench {
+namespace lissom::bench::report_test {
 namespace {
 
 RunResult Result(std::string_view name, uint64_t operations, double seconds,
@@ -110,4 +110,4 @@ TEST(Step, IsANameAndHowOftenItRuns) {
 }
 
 }  // namespace
-}  // namespace lissom::bench
+}  // namespace lissom::bench::report_test

@@ -16,7 +16,7 @@
 #include "lissom/rate_limiter.h"
 #include "lissom/testing/memory_file_system.h"
 
-namespace lissom::bench {
+namespace lissom::bench::runner_test {
 namespace {
 
 using Priority = IoContext::Priority;
@@ -115,4 +115,4 @@ TEST(Runner, AnInterruptEndsWhatWaitsForTheEngine) {
 }
 
 }  // namespace
-}  // namespace lissom::bench
+}  // namespace lissom::bench::runner_test

@@ -11,7 +11,7 @@
 #include "gtest/gtest.h"
 #include "tests/benchmarks/bench/program.h"
 
-namespace lissom::bench {
+namespace lissom::bench::workloads_test {
 namespace {
 
 using testing::HasSubstr;
@@ -185,4 +185,4 @@ TEST(Workloads, ADurationEndsWhatIsRandom) {
 }
 
 }  // namespace
-}  // namespace lissom::bench
+}  // namespace lissom::bench::workloads_test

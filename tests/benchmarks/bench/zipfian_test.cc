@@ -7,7 +7,7 @@
 
 #include "gtest/gtest.h"
 
-namespace lissom::bench {
+namespace lissom::bench::zipfian_test {
 namespace {
 
 constexpr uint64_t kDraws = 2'000'000;
@@ -110,4 +110,4 @@ TEST(ScatteredZipfian, TheHottestHasItsShareWhereverItLies) {
 }
 
 }  // namespace
-}  // namespace lissom::bench
+}  // namespace lissom::bench::zipfian_test

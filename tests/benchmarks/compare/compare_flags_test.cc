@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace lissom::bench {
+namespace lissom::bench::compare_flags_test {
 namespace {
 
 using Arguments = std::vector<std::string>;
@@ -141,4 +141,4 @@ TEST(CompareFlags, HelpNamesEachFlag) {
 }
 
 }  // namespace
-}  // namespace lissom::bench
+}  // namespace lissom::bench::compare_flags_test

@@ -16,7 +16,7 @@
 #include "benchmarks/compare/null_engine.h"
 #include "util/random.h"
 
-namespace lissom::bench {
+namespace lissom::bench::engines_test {
 namespace {
 
 using Model = std::map<std::string, std::string>;
@@ -287,4 +287,4 @@ TEST(NullEngine, FindsEverythingAndKeepsNothing) {
 }
 
 }  // namespace
-}  // namespace lissom::bench
+}  // namespace lissom::bench::engines_test

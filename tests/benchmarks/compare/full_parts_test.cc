@@ -12,7 +12,7 @@
 #include "benchmarks/compare/protocol.h"
 #include "benchmarks/compare/summary.h"
 
-namespace lissom::bench {
+namespace lissom::bench::full_parts_test {
 namespace {
 
 class FullPartsTest : public testing::Test {
@@ -193,4 +193,4 @@ TEST_F(FullPartsTest, AProgramThatCannotStartIsAnError) {
 }
 
 }  // namespace
-}  // namespace lissom::bench
+}  // namespace lissom::bench::full_parts_test

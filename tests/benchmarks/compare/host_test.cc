@@ -18,7 +18,7 @@
 #include "benchmarks/compare/offered_load.h"
 #include "benchmarks/compare/shuffle.h"
 
-namespace lissom::bench {
+namespace lissom::bench::host_test {
 namespace {
 
 class HostTest : public testing::Test {
@@ -238,4 +238,4 @@ TEST(ExpectedKeys, IsWhatRandomPutsLeave) {
 }
 
 }  // namespace
-}  // namespace lissom::bench
+}  // namespace lissom::bench::host_test

@@ -14,7 +14,7 @@
 #include "benchmarks/compare/result.h"
 #include "src/tools/child_process.h"
 
-namespace lissom::bench {
+namespace lissom::bench::lissom_compare_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -190,4 +190,4 @@ TEST_F(LissomCompareTest, MistakesHaveAMessageAndAnExitCodeAndNoOutput) {
 }
 
 }  // namespace
-}  // namespace lissom::bench
+}  // namespace lissom::bench::lissom_compare_test

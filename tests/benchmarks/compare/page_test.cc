@@ -13,7 +13,7 @@
 #include "benchmarks/compare/charts.h"
 #include "benchmarks/compare/result.h"
 
-namespace lissom::bench {
+namespace lissom::bench::page_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -185,4 +185,4 @@ TEST(Charts, SurviveEmptyAndFlatData) {
 }
 
 }  // namespace
-}  // namespace lissom::bench
+}  // namespace lissom::bench::page_test

@@ -10,7 +10,7 @@
 #include "benchmarks/bench/workload.h"
 #include "benchmarks/compare/engines.h"
 
-namespace lissom::bench {
+namespace lissom::bench::plan_test {
 namespace {
 
 using Names = std::vector<std::string>;
@@ -69,4 +69,4 @@ TEST(Plan, EveryCellIsAWorkloadAndHasAnIdOfItsOwn) {
 }
 
 }  // namespace
-}  // namespace lissom::bench
+}  // namespace lissom::bench::plan_test

@@ -11,7 +11,7 @@
 #include <optional>
 #include <string>
 
-namespace lissom::bench {
+namespace lissom::bench::processes_test {
 namespace {
 
 constexpr char kStat[] =
@@ -129,4 +129,4 @@ TEST(Processes, WithoutProcNothingIsKnown) {
 }
 
 }  // namespace
-}  // namespace lissom::bench
+}  // namespace lissom::bench::processes_test

@@ -9,7 +9,7 @@
 
 #include "benchmarks/compare/summary.h"
 
-namespace lissom::bench {
+namespace lissom::bench::result_test {
 namespace {
 
 std::string Sampled() {
@@ -189,4 +189,4 @@ TEST(Summary, AmplificationIsBytesOverBytes) {
 }
 
 }  // namespace
-}  // namespace lissom::bench
+}  // namespace lissom::bench::result_test

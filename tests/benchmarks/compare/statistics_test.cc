@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace lissom::bench {
+namespace lissom::bench::statistics_test {
 namespace {
 
 TEST(Statistics, MedianOfAnOddCountIsTheMiddleOne) {
@@ -40,4 +40,4 @@ TEST(Statistics, OfNothingIsZero) {
 }
 
 }  // namespace
-}  // namespace lissom::bench
+}  // namespace lissom::bench::statistics_test

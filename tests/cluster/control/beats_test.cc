@@ -10,7 +10,7 @@
 #include "gtest/gtest.h"
 #include "tests/support/test_env.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::beats_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -468,4 +468,4 @@ TEST_F(BeatTableTest, DamageIsNamed) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::beats_test

@@ -16,7 +16,7 @@
 #include "tests/cluster/map/created_map.h"
 #include "tests/support/test_env.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::council_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -354,4 +354,4 @@ TEST(Council, WithoutARuleOfPaxosServersDisagree) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::council_test

@@ -17,7 +17,7 @@
 #include "tests/cluster/map/created_map.h"
 #include "tests/support/test_env.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::map_keeper_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -331,4 +331,4 @@ TEST(MapKeeper, WithoutRuleS4AServerOwnsACopyTooEarly) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::map_keeper_test

@@ -3,7 +3,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::command_test {
 namespace {
 
 using Condition = Command::Condition;
@@ -102,4 +102,4 @@ TEST(Command, KeysAndValuesHaveLimits) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::command_test

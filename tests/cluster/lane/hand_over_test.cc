@@ -11,7 +11,7 @@
 #include "src/cluster/lane/version_replica.h"
 #include "tests/cluster/store/map_store.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::hand_over_test {
 namespace {
 
 // A stand-in for the owners of "k", which the test plays.
@@ -148,4 +148,4 @@ TEST_F(HandOverTest, FindsRecordsAfterAStart) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::hand_over_test

@@ -10,7 +10,7 @@
 #include "gtest/gtest.h"
 #include "tests/cluster/store/map_store.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::lane_test {
 namespace {
 
 using Kind = Command::Kind;
@@ -613,4 +613,4 @@ TEST_F(LaneTest, WithoutAMajorityAWriteCertainlyDidNothing) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::lane_test

@@ -7,7 +7,7 @@
 #include "gtest/gtest.h"
 #include "src/cluster/store/stored_keys.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::message_check_test {
 namespace {
 
 // lane_test.cc has the messages of the strong database.
@@ -91,4 +91,4 @@ TEST_F(MessageCheckTest, NobodyHandsOnACallThatIsNotAllowed) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::message_check_test

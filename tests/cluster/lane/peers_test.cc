@@ -2,7 +2,7 @@
 
 #include "gtest/gtest.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::peers_test {
 namespace {
 
 constexpr Time At(int64_t milliseconds) {
@@ -135,4 +135,4 @@ TEST(Peers, AServerIsQuietWhenNothingCame) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::peers_test

@@ -2,7 +2,7 @@
 
 #include "gtest/gtest.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::quorum_calls_test {
 namespace {
 
 StrongRecord Record(uint64_t count) {
@@ -38,4 +38,4 @@ TEST(QuorumAnswers, CountEachOwnerOnceAndNobodyElse) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::quorum_calls_test

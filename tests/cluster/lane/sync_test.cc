@@ -9,7 +9,7 @@
 #include "src/cluster/store/stored_keys.h"
 #include "tests/cluster/lane/several_lanes.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::sync_test {
 namespace {
 
 using Kind = Command::Kind;
@@ -17,12 +17,12 @@ using Kind = Command::Kind;
 using SyncTest = SeveralLanes;
 
 // What holds for each of the databases.
-class EachDatabaseTest : public SyncTest,
-                         public testing::WithParamInterface<Database> {
+class SyncEachDatabaseTest : public SyncTest,
+                             public testing::WithParamInterface<Database> {
  protected:
-  EachDatabaseTest() { database_ = GetParam(); }
+  SyncEachDatabaseTest() { database_ = GetParam(); }
 };
-INSTANTIATE_TEST_SUITE_P(Sync, EachDatabaseTest,
+INSTANTIATE_TEST_SUITE_P(Sync, SyncEachDatabaseTest,
                          testing::Values(Database::kStrong,
                                          Database::kEventual),
                          [](const auto& info) {
@@ -30,7 +30,7 @@ INSTANTIATE_TEST_SUITE_P(Sync, EachDatabaseTest,
                                                                   : "Eventual";
                          });
 
-TEST_P(EachDatabaseTest, AnOwnerGetsTheWritesThatItMissed) {
+TEST_P(SyncEachDatabaseTest, AnOwnerGetsTheWritesThatItMissed) {
   const std::string value(100, 'v');
   SetAll("k", 3000, value);
   Stop(3);
@@ -56,7 +56,7 @@ TEST_P(EachDatabaseTest, AnOwnerGetsTheWritesThatItMissed) {
 }
 
 // The lists and the data of one slot16 take several messages.
-TEST_P(EachDatabaseTest, ALargeSlot16IsComparedInPieces) {
+TEST_P(SyncEachDatabaseTest, ALargeSlot16IsComparedInPieces) {
   const std::string value(300, 'v');
   SetAll("{tag}", 4000, value);
   Stop(3);
@@ -72,7 +72,7 @@ TEST_P(EachDatabaseTest, ALargeSlot16IsComparedInPieces) {
   EXPECT_LT(sent_bytes_, 50'000u);
 }
 
-TEST_P(EachDatabaseTest, AnOwnerWithoutRecordsGetsThemAll) {
+TEST_P(SyncEachDatabaseTest, AnOwnerWithoutRecordsGetsThemAll) {
   Stop(3);
   SetAll("k", 300, "v");
   Start(3);
@@ -80,7 +80,7 @@ TEST_P(EachDatabaseTest, AnOwnerWithoutRecordsGetsThemAll) {
 }
 
 // Whoever has them: the server that compares, or the others.
-TEST_P(EachDatabaseTest, LargeRecordsComeAFewAtATime) {
+TEST_P(SyncEachDatabaseTest, LargeRecordsComeAFewAtATime) {
   for (const ServerNumber first : {1, 3}) {
     std::string tag = "tag";
     while (FirstOwnerOf(tag) != first) tag += "'";
@@ -98,7 +98,7 @@ TEST_F(SyncTest, UnusedPartitionsCostNothing) {
   EXPECT_EQ(sent_bytes_, 0u);
 }
 
-TEST_P(EachDatabaseTest, AMessageThatWasLostIsNoticedWithinAnHour) {
+TEST_P(SyncEachDatabaseTest, AMessageThatWasLostIsNoticedWithinAnHour) {
   SetAll("k", 10, "1");
   deaf_ = 3;
   SetAll("k", 1, "2");
@@ -304,4 +304,4 @@ TEST_F(FiveCopiesTest, TwoOwnersNeedNoMajority) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::sync_test

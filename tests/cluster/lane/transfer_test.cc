@@ -9,7 +9,7 @@
 #include "gtest/gtest.h"
 #include "tests/cluster/lane/several_lanes.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::transfer_test {
 namespace {
 
 // Servers 1 to 3 own everything; server 4 has just joined.
@@ -209,4 +209,4 @@ TEST_F(TransferTest, MessagesOfTheNextEpochWaitForTheMap) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::transfer_test

@@ -6,7 +6,7 @@
 #include "gtest/gtest.h"
 #include "tests/cluster/map/created_map.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::change_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -123,4 +123,4 @@ TEST(Change, AnUnknownServerCannotBeChanged) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::change_test

@@ -6,7 +6,7 @@
 #include "gtest/gtest.h"
 #include "tests/cluster/map/created_map.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::check_step_test {
 namespace {
 
 // Whether `to` may follow `from` in each partition of a cluster with seven
@@ -142,4 +142,4 @@ TEST(CheckStep, AServerNeitherVanishesNorComesBack) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::check_step_test

@@ -9,7 +9,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::map_bytes_test {
 namespace {
 
 // With everything that a map can have.
@@ -124,4 +124,4 @@ TEST(MapBytes, AMapThatReadsBackCanBeUsed) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::map_bytes_test

@@ -15,7 +15,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::placement_test {
 namespace {
 
 using Servers = std::vector<Server>;
@@ -355,4 +355,4 @@ TEST(Placement, IsTheSameEverywhere) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::placement_test

@@ -15,7 +15,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::plan_test {
 namespace {
 
 // Servers that get copies and report them, and the map that they have now.
@@ -365,4 +365,4 @@ TEST(Plan, SettlesAfterAnyChanges) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::plan_test

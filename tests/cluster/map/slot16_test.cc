@@ -2,7 +2,7 @@
 
 #include "gtest/gtest.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::slot16_test {
 namespace {
 
 // The numbers are what `CLUSTER KEYSLOT` of Redis 7.0 answers.
@@ -27,4 +27,4 @@ TEST(Slot16, AnEmptyOrOpenTagIsNone) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::slot16_test

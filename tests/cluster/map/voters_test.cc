@@ -6,7 +6,7 @@
 #include "gtest/gtest.h"
 #include "tests/cluster/map/created_map.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::voters_test {
 namespace {
 
 using Voters = std::vector<ServerNumber>;
@@ -58,4 +58,4 @@ TEST(Voters, AreInDifferentDataCentresAndRacks) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::voters_test

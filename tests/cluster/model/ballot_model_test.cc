@@ -24,7 +24,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::ballot_model_test {
 namespace {
 
 enum class Rule {
@@ -364,4 +364,4 @@ INSTANTIATE_TEST_SUITE_P(BallotModel, WithoutRule,
                                          Rule::kBlindSetsBelow));
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::ballot_model_test

@@ -22,7 +22,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::ownership_model_test {
 namespace {
 
 using Servers = uint8_t;  // A set, one bit for each.
@@ -409,4 +409,4 @@ TEST(OwnershipModel, OnlyWithAllRulesNoWriteIsLost) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::ownership_model_test

@@ -21,7 +21,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::plain_sets_model_test {
 namespace {
 
 enum class Rule {
@@ -167,4 +167,4 @@ TEST(PlainSetsModel, WithoutARuleOldVersionsStay) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::plain_sets_model_test

@@ -21,7 +21,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::version_model_test {
 namespace {
 
 enum class Rule {
@@ -236,16 +236,16 @@ TEST(VersionModel, EveryCopyHasTheRightVersions) {
       << "Replay it with LISSOM_SEED=" << wrong.value_or(0);
 }
 
-class WithoutRule : public testing::TestWithParam<Rule> {};
+class WithoutVersionRule : public testing::TestWithParam<Rule> {};
 
-TEST_P(WithoutRule, SomeCopyHasWrongOnes) {
+TEST_P(WithoutVersionRule, SomeCopyHasWrongOnes) {
   EXPECT_TRUE(FindWrongSeed<Model>(1, 1'000'000, GetParam()).has_value());
 }
 
-INSTANTIATE_TEST_SUITE_P(VersionModel, WithoutRule,
+INSTANTIATE_TEST_SUITE_P(VersionModel, WithoutVersionRule,
                          testing::Values(Rule::kNewStart, Rule::kCopyStayed,
                                          Rule::kOwnWrite, Rule::kSweepAll,
                                          Rule::kSweepSynced));
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::version_model_test

@@ -20,7 +20,7 @@
 #include "tests/support/test_env.h"
 #include "util/manual_clock.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::lane_thread_test {
 namespace {
 
 constexpr size_t kMebibyte = size_t{1} << 20;
@@ -325,4 +325,4 @@ TEST_F(LaneThreadTest, TheInboxHasALimitForAllKindsOfMessages) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::lane_thread_test

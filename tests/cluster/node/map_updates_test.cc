@@ -15,7 +15,7 @@
 #include "util/guarded.h"
 #include "util/manual_clock.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::map_updates_test {
 namespace {
 
 class LossyTransport final : public Transport {
@@ -119,4 +119,4 @@ TEST(MapUpdates, WithoutMemoryEachChangeEndsOnce) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::map_updates_test

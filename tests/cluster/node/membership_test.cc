@@ -10,7 +10,7 @@
 #include "src/cluster/map/map_bytes.h"
 #include "src/cluster/node/node_place.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::membership_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -296,4 +296,4 @@ TEST_F(MembershipTest, OnlyPossibleServersMayAskToJoin) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::membership_test

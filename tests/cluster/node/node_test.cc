@@ -24,7 +24,7 @@
 #include "tests/support/test_env.h"
 #include "util/manual_clock.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::node_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -780,4 +780,4 @@ TEST_F(NodeTest, StopEndsCallsThatWaitForOthers) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::node_test

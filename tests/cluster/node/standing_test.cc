@@ -11,7 +11,7 @@
 #include "tests/cluster/map/created_map.h"
 #include "tests/support/test_env.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::standing_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -117,4 +117,4 @@ TEST_F(StandingTest, AServerIsReplacedOnlyIfItIsDown) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::standing_test

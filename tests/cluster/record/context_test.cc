@@ -6,7 +6,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::context_test {
 namespace {
 
 constexpr ContextScope kScope = {.key = "otter", .secret = 7};
@@ -66,4 +66,4 @@ TEST(Context, IsRefusedForAnotherKeyOrCluster) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::context_test

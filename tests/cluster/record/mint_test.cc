@@ -7,7 +7,7 @@
 
 #include "gtest/gtest.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::mint_test {
 namespace {
 
 // A server with its copy of one key.
@@ -167,4 +167,4 @@ TEST(PlainCommand, ReplacesWhatItsOwnersReport) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::mint_test

@@ -6,7 +6,7 @@
 #include "util/random.h"
 #include "util/strings.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::strong_record_test {
 namespace {
 
 constexpr Ballot kBallot = {.epoch = 1, .round = 7, .server = 2, .start = 300};
@@ -81,4 +81,4 @@ TEST(Ballot, ReadsBack) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::strong_record_test

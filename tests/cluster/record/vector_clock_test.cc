@@ -2,7 +2,7 @@
 
 #include "gtest/gtest.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::vector_clock_test {
 namespace {
 
 constexpr Birth kFirst = {.server = 1, .number = 10};
@@ -32,4 +32,4 @@ TEST(VectorClock, JoinKeepsTheLastEventOfEachBirth) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::vector_clock_test

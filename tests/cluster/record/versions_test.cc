@@ -7,7 +7,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::versions_test {
 namespace {
 
 constexpr Birth kBirth1 = {.server = 1, .number = 300};
@@ -194,4 +194,4 @@ TEST(VersionsBytes, AnUnknownKindOrLocalByteIsNotDamage) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::versions_test

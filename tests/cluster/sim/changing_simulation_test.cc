@@ -7,7 +7,7 @@
 #include "tests/cluster/sim/simulation.h"
 #include "tests/support/test_env.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::changing_simulation_test {
 namespace {
 
 // Servers join, leave and are replaced while clients call.
@@ -73,4 +73,4 @@ TEST(Simulation, OldDirectoriesAreRefused) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::changing_simulation_test

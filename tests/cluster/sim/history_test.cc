@@ -2,7 +2,7 @@
 
 #include "gtest/gtest.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::history_test {
 namespace {
 
 using Kind = Call::Kind;
@@ -75,4 +75,4 @@ TEST(History, ConditionsAndCountsMustBeRight) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::history_test

@@ -7,7 +7,7 @@
 #include "tests/cluster/sim/simulation.h"
 #include "tests/support/test_env.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::long_simulation_test {
 namespace {
 
 // Sanitizers take twenty times as long.
@@ -59,4 +59,4 @@ TEST(LongSimulation, SeedsThatHaveFoundFaults) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::long_simulation_test

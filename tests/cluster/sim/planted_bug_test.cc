@@ -7,7 +7,7 @@
 #include "src/cluster/lane/lane_options.h"
 #include "tests/cluster/sim/simulation.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::planted_bug_test {
 namespace {
 
 // Some mistakes do harm only under certain conditions.
@@ -59,4 +59,4 @@ INSTANTIATE_TEST_SUITE_P(
     [](const auto& info) { return ToString(info.param.rule); });
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::planted_bug_test

@@ -11,7 +11,7 @@
 #include "tests/cluster/sim/simulation.h"
 #include "tests/support/test_env.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::scenario_test {
 namespace {
 
 constexpr absl::Duration kLong = absl::Hours(1);
@@ -327,4 +327,4 @@ TEST_F(ScenarioTest, SlowLinksAreNotTakenForDeadServers) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::scenario_test

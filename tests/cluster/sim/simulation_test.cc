@@ -7,7 +7,7 @@
 #include "tests/cluster/sim/run_and_check.h"
 #include "tests/support/test_env.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::simulation_test {
 namespace {
 
 TEST(Simulation, WithoutFaultsEveryCallIsAnswered) {
@@ -71,4 +71,4 @@ TEST(EventualSimulation, WhateverFailsNoVersionIsLostOrComesBack) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::simulation_test

@@ -13,7 +13,7 @@
 #include "tests/cluster/sim/simulation.h"
 #include "tests/support/test_env.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::version_scenario_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -342,4 +342,4 @@ INSTANTIATE_TEST_SUITE_P(Scenario, EventTest,
                          [](const auto& info) { return ToString(info.param); });
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::version_scenario_test

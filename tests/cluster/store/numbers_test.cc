@@ -7,7 +7,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/test_env.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::numbers_test {
 namespace {
 
 // A process that is killed and started again over the same files.
@@ -83,4 +83,4 @@ TEST(Numbers, ADamagedNumberIsAnError) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::numbers_test

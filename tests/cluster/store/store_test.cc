@@ -16,7 +16,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::store_test {
 namespace {
 
 const StrongRecord kRecord = {.stamp = {{1, 7, 2, 300}, 3}, .value = "eats"};
@@ -393,4 +393,4 @@ TEST(DbStore, APowerCutAfterAnyTurnLosesNothing) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::store_test

@@ -7,7 +7,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/test_env.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::stored_map_test {
 namespace {
 
 class StoredMapTest : public testing::Test {
@@ -71,4 +71,4 @@ TEST_F(StoredMapTest, TheMapKnowsServersByTheirDirectories) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::stored_map_test

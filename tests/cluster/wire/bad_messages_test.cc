@@ -9,7 +9,7 @@
 #include "src/cluster/wire/cluster.pb.h"
 #include "tests/cluster/wire/decode.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::bad_messages_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -317,4 +317,4 @@ TEST(FrameReader, RefusesUnknownValues) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::bad_messages_test

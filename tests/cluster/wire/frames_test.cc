@@ -14,7 +14,7 @@
 #include "util/coding.h"
 #include "util/random.h"
 
-namespace lissom::cluster {
+namespace lissom::cluster::frames_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -515,4 +515,4 @@ TEST(FrameReader, RefusesAFrameOfTooManyTinyMessages) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster
+}  // namespace lissom::cluster::frames_test

@@ -17,7 +17,7 @@
 #include "util/coding.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::batch_format_test {
 namespace {
 
 std::string Header(uint32_t count) {
@@ -364,4 +364,4 @@ TEST(BatchFormat, InsertsOfSeveralThreadsTakeLittleMoreMemory) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::batch_format_test

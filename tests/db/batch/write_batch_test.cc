@@ -14,7 +14,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::write_batch_test {
 namespace {
 
 // A view of that many bytes that must not be read: what is over a limit is
@@ -486,4 +486,4 @@ TEST(WriteBatch, AnOldHandlerNeverTakesAChangeForOneOfTheDefaultFamily) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::write_batch_test

@@ -24,7 +24,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::compaction_job_random_test {
 namespace {
 
 // A history of changes to few keys, spread over the levels by age, some of it
@@ -475,4 +475,4 @@ TEST_F(RandomTree, StopsWhenItIsCancelledAtAnyPoll) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::compaction_job_random_test

@@ -18,7 +18,7 @@
 #include "tests/db/compaction/compaction_job_world.h"
 #include "tests/support/counting_file_system.h"
 
-namespace lissom {
+namespace lissom::compaction_job_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -335,4 +335,4 @@ TEST_F(CompactionJob, RefusesInputsThatHoldLessThanTheManifestSays) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::compaction_job_test

@@ -18,7 +18,7 @@
 #include "tests/support/test_env.h"
 #include "util/error.h"
 
-namespace lissom {
+namespace lissom::compaction_scheduler_test {
 namespace {
 
 using testing::ParseShape;
@@ -780,4 +780,4 @@ TEST(SchedulerLife, PlansNeverMeetAndReadsFindWhatTheyMust) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::compaction_scheduler_test

@@ -12,7 +12,7 @@
 #include "gtest/gtest.h"
 #include "tests/support/shape.h"
 
-namespace lissom {
+namespace lissom::compaction_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -259,4 +259,4 @@ TEST(CheckPlan, SaysWhichPlanIsBroken) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::compaction_test

@@ -14,7 +14,7 @@
 #include "tests/support/shape.h"
 #include "tests/support/test_env.h"
 
-namespace lissom {
+namespace lissom::fit_plan_test {
 namespace {
 
 using testing::ParseShape;
@@ -181,4 +181,4 @@ TEST(FitPlan, EveryStepLeavesATreeThatReadsRight) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::fit_plan_test

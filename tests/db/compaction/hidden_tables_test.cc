@@ -8,7 +8,7 @@
 #include "gtest/gtest.h"
 #include "tests/support/shape.h"
 
-namespace lissom {
+namespace lissom::hidden_tables_test {
 namespace {
 
 using ::lissom::testing::ParseShape;
@@ -84,4 +84,4 @@ TEST(HiddenTables, HaveACover) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::hidden_tables_test

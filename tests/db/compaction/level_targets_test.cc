@@ -5,7 +5,7 @@
 #include "gtest/gtest.h"
 #include "tests/support/shape.h"
 
-namespace lissom {
+namespace lissom::level_targets_test {
 namespace {
 
 constexpr uint64_t kMiB = uint64_t{1} << 20;
@@ -47,4 +47,4 @@ TEST(CompactionDebt, GoesOnToTheLevelsBelow) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::level_targets_test

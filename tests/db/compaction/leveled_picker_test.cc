@@ -21,7 +21,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::leveled_picker_test {
 namespace {
 
 struct Case {
@@ -328,4 +328,4 @@ TEST(LeveledPicker, LeavesFewTablesOfManyShortRuns) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::leveled_picker_test

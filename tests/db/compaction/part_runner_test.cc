@@ -12,7 +12,7 @@
 #include "tests/support/test_env.h"
 #include "util/mutex.h"
 
-namespace lissom {
+namespace lissom::part_runner_test {
 namespace {
 
 // Notes which parts ran; those of `failing` fail.
@@ -166,4 +166,4 @@ TEST(RunParts, RunsEachOnceAmongThreads) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::part_runner_test

@@ -11,7 +11,7 @@
 #include "gtest/gtest.h"
 #include "tests/support/shape.h"
 
-namespace lissom {
+namespace lissom::plan_maker_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -42,4 +42,4 @@ TEST(PlanMaker, ALevel0MergeTakesAllTablesOfAFlushOrNone) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::plan_maker_test

@@ -5,7 +5,7 @@
 #include "gtest/gtest.h"
 #include "tests/support/shape.h"
 
-namespace lissom {
+namespace lissom::plan_parts_test {
 namespace {
 
 constexpr uint64_t kMiB = uint64_t{1} << 20;
@@ -76,4 +76,4 @@ TEST(CutPlan, GoesByTheOrderOfTheKeys) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::plan_parts_test

@@ -8,7 +8,7 @@
 #include "gtest/gtest.h"
 #include "tests/support/shape.h"
 
-namespace lissom {
+namespace lissom::space_picker_test {
 namespace {
 
 constexpr uint64_t kMiB = uint64_t{1} << 20;
@@ -99,4 +99,4 @@ TEST_F(SpacePicker, MergesNoMoreRangeDeletesThanATableCanHave) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::space_picker_test

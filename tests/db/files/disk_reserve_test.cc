@@ -7,7 +7,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/support/small_disk.h"
 
-namespace lissom {
+namespace lissom::disk_reserve_test {
 namespace {
 
 constexpr uint64_t kKiB = 1024;
@@ -128,4 +128,4 @@ TEST(DiskReserveFaults, OtherFailuresCountAsSuccess) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::disk_reserve_test

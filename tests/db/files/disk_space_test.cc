@@ -10,7 +10,7 @@
 #include "tests/db/version/version_set_testing.h"
 #include "tests/support/small_disk.h"
 
-namespace lissom {
+namespace lissom::disk_space_test {
 namespace {
 
 constexpr uint64_t kMiB = uint64_t{1} << 20;
@@ -127,4 +127,4 @@ TEST_F(DiskSpaceTest, TheReserveShrinksAfterABurst) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::disk_space_test

@@ -24,7 +24,7 @@
 #include "util/manual_clock.h"
 #include "util/thread_scheduler.h"
 
-namespace lissom {
+namespace lissom::file_remover_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -324,4 +324,4 @@ TEST_F(FileRemoverTest, DoesNotTryAgainWithoutTimers) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::file_remover_test

@@ -9,7 +9,7 @@
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
 
-namespace lissom {
+namespace lissom::guarded_files_test {
 namespace {
 
 const IoContext kIo = {};
@@ -63,4 +63,4 @@ TEST_F(GuardedFilesTest, WithoutTheLockTheDirectoryIsOnlyRead) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::guarded_files_test

@@ -14,7 +14,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/version/version_set_testing.h"
 
-namespace lissom {
+namespace lissom::log_set_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -153,4 +153,4 @@ TEST_F(LogSetTest, KeepsALogWhoseFileCannotBeRemoved) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::log_set_test

@@ -14,7 +14,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/version/version_set_testing.h"
 
-namespace lissom {
+namespace lissom::new_log_test {
 namespace {
 
 constexpr SequenceNumber kLastSequence = 41;
@@ -89,4 +89,4 @@ TEST_F(NewLogTest, StaysIfTheManifestMayNameIt) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::new_log_test

@@ -12,7 +12,7 @@
 #include "tests/db/output/table_world.h"
 #include "tests/support/test_env.h"
 
-namespace lissom {
+namespace lissom::flush_job_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -253,4 +253,4 @@ TEST_F(FlushJob, LeavesNoFileBehindAfterAnyError) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::flush_job_test

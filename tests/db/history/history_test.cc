@@ -16,7 +16,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::history_test {
 namespace {
 
 using Verdict = Retention::Verdict;
@@ -261,4 +261,4 @@ TEST(History, AgreesWithTheModelOnRandomHistories) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::history_test

@@ -7,7 +7,7 @@
 #include "gtest/gtest.h"
 #include "lissom/merge_operator.h"
 
-namespace lissom {
+namespace lissom::operand_run_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -50,4 +50,4 @@ TEST(OperandRun, WithoutAnOperatorItSaysWhichKeyCannotBeMerged) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::operand_run_test

@@ -12,7 +12,7 @@
 #include "gtest/gtest.h"
 #include "tests/table/vector_iterator.h"
 
-namespace lissom {
+namespace lissom::retention_test {
 namespace {
 
 using Verdict = Retention::Verdict;
@@ -116,4 +116,4 @@ TEST(Retention, LeavesOneVersionIfThereIsNoSnapshot) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::retention_test

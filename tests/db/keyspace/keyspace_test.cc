@@ -15,7 +15,7 @@
 #include "tests/support/shape.h"
 #include "tests/support/test_env.h"
 
-namespace lissom {
+namespace lissom::keyspace_test {
 namespace {
 
 ColumnFamilyOptions SmallOptions() {
@@ -309,4 +309,4 @@ TEST_F(KeyspaceTest, SoDoTheBytesThatMustStillBeCompacted) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::keyspace_test

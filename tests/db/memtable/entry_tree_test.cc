@@ -23,7 +23,7 @@
 #include "util/random.h"
 #include "util/sync_point.h"
 
-namespace lissom {
+namespace lissom::entry_tree_test {
 namespace {
 
 std::vector<std::shared_ptr<const Comparator>> Orders() {
@@ -609,4 +609,4 @@ TEST_P(EntryListTest, ReadersBesideAWriterMissNothingInAnyShape) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::entry_tree_test

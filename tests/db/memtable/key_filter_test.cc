@@ -14,7 +14,7 @@
 #include "util/hash.h"
 #include "util/sync_point.h"
 
-namespace lissom {
+namespace lissom::key_filter_test {
 namespace {
 
 constexpr size_t kFullBytes = size_t{1} << 20;
@@ -144,4 +144,4 @@ TEST(KeyFilter, WithoutMemoryForItWritesGoOn) {
 #endif  // LISSOM_CHECKS
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::key_filter_test

@@ -9,7 +9,7 @@
 #include "db/memtable/memtable.h"
 #include "gtest/gtest.h"
 
-namespace lissom {
+namespace lissom::memtable_memory_test {
 namespace {
 
 constexpr size_t kMiB = size_t{1} << 20;
@@ -127,4 +127,4 @@ TEST_F(MemtableMemoryTest, TheCacheGivesWayToMoreThanTheShare) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::memtable_memory_test

@@ -14,7 +14,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::memtable_test {
 namespace {
 
 struct Before {
@@ -378,4 +378,4 @@ TEST(Memtable, ReadersSeeAllThatWasAddedBeforeWhileOneWrites) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::memtable_test

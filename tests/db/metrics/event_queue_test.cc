@@ -19,7 +19,7 @@
 #include "util/manual_clock.h"
 #include "util/mutex.h"
 
-namespace lissom {
+namespace lissom::event_queue_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -498,4 +498,4 @@ TEST_F(EventQueueTest, CloseWaitsForAListenerOnAnotherThread) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::event_queue_test

@@ -7,7 +7,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace lissom {
+namespace lissom::event_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -258,4 +258,4 @@ TEST(Event, StaysALineOfBoundedLength) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::event_test

@@ -16,7 +16,7 @@
 #include "util/manual_clock.h"
 #include "util/mutex.h"
 
-namespace lissom {
+namespace lissom::metrics_line_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -139,4 +139,4 @@ TEST_F(MetricsLineInLog, DoesNotComeOfTimeAlone) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::metrics_line_test

@@ -12,7 +12,7 @@
 #include "gtest/gtest.h"
 #include "util/manual_clock.h"
 
-namespace lissom {
+namespace lissom::metrics_recorder_test {
 namespace {
 
 Metrics Read(const MetricsRecorder& recorder) {
@@ -288,4 +288,4 @@ TEST(LatencyTimer, AClockThatGoesBackCountsAsNoTime) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::metrics_recorder_test

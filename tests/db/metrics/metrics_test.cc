@@ -7,7 +7,7 @@
 
 #include "gtest/gtest.h"
 
-namespace lissom {
+namespace lissom::metrics_test {
 namespace {
 
 TEST(StallCause, EachHasAName) {
@@ -70,4 +70,4 @@ TEST(Metrics, AStallIsFoundByItsCause) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::metrics_test

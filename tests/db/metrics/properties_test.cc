@@ -15,7 +15,7 @@
 #include "tests/db/metrics/sample_metrics.h"
 #include "tests/support/test_env.h"
 
-namespace lissom {
+namespace lissom::properties_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -195,4 +195,4 @@ TEST_F(PropertiesTest, AnyBytesAreARefusalOfBoundedLength) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::properties_test

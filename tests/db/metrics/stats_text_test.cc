@@ -9,7 +9,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/metrics/sample_metrics.h"
 
-namespace lissom {
+namespace lissom::stats_text_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -174,4 +174,4 @@ TEST(AggregatedText, SumsALevelOrAll) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::stats_text_test

@@ -11,7 +11,7 @@
 #include "lissom/comparator.h"
 #include "tests/support/shape.h"
 
-namespace lissom {
+namespace lissom::tree_metrics_test {
 namespace {
 
 constexpr uint64_t kMiB = 1 << 20;
@@ -102,4 +102,4 @@ TEST(TreeMetrics, ATombstoneIsTwoKeysLess) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::tree_metrics_test

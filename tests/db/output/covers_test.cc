@@ -9,7 +9,7 @@
 #include "gtest/gtest.h"
 #include "tests/support/shape.h"
 
-namespace lissom {
+namespace lissom::covers_test {
 namespace {
 
 using ::lissom::testing::ParseShape;
@@ -78,4 +78,4 @@ TEST(Covers, HaveLimits) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::covers_test

@@ -14,7 +14,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::deeper_levels_test {
 namespace {
 
 using testing::ParseShape;
@@ -117,4 +117,4 @@ TEST(DeeperLevels, AgreesWithALookAtEveryTable) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::deeper_levels_test

@@ -12,7 +12,7 @@
 #include "gtest/gtest.h"
 #include "tests/table/vector_iterator.h"
 
-namespace lissom {
+namespace lissom::entry_filter_test {
 namespace {
 
 using Verdict = EntryFilter::Verdict;
@@ -266,4 +266,4 @@ TEST(EntryFilter, WithRangeDeletesChangesNoReadOfAnyHistory) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::entry_filter_test

@@ -13,7 +13,7 @@
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
 
-namespace lissom {
+namespace lissom::limited_file_test {
 namespace {
 
 class LimitedFileTest : public testing::Test {
@@ -77,4 +77,4 @@ TEST_F(LimitedFileTest, ARefusalEndsTheAppend) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::limited_file_test

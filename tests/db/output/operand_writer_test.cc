@@ -19,7 +19,7 @@
 #include "tests/support/test_env.h"
 #include "util/strings.h"
 
-namespace lissom {
+namespace lissom::operand_writer_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -244,4 +244,4 @@ TEST_F(OperandWriterTest, ChangesNoReadOfRandomHistories) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::operand_writer_test

@@ -7,7 +7,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/output/table_world.h"
 
-namespace lissom {
+namespace lissom::range_delete_output_test {
 namespace {
 
 class RangeDeleteOutput : public ::testing::Test {
@@ -73,4 +73,4 @@ TEST_F(RangeDeleteOutput, ManyRangeDeletesAreDividedAmongTables) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::range_delete_output_test

@@ -17,7 +17,7 @@
 #include "tests/support/shape.h"
 #include "tests/table/vector_iterator.h"
 
-namespace lissom {
+namespace lissom::table_output_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -335,4 +335,4 @@ TEST_F(TableOutputTest, IsDurableWhenItIsFinished) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::table_output_test

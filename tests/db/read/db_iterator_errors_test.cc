@@ -21,7 +21,7 @@
 #include "util/check.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::db_iterator_errors_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -361,4 +361,4 @@ TEST(ErrorIterator, IsNeverValidAndSaysWhy) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::db_iterator_errors_test

@@ -23,7 +23,7 @@
 #include "tests/db/read/view_world.h"
 #include "util/sync_point.h"
 
-namespace lissom {
+namespace lissom::db_iterator_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -461,4 +461,4 @@ TEST_F(DbIteratorTest, SurvivesAThrowFromWhoeverRemovesFiles) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::db_iterator_test

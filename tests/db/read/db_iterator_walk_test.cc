@@ -16,7 +16,7 @@
 #include "tests/support/by_length.h"
 #include "tests/support/test_env.h"
 
-namespace lissom {
+namespace lissom::db_iterator_walk_test {
 namespace {
 
 class RandomWalk {
@@ -163,4 +163,4 @@ TEST(DbIterator, AgreesWithASortedListOnRandomWalks) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::db_iterator_walk_test

@@ -14,7 +14,7 @@
 #include "tests/table/data_block_testing.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::entry_run_test {
 namespace {
 
 struct World {
@@ -119,4 +119,4 @@ TEST(EntryRun, IsNotTriedInAnOrderWithoutHeads) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::entry_run_test

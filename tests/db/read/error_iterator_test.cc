@@ -8,7 +8,7 @@
 #include "tests/db/read/db_iterator_world.h"
 #include "util/check.h"
 
-namespace lissom {
+namespace lissom::error_iterator_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -50,4 +50,4 @@ TEST_F(DbIteratorTest, AnErrorIteratorReportsAnErrorThatWasNeverRead) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::error_iterator_test

@@ -15,7 +15,7 @@
 #include "tests/support/test_env.h"
 #include "util/manual_clock.h"
 
-namespace lissom {
+namespace lissom::merged_lookup_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -191,4 +191,4 @@ TEST_F(MergedLookupTest, AgreesWithRandomHistories) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::merged_lookup_test

@@ -15,7 +15,7 @@
 #include "tests/support/allocation_counter.h"
 #include "tests/support/test_env.h"
 
-namespace lissom {
+namespace lissom::point_lookup_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -377,4 +377,4 @@ TEST_F(PointLookupTest, AgreesWithTheHistoryAtEverySequence) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::point_lookup_test

@@ -15,7 +15,7 @@
 #include "table/merging_iterator.h"
 #include "tests/db/read/view_world.h"
 
-namespace lissom {
+namespace lissom::range_delete_iterator_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -193,4 +193,4 @@ TEST(RangeDeleteIterator, EndsWithAnErrorWhateverCannotBeRead) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::range_delete_iterator_test

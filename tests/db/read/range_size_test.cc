@@ -13,7 +13,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::range_size_test {
 namespace {
 
 TEST(RangeSize, ATableUnderSeveralRangeDeletesCountsForOlderReadersOnly) {
@@ -87,4 +87,4 @@ TEST(RangeSize, AgreesWithAListOfAllChanges) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::range_size_test

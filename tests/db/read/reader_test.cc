@@ -10,7 +10,7 @@
 #include "tests/db/read/view_world.h"
 #include "tests/support/test_env.h"
 
-namespace lissom {
+namespace lissom::reader_test {
 namespace {
 
 class ReaderTest : public testing::Test {
@@ -66,4 +66,4 @@ TEST_F(ReaderTest, ADroppedFamilyHasNoNewIterators) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::reader_test

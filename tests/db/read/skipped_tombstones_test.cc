@@ -12,7 +12,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/read/view_world.h"
 
-namespace lissom {
+namespace lissom::skipped_tombstones_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -155,4 +155,4 @@ TEST_F(SkippedTombstones, OfTheNewestMemtableCallForAFlush) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::skipped_tombstones_test

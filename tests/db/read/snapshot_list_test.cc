@@ -13,7 +13,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::snapshot_list_test {
 namespace {
 
 using Sequences = std::vector<SequenceNumber>;
@@ -192,4 +192,4 @@ TEST_F(SnapshotListTest, NoSnapshotIsOlderThanAJobThatMissedIt) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::snapshot_list_test

@@ -17,7 +17,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::view_range_deletes_test {
 namespace {
 
 // The present state of a world, for a reader at `sequence`.
@@ -173,4 +173,4 @@ TEST(ViewRangeDeletes, AgreeWithAListOfAllChanges) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::view_range_deletes_test

@@ -13,7 +13,7 @@
 #include "tests/support/shape.h"
 #include "tests/support/test_env.h"
 
-namespace lissom {
+namespace lissom::view_test {
 namespace {
 
 // A View that is recognised by the log number of its one memtable, with a
@@ -167,4 +167,4 @@ TEST(ViewHolder, ReadersNeverGoBackInTime) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::view_test

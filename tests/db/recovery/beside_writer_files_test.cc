@@ -10,7 +10,7 @@
 #include "lissom/status.h"
 #include "lissom/testing/memory_file_system.h"
 
-namespace lissom {
+namespace lissom::beside_writer_files_test {
 namespace {
 
 constexpr IoContext kWal = {.kind = IoContext::Kind::kWal};
@@ -116,4 +116,4 @@ TEST_F(BesideWriterFilesTest, NothingCanBeChanged) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::beside_writer_files_test

@@ -19,7 +19,7 @@
 #include "tests/db/wal/log_test_util.h"
 #include "tests/support/test_env.h"
 
-namespace lissom {
+namespace lissom::log_replay_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -780,4 +780,4 @@ TEST_F(LogReplay, JudgesEveryCutAndFlipRight) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::log_replay_test

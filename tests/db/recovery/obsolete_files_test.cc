@@ -11,7 +11,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::obsolete_files_test {
 namespace {
 
 using Names = std::vector<std::string>;
@@ -116,4 +116,4 @@ TEST(ObsoleteFiles, IsTheDifferenceOfTheSets) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::obsolete_files_test

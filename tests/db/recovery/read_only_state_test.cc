@@ -16,7 +16,7 @@
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 
-namespace lissom {
+namespace lissom::read_only_state_test {
 namespace {
 
 class ReadOnlyStateTest : public testing::Test {
@@ -153,4 +153,4 @@ TEST_F(ReadOnlyStateTest, LogsGoIntoMemtablesOfTheGivenSize) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::read_only_state_test

@@ -23,7 +23,7 @@
 #include "tests/db/wal/log_test_util.h"
 #include "tests/support/shape.h"
 
-namespace lissom {
+namespace lissom::recovery_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -631,4 +631,4 @@ TEST_F(RecoveryTest, EveryFailingCallEndsItAndTheNextTryFindsAll) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::recovery_test

@@ -18,7 +18,7 @@
 #include "tests/support/counting_file_system.h"
 #include "tests/support/test_env.h"
 
-namespace lissom {
+namespace lissom::open_tables_test {
 namespace {
 
 class OpenTablesTest : public testing::Test {
@@ -327,4 +327,4 @@ TEST_F(OpenTablesTest, ReadersAreSafeWhileTablesAreClosed) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::open_tables_test

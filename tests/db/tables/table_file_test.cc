@@ -17,7 +17,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/output/table_world.h"
 
-namespace lissom {
+namespace lissom::table_file_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -210,4 +210,4 @@ TEST_F(TableFileTest, ManyFirstReadersShareOneOpening) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::table_file_test

@@ -16,7 +16,7 @@
 #include "tests/db/output/table_world.h"
 #include "tests/support/test_env.h"
 
-namespace lissom {
+namespace lissom::level_iterator_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -280,4 +280,4 @@ TEST_F(LevelIteratorTest, WhicheverReadFailsIsNoEndOfTheLevel) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::level_iterator_test

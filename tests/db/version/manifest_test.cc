@@ -20,7 +20,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/shape.h"
 
-namespace lissom {
+namespace lissom::manifest_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -711,4 +711,4 @@ TEST(Manifest, InstallTakesAwayALeftoverOfItsTemporaryFile) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::manifest_test

@@ -12,7 +12,7 @@
 #include "util/coding.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::version_edit_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -451,4 +451,4 @@ TEST(VersionEdit, LooksAsTheFormatPageSays) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::version_edit_test

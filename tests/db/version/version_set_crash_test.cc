@@ -19,7 +19,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::version_set_crash_test {
 namespace {
 
 using ::testing::IsEmpty;
@@ -387,4 +387,4 @@ TEST(VersionSetFault, NothingIsObsoleteAfterAnEditThatMayHaveLanded) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::version_set_crash_test

@@ -27,7 +27,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::version_set_resume_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -257,4 +257,4 @@ TEST(VersionSetResume, WhatOthersMadeWhileItWasLatchedIsObsoleteToo) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::version_set_resume_test

@@ -20,7 +20,7 @@
 #include "tests/support/allocation_counter.h"
 #include "tests/support/shape.h"
 
-namespace lissom {
+namespace lissom::version_set_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -606,4 +606,4 @@ TEST(VersionSet, EditsOfManyThreadsAllArrive) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::version_set_test

@@ -13,7 +13,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::version_test {
 namespace {
 
 using ::lissom::testing::ParseShape;
@@ -442,4 +442,4 @@ TEST(TableFile, AFailureToOpenIsNotRemembered) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::version_test

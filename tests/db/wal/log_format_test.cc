@@ -10,7 +10,7 @@
 #include "tests/db/wal/log_test_util.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::log_format_test {
 namespace {
 
 // As `hexdump -C` prints them.
@@ -214,4 +214,4 @@ TEST(LogBody, AManifestSkipsNothing) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::log_format_test

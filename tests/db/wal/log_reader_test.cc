@@ -12,7 +12,7 @@
 #include "tests/db/wal/log_test_util.h"
 #include "tests/support/test_env.h"
 
-namespace lissom {
+namespace lissom::log_reader_test {
 namespace {
 
 using Kind = LogReader::End::Kind;
@@ -403,4 +403,4 @@ TEST(LogReader, ReturnsAPrefixWhateverTheDamage) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::log_reader_test

@@ -11,7 +11,7 @@
 #include "tests/support/allocation_counter.h"
 #include "tests/support/null_file_system.h"
 
-namespace lissom {
+namespace lissom::log_writer_test {
 namespace {
 
 constexpr size_t kKiB = 1024;
@@ -231,4 +231,4 @@ TEST(LogWriter, RefusesARecordOfFourGiB) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::log_writer_test

@@ -6,7 +6,7 @@
 
 #include "gtest/gtest.h"
 
-namespace lissom {
+namespace lissom::queue_stay_test {
 namespace {
 
 constexpr char kQueues[2] = {};  // Each address stands for a queue.
@@ -58,4 +58,4 @@ TEST(QueueStay, PostponedCallsWaitUntilTheThreadIsInNoQueue) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::queue_stay_test

@@ -11,7 +11,7 @@
 #include "tests/support/simulated_executor.h"
 #include "util/sync_point.h"
 
-namespace lissom {
+namespace lissom::slowed_writes_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -151,4 +151,4 @@ TEST_F(SlowedWritesTest, AFlushThatEndsDuringAWriteEndsTheDelays) {
 #endif
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::slowed_writes_test

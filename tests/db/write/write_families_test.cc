@@ -16,7 +16,7 @@
 #include "tests/db/write/write_path_world.h"
 #include "util/sync_point.h"
 
-namespace lissom {
+namespace lissom::write_families_test {
 namespace {
 
 using ::testing::Each;
@@ -291,4 +291,4 @@ TEST_F(WriteFamiliesTest, ASequenceMayBeTakenForSomethingElse) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::write_families_test

@@ -16,7 +16,7 @@
 #include "util/random.h"
 #include "util/spin.h"
 
-namespace lissom {
+namespace lissom::write_insert_test {
 namespace {
 
 using ::testing::Each;
@@ -141,4 +141,4 @@ TEST_F(WriteInsertTest, ReadersSeeWholeBatchesOfSeveralWriters) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::write_insert_test

@@ -29,7 +29,7 @@
 #include "tests/db/write/write_path_world.h"
 #include "tests/support/test_env.h"
 
-namespace lissom {
+namespace lissom::write_path_test {
 namespace {
 
 using ::testing::Each;
@@ -671,4 +671,4 @@ TEST_F(WritePathTest, AFeatureThatCannotBeNamedIsNotUsed) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::write_path_test

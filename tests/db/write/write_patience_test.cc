@@ -24,7 +24,7 @@
 #include "util/random.h"
 #include "util/status_macros.h"
 
-namespace lissom {
+namespace lissom::write_patience_test {
 namespace {
 
 using ::testing::Each;
@@ -749,4 +749,4 @@ TEST_F(WritePatienceTest, LongLogsEndAMemtableEarly) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::write_patience_test

@@ -12,7 +12,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace lissom {
+namespace lissom::write_throttle_test {
 namespace {
 
 constexpr size_t kKiB = 1024;
@@ -169,4 +169,4 @@ TEST(StallErrors, NameTheCause) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::write_throttle_test

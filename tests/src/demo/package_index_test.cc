@@ -7,7 +7,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace lissom::tools {
+namespace lissom::tools::package_index_test {
 namespace {
 
 std::unique_ptr<const PackageIndex> Parse(std::string text) {
@@ -60,4 +60,4 @@ TEST(PackageIndex, AFileThatIsNotThereIsNamed) {
 }
 
 }  // namespace
-}  // namespace lissom::tools
+}  // namespace lissom::tools::package_index_test

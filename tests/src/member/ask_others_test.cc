@@ -9,7 +9,7 @@
 #include "tests/src/member/reserved_port.h"
 #include "tests/src/member/test_member.h"
 
-namespace lissom {
+namespace lissom::ask_others_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -39,4 +39,4 @@ TEST(AskOthers, SaysWhereNobodyAnswers) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::ask_others_test

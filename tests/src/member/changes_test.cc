@@ -14,7 +14,7 @@
 #include "tests/src/member/reserved_port.h"
 #include "tests/src/member/test_member.h"
 
-namespace lissom {
+namespace lissom::changes_test {
 namespace {
 
 using cluster::MapChange;
@@ -224,4 +224,4 @@ TEST_F(MemberChanges, AServerWithTheOnlyCopyKeepsItsDirectory) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::changes_test

@@ -8,7 +8,7 @@
 #include "nlohmann/json.hpp"
 #include "tests/cluster/map/created_map.h"
 
-namespace lissom {
+namespace lissom::cluster_status_test {
 namespace {
 
 using nlohmann::json;
@@ -92,4 +92,4 @@ TEST(ClusterStatus, IsTextWhateverRacksAreCalled) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::cluster_status_test

@@ -21,7 +21,7 @@
 #include "tests/src/member/await.h"
 #include "tests/src/member/reserved_port.h"
 
-namespace lissom {
+namespace lissom::cluster_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -517,4 +517,4 @@ TEST_F(ThreeServers, WaitForEachOther) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::cluster_test

@@ -7,7 +7,7 @@
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
 
-namespace lissom {
+namespace lissom::directory_log_test {
 namespace {
 
 using ::testing::AllOf;
@@ -32,4 +32,4 @@ TEST(DirectoryLog, CreatesTheFileWithTheFirstLine) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::directory_log_test

@@ -6,7 +6,7 @@
 #include "tests/src/net/links/recording_receiver.h"
 #include "util/manual_clock.h"
 
-namespace lissom {
+namespace lissom::link_watch_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -96,4 +96,4 @@ TEST_F(LinkWatchTest, TellsTheNodeEverything) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::link_watch_test

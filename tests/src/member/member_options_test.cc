@@ -7,7 +7,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace lissom {
+namespace lissom::member_options_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -137,4 +137,4 @@ TEST(MemberOptions, AServerOfOneMayHaveAnyPort) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::member_options_test

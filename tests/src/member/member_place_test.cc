@@ -13,7 +13,7 @@
 #include "src/cluster/store/stored_map.h"
 #include "tests/support/test_env.h"
 
-namespace lissom {
+namespace lissom::member_place_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -186,4 +186,4 @@ TEST(ReadMap, TellsANewDatabaseFromOneOfSomethingElse) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::member_place_test

@@ -13,7 +13,7 @@
 #include "tests/src/member/reserved_port.h"
 #include "tests/src/member/test_member.h"
 
-namespace lissom {
+namespace lissom::member_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -212,4 +212,4 @@ TEST_F(ThreeMembers, RefuseOptionsThatTheDirectoryContradicts) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::member_test

@@ -6,7 +6,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace lissom {
+namespace lissom::numeric_address_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -82,4 +82,4 @@ TEST(NumericAddress, RefusesTheAddressThatStandsForAll) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::numeric_address_test

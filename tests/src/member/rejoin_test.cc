@@ -17,7 +17,7 @@
 #include "tests/support/test_env.h"
 #include "util/forwarding_file_system.h"
 
-namespace lissom {
+namespace lissom::rejoin_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -203,4 +203,4 @@ TEST_F(RejoinTest, ASymbolicLinkStays) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::rejoin_test

@@ -37,7 +37,7 @@
 #include "tests/support/test_env.h"
 #include "util/status_macros.h"
 
-namespace lissom::server {
+namespace lissom::server::bad_input_test {
 namespace {
 
 using cluster::Hello;
@@ -516,4 +516,4 @@ TEST_F(BadInput, GetsAnErrorAndChangesNothing) {
 }
 
 }  // namespace
-}  // namespace lissom::server
+}  // namespace lissom::server::bad_input_test

@@ -19,7 +19,7 @@
 #include "util/manual_clock.h"
 #include "util/random.h"
 
-namespace lissom::server {
+namespace lissom::server::client_port_test {
 namespace {
 
 using testing::ElementsAre;
@@ -292,4 +292,4 @@ TEST_F(ClientPortTest, StopsAtAnyMoment) {
 }
 
 }  // namespace
-}  // namespace lissom::server
+}  // namespace lissom::server::client_port_test

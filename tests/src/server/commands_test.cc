@@ -18,7 +18,7 @@
 #include "tests/cluster/map/created_map.h"
 #include "util/manual_clock.h"
 
-namespace lissom::server {
+namespace lissom::server::commands_test {
 namespace {
 
 using testing::ElementsAre;
@@ -412,4 +412,4 @@ TEST(CommandTable, IsSortedAndComplete) {
 }
 
 }  // namespace
-}  // namespace lissom::server
+}  // namespace lissom::server::commands_test

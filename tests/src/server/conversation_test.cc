@@ -18,7 +18,7 @@
 #include "tests/src/server/fake_cluster.h"
 #include "tests/support/test_env.h"
 
-namespace lissom::server {
+namespace lissom::server::conversation_test {
 namespace {
 
 using cluster::Command;
@@ -370,4 +370,4 @@ TEST_F(ConversationTest, AnswersAsIfCommandsRanOneAfterTheOther) {
 }
 
 }  // namespace
-}  // namespace lissom::server
+}  // namespace lissom::server::conversation_test

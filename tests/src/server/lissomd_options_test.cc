@@ -8,7 +8,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace lissom::server {
+namespace lissom::server::lissomd_options_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -191,4 +191,4 @@ TEST(LissomdOptions, WrongOnesAreRefusedByName) {
 }
 
 }  // namespace
-}  // namespace lissom::server
+}  // namespace lissom::server::lissomd_options_test

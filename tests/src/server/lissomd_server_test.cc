@@ -16,7 +16,7 @@
 #include "tests/src/server/test_client.h"
 #include "tests/support/test_env.h"
 
-namespace lissom::server {
+namespace lissom::server::lissomd_server_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -86,4 +86,4 @@ TEST(LissomdServer, ClientsLeaveDescriptorsForOthers) {
 }
 
 }  // namespace
-}  // namespace lissom::server
+}  // namespace lissom::server::lissomd_server_test

@@ -17,7 +17,7 @@
 #include "tests/src/server/lissomd_process.h"
 #include "tests/src/server/test_client.h"
 
-namespace lissom::server {
+namespace lissom::server::lissomd_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -258,4 +258,4 @@ TEST_F(LissomdTest, SaysWhyItDoesNotStart) {
 }
 
 }  // namespace
-}  // namespace lissom::server
+}  // namespace lissom::server::lissomd_test

@@ -21,7 +21,7 @@
 #include "tests/support/test_env.h"
 #include "util/strings.h"
 
-namespace lissom::server {
+namespace lissom::server::redis_test {
 namespace {
 
 constexpr char kPath[] =
@@ -146,4 +146,4 @@ TEST_F(RedisTest, GivesTheSameAnswersIfEachByteComesAlone) {
 }
 
 }  // namespace
-}  // namespace lissom::server
+}  // namespace lissom::server::redis_test

@@ -12,7 +12,7 @@
 #include "util/manual_clock.h"
 #include "util/mutex.h"
 
-namespace lissom::server {
+namespace lissom::server::settled_waits_test {
 namespace {
 
 // Somebody who waits.
@@ -103,4 +103,4 @@ TEST(SettledWaits, WhoComesDuringALookWaitsForTheNext) {
 }
 
 }  // namespace
-}  // namespace lissom::server
+}  // namespace lissom::server::settled_waits_test

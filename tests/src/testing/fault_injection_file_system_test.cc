@@ -14,7 +14,7 @@
 #include "lissom/status.h"
 #include "lissom/testing/memory_file_system.h"
 
-namespace lissom {
+namespace lissom::fault_injection_file_system_test {
 namespace {
 
 using Kind = IoContext::Kind;
@@ -291,4 +291,4 @@ TEST_F(FaultInjectionFileSystemTest, IsArmedWhileInUse) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::fault_injection_file_system_test

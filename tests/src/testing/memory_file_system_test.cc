@@ -18,7 +18,7 @@
 #include "src/testing/memory_disk.h"
 #include "util/random.h"
 
-namespace lissom {
+namespace lissom::memory_file_system_test {
 namespace {
 
 using ::testing::AnyOf;
@@ -770,4 +770,4 @@ TEST_F(CrashLegality, ReplayingAndCrashingNowDrawTheSame) {
 }
 
 }  // namespace
-}  // namespace lissom
+}  // namespace lissom::memory_file_system_test

@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 
-namespace lissom::tools {
+namespace lissom::tools::child_process_test {
 namespace {
 
 TEST(ChildProcess, SaysHowItEnded) {
@@ -91,4 +91,4 @@ TEST(RunProgram, ReturnsAllOutputAndTheExitCode) {
 }
 
 }  // namespace
-}  // namespace lissom::tools
+}  // namespace lissom::tools::child_process_test

@@ -10,7 +10,7 @@
 
 #include "gtest/gtest.h"
 
-namespace lissom::tools {
+namespace lissom::tools::terminal_test {
 namespace {
 
 TEST(Terminal, NumbersHaveCommas) {
@@ -100,4 +100,4 @@ TEST(Progress, DrawsABarOrTheTextOfItsCaller) {
 }
 
 }  // namespace
-}  // namespace lissom::tools
+}  // namespace lissom::tools::terminal_test

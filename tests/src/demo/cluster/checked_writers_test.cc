@@ -17,7 +17,7 @@
 #include "src/tools/terminal.h"
 #include "tests/src/demo/cluster/temporary_cluster.h"
 
-namespace lissom::tools {
+namespace lissom::tools::checked_writers_test {
 namespace {
 
 TEST(CheckedWriters, FindWhatIsMissing) {
@@ -53,4 +53,4 @@ TEST(CheckedWriters, FindWhatIsMissing) {
 }
 
 }  // namespace
-}  // namespace lissom::tools
+}  // namespace lissom::tools::checked_writers_test

@@ -13,7 +13,7 @@
 #include "src/tools/child_process.h"
 #include "tests/src/demo/cluster/temporary_cluster.h"
 
-namespace lissom::tools {
+namespace lissom::tools::cluster_demo_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -81,4 +81,4 @@ TEST(ClusterDemo, LeavesAProgramAloneThatHasOneOfItsPorts) {
 }
 
 }  // namespace
-}  // namespace lissom::tools
+}  // namespace lissom::tools::cluster_demo_test

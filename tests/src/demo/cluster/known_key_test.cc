@@ -7,7 +7,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace lissom::tools {
+namespace lissom::tools::known_key_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -39,4 +39,4 @@ TEST(KnownKey, WithAnUnknownFateItMayHaveEitherValueButNotGoBack) {
 }
 
 }  // namespace
-}  // namespace lissom::tools
+}  // namespace lissom::tools::known_key_test

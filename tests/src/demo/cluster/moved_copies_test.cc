@@ -7,7 +7,7 @@
 #include "gtest/gtest.h"
 #include "src/cluster/map/map.h"
 
-namespace lissom::tools {
+namespace lissom::tools::moved_copies_test {
 namespace {
 
 using cluster::Map;
@@ -46,4 +46,4 @@ TEST(MovedCopies, OthersNeedOnlyTheCopiesOfAServerThatIsGone) {
 }
 
 }  // namespace
-}  // namespace lissom::tools
+}  // namespace lissom::tools::moved_copies_test

@@ -14,7 +14,7 @@
 #include "lissom/db.h"
 #include "src/cluster/store/stored_keys.h"
 
-namespace lissom::tools {
+namespace lissom::tools::stored_copies_test {
 namespace {
 
 using cluster::RecordKey;
@@ -62,4 +62,4 @@ TEST(CompareCopies, CountsKeysWithAMissingOrAnotherCopy) {
 }
 
 }  // namespace
-}  // namespace lissom::tools
+}  // namespace lissom::tools::stored_copies_test

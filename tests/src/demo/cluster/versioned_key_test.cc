@@ -4,7 +4,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace lissom::tools {
+namespace lissom::tools::versioned_key_test {
 namespace {
 
 TEST(VersionedKey, HasAllVersionsUntilTheyAreReplaced) {
@@ -37,4 +37,4 @@ TEST(VersionedKey, IsWrongIfItWasNotRead) {
 }
 
 }  // namespace
-}  // namespace lissom::tools
+}  // namespace lissom::tools::versioned_key_test

@@ -13,7 +13,7 @@
 #include "tests/support/test_env.h"
 #include "util/coding.h"
 
-namespace lissom::links {
+namespace lissom::links::incoming_links_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -224,4 +224,4 @@ TEST(IncomingLinks, HaveALimitForStrangers) {
 }
 
 }  // namespace
-}  // namespace lissom::links
+}  // namespace lissom::links::incoming_links_test

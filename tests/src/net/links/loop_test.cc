@@ -15,7 +15,7 @@
 #include "tests/src/net/links/failing_allocations.h"
 #include "tests/src/net/links/raw_peer.h"
 
-namespace lissom::links {
+namespace lissom::links::loop_test {
 namespace {
 
 class NullLogger final : public Logger {
@@ -95,4 +95,4 @@ TEST_F(LoopTest, APortAcceptsWhateverAllocationFails) {
 }
 
 }  // namespace
-}  // namespace lissom::links
+}  // namespace lissom::links::loop_test

@@ -11,7 +11,7 @@
 #include "src/cluster/wire/frames.h"
 #include "tests/src/net/links/test_server.h"
 
-namespace lissom::links {
+namespace lissom::links::outgoing_link_test {
 namespace {
 
 using Events = RecordingReceiver::Events;
@@ -276,4 +276,4 @@ TEST(OutgoingLink, DropsWholeMessagesWhenTooMuchWaits) {
 }
 
 }  // namespace
-}  // namespace lissom::links
+}  // namespace lissom::links::outgoing_link_test

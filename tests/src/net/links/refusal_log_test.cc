@@ -6,7 +6,7 @@
 #include "tests/src/net/links/recording_receiver.h"
 #include "util/manual_clock.h"
 
-namespace lissom::links {
+namespace lissom::links::refusal_log_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -45,4 +45,4 @@ TEST(RefusalLog, HasALimitForEachHour) {
 }
 
 }  // namespace
-}  // namespace lissom::links
+}  // namespace lissom::links::refusal_log_test

@@ -8,7 +8,7 @@
 #include "src/cluster/wire/frames.h"
 #include "tests/src/net/links/recording_receiver.h"
 
-namespace lissom::links {
+namespace lissom::links::send_queue_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -104,4 +104,4 @@ TEST(SendQueue, TakesOneFrameThatIsLargerThanAllOfIt) {
 }
 
 }  // namespace
-}  // namespace lissom::links
+}  // namespace lissom::links::send_queue_test

@@ -13,7 +13,7 @@
 #include "tests/src/net/links/test_server.h"
 #include "tests/support/test_env.h"
 
-namespace lissom::links {
+namespace lissom::links::tcp_transport_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -431,4 +431,4 @@ TEST(TcpTransport, LooksUpNames) {
 }
 
 }  // namespace
-}  // namespace lissom::links
+}  // namespace lissom::links::tcp_transport_test

@@ -3,7 +3,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace lissom::resp {
+namespace lissom::resp::inline_arguments_test {
 namespace {
 
 using testing::ElementsAre;
@@ -39,4 +39,4 @@ TEST(InlineArguments, NeedBalancedQuotes) {
 }
 
 }  // namespace
-}  // namespace lissom::resp
+}  // namespace lissom::resp::inline_arguments_test

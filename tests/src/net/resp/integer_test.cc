@@ -5,7 +5,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace lissom::resp {
+namespace lissom::resp::integer_test {
 namespace {
 
 using testing::Optional;
@@ -29,4 +29,4 @@ TEST(ParseInteger, RefusesEveryOtherForm) {
 }
 
 }  // namespace
-}  // namespace lissom::resp
+}  // namespace lissom::resp::integer_test

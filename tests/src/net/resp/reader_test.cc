@@ -13,7 +13,7 @@
 #include "tests/support/allocated_bytes.h"
 #include "tests/support/test_env.h"
 
-namespace lissom::resp {
+namespace lissom::resp::reader_test {
 namespace {
 
 using testing::ElementsAre;
@@ -182,4 +182,4 @@ TEST(Reader, TakesNoMemoryForWhatIsOnlyAnnounced) {
 }
 
 }  // namespace
-}  // namespace lissom::resp
+}  // namespace lissom::resp::reader_test

@@ -5,7 +5,7 @@
 
 #include "gtest/gtest.h"
 
-namespace lissom::resp {
+namespace lissom::resp::writer_test {
 namespace {
 
 TEST(Writer, WritesEachKindOfReply) {
@@ -31,4 +31,4 @@ TEST(Writer, KeepsAnErrorOnOneLine) {
 }
 
 }  // namespace
-}  // namespace lissom::resp
+}  // namespace lissom::resp::writer_test

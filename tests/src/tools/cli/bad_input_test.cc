@@ -9,7 +9,7 @@
 #include "gtest/gtest.h"
 #include "tests/src/tools/cli/transcript.h"
 
-namespace lissom::tools {
+namespace lissom::tools::bad_input_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -61,4 +61,4 @@ TEST(BadInput, IsRefusedAndLeavesNothing) {
 }
 
 }  // namespace
-}  // namespace lissom::tools
+}  // namespace lissom::tools::bad_input_test

@@ -9,7 +9,7 @@
 #include "tests/src/tools/cli/transcript.h"
 #include "tests/support/by_length.h"
 
-namespace lissom::tools {
+namespace lissom::tools::families_test {
 namespace {
 
 TEST(Families, AreListedWithoutTheirComparators) {
@@ -47,4 +47,4 @@ TEST(Families, AreListedWithoutTheirComparators) {
 }
 
 }  // namespace
-}  // namespace lissom::tools
+}  // namespace lissom::tools::families_test

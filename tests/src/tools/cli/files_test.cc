@@ -14,7 +14,7 @@
 #include "src/tools/cli/new_file.h"
 #include "src/tools/cli/output.h"
 
-namespace lissom::tools {
+namespace lissom::tools::files_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -220,4 +220,4 @@ TEST_F(FilesTest, LargeAndSmallWritesKeepTheirOrder) {
 }
 
 }  // namespace
-}  // namespace lissom::tools
+}  // namespace lissom::tools::files_test

@@ -14,7 +14,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom::tools {
+namespace lissom::tools::record_test {
 namespace {
 
 using Entries = std::vector<std::pair<std::string, std::string>>;
@@ -669,4 +669,4 @@ TEST(LineReader, LinesOfAnyLengthComeWhole) {
 }
 
 }  // namespace
-}  // namespace lissom::tools
+}  // namespace lissom::tools::record_test

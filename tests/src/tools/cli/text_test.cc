@@ -9,7 +9,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom::tools {
+namespace lissom::tools::text_test {
 namespace {
 
 std::string RandomBytes(Random& random) {
@@ -149,4 +149,4 @@ TEST(Words, BrokenOnesAreErrors) {
 }
 
 }  // namespace
-}  // namespace lissom::tools
+}  // namespace lissom::tools::text_test

@@ -11,7 +11,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace lissom::tools {
+namespace lissom::tools::transcript_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -76,4 +76,4 @@ TEST(Transcripts, EveryVerbHasOne) {
 }
 
 }  // namespace
-}  // namespace lissom::tools
+}  // namespace lissom::tools::transcript_test

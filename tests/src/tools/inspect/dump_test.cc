@@ -23,7 +23,7 @@
 #include "util/forwarding_file_system.h"
 #include "util/manual_clock.h"
 
-namespace lissom::tools {
+namespace lissom::tools::dump_test {
 namespace {
 
 using ::testing::AllOf;
@@ -554,4 +554,4 @@ TEST(TableDump, WalksATableOfAnUnknownOrder) {
 }
 
 }  // namespace
-}  // namespace lissom::tools
+}  // namespace lissom::tools::dump_test

@@ -11,7 +11,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "util/manual_clock.h"
 
-namespace lissom::tools {
+namespace lissom::tools::history_test {
 namespace {
 
 void SetBytes(MemoryFileSystem& files, const std::string& path,
@@ -156,4 +156,4 @@ TEST(History, IsWhatADatabaseWrites) {
 }
 
 }  // namespace
-}  // namespace lissom::tools
+}  // namespace lissom::tools::history_test

@@ -7,7 +7,7 @@
 #include "gtest/gtest.h"
 #include "tests/support/shape.h"
 
-namespace lissom::tools {
+namespace lissom::tools::key_axis_test {
 namespace {
 
 using NewTable = VersionEdit::NewTable;
@@ -95,4 +95,4 @@ TEST(KeyAxis, OneTableHasTwoMarks) {
 }
 
 }  // namespace
-}  // namespace lissom::tools
+}  // namespace lissom::tools::key_axis_test

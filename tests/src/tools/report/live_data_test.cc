@@ -13,7 +13,7 @@
 #include "src/tools/report/report.h"
 #include "util/random.h"
 
-namespace lissom::tools {
+namespace lissom::tools::live_data_test {
 namespace {
 
 class LiveDataTest : public ::testing::Test {
@@ -129,4 +129,4 @@ TEST_F(LiveDataTest, OfAFewLargeValuesEachCounts) {
 }
 
 }  // namespace
-}  // namespace lissom::tools
+}  // namespace lissom::tools::live_data_test

@@ -22,7 +22,7 @@
 #include "src/tools/report/html.h"
 #include "tests/support/shape.h"
 
-namespace lissom::tools {
+namespace lissom::tools::report_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -480,4 +480,4 @@ TEST_F(ReportFile, WhatIsNoReportIsNotReplaced) {
 }
 
 }  // namespace
-}  // namespace lissom::tools
+}  // namespace lissom::tools::report_test
