@@ -10,12 +10,12 @@ namespace {
 constexpr size_t kCallBytes = 1024;
 // A read counts with this until its answer is there. How large that will be is
 // not known, and most values are smaller.
-constexpr size_t kReadBytes = size_t{16} << 10;
+constexpr size_t kGetBytes = size_t{16} << 10;
 
 size_t BytesOf(const cluster::Command& command) {
   return command.key.size() + command.value.size() +
          (command.context.has_value() ? command.context->size() : 0) +
-         (command.kind == cluster::Command::Kind::kGet ? kReadBytes
+         (command.kind == cluster::Command::Kind::kGet ? kGetBytes
                                                        : kCallBytes);
 }
 

@@ -62,12 +62,12 @@ void Raise(std::atomic<uint64_t>& number, uint64_t to) {
   }
 }
 
+}  // namespace
+
 std::string SeenText(Seen seen) {
   if (!seen.has_value()) return "nothing";
   return absl::StrCat("revision ", *seen);
 }
-
-}  // namespace
 
 uint64_t Oracle::SlotsOf(const Shape& shape) {
   const uint64_t sets = shape.keys / 5;

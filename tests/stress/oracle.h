@@ -54,6 +54,7 @@ struct KeyPlace {
 
 // What a read found: a revision, or nothing.
 using Seen = std::optional<uint64_t>;
+std::string SeenText(Seen seen);  // "revision 7" or "nothing".
 
 class Oracle {
  public:

@@ -8,14 +8,6 @@
 #include "util/strings.h"
 
 namespace lissom::stress {
-namespace {
-
-std::string SeenText(Seen seen) {
-  if (!seen.has_value()) return "nothing";
-  return absl::StrCat("revision ", *seen);
-}
-
-}  // namespace
 
 Picture::Picture(Oracle& oracle, Tally& tally, Stretch stretch)
     : oracle_(oracle),

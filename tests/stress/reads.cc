@@ -13,11 +13,6 @@ constexpr size_t kMostHeld = 3;
 constexpr uint64_t kLongestStretch = 200;
 constexpr uint64_t kStretchOfAll = 4096;  // Pieces of a check of everything.
 
-std::string SeenText(Seen seen) {
-  if (!seen.has_value()) return "nothing";
-  return absl::StrCat("revision ", *seen);
-}
-
 // Calls `visit` with pictures that cover all keys, one after the other.
 template <typename Visit>
 void ForAllPictures(Stage& stage, Visit visit) {

@@ -27,7 +27,13 @@
 
 #include "db/version/version.h"
 
+namespace testing {}  // namespace testing
+
 namespace lissom::testing {
+
+// This namespace hides GoogleTest's from all tests that are compiled after it.
+// NOLINTNEXTLINE(google-build-using-namespace): so `testing::` names both.
+using namespace ::testing;
 
 // Ends the test program with a message if `text` is no shape: it is part of
 // the test's source.

@@ -38,7 +38,7 @@ struct Entry {
 };
 
 // Keys with a common prefix, now and then without one, and of all lengths.
-std::string RandomKey(Random& random, std::string_view prefix) {
+std::string KeyAfter(Random& random, std::string_view prefix) {
   std::string key(prefix);
   const uint64_t size = random.OneIn(20) ? 300 : random.Uniform(14);
   for (uint64_t i = 0; i < size; ++i) {
@@ -64,7 +64,7 @@ std::vector<Entry> RandomEntries(Random& random, const KeyOrder& order,
   const uint64_t count = 1 + random.Uniform(random.OneIn(4) ? 500 : 10);
   for (uint64_t i = 0; i < count; ++i) {
     keys.emplace_back(
-        RandomKey(random, has_parts ? prefix + RandomPart(random) : prefix),
+        KeyAfter(random, has_parts ? prefix + RandomPart(random) : prefix),
         trailers && random.OneIn(2) ? random.Uniform(99) : 0);
   }
   const auto compare = [&](const InternalKey& a, const InternalKey& b) {
@@ -115,9 +115,9 @@ void CheckRoundTrip(Random& random, const KeyOrder& order, bool trailers) {
     if (!target.user_key.empty() && random.OneIn(2)) target.user_key.pop_back();
     if (random.OneIn(4)) {
       target.user_key.resize(random.Uniform(target.user_key.size() + 1));
-      target.user_key = RandomKey(random, target.user_key);
+      target.user_key = KeyAfter(random, target.user_key);
     }
-    if (random.OneIn(4)) target.user_key = RandomKey(random, "p");
+    if (random.OneIn(4)) target.user_key = KeyAfter(random, "p");
     if (random.OneIn(2)) target.trailer = random.Uniform(99);
     const auto expected = std::partition_point(
         entries.begin(), entries.end(), [&](const Entry& e) {

@@ -7,7 +7,6 @@
 #include <atomic>
 #include <cstdlib>
 #include <cstring>
-#include <iostream>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -19,14 +18,11 @@
 #include "table/table_builder.h"
 #include "table/table_reader.h"
 #include "tests/support/string_file.h"
+#include "tests/support/test_env.h"
+#include "tests/table/vector_iterator.h"
 #include "util/random.h"
 
 namespace lissom {
-
-struct TestEntry {
-  InternalKey key;
-  std::string value;
-};
 
 // A finished table in memory.
 struct TestTable {
@@ -107,16 +103,6 @@ inline std::unique_ptr<TableReader> MustOpen(
   auto reader = OpenTable(table, table.bytes, std::move(cache), reads);
   EXPECT_TRUE(reader.ok()) << reader.status();
   return std::move(reader).value();
-}
-
-// LISSOM_SEED, or one from the system; printed, so that a run can be repeated.
-inline uint64_t TestSeed() {
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread sets it.
-  const char* given = std::getenv("LISSOM_SEED");
-  const uint64_t seed =
-      given != nullptr ? std::strtoull(given, nullptr, 10) : SystemSeed();
-  std::cerr << "LISSOM_SEED=" << seed << "\n";
-  return seed;
 }
 
 }  // namespace lissom

@@ -173,7 +173,7 @@ struct Forgery {
     said.AppendTo(&bytes);
     footer.properties = write(bytes);
     footer.AppendTo(file->size(), file.get());
-    return lissom::Verify(
+    return table_verifier_test::Verify(
         {.bytes = file, .summary = {}, .options = BuilderOptions()}, file);
   }
 };

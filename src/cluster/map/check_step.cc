@@ -50,8 +50,6 @@ bool MayFollow(const Slot& from, const Slot& to, const Map& map) {
   return to == Slot{.server = from.next};
 }
 
-bool IsWhole(const Slot& slot) { return slot.server != 0 && slot.next == 0; }
-
 bool MayFollow(const PartitionMap& from, const PartitionMap& to,
                const Map& map) {
   const std::vector<Slot>& old = from.slots();

@@ -59,6 +59,11 @@ struct Slot {
   bool operator==(const Slot&) const = default;
 };
 
+// Whether a server has the slot's copy, and the copy does not move.
+inline bool IsWhole(const Slot& slot) {
+  return slot.server != 0 && slot.next == 0;
+}
+
 class PartitionMap {
  public:
   PartitionMap() = default;

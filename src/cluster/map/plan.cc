@@ -38,8 +38,6 @@ size_t CountWantedSlots(const std::vector<ServerNumber>& owners) {
   return servers == 0 ? 0 : (servers - 1) | 1;
 }
 
-bool IsWhole(const Slot& slot) { return slot.server != 0 && slot.next == 0; }
-
 bool HasLostSlot(const PartitionMap& partition) {
   return std::any_of(partition.slots().begin(), partition.slots().end(),
                      [](const Slot& slot) { return slot.server == 0; });
