@@ -14,6 +14,7 @@ option(LISSOM_CLUSTER "Build the cluster layer: lissom::cluster and lissomd" OFF
 option(LISSOM_INSTALL "Have `cmake --install` install lissom" ${PROJECT_IS_TOP_LEVEL})
 option(BUILD_SHARED_LIBS "Build lissom as a shared library" OFF)
 option(LISSOM_CHECKS "Debug checks (LISSOM_DCHECK, sync points, invariants after every install)" OFF)
+option(LISSOM_BATCHES "Compile the sources of each library and program as one source" ON)
 # Only `./dev` turns this on, because a warning of a newer compiler must not stop
 # the build of a user or a packager.
 option(LISSOM_WERROR "Warnings are errors" OFF)
@@ -59,3 +60,4 @@ endif()
 if(LISSOM_BUILD_EXAMPLES)
   add_subdirectory(examples)
 endif()
+lissom_finish_targets()

@@ -1,5 +1,8 @@
-# Helpers of the build: lissom_library, lissom_test, lissom_benchmark and
-# lissom_program. Flags sit on targets, never on the directory.
+# Helpers of the build: lissom_library, lissom_benchmark and lissom_program
+# (lissom_test is in tests/declare.cmake). Flags sit on targets, never on the
+# directory.
+
+include(batches)
 
 if(PROJECT_IS_TOP_LEVEL)
   set(CMAKE_CXX_STANDARD 20)
@@ -53,18 +56,15 @@ endif()
 function(lissom_library name)
   cmake_parse_arguments(arg "" "" "SRCS;COLD;DEPS" ${ARGN})
   if(CMAKE_BUILD_TYPE STREQUAL "Release" AND arg_COLD)
-    cmake_path(RELATIVE_PATH CMAKE_CURRENT_SOURCE_DIR
-               BASE_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE folder)
-    list(TRANSFORM arg_COLD REPLACE "(.+)" "#include \"${folder}/\\1\"")
-    list(JOIN arg_COLD "\n" includes)
-    set(arg_COLD ${CMAKE_CURRENT_BINARY_DIR}/${name}_cold.cc)
-    file(CONFIGURE OUTPUT ${arg_COLD} CONTENT "${includes}\n" @ONLY)
+    set(batch ${CMAKE_CURRENT_BINARY_DIR}/${name}_cold.cc)
+    lissom_write_batch(${batch} ${CMAKE_CURRENT_SOURCE_DIR} ${arg_COLD})
+    set_source_files_properties(${batch} PROPERTIES COMPILE_OPTIONS -Os SKIP_UNITY_BUILD_INCLUSION ON)
+    set(arg_COLD ${batch})
   endif()
   add_library(lissom_${name} STATIC ${arg_SRCS} ${arg_COLD})
   add_library(lissom::${name} ALIAS lissom_${name})
   target_link_libraries(lissom_${name} PUBLIC ${arg_DEPS} PRIVATE lissom_flags)
   target_include_directories(lissom_${name} PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
-  set_source_files_properties(${arg_COLD} PROPERTIES COMPILE_OPTIONS "$<$<CONFIG:Release>:-Os>")
   # Only what LISSOM_EXPORT marks is seen from outside of what this ends up in.
   set_target_properties(lissom_${name} PROPERTIES
     CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON)
@@ -75,45 +75,6 @@ function(lissom_library name)
   if(BUILD_SHARED_LIBS)
     set_target_properties(lissom_${name} PROPERTIES POSITION_INDEPENDENT_CODE ON)
   endif()
-  lissom_use_precompiled(lissom_${name} lissom_precompiled)
-endfunction()
-
-# lissom_test(coding_test DEPS ... [LABELS slow] [TIMEOUT s] [COMPUTES] [PLAIN_GCC]):
-# one gtest program from <name>.cc in this folder. The target and the ctest entry
-# have the folder's path below tests/, as in util_coding_test and util/coding_test.
-# COMPUTES: most of its time is spent in its own code. PLAIN_GCC: GCC compiles it
-# without the precompiled headers. With them, GCC 12 gives false warnings about the
-# bounds of some temporary strings (-Warray-bounds, -Wstringop-overread).
-function(lissom_test name)
-  cmake_parse_arguments(arg "COMPUTES;PLAIN_GCC" "TIMEOUT" "SRCS;DEPS;LABELS;ARGS" ${ARGN})
-  cmake_path(RELATIVE_PATH CMAKE_CURRENT_SOURCE_DIR
-             BASE_DIRECTORY ${PROJECT_SOURCE_DIR}/tests OUTPUT_VARIABLE folder)
-  set(path ${folder}/${name})
-  if(folder STREQUAL ".")
-    set(path ${name})
-  endif()
-  string(REPLACE "/" "_" target ${path})
-  add_executable(${target} ${name}.cc ${arg_SRCS})
-  target_link_libraries(${target} PRIVATE ${arg_DEPS} lissom::fake_file_systems
-    GTest::gmock GTest::gtest_main lissom_flags)
-  # The work is done in the libraries. What a compiler takes longer for a test's
-  # own code is a third of its time with -O2, and half with sanitizers and -O1.
-  if(LISSOM_SANITIZE AND NOT arg_COMPUTES)
-    target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O0>)
-    lissom_use_precompiled(${target} lissom_precompiled_tests)
-  else()
-    target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
-    if(NOT (arg_PLAIN_GCC AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU"))
-      lissom_use_precompiled(${target} lissom_precompiled)
-    endif()
-  endif()
-  # With -O1 GCC 12 sees it in constants that are copied (std::vector's).
-  target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
-  add_test(NAME ${path} COMMAND ${target} --gtest_brief=1 ${arg_ARGS})
-  if(NOT arg_TIMEOUT)
-    set(arg_TIMEOUT 300)
-  endif()
-  set_tests_properties(${path} PROPERTIES TIMEOUT ${arg_TIMEOUT} LABELS "${arg_LABELS}")
 endfunction()
 
 # lissom_benchmark(skiplist_bench DEPS ...): one Google Benchmark program.
@@ -128,4 +89,58 @@ function(lissom_program name)
   cmake_parse_arguments(arg "" "" "DEPS" ${ARGN})
   add_executable(${name} ${name}.cc)
   target_link_libraries(${name} PRIVATE ${arg_DEPS} lissom_flags)
+endfunction()
+
+# lissom_targets(folder result TYPE...): the targets of these types in a folder and
+# below it.
+function(lissom_targets folder result)
+  get_property(targets DIRECTORY ${folder} PROPERTY BUILDSYSTEM_TARGETS)
+  get_property(folders DIRECTORY ${folder} PROPERTY SUBDIRECTORIES)
+  set(found)
+  foreach(target ${targets})
+    get_target_property(type ${target} TYPE)
+    if(type IN_LIST ARGN)
+      list(APPEND found ${target})
+    endif()
+  endforeach()
+  foreach(below ${folders})
+    lissom_targets(${below} more ${ARGN})
+    list(APPEND found ${more})
+  endforeach()
+  set(${result} ${found} PARENT_SCOPE)
+endfunction()
+
+# Optimising takes most of a compiler's time, so the builds for tests spend it only
+# where tests run long: in the engine and the cluster. Other targets get -O1, or what
+# their property LISSOM_OPTIMIZATION says.
+function(lissom_optimize_for_tests target)
+  get_target_property(level ${target} LISSOM_OPTIMIZATION)
+  get_target_property(folder ${target} SOURCE_DIR)
+  cmake_path(RELATIVE_PATH folder BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
+  if(NOT level AND NOT folder MATCHES "^(util|table|db|src/cluster|src/testing)(/|$)")
+    set(level -O1)
+  endif()
+  if(level)
+    # With -O1 GCC 12 sees it in constants that are copied (std::vector's).
+    target_compile_options(${target} PRIVATE ${level} $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+  endif()
+  if(level STREQUAL "-O0")
+    lissom_use_precompiled(${target} lissom_precompiled_unoptimized)
+  else()
+    lissom_use_precompiled(${target} lissom_precompiled)
+  endif()
+endfunction()
+
+# Decides how each library and program is compiled. It is called when all of them
+# have their sources.
+function(lissom_finish_targets)
+  lissom_targets(${PROJECT_SOURCE_DIR} targets STATIC_LIBRARY EXECUTABLE)
+  foreach(target ${targets})
+    if(LISSOM_BATCHES)
+      lissom_compile_as_batch(${target})
+    endif()
+    if(TARGET lissom_precompiled)
+      lissom_optimize_for_tests(${target})
+    endif()
+  endforeach()
 endfunction()

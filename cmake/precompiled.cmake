@@ -52,11 +52,9 @@ endfunction()
 
 if(LISSOM_BUILD_TESTS AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND NOT BUILD_SHARED_LIBS)
   find_package(GTest REQUIRED)
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  if(CMAKE_CXX_COMPILER_ID MATCHES "^(GNU|Clang)$")
+    # Both compilers demand that the headers are optimised if their user is.
     lissom_precompiled(lissom_precompiled)
-  elseif(LISSOM_SANITIZE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-    # Clang demands the same level of optimisation and the same -fPIC everywhere.
-    lissom_precompiled(lissom_precompiled)
-    lissom_precompiled(lissom_precompiled_tests -O0)
+    lissom_precompiled(lissom_precompiled_unoptimized -O0)
   endif()
 endif()

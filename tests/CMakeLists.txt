@@ -1,5 +1,6 @@
 # The folders of the tests are those of the sources. Each test is one line in the
 # CMakeLists.txt of its folder.
+include(declare.cmake)
 foreach(folder support util table db/wal db/memtable db/batch db/tables db/version db/history db/output
         db/metrics db/flush db/compaction db/write db/read db/recovery db/files db/keyspace db engine
         stress src/testing)

@@ -1,41 +1,24 @@
 # The tests that look at the tree as a whole. Included by tests/CMakeLists.txt.
 
 # Includes point down.
-lissom_test(layering_test)
+lissom_test(layering_test ALONE)
 target_compile_definitions(layering_test PRIVATE
   LISSOM_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
 # The library's static libraries, whichever folders exist.
-function(lissom_collect_libraries folder result)
-  get_property(targets DIRECTORY ${folder} PROPERTY BUILDSYSTEM_TARGETS)
-  get_property(folders DIRECTORY ${folder} PROPERTY SUBDIRECTORIES)
-  set(found)
-  foreach(target ${targets})
-    get_target_property(type ${target} TYPE)
-    if(type STREQUAL "STATIC_LIBRARY")
-      list(APPEND found ${target})
-    endif()
-  endforeach()
-  foreach(below ${folders})
-    lissom_collect_libraries(${below} more)
-    list(APPEND found ${more})
-  endforeach()
-  set(${result} ${found} PARENT_SCOPE)
-endfunction()
-
 set(libraries)
 set(folders util table db src/testing)
 if(LISSOM_CLUSTER)
   list(APPEND folders src/cluster)
 endif()
 foreach(folder ${folders})
-  lissom_collect_libraries(${PROJECT_SOURCE_DIR}/${folder} found)
+  lissom_targets(${PROJECT_SOURCE_DIR}/${folder} found STATIC_LIBRARY)
   list(APPEND libraries ${found})
 endforeach()
 
 # Files, time, randomness and threads are asked for in one file each.
 if(CMAKE_NM)
-  lissom_test(one_door_test DEPS lissom::child_process PLAIN_GCC)
+  lissom_test(one_door_test DEPS lissom::child_process)
   add_dependencies(one_door_test ${libraries})
   set(list ${CMAKE_CURRENT_BINARY_DIR}/one_door_libraries.txt)
   set(files ${libraries})

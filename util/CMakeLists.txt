@@ -42,3 +42,10 @@ lissom_library(util
     lissom_api absl::time absl::strings absl::str_format absl::status absl::statusor
     absl::cord absl::flat_hash_map absl::core_headers PkgConfig::xxhash
     PkgConfig::zstd Threads::Threads)
+# Only these files may ask the system for files, time, randomness, threads or pages.
+# tests/one_door_test.cc tells them by the names of their objects.
+if(LISSOM_BUILD_TESTS)
+  set_source_files_properties(arena.cc background_thread.cc block_memory.cc clock.cc mapping.cc
+    mutex.cc on_stop.cc page_buffer.cc pages_ahead.cc posix_descriptor.cc posix_file.cc
+    posix_file_lock.cc posix_file_system.cc random.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+endif()

@@ -1,3 +1,7 @@
 # Helpers that tests share. They are not part of any library that users link.
 lissom_library(test_support SRCS shape.cc DEPS lissom::version)
-lissom_test(simulated_executor_test DEPS lissom::util)
+lissom_library(test_main SRCS test_main.cc DEPS GTest::gtest ${CMAKE_DL_LIBS})
+if(LISSOM_SANITIZE)
+  target_compile_definitions(lissom_test_main PRIVATE LISSOM_SANITIZED)
+endif()
+lissom_test(simulated_executor_test DEPS lissom::util ALONE)

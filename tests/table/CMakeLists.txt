@@ -14,7 +14,7 @@ lissom_test(bloom_filter_test DEPS lissom::table)
 lissom_test(filter_places_test DEPS lissom::table)
 lissom_test(table_corruption_test DEPS lissom::table)
 lissom_test(table_verifier_test DEPS lissom::table)
-lissom_test(table_allocation_test DEPS lissom::table)
+lissom_test(table_allocation_test DEPS lissom::table ALONE)
 lissom_test(table_format_test DEPS lissom::table)
 target_compile_definitions(table_table_format_test PRIVATE
   LISSOM_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

@@ -1,6 +1,6 @@
 lissom_test(incoming_links_test DEPS lissom::links)
-lissom_test(loop_test DEPS lissom::links)
+lissom_test(loop_test DEPS lissom::links ALONE)
 lissom_test(outgoing_link_test DEPS lissom::links)
 lissom_test(refusal_log_test DEPS lissom::links)
 lissom_test(send_queue_test DEPS lissom::links)
-lissom_test(tcp_transport_test DEPS lissom::links)
+lissom_test(tcp_transport_test DEPS lissom::links ALONE)
