@@ -80,7 +80,7 @@ if(NOT LISSOM_INSTALL)
 endif()
 
 if(LISSOM_CLUSTER)
-  lissom_addition(cluster PARTS cluster_map cluster_record cluster_store cluster_proto
+  lissom_addition(cluster PARTS cluster_map cluster_record cluster_store cluster_wire cluster_proto
     cluster_control cluster_frames cluster_lane cluster_node links member)
   target_link_libraries(lissom_cluster
     PRIVATE absl::strings absl::flat_hash_map PkgConfig::protobuf Threads::Threads)

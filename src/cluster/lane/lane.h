@@ -6,11 +6,15 @@
 // calls it from a thread, the simulator from a loop, both like this:
 //
 //   lane.Step(now, events, links, &output);
-//   send(output.requests);         // May leave at once: a restart begins with
-//   a if (store.Commit().ok())       // new start number, so with new ballots.
+//   send(output.requests);
+//   if (store.Commit().ok()) {
 //     send(output.answers);
-//   else
-//     ...                          // Begin again: a new Store and a new Lane.
+//   } else {
+//     ...  // Begin again with a new Store and a new Lane.
+//   }
+//
+// Requests may leave before the commit, because a restart begins with a new
+// start number, and so with new ballots.
 //
 // The transport keeps the order of the messages from one lane to another. It
 // may lose messages, and deliver them late or twice, but never to a later lane

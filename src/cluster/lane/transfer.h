@@ -1,8 +1,9 @@
 // Transfer gets the copies that are to belong to this server:
 //
-//   a slot that moves    from its present server, just as the copy is there
-//   (S4) a lost slot, or a    from the servers of all other slots (S5); of a
-//   strong further copy         record the one with the highest stamp stays
+// - The copy of a slot that moves comes from its present server, just as it is
+//   there (S4).
+// - The copy of a lost slot, or a further copy, comes from the servers of all
+//   other slots (S5). Of a strong record, the one with the highest stamp stays.
 //
 // For each partition it asks a server for the hashes of its slot16s, and then
 // reads those that differ, one piece after the other. When it has all records,

@@ -1,7 +1,5 @@
-# The messages as structs: headers only.
-add_library(lissom_cluster_wire INTERFACE)
-add_library(lissom::cluster_wire ALIAS lissom_cluster_wire)
-target_link_libraries(lissom_cluster_wire INTERFACE lissom::cluster_map lissom::cluster_record)
+# The messages as structs.
+lissom_library(cluster_wire SRCS message.cc DEPS lissom::cluster_map lissom::cluster_record)
 
 # What protoc makes of cluster.proto. Its code is not ours, so it gets no warnings.
 pkg_check_modules(protobuf REQUIRED IMPORTED_TARGET GLOBAL protobuf-lite)

@@ -246,9 +246,22 @@ struct ClientAnswer {
   bool operator==(const ClientAnswer&) const = default;
 };
 
-using Body = std::variant<Promise, Write, Read, Copy, List, MergeRequest,
-                          ClientCall, Done, Found, Listed, Merged, Refused,
-                          Finished, ClientAnswer, Beats, MapMessage, Sealed>;
+// One of the messages above. It is used like the variant that it is. Its
+// members are defined in message.cc, because each of them has code for every
+// alternative, which each source would otherwise compile again.
+struct Body : std::variant<Promise, Write, Read, Copy, List, MergeRequest,
+                           ClientCall, Done, Found, Listed, Merged, Refused,
+                           Finished, ClientAnswer, Beats, MapMessage, Sealed> {
+  using variant::variant;
+  Body() = default;
+  Body(const Body& other);
+  Body(Body&& other) noexcept;
+  Body& operator=(const Body& other);
+  Body& operator=(Body&& other) noexcept;
+  ~Body();
+
+  bool operator==(const Body& other) const;
+};
 
 struct Message {
   PartitionNumber partition = 0;
