@@ -103,7 +103,7 @@ logged "add_subdirectory" cmake -S "$source/tests/packaging/parent" -B "$parent"
   "-DLISSOM_CLUSTER=$cluster" \
   -DCMAKE_EXPORT_COMPILE_COMMANDS=ON \
   -DCMAKE_CXX_COMPILER_LAUNCHER="$(command -v ccache || true)"
-grep -q -- ' -O2 .*table_reader\.cc' "$parent/compile_commands.json" ||
+grep -q -- ' -O2 .*lissom_table_batch\.cc' "$parent/compile_commands.json" ||
   fail "a project without a build type gets a library that is not optimised"
 logged "the build with add_subdirectory" cmake --build "$parent" --target all testing_consumer
 logged "the install of the shared library" cmake --install "$parent"
