@@ -65,6 +65,8 @@ function(lissom_library name)
   add_library(lissom::${name} ALIAS lissom_${name})
   target_link_libraries(lissom_${name} PUBLIC ${arg_DEPS} PRIVATE lissom_flags)
   target_include_directories(lissom_${name} PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
+  list(TRANSFORM arg_SRCS PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
+  set_property(TARGET lissom_${name} PROPERTY LISSOM_APART_IN_RELEASE ${arg_SRCS})  # For headers_test.
   # Only what LISSOM_EXPORT marks is seen from outside of what this ends up in.
   set_target_properties(lissom_${name} PROPERTIES
     CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON)

@@ -29,9 +29,8 @@ if(CMAKE_NM)
     LISSOM_NM="${CMAKE_NM}" LISSOM_LIBRARIES_FILE="${list}")
 endif()
 
-# Each header compiles alone: one source for each, which includes nothing else.
-# Twice, so that a missing guard shows. Building it is the test; doing it again
-# under a sanitizer would say nothing new.
+# Each header compiles alone and has a guard. Building headers_test is the test; doing
+# it again under a sanitizer would say nothing new.
 if(LISSOM_SANITIZE)
   return()
 endif()
@@ -45,13 +44,33 @@ if(LISSOM_CLUSTER)
     ${PROJECT_SOURCE_DIR}/src/cluster/*/*.h)
   list(APPEND headers ${cluster_headers})
 endif()
-set(sources)
+list(TRANSFORM headers REPLACE "^include/" "")
+
+# One source includes all of them twice, so that a missing guard shows.
+set(sources ${CMAKE_CURRENT_BINARY_DIR}/headers/all.cc)
+set(includes ${headers} ${headers})
+list(TRANSFORM includes REPLACE "(.+)" "#include \"\\1\"")
+list(JOIN includes "\n" includes)
+file(CONFIGURE OUTPUT ${sources} CONTENT "${includes}\n")
+
+# The release build shows that the first include of a source compiles alone, unless
+# that source is in a batch of COLD ones. Each other header, and each public one,
+# gets a source that includes nothing else.
+foreach(library ${libraries})
+  get_property(apart TARGET ${library} PROPERTY LISSOM_APART_IN_RELEASE)
+  foreach(source ${apart})
+    if(EXISTS ${source})  # Not so if the build generates it.
+      file(STRINGS ${source} first REGEX "^#include" LIMIT_COUNT 1)
+      if(first MATCHES "\"((util|table|db|src)/.*)\"")
+        list(REMOVE_ITEM headers ${CMAKE_MATCH_1})
+      endif()
+    endif()
+  endforeach()
+endforeach()
 foreach(header ${headers})
-  string(REGEX REPLACE "^include/" "" name ${header})
-  string(REPLACE "/" "_" source ${name})
+  string(REPLACE "/" "_" source ${header})
   set(source ${CMAKE_CURRENT_BINARY_DIR}/headers/${source}.cc)
-  file(CONFIGURE OUTPUT ${source} CONTENT
-    "#include \"${name}\"\n#include \"${name}\"\n")
+  file(CONFIGURE OUTPUT ${source} CONTENT "#include \"${header}\"\n")
   list(APPEND sources ${source})
 endforeach()
 add_library(headers_test OBJECT ${sources})
