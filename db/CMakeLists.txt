@@ -10,7 +10,10 @@ endforeach()
 foreach(path write read flush compaction recovery files)
   add_subdirectory(${path})
 endforeach()
-add_subdirectory(keyspace)  # Uses some of the paths.
+# Each of these may use the paths, and the folders before it.
+foreach(folder options keyspace open jobs checkpoint)
+  add_subdirectory(${folder})
+endforeach()
 
 # The files of db/ itself connect the components and paths to a database.
 # cmake/product.cmake combines this library and those below it into the one that
@@ -20,8 +23,6 @@ lissom_library(db
     db.cc
     db_impl.cc
   COLD
-    background_job.cc
-    checkpoint.cc
     db_background.cc
     db_checkpoint.cc
     db_close.cc
@@ -33,13 +34,9 @@ lissom_library(db
     db_range_deletes.cc
     db_resume.cc
     db_space.cc
-    destroy.cc
-    family_options.cc
-    open.cc
-    options_check.cc
     read_only_db.cc
-    resources.cc
   DEPS
-    lissom_api lissom::keyspace lissom::write lissom::read lissom::flush lissom::compaction
+    lissom_api lissom::checkpoint lissom::jobs lissom::open lissom::options
+    lissom::keyspace lissom::write lissom::read lissom::flush lissom::compaction
     lissom::recovery lissom::files lissom::version lissom::output lissom::metrics lissom::batch
     lissom::wal lissom::filename lissom::table lissom::util)

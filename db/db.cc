@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/db_impl.h"
-#include "db/open.h"
+#include "db/open/destroy.h"
 #include "db/read_only_db.h"
 #include "util/error.h"
 #include "util/fork.h"
@@ -87,7 +87,7 @@ absl::StatusOr<std::unique_ptr<DB>> DB::Open(const Options& options,
                                              const std::string& path) {
   return Guarded([&]() -> absl::StatusOr<std::unique_ptr<DB>> {
     LISSOM_ASSIGN_OR_RETURN(std::shared_ptr<DbCore> impl,
-                            OpenDb(options, path));
+                            DbImpl::Open(options, path));
     return std::unique_ptr<DB>(new DB(std::move(impl)));
   });
 }

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "db/checkpoint.h"
+#include "db/checkpoint/checkpoint.h"
 #include "db/db_impl.h"
-#include "db/open.h"
+#include "db/open/paths.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"

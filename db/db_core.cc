@@ -24,11 +24,6 @@ absl::Status ForeignFamilyError() {
       "one");
 }
 
-std::string FamilyNameOf(const TableSource& source) {
-  return source.family == 0 ? std::string(kDefaultFamilyName)
-                            : source.family_name;
-}
-
 DbCore::DbCore(OpenMark::Users users)
     : mark_(users),
       users_(users),

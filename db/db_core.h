@@ -19,7 +19,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "db/family.h"
+#include "db/family/family.h"
 #include "db/read/reader.h"
 #include "lissom/column_family.h"
 #include "lissom/metrics.h"
@@ -31,11 +31,6 @@ namespace lissom {
 
 // kInvalidArgument: the error for a handle of another database.
 absl::Status ForeignFamilyError();
-
-// No other family has this name.
-inline constexpr std::string_view kDefaultFamilyName = "default";
-// Returns the name of the column family whose tables these are.
-std::string FamilyNameOf(const TableSource& source);
 
 class DbCore : public std::enable_shared_from_this<DbCore> {
  public:

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/db_impl.h"
-#include "db/family_options.h"
+#include "db/options/family_options.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"

@@ -15,7 +15,18 @@
 
 namespace lissom {
 
-DbImpl::DbImpl(Parts parts)
+absl::StatusOr<std::shared_ptr<DbImpl>> DbImpl::Open(const Options& options,
+                                                     const std::string& path) {
+  std::shared_ptr<DbImpl> db;
+  LISSOM_RETURN_IF_ERROR(OpenDb(options, path, [&db](OpenedDb parts) {
+    std::shared_ptr<DbImpl> opened = Share(new DbImpl(std::move(parts)));
+    opened->Start();
+    db = std::move(opened);
+  }));
+  return db;
+}
+
+DbImpl::DbImpl(OpenedDb parts)
     : parts_(std::move(parts)),
       versions_(*parts_.versions),
       memtable_memory_(*parts_.memtable->memory()),

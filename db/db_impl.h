@@ -36,19 +36,20 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "db/background_job.h"
 #include "db/compaction/compaction_scheduler.h"
 #include "db/db_core.h"
-#include "db/family.h"
+#include "db/family/family.h"
 #include "db/files/disk_reserve.h"
 #include "db/files/disk_space.h"
 #include "db/files/file_remover.h"
 #include "db/files/log_set.h"
+#include "db/jobs/background_job.h"
 #include "db/keyspace/keyspace.h"
 #include "db/memtable/memtable.h"
 #include "db/memtable/memtable_memory.h"
 #include "db/metrics/event_queue.h"
 #include "db/metrics/metrics_recorder.h"
+#include "db/open/open.h"
 #include "db/output/table_output.h"
 #include "db/read/snapshot_list.h"
 #include "db/version/version_set.h"
@@ -63,32 +64,10 @@ class DbImpl final : public DbCore,
                      private RoomMaker,
                      private MemtableMemory::Member {
  public:
-  // A column family that exists in the manifest.
-  struct FamilyParts {
-    std::string name;
-    ColumnFamilyOptions options;  // With all sizes set.
-    std::shared_ptr<const TableSource> source;
-    bool has_operands = false;  // The manifest names its merge operator.
-  };
-  // Open (db/open.cc) has prepared these.
-  struct Parts {
-    Options options;  // With every part that can be injected.
-    std::string path;
-    std::unique_ptr<FileLock> lock;
-    std::shared_ptr<const TableSource> source;
-    std::unique_ptr<VersionSet> versions;
-    Ref<Memtable> memtable;
-    std::unique_ptr<LogWriter> log;
-    SequenceNumber last_sequence = 0;
-    bool has_operands = false;  // As in FamilyParts, for the default family.
-    std::vector<std::string> unremoved;      // Files that could not be removed.
-    std::vector<FamilyParts> families = {};  // By id, without the default one.
-  };
-  explicit DbImpl(Parts parts);
+  // DB::Open without the facade.
+  static absl::StatusOr<std::shared_ptr<DbImpl>> Open(const Options& options,
+                                                      const std::string& path);
   ~DbImpl() override;
-
-  // Starts background work. Call it once, before all other functions.
-  void Start();
 
   // As in lissom/db.h.
   absl::Status Close() override;
@@ -124,6 +103,10 @@ class DbImpl final : public DbCore,
   Logger& log() override { return *parts_.options.info_log; }
 
  private:
+  explicit DbImpl(OpenedDb parts);
+  // Starts background work. Call it once, before all other functions.
+  void Start();
+
   // Writes `request`. `batch` has the same changes, but the value of a large
   // put may be missing.
   absl::Status Submit(const WriteOptions& options, const WriteBatch& batch,
@@ -441,7 +424,7 @@ class DbImpl final : public DbCore,
   absl::Status FinishClose();
   absl::Status CloseDurably();
 
-  Parts parts_;
+  OpenedDb parts_;
   VersionSet& versions_;
   MemtableMemory& memtable_memory_;
   MetricsRecorder metrics_;

@@ -2,8 +2,8 @@
 // For each include line that does not, it says what to do instead. The layers
 // (db/README.md describes them):
 //
-//   7 src/   6 db/*.cc   5 db/keyspace/   4 db/<path>/   3 db/<component>/
-//   2 table/   1 util/   0 include/
+//   7 src/   6 db/*.cc   5 db/options/ to db/control/   4 db/<path>/
+//   3 db/<component>/   2 table/   1 util/   0 include/
 #include <algorithm>
 #include <array>
 #include <filesystem>
@@ -30,10 +30,16 @@ const std::set<std::string> kComponents = {
 // is in the layer of the paths, and their rules hold for it, too.
 const std::set<std::string> kPaths = {
     "write", "read", "flush", "compaction", "recovery", "transaction", "files"};
-// `keyspace` has a layer of its own between the paths and the files of db/
-// itself. It uses several paths (read, compaction, write), which no path may
-// do. DbImpl uses it, and it does not know DbImpl.
-const char* const kKeyspace = "keyspace";
+// The folders between the paths and the files of db/ itself, from the lowest to
+// the highest. They use several paths, which no path may do, and each may
+// include those before it. DbImpl uses them, and they do not know DbImpl.
+const std::vector<std::string> kAbovePaths = {
+    "options", "keyspace", "family", "open", "jobs", "checkpoint", "control"};
+
+size_t RankAbovePaths(const std::string& name) {
+  return std::find(kAbovePaths.begin(), kAbovePaths.end(), name) -
+         kAbovePaths.begin();
+}
 
 // The folders of src/cluster from the lowest to the highest. Each may include
 // those below it.
@@ -85,7 +91,7 @@ std::optional<Place> PlaceOf(const std::string& path) {
   const std::string folder = "db/" + name + "/";
   if (kComponents.count(name) != 0) return Place{3, name, folder};
   if (kPaths.count(name) != 0) return Place{4, name, folder};
-  if (name == kKeyspace) return Place{5, name, folder};
+  if (RankAbovePaths(name) < kAbovePaths.size()) return Place{5, name, folder};
   return std::nullopt;
 }
 
@@ -172,11 +178,15 @@ std::optional<std::string> Complaint(const std::string& file,
            "inside): extend include/lissom/ if something is missing";
   }
   if (to->layer == 7) return start + "nothing may include src/";
-  if (to->layer > from->layer) {
+  if (to->layer > from->layer ||
+      (from->layer == 5 && to->layer == 5 &&
+       RankAbovePaths(to->name) > RankAbovePaths(from->name))) {
     return start + from->folder + " may not include " + to->folder +
            ": move the type down or pass it in";
   }
-  if (to->layer < from->layer || to->name == from->name) return std::nullopt;
+  if (to->layer < from->layer || to->name == from->name || from->layer == 5) {
+    return std::nullopt;
+  }
   if (from->layer == 4) {
     return start +
            "one path may not include another: move what both need to a "
@@ -323,9 +333,10 @@ TEST(LayeringRules, AllowWhatPointsDown) {
            {"db/keyspace/a.cc", "db/compaction/b.h"},
            {"db/keyspace/a.cc", "db/version/b.h"},
            {"db/keyspace/a.cc", "db/keyspace/b.h"},
-           {"db/open.cc", "db/keyspace/b.h"},
-           {"db/open.cc", "db/flush/b.h"},
-           {"db/open.cc", "db/open.h"},
+           {"db/db.cc", "db/keyspace/b.h"},
+           {"db/db.cc", "db/flush/b.h"},
+           {"db/db.cc", "db/db_impl.h"},
+           {"db/control/a.cc", "db/jobs/b.h"},
            {"src/server/a.cc", "lissom/db.h"},
            {"src/server/a.cc", "src/net/b.h"},
            {"src/server/a.cc", "util/b.h"},
@@ -367,10 +378,11 @@ TEST(LayeringRules, RefuseWhatPointsUpOrAside) {
            {"db/wal/a.cc", "db/db_impl.h", "may not include db/ itself"},
            {"db/read/a.cc", "db/keyspace/b.h", "may not include db/keyspace/"},
            {"db/keyspace/a.cc", "db/db_impl.h", "may not include db/ itself"},
-           {"db/open.cc", "src/tools/b.h", "nothing may include src/"},
+           {"db/jobs/a.cc", "db/control/b.h", "may not include db/control/"},
+           {"db/db.cc", "src/tools/b.h", "nothing may include src/"},
            {"util/a.cc", "src/tools/b.h", "nothing may include src/"},
            {"util/a.cc", "tests/support/b.h", "may not include tests"},
-           {"db/open.cc", "lissom/testing/b.h", "does not link"},
+           {"db/db.cc", "lissom/testing/b.h", "does not link"},
            {"include/lissom/a.h", "lissom/testing/b.h", "does not link"},
            {"src/testing/a.cc", "db/db_impl.h", "public headers only"},
            {"src/viewer/a.cc", "util/b.h", "public headers only"},
@@ -380,7 +392,7 @@ TEST(LayeringRules, RefuseWhatPointsUpOrAside) {
            {"src/cluster/lane/a.cc", "src/net/b.h", "below them"},
            {"src/cluster/attic/a.cc", "util/b.h", "unknown folder"},
            {"db/attic/a.cc", "util/b.h", "unknown folder"},
-           {"db/open.cc", "db/attic/b.h", "no such folder"}}) {
+           {"db/db.cc", "db/attic/b.h", "no such folder"}}) {
     EXPECT_THAT(Complaint(file, target), Optional(HasSubstr(words)));
   }
   EXPECT_TRUE(PublicAngleComplaint("include/lissom/a.h", "zstd.h"));

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "db/family_options.h"
 #include "db/filename.h"
+#include "db/options/family_options.h"
 #include "db/recovery/recovery.h"
 #include "lissom/db.h"
 #include "src/tools/cli/new_file.h"

@@ -1,7 +1,7 @@
 // Writing a checkpoint out of finished tables: links and copies, wrong paths,
 // and an end in the middle. tests/engine/checkpoint_test.cc has the checkpoints
 // of open databases, with power cuts and failing files.
-#include "db/checkpoint.h"
+#include "db/checkpoint/checkpoint.h"
 
 #include <cerrno>
 #include <memory>

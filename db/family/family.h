@@ -6,14 +6,15 @@
 //
 // Threads: some members are atomic. Everything else does not change while the
 // database exists.
-#ifndef LISSOM_DB_FAMILY_H_
-#define LISSOM_DB_FAMILY_H_
+#ifndef LISSOM_DB_FAMILY_FAMILY_H_
+#define LISSOM_DB_FAMILY_FAMILY_H_
 
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -26,6 +27,23 @@
 #include "util/ref_counted.h"
 
 namespace lissom {
+
+// No other family has this name.
+inline constexpr std::string_view kDefaultFamilyName = "default";
+
+// Returns the name of the column family whose tables these are.
+inline std::string FamilyNameOf(const TableSource& source) {
+  return source.family == 0 ? std::string(kDefaultFamilyName)
+                            : source.family_name;
+}
+
+// What a Family is made of.
+struct FamilyParts {
+  std::string name;
+  ColumnFamilyOptions options;  // With all sizes set.
+  std::shared_ptr<const TableSource> source;
+  bool has_operands = false;  // The manifest names its merge operator.
+};
 
 class Family final : public FamilyAccess::Core {
  public:
@@ -103,4 +121,4 @@ class FamilySet final : public RefCounted {
 
 }  // namespace lissom
 
-#endif  // LISSOM_DB_FAMILY_H_
+#endif  // LISSOM_DB_FAMILY_FAMILY_H_

@@ -1,4 +1,4 @@
-#include "db/family_options.h"
+#include "db/options/family_options.h"
 
 #include "absl/strings/str_cat.h"
 #include "lissom/status.h"

@@ -1,6 +1,6 @@
 // One kind of background work: at most one run at a time, again as long as
 // there is work, and neither lost nor stuck when something throws.
-#include "db/background_job.h"
+#include "db/jobs/background_job.h"
 
 #include <atomic>
 #include <functional>

@@ -3,8 +3,8 @@
 // database that shares nothing has one, too.
 //
 // Threads: thread-safe.
-#ifndef LISSOM_DB_RESOURCES_H_
-#define LISSOM_DB_RESOURCES_H_
+#ifndef LISSOM_DB_OPEN_RESOURCES_H_
+#define LISSOM_DB_OPEN_RESOURCES_H_
 
 #include <cstddef>
 #include <memory>
@@ -54,4 +54,4 @@ class SharedResources final : public ResourceManager {
 
 }  // namespace lissom
 
-#endif  // LISSOM_DB_RESOURCES_H_
+#endif  // LISSOM_DB_OPEN_RESOURCES_H_

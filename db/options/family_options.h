@@ -1,7 +1,7 @@
 // The options of a column family: where they come from, and whether they fit
 // the database and what the manifest says of the family.
-#ifndef LISSOM_DB_FAMILY_OPTIONS_H_
-#define LISSOM_DB_FAMILY_OPTIONS_H_
+#ifndef LISSOM_DB_OPTIONS_FAMILY_OPTIONS_H_
+#define LISSOM_DB_OPTIONS_FAMILY_OPTIONS_H_
 
 #include <string>
 #include <string_view>
@@ -37,4 +37,4 @@ absl::StatusOr<KeyOrder> OrderOfSavedFamily(const Options& database,
 
 }  // namespace lissom
 
-#endif  // LISSOM_DB_FAMILY_OPTIONS_H_
+#endif  // LISSOM_DB_OPTIONS_FAMILY_OPTIONS_H_

@@ -1,4 +1,4 @@
-#include "db/checkpoint.h"
+#include "db/checkpoint/checkpoint.h"
 
 #include <algorithm>
 #include <memory>
@@ -10,7 +10,8 @@
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
 #include "db/files/guarded_files.h"
-#include "db/open.h"
+#include "db/open/destroy.h"
+#include "db/open/paths.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/random.h"

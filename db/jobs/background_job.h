@@ -9,8 +9,8 @@
 //
 // Threads: its owner's mutex guards everything, but is not held while the work
 // runs. Call Stop and wait for idle() before you destroy what the work uses.
-#ifndef LISSOM_DB_BACKGROUND_JOB_H_
-#define LISSOM_DB_BACKGROUND_JOB_H_
+#ifndef LISSOM_DB_JOBS_BACKGROUND_JOB_H_
+#define LISSOM_DB_JOBS_BACKGROUND_JOB_H_
 
 #include <functional>
 
@@ -72,4 +72,4 @@ class BackgroundJob {
 
 }  // namespace lissom
 
-#endif  // LISSOM_DB_BACKGROUND_JOB_H_
+#endif  // LISSOM_DB_JOBS_BACKGROUND_JOB_H_

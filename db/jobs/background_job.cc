@@ -1,4 +1,4 @@
-#include "db/background_job.h"
+#include "db/jobs/background_job.h"
 
 #include <utility>
 

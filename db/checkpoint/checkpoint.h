@@ -14,8 +14,8 @@
 // The two databases share the files of tables, and never change them: a
 // FileSystem can create a file, but it cannot open an existing one for writing.
 // Both give the same numbers to new files, but each file has an id of its own.
-#ifndef LISSOM_DB_CHECKPOINT_H_
-#define LISSOM_DB_CHECKPOINT_H_
+#ifndef LISSOM_DB_CHECKPOINT_CHECKPOINT_H_
+#define LISSOM_DB_CHECKPOINT_CHECKPOINT_H_
 
 #include <functional>
 #include <memory>
@@ -51,4 +51,4 @@ absl::Status WriteCheckpoint(const CheckpointDeps& deps, ManifestState state,
 
 }  // namespace lissom
 
-#endif  // LISSOM_DB_CHECKPOINT_H_
+#endif  // LISSOM_DB_CHECKPOINT_CHECKPOINT_H_

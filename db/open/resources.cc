@@ -1,4 +1,4 @@
-#include "db/resources.h"
+#include "db/open/resources.h"
 
 #include <algorithm>
 #include <array>

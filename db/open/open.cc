@@ -1,4 +1,4 @@
-#include "db/open.h"
+#include "db/open/open.h"
 
 #include <algorithm>
 #include <optional>
@@ -7,17 +7,18 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "db/db_impl.h"
-#include "db/family_options.h"
 #include "db/filename.h"
 #include "db/files/disk_reserve.h"
 #include "db/files/guarded_files.h"
 #include "db/files/new_log.h"
 #include "db/flush/flush_job.h"
+#include "db/open/paths.h"
+#include "db/open/resources.h"
+#include "db/options/family_options.h"
 #include "db/recovery/obsolete_files.h"
 #include "db/recovery/recovery.h"
-#include "db/resources.h"
 #include "db/version/manifest.h"
+#include "lissom/executor.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/info_log.h"
@@ -61,10 +62,11 @@ constexpr uint64_t kRecoveryIds = 0x7265636f76657279u;
 
 class Opener {
  public:
-  Opener(const Options& options, const std::string& path)
-      : options_(options), path_(WithoutTrailingSlashes(path)) {}
+  Opener(const Options& options, const std::string& path,
+         absl::FunctionRef<void(OpenedDb)> start)
+      : options_(options), path_(WithoutTrailingSlashes(path)), start_(start) {}
 
-  absl::StatusOr<std::shared_ptr<DbImpl>> Open() {
+  absl::Status Open() {
     LISSOM_RETURN_IF_ERROR(options_.Validate());
     LISSOM_RETURN_IF_ERROR(CheckPath(path_));
     const auto resources = SharedResources::For(options_);
@@ -87,20 +89,20 @@ class Opener {
                     .cache = resources->cache(),
                     .open_tables = std::make_shared<OpenTables>(
                         TableLimits(options_), resources->cache())});
-    absl::StatusOr<std::shared_ptr<DbImpl>> db = Try();
-    const ErrorDetail failure = DetailOf(db.status()).value_or(ErrorDetail{});
-    if (failure.kind != ErrorKind::kNoSpace || !exists_) return db;
+    absl::Status status = Try();
+    const ErrorDetail failure = DetailOf(status).value_or(ErrorDetail{});
+    if (failure.kind != ErrorKind::kNoSpace || !exists_) return status;
     const uint64_t reserved = FreeReserve();
-    if (reserved == 0) return db;
-    db = Try();
-    if (!db.ok()) DiskReserve(options_.file_system, path_).Leave(reserved);
-    return db;
+    if (reserved == 0) return status;
+    status = Try();
+    if (!status.ok()) DiskReserve(options_.file_system, path_).Leave(reserved);
+    return status;
   }
 
  private:
   FileSystem& files() { return *options_.file_system; }
 
-  absl::StatusOr<std::shared_ptr<DbImpl>> Try() {
+  absl::Status Try() {
     absl::StatusOr<RecoveredState> state =
         Guarded([this] { return Prepare(); });
     if (!state.ok()) {
@@ -108,14 +110,14 @@ class Opener {
       return std::move(state).status();
     }
     bool switched = false;
-    absl::StatusOr<std::shared_ptr<DbImpl>> db =
+    absl::Status status =
         Guarded([&] { return Install(*std::move(state), &switched); });
     if (switched) {
       made_tables_.clear();  // The manifest names them.
-    } else if (!db.ok()) {
+    } else if (!status.ok()) {
       RemoveMadeTables();
     }
-    return db;
+    return status;
   }
 
   // Frees the reserve of the database, because the disk is full. Returns how
@@ -270,8 +272,7 @@ class Opener {
 
   // Makes the recovered state durable with a new manifest, and begins a log.
   // *switched: the new manifest may be valid, even if this fails.
-  absl::StatusOr<std::shared_ptr<DbImpl>> Install(RecoveredState state,
-                                                  bool* switched) {
+  absl::Status Install(RecoveredState state, bool* switched) {
     const SequenceNumber last = state.replay.last_seen;
     VersionEdit edit;
     edit.needs = state.features;
@@ -297,7 +298,7 @@ class Opener {
       edit.added.push_back({.level = 0, .table = std::move(table)});
     }
     std::vector<std::shared_ptr<const TableSource>> sources;
-    std::vector<DbImpl::FamilyParts> families;
+    std::vector<FamilyParts> families;
     for (const auto& [id, source] : state.sources) {
       if (id == 0) continue;
       const std::string& name = source->family_name;
@@ -331,23 +332,21 @@ class Opener {
                      versions->TableCount(), " tables, ", state.replay.records,
                      " log records replayed, last sequence ", last));
     const uint64_t log_number = log->header().number;
-    const std::shared_ptr<DbImpl> impl = DbCore::Share(new DbImpl(
-        {.options = options_,
-         .path = path_,
-         .lock = std::move(lock_),
-         .source = source_,
-         .versions = std::move(versions),
-         .memtable = Memtable::Create(
-             source_->order, log_number,
-             static_cast<SharedResources&>(*options_.resources).memtables(),
-             options_.memtable_rep, *options_.write_buffer_size),
-         .log = std::move(log),
-         .last_sequence = last,
-         .has_operands = merged.contains(0),
-         .unremoved = std::move(unremoved),
-         .families = std::move(families)}));
-    impl->Start();
-    return impl;
+    start_({.options = options_,
+            .path = path_,
+            .lock = std::move(lock_),
+            .source = source_,
+            .versions = std::move(versions),
+            .memtable = Memtable::Create(
+                source_->order, log_number,
+                static_cast<SharedResources&>(*options_.resources).memtables(),
+                options_.memtable_rep, *options_.write_buffer_size),
+            .log = std::move(log),
+            .last_sequence = last,
+            .has_operands = merged.contains(0),
+            .unremoved = std::move(unremoved),
+            .families = std::move(families)});
+    return absl::OkStatus();
   }
 
   // Returns the files that could not be removed.
@@ -375,6 +374,7 @@ class Opener {
 
   Options options_;
   const std::string path_;
+  const absl::FunctionRef<void(OpenedDb)> start_;
   bool exists_ = false;
   std::unique_ptr<FileLock> lock_;
   std::shared_ptr<const TableSource> source_;
@@ -383,43 +383,6 @@ class Opener {
 };
 
 }  // namespace
-
-std::string WithoutTrailingSlashes(std::string path) {
-  while (path.size() > 1 && path.back() == '/') path.pop_back();
-  return path;
-}
-
-std::string ParentOf(const std::string& path) {
-  const size_t slash = path.rfind('/');
-  if (slash == std::string::npos) return ".";
-  return slash == 0 ? "/" : path.substr(0, slash);
-}
-
-absl::Status MissingParentError(const std::string& path) {
-  return PathError(ErrorKind::kMissingFile, path,
-                   "the directory that it is to be made in does not exist");
-}
-
-absl::StatusOr<bool> MakeDirectory(FileSystem& files, const std::string& path) {
-  const absl::Status made = files.CreateDirectory(path);
-  if (made.ok()) return true;
-  if (IsMissingFile(made)) return MissingParentError(path);
-  if (!absl::IsAlreadyExists(made)) return made;
-  // It was there before, or another process has just created it, or the path is
-  // a symbolic link.
-  LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(path));
-  if (info.type != FileInfo::Type::kAbsent) return false;
-  return PathError(ErrorKind::kMissingFile, path,
-                   "is a link to a directory that does not exist");
-}
-
-absl::Status CheckPath(const std::string& path) {
-  if (path.empty()) return absl::InvalidArgumentError("the path is empty");
-  if (path.find('\0') != std::string::npos) {
-    return absl::InvalidArgumentError("the path holds a NUL byte");
-  }
-  return absl::OkStatus();
-}
 
 void FillIn(Options& options) {
   options = options.WithSizes();
@@ -439,9 +402,9 @@ OpenTableLimits TableLimits(const Options& options) {
       .bytes = std::max<uint64_t>(*options.block_cache_size / 2, kLeastBytes)};
 }
 
-absl::StatusOr<std::shared_ptr<DbImpl>> OpenDb(const Options& options,
-                                               const std::string& path) {
-  return Opener(options, path).Open();
+absl::Status OpenDb(const Options& options, const std::string& path,
+                    absl::FunctionRef<void(OpenedDb)> start) {
+  return Opener(options, path, start).Open();
 }
 
 }  // namespace lissom

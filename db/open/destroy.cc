@@ -1,5 +1,5 @@
-// DB::Destroy: removes the files of a database, and no other files. An
-// unfinished checkpoint counts as a database.
+#include "db/open/destroy.h"
+
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -10,7 +10,8 @@
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
 #include "db/files/guarded_files.h"
-#include "db/open.h"
+#include "db/open/open.h"
+#include "db/open/paths.h"
 #include "db/recovery/recovery.h"
 #include "db/version/manifest.h"
 #include "util/error.h"

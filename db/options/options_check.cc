@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "db/family_options.h"
+#include "db/options/family_options.h"
 #include "lissom/options.h"
 #include "util/file_limit.h"
 #include "util/memory_limit.h"

@@ -1,0 +1,4 @@
+# The background work of an open database.
+lissom_library(jobs
+  COLD background_job.cc
+  DEPS lissom::keyspace lissom::flush lissom::compaction lissom::files lissom::metrics lissom::util)

@@ -1,0 +1,48 @@
+// OpenDb creates or recovers the files of a writable database. It locks the
+// directory, writes what the logs contain to tables, switches to a new manifest
+// and begins a new log. The result is all that a running database starts from.
+#ifndef LISSOM_DB_OPEN_OPEN_H_
+#define LISSOM_DB_OPEN_OPEN_H_
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "db/family/family.h"
+#include "db/memtable/memtable.h"
+#include "db/version/version_set.h"
+#include "db/wal/log_writer.h"
+#include "lissom/options.h"
+
+namespace lissom {
+
+struct OpenedDb {
+  Options options;  // With every part that can be injected.
+  std::string path;
+  std::unique_ptr<FileLock> lock;
+  std::shared_ptr<const TableSource> source;
+  std::unique_ptr<VersionSet> versions;
+  Ref<Memtable> memtable;
+  std::unique_ptr<LogWriter> log;
+  SequenceNumber last_sequence = 0;
+  bool has_operands = false;  // As in FamilyParts, for the default family.
+  std::vector<std::string> unremoved;      // Files that could not be removed.
+  std::vector<FamilyParts> families = {};  // By id, without the default one.
+};
+
+// Calls `start` as its last step. For the errors see DB::Open. An exception of
+// `start` is one of them.
+absl::Status OpenDb(const Options& options, const std::string& path,
+                    absl::FunctionRef<void(OpenedDb)> start);
+
+// Sets the sizes, the file system, the clock and the random seed where the user
+// has not set them. Does not set the executor and the info log.
+void FillIn(Options& options);
+// How many tables may be open. Requires: the sizes in `options` are set.
+OpenTableLimits TableLimits(const Options& options);
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_OPEN_OPEN_H_

@@ -1,0 +1,1 @@
+lissom_test(checkpoint_test DEPS lissom::db lissom::filename)

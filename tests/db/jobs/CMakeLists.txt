@@ -1,0 +1,1 @@
+lissom_test(background_job_test DEPS lissom::jobs)

@@ -1,0 +1,1 @@
+lissom_test(options_check_test DEPS lissom::db)
