@@ -47,21 +47,19 @@ namespace {
 // when the job is cancelled.
 class LimiterWait final : public RateLimiter::Waiter {
  public:
-  LimiterWait(const Options& options, Mutex& mu, CondVar& cv,
+  LimiterWait(DbState& state, Clock& clock,
               const std::function<bool()>& cancelled)
-      : options_(options), mu_(mu), cv_(cv), cancelled_(cancelled) {}
+      : db_(state), clock_(clock), cancelled_(cancelled) {}
 
   bool WaitFor(absl::Duration time) override {
-    const absl::Duration until = options_.clock->Monotonic() + time;
-    MutexLock lock(mu_);
-    return !Pause(*options_.executor, *options_.clock, until, mu_, cv_,
-                  [this] { return cancelled_(); });
+    const absl::Duration until = clock_.Monotonic() + time;
+    MutexLock lock(db_.mu());
+    return !db_.PauseUntil(until, [this] { return cancelled_(); });
   }
 
  private:
-  const Options& options_;
-  Mutex& mu_;
-  CondVar& cv_;  // Signalled when a job may have been cancelled.
+  DbState& db_;  // Signalled when a job may have been cancelled.
+  Clock& clock_;
   const std::function<bool()>& cancelled_;
 };
 
@@ -87,7 +85,7 @@ absl::StatusOr<uint64_t> DbImpl::MayAppend(
   bool granted = false;
   if (!cancelled()) {
     const absl::Duration start = metrics_.Now();
-    LimiterWait waiter(parts_.options, mu_, cv_, cancelled);
+    LimiterWait waiter(state_, *parts_.options.clock, cancelled);
     const absl::Status status = Guarded([&] {
       part = std::clamp<uint64_t>(limiter.MostBytes(), 1, bytes);
       granted = limiter.Request(part, priority, waiter);
@@ -209,7 +207,7 @@ absl::Status DbImpl::FlushOldest() {
     // events were posted first, because the writers that continue may cause
     // events themselves.
     MutexLock lock(mu_);
-    cv_.SignalAll();
+    state_.SignalAll();
   }
   writes_->CloseReleasedLogs();
   LogMetrics(/*closing=*/false);
@@ -273,8 +271,7 @@ absl::Status DbImpl::FlushToTable(Flushing& flushing, VersionEdit& edit) {
   events_.Post(EventKind::kFlushBegin, event);
   const DiskReserve::Loan loan = reserve_.Lend(event.memtable_bytes);
   const auto hurry = [this] {
-    return stopping_.load(std::memory_order_relaxed) ||
-           flushes_hurry_.load(std::memory_order_relaxed);
+    return state_.stopping() || flushes_hurry_.load(std::memory_order_relaxed);
   };
   const auto flush = [&] {
     return RunFlush(
@@ -334,17 +331,13 @@ void DbImpl::TellOfTable(const VersionEdit::NewTable& added, uint64_t job,
 // compaction if `log_number` is 0.
 void DbImpl::OnTombstonesSkipped(uint32_t family, uint64_t log_number) {
   Quietly([&] {
-    parts_.options.executor->Schedule(
-        Executor::Priority::kLow,
-        log_number == 0 ? NoteShapeLater()
-                        : [weak = weak_from_this(), family, log_number] {
-                            const auto self =
-                                std::static_pointer_cast<DbImpl>(weak.lock());
-                            if (self == nullptr) return;
-                            Quietly([&] {
-                              self->FlushSkippedTombstones(family, log_number);
-                            });
-                          });
+    if (log_number == 0) {
+      state_.Schedule(Executor::Priority::kLow, NoteShapeCall());
+      return;
+    }
+    state_.Schedule(Executor::Priority::kLow, [this, family, log_number] {
+      Quietly([&] { FlushSkippedTombstones(family, log_number); });
+    });
   });
 }
 
@@ -354,8 +347,8 @@ void DbImpl::FlushSkippedTombstones(uint32_t family, uint64_t log_number) {
     const Keyspace* const keyspace = KeyspaceOf(family);
     // A snapshot that is older than the memtable's first entry keeps all its
     // tombstones.
-    return !closing_ && keyspace != nullptr && keyspace->sealed().empty() &&
-           !keyspace->active_is_empty() &&
+    return !state_.closing() && keyspace != nullptr &&
+           keyspace->sealed().empty() && !keyspace->active_is_empty() &&
            keyspace->active()->log_number() == log_number &&
            snapshots_->ForJob().front() > keyspace->sealed_sequence();
   };
@@ -367,21 +360,6 @@ void DbImpl::FlushSkippedTombstones(uint32_t family, uint64_t log_number) {
     return helps() ? SealMemtables({KeyspaceOf(family)}, /*more=*/true)
                    : absl::OkStatus();
   });
-}
-
-bool DbImpl::CallLater(absl::Duration delay, Executor::Priority priority,
-                       std::function<void()> call) {
-  {
-    MutexLock lock(mu_);
-    if (closing_) return false;
-  }
-  const absl::StatusOr<bool> scheduled = Guarded([&]() -> absl::StatusOr<bool> {
-    return parts_.options.executor->ScheduleAfter(
-        delay, priority, [weak = weak_from_this(), call = std::move(call)] {
-          if (const auto self = weak.lock()) call();
-        });
-  });
-  return scheduled.ok() && *scheduled;
 }
 
 }  // namespace lissom

@@ -61,7 +61,7 @@ absl::StatusOr<uint64_t> DbImpl::CreateCheckpoint(
   if (!families.empty()) LISSOM_RETURN_IF_ERROR(KeepOnly(families, state));
   {
     MutexLock lock(mu_);
-    if (closing_) return ClosedError();
+    if (state_.closing()) return ClosedError();
     ++checkpoints_;
   }
   const absl::Status status =
@@ -73,7 +73,7 @@ absl::StatusOr<uint64_t> DbImpl::CreateCheckpoint(
   DeleteObsoleteFiles();
   MutexLock lock(mu_);
   --checkpoints_;
-  cv_.SignalAll();
+  state_.SignalAll();
   if (!status.ok()) return status;
   return sequence;
 }
@@ -105,14 +105,14 @@ absl::StatusOr<std::shared_ptr<DbImpl::Pin>> DbImpl::FlushAndPin() {
   // Keep what has ended the wait: a Resume may accept writes again right after
   // it.
   absl::Status refused;
-  Await(*parts_.options.executor, mu_, cv_, [&] {
+  state_.Await([&] {
     mu_.AssertHeld();
     refused = writes_->latched();
-    return is_done() || closing_ || !refused.ok();
+    return is_done() || state_.closing() || !refused.ok();
   });
   if (!is_done()) {
     std::erase(pins_, pin);
-    return closing_ ? ClosedError() : refused;
+    return state_.closing() ? ClosedError() : refused;
   }
   LISSOM_RETURN_IF_ERROR(pin->error);
   return pin;
@@ -151,7 +151,7 @@ void DbImpl::PinTables() {
     pin->error = status;
     return true;
   });
-  cv_.SignalAll();
+  state_.SignalAll();
 }
 
 // A checkpoint that waits for a flush has the column families of that moment.
@@ -159,11 +159,11 @@ void DbImpl::PinTables() {
 // family.
 absl::Status DbImpl::WaitForPins() {
   MutexLock lock(mu_);
-  Await(*parts_.options.executor, mu_, cv_, [this] {
+  state_.Await([this] {
     mu_.AssertHeld();
-    return pins_.empty() || closing_ || !writes_->latched().ok();
+    return pins_.empty() || state_.closing() || !writes_->latched().ok();
   });
-  return closing_ ? ClosedError() : writes_->latched();
+  return state_.closing() ? ClosedError() : writes_->latched();
 }
 
 absl::Status DbImpl::CheckpointTables(ManifestState state,

@@ -71,29 +71,29 @@ absl::Status DbImpl::Close() {
 // and *status is its result.
 bool DbImpl::BeginClose(absl::Status* status) {
   MutexLock lock(mu_);
-  if (closing_) {
-    Await(*parts_.options.executor, mu_, cv_, [this] {
+  if (state_.closing()) {
+    state_.Await([this] {
       mu_.AssertHeld();
       return close_done_;
     });
     *status = close_status_;
     return false;
   }
-  closing_ = true;
+  state_.BeginClose();
   EachFamily(
       [](const std::shared_ptr<Family>& family) { family->reader().Close(); });
   // Iterators may still read a dropped family.
   for (const std::weak_ptr<Family>& dropped : dropped_families_) {
     if (const auto family = dropped.lock()) family->reader().Close();
   }
-  stopping_.store(true, std::memory_order_relaxed);
+  state_.set_stopping(true);
   writes_->EndThrottling();
   log_job_.Stop();
   flush_job_.Stop();
   compaction_job_.Stop();
   deletion_job_.Stop();
-  cv_.SignalAll();
-  Await(*parts_.options.executor, mu_, cv_, [this] {
+  state_.SignalAll();
+  state_.Await([this] {
     mu_.AssertHeld();
     return log_job_.idle() && flush_job_.idle() && compaction_job_.idle() &&
            deletion_job_.idle() && checkpoints_ == 0;
@@ -108,7 +108,7 @@ void DbImpl::CompactLittle() {
   constexpr int kMaxCompactions = 8;
   if (parts_.options.rate_limiter != nullptr) return;  // That could take long.
   ending_.store(true, std::memory_order_relaxed);
-  stopping_.store(false, std::memory_order_relaxed);
+  state_.set_stopping(false);
   for (int i = 0; i < kMaxCompactions; ++i) {
     const uint64_t steps = compaction_steps_.load(std::memory_order_relaxed);
     {
@@ -139,7 +139,7 @@ absl::Status DbImpl::FinishClose() {
   MutexLock lock(mu_);
   close_status_ = status;
   close_done_ = true;
-  cv_.SignalAll();
+  state_.SignalAll();
   return status;
 }
 

@@ -202,30 +202,26 @@ void DbImpl::AwaitWhatMakesDue() {
     again.snapshot = std::min(again.snapshot, its.snapshot);
     again.time = std::min(again.time, its.time);
   });
-  snapshots_->CallWhenOldest(again.snapshot, again.snapshot < kMaxSequence
-                                                 ? NoteShapeLater()
-                                                 : nullptr);
+  snapshots_->CallWhenOldest(
+      again.snapshot,
+      again.snapshot < kMaxSequence ? state_.AsTask(NoteShapeCall()) : nullptr);
   if (again.time >= age_timer_) return;
   // Without timers these compactions wait for the next flush. The timer that
   // this one replaces still ends, which does no harm.
-  if (parts_.options.executor->ScheduleAfter(again.time - moment.wall,
-                                             Executor::Priority::kLow,
-                                             NoteShapeLater(again.time))) {
+  if (parts_.options.executor->ScheduleAfter(
+          again.time - moment.wall, Executor::Priority::kLow,
+          state_.AsTask(NoteShapeCall(again.time)))) {
     age_timer_ = again.time;
   }
 }
 
-std::function<void()> DbImpl::NoteShapeLater(absl::Time age_timer) {
-  return [weak = weak_from_this(), age_timer] {
-    const auto self = std::static_pointer_cast<DbImpl>(weak.lock());
-    if (self == nullptr) return;
+std::function<void()> DbImpl::NoteShapeCall(absl::Time age_timer) {
+  return [this, age_timer] {
     Quietly([&] {
-      MutexLock lock(self->mu_);
-      if (self->closing_) return;
-      if (self->age_timer_ == age_timer) {
-        self->age_timer_ = absl::InfiniteFuture();
-      }
-      self->NoteShape();
+      MutexLock lock(mu_);
+      if (state_.closing()) return;
+      if (age_timer_ == age_timer) age_timer_ = absl::InfiniteFuture();
+      NoteShape();
     });
   };
 }
@@ -324,8 +320,7 @@ absl::Status DbImpl::Compact(Family& family, CompactionPlan& plan,
   constexpr uint64_t kLittleBytes = uint64_t{16} << 20;
   const bool is_little = plan.input_bytes() <= kLittleBytes;
   const auto cancelled = [this, &family, is_little, flag = plan.cancelled] {
-    return family.reader().dropped() ||
-           stopping_.load(std::memory_order_relaxed) ||
+    return family.reader().dropped() || state_.stopping() ||
            (ending_.load(std::memory_order_relaxed) && !is_little) ||
            (flag != nullptr && flag->load(std::memory_order_relaxed));
   };
@@ -424,7 +419,7 @@ void DbImpl::FinishCompaction(Family& family, const CompactionPlan& plan,
     });
     retry_at = keyspace.compactions().RetryAt();
     NoteShape();
-    cv_.SignalAll();  // For CompactRange, and for writers that wait.
+    state_.SignalAll();  // For CompactRange, and for writers that wait.
   }
   if (status.ok() || absl::IsCancelled(status) || family.reader().dropped()) {
     return;
@@ -451,12 +446,12 @@ void DbImpl::ReportCompactionError(const Family& family,
 void DbImpl::RetryCompactionsAt(absl::Duration at) {
   {
     MutexLock lock(mu_);
-    if (closing_) return;
+    if (state_.closing()) return;
   }
   const absl::Duration delay = at - parts_.options.clock->Monotonic();
   parts_.options.executor->ScheduleAfter(std::max(delay, absl::ZeroDuration()),
                                          Executor::Priority::kLow,
-                                         NoteShapeLater());
+                                         state_.AsTask(NoteShapeCall()));
 }
 
 absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
@@ -485,17 +480,17 @@ absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
   const OnStop on_stop(options.stop, [&] {
     MutexLock lock(mu_);
     keyspace.compactions().Cancel(*request);
-    cv_.SignalAll();
+    state_.SignalAll();
   });
   MutexLock lock(mu_);
-  Await(*parts_.options.executor, mu_, cv_, [&] {
+  state_.Await([&] {
     mu_.AssertHeld();
-    return request->done() || closing_ || !writes_->latched().ok() ||
+    return request->done() || state_.closing() || !writes_->latched().ok() ||
            family->reader().dropped();
   });
   if (family->reader().dropped()) return DroppedFamilyError();
   if (request->done()) return request->status();
-  return closing_ ? ClosedError() : writes_->latched();
+  return state_.closing() ? ClosedError() : writes_->latched();
 }
 
 }  // namespace lissom

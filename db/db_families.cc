@@ -181,7 +181,7 @@ absl::Status DbImpl::DropAsLeader(Family& family) {
   });
   family.reader().DeleteAfterIterators();
   NoteShape();
-  cv_.SignalAll();  // For a Flush or a CompactRange of the family.
+  state_.SignalAll();  // For a Flush or a CompactRange of the family.
   return absl::OkStatus();
 }
 
@@ -203,7 +203,7 @@ absl::Status DbImpl::InstallFamilies(const VersionEdit& edit,
     MutexLock lock(mu_);
     families_.Publish(std::move(next));
     // Close may have begun meanwhile, and does not know a new family.
-    if (closing_) {
+    if (state_.closing()) {
       EachFamily([](const auto& family) { family->reader().Close(); });
     }
   }

@@ -63,8 +63,8 @@ DbImpl::DbImpl(OpenedDb parts)
                [this](absl::Duration delay, std::function<void()> call) {
                  // Not kLow: the only thread for compactions may run a
                  // listener, whose put waits for this.
-                 return CallLater(delay, Executor::Priority::kHigh,
-                                  std::move(call));
+                 return state_.CallLater(delay, Executor::Priority::kHigh,
+                                         std::move(call));
                },
            .on_due = [this] { deletion_job_.RunHere(); }}),
       writes_(std::make_unique<WritePath>(
@@ -93,20 +93,23 @@ DbImpl::DbImpl(OpenedDb parts)
               .on_family_growth = [this] { NoteFamilyGrowth(); }},
           parts_.memtable, std::move(parts_.log), parts_.last_sequence)),
       snapshots_(std::make_shared<SnapshotList>(writes_->visible())),
+      state_(*parts_.options.executor, *parts_.options.clock),
       keyspace_({.options = parts_.options,
                  .versions = versions_,
                  .mu = mu_,
                  .reads = ReadsOf(parts_.source, parts_.options)},
                 std::move(parts_.memtable)),
       log_job_(
-          *parts_.options.executor, Executor::Priority::kHigh, 1, mu_, cv_,
+          *parts_.options.executor, Executor::Priority::kHigh, 1, mu_,
+          state_.cv(),
           [this] {
             mu_.AssertHeld();
             return logs_.next_is_wanted() && writes_->latched().ok();
           },
           [this] { RunLogJob(); }),
       flush_job_(
-          *parts_.options.executor, Executor::Priority::kHigh, 1, mu_, cv_,
+          *parts_.options.executor, Executor::Priority::kHigh, 1, mu_,
+          state_.cv(),
           [this] {
             mu_.AssertHeld();
             return AnyKeyspace([](const Keyspace& keyspace) {
@@ -117,7 +120,7 @@ DbImpl::DbImpl(OpenedDb parts)
           [this] { RunFlushJob(); }),
       compaction_job_(
           *parts_.options.executor, Executor::Priority::kLow,
-          std::max(1, parts_.options.max_background_jobs - 1), mu_, cv_,
+          std::max(1, parts_.options.max_background_jobs - 1), mu_, state_.cv(),
           [this] {
             mu_.AssertHeld();
             return !absl::IsFailedPrecondition(writes_->latched()) &&
@@ -125,8 +128,8 @@ DbImpl::DbImpl(OpenedDb parts)
           },
           [this] { RunCompactionJob(); }),
       deletion_job_(
-          *parts_.options.executor, Executor::Priority::kHigh, 1, mu_, cv_,
-          [this] { return remover_.is_due(); },
+          *parts_.options.executor, Executor::Priority::kHigh, 1, mu_,
+          state_.cv(), [this] { return remover_.is_due(); },
           [this] {
             remover_.BeginAttempt();
             Quietly([this] {  // CompactStep may have had no memory for it.
@@ -155,7 +158,6 @@ DbImpl::DbImpl(OpenedDb parts)
     log_begins_.push_back(
         {.number = writes_->log_number(), .after = parts_.last_sequence});
   }
-  memtable_memory_.Join(*this);
 }
 
 DbImpl::~DbImpl() {
@@ -172,6 +174,8 @@ DbImpl::~DbImpl() {
 }
 
 void DbImpl::Start() {
+  state_.SetOwner(weak_from_this());
+  memtable_memory_.Join(*this);
   for (const std::string& path : std::exchange(parts_.unremoved, {})) {
     remover_.NoteUnremoved(path);
   }
@@ -342,7 +346,7 @@ absl::Status DbImpl::WaitForRoom(const Keyspaces& sealing,
   {
     MutexLock lock(mu_);
     stall = Obstacle(sealing, patience.large_bytes);
-    if (closing_) return ClosedError();
+    if (state_.closing()) return ClosedError();
   }
   if (!stall.has_value()) return absl::OkStatus();
   const StallCause cause = stall->cause;
@@ -354,25 +358,14 @@ absl::Status DbImpl::WaitForRoom(const Keyspaces& sealing,
   NoteStallCondition(StallCondition::kStopped, *stall);
   const auto over = [&] {
     mu_.AssertHeld();
-    return !Obstacle(sealing, patience.large_bytes).has_value() || closing_ ||
-           !writes_->latched().ok();
+    return !Obstacle(sealing, patience.large_bytes).has_value() ||
+           state_.closing() || !writes_->latched().ok();
   };
-  const bool in_time = AwaitPatiently(patience, over);
+  const bool in_time = state_.AwaitUntil(patience.deadline, over);
   NoteStallCondition(StallCondition::kNormal, *stall);
   metrics_.AddStall(cause, parts_.options.clock->Monotonic() - start);
-  if (closing_) return ClosedError();
+  if (state_.closing()) return ClosedError();
   return in_time ? absl::OkStatus() : StallTimeoutError(cause);
-}
-
-bool DbImpl::AwaitPatiently(const Patience& patience,
-                            absl::FunctionRef<bool()> over) {
-  Executor& executor = *parts_.options.executor;
-  if (patience.deadline == absl::InfiniteDuration()) {
-    Await(executor, mu_, cv_, over);
-    return true;
-  }
-  return AwaitUntil(executor, *parts_.options.clock, patience.deadline, mu_,
-                    cv_, over);
 }
 
 // Tells the throttle how far the trees are between the limits at which writes
@@ -498,7 +491,7 @@ absl::StatusOr<std::unique_ptr<LogWriter>> DbImpl::NextLog() {
   logs_.CancelNext();  // If the job has not begun, it leaves the log to us.
   {
     MutexLock lock(mu_);
-    Await(*parts_.options.executor, mu_, cv_, [this] {
+    state_.Await([this] {
       mu_.AssertHeld();
       return log_job_.running() == 0;
     });
@@ -535,17 +528,17 @@ absl::Status DbImpl::VerifyChecksums() {
 absl::Status DbImpl::WaitForMemtables(const Keyspaces& sealing) {
   const auto over = [&] {
     mu_.AssertHeld();
-    return MaySeal(sealing) || closing_ || !writes_->latched().ok();
+    return MaySeal(sealing) || state_.closing() || !writes_->latched().ok();
   };
   {
     MutexLock lock(mu_);
-    if (over()) return closing_ ? ClosedError() : writes_->latched();
+    if (over()) return state_.closing() ? ClosedError() : writes_->latched();
   }
   writes_->NoteStall(StallCause::kMemtables);
   MutexLock lock(mu_);
   PokeJobs();
-  Await(*parts_.options.executor, mu_, cv_, over);
-  return closing_ ? ClosedError() : writes_->latched();
+  state_.Await(over);
+  return state_.closing() ? ClosedError() : writes_->latched();
 }
 
 absl::Status DbImpl::SealChanged(const Family* only) {
@@ -586,12 +579,12 @@ absl::Status DbImpl::Flush(const FlushOptions& options,
       return is_wanted(keyspace) && !keyspace.IsFlushedThrough(target);
     });
   };
-  Await(*parts_.options.executor, mu_, cv_, [&] {
+  state_.Await([&] {
     mu_.AssertHeld();
-    return is_flushed() || closing_ || !writes_->latched().ok();
+    return is_flushed() || state_.closing() || !writes_->latched().ok();
   });
   if (is_flushed()) return absl::OkStatus();
-  return closing_ ? ClosedError() : writes_->latched();
+  return state_.closing() ? ClosedError() : writes_->latched();
 }
 
 absl::Status DbImpl::WaitForIdle() {
@@ -620,12 +613,12 @@ absl::Status DbImpl::WaitForIdle() {
   if (is_any_requested) sealed = writes_->RunExclusive(seal_requested);
   MutexLock lock(mu_);
   compaction_job_.Poke();  // A compaction that failed may be due again.
-  Await(*parts_.options.executor, mu_, cv_, [this] {
+  state_.Await([this] {
     mu_.AssertHeld();
     return (log_job_.idle() && flush_job_.idle() && compaction_job_.idle()) ||
-           closing_;
+           state_.closing();
   });
-  if (closing_) return ClosedError();
+  if (state_.closing()) return ClosedError();
   LISSOM_RETURN_IF_ERROR(writes_->latched());
   LISSOM_RETURN_IF_ERROR(sealed);
   return CompactionError();

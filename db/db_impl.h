@@ -44,6 +44,7 @@
 #include "db/files/file_remover.h"
 #include "db/files/log_set.h"
 #include "db/jobs/background_job.h"
+#include "db/jobs/db_state.h"
 #include "db/keyspace/keyspace.h"
 #include "db/memtable/memtable.h"
 #include "db/memtable/memtable_memory.h"
@@ -200,9 +201,6 @@ class DbImpl final : public DbCore,
   std::optional<Stall> Obstacle(const Keyspaces& sealing,
                                 size_t large_bytes = 0)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Waits until over() or until the patience ends. Returns over().
-  bool AwaitPatiently(const Patience& patience, absl::FunctionRef<bool()> over)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void PokeJobs() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void UpdateThrottle() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Tells the listeners if the condition has changed.
@@ -322,10 +320,6 @@ class DbImpl final : public DbCore,
   absl::StatusOr<uint64_t> MayAppend(uint64_t bytes,
                                      IoContext::Priority priority,
                                      const std::function<bool()>& cancelled);
-  // Calls `call` after `delay` if the database still exists then. False: the
-  // database closes, or the executor has no timers.
-  bool CallLater(absl::Duration delay, Executor::Priority priority,
-                 std::function<void()> call);
 
   // db/db_compactions.cc.
   void RunCompactionJob();
@@ -371,7 +365,7 @@ class DbImpl final : public DbCore,
   void NoteShape() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void AwaitWhatMakesDue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // A task that calls NoteShape if the database is still open then.
-  std::function<void()> NoteShapeLater(
+  std::function<void()> NoteShapeCall(
       absl::Time age_timer = absl::InfinitePast());
 
   // db/db_resume.cc: what happens after a failure.
@@ -435,9 +429,6 @@ class DbImpl final : public DbCore,
   FileRemover remover_;
   const std::unique_ptr<WritePath> writes_;
   const std::shared_ptr<SnapshotList> snapshots_;
-  // Running jobs check it: compactions end, and flushes do not wait for the
-  // rate limiter any more.
-  std::atomic<bool> stopping_{false};
   // Writes are refused until a flush has ended, so the rate limiter must not
   // delay it.
   std::atomic<bool> flushes_hurry_{false};
@@ -456,10 +447,8 @@ class DbImpl final : public DbCore,
   // clock. Relaxed: the thread that changes it logs them.
   std::atomic<int64_t> next_metrics_{std::numeric_limits<int64_t>::min()};
 
-  mutable Mutex mu_;
-  // Signalled when a job has ended, when there is room for writes again, when
-  // files were removed, and when the database closes.
-  CondVar cv_;
+  DbState state_;
+  Mutex& mu_ = state_.mu();
   // The default column family's. mu_ guards its memtables and its scheduler.
   Keyspace keyspace_;
   // The other families. The leader publishes them, and holds mu_ meanwhile. So
@@ -507,7 +496,6 @@ class DbImpl final : public DbCore,
   std::vector<std::shared_ptr<Pin>> pins_ ABSL_GUARDED_BY(mu_);
   // How many calls of DeleteObsoleteFiles have ended.
   uint64_t deletions_ ABSL_GUARDED_BY(mu_) = 0;
-  bool closing_ ABSL_GUARDED_BY(mu_) = false;
   bool close_done_ ABSL_GUARDED_BY(mu_) = false;
   absl::Status close_status_ ABSL_GUARDED_BY(mu_);
   BackgroundJob log_job_;

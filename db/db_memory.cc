@@ -96,11 +96,7 @@ bool DbImpl::FlushesHoldTooMuch(size_t large_bytes) {
 
 void DbImpl::FlushSoon() {
   Quietly([this] {
-    parts_.options.executor->Schedule(
-        Executor::Priority::kHigh, [weak = weak_from_this()] {
-          const auto self = std::static_pointer_cast<DbImpl>(weak.lock());
-          if (self != nullptr) self->FlushIfIdle();
-        });
+    state_.Schedule(Executor::Priority::kHigh, [this] { FlushIfIdle(); });
   });
 }
 
@@ -109,7 +105,7 @@ void DbImpl::FlushIfIdle() {
   bool is_flushing = false;
   {
     MutexLock lock(mu_);
-    if (closing_) return;
+    if (state_.closing()) return;
     EachFamily([&](const std::shared_ptr<Family>& family) {
       const Keyspace& keyspace = family->keyspace();
       bytes += keyspace.active_bytes();

@@ -127,11 +127,8 @@ void DbImpl::FlushIfTablesAreHidden(const WriteBatch& batch) {
   all.clear();  // The versions would keep the files of the tables.
   if (!is_any_new) return;
   const absl::Status scheduled = Guarded([this] {
-    parts_.options.executor->Schedule(
-        Executor::Priority::kHigh, [weak = weak_from_this()] {
-          const auto self = std::static_pointer_cast<DbImpl>(weak.lock());
-          if (self != nullptr) Quietly([&] { self->FlushRequested(); });
-        });
+    state_.Schedule(Executor::Priority::kHigh,
+                    [this] { Quietly([this] { FlushRequested(); }); });
     return absl::OkStatus();
   });
   if (!scheduled.ok()) writes_->NeedRoom();  // The next leader does it.
@@ -174,8 +171,8 @@ void DbImpl::FlushRequested() {
     }
   }
   writes_->NeedRoom();
-  CallLater(kDelay, Executor::Priority::kHigh,
-            [this] { Quietly([this] { FlushRequested(); }); });
+  state_.CallLater(kDelay, Executor::Priority::kHigh,
+                   [this] { Quietly([this] { FlushRequested(); }); });
 }
 
 }  // namespace lissom

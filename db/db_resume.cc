@@ -33,7 +33,7 @@ void DbImpl::OnLatched(const absl::Status& cause) {
     MutexLock lock(mu_);
     refused_at_ = metrics_.Now();
     flushes_hurry_.store(true, std::memory_order_relaxed);
-    cv_.SignalAll();
+    state_.SignalAll();
   }
   ErrorDetail detail = DetailOf(cause).value_or(ErrorDetail{});
   detail.severity = Severity::kWrites;
@@ -204,7 +204,7 @@ void DbImpl::RestartWith(Ref<Memtable> memtable,
   PinTables();
   MutexLock lock(mu_);
   NoteShape();
-  cv_.SignalAll();
+  state_.SignalAll();
 }
 
 bool DbImpl::AnyJobRuns() {
@@ -217,14 +217,14 @@ bool DbImpl::AnyJobRuns() {
 // they may need this thread.
 absl::Status DbImpl::WaitForJobs() {
   MutexLock lock(mu_);
-  stopping_.store(true, std::memory_order_relaxed);
-  cv_.SignalAll();  // For jobs that wait for the rate limiter.
-  Await(*parts_.options.executor, mu_, cv_, [this] {
+  state_.set_stopping(true);
+  state_.SignalAll();  // For jobs that wait for the rate limiter.
+  state_.Await([this] {
     mu_.AssertHeld();
-    return !AnyJobRuns() || closing_;
+    return !AnyJobRuns() || state_.closing();
   });
-  if (closing_) return ClosedError();
-  stopping_.store(false, std::memory_order_relaxed);
+  if (state_.closing()) return ClosedError();
+  state_.set_stopping(false);
   return absl::OkStatus();
 }
 
@@ -248,8 +248,8 @@ void DbImpl::ResumeLater(absl::Duration delay) {
     if (resume_scheduled_) return;
     resume_scheduled_ = true;
   }
-  if (CallLater(delay, Executor::Priority::kHigh,
-                [this] { ResumeByItself(); })) {
+  if (state_.CallLater(delay, Executor::Priority::kHigh,
+                       [this] { ResumeByItself(); })) {
     return;
   }
   MutexLock lock(mu_);
@@ -271,8 +271,8 @@ void DbImpl::ResumeByItself() {
       // here: one of them may be waiting on this very thread, which runs this
       // function meanwhile.
       working = AnyJobRuns();
-      if (working) stopping_.store(true, std::memory_order_relaxed);
-      cv_.SignalAll();
+      if (working) state_.set_stopping(true);
+      state_.SignalAll();
     }
     if (working) resume_scheduled_ = false;
   }

@@ -92,7 +92,7 @@ absl::Status DbImpl::AdmitPut(const WriteBatch& batch, uint64_t bytes,
 }
 
 bool DbImpl::MayFreeSpace() {
-  return !closing_ && writes_->latched().ok() &&
+  return !state_.closing() && writes_->latched().ok() &&
          (!flush_job_.idle() || !compaction_job_.idle() || Compacting() ||
           remover_.will_try_again() || !deletion_job_.idle());
 }
@@ -110,13 +110,13 @@ absl::Status DbImpl::WaitForSpace(uint64_t bytes, const Patience& patience) {
         if (patience.no_slowdown) return StalledError(StallCause::kSpaceLimit);
         const absl::Duration start = parts_.options.clock->Monotonic();
         PokeJobs();
-        const bool in_time = AwaitPatiently(patience, over);
+        const bool in_time = state_.AwaitUntil(patience.deadline, over);
         metrics_.AddStall(StallCause::kSpaceLimit,
                           parts_.options.clock->Monotonic() - start);
         if (!in_time) return StallTimeoutError(StallCause::kSpaceLimit);
       }
       // In both cases the write queue returns the error.
-      if (closing_ || !writes_->latched().ok()) return absl::OkStatus();
+      if (state_.closing() || !writes_->latched().ok()) return absl::OkStatus();
       if (!IsOverLimit(bytes)) return absl::OkStatus();
       memtable_is_empty = !AnyKeyspace(
           [](const Keyspace& keyspace) { return !keyspace.active_is_empty(); });
@@ -169,7 +169,7 @@ absl::Status DbImpl::WaitForDisk(uint64_t bytes, const Patience& patience) {
     {
       MutexLock lock(mu_);
       // In both cases the write queue returns the error.
-      if (closing_ || !writes_->latched().ok()) return absl::OkStatus();
+      if (state_.closing() || !writes_->latched().ok()) return absl::OkStatus();
       deletions = deletions_;
       is_busy = MayFreeSpace();
     }
@@ -187,11 +187,10 @@ absl::Status DbImpl::WaitForDisk(uint64_t bytes, const Patience& patience) {
       }
       MutexLock lock(mu_);
       PokeJobs();
-      AwaitPatiently(
-          {.deadline = std::min(patience.deadline, start + kMaxWait)}, [&] {
-            mu_.AssertHeld();
-            return deletions_ != deletions || !MayFreeSpace();
-          });
+      state_.AwaitUntil(std::min(patience.deadline, start + kMaxWait), [&] {
+        mu_.AssertHeld();
+        return deletions_ != deletions || !MayFreeSpace();
+      });
       metrics_.AddStall(StallCause::kSpaceLimit,
                         parts_.options.clock->Monotonic() - start);
     } else if (has_flushed) {
@@ -241,7 +240,8 @@ absl::Status DbImpl::WaitForLevel0(Keyspace& keyspace,
   };
   const auto over = [&] {
     mu_.AssertHeld();
-    return closing_ || !writes_->latched().ok() || compactions.error().ok() ||
+    return state_.closing() || !writes_->latched().ok() ||
+           compactions.error().ok() ||
            !keyspace.Level0IsFull(*keyspace.version());
   };
   const auto is_compacting = [&] {
@@ -268,7 +268,7 @@ absl::Status DbImpl::WaitForLevel0(Keyspace& keyspace,
       return StallTimeoutError(StallCause::kLevel0Files);
     }
     compaction_job_.Poke();  // Without timers nothing else starts it.
-    AwaitPatiently({.deadline = std::min(patience.deadline, until)}, [&] {
+    state_.AwaitUntil(std::min(patience.deadline, until), [&] {
       mu_.AssertHeld();
       return over() || has_failed() || (compacting && !is_compacting());
     });
@@ -283,7 +283,7 @@ absl::Status DbImpl::WaitForLevel0(Keyspace& keyspace,
 absl::Status DbImpl::FlushToMakeRoom(const Patience& patience) {
   const auto flushing = [this] {
     MutexLock lock(mu_);
-    return closing_ || AnyKeyspace([](const Keyspace& keyspace) {
+    return state_.closing() || AnyKeyspace([](const Keyspace& keyspace) {
              return !keyspace.sealed().empty();
            });
   };
@@ -356,7 +356,7 @@ void DbImpl::DeleteObsoleteFiles() {
   // some, and a put may wait for an attempt that TryAgainLater could not plan.
   NoteSpace();
   ++deletions_;
-  cv_.SignalAll();
+  state_.SignalAll();
   if (!has_removed_tables) return;
   EachFamily([](const std::shared_ptr<Family>& family) {
     family->keyspace().compactions().NoteSpace();

@@ -1,4 +1,6 @@
 # The background work of an open database.
 lissom_library(jobs
-  COLD background_job.cc
+  COLD
+    background_job.cc
+    db_state.cc
   DEPS lissom::keyspace lissom::flush lissom::compaction lissom::files lissom::metrics lissom::util)

@@ -1,0 +1,93 @@
+// DbState is what the jobs of an open database share with the threads that wait
+// for them: one mutex, one condition variable, and whether the database closes.
+// It also makes the tasks that an executor may run after the database is gone.
+//
+// The mutex guards the memtables and the schedulers of all column families, and
+// the state of the classes in db/jobs, db/checkpoint and db/control. It is one
+// mutex because their decisions depend on each other: a writer waits only while
+// a job runs or is due. These classes call it "the database's mutex". Their
+// public functions that require it assert that it is held, because clang's
+// analysis does not know that all of them refer to the same one.
+//
+// Lock order: leadership of WritePath, then this mutex, then the locks of the
+//   components, of LogSet and of FileRemover. No I/O under it. So it is not
+//   held when DiskReserve or GuardedFiles take their locks, which they hold
+//   during I/O. docs/internals/engine.md has the whole list.
+// Threads: thread-safe, except for SetOwner.
+#ifndef LISSOM_DB_JOBS_DB_STATE_H_
+#define LISSOM_DB_JOBS_DB_STATE_H_
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "absl/time/time.h"
+#include "lissom/clock.h"
+#include "lissom/executor.h"
+#include "util/mutex.h"
+
+namespace lissom {
+
+class DbState {
+ public:
+  DbState(Executor& executor, Clock& clock)
+      : executor_(executor), clock_(clock) {}
+
+  // Tasks run only while `owner` exists. Call this before the first one is
+  // made.
+  void SetOwner(std::weak_ptr<const void> owner) { owner_ = std::move(owner); }
+
+  Mutex& mu() { return mu_; }
+  // Signalled when a job has ended, when there is room for writes again, when
+  // files were removed, when writes are refused, and when the database closes.
+  CondVar& cv() { return cv_; }
+
+  // Requires, like the functions up to PauseUntil: the mutex is held.
+  void SignalAll() { cv_.SignalAll(); }
+  bool closing() const {
+    mu_.AssertHeld();
+    return closing_;
+  }
+  void BeginClose() {
+    mu_.AssertHeld();
+    closing_ = true;
+  }
+  // As the functions of util/mutex.h. A deadline is a time of Clock::Monotonic,
+  // and that of AwaitUntil may be infinite.
+  void Await(absl::FunctionRef<bool()> done);
+  bool AwaitUntil(absl::Duration deadline, absl::FunctionRef<bool()> done);
+  bool PauseUntil(absl::Duration deadline,
+                  absl::FunctionRef<bool()> called_off);
+
+  // Close or Resume waits for the running jobs: compactions end, and flushes do
+  // not wait for the rate limiter any more. Relaxed: it guards no data.
+  bool stopping() const { return stopping_.load(std::memory_order_relaxed); }
+  void set_stopping(bool stopping) {
+    stopping_.store(stopping, std::memory_order_relaxed);
+  }
+
+  // Returns a task that calls `call` if the owner still exists, and keeps the
+  // owner alive meanwhile.
+  std::function<void()> AsTask(std::function<void()> call) const;
+  // Gives such a task to the executor, which may throw an exception.
+  void Schedule(Executor::Priority priority, std::function<void()> call);
+  // The same after `delay`. False: the database closes, or the executor has no
+  // timers or has thrown an exception. Requires: the mutex is not held.
+  bool CallLater(absl::Duration delay, Executor::Priority priority,
+                 std::function<void()> call);
+
+ private:
+  Executor& executor_;
+  Clock& clock_;
+  std::weak_ptr<const void> owner_;
+  std::atomic<bool> stopping_{false};
+  Mutex mu_;
+  CondVar cv_;
+  bool closing_ ABSL_GUARDED_BY(mu_) = false;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_JOBS_DB_STATE_H_
