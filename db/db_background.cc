@@ -138,7 +138,7 @@ void DbImpl::RunFlushJob() {
 std::vector<DbImpl::Flushing> DbImpl::OldestSealed() {
   std::vector<Flushing> oldest;
   MutexLock lock(mu_);
-  EachFamily([&oldest](const std::shared_ptr<Family>& family) {
+  families_.ForEach([&oldest](const std::shared_ptr<Family>& family) {
     const auto& sealed = family->keyspace().sealed();
     if (sealed.empty()) return;
     // Memtables that were sealed together have the same last sequence.
@@ -248,7 +248,7 @@ void DbImpl::SetLogsNeeded(SequenceNumber flushed, uint64_t next_log,
                            VersionEdit& edit) {
   MutexLock lock(mu_);
   uint64_t oldest = next_log;
-  EachFamily([&](const std::shared_ptr<Family>& family) {
+  families_.ForEach([&](const std::shared_ptr<Family>& family) {
     oldest = std::min(oldest, family->keyspace().OldestLogAfter(flushed));
   });
   while (log_begins_.size() > 1 && log_begins_[1].number <= oldest) {
@@ -344,7 +344,7 @@ void DbImpl::OnTombstonesSkipped(uint32_t family, uint64_t log_number) {
 void DbImpl::FlushSkippedTombstones(uint32_t family, uint64_t log_number) {
   const auto helps = [&] {
     MutexLock lock(mu_);
-    const Keyspace* const keyspace = KeyspaceOf(family);
+    const Keyspace* const keyspace = families_.KeyspaceOf(family);
     // A snapshot that is older than the memtable's first entry keeps all its
     // tombstones.
     return !state_.closing() && keyspace != nullptr &&
@@ -357,8 +357,9 @@ void DbImpl::FlushSkippedTombstones(uint32_t family, uint64_t log_number) {
   // needs this thread.
   writes_->TryRunExclusive([&]() -> absl::Status {
     LISSOM_RETURN_IF_ERROR(writes_->latched());
-    return helps() ? SealMemtables({KeyspaceOf(family)}, /*more=*/true)
-                   : absl::OkStatus();
+    return helps()
+               ? SealMemtables({families_.KeyspaceOf(family)}, /*more=*/true)
+               : absl::OkStatus();
   });
 }
 

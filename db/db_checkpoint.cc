@@ -119,7 +119,7 @@ absl::StatusOr<std::shared_ptr<DbImpl::Pin>> DbImpl::FlushAndPin() {
 }
 
 bool DbImpl::IsFlushed(const Pin& pin) const {
-  return !AnyKeyspace([&pin](const Keyspace& keyspace) {
+  return !families_.AnyKeyspace([&pin](const Keyspace& keyspace) {
     return !keyspace.IsFlushedThrough(pin.sequence);
   });
 }

@@ -20,7 +20,7 @@ bool DbImpl::HasUnlogged() {
   return writes_->memtable_has_unlogged() ||
          std::any_of(others.begin(), others.end(),
                      [](const auto& active) { return active.has_unlogged; }) ||
-         AnyKeyspace([](const Keyspace& keyspace) {
+         families_.AnyKeyspace([](const Keyspace& keyspace) {
            const auto& sealed = keyspace.sealed();
            return std::any_of(sealed.begin(), sealed.end(),
                               [](const Keyspace::Sealed& memtable) {
@@ -49,7 +49,7 @@ absl::Status DbImpl::FlushUnlogged() {
   LISSOM_RETURN_IF_ERROR(Apply(edit));
   writes_->ReleaseLogsBelow(*edit.min_log_number);
   MutexLock lock(mu_);
-  EachFamily([](const std::shared_ptr<Family>& family) {
+  families_.ForEach([](const std::shared_ptr<Family>& family) {
     family->keyspace().DropAllSealed();
   });
   return absl::OkStatus();
@@ -80,12 +80,7 @@ bool DbImpl::BeginClose(absl::Status* status) {
     return false;
   }
   state_.BeginClose();
-  EachFamily(
-      [](const std::shared_ptr<Family>& family) { family->reader().Close(); });
-  // Iterators may still read a dropped family.
-  for (const std::weak_ptr<Family>& dropped : dropped_families_) {
-    if (const auto family = dropped.lock()) family->reader().Close();
-  }
+  families_.CloseReaders();
   state_.set_stopping(true);
   writes_->EndThrottling();
   log_job_.Stop();

@@ -94,7 +94,7 @@ CompactionScheduler::Moment DbImpl::Moment() {
       .oldest_snapshot = snapshots.front(),
       .space = SpaceForCompactions(),
       .snapshots = std::move(snapshots)};
-  EachFamily([&moment](const std::shared_ptr<Family>& family) {
+  families_.ForEach([&moment](const std::shared_ptr<Family>& family) {
     const CompactionScheduler& compactions = family->keyspace().compactions();
     moment.running += compactions.running();
     moment.running_budget += compactions.running_budget();
@@ -104,14 +104,14 @@ CompactionScheduler::Moment DbImpl::Moment() {
 
 bool DbImpl::IsCompactionDue() {
   const CompactionScheduler::Moment moment = Moment();
-  return AnyKeyspace([&moment](Keyspace& keyspace) {
+  return families_.AnyKeyspace([&moment](Keyspace& keyspace) {
     return keyspace.compactions().HasWork(keyspace.version(), moment);
   });
 }
 
 absl::Status DbImpl::CompactionError() {
   absl::Status error;
-  EachFamily([&error](const std::shared_ptr<Family>& family) {
+  families_.ForEach([&error](const std::shared_ptr<Family>& family) {
     if (error.ok()) error = family->keyspace().compactions().error();
   });
   return error;
@@ -120,7 +120,7 @@ absl::Status DbImpl::CompactionError() {
 bool DbImpl::Compacting() {
   if (compaction_job_.scheduled()) return true;
   const CompactionScheduler::Moment moment = Moment();
-  return AnyKeyspace([&](Keyspace& keyspace) {
+  return families_.AnyKeyspace([&](Keyspace& keyspace) {
     mu_.AssertHeld();
     return Compacting(keyspace, moment);
   });
@@ -174,17 +174,14 @@ void DbImpl::NoteShape() {
   PokeCompactions();
   Quietly([this] {  // If this fails, the next call does it.
     mu_.AssertHeld();
-    level0_is_full_.store(AnyKeyspace([](const Keyspace& keyspace) {
-                            return keyspace.Level0IsFull(*keyspace.version());
-                          }),
+    level0_is_full_.store(families_.AnyKeyspace([](const Keyspace& keyspace) {
+      return keyspace.Level0IsFull(*keyspace.version());
+    }),
                           std::memory_order_relaxed);
     UpdateThrottle();
     // A put during a flush may have found no room for a requested one. Without
     // timers only the next put can begin it.
-    if (Obstacle(/*sealing=*/{}).has_value() ||
-        AnyKeyspace([](const Keyspace& keyspace) {
-          return keyspace.flush_requested();
-        })) {
+    if (Obstacle(/*sealing=*/{}).has_value() || families_.AnyFlushRequested()) {
       writes_->NeedRoom();
     }
   });
@@ -195,7 +192,7 @@ void DbImpl::NoteShape() {
 void DbImpl::AwaitWhatMakesDue() {
   const CompactionScheduler::Moment moment = Moment();
   PickAgain again;
-  EachFamily([&](const std::shared_ptr<Family>& family) {
+  families_.ForEach([&](const std::shared_ptr<Family>& family) {
     Keyspace& keyspace = family->keyspace();
     const PickAgain its =
         keyspace.compactions().WhenToPickAgain(*keyspace.version(), moment);
@@ -255,7 +252,7 @@ void DbImpl::RunCompactionJob() {
 FamilySet::Families DbImpl::FamiliesByUrgency() {
   std::vector<std::pair<double, std::shared_ptr<Family>>> ranked;
   for (const bool after_last : {true, false}) {
-    EachFamily([&](const std::shared_ptr<Family>& family) {
+    families_.ForEach([&](const std::shared_ptr<Family>& family) {
       mu_.AssertHeld();
       if ((family->id > last_compacted_) != after_last) return;
       ranked.emplace_back(UrgencyOf(family->keyspace()), family);
@@ -414,7 +411,7 @@ void DbImpl::FinishCompaction(Family& family, const CompactionPlan& plan,
       keyspace.compactions().Finished(plan, status, keyspace.version(), moment);
     });
     // Plans of other families may have waited for the disk space of this one.
-    EachFamily([](const std::shared_ptr<Family>& other) {
+    families_.ForEach([](const std::shared_ptr<Family>& other) {
       other->keyspace().compactions().NotePlanEnded();
     });
     retry_at = keyspace.compactions().RetryAt();

@@ -46,26 +46,15 @@ std::shared_ptr<Family> DbImpl::MakeFamily(FamilyParts parts) {
 
 std::vector<std::shared_ptr<Family>> DbImpl::OtherFamilies() {
   MutexLock lock(mu_);
-  return families_.owner()->all();
-}
-
-FamilySet::Families DbImpl::FamiliesInUse() {
-  FamilySet::Families families;
-  MutexLock lock(mu_);
-  EachFamily([&](const auto& family) { families.push_back(family); });
-  for (const std::weak_ptr<Family>& dropped : dropped_families_) {
-    if (auto family = dropped.lock()) families.push_back(std::move(family));
-  }
-  return families;
+  return families_.others();
 }
 
 // If there are several families, one of them may keep its changes in memory,
 // and so in the logs, for a long time. So the logs always have a limit then.
 void DbImpl::SetLogLimit() {
   const uint64_t limit = parts_.options.max_total_wal_size;
-  writes_->set_max_wal_bytes(limit == 0 && !families_.owner()->all().empty()
-                                 ? 2 * MemtableShare()
-                                 : limit);
+  writes_->set_max_wal_bytes(
+      limit == 0 && !families_.others().empty() ? 2 * MemtableShare() : limit);
 }
 
 namespace {
@@ -95,7 +84,7 @@ absl::StatusOr<ColumnFamily> DbImpl::CreateColumnFamily(
   std::shared_ptr<Family> family;
   LISSOM_RETURN_IF_ERROR(writes_->RunExclusive([&]() -> absl::Status {
     LISSOM_RETURN_IF_ERROR(writes_->latched());
-    const FamilySet::Families& all = families_.owner()->all();
+    const FamilySet::Families& all = families_.others();
     if (name == kDefaultFamilyName ||
         std::any_of(all.begin(), all.end(), [name](const auto& other) {
           return other->name == name;
@@ -126,7 +115,7 @@ absl::Status DbImpl::CreateAsLeader(const std::shared_ptr<Family>& family) {
   VersionEdit edit;
   edit.needs = kColumnFamilies;
   edit.families.push_back(Describe(*family));
-  FamilySet::Families families = families_.owner()->all();
+  FamilySet::Families families = families_.others();
   families.push_back(family);
   return InstallFamilies(edit, std::move(families));
 }
@@ -157,7 +146,7 @@ absl::Status DbImpl::DropAsLeader(Family& family) {
   LISSOM_RETURN_IF_ERROR(writes_->latched());
   VersionEdit edit;
   edit.dropped_families.push_back(family.id);
-  FamilySet::Families families = families_.owner()->all();
+  FamilySet::Families families = families_.others();
   const auto leaving =
       std::find_if(families.begin(), families.end(),
                    [&](const auto& other) { return other.get() == &family; });
@@ -166,9 +155,7 @@ absl::Status DbImpl::DropAsLeader(Family& family) {
   families.erase(leaving);
   {
     MutexLock lock(mu_);
-    std::erase_if(dropped_families_,
-                  [](const auto& other) { return other.expired(); });
-    dropped_families_.push_back(std::move(dropped));
+    families_.NoteDropped(std::move(dropped));
   }
   LISSOM_RETURN_IF_ERROR(InstallFamilies(edit, std::move(families)));
   writes_->ForgetMemtable(family.id);
@@ -201,11 +188,7 @@ absl::Status DbImpl::InstallFamilies(const VersionEdit& edit,
   }
   {
     MutexLock lock(mu_);
-    families_.Publish(std::move(next));
-    // Close may have begun meanwhile, and does not know a new family.
-    if (state_.closing()) {
-      EachFamily([](const auto& family) { family->reader().Close(); });
-    }
+    families_.Replace(std::move(next));
   }
   SetLogLimit();
   return absl::OkStatus();
@@ -219,60 +202,12 @@ absl::Status DbImpl::WriteToFamilies(const WriteBatch& batch,
   while (true) {
     request.drops = writes_->drops();  // First: see WritePath::NoteDrop.
     merged.clear();
-    LISSOM_RETURN_IF_ERROR(CheckFamilies(batch, &merged));
+    LISSOM_RETURN_IF_ERROR(checker_.CheckFamilies(batch, &merged));
     NameOperatorsOf(merged, request);
     absl::Status status = writes_->Write(request);
     // A family was dropped meanwhile, perhaps one of the batch.
     if (!absl::IsAborted(status) || !status.message().empty()) return status;
   }
-}
-
-absl::Status DbImpl::CheckFamilies(const WriteBatch& batch,
-                                   std::vector<uint32_t>* merged) {
-  LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch.data()));
-  const bool checks_order = IsOrderSample();
-  const EpochGuard guard;
-  const FamilySet& families = *families_.current();
-  BatchEntry entry;
-  Family* family = nullptr;  // Of the entry.
-  while (true) {
-    LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
-    if (!more) return absl::OkStatus();
-    if (family == nullptr || entry.family != family->id) {
-      family = entry.family == 0 ? default_family().get()
-                                 : families.Find(entry.family);
-      if (family == nullptr ||
-          family->leaving.load(std::memory_order_acquire)) {
-        return absl::FailedPreconditionError(
-            absl::StrCat("the batch changes column family ", entry.family,
-                         ", which does not exist or was dropped"));
-      }
-      if (checks_order && !family->keyspace().order().is_stock() &&
-          entry.kind != EntryKind::kLogData) {
-        LISSOM_RETURN_IF_ERROR(family->reader().CheckOrder(entry.key));
-      }
-    }
-    if (entry.kind == EntryKind::kMerge) {
-      LISSOM_RETURN_IF_ERROR(CheckMerge(*family, merged));
-    }
-  }
-}
-
-absl::Status DbImpl::CheckMerge(const Family& family,
-                                std::vector<uint32_t>* merged) {
-  if (family.keyspace().options().merge_operator == nullptr) {
-    return absl::InvalidArgumentError(
-        family.id == 0
-            ? "a merge needs Options::merge_operator, which is not set"
-            : absl::StrCat("a merge needs a merge_operator, and the options of "
-                           "column family ",
-                           Escape(family.name), " have none"));
-  }
-  if (!family.operator_is_named.load(std::memory_order_acquire) &&
-      std::find(merged->begin(), merged->end(), family.id) == merged->end()) {
-    merged->push_back(family.id);
-  }
-  return absl::OkStatus();
 }
 
 void DbImpl::NameOperatorsOf(std::span<const uint32_t> merged,
@@ -288,8 +223,7 @@ absl::Status DbImpl::NameFeatures(Features features,
   edit.needs = features & ~kNewMergeOperator;
   std::vector<Family*> named;
   for (const uint32_t id : merged) {
-    Family* const family =
-        id == 0 ? default_family().get() : families_.owner()->Find(id);
+    Family* const family = families_.Find(id);
     // Another write may have named it meanwhile.
     if (family == nullptr ||
         family->operator_is_named.load(std::memory_order_relaxed)) {
@@ -309,14 +243,8 @@ absl::Status DbImpl::NameFeatures(Features features,
   return absl::OkStatus();
 }
 
-Keyspace* DbImpl::KeyspaceOf(uint32_t family) {
-  if (family == 0) return &keyspace_;
-  Family* const found = families_.owner()->Find(family);
-  return found == nullptr ? nullptr : &found->keyspace();
-}
-
 FamilyMemtable DbImpl::BeginMemtable(uint32_t family) {
-  Keyspace* const keyspace = KeyspaceOf(family);
+  Keyspace* const keyspace = families_.KeyspaceOf(family);
   if (keyspace == nullptr) return {};
   Ref<Memtable> memtable = Memtable::Create(
       keyspace->order(), writes_->log_number(), writes_->memtable()->memory(),
@@ -351,21 +279,21 @@ bool Contains(const std::vector<Keyspace*>& keyspaces,
 
 }  // namespace
 
-DbImpl::Keyspaces DbImpl::ChangedKeyspaces() {
+Keyspaces DbImpl::ChangedKeyspaces() {
   Keyspaces changed;
   ForEachActive(*writes_, [&](uint32_t family, const Memtable&) {
-    changed.push_back(KeyspaceOf(family));
+    changed.push_back(families_.KeyspaceOf(family));
   });
   return changed;
 }
 
 // Returns the keyspaces whose memtables must be sealed now.
-DbImpl::Keyspaces DbImpl::FullKeyspaces(bool seal_default) {
+Keyspaces DbImpl::FullKeyspaces(bool seal_default) {
   Keyspaces full;
-  if (seal_default) full.push_back(&keyspace_);
+  if (seal_default) full.push_back(&families_.default_keyspace());
   const bool is_crowded = std::exchange(seal_largest_, false);
   for (const FamilyMemtable& active : writes_->family_memtables()) {
-    if (active.is_full()) full.push_back(KeyspaceOf(active.family));
+    if (active.is_full()) full.push_back(families_.KeyspaceOf(active.family));
   }
   if (full.empty() && is_crowded) full = LargestKeyspace();
   // Sealing the first memtable ends a log, so the current log must be long
@@ -386,7 +314,7 @@ void DbImpl::AddKeepersOfOldestLog(Keyspaces* sealing) {
   // Those that need only the current log do not keep older ones.
   if (!sealing->empty() && oldest == writes_->log_number()) return;
   ForEachActive(*writes_, [&](uint32_t family, const Memtable& memtable) {
-    Keyspace* const keyspace = KeyspaceOf(family);
+    Keyspace* const keyspace = families_.KeyspaceOf(family);
     if (memtable.log_number() == oldest && !Contains(*sealing, keyspace)) {
       sealing->push_back(keyspace);
     }
@@ -395,25 +323,26 @@ void DbImpl::AddKeepersOfOldestLog(Keyspaces* sealing) {
 
 // Returns the keyspace with the largest active memtable. Empty: there are no
 // changes.
-DbImpl::Keyspaces DbImpl::LargestKeyspace() {
+Keyspaces DbImpl::LargestKeyspace() {
   std::pair<size_t, uint32_t> largest;  // Its bytes and its family.
   ForEachActive(*writes_, [&](uint32_t family, const Memtable& memtable) {
     largest = std::max(largest, {memtable.memory_bytes(), family});
   });
   if (largest.first == 0) return {};
-  return {KeyspaceOf(largest.second)};
+  return {families_.KeyspaceOf(largest.second)};
 }
 
 // Changes that no log has are lost in a crash, unless they are in a table. If a
 // batch made such changes in several families, either all or none of them may
 // be lost. So their memtables are sealed, flushed and installed together.
-DbImpl::Keyspaces DbImpl::WithUnlogged(Keyspaces sealing) {
+Keyspaces DbImpl::WithUnlogged(Keyspaces sealing) {
   Keyspaces unlogged;
   if (writes_->memtable_has_unlogged() && !writes_->memtable()->empty()) {
-    unlogged.push_back(&keyspace_);
+    unlogged.push_back(&families_.default_keyspace());
   }
   for (const auto& active : writes_->family_memtables()) {
-    if (active.has_unlogged) unlogged.push_back(KeyspaceOf(active.family));
+    if (active.has_unlogged)
+      unlogged.push_back(families_.KeyspaceOf(active.family));
   }
   const auto is_sealed = [&sealing](const Keyspace* keyspace) {
     return Contains(sealing, keyspace);

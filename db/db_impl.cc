@@ -94,7 +94,8 @@ DbImpl::DbImpl(OpenedDb parts)
           parts_.memtable, std::move(parts_.log), parts_.last_sequence)),
       snapshots_(std::make_shared<SnapshotList>(writes_->visible())),
       state_(*parts_.options.executor, *parts_.options.clock),
-      keyspace_({.options = parts_.options,
+      families_(default_family(),
+                {.options = parts_.options,
                  .versions = versions_,
                  .mu = mu_,
                  .reads = ReadsOf(parts_.source, parts_.options)},
@@ -112,9 +113,7 @@ DbImpl::DbImpl(OpenedDb parts)
           state_.cv(),
           [this] {
             mu_.AssertHeld();
-            return AnyKeyspace([](const Keyspace& keyspace) {
-                     return !keyspace.sealed().empty();
-                   }) &&
+            return families_.AnySealed() &&
                    !absl::IsFailedPrecondition(writes_->latched());
           },
           [this] { RunFlushJob(); }),
@@ -137,21 +136,23 @@ DbImpl::DbImpl(OpenedDb parts)
               // While Resume runs, the current version may have a table of an
               // active memtable already.
               if (!writes_->latched().ok()) return;
-              EachFamily([](const std::shared_ptr<Family>& family) {
-                family->keyspace().PublishView();
-              });
+              families_.PublishViews();
             });
             DeleteObsoleteFiles();
             CompactAfterTask();
-          }) {
-  reader_ = &keyspace_.reader();
-  default_family()->Borrow(&keyspace_);
+          }),
+      checker_(families_) {
+  reader_ = &families_.default_keyspace().reader();
+
   default_family()->operator_is_named.store(parts_.has_operands);
   FamilySet::Families families;
   for (FamilyParts& family : parts_.families) {
     families.push_back(MakeFamily(std::move(family)));
   }
-  families_.Publish(MakeRef<const FamilySet>(std::move(families)));
+  {
+    MutexLock lock(mu_);
+    families_.Replace(MakeRef<const FamilySet>(std::move(families)));
+  }
   SetLogLimit();
   {
     MutexLock lock(mu_);
@@ -169,7 +170,7 @@ DbImpl::~DbImpl() {
   parts_.options.executor.reset();
   // Handles of column families may outlive this object.
   Quietly([this] {
-    for (const auto& family : FamiliesInUse()) family->Release();
+    for (const auto& family : families_.InUse()) family->Release();
   });
 }
 
@@ -196,9 +197,9 @@ void DbImpl::Start() {
         "a write with sync needs the log: disable_wal must be off");
   }
   // If the batch changes several families, CheckFamilies checks their orders.
-  if (!keyspace_.order().is_stock() &&
+  if (!families_.default_keyspace().order().is_stock() &&
       (request.features & kColumnFamilies) == 0) [[unlikely]] {
-    LISSOM_RETURN_IF_ERROR(CheckOrder(batch));
+    LISSOM_RETURN_IF_ERROR(checker_.CheckOrder(batch));
   }
   request.sync = options.sync;
   request.disable_wal = options.disable_wal;
@@ -247,11 +248,12 @@ absl::Status DbImpl::Write(const WriteOptions& options,
   // If the batch changes several families, CheckFamilies looks at its merges.
   if ((request.features & (kMergeOperators | kColumnFamilies)) ==
       kMergeOperators) {
-    LISSOM_RETURN_IF_ERROR(CheckMerge(*default_family(), &merged));
+    LISSOM_RETURN_IF_ERROR(
+        BatchChecker::CheckMerge(*default_family(), &merged));
     NameOperatorsOf(merged, request);
   }
   const bool has_ranges = (request.features & kRangeDeletes) != 0;
-  if (has_ranges) LISSOM_RETURN_IF_ERROR(CheckRanges(batch));
+  if (has_ranges) LISSOM_RETURN_IF_ERROR(checker_.CheckRanges(batch));
   LISSOM_RETURN_IF_ERROR(Submit(options, batch, request));
   if (has_ranges) Quietly([&] { FlushIfTablesAreHidden(batch); });
   return absl::OkStatus();
@@ -274,22 +276,6 @@ absl::Status DbImpl::PutLarge(const WriteOptions& options,
   return SubmitSpecial(options, batch, request);
 }
 
-bool DbImpl::IsOrderSample() {
-  constexpr uint32_t kWritesPerSample = 16;
-  return order_samples_.fetch_add(1, std::memory_order_relaxed) %
-             kWritesPerSample ==
-         0;
-}
-
-absl::Status DbImpl::CheckOrder(const WriteBatch& batch) {
-  if (!IsOrderSample()) return absl::OkStatus();
-  LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch.data()));
-  BatchEntry first;
-  LISSOM_ASSIGN_OR_RETURN(const bool any, reader.Next(&first));
-  if (!any || first.kind == EntryKind::kLogData) return absl::OkStatus();
-  return keyspace_.reader().CheckOrder(first.key);
-}
-
 // Are there so few sealed memtables that these may be sealed, too?
 bool DbImpl::MaySeal(const Keyspaces& sealing) {
   return !FlushesHoldHalf() && std::all_of(sealing.begin(), sealing.end(),
@@ -306,7 +292,7 @@ std::optional<DbImpl::Stall> DbImpl::Obstacle(const Keyspaces& sealing,
   }
   std::optional<Stall> stall;
   std::optional<CompactionScheduler::Moment> moment;  // Seldom needed.
-  EachFamily([&](const std::shared_ptr<Family>& family) {
+  families_.ForEach([&](const std::shared_ptr<Family>& family) {
     mu_.AssertHeld();
     if (stall.has_value()) return;
     Keyspace& keyspace = family->keyspace();
@@ -379,7 +365,7 @@ void DbImpl::UpdateThrottle() {
     const Keyspace* keyspace = nullptr;
   };
   std::array<Highest, kStallCauses> highest;  // By cause.
-  EachFamily([&](const std::shared_ptr<Family>& family) {
+  families_.ForEach([&](const std::shared_ptr<Family>& family) {
     mu_.AssertHeld();
     Keyspace& keyspace = family->keyspace();
     const Keyspace::Pressure its = keyspace.PressureOf(*keyspace.version());
@@ -452,24 +438,25 @@ absl::Status DbImpl::TrySealMemtables(const Keyspaces& sealing, bool more) {
   const auto is_sealed = [&sealing](const Keyspace* keyspace) {
     return std::find(sealing.begin(), sealing.end(), keyspace) != sealing.end();
   };
-  Ref<Memtable> fresh = is_sealed(&keyspace_)
+  Ref<Memtable> fresh = is_sealed(&families_.default_keyspace())
                             ? writes_->memtable()->Successor(number)
                             : writes_->memtable();
   LISSOM_SYNC_POINT("DbImpl:BeforeSeal");
   {
     MutexLock lock(mu_);
-    if (is_sealed(&keyspace_)) {
-      keyspace_.Seal(last, writes_->memtable_has_unlogged(), number, fresh);
+    if (is_sealed(&families_.default_keyspace())) {
+      families_.default_keyspace().Seal(last, writes_->memtable_has_unlogged(),
+                                        number, fresh);
     } else if (fresh->empty()) {
       fresh->set_log_number(number);  // It needs no earlier log.
     }
     for (const auto& active : writes_->family_memtables()) {
-      Keyspace* const keyspace = KeyspaceOf(active.family);
+      Keyspace* const keyspace = families_.KeyspaceOf(active.family);
       if (!is_sealed(keyspace)) continue;
       keyspace->Seal(last, active.has_unlogged, number, nullptr);
     }
     log_begins_.push_back({.number = number, .after = last});
-    writes_->SetLastMemtable(!keyspace_.MaySeal());
+    writes_->SetLastMemtable(!families_.default_keyspace().MaySeal());
     UpdateMemtablePressure();
     if (more) logs_.WantNext(last);
     // The log job comes first: it is short, and the flush is not. If it cannot
@@ -514,7 +501,7 @@ absl::Status DbImpl::SyncWal() {
 absl::Status DbImpl::VerifyChecksums() {
   if (closed()) return ClosedError();
   LISSOM_RETURN_IF_ERROR(versions_.VerifyManifest());
-  LISSOM_RETURN_IF_ERROR(keyspace_.reader().VerifyTables());
+  LISSOM_RETURN_IF_ERROR(families_.default_keyspace().reader().VerifyTables());
   for (const std::shared_ptr<Family>& family : OtherFamilies()) {
     LISSOM_RETURN_IF_ERROR(family->reader().VerifyTables());
   }
@@ -568,14 +555,14 @@ absl::Status DbImpl::Flush(const FlushOptions& options,
   MutexLock lock(mu_);
   // Memtables are flushed oldest first, so we wait for the newest sealed one.
   SequenceNumber target = 0;
-  EachFamily([&](const std::shared_ptr<Family>& family) {
+  families_.ForEach([&](const std::shared_ptr<Family>& family) {
     const auto& sealed = family->keyspace().sealed();
     if (sealed.empty() || !is_wanted(family->keyspace())) return;
     target = std::max(target, sealed.front().last_sequence);
   });
   const auto is_flushed = [&] {
     mu_.AssertHeld();
-    return !AnyKeyspace([&](const Keyspace& keyspace) {
+    return !families_.AnyKeyspace([&](const Keyspace& keyspace) {
       return is_wanted(keyspace) && !keyspace.IsFlushedThrough(target);
     });
   };
@@ -606,8 +593,7 @@ absl::Status DbImpl::WaitForIdle() {
   bool is_any_requested = false;
   {
     MutexLock lock(mu_);
-    is_any_requested = AnyKeyspace(
-        [](const Keyspace& keyspace) { return keyspace.flush_requested(); });
+    is_any_requested = families_.AnyFlushRequested();
   }
   absl::Status sealed;
   if (is_any_requested) sealed = writes_->RunExclusive(seal_requested);

@@ -38,7 +38,9 @@
 #include "absl/status/statusor.h"
 #include "db/compaction/compaction_scheduler.h"
 #include "db/db_core.h"
+#include "db/family/batch_checker.h"
 #include "db/family/family.h"
+#include "db/family/family_registry.h"
 #include "db/files/disk_reserve.h"
 #include "db/files/disk_space.h"
 #include "db/files/file_remover.h"
@@ -116,57 +118,22 @@ class DbImpl final : public DbCore,
   // column families.
   absl::Status SubmitSpecial(const WriteOptions& options,
                              const WriteBatch& batch, WriteRequest& request);
-  // Call this for each merge into `family`. Adds the family to *merged if the
-  // manifest does not name its merge operator yet. kInvalidArgument: there is
-  // no merge operator.
-  absl::Status CheckMerge(const Family& family, std::vector<uint32_t>* merged);
   // Tells the leader to name the merge operators of these families.
   static void NameOperatorsOf(std::span<const uint32_t> merged,
                               WriteRequest& request);
-  // kInvalidArgument: the user's comparator says that different keys are equal.
-  // Checks only some of the batches. Call it unless the order is_stock.
-  absl::Status CheckOrder(const WriteBatch& batch);
-  bool IsOrderSample();
 
   // db/db_families.cc: several column families.
   ReaderDeps ReadsOf(std::shared_ptr<const TableSource> source,
                      const ColumnFamilyOptions& options);
   std::shared_ptr<Family> MakeFamily(FamilyParts parts);
-  // Calls visit(family) for each column family, the default one first.
-  template <typename Visit>
-  void EachFamily(Visit visit) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    visit(default_family());
-    for (const auto& family : families_.owner()->all()) visit(family);
-  }
-  // Does any(keyspace) return true for a family?
-  template <typename Predicate>
-  bool AnyKeyspace(Predicate any) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    bool found = false;
-    EachFamily([&](const std::shared_ptr<Family>& family) {
-      found = found || any(family->keyspace());
-    });
-    return found;
-  }
-  // All families, and dropped ones that are still used. Requires: mu_ is not
-  // held.
-  FamilySet::Families FamiliesInUse() ABSL_LOCKS_EXCLUDED(mu_);
   absl::Status WriteToFamilies(const WriteBatch& batch, WriteRequest& request);
-  // Checks that the families exist. For `merged` see CheckMerge.
-  absl::Status CheckFamilies(const WriteBatch& batch,
-                             std::vector<uint32_t>* merged);
   absl::Status CreateAsLeader(const std::shared_ptr<Family>& family);
   absl::Status DropAsLeader(Family& family);
   absl::Status InstallFamilies(const VersionEdit& edit,
                                FamilySet::Families families);
   void SetLogLimit();
 
-  // The functions from here to NextLog are called by the leader.
-  //
-  // Null: there is no such family.
-  Keyspace* KeyspaceOf(uint32_t family);
   FamilyMemtable BeginMemtable(uint32_t family);
-  // The keyspaces whose memtables are sealed together.
-  using Keyspaces = std::vector<Keyspace*>;
   // Those with changes in their active memtables.
   Keyspaces ChangedKeyspaces();
   Keyspaces FullKeyspaces(bool seal_default);
@@ -211,8 +178,6 @@ class DbImpl final : public DbCore,
   // contain.
   bool MemtableHasGrown(size_t bytes);
   void NoteFamilyGrowth();
-  // Of all column families.
-  size_t SealedBytes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   size_t MemtableShare() const;
   // There are several column families, and the memtables that are being flushed
   // use more than half of the share. No other may be sealed until then.
@@ -226,10 +191,6 @@ class DbImpl final : public DbCore,
   void FlushSoon() override;
   void FlushIfIdle();
 
-  // db/db_range_deletes.cc.
-  //
-  // kInvalidArgument: a range delete of the batch ends before it begins.
-  absl::Status CheckRanges(const WriteBatch& batch);
   // The batch was written. If its range deletes hide large tables, these can be
   // removed after a flush, so this requests one. It does not wait for it.
   void FlushIfTablesAreHidden(const WriteBatch& batch);
@@ -434,7 +395,6 @@ class DbImpl final : public DbCore,
   std::atomic<bool> flushes_hurry_{false};
   std::atomic<bool> limiter_threw_{false};
   std::atomic<bool> merge_failed_{false};
-  std::atomic<uint32_t> order_samples_{0};  // Relaxed: see CheckOrder.
   // How many puts wait because max_space_bytes is used up. Relaxed: it is only
   // a number.
   std::atomic<int> puts_waiting_{0};
@@ -449,13 +409,7 @@ class DbImpl final : public DbCore,
 
   DbState state_;
   Mutex& mu_ = state_.mu();
-  // The default column family's. mu_ guards its memtables and its scheduler.
-  Keyspace keyspace_;
-  // The other families. The leader publishes them, and holds mu_ meanwhile. So
-  // owner() is for the leader, and for threads that hold mu_.
-  Published<FamilySet> families_;
-  // Dropped families that iterators or handles may still use.
-  std::vector<std::weak_ptr<Family>> dropped_families_ ABSL_GUARDED_BY(mu_);
+  FamilyRegistry families_;
   // The logs that may be needed, oldest first, and the last sequence before
   // each of them.
   struct LogBegin {
@@ -504,6 +458,7 @@ class DbImpl final : public DbCore,
   BackgroundJob deletion_job_;  // Of files that a read was still using.
   // Close runs compactions, and only small ones may continue. Relaxed.
   std::atomic<bool> ending_{false};
+  BatchChecker checker_;
 };
 
 }  // namespace lissom

@@ -15,19 +15,11 @@ size_t DbImpl::MemtableShare() const {
          static_cast<size_t>(*parts_.options.max_write_buffer_number);
 }
 
-size_t DbImpl::SealedBytes() const {
-  size_t bytes = 0;
-  EachFamily([&bytes](const std::shared_ptr<Family>& family) {
-    bytes += family->keyspace().sealed_bytes();
-  });
-  return bytes;
-}
-
 // Called by the leader. True: the memtable of the default column family must be
 // sealed, though it is not full.
 bool DbImpl::MemtableHasGrown(size_t bytes) {
   if (memtable_memory_.IsCrowded()) writes_->NeedRoom();
-  if (families_.owner()->all().empty()) {
+  if (families_.others().empty()) {
     return memtable_memory_.Grown(*this, bytes);
   }
   NoteFamilyGrowth();
@@ -65,7 +57,7 @@ void DbImpl::UpdateMemtablePressure() {
   const bool is_crowded = FlushesHoldHalf();
   size_t active_bytes = 0;
   double fill = 0;
-  EachFamily([&](const std::shared_ptr<Family>& family) {
+  families_.ForEach([&](const std::shared_ptr<Family>& family) {
     const Keyspace& keyspace = family->keyspace();
     active_bytes += keyspace.active_bytes();
     if (is_crowded || (family->id != 0 && !keyspace.MaySeal())) {
@@ -80,18 +72,20 @@ void DbImpl::UpdateMemtablePressure() {
 }
 
 bool DbImpl::FlushesHoldHalf() const {
-  return !families_.owner()->all().empty() &&
-         SealedBytes() > MemtableShare() / 2;
+  return !families_.others().empty() &&
+         families_.SealedBytes() > MemtableShare() / 2;
 }
 
 // Do the memtables that are being flushed need so much memory that writes must
 // wait? Every flush ends at some time, and the wait with it.
 bool DbImpl::FlushesHoldTooMuch(size_t large_bytes) {
-  const size_t sealed_bytes = SealedBytes();
+  const size_t sealed_bytes = families_.SealedBytes();
   if (sealed_bytes == 0) return false;
   if (memtable_memory_.IsCrowded()) return true;
-  const size_t others = sealed_bytes - keyspace_.sealed_bytes();
-  return large_bytes != 0 && !keyspace_.HasRoomFor(large_bytes + others);
+  const size_t others =
+      sealed_bytes - families_.default_keyspace().sealed_bytes();
+  return large_bytes != 0 &&
+         !families_.default_keyspace().HasRoomFor(large_bytes + others);
 }
 
 void DbImpl::FlushSoon() {
@@ -106,7 +100,7 @@ void DbImpl::FlushIfIdle() {
   {
     MutexLock lock(mu_);
     if (state_.closing()) return;
-    EachFamily([&](const std::shared_ptr<Family>& family) {
+    families_.ForEach([&](const std::shared_ptr<Family>& family) {
       const Keyspace& keyspace = family->keyspace();
       bytes += keyspace.active_bytes();
       is_flushing = is_flushing || !keyspace.sealed().empty();

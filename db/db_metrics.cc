@@ -128,7 +128,7 @@ Metrics DbImpl::GetMetrics(const Family* only) {
   {
     MutexLock lock(mu_);
     AddGauges(&metrics);
-    EachFamily([&](const std::shared_ptr<Family>& family) {
+    families_.ForEach([&](const std::shared_ptr<Family>& family) {
       mu_.AssertHeld();
       Keyspace& keyspace = family->keyspace();
       if (family->id != 0) iterators += keyspace.reader().open_iterators();
@@ -145,7 +145,8 @@ Metrics DbImpl::GetMetrics(const Family* only) {
                      .options = only->keyspace().options()});
   }
   AddTreeMetrics(trees, *parts_.source, &metrics);
-  AddReaderMetrics(*snapshots_, keyspace_.reader(), &metrics);
+  AddReaderMetrics(*snapshots_, families_.default_keyspace().reader(),
+                   &metrics);
   metrics.open_iterators += iterators;
   metrics.obsolete_bytes = versions_.ObsoleteBytes();
   metrics.live_versions = versions_.LiveVersions();
@@ -180,7 +181,8 @@ void DbImpl::LogMetrics(bool closing) noexcept {
 
 absl::StatusOr<std::string> DbImpl::GetProperty(const Family* family,
                                                 std::string_view name) {
-  const Keyspace& keyspace = family == nullptr ? keyspace_ : family->keyspace();
+  const Keyspace& keyspace =
+      family == nullptr ? families_.default_keyspace() : family->keyspace();
   const Metrics metrics = GetMetrics(family);
   return PropertyText(name,
                       {.metrics = metrics, .version = *keyspace.version()});
@@ -188,7 +190,8 @@ absl::StatusOr<std::string> DbImpl::GetProperty(const Family* family,
 
 absl::StatusOr<uint64_t> DbImpl::GetIntProperty(const Family* family,
                                                 std::string_view name) {
-  const Keyspace& keyspace = family == nullptr ? keyspace_ : family->keyspace();
+  const Keyspace& keyspace =
+      family == nullptr ? families_.default_keyspace() : family->keyspace();
   const Metrics metrics = GetMetrics(family);
   return PropertyInt(name,
                      {.metrics = metrics, .version = *keyspace.version()});

@@ -9,27 +9,13 @@
 #include "db/batch/batch_format.h"
 #include "db/compaction/hidden_tables.h"
 #include "db/db_impl.h"
+#include "db/family/batch_checker.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
 namespace lissom {
 namespace {
-
-// Calls visit(family, keys) for each range delete, until it returns an error.
-absl::Status ForEachRange(
-    const WriteBatch& batch,
-    absl::FunctionRef<absl::Status(uint32_t family, const KeyRange& keys)>
-        visit) {
-  LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch.data()));
-  BatchEntry entry;
-  while (true) {
-    LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
-    if (!more) return absl::OkStatus();
-    if (entry.kind != EntryKind::kRangeDelete) continue;
-    LISSOM_RETURN_IF_ERROR(visit(entry.family, {entry.key, entry.value}));
-  }
-}
 
 // The tables of a column family that the range deletes of a batch hide.
 struct TablesToFree {
@@ -67,33 +53,6 @@ void TablesToFree::Add(const KeyRange& keys) {
 
 }  // namespace
 
-absl::Status DbImpl::CheckRanges(const WriteBatch& batch) {
-  const EpochGuard guard;
-  const FamilySet& families = *families_.current();
-  size_t key_bytes = 0;
-  return ForEachRange(
-      batch, [&](uint32_t id, const KeyRange& keys) -> absl::Status {
-        // A memtable gets all of them, and a flush writes them to a table as
-        // one block.
-        key_bytes += keys.begin.size() + keys.end.size();
-        if (key_bytes > WriteBatch::kMaxRangeKeyBytes) {
-          return absl::InvalidArgumentError(
-              "DeleteRange: the keys of all ranges in a batch have more than "
-              "256 MiB");
-        }
-        const Family* const family =
-            id == 0 ? default_family().get() : families.Find(id);
-        // CheckFamilies refuses changes of a family that does not exist.
-        if (family == nullptr ||
-            family->keyspace().order().CompareUser(keys.begin, keys.end) <= 0) {
-          return absl::OkStatus();
-        }
-        return absl::InvalidArgumentError(
-            absl::StrCat("DeleteRange: the range [", Escape(keys.begin), ", ",
-                         Escape(keys.end), ") ends before it begins"));
-      });
-}
-
 void DbImpl::FlushIfTablesAreHidden(const WriteBatch& batch) {
   std::map<uint32_t, TablesToFree> all;  // By column family.
   ForEachRange(batch, [&](uint32_t family, const KeyRange& keys) {
@@ -102,7 +61,7 @@ void DbImpl::FlushIfTablesAreHidden(const WriteBatch& batch) {
     if (is_new) {
       // Nothing else is done under the lock: there may be many range deletes.
       MutexLock lock(mu_);
-      const Keyspace* const keyspace = KeyspaceOf(family);
+      const Keyspace* const keyspace = families_.KeyspaceOf(family);
       // Perhaps the family was dropped, or a flush has begun already.
       if (keyspace != nullptr && keyspace->active()) {
         tables.version = keyspace->version();
@@ -118,7 +77,7 @@ void DbImpl::FlushIfTablesAreHidden(const WriteBatch& batch) {
     MutexLock lock(mu_);
     for (const auto& [family, tables] : all) {
       if (tables.version == nullptr || !tables.is_enough()) continue;
-      Keyspace* const keyspace = KeyspaceOf(family);
+      Keyspace* const keyspace = families_.KeyspaceOf(family);
       if (keyspace == nullptr || keyspace->flush_requested()) continue;
       keyspace->RequestFlush(tables.log_number);
       is_any_new = true;
@@ -134,10 +93,10 @@ void DbImpl::FlushIfTablesAreHidden(const WriteBatch& batch) {
   if (!scheduled.ok()) writes_->NeedRoom();  // The next leader does it.
 }
 
-DbImpl::Keyspaces DbImpl::RequestedKeyspaces() {
+Keyspaces DbImpl::RequestedKeyspaces() {
   Keyspaces requested;
   MutexLock lock(mu_);
-  EachFamily([&](const std::shared_ptr<Family>& family) {
+  families_.ForEach([&](const std::shared_ptr<Family>& family) {
     mu_.AssertHeld();
     Keyspace* const keyspace = &family->keyspace();
     if (keyspace->flush_requested() && MaySeal({keyspace})) {
@@ -164,9 +123,7 @@ void DbImpl::FlushRequested() {
   {
     MutexLock lock(mu_);
     // If writes are refused, Resume flushes all memtables.
-    if (!writes_->latched().ok() || !AnyKeyspace([](const Keyspace& keyspace) {
-          return keyspace.flush_requested();
-        })) {
+    if (!writes_->latched().ok() || !families_.AnyFlushRequested()) {
       return;
     }
   }

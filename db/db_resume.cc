@@ -133,7 +133,7 @@ absl::Status DbImpl::FlushAllMemory(VersionEdit& edit) {
   std::vector<std::pair<Keyspace*, std::vector<Ref<const Memtable>>>> all;
   {
     MutexLock lock(mu_);
-    EachFamily([&all](const std::shared_ptr<Family>& family) {
+    families_.ForEach([&all](const std::shared_ptr<Family>& family) {
       all.emplace_back(&family->keyspace(), family->keyspace().Memtables());
     });
   }
@@ -180,15 +180,13 @@ void DbImpl::RestartWith(Ref<Memtable> memtable,
     resume_failures_ = 0;
     // Forget the memtables of all families before anything can throw. Otherwise
     // the next attempt would write some of them to a second table.
-    EachFamily([](const std::shared_ptr<Family>& family) {
+    families_.ForEach([](const std::shared_ptr<Family>& family) {
       family->keyspace().RestartWith(nullptr);
     });
-    keyspace_.RestartWith(memtable);
+    families_.default_keyspace().RestartWith(memtable);
     // Until its View is replaced, a family shows the old one, which is
     // complete.
-    EachFamily([](const std::shared_ptr<Family>& family) {
-      family->keyspace().PublishView();
-    });
+    families_.PublishViews();
     // The new tables have all changes.
     for (const std::shared_ptr<Pin>& pin : pins_) {
       pin->sequence = log->header().base_sequence;

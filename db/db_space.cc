@@ -56,7 +56,7 @@ void DbImpl::NoteSpace() {
 
 CompactionSpace DbImpl::SpaceForCompactions() {
   uint64_t memtable_bytes = 0;
-  EachFamily([&memtable_bytes](const std::shared_ptr<Family>& family) {
+  families_.ForEach([&memtable_bytes](const std::shared_ptr<Family>& family) {
     const Keyspace& keyspace = family->keyspace();
     memtable_bytes += keyspace.active_bytes() + keyspace.sealed_bytes();
   });
@@ -118,7 +118,7 @@ absl::Status DbImpl::WaitForSpace(uint64_t bytes, const Patience& patience) {
       // In both cases the write queue returns the error.
       if (state_.closing() || !writes_->latched().ok()) return absl::OkStatus();
       if (!IsOverLimit(bytes)) return absl::OkStatus();
-      memtable_is_empty = !AnyKeyspace(
+      memtable_is_empty = !families_.AnyKeyspace(
           [](const Keyspace& keyspace) { return !keyspace.active_is_empty(); });
     }
     if (!memtable_is_empty) {
@@ -213,7 +213,7 @@ absl::Status DbImpl::WaitForLevel0(const WriteBatch& batch,
   FamilySet::Families full;
   {
     MutexLock lock(mu_);
-    EachFamily([&full](const std::shared_ptr<Family>& family) {
+    families_.ForEach([&full](const std::shared_ptr<Family>& family) {
       const Keyspace& keyspace = family->keyspace();
       if (keyspace.Level0IsFull(*keyspace.version())) full.push_back(family);
     });
@@ -283,9 +283,7 @@ absl::Status DbImpl::WaitForLevel0(Keyspace& keyspace,
 absl::Status DbImpl::FlushToMakeRoom(const Patience& patience) {
   const auto flushing = [this] {
     MutexLock lock(mu_);
-    return state_.closing() || AnyKeyspace([](const Keyspace& keyspace) {
-             return !keyspace.sealed().empty();
-           });
+    return state_.closing() || families_.AnySealed();
   };
   if (flushing()) return absl::OkStatus();
   bool is_leader = false;
@@ -335,7 +333,7 @@ void DbImpl::DeleteObsoleteFiles() {
   Quietly([&] {
     // Frees memory and closes files, so no lock may be held.
     families_.Reclaim();
-    const FamilySet::Families families = FamiliesInUse();
+    const FamilySet::Families families = families_.InUse();
     for (const auto& family : families) family->reader().Reclaim();
     has_removed_tables = remover_.RemoveTables();
     // Reads may still use tables that an edit has removed. An iterator calls
@@ -358,7 +356,7 @@ void DbImpl::DeleteObsoleteFiles() {
   ++deletions_;
   state_.SignalAll();
   if (!has_removed_tables) return;
-  EachFamily([](const std::shared_ptr<Family>& family) {
+  families_.ForEach([](const std::shared_ptr<Family>& family) {
     family->keyspace().compactions().NoteSpace();
   });
   PokeCompactions();

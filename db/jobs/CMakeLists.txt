@@ -3,4 +3,4 @@ lissom_library(jobs
   COLD
     background_job.cc
     db_state.cc
-  DEPS lissom::keyspace lissom::flush lissom::compaction lissom::files lissom::metrics lissom::util)
+  DEPS lissom::family lissom::flush lissom::compaction lissom::files lissom::metrics lissom::util)

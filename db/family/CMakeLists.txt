@@ -1,0 +1,8 @@
+# The column families of an open database.
+lissom_library(family
+  COLD
+    batch_checker.cc
+    family_registry.cc
+  DEPS
+    lissom::keyspace lissom::options lissom::compaction lissom::write lissom::batch lissom::version
+    lissom::util)

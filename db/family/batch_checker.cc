@@ -1,0 +1,118 @@
+#include "db/family/batch_checker.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "db/batch/batch_format.h"
+#include "util/epoch.h"
+#include "util/status_macros.h"
+#include "util/strings.h"
+
+namespace lissom {
+
+absl::Status ForEachRange(
+    const WriteBatch& batch,
+    absl::FunctionRef<absl::Status(uint32_t family, const KeyRange& keys)>
+        visit) {
+  LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch.data()));
+  BatchEntry entry;
+  while (true) {
+    LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
+    if (!more) return absl::OkStatus();
+    if (entry.kind != EntryKind::kRangeDelete) continue;
+    LISSOM_RETURN_IF_ERROR(visit(entry.family, {entry.key, entry.value}));
+  }
+}
+
+bool BatchChecker::IsOrderSample() {
+  constexpr uint32_t kWritesPerSample = 16;
+  return order_samples_.fetch_add(1, std::memory_order_relaxed) %
+             kWritesPerSample ==
+         0;
+}
+
+absl::Status BatchChecker::CheckOrder(const WriteBatch& batch) {
+  if (!IsOrderSample()) return absl::OkStatus();
+  LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch.data()));
+  BatchEntry first;
+  LISSOM_ASSIGN_OR_RETURN(const bool any, reader.Next(&first));
+  if (!any || first.kind == EntryKind::kLogData) return absl::OkStatus();
+  return families_.default_keyspace().reader().CheckOrder(first.key);
+}
+
+absl::Status BatchChecker::CheckFamilies(const WriteBatch& batch,
+                                         std::vector<uint32_t>* merged) {
+  LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch.data()));
+  const bool checks_order = IsOrderSample();
+  const EpochGuard guard;
+  const FamilySet& families = families_.current();
+  BatchEntry entry;
+  Family* family = nullptr;  // Of the entry.
+  while (true) {
+    LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
+    if (!more) return absl::OkStatus();
+    if (family == nullptr || entry.family != family->id) {
+      family = entry.family == 0 ? &families_.default_family()
+                                 : families.Find(entry.family);
+      if (family == nullptr ||
+          family->leaving.load(std::memory_order_acquire)) {
+        return absl::FailedPreconditionError(
+            absl::StrCat("the batch changes column family ", entry.family,
+                         ", which does not exist or was dropped"));
+      }
+      if (checks_order && !family->keyspace().order().is_stock() &&
+          entry.kind != EntryKind::kLogData) {
+        LISSOM_RETURN_IF_ERROR(family->reader().CheckOrder(entry.key));
+      }
+    }
+    if (entry.kind == EntryKind::kMerge) {
+      LISSOM_RETURN_IF_ERROR(CheckMerge(*family, merged));
+    }
+  }
+}
+
+absl::Status BatchChecker::CheckMerge(const Family& family,
+                                      std::vector<uint32_t>* merged) {
+  if (family.keyspace().options().merge_operator == nullptr) {
+    return absl::InvalidArgumentError(
+        family.id == 0
+            ? "a merge needs Options::merge_operator, which is not set"
+            : absl::StrCat("a merge needs a merge_operator, and the options of "
+                           "column family ",
+                           Escape(family.name), " have none"));
+  }
+  if (!family.operator_is_named.load(std::memory_order_acquire) &&
+      std::find(merged->begin(), merged->end(), family.id) == merged->end()) {
+    merged->push_back(family.id);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status BatchChecker::CheckRanges(const WriteBatch& batch) {
+  const EpochGuard guard;
+  const FamilySet& families = families_.current();
+  size_t key_bytes = 0;
+  return ForEachRange(
+      batch, [&](uint32_t id, const KeyRange& keys) -> absl::Status {
+        // A memtable gets all of them, and a flush writes them to a table as
+        // one block.
+        key_bytes += keys.begin.size() + keys.end.size();
+        if (key_bytes > WriteBatch::kMaxRangeKeyBytes) {
+          return absl::InvalidArgumentError(
+              "DeleteRange: the keys of all ranges in a batch have more than "
+              "256 MiB");
+        }
+        const Family* const family =
+            id == 0 ? &families_.default_family() : families.Find(id);
+        // CheckFamilies refuses changes of a family that does not exist.
+        if (family == nullptr ||
+            family->keyspace().order().CompareUser(keys.begin, keys.end) <= 0) {
+          return absl::OkStatus();
+        }
+        return absl::InvalidArgumentError(
+            absl::StrCat("DeleteRange: the range [", Escape(keys.begin), ", ",
+                         Escape(keys.end), ") ends before it begins"));
+      });
+}
+
+}  // namespace lissom

@@ -1,0 +1,57 @@
+// BatchChecker finds the faults of a batch that only the column families of the
+// database can tell: a family that does not exist, a merge without an operator,
+// a range that ends before it begins, and a comparator that is wrong. It runs
+// on the thread of the writer, before the batch joins the queue.
+//
+// Threads: thread-safe. It takes no lock.
+#ifndef LISSOM_DB_FAMILY_BATCH_CHECKER_H_
+#define LISSOM_DB_FAMILY_BATCH_CHECKER_H_
+
+#include <atomic>
+#include <cstdint>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "db/family/family_registry.h"
+#include "lissom/write_batch.h"
+
+namespace lissom {
+
+// Calls visit(family, keys) for each range delete, until it returns an error.
+absl::Status ForEachRange(
+    const WriteBatch& batch,
+    absl::FunctionRef<absl::Status(uint32_t family, const KeyRange& keys)>
+        visit);
+
+class BatchChecker {
+ public:
+  explicit BatchChecker(FamilyRegistry& families) : families_(families) {}
+
+  // For a batch that changes only the default family, unless its order
+  // is_stock. kInvalidArgument: the user's comparator says that different keys
+  // are equal. Checks only some of the batches.
+  absl::Status CheckOrder(const WriteBatch& batch);
+  // For a batch that changes other families. Checks their orders and merges,
+  // too. kFailedPrecondition: one does not exist, or is being dropped.
+  absl::Status CheckFamilies(const WriteBatch& batch,
+                             std::vector<uint32_t>* merged);
+  // For each merge into `family`. Adds the family to *merged if the manifest
+  // does not name its merge operator yet. kInvalidArgument: there is no merge
+  // operator.
+  static absl::Status CheckMerge(const Family& family,
+                                 std::vector<uint32_t>* merged);
+  // kInvalidArgument: a range delete of the batch ends before it begins, or the
+  // keys of all of them are too long.
+  absl::Status CheckRanges(const WriteBatch& batch);
+
+ private:
+  bool IsOrderSample();
+
+  FamilyRegistry& families_;
+  std::atomic<uint32_t> order_samples_{0};  // Relaxed: only a count.
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_FAMILY_BATCH_CHECKER_H_
