@@ -16,102 +16,6 @@ namespace lissom {
 
 // --- Writing tables ---------------------------------------------------------
 
-OutputDeps DbImpl::Outputs(const TableSource& source) {
-  return {.source = source,
-          .new_file_number = [this] { return versions_.NewFileNumber(); },
-          .new_file_id = [this] { return versions_.NewFileId(); },
-          .now = [this] { return parts_.options.clock->Now(); },
-          .on_unremoved =
-              [this](const std::string& path) { remover_.NoteUnremoved(path); },
-          .on_merge_failure =
-              [this, &source](const absl::Status& failure) {
-                ReportMergeFailure(failure, source);
-              }};
-}
-
-// Every failure is counted, but only the first one is reported: there may be
-// one for each key, and again in each compaction.
-void DbImpl::ReportMergeFailure(const absl::Status& failure,
-                                const TableSource& source) {
-  metrics_.Add(Counter::kMergeFailures);
-  if (merge_failed_.exchange(true, std::memory_order_relaxed)) return;
-  events_.Post(EventKind::kBackgroundError,
-               BackgroundErrorEvent{.operation = "merge",
-                                    .status = failure,
-                                    .family = FamilyNameOf(source)});
-}
-
-namespace {
-
-// The wait of a job for the rate limiter. It ends when the time is over, or
-// when the job is cancelled.
-class LimiterWait final : public RateLimiter::Waiter {
- public:
-  LimiterWait(DbState& state, Clock& clock,
-              const std::function<bool()>& cancelled)
-      : db_(state), clock_(clock), cancelled_(cancelled) {}
-
-  bool WaitFor(absl::Duration time) override {
-    const absl::Duration until = clock_.Monotonic() + time;
-    MutexLock lock(db_.mu());
-    return !db_.PauseUntil(until, [this] { return cancelled_(); });
-  }
-
- private:
-  DbState& db_;  // Signalled when a job may have been cancelled.
-  Clock& clock_;
-  const std::function<bool()>& cancelled_;
-};
-
-}  // namespace
-
-OutputDeps DbImpl::LimitedOutputs(const TableSource& source,
-                                  IoContext::Priority priority,
-                                  std::function<bool()> cancelled) {
-  OutputDeps deps = Outputs(source);
-  if (parts_.options.rate_limiter == nullptr) return deps;
-  deps.may_append = [this, priority,
-                     cancelled = std::move(cancelled)](uint64_t bytes) {
-    return MayAppend(bytes, priority, cancelled);
-  };
-  return deps;
-}
-
-absl::StatusOr<uint64_t> DbImpl::MayAppend(
-    uint64_t bytes, IoContext::Priority priority,
-    const std::function<bool()>& cancelled) {
-  RateLimiter& limiter = *parts_.options.rate_limiter;
-  uint64_t part = bytes;
-  bool granted = false;
-  if (!cancelled()) {
-    const absl::Duration start = metrics_.Now();
-    LimiterWait waiter(state_, *parts_.options.clock, cancelled);
-    const absl::Status status = Guarded([&] {
-      part = std::clamp<uint64_t>(limiter.MostBytes(), 1, bytes);
-      granted = limiter.Request(part, priority, waiter);
-      return absl::OkStatus();
-    });
-    if (!status.ok() && !limiter_threw_.exchange(true)) {
-      Quietly([&] {
-        log().Log(
-            LogLevel::kError,
-            "the rate limiter threw an exception: that request is not limited");
-      });
-    }
-    metrics_.Add(Counter::kRateLimitWaitMicros,
-                 static_cast<uint64_t>(
-                     absl::ToInt64Microseconds(metrics_.Now() - start)));
-  }
-  if (granted) {
-    metrics_.Add(Counter::kRateLimitedBytes, part);
-    return part;
-  }
-  if (cancelled() && priority == IoContext::Priority::kCompaction) {
-    return absl::CancelledError("the job was cancelled");
-  }
-  return bytes;  // Close or Resume waits for this flush, so it has no limit.
-}
-
 // --- Logs and flushes -------------------------------------------------------
 
 // Creates the log of the memtable after the current one.
@@ -129,7 +33,7 @@ void DbImpl::RunFlushJob() {
     Latch(status);
     return;
   }
-  DeleteObsoleteFiles();
+  cleaner_.DeleteObsoleteFiles();
   // Only now the disk has room again for what the flush has borrowed.
   space_.RefillReserve(writes_->wal_bytes());
   CompactAfterTask();
@@ -193,7 +97,7 @@ absl::Status DbImpl::FlushOldest() {
     for (; status.ok() && table != edit.added.end() &&
            table->table.family == flushed.family->id;
          ++table) {
-      TellOfTable(*table, job, *flushed.family);
+      output_.TellOfTable(*table, job, *flushed.family);
     }
   }
   // Frees the memory now: the memtable that a waiting writer begins will use
@@ -238,9 +142,9 @@ absl::Status DbImpl::FlushTogether(std::vector<Flushing>& group,
     }
     LISSOM_SYNC_POINT("DbImpl:BeforeFlushInstall");
     may_be_installed = true;
-    return Apply(edit);
+    return output_.Apply(edit);
   });
-  if (!status.ok() && !may_be_installed) RemoveTables(edit);
+  if (!status.ok() && !may_be_installed) output_.RemoveTables(edit);
   return status;
 }
 
@@ -274,13 +178,13 @@ absl::Status DbImpl::FlushToTable(Flushing& flushing, VersionEdit& edit) {
     return state_.stopping() || flushes_hurry_.load(std::memory_order_relaxed);
   };
   const auto flush = [&] {
-    return RunFlush(
-        LimitedOutputs(keyspace.source(), IoContext::Priority::kFlush, hurry),
-        {.options = keyspace.options(),
-         .memtables = {sealed.memtable},
-         .snapshots = snapshots_->ForJob(),
-         .version = keyspace.version(),
-         .max_range_bytes = kMaxRangeBytes});
+    return RunFlush(output_.LimitedOutputs(keyspace.source(),
+                                           IoContext::Priority::kFlush, hurry),
+                    {.options = keyspace.options(),
+                     .memtables = {sealed.memtable},
+                     .snapshots = snapshots_->ForJob(),
+                     .version = keyspace.version(),
+                     .max_range_bytes = kMaxRangeBytes});
   };
   absl::StatusOr<FlushResult> result = flush();
   const ErrorDetail failure = DetailOf(result.status()).value_or(ErrorDetail{});
@@ -303,27 +207,6 @@ absl::Status DbImpl::FlushToTable(Flushing& flushing, VersionEdit& edit) {
     event.entries_written += table.entries;
   }
   return absl::OkStatus();
-}
-
-// An edit is small, but a full disk has no room for it without the reserve.
-absl::Status DbImpl::Apply(const VersionEdit& edit) {
-  const DiskReserve::Loan loan = reserve_.Lend(0);
-  return versions_.Apply(edit);
-}
-
-void DbImpl::TellOfTable(const VersionEdit::NewTable& added, uint64_t job,
-                         const Family& family) {
-  Quietly([&] {
-    events_.Post(
-        EventKind::kTableCreated,
-        TableEvent{.number = added.table.number,
-                   .path = TableFileName(parts_.path, added.table.number),
-                   .job = job,
-                   .level = added.level,
-                   .bytes = added.table.size,
-                   .entries = added.table.entries,
-                   .family = family.name});
-  });
 }
 
 // Called on the thread of an iterator. Iterators have skipped so many

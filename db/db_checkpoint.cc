@@ -70,7 +70,7 @@ absl::StatusOr<uint64_t> DbImpl::CreateCheckpoint(
   // kept.
   const SequenceNumber sequence = pin->sequence;
   pin->tables.reset();
-  DeleteObsoleteFiles();
+  cleaner_.DeleteObsoleteFiles();
   MutexLock lock(mu_);
   --checkpoints_;
   state_.SignalAll();

@@ -46,7 +46,7 @@ absl::Status DbImpl::FlushUnlogged() {
     edit.min_log_number = log_begins_.back().number;
     edit.flushed_sequence = log_begins_.back().after;
   }
-  LISSOM_RETURN_IF_ERROR(Apply(edit));
+  LISSOM_RETURN_IF_ERROR(output_.Apply(edit));
   writes_->ReleaseLogsBelow(*edit.min_log_number);
   MutexLock lock(mu_);
   families_.ForEach([](const std::shared_ptr<Family>& family) {
@@ -86,12 +86,12 @@ bool DbImpl::BeginClose(absl::Status* status) {
   log_job_.Stop();
   flush_job_.Stop();
   compaction_job_.Stop();
-  deletion_job_.Stop();
+  cleaner_.job().Stop();
   state_.SignalAll();
   state_.Await([this] {
     mu_.AssertHeld();
     return log_job_.idle() && flush_job_.idle() && compaction_job_.idle() &&
-           deletion_job_.idle() && checkpoints_ == 0;
+           cleaner_.job().idle() && checkpoints_ == 0;
   });
   return true;
 }
@@ -125,7 +125,7 @@ absl::Status DbImpl::FinishClose() {
     status = Guarded([this] { return parts_.lock->CheckInPlace(); });
   }
   LogMetrics(/*closing=*/true);
-  DeleteObsoleteFiles();
+  cleaner_.DeleteObsoleteFiles();
   reserve_.Leave(ReserveWith(0));
   Quietly([&] {
     log().Log(LogLevel::kInfo, absl::StrCat("closed: ", PlainText(status)));
@@ -159,7 +159,7 @@ absl::Status DbImpl::CloseDurably() {
     visit(*next);
     return absl::OkStatus();
   });
-  if (status.ok()) status = Apply(edit);
+  if (status.ok()) status = output_.Apply(edit);
   const absl::Status closed = versions_.Close();
   return status.ok() ? closed : status;
 }

@@ -170,7 +170,7 @@ void DbImpl::NoteShape() {
     mu_.AssertHeld();
     AwaitWhatMakesDue();
   });
-  NoteSpace();
+  cleaner_.CountSpace();
   PokeCompactions();
   Quietly([this] {  // If this fails, the next call does it.
     mu_.AssertHeld();
@@ -243,7 +243,7 @@ void DbImpl::RunCompactionJob() {
     FinishCompaction(*family, *plan, status);
   }
   plan.reset();  // It has kept the input files from being deleted.
-  DeleteObsoleteFiles();
+  cleaner_.DeleteObsoleteFiles();
 }
 
 // The family whose tree is closest to a limit at which writes stop comes first.
@@ -343,7 +343,7 @@ absl::Status DbImpl::Compact(Family& family, CompactionPlan& plan,
     LISSOM_ASSIGN_OR_RETURN(const bool done,
                             CompactStep(family, plan, cancelled, event));
     if (done) return absl::OkStatus();
-    DeleteObsoleteFiles();  // The next step needs their space.
+    cleaner_.DeleteObsoleteFiles();  // The next step needs their space.
   }
 }
 
@@ -355,16 +355,17 @@ absl::StatusOr<bool> DbImpl::CompactStep(Family& family, CompactionPlan& plan,
   const CompactionPlan step = FirstStep(plan);
   LISSOM_ASSIGN_OR_RETURN(
       const CompactionResult result,
-      RunCompaction(LimitedOutputs(keyspace.source(),
-                                   IoContext::Priority::kCompaction, cancelled),
-                    {.plan = step,
-                     .options = keyspace.options(),
-                     .snapshots = snapshots_->ForJob(),
-                     .cancelled = cancelled,
-                     .max_parts = parts_.options.max_subcompactions,
-                     .executor = parts_.options.executor.get()}));
+      RunCompaction(
+          output_.LimitedOutputs(keyspace.source(),
+                                 IoContext::Priority::kCompaction, cancelled),
+          {.plan = step,
+           .options = keyspace.options(),
+           .snapshots = snapshots_->ForJob(),
+           .cancelled = cancelled,
+           .max_parts = parts_.options.max_subcompactions,
+           .executor = parts_.options.executor.get()}));
   LISSOM_SYNC_POINT("DbImpl:BeforeCompactionInstall");
-  const absl::Status applied = Apply(result.edit);
+  const absl::Status applied = output_.Apply(result.edit);
   if (!applied.ok()) {
     Latch(applied);  // This is worse than a failed compaction.
     return absl::CancelledError("its edit could not be applied");
@@ -383,7 +384,7 @@ absl::StatusOr<bool> DbImpl::CompactStep(Family& family, CompactionPlan& plan,
   compaction_steps_.fetch_add(1, std::memory_order_relaxed);
   CountCompaction(step, result, metrics_.Now() - start, event, metrics_);
   for (const VersionEdit::NewTable& added : result.edit.added) {
-    if (!plan.trivial_move) TellOfTable(added, event.job, family);
+    if (!plan.trivial_move) output_.TellOfTable(added, event.job, family);
   }
   if (!step.end.has_value()) return true;
   if (family.reader().dropped()) return DroppedFamilyError();

@@ -23,7 +23,7 @@ ReaderDeps DbImpl::ReadsOf(std::shared_ptr<const TableSource> source,
       .snapshots = snapshots_,
       .log = parts_.options.info_log,
       .clock = parts_.options.clock,
-      .delete_obsolete_files = [this] { DeleteObsoleteFiles(); },
+      .delete_obsolete_files = [this] { cleaner_.DeleteObsoleteFiles(); },
       .metrics = metrics_,
       .tombstones_skipped =
           [this, family](uint64_t log) { OnTombstonesSkipped(family, log); },
@@ -138,7 +138,7 @@ absl::Status DbImpl::DropColumnFamily(const ColumnFamily& handle) {
     family->leaving.store(false);  // It still exists.
     return status;
   }
-  DeleteObsoleteFiles();
+  cleaner_.DeleteObsoleteFiles();
   return status;
 }
 
@@ -181,7 +181,7 @@ absl::Status DbImpl::InstallFamilies(const VersionEdit& edit,
   writes_->TakeSequence();
   versions_.RaiseLastSequence(writes_->last_sequence());
   LISSOM_SYNC_POINT("DbImpl:BeforeFamilies");
-  absl::Status applied = Apply(edit);
+  absl::Status applied = output_.Apply(edit);
   if (!applied.ok()) {
     Latch(applied);  // The edit may be in the manifest, completely or in part.
     return applied;
@@ -236,7 +236,7 @@ absl::Status DbImpl::NameFeatures(Features features,
     named.push_back(family);
   }
   if (edit.needs == 0 && named.empty()) return absl::OkStatus();
-  LISSOM_RETURN_IF_ERROR(Apply(edit));
+  LISSOM_RETURN_IF_ERROR(output_.Apply(edit));
   for (Family* const family : named) {
     family->operator_is_named.store(true, std::memory_order_release);
   }

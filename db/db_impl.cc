@@ -51,22 +51,6 @@ DbImpl::DbImpl(OpenedDb parts)
              .reserve = reserve_,
              .write_buffer_size = *parts_.options.write_buffer_size},
             *parts_.log),
-      remover_(
-          {.source = *parts_.source,
-           .versions = versions_,
-           .logs = logs_,
-           .events = events_,
-           .log = *parts_.options.info_log,
-           .on_error =
-               [this](const absl::Status& error) { LatchIfRefused(error); },
-           .call_later =
-               [this](absl::Duration delay, std::function<void()> call) {
-                 // Not kLow: the only thread for compactions may run a
-                 // listener, whose put waits for this.
-                 return state_.CallLater(delay, Executor::Priority::kHigh,
-                                         std::move(call));
-               },
-           .on_due = [this] { deletion_job_.RunHere(); }}),
       writes_(std::make_unique<WritePath>(
           WritePathDeps{
               .executor = *parts_.options.executor,
@@ -126,22 +110,33 @@ DbImpl::DbImpl(OpenedDb parts)
                    IsCompactionDue();
           },
           [this] { RunCompactionJob(); }),
-      deletion_job_(
-          *parts_.options.executor, Executor::Priority::kHigh, 1, mu_,
-          state_.cv(), [this] { return remover_.is_due(); },
-          [this] {
-            remover_.BeginAttempt();
-            Quietly([this] {  // CompactStep may have had no memory for it.
-              MutexLock lock(mu_);
-              // While Resume runs, the current version may have a table of an
-              // active memtable already.
-              if (!writes_->latched().ok()) return;
-              families_.PublishViews();
-            });
-            DeleteObsoleteFiles();
-            CompactAfterTask();
-          }),
-      checker_(families_) {
+      checker_(families_),
+      cleaner_(
+          {.options = parts_.options,
+           .source = *parts_.source,
+           .state = state_,
+           .versions = versions_,
+           .writes = *writes_,
+           .families = families_,
+           .events = events_,
+           .space = space_,
+           .logs = logs_,
+           .on_error =
+               [this](const absl::Status& error) { LatchIfRefused(error); },
+           .poke_compactions =
+               [this] {
+                 mu_.AssertHeld();
+                 PokeCompactions();
+               },
+           .after_task = [this] { CompactAfterTask(); }}),
+      output_({.options = parts_.options,
+               .path = parts_.path,
+               .state = state_,
+               .versions = versions_,
+               .metrics = metrics_,
+               .events = events_,
+               .reserve = reserve_,
+               .remover = cleaner_.remover()}) {
   reader_ = &families_.default_keyspace().reader();
 
   default_family()->operator_is_named.store(parts_.has_operands);
@@ -178,7 +173,7 @@ void DbImpl::Start() {
   state_.SetOwner(weak_from_this());
   memtable_memory_.Join(*this);
   for (const std::string& path : std::exchange(parts_.unremoved, {})) {
-    remover_.NoteUnremoved(path);
+    cleaner_.remover().NoteUnremoved(path);
   }
   {
     MutexLock lock(mu_);

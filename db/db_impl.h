@@ -47,6 +47,8 @@
 #include "db/files/log_set.h"
 #include "db/jobs/background_job.h"
 #include "db/jobs/db_state.h"
+#include "db/jobs/file_cleaner.h"
+#include "db/jobs/job_output.h"
 #include "db/keyspace/keyspace.h"
 #include "db/memtable/memtable.h"
 #include "db/memtable/memtable_memory.h"
@@ -227,11 +229,7 @@ class DbImpl final : public DbCore,
   uint64_t ReserveWith(uint64_t bytes) const {
     return space_.WantedReserve(writes_->wal_bytes() + bytes);
   }
-  void NoteSpace() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   CompactionSpace SpaceForCompactions() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Removes the files that are not needed any more, and wakes the puts that
-  // wait for space. Throws no exception. Requires: no lock is held.
-  void DeleteObsoleteFiles();
   void LatchIfRefused(const absl::Status& status);
 
   // db/db_metrics.cc.
@@ -264,23 +262,8 @@ class DbImpl final : public DbCore,
   // that have been sealed then are in tables. `next_log`: the log after them.
   void SetLogsNeeded(SequenceNumber flushed, uint64_t next_log,
                      VersionEdit& edit);
-  absl::Status Apply(const VersionEdit& edit);
-  void TellOfTable(const VersionEdit::NewTable& added, uint64_t job,
-                   const Family& family);
-  // A merge operator has failed in a flush or a compaction.
-  void ReportMergeFailure(const absl::Status& failure,
-                          const TableSource& source);
   void OnTombstonesSkipped(uint32_t family, uint64_t log_number);
   void FlushSkippedTombstones(uint32_t family, uint64_t log_number);
-  OutputDeps Outputs(const TableSource& source);
-  // The same, but the rate limiter, if there is one, limits what is written
-  // until cancelled().
-  OutputDeps LimitedOutputs(const TableSource& source,
-                            IoContext::Priority priority,
-                            std::function<bool()> cancelled);
-  absl::StatusOr<uint64_t> MayAppend(uint64_t bytes,
-                                     IoContext::Priority priority,
-                                     const std::function<bool()>& cancelled);
 
   // db/db_compactions.cc.
   void RunCompactionJob();
@@ -343,8 +326,6 @@ class DbImpl final : public DbCore,
   // Writes all memtables to tables, one for each column family that has
   // changes, and adds these to `edit`. After an error no file is left.
   absl::Status FlushAllMemory(VersionEdit& edit);
-  // Removes tables that no manifest can name.
-  void RemoveTables(const VersionEdit& edit);
   void RestartWith(Ref<Memtable> memtable, std::unique_ptr<LogWriter> log);
   void SetLeaderWaits(bool waits);
   void ResumeLater(absl::Duration delay);
@@ -387,14 +368,11 @@ class DbImpl final : public DbCore,
   DiskReserve reserve_;
   DiskSpace space_;
   LogSet logs_;
-  FileRemover remover_;
   const std::unique_ptr<WritePath> writes_;
   const std::shared_ptr<SnapshotList> snapshots_;
   // Writes are refused until a flush has ended, so the rate limiter must not
   // delay it.
   std::atomic<bool> flushes_hurry_{false};
-  std::atomic<bool> limiter_threw_{false};
-  std::atomic<bool> merge_failed_{false};
   // How many puts wait because max_space_bytes is used up. Relaxed: it is only
   // a number.
   std::atomic<int> puts_waiting_{0};
@@ -448,17 +426,17 @@ class DbImpl final : public DbCore,
   int checkpoints_ ABSL_GUARDED_BY(mu_) = 0;
   // Of the checkpoints that wait for a flush.
   std::vector<std::shared_ptr<Pin>> pins_ ABSL_GUARDED_BY(mu_);
-  // How many calls of DeleteObsoleteFiles have ended.
-  uint64_t deletions_ ABSL_GUARDED_BY(mu_) = 0;
   bool close_done_ ABSL_GUARDED_BY(mu_) = false;
   absl::Status close_status_ ABSL_GUARDED_BY(mu_);
   BackgroundJob log_job_;
   BackgroundJob flush_job_;
   BackgroundJob compaction_job_;
-  BackgroundJob deletion_job_;  // Of files that a read was still using.
+
   // Close runs compactions, and only small ones may continue. Relaxed.
   std::atomic<bool> ending_{false};
   BatchChecker checker_;
+  FileCleaner cleaner_;
+  JobOutput output_;
 };
 
 }  // namespace lissom

@@ -54,7 +54,7 @@ absl::Status DbImpl::ResumeAsLeader(bool automatic) {
         SetLeaderWaits(true);
         absl::Status status = Guarded([&] { return TryResume(automatic); });
         SetLeaderWaits(false);
-        if (status.ok()) DeleteObsoleteFiles();
+        if (status.ok()) cleaner_.DeleteObsoleteFiles();
         return status;
       },
       // A leader that waits for a flush may need the thread of this task.
@@ -124,7 +124,7 @@ absl::Status DbImpl::RestartInNewFiles() {
     return absl::OkStatus();
   });
   // Failed attempts must not fill a disk that is nearly full.
-  RemoveTables(tables);
+  output_.RemoveTables(tables);
   if (log != 0) logs_.Discard(log);
   return status;
 }
@@ -140,7 +140,7 @@ absl::Status DbImpl::FlushAllMemory(VersionEdit& edit) {
   absl::Status status = Guarded([&]() -> absl::Status {
     for (auto& [keyspace, memtables] : all) {
       LISSOM_ASSIGN_OR_RETURN(FlushResult flushed,
-                              RunFlush(Outputs(keyspace->source()),
+                              RunFlush(output_.Outputs(keyspace->source()),
                                        {.options = keyspace->options(),
                                         .memtables = std::move(memtables),
                                         .snapshots = snapshots_->ForJob(),
@@ -155,16 +155,10 @@ absl::Status DbImpl::FlushAllMemory(VersionEdit& edit) {
     return absl::OkStatus();
   });
   if (!status.ok()) {
-    RemoveTables(edit);
+    output_.RemoveTables(edit);
     edit.added.clear();
   }
   return status;
-}
-
-void DbImpl::RemoveTables(const VersionEdit& edit) {
-  for (const VersionEdit::NewTable& added : edit.added) {
-    remover_.RemoveUnneeded(TableFileName, added.table.number);
-  }
 }
 
 // Requires: the current Version contains all changes of the memtables. If this

@@ -47,13 +47,6 @@ absl::Status Level0Error(const absl::Status& cause) {
 
 }  // namespace
 
-void DbImpl::NoteSpace() {
-  space_.CountTables(versions_, remover_.unremoved_bytes());
-  if (const std::optional<double> pressure = space_.LimitPressure()) {
-    writes_->throttle().Set(StallCause::kSpaceLimit, *pressure);
-  }
-}
-
 CompactionSpace DbImpl::SpaceForCompactions() {
   uint64_t memtable_bytes = 0;
   families_.ForEach([&memtable_bytes](const std::shared_ptr<Family>& family) {
@@ -94,7 +87,7 @@ absl::Status DbImpl::AdmitPut(const WriteBatch& batch, uint64_t bytes,
 bool DbImpl::MayFreeSpace() {
   return !state_.closing() && writes_->latched().ok() &&
          (!flush_job_.idle() || !compaction_job_.idle() || Compacting() ||
-          remover_.will_try_again() || !deletion_job_.idle());
+          cleaner_.will_try_again());
 }
 
 absl::Status DbImpl::WaitForSpace(uint64_t bytes, const Patience& patience) {
@@ -140,7 +133,8 @@ absl::Status DbImpl::SpaceLimitError(uint64_t bytes) {
   const uint64_t limit = parts_.options.max_space_bytes;
   const uint64_t used = space_.table_bytes() + writes_->wal_bytes();
   // Would the put fit without the files that could not be removed?
-  const bool is_stuck = used + bytes <= limit + remover_.unremoved_bytes();
+  const bool is_stuck =
+      used + bytes <= limit + cleaner_.remover().unremoved_bytes();
   return WithDetail(
       absl::ResourceExhaustedError(absl::StrCat(
           "max_space_bytes (", limit, ") is used up: tables and logs have ",
@@ -148,7 +142,7 @@ absl::Status DbImpl::SpaceLimitError(uint64_t bytes) {
           is_stuck ? "Files that are not needed any more cannot be removed: "
                    : "Delete something, close iterators that are old, or raise "
                      "the limit",
-          is_stuck ? PlainText(remover_.last_error()) : "",
+          is_stuck ? PlainText(cleaner_.remover().last_error()) : "",
           failure.ok() ? "" : ". The last compaction failed: ",
           failure.ok() ? "" : PlainText(failure))),
       {.kind = ErrorKind::kNoSpace});
@@ -170,7 +164,7 @@ absl::Status DbImpl::WaitForDisk(uint64_t bytes, const Patience& patience) {
       MutexLock lock(mu_);
       // In both cases the write queue returns the error.
       if (state_.closing() || !writes_->latched().ok()) return absl::OkStatus();
-      deletions = deletions_;
+      deletions = cleaner_.deletions();
       is_busy = MayFreeSpace();
     }
     // This comes after the look at the jobs: if one has ended since then, the
@@ -189,7 +183,7 @@ absl::Status DbImpl::WaitForDisk(uint64_t bytes, const Patience& patience) {
       PokeJobs();
       state_.AwaitUntil(std::min(patience.deadline, start + kMaxWait), [&] {
         mu_.AssertHeld();
-        return deletions_ != deletions || !MayFreeSpace();
+        return cleaner_.deletions() != deletions || !MayFreeSpace();
       });
       metrics_.AddStall(StallCause::kSpaceLimit,
                         parts_.options.clock->Monotonic() - start);
@@ -303,15 +297,15 @@ absl::Status DbImpl::FlushToMakeRoom(const Patience& patience) {
 // A put would be refused. Perhaps the files that could not be removed can be
 // removed now. True: some of them were.
 bool DbImpl::RetryRemovals() {
-  const uint64_t before = remover_.unremoved_bytes();
+  const uint64_t before = cleaner_.remover().unremoved_bytes();
   if (before == 0) {
     // Another thread may have removed them, and not counted the space yet.
     MutexLock lock(mu_);
-    NoteSpace();
+    cleaner_.CountSpace();
     return false;
   }
-  DeleteObsoleteFiles();
-  return remover_.unremoved_bytes() < before;
+  cleaner_.DeleteObsoleteFiles();
+  return cleaner_.remover().unremoved_bytes() < before;
 }
 
 // --- Files that are not needed any more -------------------------------------
@@ -324,42 +318,6 @@ void DbImpl::LatchIfRefused(const absl::Status& status) {
           LockFileName(parts_.path)) {
     Latch(status);
   }
-}
-
-void DbImpl::DeleteObsoleteFiles() {
-  bool has_removed_tables = false;
-  // If memory runs out here, the next call removes the other files. But the
-  // puts that wait must be woken now.
-  Quietly([&] {
-    // Frees memory and closes files, so no lock may be held.
-    families_.Reclaim();
-    const FamilySet::Families families = families_.InUse();
-    for (const auto& family : families) family->reader().Reclaim();
-    has_removed_tables = remover_.RemoveTables();
-    // Reads may still use tables that an edit has removed. An iterator calls
-    // this function when it ends.
-    if (versions_.ObsoleteBytes() > 0) {
-      uint64_t iterators = 0;
-      for (const auto& family : families) {
-        family->reader().DeleteAfterIterators();
-        iterators += family->reader().open_iterators();
-      }
-      if (iterators == 0) remover_.TryAgainLater();
-    }
-    remover_.RemoveLogsAndManifests();
-    LISSOM_SYNC_POINT("DbImpl:FilesRemoved");
-  });
-  MutexLock lock(mu_);
-  // Do this even if no table was removed: a step of a compaction may have added
-  // some, and a put may wait for an attempt that TryAgainLater could not plan.
-  NoteSpace();
-  ++deletions_;
-  state_.SignalAll();
-  if (!has_removed_tables) return;
-  families_.ForEach([](const std::shared_ptr<Family>& family) {
-    family->keyspace().compactions().NoteSpace();
-  });
-  PokeCompactions();
 }
 
 }  // namespace lissom

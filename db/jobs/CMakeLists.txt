@@ -3,4 +3,8 @@ lissom_library(jobs
   COLD
     background_job.cc
     db_state.cc
-  DEPS lissom::family lissom::flush lissom::compaction lissom::files lissom::metrics lissom::util)
+    file_cleaner.cc
+    job_output.cc
+  DEPS
+    lissom::family lissom::flush lissom::compaction lissom::write lissom::files lissom::output
+    lissom::metrics lissom::util)

@@ -273,7 +273,7 @@ TEST_F(DbSpaceTest, APutUsesSpaceThatAnotherOneHasJustFreed) {
                     std::string(10'000, 'v'));
   };
   absl::Status second = absl::UnknownError("no file was removed");
-  SyncPoints::Set("DbImpl:FilesRemoved", [&] {
+  SyncPoints::Set("FileCleaner:FilesRemoved", [&] {
     SyncPoints::ClearAll();
     second = put("second");
   });

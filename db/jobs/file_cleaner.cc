@@ -1,0 +1,89 @@
+#include "db/jobs/file_cleaner.h"
+
+#include <optional>
+#include <utility>
+
+#include "util/guarded.h"
+#include "util/sync_point.h"
+
+namespace lissom {
+
+FileCleaner::FileCleaner(FileCleanerDeps deps)
+    : deps_(std::move(deps)),
+      mu_(deps_.state.mu()),
+      remover_({.source = deps_.source,
+                .versions = deps_.versions,
+                .logs = deps_.logs,
+                .events = deps_.events,
+                .log = *deps_.options.info_log,
+                .on_error = deps_.on_error,
+                .call_later =
+                    [this](absl::Duration delay, std::function<void()> call) {
+                      // Not kLow: the only thread for compactions may run a
+                      // listener, whose put waits for this.
+                      return deps_.state.CallLater(
+                          delay, Executor::Priority::kHigh, std::move(call));
+                    },
+                .on_due = [this] { job_.RunHere(); }}),
+      job_(
+          *deps_.options.executor, Executor::Priority::kHigh, 1, mu_,
+          deps_.state.cv(), [this] { return remover_.is_due(); },
+          [this] { RunJob(); }) {}
+
+void FileCleaner::RunJob() {
+  remover_.BeginAttempt();
+  Quietly([this] {  // A compaction may have had no memory for its View.
+    MutexLock lock(mu_);
+    // While Resume runs, the current version may have a table of an active
+    // memtable already.
+    if (deps_.writes.latched().ok()) deps_.families.PublishViews();
+  });
+  DeleteObsoleteFiles();
+  deps_.after_task();
+}
+
+void FileCleaner::CountSpace() {
+  mu_.AssertHeld();
+  deps_.space.CountTables(deps_.versions, remover_.unremoved_bytes());
+  if (const std::optional<double> pressure = deps_.space.LimitPressure()) {
+    deps_.writes.throttle().Set(StallCause::kSpaceLimit, *pressure);
+  }
+}
+
+void FileCleaner::DeleteObsoleteFiles() {
+  bool has_removed_tables = false;
+  // If memory runs out here, the next call removes the other files. But the
+  // puts that wait must be woken now.
+  Quietly([&] {
+    // Frees memory and closes files, so no lock may be held.
+    deps_.families.Reclaim();
+    const FamilySet::Families families = deps_.families.InUse();
+    for (const auto& family : families) family->reader().Reclaim();
+    has_removed_tables = remover_.RemoveTables();
+    // Reads may still use tables that an edit has removed. An iterator calls
+    // this function when it ends.
+    if (deps_.versions.ObsoleteBytes() > 0) {
+      uint64_t iterators = 0;
+      for (const auto& family : families) {
+        family->reader().DeleteAfterIterators();
+        iterators += family->reader().open_iterators();
+      }
+      if (iterators == 0) remover_.TryAgainLater();
+    }
+    remover_.RemoveLogsAndManifests();
+    LISSOM_SYNC_POINT("FileCleaner:FilesRemoved");
+  });
+  MutexLock lock(mu_);
+  // Do this even if no table was removed: a step of a compaction may have added
+  // some, and a put may wait for an attempt that TryAgainLater could not plan.
+  CountSpace();
+  ++deletions_;
+  deps_.state.SignalAll();
+  if (!has_removed_tables) return;
+  deps_.families.ForEach([](const std::shared_ptr<Family>& family) {
+    family->keyspace().compactions().NoteSpace();
+  });
+  deps_.poke_compactions();
+}
+
+}  // namespace lissom

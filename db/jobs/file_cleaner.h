@@ -1,0 +1,76 @@
+// FileCleaner removes the files that an open database does not need any more,
+// counts the space that is used then, and wakes the puts that wait for space.
+// It is called after each flush and compaction, and at the end of an iterator.
+// If a short read still uses a table then, a job tries again later.
+//
+// Threads: thread-safe. Files are removed without the database's mutex.
+#ifndef LISSOM_DB_JOBS_FILE_CLEANER_H_
+#define LISSOM_DB_JOBS_FILE_CLEANER_H_
+
+#include <cstdint>
+#include <functional>
+
+#include "absl/status/status.h"
+#include "db/family/family_registry.h"
+#include "db/files/disk_space.h"
+#include "db/files/file_remover.h"
+#include "db/jobs/background_job.h"
+#include "db/jobs/db_state.h"
+#include "db/write/write_path.h"
+
+namespace lissom {
+
+struct FileCleanerDeps {  // Everything that it may touch.
+  const Options& options;
+  const TableSource& source;
+  DbState& state;
+  VersionSet& versions;
+  WritePath& writes;
+  FamilyRegistry& families;
+  EventQueue& events;
+  DiskSpace& space;
+  LogSet& logs;
+  // As FileRemoverDeps::on_error.
+  std::function<void(const absl::Status&)> on_error;
+  // Tables were removed, so a compaction may have space now. Called with the
+  // mutex held. Throws no exception.
+  std::function<void()> poke_compactions;
+  // Called without the mutex at the end of each run of the job.
+  std::function<void()> after_task;
+};
+
+class FileCleaner {
+ public:
+  explicit FileCleaner(FileCleanerDeps deps);
+
+  // Throws no exception. Requires: no lock is held.
+  void DeleteObsoleteFiles();
+  FileRemover& remover() { return remover_; }
+
+  // Counts the tables again, and slows writes down near max_space_bytes.
+  // Requires, like the functions below: the mutex is held.
+  void CountSpace();
+  // How many calls of DeleteObsoleteFiles have ended.
+  uint64_t deletions() const {
+    mu_.AssertHeld();
+    return deletions_;
+  }
+  // Will another attempt be made without a call?
+  bool will_try_again() const {
+    return remover_.will_try_again() || !job_.idle();
+  }
+  BackgroundJob& job() { return job_; }
+
+ private:
+  void RunJob();
+
+  const FileCleanerDeps deps_;
+  Mutex& mu_;
+  FileRemover remover_;
+  uint64_t deletions_ ABSL_GUARDED_BY(mu_) = 0;
+  BackgroundJob job_;  // For files that a read was still using.
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_JOBS_FILE_CLEANER_H_

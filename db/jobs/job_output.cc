@@ -1,0 +1,136 @@
+#include "db/jobs/job_output.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "db/filename.h"
+#include "lissom/rate_limiter.h"
+#include "util/guarded.h"
+
+namespace lissom {
+namespace {
+
+// The wait of a job for the rate limiter. It ends when the time is over, or
+// when the job is cancelled.
+class LimiterWait final : public RateLimiter::Waiter {
+ public:
+  LimiterWait(DbState& state, Clock& clock,
+              const std::function<bool()>& cancelled)
+      : state_(state), clock_(clock), cancelled_(cancelled) {}
+
+  bool WaitFor(absl::Duration time) override {
+    const absl::Duration until = clock_.Monotonic() + time;
+    MutexLock lock(state_.mu());
+    return !state_.PauseUntil(until, [this] { return cancelled_(); });
+  }
+
+ private:
+  DbState& state_;  // Signalled when a job may have been cancelled.
+  Clock& clock_;
+  const std::function<bool()>& cancelled_;
+};
+
+}  // namespace
+
+OutputDeps JobOutput::Outputs(const TableSource& source) {
+  return {.source = source,
+          .new_file_number = [this] { return deps_.versions.NewFileNumber(); },
+          .new_file_id = [this] { return deps_.versions.NewFileId(); },
+          .now = [this] { return deps_.options.clock->Now(); },
+          .on_unremoved =
+              [this](const std::string& path) {
+                deps_.remover.NoteUnremoved(path);
+              },
+          .on_merge_failure =
+              [this, &source](const absl::Status& failure) {
+                ReportMergeFailure(failure, source);
+              }};
+}
+
+// Every failure is counted, but only the first one is reported: there may be
+// one for each key, and again in each compaction.
+void JobOutput::ReportMergeFailure(const absl::Status& failure,
+                                   const TableSource& source) {
+  deps_.metrics.Add(Counter::kMergeFailures);
+  if (merge_failed_.exchange(true, std::memory_order_relaxed)) return;
+  deps_.events.Post(EventKind::kBackgroundError,
+                    BackgroundErrorEvent{.operation = "merge",
+                                         .status = failure,
+                                         .family = FamilyNameOf(source)});
+}
+
+OutputDeps JobOutput::LimitedOutputs(const TableSource& source,
+                                     IoContext::Priority priority,
+                                     std::function<bool()> cancelled) {
+  OutputDeps deps = Outputs(source);
+  if (deps_.options.rate_limiter == nullptr) return deps;
+  deps.may_append = [this, priority,
+                     cancelled = std::move(cancelled)](uint64_t bytes) {
+    return MayAppend(bytes, priority, cancelled);
+  };
+  return deps;
+}
+
+absl::StatusOr<uint64_t> JobOutput::MayAppend(
+    uint64_t bytes, IoContext::Priority priority,
+    const std::function<bool()>& cancelled) {
+  RateLimiter& limiter = *deps_.options.rate_limiter;
+  uint64_t part = bytes;
+  bool granted = false;
+  if (!cancelled()) {
+    const absl::Duration start = deps_.metrics.Now();
+    LimiterWait waiter(deps_.state, *deps_.options.clock, cancelled);
+    const absl::Status status = Guarded([&] {
+      part = std::clamp<uint64_t>(limiter.MostBytes(), 1, bytes);
+      granted = limiter.Request(part, priority, waiter);
+      return absl::OkStatus();
+    });
+    if (!status.ok() && !limiter_threw_.exchange(true)) {
+      Quietly([&] {
+        deps_.options.info_log->Log(
+            LogLevel::kError,
+            "the rate limiter threw an exception: that request is not limited");
+      });
+    }
+    deps_.metrics.Add(Counter::kRateLimitWaitMicros,
+                      static_cast<uint64_t>(absl::ToInt64Microseconds(
+                          deps_.metrics.Now() - start)));
+  }
+  if (granted) {
+    deps_.metrics.Add(Counter::kRateLimitedBytes, part);
+    return part;
+  }
+  if (cancelled() && priority == IoContext::Priority::kCompaction) {
+    return absl::CancelledError("the job was cancelled");
+  }
+  return bytes;  // Close or Resume waits for this flush, so it has no limit.
+}
+
+// An edit is small, but a full disk has no room for it without the reserve.
+absl::Status JobOutput::Apply(const VersionEdit& edit) {
+  const DiskReserve::Loan loan = deps_.reserve.Lend(0);
+  return deps_.versions.Apply(edit);
+}
+
+void JobOutput::TellOfTable(const VersionEdit::NewTable& added, uint64_t job,
+                            const Family& family) {
+  Quietly([&] {
+    deps_.events.Post(
+        EventKind::kTableCreated,
+        TableEvent{.number = added.table.number,
+                   .path = TableFileName(deps_.path, added.table.number),
+                   .job = job,
+                   .level = added.level,
+                   .bytes = added.table.size,
+                   .entries = added.table.entries,
+                   .family = family.name});
+  });
+}
+
+void JobOutput::RemoveTables(const VersionEdit& edit) {
+  for (const VersionEdit::NewTable& added : edit.added) {
+    deps_.remover.RemoveUnneeded(TableFileName, added.table.number);
+  }
+}
+
+}  // namespace lissom

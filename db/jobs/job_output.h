@@ -1,0 +1,76 @@
+// JobOutput is how flushes and compactions bring their tables into the
+// database: it gives them file numbers and the pace of the rate limiter,
+// applies their edits, and tells the listeners.
+//
+// Threads: thread-safe. All functions require that the database's mutex is not
+//   held.
+#ifndef LISSOM_DB_JOBS_JOB_OUTPUT_H_
+#define LISSOM_DB_JOBS_JOB_OUTPUT_H_
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "db/family/family.h"
+#include "db/files/disk_reserve.h"
+#include "db/files/file_remover.h"
+#include "db/jobs/db_state.h"
+#include "db/metrics/event_queue.h"
+#include "db/metrics/metrics_recorder.h"
+#include "db/output/table_output.h"
+#include "db/version/version_set.h"
+
+namespace lissom {
+
+struct JobOutputDeps {  // Everything that it may touch.
+  const Options& options;
+  const std::string& path;
+  DbState& state;
+  VersionSet& versions;
+  MetricsRecorder& metrics;
+  EventQueue& events;
+  DiskReserve& reserve;
+  FileRemover& remover;
+};
+
+class JobOutput {
+ public:
+  explicit JobOutput(const JobOutputDeps& deps) : deps_(deps) {}
+
+  // What a job needs to write tables of the family of `source`.
+  OutputDeps Outputs(const TableSource& source);
+  // The same, but the rate limiter, if there is one, limits what is written
+  // until cancelled(). From then on a compaction fails with kCancelled, and a
+  // flush has no limit.
+  OutputDeps LimitedOutputs(const TableSource& source,
+                            IoContext::Priority priority,
+                            std::function<bool()> cancelled);
+
+  // VersionSet::Apply, also on a full disk.
+  absl::Status Apply(const VersionEdit& edit);
+  // Posts the event of a table that is installed. Throws no exception.
+  void TellOfTable(const VersionEdit::NewTable& added, uint64_t job,
+                   const Family& family);
+  // Removes the new tables of an edit that no manifest can have.
+  void RemoveTables(const VersionEdit& edit);
+
+ private:
+  // A merge operator has failed in a flush or a compaction.
+  void ReportMergeFailure(const absl::Status& failure,
+                          const TableSource& source);
+  absl::StatusOr<uint64_t> MayAppend(uint64_t bytes,
+                                     IoContext::Priority priority,
+                                     const std::function<bool()>& cancelled);
+
+  const JobOutputDeps deps_;
+  // Each of these failures is reported only once.
+  std::atomic<bool> limiter_threw_{false};
+  std::atomic<bool> merge_failed_{false};
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_JOBS_JOB_OUTPUT_H_
