@@ -26,7 +26,6 @@ lissom_library(db
     db_background.cc
     db_checkpoint.cc
     db_close.cc
-    db_compactions.cc
     db_core.cc
     db_families.cc
     db_memory.cc

@@ -36,7 +36,7 @@ void DbImpl::RunFlushJob() {
   cleaner_.DeleteObsoleteFiles();
   // Only now the disk has room again for what the flush has borrowed.
   space_.RefillReserve(writes_->wal_bytes());
-  CompactAfterTask();
+  compactions_.CompactAfterTask();
 }
 
 std::vector<DbImpl::Flushing> DbImpl::OldestSealed() {
@@ -83,7 +83,7 @@ absl::Status DbImpl::FlushOldest() {
       keyspace.compactions().NoteSpace();
     }
     writes_->SetLastMemtable(false);
-    NoteShape();
+    compactions_.NoteShape();
   }
   LISSOM_SYNC_POINT("DbImpl:BeforePinTables");
   PinTables();
@@ -215,7 +215,7 @@ absl::Status DbImpl::FlushToTable(Flushing& flushing, VersionEdit& edit) {
 void DbImpl::OnTombstonesSkipped(uint32_t family, uint64_t log_number) {
   Quietly([&] {
     if (log_number == 0) {
-      state_.Schedule(Executor::Priority::kLow, NoteShapeCall());
+      compactions_.NoteShapeSoon();
       return;
     }
     state_.Schedule(Executor::Priority::kLow, [this, family, log_number] {

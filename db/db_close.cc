@@ -58,7 +58,7 @@ absl::Status DbImpl::FlushUnlogged() {
 absl::Status DbImpl::Close() {
   absl::Status status;
   if (BeginClose(&status)) {
-    Quietly([this] { CompactLittle(); });
+    Quietly([this] { compactions_.CompactLittle(); });
     status = FinishClose();
   }
   // Every call of Close does this, and as its last step. The caller may be a
@@ -85,35 +85,15 @@ bool DbImpl::BeginClose(absl::Status* status) {
   writes_->EndThrottling();
   log_job_.Stop();
   flush_job_.Stop();
-  compaction_job_.Stop();
+  compactions_.job().Stop();
   cleaner_.job().Stop();
   state_.SignalAll();
   state_.Await([this] {
     mu_.AssertHeld();
-    return log_job_.idle() && flush_job_.idle() && compaction_job_.idle() &&
+    return log_job_.idle() && flush_job_.idle() && compactions_.job().idle() &&
            cleaner_.job().idle() && checkpoints_ == 0;
   });
   return true;
-}
-
-// Carries out small compactions that are due. Every open after a write creates
-// a table. If a program opens the database again and again for a short time
-// only, background work has no time to merge these tables.
-void DbImpl::CompactLittle() {
-  constexpr int kMaxCompactions = 8;
-  if (parts_.options.rate_limiter != nullptr) return;  // That could take long.
-  ending_.store(true, std::memory_order_relaxed);
-  state_.set_stopping(false);
-  for (int i = 0; i < kMaxCompactions; ++i) {
-    const uint64_t steps = compaction_steps_.load(std::memory_order_relaxed);
-    {
-      MutexLock lock(mu_);
-      if (!writes_->latched().ok() || !IsCompactionDue()) return;
-    }
-    RunCompactionJob();
-    // It was too large, or it has failed.
-    if (compaction_steps_.load(std::memory_order_relaxed) == steps) return;
-  }
 }
 
 absl::Status DbImpl::FinishClose() {

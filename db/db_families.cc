@@ -167,7 +167,7 @@ absl::Status DbImpl::DropAsLeader(Family& family) {
     family.keyspace().Drop();
   });
   family.reader().DeleteAfterIterators();
-  NoteShape();
+  compactions_.NoteShape();
   state_.SignalAll();  // For a Flush or a CompactRange of the family.
   return absl::OkStatus();
 }

@@ -101,15 +101,6 @@ DbImpl::DbImpl(OpenedDb parts)
                    !absl::IsFailedPrecondition(writes_->latched());
           },
           [this] { RunFlushJob(); }),
-      compaction_job_(
-          *parts_.options.executor, Executor::Priority::kLow,
-          std::max(1, parts_.options.max_background_jobs - 1), mu_, state_.cv(),
-          [this] {
-            mu_.AssertHeld();
-            return !absl::IsFailedPrecondition(writes_->latched()) &&
-                   IsCompactionDue();
-          },
-          [this] { RunCompactionJob(); }),
       checker_(families_),
       cleaner_(
           {.options = parts_.options,
@@ -123,12 +114,8 @@ DbImpl::DbImpl(OpenedDb parts)
            .logs = logs_,
            .on_error =
                [this](const absl::Status& error) { LatchIfRefused(error); },
-           .poke_compactions =
-               [this] {
-                 mu_.AssertHeld();
-                 PokeCompactions();
-               },
-           .after_task = [this] { CompactAfterTask(); }}),
+           .poke_compactions = [this] { compactions_.TryPoke(); },
+           .after_task = [this] { compactions_.CompactAfterTask(); }}),
       output_({.options = parts_.options,
                .path = parts_.path,
                .state = state_,
@@ -136,7 +123,34 @@ DbImpl::DbImpl(OpenedDb parts)
                .metrics = metrics_,
                .events = events_,
                .reserve = reserve_,
-               .remover = cleaner_.remover()}) {
+               .remover = cleaner_.remover()}),
+      compactions_({.options = parts_.options,
+                    .source = *parts_.source,
+                    .state = state_,
+                    .writes = *writes_,
+                    .families = families_,
+                    .snapshots = *snapshots_,
+                    .metrics = metrics_,
+                    .events = events_,
+                    .reserve = reserve_,
+                    .space = space_,
+                    .cleaner = cleaner_,
+                    .output = output_,
+                    .puts_wait =
+                        [this] {
+                          return puts_waiting_.load(std::memory_order_relaxed) >
+                                 0;
+                        },
+                    .on_shape =
+                        [this] {
+                          mu_.AssertHeld();
+                          UpdateStalls();
+                        },
+                    .log_metrics = [this] { LogMetrics(/*closing=*/false); },
+                    .on_result =
+                        [this](const absl::Status& status) {
+                          LatchIfRefused(status);
+                        }}) {
   reader_ = &families_.default_keyspace().reader();
 
   default_family()->operator_is_named.store(parts_.has_operands);
@@ -177,7 +191,7 @@ void DbImpl::Start() {
   }
   {
     MutexLock lock(mu_);
-    NoteShape();
+    compactions_.NoteShape();
   }
   reserve_.Fit(ReserveWith(0));
 }
@@ -294,8 +308,8 @@ std::optional<DbImpl::Stall> DbImpl::Obstacle(const Keyspaces& sealing,
     const std::optional<StallCause> limit =
         keyspace.LimitReached(*keyspace.version());
     if (!limit.has_value()) return;
-    if (!moment.has_value()) moment = Moment();
-    if (!WritesWaitFor(keyspace, *moment)) return;
+    if (!moment.has_value()) moment = compactions_.Moment();
+    if (!compactions_.WritesWaitFor(keyspace, *moment)) return;
     stall = Stall{.cause = *limit, .keyspace = &keyspace};
   });
   return stall;
@@ -318,7 +332,7 @@ absl::Status DbImpl::MakeRoom(bool seal, const Patience& patience) {
 // start, for example after a failure if the executor has no timers.
 void DbImpl::PokeJobs() {
   flush_job_.Poke();
-  compaction_job_.Poke();
+  compactions_.job().Poke();
 }
 
 absl::Status DbImpl::WaitForRoom(const Keyspaces& sealing,
@@ -354,7 +368,7 @@ absl::Status DbImpl::WaitForRoom(const Keyspaces& sealing,
 // trees count whose compactions writes wait for.
 void DbImpl::UpdateThrottle() {
   UpdateMemtablePressure();
-  const CompactionScheduler::Moment moment = Moment();
+  const CompactionScheduler::Moment moment = compactions_.Moment();
   struct Highest {
     double pressure = 0;
     const Keyspace* keyspace = nullptr;
@@ -365,7 +379,7 @@ void DbImpl::UpdateThrottle() {
     Keyspace& keyspace = family->keyspace();
     const Keyspace::Pressure its = keyspace.PressureOf(*keyspace.version());
     if (its.level0 <= 0 && its.pending <= 0) return;
-    if (!WritesWaitFor(keyspace, moment)) return;
+    if (!compactions_.WritesWaitFor(keyspace, moment)) return;
     for (const auto& [cause, pressure] :
          {std::pair(StallCause::kLevel0Files, its.level0),
           std::pair(StallCause::kPendingCompaction, its.pending)}) {
@@ -384,6 +398,19 @@ void DbImpl::UpdateThrottle() {
       throttle.active() ? StallCondition::kDelayed : StallCondition::kNormal,
       {.cause = cause,
        .keyspace = highest[static_cast<size_t>(cause)].keyspace});
+}
+
+void DbImpl::UpdateStalls() {
+  level0_is_full_.store(families_.AnyKeyspace([](const Keyspace& keyspace) {
+    return keyspace.Level0IsFull(*keyspace.version());
+  }),
+                        std::memory_order_relaxed);
+  UpdateThrottle();
+  // A put during a flush may have found no room for a requested one. Without
+  // timers only the next put can begin it.
+  if (Obstacle(/*sealing=*/{}).has_value() || families_.AnyFlushRequested()) {
+    writes_->NeedRoom();
+  }
 }
 
 void DbImpl::NoteStallCondition(StallCondition now, const Stall& stall) {
@@ -569,6 +596,22 @@ absl::Status DbImpl::Flush(const FlushOptions& options,
   return state_.closing() ? ClosedError() : writes_->latched();
 }
 
+absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
+                                  const ColumnFamily& handle,
+                                  std::optional<std::string_view> begin,
+                                  std::optional<std::string_view> end) {
+  if (closed()) return ClosedError();
+  LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Family> family,
+                          UseFamily(handle));
+  Keyspace& keyspace = family->keyspace();
+  if (begin.has_value() && end.has_value() &&
+      keyspace.order().CompareUser(*begin, *end) > 0) {
+    return absl::InvalidArgumentError("the range ends before it begins");
+  }
+  LISSOM_RETURN_IF_ERROR(Flush({}, &handle));
+  return compactions_.CompactRange(options, *family, begin, end);
+}
+
 absl::Status DbImpl::WaitForIdle() {
   if (closed()) return ClosedError();
   // A requested flush is pending, too. Its task may not have run yet.
@@ -593,16 +636,17 @@ absl::Status DbImpl::WaitForIdle() {
   absl::Status sealed;
   if (is_any_requested) sealed = writes_->RunExclusive(seal_requested);
   MutexLock lock(mu_);
-  compaction_job_.Poke();  // A compaction that failed may be due again.
+  compactions_.job().Poke();  // A compaction that failed may be due again.
   state_.Await([this] {
     mu_.AssertHeld();
-    return (log_job_.idle() && flush_job_.idle() && compaction_job_.idle()) ||
+    return (log_job_.idle() && flush_job_.idle() &&
+            compactions_.job().idle()) ||
            state_.closing();
   });
   if (state_.closing()) return ClosedError();
   LISSOM_RETURN_IF_ERROR(writes_->latched());
   LISSOM_RETURN_IF_ERROR(sealed);
-  return CompactionError();
+  return compactions_.LastError();
 }
 
 }  // namespace lissom

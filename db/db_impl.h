@@ -46,6 +46,7 @@
 #include "db/files/file_remover.h"
 #include "db/files/log_set.h"
 #include "db/jobs/background_job.h"
+#include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
 #include "db/jobs/job_output.h"
@@ -171,6 +172,7 @@ class DbImpl final : public DbCore,
                                 size_t large_bytes = 0)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void PokeJobs() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void UpdateStalls() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void UpdateThrottle() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Tells the listeners if the condition has changed.
   void NoteStallCondition(StallCondition now, const Stall& stall)
@@ -229,7 +231,6 @@ class DbImpl final : public DbCore,
   uint64_t ReserveWith(uint64_t bytes) const {
     return space_.WantedReserve(writes_->wal_bytes() + bytes);
   }
-  CompactionSpace SpaceForCompactions() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void LatchIfRefused(const absl::Status& status);
 
   // db/db_metrics.cc.
@@ -264,53 +265,6 @@ class DbImpl final : public DbCore,
                      VersionEdit& edit);
   void OnTombstonesSkipped(uint32_t family, uint64_t log_number);
   void FlushSkippedTombstones(uint32_t family, uint64_t log_number);
-
-  // db/db_compactions.cc.
-  void RunCompactionJob();
-  FamilySet::Families FamiliesByUrgency() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void NextCompaction(std::shared_ptr<Family>& family,
-                      std::optional<CompactionPlan>& plan);
-  // Carries out the plan, in several steps if its budget is too small for one.
-  absl::Status Compact(Family& family, CompactionPlan& plan,
-                       CompactionEvent& event);
-  // Carries out the first step and removes it from the plan. True: it was the
-  // last step.
-  absl::StatusOr<bool> CompactStep(Family& family, CompactionPlan& plan,
-                                   const std::function<bool()>& cancelled,
-                                   CompactionEvent& event);
-  void FinishCompaction(Family& family, const CompactionPlan& plan,
-                        const absl::Status& status);
-  void ReportCompactionError(const Family& family, const absl::Status& status);
-  void RetryCompactionsAt(absl::Duration at);
-  // The same for all column families. Cost: it visits each of them.
-  CompactionScheduler::Moment Moment() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool IsCompactionDue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // The last error of a compaction that no later success has removed.
-  absl::Status CompactionError() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Is a compaction running, or about to run?
-  bool Compacting() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // The same for one column family.
-  bool Compacting(Keyspace& keyspace, const CompactionScheduler::Moment& moment)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // The keyspace has reached a limit at which writes stop, or become slower. Do
-  // they have to wait for its compactions?
-  bool WritesWaitFor(Keyspace& keyspace,
-                     const CompactionScheduler::Moment& moment)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Starts a compaction if one is due. False: the executor has refused the
-  // task, or a callback has thrown an exception. This is not an error of the
-  // work that has made the compaction due.
-  bool PokeCompactions() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Does the same at the end of another task. If the executor refuses a task,
-  // the compaction runs here, because a writer may wait for it.
-  void CompactAfterTask();
-  // The tables or the compactions have changed: starts the compactions that are
-  // due now, and sets how much writes are slowed down. Throws no exception.
-  void NoteShape() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void AwaitWhatMakesDue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // A task that calls NoteShape if the database is still open then.
-  std::function<void()> NoteShapeCall(
-      absl::Time age_timer = absl::InfinitePast());
 
   // db/db_resume.cc: what happens after a failure.
   //
@@ -356,7 +310,6 @@ class DbImpl final : public DbCore,
   bool HasUnlogged();
   absl::Status FlushUnlogged();
   bool BeginClose(absl::Status* status);
-  void CompactLittle();
   absl::Status FinishClose();
   absl::Status CloseDurably();
 
@@ -379,8 +332,6 @@ class DbImpl final : public DbCore,
   // Level 0 has reached level0_stop_writes_trigger. Relaxed: WaitForLevel0
   // checks it again.
   std::atomic<bool> level0_is_full_{false};
-  // How many steps of compactions were installed. Relaxed: only a number.
-  std::atomic<uint64_t> compaction_steps_{0};
   // When the metrics may be logged again, in microseconds of the monotonic
   // clock. Relaxed: the thread that changes it logs them.
   std::atomic<int64_t> next_metrics_{std::numeric_limits<int64_t>::min()};
@@ -395,8 +346,6 @@ class DbImpl final : public DbCore,
     SequenceNumber after = 0;
   };
   std::deque<LogBegin> log_begins_ ABSL_GUARDED_BY(mu_);
-  // The family of the last compaction. If none is urgent, another one is next.
-  uint32_t last_compacted_ ABSL_GUARDED_BY(mu_) = 0;
   // The last sequence when memtables were last sealed. Only the leader uses it.
   SequenceNumber last_seal_ = 0;
   // Databases or families use too much memory together, so the largest memtable
@@ -411,9 +360,6 @@ class DbImpl final : public DbCore,
   // Of the last event that the condition has become worse.
   StallCause stall_cause_ ABSL_GUARDED_BY(mu_) = StallCause::kMemtables;
   std::string stalling_family_ ABSL_GUARDED_BY(mu_);
-  // When a timer will look for tables that have become old enough for a
-  // compaction.
-  absl::Time age_timer_ ABSL_GUARDED_BY(mu_) = absl::InfiniteFuture();
   absl::Duration refused_at_ ABSL_GUARDED_BY(mu_) = absl::ZeroDuration();
   int resume_failures_ ABSL_GUARDED_BY(mu_) = 0;  // In a row.
   // An automatic Resume runs, or a timer for one is set.
@@ -430,13 +376,11 @@ class DbImpl final : public DbCore,
   absl::Status close_status_ ABSL_GUARDED_BY(mu_);
   BackgroundJob log_job_;
   BackgroundJob flush_job_;
-  BackgroundJob compaction_job_;
 
-  // Close runs compactions, and only small ones may continue. Relaxed.
-  std::atomic<bool> ending_{false};
   BatchChecker checker_;
   FileCleaner cleaner_;
   JobOutput output_;
+  CompactionManager compactions_;
 };
 
 }  // namespace lissom

@@ -195,12 +195,13 @@ void DbImpl::RestartWith(Ref<Memtable> memtable,
   writes_->Restart(std::move(memtable), std::move(log));
   PinTables();
   MutexLock lock(mu_);
-  NoteShape();
+  compactions_.NoteShape();
   state_.SignalAll();
 }
 
 bool DbImpl::AnyJobRuns() {
-  return log_job_.running() + flush_job_.running() + compaction_job_.running() >
+  return log_job_.running() + flush_job_.running() +
+             compactions_.job().running() >
          0;
 }
 

@@ -47,21 +47,6 @@ absl::Status Level0Error(const absl::Status& cause) {
 
 }  // namespace
 
-CompactionSpace DbImpl::SpaceForCompactions() {
-  uint64_t memtable_bytes = 0;
-  families_.ForEach([&memtable_bytes](const std::shared_ptr<Family>& family) {
-    const Keyspace& keyspace = family->keyspace();
-    memtable_bytes += keyspace.active_bytes() + keyspace.sealed_bytes();
-  });
-  const DiskSpace::ForCompactions space = space_.LeftForCompactions(
-      {.log_bytes = writes_->wal_bytes(),
-       .memtable_bytes = memtable_bytes,
-       .puts_wait = puts_waiting_.load(std::memory_order_relaxed) > 0});
-  return {.wanted = space.wanted,
-          .available = space.available,
-          .shortage = space.shortage};
-}
-
 // --- Puts that wait ---------------------------------------------------------
 
 absl::Status DbImpl::AdmitPut(const WriteBatch& batch, uint64_t bytes,
@@ -86,8 +71,8 @@ absl::Status DbImpl::AdmitPut(const WriteBatch& batch, uint64_t bytes,
 
 bool DbImpl::MayFreeSpace() {
   return !state_.closing() && writes_->latched().ok() &&
-         (!flush_job_.idle() || !compaction_job_.idle() || Compacting() ||
-          cleaner_.will_try_again());
+         (!flush_job_.idle() || !compactions_.job().idle() ||
+          compactions_.Compacting() || cleaner_.will_try_again());
 }
 
 absl::Status DbImpl::WaitForSpace(uint64_t bytes, const Patience& patience) {
@@ -128,7 +113,7 @@ absl::Status DbImpl::SpaceLimitError(uint64_t bytes) {
   absl::Status failure;  // The last compaction's.
   {
     MutexLock lock(mu_);
-    failure = CompactionError();
+    failure = compactions_.LastError();
   }
   const uint64_t limit = parts_.options.max_space_bytes;
   const uint64_t used = space_.table_bytes() + writes_->wal_bytes();
@@ -240,7 +225,7 @@ absl::Status DbImpl::WaitForLevel0(Keyspace& keyspace,
   };
   const auto is_compacting = [&] {
     mu_.AssertHeld();
-    return Compacting(keyspace, Moment());
+    return compactions_.Compacting(keyspace, compactions_.Moment());
   };
   while (!over()) {
     const absl::Duration now = parts_.options.clock->Monotonic();
@@ -261,7 +246,7 @@ absl::Status DbImpl::WaitForLevel0(Keyspace& keyspace,
     if (now >= patience.deadline) {
       return StallTimeoutError(StallCause::kLevel0Files);
     }
-    compaction_job_.Poke();  // Without timers nothing else starts it.
+    compactions_.job().Poke();  // Without timers nothing else starts it.
     state_.AwaitUntil(std::min(patience.deadline, until), [&] {
       mu_.AssertHeld();
       return over() || has_failed() || (compacting && !is_compacting());

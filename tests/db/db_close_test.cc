@@ -132,7 +132,7 @@ TEST_F(DbCloseTest, TheFilesOfEachStepAreRemovedBeforeTheNext) {
   put(0, 3);  // Now a compaction is due. It does not run before Close.
   int steps = 0;
   std::vector<std::string> files;
-  SyncPoints::Set("DbImpl:BeforeCompactionInstall", [&] {
+  SyncPoints::Set("CompactionManager:BeforeCompactionInstall", [&] {
     if (++steps > 2) return;
     std::vector<std::string> tables = memory_->Files();
     std::erase_if(tables, [](const std::string& path) {

@@ -78,7 +78,8 @@ class DbCompactionsTest : public testing::Test {
   // Calls `action` whenever a compaction is about to install its tables. If it
   // throws an exception, the compaction fails.
   static void AtEachCompaction(std::function<void()> action) {
-    SyncPoints::Set("DbImpl:BeforeCompactionInstall", std::move(action));
+    SyncPoints::Set("CompactionManager:BeforeCompactionInstall",
+                    std::move(action));
   }
   static void FailCompactions() {
     AtEachCompaction([] { throw std::runtime_error("it fails"); });

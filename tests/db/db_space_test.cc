@@ -287,7 +287,7 @@ TEST_F(DbSpaceTest, TablesGoSoonEvenIfThereWasNoMemoryForTheNextView) {
     ASSERT_TRUE(db_->Put({}, "a", absl::StrCat(i)).ok());
     ASSERT_TRUE(db_->Flush().ok());
   }
-  SyncPoints::Set("DbImpl:BeforeCompactionView",
+  SyncPoints::Set("CompactionManager:BeforeCompactionView",
                   [] { throw std::bad_alloc(); });
   const absl::Status status = db_->CompactRange({}, std::nullopt, std::nullopt);
   SyncPoints::ClearAll();
@@ -333,7 +333,7 @@ TEST_F(DbSpaceTest, EachStepOfACompactionCounts) {
   const std::unique_ptr<Iterator> it = db_->NewIterator();
   int steps = 0;
   absl::Status status;
-  SyncPoints::Set("DbImpl:BeforeCompactionInstall", [&] {
+  SyncPoints::Set("CompactionManager:BeforeCompactionInstall", [&] {
     if (++steps != 2) return;
     const std::string value(kLimit - UsedBytes(), 'v');
     status = db_->Put({.no_slowdown = true}, "a", value);

@@ -465,7 +465,7 @@ TEST_F(MergeTest, ReadsDuringResumeApplyEachMergeOnce) {
   }
   // There is no memory to show the result of this compaction. So the job that
   // removes the old tables does it a second later.
-  SyncPoints::Set("DbImpl:BeforeCompactionView",
+  SyncPoints::Set("CompactionManager:BeforeCompactionView",
                   [] { throw std::bad_alloc(); });
   const absl::Status compacted =
       db_->CompactRange({}, std::nullopt, std::nullopt);

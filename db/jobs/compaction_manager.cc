@@ -1,13 +1,11 @@
-// The compactions of an open database: which column family gets the next one,
-// how it runs, and when a failed one is tried again.
+#include "db/jobs/compaction_manager.h"
+
 #include <algorithm>
 #include <limits>
-#include <optional>
 #include <utility>
 #include <vector>
 
 #include "db/compaction/compaction_job.h"
-#include "db/db_impl.h"
 #include "table/block_dictionary.h"
 #include "util/block_cache.h"
 #include "util/error.h"
@@ -86,15 +84,27 @@ double UrgencyOf(const Keyspace& keyspace) {
 
 }  // namespace
 
-CompactionScheduler::Moment DbImpl::Moment() {
-  std::vector<SequenceNumber> snapshots = snapshots_->ForJob();
-  CompactionScheduler::Moment moment = {
-      .now = parts_.options.clock->Monotonic(),
-      .wall = parts_.options.clock->Now(),
-      .oldest_snapshot = snapshots.front(),
-      .space = SpaceForCompactions(),
-      .snapshots = std::move(snapshots)};
-  families_.ForEach([&moment](const std::shared_ptr<Family>& family) {
+CompactionManager::CompactionManager(CompactionManagerDeps deps)
+    : deps_(std::move(deps)),
+      mu_(deps_.state.mu()),
+      job_(
+          *deps_.options.executor, Executor::Priority::kLow,
+          std::max(1, deps_.options.max_background_jobs - 1), mu_,
+          deps_.state.cv(),
+          [this] {
+            return !absl::IsFailedPrecondition(deps_.writes.latched()) &&
+                   IsDue();
+          },
+          [this] { RunJob(); }) {}
+
+CompactionScheduler::Moment CompactionManager::Moment() {
+  std::vector<SequenceNumber> snapshots = deps_.snapshots.ForJob();
+  CompactionScheduler::Moment moment = {.now = deps_.options.clock->Monotonic(),
+                                        .wall = deps_.options.clock->Now(),
+                                        .oldest_snapshot = snapshots.front(),
+                                        .space = SpaceForCompactions(),
+                                        .snapshots = std::move(snapshots)};
+  deps_.families.ForEach([&moment](const std::shared_ptr<Family>& family) {
     const CompactionScheduler& compactions = family->keyspace().compactions();
     moment.running += compactions.running();
     moment.running_budget += compactions.running_budget();
@@ -102,128 +112,138 @@ CompactionScheduler::Moment DbImpl::Moment() {
   return moment;
 }
 
-bool DbImpl::IsCompactionDue() {
+CompactionSpace CompactionManager::SpaceForCompactions() {
+  uint64_t memtable_bytes = 0;
+  deps_.families.ForEach(
+      [&memtable_bytes](const std::shared_ptr<Family>& family) {
+        const Keyspace& keyspace = family->keyspace();
+        memtable_bytes += keyspace.active_bytes() + keyspace.sealed_bytes();
+      });
+  const DiskSpace::ForCompactions space =
+      deps_.space.LeftForCompactions({.log_bytes = deps_.writes.wal_bytes(),
+                                      .memtable_bytes = memtable_bytes,
+                                      .puts_wait = deps_.puts_wait()});
+  return {.wanted = space.wanted,
+          .available = space.available,
+          .shortage = space.shortage};
+}
+
+bool CompactionManager::IsDue() {
   const CompactionScheduler::Moment moment = Moment();
-  return families_.AnyKeyspace([&moment](Keyspace& keyspace) {
+  return deps_.families.AnyKeyspace([&moment](Keyspace& keyspace) {
     return keyspace.compactions().HasWork(keyspace.version(), moment);
   });
 }
 
-absl::Status DbImpl::CompactionError() {
+absl::Status CompactionManager::LastError() {
   absl::Status error;
-  families_.ForEach([&error](const std::shared_ptr<Family>& family) {
+  deps_.families.ForEach([&error](const std::shared_ptr<Family>& family) {
     if (error.ok()) error = family->keyspace().compactions().error();
   });
   return error;
 }
 
-bool DbImpl::Compacting() {
-  if (compaction_job_.scheduled()) return true;
+bool CompactionManager::Compacting() {
+  if (job_.scheduled()) return true;
   const CompactionScheduler::Moment moment = Moment();
-  return families_.AnyKeyspace([&](Keyspace& keyspace) {
+  return deps_.families.AnyKeyspace([&](Keyspace& keyspace) {
     mu_.AssertHeld();
     return Compacting(keyspace, moment);
   });
 }
 
-bool DbImpl::Compacting(Keyspace& keyspace,
-                        const CompactionScheduler::Moment& moment) {
+bool CompactionManager::Compacting(Keyspace& keyspace,
+                                   const CompactionScheduler::Moment& moment) {
   const CompactionScheduler& compactions = keyspace.compactions();
   return compactions.running() > 0 || compactions.waits_for_space() ||
-         (writes_->latched().ok() &&
+         (deps_.writes.latched().ok() &&
           compactions.HasWork(keyspace.version(), moment));
 }
 
 // Only while a compaction runs or is due: otherwise the wait would never end.
-// (AdmitPut then keeps puts to this family out of the queue.) If the last one
-// has failed, the next attempt may have to wait for the compactions of other
-// families, and fail again. All writes would wait for that.
-bool DbImpl::WritesWaitFor(Keyspace& keyspace,
-                           const CompactionScheduler::Moment& moment) {
+// (SpaceAdmission then keeps puts to this family out of the queue.) If the last
+// one has failed, the next attempt may have to wait for the compactions of
+// other families, and fail again. All writes would wait for that.
+bool CompactionManager::WritesWaitFor(
+    Keyspace& keyspace, const CompactionScheduler::Moment& moment) {
   const CompactionScheduler& compactions = keyspace.compactions();
   return compactions.running() > 0 ||
          ((compactions.error().ok() || moment.running == 0) &&
           Compacting(keyspace, moment));
 }
 
-bool DbImpl::PokeCompactions() {
+bool CompactionManager::TryPoke() {
   bool poked = false;
   Quietly([&] {
-    mu_.AssertHeld();
-    compaction_job_.Poke();
+    job_.Poke();
     poked = true;
   });
   return poked;
 }
 
-void DbImpl::CompactAfterTask() {
+void CompactionManager::CompactAfterTask() {
   {
     MutexLock lock(mu_);
-    if (PokeCompactions()) return;
+    if (TryPoke()) return;
   }
-  compaction_job_.RunHere();
+  job_.RunHere();
 }
 
-void DbImpl::NoteShape() {
-  // This comes first: PokeCompactions sees what becomes due meanwhile.
+void CompactionManager::NoteShape() {
+  mu_.AssertHeld();
+  // This comes first: TryPoke sees what becomes due meanwhile.
   Quietly([this] {
     mu_.AssertHeld();
     AwaitWhatMakesDue();
   });
-  cleaner_.CountSpace();
-  PokeCompactions();
-  Quietly([this] {  // If this fails, the next call does it.
-    mu_.AssertHeld();
-    level0_is_full_.store(families_.AnyKeyspace([](const Keyspace& keyspace) {
-      return keyspace.Level0IsFull(*keyspace.version());
-    }),
-                          std::memory_order_relaxed);
-    UpdateThrottle();
-    // A put during a flush may have found no room for a requested one. Without
-    // timers only the next put can begin it.
-    if (Obstacle(/*sealing=*/{}).has_value() || families_.AnyFlushRequested()) {
-      writes_->NeedRoom();
-    }
-  });
+  deps_.cleaner.CountSpace();
+  TryPoke();
+  Quietly(
+      [this] { deps_.on_shape(); });  // If this fails, the next call does it.
 }
 
-// When a snapshot ends, or when tables reach the age of `ttl`, compactions
-// become due though no table has changed. This makes both call NoteShape.
-void DbImpl::AwaitWhatMakesDue() {
-  const CompactionScheduler::Moment moment = Moment();
-  PickAgain again;
-  families_.ForEach([&](const std::shared_ptr<Family>& family) {
-    Keyspace& keyspace = family->keyspace();
-    const PickAgain its =
-        keyspace.compactions().WhenToPickAgain(*keyspace.version(), moment);
-    again.snapshot = std::min(again.snapshot, its.snapshot);
-    again.time = std::min(again.time, its.time);
-  });
-  snapshots_->CallWhenOldest(
-      again.snapshot,
-      again.snapshot < kMaxSequence ? state_.AsTask(NoteShapeCall()) : nullptr);
-  if (again.time >= age_timer_) return;
-  // Without timers these compactions wait for the next flush. The timer that
-  // this one replaces still ends, which does no harm.
-  if (parts_.options.executor->ScheduleAfter(
-          again.time - moment.wall, Executor::Priority::kLow,
-          state_.AsTask(NoteShapeCall(again.time)))) {
-    age_timer_ = again.time;
-  }
-}
-
-std::function<void()> DbImpl::NoteShapeCall(absl::Time age_timer) {
+std::function<void()> CompactionManager::NoteShapeCall(absl::Time age_timer) {
   return [this, age_timer] {
     Quietly([&] {
       MutexLock lock(mu_);
-      if (state_.closing()) return;
+      if (deps_.state.closing()) return;
       if (age_timer_ == age_timer) age_timer_ = absl::InfiniteFuture();
       NoteShape();
     });
   };
 }
 
-void DbImpl::RunCompactionJob() {
+void CompactionManager::NoteShapeSoon() {
+  deps_.state.Schedule(Executor::Priority::kLow, NoteShapeCall());
+}
+
+// When a snapshot ends, or when tables reach the age of `ttl`, compactions
+// become due though no table has changed. This makes both call NoteShape.
+void CompactionManager::AwaitWhatMakesDue() {
+  const CompactionScheduler::Moment moment = Moment();
+  PickAgain again;
+  deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
+    Keyspace& keyspace = family->keyspace();
+    const PickAgain its =
+        keyspace.compactions().WhenToPickAgain(*keyspace.version(), moment);
+    again.snapshot = std::min(again.snapshot, its.snapshot);
+    again.time = std::min(again.time, its.time);
+  });
+  deps_.snapshots.CallWhenOldest(again.snapshot,
+                                 again.snapshot < kMaxSequence
+                                     ? deps_.state.AsTask(NoteShapeCall())
+                                     : nullptr);
+  if (again.time >= age_timer_) return;
+  // Without timers these compactions wait for the next flush. The timer that
+  // this one replaces still ends, which does no harm.
+  if (deps_.options.executor->ScheduleAfter(
+          again.time - moment.wall, Executor::Priority::kLow,
+          deps_.state.AsTask(NoteShapeCall(again.time)))) {
+    age_timer_ = again.time;
+  }
+}
+
+void CompactionManager::RunJob() {
   std::shared_ptr<Family> family;
   std::optional<CompactionPlan> plan;
   absl::Status status = Guarded([&]() -> absl::Status {
@@ -233,26 +253,26 @@ void DbImpl::RunCompactionJob() {
   if (plan.has_value()) {
     if (status.ok()) {
       CompactionEvent event;
-      Quietly([&] { event = EventOf(*plan, events_.NewJob(), *family); });
-      events_.Post(EventKind::kCompactionBegin, event);
+      Quietly([&] { event = EventOf(*plan, deps_.events.NewJob(), *family); });
+      deps_.events.Post(EventKind::kCompactionBegin, event);
       status = Guarded([&] { return Compact(*family, *plan, event); });
       event.status = status;
-      events_.Post(EventKind::kCompactionCompleted, std::move(event));
-      LogMetrics(/*closing=*/false);
+      deps_.events.Post(EventKind::kCompactionCompleted, std::move(event));
+      deps_.log_metrics();
     }
     FinishCompaction(*family, *plan, status);
   }
   plan.reset();  // It has kept the input files from being deleted.
-  cleaner_.DeleteObsoleteFiles();
+  deps_.cleaner.DeleteObsoleteFiles();
 }
 
 // The family whose tree is closest to a limit at which writes stop comes first.
 // The others take turns: the first one is after the family of the last
 // compaction.
-FamilySet::Families DbImpl::FamiliesByUrgency() {
+FamilySet::Families CompactionManager::FamiliesByUrgency() {
   std::vector<std::pair<double, std::shared_ptr<Family>>> ranked;
   for (const bool after_last : {true, false}) {
-    families_.ForEach([&](const std::shared_ptr<Family>& family) {
+    deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
       mu_.AssertHeld();
       if ((family->id > last_compacted_) != after_last) return;
       ranked.emplace_back(UrgencyOf(family->keyspace()), family);
@@ -268,9 +288,9 @@ FamilySet::Families DbImpl::FamiliesByUrgency() {
 
 // Sets `family` and `plan` if there is one. The caller must call
 // FinishCompaction for every plan.
-void DbImpl::NextCompaction(std::shared_ptr<Family>& family,
-                            std::optional<CompactionPlan>& plan) {
-  space_.MeasureFree();
+void CompactionManager::NextCompaction(std::shared_ptr<Family>& family,
+                                       std::optional<CompactionPlan>& plan) {
+  deps_.space.MeasureFree();
   struct NoSpace {
     std::shared_ptr<Family> family;
     absl::Status error;  // OK: it was reported before.
@@ -288,7 +308,7 @@ void DbImpl::NextCompaction(std::shared_ptr<Family>& family,
       plan = compactions.Next(next->keyspace().version(), moment);
       if (plan.has_value()) {
         last_compacted_ = next->id;
-        PokeCompactions();  // Another one may run at the same time.
+        TryPoke();  // Another one may run at the same time.
         break;
       }
       if (compactions.failures() == before) continue;
@@ -308,16 +328,16 @@ void DbImpl::NextCompaction(std::shared_ptr<Family>& family,
   });
 }
 
-absl::Status DbImpl::Compact(Family& family, CompactionPlan& plan,
-                             CompactionEvent& event) {
+absl::Status CompactionManager::Compact(Family& family, CompactionPlan& plan,
+                                        CompactionEvent& event) {
   std::optional<LatencyTimer> timer;
   if (!plan.is_only_an_edit()) {
-    timer.emplace(metrics_, Operation::kCompaction);
+    timer.emplace(deps_.metrics, Operation::kCompaction);
   }
   constexpr uint64_t kLittleBytes = uint64_t{16} << 20;
   const bool is_little = plan.input_bytes() <= kLittleBytes;
   const auto cancelled = [this, &family, is_little, flag = plan.cancelled] {
-    return family.reader().dropped() || state_.stopping() ||
+    return family.reader().dropped() || deps_.state.stopping() ||
            (ending_.load(std::memory_order_relaxed) && !is_little) ||
            (flag != nullptr && flag->load(std::memory_order_relaxed));
   };
@@ -329,45 +349,45 @@ absl::Status DbImpl::Compact(Family& family, CompactionPlan& plan,
       2 * DictionarySampleBytes(
               CompressionOf(family.keyspace().options(), plan.output_level));
   const CacheReservation buffers(
-      parts_.source->cache,
+      deps_.source.cache,
       plan.is_only_an_edit()
           ? 0
           : (kInputBytes *
                  (plan.start_level == 0 ? plan.inputs.size() + 1 : 2) +
              kOutputBytes + sample_bytes) *
-                static_cast<size_t>(parts_.options.max_subcompactions));
+                static_cast<size_t>(deps_.options.max_subcompactions));
   const DiskReserve::Loan loan =
-      reserve_.LendSpare(std::min(plan.budget, BytesNeeded(plan)),
-                         DiskReserve::Wanted(writes_->wal_bytes()));
+      deps_.reserve.LendSpare(std::min(plan.budget, BytesNeeded(plan)),
+                              DiskReserve::Wanted(deps_.writes.wal_bytes()));
   while (true) {
     LISSOM_ASSIGN_OR_RETURN(const bool done,
                             CompactStep(family, plan, cancelled, event));
     if (done) return absl::OkStatus();
-    cleaner_.DeleteObsoleteFiles();  // The next step needs their space.
+    deps_.cleaner.DeleteObsoleteFiles();  // The next step needs their space.
   }
 }
 
-absl::StatusOr<bool> DbImpl::CompactStep(Family& family, CompactionPlan& plan,
-                                         const std::function<bool()>& cancelled,
-                                         CompactionEvent& event) {
-  const absl::Duration start = metrics_.Now();
+absl::StatusOr<bool> CompactionManager::CompactStep(
+    Family& family, CompactionPlan& plan,
+    const std::function<bool()>& cancelled, CompactionEvent& event) {
+  const absl::Duration start = deps_.metrics.Now();
   Keyspace& keyspace = family.keyspace();
   const CompactionPlan step = FirstStep(plan);
   LISSOM_ASSIGN_OR_RETURN(
       const CompactionResult result,
       RunCompaction(
-          output_.LimitedOutputs(keyspace.source(),
-                                 IoContext::Priority::kCompaction, cancelled),
+          deps_.output.LimitedOutputs(
+              keyspace.source(), IoContext::Priority::kCompaction, cancelled),
           {.plan = step,
            .options = keyspace.options(),
-           .snapshots = snapshots_->ForJob(),
+           .snapshots = deps_.snapshots.ForJob(),
            .cancelled = cancelled,
-           .max_parts = parts_.options.max_subcompactions,
-           .executor = parts_.options.executor.get()}));
-  LISSOM_SYNC_POINT("DbImpl:BeforeCompactionInstall");
-  const absl::Status applied = output_.Apply(result.edit);
+           .max_parts = deps_.options.max_subcompactions,
+           .executor = deps_.options.executor.get()}));
+  LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionInstall");
+  const absl::Status applied = deps_.output.Apply(result.edit);
   if (!applied.ok()) {
-    Latch(applied);  // This is worse than a failed compaction.
+    deps_.writes.Latch(applied);  // This is worse than a failed compaction.
     return absl::CancelledError("its edit could not be applied");
   }
   {
@@ -376,15 +396,16 @@ absl::StatusOr<bool> DbImpl::CompactStep(Family& family, CompactionPlan& plan,
     // its inputs, reads use them until the next View.
     Quietly([&] {
       mu_.AssertHeld();
-      LISSOM_SYNC_POINT("DbImpl:BeforeCompactionView");
+      LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionView");
       keyspace.PublishView();
     });
     keyspace.reader().DeleteAfterIterators();
   }
-  compaction_steps_.fetch_add(1, std::memory_order_relaxed);
-  CountCompaction(step, result, metrics_.Now() - start, event, metrics_);
+  steps_.fetch_add(1, std::memory_order_relaxed);
+  CountCompaction(step, result, deps_.metrics.Now() - start, event,
+                  deps_.metrics);
   for (const VersionEdit::NewTable& added : result.edit.added) {
-    if (!plan.trivial_move) output_.TellOfTable(added, event.job, family);
+    if (!plan.trivial_move) deps_.output.TellOfTable(added, event.job, family);
   }
   if (!step.end.has_value()) return true;
   if (family.reader().dropped()) return DroppedFamilyError();
@@ -393,10 +414,11 @@ absl::StatusOr<bool> DbImpl::CompactStep(Family& family, CompactionPlan& plan,
   return false;
 }
 
-void DbImpl::FinishCompaction(Family& family, const CompactionPlan& plan,
-                              const absl::Status& status) {
+void CompactionManager::FinishCompaction(Family& family,
+                                         const CompactionPlan& plan,
+                                         const absl::Status& status) {
   Keyspace& keyspace = family.keyspace();
-  LatchIfRefused(status);  // Before calls that wait for the plan continue.
+  deps_.on_result(status);  // Before calls that wait for the plan continue.
   std::optional<absl::Duration> retry_at;
   {
     MutexLock lock(mu_);
@@ -412,12 +434,12 @@ void DbImpl::FinishCompaction(Family& family, const CompactionPlan& plan,
       keyspace.compactions().Finished(plan, status, keyspace.version(), moment);
     });
     // Plans of other families may have waited for the disk space of this one.
-    families_.ForEach([](const std::shared_ptr<Family>& other) {
+    deps_.families.ForEach([](const std::shared_ptr<Family>& other) {
       other->keyspace().compactions().NotePlanEnded();
     });
     retry_at = keyspace.compactions().RetryAt();
     NoteShape();
-    state_.SignalAll();  // For CompactRange, and for writers that wait.
+    deps_.state.SignalAll();  // For CompactRange, and for writers that wait.
   }
   if (status.ok() || absl::IsCancelled(status) || family.reader().dropped()) {
     return;
@@ -427,44 +449,56 @@ void DbImpl::FinishCompaction(Family& family, const CompactionPlan& plan,
   Quietly([&] { RetryCompactionsAt(*retry_at); });
 }
 
-void DbImpl::ReportCompactionError(const Family& family,
-                                   const absl::Status& status) {
-  metrics_.Add(Counter::kBackgroundErrors);
+void CompactionManager::ReportCompactionError(const Family& family,
+                                              const absl::Status& status) {
+  deps_.metrics.Add(Counter::kBackgroundErrors);
   ErrorDetail detail = DetailOf(status).value_or(ErrorDetail{});
   detail.severity = Severity::kJob;
-  events_.Post(EventKind::kBackgroundError,
-               BackgroundErrorEvent{.operation = "compaction",
-                                    .status = WithDetail(status, detail),
-                                    .family = family.name});
+  deps_.events.Post(EventKind::kBackgroundError,
+                    BackgroundErrorEvent{.operation = "compaction",
+                                         .status = WithDetail(status, detail),
+                                         .family = family.name});
 }
 
 // Each failure sets a timer of its own: the time of another family may be over,
 // though nothing is due there. Without timers the next flush starts the
 // compactions again.
-void DbImpl::RetryCompactionsAt(absl::Duration at) {
+void CompactionManager::RetryCompactionsAt(absl::Duration at) {
   {
     MutexLock lock(mu_);
-    if (state_.closing()) return;
+    if (deps_.state.closing()) return;
   }
-  const absl::Duration delay = at - parts_.options.clock->Monotonic();
-  parts_.options.executor->ScheduleAfter(std::max(delay, absl::ZeroDuration()),
-                                         Executor::Priority::kLow,
-                                         state_.AsTask(NoteShapeCall()));
+  const absl::Duration delay = at - deps_.options.clock->Monotonic();
+  deps_.options.executor->ScheduleAfter(std::max(delay, absl::ZeroDuration()),
+                                        Executor::Priority::kLow,
+                                        deps_.state.AsTask(NoteShapeCall()));
 }
 
-absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
-                                  const ColumnFamily& handle,
-                                  std::optional<std::string_view> begin,
-                                  std::optional<std::string_view> end) {
-  if (closed()) return ClosedError();
-  LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Family> family,
-                          UseFamily(handle));
-  Keyspace& keyspace = family->keyspace();
-  if (begin.has_value() && end.has_value() &&
-      keyspace.order().CompareUser(*begin, *end) > 0) {
-    return absl::InvalidArgumentError("the range ends before it begins");
+// Every open after a write creates
+// a table. If a program opens the database again and again for a short time
+// only, background work has no time to merge these tables.
+void CompactionManager::CompactLittle() {
+  constexpr int kMaxCompactions = 8;
+  if (deps_.options.rate_limiter != nullptr) return;  // That could take long.
+  ending_.store(true, std::memory_order_relaxed);
+  deps_.state.set_stopping(false);
+  for (int i = 0; i < kMaxCompactions; ++i) {
+    const uint64_t steps = steps_.load(std::memory_order_relaxed);
+    {
+      MutexLock lock(mu_);
+      if (!deps_.writes.latched().ok() || !IsDue()) return;
+    }
+    RunJob();
+    // It was too large, or it has failed.
+    if (steps_.load(std::memory_order_relaxed) == steps) return;
   }
-  LISSOM_RETURN_IF_ERROR(Flush({}, &handle));
+}
+
+absl::Status CompactionManager::CompactRange(
+    const CompactRangeOptions& options, Family& family,
+    std::optional<std::string_view> begin,
+    std::optional<std::string_view> end) {
+  Keyspace& keyspace = family.keyspace();
   const auto owned = [](std::optional<std::string_view> key) {
     return key.has_value() ? std::optional<std::string>(*key) : std::nullopt;
   };
@@ -473,22 +507,22 @@ absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
     MutexLock lock(mu_);
     request = keyspace.compactions().AddManual(owned(begin), owned(end),
                                                options, keyspace.version());
-    compaction_job_.Poke();
+    job_.Poke();
   }
   const OnStop on_stop(options.stop, [&] {
     MutexLock lock(mu_);
     keyspace.compactions().Cancel(*request);
-    state_.SignalAll();
+    deps_.state.SignalAll();
   });
   MutexLock lock(mu_);
-  state_.Await([&] {
+  deps_.state.Await([&] {
     mu_.AssertHeld();
-    return request->done() || state_.closing() || !writes_->latched().ok() ||
-           family->reader().dropped();
+    return request->done() || deps_.state.closing() ||
+           !deps_.writes.latched().ok() || family.reader().dropped();
   });
-  if (family->reader().dropped()) return DroppedFamilyError();
+  if (family.reader().dropped()) return DroppedFamilyError();
   if (request->done()) return request->status();
-  return state_.closing() ? ClosedError() : writes_->latched();
+  return deps_.state.closing() ? ClosedError() : deps_.writes.latched();
 }
 
 }  // namespace lissom

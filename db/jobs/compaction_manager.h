@@ -1,0 +1,147 @@
+// CompactionManager runs the compactions of an open database. Each column
+// family has a CompactionScheduler, which says what to compact. This class
+// decides which family is next, carries out its plan on the executor, installs
+// the result, and sets the timers for compactions that become due later.
+//
+//   NoteShape --due--> job: NextCompaction --> Compact --> FinishCompaction
+//       ^                                                        |
+//       +--------------------------------------------------------+
+//
+// A failed compaction is tried again later and does not stop writes. Only a
+// failure of the manifest does.
+//
+// Threads: thread-safe. A plan is picked and finished under the database's
+//   mutex, and carried out without it.
+#ifndef LISSOM_DB_JOBS_COMPACTION_MANAGER_H_
+#define LISSOM_DB_JOBS_COMPACTION_MANAGER_H_
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "db/compaction/compaction_scheduler.h"
+#include "db/family/family_registry.h"
+#include "db/files/disk_space.h"
+#include "db/jobs/background_job.h"
+#include "db/jobs/db_state.h"
+#include "db/jobs/file_cleaner.h"
+#include "db/jobs/job_output.h"
+#include "db/read/snapshot_list.h"
+#include "db/write/write_path.h"
+
+namespace lissom {
+
+struct CompactionManagerDeps {  // Everything that it may touch.
+  const Options& options;
+  const TableSource& source;
+  DbState& state;
+  WritePath& writes;
+  FamilyRegistry& families;
+  SnapshotList& snapshots;
+  MetricsRecorder& metrics;
+  EventQueue& events;
+  DiskReserve& reserve;
+  DiskSpace& space;
+  FileCleaner& cleaner;
+  JobOutput& output;
+  // Do puts wait because max_space_bytes is used up? Called with the mutex
+  // held.
+  std::function<bool()> puts_wait;
+  // Called with the mutex held at the end of NoteShape.
+  std::function<void()> on_shape;
+  // Called without the mutex when a compaction has ended. The second one gets
+  // its status before any thread that waits for the compaction continues.
+  std::function<void()> log_metrics;
+  std::function<void(const absl::Status&)> on_result;
+};
+
+class CompactionManager {
+ public:
+  explicit CompactionManager(CompactionManagerDeps deps);
+
+  // The tables or the compactions have changed: starts the compactions that are
+  // due now. Throws no exception. Requires, like the functions up to job(): the
+  // mutex is held.
+  void NoteShape();
+  // Starts a compaction if one is due. False: the executor has refused the
+  // task, or a callback has thrown an exception. This is not an error of the
+  // work that has made the compaction due.
+  bool TryPoke();
+  // What the schedulers of all column families need to know of the database.
+  // Cost: it visits each family.
+  CompactionScheduler::Moment Moment();
+  // Is a compaction running, or about to run?
+  bool Compacting();
+  // The same for one column family.
+  bool Compacting(Keyspace& keyspace,
+                  const CompactionScheduler::Moment& moment);
+  // The keyspace has reached a limit at which writes stop, or become slower. Do
+  // they have to wait for its compactions?
+  bool WritesWaitFor(Keyspace& keyspace,
+                     const CompactionScheduler::Moment& moment);
+  // The last error of a compaction that no later success has removed.
+  absl::Status LastError();
+  BackgroundJob& job() { return job_; }
+
+  // Has a task call NoteShape. The executor may throw an exception.
+  void NoteShapeSoon();
+
+  // TryPoke at the end of another task. If the executor refuses a task, the
+  // compaction runs here, because a writer may wait for it. Requires, like the
+  // functions below: the mutex is not held.
+  void CompactAfterTask();
+  // DB::CompactRange, after the memtables of the family were flushed.
+  absl::Status CompactRange(const CompactRangeOptions& options, Family& family,
+                            std::optional<std::string_view> begin,
+                            std::optional<std::string_view> end);
+  // Carries out a few small compactions that are due, on this thread. Requires:
+  // the database closes, and the job is stopped and idle.
+  void CompactLittle();
+
+ private:
+  CompactionSpace SpaceForCompactions();
+  bool IsDue();
+  void AwaitWhatMakesDue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // A function that calls NoteShape if the database is still open then.
+  std::function<void()> NoteShapeCall(
+      absl::Time age_timer = absl::InfinitePast());
+
+  void RunJob();
+  FamilySet::Families FamiliesByUrgency() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void NextCompaction(std::shared_ptr<Family>& family,
+                      std::optional<CompactionPlan>& plan);
+  // Carries out the plan, in several steps if its budget is too small for one.
+  absl::Status Compact(Family& family, CompactionPlan& plan,
+                       CompactionEvent& event);
+  // Carries out the first step and removes it from the plan. True: it was the
+  // last step.
+  absl::StatusOr<bool> CompactStep(Family& family, CompactionPlan& plan,
+                                   const std::function<bool()>& cancelled,
+                                   CompactionEvent& event);
+  void FinishCompaction(Family& family, const CompactionPlan& plan,
+                        const absl::Status& status);
+  void ReportCompactionError(const Family& family, const absl::Status& status);
+  void RetryCompactionsAt(absl::Duration at);
+
+  const CompactionManagerDeps deps_;
+  Mutex& mu_;
+  // How many steps of compactions were installed. Relaxed: only a number.
+  std::atomic<uint64_t> steps_{0};
+  // Close runs compactions, and only small ones may continue. Relaxed.
+  std::atomic<bool> ending_{false};
+  // The family of the last compaction. If none is urgent, another one is next.
+  uint32_t last_compacted_ ABSL_GUARDED_BY(mu_) = 0;
+  // When a timer will look for tables that have become old enough for a
+  // compaction.
+  absl::Time age_timer_ ABSL_GUARDED_BY(mu_) = absl::InfiniteFuture();
+  BackgroundJob job_;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_JOBS_COMPACTION_MANAGER_H_
