@@ -24,7 +24,6 @@ lissom_library(db
     db_impl.cc
   COLD
     db_background.cc
-    db_checkpoint.cc
     db_close.cc
     db_core.cc
     db_families.cc

@@ -86,7 +86,7 @@ absl::Status DbImpl::FlushOldest() {
     compactions_.NoteShape();
   }
   LISSOM_SYNC_POINT("DbImpl:BeforePinTables");
-  PinTables();
+  checkpointer_.PinTables();
   auto table = edit.added.begin();
   for (Flushing& flushed : group) {
     FlushEvent& event = flushed.event;

@@ -91,7 +91,7 @@ bool DbImpl::BeginClose(absl::Status* status) {
   state_.Await([this] {
     mu_.AssertHeld();
     return log_job_.idle() && flush_job_.idle() && compactions_.job().idle() &&
-           cleaner_.job().idle() && checkpoints_ == 0;
+           cleaner_.job().idle() && checkpointer_.idle();
   });
   return true;
 }

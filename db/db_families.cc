@@ -176,7 +176,7 @@ absl::Status DbImpl::DropAsLeader(Family& family) {
 absl::Status DbImpl::InstallFamilies(const VersionEdit& edit,
                                      FamilySet::Families families) {
   Ref<const FamilySet> next = MakeRef<const FamilySet>(std::move(families));
-  LISSOM_RETURN_IF_ERROR(WaitForPins());
+  LISSOM_RETURN_IF_ERROR(checkpointer_.WaitForPins());
   LISSOM_RETURN_IF_ERROR(writes_->SyncLogs());
   writes_->TakeSequence();
   versions_.RaiseLastSequence(writes_->last_sequence());

@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "db/batch/batch_format.h"
+#include "db/checkpoint/checkpoint.h"
+#include "db/open/paths.h"
 #include "db/write/queue_stay.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -124,33 +126,40 @@ DbImpl::DbImpl(OpenedDb parts)
                .events = events_,
                .reserve = reserve_,
                .remover = cleaner_.remover()}),
-      compactions_({.options = parts_.options,
-                    .source = *parts_.source,
-                    .state = state_,
-                    .writes = *writes_,
-                    .families = families_,
-                    .snapshots = *snapshots_,
-                    .metrics = metrics_,
-                    .events = events_,
-                    .reserve = reserve_,
-                    .space = space_,
-                    .cleaner = cleaner_,
-                    .output = output_,
-                    .puts_wait =
-                        [this] {
-                          return puts_waiting_.load(std::memory_order_relaxed) >
-                                 0;
-                        },
-                    .on_shape =
-                        [this] {
-                          mu_.AssertHeld();
-                          UpdateStalls();
-                        },
-                    .log_metrics = [this] { LogMetrics(/*closing=*/false); },
-                    .on_result =
-                        [this](const absl::Status& status) {
-                          LatchIfRefused(status);
-                        }}) {
+      compactions_(
+          {.options = parts_.options,
+           .source = *parts_.source,
+           .state = state_,
+           .writes = *writes_,
+           .families = families_,
+           .snapshots = *snapshots_,
+           .metrics = metrics_,
+           .events = events_,
+           .reserve = reserve_,
+           .space = space_,
+           .cleaner = cleaner_,
+           .output = output_,
+           .puts_wait =
+               [this] {
+                 return puts_waiting_.load(std::memory_order_relaxed) > 0;
+               },
+           .on_shape =
+               [this] {
+                 mu_.AssertHeld();
+                 UpdateStalls();
+               },
+           .log_metrics = [this] { LogMetrics(/*closing=*/false); },
+           .on_result =
+               [this](const absl::Status& status) { LatchIfRefused(status); }}),
+      checkpointer_({.source = *parts_.source,
+                     .lock = *parts_.lock,
+                     .log = *parts_.options.info_log,
+                     .state = state_,
+                     .versions = versions_,
+                     .writes = *writes_,
+                     .families = families_,
+                     .cleaner = cleaner_,
+                     .seal_changed = [this] { return SealChanged(nullptr); }}) {
   reader_ = &families_.default_keyspace().reader();
 
   default_family()->operator_is_named.store(parts_.has_operands);
@@ -610,6 +619,21 @@ absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
   }
   LISSOM_RETURN_IF_ERROR(Flush({}, &handle));
   return compactions_.CompactRange(options, *family, begin, end);
+}
+
+absl::StatusOr<uint64_t> DbImpl::CreateCheckpoint(
+    const CheckpointOptions& options, const std::string& given_path) {
+  if (closed()) return ClosedError();
+  const std::string path = WithoutTrailingSlashes(given_path);
+  // Check this before the flush: a call with wrong arguments changes nothing.
+  LISSOM_RETURN_IF_ERROR(
+      CheckCheckpointPath(*parts_.source->file_system, path));
+  std::vector<uint32_t> families;
+  for (const ColumnFamily& family : options.families) {
+    LISSOM_RETURN_IF_ERROR(UseFamily(family).status());
+    families.push_back(family.id());
+  }
+  return checkpointer_.Create(path, families);
 }
 
 absl::Status DbImpl::WaitForIdle() {

@@ -36,6 +36,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "db/checkpoint/checkpointer.h"
 #include "db/compaction/compaction_scheduler.h"
 #include "db/db_core.h"
 #include "db/family/batch_checker.h"
@@ -286,26 +287,6 @@ class DbImpl final : public DbCore,
   void ResumeLater();
   void ResumeByItself();
 
-  // db/db_checkpoint.cc.
-  //
-  // What a checkpoint has: the tables with all changes up to `sequence`, and no
-  // later ones. They exist as long as the Pin.
-  struct Pin {
-    SequenceNumber sequence = 0;
-    bool is_due = false;  // The memtables with these changes are flushed.
-    // One of these is set when the Pin leaves pins_.
-    std::shared_ptr<const VersionSet::Pinned> tables;
-    absl::Status error;
-  };
-  absl::StatusOr<std::shared_ptr<Pin>> FlushAndPin();
-  // Are all memtables flushed that have changes up to the sequence of `pin`?
-  bool IsFlushed(const Pin& pin) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Gives each Pin that is due its tables. Throws no exception. Requires: no
-  // other thread is in this function.
-  void PinTables();
-  absl::Status WaitForPins();
-  absl::Status CheckpointTables(ManifestState state, const std::string& path);
-
   // db/db_close.cc.
   bool HasUnlogged();
   absl::Status FlushUnlogged();
@@ -367,11 +348,6 @@ class DbImpl final : public DbCore,
   // The leader resumes writes. Meanwhile ResumeByItself must not queue for
   // leadership: the leader waits for jobs, which may need that thread.
   bool leader_waits_ ABSL_GUARDED_BY(mu_) = false;
-  // How many checkpoints are being written. Close waits for them, because they
-  // must remove their files after an error.
-  int checkpoints_ ABSL_GUARDED_BY(mu_) = 0;
-  // Of the checkpoints that wait for a flush.
-  std::vector<std::shared_ptr<Pin>> pins_ ABSL_GUARDED_BY(mu_);
   bool close_done_ ABSL_GUARDED_BY(mu_) = false;
   absl::Status close_status_ ABSL_GUARDED_BY(mu_);
   BackgroundJob log_job_;
@@ -381,6 +357,7 @@ class DbImpl final : public DbCore,
   FileCleaner cleaner_;
   JobOutput output_;
   CompactionManager compactions_;
+  Checkpointer checkpointer_;
 };
 
 }  // namespace lissom

@@ -182,9 +182,7 @@ void DbImpl::RestartWith(Ref<Memtable> memtable,
     // complete.
     families_.PublishViews();
     // The new tables have all changes.
-    for (const std::shared_ptr<Pin>& pin : pins_) {
-      pin->sequence = log->header().base_sequence;
-    }
+    checkpointer_.NoteRestart(log->header().base_sequence);
     log_begins_.clear();
     log_begins_.push_back(
         {.number = log->header().number, .after = log->header().base_sequence});
@@ -193,7 +191,7 @@ void DbImpl::RestartWith(Ref<Memtable> memtable,
   }
   LISSOM_SYNC_POINT("DbImpl:MemtablesReplaced");
   writes_->Restart(std::move(memtable), std::move(log));
-  PinTables();
+  checkpointer_.PinTables();
   MutexLock lock(mu_);
   compactions_.NoteShape();
   state_.SignalAll();

@@ -461,7 +461,7 @@ TEST_F(CheckpointTest, TwoAtTheSameTimeHaveWhatCameBeforeEach) {
   ASSERT_TRUE(db->Put({}, "first", "1").ok());
   std::thread second;
   std::atomic<int> waiting{0};  // Checkpoints that wait for a flush.
-  SyncPoints::Set("DbImpl:AwaitsPin", [&] { ++waiting; });
+  SyncPoints::Set("Checkpointer:AwaitsPin", [&] { ++waiting; });
   SyncPoints::Set("DbImpl:BeforeFlushInstall", [&] {
     while (waiting < 1) std::this_thread::yield();
   });
@@ -475,7 +475,7 @@ TEST_F(CheckpointTest, TwoAtTheSameTimeHaveWhatCameBeforeEach) {
     while (waiting < 2) std::this_thread::yield();
   });
   // The tables that the second one would find here are not yet its own.
-  SyncPoints::Set("DbImpl:StatePinned", [] { EXPECT_FALSE(is_second); });
+  SyncPoints::Set("Checkpointer:StatePinned", [] { EXPECT_FALSE(is_second); });
   EXPECT_TRUE(db->CreateCheckpoint({}, kCopy).ok());
   if (second.joinable()) second.join();
   SyncPoints::ClearAll();

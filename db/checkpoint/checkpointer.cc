@@ -1,12 +1,9 @@
-// DB::CreateCheckpoint: flushes the memtables, and keeps the tables that the
-// database has at that moment until the checkpoint has them.
+#include "db/checkpoint/checkpointer.h"
+
 #include <algorithm>
-#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "db/checkpoint/checkpoint.h"
-#include "db/db_impl.h"
-#include "db/open/paths.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
@@ -41,18 +38,8 @@ absl::Status KeepOnly(const std::vector<uint32_t>& wanted,
 
 }  // namespace
 
-absl::StatusOr<uint64_t> DbImpl::CreateCheckpoint(
-    const CheckpointOptions& options, const std::string& given_path) {
-  if (closed()) return ClosedError();
-  const std::string path = WithoutTrailingSlashes(given_path);
-  // Check this before the flush: a call with wrong arguments changes nothing.
-  LISSOM_RETURN_IF_ERROR(
-      CheckCheckpointPath(*parts_.source->file_system, path));
-  std::vector<uint32_t> families;
-  for (const ColumnFamily& family : options.families) {
-    LISSOM_RETURN_IF_ERROR(UseFamily(family).status());
-    families.push_back(family.id());
-  }
+absl::StatusOr<uint64_t> Checkpointer::Create(
+    const std::string& path, const std::vector<uint32_t>& families) {
   LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Pin> pin, FlushAndPin());
   ManifestState state = pin->tables->state;
   // The tables have all changes up to here, so no log is needed.
@@ -61,8 +48,8 @@ absl::StatusOr<uint64_t> DbImpl::CreateCheckpoint(
   if (!families.empty()) LISSOM_RETURN_IF_ERROR(KeepOnly(families, state));
   {
     MutexLock lock(mu_);
-    if (state_.closing()) return ClosedError();
-    ++checkpoints_;
+    if (deps_.state.closing()) return ClosedError();
+    ++writing_;
   }
   const absl::Status status =
       Guarded([&] { return CheckpointTables(std::move(state), path); });
@@ -70,21 +57,21 @@ absl::StatusOr<uint64_t> DbImpl::CreateCheckpoint(
   // kept.
   const SequenceNumber sequence = pin->sequence;
   pin->tables.reset();
-  cleaner_.DeleteObsoleteFiles();
+  deps_.cleaner.DeleteObsoleteFiles();
   MutexLock lock(mu_);
-  --checkpoints_;
-  state_.SignalAll();
+  --writing_;
+  deps_.state.SignalAll();
   if (!status.ok()) return status;
   return sequence;
 }
 
-absl::StatusOr<std::shared_ptr<DbImpl::Pin>> DbImpl::FlushAndPin() {
+absl::StatusOr<std::shared_ptr<Checkpointer::Pin>> Checkpointer::FlushAndPin() {
   const auto pin = std::make_shared<Pin>();
-  LISSOM_RETURN_IF_ERROR(writes_->RunExclusive([&]() -> absl::Status {
-    LISSOM_RETURN_IF_ERROR(SealChanged(nullptr));
+  LISSOM_RETURN_IF_ERROR(deps_.writes.RunExclusive([&]() -> absl::Status {
+    LISSOM_RETURN_IF_ERROR(deps_.seal_changed());
     {
       MutexLock lock(mu_);
-      pin->sequence = writes_->last_sequence();
+      pin->sequence = deps_.writes.last_sequence();
       if (!IsFlushed(*pin)) {
         pins_.push_back(pin);
         return absl::OkStatus();
@@ -94,10 +81,10 @@ absl::StatusOr<std::shared_ptr<DbImpl::Pin>> DbImpl::FlushAndPin() {
     // thread is the leader. Leave the other pins to the job: it knows when
     // their tables are complete.
     pin->tables =
-        std::make_shared<const VersionSet::Pinned>(versions_.PinState());
+        std::make_shared<const VersionSet::Pinned>(deps_.versions.PinState());
     return absl::OkStatus();
   }));
-  LISSOM_SYNC_POINT("DbImpl:AwaitsPin");
+  LISSOM_SYNC_POINT("Checkpointer:AwaitsPin");
   MutexLock lock(mu_);
   const auto is_done = [&pin] {
     return pin->tables != nullptr || !pin->error.ok();
@@ -105,21 +92,21 @@ absl::StatusOr<std::shared_ptr<DbImpl::Pin>> DbImpl::FlushAndPin() {
   // Keep what has ended the wait: a Resume may accept writes again right after
   // it.
   absl::Status refused;
-  state_.Await([&] {
+  deps_.state.Await([&] {
     mu_.AssertHeld();
-    refused = writes_->latched();
-    return is_done() || state_.closing() || !refused.ok();
+    refused = deps_.writes.latched();
+    return is_done() || deps_.state.closing() || !refused.ok();
   });
   if (!is_done()) {
     std::erase(pins_, pin);
-    return state_.closing() ? ClosedError() : refused;
+    return deps_.state.closing() ? ClosedError() : refused;
   }
   LISSOM_RETURN_IF_ERROR(pin->error);
   return pin;
 }
 
-bool DbImpl::IsFlushed(const Pin& pin) const {
-  return !families_.AnyKeyspace([&pin](const Keyspace& keyspace) {
+bool Checkpointer::IsFlushed(const Pin& pin) const {
+  return !deps_.families.AnyKeyspace([&pin](const Keyspace& keyspace) {
     return !keyspace.IsFlushedThrough(pin.sequence);
   });
 }
@@ -128,7 +115,7 @@ bool DbImpl::IsFlushed(const Pin& pin) const {
 // meanwhile: the tables have no changes after the last sequence of the pin. The
 // leader calls it when it has resumed writes, and no flush runs. Two calls at
 // the same time could give a pin the tables of a moment before its own.
-void DbImpl::PinTables() {
+void Checkpointer::PinTables() {
   bool is_any_due = false;
   {
     MutexLock lock(mu_);
@@ -140,10 +127,11 @@ void DbImpl::PinTables() {
   if (!is_any_due) return;
   std::shared_ptr<const VersionSet::Pinned> tables;
   const absl::Status status = Guarded([&] {
-    tables = std::make_shared<const VersionSet::Pinned>(versions_.PinState());
+    tables =
+        std::make_shared<const VersionSet::Pinned>(deps_.versions.PinState());
     return absl::OkStatus();
   });
-  LISSOM_SYNC_POINT("DbImpl:StatePinned");
+  LISSOM_SYNC_POINT("Checkpointer:StatePinned");
   MutexLock lock(mu_);
   std::erase_if(pins_, [&](const std::shared_ptr<Pin>& pin) {
     if (!pin->is_due) return false;
@@ -151,38 +139,44 @@ void DbImpl::PinTables() {
     pin->error = status;
     return true;
   });
-  state_.SignalAll();
+  deps_.state.SignalAll();
 }
 
 // A checkpoint that waits for a flush has the column families of that moment.
 // The leader waits until it has its tables, before it creates or drops a
 // family.
-absl::Status DbImpl::WaitForPins() {
+absl::Status Checkpointer::WaitForPins() {
   MutexLock lock(mu_);
-  state_.Await([this] {
+  deps_.state.Await([this] {
     mu_.AssertHeld();
-    return pins_.empty() || state_.closing() || !writes_->latched().ok();
+    return pins_.empty() || deps_.state.closing() ||
+           !deps_.writes.latched().ok();
   });
-  return state_.closing() ? ClosedError() : writes_->latched();
+  return deps_.state.closing() ? ClosedError() : deps_.writes.latched();
 }
 
-absl::Status DbImpl::CheckpointTables(ManifestState state,
-                                      const std::string& path) {
-  LISSOM_RETURN_IF_ERROR(parts_.lock->CheckInPlace());
+absl::Status Checkpointer::CheckpointTables(ManifestState state,
+                                            const std::string& path) {
+  LISSOM_RETURN_IF_ERROR(deps_.lock.CheckInPlace());
   const size_t tables = state.tables.size();
   const SequenceNumber sequence = state.flushed_sequence;
   LISSOM_RETURN_IF_ERROR(
-      WriteCheckpoint({.files = parts_.source->file_system,
-                       .source = parts_.source->directory,
-                       .id = versions_.NewFileId(),
-                       .cancelled = [this] { return closed(); }},
+      WriteCheckpoint({.files = deps_.source.file_system,
+                       .source = deps_.source.directory,
+                       .id = deps_.versions.NewFileId(),
+                       .cancelled = [this] { return deps_.families.closed(); }},
                       std::move(state), path));
   Quietly([&] {
-    log().Log(LogLevel::kInfo,
-              absl::StrCat("made a checkpoint in ", path, ": ", tables,
-                           " tables, last sequence ", sequence));
+    deps_.log.Log(LogLevel::kInfo,
+                  absl::StrCat("made a checkpoint in ", path, ": ", tables,
+                               " tables, last sequence ", sequence));
   });
   return absl::OkStatus();
+}
+
+void Checkpointer::NoteRestart(SequenceNumber sequence) {
+  mu_.AssertHeld();
+  for (const std::shared_ptr<Pin>& pin : pins_) pin->sequence = sequence;
 }
 
 }  // namespace lissom

@@ -1,0 +1,96 @@
+// Checkpointer makes checkpoints of an open database while writes go on. It has
+// the memtables flushed, pins the tables that the database has at that moment,
+// and keeps them until WriteCheckpoint has linked or copied them.
+//
+//   Create: seal --> wait --------------------------> WriteCheckpoint
+//   flush job:         +--> flush --> PinTables --+
+//
+// Invariant: the pinned tables have all changes up to the sequence of the
+//   checkpoint, and no later ones.
+// Threads: thread-safe. Functions require that the database's mutex is not
+// held,
+//   unless they say otherwise.
+#ifndef LISSOM_DB_CHECKPOINT_CHECKPOINTER_H_
+#define LISSOM_DB_CHECKPOINT_CHECKPOINTER_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "db/family/family_registry.h"
+#include "db/jobs/db_state.h"
+#include "db/jobs/file_cleaner.h"
+#include "db/version/version_set.h"
+#include "db/write/write_path.h"
+
+namespace lissom {
+
+struct CheckpointerDeps {  // Everything that it may touch.
+  const TableSource& source;
+  const FileLock& lock;  // Must exist until the database closes and idle().
+  Logger& log;
+  DbState& state;
+  VersionSet& versions;
+  WritePath& writes;
+  FamilyRegistry& families;
+  FileCleaner& cleaner;
+  // The leader calls this. It seals all memtables that have changes.
+  std::function<absl::Status()> seal_changed;
+};
+
+class Checkpointer {
+ public:
+  explicit Checkpointer(CheckpointerDeps deps)
+      : deps_(std::move(deps)), mu_(deps_.state.mu()) {}
+
+  // Makes a checkpoint of the families with these ids, or of all if there are
+  // none. Returns its last sequence. For the errors see DB::CreateCheckpoint.
+  absl::StatusOr<uint64_t> Create(const std::string& path,
+                                  const std::vector<uint32_t>& families);
+
+  // Gives the checkpoints whose memtables are flushed their tables. Throws no
+  // exception. Requires: no other thread is in this function.
+  void PinTables();
+  // Waits until no checkpoint waits for a flush.
+  absl::Status WaitForPins();
+
+  // Resume has written all changes up to `sequence` to tables. Requires, like
+  // the next one: the mutex is held.
+  void NoteRestart(SequenceNumber sequence);
+  // False: a checkpoint is being written. Close waits for it, because it must
+  // remove its files after an error.
+  bool idle() const {
+    mu_.AssertHeld();
+    return writing_ == 0;
+  }
+
+ private:
+  // The tables of a checkpoint. They exist as long as the Pin.
+  struct Pin {
+    SequenceNumber sequence = 0;
+    bool is_due = false;  // The memtables with these changes are flushed.
+    // One of these is set when the Pin leaves pins_.
+    std::shared_ptr<const VersionSet::Pinned> tables;
+    absl::Status error;
+  };
+
+  absl::StatusOr<std::shared_ptr<Pin>> FlushAndPin();
+  // Are all memtables flushed that have changes up to the sequence of `pin`?
+  bool IsFlushed(const Pin& pin) const;
+  absl::Status CheckpointTables(ManifestState state, const std::string& path);
+
+  const CheckpointerDeps deps_;
+  Mutex& mu_;
+  int writing_ ABSL_GUARDED_BY(mu_) = 0;  // How many checkpoints.
+  // Of the checkpoints that wait for a flush.
+  std::vector<std::shared_ptr<Pin>> pins_ ABSL_GUARDED_BY(mu_);
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_CHECKPOINT_CHECKPOINTER_H_
