@@ -36,23 +36,7 @@ absl::Status DbImpl::FlushUnlogged() {
   if (const Keyspaces changed = ChangedKeyspaces(); !changed.empty()) {
     LISSOM_RETURN_IF_ERROR(SealMemtables(changed, /*more=*/false));
   }
-  const DiskReserve::Loan loan = reserve_.Lend(UINT64_MAX);
-  VersionEdit edit;
-  LISSOM_RETURN_IF_ERROR(FlushAllMemory(edit));
-  {
-    // If nothing was sealed, the current log may still have changes, of dropped
-    // families. Replay leaves them out, but must know where the log begins.
-    MutexLock lock(mu_);
-    edit.min_log_number = log_begins_.back().number;
-    edit.flushed_sequence = log_begins_.back().after;
-  }
-  LISSOM_RETURN_IF_ERROR(output_.Apply(edit));
-  writes_->ReleaseLogsBelow(*edit.min_log_number);
-  MutexLock lock(mu_);
-  families_.ForEach([](const std::shared_ptr<Family>& family) {
-    family->keyspace().DropAllSealed();
-  });
-  return absl::OkStatus();
+  return flushes_.FlushAllSealed();
 }
 
 absl::Status DbImpl::Close() {
@@ -84,14 +68,15 @@ bool DbImpl::BeginClose(absl::Status* status) {
   state_.set_stopping(true);
   writes_->EndThrottling();
   log_job_.Stop();
-  flush_job_.Stop();
+  flushes_.job().Stop();
   compactions_.job().Stop();
   cleaner_.job().Stop();
   state_.SignalAll();
   state_.Await([this] {
     mu_.AssertHeld();
-    return log_job_.idle() && flush_job_.idle() && compactions_.job().idle() &&
-           cleaner_.job().idle() && checkpointer_.idle();
+    return log_job_.idle() && flushes_.job().idle() &&
+           compactions_.job().idle() && cleaner_.job().idle() &&
+           checkpointer_.idle();
   });
   return true;
 }

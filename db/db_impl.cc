@@ -94,15 +94,6 @@ DbImpl::DbImpl(OpenedDb parts)
             return logs_.next_is_wanted() && writes_->latched().ok();
           },
           [this] { RunLogJob(); }),
-      flush_job_(
-          *parts_.options.executor, Executor::Priority::kHigh, 1, mu_,
-          state_.cv(),
-          [this] {
-            mu_.AssertHeld();
-            return families_.AnySealed() &&
-                   !absl::IsFailedPrecondition(writes_->latched());
-          },
-          [this] { RunFlushJob(); }),
       checker_(families_),
       cleaner_(
           {.options = parts_.options,
@@ -159,7 +150,22 @@ DbImpl::DbImpl(OpenedDb parts)
                      .writes = *writes_,
                      .families = families_,
                      .cleaner = cleaner_,
-                     .seal_changed = [this] { return SealChanged(nullptr); }}) {
+                     .seal_changed = [this] { return SealChanged(nullptr); }}),
+      flushes_({.options = parts_.options,
+                .path = parts_.path,
+                .state = state_,
+                .writes = *writes_,
+                .families = families_,
+                .snapshots = *snapshots_,
+                .metrics = metrics_,
+                .events = events_,
+                .reserve = reserve_,
+                .space = space_,
+                .cleaner = cleaner_,
+                .output = output_,
+                .compactions = compactions_,
+                .pin_tables = [this] { checkpointer_.PinTables(); },
+                .log_metrics = [this] { LogMetrics(/*closing=*/false); }}) {
   reader_ = &families_.default_keyspace().reader();
 
   default_family()->operator_is_named.store(parts_.has_operands);
@@ -172,11 +178,6 @@ DbImpl::DbImpl(OpenedDb parts)
     families_.Replace(MakeRef<const FamilySet>(std::move(families)));
   }
   SetLogLimit();
-  {
-    MutexLock lock(mu_);
-    log_begins_.push_back(
-        {.number = writes_->log_number(), .after = parts_.last_sequence});
-  }
 }
 
 DbImpl::~DbImpl() {
@@ -337,13 +338,6 @@ absl::Status DbImpl::MakeRoom(bool seal, const Patience& patience) {
                                    : WaitForRoom(/*sealing=*/{}, patience);
 }
 
-// Call this before waiting for a job. Otherwise a job that is due may never
-// start, for example after a failure if the executor has no timers.
-void DbImpl::PokeJobs() {
-  flush_job_.Poke();
-  compactions_.job().Poke();
-}
-
 absl::Status DbImpl::WaitForRoom(const Keyspaces& sealing,
                                  const Patience& patience) {
   std::optional<Stall> stall;
@@ -358,7 +352,7 @@ absl::Status DbImpl::WaitForRoom(const Keyspaces& sealing,
   writes_->NoteStall(cause);
   const absl::Duration start = parts_.options.clock->Monotonic();
   MutexLock lock(mu_);
-  PokeJobs();
+  flushes_.PokeWithCompactions();
   NoteStallCondition(StallCondition::kStopped, *stall);
   const auto over = [&] {
     mu_.AssertHeld();
@@ -486,7 +480,7 @@ absl::Status DbImpl::TrySealMemtables(const Keyspaces& sealing, bool more) {
       if (!is_sealed(keyspace)) continue;
       keyspace->Seal(last, active.has_unlogged, number, nullptr);
     }
-    log_begins_.push_back({.number = number, .after = last});
+    flushes_.NoteLog(number, last);
     writes_->SetLastMemtable(!families_.default_keyspace().MaySeal());
     UpdateMemtablePressure();
     if (more) logs_.WantNext(last);
@@ -496,7 +490,7 @@ absl::Status DbImpl::TrySealMemtables(const Keyspaces& sealing, bool more) {
       mu_.AssertHeld();
       log_job_.Poke();
     });
-    flush_job_.Poke();
+    flushes_.job().Poke();
   }
   for (const Keyspace* keyspace : sealing) {
     writes_->ForgetMemtable(keyspace->family());
@@ -554,7 +548,7 @@ absl::Status DbImpl::WaitForMemtables(const Keyspaces& sealing) {
   }
   writes_->NoteStall(StallCause::kMemtables);
   MutexLock lock(mu_);
-  PokeJobs();
+  flushes_.PokeWithCompactions();
   state_.Await(over);
   return state_.closing() ? ClosedError() : writes_->latched();
 }
@@ -580,29 +574,7 @@ absl::Status DbImpl::Flush(const FlushOptions& options,
   LISSOM_RETURN_IF_ERROR(
       writes_->RunExclusive([&] { return SealChanged(only.get()); }));
   if (!options.wait) return absl::OkStatus();
-  const auto is_wanted = [&only](const Keyspace& keyspace) {
-    return only == nullptr || &keyspace == &only->keyspace();
-  };
-  MutexLock lock(mu_);
-  // Memtables are flushed oldest first, so we wait for the newest sealed one.
-  SequenceNumber target = 0;
-  families_.ForEach([&](const std::shared_ptr<Family>& family) {
-    const auto& sealed = family->keyspace().sealed();
-    if (sealed.empty() || !is_wanted(family->keyspace())) return;
-    target = std::max(target, sealed.front().last_sequence);
-  });
-  const auto is_flushed = [&] {
-    mu_.AssertHeld();
-    return !families_.AnyKeyspace([&](const Keyspace& keyspace) {
-      return is_wanted(keyspace) && !keyspace.IsFlushedThrough(target);
-    });
-  };
-  state_.Await([&] {
-    mu_.AssertHeld();
-    return is_flushed() || state_.closing() || !writes_->latched().ok();
-  });
-  if (is_flushed()) return absl::OkStatus();
-  return state_.closing() ? ClosedError() : writes_->latched();
+  return flushes_.WaitForFlush(only.get());
 }
 
 absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
@@ -663,7 +635,7 @@ absl::Status DbImpl::WaitForIdle() {
   compactions_.job().Poke();  // A compaction that failed may be due again.
   state_.Await([this] {
     mu_.AssertHeld();
-    return (log_job_.idle() && flush_job_.idle() &&
+    return (log_job_.idle() && flushes_.job().idle() &&
             compactions_.job().idle()) ||
            state_.closing();
   });

@@ -50,6 +50,7 @@
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
+#include "db/jobs/flush_manager.h"
 #include "db/jobs/job_output.h"
 #include "db/keyspace/keyspace.h"
 #include "db/memtable/memtable.h"
@@ -172,7 +173,6 @@ class DbImpl final : public DbCore,
   std::optional<Stall> Obstacle(const Keyspaces& sealing,
                                 size_t large_bytes = 0)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void PokeJobs() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void UpdateStalls() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void UpdateThrottle() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Tells the listeners if the condition has changed.
@@ -245,25 +245,6 @@ class DbImpl final : public DbCore,
 
   // db/db_background.cc: logs and flushes, and what all jobs use.
   void RunLogJob();
-  void RunFlushJob();
-  // A sealed memtable that is being flushed.
-  struct Flushing {
-    std::shared_ptr<Family> family;
-    Keyspace::Sealed sealed;
-    FlushEvent event;  // Its job is 0 until the flush begins.
-    absl::Duration start = absl::ZeroDuration();
-  };
-  // The oldest sealed memtables, which were sealed at the same time.
-  std::vector<Flushing> OldestSealed();
-  absl::Status FlushOldest();
-  // Flushes the memtables to tables and installs these.
-  absl::Status FlushTogether(std::vector<Flushing>& group, VersionEdit& edit);
-  // Adds the table to `edit`.
-  absl::Status FlushToTable(Flushing& flushing, VersionEdit& edit);
-  // Sets which logs are needed when the changes up to `flushed` of the families
-  // that have been sealed then are in tables. `next_log`: the log after them.
-  void SetLogsNeeded(SequenceNumber flushed, uint64_t next_log,
-                     VersionEdit& edit);
   void OnTombstonesSkipped(uint32_t family, uint64_t log_number);
   void FlushSkippedTombstones(uint32_t family, uint64_t log_number);
 
@@ -278,9 +259,6 @@ class DbImpl final : public DbCore,
   bool AnyJobRuns() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status WaitForJobs();
   absl::Status RestartInNewFiles();
-  // Writes all memtables to tables, one for each column family that has
-  // changes, and adds these to `edit`. After an error no file is left.
-  absl::Status FlushAllMemory(VersionEdit& edit);
   void RestartWith(Ref<Memtable> memtable, std::unique_ptr<LogWriter> log);
   void SetLeaderWaits(bool waits);
   void ResumeLater(absl::Duration delay);
@@ -304,9 +282,6 @@ class DbImpl final : public DbCore,
   LogSet logs_;
   const std::unique_ptr<WritePath> writes_;
   const std::shared_ptr<SnapshotList> snapshots_;
-  // Writes are refused until a flush has ended, so the rate limiter must not
-  // delay it.
-  std::atomic<bool> flushes_hurry_{false};
   // How many puts wait because max_space_bytes is used up. Relaxed: it is only
   // a number.
   std::atomic<int> puts_waiting_{0};
@@ -320,13 +295,6 @@ class DbImpl final : public DbCore,
   DbState state_;
   Mutex& mu_ = state_.mu();
   FamilyRegistry families_;
-  // The logs that may be needed, oldest first, and the last sequence before
-  // each of them.
-  struct LogBegin {
-    uint64_t number = 0;
-    SequenceNumber after = 0;
-  };
-  std::deque<LogBegin> log_begins_ ABSL_GUARDED_BY(mu_);
   // The last sequence when memtables were last sealed. Only the leader uses it.
   SequenceNumber last_seal_ = 0;
   // Databases or families use too much memory together, so the largest memtable
@@ -351,13 +319,13 @@ class DbImpl final : public DbCore,
   bool close_done_ ABSL_GUARDED_BY(mu_) = false;
   absl::Status close_status_ ABSL_GUARDED_BY(mu_);
   BackgroundJob log_job_;
-  BackgroundJob flush_job_;
 
   BatchChecker checker_;
   FileCleaner cleaner_;
   JobOutput output_;
   CompactionManager compactions_;
   Checkpointer checkpointer_;
+  FlushManager flushes_;
 };
 
 }  // namespace lissom

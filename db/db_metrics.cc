@@ -112,7 +112,7 @@ void DbImpl::AddMemtables(Keyspace& keyspace, Metrics* metrics) {
 }
 
 void DbImpl::AddGauges(Metrics* metrics) {
-  metrics->running_flushes = static_cast<uint64_t>(flush_job_.running());
+  metrics->running_flushes = static_cast<uint64_t>(flushes_.job().running());
   metrics->compaction_pending = compactions_.job().scheduled();
   metrics->writes_stopped = stall_condition_ == StallCondition::kStopped;
   metrics->wal_files = logs_.count();

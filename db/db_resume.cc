@@ -32,7 +32,7 @@ void DbImpl::OnLatched(const absl::Status& cause) {
   {
     MutexLock lock(mu_);
     refused_at_ = metrics_.Now();
-    flushes_hurry_.store(true, std::memory_order_relaxed);
+    flushes_.Hurry();
     state_.SignalAll();
   }
   ErrorDetail detail = DetailOf(cause).value_or(ErrorDetail{});
@@ -101,7 +101,7 @@ absl::Status DbImpl::RestartInNewFiles() {
   VersionEdit tables;
   uint64_t log = 0;
   absl::Status status = Guarded([&]() -> absl::Status {
-    LISSOM_RETURN_IF_ERROR(FlushAllMemory(tables));
+    LISSOM_RETURN_IF_ERROR(flushes_.FlushAllMemory(tables));
     LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<LogWriter> new_log,
                             logs_.Create(writes_->last_sequence()));
     const LogHeader header = new_log->header();
@@ -129,38 +129,6 @@ absl::Status DbImpl::RestartInNewFiles() {
   return status;
 }
 
-absl::Status DbImpl::FlushAllMemory(VersionEdit& edit) {
-  std::vector<std::pair<Keyspace*, std::vector<Ref<const Memtable>>>> all;
-  {
-    MutexLock lock(mu_);
-    families_.ForEach([&all](const std::shared_ptr<Family>& family) {
-      all.emplace_back(&family->keyspace(), family->keyspace().Memtables());
-    });
-  }
-  absl::Status status = Guarded([&]() -> absl::Status {
-    for (auto& [keyspace, memtables] : all) {
-      LISSOM_ASSIGN_OR_RETURN(FlushResult flushed,
-                              RunFlush(output_.Outputs(keyspace->source()),
-                                       {.options = keyspace->options(),
-                                        .memtables = std::move(memtables),
-                                        .snapshots = snapshots_->ForJob(),
-                                        .version = keyspace->version(),
-                                        .max_range_bytes = kMaxRangeBytes}));
-      if (!flushed.table.has_value()) continue;
-      edit.added.push_back({.level = 0, .table = *std::move(flushed.table)});
-      for (TableMetadata& table : flushed.more_tables) {
-        edit.added.push_back({.level = 0, .table = std::move(table)});
-      }
-    }
-    return absl::OkStatus();
-  });
-  if (!status.ok()) {
-    output_.RemoveTables(edit);
-    edit.added.clear();
-  }
-  return status;
-}
-
 // Requires: the current Version contains all changes of the memtables. If this
 // throws an exception, the next attempt has nothing left to flush.
 void DbImpl::RestartWith(Ref<Memtable> memtable,
@@ -183,11 +151,8 @@ void DbImpl::RestartWith(Ref<Memtable> memtable,
     families_.PublishViews();
     // The new tables have all changes.
     checkpointer_.NoteRestart(log->header().base_sequence);
-    log_begins_.clear();
-    log_begins_.push_back(
-        {.number = log->header().number, .after = log->header().base_sequence});
+    flushes_.NoteRestart(log->header().number, log->header().base_sequence);
     writes_->SetLastMemtable(false);
-    flushes_hurry_.store(false, std::memory_order_relaxed);
   }
   LISSOM_SYNC_POINT("DbImpl:MemtablesReplaced");
   writes_->Restart(std::move(memtable), std::move(log));
@@ -198,7 +163,7 @@ void DbImpl::RestartWith(Ref<Memtable> memtable,
 }
 
 bool DbImpl::AnyJobRuns() {
-  return log_job_.running() + flush_job_.running() +
+  return log_job_.running() + flushes_.job().running() +
              compactions_.job().running() >
          0;
 }

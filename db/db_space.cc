@@ -71,7 +71,7 @@ absl::Status DbImpl::AdmitPut(const WriteBatch& batch, uint64_t bytes,
 
 bool DbImpl::MayFreeSpace() {
   return !state_.closing() && writes_->latched().ok() &&
-         (!flush_job_.idle() || !compactions_.job().idle() ||
+         (!flushes_.job().idle() || !compactions_.job().idle() ||
           compactions_.Compacting() || cleaner_.will_try_again());
 }
 
@@ -87,7 +87,7 @@ absl::Status DbImpl::WaitForSpace(uint64_t bytes, const Patience& patience) {
       if (!over()) {
         if (patience.no_slowdown) return StalledError(StallCause::kSpaceLimit);
         const absl::Duration start = parts_.options.clock->Monotonic();
-        PokeJobs();
+        flushes_.PokeWithCompactions();
         const bool in_time = state_.AwaitUntil(patience.deadline, over);
         metrics_.AddStall(StallCause::kSpaceLimit,
                           parts_.options.clock->Monotonic() - start);
@@ -165,7 +165,7 @@ absl::Status DbImpl::WaitForDisk(uint64_t bytes, const Patience& patience) {
         return StallTimeoutError(StallCause::kSpaceLimit);
       }
       MutexLock lock(mu_);
-      PokeJobs();
+      flushes_.PokeWithCompactions();
       state_.AwaitUntil(std::min(patience.deadline, start + kMaxWait), [&] {
         mu_.AssertHeld();
         return cleaner_.deletions() != deletions || !MayFreeSpace();

@@ -5,6 +5,7 @@ lissom_library(jobs
     compaction_manager.cc
     db_state.cc
     file_cleaner.cc
+    flush_manager.cc
     job_output.cc
   DEPS
     lissom::family lissom::flush lissom::compaction lissom::write lissom::files lissom::output

@@ -462,10 +462,10 @@ TEST_F(CheckpointTest, TwoAtTheSameTimeHaveWhatCameBeforeEach) {
   std::thread second;
   std::atomic<int> waiting{0};  // Checkpoints that wait for a flush.
   SyncPoints::Set("Checkpointer:AwaitsPin", [&] { ++waiting; });
-  SyncPoints::Set("DbImpl:BeforeFlushInstall", [&] {
+  SyncPoints::Set("FlushManager:BeforeFlushInstall", [&] {
     while (waiting < 1) std::this_thread::yield();
   });
-  SyncPoints::Set("DbImpl:BeforePinTables", [&] {
+  SyncPoints::Set("FlushManager:BeforePinTables", [&] {
     if (second.joinable()) return;
     second = std::thread([&] {
       is_second = true;

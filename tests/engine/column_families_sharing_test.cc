@@ -289,7 +289,7 @@ TEST_F(ColumnFamiliesTest, AFamilyMayBeDroppedWhileItIsFlushed) {
   Put(users, "a", "1");
   Put(posts, "a", "1");
   bool dropped = false;
-  SyncPoints::Set("DbImpl:BeforeFlushInstall", [&] {
+  SyncPoints::Set("FlushManager:BeforeFlushInstall", [&] {
     if (std::exchange(dropped, true)) return;
     EXPECT_TRUE(db_->DropColumnFamily(users).ok());
   });

@@ -299,7 +299,7 @@ TEST_F(RangeDeleteTest, GivesDiskSpaceBackAlthoughAFlushIsRunning) {
   Open();
   ASSERT_NO_FATAL_FAILURE(Fill(2000, 1000));
   ASSERT_TRUE(db_->Put({}, "a", "1").ok());
-  SyncPoints::Set("DbImpl:BeforeFlushInstall", [this] {
+  SyncPoints::Set("FlushManager:BeforeFlushInstall", [this] {
     SyncPoints::ClearAll();
     ASSERT_TRUE(db_->DeleteRange({}, "k", "l").ok());
     RunTasks();
@@ -316,7 +316,7 @@ TEST_F(RangeDeleteTest, GivesDiskSpaceBackAlthoughAPutCameDuringAFlush) {
   options_.max_write_buffer_number = 2;
   ASSERT_NO_FATAL_FAILURE(Reopen());
   ASSERT_TRUE(db_->Put({}, "a", "1").ok());
-  SyncPoints::Set("DbImpl:BeforeFlushInstall", [this] {
+  SyncPoints::Set("FlushManager:BeforeFlushInstall", [this] {
     SyncPoints::ClearAll();
     ASSERT_TRUE(db_->DeleteRange({}, "k", "l").ok());
     RunTasks();

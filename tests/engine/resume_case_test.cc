@@ -475,7 +475,7 @@ TEST_F(ResumeCase, AFlushThatRunsIsWaitedFor) {
   pool_ = Executor::NewThreadPool();
   Open();
   std::atomic<bool> flushing{false}, may_go_on{false}, resuming{false};
-  SyncPoints::Set("DbImpl:BeforeFlushInstall", [&] {
+  SyncPoints::Set("FlushManager:BeforeFlushInstall", [&] {
     flushing.store(true);
     while (!may_go_on.load()) std::this_thread::yield();
   });
