@@ -11,7 +11,7 @@ foreach(path write read flush compaction recovery files)
   add_subdirectory(${path})
 endforeach()
 # Each of these may use the paths, and the folders before it.
-foreach(folder options keyspace family open jobs checkpoint)
+foreach(folder options keyspace family open jobs checkpoint control)
   add_subdirectory(${folder})
 endforeach()
 
@@ -34,7 +34,7 @@ lissom_library(db
     db_space.cc
     read_only_db.cc
   DEPS
-    lissom_api lissom::checkpoint lissom::jobs lissom::open lissom::family
+    lissom_api lissom::control lissom::checkpoint lissom::jobs lissom::open lissom::family
     lissom::options
     lissom::keyspace lissom::write lissom::read lissom::flush lissom::compaction
     lissom::recovery lissom::files lissom::version lissom::output lissom::metrics lissom::batch

@@ -18,14 +18,6 @@ namespace lissom {
 
 // --- Logs and flushes -------------------------------------------------------
 
-// Creates the log of the memtable after the current one.
-void DbImpl::RunLogJob() {
-  const absl::Status status = logs_.CreateNext(writes_->visible());
-  if (status.ok()) return;
-  metrics_.Add(Counter::kBackgroundErrors);
-  Latch(status);
-}
-
 // Called on the thread of an iterator. Iterators have skipped so many
 // tombstones that a flush of the memtable with this log may be due, or a
 // compaction if `log_number` is 0.
@@ -57,9 +49,9 @@ void DbImpl::FlushSkippedTombstones(uint32_t family, uint64_t log_number) {
   // needs this thread.
   writes_->TryRunExclusive([&]() -> absl::Status {
     LISSOM_RETURN_IF_ERROR(writes_->latched());
-    return helps()
-               ? SealMemtables({families_.KeyspaceOf(family)}, /*more=*/true)
-               : absl::OkStatus();
+    return helps() ? sealer_.SealMemtables({families_.KeyspaceOf(family)},
+                                           /*more=*/true)
+                   : absl::OkStatus();
   });
 }
 

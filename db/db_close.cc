@@ -13,28 +13,12 @@
 
 namespace lissom {
 
-// Do the memtables contain changes that are in no log? Called by the leader.
-bool DbImpl::HasUnlogged() {
-  const auto& others = writes_->family_memtables();
-  MutexLock lock(mu_);
-  return writes_->memtable_has_unlogged() ||
-         std::any_of(others.begin(), others.end(),
-                     [](const auto& active) { return active.has_unlogged; }) ||
-         families_.AnyKeyspace([](const Keyspace& keyspace) {
-           const auto& sealed = keyspace.sealed();
-           return std::any_of(sealed.begin(), sealed.end(),
-                              [](const Keyspace::Sealed& memtable) {
-                                return memtable.has_unlogged;
-                              });
-         });
-}
-
 // Writes the memtables to tables if some of their changes are in no log: those
 // would be lost. Called by the leader when no job runs any more.
 absl::Status DbImpl::FlushUnlogged() {
-  if (!HasUnlogged()) return absl::OkStatus();
-  if (const Keyspaces changed = ChangedKeyspaces(); !changed.empty()) {
-    LISSOM_RETURN_IF_ERROR(SealMemtables(changed, /*more=*/false));
+  if (!sealer_.HasUnlogged()) return absl::OkStatus();
+  if (const Keyspaces changed = sealer_.ChangedKeyspaces(); !changed.empty()) {
+    LISSOM_RETURN_IF_ERROR(sealer_.SealMemtables(changed, /*more=*/false));
   }
   return flushes_.FlushAllSealed();
 }
@@ -67,14 +51,14 @@ bool DbImpl::BeginClose(absl::Status* status) {
   families_.CloseReaders();
   state_.set_stopping(true);
   writes_->EndThrottling();
-  log_job_.Stop();
+  sealer_.log_job().Stop();
   flushes_.job().Stop();
   compactions_.job().Stop();
   cleaner_.job().Stop();
   state_.SignalAll();
   state_.Await([this] {
     mu_.AssertHeld();
-    return log_job_.idle() && flushes_.job().idle() &&
+    return sealer_.log_job().idle() && flushes_.job().idle() &&
            compactions_.job().idle() && cleaner_.job().idle() &&
            checkpointer_.idle();
   });

@@ -75,7 +75,9 @@ DbImpl::DbImpl(OpenedDb parts)
                     return NameFeatures(features, merged);
                   },
               .begin_memtable =
-                  [this](uint32_t family) { return BeginMemtable(family); },
+                  [this](uint32_t family) {
+                    return sealer_.BeginMemtable(family);
+                  },
               .on_family_growth = [this] { NoteFamilyGrowth(); }},
           parts_.memtable, std::move(parts_.log), parts_.last_sequence)),
       snapshots_(std::make_shared<SnapshotList>(writes_->visible())),
@@ -86,14 +88,6 @@ DbImpl::DbImpl(OpenedDb parts)
                  .mu = mu_,
                  .reads = ReadsOf(parts_.source, parts_.options)},
                 std::move(parts_.memtable)),
-      log_job_(
-          *parts_.options.executor, Executor::Priority::kHigh, 1, mu_,
-          state_.cv(),
-          [this] {
-            mu_.AssertHeld();
-            return logs_.next_is_wanted() && writes_->latched().ok();
-          },
-          [this] { RunLogJob(); }),
       checker_(families_),
       cleaner_(
           {.options = parts_.options,
@@ -165,7 +159,18 @@ DbImpl::DbImpl(OpenedDb parts)
                 .output = output_,
                 .compactions = compactions_,
                 .pin_tables = [this] { checkpointer_.PinTables(); },
-                .log_metrics = [this] { LogMetrics(/*closing=*/false); }}) {
+                .log_metrics = [this] { LogMetrics(/*closing=*/false); }}),
+      sealer_({.executor = *parts_.options.executor,
+               .state = state_,
+               .writes = *writes_,
+               .families = families_,
+               .metrics = metrics_,
+               .logs = logs_,
+               .flushes = flushes_,
+               .on_sealed = [this] {
+                 mu_.AssertHeld();
+                 UpdateMemtablePressure();
+               }}) {
   reader_ = &families_.default_keyspace().reader();
 
   default_family()->operator_is_named.store(parts_.has_operands);
@@ -326,13 +331,14 @@ std::optional<DbImpl::Stall> DbImpl::Obstacle(const Keyspaces& sealing,
 }
 
 absl::Status DbImpl::MakeRoom(bool seal, const Patience& patience) {
-  Keyspaces full = FullKeyspaces(seal);
+  Keyspaces full =
+      sealer_.FullKeyspaces(seal, std::exchange(seal_largest_, false));
   // A large batch would have to wait until these are flushed.
   if (full.empty() && patience.large_bytes == 0) full = RequestedKeyspaces();
   LISSOM_RETURN_IF_ERROR(WaitForRoom(full, patience));
   LISSOM_RETURN_IF_ERROR(writes_->latched());
   if (full.empty()) return absl::OkStatus();
-  LISSOM_RETURN_IF_ERROR(SealMemtables(full, /*more=*/true));
+  LISSOM_RETURN_IF_ERROR(sealer_.SealMemtables(full, /*more=*/true));
   // The memtable that was just sealed may be large, too.
   return patience.large_bytes == 0 ? absl::OkStatus()
                                    : WaitForRoom(/*sealing=*/{}, patience);
@@ -435,84 +441,6 @@ void DbImpl::NoteStallCondition(StallCondition now, const Stall& stall) {
   });
 }
 
-absl::Status DbImpl::SealMemtables(const Keyspaces& sealing, bool more) {
-  try {
-    return TrySealMemtables(WithUnlogged(sealing), more);
-  } catch (...) {
-    // The log and the memtables may not match any more, so no write may follow.
-    absl::Status status = StatusOfException();
-    Latch(status);
-    return status;
-  }
-}
-
-absl::Status DbImpl::TrySealMemtables(const Keyspaces& sealing, bool more) {
-  // The sequence of a seal says which memtables were sealed together, and which
-  // logs they need. So no two seals may have the same one, even if nothing was
-  // written between them.
-  if (writes_->last_sequence() == last_seal_) writes_->TakeSequence();
-  last_seal_ = writes_->last_sequence();
-  LISSOM_RETURN_IF_ERROR(writes_->EndLog());
-  const SequenceNumber last = writes_->last_sequence();
-  absl::StatusOr<std::unique_ptr<LogWriter>> log = NextLog();
-  if (!log.ok()) {
-    Latch(log.status());
-    return log.status();
-  }
-  const uint64_t number = (*log)->header().number;
-  const auto is_sealed = [&sealing](const Keyspace* keyspace) {
-    return std::find(sealing.begin(), sealing.end(), keyspace) != sealing.end();
-  };
-  Ref<Memtable> fresh = is_sealed(&families_.default_keyspace())
-                            ? writes_->memtable()->Successor(number)
-                            : writes_->memtable();
-  LISSOM_SYNC_POINT("DbImpl:BeforeSeal");
-  {
-    MutexLock lock(mu_);
-    if (is_sealed(&families_.default_keyspace())) {
-      families_.default_keyspace().Seal(last, writes_->memtable_has_unlogged(),
-                                        number, fresh);
-    } else if (fresh->empty()) {
-      fresh->set_log_number(number);  // It needs no earlier log.
-    }
-    for (const auto& active : writes_->family_memtables()) {
-      Keyspace* const keyspace = families_.KeyspaceOf(active.family);
-      if (!is_sealed(keyspace)) continue;
-      keyspace->Seal(last, active.has_unlogged, number, nullptr);
-    }
-    flushes_.NoteLog(number, last);
-    writes_->SetLastMemtable(!families_.default_keyspace().MaySeal());
-    UpdateMemtablePressure();
-    if (more) logs_.WantNext(last);
-    // The log job comes first: it is short, and the flush is not. If it cannot
-    // start, the next writer that needs the log creates it.
-    Quietly([this] {
-      mu_.AssertHeld();
-      log_job_.Poke();
-    });
-    flushes_.job().Poke();
-  }
-  for (const Keyspace* keyspace : sealing) {
-    writes_->ForgetMemtable(keyspace->family());
-  }
-  writes_->SwitchTo(std::move(fresh), *std::move(log));
-  return absl::OkStatus();
-}
-
-absl::StatusOr<std::unique_ptr<LogWriter>> DbImpl::NextLog() {
-  logs_.CancelNext();  // If the job has not begun, it leaves the log to us.
-  {
-    MutexLock lock(mu_);
-    state_.Await([this] {
-      mu_.AssertHeld();
-      return log_job_.running() == 0;
-    });
-  }
-  std::unique_ptr<LogWriter> log = logs_.TakeNext();
-  if (log != nullptr) return log;
-  return logs_.CreateRegistered(writes_->last_sequence());
-}
-
 absl::Status DbImpl::SyncWal() {
   if (closed()) return ClosedError();
   return writes_->RunExclusive([this]() -> absl::Status {
@@ -555,13 +483,13 @@ absl::Status DbImpl::WaitForMemtables(const Keyspaces& sealing) {
 
 absl::Status DbImpl::SealChanged(const Family* only) {
   LISSOM_RETURN_IF_ERROR(writes_->latched());
-  Keyspaces changed = ChangedKeyspaces();
+  Keyspaces changed = sealer_.ChangedKeyspaces();
   std::erase_if(changed, [only](const Keyspace* keyspace) {
     return only != nullptr && keyspace != &only->keyspace();
   });
   if (changed.empty()) return absl::OkStatus();
   LISSOM_RETURN_IF_ERROR(WaitForMemtables(changed));
-  return SealMemtables(changed, /*more=*/false);
+  return sealer_.SealMemtables(changed, /*more=*/false);
 }
 
 absl::Status DbImpl::Flush(const FlushOptions& options,
@@ -613,7 +541,7 @@ absl::Status DbImpl::WaitForIdle() {
   // A requested flush is pending, too. Its task may not have run yet.
   const auto seal_requested = [this]() -> absl::Status {
     LISSOM_RETURN_IF_ERROR(writes_->latched());
-    Keyspaces requested = ChangedKeyspaces();
+    Keyspaces requested = sealer_.ChangedKeyspaces();
     {
       MutexLock lock(mu_);
       std::erase_if(requested, [](const Keyspace* keyspace) {
@@ -622,7 +550,7 @@ absl::Status DbImpl::WaitForIdle() {
     }
     if (requested.empty()) return absl::OkStatus();
     LISSOM_RETURN_IF_ERROR(WaitForMemtables(requested));
-    return SealMemtables(requested, /*more=*/true);
+    return sealer_.SealMemtables(requested, /*more=*/true);
   };
   bool is_any_requested = false;
   {
@@ -635,7 +563,7 @@ absl::Status DbImpl::WaitForIdle() {
   compactions_.job().Poke();  // A compaction that failed may be due again.
   state_.Await([this] {
     mu_.AssertHeld();
-    return (log_job_.idle() && flushes_.job().idle() &&
+    return (sealer_.log_job().idle() && flushes_.job().idle() &&
             compactions_.job().idle()) ||
            state_.closing();
   });

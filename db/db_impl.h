@@ -38,6 +38,7 @@
 #include "absl/status/statusor.h"
 #include "db/checkpoint/checkpointer.h"
 #include "db/compaction/compaction_scheduler.h"
+#include "db/control/memtable_sealer.h"
 #include "db/db_core.h"
 #include "db/family/batch_checker.h"
 #include "db/family/family.h"
@@ -138,29 +139,15 @@ class DbImpl final : public DbCore,
                                FamilySet::Families families);
   void SetLogLimit();
 
-  FamilyMemtable BeginMemtable(uint32_t family);
-  // Those with changes in their active memtables.
-  Keyspaces ChangedKeyspaces();
-  Keyspaces FullKeyspaces(bool seal_default);
-  void AddKeepersOfOldestLog(Keyspaces* sealing);
-  Keyspaces LargestKeyspace();
-  Keyspaces WithUnlogged(Keyspaces sealing);
-
   absl::Status MakeRoom(bool seal, const Patience& patience) override;
   absl::Status WaitForRoom(const Keyspaces& sealing, const Patience& patience);
   absl::Status WaitForMemtables(const Keyspaces& sealing);
   // Seals the memtables that have changes: all, or that of one family.
   absl::Status SealChanged(const Family* only);
-  // `more`: more memtables will probably be sealed soon, so the next log is
-  // created in the background.
-  absl::Status SealMemtables(const Keyspaces& sealing, bool more);
-  absl::Status TrySealMemtables(const Keyspaces& sealing, bool more);
   // Makes the manifest name features that the next write is the first to use,
   // and the merge operators of families.
   absl::Status NameFeatures(Features features,
                             std::span<const uint32_t> merged);
-  // A registered log for the next memtable.
-  absl::StatusOr<std::unique_ptr<LogWriter>> NextLog();
 
   bool MaySeal(const Keyspaces& sealing) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Why writes wait, or are slowed down.
@@ -243,8 +230,6 @@ class DbImpl final : public DbCore,
   void AddMemtables(Keyspace& keyspace, Metrics* metrics)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
-  // db/db_background.cc: logs and flushes, and what all jobs use.
-  void RunLogJob();
   void OnTombstonesSkipped(uint32_t family, uint64_t log_number);
   void FlushSkippedTombstones(uint32_t family, uint64_t log_number);
 
@@ -265,8 +250,6 @@ class DbImpl final : public DbCore,
   void ResumeLater();
   void ResumeByItself();
 
-  // db/db_close.cc.
-  bool HasUnlogged();
   absl::Status FlushUnlogged();
   bool BeginClose(absl::Status* status);
   absl::Status FinishClose();
@@ -295,8 +278,6 @@ class DbImpl final : public DbCore,
   DbState state_;
   Mutex& mu_ = state_.mu();
   FamilyRegistry families_;
-  // The last sequence when memtables were last sealed. Only the leader uses it.
-  SequenceNumber last_seal_ = 0;
   // Databases or families use too much memory together, so the largest memtable
   // must be sealed. Only the leader uses it.
   bool seal_largest_ = false;
@@ -318,7 +299,6 @@ class DbImpl final : public DbCore,
   bool leader_waits_ ABSL_GUARDED_BY(mu_) = false;
   bool close_done_ ABSL_GUARDED_BY(mu_) = false;
   absl::Status close_status_ ABSL_GUARDED_BY(mu_);
-  BackgroundJob log_job_;
 
   BatchChecker checker_;
   FileCleaner cleaner_;
@@ -326,6 +306,7 @@ class DbImpl final : public DbCore,
   CompactionManager compactions_;
   Checkpointer checkpointer_;
   FlushManager flushes_;
+  MemtableSealer sealer_;
 };
 
 }  // namespace lissom

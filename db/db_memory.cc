@@ -108,9 +108,9 @@ void DbImpl::FlushIfIdle() {
   }
   const auto seal = [this]() -> absl::Status {
     LISSOM_RETURN_IF_ERROR(writes_->latched());
-    const Keyspaces largest = LargestKeyspace();
+    const Keyspaces largest = sealer_.LargestKeyspace();
     return largest.empty() ? absl::OkStatus()
-                           : SealMemtables(largest, /*more=*/false);
+                           : sealer_.SealMemtables(largest, /*more=*/false);
   };
   if (is_flushing || !writes_->TryRunExclusive(seal)) {
     memtable_memory_.StillHolds(*this, bytes);

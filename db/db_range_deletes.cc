@@ -116,8 +116,9 @@ void DbImpl::FlushRequested() {
     writes_->TryRunExclusive([this]() -> absl::Status {
       LISSOM_RETURN_IF_ERROR(writes_->latched());
       const Keyspaces requested = RequestedKeyspaces();
-      return requested.empty() ? absl::OkStatus()
-                               : SealMemtables(requested, /*more=*/true);
+      return requested.empty()
+                 ? absl::OkStatus()
+                 : sealer_.SealMemtables(requested, /*more=*/true);
     });
   }
   {

@@ -163,7 +163,7 @@ void DbImpl::RestartWith(Ref<Memtable> memtable,
 }
 
 bool DbImpl::AnyJobRuns() {
-  return log_job_.running() + flushes_.job().running() +
+  return sealer_.log_job().running() + flushes_.job().running() +
              compactions_.job().running() >
          0;
 }

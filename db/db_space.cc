@@ -270,9 +270,9 @@ absl::Status DbImpl::FlushToMakeRoom(const Patience& patience) {
       [&]() -> absl::Status {
         is_leader = true;
         LISSOM_RETURN_IF_ERROR(writes_->latched());
-        const Keyspaces changed = ChangedKeyspaces();
+        const Keyspaces changed = sealer_.ChangedKeyspaces();
         if (changed.empty() || flushing()) return absl::OkStatus();
-        return SealMemtables(changed, /*more=*/false);
+        return sealer_.SealMemtables(changed, /*more=*/false);
       },
       patience);
   // If sealing has failed, the write queue returns the error.

@@ -1,0 +1,235 @@
+#include "db/control/memtable_sealer.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "util/guarded.h"
+#include "util/status_macros.h"
+#include "util/sync_point.h"
+
+namespace lissom {
+namespace {
+
+// Calls visit(family, memtable) for each active memtable that has changes.
+template <typename Visit>
+void ForEachActive(const WritePath& writes, Visit visit) {
+  if (!writes.memtable()->empty()) visit(uint32_t{0}, *writes.memtable());
+  for (const FamilyMemtable& active : writes.family_memtables()) {
+    visit(active.family, *active.memtable);
+  }
+}
+
+bool Contains(const std::vector<Keyspace*>& keyspaces,
+              const Keyspace* keyspace) {
+  return std::find(keyspaces.begin(), keyspaces.end(), keyspace) !=
+         keyspaces.end();
+}
+
+}  // namespace
+
+MemtableSealer::MemtableSealer(MemtableSealerDeps deps)
+    : deps_(std::move(deps)),
+      mu_(deps_.state.mu()),
+      log_job_(
+          deps_.executor, Executor::Priority::kHigh, 1, mu_, deps_.state.cv(),
+          [this] {
+            return deps_.logs.next_is_wanted() && deps_.writes.latched().ok();
+          },
+          [this] { RunLogJob(); }) {}
+
+Keyspaces MemtableSealer::ChangedKeyspaces() {
+  Keyspaces changed;
+  ForEachActive(deps_.writes, [&](uint32_t family, const Memtable&) {
+    changed.push_back(deps_.families.KeyspaceOf(family));
+  });
+  return changed;
+}
+
+Keyspaces MemtableSealer::FullKeyspaces(bool seal_default, bool is_crowded) {
+  Keyspaces full;
+  if (seal_default) full.push_back(&deps_.families.default_keyspace());
+  for (const FamilyMemtable& active : deps_.writes.family_memtables()) {
+    if (active.is_full())
+      full.push_back(deps_.families.KeyspaceOf(active.family));
+  }
+  if (full.empty() && is_crowded) full = LargestKeyspace();
+  // Sealing the first memtable ends a log, so the current log must be long
+  // enough. Further memtables cost no further log.
+  if (full.empty() ? deps_.writes.logs_are_full()
+                   : deps_.writes.logs_over_limit()) {
+    AddKeepersOfOldestLog(&full);
+  }
+  return full;
+}
+
+// Adds the keyspaces that need the oldest log for changes in active memtables.
+// Otherwise a family that is never full would keep the logs forever.
+void MemtableSealer::AddKeepersOfOldestLog(Keyspaces* sealing) {
+  uint64_t oldest = std::numeric_limits<uint64_t>::max();
+  ForEachActive(deps_.writes, [&](uint32_t, const Memtable& memtable) {
+    oldest = std::min(oldest, memtable.log_number());
+  });
+  // Those that need only the current log do not keep older ones.
+  if (!sealing->empty() && oldest == deps_.writes.log_number()) return;
+  ForEachActive(deps_.writes, [&](uint32_t family, const Memtable& memtable) {
+    Keyspace* const keyspace = deps_.families.KeyspaceOf(family);
+    if (memtable.log_number() == oldest && !Contains(*sealing, keyspace)) {
+      sealing->push_back(keyspace);
+    }
+  });
+}
+
+Keyspaces MemtableSealer::LargestKeyspace() {
+  std::pair<size_t, uint32_t> largest;  // Its bytes and its family.
+  ForEachActive(deps_.writes, [&](uint32_t family, const Memtable& memtable) {
+    largest = std::max(largest, {memtable.memory_bytes(), family});
+  });
+  if (largest.first == 0) return {};
+  return {deps_.families.KeyspaceOf(largest.second)};
+}
+
+// Changes that no log has are lost in a crash, unless they are in a table. If a
+// batch made such changes in several families, either all or none of them may
+// be lost. So their memtables are sealed, flushed and installed together.
+Keyspaces MemtableSealer::WithUnlogged(Keyspaces sealing) {
+  Keyspaces unlogged;
+  if (deps_.writes.memtable_has_unlogged() &&
+      !deps_.writes.memtable()->empty()) {
+    unlogged.push_back(&deps_.families.default_keyspace());
+  }
+  for (const auto& active : deps_.writes.family_memtables()) {
+    if (active.has_unlogged)
+      unlogged.push_back(deps_.families.KeyspaceOf(active.family));
+  }
+  const auto is_sealed = [&sealing](const Keyspace* keyspace) {
+    return Contains(sealing, keyspace);
+  };
+  if (std::none_of(unlogged.begin(), unlogged.end(), is_sealed)) return sealing;
+  for (Keyspace* const keyspace : unlogged) {
+    if (!is_sealed(keyspace)) sealing.push_back(keyspace);
+  }
+  return sealing;
+}
+
+bool MemtableSealer::HasUnlogged() {
+  const auto& others = deps_.writes.family_memtables();
+  MutexLock lock(mu_);
+  return deps_.writes.memtable_has_unlogged() ||
+         std::any_of(others.begin(), others.end(),
+                     [](const auto& active) { return active.has_unlogged; }) ||
+         deps_.families.AnyKeyspace([](const Keyspace& keyspace) {
+           const auto& sealed = keyspace.sealed();
+           return std::any_of(sealed.begin(), sealed.end(),
+                              [](const Keyspace::Sealed& memtable) {
+                                return memtable.has_unlogged;
+                              });
+         });
+}
+
+absl::Status MemtableSealer::SealMemtables(const Keyspaces& sealing,
+                                           bool more) {
+  try {
+    return TrySealMemtables(WithUnlogged(sealing), more);
+  } catch (...) {
+    // The log and the memtables may not match any more, so no write may follow.
+    absl::Status status = StatusOfException();
+    deps_.writes.Latch(status);
+    return status;
+  }
+}
+
+absl::Status MemtableSealer::TrySealMemtables(const Keyspaces& sealing,
+                                              bool more) {
+  // The sequence of a seal says which memtables were sealed together, and which
+  // logs they need. So no two seals may have the same one, even if nothing was
+  // written between them.
+  if (deps_.writes.last_sequence() == last_seal_) deps_.writes.TakeSequence();
+  last_seal_ = deps_.writes.last_sequence();
+  LISSOM_RETURN_IF_ERROR(deps_.writes.EndLog());
+  const SequenceNumber last = deps_.writes.last_sequence();
+  absl::StatusOr<std::unique_ptr<LogWriter>> log = NextLog();
+  if (!log.ok()) {
+    deps_.writes.Latch(log.status());
+    return log.status();
+  }
+  const uint64_t number = (*log)->header().number;
+  const auto is_sealed = [&sealing](const Keyspace* keyspace) {
+    return std::find(sealing.begin(), sealing.end(), keyspace) != sealing.end();
+  };
+  Ref<Memtable> fresh = is_sealed(&deps_.families.default_keyspace())
+                            ? deps_.writes.memtable()->Successor(number)
+                            : deps_.writes.memtable();
+  LISSOM_SYNC_POINT("MemtableSealer:BeforeSeal");
+  {
+    MutexLock lock(mu_);
+    if (is_sealed(&deps_.families.default_keyspace())) {
+      deps_.families.default_keyspace().Seal(
+          last, deps_.writes.memtable_has_unlogged(), number, fresh);
+    } else if (fresh->empty()) {
+      fresh->set_log_number(number);  // It needs no earlier log.
+    }
+    for (const auto& active : deps_.writes.family_memtables()) {
+      Keyspace* const keyspace = deps_.families.KeyspaceOf(active.family);
+      if (!is_sealed(keyspace)) continue;
+      keyspace->Seal(last, active.has_unlogged, number, nullptr);
+    }
+    deps_.flushes.NoteLog(number, last);
+    deps_.writes.SetLastMemtable(!deps_.families.default_keyspace().MaySeal());
+    deps_.on_sealed();
+    if (more) deps_.logs.WantNext(last);
+    // The log job comes first: it is short, and the flush is not. If it cannot
+    // start, the next writer that needs the log creates it.
+    Quietly([this] {
+      mu_.AssertHeld();
+      log_job_.Poke();
+    });
+    deps_.flushes.job().Poke();
+  }
+  for (const Keyspace* keyspace : sealing) {
+    deps_.writes.ForgetMemtable(keyspace->family());
+  }
+  deps_.writes.SwitchTo(std::move(fresh), *std::move(log));
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::unique_ptr<LogWriter>> MemtableSealer::NextLog() {
+  deps_.logs
+      .CancelNext();  // If the job has not begun, it leaves the log to us.
+  {
+    MutexLock lock(mu_);
+    deps_.state.Await([this] {
+      mu_.AssertHeld();
+      return log_job_.running() == 0;
+    });
+  }
+  std::unique_ptr<LogWriter> log = deps_.logs.TakeNext();
+  if (log != nullptr) return log;
+  return deps_.logs.CreateRegistered(deps_.writes.last_sequence());
+}
+
+// Creates the log of the memtable after the current one.
+void MemtableSealer::RunLogJob() {
+  const absl::Status status = deps_.logs.CreateNext(deps_.writes.visible());
+  if (status.ok()) return;
+  deps_.metrics.Add(Counter::kBackgroundErrors);
+  deps_.writes.Latch(status);
+}
+
+FamilyMemtable MemtableSealer::BeginMemtable(uint32_t family) {
+  Keyspace* const keyspace = deps_.families.KeyspaceOf(family);
+  if (keyspace == nullptr) return {};
+  Ref<Memtable> memtable = Memtable::Create(
+      keyspace->order(), deps_.writes.log_number(),
+      deps_.writes.memtable()->memory(), keyspace->options().memtable_rep,
+      *keyspace->options().write_buffer_size);
+  {
+    MutexLock lock(mu_);
+    keyspace->Begin(memtable);
+  }
+  return {.family = family,
+          .memtable = std::move(memtable),
+          .write_buffer_size = *keyspace->options().write_buffer_size};
+}
+
+}  // namespace lissom

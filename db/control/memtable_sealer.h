@@ -1,0 +1,82 @@
+// MemtableSealer ends active memtables and begins new ones. Sealing also ends
+// the current log, and starts the flush. So that no writer waits for the next
+// log, a background job creates it while the current one fills.
+//
+// It says which memtables must be sealed together, but not when: that is up to
+// WriteController, which first waits until there is room for them.
+//
+// Invariant: families with changes that no log has are always sealed together.
+// Threads: all functions but log_job are for the leader of the writes, which
+//   must not hold the database's mutex.
+#ifndef LISSOM_DB_CONTROL_MEMTABLE_SEALER_H_
+#define LISSOM_DB_CONTROL_MEMTABLE_SEALER_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "db/family/family_registry.h"
+#include "db/files/log_set.h"
+#include "db/jobs/background_job.h"
+#include "db/jobs/db_state.h"
+#include "db/jobs/flush_manager.h"
+#include "db/write/write_path.h"
+
+namespace lissom {
+
+struct MemtableSealerDeps {  // Everything that it may touch.
+  Executor& executor;
+  DbState& state;
+  WritePath& writes;
+  FamilyRegistry& families;
+  MetricsRecorder& metrics;
+  LogSet& logs;
+  FlushManager& flushes;
+  // Called with the mutex held after a seal, before its flush begins.
+  std::function<void()> on_sealed;
+};
+
+class MemtableSealer {
+ public:
+  explicit MemtableSealer(MemtableSealerDeps deps);
+
+  // Those with changes in their active memtables.
+  Keyspaces ChangedKeyspaces();
+  // Those whose memtables must be sealed now: they are full, or keep too many
+  // logs. `is_crowded`: all memtables together use too much memory.
+  Keyspaces FullKeyspaces(bool seal_default, bool is_crowded);
+  // The one with the largest active memtable. Empty: there are no changes.
+  Keyspaces LargestKeyspace();
+  // Does a memtable, active or sealed, contain changes that are in no log?
+  bool HasUnlogged();
+
+  // Seals these, and others as the invariant demands. After an error writes are
+  // refused. `more`: more memtables will probably be sealed soon, so the next
+  // log is created in the background.
+  absl::Status SealMemtables(const Keyspaces& sealing, bool more);
+  // As WritePathDeps::begin_memtable.
+  FamilyMemtable BeginMemtable(uint32_t family);
+
+  // Requires: the mutex is held.
+  BackgroundJob& log_job() { return log_job_; }
+
+ private:
+  void AddKeepersOfOldestLog(Keyspaces* sealing);
+  Keyspaces WithUnlogged(Keyspaces sealing);
+  absl::Status TrySealMemtables(const Keyspaces& sealing, bool more);
+  // A registered log for the next memtable.
+  absl::StatusOr<std::unique_ptr<LogWriter>> NextLog();
+  void RunLogJob();
+
+  const MemtableSealerDeps deps_;
+  Mutex& mu_;
+  // The last sequence when memtables were last sealed.
+  SequenceNumber last_seal_ = 0;
+  BackgroundJob log_job_;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_CONTROL_MEMTABLE_SEALER_H_
