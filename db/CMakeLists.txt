@@ -23,13 +23,10 @@ lissom_library(db
     db.cc
     db_impl.cc
   COLD
-    db_background.cc
     db_close.cc
     db_core.cc
     db_families.cc
-    db_memory.cc
     db_metrics.cc
-    db_range_deletes.cc
     db_resume.cc
     db_space.cc
     read_only_db.cc

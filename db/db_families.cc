@@ -17,17 +17,18 @@ namespace lissom {
 ReaderDeps DbImpl::ReadsOf(std::shared_ptr<const TableSource> source,
                            const ColumnFamilyOptions& options) {
   const uint32_t family = source->family;
-  return {
-      .source = std::move(source),
-      .visible = writes_->visible(),
-      .snapshots = snapshots_,
-      .log = parts_.options.info_log,
-      .clock = parts_.options.clock,
-      .delete_obsolete_files = [this] { cleaner_.DeleteObsoleteFiles(); },
-      .metrics = metrics_,
-      .tombstones_skipped =
-          [this, family](uint64_t log) { OnTombstonesSkipped(family, log); },
-      .merge_operator = options.merge_operator};
+  return {.source = std::move(source),
+          .visible = writes_->visible(),
+          .snapshots = snapshots_,
+          .log = parts_.options.info_log,
+          .clock = parts_.options.clock,
+          .delete_obsolete_files = [this] { cleaner_.DeleteObsoleteFiles(); },
+          .metrics = metrics_,
+          .tombstones_skipped =
+              [this, family](uint64_t log) {
+                triggers_.OnTombstonesSkipped(family, log);
+              },
+          .merge_operator = options.merge_operator};
 }
 
 std::shared_ptr<Family> DbImpl::MakeFamily(FamilyParts parts) {
@@ -53,8 +54,9 @@ std::vector<std::shared_ptr<Family>> DbImpl::OtherFamilies() {
 // and so in the logs, for a long time. So the logs always have a limit then.
 void DbImpl::SetLogLimit() {
   const uint64_t limit = parts_.options.max_total_wal_size;
-  writes_->set_max_wal_bytes(
-      limit == 0 && !families_.others().empty() ? 2 * MemtableShare() : limit);
+  writes_->set_max_wal_bytes(limit == 0 && !families_.others().empty()
+                                 ? 2 * MemtableShare(parts_.options)
+                                 : limit);
 }
 
 namespace {

@@ -63,7 +63,9 @@ DbImpl::DbImpl(OpenedDb parts)
               .max_wal_bytes = parts_.options.max_total_wal_size,
               .on_latched = [this](const absl::Status& why) { OnLatched(why); },
               .on_growth =
-                  [this](size_t bytes) { return MemtableHasGrown(bytes); },
+                  [this](size_t bytes) {
+                    return controller_.budget().MemtableHasGrown(bytes);
+                  },
               .on_stall =
                   [this](StallCause cause, absl::Duration time) {
                     metrics_.AddStall(cause, time);
@@ -78,7 +80,8 @@ DbImpl::DbImpl(OpenedDb parts)
                   [this](uint32_t family) {
                     return sealer_.BeginMemtable(family);
                   },
-              .on_family_growth = [this] { NoteFamilyGrowth(); }},
+              .on_family_growth =
+                  [this] { controller_.budget().NoteFamilyGrowth(); }},
           parts_.memtable, std::move(parts_.log), parts_.last_sequence)),
       snapshots_(std::make_shared<SnapshotList>(writes_->visible())),
       state_(*parts_.options.executor, *parts_.options.clock),
@@ -124,15 +127,8 @@ DbImpl::DbImpl(OpenedDb parts)
            .space = space_,
            .cleaner = cleaner_,
            .output = output_,
-           .puts_wait =
-               [this] {
-                 return puts_waiting_.load(std::memory_order_relaxed) > 0;
-               },
-           .on_shape =
-               [this] {
-                 mu_.AssertHeld();
-                 UpdateStalls();
-               },
+           .puts_wait = [this] { return controller_.puts_wait(); },
+           .on_shape = [this] { controller_.UpdateStalls(); },
            .log_metrics = [this] { LogMetrics(/*closing=*/false); },
            .on_result =
                [this](const absl::Status& status) { LatchIfRefused(status); }}),
@@ -144,7 +140,8 @@ DbImpl::DbImpl(OpenedDb parts)
                      .writes = *writes_,
                      .families = families_,
                      .cleaner = cleaner_,
-                     .seal_changed = [this] { return SealChanged(nullptr); }}),
+                     .seal_changed =
+                         [this] { return controller_.SealChanged(nullptr); }}),
       flushes_({.options = parts_.options,
                 .path = parts_.path,
                 .state = state_,
@@ -167,10 +164,31 @@ DbImpl::DbImpl(OpenedDb parts)
                .metrics = metrics_,
                .logs = logs_,
                .flushes = flushes_,
-               .on_sealed = [this] {
-                 mu_.AssertHeld();
-                 UpdateMemtablePressure();
-               }}) {
+               .on_sealed = [this] { controller_.budget().UpdatePressure(); }}),
+      controller_({.options = parts_.options,
+                   .path = parts_.path,
+                   .state = state_,
+                   .writes = *writes_,
+                   .families = families_,
+                   .metrics = metrics_,
+                   .events = events_,
+                   .reserve = reserve_,
+                   .space = space_,
+                   .memory = memtable_memory_,
+                   .member = *this,
+                   .cleaner = cleaner_,
+                   .compactions = compactions_,
+                   .flushes = flushes_,
+                   .sealer = sealer_}),
+      triggers_({.state = state_,
+                 .writes = *writes_,
+                 .families = families_,
+                 .snapshots = *snapshots_,
+                 .memory = memtable_memory_,
+                 .member = *this,
+                 .compactions = compactions_,
+                 .sealer = sealer_,
+                 .controller = controller_}) {
   reader_ = &families_.default_keyspace().reader();
 
   default_family()->operator_is_named.store(parts_.has_operands);
@@ -232,10 +250,10 @@ void DbImpl::Start() {
     request.patience.deadline =
         parts_.options.clock->Monotonic() + options.timeout;
   }
-  if (parts_.options.max_space_bytes != 0 ||
-      level0_is_full_.load(std::memory_order_relaxed) ||
+  if (parts_.options.max_space_bytes != 0 || controller_.level0_is_full() ||
       reserve_.held() < ReserveWith(request.bytes())) {
-    LISSOM_RETURN_IF_ERROR(AdmitPut(batch, request.bytes(), request.patience));
+    LISSOM_RETURN_IF_ERROR(
+        controller_.AdmitPut(batch, request.bytes(), request.patience));
   }
   MetricsRecorder::Local metrics = metrics_.local();
   const LatencyTimer timer(metrics_, Operation::kWrite);
@@ -279,7 +297,7 @@ absl::Status DbImpl::Write(const WriteOptions& options,
   const bool has_ranges = (request.features & kRangeDeletes) != 0;
   if (has_ranges) LISSOM_RETURN_IF_ERROR(checker_.CheckRanges(batch));
   LISSOM_RETURN_IF_ERROR(Submit(options, batch, request));
-  if (has_ranges) Quietly([&] { FlushIfTablesAreHidden(batch); });
+  if (has_ranges) Quietly([&] { triggers_.FlushIfTablesAreHidden(batch); });
   return absl::OkStatus();
 }
 
@@ -298,147 +316,6 @@ absl::Status DbImpl::PutLarge(const WriteOptions& options,
                        .count = 1,
                        .features = BatchAccess::FeaturesOf(batch)};
   return SubmitSpecial(options, batch, request);
-}
-
-// Are there so few sealed memtables that these may be sealed, too?
-bool DbImpl::MaySeal(const Keyspaces& sealing) {
-  return !FlushesHoldHalf() && std::all_of(sealing.begin(), sealing.end(),
-                                           [](const Keyspace* keyspace) {
-                                             return keyspace->MaySeal();
-                                           });
-}
-
-std::optional<DbImpl::Stall> DbImpl::Obstacle(const Keyspaces& sealing,
-                                              size_t large_bytes) {
-  if (sealing.empty() ? FlushesHoldTooMuch(large_bytes) : !MaySeal(sealing)) {
-    return Stall{.cause = StallCause::kMemtables,
-                 .keyspace = sealing.size() == 1 ? sealing.front() : nullptr};
-  }
-  std::optional<Stall> stall;
-  std::optional<CompactionScheduler::Moment> moment;  // Seldom needed.
-  families_.ForEach([&](const std::shared_ptr<Family>& family) {
-    mu_.AssertHeld();
-    if (stall.has_value()) return;
-    Keyspace& keyspace = family->keyspace();
-    const std::optional<StallCause> limit =
-        keyspace.LimitReached(*keyspace.version());
-    if (!limit.has_value()) return;
-    if (!moment.has_value()) moment = compactions_.Moment();
-    if (!compactions_.WritesWaitFor(keyspace, *moment)) return;
-    stall = Stall{.cause = *limit, .keyspace = &keyspace};
-  });
-  return stall;
-}
-
-absl::Status DbImpl::MakeRoom(bool seal, const Patience& patience) {
-  Keyspaces full =
-      sealer_.FullKeyspaces(seal, std::exchange(seal_largest_, false));
-  // A large batch would have to wait until these are flushed.
-  if (full.empty() && patience.large_bytes == 0) full = RequestedKeyspaces();
-  LISSOM_RETURN_IF_ERROR(WaitForRoom(full, patience));
-  LISSOM_RETURN_IF_ERROR(writes_->latched());
-  if (full.empty()) return absl::OkStatus();
-  LISSOM_RETURN_IF_ERROR(sealer_.SealMemtables(full, /*more=*/true));
-  // The memtable that was just sealed may be large, too.
-  return patience.large_bytes == 0 ? absl::OkStatus()
-                                   : WaitForRoom(/*sealing=*/{}, patience);
-}
-
-absl::Status DbImpl::WaitForRoom(const Keyspaces& sealing,
-                                 const Patience& patience) {
-  std::optional<Stall> stall;
-  {
-    MutexLock lock(mu_);
-    stall = Obstacle(sealing, patience.large_bytes);
-    if (state_.closing()) return ClosedError();
-  }
-  if (!stall.has_value()) return absl::OkStatus();
-  const StallCause cause = stall->cause;
-  if (patience.no_slowdown) return StalledError(cause);
-  writes_->NoteStall(cause);
-  const absl::Duration start = parts_.options.clock->Monotonic();
-  MutexLock lock(mu_);
-  flushes_.PokeWithCompactions();
-  NoteStallCondition(StallCondition::kStopped, *stall);
-  const auto over = [&] {
-    mu_.AssertHeld();
-    return !Obstacle(sealing, patience.large_bytes).has_value() ||
-           state_.closing() || !writes_->latched().ok();
-  };
-  const bool in_time = state_.AwaitUntil(patience.deadline, over);
-  NoteStallCondition(StallCondition::kNormal, *stall);
-  metrics_.AddStall(cause, parts_.options.clock->Monotonic() - start);
-  if (state_.closing()) return ClosedError();
-  return in_time ? absl::OkStatus() : StallTimeoutError(cause);
-}
-
-// Tells the throttle how far the trees are between the limits at which writes
-// are slowed down and the limits at which they stop. As in Obstacle, only those
-// trees count whose compactions writes wait for.
-void DbImpl::UpdateThrottle() {
-  UpdateMemtablePressure();
-  const CompactionScheduler::Moment moment = compactions_.Moment();
-  struct Highest {
-    double pressure = 0;
-    const Keyspace* keyspace = nullptr;
-  };
-  std::array<Highest, kStallCauses> highest;  // By cause.
-  families_.ForEach([&](const std::shared_ptr<Family>& family) {
-    mu_.AssertHeld();
-    Keyspace& keyspace = family->keyspace();
-    const Keyspace::Pressure its = keyspace.PressureOf(*keyspace.version());
-    if (its.level0 <= 0 && its.pending <= 0) return;
-    if (!compactions_.WritesWaitFor(keyspace, moment)) return;
-    for (const auto& [cause, pressure] :
-         {std::pair(StallCause::kLevel0Files, its.level0),
-          std::pair(StallCause::kPendingCompaction, its.pending)}) {
-      Highest& so_far = highest[static_cast<size_t>(cause)];
-      if (pressure > so_far.pressure) so_far = {pressure, &keyspace};
-    }
-  });
-  WriteThrottle& throttle = writes_->throttle();
-  for (const StallCause cause :
-       {StallCause::kLevel0Files, StallCause::kPendingCompaction}) {
-    throttle.Set(cause, highest[static_cast<size_t>(cause)].pressure);
-  }
-  if (stall_condition_ == StallCondition::kStopped) return;
-  const StallCause cause = throttle.cause();
-  NoteStallCondition(
-      throttle.active() ? StallCondition::kDelayed : StallCondition::kNormal,
-      {.cause = cause,
-       .keyspace = highest[static_cast<size_t>(cause)].keyspace});
-}
-
-void DbImpl::UpdateStalls() {
-  level0_is_full_.store(families_.AnyKeyspace([](const Keyspace& keyspace) {
-    return keyspace.Level0IsFull(*keyspace.version());
-  }),
-                        std::memory_order_relaxed);
-  UpdateThrottle();
-  // A put during a flush may have found no room for a requested one. Without
-  // timers only the next put can begin it.
-  if (Obstacle(/*sealing=*/{}).has_value() || families_.AnyFlushRequested()) {
-    writes_->NeedRoom();
-  }
-}
-
-void DbImpl::NoteStallCondition(StallCondition now, const Stall& stall) {
-  if (now == stall_condition_) return;
-  const StallCondition before = std::exchange(stall_condition_, now);
-  Quietly([&] {  // There may be no memory for the name.
-    mu_.AssertHeld();
-    if (now > before) {
-      stall_cause_ = stall.cause;
-      stalling_family_ = stall.keyspace == nullptr
-                             ? ""
-                             : FamilyNameOf(stall.keyspace->source());
-    }
-    events_.PostLocked(EventKind::kStallConditionChanged,
-                       StallEvent{.before = before,
-                                  .now = now,
-                                  .cause = stall_cause_,
-                                  .family = stalling_family_});
-  });
 }
 
 absl::Status DbImpl::SyncWal() {
@@ -463,35 +340,6 @@ absl::Status DbImpl::VerifyChecksums() {
 
 // --- Flush ------------------------------------------------------------------
 
-// Waits until one more memtable may be sealed, as a write does. It does not
-// wait for level 0, because the caller wants a table there.
-absl::Status DbImpl::WaitForMemtables(const Keyspaces& sealing) {
-  const auto over = [&] {
-    mu_.AssertHeld();
-    return MaySeal(sealing) || state_.closing() || !writes_->latched().ok();
-  };
-  {
-    MutexLock lock(mu_);
-    if (over()) return state_.closing() ? ClosedError() : writes_->latched();
-  }
-  writes_->NoteStall(StallCause::kMemtables);
-  MutexLock lock(mu_);
-  flushes_.PokeWithCompactions();
-  state_.Await(over);
-  return state_.closing() ? ClosedError() : writes_->latched();
-}
-
-absl::Status DbImpl::SealChanged(const Family* only) {
-  LISSOM_RETURN_IF_ERROR(writes_->latched());
-  Keyspaces changed = sealer_.ChangedKeyspaces();
-  std::erase_if(changed, [only](const Keyspace* keyspace) {
-    return only != nullptr && keyspace != &only->keyspace();
-  });
-  if (changed.empty()) return absl::OkStatus();
-  LISSOM_RETURN_IF_ERROR(WaitForMemtables(changed));
-  return sealer_.SealMemtables(changed, /*more=*/false);
-}
-
 absl::Status DbImpl::Flush(const FlushOptions& options,
                            const ColumnFamily* handle) {
   if (closed()) return ClosedError();
@@ -499,8 +347,8 @@ absl::Status DbImpl::Flush(const FlushOptions& options,
   if (handle != nullptr) {
     LISSOM_ASSIGN_OR_RETURN(only, UseFamily(*handle));
   }
-  LISSOM_RETURN_IF_ERROR(
-      writes_->RunExclusive([&] { return SealChanged(only.get()); }));
+  LISSOM_RETURN_IF_ERROR(writes_->RunExclusive(
+      [&] { return controller_.SealChanged(only.get()); }));
   if (!options.wait) return absl::OkStatus();
   return flushes_.WaitForFlush(only.get());
 }
@@ -539,26 +387,7 @@ absl::StatusOr<uint64_t> DbImpl::CreateCheckpoint(
 absl::Status DbImpl::WaitForIdle() {
   if (closed()) return ClosedError();
   // A requested flush is pending, too. Its task may not have run yet.
-  const auto seal_requested = [this]() -> absl::Status {
-    LISSOM_RETURN_IF_ERROR(writes_->latched());
-    Keyspaces requested = sealer_.ChangedKeyspaces();
-    {
-      MutexLock lock(mu_);
-      std::erase_if(requested, [](const Keyspace* keyspace) {
-        return !keyspace->flush_requested();
-      });
-    }
-    if (requested.empty()) return absl::OkStatus();
-    LISSOM_RETURN_IF_ERROR(WaitForMemtables(requested));
-    return sealer_.SealMemtables(requested, /*more=*/true);
-  };
-  bool is_any_requested = false;
-  {
-    MutexLock lock(mu_);
-    is_any_requested = families_.AnyFlushRequested();
-  }
-  absl::Status sealed;
-  if (is_any_requested) sealed = writes_->RunExclusive(seal_requested);
+  const absl::Status sealed = controller_.SealRequested();
   MutexLock lock(mu_);
   compactions_.job().Poke();  // A compaction that failed may be due again.
   state_.Await([this] {

@@ -38,7 +38,9 @@
 #include "absl/status/statusor.h"
 #include "db/checkpoint/checkpointer.h"
 #include "db/compaction/compaction_scheduler.h"
+#include "db/control/flush_triggers.h"
 #include "db/control/memtable_sealer.h"
+#include "db/control/write_controller.h"
 #include "db/db_core.h"
 #include "db/family/batch_checker.h"
 #include "db/family/family.h"
@@ -139,82 +141,16 @@ class DbImpl final : public DbCore,
                                FamilySet::Families families);
   void SetLogLimit();
 
-  absl::Status MakeRoom(bool seal, const Patience& patience) override;
-  absl::Status WaitForRoom(const Keyspaces& sealing, const Patience& patience);
-  absl::Status WaitForMemtables(const Keyspaces& sealing);
-  // Seals the memtables that have changes: all, or that of one family.
-  absl::Status SealChanged(const Family* only);
   // Makes the manifest name features that the next write is the first to use,
   // and the merge operators of families.
   absl::Status NameFeatures(Features features,
                             std::span<const uint32_t> merged);
 
-  bool MaySeal(const Keyspaces& sealing) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Why writes wait, or are slowed down.
-  struct Stall {
-    StallCause cause = StallCause::kMemtables;
-    // The column family that is the cause. Null: it is not a single one.
-    const Keyspace* keyspace = nullptr;
-  };
-  // What writes must wait for; nullopt: nothing. `large_bytes` as in Patience.
-  std::optional<Stall> Obstacle(const Keyspaces& sealing,
-                                size_t large_bytes = 0)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void UpdateStalls() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void UpdateThrottle() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Tells the listeners if the condition has changed.
-  void NoteStallCondition(StallCondition now, const Stall& stall)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-
-  // db/db_memory.cc: how much the memtables of this database and of others may
-  // contain.
-  bool MemtableHasGrown(size_t bytes);
-  void NoteFamilyGrowth();
-  size_t MemtableShare() const;
-  // There are several column families, and the memtables that are being flushed
-  // use more than half of the share. No other may be sealed until then.
-  bool FlushesHoldHalf() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Tells the throttle how close the memtables are to the point where writes
-  // wait for a flush. WritePath does that for the default family if it is
-  // alone.
-  void UpdateMemtablePressure() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool FlushesHoldTooMuch(size_t large_bytes)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void FlushSoon() override;
-  void FlushIfIdle();
-
-  // The batch was written. If its range deletes hide large tables, these can be
-  // removed after a flush, so this requests one. It does not wait for it.
-  void FlushIfTablesAreHidden(const WriteBatch& batch);
-  // Those with a requested flush whose memtables may be sealed now.
-  Keyspaces RequestedKeyspaces();
-  // A task that has them flushed, however long it takes until it can.
-  void FlushRequested();
-
-  // db/db_space.cc: which puts wait for space, and what happens when the space
-  // in use has changed.
-  //
-  // Makes a batch that contains a put wait while max_space_bytes is used up,
-  // while the disk has no room for the reserve, and while level 0 is full and
-  // its compaction has failed. Called before the write joins the queue, so that
-  // deletes do not queue behind puts that wait. kResourceExhausted: waiting
-  // does not help. `bytes`: the size of the whole write.
-  absl::Status AdmitPut(const WriteBatch& batch, uint64_t bytes,
-                        const Patience& patience);
-  absl::Status WaitForSpace(uint64_t bytes, const Patience& patience);
-  absl::Status WaitForDisk(uint64_t bytes, const Patience& patience);
-  absl::Status WaitForLevel0(const WriteBatch& batch, const Patience& patience);
-  absl::Status WaitForLevel0(Keyspace& keyspace, const Patience& patience);
-  // May background work that runs, or is due, free space?
-  bool MayFreeSpace() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  absl::Status FlushToMakeRoom(const Patience& patience);
-  bool RetryRemovals();
-  absl::Status SpaceLimitError(uint64_t bytes);
-  // Would tables and logs use more than max_space_bytes if the logs had `bytes`
-  // more?
-  bool IsOverLimit(uint64_t bytes) const {
-    return space_.IsOverLimit(writes_->wal_bytes() + bytes);
+  void FlushSoon() override { triggers_.FlushSoon(); }
+  absl::Status MakeRoom(bool seal, const Patience& patience) override {
+    return controller_.MakeRoom(seal, patience);
   }
+
   // What the reserve should hold if the logs had `bytes` more.
   uint64_t ReserveWith(uint64_t bytes) const {
     return space_.WantedReserve(writes_->wal_bytes() + bytes);
@@ -229,9 +165,6 @@ class DbImpl final : public DbCore,
   void AddGauges(Metrics* metrics) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void AddMemtables(Keyspace& keyspace, Metrics* metrics)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-
-  void OnTombstonesSkipped(uint32_t family, uint64_t log_number);
-  void FlushSkippedTombstones(uint32_t family, uint64_t log_number);
 
   // db/db_resume.cc: what happens after a failure.
   //
@@ -265,12 +198,6 @@ class DbImpl final : public DbCore,
   LogSet logs_;
   const std::unique_ptr<WritePath> writes_;
   const std::shared_ptr<SnapshotList> snapshots_;
-  // How many puts wait because max_space_bytes is used up. Relaxed: it is only
-  // a number.
-  std::atomic<int> puts_waiting_{0};
-  // Level 0 has reached level0_stop_writes_trigger. Relaxed: WaitForLevel0
-  // checks it again.
-  std::atomic<bool> level0_is_full_{false};
   // When the metrics may be logged again, in microseconds of the monotonic
   // clock. Relaxed: the thread that changes it logs them.
   std::atomic<int64_t> next_metrics_{std::numeric_limits<int64_t>::min()};
@@ -278,18 +205,6 @@ class DbImpl final : public DbCore,
   DbState state_;
   Mutex& mu_ = state_.mu();
   FamilyRegistry families_;
-  // Databases or families use too much memory together, so the largest memtable
-  // must be sealed. Only the leader uses it.
-  bool seal_largest_ = false;
-  // The size of all active memtables together at which the largest one must be
-  // sealed, if there are several column families.
-  size_t largest_active_bytes_ ABSL_GUARDED_BY(mu_) =
-      std::numeric_limits<size_t>::max();
-  StallCondition stall_condition_ ABSL_GUARDED_BY(mu_) =
-      StallCondition::kNormal;
-  // Of the last event that the condition has become worse.
-  StallCause stall_cause_ ABSL_GUARDED_BY(mu_) = StallCause::kMemtables;
-  std::string stalling_family_ ABSL_GUARDED_BY(mu_);
   absl::Duration refused_at_ ABSL_GUARDED_BY(mu_) = absl::ZeroDuration();
   int resume_failures_ ABSL_GUARDED_BY(mu_) = 0;  // In a row.
   // An automatic Resume runs, or a timer for one is set.
@@ -307,6 +222,8 @@ class DbImpl final : public DbCore,
   Checkpointer checkpointer_;
   FlushManager flushes_;
   MemtableSealer sealer_;
+  WriteController controller_;
+  FlushTriggers triggers_;
 };
 
 }  // namespace lissom

@@ -114,7 +114,7 @@ void DbImpl::AddMemtables(Keyspace& keyspace, Metrics* metrics) {
 void DbImpl::AddGauges(Metrics* metrics) {
   metrics->running_flushes = static_cast<uint64_t>(flushes_.job().running());
   metrics->compaction_pending = compactions_.job().scheduled();
-  metrics->writes_stopped = stall_condition_ == StallCondition::kStopped;
+  metrics->writes_stopped = controller_.writes_stopped();
   metrics->wal_files = logs_.count();
 }
 

@@ -3,6 +3,7 @@
 #ifndef LISSOM_DB_OPTIONS_FAMILY_OPTIONS_H_
 #define LISSOM_DB_OPTIONS_FAMILY_OPTIONS_H_
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 
@@ -28,6 +29,13 @@ const ColumnFamilyOptions& FamilyOptionsOf(const Options& database,
 absl::StatusOr<ColumnFamilyOptions> SizedFamilyOptions(
     const Options& database, const ColumnFamilyOptions& family,
     std::string_view name);
+
+// What the memtables of all column families may contain together. Requires: the
+// sizes in `database` are set.
+inline size_t MemtableShare(const Options& database) {
+  return *database.write_buffer_size *
+         static_cast<size_t>(*database.max_write_buffer_number);
+}
 
 // Returns the order of a family that the manifest describes. kInvalidArgument
 // (kComparator): it was created with another comparator than the options have.

@@ -1,18 +1,13 @@
-// What a database does for a write with range deletes, besides writing it.
-#include <cstdint>
+#include "db/control/flush_triggers.h"
+
 #include <map>
 #include <memory>
 #include <set>
 
-#include "absl/functional/function_ref.h"
-#include "absl/strings/str_cat.h"
-#include "db/batch/batch_format.h"
 #include "db/compaction/hidden_tables.h"
-#include "db/db_impl.h"
 #include "db/family/batch_checker.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
-#include "util/strings.h"
 
 namespace lissom {
 namespace {
@@ -53,7 +48,37 @@ void TablesToFree::Add(const KeyRange& keys) {
 
 }  // namespace
 
-void DbImpl::FlushIfTablesAreHidden(const WriteBatch& batch) {
+void FlushTriggers::FlushSoon() {
+  Quietly([this] {
+    deps_.state.Schedule(Executor::Priority::kHigh, [this] { FlushIfIdle(); });
+  });
+}
+
+void FlushTriggers::FlushIfIdle() {
+  size_t bytes = 0;
+  bool is_flushing = false;
+  {
+    MutexLock lock(mu_);
+    if (deps_.state.closing()) return;
+    deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
+      const Keyspace& keyspace = family->keyspace();
+      bytes += keyspace.active_bytes();
+      is_flushing = is_flushing || !keyspace.sealed().empty();
+    });
+  }
+  const auto seal = [this]() -> absl::Status {
+    LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+    const Keyspaces largest = deps_.sealer.LargestKeyspace();
+    return largest.empty()
+               ? absl::OkStatus()
+               : deps_.sealer.SealMemtables(largest, /*more=*/false);
+  };
+  if (is_flushing || !deps_.writes.TryRunExclusive(seal)) {
+    deps_.memory.StillHolds(deps_.member, bytes);
+  }
+}
+
+void FlushTriggers::FlushIfTablesAreHidden(const WriteBatch& batch) {
   std::map<uint32_t, TablesToFree> all;  // By column family.
   ForEachRange(batch, [&](uint32_t family, const KeyRange& keys) {
     const auto [at, is_new] = all.try_emplace(family);
@@ -61,7 +86,7 @@ void DbImpl::FlushIfTablesAreHidden(const WriteBatch& batch) {
     if (is_new) {
       // Nothing else is done under the lock: there may be many range deletes.
       MutexLock lock(mu_);
-      const Keyspace* const keyspace = families_.KeyspaceOf(family);
+      const Keyspace* const keyspace = deps_.families.KeyspaceOf(family);
       // Perhaps the family was dropped, or a flush has begun already.
       if (keyspace != nullptr && keyspace->active()) {
         tables.version = keyspace->version();
@@ -77,7 +102,7 @@ void DbImpl::FlushIfTablesAreHidden(const WriteBatch& batch) {
     MutexLock lock(mu_);
     for (const auto& [family, tables] : all) {
       if (tables.version == nullptr || !tables.is_enough()) continue;
-      Keyspace* const keyspace = families_.KeyspaceOf(family);
+      Keyspace* const keyspace = deps_.families.KeyspaceOf(family);
       if (keyspace == nullptr || keyspace->flush_requested()) continue;
       keyspace->RequestFlush(tables.log_number);
       is_any_new = true;
@@ -86,51 +111,74 @@ void DbImpl::FlushIfTablesAreHidden(const WriteBatch& batch) {
   all.clear();  // The versions would keep the files of the tables.
   if (!is_any_new) return;
   const absl::Status scheduled = Guarded([this] {
-    state_.Schedule(Executor::Priority::kHigh,
-                    [this] { Quietly([this] { FlushRequested(); }); });
+    deps_.state.Schedule(Executor::Priority::kHigh,
+                         [this] { Quietly([this] { FlushRequested(); }); });
     return absl::OkStatus();
   });
-  if (!scheduled.ok()) writes_->NeedRoom();  // The next leader does it.
-}
-
-Keyspaces DbImpl::RequestedKeyspaces() {
-  Keyspaces requested;
-  MutexLock lock(mu_);
-  families_.ForEach([&](const std::shared_ptr<Family>& family) {
-    mu_.AssertHeld();
-    Keyspace* const keyspace = &family->keyspace();
-    if (keyspace->flush_requested() && MaySeal({keyspace})) {
-      requested.push_back(keyspace);
-    }
-  });
-  return requested;
+  if (!scheduled.ok()) deps_.writes.NeedRoom();  // The next leader does it.
 }
 
 // This never queues for leadership: the leader may wait for a job that needs
 // this thread. If there are writers in the queue, the next leader seals the
 // memtables (MakeRoom). If none comes, the next attempt does. Without timers
 // they wait for the next write.
-void DbImpl::FlushRequested() {
+void FlushTriggers::FlushRequested() {
   constexpr absl::Duration kDelay = absl::Milliseconds(100);
-  if (!writes_->busy()) {
-    writes_->TryRunExclusive([this]() -> absl::Status {
-      LISSOM_RETURN_IF_ERROR(writes_->latched());
-      const Keyspaces requested = RequestedKeyspaces();
+  if (!deps_.writes.busy()) {
+    deps_.writes.TryRunExclusive([this]() -> absl::Status {
+      LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+      const Keyspaces requested = deps_.controller.RequestedKeyspaces();
       return requested.empty()
                  ? absl::OkStatus()
-                 : sealer_.SealMemtables(requested, /*more=*/true);
+                 : deps_.sealer.SealMemtables(requested, /*more=*/true);
     });
   }
   {
     MutexLock lock(mu_);
     // If writes are refused, Resume flushes all memtables.
-    if (!writes_->latched().ok() || !families_.AnyFlushRequested()) {
+    if (!deps_.writes.latched().ok() || !deps_.families.AnyFlushRequested()) {
       return;
     }
   }
-  writes_->NeedRoom();
-  state_.CallLater(kDelay, Executor::Priority::kHigh,
-                   [this] { Quietly([this] { FlushRequested(); }); });
+  deps_.writes.NeedRoom();
+  deps_.state.CallLater(kDelay, Executor::Priority::kHigh,
+                        [this] { Quietly([this] { FlushRequested(); }); });
+}
+
+void FlushTriggers::OnTombstonesSkipped(uint32_t family, uint64_t log_number) {
+  Quietly([&] {
+    if (log_number == 0) {
+      deps_.compactions.NoteShapeSoon();
+      return;
+    }
+    deps_.state.Schedule(Executor::Priority::kLow, [this, family, log_number] {
+      Quietly([&] { FlushSkippedTombstones(family, log_number); });
+    });
+  });
+}
+
+void FlushTriggers::FlushSkippedTombstones(uint32_t family,
+                                           uint64_t log_number) {
+  const auto helps = [&] {
+    MutexLock lock(mu_);
+    const Keyspace* const keyspace = deps_.families.KeyspaceOf(family);
+    // A snapshot that is older than the memtable's first entry keeps all its
+    // tombstones.
+    return !deps_.state.closing() && keyspace != nullptr &&
+           keyspace->sealed().empty() && !keyspace->active_is_empty() &&
+           keyspace->active()->log_number() == log_number &&
+           deps_.snapshots.ForJob().front() > keyspace->sealed_sequence();
+  };
+  if (deps_.writes.busy() || !helps()) return;
+  // This never queues for leadership: the leader may wait for a compaction that
+  // needs this thread.
+  deps_.writes.TryRunExclusive([&]() -> absl::Status {
+    LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+    return helps()
+               ? deps_.sealer.SealMemtables({deps_.families.KeyspaceOf(family)},
+                                            /*more=*/true)
+               : absl::OkStatus();
+  });
 }
 
 }  // namespace lissom

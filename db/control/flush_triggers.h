@@ -1,0 +1,68 @@
+// FlushTriggers has memtables flushed before they are full, for reasons that do
+// not come from the size of a write:
+//
+//   another database needs the memory of an idle one
+//   range deletes hide large tables, which can be removed after a flush
+//   iterators have skipped many tombstones
+//
+// Each of them only schedules a task. The task never queues for leadership: the
+// leader may wait for a job that needs its thread.
+//
+// Threads: thread-safe. No function waits, and the database's mutex must not be
+//   held.
+#ifndef LISSOM_DB_CONTROL_FLUSH_TRIGGERS_H_
+#define LISSOM_DB_CONTROL_FLUSH_TRIGGERS_H_
+
+#include <cstdint>
+
+#include "db/control/memtable_sealer.h"
+#include "db/control/write_controller.h"
+#include "db/family/family_registry.h"
+#include "db/jobs/compaction_manager.h"
+#include "db/jobs/db_state.h"
+#include "db/memtable/memtable_memory.h"
+#include "db/read/snapshot_list.h"
+#include "db/write/write_path.h"
+#include "lissom/write_batch.h"
+
+namespace lissom {
+
+struct FlushTriggersDeps {  // Everything that it may touch.
+  DbState& state;
+  WritePath& writes;
+  FamilyRegistry& families;
+  SnapshotList& snapshots;
+  MemtableMemory& memory;
+  MemtableMemory::Member& member;  // The database in `memory`.
+  CompactionManager& compactions;
+  MemtableSealer& sealer;
+  WriteController& controller;
+};
+
+class FlushTriggers {
+ public:
+  explicit FlushTriggers(const FlushTriggersDeps& deps)
+      : deps_(deps), mu_(deps.state.mu()) {}
+
+  // As MemtableMemory::Member::FlushSoon.
+  void FlushSoon();
+  // The batch was written. Requests a flush of each family in which its range
+  // deletes hide as many bytes of tables as a memtable has.
+  void FlushIfTablesAreHidden(const WriteBatch& batch);
+  // Iterators have skipped so many tombstones that a flush of the memtable with
+  // this log may be due, or a compaction if `log_number` is 0.
+  void OnTombstonesSkipped(uint32_t family, uint64_t log_number);
+
+ private:
+  // The tasks of the functions above.
+  void FlushIfIdle();
+  void FlushRequested();
+  void FlushSkippedTombstones(uint32_t family, uint64_t log_number);
+
+  const FlushTriggersDeps deps_;
+  Mutex& mu_;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_CONTROL_FLUSH_TRIGGERS_H_

@@ -1,0 +1,73 @@
+// MemtableBudget keeps the memtables of an open database within their memory:
+// the share of all its column families together, and the budget that it may
+// share with other databases. It says when a memtable must be sealed early, and
+// when writes must wait for a flush. It never waits itself.
+//
+// With several families, half of the share is for active memtables, and half
+// for those that are being flushed.
+//
+// Threads: the first three functions are for the leader of the writes, which
+//   must not hold the database's mutex. The others require the mutex.
+#ifndef LISSOM_DB_CONTROL_MEMTABLE_BUDGET_H_
+#define LISSOM_DB_CONTROL_MEMTABLE_BUDGET_H_
+
+#include <cstddef>
+#include <limits>
+#include <utility>
+
+#include "db/family/family_registry.h"
+#include "db/memtable/memtable_memory.h"
+#include "db/write/write_path.h"
+#include "util/mutex.h"
+
+namespace lissom {
+
+struct MemtableBudgetDeps {  // Everything that it may touch.
+  const Options& options;
+  Mutex& mu;  // The database's.
+  WritePath& writes;
+  FamilyRegistry& families;
+  MemtableMemory& memory;
+  MemtableMemory::Member& member;  // The database in `memory`.
+};
+
+class MemtableBudget {
+ public:
+  explicit MemtableBudget(const MemtableBudgetDeps& deps)
+      : deps_(deps), mu_(deps.mu) {}
+
+  // As WritePathDeps::on_growth and on_family_growth.
+  bool MemtableHasGrown(size_t bytes);
+  void NoteFamilyGrowth();
+  // Have these found that the largest memtable must be sealed? True only once
+  // for each time that they have.
+  bool TakeSealLargest() { return std::exchange(seal_largest_, false); }
+
+  // Tells the throttle how close the memtables are to the point where writes
+  // wait for a flush. WritePath does that for the default family if it is
+  // alone.
+  void UpdatePressure();
+  // Are there so few sealed memtables that these may be sealed, too?
+  bool MaySeal(const Keyspaces& sealing);
+  // Do the memtables that are being flushed need so much memory that writes
+  // must wait? Every flush ends at some time, and the wait with it.
+  // `large_bytes` as in Patience.
+  bool FlushesHoldTooMuch(size_t large_bytes);
+
+ private:
+  // There are several column families, and the memtables that are being flushed
+  // use more than half of the share. No other may be sealed until then.
+  bool FlushesHoldHalf() const;
+
+  const MemtableBudgetDeps deps_;
+  Mutex& mu_;
+  bool seal_largest_ = false;  // Only the leader uses it.
+  // The size of all active memtables together at which the largest one must be
+  // sealed, if there are several column families.
+  size_t largest_active_bytes_ ABSL_GUARDED_BY(mu_) =
+      std::numeric_limits<size_t>::max();
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_CONTROL_MEMTABLE_BUDGET_H_

@@ -1,0 +1,297 @@
+#include "db/control/space_admission.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+
+#include "absl/strings/str_cat.h"
+#include "db/batch/batch_format.h"
+#include "util/error.h"
+#include "util/guarded.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+namespace {
+
+// Does the batch contain a put or a merge, in this column family if one is
+// given? Other changes may free space.
+bool HoldsPut(const WriteBatch& batch,
+              std::optional<uint32_t> family = std::nullopt) {
+  absl::StatusOr<BatchReader> reader = BatchReader::Open(batch.data());
+  if (!reader.ok()) return true;
+  BatchEntry entry;
+  while (true) {
+    const absl::StatusOr<bool> more = reader->Next(&entry);
+    if (!more.ok()) return true;
+    if (!*more) return false;
+    if ((entry.kind == EntryKind::kPut || entry.kind == EntryKind::kMerge) &&
+        entry.family == family.value_or(entry.family)) {
+      return true;
+    }
+  }
+}
+
+absl::Status Level0Error(const absl::Status& cause) {
+  const ErrorKind kind = DetailOf(cause).value_or(ErrorDetail{}).kind;
+  return WithDetail(
+      absl::ResourceExhaustedError(absl::StrCat(
+          "level 0 has as many tables as it may have "
+          "(level0_stop_writes_trigger), and they cannot be compacted. Deletes "
+          "are accepted, puts again when this has passed: ",
+          PlainText(cause))),
+      {.kind = kind == ErrorKind::kNoSpace ? kind : ErrorKind::kStalled});
+}
+
+}  // namespace
+
+absl::Status SpaceAdmission::AdmitPut(const WriteBatch& batch, uint64_t bytes,
+                                      const Patience& patience,
+                                      bool level0_is_full) {
+  // Deletes also need a reserve, because they make the logs longer.
+  const bool has_reserve = deps_.reserve.Hold(ReserveWith(bytes));
+  if ((!level0_is_full && has_reserve && !IsOverLimit(bytes)) ||
+      !HoldsPut(batch)) {
+    return absl::OkStatus();
+  }
+  if (!has_reserve) LISSOM_RETURN_IF_ERROR(WaitForDisk(bytes, patience));
+  if (IsOverLimit(bytes)) {
+    // While a put waits, compactions run even if they free only little space.
+    puts_waiting_.fetch_add(1, std::memory_order_relaxed);
+    const absl::Status status =
+        Guarded([&] { return WaitForSpace(bytes, patience); });
+    puts_waiting_.fetch_sub(1, std::memory_order_relaxed);
+    LISSOM_RETURN_IF_ERROR(status);
+  }
+  return level0_is_full ? WaitForLevel0(batch, patience) : absl::OkStatus();
+}
+
+bool SpaceAdmission::MayFreeSpace() {
+  return !deps_.state.closing() && deps_.writes.latched().ok() &&
+         (!deps_.flushes.job().idle() || !deps_.compactions.job().idle() ||
+          deps_.compactions.Compacting() || deps_.cleaner.will_try_again());
+}
+
+absl::Status SpaceAdmission::WaitForSpace(uint64_t bytes,
+                                          const Patience& patience) {
+  while (IsOverLimit(bytes)) {
+    bool memtable_is_empty;
+    {
+      MutexLock lock(mu_);
+      const auto over = [&] {
+        mu_.AssertHeld();
+        return !IsOverLimit(bytes) || !MayFreeSpace();
+      };
+      if (!over()) {
+        if (patience.no_slowdown) return StalledError(StallCause::kSpaceLimit);
+        const absl::Duration start = deps_.options.clock->Monotonic();
+        deps_.flushes.PokeWithCompactions();
+        const bool in_time = deps_.state.AwaitUntil(patience.deadline, over);
+        deps_.metrics.AddStall(StallCause::kSpaceLimit,
+                               deps_.options.clock->Monotonic() - start);
+        if (!in_time) return StallTimeoutError(StallCause::kSpaceLimit);
+      }
+      // In both cases the write queue returns the error.
+      if (deps_.state.closing() || !deps_.writes.latched().ok())
+        return absl::OkStatus();
+      if (!IsOverLimit(bytes)) return absl::OkStatus();
+      memtable_is_empty = !deps_.families.AnyKeyspace(
+          [](const Keyspace& keyspace) { return !keyspace.active_is_empty(); });
+    }
+    if (!memtable_is_empty) {
+      LISSOM_RETURN_IF_ERROR(FlushToMakeRoom(patience));
+    } else if (!RetryRemovals()) {
+      break;
+    }
+  }
+  return IsOverLimit(bytes) ? SpaceLimitError(bytes) : absl::OkStatus();
+}
+
+// The error of a put of `bytes` that waiting does not help.
+absl::Status SpaceAdmission::SpaceLimitError(uint64_t bytes) {
+  absl::Status failure;  // The last compaction's.
+  {
+    MutexLock lock(mu_);
+    failure = deps_.compactions.LastError();
+  }
+  const uint64_t limit = deps_.options.max_space_bytes;
+  const uint64_t used = deps_.space.table_bytes() + deps_.writes.wal_bytes();
+  // Would the put fit without the files that could not be removed?
+  const bool is_stuck =
+      used + bytes <= limit + deps_.cleaner.remover().unremoved_bytes();
+  return WithDetail(
+      absl::ResourceExhaustedError(absl::StrCat(
+          "max_space_bytes (", limit, ") is used up: tables and logs have ",
+          used, " bytes, and compactions can free none of them. ",
+          is_stuck ? "Files that are not needed any more cannot be removed: "
+                   : "Delete something, close iterators that are old, or raise "
+                     "the limit",
+          is_stuck ? PlainText(deps_.cleaner.remover().last_error()) : "",
+          failure.ok() ? "" : ". The last compaction failed: ",
+          failure.ok() ? "" : PlainText(failure))),
+      {.kind = ErrorKind::kNoSpace});
+}
+
+// Waits until flushes and compactions have freed the space that the reserve
+// lacks, or until they can free nothing more.
+absl::Status SpaceAdmission::WaitForDisk(uint64_t bytes,
+                                         const Patience& patience) {
+  // Look again after this time: other programs may have freed space.
+  constexpr absl::Duration kMaxWait = absl::Seconds(1);
+  for (bool has_flushed = false;;) {
+    // If space is short, compactions start that are not due otherwise.
+    deps_.space.MeasureFree();
+    // The put waits until this number changes, not until there is another
+    // version: a pointer to the old version would keep the files of its tables.
+    uint64_t deletions;
+    bool is_busy;
+    {
+      MutexLock lock(mu_);
+      // In both cases the write queue returns the error.
+      if (deps_.state.closing() || !deps_.writes.latched().ok())
+        return absl::OkStatus();
+      deletions = deps_.cleaner.deletions();
+      is_busy = MayFreeSpace();
+    }
+    // This comes after the look at the jobs: if one has ended since then, the
+    // space that it has freed counts here.
+    const uint64_t wanted = ReserveWith(bytes);
+    if (deps_.reserve.Hold(wanted)) return absl::OkStatus();
+    if (patience.no_slowdown && (is_busy || deps_.writes.stopped())) {
+      return StalledError(StallCause::kSpaceLimit);
+    }
+    if (is_busy) {
+      const absl::Duration start = deps_.options.clock->Monotonic();
+      if (start >= patience.deadline) {
+        return StallTimeoutError(StallCause::kSpaceLimit);
+      }
+      MutexLock lock(mu_);
+      deps_.flushes.PokeWithCompactions();
+      deps_.state.AwaitUntil(
+          std::min(patience.deadline, start + kMaxWait), [&] {
+            mu_.AssertHeld();
+            return deps_.cleaner.deletions() != deletions || !MayFreeSpace();
+          });
+      deps_.metrics.AddStall(StallCause::kSpaceLimit,
+                             deps_.options.clock->Monotonic() - start);
+    } else if (has_flushed) {
+      return WithDetail(
+          absl::ResourceExhaustedError(absl::StrCat(
+              deps_.path, ": the disk is full. Deletes are accepted, puts ",
+              "again when ", wanted - std::min(wanted, deps_.reserve.held()),
+              " bytes more are free")),
+          {.kind = ErrorKind::kNoSpace, .file = deps_.path});
+    } else {
+      RetryRemovals();
+      LISSOM_RETURN_IF_ERROR(FlushToMakeRoom(patience));
+      has_flushed = true;
+    }
+  }
+}
+
+absl::Status SpaceAdmission::WaitForLevel0(const WriteBatch& batch,
+                                           const Patience& patience) {
+  FamilySet::Families full;
+  {
+    MutexLock lock(mu_);
+    deps_.families.ForEach([&full](const std::shared_ptr<Family>& family) {
+      const Keyspace& keyspace = family->keyspace();
+      if (keyspace.Level0IsFull(*keyspace.version())) full.push_back(family);
+    });
+  }
+  for (const std::shared_ptr<Family>& family : full) {
+    if (!HoldsPut(batch, family->id)) continue;
+    LISSOM_RETURN_IF_ERROR(WaitForLevel0(family->keyspace(), patience));
+  }
+  return absl::OkStatus();
+}
+
+// Waits for level 0 only after a compaction has failed. As long as compactions
+// succeed, the leader of the write queue waits for it.
+absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
+                                           const Patience& patience) {
+  // A put waits only if the next attempt is due within this time.
+  constexpr absl::Duration kMaxWait = absl::Seconds(2);
+  MutexLock lock(mu_);
+  const CompactionScheduler& compactions = keyspace.compactions();
+  const uint64_t failures = compactions.failures();
+  const auto has_failed = [&] {
+    mu_.AssertHeld();
+    return compactions.failures() != failures;
+  };
+  const auto over = [&] {
+    mu_.AssertHeld();
+    return deps_.state.closing() || !deps_.writes.latched().ok() ||
+           compactions.error().ok() ||
+           !keyspace.Level0IsFull(*keyspace.version());
+  };
+  const auto is_compacting = [&] {
+    mu_.AssertHeld();
+    return deps_.compactions.Compacting(keyspace, deps_.compactions.Moment());
+  };
+  while (!over()) {
+    const absl::Duration now = deps_.options.clock->Monotonic();
+    const bool compacting = is_compacting();
+    absl::Duration until = absl::InfiniteDuration();
+    if (!compacting) {
+      until = compactions.RetryAt().value_or(now);
+      // Damaged tables prevent the compaction. Soon newer ones are merged
+      // instead.
+      if (until <= now) break;
+    }
+    const absl::Status& cause = compactions.error();
+    if (has_failed() || (!compacting && (absl::IsResourceExhausted(cause) ||
+                                         until > now + kMaxWait))) {
+      return Level0Error(cause);
+    }
+    if (patience.no_slowdown) return StalledError(StallCause::kLevel0Files);
+    if (now >= patience.deadline) {
+      return StallTimeoutError(StallCause::kLevel0Files);
+    }
+    deps_.compactions.job().Poke();  // Without timers nothing else starts it.
+    deps_.state.AwaitUntil(std::min(patience.deadline, until), [&] {
+      mu_.AssertHeld();
+      return over() || has_failed() || (compacting && !is_compacting());
+    });
+  }
+  return absl::OkStatus();
+}
+
+// Flushes the memtables to free space: their entries may need less space in a
+// table than in the log, and deletes free space when they are compacted. While
+// puts are refused, no memtable becomes full, so no write would start the
+// flush. Returns an error if the put cannot wait until it is the leader.
+absl::Status SpaceAdmission::FlushToMakeRoom(const Patience& patience) {
+  const auto flushing = [this] {
+    MutexLock lock(mu_);
+    return deps_.state.closing() || deps_.families.AnySealed();
+  };
+  if (flushing()) return absl::OkStatus();
+  bool is_leader = false;
+  const absl::Status status = deps_.writes.RunExclusive(
+      [&]() -> absl::Status {
+        is_leader = true;
+        LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+        const Keyspaces changed = deps_.sealer.ChangedKeyspaces();
+        if (changed.empty() || flushing()) return absl::OkStatus();
+        return deps_.sealer.SealMemtables(changed, /*more=*/false);
+      },
+      patience);
+  // If sealing has failed, the write queue returns the error.
+  return is_leader ? absl::OkStatus() : status;
+}
+
+// A put would be refused. Perhaps the files that could not be removed can be
+// removed now. True: some of them were.
+bool SpaceAdmission::RetryRemovals() {
+  const uint64_t before = deps_.cleaner.remover().unremoved_bytes();
+  if (before == 0) {
+    // Another thread may have removed them, and not counted the space yet.
+    MutexLock lock(mu_);
+    deps_.cleaner.CountSpace();
+    return false;
+  }
+  deps_.cleaner.DeleteObsoleteFiles();
+  return deps_.cleaner.remover().unremoved_bytes() < before;
+}
+
+}  // namespace lissom

@@ -1,0 +1,236 @@
+#include "db/control/write_controller.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "util/error.h"
+#include "util/guarded.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+
+WriteController::WriteController(const WriteControllerDeps& deps)
+    : deps_(deps),
+      mu_(deps.state.mu()),
+      budget_({.options = deps.options,
+               .mu = mu_,
+               .writes = deps.writes,
+               .families = deps.families,
+               .memory = deps.memory,
+               .member = deps.member}),
+      admission_({.options = deps.options,
+                  .path = deps.path,
+                  .state = deps.state,
+                  .writes = deps.writes,
+                  .families = deps.families,
+                  .metrics = deps.metrics,
+                  .reserve = deps.reserve,
+                  .space = deps.space,
+                  .cleaner = deps.cleaner,
+                  .compactions = deps.compactions,
+                  .flushes = deps.flushes,
+                  .sealer = deps.sealer}) {}
+
+absl::Status WriteController::MakeRoom(bool seal, const Patience& patience) {
+  Keyspaces full = deps_.sealer.FullKeyspaces(seal, budget_.TakeSealLargest());
+  // A large batch would have to wait until these are flushed.
+  if (full.empty() && patience.large_bytes == 0) full = RequestedKeyspaces();
+  LISSOM_RETURN_IF_ERROR(WaitForRoom(full, patience));
+  LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+  if (full.empty()) return absl::OkStatus();
+  LISSOM_RETURN_IF_ERROR(deps_.sealer.SealMemtables(full, /*more=*/true));
+  // The memtable that was just sealed may be large, too.
+  return patience.large_bytes == 0 ? absl::OkStatus()
+                                   : WaitForRoom(/*sealing=*/{}, patience);
+}
+
+absl::Status WriteController::WaitForRoom(const Keyspaces& sealing,
+                                          const Patience& patience) {
+  std::optional<Stall> stall;
+  {
+    MutexLock lock(mu_);
+    stall = Obstacle(sealing, patience.large_bytes);
+    if (deps_.state.closing()) return ClosedError();
+  }
+  if (!stall.has_value()) return absl::OkStatus();
+  const StallCause cause = stall->cause;
+  if (patience.no_slowdown) return StalledError(cause);
+  deps_.writes.NoteStall(cause);
+  const absl::Duration start = deps_.options.clock->Monotonic();
+  MutexLock lock(mu_);
+  deps_.flushes.PokeWithCompactions();
+  NoteStallCondition(StallCondition::kStopped, *stall);
+  const auto over = [&] {
+    mu_.AssertHeld();
+    return !Obstacle(sealing, patience.large_bytes).has_value() ||
+           deps_.state.closing() || !deps_.writes.latched().ok();
+  };
+  const bool in_time = deps_.state.AwaitUntil(patience.deadline, over);
+  NoteStallCondition(StallCondition::kNormal, *stall);
+  deps_.metrics.AddStall(cause, deps_.options.clock->Monotonic() - start);
+  if (deps_.state.closing()) return ClosedError();
+  return in_time ? absl::OkStatus() : StallTimeoutError(cause);
+}
+
+std::optional<WriteController::Stall> WriteController::Obstacle(
+    const Keyspaces& sealing, size_t large_bytes) {
+  if (sealing.empty() ? budget_.FlushesHoldTooMuch(large_bytes)
+                      : !budget_.MaySeal(sealing)) {
+    return Stall{.cause = StallCause::kMemtables,
+                 .keyspace = sealing.size() == 1 ? sealing.front() : nullptr};
+  }
+  std::optional<Stall> stall;
+  std::optional<CompactionScheduler::Moment> moment;  // Seldom needed.
+  deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
+    mu_.AssertHeld();
+    if (stall.has_value()) return;
+    Keyspace& keyspace = family->keyspace();
+    const std::optional<StallCause> limit =
+        keyspace.LimitReached(*keyspace.version());
+    if (!limit.has_value()) return;
+    if (!moment.has_value()) moment = deps_.compactions.Moment();
+    if (!deps_.compactions.WritesWaitFor(keyspace, *moment)) return;
+    stall = Stall{.cause = *limit, .keyspace = &keyspace};
+  });
+  return stall;
+}
+
+void WriteController::UpdateStalls() {
+  mu_.AssertHeld();
+  level0_is_full_.store(
+      deps_.families.AnyKeyspace([](const Keyspace& keyspace) {
+        return keyspace.Level0IsFull(*keyspace.version());
+      }),
+      std::memory_order_relaxed);
+  UpdateThrottle();
+  // A put during a flush may have found no room for a requested one. Without
+  // timers only the next put can begin it.
+  if (Obstacle(/*sealing=*/{}).has_value() ||
+      deps_.families.AnyFlushRequested()) {
+    deps_.writes.NeedRoom();
+  }
+}
+
+// Tells the throttle how far the trees are between the limits at which writes
+// are slowed down and the limits at which they stop. As in Obstacle, only those
+// trees count whose compactions writes wait for.
+void WriteController::UpdateThrottle() {
+  budget_.UpdatePressure();
+  const CompactionScheduler::Moment moment = deps_.compactions.Moment();
+  struct Highest {
+    double pressure = 0;
+    const Keyspace* keyspace = nullptr;
+  };
+  std::array<Highest, kStallCauses> highest;  // By cause.
+  deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
+    mu_.AssertHeld();
+    Keyspace& keyspace = family->keyspace();
+    const Keyspace::Pressure its = keyspace.PressureOf(*keyspace.version());
+    if (its.level0 <= 0 && its.pending <= 0) return;
+    if (!deps_.compactions.WritesWaitFor(keyspace, moment)) return;
+    for (const auto& [cause, pressure] :
+         {std::pair(StallCause::kLevel0Files, its.level0),
+          std::pair(StallCause::kPendingCompaction, its.pending)}) {
+      Highest& so_far = highest[static_cast<size_t>(cause)];
+      if (pressure > so_far.pressure) so_far = {pressure, &keyspace};
+    }
+  });
+  WriteThrottle& throttle = deps_.writes.throttle();
+  for (const StallCause cause :
+       {StallCause::kLevel0Files, StallCause::kPendingCompaction}) {
+    throttle.Set(cause, highest[static_cast<size_t>(cause)].pressure);
+  }
+  if (stall_condition_ == StallCondition::kStopped) return;
+  const StallCause cause = throttle.cause();
+  NoteStallCondition(
+      throttle.active() ? StallCondition::kDelayed : StallCondition::kNormal,
+      {.cause = cause,
+       .keyspace = highest[static_cast<size_t>(cause)].keyspace});
+}
+
+void WriteController::NoteStallCondition(StallCondition now,
+                                         const Stall& stall) {
+  if (now == stall_condition_) return;
+  const StallCondition before = std::exchange(stall_condition_, now);
+  Quietly([&] {  // There may be no memory for the name.
+    mu_.AssertHeld();
+    if (now > before) {
+      stall_cause_ = stall.cause;
+      stalling_family_ = stall.keyspace == nullptr
+                             ? ""
+                             : FamilyNameOf(stall.keyspace->source());
+    }
+    deps_.events.PostLocked(EventKind::kStallConditionChanged,
+                            StallEvent{.before = before,
+                                       .now = now,
+                                       .cause = stall_cause_,
+                                       .family = stalling_family_});
+  });
+}
+
+// Waits until one more memtable may be sealed, as a write does. It does not
+// wait for level 0, because the caller wants a table there.
+absl::Status WriteController::WaitForMemtables(const Keyspaces& sealing) {
+  const auto over = [&] {
+    mu_.AssertHeld();
+    return budget_.MaySeal(sealing) || deps_.state.closing() ||
+           !deps_.writes.latched().ok();
+  };
+  {
+    MutexLock lock(mu_);
+    if (over())
+      return deps_.state.closing() ? ClosedError() : deps_.writes.latched();
+  }
+  deps_.writes.NoteStall(StallCause::kMemtables);
+  MutexLock lock(mu_);
+  deps_.flushes.PokeWithCompactions();
+  deps_.state.Await(over);
+  return deps_.state.closing() ? ClosedError() : deps_.writes.latched();
+}
+
+absl::Status WriteController::SealChanged(const Family* only) {
+  LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+  Keyspaces changed = deps_.sealer.ChangedKeyspaces();
+  std::erase_if(changed, [only](const Keyspace* keyspace) {
+    return only != nullptr && keyspace != &only->keyspace();
+  });
+  if (changed.empty()) return absl::OkStatus();
+  LISSOM_RETURN_IF_ERROR(WaitForMemtables(changed));
+  return deps_.sealer.SealMemtables(changed, /*more=*/false);
+}
+
+Keyspaces WriteController::RequestedKeyspaces() {
+  Keyspaces requested;
+  MutexLock lock(mu_);
+  deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
+    mu_.AssertHeld();
+    Keyspace* const keyspace = &family->keyspace();
+    if (keyspace->flush_requested() && budget_.MaySeal({keyspace})) {
+      requested.push_back(keyspace);
+    }
+  });
+  return requested;
+}
+
+absl::Status WriteController::SealRequested() {
+  {
+    MutexLock lock(mu_);
+    if (!deps_.families.AnyFlushRequested()) return absl::OkStatus();
+  }
+  return deps_.writes.RunExclusive([this]() -> absl::Status {
+    LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+    Keyspaces requested = deps_.sealer.ChangedKeyspaces();
+    {
+      MutexLock lock(mu_);
+      std::erase_if(requested, [](const Keyspace* keyspace) {
+        return !keyspace->flush_requested();
+      });
+    }
+    if (requested.empty()) return absl::OkStatus();
+    LISSOM_RETURN_IF_ERROR(WaitForMemtables(requested));
+    return deps_.sealer.SealMemtables(requested, /*more=*/true);
+  });
+}
+
+}  // namespace lissom

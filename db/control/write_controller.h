@@ -1,0 +1,127 @@
+// WriteController decides when writes are slowed down and when they wait, so
+// that they do not outrun flushes and compactions. There are three kinds of
+// limits:
+//
+//   the trees  too many tables in level 0, or too many bytes to compact
+//   memory     too many sealed memtables, or too large ones (MemtableBudget)
+//   space      max_space_bytes, or a full disk (SpaceAdmission)
+//
+// Near a limit it sets the pressure of the WriteThrottle. At one of the first
+// two, the leader of the writes waits in MakeRoom, and all others behind it.
+// The listeners hear of each change between normal, delayed and stopped.
+//
+// Invariant: a write waits only for a job that runs or is due.
+// Threads: thread-safe. Functions require that the database's mutex is not
+// held,
+//   unless they say otherwise.
+#ifndef LISSOM_DB_CONTROL_WRITE_CONTROLLER_H_
+#define LISSOM_DB_CONTROL_WRITE_CONTROLLER_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "db/control/memtable_budget.h"
+#include "db/control/memtable_sealer.h"
+#include "db/control/space_admission.h"
+#include "db/family/family_registry.h"
+#include "db/jobs/compaction_manager.h"
+#include "db/jobs/db_state.h"
+#include "db/jobs/flush_manager.h"
+#include "db/write/write_path.h"
+
+namespace lissom {
+
+struct WriteControllerDeps {  // Everything that it and its parts may touch.
+  const Options& options;
+  const std::string& path;
+  DbState& state;
+  WritePath& writes;
+  FamilyRegistry& families;
+  MetricsRecorder& metrics;
+  EventQueue& events;
+  DiskReserve& reserve;
+  DiskSpace& space;
+  MemtableMemory& memory;
+  MemtableMemory::Member& member;  // The database in `memory`.
+  FileCleaner& cleaner;
+  CompactionManager& compactions;
+  FlushManager& flushes;
+  MemtableSealer& sealer;
+};
+
+class WriteController {
+ public:
+  explicit WriteController(const WriteControllerDeps& deps);
+
+  MemtableBudget& budget() { return budget_; }
+
+  // Has level 0 of a column family reached level0_stop_writes_trigger? Relaxed:
+  // SpaceAdmission checks it again.
+  bool level0_is_full() const {
+    return level0_is_full_.load(std::memory_order_relaxed);
+  }
+  // As in SpaceAdmission.
+  absl::Status AdmitPut(const WriteBatch& batch, uint64_t bytes,
+                        const Patience& patience) {
+    return admission_.AdmitPut(batch, bytes, patience, level0_is_full());
+  }
+  bool puts_wait() const { return admission_.puts_wait(); }
+
+  // As RoomMaker::MakeRoom. This and the next one are for the leader.
+  absl::Status MakeRoom(bool seal, const Patience& patience);
+  // Seals the memtables that have changes: all, or that of one family. Waits
+  // until there is room for them.
+  absl::Status SealChanged(const Family* only);
+  // Becomes the leader, and does the same for those with a requested flush.
+  absl::Status SealRequested();
+  // Those with a requested flush whose memtables may be sealed now.
+  Keyspaces RequestedKeyspaces();
+
+  // The tables or the compactions have changed: sets how much writes are slowed
+  // down, and whether the next leader must wait. Requires, like the next one:
+  // the mutex is held.
+  void UpdateStalls();
+  // Does the leader wait in MakeRoom?
+  bool writes_stopped() const {
+    mu_.AssertHeld();
+    return stall_condition_ == StallCondition::kStopped;
+  }
+
+ private:
+  // Why writes wait, or are slowed down.
+  struct Stall {
+    StallCause cause = StallCause::kMemtables;
+    // The column family that is the cause. Null: it is not a single one.
+    const Keyspace* keyspace = nullptr;
+  };
+
+  // What writes must wait for; nullopt: nothing. `large_bytes` as in Patience.
+  // Requires: the mutex is held.
+  std::optional<Stall> Obstacle(const Keyspaces& sealing,
+                                size_t large_bytes = 0);
+  absl::Status WaitForRoom(const Keyspaces& sealing, const Patience& patience);
+  absl::Status WaitForMemtables(const Keyspaces& sealing);
+  void UpdateThrottle() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Tells the listeners if the condition has changed.
+  void NoteStallCondition(StallCondition now, const Stall& stall)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
+  const WriteControllerDeps deps_;
+  Mutex& mu_;
+  MemtableBudget budget_;
+  SpaceAdmission admission_;
+  std::atomic<bool> level0_is_full_{false};
+  StallCondition stall_condition_ ABSL_GUARDED_BY(mu_) =
+      StallCondition::kNormal;
+  // Of the last event that the condition has become worse.
+  StallCause stall_cause_ ABSL_GUARDED_BY(mu_) = StallCause::kMemtables;
+  std::string stalling_family_ ABSL_GUARDED_BY(mu_);
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_CONTROL_WRITE_CONTROLLER_H_
