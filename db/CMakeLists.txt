@@ -27,8 +27,6 @@ lissom_library(db
     db_core.cc
     db_families.cc
     db_metrics.cc
-    db_resume.cc
-    db_space.cc
     read_only_db.cc
   DEPS
     lissom_api lissom::control lissom::checkpoint lissom::jobs lissom::open lissom::family

@@ -93,7 +93,7 @@ absl::Status DbImpl::CloseDurably() {
     LISSOM_RETURN_IF_ERROR(writes_->latched());
     if (absl::Status flushed = Guarded([this] { return FlushUnlogged(); });
         !flushed.ok()) {
-      Latch(flushed);  // Later writes must not succeed.
+      writes_->Latch(flushed);  // Later writes must not succeed.
       return flushed;
     }
     const auto visit = [&](const LogWriter& log) {

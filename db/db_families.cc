@@ -185,7 +185,8 @@ absl::Status DbImpl::InstallFamilies(const VersionEdit& edit,
   LISSOM_SYNC_POINT("DbImpl:BeforeFamilies");
   absl::Status applied = output_.Apply(edit);
   if (!applied.ok()) {
-    Latch(applied);  // The edit may be in the manifest, completely or in part.
+    writes_->Latch(
+        applied);  // The edit may be in the manifest, completely or in part.
     return applied;
   }
   {

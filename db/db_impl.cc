@@ -61,7 +61,8 @@ DbImpl::DbImpl(OpenedDb parts)
               .write_buffer_size = *parts_.options.write_buffer_size,
               .lock = parts_.lock.get(),
               .max_wal_bytes = parts_.options.max_total_wal_size,
-              .on_latched = [this](const absl::Status& why) { OnLatched(why); },
+              .on_latched =
+                  [this](const absl::Status& why) { errors_.OnLatched(why); },
               .on_growth =
                   [this](size_t bytes) {
                     return controller_.budget().MemtableHasGrown(bytes);
@@ -92,20 +93,21 @@ DbImpl::DbImpl(OpenedDb parts)
                  .reads = ReadsOf(parts_.source, parts_.options)},
                 std::move(parts_.memtable)),
       checker_(families_),
-      cleaner_(
-          {.options = parts_.options,
-           .source = *parts_.source,
-           .state = state_,
-           .versions = versions_,
-           .writes = *writes_,
-           .families = families_,
-           .events = events_,
-           .space = space_,
-           .logs = logs_,
-           .on_error =
-               [this](const absl::Status& error) { LatchIfRefused(error); },
-           .poke_compactions = [this] { compactions_.TryPoke(); },
-           .after_task = [this] { compactions_.CompactAfterTask(); }}),
+      cleaner_({.options = parts_.options,
+                .source = *parts_.source,
+                .state = state_,
+                .versions = versions_,
+                .writes = *writes_,
+                .families = families_,
+                .events = events_,
+                .space = space_,
+                .logs = logs_,
+                .on_error =
+                    [this](const absl::Status& error) {
+                      errors_.LatchIfRefused(error);
+                    },
+                .poke_compactions = [this] { compactions_.TryPoke(); },
+                .after_task = [this] { compactions_.CompactAfterTask(); }}),
       output_({.options = parts_.options,
                .path = parts_.path,
                .state = state_,
@@ -114,24 +116,25 @@ DbImpl::DbImpl(OpenedDb parts)
                .events = events_,
                .reserve = reserve_,
                .remover = cleaner_.remover()}),
-      compactions_(
-          {.options = parts_.options,
-           .source = *parts_.source,
-           .state = state_,
-           .writes = *writes_,
-           .families = families_,
-           .snapshots = *snapshots_,
-           .metrics = metrics_,
-           .events = events_,
-           .reserve = reserve_,
-           .space = space_,
-           .cleaner = cleaner_,
-           .output = output_,
-           .puts_wait = [this] { return controller_.puts_wait(); },
-           .on_shape = [this] { controller_.UpdateStalls(); },
-           .log_metrics = [this] { LogMetrics(/*closing=*/false); },
-           .on_result =
-               [this](const absl::Status& status) { LatchIfRefused(status); }}),
+      compactions_({.options = parts_.options,
+                    .source = *parts_.source,
+                    .state = state_,
+                    .writes = *writes_,
+                    .families = families_,
+                    .snapshots = *snapshots_,
+                    .metrics = metrics_,
+                    .events = events_,
+                    .reserve = reserve_,
+                    .space = space_,
+                    .cleaner = cleaner_,
+                    .output = output_,
+                    .puts_wait = [this] { return controller_.puts_wait(); },
+                    .on_shape = [this] { controller_.UpdateStalls(); },
+                    .log_metrics = [this] { LogMetrics(/*closing=*/false); },
+                    .on_result =
+                        [this](const absl::Status& status) {
+                          errors_.LatchIfRefused(status);
+                        }}),
       checkpointer_({.source = *parts_.source,
                      .lock = *parts_.lock,
                      .log = *parts_.options.info_log,
@@ -188,7 +191,31 @@ DbImpl::DbImpl(OpenedDb parts)
                  .member = *this,
                  .compactions = compactions_,
                  .sealer = sealer_,
-                 .controller = controller_}) {
+                 .controller = controller_}),
+      errors_(
+          {.path = parts_.path,
+           .log = *parts_.options.info_log,
+           .state = state_,
+           .versions = versions_,
+           .writes = *writes_,
+           .families = families_,
+           .metrics = metrics_,
+           .events = events_,
+           .reserve = reserve_,
+           .logs = logs_,
+           .cleaner = cleaner_,
+           .output = output_,
+           .compactions = compactions_,
+           .flushes = flushes_,
+           .any_job_runs =
+               [this] {
+                 return sealer_.log_job().running() + flushes_.job().running() +
+                            compactions_.job().running() >
+                        0;
+               },
+           .on_restart =
+               [this](SequenceNumber last) { checkpointer_.NoteRestart(last); },
+           .pin_tables = [this] { checkpointer_.PinTables(); }}) {
   reader_ = &families_.default_keyspace().reader();
 
   default_family()->operator_is_named.store(parts_.has_operands);
@@ -316,6 +343,11 @@ absl::Status DbImpl::PutLarge(const WriteOptions& options,
                        .count = 1,
                        .features = BatchAccess::FeaturesOf(batch)};
   return SubmitSpecial(options, batch, request);
+}
+
+absl::Status DbImpl::Resume() {
+  if (closed()) return ClosedError();
+  return errors_.Resume();
 }
 
 absl::Status DbImpl::SyncWal() {

@@ -38,6 +38,7 @@
 #include "absl/status/statusor.h"
 #include "db/checkpoint/checkpointer.h"
 #include "db/compaction/compaction_scheduler.h"
+#include "db/control/error_handler.h"
 #include "db/control/flush_triggers.h"
 #include "db/control/memtable_sealer.h"
 #include "db/control/write_controller.h"
@@ -155,7 +156,6 @@ class DbImpl final : public DbCore,
   uint64_t ReserveWith(uint64_t bytes) const {
     return space_.WantedReserve(writes_->wal_bytes() + bytes);
   }
-  void LatchIfRefused(const absl::Status& status);
 
   // db/db_metrics.cc.
   //
@@ -168,20 +168,6 @@ class DbImpl final : public DbCore,
 
   // db/db_resume.cc: what happens after a failure.
   //
-  // No write is acknowledged from now on, because of `cause`.
-  void Latch(const absl::Status& cause) { writes_->Latch(cause); }
-  void OnLatched(const absl::Status& cause);
-  absl::Status ResumeAsLeader(bool automatic);
-  absl::Status TryResume(bool automatic);
-  // Is a log being created, or does a flush or a compaction run?
-  bool AnyJobRuns() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  absl::Status WaitForJobs();
-  absl::Status RestartInNewFiles();
-  void RestartWith(Ref<Memtable> memtable, std::unique_ptr<LogWriter> log);
-  void SetLeaderWaits(bool waits);
-  void ResumeLater(absl::Duration delay);
-  void ResumeLater();
-  void ResumeByItself();
 
   absl::Status FlushUnlogged();
   bool BeginClose(absl::Status* status);
@@ -205,13 +191,6 @@ class DbImpl final : public DbCore,
   DbState state_;
   Mutex& mu_ = state_.mu();
   FamilyRegistry families_;
-  absl::Duration refused_at_ ABSL_GUARDED_BY(mu_) = absl::ZeroDuration();
-  int resume_failures_ ABSL_GUARDED_BY(mu_) = 0;  // In a row.
-  // An automatic Resume runs, or a timer for one is set.
-  bool resume_scheduled_ ABSL_GUARDED_BY(mu_) = false;
-  // The leader resumes writes. Meanwhile ResumeByItself must not queue for
-  // leadership: the leader waits for jobs, which may need that thread.
-  bool leader_waits_ ABSL_GUARDED_BY(mu_) = false;
   bool close_done_ ABSL_GUARDED_BY(mu_) = false;
   absl::Status close_status_ ABSL_GUARDED_BY(mu_);
 
@@ -224,6 +203,7 @@ class DbImpl final : public DbCore,
   MemtableSealer sealer_;
   WriteController controller_;
   FlushTriggers triggers_;
+  ErrorHandler errors_;
 };
 
 }  // namespace lissom

@@ -1,6 +1,7 @@
 # When memtables are sealed, and when writes wait or are refused.
 lissom_library(control
   COLD
+    error_handler.cc
     flush_triggers.cc
     memtable_budget.cc
     memtable_sealer.cc

@@ -477,7 +477,7 @@ TEST_F(MergeTest, ReadsDuringResumeApplyEachMergeOnce) {
   EXPECT_FALSE(Merge("k", "failed").ok());
   faults->DisarmAll();
   std::string value;
-  SyncPoints::Set("DbImpl:BeforeRestart", [&] {
+  SyncPoints::Set("ErrorHandler:BeforeRestart", [&] {
     clock->Advance(absl::Seconds(2));
     while (executor->RunOne()) {
     }

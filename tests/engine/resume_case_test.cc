@@ -450,8 +450,9 @@ TEST_F(ResumeCase, MemoryMayRunOutInItsLastStep) {
     batch.Put(*db_->GetColumnFamily("other"), "a", value);
     ASSERT_TRUE(db_->Write({}, batch).ok());
     FailALogAppend(EROFS);
-    SyncPoints::Set("DbImpl:BeforeRestart", [n] { t_allocations_left = n; });
-    SyncPoints::Set("DbImpl:MemtablesReplaced", [&is_over] {
+    SyncPoints::Set("ErrorHandler:BeforeRestart",
+                    [n] { t_allocations_left = n; });
+    SyncPoints::Set("ErrorHandler:MemtablesReplaced", [&is_over] {
       is_over = std::exchange(t_allocations_left, -1) >= 0;
     });
     db_->Resume().IgnoreError();
@@ -479,7 +480,7 @@ TEST_F(ResumeCase, AFlushThatRunsIsWaitedFor) {
     flushing.store(true);
     while (!may_go_on.load()) std::this_thread::yield();
   });
-  SyncPoints::Set("DbImpl:Resuming", [&] { resuming.store(true); });
+  SyncPoints::Set("ErrorHandler:Resuming", [&] { resuming.store(true); });
   ASSERT_TRUE(db_->Put({}, "a", "1").ok());
   ASSERT_TRUE(db_->Flush({.wait = false}).ok());
   while (!flushing.load()) std::this_thread::yield();
@@ -510,7 +511,7 @@ TEST_F(ResumeCase, ATryByItselfDoesNotWaitForALeaderThatWaits) {
   std::latch waiting(1), go_on(1);
   std::thread writer;
   bool leaves = false;
-  SyncPoints::Set("DbImpl:QueuesToResume", [&] {
+  SyncPoints::Set("ErrorHandler:QueuesToResume", [&] {
     ASSERT_TRUE(db_->Resume().ok());
     for (int i = 0; i < 3; ++i) {  // As many memtables as may wait for a flush.
       ASSERT_TRUE(db_->Put({}, "a", std::to_string(i)).ok());

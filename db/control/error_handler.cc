@@ -1,15 +1,10 @@
-// How an open database accepts writes again after a failure that has made it
-// refuse them (P6). It writes the memtables to new files and continues from
-// there: when DB::Resume is called, and automatically if the failure may pass.
+#include "db/control/error_handler.h"
+
 #include <algorithm>
 #include <optional>
-#include <utility>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "db/db_impl.h"
 #include "db/filename.h"
-#include "db/flush/flush_job.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
@@ -28,40 +23,43 @@ bool MayPass(const absl::Status& latched) {
 
 }  // namespace
 
-void DbImpl::OnLatched(const absl::Status& cause) {
+void ErrorHandler::LatchIfRefused(const absl::Status& status) {
+  if (absl::IsFailedPrecondition(status) && !deps_.families.closed() &&
+      DetailOf(status).value_or(ErrorDetail{}).file ==
+          LockFileName(deps_.path)) {
+    deps_.writes.Latch(status);
+  }
+}
+
+void ErrorHandler::OnLatched(const absl::Status& cause) {
   {
     MutexLock lock(mu_);
-    refused_at_ = metrics_.Now();
-    flushes_.Hurry();
-    state_.SignalAll();
+    refused_at_ = deps_.metrics.Now();
+    deps_.flushes.Hurry();
+    deps_.state.SignalAll();
   }
   ErrorDetail detail = DetailOf(cause).value_or(ErrorDetail{});
   detail.severity = Severity::kWrites;
-  events_.Post(EventKind::kBackgroundError,
-               BackgroundErrorEvent{.operation = "writes",
-                                    .status = WithDetail(cause, detail)});
-  if (IsTransient(cause) && writes_->resumable()) ResumeLater();
+  deps_.events.Post(EventKind::kBackgroundError,
+                    BackgroundErrorEvent{.operation = "writes",
+                                         .status = WithDetail(cause, detail)});
+  if (IsTransient(cause) && deps_.writes.resumable()) ResumeLater();
 }
 
-absl::Status DbImpl::Resume() {
-  if (closed()) return ClosedError();
-  return ResumeAsLeader(false);
-}
-
-absl::Status DbImpl::ResumeAsLeader(bool automatic) {
-  return writes_->RunExclusive(
+absl::Status ErrorHandler::ResumeAsLeader(bool automatic) {
+  return deps_.writes.RunExclusive(
       [this, automatic] {
         SetLeaderWaits(true);
         absl::Status status = Guarded([&] { return TryResume(automatic); });
         SetLeaderWaits(false);
-        if (status.ok()) cleaner_.DeleteObsoleteFiles();
+        if (status.ok()) deps_.cleaner.DeleteObsoleteFiles();
         return status;
       },
       // A leader that waits for a flush may need the thread of this task.
       {.no_slowdown = automatic});
 }
 
-void DbImpl::SetLeaderWaits(bool waits) {
+void ErrorHandler::SetLeaderWaits(bool waits) {
   MutexLock lock(mu_);
   leader_waits_ = waits;
 }
@@ -71,116 +69,111 @@ void DbImpl::SetLeaderWaits(bool waits) {
 // the failure has left in the old logs and the old manifest is never read
 // again. If this function fails, writes stay refused, and it can be called
 // again.
-absl::Status DbImpl::TryResume(bool automatic) {
-  absl::Status cause = writes_->latched();
+absl::Status ErrorHandler::TryResume(bool automatic) {
+  absl::Status cause = deps_.writes.latched();
   if (cause.ok()) return cause;
   const ErrorKind kind = DetailOf(cause).value_or(ErrorDetail{}).kind;
   if (kind == ErrorKind::kCorruption || kind == ErrorKind::kMissingFile ||
-      !writes_->resumable()) {
+      !deps_.writes.resumable()) {
     return cause;  // Memory or files are damaged: only a reopen helps.
   }
   LISSOM_RETURN_IF_ERROR(WaitForJobs());
-  LISSOM_SYNC_POINT("DbImpl:Resuming");
+  LISSOM_SYNC_POINT("ErrorHandler:Resuming");
   LISSOM_RETURN_IF_ERROR(RestartInNewFiles());
   absl::Duration since;
   {
     MutexLock lock(mu_);
     since = refused_at_;
   }
-  events_.Post(EventKind::kResumed,
-               ResumedEvent{.cause = std::move(cause),
-                            .automatic = automatic,
-                            .refused = metrics_.Now() - since});
+  deps_.events.Post(EventKind::kResumed,
+                    ResumedEvent{.cause = std::move(cause),
+                                 .automatic = automatic,
+                                 .refused = deps_.metrics.Now() - since});
   return absl::OkStatus();
 }
 
-absl::Status DbImpl::RestartInNewFiles() {
+absl::Status ErrorHandler::RestartInNewFiles() {
   // The cause of the failure may be a full disk, so use the reserve.
-  const DiskReserve::Loan loan = reserve_.Lend(UINT64_MAX);
+  const DiskReserve::Loan loan = deps_.reserve.Lend(UINT64_MAX);
   // New files that no manifest can name yet. 0: none.
   VersionEdit tables;
   uint64_t log = 0;
   absl::Status status = Guarded([&]() -> absl::Status {
-    LISSOM_RETURN_IF_ERROR(flushes_.FlushAllMemory(tables));
+    LISSOM_RETURN_IF_ERROR(deps_.flushes.FlushAllMemory(tables));
     LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<LogWriter> new_log,
-                            logs_.Create(writes_->last_sequence()));
+                            deps_.logs.Create(deps_.writes.last_sequence()));
     const LogHeader header = new_log->header();
     log = header.number;
-    Ref<Memtable> fresh = writes_->memtable()->Successor(header.number);
+    Ref<Memtable> fresh = deps_.writes.memtable()->Successor(header.number);
     VersionEdit edit = tables;
     edit.min_log_number = header.number;
     edit.flushed_sequence = header.base_sequence;
     edit.last_sequence = header.base_sequence;
     edit.logs_created.push_back({.number = header.number, .id = header.id});
     bool switched = false;
-    const absl::Status resumed = versions_.Resume(edit, &switched);
+    const absl::Status resumed = deps_.versions.Resume(edit, &switched);
     if (switched) {  // From now on the VersionSet says when they are obsolete.
       tables.added.clear();
       log = 0;
     }
     LISSOM_RETURN_IF_ERROR(resumed);
-    LISSOM_SYNC_POINT("DbImpl:BeforeRestart");
+    LISSOM_SYNC_POINT("ErrorHandler:BeforeRestart");
     RestartWith(std::move(fresh), std::move(new_log));
     return absl::OkStatus();
   });
   // Failed attempts must not fill a disk that is nearly full.
-  output_.RemoveTables(tables);
-  if (log != 0) logs_.Discard(log);
+  deps_.output.RemoveTables(tables);
+  if (log != 0) deps_.logs.Discard(log);
   return status;
 }
 
 // Requires: the current Version contains all changes of the memtables. If this
 // throws an exception, the next attempt has nothing left to flush.
-void DbImpl::RestartWith(Ref<Memtable> memtable,
-                         std::unique_ptr<LogWriter> log) {
-  logs_.TakeNext().reset();  // Only the old manifest names it.
+void ErrorHandler::RestartWith(Ref<Memtable> memtable,
+                               std::unique_ptr<LogWriter> log) {
+  deps_.logs.TakeNext().reset();  // Only the old manifest names it.
   // The job that would create the next log may still begin. That log would
   // follow the old ones.
-  logs_.CancelNext();
+  deps_.logs.CancelNext();
   {
     MutexLock lock(mu_);
     resume_failures_ = 0;
     // Forget the memtables of all families before anything can throw. Otherwise
     // the next attempt would write some of them to a second table.
-    families_.ForEach([](const std::shared_ptr<Family>& family) {
+    deps_.families.ForEach([](const std::shared_ptr<Family>& family) {
       family->keyspace().RestartWith(nullptr);
     });
-    families_.default_keyspace().RestartWith(memtable);
+    deps_.families.default_keyspace().RestartWith(memtable);
     // Until its View is replaced, a family shows the old one, which is
     // complete.
-    families_.PublishViews();
+    deps_.families.PublishViews();
     // The new tables have all changes.
-    checkpointer_.NoteRestart(log->header().base_sequence);
-    flushes_.NoteRestart(log->header().number, log->header().base_sequence);
-    writes_->SetLastMemtable(false);
+    deps_.on_restart(log->header().base_sequence);
+    deps_.flushes.NoteRestart(log->header().number,
+                              log->header().base_sequence);
+    deps_.writes.SetLastMemtable(false);
   }
-  LISSOM_SYNC_POINT("DbImpl:MemtablesReplaced");
-  writes_->Restart(std::move(memtable), std::move(log));
-  checkpointer_.PinTables();
+  LISSOM_SYNC_POINT("ErrorHandler:MemtablesReplaced");
+  deps_.writes.Restart(std::move(memtable), std::move(log));
+  deps_.pin_tables();
   MutexLock lock(mu_);
-  compactions_.NoteShape();
-  state_.SignalAll();
-}
-
-bool DbImpl::AnyJobRuns() {
-  return sealer_.log_job().running() + flushes_.job().running() +
-             compactions_.job().running() >
-         0;
+  deps_.compactions.NoteShape();
+  deps_.state.SignalAll();
 }
 
 // Waits until no job runs. Running compactions are cancelled. Jobs that are
 // scheduled do nothing as long as writes are refused. Do not wait for them:
 // they may need this thread.
-absl::Status DbImpl::WaitForJobs() {
+absl::Status ErrorHandler::WaitForJobs() {
   MutexLock lock(mu_);
-  state_.set_stopping(true);
-  state_.SignalAll();  // For jobs that wait for the rate limiter.
-  state_.Await([this] {
+  deps_.state.set_stopping(true);
+  deps_.state.SignalAll();  // For jobs that wait for the rate limiter.
+  deps_.state.Await([this] {
     mu_.AssertHeld();
-    return !AnyJobRuns() || state_.closing();
+    return !deps_.any_job_runs() || deps_.state.closing();
   });
-  if (state_.closing()) return ClosedError();
-  state_.set_stopping(false);
+  if (deps_.state.closing()) return ClosedError();
+  deps_.state.set_stopping(false);
   return absl::OkStatus();
 }
 
@@ -188,7 +181,7 @@ absl::Status DbImpl::WaitForJobs() {
 // user must call Resume. Only one attempt exists at a time: a thread that waits
 // in one attempt may be given another one to run, which would then wait for the
 // first.
-void DbImpl::ResumeLater() {
+void ErrorHandler::ResumeLater() {
   constexpr int kMaxDoublings = 8;  // 256 seconds.
   int doublings;
   {
@@ -198,21 +191,21 @@ void DbImpl::ResumeLater() {
   ResumeLater(absl::Seconds(1 << doublings));
 }
 
-void DbImpl::ResumeLater(absl::Duration delay) {
+void ErrorHandler::ResumeLater(absl::Duration delay) {
   {
     MutexLock lock(mu_);
     if (resume_scheduled_) return;
     resume_scheduled_ = true;
   }
-  if (state_.CallLater(delay, Executor::Priority::kHigh,
-                       [this] { ResumeByItself(); })) {
+  if (deps_.state.CallLater(delay, Executor::Priority::kHigh,
+                            [this] { ResumeByItself(); })) {
     return;
   }
   MutexLock lock(mu_);
   resume_scheduled_ = false;
 }
 
-void DbImpl::ResumeByItself() {
+void ErrorHandler::ResumeByItself() {
   // Do not queue for leadership if that could block the leader. The leader may
   // be waiting for a job that needs this thread. Or this thread is in the queue
   // already, and runs this function while it waits there.
@@ -220,15 +213,15 @@ void DbImpl::ResumeByItself() {
   bool working = false;
   {
     MutexLock lock(mu_);
-    may_queue = !leader_waits_ && !writes_->HasThisThread() &&
-                absl::IsFailedPrecondition(writes_->latched());
+    may_queue = !leader_waits_ && !deps_.writes.HasThisThread() &&
+                absl::IsFailedPrecondition(deps_.writes.latched());
     if (may_queue) {
       // Cancel running jobs, and try again a little later. Do not wait for them
       // here: one of them may be waiting on this very thread, which runs this
       // function meanwhile.
-      working = AnyJobRuns();
-      if (working) state_.set_stopping(true);
-      state_.SignalAll();
+      working = deps_.any_job_runs();
+      if (working) deps_.state.set_stopping(true);
+      deps_.state.SignalAll();
     }
     if (working) resume_scheduled_ = false;
   }
@@ -238,9 +231,10 @@ void DbImpl::ResumeByItself() {
   }
   absl::Status status;
   if (may_queue) {
-    LISSOM_SYNC_POINT("DbImpl:QueuesToResume");
-    status = Guarded(
-        [this] { return closed() ? ClosedError() : ResumeAsLeader(true); });
+    LISSOM_SYNC_POINT("ErrorHandler:QueuesToResume");
+    status = Guarded([this] {
+      return deps_.families.closed() ? ClosedError() : ResumeAsLeader(true);
+    });
     // This task has left the queue, because the leader waits for room. This is
     // no failure: a call of Resume may have succeeded meanwhile.
     if (DetailOf(status).value_or(ErrorDetail{}).kind == ErrorKind::kStalled) {
@@ -254,12 +248,13 @@ void DbImpl::ResumeByItself() {
   }
   if (!status.ok() && !absl::IsCancelled(status)) {
     Quietly([&] {
-      log().Log(LogLevel::kWarning,
-                absl::StrCat("could not resume: ", PlainText(status)));
+      deps_.log.Log(LogLevel::kWarning,
+                    absl::StrCat("could not resume: ", PlainText(status)));
     });
   }
   // Writes are still refused, or again.
-  if (MayPass(writes_->latched()) && writes_->resumable()) ResumeLater();
+  if (MayPass(deps_.writes.latched()) && deps_.writes.resumable())
+    ResumeLater();
 }
 
 }  // namespace lissom

@@ -1,0 +1,98 @@
+// ErrorHandler makes an open database accept writes again after a failure that
+// has made it refuse them (P6). It writes the memtables to new tables, begins a
+// new log and a new manifest, and continues from there. So nothing that the
+// failure has left in the old files is read again, and no failed sync is
+// repeated.
+//
+//   accepting --WritePath::Latch, OnLatched--> refusing --Resume--> accepting
+//
+// If the failure may pass, such as a full disk, it resumes by itself: after a
+// second, and after each failed attempt twice as late, up to 256 seconds. After
+// damage to memory or files only a reopen helps.
+//
+// Threads: thread-safe. The database's mutex must not be held.
+#ifndef LISSOM_DB_CONTROL_ERROR_HANDLER_H_
+#define LISSOM_DB_CONTROL_ERROR_HANDLER_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "db/family/family_registry.h"
+#include "db/files/log_set.h"
+#include "db/jobs/compaction_manager.h"
+#include "db/jobs/db_state.h"
+#include "db/jobs/file_cleaner.h"
+#include "db/jobs/flush_manager.h"
+#include "db/jobs/job_output.h"
+#include "db/write/write_path.h"
+
+namespace lissom {
+
+struct ErrorHandlerDeps {  // Everything that it may touch.
+  const std::string& path;
+  Logger& log;
+  DbState& state;
+  VersionSet& versions;
+  WritePath& writes;
+  FamilyRegistry& families;
+  MetricsRecorder& metrics;
+  EventQueue& events;
+  DiskReserve& reserve;
+  LogSet& logs;
+  FileCleaner& cleaner;
+  JobOutput& output;
+  CompactionManager& compactions;
+  FlushManager& flushes;
+  // Is a log being created, or does a flush or a compaction run? Called with
+  // the mutex held.
+  std::function<bool()> any_job_runs;
+  // All changes up to the sequence are in the new tables. Called with the mutex
+  // held, before writes are accepted.
+  std::function<void(SequenceNumber)> on_restart;
+  // Called without the mutex after that, before any other write or flush.
+  std::function<void()> pin_tables;
+};
+
+class ErrorHandler {
+ public:
+  explicit ErrorHandler(ErrorHandlerDeps deps)
+      : deps_(std::move(deps)), mu_(deps_.state.mu()) {}
+
+  // As WritePathDeps::on_latched: wakes the threads that wait, tells the
+  // listeners, and plans to resume if the cause may pass.
+  void OnLatched(const absl::Status& cause);
+  // Latches if `status` says that the directory belongs to another opener
+  // (db/files/guarded_files.h): what is written from now on would be lost.
+  void LatchIfRefused(const absl::Status& status);
+  // DB::Resume.
+  absl::Status Resume() { return ResumeAsLeader(/*automatic=*/false); }
+
+ private:
+  absl::Status ResumeAsLeader(bool automatic);
+  void SetLeaderWaits(bool waits);
+  absl::Status TryResume(bool automatic);
+  absl::Status WaitForJobs();
+  absl::Status RestartInNewFiles();
+  void RestartWith(Ref<Memtable> memtable, std::unique_ptr<LogWriter> log);
+  void ResumeLater();
+  void ResumeLater(absl::Duration delay);
+  void ResumeByItself();
+
+  const ErrorHandlerDeps deps_;
+  Mutex& mu_;
+  absl::Duration refused_at_ ABSL_GUARDED_BY(mu_) = absl::ZeroDuration();
+  int resume_failures_ ABSL_GUARDED_BY(mu_) = 0;  // In a row.
+  // An automatic Resume runs, or a timer for one is set.
+  bool resume_scheduled_ ABSL_GUARDED_BY(mu_) = false;
+  // The leader resumes writes. Meanwhile ResumeByItself must not queue for
+  // leadership: the leader waits for jobs, which may need that thread.
+  bool leader_waits_ ABSL_GUARDED_BY(mu_) = false;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_CONTROL_ERROR_HANDLER_H_
