@@ -27,6 +27,7 @@ lissom_library(db
     db_core.cc
     db_families.cc
     db_metrics.cc
+    metrics_reporter.cc
     read_only_db.cc
   DEPS
     lissom_api lissom::control lissom::checkpoint lissom::jobs lissom::open lissom::family

@@ -73,7 +73,7 @@ absl::Status DbImpl::FinishClose() {
   if (status.ok()) {
     status = Guarded([this] { return parts_.lock->CheckInPlace(); });
   }
-  LogMetrics(/*closing=*/true);
+  reporter_.LogMetrics(/*closing=*/true);
   cleaner_.DeleteObsoleteFiles();
   reserve_.Leave(ReserveWith(0));
   Quietly([&] {

@@ -8,6 +8,7 @@
 
 #include "db/batch/batch_format.h"
 #include "db/checkpoint/checkpoint.h"
+#include "db/metrics/properties.h"
 #include "db/open/paths.h"
 #include "db/write/queue_stay.h"
 #include "util/error.h"
@@ -75,7 +76,7 @@ DbImpl::DbImpl(OpenedDb parts)
               .features = versions_.features(),
               .name_features =
                   [this](Features features, std::span<const uint32_t> merged) {
-                    return NameFeatures(features, merged);
+                    return family_manager_.NameFeatures(features, merged);
                   },
               .begin_memtable =
                   [this](uint32_t family) {
@@ -116,25 +117,26 @@ DbImpl::DbImpl(OpenedDb parts)
                .events = events_,
                .reserve = reserve_,
                .remover = cleaner_.remover()}),
-      compactions_({.options = parts_.options,
-                    .source = *parts_.source,
-                    .state = state_,
-                    .writes = *writes_,
-                    .families = families_,
-                    .snapshots = *snapshots_,
-                    .metrics = metrics_,
-                    .events = events_,
-                    .reserve = reserve_,
-                    .space = space_,
-                    .cleaner = cleaner_,
-                    .output = output_,
-                    .puts_wait = [this] { return controller_.puts_wait(); },
-                    .on_shape = [this] { controller_.UpdateStalls(); },
-                    .log_metrics = [this] { LogMetrics(/*closing=*/false); },
-                    .on_result =
-                        [this](const absl::Status& status) {
-                          errors_.LatchIfRefused(status);
-                        }}),
+      compactions_(
+          {.options = parts_.options,
+           .source = *parts_.source,
+           .state = state_,
+           .writes = *writes_,
+           .families = families_,
+           .snapshots = *snapshots_,
+           .metrics = metrics_,
+           .events = events_,
+           .reserve = reserve_,
+           .space = space_,
+           .cleaner = cleaner_,
+           .output = output_,
+           .puts_wait = [this] { return controller_.puts_wait(); },
+           .on_shape = [this] { controller_.UpdateStalls(); },
+           .log_metrics = [this] { reporter_.LogMetrics(/*closing=*/false); },
+           .on_result =
+               [this](const absl::Status& status) {
+                 errors_.LatchIfRefused(status);
+               }}),
       checkpointer_({.source = *parts_.source,
                      .lock = *parts_.lock,
                      .log = *parts_.options.info_log,
@@ -145,21 +147,22 @@ DbImpl::DbImpl(OpenedDb parts)
                      .cleaner = cleaner_,
                      .seal_changed =
                          [this] { return controller_.SealChanged(nullptr); }}),
-      flushes_({.options = parts_.options,
-                .path = parts_.path,
-                .state = state_,
-                .writes = *writes_,
-                .families = families_,
-                .snapshots = *snapshots_,
-                .metrics = metrics_,
-                .events = events_,
-                .reserve = reserve_,
-                .space = space_,
-                .cleaner = cleaner_,
-                .output = output_,
-                .compactions = compactions_,
-                .pin_tables = [this] { checkpointer_.PinTables(); },
-                .log_metrics = [this] { LogMetrics(/*closing=*/false); }}),
+      flushes_(
+          {.options = parts_.options,
+           .path = parts_.path,
+           .state = state_,
+           .writes = *writes_,
+           .families = families_,
+           .snapshots = *snapshots_,
+           .metrics = metrics_,
+           .events = events_,
+           .reserve = reserve_,
+           .space = space_,
+           .cleaner = cleaner_,
+           .output = output_,
+           .compactions = compactions_,
+           .pin_tables = [this] { checkpointer_.PinTables(); },
+           .log_metrics = [this] { reporter_.LogMetrics(/*closing=*/false); }}),
       sealer_({.executor = *parts_.options.executor,
                .state = state_,
                .writes = *writes_,
@@ -215,19 +218,48 @@ DbImpl::DbImpl(OpenedDb parts)
                },
            .on_restart =
                [this](SequenceNumber last) { checkpointer_.NoteRestart(last); },
-           .pin_tables = [this] { checkpointer_.PinTables(); }}) {
+           .pin_tables = [this] { checkpointer_.PinTables(); }}),
+      family_manager_(
+          {.options = parts_.options,
+           .source = *parts_.source,
+           .mu = mu_,
+           .versions = versions_,
+           .writes = *writes_,
+           .families = families_,
+           .new_family =
+               [this](uint32_t id, std::string name) {
+                 return NewFamily(id, std::move(name));
+               },
+           .reads_of =
+               [this](std::shared_ptr<const TableSource> source,
+                      const ColumnFamilyOptions& options) {
+                 return ReadsOf(std::move(source), options);
+               },
+           .apply =
+               [this](const VersionEdit& edit) { return output_.Apply(edit); },
+           .before_change = [this] { return checkpointer_.WaitForPins(); },
+           .on_dropped =
+               [this] {
+                 compactions_.NoteShape();
+                 state_.SignalAll();  // For a Flush or a CompactRange of the
+                                      // family.
+               }}),
+      reporter_({.options = parts_.options,
+                 .source = *parts_.source,
+                 .mu = mu_,
+                 .versions = versions_,
+                 .writes = *writes_,
+                 .families = families_,
+                 .snapshots = *snapshots_,
+                 .metrics = metrics_,
+                 .logs = logs_,
+                 .compactions = compactions_,
+                 .flushes = flushes_,
+                 .controller = controller_}) {
   reader_ = &families_.default_keyspace().reader();
 
   default_family()->operator_is_named.store(parts_.has_operands);
-  FamilySet::Families families;
-  for (FamilyParts& family : parts_.families) {
-    families.push_back(MakeFamily(std::move(family)));
-  }
-  {
-    MutexLock lock(mu_);
-    families_.Replace(MakeRef<const FamilySet>(std::move(families)));
-  }
-  SetLogLimit();
+  family_manager_.AddExisting(std::move(parts_.families));
 }
 
 DbImpl::~DbImpl() {
@@ -343,6 +375,43 @@ absl::Status DbImpl::PutLarge(const WriteOptions& options,
                        .count = 1,
                        .features = BatchAccess::FeaturesOf(batch)};
   return SubmitSpecial(options, batch, request);
+}
+
+absl::StatusOr<ColumnFamily> DbImpl::CreateColumnFamily(
+    const ColumnFamilyOptions& options, std::string_view name) {
+  if (closed()) return ClosedError();
+  return family_manager_.Create(options, name);
+}
+
+absl::Status DbImpl::DropColumnFamily(const ColumnFamily& handle) {
+  if (closed()) return ClosedError();
+  LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Family> family,
+                          UseFamily(handle));
+  LISSOM_RETURN_IF_ERROR(family_manager_.Drop(*family));
+  cleaner_.DeleteObsoleteFiles();
+  return absl::OkStatus();
+}
+
+Metrics DbImpl::GetMetrics(const Family* family) {
+  return reporter_.GetMetrics(family);
+}
+
+absl::StatusOr<std::string> DbImpl::GetProperty(const Family* family,
+                                                std::string_view name) {
+  const Keyspace& keyspace =
+      family == nullptr ? families_.default_keyspace() : family->keyspace();
+  const Metrics metrics = GetMetrics(family);
+  return PropertyText(name,
+                      {.metrics = metrics, .version = *keyspace.version()});
+}
+
+absl::StatusOr<uint64_t> DbImpl::GetIntProperty(const Family* family,
+                                                std::string_view name) {
+  const Keyspace& keyspace =
+      family == nullptr ? families_.default_keyspace() : family->keyspace();
+  const Metrics metrics = GetMetrics(family);
+  return PropertyInt(name,
+                     {.metrics = metrics, .version = *keyspace.version()});
 }
 
 absl::Status DbImpl::Resume() {

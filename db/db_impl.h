@@ -45,6 +45,7 @@
 #include "db/db_core.h"
 #include "db/family/batch_checker.h"
 #include "db/family/family.h"
+#include "db/family/family_manager.h"
 #include "db/family/family_registry.h"
 #include "db/files/disk_reserve.h"
 #include "db/files/disk_space.h"
@@ -61,6 +62,7 @@
 #include "db/memtable/memtable_memory.h"
 #include "db/metrics/event_queue.h"
 #include "db/metrics/metrics_recorder.h"
+#include "db/metrics_reporter.h"
 #include "db/open/open.h"
 #include "db/output/table_output.h"
 #include "db/read/snapshot_list.h"
@@ -134,18 +136,7 @@ class DbImpl final : public DbCore,
   // db/db_families.cc: several column families.
   ReaderDeps ReadsOf(std::shared_ptr<const TableSource> source,
                      const ColumnFamilyOptions& options);
-  std::shared_ptr<Family> MakeFamily(FamilyParts parts);
   absl::Status WriteToFamilies(const WriteBatch& batch, WriteRequest& request);
-  absl::Status CreateAsLeader(const std::shared_ptr<Family>& family);
-  absl::Status DropAsLeader(Family& family);
-  absl::Status InstallFamilies(const VersionEdit& edit,
-                               FamilySet::Families families);
-  void SetLogLimit();
-
-  // Makes the manifest name features that the next write is the first to use,
-  // and the merge operators of families.
-  absl::Status NameFeatures(Features features,
-                            std::span<const uint32_t> merged);
 
   void FlushSoon() override { triggers_.FlushSoon(); }
   absl::Status MakeRoom(bool seal, const Patience& patience) override {
@@ -156,15 +147,6 @@ class DbImpl final : public DbCore,
   uint64_t ReserveWith(uint64_t bytes) const {
     return space_.WantedReserve(writes_->wal_bytes() + bytes);
   }
-
-  // db/db_metrics.cc.
-  //
-  // Writes the metrics to the info log, unless that was done a short time ago
-  // and the database is not `closing`. Requires: no lock is held.
-  void LogMetrics(bool closing) noexcept;
-  void AddGauges(Metrics* metrics) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void AddMemtables(Keyspace& keyspace, Metrics* metrics)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   // db/db_resume.cc: what happens after a failure.
   //
@@ -184,9 +166,6 @@ class DbImpl final : public DbCore,
   LogSet logs_;
   const std::unique_ptr<WritePath> writes_;
   const std::shared_ptr<SnapshotList> snapshots_;
-  // When the metrics may be logged again, in microseconds of the monotonic
-  // clock. Relaxed: the thread that changes it logs them.
-  std::atomic<int64_t> next_metrics_{std::numeric_limits<int64_t>::min()};
 
   DbState state_;
   Mutex& mu_ = state_.mu();
@@ -204,6 +183,8 @@ class DbImpl final : public DbCore,
   WriteController controller_;
   FlushTriggers triggers_;
   ErrorHandler errors_;
+  FamilyManager family_manager_;
+  MetricsReporter reporter_;
 };
 
 }  // namespace lissom

@@ -1,19 +1,12 @@
-// The metrics of an open database: what its components have counted, and the
-// current values that only DbImpl can read.
 #include "db/db_metrics.h"
 
 #include <algorithm>
 #include <memory>
-#include <utility>
 #include <vector>
 
 #include "db/compaction/level_targets.h"
-#include "db/db_impl.h"
-#include "db/metrics/metrics_line.h"
-#include "db/metrics/properties.h"
 #include "db/metrics/tree_metrics.h"
 #include "util/block_cache.h"
-#include "util/guarded.h"
 
 namespace lissom {
 namespace {
@@ -92,109 +85,6 @@ void AddReaderMetrics(SnapshotList& snapshots, const Reader& reader,
     metrics->oldest_snapshot_sequence = sequences.front();
   }
   metrics->open_iterators = reader.open_iterators();
-}
-
-void DbImpl::AddMemtables(Keyspace& keyspace, Metrics* metrics) {
-  if (keyspace.active()) {
-    metrics->active_memtable_bytes += keyspace.active()->memory_bytes();
-    metrics->active_memtable_entries += keyspace.active()->entries();
-  }
-  for (const Ref<const Memtable>& memtable : keyspace.Memtables()) {
-    metrics->memtable_bytes += memtable->memory_bytes();
-    metrics->memtable_entries += memtable->entries();
-    ++metrics->memtables;
-  }
-  metrics->running_compactions +=
-      static_cast<uint64_t>(keyspace.compactions().running());
-  metrics->flush_pending = metrics->flush_pending || !keyspace.sealed().empty();
-  metrics->pending_compaction_bytes +=
-      keyspace.compactions().PendingBytes(*keyspace.version());
-}
-
-void DbImpl::AddGauges(Metrics* metrics) {
-  metrics->running_flushes = static_cast<uint64_t>(flushes_.job().running());
-  metrics->compaction_pending = compactions_.job().scheduled();
-  metrics->writes_stopped = controller_.writes_stopped();
-  metrics->wal_files = logs_.count();
-}
-
-Metrics DbImpl::GetMetrics(const Family* only) {
-  Metrics metrics;
-  metrics_.ReadInto(&metrics);
-  // They keep the options that `trees` refer to.
-  FamilySet::Families families;
-  std::vector<MeasuredTree> trees;
-  uint64_t iterators = 0;
-  {
-    MutexLock lock(mu_);
-    AddGauges(&metrics);
-    families_.ForEach([&](const std::shared_ptr<Family>& family) {
-      mu_.AssertHeld();
-      Keyspace& keyspace = family->keyspace();
-      if (family->id != 0) iterators += keyspace.reader().open_iterators();
-      if (only != nullptr && only != family.get()) return;
-      AddMemtables(keyspace, &metrics);
-      families.push_back(family);
-      trees.push_back(
-          {.version = keyspace.version(), .options = keyspace.options()});
-    });
-  }
-  // The family was dropped: its tree is empty.
-  if (trees.empty()) {
-    trees.push_back({.version = only->keyspace().version(),
-                     .options = only->keyspace().options()});
-  }
-  AddTreeMetrics(trees, *parts_.source, &metrics);
-  AddReaderMetrics(*snapshots_, families_.default_keyspace().reader(),
-                   &metrics);
-  metrics.open_iterators += iterators;
-  metrics.obsolete_bytes = versions_.ObsoleteBytes();
-  metrics.live_versions = versions_.LiveVersions();
-  metrics.min_log_number = versions_.min_log_number();
-  metrics.wal_file_bytes = writes_->wal_bytes();
-  metrics.writes_refused = !writes_->latched().ok();
-  const uint64_t price = writes_->throttle().nanos_per_kib();
-  if (price != 0) {
-    metrics.delayed_write_rate = uint64_t{1'000'000'000} * 1024 / price;
-  }
-  return metrics;
-}
-
-void DbImpl::LogMetrics(bool closing) noexcept {
-  if (!closing) {
-    const absl::Duration now = metrics_.Now();
-    int64_t next = next_metrics_.load(std::memory_order_relaxed);
-    // Infinite: the clock has thrown an exception.
-    if (now == absl::InfiniteDuration() ||
-        absl::ToInt64Microseconds(now) < next ||
-        !next_metrics_.compare_exchange_strong(
-            next, absl::ToInt64Microseconds(now + kMetricsLineInterval),
-            std::memory_order_relaxed)) {
-      return;
-    }
-  }
-  Quietly([this] {
-    log().Log(LogLevel::kInfo,
-              MetricsAsJson(GetMetrics(nullptr), parts_.options.clock->Now()));
-  });
-}
-
-absl::StatusOr<std::string> DbImpl::GetProperty(const Family* family,
-                                                std::string_view name) {
-  const Keyspace& keyspace =
-      family == nullptr ? families_.default_keyspace() : family->keyspace();
-  const Metrics metrics = GetMetrics(family);
-  return PropertyText(name,
-                      {.metrics = metrics, .version = *keyspace.version()});
-}
-
-absl::StatusOr<uint64_t> DbImpl::GetIntProperty(const Family* family,
-                                                std::string_view name) {
-  const Keyspace& keyspace =
-      family == nullptr ? families_.default_keyspace() : family->keyspace();
-  const Metrics metrics = GetMetrics(family);
-  return PropertyInt(name,
-                     {.metrics = metrics, .version = *keyspace.version()});
 }
 
 }  // namespace lissom

@@ -2,6 +2,7 @@
 lissom_library(family
   COLD
     batch_checker.cc
+    family_manager.cc
     family_registry.cc
   DEPS
     lissom::keyspace lissom::options lissom::compaction lissom::write lissom::batch lissom::version

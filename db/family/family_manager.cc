@@ -1,0 +1,200 @@
+#include "db/family/family_manager.h"
+
+#include <algorithm>
+#include <limits>
+
+#include "absl/strings/str_cat.h"
+#include "db/options/family_options.h"
+#include "util/guarded.h"
+#include "util/status_macros.h"
+#include "util/strings.h"
+#include "util/sync_point.h"
+
+namespace lissom {
+namespace {
+
+// What the manifest says of a family before its first merge.
+VersionEdit::Family Describe(const Family& family) {
+  VersionEdit::Family description{.id = family.id};
+  if (family.id == 0) return description;
+  description.name = family.name;
+  description.comparator = family.keyspace().order().comparator().Name();
+  return description;
+}
+
+}  // namespace
+
+void FamilyManager::AddExisting(std::vector<FamilyParts> existing) {
+  FamilySet::Families families;
+  for (FamilyParts& family : existing) {
+    families.push_back(MakeFamily(std::move(family)));
+  }
+  {
+    MutexLock lock(mu_);
+    deps_.families.Replace(MakeRef<const FamilySet>(std::move(families)));
+  }
+  SetLogLimit();
+}
+
+std::shared_ptr<Family> FamilyManager::MakeFamily(FamilyParts parts) {
+  std::shared_ptr<Family> family =
+      deps_.new_family(parts.source->family, std::move(parts.name));
+  family->options = std::move(parts.options);
+  family->operator_is_named.store(parts.has_operands);
+  family->Own(std::make_unique<Keyspace>(
+      KeyspaceDeps{
+          .options = family->options,
+          .versions = deps_.versions,
+          .mu = mu_,
+          .reads = deps_.reads_of(std::move(parts.source), family->options)},
+      nullptr));
+  return family;
+}
+
+// If there are several families, one of them may keep its changes in memory,
+// and so in the logs, for a long time. So the logs always have a limit then.
+void FamilyManager::SetLogLimit() {
+  const uint64_t limit = deps_.options.max_total_wal_size;
+  deps_.writes.set_max_wal_bytes(limit == 0 && !deps_.families.others().empty()
+                                     ? 2 * MemtableShare(deps_.options)
+                                     : limit);
+}
+
+absl::StatusOr<ColumnFamily> FamilyManager::Create(
+    const ColumnFamilyOptions& options, std::string_view name) {
+  LISSOM_RETURN_IF_ERROR(CheckFamilyName(name));
+  LISSOM_ASSIGN_OR_RETURN(ColumnFamilyOptions sized,
+                          SizedFamilyOptions(deps_.options, options, name));
+  std::shared_ptr<Family> family;
+  LISSOM_RETURN_IF_ERROR(deps_.writes.RunExclusive([&]() -> absl::Status {
+    LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+    const FamilySet::Families& all = deps_.families.others();
+    if (name == kDefaultFamilyName ||
+        std::any_of(all.begin(), all.end(), [name](const auto& other) {
+          return other->name == name;
+        })) {
+      return absl::AlreadyExistsError(
+          absl::StrCat("the column family ", Escape(name), " exists"));
+    }
+    const uint32_t last = deps_.versions.last_family();
+    if (last == std::numeric_limits<uint32_t>::max()) {
+      return absl::ResourceExhaustedError("column family ids are used up");
+    }
+    // Before `sized` is moved.
+    std::shared_ptr<const TableSource> source = SourceForFamily(
+        deps_.source, last + 1, std::string(name), KeyOrder(sized.comparator));
+    family = MakeFamily({.name = std::string(name),
+                         .options = std::move(sized),
+                         .source = std::move(source)});
+    return CreateAsLeader(family);
+  }));
+  deps_.families.Reclaim();
+  return FamilyAccess::HandleOf(family);
+}
+
+absl::Status FamilyManager::CreateAsLeader(
+    const std::shared_ptr<Family>& family) {
+  deps_.versions.AddFamily(
+      std::make_shared<const TableSource>(family->keyspace().source()));
+  VersionEdit edit;
+  edit.needs = kColumnFamilies;
+  edit.families.push_back(Describe(*family));
+  FamilySet::Families families = deps_.families.others();
+  families.push_back(family);
+  return InstallFamilies(edit, std::move(families));
+}
+
+absl::Status FamilyManager::Drop(Family& family) {
+  if (family.id == 0) {
+    return absl::InvalidArgumentError(
+        "the default column family cannot be dropped");
+  }
+  // From now on batches for the family are refused. Those that were accepted
+  // before are in the queue of writes when NoteDrop returns.
+  if (family.leaving.exchange(true)) return DroppedFamilyError();
+  deps_.writes.NoteDrop();
+  absl::Status status =
+      deps_.writes.RunExclusive([&] { return DropAsLeader(family); });
+  if (!status.ok()) family.leaving.store(false);  // It still exists.
+  return status;
+}
+
+absl::Status FamilyManager::DropAsLeader(Family& family) {
+  LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+  VersionEdit edit;
+  edit.dropped_families.push_back(family.id);
+  FamilySet::Families families = deps_.families.others();
+  const auto leaving =
+      std::find_if(families.begin(), families.end(),
+                   [&](const auto& other) { return other.get() == &family; });
+  if (leaving == families.end()) return DroppedFamilyError();
+  std::weak_ptr<Family> dropped = *leaving;
+  families.erase(leaving);
+  {
+    MutexLock lock(mu_);
+    deps_.families.NoteDropped(std::move(dropped));
+  }
+  LISSOM_RETURN_IF_ERROR(InstallFamilies(edit, std::move(families)));
+  deps_.writes.ForgetMemtable(family.id);
+  MutexLock lock(mu_);
+  // If there is no memory for this, the family keeps its memory until the
+  // handles are gone.
+  Quietly([&] {
+    mu_.AssertHeld();
+    family.keyspace().Drop();
+  });
+  family.reader().DeleteAfterIterators();
+  deps_.on_dropped();
+  return absl::OkStatus();
+}
+
+// Makes `edit` durable, and `families` the current ones.
+absl::Status FamilyManager::InstallFamilies(const VersionEdit& edit,
+                                            FamilySet::Families families) {
+  Ref<const FamilySet> next = MakeRef<const FamilySet>(std::move(families));
+  LISSOM_RETURN_IF_ERROR(deps_.before_change());
+  LISSOM_RETURN_IF_ERROR(deps_.writes.SyncLogs());
+  deps_.writes.TakeSequence();
+  deps_.versions.RaiseLastSequence(deps_.writes.last_sequence());
+  LISSOM_SYNC_POINT("FamilyManager:BeforeFamilies");
+  absl::Status applied = deps_.apply(edit);
+  if (!applied.ok()) {
+    deps_.writes.Latch(
+        applied);  // The edit may be in the manifest, completely or in part.
+    return applied;
+  }
+  {
+    MutexLock lock(mu_);
+    deps_.families.Replace(std::move(next));
+  }
+  SetLogLimit();
+  return absl::OkStatus();
+}
+
+absl::Status FamilyManager::NameFeatures(Features features,
+                                         std::span<const uint32_t> merged) {
+  VersionEdit edit;
+  edit.needs = features & ~kNewMergeOperator;
+  std::vector<Family*> named;
+  for (const uint32_t id : merged) {
+    Family* const family = deps_.families.Find(id);
+    // Another write may have named it meanwhile.
+    if (family == nullptr ||
+        family->operator_is_named.load(std::memory_order_relaxed)) {
+      continue;
+    }
+    VersionEdit::Family description = Describe(*family);
+    description.merge_operator =
+        family->keyspace().options().merge_operator->Name();
+    edit.families.push_back(std::move(description));
+    named.push_back(family);
+  }
+  if (edit.needs == 0 && named.empty()) return absl::OkStatus();
+  LISSOM_RETURN_IF_ERROR(deps_.apply(edit));
+  for (Family* const family : named) {
+    family->operator_is_named.store(true, std::memory_order_release);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace lissom

@@ -1,0 +1,61 @@
+// MetricsReporter puts the metrics of a writable database together: what its
+// parts have counted, and their current state. It also writes them to the info
+// log.
+//
+// Threads: thread-safe. No lock may be held.
+#ifndef LISSOM_DB_METRICS_REPORTER_H_
+#define LISSOM_DB_METRICS_REPORTER_H_
+
+#include <atomic>
+#include <cstdint>
+#include <limits>
+
+#include "db/control/write_controller.h"
+#include "db/family/family_registry.h"
+#include "db/files/log_set.h"
+#include "db/jobs/compaction_manager.h"
+#include "db/jobs/flush_manager.h"
+#include "db/metrics/metrics_recorder.h"
+#include "lissom/metrics.h"
+
+namespace lissom {
+
+struct MetricsReporterDeps {  // Everything that it may touch.
+  const Options& options;
+  const TableSource& source;
+  Mutex& mu;  // The database's.
+  VersionSet& versions;
+  WritePath& writes;
+  FamilyRegistry& families;
+  SnapshotList& snapshots;
+  MetricsRecorder& metrics;
+  LogSet& logs;
+  CompactionManager& compactions;
+  FlushManager& flushes;
+  WriteController& controller;
+};
+
+class MetricsReporter {
+ public:
+  explicit MetricsReporter(const MetricsReporterDeps& deps)
+      : deps_(deps), mu_(deps.mu) {}
+
+  // Null: of all families.
+  Metrics GetMetrics(const Family* only);
+  // Writes the metrics to the info log, unless that was done a short time ago
+  // and the database is not `closing`.
+  void LogMetrics(bool closing) noexcept;
+
+ private:
+  void AddGauges(Metrics* metrics) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
+  const MetricsReporterDeps deps_;
+  Mutex& mu_;
+  // When the metrics may be logged again, in microseconds of the monotonic
+  // clock. Relaxed: the thread that changes it logs them.
+  std::atomic<int64_t> next_metrics_{std::numeric_limits<int64_t>::min()};
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_METRICS_REPORTER_H_
