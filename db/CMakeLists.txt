@@ -21,11 +21,11 @@ endforeach()
 lissom_library(db
   SRCS
     db.cc
-    db_impl.cc
+    db_write.cc
   COLD
     db_close.cc
     db_core.cc
-    db_families.cc
+    db_impl.cc
     db_metrics.cc
     metrics_reporter.cc
     read_only_db.cc

@@ -1,7 +1,6 @@
 // Closing a database: background work ends, changes that are in no log are
 // flushed, and the logs and the manifest are closed so that the next open can
 // detect damage.
-#include <algorithm>
 #include <memory>
 #include <optional>
 
@@ -38,13 +37,13 @@ absl::Status DbImpl::Close() {
 // True: the caller must finish the close. False: another call has done that,
 // and *status is its result.
 bool DbImpl::BeginClose(absl::Status* status) {
-  MutexLock lock(mu_);
+  MutexLock lock(state_.mu());
   if (state_.closing()) {
     state_.Await([this] {
-      mu_.AssertHeld();
-      return close_done_;
+      state_.mu().AssertHeld();
+      return close_status_.has_value();
     });
-    *status = close_status_;
+    *status = *close_status_;
     return false;
   }
   state_.BeginClose();
@@ -57,16 +56,13 @@ bool DbImpl::BeginClose(absl::Status* status) {
   cleaner_.job().Stop();
   state_.SignalAll();
   state_.Await([this] {
-    mu_.AssertHeld();
-    return sealer_.log_job().idle() && flushes_.job().idle() &&
-           compactions_.job().idle() && cleaner_.job().idle() &&
-           checkpointer_.idle();
+    return JobsAreIdle() && cleaner_.job().idle() && checkpointer_.idle();
   });
   return true;
 }
 
 absl::Status DbImpl::FinishClose() {
-  // No exception may leave this function: other threads wait for close_done_.
+  // No exception may leave this function: other threads wait for close_status_.
   absl::Status status = Guarded([this] { return CloseDurably(); });
   // If the files were removed or replaced meanwhile, what was written to them
   // is lost.
@@ -80,9 +76,8 @@ absl::Status DbImpl::FinishClose() {
     log().Log(LogLevel::kInfo, absl::StrCat("closed: ", PlainText(status)));
   });
   parts_.lock.reset();
-  MutexLock lock(mu_);
+  MutexLock lock(state_.mu());
   close_status_ = status;
-  close_done_ = true;
   state_.SignalAll();
   return status;
 }
@@ -109,7 +104,7 @@ absl::Status DbImpl::CloseDurably() {
     return absl::OkStatus();
   });
   if (status.ok()) status = output_.Apply(edit);
-  const absl::Status closed = versions_.Close();
+  const absl::Status closed = parts_.versions->Close();
   return status.ok() ? closed : status;
 }
 

@@ -1,12 +1,9 @@
 #include "db/db_impl.h"
 
-#include <algorithm>
-#include <array>
-#include <optional>
-#include <stop_token>
+#include <functional>
+#include <span>
 #include <utility>
 
-#include "db/batch/batch_format.h"
 #include "db/checkpoint/checkpoint.h"
 #include "db/metrics/properties.h"
 #include "db/open/paths.h"
@@ -14,7 +11,6 @@
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
-#include "util/sync_point.h"
 
 namespace lissom {
 
@@ -31,7 +27,7 @@ absl::StatusOr<std::shared_ptr<DbImpl>> DbImpl::Open(const Options& options,
 
 DbImpl::DbImpl(OpenedDb parts)
     : parts_(std::move(parts)),
-      versions_(*parts_.versions),
+
       memtable_memory_(*parts_.memtable->memory()),
       metrics_(parts_.options.statistics_level, *parts_.options.clock),
       events_(
@@ -50,7 +46,7 @@ DbImpl::DbImpl(OpenedDb parts)
       reserve_(parts_.source->file_system, parts_.path),
       space_(*parts_.source, parts_.options, reserve_),
       logs_({.source = *parts_.source,
-             .versions = versions_,
+             .versions = *parts_.versions,
              .reserve = reserve_,
              .write_buffer_size = *parts_.options.write_buffer_size},
             *parts_.log),
@@ -73,7 +69,7 @@ DbImpl::DbImpl(OpenedDb parts)
                     metrics_.AddStall(cause, time);
                   },
               .metrics = &metrics_,
-              .features = versions_.features(),
+              .features = parts_.versions->features(),
               .name_features =
                   [this](Features features, std::span<const uint32_t> merged) {
                     return family_manager_.NameFeatures(features, merged);
@@ -89,15 +85,15 @@ DbImpl::DbImpl(OpenedDb parts)
       state_(*parts_.options.executor, *parts_.options.clock),
       families_(default_family(),
                 {.options = parts_.options,
-                 .versions = versions_,
-                 .mu = mu_,
+                 .versions = *parts_.versions,
+                 .mu = state_.mu(),
                  .reads = ReadsOf(parts_.source, parts_.options)},
                 std::move(parts_.memtable)),
       checker_(families_),
       cleaner_({.options = parts_.options,
                 .source = *parts_.source,
                 .state = state_,
-                .versions = versions_,
+                .versions = *parts_.versions,
                 .writes = *writes_,
                 .families = families_,
                 .events = events_,
@@ -112,7 +108,7 @@ DbImpl::DbImpl(OpenedDb parts)
       output_({.options = parts_.options,
                .path = parts_.path,
                .state = state_,
-               .versions = versions_,
+               .versions = *parts_.versions,
                .metrics = metrics_,
                .events = events_,
                .reserve = reserve_,
@@ -141,7 +137,7 @@ DbImpl::DbImpl(OpenedDb parts)
                      .lock = *parts_.lock,
                      .log = *parts_.options.info_log,
                      .state = state_,
-                     .versions = versions_,
+                     .versions = *parts_.versions,
                      .writes = *writes_,
                      .families = families_,
                      .cleaner = cleaner_,
@@ -199,7 +195,7 @@ DbImpl::DbImpl(OpenedDb parts)
           {.path = parts_.path,
            .log = *parts_.options.info_log,
            .state = state_,
-           .versions = versions_,
+           .versions = *parts_.versions,
            .writes = *writes_,
            .families = families_,
            .metrics = metrics_,
@@ -210,20 +206,15 @@ DbImpl::DbImpl(OpenedDb parts)
            .output = output_,
            .compactions = compactions_,
            .flushes = flushes_,
-           .any_job_runs =
-               [this] {
-                 return sealer_.log_job().running() + flushes_.job().running() +
-                            compactions_.job().running() >
-                        0;
-               },
+           .any_job_runs = [this] { return AnyJobRuns(); },
            .on_restart =
                [this](SequenceNumber last) { checkpointer_.NoteRestart(last); },
            .pin_tables = [this] { checkpointer_.PinTables(); }}),
       family_manager_(
           {.options = parts_.options,
            .source = *parts_.source,
-           .mu = mu_,
-           .versions = versions_,
+           .mu = state_.mu(),
+           .versions = *parts_.versions,
            .writes = *writes_,
            .families = families_,
            .new_family =
@@ -241,13 +232,13 @@ DbImpl::DbImpl(OpenedDb parts)
            .on_dropped =
                [this] {
                  compactions_.NoteShape();
-                 state_.SignalAll();  // For a Flush or a CompactRange of the
-                                      // family.
+                 // A Flush or a CompactRange of the family may wait.
+                 state_.SignalAll();
                }}),
       reporter_({.options = parts_.options,
                  .source = *parts_.source,
-                 .mu = mu_,
-                 .versions = versions_,
+                 .mu = state_.mu(),
+                 .versions = *parts_.versions,
                  .writes = *writes_,
                  .families = families_,
                  .snapshots = *snapshots_,
@@ -257,7 +248,6 @@ DbImpl::DbImpl(OpenedDb parts)
                  .flushes = flushes_,
                  .controller = controller_}) {
   reader_ = &families_.default_keyspace().reader();
-
   default_family()->operator_is_named.store(parts_.has_operands);
   family_manager_.AddExisting(std::move(parts_.families));
 }
@@ -282,99 +272,32 @@ void DbImpl::Start() {
     cleaner_.remover().NoteUnremoved(path);
   }
   {
-    MutexLock lock(mu_);
+    MutexLock lock(state_.mu());
     compactions_.NoteShape();
   }
   reserve_.Fit(ReserveWith(0));
 }
 
-// --- Writes -----------------------------------------------------------------
-
-[[gnu::always_inline]] inline absl::Status DbImpl::Submit(
-    const WriteOptions& options, const WriteBatch& batch,
-    WriteRequest& request) {
-  if (options.sync && options.disable_wal) {
-    return absl::InvalidArgumentError(
-        "a write with sync needs the log: disable_wal must be off");
-  }
-  // If the batch changes several families, CheckFamilies checks their orders.
-  if (!families_.default_keyspace().order().is_stock() &&
-      (request.features & kColumnFamilies) == 0) [[unlikely]] {
-    LISSOM_RETURN_IF_ERROR(checker_.CheckOrder(batch));
-  }
-  request.sync = options.sync;
-  request.disable_wal = options.disable_wal;
-  request.patience.no_slowdown = options.no_slowdown;
-  if (options.timeout != absl::InfiniteDuration()) {
-    request.patience.deadline =
-        parts_.options.clock->Monotonic() + options.timeout;
-  }
-  if (parts_.options.max_space_bytes != 0 || controller_.level0_is_full() ||
-      reserve_.held() < ReserveWith(request.bytes())) {
-    LISSOM_RETURN_IF_ERROR(
-        controller_.AdmitPut(batch, request.bytes(), request.patience));
-  }
-  MetricsRecorder::Local metrics = metrics_.local();
-  const LatencyTimer timer(metrics_, Operation::kWrite);
-  absl::Status status = (request.features & kColumnFamilies) == 0
-                            ? writes_->Write(request)
-                            : WriteToFamilies(batch, request);
-  if (status.ok()) {
-    metrics.Add(Counter::kBatchesWritten);
-    metrics.Add(Counter::kKeysWritten, request.count);
-    metrics.Add(Counter::kBytesWritten, request.bytes());
-  }
-  return status;
+ReaderDeps DbImpl::ReadsOf(std::shared_ptr<const TableSource> source,
+                           const ColumnFamilyOptions& options) {
+  const uint32_t family = source->family;
+  return {.source = std::move(source),
+          .visible = writes_->visible(),
+          .snapshots = snapshots_,
+          .log = parts_.options.info_log,
+          .clock = parts_.options.clock,
+          .delete_obsolete_files = [this] { cleaner_.DeleteObsoleteFiles(); },
+          .metrics = metrics_,
+          .tombstones_skipped =
+              [this, family](uint64_t log) {
+                triggers_.OnTombstonesSkipped(family, log);
+              },
+          .merge_operator = options.merge_operator};
 }
 
-absl::Status DbImpl::Write(const WriteOptions& options,
-                           const WriteBatch& batch) {
-  if (closed()) return ClosedError();
-  WriteRequest request{.batch = batch.data(),
-                       .count = CountInBatch(batch.data()),
-                       .features = BatchAccess::FeaturesOf(batch)};
-  if (BatchAccess::IsPlain(batch)) [[likely]] {
-    return Submit(options, batch, request);
-  }
-  LISSOM_RETURN_IF_ERROR(batch.Validate());
-  return SubmitSpecial(options, batch, request);
-}
-
-[[gnu::noinline]] absl::Status DbImpl::SubmitSpecial(
-    const WriteOptions& options, const WriteBatch& batch,
-    WriteRequest& request) {
-  const uint64_t database = BatchAccess::DatabaseOf(batch);
-  if (database != 0 && database != number()) return ForeignFamilyError();
-  std::vector<uint32_t> merged;
-  // If the batch changes several families, CheckFamilies looks at its merges.
-  if ((request.features & (kMergeOperators | kColumnFamilies)) ==
-      kMergeOperators) {
-    LISSOM_RETURN_IF_ERROR(
-        BatchChecker::CheckMerge(*default_family(), &merged));
-    NameOperatorsOf(merged, request);
-  }
-  const bool has_ranges = (request.features & kRangeDeletes) != 0;
-  if (has_ranges) LISSOM_RETURN_IF_ERROR(checker_.CheckRanges(batch));
-  LISSOM_RETURN_IF_ERROR(Submit(options, batch, request));
-  if (has_ranges) Quietly([&] { triggers_.FlushIfTablesAreHidden(batch); });
-  return absl::OkStatus();
-}
-
-absl::Status DbImpl::PutLarge(const WriteOptions& options,
-                              const ColumnFamily& family, std::string_view key,
-                              std::string_view value) {
-  if (closed()) return ClosedError();
-  WriteBatch batch;  // For checks: without the value, unless that is too long.
-  batch.Put(family, key,
-            value.size() > WriteBatch::kMaxValueBytes ? value : "");
-  LISSOM_RETURN_IF_ERROR(batch.Validate());
-  const std::string before_value =
-      BatchBeforeValue(family.id(), key, value.size());
-  WriteRequest request{.batch = before_value,
-                       .large_value = value,
-                       .count = 1,
-                       .features = BatchAccess::FeaturesOf(batch)};
-  return SubmitSpecial(options, batch, request);
+std::vector<std::shared_ptr<Family>> DbImpl::OtherFamilies() {
+  MutexLock lock(state_.mu());
+  return families_.others();
 }
 
 absl::StatusOr<ColumnFamily> DbImpl::CreateColumnFamily(
@@ -427,19 +350,15 @@ absl::Status DbImpl::SyncWal() {
   });
 }
 
-// --- Reads ------------------------------------------------------------------
-
 absl::Status DbImpl::VerifyChecksums() {
   if (closed()) return ClosedError();
-  LISSOM_RETURN_IF_ERROR(versions_.VerifyManifest());
+  LISSOM_RETURN_IF_ERROR(parts_.versions->VerifyManifest());
   LISSOM_RETURN_IF_ERROR(families_.default_keyspace().reader().VerifyTables());
   for (const std::shared_ptr<Family>& family : OtherFamilies()) {
     LISSOM_RETURN_IF_ERROR(family->reader().VerifyTables());
   }
   return absl::OkStatus();
 }
-
-// --- Flush ------------------------------------------------------------------
 
 absl::Status DbImpl::Flush(const FlushOptions& options,
                            const ColumnFamily* handle) {
@@ -485,18 +404,23 @@ absl::StatusOr<uint64_t> DbImpl::CreateCheckpoint(
   return checkpointer_.Create(path, families);
 }
 
+bool DbImpl::AnyJobRuns() {
+  return sealer_.log_job().running() > 0 || flushes_.job().running() > 0 ||
+         compactions_.job().running() > 0;
+}
+
+bool DbImpl::JobsAreIdle() {
+  return sealer_.log_job().idle() && flushes_.job().idle() &&
+         compactions_.job().idle();
+}
+
 absl::Status DbImpl::WaitForIdle() {
   if (closed()) return ClosedError();
   // A requested flush is pending, too. Its task may not have run yet.
   const absl::Status sealed = controller_.SealRequested();
-  MutexLock lock(mu_);
+  MutexLock lock(state_.mu());
   compactions_.job().Poke();  // A compaction that failed may be due again.
-  state_.Await([this] {
-    mu_.AssertHeld();
-    return (sealer_.log_job().idle() && flushes_.job().idle() &&
-            compactions_.job().idle()) ||
-           state_.closing();
-  });
+  state_.Await([this] { return JobsAreIdle() || state_.closing(); });
   if (state_.closing()) return ClosedError();
   LISSOM_RETURN_IF_ERROR(writes_->latched());
   LISSOM_RETURN_IF_ERROR(sealed);

@@ -1,76 +1,55 @@
-// DbImpl is an open database. It owns the components, gives each path those
-// that the path needs, and decides when background work runs. How the work is
-// done is in the paths.
+// DbImpl is an open, writable database: the place where the parts are put
+// together. It owns them, gives each one what it may touch, and passes the
+// calls of the user to them. It does no work of its own, except for the order
+// of Close.
 //
 // The life of a change: WritePath writes it to the WAL and to the memtable.
-// When the memtable is full, MakeRoom seals it. The flush job writes it to a
-// table, VersionSet::Apply makes that durable, and a new View shows the table
-// instead of the memtable. Compactions then move the change to deeper levels.
+// When the memtable is full, WriteController waits for room and MemtableSealer
+// seals it. FlushManager writes it to a table, VersionSet::Apply makes that
+// durable, and a new View shows the table instead of the memtable.
+// CompactionManager then moves the change to deeper levels.
 //
-// The memtables, the Reader and the scheduler of compactions are in a Keyspace.
-// Each column family has one. DbImpl has what a database has only once, such as
-// the log and the jobs.
+// A part refers only to the members above it. It reaches those below it through
+// the functions that the constructor gives it.
 //
-// Memtables that are sealed at the same time are flushed together: one edit
-// adds their tables. Families with changes that no log has are always sealed
-// together. So after a crash a batch is there in all its families, or in none.
-//
-// Lock order: leadership of WritePath, then mu_, then the locks of the
-// components, of LogSet and of FileRemover. No I/O under mu_. So mu_ is not
-// held when DiskReserve or GuardedFiles take their locks, which they hold
-// during I/O. db/README.md has the whole list.
+// Threads: thread-safe. db/jobs/db_state.h has the order of the locks.
 #ifndef LISSOM_DB_DB_IMPL_H_
 #define LISSOM_DB_DB_IMPL_H_
 
-#include <atomic>
-#include <deque>
-#include <functional>
-#include <limits>
+#include <cstdint>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/checkpoint/checkpointer.h"
-#include "db/compaction/compaction_scheduler.h"
 #include "db/control/error_handler.h"
 #include "db/control/flush_triggers.h"
 #include "db/control/memtable_sealer.h"
 #include "db/control/write_controller.h"
 #include "db/db_core.h"
 #include "db/family/batch_checker.h"
-#include "db/family/family.h"
 #include "db/family/family_manager.h"
 #include "db/family/family_registry.h"
 #include "db/files/disk_reserve.h"
 #include "db/files/disk_space.h"
-#include "db/files/file_remover.h"
 #include "db/files/log_set.h"
-#include "db/jobs/background_job.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
 #include "db/jobs/flush_manager.h"
 #include "db/jobs/job_output.h"
-#include "db/keyspace/keyspace.h"
-#include "db/memtable/memtable.h"
 #include "db/memtable/memtable_memory.h"
 #include "db/metrics/event_queue.h"
 #include "db/metrics/metrics_recorder.h"
 #include "db/metrics_reporter.h"
 #include "db/open/open.h"
-#include "db/output/table_output.h"
 #include "db/read/snapshot_list.h"
-#include "db/version/version_set.h"
 #include "db/write/write_path.h"
 #include "lissom/db.h"
-#include "util/mutex.h"
-#include "util/published.h"
 
 namespace lissom {
 
@@ -99,15 +78,12 @@ class DbImpl final : public DbCore,
                             std::optional<std::string_view> begin,
                             std::optional<std::string_view> end) override;
   absl::Status VerifyChecksums() override;
-  // db/db_checkpoint.cc.
   absl::StatusOr<uint64_t> CreateCheckpoint(const CheckpointOptions& options,
                                             const std::string& path) override;
-  // db/db_families.cc.
   std::vector<std::shared_ptr<Family>> OtherFamilies() override;
   absl::StatusOr<ColumnFamily> CreateColumnFamily(
       const ColumnFamilyOptions& options, std::string_view name) override;
   absl::Status DropColumnFamily(const ColumnFamily& family) override;
-  // db/db_metrics.cc.
   Metrics GetMetrics(const Family* family) override;
   absl::StatusOr<std::string> GetProperty(const Family* family,
                                           std::string_view name) override;
@@ -120,6 +96,20 @@ class DbImpl final : public DbCore,
   explicit DbImpl(OpenedDb parts);
   // Starts background work. Call it once, before all other functions.
   void Start();
+  ReaderDeps ReadsOf(std::shared_ptr<const TableSource> source,
+                     const ColumnFamilyOptions& options);
+  void FlushSoon() override { triggers_.FlushSoon(); }
+  absl::Status MakeRoom(bool seal, const Patience& patience) override {
+    return controller_.MakeRoom(seal, patience);
+  }
+  // What the reserve should hold if the logs had `bytes` more.
+  uint64_t ReserveWith(uint64_t bytes) const {
+    return space_.WantedReserve(writes_->wal_bytes() + bytes);
+  }
+  // Of the jobs that create logs, flush and compact. Requires: the mutex is
+  // held.
+  bool AnyJobRuns();
+  bool JobsAreIdle();
 
   // Writes `request`. `batch` has the same changes, but the value of a large
   // put may be missing.
@@ -129,35 +119,15 @@ class DbImpl final : public DbCore,
   // column families.
   absl::Status SubmitSpecial(const WriteOptions& options,
                              const WriteBatch& batch, WriteRequest& request);
-  // Tells the leader to name the merge operators of these families.
-  static void NameOperatorsOf(std::span<const uint32_t> merged,
-                              WriteRequest& request);
-
-  // db/db_families.cc: several column families.
-  ReaderDeps ReadsOf(std::shared_ptr<const TableSource> source,
-                     const ColumnFamilyOptions& options);
   absl::Status WriteToFamilies(const WriteBatch& batch, WriteRequest& request);
 
-  void FlushSoon() override { triggers_.FlushSoon(); }
-  absl::Status MakeRoom(bool seal, const Patience& patience) override {
-    return controller_.MakeRoom(seal, patience);
-  }
-
-  // What the reserve should hold if the logs had `bytes` more.
-  uint64_t ReserveWith(uint64_t bytes) const {
-    return space_.WantedReserve(writes_->wal_bytes() + bytes);
-  }
-
-  // db/db_resume.cc: what happens after a failure.
-  //
-
-  absl::Status FlushUnlogged();
+  // The steps of Close.
   bool BeginClose(absl::Status* status);
   absl::Status FinishClose();
   absl::Status CloseDurably();
+  absl::Status FlushUnlogged();
 
   OpenedDb parts_;
-  VersionSet& versions_;
   MemtableMemory& memtable_memory_;
   MetricsRecorder metrics_;
   EventQueue events_;
@@ -166,13 +136,8 @@ class DbImpl final : public DbCore,
   LogSet logs_;
   const std::unique_ptr<WritePath> writes_;
   const std::shared_ptr<SnapshotList> snapshots_;
-
   DbState state_;
-  Mutex& mu_ = state_.mu();
   FamilyRegistry families_;
-  bool close_done_ ABSL_GUARDED_BY(mu_) = false;
-  absl::Status close_status_ ABSL_GUARDED_BY(mu_);
-
   BatchChecker checker_;
   FileCleaner cleaner_;
   JobOutput output_;
@@ -185,6 +150,8 @@ class DbImpl final : public DbCore,
   ErrorHandler errors_;
   FamilyManager family_manager_;
   MetricsReporter reporter_;
+  // Set when Close has ended.
+  std::optional<absl::Status> close_status_ ABSL_GUARDED_BY(state_.mu());
 };
 
 }  // namespace lissom

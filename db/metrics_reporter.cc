@@ -48,7 +48,6 @@ Metrics MetricsReporter::GetMetrics(const Family* only) {
     MutexLock lock(mu_);
     AddGauges(&metrics);
     deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
-      mu_.AssertHeld();
       Keyspace& keyspace = family->keyspace();
       if (family->id != 0) iterators += keyspace.reader().open_iterators();
       if (only != nullptr && only != family.get()) return;

@@ -93,7 +93,6 @@ absl::StatusOr<std::shared_ptr<Checkpointer::Pin>> Checkpointer::FlushAndPin() {
   // it.
   absl::Status refused;
   deps_.state.Await([&] {
-    mu_.AssertHeld();
     refused = deps_.writes.latched();
     return is_done() || deps_.state.closing() || !refused.ok();
   });

@@ -168,10 +168,8 @@ absl::Status ErrorHandler::WaitForJobs() {
   MutexLock lock(mu_);
   deps_.state.set_stopping(true);
   deps_.state.SignalAll();  // For jobs that wait for the rate limiter.
-  deps_.state.Await([this] {
-    mu_.AssertHeld();
-    return !deps_.any_job_runs() || deps_.state.closing();
-  });
+  deps_.state.Await(
+      [this] { return !deps_.any_job_runs() || deps_.state.closing(); });
   if (deps_.state.closing()) return ClosedError();
   deps_.state.set_stopping(false);
   return absl::OkStatus();

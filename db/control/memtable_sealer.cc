@@ -180,10 +180,7 @@ absl::Status MemtableSealer::TrySealMemtables(const Keyspaces& sealing,
     if (more) deps_.logs.WantNext(last);
     // The log job comes first: it is short, and the flush is not. If it cannot
     // start, the next writer that needs the log creates it.
-    Quietly([this] {
-      mu_.AssertHeld();
-      log_job_.Poke();
-    });
+    Quietly([this] { log_job_.Poke(); });
     deps_.flushes.job().Poke();
   }
   for (const Keyspace* keyspace : sealing) {
@@ -198,10 +195,7 @@ absl::StatusOr<std::unique_ptr<LogWriter>> MemtableSealer::NextLog() {
       .CancelNext();  // If the job has not begun, it leaves the log to us.
   {
     MutexLock lock(mu_);
-    deps_.state.Await([this] {
-      mu_.AssertHeld();
-      return log_job_.running() == 0;
-    });
+    deps_.state.Await([this] { return log_job_.running() == 0; });
   }
   std::unique_ptr<LogWriter> log = deps_.logs.TakeNext();
   if (log != nullptr) return log;

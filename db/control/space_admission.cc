@@ -77,10 +77,7 @@ absl::Status SpaceAdmission::WaitForSpace(uint64_t bytes,
     bool memtable_is_empty;
     {
       MutexLock lock(mu_);
-      const auto over = [&] {
-        mu_.AssertHeld();
-        return !IsOverLimit(bytes) || !MayFreeSpace();
-      };
+      const auto over = [&] { return !IsOverLimit(bytes) || !MayFreeSpace(); };
       if (!over()) {
         if (patience.no_slowdown) return StalledError(StallCause::kSpaceLimit);
         const absl::Duration start = deps_.options.clock->Monotonic();
@@ -168,7 +165,6 @@ absl::Status SpaceAdmission::WaitForDisk(uint64_t bytes,
       deps_.flushes.PokeWithCompactions();
       deps_.state.AwaitUntil(
           std::min(patience.deadline, start + kMaxWait), [&] {
-            mu_.AssertHeld();
             return deps_.cleaner.deletions() != deletions || !MayFreeSpace();
           });
       deps_.metrics.AddStall(StallCause::kSpaceLimit,
@@ -214,18 +210,13 @@ absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
   MutexLock lock(mu_);
   const CompactionScheduler& compactions = keyspace.compactions();
   const uint64_t failures = compactions.failures();
-  const auto has_failed = [&] {
-    mu_.AssertHeld();
-    return compactions.failures() != failures;
-  };
+  const auto has_failed = [&] { return compactions.failures() != failures; };
   const auto over = [&] {
-    mu_.AssertHeld();
     return deps_.state.closing() || !deps_.writes.latched().ok() ||
            compactions.error().ok() ||
            !keyspace.Level0IsFull(*keyspace.version());
   };
   const auto is_compacting = [&] {
-    mu_.AssertHeld();
     return deps_.compactions.Compacting(keyspace, deps_.compactions.Moment());
   };
   while (!over()) {
@@ -249,7 +240,6 @@ absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
     }
     deps_.compactions.job().Poke();  // Without timers nothing else starts it.
     deps_.state.AwaitUntil(std::min(patience.deadline, until), [&] {
-      mu_.AssertHeld();
       return over() || has_failed() || (compacting && !is_compacting());
     });
   }

@@ -62,7 +62,6 @@ absl::Status WriteController::WaitForRoom(const Keyspaces& sealing,
   deps_.flushes.PokeWithCompactions();
   NoteStallCondition(StallCondition::kStopped, *stall);
   const auto over = [&] {
-    mu_.AssertHeld();
     return !Obstacle(sealing, patience.large_bytes).has_value() ||
            deps_.state.closing() || !deps_.writes.latched().ok();
   };
@@ -83,7 +82,6 @@ std::optional<WriteController::Stall> WriteController::Obstacle(
   std::optional<Stall> stall;
   std::optional<CompactionScheduler::Moment> moment;  // Seldom needed.
   deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
-    mu_.AssertHeld();
     if (stall.has_value()) return;
     Keyspace& keyspace = family->keyspace();
     const std::optional<StallCause> limit =
@@ -124,7 +122,6 @@ void WriteController::UpdateThrottle() {
   };
   std::array<Highest, kStallCauses> highest;  // By cause.
   deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
-    mu_.AssertHeld();
     Keyspace& keyspace = family->keyspace();
     const Keyspace::Pressure its = keyspace.PressureOf(*keyspace.version());
     if (its.level0 <= 0 && its.pending <= 0) return;
@@ -173,7 +170,6 @@ void WriteController::NoteStallCondition(StallCondition now,
 // wait for level 0, because the caller wants a table there.
 absl::Status WriteController::WaitForMemtables(const Keyspaces& sealing) {
   const auto over = [&] {
-    mu_.AssertHeld();
     return budget_.MaySeal(sealing) || deps_.state.closing() ||
            !deps_.writes.latched().ok();
   };
@@ -204,7 +200,6 @@ Keyspaces WriteController::RequestedKeyspaces() {
   Keyspaces requested;
   MutexLock lock(mu_);
   deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
-    mu_.AssertHeld();
     Keyspace* const keyspace = &family->keyspace();
     if (keyspace->flush_requested() && budget_.MaySeal({keyspace})) {
       requested.push_back(keyspace);

@@ -139,10 +139,7 @@ absl::Status FamilyManager::DropAsLeader(Family& family) {
   MutexLock lock(mu_);
   // If there is no memory for this, the family keeps its memory until the
   // handles are gone.
-  Quietly([&] {
-    mu_.AssertHeld();
-    family.keyspace().Drop();
-  });
+  Quietly([&] { family.keyspace().Drop(); });
   family.reader().DeleteAfterIterators();
   deps_.on_dropped();
   return absl::OkStatus();

@@ -146,10 +146,8 @@ absl::Status CompactionManager::LastError() {
 bool CompactionManager::Compacting() {
   if (job_.scheduled()) return true;
   const CompactionScheduler::Moment moment = Moment();
-  return deps_.families.AnyKeyspace([&](Keyspace& keyspace) {
-    mu_.AssertHeld();
-    return Compacting(keyspace, moment);
-  });
+  return deps_.families.AnyKeyspace(
+      [&](Keyspace& keyspace) { return Compacting(keyspace, moment); });
 }
 
 bool CompactionManager::Compacting(Keyspace& keyspace,
@@ -395,7 +393,6 @@ absl::StatusOr<bool> CompactionManager::CompactStep(
     // The compaction has succeeded. If there is no memory for a View without
     // its inputs, reads use them until the next View.
     Quietly([&] {
-      mu_.AssertHeld();
       LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionView");
       keyspace.PublishView();
     });
@@ -425,12 +422,8 @@ void CompactionManager::FinishCompaction(Family& family,
     // If the clock or the comparator throws an exception, the tables of the
     // plan must become free all the same.
     CompactionScheduler::Moment moment;
+    Quietly([&] { moment = Moment(); });
     Quietly([&] {
-      mu_.AssertHeld();
-      moment = Moment();
-    });
-    Quietly([&] {
-      mu_.AssertHeld();
       keyspace.compactions().Finished(plan, status, keyspace.version(), moment);
     });
     // Plans of other families may have waited for the disk space of this one.
@@ -516,7 +509,6 @@ absl::Status CompactionManager::CompactRange(
   });
   MutexLock lock(mu_);
   deps_.state.Await([&] {
-    mu_.AssertHeld();
     return request->done() || deps_.state.closing() ||
            !deps_.writes.latched().ok() || family.reader().dropped();
   });

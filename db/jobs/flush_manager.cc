@@ -92,7 +92,6 @@ absl::Status FlushManager::FlushOldest() {
       // View. If the family was dropped meanwhile, it has no sealed memtable
       // any more.
       Quietly([&] {
-        mu_.AssertHeld();
         if (keyspace.IsFlushedThrough(last_sequence)) return;
         keyspace.DropFlushed();
       });
@@ -271,13 +270,11 @@ absl::Status FlushManager::WaitForFlush(const Family* only) {
     target = std::max(target, sealed.front().last_sequence);
   });
   const auto is_flushed = [&] {
-    mu_.AssertHeld();
     return !deps_.families.AnyKeyspace([&](const Keyspace& keyspace) {
       return is_wanted(keyspace) && !keyspace.IsFlushedThrough(target);
     });
   };
   deps_.state.Await([&] {
-    mu_.AssertHeld();
     return is_flushed() || deps_.state.closing() ||
            !deps_.writes.latched().ok();
   });

@@ -2,10 +2,10 @@
 // own options and its own order. It has the memtables of these keys, the Reader
 // that shows them, and the scheduler of their compactions.
 //
-// Everything that a database has only once is in DbImpl, which owns the
-// Keyspaces: the log, the sequences, the manifest, the snapshots, the disk
-// space and the jobs. DbImpl runs flushes and compactions, and tells the
-// Keyspace when a step is done. A Keyspace does no I/O and waits for nothing.
+// It does not have what a database has only once: the log, the sequences, the
+// manifest, the snapshots, the disk space and the jobs. The classes of db/jobs
+// run flushes and compactions, and tell the Keyspace when a step is done. A
+// Keyspace does no I/O and waits for nothing.
 //
 //   active --Seal--> sealed --flush, VersionSet::Apply--> DropFlushed
 //

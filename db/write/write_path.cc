@@ -308,9 +308,9 @@ void WritePath::UpdateThrottle() {
   const double families = family_pressure_.load(std::memory_order_relaxed);
   LISSOM_SYNC_POINT("WritePath:PressureRead");
   throttle_.Set(StallCause::kMemtables, std::max(2 * fill - 1, families));
-  // DbImpl may have made room meanwhile, and may change the pressure at any
-  // time. The latest pressure must be set last, because perhaps no later call
-  // corrects an older one.
+  // The database may have made room meanwhile, and may change the pressure at
+  // any time. The latest pressure must be set last, because perhaps no later
+  // call corrects an older one.
   while (!last_memtable_.load(std::memory_order_relaxed)) {
     const double now = family_pressure_.load(std::memory_order_relaxed);
     throttle_.Set(StallCause::kMemtables, now);

@@ -1,9 +1,9 @@
 // WriteThrottle slows writes down when flushes and compactions do not keep up.
 // It begins with short delays, so that writes seldom have to stop completely.
 //
-// For each cause, DbImpl sets a pressure p. It is 0 at the point where writes
-// begin to be slowed down, and 1 at the point where they stop. The highest
-// pressure decides how long writes are delayed for each byte:
+// For each cause, the database sets a pressure p. It is 0 at the point where
+// writes begin to be slowed down, and 1 at the point where they stop. The
+// highest pressure decides how long writes are delayed for each byte:
 //
 //   nanoseconds per KiB = 15,259 * p / (1 - p)
 //
