@@ -1,6 +1,2 @@
-lissom_test(db_background_test DEPS lissom::db)
 lissom_test(db_close_test DEPS lissom::db)
-lissom_test(db_compactions_test DEPS lissom::db)
-lissom_test(db_range_deletes_test DEPS lissom::db)
-lissom_test(db_space_test DEPS lissom::db)
 lissom_test(filename_test DEPS lissom::filename)

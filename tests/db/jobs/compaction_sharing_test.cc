@@ -18,7 +18,7 @@
 #include "util/manual_clock.h"
 #include "util/sync_point.h"
 
-namespace lissom::db_compactions_test {
+namespace lissom::compaction_sharing_test {
 namespace {
 
 #ifdef LISSOM_CHECKS  // The tests need sync points.
@@ -212,4 +212,4 @@ TEST_F(DbCompactionsTest, AFamilyAtTheLimitOfItsLevel0IsCompactedFirst) {
 #endif  // LISSOM_CHECKS
 
 }  // namespace
-}  // namespace lissom::db_compactions_test
+}  // namespace lissom::compaction_sharing_test

@@ -16,7 +16,7 @@
 #include "util/manual_clock.h"
 #include "util/sync_point.h"
 
-namespace lissom::db_range_deletes_test {
+namespace lissom::flush_triggers_test {
 namespace {
 
 constexpr size_t kMemtableBytes = size_t{64} << 10;
@@ -120,4 +120,4 @@ TEST_F(DbRangeDeletesTest, ATimerFlushesIfAWriterWasInTheWay) {
 #endif
 
 }  // namespace
-}  // namespace lissom::db_range_deletes_test
+}  // namespace lissom::flush_triggers_test

@@ -12,7 +12,7 @@
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 
-namespace lissom::db_background_test {
+namespace lissom::refused_tasks_test {
 namespace {
 
 class DbBackgroundTest : public testing::Test {
@@ -93,4 +93,4 @@ TEST_F(DbBackgroundTest, ACompactionDoesNotFailWithTheOneBesideIt) {
 }
 
 }  // namespace
-}  // namespace lissom::db_background_test
+}  // namespace lissom::refused_tasks_test

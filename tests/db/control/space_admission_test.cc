@@ -24,7 +24,7 @@
 #include "util/random.h"
 #include "util/sync_point.h"
 
-namespace lissom::db_space_test {
+namespace lissom::space_admission_test {
 namespace {
 
 constexpr size_t kLimit = size_t{1} << 20;
@@ -346,4 +346,4 @@ TEST_F(DbSpaceTest, EachStepOfACompactionCounts) {
 #endif  // LISSOM_CHECKS
 
 }  // namespace
-}  // namespace lissom::db_space_test
+}  // namespace lissom::space_admission_test
