@@ -68,8 +68,14 @@ class SimulatedExecutor final : public Executor {
     if (queued() == 0) return false;
     size_t next = random_.Uniform(queues_.size());
     if (queues_[next].empty()) next = 1 - next;
-    const std::function<void()> task = std::move(queues_[next].front());
-    queues_[next].pop_front();  // First: the task may schedule and wait.
+    return RunOne(static_cast<Priority>(next));
+  }
+  // The same, but only a task of this priority.
+  bool RunOne(Priority priority) {
+    auto& queue = queues_[static_cast<size_t>(priority)];
+    if (queue.empty()) return false;
+    const std::function<void()> task = std::move(queue.front());
+    queue.pop_front();  // First: the task may schedule and wait.
     task();
     return true;
   }

@@ -1,3 +1,5 @@
 lissom_test(background_job_test DEPS lissom::jobs)
+lissom_test(compaction_manager_test DEPS lissom::db_parts)
 lissom_test(compaction_sharing_test DEPS lissom::db)
+lissom_test(flush_manager_test DEPS lissom::db_parts)
 lissom_test(refused_tasks_test DEPS lissom::db)

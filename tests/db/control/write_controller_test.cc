@@ -1,0 +1,163 @@
+#include "db/control/write_controller.h"
+
+#include <string>
+#include <vector>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "lissom/write_batch.h"
+#include "tests/support/db_parts.h"
+
+namespace lissom::write_controller_test {
+namespace {
+
+using ::testing::ElementsAre;
+
+// The parts of a database with a WriteController, whose jobs run only while a
+// write waits for them.
+struct Controlled final : MemtableMemory::Member {
+  explicit Controlled(const Options& options = DbParts::SmallOptions())
+      : db(options) {
+    db.hooks.make_room = [this](bool seal, const Patience& patience) {
+      return controller.MakeRoom(seal, patience);
+    };
+    db.hooks.on_shape = [this] { controller.UpdateStalls(); };
+  }
+  void FlushSoon() override {}
+
+  // Writes until a write fails, or `memtables` are sealed.
+  absl::Status FillUntil(size_t memtables) {
+    absl::Status status;
+    for (int i = 0; i < 1000 && status.ok(); ++i) {
+      if (db.SealedMemtables() == memtables) break;
+      status = db.Put(std::to_string(i), std::string(1000, 'v'));
+    }
+    return status;
+  }
+  std::vector<StallCondition> Conditions() {
+    db.events.Close();  // Delivers them, and runs no job.
+    std::vector<StallCondition> conditions;
+    for (const StallEvent& event : db.recorded->stalls)
+      conditions.push_back(event.now);
+    return conditions;
+  }
+
+  DbParts db;
+  WriteController controller{{.options = db.options,
+                              .path = db.opened.path,
+                              .state = db.state,
+                              .writes = *db.writes,
+                              .families = db.families,
+                              .metrics = db.metrics,
+                              .events = db.events,
+                              .reserve = db.reserve,
+                              .space = db.space,
+                              .memory = db.memory,
+                              .member = *this,
+                              .cleaner = db.cleaner,
+                              .compactions = db.compactions,
+                              .flushes = db.flushes,
+                              .sealer = db.sealer}};
+};
+
+TEST(WriteController, SealsFullMemtablesUntilThereAreTooMany) {
+  Controlled test;
+  test.db.write_options.no_slowdown = true;
+  EXPECT_EQ(test.FillUntil(3), StalledError(StallCause::kMemtables));
+  EXPECT_EQ(test.db.SealedMemtables(), 2u);
+  EXPECT_EQ(test.db.TablesInLevel0(), 0u);
+}
+
+TEST(WriteController, AWriteWaitsForOneFlushAndNoMore) {
+  Controlled test;
+  ASSERT_TRUE(test.FillUntil(2).ok());
+  ASSERT_TRUE(test.db.writes
+                  ->RunExclusive([&] {
+                    return test.controller.MakeRoom(/*seal=*/true, {});
+                  })
+                  .ok());
+  EXPECT_EQ(test.db.TablesInLevel0(), 1u);
+  EXPECT_EQ(test.db.SealedMemtables(), 2u);
+}
+
+TEST(WriteController, Level0SlowsWritesDownAndThenStopsThem) {
+  Controlled test;
+  DbParts& db = test.db;
+  db.FlushTable("a");
+  db.FlushTable("a");
+  EXPECT_FALSE(db.writes->throttle().active());
+  db.FlushTable("a");
+  EXPECT_TRUE(db.writes->throttle().active());
+  EXPECT_EQ(db.writes->throttle().cause(), StallCause::kLevel0Files);
+  EXPECT_FALSE(test.controller.level0_is_full());
+  db.FlushTable("a");
+  EXPECT_TRUE(test.controller.level0_is_full());
+  db.write_options.no_slowdown = true;
+  EXPECT_EQ(db.Put("b", "1"), StalledError(StallCause::kLevel0Files));
+  db.write_options.no_slowdown = false;
+  EXPECT_TRUE(db.Put("b", "1").ok());
+  EXPECT_EQ(db.TablesInLevel0(), 0u) << "it has waited for the compaction";
+  EXPECT_FALSE(db.writes->throttle().active());
+  EXPECT_THAT(test.Conditions(),
+              ElementsAre(StallCondition::kDelayed, StallCondition::kStopped,
+                          StallCondition::kNormal));
+}
+
+TEST(WriteController, NoWriteWaitsForACompactionThatHasFailed) {
+  Controlled test;
+  DbParts& db = test.db;
+  for (int i = 0; i < 4; ++i) db.FlushTable("a");
+  db.files->Arm(
+      {.op = FileOp::kCreate, .kind = IoContext::Kind::kTable, .sticky = true});
+  db.RunTasks();
+  ASSERT_TRUE(test.controller.level0_is_full());
+  EXPECT_TRUE(db.writes
+                  ->RunExclusive([&] {
+                    return test.controller.MakeRoom(/*seal=*/false,
+                                                    {.no_slowdown = true});
+                  })
+                  .ok());
+  // Puts are kept out of the queue instead, and deletes are not.
+  WriteBatch batch;
+  batch.Delete("a");
+  EXPECT_TRUE(test.controller.AdmitPut(batch, 20, {}).ok());
+  batch.Put("a", "1");
+  EXPECT_TRUE(
+      absl::IsResourceExhausted(test.controller.AdmitPut(batch, 20, {})));
+}
+
+TEST(WriteController, FlushesBeforeItRefusesAPutForLackOfSpace) {
+  Options options = DbParts::SmallOptions();
+  options.max_space_bytes = uint64_t{1} << 20;
+  Controlled test(options);
+  ASSERT_TRUE(test.db.Put("a", "1").ok());
+  WriteBatch batch;
+  batch.Put("b", "1");
+  EXPECT_TRUE(test.controller.AdmitPut(batch, 20, {}).ok());
+  EXPECT_EQ(test.db.TablesInLevel0(), 0u);
+  EXPECT_TRUE(absl::IsResourceExhausted(
+      test.controller.AdmitPut(batch, options.max_space_bytes, {})));
+  EXPECT_EQ(test.db.versions.TableCount(), 1u);
+  EXPECT_FALSE(test.controller.puts_wait());
+}
+
+TEST(WriteController, SealsTheLargestOfFamiliesThatUseHalfTheMemory) {
+  Controlled test;
+  DbParts& db = test.db;
+  const Family& small = db.CreateFamily("small");
+  const Family& large = db.CreateFamily("large");
+  for (int i = 0; i < 50; ++i) {
+    const std::string key = std::to_string(i);
+    ASSERT_TRUE(db.Put(key, std::string(500, 'v')).ok());
+    ASSERT_TRUE(db.Put(key, std::string(500, 'v'), &small).ok());
+    ASSERT_TRUE(db.Put(key, std::string(900, 'v'), &large).ok());
+  }
+  ASSERT_EQ(db.SealedMemtables(&large), 0u) << "none is full";
+  test.controller.budget().NoteFamilyGrowth();
+  ASSERT_TRUE(db.Put("next", "1").ok());
+  EXPECT_EQ(db.SealedMemtables(&large), 1u);
+  EXPECT_EQ(db.SealedMemtables(&small) + db.SealedMemtables(), 0u);
+}
+
+}  // namespace
+}  // namespace lissom::write_controller_test

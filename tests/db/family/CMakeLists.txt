@@ -1,0 +1,1 @@
+lissom_test(family_manager_test DEPS lissom::db_parts)

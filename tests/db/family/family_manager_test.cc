@@ -1,0 +1,43 @@
+#include "db/family/family_manager.h"
+
+#include <memory>
+
+#include "gtest/gtest.h"
+#include "tests/support/db_parts.h"
+
+namespace lissom::family_manager_test {
+namespace {
+
+TEST(FamilyManager, NothingChangesIfItMayNotBegin) {
+  DbParts db;
+  Family& family = db.CreateFamily("old");
+  db.hooks.before_family_change = [] { return absl::CancelledError("closed"); };
+  EXPECT_TRUE(absl::IsCancelled(db.family_manager.Create({}, "new").status()));
+  EXPECT_TRUE(absl::IsCancelled(db.family_manager.Drop(family)));
+  EXPECT_EQ(db.families.others().size(), 1u);
+  EXPECT_FALSE(family.leaving.load());
+  EXPECT_TRUE(db.Put("a", "1", &family).ok());
+}
+
+TEST(FamilyManager, AnEditThatFailsRefusesWrites) {
+  DbParts db;
+  db.files->Arm({.op = FileOp::kSync, .kind = IoContext::Kind::kManifest});
+  EXPECT_FALSE(db.family_manager.Create({}, "new").ok());
+  EXPECT_TRUE(db.families.others().empty());
+  EXPECT_TRUE(absl::IsFailedPrecondition(db.Put("a", "1")));
+}
+
+TEST(FamilyManager, ADroppedFamilyIsInUseAsLongAsItHasAHandle) {
+  DbParts db;
+  db.CreateFamily("old");
+  std::shared_ptr<Family> handle = db.families.others().back();
+  ASSERT_TRUE(db.family_manager.Drop(*handle).ok());
+  db.families.Reclaim();
+  EXPECT_EQ(db.families.Find(handle->id), nullptr);
+  EXPECT_EQ(db.families.InUse().size(), 2u);
+  handle.reset();
+  EXPECT_EQ(db.families.InUse().size(), 1u);
+}
+
+}  // namespace
+}  // namespace lissom::family_manager_test

@@ -1,0 +1,112 @@
+#include "db/jobs/compaction_manager.h"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "tests/support/db_parts.h"
+
+namespace lissom::compaction_manager_test {
+namespace {
+
+using ::testing::ElementsAre;
+
+bool IsCompacting(DbParts& db) {
+  MutexLock lock(db.state.mu());
+  return db.compactions.Compacting();
+}
+
+absl::Status LastError(DbParts& db) {
+  MutexLock lock(db.state.mu());
+  return db.compactions.LastError();
+}
+
+// Flushes tables that overlap, so that a compaction must merge them.
+void FlushTables(DbParts& db, int count, const Family* family = nullptr) {
+  for (int i = 0; i < count; ++i) db.FlushTable("a", family);
+}
+
+TEST(CompactionManager, CompactsWhenItIsDueAndRemovesTheInputs) {
+  DbParts db;
+  FlushTables(db, 1);
+  EXPECT_FALSE(IsCompacting(db));
+  FlushTables(db, 1);
+  EXPECT_TRUE(IsCompacting(db));
+  std::vector<size_t> shapes;  // Tables in level 0 at each notice.
+  db.hooks.on_shape = [&] { shapes.push_back(db.TablesInLevel0()); };
+  db.RunTasks();
+  EXPECT_FALSE(IsCompacting(db));
+  EXPECT_THAT(shapes, ElementsAre(0));
+  EXPECT_EQ(db.CountFiles(".sst"), 1u);
+  EXPECT_EQ(db.Get("a"), "value");
+}
+
+TEST(CompactionManager, TheFamilyThatStopsWritesComesFirst) {
+  DbParts db;
+  FlushTables(db, 2, &db.CreateFamily("due"));
+  FlushTables(db, 4, &db.CreateFamily("full"));
+  db.RunTasks();
+  std::vector<std::string> order;
+  for (const CompactionEvent& event : db.recorded->compactions) {
+    order.push_back(event.family);
+  }
+  EXPECT_THAT(order, ElementsAre("full", "due"));
+}
+
+TEST(CompactionManager, AFailedCompactionIsTriedAgainAndStopsNoWrite) {
+  DbParts db;
+  std::vector<bool> succeeded;
+  db.hooks.on_compaction = [&](const absl::Status& end) {
+    succeeded.push_back(end.ok());
+  };
+  FlushTables(db, 2);
+  db.files->Arm({.op = FileOp::kCreate, .kind = IoContext::Kind::kTable});
+  db.RunTasks();
+  EXPECT_FALSE(LastError(db).ok());
+  EXPECT_TRUE(db.Put("b", "1").ok());
+  ASSERT_EQ(db.recorded->errors.size(), 1u);
+  EXPECT_EQ(db.recorded->errors[0].operation, "compaction");
+  db.Advance(absl::Minutes(1));
+  EXPECT_THAT(succeeded, ElementsAre(false, true));
+  EXPECT_TRUE(LastError(db).ok());
+}
+
+TEST(CompactionManager, AnEditThatFailsRefusesWrites) {
+  DbParts db;
+  FlushTables(db, 2);
+  db.files->Arm({.op = FileOp::kSync, .kind = IoContext::Kind::kManifest});
+  db.RunTasks();
+  EXPECT_TRUE(absl::IsFailedPrecondition(db.Put("b", "1")));
+  EXPECT_FALSE(IsCompacting(db));
+  EXPECT_EQ(db.Get("a"), "value");
+}
+
+TEST(CompactionManager, CompactRangeWaitsForACompactionThatIsNotDue) {
+  DbParts db;
+  FlushTables(db, 1);
+  EXPECT_TRUE(db.compactions
+                  .CompactRange({}, db.families.default_family(), std::nullopt,
+                                std::nullopt)
+                  .ok());
+  EXPECT_EQ(db.TablesInLevel0(), 0u);
+}
+
+TEST(CompactionManager, SmallCompactionsRunWhileTheDatabaseCloses) {
+  DbParts db;
+  FlushTables(db, 2);
+  {
+    MutexLock lock(db.state.mu());
+    db.state.BeginClose();
+    db.state.set_stopping(true);
+    db.compactions.job().Stop();
+  }
+  db.RunTasks();
+  EXPECT_EQ(db.TablesInLevel0(), 2u);
+  db.compactions.CompactLittle();
+  EXPECT_EQ(db.TablesInLevel0(), 0u);
+}
+
+}  // namespace
+}  // namespace lissom::compaction_manager_test

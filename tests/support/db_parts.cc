@@ -1,0 +1,274 @@
+#include "tests/support/db_parts.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <cstdlib>
+#include <utility>
+
+#include "db/batch/batch_format.h"
+#include "lissom/testing/memory_file_system.h"
+#include "lissom/write_batch.h"
+#include "tests/support/test_env.h"
+
+namespace lissom {
+namespace {
+
+// For steps that a test needs, but does not test.
+void MustSucceed(const absl::Status& status) {
+  if (status.ok()) return;
+  std::fprintf(stderr, "DbParts: %s\n", status.ToString().c_str());
+  std::abort();
+}
+
+std::shared_ptr<Family> NewFamily(uint32_t id, std::string name) {
+  auto family = std::make_shared<Family>(OpenMark::Users::kProcess);
+  family->id = id;
+  family->name = std::move(name);
+  return family;
+}
+
+}  // namespace
+
+Options DbParts::SmallOptions() {
+  Options options;
+  options.write_buffer_size = size_t{64} << 10;
+  options.max_write_buffer_number = 3;
+  options.max_background_jobs = 2;
+  options.level0_file_num_compaction_trigger = 2;
+  options.level0_slowdown_writes_trigger = 3;
+  options.level0_stop_writes_trigger = 4;
+  return options;
+}
+
+OpenedDb DbParts::Open(Options given) {
+  given.create_if_missing = true;
+  given.file_system = files;
+  given.clock = clock;
+  given.executor = executor;
+  given.info_log = std::make_shared<NullLogger>();
+  OpenedDb result;
+  MustSucceed(
+      OpenDb(given, "/db", [&](OpenedDb db) { result = std::move(db); }));
+  return result;
+}
+
+ReaderDeps DbParts::ReadsOf(std::shared_ptr<const TableSource> source) {
+  return {.source = std::move(source),
+          .visible = writes->visible(),
+          .snapshots = snapshots,
+          .log = options.info_log,
+          .clock = clock,
+          .delete_obsolete_files = [this] { cleaner.DeleteObsoleteFiles(); },
+          .metrics = metrics};
+}
+
+DbParts::DbParts(const Options& given)
+    : files(std::make_shared<FaultInjectionFileSystem>(
+          std::make_shared<MemoryFileSystem>())),
+      opened(Open(given)),
+      metrics(options.statistics_level, *clock),
+      events({.executor = *executor,
+              .clock = *clock,
+              .log = options.info_log,
+              .listeners = {recorded}}),
+      reserve(opened.source->file_system, opened.path),
+      space(*opened.source, options, reserve),
+      logs({.source = *opened.source,
+            .versions = versions,
+            .reserve = reserve,
+            .write_buffer_size = *options.write_buffer_size},
+           *opened.log),
+      writes(std::make_unique<WritePath>(
+          WritePathDeps{
+              .executor = *executor,
+              .clock = *clock,
+              .room_maker = *this,
+              .write_buffer_size = *options.write_buffer_size,
+              .on_latched =
+                  [this](const absl::Status& why) {
+                    {
+                      MutexLock lock(state.mu());
+                      state.SignalAll();
+                    }
+                    hooks.on_latched(why);
+                  },
+              .name_features =
+                  [this](Features features, std::span<const uint32_t> merged) {
+                    return family_manager.NameFeatures(features, merged);
+                  },
+              .begin_memtable =
+                  [this](uint32_t id) { return sealer.BeginMemtable(id); }},
+          opened.memtable, std::move(opened.log), opened.last_sequence)),
+      snapshots(std::make_shared<SnapshotList>(writes->visible())),
+      state(*executor, *clock),
+      families(NewFamily(0, "default"),
+               {.options = options,
+                .versions = versions,
+                .mu = state.mu(),
+                .reads = ReadsOf(opened.source)},
+               std::move(opened.memtable)),
+      cleaner({.options = options,
+               .source = *opened.source,
+               .state = state,
+               .versions = versions,
+               .writes = *writes,
+               .families = families,
+               .events = events,
+               .space = space,
+               .logs = logs,
+               .on_error = [](const absl::Status&) {},
+               .poke_compactions = [] {},
+               .after_task = [] {}}),
+      output({.options = options,
+              .path = opened.path,
+              .state = state,
+              .versions = versions,
+              .metrics = metrics,
+              .events = events,
+              .reserve = reserve,
+              .remover = cleaner.remover()}),
+      compactions(
+          {.options = options,
+           .source = *opened.source,
+           .state = state,
+           .writes = *writes,
+           .families = families,
+           .snapshots = *snapshots,
+           .metrics = metrics,
+           .events = events,
+           .reserve = reserve,
+           .space = space,
+           .cleaner = cleaner,
+           .output = output,
+           .puts_wait = [] { return false; },
+           .on_shape = [this] { hooks.on_shape(); },
+           .log_metrics = [] {},
+           .on_result =
+               [this](const absl::Status& end) { hooks.on_compaction(end); }}),
+      flushes({.options = options,
+               .path = opened.path,
+               .state = state,
+               .writes = *writes,
+               .families = families,
+               .snapshots = *snapshots,
+               .metrics = metrics,
+               .events = events,
+               .reserve = reserve,
+               .space = space,
+               .cleaner = cleaner,
+               .output = output,
+               .compactions = compactions,
+               .pin_tables = [this] { hooks.pin_tables(); },
+               .log_metrics = [] {}}),
+      sealer({.executor = *executor,
+              .state = state,
+              .writes = *writes,
+              .families = families,
+              .metrics = metrics,
+              .logs = logs,
+              .flushes = flushes,
+              .on_sealed = [] {}}),
+      family_manager(
+          {.options = options,
+           .source = *opened.source,
+           .mu = state.mu(),
+           .versions = versions,
+           .writes = *writes,
+           .families = families,
+           .new_family = NewFamily,
+           .reads_of =
+               [this](std::shared_ptr<const TableSource> source,
+                      const ColumnFamilyOptions&) {
+                 return ReadsOf(std::move(source));
+               },
+           .apply =
+               [this](const VersionEdit& edit) { return output.Apply(edit); },
+           .before_change = [this] { return hooks.before_family_change(); },
+           .on_dropped = [] {}}) {
+  state.SetOwner(owner_);
+}
+
+DbParts::~DbParts() {
+  events.Close();
+  for (const auto& family : families.InUse()) family->Release();
+}
+
+absl::Status DbParts::Put(std::string_view key, std::string_view value,
+                          const Family* family) {
+  WriteBatch batch;
+  if (family == nullptr) {
+    batch.Put(key, value);
+  } else {
+    for (const std::shared_ptr<Family>& other : families.others()) {
+      if (other.get() != family) continue;
+      batch.Put(FamilyAccess::HandleOf(other), key, value);
+    }
+  }
+  return writes->Write(
+      {.batch = batch.data(),
+       .count = 1,
+       .features = BatchAccess::FeaturesOf(batch),
+       .disable_wal = write_options.disable_wal,
+       .patience = {.no_slowdown = write_options.no_slowdown,
+                    .deadline = clock->Monotonic() + write_options.timeout}});
+}
+
+std::string DbParts::Get(std::string_view key, const Family* family) {
+  std::string value;
+  const absl::Status status = KeyspaceOf(family).reader().Get({}, key, &value);
+  if (absl::IsNotFound(status)) return "none";
+  MustSucceed(status);
+  return value;
+}
+
+Family& DbParts::CreateFamily(std::string_view name) {
+  MustSucceed(family_manager.Create(options, name).status());
+  return *families.others().back();
+}
+
+absl::Status DbParts::Seal(const Family* only) {
+  return writes->RunExclusive([&] {
+    return sealer.SealMemtables(only == nullptr ? sealer.ChangedKeyspaces()
+                                                : Keyspaces{&only->keyspace()},
+                                /*more=*/false);
+  });
+}
+
+void DbParts::RunTasks() {
+  while (executor->RunOne()) {
+  }
+}
+
+void DbParts::Advance(absl::Duration time) {
+  clock->Advance(time);
+  RunTasks();
+}
+
+void DbParts::FlushTable(std::string_view key, const Family* family) {
+  MustSucceed(Put(key, "value", family));
+  MustSucceed(Seal());
+  while (executor->RunOne(Executor::Priority::kHigh)) {
+  }
+}
+
+Keyspace& DbParts::KeyspaceOf(const Family* family) {
+  return family == nullptr ? families.default_keyspace() : family->keyspace();
+}
+
+size_t DbParts::TablesInLevel0(const Family* family) {
+  return KeyspaceOf(family).version()->level(0).size();
+}
+
+size_t DbParts::SealedMemtables(const Family* family) {
+  MutexLock lock(state.mu());
+  return KeyspaceOf(family).sealed().size();
+}
+
+size_t DbParts::CountFiles(std::string_view suffix) {
+  const std::vector<std::string> names = *files->ListDirectory(opened.path);
+  return std::count_if(
+      names.begin(), names.end(),
+      [suffix](const std::string& name) { return name.ends_with(suffix); });
+}
+
+}  // namespace lissom

@@ -1,0 +1,141 @@
+// DbParts is an open database without a DbImpl, for the tests of the classes in
+// db/family, db/jobs, db/checkpoint and db/control. It has the components and
+// the jobs, on a file system in memory that can fail, with a manual clock and
+// an executor that runs tasks only when the test waits or says so.
+//
+// All that DbImpl would connect to a class further up is a hook, which does
+// nothing unless the test sets it. So nothing seals a memtable, stalls a write
+// or resumes after a failure by itself.
+//
+// Threads: one.
+#ifndef LISSOM_TESTS_SUPPORT_DB_PARTS_H_
+#define LISSOM_TESTS_SUPPORT_DB_PARTS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "db/control/memtable_sealer.h"
+#include "db/family/family_manager.h"
+#include "db/open/open.h"
+#include "lissom/event_listener.h"
+#include "lissom/testing/fault_injection_file_system.h"
+#include "tests/support/simulated_executor.h"
+#include "util/manual_clock.h"
+
+namespace lissom {
+
+// Keeps the events that the tests look at.
+class EventRecorder final : public EventListener {
+ public:
+  void OnFlushCompleted(const FlushEvent& event) override {
+    flushes.push_back(event);
+  }
+  void OnCompactionCompleted(const CompactionEvent& event) override {
+    compactions.push_back(event);
+  }
+  void OnStallConditionChanged(const StallEvent& event) override {
+    stalls.push_back(event);
+  }
+  void OnBackgroundError(const BackgroundErrorEvent& event) override {
+    errors.push_back(event);
+  }
+  void OnResumed(const ResumedEvent& event) override {
+    resumes.push_back(event);
+  }
+
+  std::vector<FlushEvent> flushes;
+  std::vector<CompactionEvent> compactions;
+  std::vector<StallEvent> stalls;
+  std::vector<BackgroundErrorEvent> errors;
+  std::vector<ResumedEvent> resumes;
+};
+
+struct DbParts final : RoomMaker {
+  // Memtables have 64 KiB, and there are at most three. Level 0 is compacted
+  // from two tables on, slows writes down from three, and stops them at four.
+  static Options SmallOptions();
+  explicit DbParts(const Options& given = SmallOptions());
+  ~DbParts() override;
+
+  // Writes through the queue. Null: into the default family.
+  absl::Status Put(std::string_view key, std::string_view value,
+                   const Family* family = nullptr);
+  // The value, or "none".
+  std::string Get(std::string_view key, const Family* family = nullptr);
+  Family& CreateFamily(std::string_view name);
+  // Seals the memtable of a family, or all that have changes. Their flush is
+  // only scheduled.
+  absl::Status Seal(const Family* only = nullptr);
+  // Runs tasks until none is left. The clock stands still.
+  void RunTasks();
+  // Advances the clock, and runs the tasks and timers that are due then.
+  void Advance(absl::Duration time);
+  // Flushes a table with this key. Compactions are only scheduled.
+  void FlushTable(std::string_view key, const Family* family = nullptr);
+  Keyspace& KeyspaceOf(const Family* family = nullptr);
+  size_t TablesInLevel0(const Family* family = nullptr);
+  size_t SealedMemtables(const Family* family = nullptr);
+  // How many files of the database have this suffix.
+  size_t CountFiles(std::string_view suffix);
+
+  absl::Status MakeRoom(bool seal, const Patience& patience) override {
+    return hooks.make_room(seal, patience);
+  }
+
+  struct Hooks {
+    std::function<absl::Status(bool, const Patience&)> make_room =
+        [](bool, const Patience&) { return absl::OkStatus(); };
+    std::function<void(const absl::Status&)> on_latched =
+        [](const absl::Status&) {};
+    std::function<void(const absl::Status&)> on_compaction =
+        [](const absl::Status&) {};
+    std::function<void()> on_shape = [] {};
+    std::function<void()> pin_tables = [] {};
+    std::function<absl::Status()> before_family_change = [] {
+      return absl::OkStatus();
+    };
+  } hooks;
+  WriteOptions write_options;  // Of Put.
+
+  const std::shared_ptr<ManualClock> clock = std::make_shared<ManualClock>();
+  const std::shared_ptr<SimulatedExecutor> executor =
+      std::make_shared<SimulatedExecutor>(/*seed=*/1, clock);
+  const std::shared_ptr<FaultInjectionFileSystem> files;
+  const std::shared_ptr<EventRecorder> recorded =
+      std::make_shared<EventRecorder>();
+
+  OpenedDb opened;
+  const Options& options = opened.options;
+  VersionSet& versions = *opened.versions;
+  MemtableMemory& memory = *opened.memtable->memory();
+  MetricsRecorder metrics;
+  EventQueue events;
+  DiskReserve reserve;
+  DiskSpace space;
+  LogSet logs;
+  const std::unique_ptr<WritePath> writes;
+  const std::shared_ptr<SnapshotList> snapshots;
+  DbState state;
+  FamilyRegistry families;
+  FileCleaner cleaner;
+  JobOutput output;
+  CompactionManager compactions;
+  FlushManager flushes;
+  MemtableSealer sealer;
+  FamilyManager family_manager;
+
+ private:
+  OpenedDb Open(Options given);
+  ReaderDeps ReadsOf(std::shared_ptr<const TableSource> source);
+
+  const std::shared_ptr<int> owner_ = std::make_shared<int>();  // Of tasks.
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_TESTS_SUPPORT_DB_PARTS_H_
