@@ -2,7 +2,6 @@
 // flushed, and the logs and the manifest are closed so that the next open can
 // detect damage.
 #include <memory>
-#include <optional>
 
 #include "absl/strings/str_cat.h"
 #include "db/db_impl.h"

@@ -27,7 +27,6 @@ absl::StatusOr<std::shared_ptr<DbImpl>> DbImpl::Open(const Options& options,
 
 DbImpl::DbImpl(OpenedDb parts)
     : parts_(std::move(parts)),
-
       memtable_memory_(*parts_.memtable->memory()),
       metrics_(parts_.options.statistics_level, *parts_.options.clock),
       events_(

@@ -1,7 +1,6 @@
 // DbImpl is an open, writable database: the place where the parts are put
-// together. It owns them, gives each one what it may touch, and passes the
-// calls of the user to them. It does no work of its own, except for the order
-// of Close.
+// together. It owns them, gives each one what it may touch, and turns each call
+// of the user into calls of the parts, in the right order.
 //
 // The life of a change: WritePath writes it to the WAL and to the memtable.
 // When the memtable is full, WriteController waits for room and MemtableSealer

@@ -1,7 +1,6 @@
 #include "db/db_metrics.h"
 
 #include <algorithm>
-#include <memory>
 #include <vector>
 
 #include "db/compaction/level_targets.h"

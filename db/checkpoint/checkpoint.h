@@ -2,9 +2,8 @@
 // DB::CreateCheckpoint. It gives each table a second name, a hard link. If the
 // system cannot link a table, it copies the table.
 //
-//   directory, LOCK --> CURRENT says "unfinished checkpoint" --> tables,
-//   manifest
-//                   --> CURRENT names the manifest
+//   directory, LOCK --> CURRENT says "unfinished checkpoint"
+//                   --> tables, manifest --> CURRENT names the manifest
 //
 // The last step replaces CURRENT at once, and all other files are durable by
 // then. So a power cut leaves an empty directory, an unfinished checkpoint, or

@@ -8,8 +8,7 @@
 // Invariant: the pinned tables have all changes up to the sequence of the
 //   checkpoint, and no later ones.
 // Threads: thread-safe. Functions require that the database's mutex is not
-// held,
-//   unless they say otherwise.
+//   held, unless they say otherwise.
 #ifndef LISSOM_DB_CHECKPOINT_CHECKPOINTER_H_
 #define LISSOM_DB_CHECKPOINT_CHECKPOINTER_H_
 

@@ -1,6 +1,7 @@
 #include "db/control/memtable_budget.h"
 
 #include <algorithm>
+#include <memory>
 
 #include "db/options/family_options.h"
 

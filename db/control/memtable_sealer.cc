@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 #include <utility>
+#include <vector>
 
 #include "util/guarded.h"
 #include "util/status_macros.h"
@@ -191,8 +192,8 @@ absl::Status MemtableSealer::TrySealMemtables(const Keyspaces& sealing,
 }
 
 absl::StatusOr<std::unique_ptr<LogWriter>> MemtableSealer::NextLog() {
-  deps_.logs
-      .CancelNext();  // If the job has not begun, it leaves the log to us.
+  // If the job has not begun, it leaves the log to us.
+  deps_.logs.CancelNext();
   {
     MutexLock lock(mu_);
     deps_.state.Await([this] { return log_job_.running() == 0; });

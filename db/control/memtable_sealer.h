@@ -2,8 +2,8 @@
 // the current log, and starts the flush. So that no writer waits for the next
 // log, a background job creates it while the current one fills.
 //
-// It says which memtables must be sealed together, but not when: that is up to
-// WriteController, which first waits until there is room for them.
+// It says which memtables must be sealed together, but not when. Its callers
+// decide that, and whether to wait for room first.
 //
 // Invariant: families with changes that no log has are always sealed together.
 // Threads: all functions but log_job are for the leader of the writes, which

@@ -11,9 +11,8 @@
 // The listeners hear of each change between normal, delayed and stopped.
 //
 // Invariant: a write waits only for a job that runs or is due.
-// Threads: thread-safe. Functions require that the database's mutex is not
-// held,
-//   unless they say otherwise.
+// Threads: thread-safe. A function that may wait or seal requires that the
+//   database's mutex is not held.
 #ifndef LISSOM_DB_CONTROL_WRITE_CONTROLLER_H_
 #define LISSOM_DB_CONTROL_WRITE_CONTROLLER_H_
 

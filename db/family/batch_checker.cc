@@ -24,15 +24,7 @@ absl::Status ForEachRange(
   }
 }
 
-bool BatchChecker::IsOrderSample() {
-  constexpr uint32_t kWritesPerSample = 16;
-  return order_samples_.fetch_add(1, std::memory_order_relaxed) %
-             kWritesPerSample ==
-         0;
-}
-
-absl::Status BatchChecker::CheckOrder(const WriteBatch& batch) {
-  if (!IsOrderSample()) return absl::OkStatus();
+absl::Status BatchChecker::CheckFirstKey(const WriteBatch& batch) {
   LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch.data()));
   BatchEntry first;
   LISSOM_ASSIGN_OR_RETURN(const bool any, reader.Next(&first));

@@ -31,7 +31,9 @@ class BatchChecker {
   // For a batch that changes only the default family, unless its order
   // is_stock. kInvalidArgument: the user's comparator says that different keys
   // are equal. Checks only some of the batches.
-  absl::Status CheckOrder(const WriteBatch& batch);
+  absl::Status CheckOrder(const WriteBatch& batch) {
+    return IsOrderSample() ? CheckFirstKey(batch) : absl::OkStatus();
+  }
   // For a batch that changes other families. Checks their orders and merges,
   // too. kFailedPrecondition: one does not exist, or is being dropped.
   absl::Status CheckFamilies(const WriteBatch& batch,
@@ -46,7 +48,13 @@ class BatchChecker {
   absl::Status CheckRanges(const WriteBatch& batch);
 
  private:
-  bool IsOrderSample();
+  bool IsOrderSample() {
+    constexpr uint32_t kWritesPerSample = 16;
+    return order_samples_.fetch_add(1, std::memory_order_relaxed) %
+               kWritesPerSample ==
+           0;
+  }
+  absl::Status CheckFirstKey(const WriteBatch& batch);
 
   FamilyRegistry& families_;
   std::atomic<uint32_t> order_samples_{0};  // Relaxed: only a count.

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "absl/strings/str_cat.h"
+#include "db/batch/batch_format.h"
 #include "db/options/family_options.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
@@ -156,8 +157,8 @@ absl::Status FamilyManager::InstallFamilies(const VersionEdit& edit,
   LISSOM_SYNC_POINT("FamilyManager:BeforeFamilies");
   absl::Status applied = deps_.apply(edit);
   if (!applied.ok()) {
-    deps_.writes.Latch(
-        applied);  // The edit may be in the manifest, completely or in part.
+    // The edit may be in the manifest, completely or in part.
+    deps_.writes.Latch(applied);
     return applied;
   }
   {

@@ -7,8 +7,7 @@
 // changes. If the edit fails, writes are refused.
 //
 // Threads: thread-safe, because each change is made as the leader of the
-// writes.
-//   The database's mutex must not be held.
+//   writes. The database's mutex must not be held.
 #ifndef LISSOM_DB_FAMILY_FAMILY_MANAGER_H_
 #define LISSOM_DB_FAMILY_FAMILY_MANAGER_H_
 

@@ -10,7 +10,6 @@ FamilyRegistry::FamilyRegistry(std::shared_ptr<Family> default_family,
       default_family_(std::move(default_family)),
       default_keyspace_(std::move(deps), std::move(memtable)) {
   default_family_->Borrow(&default_keyspace_);
-  others_.Publish(MakeRef<const FamilySet>(FamilySet::Families()));
 }
 
 Family* FamilyRegistry::Find(uint32_t id) const {

@@ -30,13 +30,14 @@ class FamilyRegistry {
  public:
   // Makes the Keyspace of `default_family`, whose active memtable is
   // `memtable`.
+  // Call Replace next: there are no other families until then.
   FamilyRegistry(std::shared_ptr<Family> default_family, KeyspaceDeps deps,
                  Ref<const Memtable> memtable);
 
   Family& default_family() const { return *default_family_; }
   Keyspace& default_keyspace() { return default_keyspace_; }
-  // Was CloseReaders called?
-  bool closed() const { return default_family_->reader().closed(); }
+  // Was CloseReaders called, or is this the copy in a forked child?
+  bool closed() { return default_keyspace_.reader().closed(); }
 
   // The other families. Requires: the caller is inside an EpochGuard.
   const FamilySet& current() const { return *others_.current(); }

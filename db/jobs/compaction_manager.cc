@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -196,8 +197,8 @@ void CompactionManager::NoteShape() {
   });
   deps_.cleaner.CountSpace();
   TryPoke();
-  Quietly(
-      [this] { deps_.on_shape(); });  // If this fails, the next call does it.
+  // If this fails, the next call does it.
+  Quietly([this] { deps_.on_shape(); });
 }
 
 std::function<void()> CompactionManager::NoteShapeCall(absl::Time age_timer) {
@@ -467,9 +468,9 @@ void CompactionManager::RetryCompactionsAt(absl::Duration at) {
                                         deps_.state.AsTask(NoteShapeCall()));
 }
 
-// Every open after a write creates
-// a table. If a program opens the database again and again for a short time
-// only, background work has no time to merge these tables.
+// Every open after a write creates a table. If a program opens the database
+// again and again for a short time only, background work has no time to merge
+// these tables.
 void CompactionManager::CompactLittle() {
   constexpr int kMaxCompactions = 8;
   if (deps_.options.rate_limiter != nullptr) return;  // That could take long.

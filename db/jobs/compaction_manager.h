@@ -7,8 +7,8 @@
 //       ^                                                        |
 //       +--------------------------------------------------------+
 //
-// A failed compaction is tried again later and does not stop writes. Only a
-// failure of the manifest does.
+// A failed compaction is tried again later. This class refuses writes only if
+// the edit of a compaction cannot be applied.
 //
 // Threads: thread-safe. A plan is picked and finished under the database's
 //   mutex, and carried out without it.

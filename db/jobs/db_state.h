@@ -45,7 +45,10 @@ class DbState {
   CondVar& cv() { return cv_; }
 
   // Requires, like the functions up to PauseUntil: the mutex is held.
-  void SignalAll() { cv_.SignalAll(); }
+  void SignalAll() {
+    mu_.AssertHeld();
+    cv_.SignalAll();
+  }
   bool closing() const {
     mu_.AssertHeld();
     return closing_;

@@ -1,5 +1,6 @@
 #include "db/jobs/file_cleaner.h"
 
+#include <memory>
 #include <optional>
 #include <utility>
 

@@ -67,7 +67,10 @@ class FlushManager {
   void NoteRestart(uint64_t number, SequenceNumber after);
   // Writes are refused until the running flush has ended, so the rate limiter
   // must not delay it.
-  void Hurry() { hurry_.store(true, std::memory_order_relaxed); }
+  void Hurry() {
+    mu_.AssertHeld();
+    hurry_.store(true, std::memory_order_relaxed);
+  }
   // Call this before waiting for a flush or a compaction. Otherwise one that is
   // due may never start, for example after a failure if the executor has no
   // timers.

@@ -186,6 +186,7 @@ DbParts::DbParts(const Options& given)
            .before_change = [this] { return hooks.before_family_change(); },
            .on_dropped = [] {}}) {
   state.SetOwner(owner_);
+  family_manager.AddExisting({});
 }
 
 DbParts::~DbParts() {

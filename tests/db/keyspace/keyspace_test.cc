@@ -1,5 +1,6 @@
 // What a Keyspace decides from its memtables and its tree, and what its reads
-// show. The test does what DbImpl does otherwise: it writes, seals and flushes.
+// show. The test does what a database does otherwise: it writes, seals and
+// flushes.
 #include "db/keyspace/keyspace.h"
 
 #include <atomic>
