@@ -22,7 +22,7 @@
 // and one line in the table of main.cc. The database directory is the verb's
 // first argument (or --db DIR, anywhere), is in cli.directory() and is opened
 // by the verb: OpenToRead unless it writes. A transcript of the verb goes to
-// tests/testdata/cli/, a section to the README of this folder.
+// tests/testdata/cli/, a row to docs/cli.md.
 //
 // Results go to out(), which is stdout, and nothing else does: bars, warnings
 // and errors are for stderr. The status that a verb returns becomes the exit

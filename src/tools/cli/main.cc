@@ -1,5 +1,5 @@
-// lissom, the command line program: README.md in this folder shows every verb,
-// command.h how one is added.
+// lissom, the command line program: docs/cli.md shows every verb, command.h how
+// one is added.
 #include "src/tools/cli/command.h"
 #include "src/tools/cli/dumps.h"
 #include "src/tools/cli/entries.h"
