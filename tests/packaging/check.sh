@@ -147,9 +147,9 @@ printf '  %-50s refused with the reason\n' 'the engine alone: COMPONENTS cluster
 
 # --- As a subdirectory that is not installed, which is the default.
 logged "add_subdirectory without install" cmake -DLISSOM_INSTALL=OFF "$parent"
-[[ $(ninja -C "$parent" -t commands testing_consumer) == *memory_disk.cc* ]] ||
+[[ $(ninja -C "$parent" -t commands testing_consumer) == *lissom_fake_file_systems.dir* ]] ||
   fail "a project that links lissom::testing does not compile it"
-[[ $(ninja -C "$parent" -t commands all) != *memory_disk.cc* ]] ||
+[[ $(ninja -C "$parent" -t commands all) != *lissom_fake_file_systems.dir* ]] ||
   fail "a project compiles lissom::testing without linking it"
 printf '  %-50s built only if linked\n' 'add_subdirectory: lissom::testing'
 rm -rf "$scratch"
