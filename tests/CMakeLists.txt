@@ -23,4 +23,5 @@ if(LISSOM_BUILD_BENCHMARKS)
   add_subdirectory(benchmarks/bench)
   add_subdirectory(benchmarks/compare)
 endif()
+add_subdirectory(docs)
 include(toplevel.cmake)  # Tests of the source tree as a whole.

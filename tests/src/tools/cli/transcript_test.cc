@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -58,19 +60,37 @@ INSTANTIATE_TEST_SUITE_P(Cli, TranscriptTest, ::testing::ValuesIn(Names()),
                            return name;
                          });
 
-// A verb without a transcript is a verb that nobody shows.
+// The first word of each piece of `code` in the tables of docs/cli.md.
+std::vector<std::string> DocumentedWords() {
+  std::vector<std::string> words;
+  std::ifstream page(LISSOM_TRANSCRIPTS "/../../../docs/cli.md");
+  for (std::string line; std::getline(page, line);) {
+    if (!line.starts_with('|')) continue;
+    std::istringstream row(line);
+    for (std::string word; row >> word;) {
+      if (word.starts_with('`')) words.push_back(word.substr(1));
+    }
+  }
+  return words;
+}
+
+// A verb without a transcript is a verb that nobody shows. The manual must
+// name it, too.
 TEST(Transcripts, EveryVerbHasOne) {
   Shell shell;
   const std::string verbs = shell.Run(
       "lissom --help | sed -n '/^Subcommands:/,/^$/s/^  \\([a-z-]*\\) "
       ".*/\\1/p'");
   const std::vector<std::string> names = Names();
+  const std::vector<std::string> documented = DocumentedWords();
   size_t count = 0;
   std::istringstream words(verbs);
   std::string verb;
   while (words >> verb) {
     ++count;
     EXPECT_THAT(names, ::testing::Contains(verb));
+    EXPECT_THAT(documented, ::testing::Contains(verb))
+        << "docs/cli.md lacks it";
   }
   EXPECT_GE(count, 12u) << verbs;
 }
