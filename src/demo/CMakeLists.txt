@@ -9,6 +9,7 @@ target_link_libraries(lissom_demo PRIVATE
 # Users' scripts know the program by this path.
 set_target_properties(lissom_demo PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/src/tools)
+lissom_optimize_little(lissom_demo)
 
 if(LISSOM_CLUSTER)
   add_subdirectory(cluster)

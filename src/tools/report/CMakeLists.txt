@@ -4,3 +4,4 @@ lissom_library(report
     verdict.cc
   DEPS lissom::db lissom::inspect lissom::recovery lissom::version lissom::filename lissom::table lissom::util lissom::cli_text
     lissom::markup lissom::terminal absl::strings absl::str_format absl::time)
+lissom_optimize_little(lissom_report)
