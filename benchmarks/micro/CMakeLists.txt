@@ -18,3 +18,8 @@ lissom_benchmark(hash_bench DEPS lissom::util)
 lissom_benchmark(write_batch_bench DEPS lissom::db)
 lissom_benchmark(iterator_bench DEPS lissom::db lissom::fake_file_systems)
 lissom_benchmark(shape_bench DEPS lissom::db lissom::fake_file_systems absl::str_format)
+
+# No test runs these programs, and only a release build gives figures that mean
+# something. So the builds for tests do not spend time on optimising them.
+get_property(programs DIRECTORY PROPERTY BUILDSYSTEM_TARGETS)
+set_target_properties(${programs} PROPERTIES LISSOM_OPTIMIZATION -O0)
