@@ -96,8 +96,9 @@ absl::StatusOr<Stored> LookAtFiles(const std::string& directory) {
   LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                           file_system->ListDirectory(directory));
   for (const std::string& name : names) {
-    LISSOM_ASSIGN_OR_RETURN(const FileInfo info,
-                            file_system->GetFileInfo(directory + "/" + name));
+    LISSOM_ASSIGN_OR_RETURN(
+        const FileInfo info,
+        file_system->GetFileInfo(absl::StrCat(directory, "/", name)));
     stored.total_bytes += info.size;
     const std::optional<ParsedFileName> parsed = ParseFileName(name);
     if (parsed.has_value() && parsed->type == FileType::kTable) continue;
@@ -218,7 +219,7 @@ class Demo {
                    PinnedValue* value) {
     ReadOptions options;
     options.snapshot = snapshot;
-    const absl::Status status = db_->Get(options, key, value);
+    absl::Status status = db_->Get(options, key, value);
     if (!IsNotFound(status)) return status;
     return absl::DataLossError(
         absl::StrCat("'", Escape(key), "' was written, and is not there"));

@@ -8,8 +8,8 @@
 #include <array>
 #include <cerrno>
 #include <charconv>
-#include <cstring>
 #include <memory>
+#include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -55,7 +55,8 @@ absl::StatusOr<uint64_t> WriteNumberOf(const PackageIndex& index,
 }
 
 absl::Status SystemError(const char* what) {
-  return absl::InternalError(absl::StrCat(what, ": ", std::strerror(errno)));
+  return absl::InternalError(
+      absl::StrCat(what, ": ", std::generic_category().message(errno)));
 }
 
 class Child {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
-#include <cstring>
 #include <numeric>
+#include <system_error>
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
@@ -35,8 +35,8 @@ absl::StatusOr<std::string> ReadAll(std::FILE* from, const std::string& name) {
 absl::StatusOr<std::string> ReadFile(const std::string& path) {
   std::FILE* file = std::fopen(path.c_str(), "rb");
   if (file == nullptr) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("cannot open ", path, ": ", std::strerror(errno)));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "cannot open ", path, ": ", std::generic_category().message(errno)));
   }
   absl::StatusOr<std::string> text = ReadAll(file, path);
   std::fclose(file);

@@ -40,7 +40,7 @@ std::string Describe(const VersionedKey& key) {
 absl::Status AwaitVersionsAt(const NumericAddress& server,
                              std::span<VersionedKey> keys) {
   auto wrong = keys.end();
-  const absl::Status status = WaitUntil(
+  absl::Status status = WaitUntil(
       "all versions are there", absl::Seconds(30),
       [&]() -> absl::StatusOr<bool> {
         LISSOM_RETURN_IF_ERROR(Read(server, keys));

@@ -328,7 +328,7 @@ absl::Status Converse(Cli& cli, DB& db, LineSource& lines, absl::Status* last) {
     LISSOM_ASSIGN_OR_RETURN(const std::optional<std::string> line,
                             lines.Next());
     if (!line.has_value()) break;
-    const absl::Status status = session.Execute(*line);
+    absl::Status status = session.Execute(*line);
     LISSOM_RETURN_IF_ERROR(cli.out().Flush());
     if (status.ok()) continue;
     if (Signals::Caught() != 0) return status;  // The database is closed.

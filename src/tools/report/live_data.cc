@@ -1,6 +1,7 @@
 #include "src/tools/report/live_data.h"
 
 #include <algorithm>
+#include <cmath>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -84,7 +85,7 @@ std::vector<std::string> Starts(std::span<const NewTable> tables,
 }
 
 uint64_t Scaled(uint64_t value, double factor) {
-  return static_cast<uint64_t>(static_cast<double>(value) * factor + 0.5);
+  return static_cast<uint64_t>(std::round(static_cast<double>(value) * factor));
 }
 
 // Estimates what is live in a database that is too large to be read.
