@@ -97,7 +97,8 @@ DbParts::DbParts(const Options& given)
                     return family_manager.NameFeatures(features, merged);
                   },
               .begin_memtable =
-                  [this](uint32_t id) { return sealer.BeginMemtable(id); }},
+                  [this](uint32_t id) { return sealer.BeginMemtable(id); },
+              .on_family_growth = [] {}},
           opened.memtable, std::move(opened.log), opened.last_sequence)),
       snapshots(std::make_shared<SnapshotList>(writes->visible())),
       state(*executor, *clock),
@@ -211,7 +212,8 @@ absl::Status DbParts::Put(std::string_view key, std::string_view value,
        .features = BatchAccess::FeaturesOf(batch),
        .disable_wal = write_options.disable_wal,
        .patience = {.no_slowdown = write_options.no_slowdown,
-                    .deadline = clock->Monotonic() + write_options.timeout}});
+                    .deadline = clock->Monotonic() + write_options.timeout},
+       .drops = family == nullptr ? 0 : writes->drops()});
 }
 
 std::string DbParts::Get(std::string_view key, const Family* family) {
