@@ -6,6 +6,10 @@
 # CMake's own UNITY_BUILD writes absolute paths, so checkouts could not share what
 # ccache has compiled.
 
+# GCC warns of classes with members from an unnamed namespace unless they are in the
+# file that it was given, because it takes all other files for headers.
+set(LISSOM_BATCH_OPTIONS $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
+
 # lissom_write_batch(batch folder SOURCE...): the sources are relative to the folder.
 function(lissom_write_batch batch folder)
   set(includes "")
@@ -41,7 +45,5 @@ function(lissom_compile_as_batch target)
   get_target_property(sources ${target} SOURCES)
   list(REMOVE_ITEM sources ${joined})
   set_property(TARGET ${target} PROPERTY SOURCES ${batch} ${sources})
-  # GCC warns of classes with members from an unnamed namespace unless they are in the
-  # file that it was given, because it takes all other files for headers.
-  target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
+  target_compile_options(${target} PRIVATE ${LISSOM_BATCH_OPTIONS})
 endfunction()

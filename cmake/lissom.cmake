@@ -48,25 +48,46 @@ if(LISSOM_SANITIZE)
   target_link_options(lissom_flags INTERFACE -fsanitize=${sanitizers})
 endif()
 
+# lissom_cold_sources(target SOURCE...) adds sources that run seldom, such as once for
+# an open, a flush, a new map of the cluster or a command that a person types. They are
+# not worth the time and the bytes that -O3 takes more than -Os. In a release they are
+# compiled as one source: alone each would bring its own copy of the inline functions
+# they share. The target cold_sources_apart finds the includes that they lack.
+function(lissom_cold_sources target)
+  if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" OR NOT ARGN)
+    target_sources(${target} PRIVATE ${ARGN})
+    return()
+  endif()
+  set(batch ${CMAKE_CURRENT_BINARY_DIR}/${target}_cold.cc)
+  lissom_write_batch(${batch} ${CMAKE_CURRENT_SOURCE_DIR} ${ARGN})
+  target_sources(${target} PRIVATE ${batch})
+  set_source_files_properties(${batch} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
+    COMPILE_OPTIONS "-Os;${LISSOM_BATCH_OPTIONS}")
+  list(LENGTH ARGN count)
+  if(LISSOM_BATCHES OR count EQUAL 1)
+    return()
+  endif()
+  add_library(${target}_apart OBJECT EXCLUDE_FROM_ALL ${ARGN})
+  target_include_directories(${target}_apart PRIVATE $<TARGET_PROPERTY:${target},INCLUDE_DIRECTORIES>)
+  target_compile_definitions(${target}_apart PRIVATE $<TARGET_PROPERTY:${target},COMPILE_DEFINITIONS>)
+  target_compile_options(${target}_apart PRIVATE -O0 -fsyntax-only)
+  target_link_libraries(${target}_apart PRIVATE lissom_flags)
+  if(NOT TARGET cold_sources_apart)
+    add_custom_target(cold_sources_apart)
+  endif()
+  add_dependencies(cold_sources_apart ${target}_apart)
+endfunction()
+
 # lissom_library(name SRCS ... COLD ... DEPS ...): the static library of one folder.
 # DEPS are linked publicly: what a header of ours shows, its users need. COLD are
-# the sources that run once an open, a flush or a compaction: they are not worth
-# the bytes that -O3 takes more than -Os. In a release they are compiled as one
-# source: alone each would bring its own copy of the inline functions they share.
+# sources for lissom_cold_sources.
 function(lissom_library name)
   cmake_parse_arguments(arg "" "" "SRCS;COLD;DEPS" ${ARGN})
-  if(CMAKE_BUILD_TYPE STREQUAL "Release" AND arg_COLD)
-    set(batch ${CMAKE_CURRENT_BINARY_DIR}/${name}_cold.cc)
-    lissom_write_batch(${batch} ${CMAKE_CURRENT_SOURCE_DIR} ${arg_COLD})
-    set_source_files_properties(${batch} PROPERTIES COMPILE_OPTIONS -Os SKIP_UNITY_BUILD_INCLUSION ON)
-    set(arg_COLD ${batch})
-  endif()
-  add_library(lissom_${name} STATIC ${arg_SRCS} ${arg_COLD})
+  add_library(lissom_${name} STATIC ${arg_SRCS})
+  lissom_cold_sources(lissom_${name} ${arg_COLD})
   add_library(lissom::${name} ALIAS lissom_${name})
   target_link_libraries(lissom_${name} PUBLIC ${arg_DEPS} PRIVATE lissom_flags)
   target_include_directories(lissom_${name} PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
-  list(TRANSFORM arg_SRCS PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
-  set_property(TARGET lissom_${name} PROPERTY LISSOM_APART_IN_RELEASE ${arg_SRCS})  # For headers_test.
   # Only what LISSOM_EXPORT marks is seen from outside of what this ends up in.
   set_target_properties(lissom_${name} PROPERTIES
     CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON)

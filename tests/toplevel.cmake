@@ -53,12 +53,14 @@ list(TRANSFORM includes REPLACE "(.+)" "#include \"\\1\"")
 list(JOIN includes "\n" includes)
 file(CONFIGURE OUTPUT ${sources} CONTENT "${includes}\n")
 
-# The release build shows that the first include of a source compiles alone, unless
-# that source is in a batch of COLD ones. Each other header, and each public one,
-# gets a source that includes nothing else.
+# `./dev check includes` compiles each source apart, which shows that its first include
+# compiles alone. Each other header, and each public one, gets a source that includes
+# nothing else.
 foreach(library ${libraries})
-  get_property(apart TARGET ${library} PROPERTY LISSOM_APART_IN_RELEASE)
-  foreach(source ${apart})
+  get_target_property(folder ${library} SOURCE_DIR)
+  get_target_property(own_sources ${library} SOURCES)
+  foreach(source ${own_sources})
+    cmake_path(ABSOLUTE_PATH source BASE_DIRECTORY ${folder})
     if(EXISTS ${source})  # Not so if the build generates it.
       file(STRINGS ${source} first REGEX "^#include" LIMIT_COUNT 1)
       if(first MATCHES "\"((util|table|db|src)/.*)\"")

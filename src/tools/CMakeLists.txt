@@ -12,7 +12,7 @@ lissom_library(terminal SRCS terminal.cc DEPS absl::strings absl::str_format)
 # the tests alone.
 if(LISSOM_BUILD_TOOLS OR (LISSOM_CLUSTER AND LISSOM_BUILD_TESTS))
   find_package(CLI11 REQUIRED)
-  lissom_library(arguments SRCS arguments.cc DEPS absl::status)
+  lissom_library(arguments COLD arguments.cc DEPS absl::status)
   target_link_libraries(lissom_arguments PRIVATE CLI11::CLI11)
   lissom_optimize_little(lissom_arguments)
 endif()

@@ -1,2 +1,4 @@
-lissom_library(cluster_map SRCS change.cc check_step.cc domains.cc map.cc map_bytes.cc placement.cc plan.cc slot16.cc voters.cc
+lissom_library(cluster_map
+  SRCS map.cc slot16.cc
+  COLD change.cc check_step.cc domains.cc map_bytes.cc placement.cc plan.cc voters.cc
   DEPS lissom::util)

@@ -11,13 +11,15 @@ lissom_library(cli_record
   DEPS lissom::cli_text lissom_api lissom::util absl::status absl::statusor
     absl::strings nlohmann_json::nlohmann_json)
 
-add_executable(lissom_cli main.cc command.cc checkpoint.cc compact.cc dump.cc
-  entries.cc families.cc format_flags.cc load.cc man_page.cc merge.cc read_meter.cc scan.cc
-  shell.cc state.cc state_json.cc verify.cc walk.cc)
+# The verbs that go through all records are optimised for speed.
+add_executable(lissom_cli dump.cc load.cc scan.cc walk.cc)
+lissom_cold_sources(lissom_cli main.cc command.cc checkpoint.cc compact.cc dumps.cc entries.cc
+  families.cc format_flags.cc man_page.cc merge.cc read_meter.cc report_verb.cc shell.cc state.cc
+  state_json.cc verify.cc)
 set_target_properties(lissom_cli PROPERTIES OUTPUT_NAME lissom)
 target_compile_definitions(lissom_cli PRIVATE LISSOM_VERSION="${PROJECT_VERSION}")
 target_link_libraries(lissom_cli PRIVATE
-  lissom::db lissom::util lissom::terminal lissom::cli_record
+  lissom::db lissom::util lissom::terminal lissom::cli_record lissom::inspect lissom::report
   lissom::arguments nlohmann_json::nlohmann_json PkgConfig::libedit lissom_flags)
 lissom_optimize_little(lissom_cli)
 
@@ -32,7 +34,3 @@ if(NOT CMAKE_CROSSCOMPILING OR CMAKE_CROSSCOMPILING_EMULATOR)
     install(FILES ${man_page} DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
   endif()
 endif()
-
-# The verbs for single files, and the report.
-target_sources(lissom_cli PRIVATE dumps.cc report_verb.cc)
-target_link_libraries(lissom_cli PRIVATE lissom::inspect lissom::report)

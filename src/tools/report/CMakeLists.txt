@@ -1,7 +1,7 @@
 # `lissom report`: shows a database as one page of HTML.
 lissom_library(report
-  SRCS figures.cc history.cc history_section.cc html.cc key_axis.cc live_data.cc page_style.cc report.cc tree_section.cc
-    verdict.cc
+  COLD figures.cc history.cc history_section.cc html.cc key_axis.cc live_data.cc page_style.cc
+    report.cc tree_section.cc verdict.cc
   DEPS lissom::db lissom::inspect lissom::recovery lissom::version lissom::filename lissom::table lissom::util lissom::cli_text
     lissom::markup lissom::terminal absl::strings absl::str_format absl::time)
 lissom_optimize_little(lissom_report)
