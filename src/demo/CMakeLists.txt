@@ -2,14 +2,14 @@
 lissom_library(package_index SRCS package_index.cc
   DEPS lissom_api lissom::child_process lissom::util absl::flat_hash_map absl::strings)
 
-add_executable(lissom_demo demo.cc demo_kill.cc)
+add_executable(lissom_demo)
+lissom_cold_sources(lissom_demo demo.cc demo_kill.cc)
 target_link_libraries(lissom_demo PRIVATE
   lissom::db lissom::version lissom::filename lissom::util
   lissom::terminal lissom::child_process lissom::package_index lissom_flags)
 # Users' scripts know the program by this path.
 set_target_properties(lissom_demo PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/src/tools)
-lissom_optimize_little(lissom_demo)
 
 if(LISSOM_CLUSTER)
   add_subdirectory(cluster)

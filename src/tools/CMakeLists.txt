@@ -14,7 +14,6 @@ if(LISSOM_BUILD_TOOLS OR (LISSOM_CLUSTER AND LISSOM_BUILD_TESTS))
   find_package(CLI11 REQUIRED)
   lissom_library(arguments COLD arguments.cc DEPS absl::status)
   target_link_libraries(lissom_arguments PRIVATE CLI11::CLI11)
-  lissom_optimize_little(lissom_arguments)
 endif()
 
 if(NOT LISSOM_BUILD_TOOLS)

@@ -23,4 +23,3 @@ set_target_properties(lissom_cluster_demo_program PROPERTIES OUTPUT_NAME lissom_
   RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/src/tools/cluster_demo)
 target_link_libraries(lissom_cluster_demo_program PRIVATE
   lissom::cluster_demo lissom::arguments lissom_flags)
-lissom_optimize_little(lissom_cluster_demo lissom_cluster_demo_program)

@@ -21,7 +21,6 @@ target_compile_definitions(lissom_cli PRIVATE LISSOM_VERSION="${PROJECT_VERSION}
 target_link_libraries(lissom_cli PRIVATE
   lissom::db lissom::util lissom::terminal lissom::cli_record lissom::inspect lissom::report
   lissom::arguments nlohmann_json::nlohmann_json PkgConfig::libedit lissom_flags)
-lissom_optimize_little(lissom_cli)
 
 # The program writes its own manual page. If it is built for another machine, it can
 # do that only with an emulator.

@@ -5,4 +5,3 @@ lissom_library(inspect
     wal_dump.cc
   DEPS lissom::recovery lissom::version lissom::batch lissom::wal lissom::filename
     lissom::table lissom::util lissom::cli_text absl::strings absl::str_format)
-lissom_optimize_little(lissom_inspect)

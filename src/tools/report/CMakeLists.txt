@@ -4,4 +4,3 @@ lissom_library(report
     report.cc tree_section.cc verdict.cc
   DEPS lissom::db lissom::inspect lissom::recovery lissom::version lissom::filename lissom::table lissom::util lissom::cli_text
     lissom::markup lissom::terminal absl::strings absl::str_format absl::time)
-lissom_optimize_little(lissom_report)
