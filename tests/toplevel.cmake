@@ -29,6 +29,16 @@ if(CMAKE_NM)
     LISSOM_NM="${CMAKE_NM}" LISSOM_LIBRARIES_FILE="${list}")
 endif()
 
+# support/test_main.cc does not let a test pass that runs nothing, or that starts a
+# thread without saying so.
+add_test(NAME support/test_main_file COMMAND util_executor_test --file=other_test.cc)
+set_tests_properties(support/test_main_file PROPERTIES WILL_FAIL ON)
+if(NOT LISSOM_SANITIZE)
+  add_test(NAME support/test_main_threads COMMAND util_executor_test --no_threads)
+  set_tests_properties(support/test_main_threads PROPERTIES
+    PASS_REGULAR_EXPRESSION "This test starts a thread")
+endif()
+
 # Each header compiles alone and has a guard. Building headers_test is the test; doing
 # it again under a sanitizer would say nothing new.
 if(LISSOM_SANITIZE)

@@ -1,6 +1,6 @@
 lissom_test(disk_reserve_test DEPS lissom::files)
 lissom_test(disk_space_test DEPS lissom::files lissom::test_support)
-lissom_test(file_remover_test DEPS lissom::files lissom::test_support)
+lissom_test(file_remover_test DEPS lissom::files lissom::test_support THREADS)
 lissom_test(guarded_files_test DEPS lissom::files)
 lissom_test(log_set_test DEPS lissom::files lissom::test_support)
 lissom_test(new_log_test DEPS lissom::files lissom::test_support)

@@ -1,4 +1,4 @@
-lissom_test(background_job_test DEPS lissom::jobs)
+lissom_test(background_job_test DEPS lissom::jobs THREADS)
 lissom_test(compaction_manager_test DEPS lissom::db_parts)
 lissom_test(compaction_sharing_test DEPS lissom::db)
 lissom_test(flush_manager_test DEPS lissom::db_parts)

@@ -1,2 +1,2 @@
-lissom_test(open_tables_test DEPS lissom::tables lissom::output)
-lissom_test(table_file_test DEPS lissom::tables lissom::output)
+lissom_test(open_tables_test DEPS lissom::tables lissom::output THREADS)
+lissom_test(table_file_test DEPS lissom::tables lissom::output THREADS)

@@ -5,9 +5,9 @@ target_compile_definitions(lissom_transcript
   PUBLIC LISSOM_TRANSCRIPTS="${PROJECT_SOURCE_DIR}/tests/testdata/cli"
     LISSOM_BAD_INPUT="${PROJECT_SOURCE_DIR}/tests/testdata/cli/bad_input")
 
-lissom_test(transcript_test DEPS lissom::transcript)
-lissom_test(bad_input_test DEPS lissom::transcript)
-lissom_test(families_test DEPS lissom::transcript lissom::db)
+lissom_test(transcript_test DEPS lissom::transcript THREADS)
+lissom_test(bad_input_test DEPS lissom::transcript THREADS)
+lissom_test(families_test DEPS lissom::transcript lissom::db THREADS)
 lissom_test(text_test DEPS lissom::cli_text)
 lissom_test(record_test DEPS lissom::cli_record lissom::util)
 lissom_test(files_test DEPS lissom::cli_text)

@@ -1,1 +1,1 @@
-lissom_test(dump_test DEPS lissom::inspect lissom::db)
+lissom_test(dump_test DEPS lissom::inspect lissom::db THREADS)
