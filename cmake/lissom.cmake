@@ -48,10 +48,10 @@ if(LISSOM_SANITIZE)
   target_link_options(lissom_flags INTERFACE -fsanitize=${sanitizers})
 endif()
 
-# lissom_cold_sources(target SOURCE...) adds sources that run seldom, such as once for
-# an open, a flush, a new map of the cluster or a command that a person types. They are
-# not worth the time and the bytes that -O3 takes more than -Os. In a release they are
-# compiled as one source: alone each would bring its own copy of the inline functions
+# lissom_cold_sources(target SOURCE...) adds sources that only pass calls on, or that run
+# seldom: once for an open, a flush, a new map of the cluster or a typed command. They
+# are not worth the time and the bytes that -O3 takes more than -Os. In a release they
+# are compiled as one source: alone each would bring its own copy of the inline functions
 # they share. The target cold_sources_apart finds the includes that they lack.
 function(lissom_cold_sources target)
   if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" OR NOT ARGN)

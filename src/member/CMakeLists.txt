@@ -1,8 +1,7 @@
 # One server of a cluster with its sockets: what a program opens.
 lissom_library(member
-  SRCS cluster.cc link_watch.cc member.cc
-  COLD ask_others.cc cluster_status.cc directory_log.cc member_options.cc member_place.cc
-    numeric_address.cc rejoin.cc
+  COLD ask_others.cc cluster.cc cluster_status.cc directory_log.cc link_watch.cc member.cc
+    member_options.cc member_place.cc numeric_address.cc rejoin.cc
   DEPS lissom::cluster_node lissom::links)
 find_package(nlohmann_json REQUIRED)
 target_link_libraries(lissom_member PRIVATE nlohmann_json::nlohmann_json)

@@ -12,7 +12,8 @@ lissom_library(lissomd_parts
   COLD lissomd_options.cc lissomd_server.cc
   DEPS lissom::member lissom::server)
 target_link_libraries(lissom_lissomd_parts PRIVATE lissom::arguments)
-add_executable(lissomd lissomd.cc)
+add_executable(lissomd)
+lissom_cold_sources(lissomd lissomd.cc)
 target_link_libraries(lissomd PRIVATE lissom::lissomd_parts lissom_flags)
 foreach(target lissom_lissomd_parts lissomd)
   target_compile_definitions(${target} PRIVATE LISSOM_VERSION="${PROJECT_VERSION}")

@@ -2,7 +2,9 @@
 find_package(nlohmann_json REQUIRED)
 pkg_check_modules(libedit REQUIRED IMPORTED_TARGET libedit)
 
-lissom_library(cli_text SRCS text.cc words.cc output.cc new_file.cc signals.cc
+lissom_library(cli_text
+  SRCS text.cc output.cc
+  COLD new_file.cc signals.cc words.cc
   DEPS lissom::util absl::status absl::statusor absl::strings)
 
 lissom_library(cli_record
@@ -11,11 +13,10 @@ lissom_library(cli_record
   DEPS lissom::cli_text lissom_api lissom::util absl::status absl::statusor
     absl::strings nlohmann_json::nlohmann_json)
 
-# The verbs that go through all records are optimised for speed.
-add_executable(lissom_cli dump.cc load.cc scan.cc walk.cc)
-lissom_cold_sources(lissom_cli main.cc command.cc checkpoint.cc compact.cc dumps.cc entries.cc
-  families.cc format_flags.cc man_page.cc merge.cc read_meter.cc report_verb.cc shell.cc state.cc
-  state_json.cc verify.cc)
+add_executable(lissom_cli)
+lissom_cold_sources(lissom_cli main.cc command.cc checkpoint.cc compact.cc dump.cc dumps.cc
+  entries.cc families.cc format_flags.cc load.cc man_page.cc merge.cc read_meter.cc report_verb.cc
+  scan.cc shell.cc state.cc state_json.cc verify.cc walk.cc)
 set_target_properties(lissom_cli PROPERTIES OUTPUT_NAME lissom)
 target_compile_definitions(lissom_cli PRIVATE LISSOM_VERSION="${PROJECT_VERSION}")
 target_link_libraries(lissom_cli PRIVATE
