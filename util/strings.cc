@@ -72,18 +72,22 @@ std::string PrintableText(std::string_view bytes) {
   return out;
 }
 
-std::string BytesText(uint64_t bytes) {
-  if (bytes < 1024) return absl::StrCat(bytes, " B");
-  static constexpr std::array kUnits = {"KiB", "MiB", "GiB",
-                                        "TiB", "PiB", "EiB"};
-  double amount = static_cast<double>(bytes) / 1024;
-  size_t unit = 0;
+std::string BytesText(uint64_t bytes, ByteUnits units) {
+  constexpr std::string_view kPrefixes = "KMGTPE";
+  const bool is_binary = units == ByteUnits::kPowersOfTwo;
+  const double base = is_binary ? 1024 : 1000;
+  double amount = static_cast<double>(bytes);
+  if (amount < base) return absl::StrCat(bytes, " B");
+  amount /= base;
+  size_t prefix = 0;
   // 1023.95 and more would be printed as 1024.0.
-  while (amount >= 1023.95 && unit + 1 < kUnits.size()) {
-    amount /= 1024;
-    ++unit;
+  while (amount >= base - 0.05 && prefix + 1 < kPrefixes.size()) {
+    amount /= base;
+    ++prefix;
   }
-  return absl::StrFormat("%.1f %s", amount, kUnits[unit]);
+  const int decimals = !is_binary && prefix >= 2 ? 2 : 1;
+  return absl::StrFormat("%.*f %c%s", decimals, amount, kPrefixes[prefix],
+                         is_binary ? "iB" : "B");
 }
 
 std::string DurationText(absl::Duration time) {

@@ -37,7 +37,10 @@ std::optional<uint32_t> TakeUtf8(std::string_view* bytes);
 std::string PrintableText(std::string_view bytes);
 
 // "0 B", "1023 B", "1.0 KiB", "64.0 MiB", up to EiB. At most 10 characters.
-std::string BytesText(uint64_t bytes);
+// With powers of ten: "999 B", "1.5 KB", "51.1 MB", "2.34 GB".
+enum class ByteUnits : uint8_t { kPowersOfTwo, kPowersOfTen };
+std::string BytesText(uint64_t bytes,
+                      ByteUnits units = ByteUnits::kPowersOfTwo);
 
 // "0 ns", "950 ns", "1.2 us", "34.0 ms", "7.1 s", "7200 s". The text is also
 // short for an infinite or negative time.

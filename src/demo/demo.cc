@@ -38,6 +38,10 @@
 namespace lissom::tools {
 namespace {
 
+std::string HumanBytes(uint64_t bytes) {
+  return BytesText(bytes, ByteUnits::kPowersOfTen);
+}
+
 struct Flags {
   std::string input;  // Empty: ask apt-cache.
   std::string dir = "build/demo/db";

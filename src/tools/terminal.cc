@@ -48,14 +48,6 @@ std::string WithCommas(uint64_t number) {
   return digits;
 }
 
-std::string HumanBytes(uint64_t bytes) {
-  const double value = static_cast<double>(bytes);
-  if (bytes < 1000) return absl::StrCat(bytes, " B");
-  if (bytes < 1'000'000) return absl::StrFormat("%.1f KB", value / 1e3);
-  if (bytes < 1'000'000'000) return absl::StrFormat("%.1f MB", value / 1e6);
-  return absl::StrFormat("%.2f GB", value / 1e9);
-}
-
 std::string HumanSeconds(double seconds) {
   if (seconds < 0.1) return absl::StrFormat("%.1f ms", seconds * 1e3);
   return absl::StrFormat("%.2f s", seconds);

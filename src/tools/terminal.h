@@ -19,9 +19,6 @@ namespace lissom::tools {
 // 1234567 as "1,234,567".
 std::string WithCommas(uint64_t number);
 
-// Bytes as "512 B", "3.4 KB", "50.2 MB": powers of ten.
-std::string HumanBytes(uint64_t bytes);
-
 // "0.52 s", or "3.1 ms" below a tenth of a second.
 std::string HumanSeconds(double seconds);
 

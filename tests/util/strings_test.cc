@@ -66,6 +66,13 @@ TEST(BytesText, HasOneDecimalAndTheUnitThatFits) {
   EXPECT_EQ(BytesText(UINT64_MAX), "16.0 EiB");
 }
 
+TEST(BytesText, CanCountInPowersOfTen) {
+  EXPECT_EQ(BytesText(999, ByteUnits::kPowersOfTen), "999 B");
+  EXPECT_EQ(BytesText(1500, ByteUnits::kPowersOfTen), "1.5 KB");
+  EXPECT_EQ(BytesText(51'100'000, ByteUnits::kPowersOfTen), "51.1 MB");
+  EXPECT_EQ(BytesText(2'340'000'000, ByteUnits::kPowersOfTen), "2.34 GB");
+}
+
 TEST(DurationText, HasTheUnitThatFits) {
   EXPECT_EQ(DurationText(absl::ZeroDuration()), "0 ns");
   EXPECT_EQ(DurationText(absl::Nanoseconds(999)), "999 ns");

@@ -21,11 +21,7 @@ TEST(Terminal, NumbersHaveCommas) {
   EXPECT_EQ(WithCommas(18446744073709551615u), "18,446,744,073,709,551,615");
 }
 
-TEST(Terminal, BytesAndSecondsHaveTheirUnit) {
-  EXPECT_EQ(HumanBytes(999), "999 B");
-  EXPECT_EQ(HumanBytes(1500), "1.5 KB");
-  EXPECT_EQ(HumanBytes(51'100'000), "51.1 MB");
-  EXPECT_EQ(HumanBytes(2'340'000'000), "2.34 GB");
+TEST(Terminal, SecondsHaveTheirUnit) {
   EXPECT_EQ(HumanSeconds(0.0125), "12.5 ms");
   EXPECT_EQ(HumanSeconds(1.5), "1.50 s");
 }
