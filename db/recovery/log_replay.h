@@ -1,6 +1,6 @@
 // ReplayLogs reads the logs that are left after a crash or a clean close, and
 // applies their changes in order. It also decides how the logs end: with a torn
-// tail or with damage (promises P3 and P5 in db/README.md).
+// tail or with damage (promises P3 and P5 in docs/internals/engine.md).
 //
 // The logs form a chain: each log begins at the sequence where the log before
 // it ended, and its records follow each other without a gap. The replay ends at

@@ -2,7 +2,7 @@
 // survives crashes. Include this header to start; examples/quickstart.cc shows
 // how to use it in ten lines.
 //
-// What is promised (db/README.md has the full list):
+// What is promised (docs/internals/engine.md has the full list):
 // - A write that was acknowledged with sync survives a power cut.
 // - Any acknowledged write survives the end of the process.
 // - After a power cut the database holds a prefix of the history of writes.

@@ -2,7 +2,7 @@
 // every single operation of it, images of what a power cut there could have
 // left are drawn, opened, and compared with the history of writes.
 //
-// What must hold of every image (db/README.md):
+// What must hold of every image (docs/internals/engine.md):
 //   it opens (P7), holds the state after exactly n batches (P3, P4), n not
 //   below the last write that was acknowledged as durable (P1), and, if nothing
 //   at all was lost (kill -9), not below the last acknowledged one (P2).

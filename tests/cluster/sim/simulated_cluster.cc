@@ -591,7 +591,7 @@ SimulatedCluster::OldDirectory SimulatedCluster::CopyDirectory(
 // A server greets the others before it answers anybody, but it does not wait
 // for ever. So an old copy is noticed in time only if somebody who has heard a
 // later beat can be reached. If all of those are down, paused or cut off, the
-// server may work for a while: see "Heartbeats" in src/cluster/README.md.
+// server may work for a while: see "Heartbeats" in docs/internals/cluster.md.
 bool SimulatedCluster::MustBeRefused(const OldDirectory& old) const {
   return std::any_of(
       old.others.begin(), old.others.end(), [&](ServerNumber other) {
