@@ -50,7 +50,9 @@ function(lissom_use_precompiled target name)
   endif()
 endfunction()
 
-if(LISSOM_BUILD_TESTS AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND NOT BUILD_SHARED_LIBS)
+# LISSOM_CHECKS tells a build for tests from one that a user may install.
+if(LISSOM_BUILD_TESTS AND LISSOM_CHECKS AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo"
+   AND NOT BUILD_SHARED_LIBS AND NOT CMAKE_POSITION_INDEPENDENT_CODE)
   find_package(GTest REQUIRED)
   if(CMAKE_CXX_COMPILER_ID MATCHES "^(GNU|Clang)$")
     # Both compilers demand that the headers are optimised if their user is.
