@@ -100,9 +100,10 @@ CompactionManager::CompactionManager(CompactionManagerDeps deps)
 
 CompactionScheduler::Moment CompactionManager::Moment() {
   std::vector<SequenceNumber> snapshots = deps_.snapshots.ForJob();
+  const SequenceNumber oldest = snapshots.front();
   CompactionScheduler::Moment moment = {.now = deps_.options.clock->Monotonic(),
                                         .wall = deps_.options.clock->Now(),
-                                        .oldest_snapshot = snapshots.front(),
+                                        .oldest_snapshot = oldest,
                                         .space = SpaceForCompactions(),
                                         .snapshots = std::move(snapshots)};
   deps_.families.ForEach([&moment](const std::shared_ptr<Family>& family) {

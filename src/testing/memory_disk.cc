@@ -129,7 +129,7 @@ size_t FileContent::Read(uint64_t offset, size_t length, char* scratch) const {
     const size_t there = page && page->size() > in_page
                              ? std::min(chunk, page->size() - in_page)
                              : 0;
-    if (there > 0) std::memcpy(scratch + done, page->data() + in_page, there);
+    if (there > 0) page->copy(scratch + done, there, in_page);
     std::memset(scratch + done + there, 0, chunk - there);
     done += chunk;
   }
