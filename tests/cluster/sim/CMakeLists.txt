@@ -3,7 +3,7 @@ lissom_library(cluster_simulation SRCS faulty_store.cc history.cc instant_planne
   DEPS lissom::cluster_node lissom::fake_file_systems)
 foreach(test changing_simulation history long_simulation planted_bug scenario simulation
         version_history version_scenario)
-  lissom_test(${test}_test DEPS lissom::cluster_simulation)
+  lissom_test(${test}_test DEPS lissom::cluster_simulation COMPUTES)
 endforeach()
 # A program for long runs. ctest does not run it.
 add_executable(lissom_sim lissom_sim.cc ${PROJECT_SOURCE_DIR}/benchmarks/bench/flag_parser.cc)
