@@ -180,6 +180,7 @@ TEST_F(ColumnFamiliesTest, AnIdleFamilyKeepsNoLogForever) {
 
 TEST_F(ColumnFamiliesTest, AllMemtablesShareTheirMemory) {
   std::vector<ColumnFamily> families;
+  families.reserve(20);
   for (int i = 0; i < 20; ++i) {
     families.push_back(Create("family" + std::to_string(i)));
   }
