@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "db/checkpoint/checkpoint.h"
+#include "db/checkpoint/read_only_checkpoint.h"
 #include "db/db_metrics.h"
 #include "db/filename.h"
 #include "db/metrics/properties.h"
@@ -281,9 +283,23 @@ absl::Status ReadOnlyDb::CompactRange(const CompactRangeOptions&,
                                       std::optional<std::string_view>) {
   return Refusal();
 }
-absl::StatusOr<uint64_t> ReadOnlyDb::CreateCheckpoint(const CheckpointOptions&,
-                                                      const std::string&) {
-  return Refusal();
+
+absl::StatusOr<uint64_t> ReadOnlyDb::CreateCheckpoint(
+    const CheckpointOptions& options, const std::string& given_path) {
+  if (closed()) return ClosedError();
+  const std::string path = WithoutTrailingSlashes(given_path);
+  LISSOM_RETURN_IF_ERROR(CheckCheckpointPath(*options_.file_system, path));
+  std::vector<uint32_t> families;
+  for (const ColumnFamily& family : options.families) {
+    LISSOM_RETURN_IF_ERROR(UseFamily(family).status());
+    families.push_back(family.id());
+  }
+  LISSOM_RETURN_IF_ERROR(
+      WriteReadOnlyCheckpoint({.options = options_,
+                               .state = state_,
+                               .cancelled = [this] { return closed(); }},
+                              std::move(families), path));
+  return state_.last_sequence;
 }
 
 }  // namespace lissom

@@ -1,10 +1,11 @@
 // ReadOnlyDb is a database that was opened read-only. It shows the state at the
 // moment when it was opened. Another process may go on writing to the database.
 //
-// It does not lock the directory, writes nothing and has no background work, so
-// forked children can use it, too. Its View never changes. If the writer
-// removes a table, the table stays readable if it is open here. If there were
-// too many tables to open this one, its reads return kUnavailable from then on.
+// It does not lock the directory, writes nothing to it and has no background
+// work, so forked children can use it, too. Its View never changes. If the
+// writer removes a table, the table stays readable if it is open here. If there
+// were too many tables to open this one, its reads return kUnavailable from
+// then on.
 #ifndef LISSOM_DB_READ_ONLY_DB_H_
 #define LISSOM_DB_READ_ONLY_DB_H_
 
@@ -42,6 +43,8 @@ class ReadOnlyDb final : public DbCore {
 
   absl::Status Close() override;
   absl::Status VerifyChecksums() override;
+  absl::StatusOr<uint64_t> CreateCheckpoint(const CheckpointOptions& options,
+                                            const std::string& path) override;
   Metrics GetMetrics(const Family* family) override;
   absl::StatusOr<std::string> GetProperty(const Family* family,
                                           std::string_view name) override;
@@ -68,8 +71,6 @@ class ReadOnlyDb final : public DbCore {
                             const ColumnFamily& family,
                             std::optional<std::string_view> begin,
                             std::optional<std::string_view> end) override;
-  absl::StatusOr<uint64_t> CreateCheckpoint(const CheckpointOptions& options,
-                                            const std::string& path) override;
 
   Logger& log() override { return *log_; }
 

@@ -3,4 +3,6 @@ lissom_library(checkpoint
   COLD
     checkpoint.cc
     checkpointer.cc
-  DEPS lissom::jobs lissom::open lissom::files lissom::version lissom::util)
+    read_only_checkpoint.cc
+  DEPS lissom::jobs lissom::open lissom::options lissom::flush lissom::recovery lissom::files
+    lissom::read lissom::version lissom::util)

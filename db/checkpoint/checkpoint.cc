@@ -12,6 +12,7 @@
 #include "db/files/guarded_files.h"
 #include "db/open/destroy.h"
 #include "db/open/paths.h"
+#include "db/read/reader.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/random.h"
@@ -21,10 +22,6 @@
 
 namespace lissom {
 namespace {
-
-constexpr IoContext kCheckpointIo = {
-    .kind = IoContext::Kind::kTable,
-    .priority = IoContext::Priority::kCompaction};
 
 absl::Status TakenPathError(const std::string& path, std::string_view what) {
   return WithDetail(
@@ -52,6 +49,7 @@ class CheckpointWriter {
     state_.min_log_number = state_.next_file_number;
     state_.logs.clear();
     state_.closed_logs.clear();
+    state_.flushed_families.clear();
   }
 
   absl::Status Write() {
@@ -109,6 +107,9 @@ class CheckpointWriter {
       if (deps_.cancelled()) return ClosedError();
       LISSOM_RETURN_IF_ERROR(AddTable(entry.table));
     }
+    if (deps_.add_tables != nullptr) {
+      LISSOM_RETURN_IF_ERROR(deps_.add_tables(files_, state_));
+    }
     return WriteManifest();
   }
 
@@ -131,29 +132,10 @@ class CheckpointWriter {
     const std::string from = TableFileName(deps_.source, table.number);
     const std::string to = TableFileName(path_, table.number);
     absl::Status linked = files_->LinkFile(from, to, kCheckpointIo);
-    return IsLinkImpossible(linked) ? CopyTable(from, to, table.size) : linked;
-  }
-
-  absl::Status CopyTable(const std::string& from, const std::string& to,
-                         uint64_t size) {
-    constexpr uint64_t kStepBytes = uint64_t{1} << 20;
-    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> source,
+    if (!IsLinkImpossible(linked)) return linked;
+    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
                             files_->OpenForRead(from, kCheckpointIo));
-    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> copy,
-                            files_->Create(to, kCheckpointIo));
-    std::string buffer(std::min(size, kStepBytes), '\0');
-    while (copy->size() < size) {
-      if (deps_.cancelled()) return ClosedError();
-      const uint64_t at = copy->size();
-      LISSOM_ASSIGN_OR_RETURN(
-          const std::string_view bytes,
-          source->Read(at, std::min<uint64_t>(size - at, buffer.size()),
-                       buffer.data(), kCheckpointIo));
-      if (bytes.empty()) return CorruptionError(from, at, "ends too early");
-      LISSOM_RETURN_IF_ERROR(copy->Append({&bytes, 1}, kCheckpointIo));
-    }
-    LISSOM_RETURN_IF_ERROR(copy->Sync(kCheckpointIo));
-    return copy->Close();
+    return CopyTable(*file, from, table.size, *files_, to, deps_.cancelled);
   }
 
   // Makes the names of the tables durable, too, before CURRENT names the
@@ -210,6 +192,49 @@ absl::Status CheckCheckpointPath(FileSystem& files, const std::string& path) {
                                   ? "contains an unfinished checkpoint, or one "
                                     "that is being made"
                                   : "the directory is not empty");
+}
+
+absl::Status KeepFamilies(std::vector<uint32_t> wanted, ManifestState& state) {
+  if (wanted.empty()) return absl::OkStatus();
+  std::sort(wanted.begin(), wanted.end());
+  wanted.erase(std::unique(wanted.begin(), wanted.end()), wanted.end());
+  const auto unwanted = [&wanted](uint32_t family) {
+    return !std::binary_search(wanted.begin(), wanted.end(), family);
+  };
+  std::erase_if(state.families, [&](const VersionEdit::Family& family) {
+    return unwanted(family.id);
+  });
+  std::erase_if(state.tables, [&](const VersionEdit::NewTable& added) {
+    return unwanted(added.table.family);
+  });
+  // The default family exists even if the state does not describe it.
+  const bool lacks_default =
+      wanted.front() == 0 &&
+      (state.families.empty() || state.families.front().id != 0);
+  return state.families.size() + (lacks_default ? 1 : 0) == wanted.size()
+             ? absl::OkStatus()
+             : DroppedFamilyError();
+}
+
+absl::Status CopyTable(const RandomAccessFile& table, const std::string& from,
+                       uint64_t size, FileSystem& files, const std::string& to,
+                       const std::function<bool()>& cancelled) {
+  constexpr uint64_t kStepBytes = uint64_t{1} << 20;
+  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> copy,
+                          files.Create(to, kCheckpointIo));
+  std::string buffer(std::min(size, kStepBytes), '\0');
+  while (copy->size() < size) {
+    if (cancelled()) return ClosedError();
+    const uint64_t at = copy->size();
+    LISSOM_ASSIGN_OR_RETURN(
+        const std::string_view bytes,
+        table.Read(at, std::min<uint64_t>(size - at, buffer.size()),
+                   buffer.data(), kCheckpointIo));
+    if (bytes.empty()) return CorruptionError(from, at, "ends too early");
+    LISSOM_RETURN_IF_ERROR(copy->Append({&bytes, 1}, kCheckpointIo));
+  }
+  LISSOM_RETURN_IF_ERROR(copy->Sync(kCheckpointIo));
+  return copy->Close();
 }
 
 absl::Status WriteCheckpoint(const CheckpointDeps& deps, ManifestState state,

@@ -16,9 +16,11 @@
 #ifndef LISSOM_DB_CHECKPOINT_CHECKPOINT_H_
 #define LISSOM_DB_CHECKPOINT_CHECKPOINT_H_
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "db/version/manifest.h"
@@ -26,17 +28,38 @@
 
 namespace lissom {
 
+inline constexpr IoContext kCheckpointIo = {
+    .kind = IoContext::Kind::kTable,
+    .priority = IoContext::Priority::kCompaction};
+
 struct CheckpointDeps {  // Everything that making a checkpoint may touch.
   std::shared_ptr<FileSystem> files;
   const std::string& source;  // The directory that has the tables.
   FileId id;                  // Of the new database.
   // If this returns true, the call ends with kCancelled.
   std::function<bool()> cancelled;
+  // Puts more tables into the new directory, with these files, and adds them to
+  // the state. Their bytes must be durable. May be null.
+  std::function<absl::Status(const std::shared_ptr<FileSystem>&,
+                             ManifestState&)>
+      add_tables = nullptr;
 };
 
 // OK if a checkpoint can be made in `path`: it does not exist, or is an empty
 // directory. For the errors see DB::CreateCheckpoint.
 absl::Status CheckCheckpointPath(FileSystem& files, const std::string& path);
+
+// Removes all column families from `state` but those with the `wanted` ids. If
+// there are none, all stay. The default family always exists. If it is not
+// wanted it is empty, and needs no merge operator. kFailedPrecondition: `state`
+// lacks one of them, because it was dropped.
+absl::Status KeepFamilies(std::vector<uint32_t> wanted, ManifestState& state);
+
+// Creates the file `to` with the first `size` bytes of `table`, and syncs it.
+// `from` is the name of the table in errors.
+absl::Status CopyTable(const RandomAccessFile& table, const std::string& from,
+                       uint64_t size, FileSystem& files, const std::string& to,
+                       const std::function<bool()>& cancelled);
 
 // Makes a database in `path` with the tables of `state`. It has the changes up
 // to state.flushed_sequence. After an error nothing is left in `path`. If that

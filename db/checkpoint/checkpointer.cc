@@ -1,7 +1,5 @@
 #include "db/checkpoint/checkpointer.h"
 
-#include <algorithm>
-
 #include "absl/strings/str_cat.h"
 #include "db/checkpoint/checkpoint.h"
 #include "util/error.h"
@@ -10,33 +8,6 @@
 #include "util/sync_point.h"
 
 namespace lissom {
-namespace {
-
-// Removes all column families from `state` but the `wanted` ones. The default
-// family always exists. If it is not wanted it is empty, and needs no merge
-// operator.
-absl::Status KeepOnly(const std::vector<uint32_t>& wanted,
-                      ManifestState& state) {
-  const auto unwanted = [&wanted](uint32_t family) {
-    return std::find(wanted.begin(), wanted.end(), family) == wanted.end();
-  };
-  for (const uint32_t id : wanted) {
-    // It was dropped since the caller has checked its handle.
-    if (id != 0 && std::none_of(state.families.begin(), state.families.end(),
-                                [id](const auto& f) { return f.id == id; })) {
-      return DroppedFamilyError();
-    }
-  }
-  std::erase_if(state.families, [&](const VersionEdit::Family& family) {
-    return unwanted(family.id);
-  });
-  std::erase_if(state.tables, [&](const VersionEdit::NewTable& added) {
-    return unwanted(added.table.family);
-  });
-  return absl::OkStatus();
-}
-
-}  // namespace
 
 absl::StatusOr<uint64_t> Checkpointer::Create(
     const std::string& path, const std::vector<uint32_t>& families) {
@@ -44,8 +15,7 @@ absl::StatusOr<uint64_t> Checkpointer::Create(
   ManifestState state = pin->tables->state;
   // The tables have all changes up to here, so no log is needed.
   state.flushed_sequence = pin->sequence;
-  state.flushed_families.clear();
-  if (!families.empty()) LISSOM_RETURN_IF_ERROR(KeepOnly(families, state));
+  LISSOM_RETURN_IF_ERROR(KeepFamilies(families, state));
   {
     MutexLock lock(mu_);
     if (deps_.state.closing()) return ClosedError();

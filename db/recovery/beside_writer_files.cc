@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 #include <optional>
+#include <span>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -98,6 +99,31 @@ class BesideWriterFiles::FrozenHandle final : public RandomAccessFile {
   const std::shared_ptr<const FrozenFile> file_;
 };
 
+// A table's file, which KeptTable may hand out, too.
+class BesideWriterFiles::KeptHandle final : public RandomAccessFile {
+ public:
+  explicit KeptHandle(std::shared_ptr<const RandomAccessFile> file)
+      : file_(std::move(file)) {}
+
+  absl::StatusOr<std::string_view> Read(
+      uint64_t offset, size_t size, char* scratch,
+      const IoContext& context) const override {
+    return file_->Read(offset, size, scratch, context);
+  }
+  void ReadBatch(std::span<ReadRequest> requests,
+                 const IoContext& context) const override {
+    file_->ReadBatch(requests, context);
+  }
+  void Prefetch(uint64_t offset, uint64_t size,
+                const IoContext& context) const override {
+    file_->Prefetch(offset, size, context);
+  }
+  absl::StatusOr<uint64_t> Size() const override { return file_->Size(); }
+
+ private:
+  const std::shared_ptr<const RandomAccessFile> file_;
+};
+
 BesideWriterFiles::BesideWriterFiles(std::shared_ptr<FileSystem> base)
     : ReadOnlyFileSystem(std::move(base), kWhy) {}
 BesideWriterFiles::~BesideWriterFiles() = default;
@@ -113,7 +139,16 @@ absl::StatusOr<uint64_t> BesideWriterFiles::Freeze(const std::string& path,
   return written;
 }
 
-void BesideWriterFiles::Forget() { frozen_.clear(); }
+void BesideWriterFiles::Forget() {
+  frozen_.clear();
+  is_loading_ = false;
+}
+
+std::shared_ptr<const RandomAccessFile> BesideWriterFiles::KeptTable(
+    const std::string& path) const {
+  const auto found = kept_.find(path);
+  return found == kept_.end() ? nullptr : found->second.lock();
+}
 
 absl::StatusOr<std::unique_ptr<RandomAccessFile>>
 BesideWriterFiles::OpenForRead(const std::string& path,
@@ -133,6 +168,11 @@ BesideWriterFiles::OpenForRead(const std::string& path,
         absl::UnavailableError(absl::StrCat(
             path, ": the writer has removed this table; open again")),
         {.kind = ErrorKind::kMissingFile, .file = path});
+  }
+  if (context.kind == IoContext::Kind::kTable && is_loading_) {
+    std::shared_ptr<const RandomAccessFile> table = *std::move(file);
+    kept_[path] = table;
+    return std::make_unique<KeptHandle>(std::move(table));
   }
   if (context.kind != IoContext::Kind::kWal &&
       context.kind != IoContext::Kind::kManifest) {

@@ -39,6 +39,10 @@ class BesideWriterFiles final : public ReadOnlyFileSystem {
   // Forgets the frozen content of all files. Files that are already open keep
   // it.
   void Forget();
+  // Returns the file of a table that was opened before Forget and is still
+  // open, or null. It stays readable when the writer removes the table.
+  std::shared_ptr<const RandomAccessFile> KeptTable(
+      const std::string& path) const;
 
   // If a log was not frozen before, it is frozen only for the returned file.
   // kUnavailable (kMissingFile): a table is gone; the writer may have removed
@@ -49,8 +53,11 @@ class BesideWriterFiles final : public ReadOnlyFileSystem {
  private:
   class FrozenFile;
   class FrozenHandle;
+  class KeptHandle;
 
   std::map<std::string, std::shared_ptr<const FrozenFile>> frozen_;
+  bool is_loading_ = true;  // Forget has not been called.
+  std::map<std::string, std::weak_ptr<const RandomAccessFile>> kept_;
 };
 
 }  // namespace lissom

@@ -41,6 +41,10 @@ class Attempt {
     LISSOM_RETURN_IF_ERROR(CheckFamilies());
     LISSOM_RETURN_IF_ERROR(Replay());
     files_->Forget();
+    state_.files = files_;
+    state_.manifest = std::move(manifest_);
+    state_.manifest.features |= log_features_;
+    state_.manifest.tables = std::vector<VersionEdit::NewTable>();
     return std::move(state_);
   }
 
@@ -174,8 +178,8 @@ class Attempt {
              .manifest = manifest_,
              .present = logs_},
             [&](std::string_view batch, SequenceNumber first) -> absl::Status {
-              Features features = 0;
-              LISSOM_RETURN_IF_ERROR(memtables.Add(batch, first, &features));
+              LISSOM_RETURN_IF_ERROR(
+                  memtables.Add(batch, first, &log_features_));
               if (memtables.content_bytes() >= deps_.memtable_bytes) {
                 KeepMemtables(memtables);
               }
@@ -201,6 +205,7 @@ class Attempt {
   ManifestState manifest_;
   FamilySources sources_;
   std::vector<uint64_t> logs_;  // Logs from min_log_number on, sorted.
+  Features log_features_ = 0;   // That the changes in them need.
   ReadOnlyState state_;
 };
 

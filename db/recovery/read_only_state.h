@@ -15,6 +15,7 @@
 
 #include "absl/status/statusor.h"
 #include "db/memtable/memtable.h"
+#include "db/recovery/beside_writer_files.h"
 #include "db/recovery/replay_memtables.h"
 #include "db/version/version_set.h"
 #include "lissom/file_system.h"
@@ -53,6 +54,9 @@ struct ReadOnlyState : ReadOnlyTree {
     uint64_t files = 0;
     uint64_t bytes = 0;  // Without preallocated bytes.
   } logs;
+  std::shared_ptr<BesideWriterFiles> files;  // The file system of the sources.
+  // Without its tables, and with the features that the logs need.
+  ManifestState manifest;
 };
 
 // Starts again if files are added or removed while it runs. kDataLoss: a file

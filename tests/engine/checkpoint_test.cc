@@ -21,6 +21,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/counting_file_system.h"
 #include "tests/support/history.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/small_disk.h"
@@ -79,6 +80,18 @@ class CheckpointTest : public testing::Test {
     const absl::StatusOr<uint64_t> hash = History::HashOf(db);
     EXPECT_TRUE(hash.ok()) << hash.status();
     return hash.value_or(0);
+  }
+
+  static std::unique_ptr<DB> OpenReader(const Options& options) {
+    auto db = DB::OpenReadOnly(options, "/db");
+    EXPECT_TRUE(db.ok()) << db.status();
+    return db.ok() ? *std::move(db) : nullptr;
+  }
+  // Replaces all tables and logs of a database that was filled.
+  static void Replace(DB& db) {
+    ASSERT_NO_FATAL_FAILURE(Fill(db, "later"));
+    ASSERT_TRUE(db.CompactRange({}, std::nullopt, std::nullopt).ok());
+    ASSERT_TRUE(db.WaitForIdle().ok());
   }
 
   // Opens what an attempt has left. A whole checkpoint must have `hash`.
@@ -369,6 +382,136 @@ TEST_F(CheckpointTest, IsRefusedWhileWritesAre) {
   ASSERT_TRUE(db->Resume().ok());
   EXPECT_TRUE(db->CreateCheckpoint({}, kCopy).ok());
   EXPECT_EQ(HashOf(*Open(OptionsOn(memory_), kCopy)), HashOf(*db));
+}
+
+// --- Of a read-only database
+
+TEST_F(CheckpointTest, OfAReaderHasTheLogsAndTheChosenFamilies) {
+  Options options = OptionsOn(memory_);
+  options.merge_operator = MergeOperator::StringAppend(',');
+  const auto db = Open(options);
+  const auto two = db->CreateColumnFamily(options, "two");
+  ASSERT_TRUE(db->CreateColumnFamily({}, "three").ok());
+  ASSERT_TRUE(db->Merge({}, *two, "list", "1").ok());
+  ASSERT_NO_FATAL_FAILURE(Fill(*db));
+  ASSERT_TRUE(db->Merge({}, *two, "list", "2").ok());
+  ASSERT_TRUE(db->Flush({}, *two).ok());  // The logs keep this operand.
+  ASSERT_TRUE(db->Flush({}, db->DefaultColumnFamily()).ok());
+  ASSERT_TRUE(db->DeleteRange({}, "key1", "key2").ok());
+  ASSERT_TRUE(db->Merge({}, *two, "list", "3").ok());
+  ASSERT_TRUE(db->Merge({}, *two, "list", "4").ok());
+  // The reader needs no merge operator for this.
+  const auto reader = OpenReader(OptionsOn(memory_));
+  const auto sequence = reader->CreateCheckpoint({}, kCopy);
+  ASSERT_TRUE(sequence.ok()) << sequence.status();
+  EXPECT_EQ(*sequence, db->LatestSequence());
+  const auto copy = Open(options, kCopy);
+  EXPECT_EQ(copy->LatestSequence(), *sequence);
+  EXPECT_EQ(HashOf(*copy), HashOf(*db));
+  EXPECT_TRUE(copy->VerifyChecksums().ok());
+  EXPECT_TRUE(IsAlreadyExists(reader->CreateCheckpoint({}, kCopy).status()));
+
+  EXPECT_TRUE(IsInvalidArgument(
+      reader->CreateCheckpoint({.families = {*two}}, "/part").status()));
+  const ColumnFamily own = *reader->GetColumnFamily("two");
+  ASSERT_TRUE(reader->CreateCheckpoint({.families = {own, own}}, "/part").ok());
+  const auto part = Open(options, "/part");
+  EXPECT_EQ(part->ColumnFamilyNames(),
+            (std::vector<std::string>{"default", "two"}));
+  EXPECT_EQ(HashOf(*part), History::EntryHash("two/list", "1,2,3,4"));
+}
+
+TEST_F(CheckpointTest, OfAReaderCopiesTablesThatAreGoneOrAreOtherFiles) {
+  const auto db = Open(OptionsOn(memory_));
+  ASSERT_NO_FATAL_FAILURE(Fill(*db));
+  const auto reader = OpenReader(OptionsOn(memory_));
+  const uint64_t hash = HashOf(*reader);
+  const std::vector<std::string> before = memory_->Files();
+  ASSERT_NO_FATAL_FAILURE(Replace(*db));
+  ASSERT_TRUE(reader->CreateCheckpoint({}, kCopy).ok());
+  EXPECT_EQ(WhatIsLeft(memory_, hash), Left::kWhole);
+  ASSERT_TRUE(DB::Destroy(OptionsOn(memory_), kCopy).ok());
+  for (const std::string& path : before) {
+    if (!path.ends_with(".sst")) continue;
+    ASSERT_EQ(TypeOf(*memory_, path), FileInfo::Type::kAbsent);
+    ASSERT_TRUE(memory_->SetBytes(path, "of another database").ok());
+  }
+  ASSERT_TRUE(reader->CreateCheckpoint({}, kCopy).ok());
+  EXPECT_EQ(WhatIsLeft(memory_, hash), Left::kWhole);
+}
+
+TEST_F(CheckpointTest, OfAReaderLeavesNothingHalfMade) {
+  const uint64_t seed = TestSeed();
+  SCOPED_TRACE(testing::Message() << "LISSOM_SEED=" << seed);
+  const auto db = Open(OptionsOn(memory_));
+  ASSERT_TRUE(db->Put({}, "flushed", "1").ok());
+  ASSERT_TRUE(db->Flush().ok());
+  ASSERT_TRUE(db->Put({}, "logged", "2").ok());
+  const auto files = std::make_shared<FaultInjectionFileSystem>(memory_);
+  const auto reader = OpenReader(OptionsOn(files));
+  const uint64_t hash = HashOf(*db);
+  size_t begin = 0;
+  for (uint64_t n = 0;; ++n) {
+    begin = memory_->operation_count();
+    const uint64_t fault = files->Arm({.skip = n});
+    const absl::Status status = reader->CreateCheckpoint({}, kCopy).status();
+    const bool hit = files->hits(fault) > 0;
+    files->DisarmAll();
+    ASSERT_TRUE(hit || status.ok()) << status;
+    if (!hit) break;
+    ASSERT_EQ(WhatIsLeft(memory_, hash),
+              status.ok() ? Left::kWhole : Left::kNothing)
+        << n;
+    ASSERT_TRUE(DB::Destroy(OptionsOn(memory_), kCopy).ok());
+  }
+  CrashReplayer replayer(*memory_);
+  for (size_t n = begin; n <= memory_->operation_count(); ++n) {
+    replayer.AdvanceTo(n);
+    WhatIsLeft(replayer.Image(CrashPolicy::Torn(seed + n)), hash);
+  }
+  EXPECT_EQ(WhatIsLeft(replayer.Image(CrashPolicy::SyncedOnly()), hash),
+            Left::kWhole);
+}
+
+// With 100 tables the reader cannot keep all of them open.
+TEST_F(CheckpointTest, OfAReaderCostsALinkForEachTable) {
+  const auto files = std::make_shared<FaultInjectionFileSystem>(memory_);
+  const auto counted = std::make_shared<CountingFileSystem>(files);
+  Options options = OptionsOn(memory_);
+  options.level0_file_num_compaction_trigger = 200;
+  options.level0_slowdown_writes_trigger = 300;
+  options.level0_stop_writes_trigger = 400;
+  const auto db = Open(options);
+  options.file_system = counted;
+  options.max_open_files = 64;
+  std::unique_ptr<DB> reader;
+  for (const uint64_t tables : {10u, 100u}) {
+    while (db->GetMetrics().tables < tables) {
+      ASSERT_TRUE(db->Put({}, "key", "flushed").ok());
+      ASSERT_TRUE(db->Flush().ok());
+    }
+    ASSERT_TRUE(db->Put({}, "logged", "").ok());
+    reader = OpenReader(options);
+    files->ResetCounters();
+    counted->ResetMost();
+    ASSERT_TRUE(reader->CreateCheckpoint({}, kCopy).ok());
+    EXPECT_EQ(files->count(FileOp::kLink), tables);
+    EXPECT_EQ(files->count(FileOp::kOpen), tables);
+    EXPECT_EQ(files->count(FileOp::kCreate, IoContext::Kind::kTable), 1u);
+    EXPECT_EQ(counted->most_open(), counted->open() + 1);
+    EXPECT_EQ(WhatIsLeft(memory_, HashOf(*db)), Left::kWhole);
+    ASSERT_TRUE(DB::Destroy(OptionsOn(memory_), kCopy).ok());
+  }
+  files->Arm({.op = FileOp::kLink, .sticky = true, .error_number = EXDEV});
+  ASSERT_TRUE(reader->CreateCheckpoint({}, kCopy).ok());
+  EXPECT_EQ(WhatIsLeft(memory_, HashOf(*db)), Left::kWhole);
+  ASSERT_TRUE(DB::Destroy(OptionsOn(memory_), kCopy).ok());
+  files->DisarmAll();
+  ASSERT_TRUE(db->CompactRange({}, std::nullopt, std::nullopt).ok());
+  ASSERT_TRUE(db->WaitForIdle().ok());
+  const absl::Status status = reader->CreateCheckpoint({}, kCopy).status();
+  EXPECT_TRUE(IsUnavailable(status)) << status;
+  EXPECT_EQ(TypeOf(*memory_, kCopy), FileInfo::Type::kAbsent);
 }
 
 // On real threads. Each batch makes two changes, in two column families, and

@@ -313,9 +313,9 @@ TEST_P(ReadOnlyTest, RefusesToWrite) {
   EXPECT_TRUE(absl::IsFailedPrecondition(reader_->SyncWal()));
   EXPECT_TRUE(absl::IsFailedPrecondition(
       reader_->CompactRange({}, std::nullopt, std::nullopt)));
-  EXPECT_TRUE(absl::IsFailedPrecondition(
-      reader_->CreateCheckpoint({}, path_ + "_copy").status()));
   ASSERT_TRUE(reader_->Close().ok());
+  EXPECT_TRUE(absl::IsCancelled(
+      reader_->CreateCheckpoint({}, path_ + "_copy").status()));
   EXPECT_TRUE(absl::IsCancelled(reader_->Put({}, "a", "b")));
   EXPECT_TRUE(absl::IsCancelled(reader_->WaitForIdle()));
 }

@@ -1,0 +1,175 @@
+#include "db/checkpoint/read_only_checkpoint.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "db/checkpoint/checkpoint.h"
+#include "db/filename.h"
+#include "db/flush/flush_job.h"
+#include "db/options/family_options.h"
+#include "util/block_cache.h"
+#include "util/error.h"
+#include "util/hash.h"
+#include "util/random.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+namespace {
+
+class ReadOnlyCheckpoint {
+ public:
+  ReadOnlyCheckpoint(const ReadOnlyCheckpointDeps& deps,
+                     const std::string& path)
+      : deps_(deps),
+        path_(path),
+        // The ids differ from those of the source, even with a fixed seed.
+        ids_(Hash64(path,
+                    deps.options.random_seed + deps.state.last_sequence)) {}
+
+  absl::Status Write(std::vector<uint32_t> families) {
+    std::sort(families.begin(), families.end());
+    const auto choose = [&](const ReadOnlyTree& tree) {
+      if (families.empty() ||
+          std::binary_search(families.begin(), families.end(),
+                             tree.source->family)) {
+        trees_.push_back(&tree);
+      }
+    };
+    choose(deps_.state);
+    for (const ReadOnlyTree& tree : deps_.state.families) choose(tree);
+    ManifestState state = deps_.state.manifest;
+    state.flushed_sequence = deps_.state.last_sequence;
+    LISSOM_RETURN_IF_ERROR(KeepFamilies(std::move(families), state));
+    return WriteCheckpoint(
+        {.files = deps_.options.file_system,
+         .source = deps_.state.source->directory,
+         .id = ids_.NextFileId(),
+         .cancelled = deps_.cancelled,
+         .add_tables = [this](const std::shared_ptr<FileSystem>& files,
+                              ManifestState& to) { return Fill(files, to); }},
+        std::move(state), path_);
+  }
+
+ private:
+  absl::Status Fill(const std::shared_ptr<FileSystem>& files,
+                    ManifestState& state) {
+    for (const bool open : {false, true}) {
+      for (const ReadOnlyTree* const tree : trees_) {
+        LISSOM_RETURN_IF_ERROR(
+            AddTables(*tree, open, TargetOf(*tree, files), state));
+      }
+    }
+    for (const ReadOnlyTree* const tree : trees_) {
+      LISSOM_RETURN_IF_ERROR(
+          AddMemtables(*tree, TargetOf(*tree, files), state));
+    }
+    return absl::OkStatus();
+  }
+
+  // Returns the source of the tables that a family has in the checkpoint.
+  TableSource TargetOf(const ReadOnlyTree& tree,
+                       const std::shared_ptr<FileSystem>& files) const {
+    TableSource target = *tree.source;
+    target.file_system = files;
+    target.directory = path_;
+    target.cache = no_cache_;
+    return target;
+  }
+
+  // Adds the tables of `tree` that are kept open, or the others.
+  absl::Status AddTables(const ReadOnlyTree& tree, bool open,
+                         const TableSource& target, ManifestState& state) {
+    for (int level = 0; level < Version::kLevels; ++level) {
+      for (const auto& table : tree.version->level(level)) {
+        const TableMetadata& meta = table->meta();
+        const std::string from =
+            TableFileName(tree.source->directory, meta.number);
+        std::shared_ptr<const RandomAccessFile> file =
+            deps_.state.files->KeptTable(from);
+        if ((file != nullptr) != open) continue;
+        if (deps_.cancelled()) return ClosedError();
+        LISSOM_ASSIGN_OR_RETURN(const bool linked, Link(from, meta, target));
+        if (!linked) {
+          if (!open) {
+            LISSOM_ASSIGN_OR_RETURN(
+                file, deps_.state.files->OpenForRead(from, kCheckpointIo));
+            LISSOM_RETURN_IF_ERROR(CheckIdentity(*tree.source, meta));
+          }
+          LISSOM_RETURN_IF_ERROR(
+              CopyTable(*file, from, meta.size, *target.file_system,
+                        TableFileName(path_, meta.number), deps_.cancelled));
+        }
+        state.tables.push_back({.level = level, .table = meta});
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  // False: there is no link, so the table must be copied.
+  absl::StatusOr<bool> Link(const std::string& from, const TableMetadata& table,
+                            const TableSource& target) const {
+    FileSystem& files = *target.file_system;
+    const std::string to = TableFileName(path_, table.number);
+    absl::Status status = files.LinkFile(from, to, kCheckpointIo);
+    if (IsLinkImpossible(status) || IsMissingFile(status)) return false;
+    LISSOM_RETURN_IF_ERROR(status);
+    status = CheckIdentity(target, table);
+    if (status.ok()) return true;
+    if (!absl::IsDataLoss(status)) return status;
+    LISSOM_RETURN_IF_ERROR(files.RemoveFile(to, kCheckpointIo));
+    return false;
+  }
+
+  // kDataLoss: the file with the name of `table` is not that table.
+  absl::Status CheckIdentity(const TableSource& source,
+                             const TableMetadata& table) const {
+    return OpenTableReader(source, table, no_cache_, /*cache_key=*/0,
+                           kCheckpointIo)
+        .status();
+  }
+
+  absl::Status AddMemtables(const ReadOnlyTree& tree, const TableSource& target,
+                            ManifestState& state) {
+    if (tree.memtables.empty()) return absl::OkStatus();
+    if (deps_.cancelled()) return ClosedError();
+    ColumnFamilyOptions options =
+        FamilyOptionsOf(deps_.options, target.family_name);
+    // Operands stay as they are. The operator that this process was given need
+    // not be the one that the manifest names.
+    options.merge_operator = nullptr;
+    LISSOM_ASSIGN_OR_RETURN(
+        FlushResult flushed,
+        RunFlush({.source = target,
+                  .new_file_number = [&] { return state.next_file_number++; },
+                  .new_file_id = [this] { return ids_.NextFileId(); }},
+                 {.options = options,
+                  .memtables = {tree.memtables.rbegin(), tree.memtables.rend()},
+                  .snapshots = {deps_.state.last_sequence},
+                  .version = tree.version,
+                  .max_range_bytes = kMaxRangeBytes}));
+    if (!flushed.table.has_value()) return absl::OkStatus();
+    state.tables.push_back({.level = 0, .table = *std::move(flushed.table)});
+    for (TableMetadata& table : flushed.more_tables) {
+      state.tables.push_back({.level = 0, .table = std::move(table)});
+    }
+    return absl::OkStatus();
+  }
+
+  const ReadOnlyCheckpointDeps& deps_;
+  const std::string& path_;
+  Random ids_;
+  std::vector<const ReadOnlyTree*> trees_;  // Those that the checkpoint gets.
+  // It has no room: nothing that is read or written here is needed again.
+  const std::shared_ptr<BlockCache> no_cache_ = std::make_shared<BlockCache>(0);
+};
+
+}  // namespace
+
+absl::Status WriteReadOnlyCheckpoint(const ReadOnlyCheckpointDeps& deps,
+                                     std::vector<uint32_t> families,
+                                     const std::string& path) {
+  return ReadOnlyCheckpoint(deps, path).Write(std::move(families));
+}
+
+}  // namespace lissom
