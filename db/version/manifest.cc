@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
 #include "db/wal/log_reader.h"
@@ -61,6 +62,16 @@ const T* FindById(const std::vector<T>& by_id, uint32_t id) {
   return found == by_id.end() || found->id != id ? nullptr : &*found;
 }
 
+// Calls visit(id) for each place where `edit` names a column family, except for
+// removed tables: ManifestNumbers does not look at those.
+void ForEachFamilyIn(const VersionEdit& edit,
+                     absl::FunctionRef<void(uint32_t)> visit) {
+  for (const auto& family : edit.families) visit(family.id);
+  for (const uint32_t id : edit.dropped_families) visit(id);
+  for (const auto& flushed : edit.flushed_families) visit(flushed.id);
+  for (const auto& added : edit.added) visit(added.table.family);
+}
+
 }  // namespace
 
 std::string MergeOperatorOf(const ManifestState& state, uint32_t id) {
@@ -69,7 +80,7 @@ std::string MergeOperatorOf(const ManifestState& state, uint32_t id) {
 }
 
 absl::Status ManifestNumbers::Apply(const VersionEdit& edit) {
-  features_ |= edit.needs;
+  common_.features |= edit.needs;
   LISSOM_RETURN_IF_ERROR(ApplyIdentity(edit));
   LISSOM_RETURN_IF_ERROR(ApplyCounters(edit));
   LISSOM_RETURN_IF_ERROR(ApplyLogs(edit));
@@ -80,64 +91,102 @@ absl::Status ManifestNumbers::Apply(const VersionEdit& edit) {
   return absl::OkStatus();
 }
 
+ManifestNumbers ManifestNumbers::PartFor(const VersionEdit& edit) const {
+  ManifestNumbers part;
+  part.common_ = common_;
+  ForEachFamilyIn(edit, [&](uint32_t id) {
+    if (const auto found = families_.find(id); found != families_.end()) {
+      part.families_.insert(*found);
+      part.names_.insert(found->second.name);
+    }
+    const auto flushed = flushed_families_.find(id);
+    if (flushed != flushed_families_.end()) {
+      part.flushed_families_.insert(*flushed);
+    }
+  });
+  // So that Apply refuses a name that one of the other families has.
+  for (const VersionEdit::Family& family : edit.families) {
+    if (names_.contains(family.name)) part.names_.insert(family.name);
+  }
+  return part;
+}
+
+void ManifestNumbers::Adopt(const VersionEdit& edit, ManifestNumbers part) {
+  ForEachFamilyIn(edit, [this](uint32_t id) { Forget(id); });
+  common_ = std::move(part.common_);
+  families_.merge(part.families_);
+  names_.merge(part.names_);
+  flushed_families_.merge(part.flushed_families_);
+}
+
+void ManifestNumbers::Forget(uint32_t family) {
+  if (const auto found = families_.find(family); found != families_.end()) {
+    names_.erase(found->second.name);
+    families_.erase(found);
+  }
+  flushed_families_.erase(family);
+}
+
 absl::Status ManifestNumbers::ApplyIdentity(const VersionEdit& edit) {
   if (edit.comparator.has_value()) {
-    if (has_comparator_ && *edit.comparator != comparator_) {
-      return absl::DataLossError(absl::StrCat("the comparator changes from ",
-                                              Escape(comparator_), " to ",
-                                              Escape(*edit.comparator)));
+    if (common_.has_comparator && *edit.comparator != common_.comparator) {
+      return absl::DataLossError(absl::StrCat(
+          "the comparator changes from ", Escape(common_.comparator), " to ",
+          Escape(*edit.comparator)));
     }
-    comparator_ = *edit.comparator;
-    has_comparator_ = true;
+    common_.comparator = *edit.comparator;
+    common_.has_comparator = true;
   }
   if (edit.database_id.has_value()) {
-    if (has_database_id_ && *edit.database_id != database_id_) {
+    if (common_.has_database_id && *edit.database_id != common_.database_id) {
       return absl::DataLossError("the database's id changes");
     }
-    database_id_ = *edit.database_id;
-    has_database_id_ = true;
+    common_.database_id = *edit.database_id;
+    common_.has_database_id = true;
   }
   return absl::OkStatus();
 }
 
 absl::Status ManifestNumbers::ApplyCounters(const VersionEdit& edit) {
   LISSOM_RETURN_IF_ERROR(
-      Advance("the oldest log", edit.min_log_number, &min_log_number_));
+      Advance("the oldest log", edit.min_log_number, &common_.min_log_number));
   LISSOM_RETURN_IF_ERROR(Advance("the next file number", edit.next_file_number,
-                                 &next_file_number_));
+                                 &common_.next_file_number));
   LISSOM_RETURN_IF_ERROR(Advance("the flushed sequence", edit.flushed_sequence,
-                                 &flushed_sequence_));
+                                 &common_.flushed_sequence));
   LISSOM_RETURN_IF_ERROR(
-      Advance("the last sequence", edit.last_sequence, &last_sequence_));
-  if (min_log_number_ > next_file_number_ ||
-      flushed_sequence_ > last_sequence_) {
+      Advance("the last sequence", edit.last_sequence, &common_.last_sequence));
+  if (common_.min_log_number > common_.next_file_number ||
+      common_.flushed_sequence > common_.last_sequence) {
     return absl::DataLossError(absl::StrCat(
-        "the oldest log is ", min_log_number_, " and the next file ",
-        next_file_number_, "; sequence ", flushed_sequence_,
-        " was flushed and ", last_sequence_, " the last given out"));
+        "the oldest log is ", common_.min_log_number, " and the next file ",
+        common_.next_file_number, "; sequence ", common_.flushed_sequence,
+        " was flushed and ", common_.last_sequence, " the last given out"));
   }
   return absl::OkStatus();
 }
 
 absl::Status ManifestNumbers::ApplyLogs(const VersionEdit& edit) {
   for (const VersionEdit::LogCreated& log : edit.logs_created) {
-    if (log.number >= next_file_number_ ||
-        !logs_.emplace(log.number, log).second) {
+    if (log.number >= common_.next_file_number ||
+        !common_.logs.emplace(log.number, log).second) {
       return absl::DataLossError(absl::StrCat(
           "log ", log.number, " was created twice, or never numbered"));
     }
   }
   for (const VersionEdit::LogClosed& log : edit.logs_closed) {
-    const auto [entry, is_new] = closed_logs_.emplace(log.number, log);
-    if (log.number >= next_file_number_ ||
+    const auto [entry, is_new] = common_.closed_logs.emplace(log.number, log);
+    if (log.number >= common_.next_file_number ||
         (!is_new && !(entry->second == log))) {
       return absl::DataLossError(absl::StrCat(
           "log ", log.number, " was closed in two ways, or never numbered"));
     }
   }
-  logs_.erase(logs_.begin(), logs_.lower_bound(min_log_number_));
-  closed_logs_.erase(closed_logs_.begin(),
-                     closed_logs_.lower_bound(min_log_number_));
+  common_.logs.erase(common_.logs.begin(),
+                     common_.logs.lower_bound(common_.min_log_number));
+  common_.closed_logs.erase(
+      common_.closed_logs.begin(),
+      common_.closed_logs.lower_bound(common_.min_log_number));
   return absl::OkStatus();
 }
 
@@ -150,18 +199,14 @@ absl::Status ManifestNumbers::ApplyFamilies(const VersionEdit& edit) {
       return absl::DataLossError(
           absl::StrCat("column family ", id, " was dropped twice"));
     }
-    if (const auto found = families_.find(id); found != families_.end()) {
-      names_.erase(found->second.name);
-      families_.erase(found);
-    }
-    flushed_families_.erase(id);
+    Forget(id);
     // In the first edit, this is a family that was dropped before.
-    last_family_ = std::max(last_family_, id);
+    common_.last_family = std::max(common_.last_family, id);
   }
   for (const VersionEdit::FlushedFamily& flushed : edit.flushed_families) {
     SequenceNumber& sequence = flushed_families_[flushed.id];
     if (!HasFamily(flushed.id) || flushed.sequence < sequence ||
-        flushed.sequence > last_sequence_) {
+        flushed.sequence > common_.last_sequence) {
       return absl::DataLossError(
           absl::StrCat("column family ", flushed.id, " was flushed up to ",
                        flushed.sequence, " after ", sequence));
@@ -182,7 +227,7 @@ absl::Status ManifestNumbers::ApplyFamily(const VersionEdit::Family& family) {
                                             ", contradicts an earlier one"));
   }
   families_[family.id] = family;
-  last_family_ = std::max(last_family_, family.id);
+  common_.last_family = std::max(common_.last_family, family.id);
   return absl::OkStatus();
 }
 
@@ -192,12 +237,13 @@ absl::Status ManifestNumbers::CheckTable(const TableMetadata& table) const {
         absl::StrCat("table ", table.number, " is in column family ",
                      table.family, ", which is unknown"));
   }
-  if (table.number >= next_file_number_ ||
-      table.largest_sequence > last_sequence_) {
-    return absl::DataLossError(absl::StrCat(
-        "table ", table.number, " with sequences up to ",
-        table.largest_sequence, ", when files are numbered below ",
-        next_file_number_, " and sequences up to ", last_sequence_));
+  if (table.number >= common_.next_file_number ||
+      table.largest_sequence > common_.last_sequence) {
+    return absl::DataLossError(
+        absl::StrCat("table ", table.number, " with sequences up to ",
+                     table.largest_sequence, ", when files are numbered below ",
+                     common_.next_file_number, " and sequences up to ",
+                     common_.last_sequence));
   }
   if (table.largest_exclusive != (table.largest.trailer == kRangeEnd) ||
       (table.range_deletes == 0 && (table.largest.trailer == kRangeEnd ||
@@ -221,21 +267,21 @@ absl::Status ManifestNumbers::CheckTable(const TableMetadata& table) const {
 
 ManifestState ManifestNumbers::ToState() const {
   ManifestState state;
-  state.features = features_;
-  state.comparator = comparator_;
-  state.database_id = database_id_;
-  state.min_log_number = min_log_number_;
-  state.next_file_number = next_file_number_;
-  state.flushed_sequence = flushed_sequence_;
-  state.last_sequence = last_sequence_;
-  for (const auto& [number, log] : logs_) state.logs.push_back(log);
-  for (const auto& [number, log] : closed_logs_) {
+  state.features = common_.features;
+  state.comparator = common_.comparator;
+  state.database_id = common_.database_id;
+  state.min_log_number = common_.min_log_number;
+  state.next_file_number = common_.next_file_number;
+  state.flushed_sequence = common_.flushed_sequence;
+  state.last_sequence = common_.last_sequence;
+  for (const auto& [number, log] : common_.logs) state.logs.push_back(log);
+  for (const auto& [number, log] : common_.closed_logs) {
     state.closed_logs.push_back(log);
   }
   for (const auto& [id, family] : families_) state.families.push_back(family);
-  state.last_family = last_family_;
+  state.last_family = common_.last_family;
   for (const auto& [id, sequence] : flushed_families_) {
-    if (sequence <= flushed_sequence_) continue;
+    if (sequence <= common_.flushed_sequence) continue;
     state.flushed_families.push_back({.id = id, .sequence = sequence});
   }
   return state;

@@ -62,24 +62,35 @@ class ManifestNumbers {
   // After an error the object must not be used any more.
   absl::Status Apply(const VersionEdit& edit);
 
-  Features features() const { return features_; }
-  const std::string& comparator() const { return comparator_; }
-  const FileId& database_id() const { return database_id_; }
-  uint64_t min_log_number() const { return min_log_number_; }
-  uint64_t next_file_number() const { return next_file_number_; }
-  SequenceNumber flushed_sequence() const { return flushed_sequence_; }
-  SequenceNumber last_sequence() const { return last_sequence_; }
+  // Applies an edit in three steps, so that this object changes only when the
+  // edit is durable, and the families that the edit does not name cost nothing:
+  //
+  //   part = PartFor(edit); part.Apply(edit); Adopt(edit, std::move(part));
+  //
+  // The part is a copy without these other families. Adopt throws no exception.
+  ManifestNumbers PartFor(const VersionEdit& edit) const;
+  void Adopt(const VersionEdit& edit, ManifestNumbers part);
+
+  Features features() const { return common_.features; }
+  const std::string& comparator() const { return common_.comparator; }
+  const FileId& database_id() const { return common_.database_id; }
+  uint64_t min_log_number() const { return common_.min_log_number; }
+  uint64_t next_file_number() const { return common_.next_file_number; }
+  SequenceNumber flushed_sequence() const { return common_.flushed_sequence; }
+  SequenceNumber last_sequence() const { return common_.last_sequence; }
   // Of the families whose tables are, or were, ahead of flushed_sequence.
   const std::map<uint32_t, SequenceNumber>& flushed_families() const {
     return flushed_families_;
   }
   // Did a family with this id exist that has been dropped?
   bool WasDropped(uint32_t family) const {
-    return family <= last_family_ && !HasFamily(family);
+    return family <= common_.last_family && !HasFamily(family);
   }
-  uint32_t last_family() const { return last_family_; }
+  uint32_t last_family() const { return common_.last_family; }
   // Have the edits set a comparator and an id? The first edit must set both.
-  bool complete() const { return has_comparator_ && has_database_id_; }
+  bool complete() const {
+    return common_.has_comparator && common_.has_database_id;
+  }
 
   // Returns the state without the tables and the manifest's own number.
   ManifestState ToState() const;
@@ -90,27 +101,33 @@ class ManifestNumbers {
   absl::Status ApplyLogs(const VersionEdit& edit);
   absl::Status ApplyFamilies(const VersionEdit& edit);
   absl::Status ApplyFamily(const VersionEdit::Family& family);
+  void Forget(uint32_t family);
   bool HasFamily(uint32_t family) const {
     return family == 0 || families_.contains(family);
   }
   absl::Status CheckTable(const TableMetadata& table) const;
 
-  bool has_comparator_ = false;
-  bool has_database_id_ = false;
-  Features features_ = 0;
-  std::string comparator_;
-  FileId database_id_;
-  uint64_t min_log_number_ = 0;
-  uint64_t next_file_number_ = 1;
-  SequenceNumber flushed_sequence_ = 0;
-  SequenceNumber last_sequence_ = 0;
-  // By number, at or above min_log_number_.
-  std::map<uint64_t, VersionEdit::LogCreated> logs_;
-  std::map<uint64_t, VersionEdit::LogClosed> closed_logs_;
+  // All but the column families.
+  struct Common {
+    bool has_comparator = false;
+    bool has_database_id = false;
+    Features features = 0;
+    std::string comparator;
+    FileId database_id;
+    uint64_t min_log_number = 0;
+    uint64_t next_file_number = 1;
+    SequenceNumber flushed_sequence = 0;
+    SequenceNumber last_sequence = 0;
+    uint32_t last_family = 0;
+    // By number, at or above min_log_number.
+    std::map<uint64_t, VersionEdit::LogCreated> logs;
+    std::map<uint64_t, VersionEdit::LogClosed> closed_logs;
+  };
+
+  Common common_;
   std::map<uint32_t, VersionEdit::Family> families_;  // By id.
   std::set<std::string> names_;                       // Of these families.
-  uint32_t last_family_ = 0;
-  // By family. Says nothing of a family once flushed_sequence_ has reached it.
+  // By family. Says nothing of a family once flushed_sequence has reached it.
   std::map<uint32_t, SequenceNumber> flushed_families_;
 };
 

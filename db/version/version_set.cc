@@ -52,36 +52,37 @@ absl::Status BadState(const absl::Status& status, const std::string& path) {
   return CorruptionError(path, 0, ToStd(status.message()));
 }
 
-// An edit, and the state after it.
+// An edit, and the state after it. Of the column families it has only those
+// that the edit names.
 struct Step {
   VersionEdit edit;
   ManifestNumbers numbers;
   FamilyVersions trees;
 };
 
-// Returns the changes of all families whose trees `edit` changes or creates.
-FamilyChanges ChangesOf(const VersionEdit& edit, const FamilyVersions& trees) {
-  FamilyChanges changes = ChangesByFamily(edit.removed, edit.added);
-  if (trees.empty()) changes.try_emplace(0);
-  for (const VersionEdit::Family& family : edit.families) {
-    if (!trees.contains(family.id)) changes.try_emplace(family.id);
+// Applies `edit` to the state (numbers, trees), of which it needs only the part
+// that the edit changes. Both are empty for a new database.
+absl::StatusOr<Step> Take(const FamilySources& sources, ManifestNumbers numbers,
+                          FamilyVersions trees, VersionEdit edit) {
+  Step step{.edit = std::move(edit),
+            .numbers = std::move(numbers),
+            .trees = std::move(trees)};
+  FamilyChanges changes = ChangesByFamily(step.edit.removed, step.edit.added);
+  for (const VersionEdit::Family& family : step.edit.families) {
+    if (!step.trees.contains(family.id)) changes.try_emplace(family.id);
   }
-  return changes;
-}
-
-// Applies `edit` to the state (numbers, trees). `trees` is empty for a new
-// database.
-absl::StatusOr<Step> Take(const FamilySources& sources,
-                          const ManifestNumbers& numbers,
-                          const FamilyVersions& trees, VersionEdit edit) {
-  Step step{.edit = std::move(edit), .numbers = numbers, .trees = trees};
   LISSOM_RETURN_IF_ERROR(step.numbers.Apply(step.edit));
   for (const uint32_t family : step.edit.dropped_families) {
     step.trees.erase(family);
   }
-  LISSOM_RETURN_IF_ERROR(
-      ApplyToEach(sources, ChangesOf(step.edit, trees), &step.trees));
+  LISSOM_RETURN_IF_ERROR(ApplyToEach(sources, changes, &step.trees));
   return step;
+}
+
+uint64_t BytesOfTables(const Version& tree) {
+  uint64_t bytes = 0;
+  for (int n = 0; n < Version::kLevels; ++n) bytes += tree.LevelBytes(n);
+  return bytes;
 }
 
 // Returns the state without the manifest's own number.
@@ -96,11 +97,6 @@ ManifestState StateOf(const ManifestNumbers& numbers,
     }
   }
   return state;
-}
-
-// Returns the whole state after `step`, as the first edit of a manifest.
-VersionEdit SnapshotOf(const Step& step) {
-  return SnapshotOf(StateOf(step.numbers, step.trees));
 }
 
 }  // namespace
@@ -141,14 +137,22 @@ struct VersionSet::Rep {
   VersionEdit WithoutDropped(VersionEdit edit, VersionEdit* left_out)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
   VersionEdit Complete(VersionEdit edit);
+  absl::StatusOr<Step> Prepare(VersionEdit edit)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
+  VersionEdit SnapshotAfter(const Step& step)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
   absl::Status Write(Step& step) ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
   absl::Status Roll(Step& step) ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
   absl::Status StartManifest(const Step& step, uint64_t number, bool* switched)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
   void Show(Step step) ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
+  std::vector<Retired> RetiredBy(const VersionEdit& edit,
+                                 const FamilyVersions& old)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
   absl::Status Close() ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
   void Latch(const absl::Status& cause) ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
   FamilyVersions CurrentTrees();
+  FamilyVersions TreesNamedBy(const VersionEdit& edit);
   FileId NewFileId();
 
   const Deps deps;
@@ -163,6 +167,7 @@ struct VersionSet::Rep {
   // Those of dropped families stay until another family is created, because
   // jobs may still finish tables of them.
   FamilySources sources ABSL_GUARDED_BY(apply_mu);
+  std::set<uint32_t> dropped_sources ABSL_GUARDED_BY(apply_mu);
   // When the manifest is larger than this, a new one may be worth writing.
   uint64_t roll_bytes ABSL_GUARDED_BY(apply_mu) = 0;
   bool closed ABSL_GUARDED_BY(apply_mu) = false;
@@ -170,6 +175,9 @@ struct VersionSet::Rep {
 
   Mutex mu;
   FamilyVersions trees ABSL_GUARDED_BY(mu);
+  uint64_t table_bytes ABSL_GUARDED_BY(mu) = 0;  // Of `trees`.
+  size_t table_count ABSL_GUARDED_BY(mu) = 0;
+  std::set<uint32_t> changed_families ABSL_GUARDED_BY(mu);
   // Of `trees`: the changes up to here are in them.
   SequenceNumber flushed_sequence ABSL_GUARDED_BY(mu) = 0;
   std::map<uint32_t, SequenceNumber> flushed_families ABSL_GUARDED_BY(mu);
@@ -177,7 +185,8 @@ struct VersionSet::Rep {
   uint64_t min_log_number ABSL_GUARDED_BY(mu) = 0;
   uint64_t manifest_number ABSL_GUARDED_BY(mu) = 0;
   std::vector<Retired> retired ABSL_GUARDED_BY(mu);
-  std::vector<std::weak_ptr<const Version>> versions ABSL_GUARDED_BY(mu);
+  // Versions that are not current any more, and may still be in use.
+  std::vector<std::weak_ptr<const Version>> replaced ABSL_GUARDED_BY(mu);
   std::vector<uint64_t> obsolete_manifests ABSL_GUARDED_BY(mu);
   // An edit failed, but it may be durable. The next open may find the state
   // before or after that edit. So no file is obsolete until Resume succeeds.
@@ -231,14 +240,14 @@ absl::StatusOr<Step> VersionSet::Rep::Begin(const ManifestState& state,
   }
   RaiseTo(next_file_number, state.next_file_number + 1);
   RaiseTo(last_sequence, state.last_sequence);
-  absl::StatusOr<Step> step =
-      Take(sources, base->numbers, base->trees, Complete(edit));
+  // A family without tables has a Version, too.
+  if (!base->trees.contains(0)) {
+    LISSOM_RETURN_IF_ERROR(ApplyToEach(sources, {{0, {}}}, &base->trees));
+  }
+  // No reader sees these Versions.
+  Show(*std::move(base));
+  absl::StatusOr<Step> step = Prepare(Complete(edit));
   if (!step.ok()) return BadEdit(step.status());
-  // No reader sees these Versions. Show looks in them for the tables that
-  // `edit` removes.
-  MutexLock lock(mu);
-  trees = std::move(base->trees);
-  for (const auto& [family, tree] : trees) versions.push_back(tree);
   if (!step->numbers.complete()) {
     return absl::InternalError(
         "a new database needs the name of its order and an id");
@@ -295,8 +304,7 @@ absl::Status VersionSet::Resume(const VersionEdit& edit, bool* switched) {
 }
 
 absl::Status VersionSet::Rep::Resume(const VersionEdit& edit, bool* switched) {
-  absl::StatusOr<Step> step =
-      Take(sources, numbers, CurrentTrees(), Complete(edit));
+  absl::StatusOr<Step> step = Prepare(Complete(edit));
   if (!step.ok()) return BadEdit(step.status());
   const uint64_t number =
       next_file_number.fetch_add(1, std::memory_order_relaxed);
@@ -369,8 +377,8 @@ VersionEdit VersionSet::Rep::WithoutDropped(VersionEdit edit,
 
 absl::Status VersionSet::Rep::Apply(const VersionEdit& edit) {
   VersionEdit left_out;
-  absl::StatusOr<Step> step = Take(sources, numbers, CurrentTrees(),
-                                   Complete(WithoutDropped(edit, &left_out)));
+  absl::StatusOr<Step> step =
+      Prepare(Complete(WithoutDropped(edit, &left_out)));
   if (!step.ok()) return BadEdit(step.status());
   // If this fails, the edit may or may not be durable, because a failed sync
   // may have reached the disk. The engine does not rely on either: until Resume
@@ -392,11 +400,32 @@ VersionEdit VersionSet::Rep::Complete(VersionEdit edit) {
   return edit;
 }
 
+// Checks `edit`, and returns what it would change. Changes nothing.
+absl::StatusOr<Step> VersionSet::Rep::Prepare(VersionEdit edit) {
+  ManifestNumbers part = numbers.PartFor(edit);
+  FamilyVersions named = TreesNamedBy(edit);
+  return Take(sources, std::move(part), std::move(named), std::move(edit));
+}
+
+// Returns the whole state after `step`, as the first edit of a manifest.
+VersionEdit VersionSet::Rep::SnapshotAfter(const Step& step) {
+  ManifestNumbers all_numbers = numbers;
+  all_numbers.Adopt(step.edit, step.numbers);
+  FamilyVersions all_trees = CurrentTrees();
+  for (const uint32_t family : step.edit.dropped_families) {
+    all_trees.erase(family);
+  }
+  for (const auto& [family, tree] : step.trees) all_trees[family] = tree;
+  return SnapshotOf(StateOf(all_numbers, all_trees));
+}
+
 absl::Status VersionSet::Rep::Write(Step& step) {
   if (manifest->size() > roll_bytes) {
-    const uint64_t fresh_bytes = SnapshotOf(step).Encode().size();
-    roll_bytes = std::max(deps.manifest_roll_bytes, 2 * fresh_bytes);
-    if (manifest->size() > roll_bytes) return Roll(step);
+    const uint64_t fresh_bytes = SnapshotAfter(step).Encode().size();
+    if (manifest->size() > 2 * fresh_bytes) return Roll(step);
+    // Measuring takes time for the whole state, so it must not happen again
+    // after a few edits.
+    roll_bytes = std::max(2 * fresh_bytes, manifest->size() + fresh_bytes / 8);
   }
   LISSOM_ASSIGN_OR_RETURN(const std::string record, EncodeChecked(step.edit));
   return manifest->Append(record);
@@ -416,7 +445,7 @@ absl::Status VersionSet::Rep::Roll(Step& step) {
 absl::Status VersionSet::Rep::StartManifest(const Step& step, uint64_t number,
                                             bool* switched) {
   LISSOM_ASSIGN_OR_RETURN(const std::string record,
-                          EncodeChecked(SnapshotOf(step)));
+                          EncodeChecked(SnapshotAfter(step)));
   LISSOM_ASSIGN_OR_RETURN(
       manifest,
       ManifestWriter::Install(*deps.source->file_system, deps.source->directory,
@@ -425,57 +454,75 @@ absl::Status VersionSet::Rep::StartManifest(const Step& step, uint64_t number,
   return absl::OkStatus();
 }
 
-// Makes the state after a durable edit visible to all readers.
-void VersionSet::Rep::Show(Step step) {
+// Returns the tables of `old` that `edit` removes, or whose family it drops.
+std::vector<VersionSet::Rep::Retired> VersionSet::Rep::RetiredBy(
+    const VersionEdit& edit, const FamilyVersions& old) {
   std::set<uint64_t> gone;
-  for (const VersionEdit::RemovedTable& table : step.edit.removed) {
-    gone.insert(table.number);
-  }
-  for (const VersionEdit::NewTable& table : step.edit.added) {
+  for (const auto& table : edit.removed) gone.insert(table.number);
+  for (const auto& table : edit.added) {
     gone.erase(table.table.number);  // It only moved.
   }
-  // Destroy the old Versions after mu was released. They may be the last owners
-  // of some tables, and closing files takes time.
-  FamilyVersions old = std::move(step.trees);
-  MutexLock lock(mu);
-  // First do everything that may throw. If this function failed in the middle,
-  // the tables of `step` would be treated like those of a failed edit.
-  for (const uint32_t family : step.edit.dropped_families) {
-    for (int n = 0; trees.contains(family) && n < Version::kLevels; ++n) {
-      for (const auto& table : trees[family]->level(n)) {
-        gone.insert(table->meta().number);
-      }
-    }
-  }
-  retired.reserve(retired.size() + gone.size());
-  std::erase_if(versions,
-                [](const auto& version) { return version.expired(); });
-  for (const auto& [family, tree] : old) {  // These are still the new ones.
-    const auto before = trees.find(family);
-    if (before == trees.end() || before->second != tree) {
-      versions.push_back(tree);
-    }
-  }
-  std::map<uint32_t, SequenceNumber> flushed = step.numbers.flushed_families();
-  // Nothing can fail from here on.
-  old.swap(trees);
-  numbers = std::move(step.numbers);
-  flushed_sequence = numbers.flushed_sequence();
-  flushed_families.swap(flushed);
-  features = numbers.features();
-  min_log_number = numbers.min_log_number();
-  manifest_number = manifest->number();
-  if (gone.empty()) return;
+  std::vector<Retired> tables;
+  if (gone.empty() && edit.dropped_families.empty()) return tables;
+  const std::set<uint32_t> dropped(edit.dropped_families.begin(),
+                                   edit.dropped_families.end());
   for (const auto& [family, tree] : old) {
-    const auto source = sources.find(family);
     for (int n = 0; n < Version::kLevels; ++n) {
       for (const auto& table : tree->level(n)) {
-        const uint64_t number = table->meta().number;
-        if (!gone.contains(number)) continue;
-        retired.push_back({number, table->meta().size, table, source->second});
+        const TableMetadata& meta = table->meta();
+        if (!gone.contains(meta.number) && !dropped.contains(family)) continue;
+        tables.push_back({meta.number, meta.size, table, sources[family]});
       }
     }
   }
+  return tables;
+}
+
+// Makes the state after a durable edit visible to all readers.
+void VersionSet::Rep::Show(Step step) {
+  // First do everything that may throw. If this function failed in the middle,
+  // the tables of `step` would be treated like those of a failed edit.
+  //
+  // The old Versions are destroyed after mu was released. They may be the last
+  // owners of some tables, and closing files takes time.
+  const FamilyVersions old = TreesNamedBy(step.edit);
+  std::vector<Retired> gone = RetiredBy(step.edit, old);
+  std::map<uint32_t, SequenceNumber> flushed = step.numbers.flushed_families();
+  std::set<uint32_t> dropped(step.edit.dropped_families.begin(),
+                             step.edit.dropped_families.end());
+  std::set<uint32_t> changed = dropped;
+  for (const auto& [family, tree] : step.trees) changed.insert(family);
+  MutexLock lock(mu);
+  std::erase_if(replaced, [](const auto& tree) { return tree.expired(); });
+  replaced.reserve(replaced.size() + old.size());
+  retired.reserve(retired.size() + gone.size());
+
+  // Nothing can fail from here on.
+  for (Retired& table : gone) retired.push_back(std::move(table));
+  for (const auto& [family, tree] : old) {
+    table_bytes -= BytesOfTables(*tree);
+    table_count -= tree->TableCount();
+    const auto next = step.trees.find(family);
+    if (next == step.trees.end() || next->second != tree) {
+      replaced.push_back(tree);
+    }
+    trees.erase(family);
+  }
+  for (const auto& [family, tree] : step.trees) {
+    table_bytes += BytesOfTables(*tree);
+    table_count += tree->TableCount();
+  }
+  trees.merge(step.trees);
+  changed_families.merge(changed);
+  for (const uint32_t family : dropped) flushed_families.erase(family);
+  for (const auto& [family, sequence] : flushed) flushed_families.erase(family);
+  flushed_families.merge(flushed);
+  dropped_sources.merge(dropped);
+  numbers.Adopt(step.edit, std::move(step.numbers));
+  flushed_sequence = numbers.flushed_sequence();
+  features = numbers.features();
+  min_log_number = numbers.min_log_number();
+  if (manifest != nullptr) manifest_number = manifest->number();
 }
 
 void VersionSet::Rep::Latch(const absl::Status& cause) {
@@ -533,6 +580,23 @@ FamilyVersions VersionSet::Rep::CurrentTrees() {
   return trees;
 }
 
+// Returns the current Versions of the families that `edit` describes or drops,
+// or whose tables it changes.
+FamilyVersions VersionSet::Rep::TreesNamedBy(const VersionEdit& edit) {
+  FamilyVersions named;
+  MutexLock lock(mu);
+  const auto add = [&](uint32_t family) {
+    mu.AssertHeld();
+    const auto found = trees.find(family);
+    if (found != trees.end()) named.insert(*found);
+  };
+  for (const auto& family : edit.families) add(family.id);
+  for (const uint32_t family : edit.dropped_families) add(family);
+  for (const auto& removed : edit.removed) add(removed.family);
+  for (const auto& added : edit.added) add(added.table.family);
+  return named;
+}
+
 FileId VersionSet::Rep::NewFileId() {
   MutexLock lock(mu);
   return random.NextFileId();
@@ -545,28 +609,25 @@ std::shared_ptr<const Version> VersionSet::current(uint32_t family) const {
 }
 
 uint64_t VersionSet::TableBytes() const {
-  uint64_t bytes = 0;
   MutexLock lock(rep_->mu);
-  for (const auto& [family, tree] : rep_->trees) {
-    for (int n = 0; n < Version::kLevels; ++n) bytes += tree->LevelBytes(n);
-  }
-  return bytes;
+  return rep_->table_bytes;
 }
 
 size_t VersionSet::TableCount() const {
-  size_t count = 0;
   MutexLock lock(rep_->mu);
-  for (const auto& [family, tree] : rep_->trees) count += tree->TableCount();
-  return count;
+  return rep_->table_count;
+}
+
+std::set<uint32_t> VersionSet::TakeChangedFamilies() {
+  MutexLock lock(rep_->mu);
+  return std::exchange(rep_->changed_families, {});
 }
 
 void VersionSet::AddFamily(std::shared_ptr<const TableSource> source) {
   Rep& rep = *rep_;
   MutexLock lock(rep.apply_mu);
-  std::erase_if(rep.sources, [&rep](const auto& entry) {
-    rep.apply_mu.AssertHeld();
-    return rep.numbers.WasDropped(entry.first);
-  });
+  for (const uint32_t dropped : rep.dropped_sources) rep.sources.erase(dropped);
+  rep.dropped_sources.clear();
   const uint32_t family = source->family;
   rep.sources[family] = std::move(source);
 }
@@ -634,9 +695,10 @@ std::vector<uint64_t> VersionSet::LiveTables() const {
 
 size_t VersionSet::LiveVersions() const {
   MutexLock lock(rep_->mu);
-  return static_cast<size_t>(
-      std::count_if(rep_->versions.begin(), rep_->versions.end(),
-                    [](const auto& version) { return !version.expired(); }));
+  return rep_->trees.size() +
+         static_cast<size_t>(std::count_if(
+             rep_->replaced.begin(), rep_->replaced.end(),
+             [](const auto& version) { return !version.expired(); }));
 }
 
 uint64_t VersionSet::ObsoleteBytes() const {
@@ -644,6 +706,15 @@ uint64_t VersionSet::ObsoleteBytes() const {
   MutexLock lock(rep_->mu);
   for (const Rep::Retired& table : rep_->retired) bytes += table.bytes;
   return bytes;
+}
+
+std::set<uint32_t> VersionSet::FamiliesWithObsoleteTables() const {
+  std::set<uint32_t> families;
+  MutexLock lock(rep_->mu);
+  for (const Rep::Retired& table : rep_->retired) {
+    families.insert(table.source->family);
+  }
+  return families;
 }
 
 std::vector<uint64_t> VersionSet::TakeObsoleteTables(

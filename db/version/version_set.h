@@ -6,9 +6,10 @@
 // fails, every later Apply fails with the same cause until Resume (P6), and
 // reads continue with the old Versions.
 //
-// Locks: apply_mu is held during the manifest's I/O. mu is taken after it, and
-// no other lock is taken under mu.
-// Threads: thread-safe once created.
+// Cost: an edit takes time only for the families that it changes. A new
+// manifest describes all of them, but is written only when the old one has
+// doubled. Locks: apply_mu is held during the manifest's I/O. mu is taken after
+// it, and no other lock is taken under mu. Threads: thread-safe once created.
 #ifndef LISSOM_DB_VERSION_VERSION_SET_H_
 #define LISSOM_DB_VERSION_VERSION_SET_H_
 
@@ -16,6 +17,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -93,6 +95,9 @@ class VersionSet {
   // The sizes of all tables in the current Versions.
   uint64_t TableBytes() const;
   size_t TableCount() const;
+  // Returns the families that got another Version, were created or were dropped
+  // since the last call. The first call returns all. Throws no exception.
+  std::set<uint32_t> TakeChangedFamilies();
 
   // What the manifest describes, and the Versions with the same tables. As long
   // as the caller holds the Versions, the files of these tables stay.
@@ -119,6 +124,8 @@ class VersionSet {
   size_t LiveVersions() const;
   // The bytes of tables that edits have removed, and whose files still exist.
   uint64_t ObsoleteBytes() const;
+  // The families of these tables, including dropped ones.
+  std::set<uint32_t> FamiliesWithObsoleteTables() const;
   // Returns the tables that edits have removed and that no Version in use has
   // any more. Each is returned once: the caller deletes the files.
   // *sources gets the source of each table, which has its column family. Null:
