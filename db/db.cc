@@ -490,9 +490,8 @@ absl::Status DB::DropColumnFamily(const ColumnFamily& family) {
 absl::StatusOr<ColumnFamily> DB::GetColumnFamily(std::string_view name) const {
   return Forward(*impl_, [&]() -> absl::StatusOr<ColumnFamily> {
     if (name == kDefaultFamilyName) return impl_->DefaultFamily();
-    for (const std::shared_ptr<Family>& family : impl_->OtherFamilies()) {
-      if (family->name == name) return FamilyAccess::HandleOf(family);
-    }
+    const std::shared_ptr<Family> family = impl_->FindFamily(name);
+    if (family != nullptr) return FamilyAccess::HandleOf(family);
     return absl::FailedPreconditionError(
         absl::StrCat("there is no column family ", Escape(name)));
   });

@@ -72,6 +72,8 @@ class DbCore : public std::enable_shared_from_this<DbCore> {
                                         const ColumnFamily& family);
   // All families but the default one, by id.
   virtual std::vector<std::shared_ptr<Family>> OtherFamilies() = 0;
+  // The one of these that has this name, or null.
+  virtual std::shared_ptr<Family> FindFamily(std::string_view name) = 0;
   virtual absl::StatusOr<ColumnFamily> CreateColumnFamily(
       const ColumnFamilyOptions& options, std::string_view name) = 0;
   virtual absl::Status DropColumnFamily(const ColumnFamily& family) = 0;

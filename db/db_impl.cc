@@ -102,7 +102,7 @@ DbImpl::DbImpl(OpenedDb parts)
                     [this](const absl::Status& error) {
                       errors_.LatchIfRefused(error);
                     },
-                .poke_compactions = [this] { compactions_.TryPoke(); },
+                .poke_compactions = [this] { compactions_.NoteSpace(); },
                 .after_task = [this] { compactions_.CompactAfterTask(); }}),
       output_({.options = parts_.options,
                .path = parts_.path,
@@ -116,6 +116,7 @@ DbImpl::DbImpl(OpenedDb parts)
           {.options = parts_.options,
            .source = *parts_.source,
            .state = state_,
+           .versions = *parts_.versions,
            .writes = *writes_,
            .families = families_,
            .snapshots = *snapshots_,
@@ -296,7 +297,12 @@ ReaderDeps DbImpl::ReadsOf(std::shared_ptr<const TableSource> source,
 
 std::vector<std::shared_ptr<Family>> DbImpl::OtherFamilies() {
   MutexLock lock(state_.mu());
-  return families_.others();
+  return {families_.others().begin(), families_.others().end()};
+}
+
+std::shared_ptr<Family> DbImpl::FindFamily(std::string_view name) {
+  MutexLock lock(state_.mu());
+  return families_.FindByName(name);
 }
 
 absl::StatusOr<ColumnFamily> DbImpl::CreateColumnFamily(
@@ -418,7 +424,7 @@ absl::Status DbImpl::WaitForIdle() {
   // A requested flush is pending, too. Its task may not have run yet.
   const absl::Status sealed = controller_.SealRequested();
   MutexLock lock(state_.mu());
-  compactions_.job().Poke();  // A compaction that failed may be due again.
+  compactions_.PokeAll();  // A compaction that failed may be due again.
   state_.Await([this] { return JobsAreIdle() || state_.closing(); });
   if (state_.closing()) return ClosedError();
   LISSOM_RETURN_IF_ERROR(writes_->latched());

@@ -80,6 +80,7 @@ class DbImpl final : public DbCore,
   absl::StatusOr<uint64_t> CreateCheckpoint(const CheckpointOptions& options,
                                             const std::string& path) override;
   std::vector<std::shared_ptr<Family>> OtherFamilies() override;
+  std::shared_ptr<Family> FindFamily(std::string_view name) override;
   absl::StatusOr<ColumnFamily> CreateColumnFamily(
       const ColumnFamilyOptions& options, std::string_view name) override;
   absl::Status DropColumnFamily(const ColumnFamily& family) override;

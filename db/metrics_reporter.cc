@@ -43,19 +43,21 @@ Metrics MetricsReporter::GetMetrics(const Family* only) {
   // They keep the options that `trees` refer to.
   FamilySet::Families families;
   std::vector<MeasuredTree> trees;
-  uint64_t iterators = 0;
   {
     MutexLock lock(mu_);
     AddGauges(&metrics);
-    deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
+    const auto add = [&](const std::shared_ptr<Family>& family) {
       Keyspace& keyspace = family->keyspace();
-      if (family->id != 0) iterators += keyspace.reader().open_iterators();
-      if (only != nullptr && only != family.get()) return;
       AddMemtables(keyspace, &metrics);
       families.push_back(family);
       trees.push_back(
           {.version = keyspace.version(), .options = keyspace.options()});
-    });
+    };
+    if (only == nullptr) {
+      deps_.families.ForEach(add);
+    } else if (deps_.families.Find(only->id) != nullptr) {
+      add(deps_.families.FindShared(only->id));
+    }
   }
   // The family was dropped: its tree is empty.
   if (trees.empty()) {
@@ -65,7 +67,8 @@ Metrics MetricsReporter::GetMetrics(const Family* only) {
   AddTreeMetrics(trees, deps_.source, &metrics);
   AddReaderMetrics(deps_.snapshots, deps_.families.default_keyspace().reader(),
                    &metrics);
-  metrics.open_iterators += iterators;
+  metrics.open_iterators +=
+      deps_.families.other_iterators().load(std::memory_order_relaxed);
   metrics.obsolete_bytes = deps_.versions.ObsoleteBytes();
   metrics.live_versions = deps_.versions.LiveVersions();
   metrics.min_log_number = deps_.versions.min_log_number();

@@ -129,6 +129,7 @@ ReadOnlyDb::ReadOnlyDb(const Options& options, ReadOnlyState state)
     families_.back()->options =
         FamilyOptionsOf(options_, tree.source->family_name);
     families_.back()->Own(std::move(reader));
+    index_by_name_[families_.back()->name] = families_.size() - 1;
   }
 }
 

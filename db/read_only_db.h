@@ -10,6 +10,7 @@
 #define LISSOM_DB_READ_ONLY_DB_H_
 
 #include <atomic>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -53,6 +54,10 @@ class ReadOnlyDb final : public DbCore {
   std::vector<std::shared_ptr<Family>> OtherFamilies() override {
     return families_;
   }
+  std::shared_ptr<Family> FindFamily(std::string_view name) override {
+    const auto found = index_by_name_.find(name);
+    return found == index_by_name_.end() ? nullptr : families_[found->second];
+  }
 
   // These do nothing.
   absl::Status Resume() override;
@@ -88,8 +93,9 @@ class ReadOnlyDb final : public DbCore {
   const std::shared_ptr<Logger> log_;
   const std::atomic<SequenceNumber> visible_;  // Never changes.
   const std::shared_ptr<SnapshotList> snapshots_;
-  Reader own_reader_;                              // reader_ points to it.
-  std::vector<std::shared_ptr<Family>> families_;  // As in state_.
+  Reader own_reader_;                                 // reader_ points to it.
+  std::vector<std::shared_ptr<Family>> families_;     // As in state_.
+  std::map<std::string_view, size_t> index_by_name_;  // Into families_.
 };
 
 }  // namespace lissom

@@ -45,7 +45,8 @@ class Published {
 
   // Frees replaced objects that no reader uses any more. Thread-safe. Call it
   // without holding a lock, because it may unmap memory and close files.
-  void Reclaim() { retired_.Reclaim(); }
+  // Returns true if none is left.
+  bool Reclaim() { return retired_.Reclaim(); }
 
  private:
   Ref<const T> owner_;

@@ -148,7 +148,7 @@ void FlushTriggers::FlushRequested() {
 void FlushTriggers::OnTombstonesSkipped(uint32_t family, uint64_t log_number) {
   Quietly([&] {
     if (log_number == 0) {
-      deps_.compactions.NoteShapeSoon();
+      deps_.compactions.NoteShapeSoon(family);
       return;
     }
     deps_.state.Schedule(Executor::Priority::kLow, [this, family, log_number] {

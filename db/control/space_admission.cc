@@ -189,10 +189,12 @@ absl::Status SpaceAdmission::WaitForLevel0(const WriteBatch& batch,
   FamilySet::Families full;
   {
     MutexLock lock(mu_);
-    deps_.families.ForEach([&full](const std::shared_ptr<Family>& family) {
-      const Keyspace& keyspace = family->keyspace();
-      if (keyspace.Level0IsFull(*keyspace.version())) full.push_back(family);
-    });
+    deps_.compactions.ForEachStrained(
+        [&full](const std::shared_ptr<Family>& family) {
+          const Keyspace& keyspace = family->keyspace();
+          if (keyspace.Level0IsFull(*keyspace.version()))
+            full.push_back(family);
+        });
   }
   for (const std::shared_ptr<Family>& family : full) {
     if (!HoldsPut(batch, family->id)) continue;

@@ -82,7 +82,7 @@ std::optional<WriteController::Stall> WriteController::Obstacle(
   }
   std::optional<Stall> stall;
   std::optional<CompactionScheduler::Moment> moment;  // Seldom needed.
-  deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
+  deps_.compactions.ForEachStrained([&](const std::shared_ptr<Family>& family) {
     if (stall.has_value()) return;
     Keyspace& keyspace = family->keyspace();
     const std::optional<StallCause> limit =
@@ -97,11 +97,12 @@ std::optional<WriteController::Stall> WriteController::Obstacle(
 
 void WriteController::UpdateStalls() {
   mu_.AssertHeld();
-  level0_is_full_.store(
-      deps_.families.AnyKeyspace([](const Keyspace& keyspace) {
-        return keyspace.Level0IsFull(*keyspace.version());
-      }),
-      std::memory_order_relaxed);
+  bool is_full = false;
+  deps_.compactions.ForEachStrained([&](const std::shared_ptr<Family>& family) {
+    const Keyspace& keyspace = family->keyspace();
+    is_full = is_full || keyspace.Level0IsFull(*keyspace.version());
+  });
+  level0_is_full_.store(is_full, std::memory_order_relaxed);
   UpdateThrottle();
   // A put during a flush may have found no room for a requested one. Without
   // timers only the next put can begin it.
@@ -122,7 +123,7 @@ void WriteController::UpdateThrottle() {
     const Keyspace* keyspace = nullptr;
   };
   std::array<Highest, kStallCauses> highest;  // By cause.
-  deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
+  deps_.compactions.ForEachStrained([&](const std::shared_ptr<Family>& family) {
     Keyspace& keyspace = family->keyspace();
     const Keyspace::Pressure its = keyspace.PressureOf(*keyspace.version());
     if (its.level0 <= 0 && its.pending <= 0) return;

@@ -4,6 +4,7 @@ lissom_library(family
     batch_checker.cc
     family_manager.cc
     family_registry.cc
+    family_set.cc
   DEPS
     lissom::keyspace lissom::options lissom::compaction lissom::write lissom::batch lissom::version
     lissom::util)

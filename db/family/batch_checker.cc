@@ -45,7 +45,7 @@ absl::Status BatchChecker::CheckFamilies(const WriteBatch& batch,
     if (!more) return absl::OkStatus();
     if (family == nullptr || entry.family != family->id) {
       family = entry.family == 0 ? &families_.default_family()
-                                 : families.Find(entry.family);
+                                 : families.Find(entry.family).get();
       if (family == nullptr ||
           family->leaving.load(std::memory_order_acquire)) {
         return absl::FailedPreconditionError(
@@ -95,7 +95,7 @@ absl::Status BatchChecker::CheckRanges(const WriteBatch& batch) {
               "256 MiB");
         }
         const Family* const family =
-            id == 0 ? &families_.default_family() : families.Find(id);
+            id == 0 ? &families_.default_family() : families.Find(id).get();
         // CheckFamilies refuses changes of a family that does not exist.
         if (family == nullptr ||
             family->keyspace().order().CompareUser(keys.begin, keys.end) <= 0) {

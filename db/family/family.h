@@ -9,14 +9,12 @@
 #ifndef LISSOM_DB_FAMILY_FAMILY_H_
 #define LISSOM_DB_FAMILY_FAMILY_H_
 
-#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "db/batch/batch_format.h"
 #include "db/keyspace/keyspace.h"
@@ -24,7 +22,6 @@
 #include "lissom/column_family.h"
 #include "lissom/options.h"
 #include "util/fork.h"
-#include "util/ref_counted.h"
 
 namespace lissom {
 
@@ -92,31 +89,6 @@ class Family final : public FamilyAccess::Core {
   Keyspace* keyspace_ = nullptr;
   std::unique_ptr<Reader> own_reader_;
   std::unique_ptr<Keyspace> own_keyspace_;
-};
-
-// The column families of an open database, except for the default one. When a
-// family is created or dropped, another FamilySet replaces it. Immutable.
-class FamilySet final : public RefCounted {
- public:
-  using Families = std::vector<std::shared_ptr<Family>>;
-
-  // `families` are sorted by their ids.
-  explicit FamilySet(Families families) : families_(std::move(families)) {}
-
-  const Families& all() const { return families_; }
-  // Null: there is no such family.
-  Family* Find(uint32_t id) const {
-    const auto found =
-        std::lower_bound(families_.begin(), families_.end(), id,
-                         [](const auto& family, uint32_t wanted) {
-                           return family->id < wanted;
-                         });
-    return found == families_.end() || (*found)->id != id ? nullptr
-                                                          : found->get();
-  }
-
- private:
-  const Families families_;
 };
 
 }  // namespace lissom

@@ -1,6 +1,5 @@
 #include "db/family/family_manager.h"
 
-#include <algorithm>
 #include <limits>
 
 #include "absl/strings/str_cat.h"
@@ -26,13 +25,14 @@ VersionEdit::Family Describe(const Family& family) {
 }  // namespace
 
 void FamilyManager::AddExisting(std::vector<FamilyParts> existing) {
-  FamilySet::Families families;
-  for (FamilyParts& family : existing) {
-    families.push_back(MakeFamily(std::move(family)));
-  }
-  {
-    MutexLock lock(mu_);
-    deps_.families.Replace(MakeRef<const FamilySet>(std::move(families)));
+  for (FamilyParts& parts : existing) {
+    FamilyRegistry::Change change =
+        deps_.families.Adding(MakeFamily(std::move(parts)));
+    {
+      MutexLock lock(mu_);
+      deps_.families.Apply(std::move(change));
+    }
+    deps_.families.Reclaim();
   }
   SetLogLimit();
 }
@@ -42,12 +42,17 @@ std::shared_ptr<Family> FamilyManager::MakeFamily(FamilyParts parts) {
       deps_.new_family(parts.source->family, std::move(parts.name));
   family->options = std::move(parts.options);
   family->operator_is_named.store(parts.has_operands);
+  ReaderDeps reads = deps_.reads_of(std::move(parts.source), family->options);
+  reads.iterator_count = &deps_.families.other_iterators();
   family->Own(std::make_unique<Keyspace>(
-      KeyspaceDeps{
-          .options = family->options,
-          .versions = deps_.versions,
-          .mu = mu_,
-          .reads = deps_.reads_of(std::move(parts.source), family->options)},
+      KeyspaceDeps{.options = family->options,
+                   .versions = deps_.versions,
+                   .mu = mu_,
+                   .reads = std::move(reads),
+                   .before_new_view =
+                       [&families = deps_.families, id = family->id] {
+                         families.NoteReplacedView(id);
+                       }},
       nullptr));
   return family;
 }
@@ -69,11 +74,8 @@ absl::StatusOr<ColumnFamily> FamilyManager::Create(
   std::shared_ptr<Family> family;
   LISSOM_RETURN_IF_ERROR(deps_.writes.RunExclusive([&]() -> absl::Status {
     LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-    const FamilySet::Families& all = deps_.families.others();
     if (name == kDefaultFamilyName ||
-        std::any_of(all.begin(), all.end(), [name](const auto& other) {
-          return other->name == name;
-        })) {
+        deps_.families.FindByName(name) != nullptr) {
       return absl::AlreadyExistsError(
           absl::StrCat("the column family ", Escape(name), " exists"));
     }
@@ -89,7 +91,7 @@ absl::StatusOr<ColumnFamily> FamilyManager::Create(
                          .source = std::move(source)});
     return CreateAsLeader(family);
   }));
-  deps_.families.Reclaim();
+  Quietly([this] { deps_.families.Reclaim(); });  // The family exists.
   return FamilyAccess::HandleOf(family);
 }
 
@@ -100,9 +102,7 @@ absl::Status FamilyManager::CreateAsLeader(
   VersionEdit edit;
   edit.needs = kColumnFamilies;
   edit.families.push_back(Describe(*family));
-  FamilySet::Families families = deps_.families.others();
-  families.push_back(family);
-  return InstallFamilies(edit, std::move(families));
+  return InstallFamilies(edit, deps_.families.Adding(family));
 }
 
 absl::Status FamilyManager::Drop(Family& family) {
@@ -124,18 +124,13 @@ absl::Status FamilyManager::DropAsLeader(Family& family) {
   LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
   VersionEdit edit;
   edit.dropped_families.push_back(family.id);
-  FamilySet::Families families = deps_.families.others();
-  const auto leaving =
-      std::find_if(families.begin(), families.end(),
-                   [&](const auto& other) { return other.get() == &family; });
-  if (leaving == families.end()) return DroppedFamilyError();
-  std::weak_ptr<Family> dropped = *leaving;
-  families.erase(leaving);
+  if (deps_.families.Find(family.id) == nullptr) return DroppedFamilyError();
   {
     MutexLock lock(mu_);
-    deps_.families.NoteDropped(std::move(dropped));
+    deps_.families.NoteDropped(deps_.families.FindShared(family.id));
   }
-  LISSOM_RETURN_IF_ERROR(InstallFamilies(edit, std::move(families)));
+  LISSOM_RETURN_IF_ERROR(
+      InstallFamilies(edit, deps_.families.Dropping(family)));
   deps_.writes.ForgetMemtable(family.id);
   MutexLock lock(mu_);
   // If there is no memory for this, the family keeps its memory until the
@@ -146,10 +141,9 @@ absl::Status FamilyManager::DropAsLeader(Family& family) {
   return absl::OkStatus();
 }
 
-// Makes `edit` durable, and `families` the current ones.
+// Makes `edit` durable, and then applies `change`.
 absl::Status FamilyManager::InstallFamilies(const VersionEdit& edit,
-                                            FamilySet::Families families) {
-  Ref<const FamilySet> next = MakeRef<const FamilySet>(std::move(families));
+                                            FamilyRegistry::Change change) {
   LISSOM_RETURN_IF_ERROR(deps_.before_change());
   LISSOM_RETURN_IF_ERROR(deps_.writes.SyncLogs());
   deps_.writes.TakeSequence();
@@ -163,7 +157,7 @@ absl::Status FamilyManager::InstallFamilies(const VersionEdit& edit,
   }
   {
     MutexLock lock(mu_);
-    deps_.families.Replace(std::move(next));
+    deps_.families.Apply(std::move(change));
   }
   SetLogLimit();
   return absl::OkStatus();

@@ -76,7 +76,7 @@ class FamilyManager {
   absl::Status CreateAsLeader(const std::shared_ptr<Family>& family);
   absl::Status DropAsLeader(Family& family);
   absl::Status InstallFamilies(const VersionEdit& edit,
-                               FamilySet::Families families);
+                               FamilyRegistry::Change change);
 
   const FamilyManagerDeps deps_;
   Mutex& mu_;

@@ -10,10 +10,17 @@ FamilyRegistry::FamilyRegistry(std::shared_ptr<Family> default_family,
       default_family_(std::move(default_family)),
       default_keyspace_(std::move(deps), std::move(memtable)) {
   default_family_->Borrow(&default_keyspace_);
+  by_id_.Publish(MakeRef<FamilySet>());
 }
 
-Family* FamilyRegistry::Find(uint32_t id) const {
-  return id == 0 ? default_family_.get() : others_.owner()->Find(id);
+const std::shared_ptr<Family>& FamilyRegistry::FindShared(uint32_t id) const {
+  return id == 0 ? default_family_ : by_id_.owner()->Find(id);
+}
+
+std::shared_ptr<Family> FamilyRegistry::FindByName(
+    std::string_view name) const {
+  const auto found = by_name_.find(name);
+  return found == by_name_.end() ? nullptr : *found->second;
 }
 
 Keyspace* FamilyRegistry::KeyspaceOf(uint32_t id) const {
@@ -43,24 +50,92 @@ void FamilyRegistry::PublishViews() const {
   ForEach([](const auto& family) { family->keyspace().PublishView(); });
 }
 
-void FamilyRegistry::Replace(Ref<const FamilySet> others) {
-  mu_.AssertHeld();
-  others_.Publish(std::move(others));
-  // Close may have begun meanwhile, and does not know a new family.
-  if (closed()) ForEach([](const auto& family) { family->reader().Close(); });
+FamilyRegistry::Change FamilyRegistry::Adding(
+    std::shared_ptr<Family> family) const {
+  Change change{.next = by_id_.owner()->With(family->id, family)};
+  change.added.push_back(std::move(family));
+  change.added_names.emplace(change.added.back()->name, change.added.begin());
+  return change;
 }
 
-void FamilyRegistry::NoteDropped(std::weak_ptr<Family> family) {
+FamilyRegistry::Change FamilyRegistry::Dropping(const Family& family) const {
+  return {.next = by_id_.owner()->With(family.id, nullptr), .dropped = &family};
+}
+
+void FamilyRegistry::Apply(Change change) {
   mu_.AssertHeld();
-  std::erase_if(dropped_, [](const auto& other) { return other.expired(); });
-  dropped_.push_back(std::move(family));
+  by_id_.Publish(std::move(change.next));
+  if (change.dropped != nullptr) {
+    const auto named = by_name_.extract(change.dropped->name);
+    others_.erase(named.mapped());
+    return;
+  }
+  // Close may have begun meanwhile, and does not know the new family.
+  if (closed()) change.added.back()->reader().Close();
+  others_.splice(others_.end(), change.added);
+  by_name_.merge(change.added_names);
+}
+
+void FamilyRegistry::NoteDropped(const std::shared_ptr<Family>& family) {
+  mu_.AssertHeld();
+  if (dropped_.size() >= max_dropped_) {
+    std::erase_if(dropped_,
+                  [](const auto& other) { return other.second.expired(); });
+    max_dropped_ = 2 * dropped_.size();
+  }
+  dropped_[family->id] = family;
+}
+
+void FamilyRegistry::NoteReplacedView(uint32_t family) {
+  mu_.AssertHeld();
+  unreclaimed_[family] = ++replaced_views_;
+}
+
+FamilySet::Families FamilyRegistry::InUse(const std::set<uint32_t>& ids) const {
+  mu_.AssertHeld();
+  FamilySet::Families families;
+  families.reserve(ids.size());
+  for (const uint32_t id : ids) {
+    std::shared_ptr<Family> family = FindShared(id);
+    if (const auto dropped = dropped_.find(id); dropped != dropped_.end()) {
+      family = dropped->second.lock();
+    }
+    if (family != nullptr) families.push_back(std::move(family));
+  }
+  return families;
+}
+
+void FamilyRegistry::Reclaim() {
+  by_id_.Reclaim();
+  default_keyspace_.reader().Reclaim();
+  // The families stay in unreclaimed_ meanwhile. So another caller does not
+  // return before their Views are freed, and an exception loses none.
+  std::set<uint32_t> ids;
+  FamilySet::Families families;
+  uint64_t last;
+  {
+    MutexLock lock(mu_);
+    if (unreclaimed_.empty()) return;
+    for (const auto& [id, number] : unreclaimed_) ids.insert(id);
+    families = InUse(ids);
+    last = replaced_views_;
+  }
+  for (const std::shared_ptr<Family>& family : families) {
+    if (!family->reader().Reclaim()) ids.erase(family->id);
+  }
+  MutexLock lock(mu_);
+  for (const uint32_t id : ids) {
+    const auto found = unreclaimed_.find(id);
+    if (found == unreclaimed_.end() || found->second > last) continue;
+    unreclaimed_.erase(found);
+  }
 }
 
 void FamilyRegistry::CloseReaders() {
   mu_.AssertHeld();
   ForEach([](const auto& family) { family->reader().Close(); });
   // Iterators may still read a dropped family.
-  for (const std::weak_ptr<Family>& dropped : dropped_) {
+  for (const auto& [id, dropped] : dropped_) {
     if (const auto family = dropped.lock()) family->reader().Close();
   }
 }
@@ -69,7 +144,7 @@ FamilySet::Families FamilyRegistry::InUse() const {
   FamilySet::Families families;
   MutexLock lock(mu_);
   ForEach([&](const auto& family) { families.push_back(family); });
-  for (const std::weak_ptr<Family>& dropped : dropped_) {
+  for (const auto& [id, dropped] : dropped_) {
     if (auto family = dropped.lock()) families.push_back(std::move(family));
   }
   return families;

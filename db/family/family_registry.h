@@ -3,20 +3,27 @@
 //
 // The Keyspace of the default family is a member, so that its reads and writes
 // take the shortest way. The others are in an immutable FamilySet, which
-// writers read without a lock.
+// writers read without a lock. Finding, adding or dropping one family does not
+// visit the others.
 //
-// Threads: only the leader of the writes replaces the FamilySet, and holds the
+// Threads: only the leader of the writes changes the families, and holds the
 //   database's mutex meanwhile. So the leader may use others() at any time, and
 //   other threads while they hold the mutex.
 #ifndef LISSOM_DB_FAMILY_FAMILY_REGISTRY_H_
 #define LISSOM_DB_FAMILY_FAMILY_REGISTRY_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <list>
+#include <map>
 #include <memory>
+#include <set>
+#include <string_view>
 #include <vector>
 
 #include "db/family/family.h"
+#include "db/family/family_set.h"
 #include "db/keyspace/keyspace.h"
 #include "util/mutex.h"
 #include "util/published.h"
@@ -28,9 +35,18 @@ using Keyspaces = std::vector<Keyspace*>;
 
 class FamilyRegistry {
  public:
+  using List = std::list<std::shared_ptr<Family>>;
+  using ByName = std::map<std::string_view, List::iterator>;
+  // A family is created or dropped. This has all the memory that Apply needs.
+  struct Change {
+    Ref<const FamilySet> next;
+    List added = {};
+    ByName added_names = {};
+    const Family* dropped = nullptr;
+  };
+
   // Makes the Keyspace of `default_family`, whose active memtable is
   // `memtable`.
-  // Call Replace next: there are no other families until then.
   FamilyRegistry(std::shared_ptr<Family> default_family, KeyspaceDeps deps,
                  Ref<const Memtable> memtable);
 
@@ -40,12 +56,20 @@ class FamilyRegistry {
   bool closed() { return default_keyspace_.reader().closed(); }
 
   // The other families. Requires: the caller is inside an EpochGuard.
-  const FamilySet& current() const { return *others_.current(); }
-  // Requires, like the next two: the caller is the leader, or holds the mutex.
-  const FamilySet::Families& others() const { return others_.owner()->all(); }
+  const FamilySet& current() const { return *by_id_.current(); }
+  // The same in the order of their ids. Requires, like the functions up to
+  // Dropping: the caller is the leader, or holds the mutex.
+  const List& others() const { return others_; }
   // Null: there is no such family.
-  Family* Find(uint32_t id) const;
+  const std::shared_ptr<Family>& FindShared(uint32_t id) const;
+  Family* Find(uint32_t id) const { return FindShared(id).get(); }
   Keyspace* KeyspaceOf(uint32_t id) const;
+  // Does not find the default family.
+  std::shared_ptr<Family> FindByName(std::string_view name) const;
+  // Both change nothing yet. An added family has the largest id, and a new
+  // name.
+  Change Adding(std::shared_ptr<Family> family) const;
+  Change Dropping(const Family& family) const;
 
   // Calls visit(family) for each family, the default one first. Requires, like
   // the functions up to CloseReaders: the mutex is held.
@@ -70,25 +94,43 @@ class FamilyRegistry {
   size_t SealedBytes() const;
   // Makes reads of all families see the current version.
   void PublishViews() const;
-  // Makes `others` the current ones. If the readers are closed, so are theirs.
-  void Replace(Ref<const FamilySet> others);
-  // Call this before Replace leaves `family` out.
-  void NoteDropped(std::weak_ptr<Family> family);
+  // If the readers are closed, so is that of a new family. Throws no exception.
+  // Requires: no other Change was applied since this one was made.
+  void Apply(Change change);
+  // Call this before Apply leaves `family` out.
+  void NoteDropped(const std::shared_ptr<Family>& family);
+  // For KeyspaceDeps::before_new_view of the families but the default one.
+  void NoteReplacedView(uint32_t family);
+  // Those with these ids, including dropped ones that are still used.
+  FamilySet::Families InUse(const std::set<uint32_t>& ids) const;
   // Later reads fail, also those of dropped families.
   void CloseReaders();
+
+  // For ReaderDeps::iterator_count of the families but the default one.
+  std::atomic<uint64_t>& other_iterators() { return other_iterators_; }
 
   // All families, and dropped ones that are still used. Requires, like the next
   // one: the mutex is not held.
   FamilySet::Families InUse() const;
-  // Frees the replaced FamilySets that no writer reads any more.
-  void Reclaim() { others_.Reclaim(); }
+  // Frees the replaced FamilySets and Views that no thread reads any more.
+  void Reclaim();
 
  private:
   Mutex& mu_;
   const std::shared_ptr<Family> default_family_;
   Keyspace default_keyspace_;
-  Published<FamilySet> others_;
-  std::vector<std::weak_ptr<Family>> dropped_ ABSL_GUARDED_BY(mu_);
+  // The same families three times. The names are those in the families.
+  Published<FamilySet> by_id_;
+  List others_;
+  ByName by_name_;
+  std::map<uint32_t, std::weak_ptr<Family>> dropped_ ABSL_GUARDED_BY(mu_);
+  // At this size the families that are gone are removed from dropped_.
+  size_t max_dropped_ ABSL_GUARDED_BY(mu_) = 0;
+  // The families that have replaced Views, each with the number of its last
+  // call of NoteReplacedView.
+  std::map<uint32_t, uint64_t> unreclaimed_ ABSL_GUARDED_BY(mu_);
+  uint64_t replaced_views_ ABSL_GUARDED_BY(mu_) = 0;
+  std::atomic<uint64_t> other_iterators_{0};
 };
 
 }  // namespace lissom

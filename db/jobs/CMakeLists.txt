@@ -2,6 +2,7 @@
 lissom_library(jobs
   COLD
     background_job.cc
+    compaction_agenda.cc
     compaction_manager.cc
     db_state.cc
     file_cleaner.cc

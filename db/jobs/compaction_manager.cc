@@ -1,7 +1,6 @@
 #include "db/jobs/compaction_manager.h"
 
 #include <algorithm>
-#include <limits>
 #include <string>
 #include <utility>
 #include <vector>
@@ -73,21 +72,12 @@ void CountCompaction(const CompactionPlan& step, const CompactionResult& result,
        .time = time});
 }
 
-// 0: writes to no family are slowed down because of this one.
-double UrgencyOf(const Keyspace& keyspace) {
-  const std::shared_ptr<const Version> version = keyspace.version();
-  if (keyspace.LimitReached(*version).has_value()) {
-    return std::numeric_limits<double>::infinity();
-  }
-  const Keyspace::Pressure pressure = keyspace.PressureOf(*version);
-  return std::max({pressure.level0, pressure.pending, 0.0});
-}
-
 }  // namespace
 
 CompactionManager::CompactionManager(CompactionManagerDeps deps)
     : deps_(std::move(deps)),
       mu_(deps_.state.mu()),
+      agenda_(deps_.versions, deps_.families),
       job_(
           *deps_.options.executor, Executor::Priority::kLow,
           std::max(1, deps_.options.max_background_jobs - 1), mu_,
@@ -99,6 +89,7 @@ CompactionManager::CompactionManager(CompactionManagerDeps deps)
           [this] { RunJob(); }) {}
 
 CompactionScheduler::Moment CompactionManager::Moment() {
+  mu_.AssertHeld();
   std::vector<SequenceNumber> snapshots = deps_.snapshots.ForJob();
   const SequenceNumber oldest = snapshots.front();
   CompactionScheduler::Moment moment = {.now = deps_.options.clock->Monotonic(),
@@ -106,7 +97,7 @@ CompactionScheduler::Moment CompactionManager::Moment() {
                                         .oldest_snapshot = oldest,
                                         .space = SpaceForCompactions(),
                                         .snapshots = std::move(snapshots)};
-  deps_.families.ForEach([&moment](const std::shared_ptr<Family>& family) {
+  agenda_.ForEachBusy([&moment](const std::shared_ptr<Family>& family) {
     const CompactionScheduler& compactions = family->keyspace().compactions();
     moment.running += compactions.running();
     moment.running_budget += compactions.running_budget();
@@ -131,25 +122,31 @@ CompactionSpace CompactionManager::SpaceForCompactions() {
 }
 
 bool CompactionManager::IsDue() {
+  mu_.AssertHeld();
   const CompactionScheduler::Moment moment = Moment();
-  return deps_.families.AnyKeyspace([&moment](Keyspace& keyspace) {
+  return agenda_.Search(moment, [&moment](Family& family) {
+    Keyspace& keyspace = family.keyspace();
     return keyspace.compactions().HasWork(keyspace.version(), moment);
-  });
+  }) != nullptr;
 }
 
 absl::Status CompactionManager::LastError() {
+  mu_.AssertHeld();
   absl::Status error;
-  deps_.families.ForEach([&error](const std::shared_ptr<Family>& family) {
+  agenda_.ForEachBusy([&error](const std::shared_ptr<Family>& family) {
     if (error.ok()) error = family->keyspace().compactions().error();
   });
   return error;
 }
 
 bool CompactionManager::Compacting() {
-  if (job_.scheduled()) return true;
-  const CompactionScheduler::Moment moment = Moment();
-  return deps_.families.AnyKeyspace(
-      [&](Keyspace& keyspace) { return Compacting(keyspace, moment); });
+  mu_.AssertHeld();
+  bool has_begun = job_.scheduled();
+  agenda_.ForEachBusy([&has_begun](const std::shared_ptr<Family>& family) {
+    const CompactionScheduler& compactions = family->keyspace().compactions();
+    has_begun |= compactions.running() > 0 || compactions.waits_for_space();
+  });
+  return has_begun || (deps_.writes.latched().ok() && IsDue());
 }
 
 bool CompactionManager::Compacting(Keyspace& keyspace,
@@ -179,6 +176,20 @@ bool CompactionManager::TryPoke() {
     poked = true;
   });
   return poked;
+}
+
+void CompactionManager::NoteSpace() {
+  mu_.AssertHeld();
+  agenda_.ForEachBusy([](const std::shared_ptr<Family>& family) {
+    family->keyspace().compactions().NoteSpace();
+  });
+  TryPoke();
+}
+
+void CompactionManager::PokeAll() {
+  mu_.AssertHeld();
+  agenda_.AddAll();
+  job_.Poke();
 }
 
 void CompactionManager::CompactAfterTask() {
@@ -213,22 +224,20 @@ std::function<void()> CompactionManager::NoteShapeCall(absl::Time age_timer) {
   };
 }
 
-void CompactionManager::NoteShapeSoon() {
-  deps_.state.Schedule(Executor::Priority::kLow, NoteShapeCall());
+void CompactionManager::NoteShapeSoon(uint32_t family) {
+  deps_.state.Schedule(Executor::Priority::kLow, [this, family] {
+    MutexLock lock(mu_);
+    if (deps_.state.closing()) return;
+    agenda_.Add(family);
+    NoteShape();
+  });
 }
 
 // When a snapshot ends, or when tables reach the age of `ttl`, compactions
 // become due though no table has changed. This makes both call NoteShape.
 void CompactionManager::AwaitWhatMakesDue() {
   const CompactionScheduler::Moment moment = Moment();
-  PickAgain again;
-  deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
-    Keyspace& keyspace = family->keyspace();
-    const PickAgain its =
-        keyspace.compactions().WhenToPickAgain(*keyspace.version(), moment);
-    again.snapshot = std::min(again.snapshot, its.snapshot);
-    again.time = std::min(again.time, its.time);
-  });
+  const PickAgain again = agenda_.WhenToPickAgain(moment);
   deps_.snapshots.CallWhenOldest(again.snapshot,
                                  again.snapshot < kMaxSequence
                                      ? deps_.state.AsTask(NoteShapeCall())
@@ -266,26 +275,6 @@ void CompactionManager::RunJob() {
   deps_.cleaner.DeleteObsoleteFiles();
 }
 
-// The family whose tree is closest to a limit at which writes stop comes first.
-// The others take turns: the first one is after the family of the last
-// compaction.
-FamilySet::Families CompactionManager::FamiliesByUrgency() {
-  std::vector<std::pair<double, std::shared_ptr<Family>>> ranked;
-  for (const bool after_last : {true, false}) {
-    deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
-      mu_.AssertHeld();
-      if ((family->id > last_compacted_) != after_last) return;
-      ranked.emplace_back(UrgencyOf(family->keyspace()), family);
-    });
-  }
-  std::stable_sort(
-      ranked.begin(), ranked.end(),
-      [](const auto& a, const auto& b) { return a.first > b.first; });
-  FamilySet::Families families;
-  for (auto& [urgency, family] : ranked) families.push_back(std::move(family));
-  return families;
-}
-
 // Sets `family` and `plan` if there is one. The caller must call
 // FinishCompaction for every plan.
 void CompactionManager::NextCompaction(std::shared_ptr<Family>& family,
@@ -300,23 +289,21 @@ void CompactionManager::NextCompaction(std::shared_ptr<Family>& family,
   {
     MutexLock lock(mu_);
     const CompactionScheduler::Moment moment = Moment();
-    for (const std::shared_ptr<Family>& next : FamiliesByUrgency()) {
-      CompactionScheduler& compactions = next->keyspace().compactions();
+    family = agenda_.Search(moment, [&](Family& next) {
+      mu_.AssertHeld();
+      const CompactionScheduler& compactions = next.keyspace().compactions();
       const bool was_known = absl::IsResourceExhausted(compactions.error());
       const uint64_t before = compactions.failures();
-      family = next;
-      plan = compactions.Next(next->keyspace().version(), moment);
-      if (plan.has_value()) {
-        last_compacted_ = next->id;
-        TryPoke();  // Another one may run at the same time.
-        break;
-      }
-      if (compactions.failures() == before) continue;
+      plan = agenda_.Next(next, moment);
+      if (plan.has_value()) return true;
+      if (compactions.failures() == before) return false;
       failures.push_back(
-          {.family = next,
+          {.family = deps_.families.FindShared(next.id),
            .error = was_known ? absl::OkStatus() : compactions.error(),
            .retry_at = compactions.RetryAt().value_or(moment.now)});
-    }
+      return false;
+    });
+    if (plan.has_value()) TryPoke();  // Another one may run at the same time.
   }
   Quietly([&] {  // An exception here must not make the plan fail.
     for (const NoSpace& failure : failures) {
@@ -429,7 +416,7 @@ void CompactionManager::FinishCompaction(Family& family,
       keyspace.compactions().Finished(plan, status, keyspace.version(), moment);
     });
     // Plans of other families may have waited for the disk space of this one.
-    deps_.families.ForEach([](const std::shared_ptr<Family>& other) {
+    agenda_.ForEachBusy([](const std::shared_ptr<Family>& other) {
       other->keyspace().compactions().NotePlanEnded();
     });
     retry_at = keyspace.compactions().RetryAt();
@@ -500,6 +487,7 @@ absl::Status CompactionManager::CompactRange(
   std::shared_ptr<const ManualCompaction> request;
   {
     MutexLock lock(mu_);
+    agenda_.Add(family.id);
     request = keyspace.compactions().AddManual(owned(begin), owned(end),
                                                options, keyspace.version());
     job_.Poke();

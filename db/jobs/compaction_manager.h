@@ -1,7 +1,8 @@
 // CompactionManager runs the compactions of an open database. Each column
-// family has a CompactionScheduler, which says what to compact. This class
-// decides which family is next, carries out its plan on the executor, installs
-// the result, and sets the timers for compactions that become due later.
+// family has a CompactionScheduler, which says what to compact, and the
+// CompactionAgenda says which family is next. This class carries out its plan
+// on the executor, installs the result, and sets the timers for compactions
+// that become due later.
 //
 //   NoteShape --due--> job: NextCompaction --> Compact --> FinishCompaction
 //       ^                                                        |
@@ -28,6 +29,7 @@
 #include "db/family/family_registry.h"
 #include "db/files/disk_space.h"
 #include "db/jobs/background_job.h"
+#include "db/jobs/compaction_agenda.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
 #include "db/jobs/job_output.h"
@@ -40,6 +42,7 @@ struct CompactionManagerDeps {  // Everything that it may touch.
   const Options& options;
   const TableSource& source;
   DbState& state;
+  VersionSet& versions;
   WritePath& writes;
   FamilyRegistry& families;
   SnapshotList& snapshots;
@@ -72,8 +75,18 @@ class CompactionManager {
   // task, or a callback has thrown an exception. This is not an error of the
   // work that has made the compaction due.
   bool TryPoke();
+  // Files were removed: TryPoke, after which compactions that had no space may
+  // begin.
+  void NoteSpace();
+  // job().Poke(), after a fresh look at every column family.
+  void PokeAll();
+  // Visits the families whose trees slow writes down or stop them, and perhaps
+  // others. `visit` must not start compactions or call Compacting().
+  void ForEachStrained(CompactionAgenda::Visit visit) const {
+    mu_.AssertHeld();
+    agenda_.ForEachStrained(visit);
+  }
   // What the schedulers of all column families need to know of the database.
-  // Cost: it visits each family.
   CompactionScheduler::Moment Moment();
   // Is a compaction running, or about to run?
   bool Compacting();
@@ -88,8 +101,9 @@ class CompactionManager {
   absl::Status LastError();
   BackgroundJob& job() { return job_; }
 
-  // Has a task call NoteShape. The executor may throw an exception.
-  void NoteShapeSoon();
+  // Reads may have made a compaction of the family due: has a task call
+  // NoteShape. The executor may throw an exception.
+  void NoteShapeSoon(uint32_t family);
 
   // TryPoke at the end of another task. If the executor refuses a task, the
   // compaction runs here, because a writer may wait for it. Requires, like the
@@ -112,7 +126,6 @@ class CompactionManager {
       absl::Time age_timer = absl::InfinitePast());
 
   void RunJob();
-  FamilySet::Families FamiliesByUrgency() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void NextCompaction(std::shared_ptr<Family>& family,
                       std::optional<CompactionPlan>& plan);
   // Carries out the plan, in several steps if its budget is too small for one.
@@ -134,8 +147,7 @@ class CompactionManager {
   std::atomic<uint64_t> steps_{0};
   // Close runs compactions, and only small ones may continue. Relaxed.
   std::atomic<bool> ending_{false};
-  // The family of the last compaction. If none is urgent, another one is next.
-  uint32_t last_compacted_ ABSL_GUARDED_BY(mu_) = 0;
+  CompactionAgenda agenda_ ABSL_GUARDED_BY(mu_);
   // When a timer will look for tables that have become old enough for a
   // compaction.
   absl::Time age_timer_ ABSL_GUARDED_BY(mu_) = absl::InfiniteFuture();

@@ -1,7 +1,9 @@
 #include "db/jobs/file_cleaner.h"
 
+#include <cstddef>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "util/guarded.h"
@@ -34,10 +36,14 @@ FileCleaner::FileCleaner(FileCleanerDeps deps)
 void FileCleaner::RunJob() {
   remover_.BeginAttempt();
   Quietly([this] {  // A compaction may have had no memory for its View.
+    FamilySet::Families families;  // Destroyed without the lock.
     MutexLock lock(mu_);
     // While Resume runs, the current version may have a table of an active
     // memtable already.
-    if (deps_.writes.latched().ok()) deps_.families.PublishViews();
+    if (!deps_.writes.latched().ok()) return;
+    families =
+        deps_.families.InUse(deps_.versions.FamiliesWithObsoleteTables());
+    for (const auto& family : families) family->keyspace().PublishView();
   });
   DeleteObsoleteFiles();
   deps_.after_task();
@@ -51,6 +57,24 @@ void FileCleaner::CountSpace() {
   }
 }
 
+// Reads may still use tables that an edit has removed. An iterator calls
+// DeleteObsoleteFiles when it ends. For shorter reads a timer does.
+void FileCleaner::PlanNextAttempt() {
+  const std::set<uint32_t> ids = deps_.versions.FamiliesWithObsoleteTables();
+  if (ids.empty()) return;
+  FamilySet::Families families;
+  {
+    MutexLock lock(mu_);
+    families = deps_.families.InUse(ids);
+  }
+  size_t with_iterators = 0;
+  for (const auto& family : families) {
+    family->reader().DeleteAfterIterators();
+    if (family->reader().open_iterators() > 0) ++with_iterators;
+  }
+  if (with_iterators < ids.size()) remover_.TryAgainLater();
+}
+
 void FileCleaner::DeleteObsoleteFiles() {
   bool has_removed_tables = false;
   // If memory runs out here, the next call removes the other files. But the
@@ -58,19 +82,8 @@ void FileCleaner::DeleteObsoleteFiles() {
   Quietly([&] {
     // Frees memory and closes files, so no lock may be held.
     deps_.families.Reclaim();
-    const FamilySet::Families families = deps_.families.InUse();
-    for (const auto& family : families) family->reader().Reclaim();
     has_removed_tables = remover_.RemoveTables();
-    // Reads may still use tables that an edit has removed. An iterator calls
-    // this function when it ends.
-    if (deps_.versions.ObsoleteBytes() > 0) {
-      uint64_t iterators = 0;
-      for (const auto& family : families) {
-        family->reader().DeleteAfterIterators();
-        iterators += family->reader().open_iterators();
-      }
-      if (iterators == 0) remover_.TryAgainLater();
-    }
+    PlanNextAttempt();
     remover_.RemoveLogsAndManifests();
     LISSOM_SYNC_POINT("FileCleaner:FilesRemoved");
   });
@@ -80,11 +93,7 @@ void FileCleaner::DeleteObsoleteFiles() {
   CountSpace();
   ++deletions_;
   deps_.state.SignalAll();
-  if (!has_removed_tables) return;
-  deps_.families.ForEach([](const std::shared_ptr<Family>& family) {
-    family->keyspace().compactions().NoteSpace();
-  });
-  deps_.poke_compactions();
+  if (has_removed_tables) deps_.poke_compactions();
 }
 
 }  // namespace lissom

@@ -63,6 +63,7 @@ class FileCleaner {
 
  private:
   void RunJob();
+  void PlanNextAttempt();
 
   const FileCleanerDeps deps_;
   Mutex& mu_;

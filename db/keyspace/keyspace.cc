@@ -14,6 +14,7 @@ Keyspace::Keyspace(KeyspaceDeps deps, Ref<const Memtable> memtable)
       order_(source_.order),
       versions_(deps.versions),
       mu_(deps.mu),
+      before_new_view_(std::move(deps.before_new_view)),
       active_(std::move(memtable)),
       compactions_(deps.options),
       reader_(std::move(deps.reads)) {
@@ -167,6 +168,7 @@ void Keyspace::PublishView() {
   // The family is being dropped: its tables are gone, but reads do not know it
   // yet. Until Drop is called they continue with the old View.
   if (current.version == nullptr && !reader_.dropped()) return;
+  if (before_new_view_ != nullptr) before_new_view_();
   Show(std::move(current));
 }
 

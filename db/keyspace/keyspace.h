@@ -26,6 +26,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <memory>
 #include <optional>
@@ -47,6 +48,9 @@ struct KeyspaceDeps {
   const VersionSet& versions;
   Mutex& mu;  // The owner's.
   ReaderDeps reads;
+  // Called with the mutex held before a View is replaced, which the owner must
+  // reclaim later. May be null.
+  std::function<void()> before_new_view = nullptr;
 };
 
 class Keyspace {
@@ -167,6 +171,7 @@ class Keyspace {
   const KeyOrder& order_;
   const VersionSet& versions_;
   Mutex& mu_;
+  const std::function<void()> before_new_view_;
   Ref<const Memtable> active_ ABSL_GUARDED_BY(mu_);
   std::vector<Sealed> sealed_ ABSL_GUARDED_BY(mu_);  // Newest first.
   SequenceNumber sealed_sequence_ ABSL_GUARDED_BY(mu_) = 0;

@@ -235,6 +235,9 @@ std::unique_ptr<Iterator> Reader::NewIterator(const ReadOptions& options,
   };
   auto iterator = NewDbIterator(core, std::move(refresh), options);
   iterators_.fetch_add(1, std::memory_order_relaxed);
+  if (deps_.iterator_count != nullptr) {
+    deps_.iterator_count->fetch_add(1, std::memory_order_relaxed);
+  }
   deps_.metrics.Add(Counter::kIteratorsCreated);
   return iterator;
 }
@@ -289,6 +292,9 @@ void Reader::DeleteAfterIterators() {
 
 void Reader::OnViewReleased(bool iterator_ends) {
   if (iterator_ends) iterators_.fetch_sub(1);
+  if (iterator_ends && deps_.iterator_count != nullptr) {
+    deps_.iterator_count->fetch_sub(1, std::memory_order_relaxed);
+  }
   if (!purge_wanted_.exchange(false)) return;
   if (deps_.delete_obsolete_files) deps_.delete_obsolete_files();
 }

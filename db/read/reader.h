@@ -54,6 +54,9 @@ struct ReaderDeps {  // Everything that reads may touch.
   std::function<void(uint64_t log_number)> tombstones_skipped = nullptr;
   // Null: reads of keys that have merge operands fail.
   std::shared_ptr<const MergeOperator> merge_operator = nullptr;
+  // The number of open iterators of several Readers. Outlives the iterators.
+  // May be null. Relaxed: only a count.
+  std::atomic<uint64_t>* iterator_count = nullptr;
 };
 
 // kFailedPrecondition: the error of calls on a column family that was dropped.
@@ -102,7 +105,7 @@ class Reader {
   void Drop() { dropped_.store(true, std::memory_order_release); }
   bool dropped() const { return dropped_.load(std::memory_order_acquire); }
   // See util/published.h. Call it without holding a lock.
-  void Reclaim() { views_.Reclaim(); }
+  bool Reclaim() { return views_.Reclaim(); }
   // Iterators may still need files of replaced Views, so these files cannot be
   // deleted now. If there are iterators, the next one that releases its View
   // calls delete_obsolete_files. If other iterators need files then, the owner

@@ -132,6 +132,7 @@ DbParts::DbParts(const Options& given)
           {.options = options,
            .source = *opened.source,
            .state = state,
+           .versions = *opened.versions,
            .writes = *writes,
            .families = families,
            .snapshots = *snapshots,

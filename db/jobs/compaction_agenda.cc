@@ -1,0 +1,183 @@
+#include "db/jobs/compaction_agenda.h"
+
+#include <algorithm>
+#include <cmath>
+#include <limits>
+#include <utility>
+
+#include "absl/time/time.h"
+#include "util/guarded.h"
+
+namespace lissom {
+namespace {
+
+// 0: writes to no family are slowed down because of this one.
+int64_t RankInQueue(const Keyspace& keyspace, const Version& version) {
+  if (keyspace.LimitReached(version).has_value()) {
+    return std::numeric_limits<int64_t>::min();
+  }
+  // Below the limits a pressure is at most 1.
+  constexpr double kSteps = 1e9;
+  const Keyspace::Pressure pressure = keyspace.PressureOf(version);
+  return -static_cast<int64_t>(
+      std::ceil(kSteps * std::clamp(std::max(pressure.level0, pressure.pending),
+                                    0.0, 1.0)));
+}
+
+bool IsBusy(const Family& family) {
+  const CompactionScheduler& compactions = family.keyspace().compactions();
+  return compactions.running() > 0 || compactions.waits_for_space() ||
+         !compactions.error().ok();
+}
+
+// Rounds up: a timer must not end before `time`.
+int64_t MicrosNotBefore(absl::Time time) {
+  return absl::ToUnixMicros(
+      absl::UnixEpoch() +
+      absl::Ceil(time - absl::UnixEpoch(), absl::Microseconds(1)));
+}
+
+}  // namespace
+
+bool CompactionAgenda::Ranking::Contains(uint32_t id) const {
+  const auto place = places_.find(id);
+  return place != places_.end() && place->second != order_.end();
+}
+
+void CompactionAgenda::Ranking::Set(uint32_t id, int64_t rank) {
+  Order::iterator& place = places_.try_emplace(id, order_.end()).first->second;
+  if (place != order_.end()) {
+    if (place->first == rank) return;
+    order_.erase(std::exchange(place, order_.end()));
+  }
+  place = order_.emplace(rank, id);
+}
+
+void CompactionAgenda::Ranking::Erase(uint32_t id) {
+  if (Contains(id)) order_.erase(places_.at(id));
+  places_.erase(id);
+}
+
+void CompactionAgenda::Ranking::MoveBack(uint32_t id) {
+  if (!Contains(id)) return;
+  Order::iterator& place = places_.at(id);
+  place = order_.insert(order_.extract(place));
+}
+
+void CompactionAgenda::Ranking::CopyUpTo(int64_t rank,
+                                         std::set<uint32_t>& ids) const {
+  for (const auto& [its_rank, id] : order_) {
+    if (its_rank > rank) return;
+    ids.insert(id);
+  }
+}
+
+void CompactionAgenda::Add(uint32_t family) {
+  const bool before = std::exchange(all_have_changed_, true);
+  Quietly([&] {
+    added_.insert(family);
+    all_have_changed_ = before;
+  });
+}
+
+void CompactionAgenda::Update(const Moment& moment) {
+  // The flag stays set if a step below throws an exception.
+  const bool all = std::exchange(all_have_changed_, true);
+  std::set<uint32_t> changed = versions_.TakeChangedFamilies();
+  changed.merge(added_);
+  added_.clear();
+  by_snapshot_.CopyUpTo(static_cast<int64_t>(moment.oldest_snapshot), changed);
+  by_time_.CopyUpTo(absl::ToUnixMicros(moment.wall), changed);
+  if (all) {
+    families_.ForEach([&](const auto& family) { changed.insert(family->id); });
+  }
+  for (const uint32_t id : changed) Rank(id, moment);
+  all_have_changed_ = false;
+}
+
+void CompactionAgenda::Rank(uint32_t id, const Moment& moment) {
+  by_snapshot_.Erase(id);
+  by_time_.Erase(id);
+  Keyspace* const keyspace = families_.KeyspaceOf(id);
+  if (keyspace == nullptr) {  // It was dropped, or is being created.
+    queue_.Erase(id);
+    return;
+  }
+  const std::shared_ptr<const Version> version = keyspace->version();
+  queue_.Set(id, RankInQueue(*keyspace, *version));
+  const PickAgain again =
+      keyspace->compactions().WhenToPickAgain(*version, moment);
+  if (again.snapshot < kMaxSequence) {
+    by_snapshot_.Set(id, static_cast<int64_t>(again.snapshot));
+  }
+  if (again.time < absl::InfiniteFuture()) {
+    by_time_.Set(id, MicrosNotBefore(again.time));
+  }
+}
+
+std::shared_ptr<Family> CompactionAgenda::Search(
+    const Moment& moment, absl::FunctionRef<bool(Family&)> has_work) {
+  Update(moment);
+  for (auto next = queue_.order().begin(); next != queue_.order().end();) {
+    const auto [rank, id] = *next++;
+    const std::shared_ptr<Family>& family = families_.FindShared(id);
+    if (family != nullptr && has_work(*family)) return family;
+    if (family == nullptr || (rank == 0 && !IsBusy(*family))) queue_.Erase(id);
+  }
+  std::shared_ptr<Family> found;
+  if (moment.space.shortage <= 0) return found;
+  families_.ForEach([&](const std::shared_ptr<Family>& family) {
+    if (found != nullptr || queue_.Contains(family->id)) return;
+    if (has_work(*family)) found = family;
+    if (found != nullptr || IsBusy(*family)) Add(family->id);
+  });
+  return found;
+}
+
+std::optional<CompactionPlan> CompactionAgenda::Next(Family& family,
+                                                     const Moment& moment) {
+  busy_.insert(family.id);  // Nothing may throw once there is a plan.
+  Keyspace& keyspace = family.keyspace();
+  std::optional<CompactionPlan> plan =
+      keyspace.compactions().Next(keyspace.version(), moment);
+  if (plan.has_value()) queue_.MoveBack(family.id);
+  return plan;
+}
+
+PickAgain CompactionAgenda::WhenToPickAgain(const Moment& moment) {
+  Update(moment);
+  PickAgain again;
+  if (const auto& waiting = by_snapshot_.order(); !waiting.empty()) {
+    again.snapshot = static_cast<SequenceNumber>(waiting.begin()->first);
+  }
+  if (const auto& waiting = by_time_.order(); !waiting.empty()) {
+    again.time = absl::FromUnixMicros(waiting.begin()->first);
+  }
+  return again;
+}
+
+void CompactionAgenda::ForEachStrained(Visit visit) const {
+  if (all_have_changed_) {
+    families_.ForEach(visit);
+    return;
+  }
+  for (const auto& [rank, id] : queue_.order()) {
+    if (rank == 0) return;
+    const std::shared_ptr<Family>& family = families_.FindShared(id);
+    if (family != nullptr) visit(family);
+  }
+}
+
+void CompactionAgenda::ForEachBusy(Visit visit) {
+  for (auto id = busy_.begin(); id != busy_.end();) {
+    const std::shared_ptr<Family>& family = families_.FindShared(*id);
+    if (family != nullptr && IsBusy(*family)) {
+      visit(family);
+      ++id;
+    } else {
+      id = busy_.erase(id);
+    }
+  }
+}
+
+}  // namespace lissom

@@ -1,0 +1,98 @@
+// CompactionAgenda knows which column families may need a compaction, and in
+// which order they get one. So the search for the next compaction does not ask
+// every family.
+//
+// A family enters the queue when its tables change, when Add is called, and at
+// the time or the oldest snapshot that its scheduler waits for. It leaves when
+// a search finds no work for it, unless it is
+//   strained: its tree slows writes down or stops them, or
+//   busy: a plan of it runs or waits for space, or its last one has failed.
+// The most strained family comes first. The others take turns.
+//
+// While disk space is short, any family may have a plan that frees some. A
+// search that finds nothing in the queue then asks the other families, too.
+//
+// Exceptions: after one, the next call looks at all families again.
+// Threads: the database's mutex guards everything.
+#ifndef LISSOM_DB_JOBS_COMPACTION_AGENDA_H_
+#define LISSOM_DB_JOBS_COMPACTION_AGENDA_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+
+#include "absl/functional/function_ref.h"
+#include "db/compaction/compaction_scheduler.h"
+#include "db/family/family_registry.h"
+#include "db/version/version_set.h"
+
+namespace lissom {
+
+class CompactionAgenda {
+ public:
+  using Moment = CompactionScheduler::Moment;
+  using Visit = absl::FunctionRef<void(const std::shared_ptr<Family>&)>;
+
+  CompactionAgenda(VersionSet& versions, const FamilyRegistry& families)
+      : versions_(versions), families_(families) {}
+
+  // The family may have work although its tables are the same. Both throw no
+  // exception.
+  void Add(uint32_t family);
+  void AddAll() { all_have_changed_ = true; }
+
+  // Returns the first family for which has_work(family) is true, or null.
+  std::shared_ptr<Family> Search(const Moment& moment,
+                                 absl::FunctionRef<bool(Family&)> has_work);
+  // CompactionScheduler::Next of the family. If there is a plan, other families
+  // come first next time. For `has_work`.
+  std::optional<CompactionPlan> Next(Family& family, const Moment& moment);
+  // The earliest of CompactionScheduler::WhenToPickAgain of all families.
+  PickAgain WhenToPickAgain(const Moment& moment);
+
+  // Visits at least the families that were strained at the last call of Search
+  // or WhenToPickAgain. `visit` must call neither.
+  void ForEachStrained(Visit visit) const;
+  // Throws only the exceptions of `visit`, which must not use this object.
+  void ForEachBusy(Visit visit);
+
+ private:
+  // Ids of families, each with a rank. Those with equal ranks are in the order
+  // in which they got them.
+  class Ranking {
+   public:
+    using Order = std::multimap<int64_t, uint32_t>;
+
+    const Order& order() const { return order_; }
+    bool Contains(uint32_t id) const;
+    void Set(uint32_t id, int64_t rank);
+    void Erase(uint32_t id);
+    // Puts it after the others of its rank. Throws no exception.
+    void MoveBack(uint32_t id);
+    // Adds the ids whose rank is at most `rank` to `ids`.
+    void CopyUpTo(int64_t rank, std::set<uint32_t>& ids) const;
+
+   private:
+    Order order_;
+    // order_.end(): there was no memory to insert it.
+    std::map<uint32_t, Order::iterator> places_;
+  };
+
+  void Update(const Moment& moment);
+  void Rank(uint32_t id, const Moment& moment);
+
+  VersionSet& versions_;
+  const FamilyRegistry& families_;
+  bool all_have_changed_ = true;
+  std::set<uint32_t> added_;  // Since the last Update.
+  Ranking queue_;             // The rank of a strained family is below 0.
+  Ranking by_snapshot_;       // PickAgain::snapshot.
+  Ranking by_time_;           // PickAgain::time, in microseconds.
+  std::set<uint32_t> busy_;   // And some that are not any more.
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_JOBS_COMPACTION_AGENDA_H_
