@@ -242,7 +242,8 @@ class Opener {
           LISSOM_RETURN_IF_ERROR(
               CheckMergeOperator(family, its.merge_operator.get(), path_));
           return OrderOfSavedFamily(options_, path_, family);
-        }};
+        },
+        .families_bytes = MemtableShare(options_)};
     return Recover(deps);
   }
 

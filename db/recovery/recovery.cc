@@ -67,14 +67,22 @@ static_assert(kMaxMemtableBytes + 5 * WriteBatch::kMaxRangeKeyBytes <
 class Replayer {
  public:
   Replayer(const RecoveryDeps& deps, RecoveredState& state)
-      : deps_(deps), state_(state), memtables_(state.manifest, state.sources) {}
+      : deps_(deps),
+        state_(state),
+        max_bytes_(std::min(
+            std::max(deps.write_buffer_size,
+                     state.sources.size() > 1 ? deps.families_bytes : 0),
+            kMaxMemtableBytes)),
+        memtables_(state.manifest, state.sources) {}
 
   absl::Status Apply(std::string_view batch, SequenceNumber first) {
     LISSOM_RETURN_IF_ERROR(memtables_.Add(batch, first, &state_.features));
-    const size_t max_bytes =
-        std::min(deps_.write_buffer_size, kMaxMemtableBytes);
-    while (memtables_.content_bytes() > max_bytes) {
-      LISSOM_RETURN_IF_ERROR(Flush(memtables_.Largest()));
+    if (memtables_.content_bytes() <= max_bytes_) return absl::OkStatus();
+    // Free a quarter of the memory. With many families a single one frees
+    // little, and the search for the largest would follow nearly every batch.
+    for (ReplayMemtables::Family* const family :
+         memtables_.Largest(memtables_.content_bytes() - max_bytes_ / 4 * 3)) {
+      LISSOM_RETURN_IF_ERROR(Flush(*family));
     }
     return absl::OkStatus();
   }
@@ -116,6 +124,7 @@ class Replayer {
 
   const RecoveryDeps& deps_;
   RecoveredState& state_;
+  const size_t max_bytes_;  // Of all memtables together.
   ReplayMemtables memtables_;
   FamilyVersions versions_;  // Empty until one of them is needed.
 };

@@ -71,6 +71,9 @@ struct RecoveryDeps {
       const std::function<uint64_t()>& new_number)>
       flush;
   OrderOfFamily order_of = nullptr;  // See SourcesOfFamilies.
+  // If there are several column families, their changes may use this much
+  // memory together, and at least write_buffer_size.
+  size_t families_bytes = 0;
 };
 
 struct RecoveredState {

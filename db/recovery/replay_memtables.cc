@@ -4,9 +4,46 @@
 #include <utility>
 
 #include "db/batch/batch_format.h"
+#include "util/coding.h"
 #include "util/status_macros.h"
 
 namespace lissom {
+namespace {
+
+// A change in Family::first_changes is a header, its key and its value. The
+// header has the trailer (8 bytes) and the sizes of key and value (2 each).
+constexpr size_t kChangeHeaderBytes = 12;
+constexpr size_t kMaxFirstChangesBytes = size_t{32} << 10;
+
+void InsertChange(const BatchEntry& change, SequenceNumber sequence,
+                  Memtable& memtable) {
+  if (change.kind == EntryKind::kRangeDelete) {
+    memtable.AddRangeDelete({{change.key, change.value}, sequence});
+  } else {
+    memtable.Add(sequence, change.kind, change.key, change.value);
+  }
+}
+
+// Creates the memtable of the family, and moves its first changes there.
+void MoveToMemtable(ReplayMemtables::Family& family) {
+  family.memtable = Memtable::Create(family.source->order, 0);
+  family.empty_bytes = family.memtable->memory_bytes();
+  std::string changes;
+  changes.swap(family.first_changes);
+  for (std::string_view rest = changes; !rest.empty();) {
+    const uint64_t trailer = DecodeFixed64(rest.data());
+    const size_t key_size = DecodeFixed16(rest.data() + 8);
+    const size_t value_size = DecodeFixed16(rest.data() + 10);
+    rest.remove_prefix(kChangeHeaderBytes);
+    InsertChange({.kind = TrailerKind(trailer),
+                  .key = rest.substr(0, key_size),
+                  .value = rest.substr(key_size, value_size)},
+                 TrailerSequence(trailer), *family.memtable);
+    rest.remove_prefix(key_size + value_size);
+  }
+}
+
+}  // namespace
 
 absl::StatusOr<FamilySources> SourcesOfFamilies(
     const ManifestState& manifest,
@@ -33,55 +70,71 @@ ReplayMemtables::ReplayMemtables(const ManifestState& manifest,
   }
 }
 
-// Null: the change is left out.
-Memtable* ReplayMemtables::MemtableFor(uint32_t family, SequenceNumber first) {
-  const auto found = families_.find(family);
-  if (found == families_.end()) {
-    has_unknown_family_ = has_unknown_family_ || family > last_family_;
-    return nullptr;
+void ReplayMemtables::AddChange(Family& family, const BatchEntry& change,
+                                SequenceNumber sequence) {
+  std::string& copies = family.first_changes;
+  size_t bytes;
+  // There is only one default family, so it gets its memtable at once.
+  if (!family.memtable && change.family != 0 &&
+      copies.size() + kChangeHeaderBytes + change.key.size() +
+              change.value.size() <=
+          kMaxFirstChangesBytes) {
+    AppendFixed64(&copies, PackTrailer(sequence, change.kind));
+    AppendFixed16(&copies, static_cast<uint16_t>(change.key.size()));
+    AppendFixed16(&copies, static_cast<uint16_t>(change.value.size()));
+    copies.append(change.key).append(change.value);
+    bytes = copies.capacity();
+  } else {
+    if (!family.memtable) MoveToMemtable(family);
+    InsertChange(change, sequence, *family.memtable);
+    bytes = family.memtable->memory_bytes() - family.empty_bytes;
   }
-  // Memtables are sealed between two batches. So the tables have the whole
-  // batch or nothing of it.
-  Family& to = found->second;
-  if (first <= to.flushed) return nullptr;
-  if (!to.memtable) {
-    to.memtable = Memtable::Create(to.source->order, 0);
-    to.empty_bytes = to.memtable->memory_bytes();
-  }
-  if (std::exchange(to.last_batch, first) != first) changed_.push_back(&to);
-  return to.memtable.get();
+  content_bytes_ -= std::exchange(family.content_bytes, bytes);
+  content_bytes_ += bytes;
 }
 
 absl::Status ReplayMemtables::Add(std::string_view batch, SequenceNumber first,
                                   Features* features) {
   LISSOM_ASSIGN_OR_RETURN(const Features used, FeaturesOfBatch(batch));
   *features |= used;
-  changed_.clear();
-  LISSOM_RETURN_IF_ERROR(InsertBatch(batch, first, [&](uint32_t family) {
-    return MemtableFor(family, first);
-  }));
-  for (Family* const family : changed_) {
-    const size_t before =
-        std::exchange(family->content_bytes,
-                      family->memtable->memory_bytes() - family->empty_bytes);
-    content_bytes_ += family->content_bytes - before;
+  LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch));
+  BatchEntry change;
+  for (SequenceNumber sequence = first; !reader.AtEnd();) {
+    LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&change));
+    if (!more) break;
+    if (change.kind == EntryKind::kLogData) continue;
+    if (change.family > last_family_) {
+      return absl::InvalidArgumentError(
+          "write batch: it changes a column family that never existed");
+    }
+    // Memtables are sealed between two batches. So the tables have the whole
+    // batch or nothing of it.
+    const auto found = families_.find(change.family);
+    if (found != families_.end() && first > found->second.flushed) {
+      AddChange(found->second, change, sequence);
+    }
+    ++sequence;
   }
-  return has_unknown_family_
-             ? absl::InvalidArgumentError(
-                   "write batch: it changes a column family that never existed")
-             : absl::OkStatus();
+  return absl::OkStatus();
 }
 
-ReplayMemtables::Family& ReplayMemtables::Largest() {
-  return std::max_element(families_.begin(), families_.end(),
-                          [](const auto& a, const auto& b) {
-                            return a.second.content_bytes <
-                                   b.second.content_bytes;
-                          })
-      ->second;
+std::vector<ReplayMemtables::Family*> ReplayMemtables::Largest(size_t bytes) {
+  std::multimap<size_t, Family*, std::greater<>> by_size;
+  for (auto& [id, family] : families_) {
+    if (family.content_bytes > 0)
+      by_size.emplace(family.content_bytes, &family);
+  }
+  std::vector<Family*> largest;
+  for (const auto& [size, family] : by_size) {
+    if (bytes == 0) break;
+    largest.push_back(family);
+    bytes -= std::min(bytes, size);
+  }
+  return largest;
 }
 
 Ref<Memtable> ReplayMemtables::Take(Family& family) {
+  if (!family.first_changes.empty()) MoveToMemtable(family);
   content_bytes_ -= std::exchange(family.content_bytes, 0);
   return std::exchange(family.memtable, nullptr);
 }

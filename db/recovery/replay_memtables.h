@@ -5,6 +5,10 @@
 // because another family still needs these logs. Such changes are left out, and
 // so are those of families that were dropped.
 //
+// Even an empty memtable needs some KiB. So the first changes of a family are
+// only copied into a string, and thousands of families with few changes need no
+// more memory than these changes.
+//
 // Threads: thread-compatible.
 #ifndef LISSOM_DB_RECOVERY_REPLAY_MEMTABLES_H_
 #define LISSOM_DB_RECOVERY_REPLAY_MEMTABLES_H_
@@ -14,11 +18,13 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "db/batch/batch_format.h"
 #include "db/memtable/memtable.h"
 #include "db/tables/table_file.h"
 #include "db/version/manifest.h"
@@ -41,14 +47,13 @@ class ReplayMemtables {
  public:
   struct Family {
     std::shared_ptr<const TableSource> source;
-    SequenceNumber flushed = 0;        // The tables have the changes up to it.
-    Ref<Memtable> memtable = nullptr;  // Null: it has no changes.
-    // How much memory the changes use. An empty memtable already uses some KiB,
-    // which do not count: with many families they would be more than the
-    // changes.
+    SequenceNumber flushed = 0;  // The tables have the changes up to it.
+    // At most one of these two has changes.
+    std::string first_changes = {};
+    Ref<Memtable> memtable = nullptr;
+    // How much memory the changes use, without that of an empty memtable.
     size_t content_bytes = 0;
     size_t empty_bytes = 0;
-    SequenceNumber last_batch = 0;  // The first sequence of its last batch.
   };
 
   // `sources` has all families of `manifest`.
@@ -62,21 +67,20 @@ class ReplayMemtables {
   std::map<uint32_t, Family>& families() { return families_; }
   // Of all families.
   size_t content_bytes() const { return content_bytes_; }
-  // Returns the family with the largest memtable. Requires: there is a
-  // memtable.
-  Family& Largest();
-  // Removes the memtable of a family and returns it. Later changes go to a new
-  // one.
+  // Returns the families with the most changes, largest first: as few as have
+  // `bytes` of content together. Cost: it visits each family.
+  std::vector<Family*> Largest(size_t bytes);
+  // Removes the changes of a family and returns them; null if there are none.
+  // Later changes go to a new memtable.
   Ref<Memtable> Take(Family& family);
 
  private:
-  Memtable* MemtableFor(uint32_t family, SequenceNumber first);
+  void AddChange(Family& family, const BatchEntry& change,
+                 SequenceNumber sequence);
 
   std::map<uint32_t, Family> families_;  // By id.
   size_t content_bytes_ = 0;
-  std::vector<Family*> changed_;  // By the last batch.
   const uint32_t last_family_;
-  bool has_unknown_family_ = false;
 };
 
 }  // namespace lissom
