@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "db/checkpoint/checkpoint.h"
+#include "db/jobs/manifest_wait.h"
 #include "db/metrics/properties.h"
 #include "db/open/paths.h"
 #include "db/write/queue_stay.h"
@@ -72,6 +73,10 @@ DbImpl::DbImpl(OpenedDb parts)
               .name_features =
                   [this](Features features, std::span<const uint32_t> merged) {
                     return family_manager_.NameFeatures(features, merged);
+                  },
+              .wait_for_manifest =
+                  [this](const Patience& patience) {
+                    return WaitForManifest(state_, *writes_, patience);
                   },
               .begin_memtable =
                   [this](uint32_t family) {
@@ -227,8 +232,12 @@ DbImpl::DbImpl(OpenedDb parts)
                  return ReadsOf(std::move(source), options);
                },
            .apply =
-               [this](const VersionEdit& edit) { return output_.Apply(edit); },
-           .before_change = [this] { return checkpointer_.WaitForPins(); },
+               [this](const VersionEdit& edit) {
+                 LISSOM_RETURN_IF_ERROR(WaitForManifest(state_, *writes_));
+                 return output_.Apply(edit);
+               },
+           .lead =
+               std::bind_front(&Checkpointer::LeadWithoutPins, &checkpointer_),
            .on_dropped =
                [this] {
                  compactions_.NoteShape();

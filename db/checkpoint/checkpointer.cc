@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/checkpoint/checkpoint.h"
+#include "db/jobs/manifest_wait.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
@@ -37,6 +38,11 @@ absl::StatusOr<uint64_t> Checkpointer::Create(
 
 absl::StatusOr<std::shared_ptr<Checkpointer::Pin>> Checkpointer::FlushAndPin() {
   const auto pin = std::make_shared<Pin>();
+  {
+    // Checkpoints that overlap each other must not keep a change waiting.
+    MutexLock lock(mu_);
+    AwaitNoPins();
+  }
   LISSOM_RETURN_IF_ERROR(deps_.writes.RunExclusive([&]() -> absl::Status {
     LISSOM_RETURN_IF_ERROR(deps_.seal_changed());
     {
@@ -50,6 +56,7 @@ absl::StatusOr<std::shared_ptr<Checkpointer::Pin>> Checkpointer::FlushAndPin() {
     // All tables are there, and the flush job has nothing to do as long as this
     // thread is the leader. Leave the other pins to the job: it knows when
     // their tables are complete.
+    LISSOM_RETURN_IF_ERROR(WaitForManifest(deps_.state, deps_.writes));
     pin->tables =
         std::make_shared<const VersionSet::Pinned>(deps_.versions.PinState());
     return absl::OkStatus();
@@ -68,6 +75,7 @@ absl::StatusOr<std::shared_ptr<Checkpointer::Pin>> Checkpointer::FlushAndPin() {
   });
   if (!is_done()) {
     std::erase(pins_, pin);
+    deps_.state.SignalAll();
     return deps_.state.closing() ? ClosedError() : refused;
   }
   LISSOM_RETURN_IF_ERROR(pin->error);
@@ -111,17 +119,39 @@ void Checkpointer::PinTables() {
   deps_.state.SignalAll();
 }
 
-// A checkpoint that waits for a flush has the column families of that moment.
-// The leader waits until it has its tables, before it creates or drops a
-// family.
-absl::Status Checkpointer::WaitForPins() {
-  MutexLock lock(mu_);
-  deps_.state.Await([this] {
+void Checkpointer::AwaitNoPins() {
+  const auto over = [this] {
     mu_.AssertHeld();
-    return pins_.empty() || deps_.state.closing() ||
+    return pins_.empty() || changes_waiting_ == 0 || deps_.state.closing() ||
            !deps_.writes.latched().ok();
-  });
-  return deps_.state.closing() ? ClosedError() : deps_.writes.latched();
+  };
+  if (!over()) deps_.state.Await(over);
+}
+
+// Only a leader adds a pin. But one may do so before this thread leads.
+absl::Status Checkpointer::LeadWithoutPins(
+    absl::FunctionRef<absl::Status()> change) {
+  absl::Status status;
+  for (bool has_run = false; status.ok() && !has_run;) {
+    {
+      MutexLock lock(mu_);
+      ++changes_waiting_;
+      AwaitNoPins();
+      --changes_waiting_;
+      deps_.state.AwaitEdits(absl::InfiniteDuration());
+    }
+    status = deps_.writes.RunExclusive([&]() -> absl::Status {
+      {
+        MutexLock lock(mu_);
+        if (deps_.state.closing()) return ClosedError();
+        if (!pins_.empty()) return deps_.writes.latched();
+      }
+      has_run = true;
+      LISSOM_RETURN_IF_ERROR(WaitForManifest(deps_.state, deps_.writes));
+      return change();
+    });
+  }
+  return status;
 }
 
 absl::Status Checkpointer::CheckpointTables(ManifestState state,

@@ -19,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/family/family_registry.h"
@@ -55,8 +56,10 @@ class Checkpointer {
   // Gives the checkpoints whose memtables are flushed their tables. Throws no
   // exception. Requires: no other thread is in this function.
   void PinTables();
-  // Waits until no checkpoint waits for a flush.
-  absl::Status WaitForPins();
+  // Runs `change`, which creates or drops a column family, as the leader of the
+  // writes. A checkpoint that waits for a flush must get the families of its
+  // moment. So this first waits for such checkpoints, while writes go on.
+  absl::Status LeadWithoutPins(absl::FunctionRef<absl::Status()> change);
 
   // Resume has written all changes up to `sequence` to tables. Requires, like
   // the next one: the mutex is held.
@@ -79,13 +82,16 @@ class Checkpointer {
   };
 
   absl::StatusOr<std::shared_ptr<Pin>> FlushAndPin();
+  // If a change waits, waits until no checkpoint waits for a flush.
+  void AwaitNoPins() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Are all memtables flushed that have changes up to the sequence of `pin`?
   bool IsFlushed(const Pin& pin) const;
   absl::Status CheckpointTables(ManifestState state, const std::string& path);
 
   const CheckpointerDeps deps_;
   Mutex& mu_;
-  int writing_ ABSL_GUARDED_BY(mu_) = 0;  // How many checkpoints.
+  int writing_ ABSL_GUARDED_BY(mu_) = 0;          // How many checkpoints.
+  int changes_waiting_ ABSL_GUARDED_BY(mu_) = 0;  // In LeadWithoutPins.
   // Of the checkpoints that wait for a flush.
   std::vector<std::shared_ptr<Pin>> pins_ ABSL_GUARDED_BY(mu_);
 };

@@ -77,9 +77,16 @@ absl::Status ErrorHandler::TryResume(bool automatic) {
       !deps_.writes.resumable()) {
     return cause;  // Memory or files are damaged: only a reopen helps.
   }
-  LISSOM_RETURN_IF_ERROR(WaitForJobs());
-  LISSOM_SYNC_POINT("ErrorHandler:Resuming");
-  LISSOM_RETURN_IF_ERROR(RestartInNewFiles());
+  // Writes that come now wait for the jobs, and for a flush of all memtables.
+  absl::Status status;
+  LISSOM_RETURN_IF_ERROR(deps_.writes.Stall(StallCause::kMemtables, {}, [&] {
+    status = WaitForJobs();
+    if (!status.ok()) return true;
+    LISSOM_SYNC_POINT("ErrorHandler:Resuming");
+    status = RestartInNewFiles();
+    return true;
+  }));
+  LISSOM_RETURN_IF_ERROR(status);
   absl::Duration since;
   {
     MutexLock lock(mu_);

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "db/jobs/manifest_wait.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 #include "util/sync_point.h"
@@ -191,9 +192,15 @@ absl::Status MemtableSealer::TrySealMemtables(const Keyspaces& sealing,
   return absl::OkStatus();
 }
 
+absl::Status MemtableSealer::WaitForLog(const Patience& patience) {
+  if (deps_.logs.has_next()) return absl::OkStatus();
+  return WaitForManifest(deps_.state, deps_.writes, patience);
+}
+
 absl::StatusOr<std::unique_ptr<LogWriter>> MemtableSealer::NextLog() {
   // If the job has not begun, it leaves the log to us.
   deps_.logs.CancelNext();
+  LISSOM_RETURN_IF_ERROR(WaitForLog({}));
   {
     MutexLock lock(mu_);
     deps_.state.Await([this] { return log_job_.running() == 0; });
@@ -205,6 +212,7 @@ absl::StatusOr<std::unique_ptr<LogWriter>> MemtableSealer::NextLog() {
 
 // Creates the log of the memtable after the current one.
 void MemtableSealer::RunLogJob() {
+  const DbState::Editing editing(deps_.state, StallCause::kMemtables);
   const absl::Status status = deps_.logs.CreateNext(deps_.writes.visible());
   if (status.ok()) return;
   deps_.metrics.Add(Counter::kBackgroundErrors);

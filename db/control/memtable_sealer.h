@@ -56,6 +56,9 @@ class MemtableSealer {
   // refused. `more`: more memtables will probably be sealed soon, so the next
   // log is created in the background.
   absl::Status SealMemtables(const Keyspaces& sealing, bool more);
+  // Waits for the jobs that keep a seal from getting its log. SealMemtables
+  // does that, too, but without a limit.
+  absl::Status WaitForLog(const Patience& patience);
   // As WritePathDeps::begin_memtable.
   FamilyMemtable BeginMemtable(uint32_t family);
 

@@ -244,6 +244,8 @@ absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
     deps_.state.AwaitUntil(std::min(patience.deadline, until), [&] {
       return over() || has_failed() || (compacting && !is_compacting());
     });
+    deps_.metrics.AddStall(StallCause::kLevel0Files,
+                           deps_.options.clock->Monotonic() - now);
   }
   return absl::OkStatus();
 }
@@ -261,6 +263,7 @@ absl::Status SpaceAdmission::FlushToMakeRoom(const Patience& patience) {
   bool is_leader = false;
   const absl::Status status = deps_.writes.RunExclusive(
       [&]() -> absl::Status {
+        LISSOM_RETURN_IF_ERROR(deps_.sealer.WaitForLog(patience));
         is_leader = true;
         LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
         const Keyspaces changed = deps_.sealer.ChangedKeyspaces();

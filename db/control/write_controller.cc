@@ -38,6 +38,7 @@ absl::Status WriteController::MakeRoom(bool seal, const Patience& patience) {
   // A large batch would have to wait until these are flushed.
   if (full.empty() && patience.large_bytes == 0) full = RequestedKeyspaces();
   LISSOM_RETURN_IF_ERROR(WaitForRoom(full, patience));
+  if (!full.empty()) LISSOM_RETURN_IF_ERROR(deps_.sealer.WaitForLog(patience));
   LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
   if (full.empty()) return absl::OkStatus();
   LISSOM_RETURN_IF_ERROR(deps_.sealer.SealMemtables(full, /*more=*/true));
@@ -180,10 +181,13 @@ absl::Status WriteController::WaitForMemtables(const Keyspaces& sealing) {
     if (over())
       return deps_.state.closing() ? ClosedError() : deps_.writes.latched();
   }
-  deps_.writes.NoteStall(StallCause::kMemtables);
+  LISSOM_RETURN_IF_ERROR(deps_.writes.Stall(StallCause::kMemtables, {}, [&] {
+    MutexLock lock(mu_);
+    deps_.flushes.PokeWithCompactions();
+    deps_.state.Await(over);
+    return true;
+  }));
   MutexLock lock(mu_);
-  deps_.flushes.PokeWithCompactions();
-  deps_.state.Await(over);
   return deps_.state.closing() ? ClosedError() : deps_.writes.latched();
 }
 

@@ -72,7 +72,7 @@ absl::StatusOr<ColumnFamily> FamilyManager::Create(
   LISSOM_ASSIGN_OR_RETURN(ColumnFamilyOptions sized,
                           SizedFamilyOptions(deps_.options, options, name));
   std::shared_ptr<Family> family;
-  LISSOM_RETURN_IF_ERROR(deps_.writes.RunExclusive([&]() -> absl::Status {
+  LISSOM_RETURN_IF_ERROR(deps_.lead([&]() -> absl::Status {
     LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
     if (name == kDefaultFamilyName ||
         deps_.families.FindByName(name) != nullptr) {
@@ -114,8 +114,7 @@ absl::Status FamilyManager::Drop(Family& family) {
   // before are in the queue of writes when NoteDrop returns.
   if (family.leaving.exchange(true)) return DroppedFamilyError();
   deps_.writes.NoteDrop();
-  absl::Status status =
-      deps_.writes.RunExclusive([&] { return DropAsLeader(family); });
+  absl::Status status = deps_.lead([&] { return DropAsLeader(family); });
   if (!status.ok()) family.leaving.store(false);  // It still exists.
   return status;
 }
@@ -144,7 +143,6 @@ absl::Status FamilyManager::DropAsLeader(Family& family) {
 // Makes `edit` durable, and then applies `change`.
 absl::Status FamilyManager::InstallFamilies(const VersionEdit& edit,
                                             FamilyRegistry::Change change) {
-  LISSOM_RETURN_IF_ERROR(deps_.before_change());
   LISSOM_RETURN_IF_ERROR(deps_.writes.SyncLogs());
   deps_.writes.TakeSequence();
   deps_.versions.RaiseLastSequence(deps_.writes.last_sequence());

@@ -20,6 +20,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/family/family.h"
@@ -46,9 +47,9 @@ struct FamilyManagerDeps {  // Everything that it may touch.
       reads_of;
   // Makes an edit durable.
   std::function<absl::Status(const VersionEdit&)> apply;
-  // The leader calls this before it creates or drops a family. It may wait.
-  // After an error nothing is changed.
-  std::function<absl::Status()> before_change;
+  // As WritePath::RunExclusive, at a moment when a family may be created or
+  // dropped.
+  std::function<absl::Status(absl::FunctionRef<absl::Status()>)> lead;
   // Called with the mutex held when the tables of a family are gone.
   std::function<void()> on_dropped;
 };

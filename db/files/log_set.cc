@@ -101,6 +101,11 @@ absl::Status LogSet::CreateNext(const std::atomic<SequenceNumber>& visible) {
   return absl::OkStatus();
 }
 
+bool LogSet::has_next() const {
+  MutexLock lock(mu_);
+  return next_ != nullptr;
+}
+
 std::unique_ptr<LogWriter> LogSet::TakeNext() {
   MutexLock lock(mu_);
   return std::move(next_);

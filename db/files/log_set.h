@@ -76,6 +76,7 @@ class LogSet {
   // be acknowledged, because the directory or the manifest may not be durable.
   // `visible`: the last visible sequence. One caller at a time.
   absl::Status CreateNext(const std::atomic<SequenceNumber>& visible);
+  bool has_next() const;
   // The log that CreateNext has created, or null.
   std::unique_ptr<LogWriter> TakeNext();
 

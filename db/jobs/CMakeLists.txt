@@ -8,6 +8,7 @@ lissom_library(jobs
     file_cleaner.cc
     flush_manager.cc
     job_output.cc
+    manifest_wait.cc
   DEPS
     lissom::family lissom::flush lissom::compaction lissom::write lissom::files lissom::output
     lissom::metrics lissom::util)

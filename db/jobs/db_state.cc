@@ -5,6 +5,33 @@
 
 namespace lissom {
 
+DbState::Editing::Editing(DbState& state, StallCause cause) : state_(state) {
+  MutexLock lock(state_.mu_);
+  ++state_.edits_begun_;
+  state_.edit_cause_ = cause;
+}
+
+DbState::Editing::~Editing() {
+  MutexLock lock(state_.mu_);
+  ++state_.edits_ended_;
+  state_.cv_.SignalAll();
+}
+
+std::optional<StallCause> DbState::editing() const {
+  mu_.AssertHeld();
+  if (edits_ended_ == edits_begun_) return std::nullopt;
+  return edit_cause_;
+}
+
+bool DbState::AwaitEdits(absl::Duration deadline) {
+  mu_.AssertHeld();
+  const auto have_ended = [this, begun = edits_begun_] {
+    mu_.AssertHeld();
+    return edits_ended_ >= begun;
+  };
+  return have_ended() || AwaitUntil(deadline, have_ended);
+}
+
 void DbState::Await(absl::FunctionRef<bool()> done) {
   mu_.AssertHeld();
   lissom::Await(executor_, mu_, cv_, done);

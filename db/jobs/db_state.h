@@ -18,20 +18,37 @@
 #define LISSOM_DB_JOBS_DB_STATE_H_
 
 #include <atomic>
+#include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 #include "lissom/clock.h"
 #include "lissom/executor.h"
+#include "lissom/metrics.h"
 #include "util/mutex.h"
 
 namespace lissom {
 
 class DbState {
  public:
+  // Exists while a thread writes an edit to the manifest, or is about to. A
+  // leader that waits for it stalls with `cause` (manifest_wait.h). Requires:
+  // the mutex is not held, and the thread does not call Await meanwhile.
+  class Editing {
+   public:
+    Editing(DbState& state, StallCause cause);
+    ~Editing();
+    Editing(const Editing&) = delete;
+    Editing& operator=(const Editing&) = delete;
+
+   private:
+    DbState& state_;
+  };
+
   DbState(Executor& executor, Clock& clock)
       : executor_(executor), clock_(clock) {}
 
@@ -40,8 +57,9 @@ class DbState {
   void SetOwner(std::weak_ptr<const void> owner) { owner_ = std::move(owner); }
 
   Mutex& mu() { return mu_; }
-  // Signalled when a job has ended, when there is room for writes again, when
-  // files were removed, when writes are refused, and when the database closes.
+  // Signalled when a job or an edit has ended, when there is room for writes
+  // again, when files were removed, when writes are refused, and when the
+  // database closes.
   CondVar& cv() { return cv_; }
 
   // Requires, like the functions up to PauseUntil: the mutex is held.
@@ -57,6 +75,11 @@ class DbState {
     mu_.AssertHeld();
     closing_ = true;
   }
+  // The cause of the last Editing. nullopt: there is none at this moment.
+  std::optional<StallCause> editing() const;
+  // Waits until as many edits have ended as have begun by now. So later ones
+  // cannot make the wait endless. False: the deadline came first.
+  bool AwaitEdits(absl::Duration deadline);
   // As the functions of util/mutex.h. A deadline is a time of Clock::Monotonic,
   // and that of AwaitUntil may be infinite.
   void Await(absl::FunctionRef<bool()> done);
@@ -89,6 +112,9 @@ class DbState {
   Mutex mu_;
   CondVar cv_;
   bool closing_ ABSL_GUARDED_BY(mu_) = false;
+  uint64_t edits_begun_ ABSL_GUARDED_BY(mu_) = 0;
+  uint64_t edits_ended_ ABSL_GUARDED_BY(mu_) = 0;
+  StallCause edit_cause_ ABSL_GUARDED_BY(mu_) = StallCause::kMemtables;
 };
 
 }  // namespace lissom

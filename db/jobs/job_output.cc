@@ -108,6 +108,9 @@ absl::StatusOr<uint64_t> JobOutput::MayAppend(
 
 // An edit is small, but a full disk has no room for it without the reserve.
 absl::Status JobOutput::Apply(const VersionEdit& edit) {
+  const DbState::Editing editing(
+      deps_.state, edit.removed.empty() ? StallCause::kMemtables
+                                        : StallCause::kPendingCompaction);
   const DiskReserve::Loan loan = deps_.reserve.Lend(0);
   return deps_.versions.Apply(edit);
 }

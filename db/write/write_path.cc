@@ -340,6 +340,9 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
 }
 
 absl::Status WritePath::NameFeatures(const WriteRequest& request) {
+  if (deps_.wait_for_manifest != nullptr) {
+    LISSOM_RETURN_IF_ERROR(deps_.wait_for_manifest(request.patience));
+  }
   absl::Status status =
       deps_.name_features(request.features & unnamed_features_, request.merged);
   if (status.ok()) {
@@ -395,6 +398,22 @@ void WritePath::NoteStall(StallCause cause) {
   MutexLock lock(mu_);
   stalled_ = cause;
   cv_.SignalAll();
+}
+
+absl::Status WritePath::Stall(StallCause cause, const Patience& patience,
+                              absl::FunctionRef<bool()> wait) {
+  if (patience.no_slowdown) return StalledError(cause);
+  const absl::Duration start = deps_.clock.Monotonic();
+  NoteStall(cause);
+  const bool in_time = wait();
+  {
+    MutexLock lock(mu_);
+    stalled_.reset();
+  }
+  if (deps_.on_stall != nullptr) {
+    deps_.on_stall(cause, deps_.clock.Monotonic() - start);
+  }
+  return in_time ? absl::OkStatus() : StallTimeoutError(cause);
 }
 
 bool WritePath::stopped() const {

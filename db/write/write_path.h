@@ -20,7 +20,8 @@
 // syncing, closing, resuming) becomes the leader itself: RunExclusive.
 //
 // A writer with no_slowdown or a timeout leaves the queue by itself when it may
-// not wait any longer, unless a leader has already added it to a group.
+// not wait any longer, unless a leader has already added it to a group. So a
+// leader that waits for background work must say so, with Stall or NoteStall.
 //
 // The default column family always has an active memtable, and most writes
 // change only that one. Each other family has a memtable from its first change
@@ -115,8 +116,8 @@ struct WritePathDeps {
   // memtable has grown by an eighth. If it returns true, the memtable is sealed
   // although it is not full. May be null.
   std::function<bool(size_t)> on_growth = nullptr;
-  // The leader calls this after it has waited for the throttle, with the cause
-  // and the time that it has waited. May be null.
+  // The leader calls this after it has waited for the throttle or in Stall,
+  // with the cause and the time that it has waited. May be null.
   std::function<void(StallCause, absl::Duration)> on_stall = nullptr;
   MetricsRecorder* metrics = nullptr;  // Null: nothing is counted.
   // The features that the manifest names already.
@@ -126,6 +127,9 @@ struct WritePathDeps {
   // WriteRequest::merged. If it fails, later writes are refused.
   std::function<absl::Status(Features, std::span<const uint32_t> merged)>
       name_features = nullptr;
+  // The leader calls this before name_features. An error fails only its own
+  // write. May be null.
+  std::function<absl::Status(const Patience&)> wait_for_manifest = nullptr;
   // The leader calls this for the first change of a column family that has no
   // active memtable. Returns a new one, which reads see already. Its memtable
   // is null if there is no such family.
@@ -246,6 +250,12 @@ class WritePath {
   // The leader is about to wait because of `cause`. Queued writes with
   // `no_slowdown` leave the queue.
   void NoteStall(StallCause cause);
+  // Runs `wait`, in which the leader waits for background work, as a stall:
+  // queued writes with `no_slowdown` leave, and on_stall gets the time. `wait`
+  // returns false if the deadline of `patience` has passed. With `no_slowdown`
+  // it is not called. The errors are those of Write.
+  absl::Status Stall(StallCause cause, const Patience& patience,
+                     absl::FunctionRef<bool()> wait);
   // Syncs, trims and closes every log, oldest first. Calls `visit` for each one
   // when its length and hash are final. Later writes return kCancelled.
   absl::Status CloseLogs(absl::FunctionRef<void(const LogWriter&)> visit);

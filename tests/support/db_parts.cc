@@ -185,7 +185,11 @@ DbParts::DbParts(const Options& given)
                },
            .apply =
                [this](const VersionEdit& edit) { return output.Apply(edit); },
-           .before_change = [this] { return hooks.before_family_change(); },
+           .lead =
+               [this](absl::FunctionRef<absl::Status()> change) {
+                 const absl::Status status = hooks.before_family_change();
+                 return status.ok() ? writes->RunExclusive(change) : status;
+               },
            .on_dropped = [] {}}) {
   state.SetOwner(owner_);
   family_manager.AddExisting({});

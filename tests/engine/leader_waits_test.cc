@@ -1,0 +1,186 @@
+// Calls that become the leader of the writes, while background work does not
+// advance. Either writes go on, or the metrics count a stall, which writes with
+// no_slowdown or a timeout do not wait for.
+#include <atomic>
+#include <functional>
+#include <latch>
+#include <memory>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "gtest/gtest.h"
+#include "lissom/db.h"
+#include "lissom/executor.h"
+#include "lissom/testing/fault_injection_file_system.h"
+#include "lissom/testing/memory_file_system.h"
+#include "tests/support/test_env.h"
+
+namespace lissom::leader_waits_test {
+namespace {
+
+constexpr WriteOptions kHasty = {.no_slowdown = true};
+constexpr WriteOptions kBrief = {.timeout = absl::Milliseconds(1)};
+
+// Is set in the threads of calls that a test expects to wait.
+thread_local std::atomic<bool>* has_waited = nullptr;
+
+class WatchedPool final : public Executor {
+ public:
+  void Schedule(Priority priority, std::function<void()> task) override {
+    pool_->Schedule(priority, std::move(task));
+  }
+  void Await(Wait& wait) override {
+    if (has_waited != nullptr && !wait.Done()) has_waited->store(true);
+    pool_->Await(wait);
+  }
+
+ private:
+  const std::shared_ptr<Executor> pool_ = Executor::NewThreadPool(1);
+};
+
+class LeaderWaits : public testing::Test {
+ protected:
+  LeaderWaits() {
+    Options options;
+    options.create_if_missing = true;
+    options.file_system = files_;
+    options.executor = std::make_shared<WatchedPool>();
+    options.info_log = std::make_shared<NullLogger>();
+    options.write_buffer_size = size_t{64} << 10;
+    options.max_write_buffer_number = 4;
+    db_ = *DB::Open(options, "/db");
+  }
+  ~LeaderWaits() override { Release(); }
+
+  // Starts a flush, which stays in the sync of a file of this kind until
+  // Release.
+  void HoldFlush(IoContext::Kind kind) {
+    ASSERT_TRUE(db_->Put({}, "early", "").ok());
+    Hold(kind);
+    ASSERT_TRUE(db_->Flush({.wait = false}).ok());
+    held_.wait();
+  }
+  void Hold(IoContext::Kind kind) {
+    files_->Arm(
+        {.op = FileOp::kSync,
+         .kind = kind,
+         .sticky = true,
+         .effect = Fault::Effect::kShortRead,  // The call goes well.
+         .on_hit = [this,
+                    test = std::this_thread::get_id()](const std::string&) {
+           if (std::this_thread::get_id() == test || holds_.exchange(true))
+             return;
+           held_.count_down();
+           released_.wait();
+         }});
+  }
+  // Runs `call` in another thread, and returns when it waits.
+  void Begin(std::function<absl::Status()> call) {
+    waits_.store(false);
+    calls_.emplace_back([this, call = std::move(call)] {
+      has_waited = &waits_;
+      const absl::Status status = call();
+      EXPECT_TRUE(status.ok()) << status;
+    });
+    while (!waits_.load()) std::this_thread::yield();
+  }
+  void Release() {
+    if (!std::exchange(is_released_, true)) released_.count_down();
+    calls_.clear();
+  }
+  // Requires: the leader stalls.
+  void ExpectStall() {
+    const uint64_t before = Stalls();
+    EXPECT_TRUE(IsUnavailable(db_->Put(kHasty, "refused", "")));
+    EXPECT_TRUE(IsDeadlineExceeded(db_->Put(kBrief, "refused", "")));
+    Release();
+    EXPECT_GT(Stalls(), before);
+    EXPECT_TRUE(IsNotFound(db_->Get("refused").status()));
+  }
+  uint64_t Stalls() const {
+    return db_->GetMetrics().stall(StallCause::kMemtables).count;
+  }
+
+  const std::shared_ptr<FaultInjectionFileSystem> files_ =
+      std::make_shared<FaultInjectionFileSystem>(
+          std::make_shared<MemoryFileSystem>());
+  std::atomic<bool> holds_{false};
+  std::latch held_{1};
+  std::latch released_{1};
+  bool is_released_ = false;
+  std::atomic<bool> waits_{false};
+  std::unique_ptr<DB> db_;
+  std::vector<std::jthread> calls_;
+};
+
+TEST_F(LeaderWaits, FamiliesWaitForACheckpointWhileWritesGoOn) {
+  const ColumnFamily old = *db_->CreateColumnFamily({}, "old");
+  ASSERT_TRUE(db_->Put({}, old, "key", "kept").ok());
+  Hold(IoContext::Kind::kTable);
+  calls_.emplace_back(
+      [&] { EXPECT_TRUE(db_->CreateCheckpoint({}, "/copy").ok()); });
+  held_.wait();
+  ASSERT_TRUE(db_->Put({}, "later", "").ok());  // The checkpoint has led.
+  Begin([&] { return db_->CreateColumnFamily({}, "new").status(); });
+  Begin([&] { return db_->DropColumnFamily(old); });
+  EXPECT_TRUE(db_->Put(kHasty, "later", "").ok());
+  Release();
+  EXPECT_EQ(Stalls(), 0u);
+  Options options;
+  options.file_system = files_;
+  const auto copy = *DB::OpenReadOnly(options, "/copy");
+  ASSERT_EQ(copy->ColumnFamilyNames(),
+            (std::vector<std::string>{"default", "old"}));
+  EXPECT_EQ(copy->Get(*copy->GetColumnFamily("old"), "key").value_or("?"),
+            "kept");
+  EXPECT_TRUE(IsNotFound(copy->Get("later").status()));
+}
+
+TEST_F(LeaderWaits, AFamilyWaitsForTheManifestWhileWritesGoOn) {
+  HoldFlush(IoContext::Kind::kManifest);
+  Begin([&] { return db_->CreateColumnFamily({}, "new").status(); });
+  EXPECT_TRUE(db_->Put(kHasty, "key", "").ok());
+}
+
+TEST_F(LeaderWaits, AFlushThatWaitsForRoomStalls) {
+  HoldFlush(IoContext::Kind::kTable);
+  for (int sealed = 1; sealed < 3; ++sealed) {
+    ASSERT_TRUE(db_->Put({}, "key", "").ok());
+    ASSERT_TRUE(db_->Flush({.wait = false}).ok());
+  }
+  ASSERT_TRUE(db_->Put({}, "key", "").ok());
+  Begin([&] { return db_->Flush(); });
+  ExpectStall();
+}
+
+TEST_F(LeaderWaits, ASealThatWaitsForTheManifestStalls) {
+  HoldFlush(IoContext::Kind::kManifest);
+  ASSERT_TRUE(db_->Put({}, "full", std::string(70 << 10, 'v')).ok());
+  // These lead, and would seal the memtable.
+  EXPECT_TRUE(IsUnavailable(db_->Put(kHasty, "refused", "")));
+  EXPECT_TRUE(IsDeadlineExceeded(db_->Put(kBrief, "refused", "")));
+  Begin([&] { return db_->Flush(); });
+  ExpectStall();
+}
+
+TEST_F(LeaderWaits, ANewFeatureThatWaitsForTheManifestStalls) {
+  HoldFlush(IoContext::Kind::kManifest);
+  EXPECT_TRUE(IsUnavailable(db_->DeleteRange(kHasty, "a", "b")));
+  EXPECT_TRUE(IsDeadlineExceeded(db_->DeleteRange(kBrief, "a", "b")));
+  Begin([&] { return db_->DeleteRange({}, "a", "b"); });
+  ExpectStall();
+}
+
+TEST_F(LeaderWaits, AResumeStalls) {
+  HoldFlush(IoContext::Kind::kTable);
+  files_->Arm({.op = FileOp::kAppend, .kind = IoContext::Kind::kWal});
+  ASSERT_FALSE(db_->Put({}, "lost", "").ok());
+  Begin([&] { return db_->Resume(); });
+  ExpectStall();
+  EXPECT_TRUE(db_->Put(kHasty, "key", "").ok());
+}
+
+}  // namespace
+}  // namespace lissom::leader_waits_test
