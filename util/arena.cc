@@ -14,6 +14,7 @@ namespace lissom {
 namespace {
 
 constexpr size_t kPageBytes = 4096;
+constexpr std::align_val_t kHeapChunkAlignment{64};
 size_t RoundUp(size_t bytes, size_t to) { return (bytes + to - 1) & ~(to - 1); }
 
 char* MapOrThrow(size_t bytes) {
@@ -31,26 +32,41 @@ char* MapHugeOrThrow(size_t bytes) {
 
 }  // namespace
 
-Arena::Arena() {
-  constexpr size_t kTableBytes =
-      kMaxChunks * (sizeof *chunks_ + sizeof *sizes_);
-  // Both tables are in one mapping. Only the pages that are touched take
-  // memory.
-  char* table = MapOrThrow(kTableBytes);
-  chunks_ = reinterpret_cast<char**>(table);
-  sizes_ = reinterpret_cast<size_t*>(table + kMaxChunks * sizeof *chunks_);
-  used_bytes_.store(2 * kPageBytes, std::memory_order_relaxed);
-  reserved_bytes_.store(2 * kPageBytes, std::memory_order_relaxed);
+Arena::Arena(Start start) : start_(start) {
+  chunks_.store(heap_chunks_.data(), std::memory_order_relaxed);
+  if (start == Start::kMapped) MapTables();
 }
 
 Arena::~Arena() {
-  for (uint32_t i = 0; i < chunk_count_; ++i) munmap(chunks_[i], sizes_[i]);
-  munmap(chunks_, kMaxChunks * (sizeof *chunks_ + sizeof *sizes_));
+  for (uint32_t i = 0; i < heap_chunk_count_; ++i) {
+    ::operator delete(heap_chunks_[i], kHeapChunkAlignment);
+  }
+  if (sizes_ == nullptr) return;
+  for (uint32_t i = heap_chunk_count_; i < chunk_count_; ++i) {
+    munmap(chunks()[i], sizes_[i]);
+  }
+  munmap(chunks(), kMaxChunks * (sizeof(char*) + sizeof(size_t)));
+}
+
+void Arena::MapTables() {
+  // Both tables are in one mapping. Only the pages that are touched take
+  // memory.
+  char* const tables =
+      MapOrThrow(kMaxChunks * (sizeof(char*) + sizeof(size_t)));
+  char** const addresses = reinterpret_cast<char**>(tables);
+  std::copy_n(heap_chunks_.begin(), heap_chunk_count_, addresses);
+  chunks_.store(addresses, std::memory_order_release);
+  sizes_ = reinterpret_cast<size_t*>(tables + kMaxChunks * sizeof(char*));
+  used_bytes_.store(used_bytes() + 2 * kPageBytes, std::memory_order_relaxed);
+  reserved_bytes_.store(reserved_bytes() + 2 * kPageBytes,
+                        std::memory_order_relaxed);
 }
 
 Arena::Ref Arena::Allocate(size_t bytes, size_t alignment) {
   LISSOM_DCHECK(bytes > 0);
   LISSOM_DCHECK(alignment >= kUnit && alignment <= kPageBytes);
+  LISSOM_DCHECK(start_ == Start::kMapped ||
+                alignment <= static_cast<size_t>(kHeapChunkAlignment));
   size_t at = RoundUp(current_used_, alignment);
   if (at > current_size_ || bytes > current_size_ - at) {
     if (bytes > kLargeBytes) return AllocateLarge(bytes);
@@ -81,10 +97,11 @@ Arena::Ref Arena::AllocateLarge(size_t bytes) {
 }
 
 void Arena::Clear(size_t keep_bytes) {
+  LISSOM_DCHECK(start_ == Start::kMapped);
   size_t kept_bytes = 0;
   uint32_t kept = 0;
   for (uint32_t i = 0; i < chunk_count_; ++i) {
-    char* const chunk = chunks_[i];
+    char* const chunk = chunks()[i];
     const size_t size = sizes_[i];
     // Chunks of other sizes were made for one large allocation.
     const bool usual = size <= kLargeBytes || size == kMaxChunkBytes;
@@ -95,7 +112,7 @@ void Arena::Clear(size_t keep_bytes) {
     // Overwrite the memory, so that tests notice if it is still used.
     if constexpr (kChecksOn) std::memset(chunk, 0xdb, size);
     madvise(chunk, size, MADV_FREE);  // Only advice.
-    chunks_[kept] = chunk;
+    chunks()[kept] = chunk;
     sizes_[kept] = size;
     kept_bytes += size;
     ++kept;
@@ -117,6 +134,31 @@ std::optional<uint32_t> Arena::TakeKept(size_t at_least) {
 }
 
 void Arena::AddChunk(size_t at_least) {
+  const size_t lost =
+      current_ < heap_chunk_count_ ? current_size_ - current_used_ : 0;
+  size_t size = 0;
+  current_ = NextChunk(at_least, &size);
+  current_size_ = std::min(size, kMaxChunkBytes);
+  current_used_ = current_ == 0 ? kUnit : 0;  // Ref 0 is kNull.
+  used_bytes_.store(used_bytes() + lost, std::memory_order_relaxed);
+}
+
+// Returns the number of an unused chunk, and sets *size.
+uint32_t Arena::NextChunk(size_t at_least, size_t* size) {
+  if (sizes_ == nullptr && chunk_count_ < kMaxHeapChunks &&
+      at_least <= 2 * kMinChunkBytes) {
+    // The unused end of such a chunk takes memory, too. So these chunks grow
+    // slowly, and further allocations of the same size fill them.
+    constexpr size_t kMinHeapChunkBytes = 512;
+    const size_t piece = RoundUp(std::max(at_least, kUnit), kUnit);
+    const size_t wanted = std::max(reserved_bytes() / 3, kMinHeapChunkBytes);
+    *size = (wanted + piece - 1) / piece * piece + kUnit;
+    heap_chunks_[chunk_count_] =
+        static_cast<char*>(::operator new(*size, kHeapChunkAlignment));
+    reserved_bytes_.store(reserved_bytes() + *size, std::memory_order_relaxed);
+    ++heap_chunk_count_;
+    return chunk_count_++;
+  }
   // A new chunk is about as large as all earlier ones together. So about half
   // of the mapped memory is in use, and few chunks are needed until they reach
   // their full size.
@@ -125,9 +167,8 @@ void Arena::AddChunk(size_t at_least) {
   const std::optional<uint32_t> kept = TakeKept(at_least);
   const uint32_t chunk =
       kept.has_value() ? *kept : MapChunk(std::max(grown, at_least));
-  current_ = chunk;
-  current_size_ = std::min(sizes_[chunk], kMaxChunkBytes);
-  current_used_ = chunk == 0 ? kUnit : 0;  // Ref 0 is kNull.
+  *size = sizes_[chunk];
+  return chunk;
 }
 
 uint32_t Arena::MapChunk(size_t bytes) {
@@ -138,7 +179,8 @@ uint32_t Arena::MapChunk(size_t bytes) {
   // MapHuge unmaps the memory behind it.
   const size_t size = RoundUp(bytes, huge ? kMaxPageBytes : kPageBytes);
   if (size < bytes) throw std::bad_alloc();
-  chunks_[chunk_count_] = huge ? MapHugeOrThrow(size) : MapOrThrow(size);
+  if (sizes_ == nullptr) MapTables();
+  chunks()[chunk_count_] = huge ? MapHugeOrThrow(size) : MapOrThrow(size);
   sizes_[chunk_count_] = size;
   reserved_bytes_.store(reserved_bytes() + size, std::memory_order_relaxed);
   return chunk_count_++;

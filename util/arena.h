@@ -16,6 +16,9 @@
 // some virtual machines. To avoid this, an arena can be cleared and filled
 // again.
 //
+// A mapping takes at least a page. So an arena that may stay tiny begins with
+// short chunks from the heap instead (kSmall).
+//
 // Invariant: allocated memory never moves, and is not reused before Clear.
 // Threads: one thread at a time allocates. Another thread may call Resolve if
 // it got the
@@ -24,6 +27,7 @@
 #ifndef LISSOM_UTIL_ARENA_H_
 #define LISSOM_UTIL_ARENA_H_
 
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -38,15 +42,16 @@ class Arena {
   using Ref = uint32_t;
   static constexpr Ref kNull = 0;  // Allocate never returns it.
 
-  Arena();  // Throws std::bad_alloc.
+  enum class Start : uint8_t { kMapped, kSmall };
+  explicit Arena(Start start = Start::kMapped);  // Throws std::bad_alloc.
   ~Arena();
   Arena(const Arena&) = delete;
   Arena& operator=(const Arena&) = delete;
 
   // Returns memory for `bytes` bytes. Their content is unspecified. Requires:
-  // bytes > 0, and `alignment` is a power of two from 8 to 4096. Throws
-  // std::bad_alloc if there is no memory, or if 4096 chunks are not enough. The
-  // content of the arena is then unchanged.
+  // bytes > 0, and `alignment` is a power of two from 8 to 4096, with kSmall to
+  // 64. Throws std::bad_alloc if there is no memory, or if 4096 chunks are not
+  // enough. The content of the arena is then unchanged.
   Ref Allocate(size_t bytes, size_t alignment = kUnit);
 
   // Reserves memory for the next calls of Allocate: they do not throw as long
@@ -56,13 +61,15 @@ class Arena {
 
   // Makes the arena empty. Keeps chunks for later allocations until these
   // chunks have `keep_bytes` together. If memory is short, the system may take
-  // back their pages. Requires: nothing in the arena is in use.
+  // back their pages. Requires: nothing in the arena is in use, and it began
+  // with kMapped.
   void Clear(size_t keep_bytes);
+  Start start() const { return start_; }
 
   // Returns the address of `ref`. Requires: Allocate returned `ref` after the
   // last Clear.
   char* Resolve(Ref ref) const {
-    return chunks_[ref >> kOffsetBits] + (ref & kOffsetMask) * kUnit;
+    return chunks()[ref >> kOffsetBits] + (ref & kOffsetMask) * kUnit;
   }
 
   // Returns the Ref of a place inside an allocation. Requires: `offset` is a
@@ -73,7 +80,7 @@ class Arena {
 
   // The bytes that were allocated, with padding and the arena's own tables. The
   // arena uses this much memory once every allocation was written to. Unused
-  // ends of chunks do not count.
+  // ends of mapped chunks, and of the current one, do not count.
   size_t used_bytes() const {
     return used_bytes_.load(std::memory_order_relaxed);
   }
@@ -95,9 +102,13 @@ class Arena {
   static constexpr size_t kMaxChunks = size_t{1} << (32 - kOffsetBits);
   static constexpr size_t kMaxChunkBytes = kUnit << kOffsetBits;
   static constexpr size_t kMinChunkBytes = size_t{16} << 10;
+  static constexpr size_t kMaxHeapChunks = 16;
 
+  char** chunks() const { return chunks_.load(std::memory_order_acquire); }
+  void MapTables();
   Ref AllocateLarge(size_t bytes);
   void AddChunk(size_t at_least);
+  uint32_t NextChunk(size_t at_least, size_t* size);
   uint32_t MapChunk(size_t bytes);
   std::optional<uint32_t> TakeKept(size_t at_least);
   static Ref MakeRef(uint32_t chunk, size_t offset) {
@@ -106,12 +117,17 @@ class Arena {
 
   // The address and the size of each chunk. chunks_[i] is written before any
   // Ref into chunk i exists. Only the allocating thread uses sizes_. Both
-  // tables are mapped, so a small arena touches only one page of each.
-  char** chunks_ = nullptr;
+  // tables are mapped, so a small arena touches only one page of each. Until
+  // then chunks_ points to heap_chunks_. Release in MapTables, acquire in
+  // Resolve: a reader that sees the new table sees what was copied into it.
+  std::atomic<char**> chunks_;
   size_t* sizes_ = nullptr;
+  const Start start_;
+  std::array<char*, kMaxHeapChunks> heap_chunks_ = {};  // The first chunks.
   // Allocate writes the members from here on. They are in another cache line
   // than chunks_, which every Resolve reads.
   alignas(64) uint32_t chunk_count_ = 0;
+  uint32_t heap_chunk_count_ = 0;
   // The chunks that Clear has kept and that are not in use again yet.
   uint32_t kept_begin_ = 0;
   uint32_t kept_end_ = 0;

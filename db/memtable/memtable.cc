@@ -131,9 +131,10 @@ class MemtableIterator final : public InternalIterator {
 
 Ref<Memtable> Memtable::Create(const KeyOrder& order, uint64_t log_number,
                                std::shared_ptr<MemtableMemory> memory,
-                               MemtableRep rep, size_t full_bytes) {
+                               MemtableRep rep, size_t full_bytes,
+                               Arena::Start start) {
   return Ref<Memtable>(new Memtable(order, log_number, std::move(memory),
-                                    std::make_unique<Arena>(), rep,
+                                    std::make_unique<Arena>(start), rep,
                                     full_bytes));
 }
 

@@ -35,10 +35,12 @@ class Memtable final : public RefCounted {
   // counts the memory of the memtable, which is fresh. `rep` says how it finds
   // the place of a key (README.md). `full_bytes` is the size at which it will
   // be sealed. It only decides the size of the filter of its keys; 0: none.
+  // `start`: kSmall if there may be thousands of memtables with few entries.
   static Ref<Memtable> Create(const KeyOrder& order, uint64_t log_number,
                               std::shared_ptr<MemtableMemory> memory,
                               MemtableRep rep = MemtableRep::kTree,
-                              size_t full_bytes = 0);
+                              size_t full_bytes = 0,
+                              Arena::Start start = Arena::Start::kMapped);
   // Creates a memtable that is counted alone. `keep_bytes` says how much of its
   // memory is kept for a successor.
   static Ref<Memtable> Create(const KeyOrder& order, uint64_t log_number,

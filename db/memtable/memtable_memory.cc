@@ -70,7 +70,7 @@ std::unique_ptr<Arena> MemtableMemory::TakeArena() {
 }
 
 void MemtableMemory::KeepArena(std::unique_ptr<Arena> arena) {
-  if (sizes_.kept == 0) return;
+  if (sizes_.kept == 0 || arena->start() == Arena::Start::kSmall) return;
   arena->Clear(sizes_.kept);
   std::unique_ptr<Arena> kept(
       arena_.exchange(nullptr, std::memory_order_acq_rel));

@@ -15,9 +15,10 @@
 //
 // It also keeps the memory of one destroyed memtable for the next one, because
 // writers waited longest for the first access to fresh memory. The memory of
-// one is enough: while one memtable is filled, another is flushed. It is that
-// of a large one: many column families have small memtables, which do not use
-// it. Threads: thread-safe.
+// one is enough: while one memtable is filled, another is flushed. Only the
+// default column family uses it; the memtables of the others begin small.
+//
+// Threads: thread-safe.
 #ifndef LISSOM_DB_MEMTABLE_MEMTABLE_MEMORY_H_
 #define LISSOM_DB_MEMTABLE_MEMTABLE_MEMORY_H_
 
@@ -82,7 +83,8 @@ class MemtableMemory {
   size_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
 
   std::unique_ptr<Arena> TakeArena();  // Throws std::bad_alloc.
-  // Keeps the arena for TakeArena, unless a larger one is kept already.
+  // Keeps the arena for TakeArena, unless it began small or a larger one is
+  // kept already.
   void KeepArena(std::unique_ptr<Arena> arena);
 
  private:

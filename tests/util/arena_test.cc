@@ -1,6 +1,7 @@
 #include "util/arena.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <cstring>
 #include <new>
 #include <set>
@@ -32,6 +33,32 @@ TEST(Arena, HandsOutRoomThatDoesNotOverlap) {
     const char want = static_cast<char>((i + 1) & 0x7f);
     ASSERT_TRUE(std::all_of(pieces[i].at, pieces[i].at + pieces[i].bytes,
                             [want](char c) { return c == want; }));
+  }
+}
+
+TEST(Arena, ASmallOneCountsItsMemoryAndKeepsItsContentWhenItGrows) {
+  for (const size_t bytes : {8u, 100u, 1000u, 20'000u, 5'000'000u}) {
+    SCOPED_TRACE(bytes);
+    Arena arena(Arena::Start::kSmall);
+    EXPECT_EQ(arena.reserved_bytes(), 0u);
+    std::vector<Arena::Ref> refs;
+    for (size_t total = bytes; total < 200'000 + 2 * bytes; total += bytes) {
+      const size_t alignment = refs.size() % 50 == 0 ? 64 : 8;
+      refs.push_back(arena.Allocate(bytes, alignment));
+      ASSERT_NE(refs.back(), Arena::kNull);
+      char* const at = arena.Resolve(refs.back());
+      ASSERT_EQ(reinterpret_cast<uintptr_t>(at) % alignment, 0u);
+      at[0] = at[bytes - 1] = static_cast<char>(refs.size());
+      ASSERT_GE(arena.used_bytes(), total);
+      if (total > 10'000) continue;
+      ASSERT_LE(arena.reserved_bytes(), arena.used_bytes() * 3 / 2 + 1200);
+      ASSERT_LE(arena.used_bytes(), total * 3 / 2 + 100);
+    }
+    for (size_t i = 0; i < refs.size(); ++i) {
+      const char* const at = arena.Resolve(refs[i]);
+      ASSERT_EQ(at[0], static_cast<char>(i + 1));
+      ASSERT_EQ(at[bytes - 1], at[0]);
+    }
   }
 }
 
