@@ -175,8 +175,11 @@ absl::Status LogWriter::Rep::CloseFile() {
     LISSOM_RETURN_IF_ERROR(file->TrimToSize(context));
   }
   LISSOM_RETURN_IF_ERROR(file->Sync(context));
-  synced_size = size;
-  return file->Close();
+  if (synced_size != size) synced_size = size;  // Others may be reading it.
+  LISSOM_RETURN_IF_ERROR(file->Close());
+  file.reset();
+  std::string().swap(buffer);
+  return absl::OkStatus();
 }
 
 LogWriter::LogWriter(std::unique_ptr<Rep> rep) : rep_(std::move(rep)) {}
@@ -281,6 +284,7 @@ absl::Status LogWriter::Close() {
   return result;
 }
 
+bool LogWriter::closed() const { return rep_->file == nullptr; }
 uint64_t LogWriter::size() const { return rep_->size; }
 uint64_t LogWriter::synced_size() const { return rep_->synced_size; }
 uint64_t LogWriter::chain_hash() const { return rep_->written_chain; }

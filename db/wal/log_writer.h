@@ -57,8 +57,10 @@ class LogWriter {
   absl::Status Sync();
 
   // Removes the reserved space after the records, then syncs and closes the
-  // file.
+  // file, and frees the buffer. If all records are durable already, other
+  // threads may ask for the header and the sizes meanwhile.
   absl::Status Close();
+  bool closed() const;  // Has Close succeeded?
 
   uint64_t size() const;  // Bytes written: the offset of the next record.
   uint64_t synced_size() const;  // Bytes known to be durable.

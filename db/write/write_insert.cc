@@ -159,16 +159,16 @@ void WritePath::NoteFamilyGrowth() {
     FamilyMemtable& changed = *PlaceOf(family);
     const size_t before =
         std::exchange(changed.bytes, changed.memtable->memory_bytes());
-    family_bytes_ += changed.bytes - before;
+    set_family_bytes(family_bytes() + changed.bytes - before);
     if (changed.bytes >= changed.next_growth) {
       changed.next_growth =
           GrowthAfter(changed.memtable->CountMemory(), kLeastFamilyStep);
     }
     if (changed.is_full()) NeedRoom();
   }
-  if (family_bytes_ < next_family_growth_) return;
+  if (family_bytes() < next_family_growth_) return;
   next_family_growth_ =
-      family_bytes_ + std::max(family_bytes_ / 32, kLeastFamilyStep);
+      family_bytes() + std::max(family_bytes() / 32, kLeastFamilyStep);
   deps_.on_family_growth();
 }
 
@@ -197,7 +197,7 @@ FamilyMemtable* WritePath::MemtableOfFamily(uint32_t family) {
   LISSOM_DCHECK(begun.memtable);
   if (!begun.memtable) return nullptr;
   begun.empty_bytes = begun.bytes = begun.memtable->memory_bytes();
-  family_bytes_ += begun.bytes;
+  set_family_bytes(family_bytes() + begun.bytes);
   empty_family_bytes_ += begun.empty_bytes;
   return &*family_memtables_.insert(PlaceOf(family), std::move(begun));
 }
@@ -206,7 +206,7 @@ void WritePath::ForgetMemtable(uint32_t family) {
   const auto found = PlaceOf(family);
   if (found == family_memtables_.end() || found->family != family) return;
   found->memtable->CountMemory();
-  family_bytes_ -= found->bytes;
+  set_family_bytes(family_bytes() - found->bytes);
   empty_family_bytes_ -= found->empty_bytes;
   next_family_growth_ = 0;
   family_memtables_.erase(found);

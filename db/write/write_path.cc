@@ -585,7 +585,8 @@ void WritePath::Restart(Ref<Memtable> memtable,
   memtable_has_unlogged_ = false;
   next_growth_ = 0;
   family_memtables_.clear();
-  family_bytes_ = empty_family_bytes_ = next_family_growth_ = 0;
+  set_family_bytes(0);
+  empty_family_bytes_ = next_family_growth_ = 0;
   unlogged_ = 0;
   // No entry has a sequence of the failed writes, so readers may see all
   // sequences up to the last one that was used.
@@ -652,7 +653,26 @@ absl::Status WritePath::SyncEndedLogs(uint64_t number) {
   while (true) {
     LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<LogWriter> log,
                             SyncOldestLog(number));
+    if (log == nullptr) return CloseSyncedLogs(number);
+  }
+}
+
+// A log that has ended and is durable needs no descriptor. The leader does not
+// use its file any more, so it need not wait for this.
+absl::Status WritePath::CloseSyncedLogs(uint64_t below) {
+  while (true) {
+    std::shared_ptr<LogWriter> log;
+    {
+      MutexLock lock(mu_);
+      for (const std::shared_ptr<LogWriter>& older : older_logs_) {
+        if (older->header().number >= below) break;
+        if (IsReleased(*older) || older->closed()) continue;
+        log = older;
+        break;
+      }
+    }
     if (log == nullptr) return absl::OkStatus();
+    LISSOM_RETURN_IF_ERROR(log->Close());
   }
 }
 
@@ -683,7 +703,7 @@ absl::Status WritePath::CloseLogs(
     older_logs = older_logs_;
   }
   for (const std::shared_ptr<LogWriter>& log : older_logs) {
-    LISSOM_RETURN_IF_ERROR(log->Close());
+    if (!log->closed()) LISSOM_RETURN_IF_ERROR(log->Close());
     visit(*log);
   }
   LISSOM_RETURN_IF_ERROR(log_->Close());

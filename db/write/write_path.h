@@ -212,7 +212,10 @@ class WritePath {
     return family_memtables_;
   }
   // What these memtables use together, and what they used when they were new.
-  size_t family_bytes() const { return family_bytes_; }
+  // Other threads may call the first one, too.
+  size_t family_bytes() const {
+    return family_bytes_.load(std::memory_order_relaxed);
+  }
   size_t empty_family_bytes() const { return empty_family_bytes_; }
   // The memtable of this family was sealed, or the family was dropped.
   void ForgetMemtable(uint32_t family);
@@ -260,8 +263,9 @@ class WritePath {
   // when its length and hash are final. Later writes return kCancelled.
   absl::Status CloseLogs(absl::FunctionRef<void(const LogWriter&)> visit);
 
-  // Syncs the logs below `number`, oldest first. They have ended, so writes do
-  // not wait for this. Thread-safe.
+  // Syncs the logs below `number`, oldest first, and closes their files. They
+  // have ended, so writes do not wait for this. One thread at a time may call
+  // it, and not during Restart or CloseLogs.
   absl::Status SyncEndedLogs(uint64_t number) ABSL_LOCKS_EXCLUDED(mu_);
   // Releases the logs below `number`: they are not needed any more, because
   // their changes are in durable tables. Thread-safe.
@@ -358,10 +362,14 @@ class WritePath {
   std::vector<FamilyMemtable>::iterator PlaceOf(uint32_t family);
   FamilyMemtable* MemtableOfFamily(uint32_t family);
   void NoteFamilyGrowth();
+  void set_family_bytes(size_t bytes) {
+    family_bytes_.store(bytes, std::memory_order_relaxed);
+  }
   absl::Status TrySyncLogs();
   absl::Status SyncLog(LogWriter& log);
   absl::StatusOr<std::shared_ptr<LogWriter>> SyncOldestLog(uint64_t below)
       ABSL_LOCKS_EXCLUDED(mu_);
+  absl::Status CloseSyncedLogs(uint64_t below) ABSL_LOCKS_EXCLUDED(mu_);
   void UpdateThrottle();
   bool IsReleased(const LogWriter& log) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -381,10 +389,9 @@ class WritePath {
   // Set while the leader waits.
   std::optional<StallCause> stalled_ ABSL_GUARDED_BY(mu_);
   bool throttling_ended_ ABSL_GUARDED_BY(mu_) = false;
-  // The logs before the current one that are not closed, oldest first. Those
-  // below release_below_ are released. Only the leader uses the others. While
-  // it uses one, it holds a shared_ptr to it, because the log may be released
-  // meanwhile.
+  // The logs before the current one, oldest first. Those below release_below_
+  // are released. A thread that uses one of the others holds a shared_ptr to
+  // it, because the log may be released meanwhile.
   std::deque<std::shared_ptr<LogWriter>> older_logs_ ABSL_GUARDED_BY(mu_);
   uint64_t release_below_ ABSL_GUARDED_BY(mu_) = 0;
   uint64_t log_number_ ABSL_GUARDED_BY(mu_);  // Of log_.
@@ -403,7 +410,6 @@ class WritePath {
   uint64_t unlogged_ = 0;
   bool memtable_has_unlogged_ = false;
   std::vector<FamilyMemtable> family_memtables_;
-  size_t family_bytes_ = 0;
   size_t empty_family_bytes_ = 0;
   size_t next_family_growth_ = 0;  // The family_bytes_ for on_family_growth.
   // The families, without the default one, that the last batch has changed. It
@@ -414,8 +420,9 @@ class WritePath {
   WriteThrottle throttle_;
 
   // Bytes of the current log, which only the leader sets. Relaxed, like the
-  // next one: exact values are not needed.
+  // next two: exact values are not needed.
   std::atomic<uint64_t> log_bytes_{0};
+  std::atomic<size_t> family_bytes_{0};  // Only the leader sets it, too.
   // Bytes of the older logs that are needed.
   std::atomic<uint64_t> older_log_bytes_{0};
 
