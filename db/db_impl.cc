@@ -132,6 +132,7 @@ DbImpl::DbImpl(OpenedDb parts)
            .cleaner = cleaner_,
            .output = output_,
            .puts_wait = [this] { return controller_.puts_wait(); },
+           .sealed_bytes = [this] { return flushes_.queue().sealed_bytes(); },
            .on_shape = [this] { controller_.UpdateStalls(); },
            .log_metrics = [this] { reporter_.LogMetrics(/*closing=*/false); },
            .on_result =

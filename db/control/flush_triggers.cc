@@ -60,15 +60,14 @@ void FlushTriggers::FlushIfIdle() {
   {
     MutexLock lock(mu_);
     if (deps_.state.closing()) return;
-    deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
-      const Keyspace& keyspace = family->keyspace();
-      bytes += keyspace.active_bytes();
-      is_flushing = is_flushing || !keyspace.sealed().empty();
-    });
+    const FlushQueue& queue = deps_.controller.queue();
+    queue.ForEachWithMemtables(
+        [&](Keyspace& keyspace) { bytes += keyspace.active_bytes(); });
+    is_flushing = !queue.empty();
   }
   const auto seal = [this]() -> absl::Status {
     LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-    const Keyspaces largest = deps_.sealer.LargestKeyspace();
+    const Keyspaces largest = deps_.sealer.LargestKeyspaces();
     return largest.empty()
                ? absl::OkStatus()
                : deps_.sealer.SealMemtables(largest, /*more=*/false);
@@ -104,7 +103,7 @@ void FlushTriggers::FlushIfTablesAreHidden(const WriteBatch& batch) {
       if (tables.version == nullptr || !tables.is_enough()) continue;
       Keyspace* const keyspace = deps_.families.KeyspaceOf(family);
       if (keyspace == nullptr || keyspace->flush_requested()) continue;
-      keyspace->RequestFlush(tables.log_number);
+      deps_.controller.queue().RequestFlush(*keyspace, tables.log_number);
       is_any_new = true;
     }
   }
@@ -136,7 +135,8 @@ void FlushTriggers::FlushRequested() {
   {
     MutexLock lock(mu_);
     // If writes are refused, Resume flushes all memtables.
-    if (!deps_.writes.latched().ok() || !deps_.families.AnyFlushRequested()) {
+    if (!deps_.writes.latched().ok() ||
+        deps_.controller.queue().Requested().empty()) {
       return;
     }
   }

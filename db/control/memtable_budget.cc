@@ -1,7 +1,6 @@
 #include "db/control/memtable_budget.h"
 
 #include <algorithm>
-#include <memory>
 
 #include "db/options/family_options.h"
 
@@ -16,25 +15,31 @@ bool MemtableBudget::MemtableHasGrown(size_t bytes) {
   return false;
 }
 
-// If the active memtables of all families use more than half of their share,
-// the largest one must be sealed. The other half is for those that are being
-// flushed.
+// If the active memtables of all families use more than their part of the
+// share, the largest ones must be sealed.
 void MemtableBudget::NoteFamilyGrowth() {
+  // Of so many memtables only a small part is sealed at a time, and each byte
+  // that they may keep makes their tables larger.
+  constexpr size_t kManyMemtables = 16;
+  const bool are_many =
+      deps_.writes.family_memtables().size() >= kManyMemtables;
+  const size_t share = MemtableShare(deps_.options);
+  const size_t part = are_many ? share / 4 * 3 : share / 2;
   const size_t bytes =
       deps_.writes.memtable()->memory_bytes() + deps_.writes.family_bytes();
-  const bool is_crowded = deps_.memory.Grown(deps_.member, bytes) ||
-                          bytes > MemtableShare(deps_.options) / 2;
-  // An empty memtable uses some KiB, too. If there are so many of them that
-  // they use most of the memory, sealing one frees little and makes a tiny
-  // table. So all of them together must have some content.
-  const size_t empty_bytes = deps_.writes.empty_family_bytes();
-  if (is_crowded && bytes - empty_bytes >= empty_bytes / 4) {
+  const bool is_crowded =
+      deps_.memory.Grown(deps_.member, bytes) || bytes > part;
+  // An empty memtable uses memory, too. If there are so many of them that they
+  // use most of it, sealing one frees little and makes a tiny table. So their
+  // content must be as large as they were when they were empty.
+  const size_t min_bytes = 2 * deps_.writes.empty_family_bytes();
+  if (is_crowded && bytes >= min_bytes) {
     seal_largest_ = true;
     deps_.writes.NeedRoom();
   }
   MutexLock lock(mu_);
-  largest_active_bytes_ =
-      std::max(MemtableShare(deps_.options) / 2, empty_bytes + empty_bytes / 4);
+  max_active_bytes_ = std::max(part, min_bytes);
+  max_bytes_ = are_many ? max_active_bytes_ / 3 * 4 : kNoLimit;
   UpdatePressure();
 }
 
@@ -45,37 +50,49 @@ void MemtableBudget::UpdatePressure() {
   const auto part = [](size_t bytes, size_t of) {
     return static_cast<double>(bytes) / static_cast<double>(of);
   };
-  const bool is_crowded = FlushesHoldHalf();
+  flushes_seen_ = deps_.queue.flushes();
   size_t active_bytes = 0;
-  double fill = 0;
-  deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
-    const Keyspace& keyspace = family->keyspace();
-    active_bytes += keyspace.active_bytes();
-    if (is_crowded || (family->id != 0 && !keyspace.MaySeal())) {
-      fill = std::max(fill, part(keyspace.active_bytes(),
-                                 *keyspace.options().write_buffer_size));
+  double max_fill = 0;
+  double fill = 0;  // Of the memtables that may not be sealed.
+  deps_.queue.ForEachWithMemtables([&](const Keyspace& keyspace) {
+    const size_t bytes = keyspace.active_bytes();
+    const double its = part(bytes, *keyspace.options().write_buffer_size);
+    active_bytes += bytes;
+    max_fill = std::max(max_fill, its);
+    if (keyspace.family() != 0 && !keyspace.MaySeal()) {
+      fill = std::max(fill, its);
     }
   });
-  if (is_crowded) {
-    fill = std::max(fill, part(active_bytes, largest_active_bytes_));
+  if (FlushesHoldTheirPart(active_bytes)) {
+    fill = std::max(max_fill, part(active_bytes, max_active_bytes_));
   }
   deps_.writes.SetFamilyPressure(2 * fill - 1);
 }
 
-bool MemtableBudget::MaySeal(const Keyspaces& sealing) {
-  return !FlushesHoldHalf() && std::all_of(sealing.begin(), sealing.end(),
-                                           [](const Keyspace* keyspace) {
-                                             return keyspace->MaySeal();
-                                           });
+void MemtableBudget::UpdatePressureAfterFlush() {
+  mu_.AssertHeld();
+  if (deps_.queue.flushes() != flushes_seen_) UpdatePressure();
 }
 
-bool MemtableBudget::FlushesHoldHalf() const {
-  return !deps_.families.others().empty() &&
-         deps_.families.SealedBytes() > MemtableShare(deps_.options) / 2;
+bool MemtableBudget::MaySeal(const Keyspaces& sealing) {
+  const size_t active_bytes = deps_.families.default_keyspace().active_bytes() +
+                              deps_.writes.family_bytes();
+  return !FlushesHoldTheirPart(active_bytes) && !deps_.queue.is_full() &&
+         std::all_of(
+             sealing.begin(), sealing.end(),
+             [](const Keyspace* keyspace) { return keyspace->MaySeal(); });
+}
+
+bool MemtableBudget::FlushesHoldTheirPart(size_t active_bytes) const {
+  mu_.AssertHeld();
+  if (deps_.families.others().empty() || deps_.queue.empty()) return false;
+  const size_t sealed_bytes = deps_.queue.sealed_bytes();
+  return sealed_bytes > MemtableShare(deps_.options) / 2 ||
+         sealed_bytes + active_bytes > max_bytes_;
 }
 
 bool MemtableBudget::FlushesHoldTooMuch(size_t large_bytes) {
-  const size_t sealed_bytes = deps_.families.SealedBytes();
+  const size_t sealed_bytes = deps_.queue.sealed_bytes();
   if (sealed_bytes == 0) return false;
   if (deps_.memory.IsCrowded()) return true;
   const size_t others =

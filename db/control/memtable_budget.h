@@ -4,7 +4,8 @@
 // when writes must wait for a flush. It never waits itself.
 //
 // With several families, half of the share is for active memtables, and half
-// for those that are being flushed.
+// for those that are being flushed. If there are many active ones, they may use
+// three quarters.
 //
 // Threads: the first three functions are for the leader of the writes, which
 //   must not hold the database's mutex. The others require the mutex.
@@ -12,10 +13,12 @@
 #define LISSOM_DB_CONTROL_MEMTABLE_BUDGET_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <limits>
 #include <utility>
 
 #include "db/family/family_registry.h"
+#include "db/jobs/flush_queue.h"
 #include "db/memtable/memtable_memory.h"
 #include "db/write/write_path.h"
 #include "util/mutex.h"
@@ -27,6 +30,7 @@ struct MemtableBudgetDeps {  // Everything that it may touch.
   Mutex& mu;  // The database's.
   WritePath& writes;
   FamilyRegistry& families;
+  const FlushQueue& queue;
   MemtableMemory& memory;
   MemtableMemory::Member& member;  // The database in `memory`.
 };
@@ -39,7 +43,7 @@ class MemtableBudget {
   // As WritePathDeps::on_growth and on_family_growth.
   bool MemtableHasGrown(size_t bytes);
   void NoteFamilyGrowth();
-  // Have these found that the largest memtable must be sealed? True only once
+  // Have these found that the largest memtables must be sealed? True only once
   // for each time that they have.
   bool TakeSealLargest() { return std::exchange(seal_largest_, false); }
 
@@ -47,6 +51,8 @@ class MemtableBudget {
   // wait for a flush. WritePath does that for the default family if it is
   // alone.
   void UpdatePressure();
+  // The same, but only if a flush has ended since.
+  void UpdatePressureAfterFlush();
   // Are there so few sealed memtables that these may be sealed, too?
   bool MaySeal(const Keyspaces& sealing);
   // Do the memtables that are being flushed need so much memory that writes
@@ -55,17 +61,22 @@ class MemtableBudget {
   bool FlushesHoldTooMuch(size_t large_bytes);
 
  private:
+  static constexpr size_t kNoLimit = std::numeric_limits<size_t>::max();
+
   // There are several column families, and the memtables that are being flushed
-  // use more than half of the share. No other may be sealed until then.
-  bool FlushesHoldHalf() const;
+  // use more than half of the share, or more than the active ones leave. No
+  // other may be sealed until a flush has ended.
+  bool FlushesHoldTheirPart(size_t active_bytes) const;
 
   const MemtableBudgetDeps deps_;
   Mutex& mu_;
   bool seal_largest_ = false;  // Only the leader uses it.
-  // The size of all active memtables together at which the largest one must be
+  // The size of all active memtables together at which the largest ones must be
   // sealed, if there are several column families.
-  size_t largest_active_bytes_ ABSL_GUARDED_BY(mu_) =
-      std::numeric_limits<size_t>::max();
+  size_t max_active_bytes_ ABSL_GUARDED_BY(mu_) = kNoLimit;
+  // For active and sealed ones together, if there are many.
+  size_t max_bytes_ ABSL_GUARDED_BY(mu_) = kNoLimit;
+  uint64_t flushes_seen_ ABSL_GUARDED_BY(mu_) = 0;  // By UpdatePressure.
 };
 
 }  // namespace lissom

@@ -22,10 +22,24 @@ void ForEachActive(const WritePath& writes, Visit visit) {
   }
 }
 
-bool Contains(const std::vector<Keyspace*>& keyspaces,
-              const Keyspace* keyspace) {
-  return std::find(keyspaces.begin(), keyspaces.end(), keyspace) !=
-         keyspaces.end();
+bool HasSmallerId(const Keyspace* a, const Keyspace* b) {
+  return a->family() < b->family();
+}
+
+// Sorts them by their ids, and keeps each only once.
+void SortById(Keyspaces* keyspaces) {
+  std::sort(keyspaces->begin(), keyspaces->end(), HasSmallerId);
+  keyspaces->erase(std::unique(keyspaces->begin(), keyspaces->end()),
+                   keyspaces->end());
+}
+
+// Requires: `keyspaces` are sorted by their ids.
+bool HasFamily(const Keyspaces& keyspaces, uint32_t family) {
+  const auto found = std::partition_point(keyspaces.begin(), keyspaces.end(),
+                                          [family](const Keyspace* keyspace) {
+                                            return keyspace->family() < family;
+                                          });
+  return found != keyspaces.end() && (*found)->family() == family;
 }
 
 }  // namespace
@@ -55,7 +69,7 @@ Keyspaces MemtableSealer::FullKeyspaces(bool seal_default, bool is_crowded) {
     if (active.is_full())
       full.push_back(deps_.families.KeyspaceOf(active.family));
   }
-  if (full.empty() && is_crowded) full = LargestKeyspace();
+  if (full.empty() && is_crowded) full = LargestKeyspaces();
   // Sealing the first memtable ends a log, so the current log must be long
   // enough. Further memtables cost no further log.
   if (full.empty() ? deps_.writes.logs_are_full()
@@ -74,44 +88,59 @@ void MemtableSealer::AddKeepersOfOldestLog(Keyspaces* sealing) {
   });
   // Those that need only the current log do not keep older ones.
   if (!sealing->empty() && oldest == deps_.writes.log_number()) return;
-  ForEachActive(deps_.writes, [&](uint32_t family, const Memtable& memtable) {
-    Keyspace* const keyspace = deps_.families.KeyspaceOf(family);
-    if (memtable.log_number() == oldest && !Contains(*sealing, keyspace)) {
-      sealing->push_back(keyspace);
-    }
-  });
+  AddKeepersOfLogsBelow(oldest + 1, sealing);
 }
 
-Keyspaces MemtableSealer::LargestKeyspace() {
-  std::pair<size_t, uint32_t> largest;  // Its bytes and its family.
+// Leaves `sealing` sorted by id.
+void MemtableSealer::AddKeepersOfLogsBelow(uint64_t number,
+                                           Keyspaces* sealing) {
   ForEachActive(deps_.writes, [&](uint32_t family, const Memtable& memtable) {
-    largest = std::max(largest, {memtable.memory_bytes(), family});
+    if (memtable.log_number() >= number) return;
+    sealing->push_back(deps_.families.KeyspaceOf(family));
   });
-  if (largest.first == 0) return {};
-  return {deps_.families.KeyspaceOf(largest.second)};
+  SortById(sealing);
+}
+
+// A seal costs a log, several syncs and an edit, however small its memtables
+// are. So many small ones share that cost. The others stay, and become larger.
+Keyspaces MemtableSealer::LargestKeyspaces() {
+  std::vector<std::pair<size_t, uint32_t>> heap;  // The bytes and the family.
+  size_t all_bytes = 0;
+  ForEachActive(deps_.writes, [&](uint32_t family, const Memtable& memtable) {
+    heap.emplace_back(memtable.memory_bytes(), family);
+    all_bytes += heap.back().first;
+  });
+  std::make_heap(heap.begin(), heap.end());
+  Keyspaces largest;
+  for (size_t bytes = 0; bytes < all_bytes / 8; heap.pop_back()) {
+    std::pop_heap(heap.begin(), heap.end());
+    bytes += heap.back().first;
+    largest.push_back(deps_.families.KeyspaceOf(heap.back().second));
+  }
+  return largest;
 }
 
 // Changes that no log has are lost in a crash, unless they are in a table. If a
 // batch made such changes in several families, either all or none of them may
 // be lost. So their memtables are sealed, flushed and installed together.
-Keyspaces MemtableSealer::WithUnlogged(Keyspaces sealing) {
-  Keyspaces unlogged;
+// `sealing` is sorted by id, before and afterwards.
+void MemtableSealer::AddUnlogged(Keyspaces* sealing) {
+  std::vector<uint32_t> unlogged;
   if (deps_.writes.memtable_has_unlogged() &&
       !deps_.writes.memtable()->empty()) {
-    unlogged.push_back(&deps_.families.default_keyspace());
+    unlogged.push_back(0);
   }
   for (const auto& active : deps_.writes.family_memtables()) {
-    if (active.has_unlogged)
-      unlogged.push_back(deps_.families.KeyspaceOf(active.family));
+    if (active.has_unlogged) unlogged.push_back(active.family);
   }
-  const auto is_sealed = [&sealing](const Keyspace* keyspace) {
-    return Contains(sealing, keyspace);
+  const auto is_sealed = [sealing](uint32_t family) {
+    return HasFamily(*sealing, family);
   };
-  if (std::none_of(unlogged.begin(), unlogged.end(), is_sealed)) return sealing;
-  for (Keyspace* const keyspace : unlogged) {
-    if (!is_sealed(keyspace)) sealing.push_back(keyspace);
+  if (std::none_of(unlogged.begin(), unlogged.end(), is_sealed)) return;
+  for (const uint32_t family : unlogged) {
+    sealing->push_back(deps_.families.KeyspaceOf(family));
   }
-  return sealing;
+  SortById(sealing);
 }
 
 bool MemtableSealer::HasUnlogged() {
@@ -132,7 +161,7 @@ bool MemtableSealer::HasUnlogged() {
 absl::Status MemtableSealer::SealMemtables(const Keyspaces& sealing,
                                            bool more) {
   try {
-    return TrySealMemtables(WithUnlogged(sealing), more);
+    return TrySealMemtables(sealing, more);
   } catch (...) {
     // The log and the memtables may not match any more, so no write may follow.
     absl::Status status = StatusOfException();
@@ -141,8 +170,17 @@ absl::Status MemtableSealer::SealMemtables(const Keyspaces& sealing,
   }
 }
 
-absl::Status MemtableSealer::TrySealMemtables(const Keyspaces& sealing,
-                                              bool more) {
+absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more) {
+  FlushQueue& queue = deps_.flushes.queue();
+  uint64_t oldest_allowed = 0;
+  {
+    MutexLock lock(mu_);
+    oldest_allowed = queue.OldestLogAllowed();
+  }
+  // Each seal begins a log, however short the last one is. So a limit for the
+  // bytes of the logs does not limit their number.
+  AddKeepersOfLogsBelow(oldest_allowed, &sealing);
+  AddUnlogged(&sealing);
   // The sequence of a seal says which memtables were sealed together, and which
   // logs they need. So no two seals may have the same one, even if nothing was
   // written between them.
@@ -156,27 +194,27 @@ absl::Status MemtableSealer::TrySealMemtables(const Keyspaces& sealing,
     return log.status();
   }
   const uint64_t number = (*log)->header().number;
-  const auto is_sealed = [&sealing](const Keyspace* keyspace) {
-    return std::find(sealing.begin(), sealing.end(), keyspace) != sealing.end();
-  };
-  Ref<Memtable> fresh = is_sealed(&deps_.families.default_keyspace())
+  const bool seals_default = HasFamily(sealing, 0);
+  Ref<Memtable> fresh = seals_default
                             ? deps_.writes.memtable()->Successor(number)
                             : deps_.writes.memtable();
   LISSOM_SYNC_POINT("MemtableSealer:BeforeSeal");
   {
     MutexLock lock(mu_);
-    if (is_sealed(&deps_.families.default_keyspace())) {
+    // First, so that the queue has every sealed memtable after an exception.
+    queue.NoteSeal(sealing, {.number = number, .after = last});
+    if (seals_default) {
       deps_.families.default_keyspace().Seal(
           last, deps_.writes.memtable_has_unlogged(), number, fresh);
     } else if (fresh->empty()) {
       fresh->set_log_number(number);  // It needs no earlier log.
     }
     for (const auto& active : deps_.writes.family_memtables()) {
-      Keyspace* const keyspace = deps_.families.KeyspaceOf(active.family);
-      if (!is_sealed(keyspace)) continue;
-      keyspace->Seal(last, active.has_unlogged, number, nullptr);
+      if (!HasFamily(sealing, active.family)) continue;
+      deps_.families.KeyspaceOf(active.family)
+          ->Seal(last, active.has_unlogged, number, nullptr);
     }
-    deps_.flushes.NoteLog(number, last);
+    queue.NoteLog({.number = number, .after = last});
     deps_.writes.SetLastMemtable(!deps_.families.default_keyspace().MaySeal());
     deps_.on_sealed();
     if (more) deps_.logs.WantNext(last);
@@ -185,8 +223,9 @@ absl::Status MemtableSealer::TrySealMemtables(const Keyspaces& sealing,
     Quietly([this] { log_job_.Poke(); });
     deps_.flushes.job().Poke();
   }
-  for (const Keyspace* keyspace : sealing) {
-    deps_.writes.ForgetMemtable(keyspace->family());
+  // The last one first: then few of the others have to move.
+  for (auto it = sealing.rbegin(); it != sealing.rend(); ++it) {
+    deps_.writes.ForgetMemtable((*it)->family());
   }
   deps_.writes.SwitchTo(std::move(fresh), *std::move(log));
   return absl::OkStatus();
@@ -225,9 +264,10 @@ FamilyMemtable MemtableSealer::BeginMemtable(uint32_t family) {
   Ref<Memtable> memtable = Memtable::Create(
       keyspace->order(), deps_.writes.log_number(),
       deps_.writes.memtable()->memory(), keyspace->options().memtable_rep,
-      *keyspace->options().write_buffer_size);
+      *keyspace->options().write_buffer_size, Arena::Start::kSmall);
   {
     MutexLock lock(mu_);
+    deps_.flushes.queue().NoteMemtable(family);
     keyspace->Begin(memtable);
   }
   return {.family = family,

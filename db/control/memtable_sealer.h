@@ -5,7 +5,8 @@
 // It says which memtables must be sealed together, but not when. Its callers
 // decide that, and whether to wait for room first.
 //
-// Invariant: families with changes that no log has are always sealed together.
+// Invariants: families with changes that no log has are always sealed together.
+//   No active memtable needs more than FlushQueue::kMaxLogs logs.
 // Threads: all functions but log_job are for the leader of the writes, which
 //   must not hold the database's mutex.
 #ifndef LISSOM_DB_CONTROL_MEMTABLE_SEALER_H_
@@ -47,12 +48,13 @@ class MemtableSealer {
   // Those whose memtables must be sealed now: they are full, or keep too many
   // logs. `is_crowded`: all memtables together use too much memory.
   Keyspaces FullKeyspaces(bool seal_default, bool is_crowded);
-  // The one with the largest active memtable. Empty: there are no changes.
-  Keyspaces LargestKeyspace();
+  // Those with the largest active memtables, as many as have an eighth of the
+  // memory of all. Empty: there are no changes.
+  Keyspaces LargestKeyspaces();
   // Does a memtable, active or sealed, contain changes that are in no log?
   bool HasUnlogged();
 
-  // Seals these, and others as the invariant demands. After an error writes are
+  // Seals these, and others as the invariants demand. After an error writes are
   // refused. `more`: more memtables will probably be sealed soon, so the next
   // log is created in the background.
   absl::Status SealMemtables(const Keyspaces& sealing, bool more);
@@ -67,8 +69,9 @@ class MemtableSealer {
 
  private:
   void AddKeepersOfOldestLog(Keyspaces* sealing);
-  Keyspaces WithUnlogged(Keyspaces sealing);
-  absl::Status TrySealMemtables(const Keyspaces& sealing, bool more);
+  void AddKeepersOfLogsBelow(uint64_t number, Keyspaces* sealing);
+  void AddUnlogged(Keyspaces* sealing);
+  absl::Status TrySealMemtables(Keyspaces sealing, bool more);
   // A registered log for the next memtable.
   absl::StatusOr<std::unique_ptr<LogWriter>> NextLog();
   void RunLogJob();

@@ -257,7 +257,7 @@ absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
 absl::Status SpaceAdmission::FlushToMakeRoom(const Patience& patience) {
   const auto flushing = [this] {
     MutexLock lock(mu_);
-    return deps_.state.closing() || deps_.families.AnySealed();
+    return deps_.state.closing() || !deps_.flushes.queue().empty();
   };
   if (flushing()) return absl::OkStatus();
   bool is_leader = false;

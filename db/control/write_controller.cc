@@ -18,6 +18,7 @@ WriteController::WriteController(const WriteControllerDeps& deps)
                .mu = mu_,
                .writes = deps.writes,
                .families = deps.families,
+               .queue = deps.flushes.queue(),
                .memory = deps.memory,
                .member = deps.member}),
       admission_({.options = deps.options,
@@ -107,8 +108,7 @@ void WriteController::UpdateStalls() {
   UpdateThrottle();
   // A put during a flush may have found no room for a requested one. Without
   // timers only the next put can begin it.
-  if (Obstacle(/*sealing=*/{}).has_value() ||
-      deps_.families.AnyFlushRequested()) {
+  if (Obstacle(/*sealing=*/{}).has_value() || !queue().Requested().empty()) {
     deps_.writes.NeedRoom();
   }
 }
@@ -117,7 +117,7 @@ void WriteController::UpdateStalls() {
 // are slowed down and the limits at which they stop. As in Obstacle, only those
 // trees count whose compactions writes wait for.
 void WriteController::UpdateThrottle() {
-  budget_.UpdatePressure();
+  budget_.UpdatePressureAfterFlush();
   const CompactionScheduler::Moment moment = deps_.compactions.Moment();
   struct Highest {
     double pressure = 0;
@@ -203,13 +203,10 @@ absl::Status WriteController::SealChanged(const Family* only) {
 }
 
 Keyspaces WriteController::RequestedKeyspaces() {
-  Keyspaces requested;
   MutexLock lock(mu_);
-  deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
-    Keyspace* const keyspace = &family->keyspace();
-    if (keyspace->flush_requested() && budget_.MaySeal({keyspace})) {
-      requested.push_back(keyspace);
-    }
+  Keyspaces requested = queue().Requested();
+  std::erase_if(requested, [this](Keyspace* keyspace) {
+    return !budget_.MaySeal({keyspace});
   });
   return requested;
 }
@@ -217,16 +214,14 @@ Keyspaces WriteController::RequestedKeyspaces() {
 absl::Status WriteController::SealRequested() {
   {
     MutexLock lock(mu_);
-    if (!deps_.families.AnyFlushRequested()) return absl::OkStatus();
+    if (queue().Requested().empty()) return absl::OkStatus();
   }
   return deps_.writes.RunExclusive([this]() -> absl::Status {
     LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-    Keyspaces requested = deps_.sealer.ChangedKeyspaces();
+    Keyspaces requested;
     {
       MutexLock lock(mu_);
-      std::erase_if(requested, [](const Keyspace* keyspace) {
-        return !keyspace->flush_requested();
-      });
+      requested = queue().Requested();
     }
     if (requested.empty()) return absl::OkStatus();
     LISSOM_RETURN_IF_ERROR(WaitForMemtables(requested));

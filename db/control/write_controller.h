@@ -57,6 +57,7 @@ class WriteController {
   explicit WriteController(const WriteControllerDeps& deps);
 
   MemtableBudget& budget() { return budget_; }
+  FlushQueue& queue() { return deps_.flushes.queue(); }
 
   // Has level 0 of a column family reached level0_stop_writes_trigger? Relaxed:
   // SpaceAdmission checks it again.

@@ -28,24 +28,6 @@ Keyspace* FamilyRegistry::KeyspaceOf(uint32_t id) const {
   return found == nullptr ? nullptr : &found->keyspace();
 }
 
-bool FamilyRegistry::AnySealed() const {
-  return AnyKeyspace(
-      [](const Keyspace& keyspace) { return !keyspace.sealed().empty(); });
-}
-
-bool FamilyRegistry::AnyFlushRequested() const {
-  return AnyKeyspace(
-      [](const Keyspace& keyspace) { return keyspace.flush_requested(); });
-}
-
-size_t FamilyRegistry::SealedBytes() const {
-  size_t bytes = 0;
-  ForEach([&bytes](const std::shared_ptr<Family>& family) {
-    bytes += family->keyspace().sealed_bytes();
-  });
-  return bytes;
-}
-
 void FamilyRegistry::PublishViews() const {
   ForEach([](const auto& family) { family->keyspace().PublishView(); });
 }

@@ -88,10 +88,6 @@ class FamilyRegistry {
     });
     return found;
   }
-  bool AnySealed() const;
-  bool AnyFlushRequested() const;
-  // Of the sealed memtables of all families.
-  size_t SealedBytes() const;
   // Makes reads of all families see the current version.
   void PublishViews() const;
   // If the readers are closed, so is that of a new family. Throws no exception.

@@ -29,6 +29,7 @@ absl::StatusOr<FlushResult> RunFlush(const OutputDeps& deps,
   // More tables would only make level 0 longer.
   options.target_bytes = std::numeric_limits<uint64_t>::max();
   options.max_range_bytes = input.max_range_bytes;
+  options.syncs_directory = input.syncs_directory;
   options.priority = IoContext::Priority::kFlush;
   options.fill_cache = input.version != nullptr && IsMuchCached(*input.version);
   if (!range_deletes.empty()) {

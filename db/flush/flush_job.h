@@ -49,6 +49,9 @@ struct FlushInput {
   // begins (FlushResult::more_tables). By default there is only one table, and
   // the flush fails if they do not fit into it.
   size_t max_range_bytes = SIZE_MAX;
+  // False: the caller syncs the directory, once for many flushes. Until then
+  // the names of the tables are not durable.
+  bool syncs_directory = true;
 };
 
 struct FlushResult {

@@ -7,6 +7,7 @@ lissom_library(jobs
     db_state.cc
     file_cleaner.cc
     flush_manager.cc
+    flush_queue.cc
     job_output.cc
     manifest_wait.cc
   DEPS

@@ -106,12 +106,9 @@ CompactionScheduler::Moment CompactionManager::Moment() {
 }
 
 CompactionSpace CompactionManager::SpaceForCompactions() {
-  uint64_t memtable_bytes = 0;
-  deps_.families.ForEach(
-      [&memtable_bytes](const std::shared_ptr<Family>& family) {
-        const Keyspace& keyspace = family->keyspace();
-        memtable_bytes += keyspace.active_bytes() + keyspace.sealed_bytes();
-      });
+  const uint64_t memtable_bytes =
+      deps_.families.default_keyspace().active_bytes() +
+      deps_.writes.family_bytes() + deps_.sealed_bytes();
   const DiskSpace::ForCompactions space =
       deps_.space.LeftForCompactions({.log_bytes = deps_.writes.wal_bytes(),
                                       .memtable_bytes = memtable_bytes,

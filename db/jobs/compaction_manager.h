@@ -55,6 +55,8 @@ struct CompactionManagerDeps {  // Everything that it may touch.
   // Do puts wait because max_space_bytes is used up? Called with the mutex
   // held.
   std::function<bool()> puts_wait;
+  // As FlushQueue::sealed_bytes.
+  std::function<size_t()> sealed_bytes;
   // Called with the mutex held at the end of NoteShape.
   std::function<void()> on_shape;
   // Called without the mutex when a compaction has ended. The second one gets

@@ -1,6 +1,5 @@
 #include "db/jobs/flush_manager.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "db/flush/flush_job.h"
@@ -14,26 +13,20 @@ namespace lissom {
 FlushManager::FlushManager(FlushManagerDeps deps)
     : deps_(std::move(deps)),
       mu_(deps_.state.mu()),
-      log_begins_{{.number = deps_.writes.log_number(),
-                   .after = deps_.writes.last_sequence()}},
+      queue_(mu_, deps_.families,
+             {.number = deps_.writes.log_number(),
+              .after = deps_.writes.last_sequence()}),
       job_(
           *deps_.options.executor, Executor::Priority::kHigh, 1, mu_,
           deps_.state.cv(),
           [this] {
-            return deps_.families.AnySealed() &&
+            return !queue_.empty() &&
                    !absl::IsFailedPrecondition(deps_.writes.latched());
           },
           [this] { RunJob(); }) {}
 
-void FlushManager::NoteLog(uint64_t number, SequenceNumber after) {
-  mu_.AssertHeld();
-  log_begins_.push_back({.number = number, .after = after});
-}
-
 void FlushManager::NoteRestart(uint64_t number, SequenceNumber after) {
-  mu_.AssertHeld();
-  log_begins_.clear();
-  NoteLog(number, after);
+  queue_.NoteRestart({.number = number, .after = after});
   hurry_.store(false, std::memory_order_relaxed);
 }
 
@@ -57,33 +50,38 @@ void FlushManager::RunJob() {
 
 std::vector<FlushManager::Flushing> FlushManager::OldestSealed() {
   std::vector<Flushing> oldest;
-  MutexLock lock(mu_);
-  deps_.families.ForEach([&oldest](const std::shared_ptr<Family>& family) {
+  const FlushQueue::Seal& seal = queue_.oldest();
+  for (const uint32_t id : seal.families) {
+    std::shared_ptr<Family> family = deps_.families.FindShared(id);
+    if (family == nullptr) continue;
     const auto& sealed = family->keyspace().sealed();
-    if (sealed.empty()) return;
-    // Memtables that were sealed together have the same last sequence.
-    const SequenceNumber last = sealed.back().last_sequence;
-    if (!oldest.empty()) {
-      if (last > oldest.front().sealed.last_sequence) return;
-      if (last < oldest.front().sealed.last_sequence) oldest.clear();
-    }
-    oldest.push_back({.family = family, .sealed = sealed.back(), .event = {}});
-  });
+    // An exception may have ended the sealing early. Writes are refused then.
+    if (sealed.empty()) continue;
+    oldest.push_back(
+        {.family = std::move(family), .sealed = sealed.back(), .event = {}});
+  }
   return oldest;
 }
 
 absl::Status FlushManager::FlushOldest() {
   const LatencyTimer timer(deps_.metrics, Operation::kFlush);
-  std::vector<Flushing> group = OldestSealed();
-  if (group.empty()) return absl::OkStatus();  // Their family was dropped.
-  const SequenceNumber last_sequence = group.front().sealed.last_sequence;
+  std::vector<Flushing> group;  // If it is empty, the edit only releases logs.
+  FlushQueue::LogBegin next_log;
+  {
+    MutexLock lock(mu_);
+    if (queue_.empty()) return absl::OkStatus();
+    group = OldestSealed();
+    next_log = queue_.oldest().next_log;
+  }
+  const SequenceNumber last_sequence = next_log.after;
   VersionEdit edit;
-  absl::Status status = FlushTogether(group, edit);
+  absl::Status status = FlushTogether(next_log, group, edit);
   const absl::Duration end = deps_.metrics.Now();
   for (Flushing& flushed : group) flushed.event.time = end - flushed.start;
   if (status.ok()) {
     deps_.writes.ReleaseLogsBelow(*edit.min_log_number);
     MutexLock lock(mu_);
+    queue_.NoteFlushed(last_sequence);
     for (const Flushing& flushed : group) {
       Keyspace& keyspace = flushed.family->keyspace();
       deps_.metrics.AddFlush(flushed.event.written_bytes, flushed.event.time);
@@ -133,28 +131,33 @@ absl::Status FlushManager::FlushOldest() {
   return status;
 }
 
-absl::Status FlushManager::FlushTogether(std::vector<Flushing>& group,
+absl::Status FlushManager::FlushTogether(const FlushQueue::LogBegin& next_log,
+                                         std::vector<Flushing>& group,
                                          VersionEdit& edit) {
-  const Keyspace::Sealed& newest = group.front().sealed;
   bool may_be_installed = false;
   absl::Status status = Guarded([&]() -> absl::Status {
     for (Flushing& flushing : group) {
       LISSOM_RETURN_IF_ERROR(FlushToTable(flushing, edit));
     }
-    SetLogsNeeded(newest.last_sequence, newest.next_log_number, edit);
-    if (newest.last_sequence > *edit.flushed_sequence) {
+    LISSOM_RETURN_IF_ERROR(SyncNames(edit));
+    {
+      MutexLock lock(mu_);
+      const FlushQueue::LogBegin needed = queue_.OldestLogNeeded(next_log);
+      edit.min_log_number = needed.number;
+      edit.flushed_sequence = needed.after;
+    }
+    if (next_log.after > *edit.flushed_sequence) {
       for (const Flushing& flushing : group) {
         edit.flushed_families.push_back(
-            {.id = flushing.family->id, .sequence = newest.last_sequence});
+            {.id = flushing.family->id, .sequence = next_log.after});
       }
     }
     // Memtables are flushed oldest first. So if no other family needs these
     // logs, all changes up to the last one of the new tables are in durable
     // tables. Otherwise a power cut could keep the new tables, and lose older
     // changes of the other families.
-    if (*edit.min_log_number < newest.next_log_number) {
-      LISSOM_RETURN_IF_ERROR(
-          deps_.writes.SyncEndedLogs(newest.next_log_number));
+    if (*edit.min_log_number < next_log.number) {
+      LISSOM_RETURN_IF_ERROR(deps_.writes.SyncEndedLogs(next_log.number));
     }
     LISSOM_SYNC_POINT("FlushManager:BeforeFlushInstall");
     may_be_installed = true;
@@ -164,18 +167,11 @@ absl::Status FlushManager::FlushTogether(std::vector<Flushing>& group,
   return status;
 }
 
-void FlushManager::SetLogsNeeded(SequenceNumber flushed, uint64_t next_log,
-                                 VersionEdit& edit) {
-  MutexLock lock(mu_);
-  uint64_t oldest = next_log;
-  deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
-    oldest = std::min(oldest, family->keyspace().OldestLogAfter(flushed));
-  });
-  while (log_begins_.size() > 1 && log_begins_[1].number <= oldest) {
-    log_begins_.pop_front();
-  }
-  edit.min_log_number = log_begins_.front().number;
-  edit.flushed_sequence = log_begins_.front().after;
+absl::Status FlushManager::SyncNames(const VersionEdit& edit) {
+  if (edit.added.empty()) return absl::OkStatus();
+  const DiskReserve::Loan loan = deps_.reserve.Lend(0);
+  const TableSource& source = deps_.families.default_keyspace().source();
+  return source.file_system->SyncDirectory(source.directory);
 }
 
 absl::Status FlushManager::FlushToTable(Flushing& flushing, VersionEdit& edit) {
@@ -200,13 +196,13 @@ absl::Status FlushManager::FlushToTable(Flushing& flushing, VersionEdit& edit) {
                      .memtables = {sealed.memtable},
                      .snapshots = deps_.snapshots.ForJob(),
                      .version = keyspace.version(),
-                     .max_range_bytes = kMaxRangeBytes});
+                     .max_range_bytes = kMaxRangeBytes,
+                     .syncs_directory = false});
   };
   absl::StatusOr<FlushResult> result = flush();
   const ErrorDetail failure = DetailOf(result.status()).value_or(ErrorDetail{});
-  // Others have used the space that was lent, so borrow again. But if the sync
-  // of the directory has failed, a later sync that succeeds does not repair it.
-  if (failure.kind == ErrorKind::kNoSpace && failure.file != deps_.path) {
+  // Others have used the space that was lent, so borrow again.
+  if (failure.kind == ErrorKind::kNoSpace) {
     const DiskReserve::Loan more = deps_.reserve.Lend(event.memtable_bytes);
     result = flush();
   }
@@ -241,14 +237,15 @@ absl::Status FlushManager::FlushAllMemory(VersionEdit& edit) {
                                         .memtables = std::move(memtables),
                                         .snapshots = deps_.snapshots.ForJob(),
                                         .version = keyspace->version(),
-                                        .max_range_bytes = kMaxRangeBytes}));
+                                        .max_range_bytes = kMaxRangeBytes,
+                                        .syncs_directory = false}));
       if (!flushed.table.has_value()) continue;
       edit.added.push_back({.level = 0, .table = *std::move(flushed.table)});
       for (TableMetadata& table : flushed.more_tables) {
         edit.added.push_back({.level = 0, .table = std::move(table)});
       }
     }
-    return absl::OkStatus();
+    return SyncNames(edit);
   });
   if (!status.ok()) {
     deps_.output.RemoveTables(edit);
@@ -258,21 +255,12 @@ absl::Status FlushManager::FlushAllMemory(VersionEdit& edit) {
 }
 
 absl::Status FlushManager::WaitForFlush(const Family* only) {
-  const auto is_wanted = [&only](const Keyspace& keyspace) {
-    return only == nullptr || &keyspace == &only->keyspace();
-  };
   MutexLock lock(mu_);
   // Memtables are flushed oldest first, so we wait for the newest sealed one.
-  SequenceNumber target = 0;
-  deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
-    const auto& sealed = family->keyspace().sealed();
-    if (sealed.empty() || !is_wanted(family->keyspace())) return;
-    target = std::max(target, sealed.front().last_sequence);
-  });
+  const SequenceNumber target = queue_.newest_log().after;
   const auto is_flushed = [&] {
-    return !deps_.families.AnyKeyspace([&](const Keyspace& keyspace) {
-      return is_wanted(keyspace) && !keyspace.IsFlushedThrough(target);
-    });
+    return only == nullptr ? queue_.IsFlushedThrough(target)
+                           : only->keyspace().IsFlushedThrough(target);
   };
   deps_.state.Await([&] {
     return is_flushed() || deps_.state.closing() ||
@@ -290,12 +278,13 @@ absl::Status FlushManager::FlushAllSealed() {
     // If nothing was sealed, the current log may still have changes, of dropped
     // families. Replay leaves them out, but must know where the log begins.
     MutexLock lock(mu_);
-    edit.min_log_number = log_begins_.back().number;
-    edit.flushed_sequence = log_begins_.back().after;
+    edit.min_log_number = queue_.newest_log().number;
+    edit.flushed_sequence = queue_.newest_log().after;
   }
   LISSOM_RETURN_IF_ERROR(deps_.output.Apply(edit));
   deps_.writes.ReleaseLogsBelow(*edit.min_log_number);
   MutexLock lock(mu_);
+  queue_.NoteFlushed(kMaxSequence);
   deps_.families.ForEach([](const std::shared_ptr<Family>& family) {
     family->keyspace().DropAllSealed();
   });

@@ -1,9 +1,10 @@
 // FlushManager writes the sealed memtables of an open database to tables,
-// oldest first, and knows which logs are still needed then.
+// in the order of its FlushQueue, and releases the logs that are not needed
+// then.
 //
-// Memtables that were sealed at the same time are flushed together: one edit
-// adds their tables. So after a crash a batch that no log has is there in all
-// its column families, or in none.
+// Memtables that were sealed at the same time are flushed together: the
+// directory is synced once, and one edit adds their tables. So after a crash a
+// batch that no log has is there in all its column families, or in none.
 //
 // If a flush fails, writes are refused, and no other flush begins until
 // ErrorHandler has resumed them.
@@ -16,7 +17,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -28,6 +28,7 @@
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
+#include "db/jobs/flush_queue.h"
 #include "db/jobs/job_output.h"
 #include "db/read/snapshot_list.h"
 #include "db/write/write_path.h"
@@ -60,10 +61,9 @@ class FlushManager {
   // Requires: nothing was written yet.
   explicit FlushManager(FlushManagerDeps deps);
 
-  // A new log takes the changes after the sequence `after`. Requires, like the
-  // functions up to job(): the mutex is held.
-  void NoteLog(uint64_t number, SequenceNumber after);
-  // The same, and all earlier changes are in tables. Ends Hurry.
+  // Requires, like the functions up to job(): the mutex is held.
+  FlushQueue& queue() { return queue_; }
+  // As in FlushQueue. Ends Hurry.
   void NoteRestart(uint64_t number, SequenceNumber after);
   // Writes are refused until the running flush has ended, so the rate limiter
   // must not delay it.
@@ -96,29 +96,23 @@ class FlushManager {
     FlushEvent event;  // Its job is 0 until the flush begins.
     absl::Duration start = absl::ZeroDuration();
   };
-  struct LogBegin {
-    uint64_t number = 0;
-    SequenceNumber after = 0;  // The last sequence before the log.
-  };
 
   void RunJob();
-  // The oldest sealed memtables, which were sealed at the same time.
-  std::vector<Flushing> OldestSealed();
+  // The memtables of the oldest seal, without those of dropped families.
+  std::vector<Flushing> OldestSealed() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status FlushOldest();
-  // Flushes the memtables to tables and installs these.
-  absl::Status FlushTogether(std::vector<Flushing>& group, VersionEdit& edit);
+  // Flushes the memtables of the oldest seal to tables and installs these.
+  absl::Status FlushTogether(const FlushQueue::LogBegin& next_log,
+                             std::vector<Flushing>& group, VersionEdit& edit);
   // Adds the table to `edit`.
   absl::Status FlushToTable(Flushing& flushing, VersionEdit& edit);
-  // Sets which logs are needed when the changes up to `flushed` of the families
-  // that have been sealed then are in tables. `next_log`: the log after them.
-  void SetLogsNeeded(SequenceNumber flushed, uint64_t next_log,
-                     VersionEdit& edit);
+  // Makes the names of the tables of `edit` durable.
+  absl::Status SyncNames(const VersionEdit& edit);
 
   const FlushManagerDeps deps_;
   Mutex& mu_;
   std::atomic<bool> hurry_{false};  // Relaxed: it guards no data.
-  // The logs that may be needed, oldest first.
-  std::deque<LogBegin> log_begins_ ABSL_GUARDED_BY(mu_);
+  FlushQueue queue_;
   BackgroundJob job_;
 };
 

@@ -241,7 +241,7 @@ absl::StatusOr<std::vector<TableMetadata>> TableOutput::Finish(
     uint64_t entries) {
   LISSOM_ASSIGN_OR_RETURN(std::vector<TableMetadata> tables,
                           FinishTables(entries));
-  if (!tables.empty()) {
+  if (!tables.empty() && options_.syncs_directory) {
     LISSOM_RETURN_IF_ERROR(
         deps_.source.file_system->SyncDirectory(deps_.source.directory));
   }

@@ -95,6 +95,8 @@ struct OutputOptions {
   const MergeOperator* merge_operator = nullptr;  // Outlives the output.
   // Put the new blocks into the block cache, too (cache_use.h).
   bool fill_cache = false;
+  // False: the caller of Finish syncs the directory, once for many outputs.
+  bool syncs_directory = true;
 };
 
 // Returns the options for tables of `level`.

@@ -12,6 +12,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/engine/column_families_world.h"
 #include "tests/support/allocated_bytes.h"
@@ -194,8 +195,100 @@ TEST_F(ColumnFamiliesTest, AllMemtablesShareTheirMemory) {
   }
   // Together they may grow by some KiB before they are looked at.
   EXPECT_LT(most, 2 * share);
-  // Most of the memory is that of empty memtables.
-  EXPECT_LT(db_->GetMetrics().flushes, 3000u) << "a table has several changes";
+  EXPECT_LT(db_->GetMetrics().flushes, 1500u) << "a table has several changes";
+}
+
+// A database with many families, whose file operations are counted.
+struct CountedDb {
+  CountedDb(Options options, size_t count) {
+    options.file_system = files;
+    db = OpenDb(options);
+    for (size_t i = 0; i < count; ++i) {
+      families.push_back(db->CreateColumnFamily({}, std::to_string(i))
+                             .value_or(ColumnFamily()));
+    }
+  }
+  uint64_t Logs(FileOp op) const {
+    return files->count(op, IoContext::Kind::kWal);
+  }
+
+  const std::shared_ptr<FaultInjectionFileSystem> files =
+      std::make_shared<FaultInjectionFileSystem>(
+          std::make_shared<MemoryFileSystem>(
+              MemoryFileSystem::Options{.record_operations = false}));
+  std::unique_ptr<DB> db;
+  std::vector<ColumnFamily> families;
+};
+
+TEST_F(ColumnFamiliesTest, TheLogsThatAnIdleFamilyKeepsAreFewAndNotOpen) {
+  CountedDb it(MakeOptions(nullptr), 1);
+  ASSERT_TRUE(it.db->Put({}, it.families[0], "idle", "1").ok());
+  for (int flushes = 1; flushes <= 200; ++flushes) {
+    ASSERT_TRUE(it.db->Put({}, "busy", std::to_string(flushes)).ok());
+    ASSERT_TRUE(it.db->Flush({}, it.db->DefaultColumnFamily()).ok());
+    ASSERT_LE(it.db->GetMetrics().wal_files, 66u) << flushes;
+    if (flushes != 6 && flushes != 60) continue;
+    EXPECT_EQ(it.db->GetMetrics(it.families[0])->tables, 0u);
+    EXPECT_EQ(it.Logs(FileOp::kCreate) - it.Logs(FileOp::kClose), 1u);
+  }
+  EXPECT_EQ(it.db->GetMetrics(it.families[0])->tables, 1u);
+}
+
+// Close notes the length of each log, also of those that were closed before.
+TEST_F(ColumnFamiliesTest, LogsThatWereClosedEarlyAreReplayed) {
+  const ColumnFamily idle = Create("idle");
+  const ColumnFamily busy = Create("busy");
+  for (const char* key : {"a", "b"}) {
+    Put(idle, key, "1");
+    ASSERT_TRUE(db_->Put({.sync = *key == 'a'}, busy, key, "1").ok());
+    ASSERT_TRUE(db_->Flush({}, busy).ok());
+  }
+  const size_t begin = memory_->operation_count();
+  ASSERT_TRUE(db_->Close().ok());
+  ForEachCrash(begin, [](DB& db) {
+    EXPECT_EQ(GetByName(db, "idle", "a") + GetByName(db, "idle", "b"), "11");
+  });
+}
+
+TEST_F(ColumnFamiliesTest, FlushesThatAreNotWaitedForKeepFewLogs) {
+  Options options = MakeOptions(nullptr);
+  options.write_buffer_size = size_t{1} << 20;
+  CountedDb it(options, 100);
+  for (const ColumnFamily& family : it.families) {
+    ASSERT_TRUE(it.db->Put({}, family, "a", "1").ok());
+    ASSERT_TRUE(it.db->Flush({.wait = false}, family).ok());
+    ASSERT_LE(it.db->GetMetrics().wal_files, 67u) << family.name();
+  }
+}
+
+TEST_F(ColumnFamiliesTest, TenTimesTheFamiliesNeedAboutAsManyLogsAndSyncs) {
+  constexpr size_t kShare = size_t{3} << 20;
+  constexpr size_t kPuts = 5000;
+  std::vector<uint64_t> logs;
+  for (const size_t count : {20u, 200u}) {
+    SCOPED_TRACE(count);
+    Options options = MakeOptions(nullptr);
+    options.write_buffer_size = kShare / 3;
+    CountedDb it(options, count);
+    const std::string value(1000, 'v');
+    for (size_t i = 0; i < kPuts; ++i) {
+      ASSERT_TRUE(
+          it.db->Put({}, it.families[i % count], std::to_string(i), value)
+              .ok());
+      if (i % 100 == 0)
+        ASSERT_LE(it.db->GetMetrics().memtable_bytes, kShare * 9 / 8);
+    }
+    ASSERT_TRUE(it.db->WaitForIdle().ok());
+    const Metrics metrics = it.db->GetMetrics();
+    // On average a memtable can have this much of the share.
+    const size_t part = kShare / 4 * 3 / count;
+    EXPECT_LT(metrics.flushes, kPuts * value.size() / (part * 3 / 4));
+    logs.push_back(it.Logs(FileOp::kCreate));
+    // One for each log, seal and compaction, and those of Open.
+    EXPECT_LE(it.files->count(FileOp::kSyncDirectory),
+              2 * logs.back() + metrics.compactions + 8);
+  }
+  EXPECT_LE(logs[1], 2 * logs[0]);
 }
 
 TEST_F(ColumnFamiliesTest, ARecoveryMakesOneTableForEachSmallFamily) {

@@ -42,6 +42,19 @@ TEST(FlushManager, InstallsMemtablesThatWereSealedTogetherAtOnce) {
   EXPECT_THAT(tables, ElementsAre(2));
 }
 
+TEST(FlushManager, AFailedSyncOfTheDirectoryLeavesNoTableOfTheGroup) {
+  DbParts db;
+  const Family& other = db.CreateFamily("other");
+  ASSERT_TRUE(db.Put("a", "1").ok());
+  ASSERT_TRUE(db.Put("a", "2", &other).ok());
+  ASSERT_TRUE(db.Seal().ok());
+  db.files->Arm({.op = FileOp::kSyncDirectory});
+  EXPECT_TRUE(absl::IsFailedPrecondition(db.flushes.WaitForFlush(nullptr)));
+  db.RunTasks();
+  EXPECT_EQ(db.CountFiles(".sst"), 0u);
+  EXPECT_EQ(db.Get("a", &other), "2");
+}
+
 TEST(FlushManager, KeepsALogUntilAllFamiliesInItAreFlushed) {
   DbParts db;
   const Family& other = db.CreateFamily("other");

@@ -1,0 +1,107 @@
+// FlushQueue knows what is not flushed yet: which column families have
+// memtables, which of these were sealed together, and which logs they need. The
+// memtables themselves belong to the Keyspaces. There may be thousands of
+// families without one, and no function here looks at them.
+//
+//   NoteMemtable --> NoteSeal, NoteLog --> OldestLogNeeded --> NoteFlushed
+//
+// Invariant: it was told of every memtable before a change went into it. It
+//   may also have ids of families that have none any more, or were dropped.
+// Threads: all functions require that the database's mutex is held.
+#ifndef LISSOM_DB_JOBS_FLUSH_QUEUE_H_
+#define LISSOM_DB_JOBS_FLUSH_QUEUE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <set>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "db/family/family_registry.h"
+#include "table/internal_key.h"
+#include "util/mutex.h"
+
+namespace lissom {
+
+class FlushQueue {
+ public:
+  // Active memtables may need this many logs, and as many seals may wait for
+  // their flush. The default family alone never reaches either limit.
+  static constexpr size_t kMaxLogs = 64;
+
+  struct LogBegin {
+    uint64_t number = 0;
+    SequenceNumber after = 0;  // The last sequence before the log.
+  };
+  // Memtables that were sealed together.
+  struct Seal {
+    LogBegin next_log;  // The one that began then.
+    std::vector<uint32_t> families;
+    size_t bytes = 0;
+  };
+
+  // `first`: the current log. Requires: only the default family has a memtable.
+  FlushQueue(Mutex& mu, FamilyRegistry& families, const LogBegin& first)
+      : mu_(mu), families_(families), logs_{first} {}
+
+  // The family is about to get an active memtable.
+  void NoteMemtable(uint32_t family);
+  // Calls `visit` for each family that has memtables, and perhaps a few more.
+  void ForEachWithMemtables(absl::FunctionRef<void(Keyspace&)> visit) const;
+
+  // As in Keyspace, and Requested returns it from now on.
+  void RequestFlush(Keyspace& keyspace, uint64_t log_number);
+  // Those for whose active memtables a flush was requested.
+  Keyspaces Requested();
+
+  // The active memtables of these families are about to be sealed.
+  void NoteSeal(const Keyspaces& sealing, const LogBegin& next_log);
+  // They are sealed, and later changes go to this log.
+  void NoteLog(const LogBegin& log);
+  // The memtables that were sealed at `sequence` or before are flushed.
+  void NoteFlushed(SequenceNumber sequence);
+  // All changes are in tables, and later ones go to this log.
+  void NoteRestart(const LogBegin& log);
+
+  // Does no seal wait for its flush?
+  bool empty() const { return seals().empty(); }
+  // Must the next seal wait, because each one keeps a log?
+  bool is_full() const { return seals().size() >= kMaxLogs; }
+  // The next one to flush. Requires: !empty().
+  const Seal& oldest() const { return seals().front(); }
+  // Are all memtables flushed that were sealed at `sequence` or before?
+  bool IsFlushedThrough(SequenceNumber sequence) const {
+    return empty() || oldest().next_log.after > sequence;
+  }
+  size_t sealed_bytes() const;
+  // Increases with each NoteFlushed and NoteRestart.
+  uint64_t flushes() const;
+
+  LogBegin newest_log() const;
+  // Active memtables that need a log with a smaller number must be sealed
+  // before another log begins.
+  uint64_t OldestLogAllowed() const;
+  // Returns the oldest log that is needed when the memtables are in tables that
+  // were sealed before `next_log` began, and forgets older ones.
+  LogBegin OldestLogNeeded(const LogBegin& next_log);
+
+ private:
+  const std::vector<Seal>& seals() const {
+    mu_.AssertHeld();
+    return seals_;
+  }
+
+  Mutex& mu_;
+  FamilyRegistry& families_;
+  // The families with memtables, without the default one.
+  std::set<uint32_t> with_memtables_ ABSL_GUARDED_BY(mu_);
+  std::set<uint32_t> requested_ ABSL_GUARDED_BY(mu_);
+  std::vector<Seal> seals_ ABSL_GUARDED_BY(mu_);  // Oldest first.
+  // The logs that may be needed, oldest first. Never empty.
+  std::vector<LogBegin> logs_ ABSL_GUARDED_BY(mu_);
+  uint64_t flushes_ ABSL_GUARDED_BY(mu_) = 0;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_JOBS_FLUSH_QUEUE_H_
