@@ -8,15 +8,15 @@ lissom_library(cli_text
   DEPS lissom::util absl::status absl::statusor absl::strings)
 
 lissom_library(cli_record
-  SRCS line_reader.cc record.cc record_csv.cc record_deb822.cc record_json.cc
-    row.cc text_source.cc
+  SRCS line_format.cc line_reader.cc record.cc record_csv.cc record_deb822.cc
+    record_json.cc row.cc text_source.cc
   DEPS lissom::cli_text lissom_api lissom::util absl::status absl::statusor
     absl::strings nlohmann_json::nlohmann_json)
 
 add_executable(lissom_cli)
 lissom_cold_sources(lissom_cli main.cc command.cc checkpoint.cc compact.cc dump.cc dumps.cc
-  entries.cc families.cc format_flags.cc load.cc man_page.cc merge.cc read_meter.cc report_verb.cc
-  scan.cc shell.cc state.cc state_json.cc verify.cc walk.cc)
+  entries.cc families.cc format_flags.cc load.cc man_page.cc merge.cc range_flags.cc read_meter.cc
+  report_verb.cc scan.cc shell.cc state.cc state_json.cc verify.cc walk.cc)
 set_target_properties(lissom_cli PROPERTIES OUTPUT_NAME lissom)
 target_compile_definitions(lissom_cli PRIVATE LISSOM_VERSION="${PROJECT_VERSION}")
 target_link_libraries(lissom_cli PRIVATE

@@ -205,21 +205,6 @@ class Cli {
 void AddNumber(Arguments verb, const std::string& flag,
                std::optional<uint64_t>& number, const std::string& help);
 
-// --from, --to, --prefix and --limit: which keys a verb works on.
-struct RangeFlags {
-  std::optional<std::string> from = std::nullopt;    // Inclusive.
-  std::optional<std::string> to = std::nullopt;      // Exclusive.
-  std::optional<std::string> prefix = std::nullopt;  // Keys begin with it.
-  std::optional<uint64_t> limit = std::nullopt;      // Entries.
-};
-void AddRange(Arguments verb, RangeFlags& flags);
-void AddLimit(Arguments verb, RangeFlags& flags);
-
-// The bounds as bytes, in the fields iterate_lower_bound and
-// iterate_upper_bound. Of several flags all hold. A UsageError: --from comes
-// after --to in the order of the keys.
-absl::StatusOr<ReadOptions> BoundsOf(const Cli& cli, const RangeFlags& flags);
-
 }  // namespace lissom::tools
 
 #endif  // LISSOM_SRC_TOOLS_CLI_COMMAND_H_

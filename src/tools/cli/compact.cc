@@ -10,6 +10,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "lissom/rate_limiter.h"
+#include "src/tools/cli/range_flags.h"
 #include "src/tools/cli/signals.h"
 #include "src/tools/cli/state.h"
 #include "src/tools/terminal.h"

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/tools/cli/new_file.h"
+#include "src/tools/cli/range_flags.h"
 #include "src/tools/cli/record.h"
 #include "src/tools/cli/signals.h"
 #include "src/tools/cli/transfer.h"

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "lissom/file_system.h"
+#include "src/tools/cli/range_flags.h"
 #include "src/tools/inspect/manifest_dump.h"
 #include "src/tools/inspect/table_dump.h"
 #include "src/tools/inspect/wal_dump.h"

@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "lissom/db.h"
+#include "src/tools/cli/range_flags.h"
 #include "src/tools/cli/record_formats.h"
 #include "util/status_macros.h"
 

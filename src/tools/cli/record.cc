@@ -6,6 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "src/tools/cli/line_format.h"
 #include "src/tools/cli/record_formats.h"
 #include "src/tools/cli/text.h"
 #include "util/status_macros.h"
@@ -51,67 +52,6 @@ namespace {
 constexpr std::string_view kLdbArrow = " ==> ";
 constexpr std::string_view kLdbColon = " : ";
 constexpr std::string_view kLdbTrailer = "Keys in range: ";
-
-// A format with one record to a line, or none.
-class LineFormatReader : public RecordReader {
- public:
-  LineFormatReader(RecordFormat format, LineReader& lines, LineLimits limits)
-      : format_(std::move(format)), lines_(lines), limits_(limits) {}
-
-  absl::StatusOr<bool> Next(Record* record) final {
-    while (true) {
-      LISSOM_ASSIGN_OR_RETURN(const LineReader::Found found,
-                              lines_.Next(limits_));
-      if (found == LineReader::Found::kEnd) {
-        const absl::Status whole = End();
-        if (!whole.ok()) return Bad(whole.message());
-        return false;
-      }
-      if (found == LineReader::Found::kTooLong) {
-        return Bad(
-            absl::StrCat("the line is longer than ", limits_.bytes, " bytes"));
-      }
-      lines_.BeginRecord();
-      if (lines_.line().empty()) {
-        begins_empty_ = begins_empty_ || lines_.number() == 1;
-        continue;
-      }
-      absl::StatusOr<bool> is_record = Parse(lines_.line(), record);
-      if (!is_record.ok()) return Bad(is_record.status().message());
-      if (!*is_record) continue;
-      const absl::Status fits =
-          CheckSizes(format_, record->key.size(), record->value.size());
-      if (!fits.ok()) return Bad(fits.message());
-      return true;
-    }
-  }
-
- protected:
-  // False: a line that is no record, and may be there. The line is not empty.
-  virtual absl::StatusOr<bool> Parse(std::string_view line, Record* record) = 0;
-  // May the records end here? Asked again after an error, it says yes.
-  virtual absl::Status End() { return absl::OkStatus(); }
-
-  const LineReader& lines() const { return lines_; }
-  // Was the first line empty, and passed over?
-  bool begins_empty() const { return begins_empty_; }
-
- private:
-  absl::Status Bad(absl::string_view message) const {
-    return BadRecord(lines_, lines_.number(), ToStd(message));
-  }
-
-  const RecordFormat format_;
-  LineReader& lines_;
-  const LineLimits limits_;
-  bool begins_empty_ = false;
-};
-
-// `widest`: the most bytes of a line that a byte of the record may take.
-LineLimits LimitsOf(const RecordFormat& format, size_t widest) {
-  return {.bytes =
-              (format.max_key_bytes + format.max_value_bytes) * widest + 256};
-}
 
 // Is there a TAB where a key must have ended?
 LineLimits TsvLimits(const RecordFormat& format) {
@@ -248,43 +188,6 @@ class PlainTsvWriter final : public RecordWriter {
     absl::StrAppend(text, ToAbsl(key), "\t", ToAbsl(value), "\n");
     return absl::OkStatus();
   }
-};
-
-LineLimits JsonLimits(const RecordFormat& format) {
-  LineLimits limits = LimitsOf(format, 6);  // \u0001
-  limits.plausible = MayBeginJsonRecord;
-  return limits;
-}
-
-class JsonReader final : public LineFormatReader {
- public:
-  JsonReader(const RecordFormat& format, LineReader& lines)
-      : LineFormatReader(format, lines, JsonLimits(format)) {}
-
- private:
-  absl::StatusOr<bool> Parse(std::string_view line, Record* record) override {
-    if (line.find_first_not_of(" \t") == std::string_view::npos) return false;
-    const absl::Status status = RecordFromJson(line, record);
-    if (status.ok()) return true;
-    if (IsUtf8(line)) return status;
-    return absl::InvalidArgumentError(
-        "the line is not UTF-8, as JSON must be: --encoding names the encoding "
-        "of the file, for example WINDOWS-1252");
-  }
-};
-
-class JsonWriter final : public RecordWriter {
- public:
-  explicit JsonWriter(bool hex) : hex_(hex) {}
-  absl::Status Add(std::string_view key, std::string_view value,
-                   std::string* text) override {
-    AppendJsonRecord(key, value, hex_, text);
-    *text += '\n';
-    return absl::OkStatus();
-  }
-
- private:
-  const bool hex_;
 };
 
 class LinesReader final : public LineFormatReader {
@@ -467,9 +370,7 @@ std::unique_ptr<RecordReader> NewRecordReader(const RecordFormat& format,
     return NewRowReader(format, lines);
   }
   if (format.name == "tsv") return std::make_unique<TsvReader>(format, lines);
-  if (format.name == "jsonl") {
-    return std::make_unique<JsonReader>(format, lines);
-  }
+  if (format.name == "jsonl") return NewJsonReader(format, lines);
   if (format.name == "lines") {
     return std::make_unique<LinesReader>(format, lines);
   }
@@ -487,7 +388,7 @@ std::unique_ptr<RecordWriter> NewRecordWriter(const RecordFormat& format) {
     return std::make_unique<PlainTsvWriter>();
   }
   if (format.name == "tsv") return std::make_unique<TsvWriter>();
-  if (format.name == "jsonl") return std::make_unique<JsonWriter>(format.hex);
+  if (format.name == "jsonl") return NewJsonWriter(format);
   if (format.name == "lines") return std::make_unique<LinesWriter>();
   if (format.name == "ldb") return std::make_unique<LdbWriter>();
   if (format.name == "deb822") return NewStanzaWriter(format);

@@ -1,5 +1,5 @@
-// The formats that are more than a line; for record.cc, which has the others
-// and makes them all.
+// The formats that have sources of their own; for record.cc, which has the
+// others and makes them all.
 #ifndef LISSOM_SRC_TOOLS_CLI_RECORD_FORMATS_H_
 #define LISSOM_SRC_TOOLS_CLI_RECORD_FORMATS_H_
 
@@ -32,13 +32,13 @@ std::unique_ptr<RecordReader> NewRowReader(const RecordFormat& format,
                                            LineReader& lines);
 std::unique_ptr<RecordWriter> NewRowWriter(const RecordFormat& format);
 
-// One line of jsonl. kInvalidArgument: it is none.
-absl::Status RecordFromJson(std::string_view line, Record* record);
-// The same as text, without a newline. `hex`: even if the bytes are UTF-8.
+std::unique_ptr<RecordReader> NewJsonReader(const RecordFormat& format,
+                                            LineReader& lines);
+std::unique_ptr<RecordWriter> NewJsonWriter(const RecordFormat& format);
+
+// One line of jsonl, without a newline. `hex`: even if the bytes are UTF-8.
 void AppendJsonRecord(std::string_view key, std::string_view value, bool hex,
                       std::string* text);
-// False if `start` cannot be the beginning of such a line.
-bool MayBeginJsonRecord(std::string_view start);
 // "text" with the escapes of JSON. Requires: it is UTF-8.
 void AppendJsonString(std::string_view text, std::string* to);
 

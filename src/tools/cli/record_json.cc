@@ -1,11 +1,13 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "nlohmann/json.hpp"
+#include "src/tools/cli/line_format.h"
 #include "src/tools/cli/record_formats.h"
 #include "src/tools/cli/text.h"
 #include "util/status_macros.h"
@@ -127,8 +129,6 @@ void AppendMember(std::string_view name, std::string_view bytes, bool hex,
   }
 }
 
-}  // namespace
-
 absl::Status RecordFromJson(std::string_view line, Record* record) {
   RecordParser parser(line);
   if (!Json::sax_parse(line, &parser)) return parser.status();
@@ -140,6 +140,54 @@ absl::Status RecordFromJson(std::string_view line, Record* record) {
 bool MayBeginJsonRecord(std::string_view start) {
   RecordParser parser(start);
   return Json::sax_parse(start, &parser) || parser.ended_early();
+}
+
+LineLimits JsonLimits(const RecordFormat& format) {
+  LineLimits limits = LimitsOf(format, 6);  // \u0001
+  limits.plausible = MayBeginJsonRecord;
+  return limits;
+}
+
+class JsonReader final : public LineFormatReader {
+ public:
+  JsonReader(const RecordFormat& format, LineReader& lines)
+      : LineFormatReader(format, lines, JsonLimits(format)) {}
+
+ private:
+  absl::StatusOr<bool> Parse(std::string_view line, Record* record) override {
+    if (line.find_first_not_of(" \t") == std::string_view::npos) return false;
+    const absl::Status status = RecordFromJson(line, record);
+    if (status.ok()) return true;
+    if (IsUtf8(line)) return status;
+    return absl::InvalidArgumentError(
+        "the line is not UTF-8, as JSON must be: --encoding names the encoding "
+        "of the file, for example WINDOWS-1252");
+  }
+};
+
+class JsonWriter final : public RecordWriter {
+ public:
+  explicit JsonWriter(bool hex) : hex_(hex) {}
+  absl::Status Add(std::string_view key, std::string_view value,
+                   std::string* text) override {
+    AppendJsonRecord(key, value, hex_, text);
+    *text += '\n';
+    return absl::OkStatus();
+  }
+
+ private:
+  const bool hex_;
+};
+
+}  // namespace
+
+std::unique_ptr<RecordReader> NewJsonReader(const RecordFormat& format,
+                                            LineReader& lines) {
+  return std::make_unique<JsonReader>(format, lines);
+}
+
+std::unique_ptr<RecordWriter> NewJsonWriter(const RecordFormat& format) {
+  return std::make_unique<JsonWriter>(format.hex);
 }
 
 void AppendJsonString(std::string_view text, std::string* to) {

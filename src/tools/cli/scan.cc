@@ -1,6 +1,7 @@
 #include <memory>
 #include <string>
 
+#include "src/tools/cli/range_flags.h"
 #include "src/tools/cli/record_formats.h"
 #include "src/tools/cli/transfer.h"
 #include "src/tools/cli/walk.h"
