@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -98,6 +99,95 @@ absl::Status CheckTarget(FileSystem& files, const std::string& path,
       path, ": is there and is no report; --force writes over it"));
 }
 
+std::vector<ReportData::Other> OthersThan(const std::string& name,
+                                          const ManifestState& manifest) {
+  std::map<uint32_t, ReportData::Other> by_id;
+  by_id[0].name = "default";  // The manifest has no name for it.
+  for (const VersionEdit::Family& family : manifest.families) {
+    if (family.id != 0) by_id[family.id].name = family.name;
+    by_id[family.id].has_operands = !family.merge_operator.empty();
+  }
+  for (const VersionEdit::NewTable& added : manifest.tables) {
+    by_id[added.table.family].tables.push_back(added);
+  }
+  std::vector<ReportData::Other> others;
+  for (auto& [id, family] : by_id) {
+    if (family.name != name) others.push_back(std::move(family));
+  }
+  return others;
+}
+
+uint64_t BytesOfTables(const ReportData::Other& family) {
+  uint64_t bytes = 0;
+  for (const VersionEdit::NewTable& added : family.tables)
+    bytes += added.table.size;
+  return bytes;
+}
+
+ReportData::Inside LookInto(DB& db, const Options& options,
+                            const ReportData::Other& family,
+                            const LiveDataLimits& limits) {
+  ReportData::Inside inside;
+  inside.status = [&]() -> absl::Status {
+    LISSOM_ASSIGN_OR_RETURN(const ColumnFamily handle,
+                            db.GetColumnFamily(family.name));
+    LISSOM_ASSIGN_OR_RETURN(inside.metrics, db.GetMetrics(handle));
+    const ColumnFamilyOptions& its = FamilyOptionsOf(options, family.name);
+    if (family.has_operands && its.merge_operator == nullptr)
+      return absl::OkStatus();
+    LISSOM_ASSIGN_OR_RETURN(
+        inside.live,
+        MeasureLiveData(db, handle, *its.comparator, family.tables, limits));
+    return absl::OkStatus();
+  }();
+  return inside;
+}
+
+// kUnavailable: a writer has removed a table, and a new opening may help. All
+// other errors are findings.
+absl::Status LookIntoOthers(DB& db, const Options& options,
+                            std::vector<ReportData::Other>& others) {
+  // A writer may have dropped some since the manifest was read.
+  std::erase_if(others, [&db](const ReportData::Other& other) {
+    return !db.GetColumnFamily(other.name).ok();
+  });
+  uint64_t total = 1;
+  for (const ReportData::Other& other : others) total += BytesOfTables(other);
+  for (ReportData::Other& other : others) {
+    // Together they get about the limit of one family.
+    LiveDataLimits limits;
+    constexpr uint64_t kMinBytes = uint64_t{256} << 10;
+    const double share =
+        static_cast<double>(BytesOfTables(other)) / static_cast<double>(total);
+    limits.file_bytes =
+        kMinBytes +
+        static_cast<uint64_t>(share * static_cast<double>(limits.file_bytes));
+    other.inside = LookInto(db, options, other, limits);
+    if (absl::IsUnavailable(other.inside->status)) return other.inside->status;
+  }
+  return absl::OkStatus();
+}
+
+// Says which column family is drawn, if there is more than one.
+std::string FamilyNote(const ReportData& data) {
+  if (data.others.empty()) return "";
+  const size_t named = std::min<size_t>(data.others.size(), 10);
+  std::string html = absl::StrCat(
+      "<p class=\"soft\">The verdict is of the whole database. Keys, tables "
+      "and levels below are those of <code>",
+      KeyText(data.family, 80),
+      "</code>; <code>--family</code> draws another: ");
+  for (size_t i = 0; i < named; ++i) {
+    absl::StrAppend(&html, i == 0 ? "" : ", ",
+                    KeyText(data.others[i].name, 80));
+  }
+  if (named < data.others.size()) {
+    absl::StrAppend(&html, " and ", Commas(data.others.size() - named),
+                    " more");
+  }
+  return html + ".</p>\n";
+}
+
 }  // namespace
 
 absl::Status KeepFamily(const std::string& name, ManifestState* manifest) {
@@ -130,6 +220,7 @@ absl::StatusOr<ReportData> CollectReport(FileSystem& files,
   ReportData data{.directory = directory, .family = family, .made = now};
   LISSOM_ASSIGN_OR_RETURN(data.manifest,
                           ReadManifestBesideWriter(files, directory));
+  data.others = OthersThan(family, data.manifest);
   LISSOM_RETURN_IF_ERROR(KeepFamily(family, &data.manifest));
   LISSOM_RETURN_IF_ERROR(CountLogs(files, &data));
   LISSOM_ASSIGN_OR_RETURN(data.history, ReadHistory(files, directory));
@@ -137,26 +228,23 @@ absl::StatusOr<ReportData> CollectReport(FileSystem& files,
 }
 
 void LookInside(const Options& options, ReportData* data) {
-  const ColumnFamilyOptions& its = FamilyOptionsOf(options, data->family);
   const bool has_operands = std::any_of(
       data->manifest.families.begin(), data->manifest.families.end(),
       [](const auto& family) { return !family.merge_operator.empty(); });
-  if (has_operands && its.merge_operator == nullptr) return;
-  ReportData::Inside inside;
-  inside.status = RetryUnavailable([&]() -> absl::Status {
+  const ReportData::Other drawn = {.name = data->family,
+                                   .has_operands = has_operands,
+                                   .tables = data->manifest.tables};
+  const absl::Status status = RetryUnavailable([&]() -> absl::Status {
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db,
                             DB::OpenReadOnly(options, data->directory));
-    LISSOM_ASSIGN_OR_RETURN(const ColumnFamily family,
-                            db->GetColumnFamily(data->family));
-    LISSOM_ASSIGN_OR_RETURN(inside.metrics, db->GetMetrics(family));
-    LISSOM_ASSIGN_OR_RETURN(
-        inside.live,
-        MeasureLiveData(*db, family, *its.comparator, data->manifest.tables));
-    return absl::OkStatus();
+    data->inside = LookInto(*db, options, drawn, {});
+    if (absl::IsUnavailable(data->inside->status)) return data->inside->status;
+    return LookIntoOthers(*db, options, data->others);
   });
-  const std::optional<ErrorDetail> detail = DetailOf(inside.status);
+  const std::optional<ErrorDetail> detail = DetailOf(status);
   if (detail.has_value() && detail->kind == ErrorKind::kComparator) return;
-  data->inside = std::move(inside);
+  if (!status.ok() && !data->inside.has_value())
+    data->inside = ReportData::Inside{.status = status};
 }
 
 std::string RenderReport(const ReportData& data) {
@@ -173,8 +261,9 @@ std::string RenderReport(const ReportData& data) {
                                : " · column family " + KeyText(data.family, 80),
       " · manifest ", data.manifest.manifest_number, " · keys ordered by ",
       KeyText(data.manifest.comparator, 80), "</p></header>\n",
-      VerdictSection(data), Tiles(data), TreeSection(data), LevelsSection(data),
-      WriteAmplificationSection(data), HistorySection(data),
+      VerdictSection(data), FamilyNote(data), Tiles(data), TreeSection(data),
+      LevelsSection(data), WriteAmplificationSection(data),
+      HistorySection(data),
       "<footer class=\"soft\">Nothing in the database was changed. Times are "
       "UTC; sizes are those of files.</footer>\n"
       "</main></body></html>\n");

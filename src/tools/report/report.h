@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -38,13 +39,22 @@ struct ReportData {
   uint64_t log_bytes = 0;
   History history = {};
   // What the database says when it is opened to be read; nullopt: it was not,
-  // because the order of its keys is not known here.
+  // because an order of its keys is not known here.
   struct Inside {
     absl::Status status = {};  // Of opening and reading.
     Metrics metrics = {};
+    // None after an error, and if the merge operator is not known here.
     std::optional<LiveData> live = std::nullopt;
   };
   std::optional<Inside> inside = std::nullopt;
+  // The other column families. They are not drawn, but the verdict is of all.
+  struct Other {
+    std::string name = {};
+    bool has_operands = false;
+    std::vector<VersionEdit::NewTable> tables = {};
+    std::optional<Inside> inside = std::nullopt;
+  };
+  std::vector<Other> others = {};
 };
 
 // The manifest of a database that another process may be writing: CURRENT and
@@ -64,7 +74,8 @@ absl::StatusOr<ReportData> CollectReport(FileSystem& files,
                                          const std::string& family,
                                          absl::Time now);
 
-// Opens the database to be read, with these options, and fills data->inside.
+// Opens the database to be read, with these options, and fills `inside` of
+// all column families.
 void LookInside(const Options& options, ReportData* data);
 
 // The page.

@@ -26,20 +26,45 @@ std::string MessageText(absl::string_view message) {
   return KeyText(ToStd(message), kMaxBytes);
 }
 
-void AddErrors(const ReportData& data, std::vector<Finding>* findings) {
-  if (data.inside.has_value() && !data.inside->status.ok()) {
-    const absl::Status& status = data.inside->status;
-    if (absl::IsDataLoss(status)) {
-      findings->push_back({true, "The database is damaged",
-                           absl::StrCat(MessageText(status.message()), ". ",
-                                        Command("verify", data),
-                                        " reads everything and names what is "
-                                        "damaged.")});
-    } else {
-      findings->push_back({true, "The database could not be read",
-                           MessageText(status.message()) + "."});
-    }
+// A column family that was looked into.
+struct Part {
+  const ReportData::Inside& inside;
+  std::string where;  // What its findings begin with.
+};
+
+std::vector<Part> PartsOf(const ReportData& data) {
+  const auto where = [](const std::string& name) {
+    return absl::StrCat("In the column family ", KeyText(name, 80), ": ");
+  };
+  std::vector<Part> parts;
+  for (const ReportData::Other& other : data.others) {
+    if (other.inside.has_value())
+      parts.push_back({*other.inside, where(other.name)});
   }
+  // If no other was reached, an error may be one of opening the database.
+  if (data.inside.has_value()) {
+    parts.push_back({*data.inside, parts.empty() ? "" : where(data.family)});
+  }
+  return parts;
+}
+
+void AddError(const ReportData& data, const Part& part,
+              std::vector<Finding>* findings) {
+  const absl::Status& status = part.inside.status;
+  if (status.ok()) return;
+  const std::string text =
+      absl::StrCat(part.where, MessageText(status.message()), ".");
+  if (absl::IsDataLoss(status)) {
+    findings->push_back(
+        {true, "The database is damaged",
+         absl::StrCat(text, " ", Command("verify", data),
+                      " reads everything and names what is damaged.")});
+  } else {
+    findings->push_back({true, "The database could not be read", text});
+  }
+}
+
+void AddFailure(const ReportData& data, std::vector<Finding>* findings) {
   const std::vector<Session>& sessions = data.history.sessions;
   if (sessions.empty() || !sessions.back().failure.has_value()) return;
   const BackgroundFailure& failure = *sessions.back().failure;
@@ -61,9 +86,9 @@ uint64_t BytesBehind(const Metrics& metrics) {
   return bytes;
 }
 
-void AddBacklog(const ReportData& data, std::vector<Finding>* findings) {
-  if (!data.inside.has_value()) return;
-  const Metrics& metrics = data.inside->metrics;
+void AddBacklog(const ReportData& data, const Part& part,
+                std::vector<Finding>* findings) {
+  const Metrics& metrics = part.inside.metrics;
   const uint64_t behind = BytesBehind(metrics);
   const uint64_t level0 = metrics.levels[0].tables;
   const auto slow =
@@ -74,7 +99,7 @@ void AddBacklog(const ReportData& data, std::vector<Finding>* findings) {
     return;
   }
   std::string text = absl::StrCat(
-      BytesText(behind), " of ", BytesText(metrics.table_bytes),
+      part.where, BytesText(behind), " of ", BytesText(metrics.table_bytes),
       " should be in a deeper level by now, and level 0 has ", Commas(level0),
       level0 == 1 ? " table" : " tables", ". Reads have more tables to search");
   if (level0 >= slow) text += ", and writes are slowed down";
@@ -84,16 +109,17 @@ void AddBacklog(const ReportData& data, std::vector<Finding>* findings) {
   findings->push_back({level0 >= slow, "Compactions are behind", text});
 }
 
-void AddWaste(const ReportData& data, std::vector<Finding>* findings) {
-  if (!data.inside.has_value() || !data.inside->live.has_value()) return;
-  const LiveData& live = *data.inside->live;
+void AddWaste(const ReportData& data, const Part& part,
+              std::vector<Finding>* findings) {
+  if (!part.inside.live.has_value()) return;
+  const LiveData& live = *part.inside.live;
   constexpr double kWorthIt = 0.3;
   const uint64_t dead = live.file_bytes - live.bytes;
   if (live.DeadShare() < kWorthIt || dead < kSmallBytes) return;
   findings->push_back(
       {false, "Disk space can be freed",
-       absl::StrCat(live.exact ? "" : "About ", BytesText(dead), " of ",
-                    BytesText(live.file_bytes),
+       absl::StrCat(part.where, live.exact ? "" : "About ", BytesText(dead),
+                    " of ", BytesText(live.file_bytes),
                     " is deleted or overwritten data. Compactions remove it in "
                     "time; ",
                     Command("compact", data), " removes it now.")});
@@ -105,20 +131,55 @@ std::string HealthyText(const ReportData& data) {
     return "The manifest and LOG show no problem. The entries were not read, "
            "because the order of the keys is the program\u2019s own.";
   }
-  return absl::StrCat(KeysText(*data.inside->live),
-                      ". The database can be read, compactions are up to date, "
-                      "and LOG ends without an "
-                      "error. ",
-                      Command("verify", data), " checks every byte.");
+  const std::vector<Part> parts = PartsOf(data);
+  LiveData all;
+  size_t unread = 0;
+  for (const Part& part : parts) {
+    if (!part.inside.live.has_value()) {
+      ++unread;
+      continue;
+    }
+    all.keys += part.inside.live->keys;
+    all.exact = all.exact && part.inside.live->exact;
+  }
+  if (unread > 0) {
+    return absl::StrCat(
+        "Nothing that was read shows a problem. The entries of ",
+        Commas(unread), unread == 1 ? " column family" : " column families",
+        " were not read, because the merge operator is the program\u2019s "
+        "own. ",
+        Command("verify", data), " checks every byte.");
+  }
+  return absl::StrCat(
+      KeysText(all),
+      parts.size() == 1
+          ? ""
+          : absl::StrCat(" in ", Commas(parts.size()), " column families"),
+      ". The database can be read, compactions are up to date, "
+      "and LOG ends without an "
+      "error. ",
+      Command("verify", data), " checks every byte.");
 }
 
 }  // namespace
 
 std::vector<Finding> FindingsOf(const ReportData& data) {
   std::vector<Finding> findings;
-  AddErrors(data, &findings);
-  AddBacklog(data, &findings);
-  AddWaste(data, &findings);
+  const std::vector<Part> parts = PartsOf(data);
+  for (const Part& part : parts) AddError(data, part, &findings);
+  AddFailure(data, &findings);
+  for (const Part& part : parts) AddBacklog(data, part, &findings);
+  for (const Part& part : parts) AddWaste(data, part, &findings);
+  std::stable_partition(findings.begin(), findings.end(),
+                        [](const Finding& finding) { return finding.severe; });
+  constexpr size_t kMaxFindings = 10;  // There may be thousands of families.
+  if (findings.size() > kMaxFindings + 1) {
+    const size_t rest = findings.size() - kMaxFindings;
+    findings.resize(kMaxFindings);
+    findings.push_back(
+        {false, "And more",
+         absl::StrCat(Commas(rest), " more findings are not shown.")});
+  }
   return findings;
 }
 

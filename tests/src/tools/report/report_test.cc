@@ -288,6 +288,25 @@ TEST(Verdict, NamesWhatIsWrongFirst) {
   EXPECT_TRUE(IsNested(RenderReport(data)));
 }
 
+TEST(Verdict, IsOfAllFamiliesAndDoesNotGrowWithThem) {
+  const auto with_others = [](size_t count, const absl::Status& status) {
+    ReportData data = HealthyData();
+    data.others.assign(count, {.name = "<f>", .inside = data.inside});
+    for (ReportData::Other& other : data.others) other.inside->status = status;
+    return data;
+  };
+  ReportData data = with_others(2, absl::OkStatus());
+  EXPECT_THAT(Verdict(data), HasSubstr("36 keys in 3 column families."));
+  data.others[0].inside->live.reset();
+  EXPECT_THAT(Verdict(data), HasSubstr("of 1 column family were not read"));
+  data.others[1].inside->live->bytes = 0;
+  EXPECT_THAT(Verdict(data),
+              HasSubstr("freed</h2><p>In the column family &lt;f&gt;: "));
+  const absl::Status damage = absl::DataLossError("bad");
+  EXPECT_LT(RenderReport(with_others(1000, damage)).size(),
+            RenderReport(with_others(100, damage)).size() + 10);
+}
+
 TEST(Verdict, KnowsAnErrorThatLogEndsWith) {
   ReportData data = HealthyData();
   Session session;
