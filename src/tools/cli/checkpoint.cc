@@ -6,16 +6,17 @@
 
 #include "src/tools/cli/signals.h"
 #include "src/tools/cli/state.h"
+#include "src/tools/inspect/beside_writer.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {
 namespace {
 
 absl::Status Checkpoint(Cli& cli, const std::string& copy) {
-  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db,
-                          cli.OpenToWrite({.log = false}));
-  LISSOM_RETURN_IF_ERROR(MakeCheckpoint(*db, copy));
-  return db->Close();
+  return RetryUnavailable([&]() -> absl::Status {
+    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db, cli.OpenToRead());
+    return MakeCheckpoint(*db, copy);
+  });
 }
 
 }  // namespace
@@ -43,7 +44,7 @@ void AddCheckpoint(Cli& cli) {
            "The two share the files of their tables (hard links), so this "
            "takes little time\nand space. On another file system the "
            "tables are copied. Afterwards both can be\nchanged, and "
-           "neither changes the other."},
+           "neither changes the other. Another process may have DIR open."},
       [&cli, copy] { return Checkpoint(cli, *copy); });
   verb.AddOption("COPY", *copy,
                  "The new directory. It must not exist, or be empty.")
