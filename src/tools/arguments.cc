@@ -102,12 +102,12 @@ Argument Arguments::AddOptionCallback(
     std::string_view help) {
   return Argument(app_->add_option_function<std::string>(
       std::string(names),
-      [names = std::string(names),
+      [name = std::string(names.substr(names.rfind(',') + 1)),
        take = std::move(take)](const std::string& value) {
         const absl::Status status = take(value);
         if (status.ok()) return;
         // This is how CLI11 is told. Parse catches it.
-        throw CLI::ValidationError(names, std::string(status.message()));
+        throw CLI::ValidationError(name, std::string(status.message()));
       },
       std::string(help)));
 }

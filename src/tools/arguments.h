@@ -81,7 +81,8 @@ class Arguments {
                      std::string_view help);
   Argument AddOption(std::string_view names, double& value,
                      std::string_view help);
-  // `take` gets the value. Its error refuses the call with "NAMES: message".
+  // `take` gets the value. Its error refuses the call with "NAME: message",
+  // where NAME is the last of `names`.
   Argument AddOptionCallback(
       std::string_view names,
       std::function<absl::Status(const std::string&)> take,

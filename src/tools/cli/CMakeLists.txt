@@ -10,18 +10,22 @@ lissom_library(cli_text
 lissom_library(cli_record
   SRCS line_format.cc line_reader.cc record.cc record_csv.cc record_deb822.cc
     record_json.cc row.cc text_source.cc
+  COLD binary_files.cc
   DEPS lissom::cli_text lissom_api lissom::util absl::status absl::statusor
     absl::strings nlohmann_json::nlohmann_json)
 
+lissom_library(cli_replacements SRCS replacements.cc DEPS lissom::db absl::status)
+
 add_executable(lissom_cli)
 lissom_cold_sources(lissom_cli main.cc command.cc checkpoint.cc compact.cc dump.cc dumps.cc
-  entries.cc families.cc format_flags.cc load.cc man_page.cc merge.cc range_flags.cc read_meter.cc
-  report_verb.cc scan.cc shell.cc state.cc state_json.cc verify.cc walk.cc)
+  entries.cc families.cc format_flags.cc load.cc load_target.cc man_page.cc merge.cc
+  other_families.cc range_flags.cc read_meter.cc report_verb.cc scan.cc server_directory.cc
+  shell.cc state.cc state_json.cc verify.cc walk.cc)
 set_target_properties(lissom_cli PROPERTIES OUTPUT_NAME lissom)
 target_compile_definitions(lissom_cli PRIVATE LISSOM_VERSION="${PROJECT_VERSION}")
 target_link_libraries(lissom_cli PRIVATE
   lissom::db lissom::util lissom::terminal lissom::cli_record lissom::inspect lissom::report
-  lissom::arguments nlohmann_json::nlohmann_json PkgConfig::libedit lissom_flags)
+  lissom::cli_replacements lissom::arguments nlohmann_json::nlohmann_json PkgConfig::libedit lissom_flags)
 
 # The program writes its own manual page. If it is built for another machine, it can
 # do that only with an emulator.

@@ -21,6 +21,7 @@
 #include "absl/strings/string_view.h"
 #include "lissom/comparator.h"
 #include "src/tools/cli/man_page.h"
+#include "src/tools/cli/server_directory.h"
 #include "src/tools/cli/signals.h"
 #include "src/tools/cli/text.h"
 #include "src/tools/report/report.h"
@@ -254,11 +255,14 @@ Cli::~Cli() = default;
 
 Arguments Cli::AddVerb(const VerbInfo& info,
                        std::function<absl::Status()> run) {
-  Arguments verb = parser_.AddVerb(
-      info.name, info.what, [this, name = info.name, run = std::move(run)] {
-        verb_ = name;
-        run_ = run;
-      });
+  Arguments verb =
+      parser_.AddVerb(info.name, info.what,
+                      [this, name = info.name, changes_keys = info.changes_keys,
+                       run = std::move(run)] {
+                        verb_ = name;
+                        changes_keys_ = changes_keys;
+                        run_ = run;
+                      });
   verb.SetFooter(info.footer);
   if (info.database) {
     verb.AddOption("DIR,--db", directory_, "The database's directory.")
@@ -284,6 +288,7 @@ Arguments Cli::AddVerb(const VerbInfo& info,
                  "shown: \\xNN, \\\\.");
   }
   if (info.json) verb.AddFlag("--json", json_, "Show JSON.");
+  if (info.changes_keys) AddForceForServers(verb, force_);
   if (info.tables) {
     verb.AddOption("--compression", compression_,
                    "Of the tables that this writes: none, zstd or zstd:LEVEL "
@@ -331,7 +336,11 @@ absl::Status Cli::Parse(int argc, char** argv, bool* done) {
     out_.Write(ManPage(parser_, kVersion, kExitCodes));
     return absl::OkStatus();
   }
-  if (arguments.empty()) arguments.emplace_back("--help");
+  if (arguments.empty()) arguments.emplace_back("help");
+  if (arguments.front() == "help") {  // "help VERB" is "VERB --help".
+    arguments.erase(arguments.begin());
+    arguments.emplace_back("--help");
+  }
   LISSOM_RETURN_IF_ERROR(CheckVerb(arguments));
   for (const std::string& argument : arguments) {
     const std::optional<Arguments> verb = parser_.FindVerb(argument);
@@ -351,16 +360,21 @@ absl::Status Cli::Parse(int argc, char** argv, bool* done) {
 // CLI11's complaint in our words, where it speaks of how it works inside.
 absl::Status Cli::Refused(const std::string& complaint) {
   std::vector<std::string> extra;
+  bool takes_key = false;
   if (const std::optional<Arguments> verb = parser_.GivenVerb()) {
     verb_ = verb->name();
     extra = verb->Unexpected();
+    takes_key = verb->Has("KEY");
   }
   if (!extra.empty()) {
-    return UsageError(
-        absl::StrCat("unexpected argument '", Named(extra.front()), "'",
-                     extra.front().starts_with('-')
-                         ? "; put '--' before a key that begins with '-'"
-                         : ""));
+    std::string message =
+        absl::StrCat("unexpected argument '", Named(extra.front()), "'");
+    if (extra.front().starts_with('-')) {
+      absl::StrAppend(
+          &message, "; 'lissom help ", verb_, "' lists the flags",
+          takes_key ? "; put '--' before a key that begins with '-'" : "");
+    }
+    return UsageError(message);
   }
   const std::string message = OneLine(complaint);
   const std::string option = message.substr(0, message.find(": "));
@@ -474,7 +488,12 @@ Options Cli::DbOptions() const {
 ColumnFamilyOptions Cli::FamilyOptions(const std::string& name) const {
   ColumnFamilyOptions options;
   const auto found = stored_.find(name);
-  const Stored stored = found == stored_.end() ? Stored() : found->second;
+  Stored stored;
+  if (found != stored_.end()) {
+    stored = found->second;
+  } else if (new_orders_.contains(name)) {
+    stored.comparator = new_orders_.at(name);
+  }
   options.merge_operator = FindStockMergeOperator(stored.merge_operator);
   const bool reverse =
       comparator_.has_value() && name == family_
@@ -492,10 +511,23 @@ ColumnFamilyOptions Cli::FamilyOptions(const std::string& name) const {
   return options;
 }
 
-absl::StatusOr<ColumnFamily> Cli::FamilyIn(DB& db, bool create) const {
-  absl::StatusOr<ColumnFamily> family = db.GetColumnFamily(family_);
+absl::Status Cli::SetOrderIfNew(const std::string& family,
+                                const std::string& comparator) {
+  if (comparator != BytewiseComparator()->Name() &&
+      comparator != ReverseBytewiseComparator()->Name()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the column family ", Named(family), " has the comparator ",
+        Named(comparator), ", which is none of lissom's own"));
+  }
+  new_orders_[family] = comparator;
+  return absl::OkStatus();
+}
+
+absl::StatusOr<ColumnFamily> Cli::FamilyNamed(DB& db, const std::string& name,
+                                              bool create) const {
+  absl::StatusOr<ColumnFamily> family = db.GetColumnFamily(name);
   if (family.ok() || !create) return family;
-  return db.CreateColumnFamily(FamilyOptions(family_), family_);
+  return db.CreateColumnFamily(FamilyOptions(name), name);
 }
 
 // Before the database is opened: a wrong name changes nothing.
@@ -534,6 +566,9 @@ absl::StatusOr<std::unique_ptr<DB>> Cli::OpenToWrite(const ToWrite& how) const {
     LISSOM_RETURN_IF_ERROR(CheckFamily());
   }
   absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options, directory_);
+  if (db.ok() && changes_keys_ && !force_) {
+    LISSOM_RETURN_IF_ERROR(CheckNotOfServer(**db, directory_));
+  }
   if (db.ok() || how.create) return db;
   // The library names its option, which is none of ours.
   return WithMessage(

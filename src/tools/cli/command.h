@@ -87,6 +87,9 @@ struct VerbInfo {
   bool json = false;     // --json.
   // --compression and --bloom-bits, for a verb that writes tables that stay.
   bool tables = false;
+  // The verb changes keys. OpenToWrite refuses the directory of a server,
+  // unless the flag --force is given.
+  bool changes_keys = false;
 };
 
 class Cli {
@@ -120,16 +123,25 @@ class Cli {
 
   // The column family that the verb works on: --family, or the default one.
   // With `create` it is created if it does not exist.
-  absl::StatusOr<ColumnFamily> FamilyIn(DB& db, bool create = false) const;
+  absl::StatusOr<ColumnFamily> FamilyIn(DB& db, bool create = false) const {
+    return FamilyNamed(db, family_, create);
+  }
+  absl::StatusOr<ColumnFamily> FamilyNamed(DB& db, const std::string& name,
+                                           bool create) const;
   const std::string& family() const { return family_; }
   // kFailedPrecondition: the database has no column family of this name.
   absl::Status CheckFamily() const;
   // Was --family given? A verb may work on the whole database otherwise.
   bool one_family() const { return one_family_; }
   // The order of that family's keys.
-  std::shared_ptr<const Comparator> order() const {
-    return FamilyOptions(family_).comparator;
+  std::shared_ptr<const Comparator> order() const { return OrderOf(family_); }
+  std::shared_ptr<const Comparator> OrderOf(const std::string& family) const {
+    return FamilyOptions(family).comparator;
   }
+  // If the family is created later, it gets the comparator of this name, unless
+  // --comparator names another. kInvalidArgument: that is none of lissom's own.
+  absl::Status SetOrderIfNew(const std::string& family,
+                             const std::string& comparator);
 
   // The database at directory(). To read: beside a writer that may be at work,
   // and nothing is written. To write: it is locked. Only `create` creates.
@@ -194,11 +206,14 @@ class Cli {
     std::string merge_operator;
   };
   std::map<std::string, Stored> stored_;
+  std::map<std::string, std::string> new_orders_;  // See SetOrderIfNew.
   std::optional<std::string> compression_;
   std::optional<uint64_t> bloom_bits_;
   bool hex_ = false;
   bool escapes_ = false;
   bool json_ = false;
+  bool changes_keys_ = false;
+  bool force_ = false;
 };
 
 // Adds a flag that takes a plain decimal number, and nothing else.

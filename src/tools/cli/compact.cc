@@ -10,6 +10,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "lissom/rate_limiter.h"
+#include "src/tools/cli/other_families.h"
 #include "src/tools/cli/range_flags.h"
 #include "src/tools/cli/signals.h"
 #include "src/tools/cli/state.h"
@@ -103,6 +104,7 @@ absl::StatusOr<std::vector<ColumnFamily>> FamiliesFor(
   if (cli.one_family() || bounds.iterate_lower_bound.has_value() ||
       bounds.iterate_upper_bound.has_value()) {
     LISSOM_ASSIGN_OR_RETURN(families.emplace_back(), cli.FamilyIn(db));
+    NameOtherFamilies(cli, db);
     return families;
   }
   for (const std::string& name : db.ColumnFamilyNames()) {

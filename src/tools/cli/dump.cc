@@ -4,9 +4,11 @@
 #include <algorithm>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "src/tools/cli/new_file.h"
+#include "src/tools/cli/other_families.h"
 #include "src/tools/cli/range_flags.h"
 #include "src/tools/cli/record.h"
 #include "src/tools/cli/signals.h"
@@ -30,37 +32,67 @@ bool IsFile(int fd) {
   return ::fstat(fd, &info) == 0 && S_ISREG(info.st_mode);
 }
 
-struct Dumped {
-  uint64_t records = 0;
-  bool whole = true;  // False: the reader of a pipe went away.
-};
+// A walk for each column family that is dumped. A database that was opened to
+// be read does not change, so together they show one state.
+absl::StatusOr<std::vector<WalkOptions>> WalksOf(const Cli& cli,
+                                                 const DumpFlags& flags, DB& db,
+                                                 WalkOptions walk) {
+  std::vector<std::string> names = {cli.family()};
+  if (flags.format.all_families) names = db.ColumnFamilyNames();
+  std::vector<WalkOptions> walks;
+  for (const std::string& name : names) {
+    LISSOM_ASSIGN_OR_RETURN(walk.family, db.GetColumnFamily(name));
+    walks.push_back(walk);
+  }
+  return walks;
+}
 
-absl::StatusOr<Dumped> DumpTo(Cli& cli, const DumpFlags& flags, DB& db,
-                              const WalkOptions& walk, Output& out) {
-  const std::unique_ptr<RecordWriter> writer = NewRecordWriter(flags.format);
+absl::Status DumpTo(Cli& cli, DB& db, const std::vector<WalkOptions>& walks,
+                    RecordWriter& writer, Output& out) {
   Signals signals;
-  LISSOM_ASSIGN_OR_RETURN(const Metrics metrics, db.GetMetrics(walk.family));
-  const uint64_t estimate = metrics.estimated_keys;
+  LISSOM_ASSIGN_OR_RETURN(
+      const Metrics metrics,
+      walks.size() == 1 ? db.GetMetrics(walks[0].family) : db.GetMetrics());
+  const uint64_t estimate = std::min(metrics.estimated_keys, walks[0].limit);
   // Next to the records on a terminal, or behind a pager, a bar would only be
   // in the way.
   const bool bar = &out != &cli.out() || IsFile(STDOUT_FILENO);
-  Progress progress("dump", bar ? std::min(estimate, walk.limit) : 0, stderr);
+  Progress progress("dump", bar ? estimate : 0, stderr);
   std::string text;
-  LISSOM_RETURN_IF_ERROR(Walk(
-      db, walk, [&](std::string_view key, std::string_view value, bool* more) {
-        LISSOM_RETURN_IF_ERROR(signals.Check());
-        text.clear();
-        LISSOM_RETURN_IF_ERROR(writer->Add(key, value, &text));
-        out.Write(text);
-        progress.Add();
-        *more = out.good();
-        return absl::OkStatus();
-      }));
-  text.clear();
-  writer->Finish(&text);
+  for (const WalkOptions& walk : walks) {
+    const std::string name(walk.family.name());
+    writer.Announce(name, cli.OrderOf(name)->Name(), &text);
+  }
   out.Write(text);
-  LISSOM_RETURN_IF_ERROR(out.Flush());
-  return Dumped{.records = progress.done(), .whole = out.good()};
+  for (const WalkOptions& walk : walks) {
+    writer.BeginFamily(walk.family.name());
+    LISSOM_RETURN_IF_ERROR(
+        Walk(db, walk,
+             [&](std::string_view key, std::string_view value, bool* more) {
+               LISSOM_RETURN_IF_ERROR(signals.Check());
+               text.clear();
+               LISSOM_RETURN_IF_ERROR(writer.Add(key, value, &text));
+               out.Write(text);
+               progress.Add();
+               *more = out.good();
+               return absl::OkStatus();
+             }));
+  }
+  text.clear();
+  writer.Finish(&text);
+  out.Write(text);
+  return out.Flush();
+}
+
+absl::Status DumpToFile(Cli& cli, const DumpFlags& flags, DB& db,
+                        const std::vector<WalkOptions>& walks,
+                        RecordWriter& writer) {
+  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<NewFile> file,
+                          NewFile::Create(flags.file, flags.force));
+  Output out(file->fd(), flags.file);
+  LISSOM_RETURN_IF_ERROR(DumpTo(cli, db, walks, writer, out));
+  // If the output is not good, the reader of a pipe went away.
+  return out.good() ? file->Commit() : absl::OkStatus();
 }
 
 absl::Status CheckFile(const Cli& cli, const std::string& file) {
@@ -72,24 +104,33 @@ absl::Status CheckFile(const Cli& cli, const std::string& file) {
                    "removes what it does not need"));
 }
 
-absl::Status Dump(Cli& cli, const DumpFlags& flags) {
-  LISSOM_RETURN_IF_ERROR(CheckFormat(flags.format));
+absl::Status Dump(Cli& cli, DumpFlags& flags) {
+  LISSOM_RETURN_IF_ERROR(
+      ChooseFormat(cli, Direction::kDump, {flags.file}, &flags.format));
   LISSOM_RETURN_IF_ERROR(CheckFile(cli, flags.file));
-  WalkOptions walk;
-  LISSOM_ASSIGN_OR_RETURN(walk.read, BoundsOf(cli, flags.range));
-  walk.limit = flags.range.limit.value_or(walk.limit);
-  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db, cli.OpenToRead());
-  LISSOM_ASSIGN_OR_RETURN(walk.family, cli.FamilyIn(*db));
-  if (flags.file == "-") {
-    return DumpTo(cli, flags, *db, walk, cli.out()).status();
+  const RangeFlags& range = flags.range;
+  if (flags.format.all_families &&
+      (range.from || range.to || range.prefix || range.limit)) {
+    return UsageError(
+        "--all-families excludes --from, --to, --prefix and --limit");
   }
-  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<NewFile> file,
-                          NewFile::Create(flags.file, flags.force));
-  Output out(file->fd(), flags.file);
-  LISSOM_ASSIGN_OR_RETURN(const Dumped dumped,
-                          DumpTo(cli, flags, *db, walk, out));
-  if (!dumped.whole) return absl::OkStatus();
-  return file->Commit();
+  WalkOptions walk;
+  LISSOM_ASSIGN_OR_RETURN(walk.read, BoundsOf(cli, range));
+  walk.limit = range.limit.value_or(walk.limit);
+  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db, cli.OpenToRead());
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<WalkOptions> walks,
+                          WalksOf(cli, flags, *db, walk));
+  const std::unique_ptr<RecordWriter> writer = NewRecordWriter(flags.format);
+  LISSOM_RETURN_IF_ERROR(flags.file == "-"
+                             ? DumpTo(cli, *db, walks, *writer, cli.out())
+                             : DumpToFile(cli, flags, *db, walks, *writer));
+  std::vector<std::string> messages;
+  writer->Report(&messages);
+  for (const std::string& message : messages) cli.Warn(message);
+  if (!flags.format.all_families) {
+    NameOtherFamilies(cli, *db, "--all-families dumps the whole database");
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -114,6 +155,9 @@ void AddDump(Cli& cli) {
   AddFormat(verb, flags->format);
   AddRange(verb, flags->range);
   AddLimit(verb, flags->range);
+  verb.AddFlag("--formulas-as-text", flags->format.formulas_as_text,
+               "csv: put an apostrophe before each field that a spreadsheet "
+               "would compute, such as =1+1. load does not remove it.");
   verb.AddFlag("--force", flags->force, "Replace FILE if it exists.");
 }
 

@@ -11,6 +11,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "lissom/db.h"
+#include "src/tools/cli/merge.h"
+#include "src/tools/cli/other_families.h"
 #include "src/tools/cli/range_flags.h"
 #include "src/tools/cli/record_formats.h"
 #include "util/status_macros.h"
@@ -21,6 +23,7 @@ namespace {
 struct GetFlags {
   std::string key;
   bool raw = false;
+  bool number = false;
 };
 
 absl::Status Get(Cli& cli, const GetFlags& flags) {
@@ -29,11 +32,19 @@ absl::Status Get(Cli& cli, const GetFlags& flags) {
   if (flags.raw && (cli.json() || cli.hex())) {
     return UsageError("--raw excludes --hex and --json");
   }
+  if (flags.number && (flags.raw || cli.json())) {
+    return UsageError("--number excludes --raw and --json");
+  }
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db, cli.OpenToRead());
   LISSOM_ASSIGN_OR_RETURN(const ColumnFamily family, cli.FamilyIn(*db));
   PinnedValue value;
-  LISSOM_RETURN_IF_ERROR(db->Get(ReadOptions(), family, key, &value));
-  if (cli.json()) {
+  const absl::Status found = db->Get(ReadOptions(), family, key, &value);
+  if (IsNotFound(found)) NameOtherFamilies(cli, *db);
+  LISSOM_RETURN_IF_ERROR(found);
+  if (flags.number) {
+    LISSOM_ASSIGN_OR_RETURN(const std::string text, NumberText(value.view()));
+    cli.out().Write(text + "\n");
+  } else if (cli.json()) {
     std::string line;
     AppendJsonRecord(key, value.view(), cli.hex(), &line);
     cli.out().Write(line + "\n");
@@ -100,37 +111,59 @@ struct DeleteFlags {
   RangeFlags range = {};
 };
 
-// One key, or all from `begin` on and before `end`.
-struct KeysToDelete {
-  std::string begin;
-  std::optional<std::string> end = std::nullopt;
-};
-
-absl::StatusOr<KeysToDelete> Parse(const Cli& cli, const DeleteFlags& flags) {
-  const int ends = (flags.range.from ? 1 : 0) + (flags.range.to ? 1 : 0);
-  if (ends != (flags.key ? 0 : 2)) {
-    return UsageError("give either KEY, or --from and --to");
-  }
-  if (flags.key) {
-    LISSOM_ASSIGN_OR_RETURN(std::string key, cli.ParseBytes("KEY", *flags.key));
-    return KeysToDelete{.begin = std::move(key)};
-  }
-  LISSOM_ASSIGN_OR_RETURN(ReadOptions bounds, BoundsOf(cli, flags.range));
-  return KeysToDelete{.begin = *std::move(bounds.iterate_lower_bound),
-                      .end = std::move(bounds.iterate_upper_bound)};
-}
-
-absl::Status Delete(Cli& cli, const DeleteFlags& flags) {
-  LISSOM_ASSIGN_OR_RETURN(const KeysToDelete keys, Parse(cli, flags));
+absl::Status DeleteKey(Cli& cli, const std::string& argument) {
+  LISSOM_ASSIGN_OR_RETURN(const std::string key,
+                          cli.ParseBytes("KEY", argument));
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db,
                           cli.OpenToWrite({.log = false}));
   LISSOM_ASSIGN_OR_RETURN(const ColumnFamily family, cli.FamilyIn(*db));
-  if (!keys.end.has_value()) {
-    LISSOM_RETURN_IF_ERROR(db->Delete(WriteOptions(), family, keys.begin));
-    return db->Close();
+  if (IsNotFound(db->Get(family, key).status())) NameOtherFamilies(cli, *db);
+  LISSOM_RETURN_IF_ERROR(db->Delete(WriteOptions(), family, key));
+  return db->Close();
+}
+
+// Deletes all keys within `bounds`, which has a lower bound.
+absl::Status DeleteWithin(DB& db, const ColumnFamily& family,
+                          const ReadOptions& bounds) {
+  const std::string& begin = *bounds.iterate_lower_bound;
+  const std::optional<std::string>& end = bounds.iterate_upper_bound;
+  if (end.has_value() &&
+      std::max(begin.size(), end->size()) < WriteBatch::kMaxKeyBytes) {
+    return db.DeleteRange(WriteOptions(), family, begin, *end);
   }
-  LISSOM_RETURN_IF_ERROR(
-      db->DeleteRange(WriteOptions(), family, keys.begin, *keys.end));
+  // No key comes after a prefix of 0xFF, and in the reverse order the bounds of
+  // a prefix are as long as a key can be. So the keys that exist are used.
+  const std::unique_ptr<Iterator> it = db.NewIterator(bounds, family);
+  it->SeekToFirst();
+  if (!it->Valid()) return it->status();
+  const std::string first(it->key());
+  it->SeekToLast();
+  if (!it->Valid()) return it->status();
+  WriteBatch batch;
+  batch.DeleteRange(family, first, it->key());
+  batch.Delete(family, it->key());
+  return db.Write(WriteOptions(), batch);
+}
+
+absl::Status Delete(Cli& cli, const DeleteFlags& flags) {
+  const RangeFlags& range = flags.range;
+  const bool any_bound = range.prefix || range.from || range.to;
+  const bool bounded = range.prefix || (range.from && range.to);
+  if (flags.key ? any_bound : !bounded) {
+    return UsageError("give either KEY, or --prefix, or --from and --to");
+  }
+  if (flags.key) return DeleteKey(cli, *flags.key);
+  // In a script that is more often a variable without a value than a wish.
+  if (range.prefix &&
+      cli.ParseBytes("--prefix", *range.prefix).value_or("-").empty()) {
+    return UsageError("--prefix: it is empty, so it would delete all keys");
+  }
+  LISSOM_ASSIGN_OR_RETURN(const ReadOptions bounds, BoundsOf(cli, range));
+  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db,
+                          cli.OpenToWrite({.log = false}));
+  LISSOM_ASSIGN_OR_RETURN(const ColumnFamily family, cli.FamilyIn(*db));
+  LISSOM_RETURN_IF_ERROR(DeleteWithin(*db, family, bounds));
+  NameOtherFamilies(cli, *db);
   // Once the range delete is in a table, the tables that it hides can go. Close
   // removes them. (WaitForIdle would, too, but it also runs all compactions
   // that are due, however long they take.)
@@ -152,6 +185,8 @@ void AddGet(Cli& cli) {
   verb.AddOption("KEY", flags->key, "The key.").Required();
   verb.AddFlag("--raw", flags->raw,
                "Print the value's bytes as they are, and no newline.");
+  verb.AddFlag("--number", flags->number,
+               "Print a counter of lissom.UInt64Add as a decimal number.");
 }
 
 void AddPut(Cli& cli) {
@@ -160,7 +195,8 @@ void AddPut(Cli& cli) {
                                 .what = "Store a value under a key, for good.",
                                 .family = true,
                                 .hex = true,
-                                .escapes = true},
+                                .escapes = true,
+                                .changes_keys = true},
                                [&cli, flags] { return Put(cli, *flags); });
   verb.AddOption("KEY", flags->key, "The key.").Required();
   verb.AddOption("VALUE", flags->value, "The value.");
@@ -179,7 +215,8 @@ void AddDelete(Cli& cli) {
                "there is no error.",
        .family = true,
        .hex = true,
-       .escapes = true},
+       .escapes = true,
+       .changes_keys = true},
       [&cli, flags] { return Delete(cli, *flags); });
   verb.AddOption("KEY", flags->key, "The key.");
   verb.AddOption("--from", flags->range.from,
@@ -188,6 +225,9 @@ void AddDelete(Cli& cli) {
   verb.AddOption("--to", flags->range.to,
                  "Delete the keys before this one (exclusive).")
       .ValueName("KEY");
+  verb.AddOption("--prefix", flags->range.prefix,
+                 "Delete the keys that begin with these bytes.")
+      .ValueName("BYTES");
 }
 
 }  // namespace lissom::tools

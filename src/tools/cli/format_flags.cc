@@ -1,3 +1,8 @@
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "src/tools/cli/transfer.h"
@@ -17,22 +22,71 @@ absl::Status CheckDelimiter(const RecordFormat& format) {
 }
 
 // An option that would be without effect is a mistake of the user.
-absl::Status CheckFits(const RecordFormat& format) {
-  const bool for_csv =
-      format.delimiter.has_value() || !format.key_column.empty() ||
-      !format.value_column.empty() || format.header_line.has_value();
+absl::Status CheckFits(const RecordFormat& format, Direction direction) {
+  if (format.all_families &&
+      (format.name != "jsonl" || !format.key_column.empty())) {
+    return UsageError(
+        "--all-families is for --format jsonl, without --key-column");
+  }
+  const bool reads_json =
+      format.name == "jsonl" && direction == Direction::kLoad;
+  if (!format.key_column.empty() && format.name != "csv" && !reads_json) {
+    return UsageError(
+        "--key-column is for --format csv, and for loading jsonl");
+  }
+  const bool for_csv = format.delimiter.has_value() ||
+                       !format.value_column.empty() ||
+                       format.header_line.has_value();
   if (for_csv && format.name != "csv") {
     return UsageError(
-        "--delimiter, --key-column, --value-column and --header-line are for "
-        "--format csv");
+        "--delimiter, --value-column and --header-line are for --format csv");
+  }
+  if (format.formulas_as_text && format.name != "csv" &&
+      format.tsv_text != TsvText::kQuoted) {
+    return UsageError(
+        "--formulas-as-text is for --format csv, and tsv with --quotes");
   }
   if (format.tsv_text != TsvText::kEscaped && format.name != "tsv") {
     return UsageError("--quotes and --plain are for --format tsv");
   }
-  if (!format.counted && format.name != "ldb") {
-    return UsageError("--no-count is for --format ldb");
+  if (!format.counted && format.name != "ldb" && !format.all_families) {
+    return UsageError("--no-count is for --format ldb and --all-families");
   }
   return absl::OkStatus();
+}
+
+// Empty: the ending does not tell.
+std::string FormatOfFile(const std::string& file, Direction direction) {
+  const std::string lower = absl::AsciiStrToLower(file);
+  std::string_view name = lower;
+  // Such a file is then refused for its content, with better advice.
+  for (const std::string_view packed : {".gz", ".zst", ".xz", ".bz2", ".zip"}) {
+    if (direction == Direction::kLoad && name.ends_with(packed))
+      name.remove_suffix(packed.size());
+  }
+  if (name.ends_with(".csv")) return "csv";
+  if (name.ends_with(".tsv")) return "tsv";
+  return name.ends_with(".jsonl") || name.ends_with(".ndjson") ? "jsonl" : "";
+}
+
+absl::StatusOr<std::string> FormatOfFiles(const std::vector<std::string>& files,
+                                          const RecordFormat& format,
+                                          Direction direction) {
+  std::string name;
+  for (const std::string& file : files) {
+    std::string its = FormatOfFile(file, direction);
+    if (its.empty() && format.all_families) its = "jsonl";
+    if (its.empty()) {
+      return UsageError(
+          "--format is required, unless FILE ends with .csv, .tsv or .jsonl");
+    }
+    if (!name.empty() && its != name) {
+      return UsageError(absl::StrCat("the files are both ", name, " and ", its,
+                                     "; load one format at a time"));
+    }
+    name = its;
+  }
+  return name;
 }
 
 Argument AddTsvText(Arguments verb, const std::string& flag, TsvText text,
@@ -44,10 +98,21 @@ Argument AddTsvText(Arguments verb, const std::string& flag, TsvText text,
 }  // namespace
 
 void AddFormat(Arguments verb, RecordFormat& format) {
-  verb.AddOption("-f,--format", format.name,
-                 std::string("One of ") + kFormatNames + ".")
-      .ValueName("NAME")
-      .Required();
+  verb.AddOptionCallback(
+          "-f,--format",
+          [&format](const std::string& name) {
+            format.name = name;
+            if (NewRecordWriter({.name = name}) != nullptr)
+              return absl::OkStatus();
+            return absl::InvalidArgumentError(absl::StrCat(
+                "'", Escape(name), "' is not one of ", kFormatNames));
+          },
+          absl::StrCat("One of ", kFormatNames,
+                       " (default: as FILE ends: .csv, .tsv, .jsonl)."))
+      .ValueName("NAME");
+  verb.AddFlag("--all-families", format.all_families,
+               "The whole database, as jsonl in which each record names its "
+               "column family.");
   verb.AddOptionCallback(
           "--key-field",
           [&format](const std::string& names) {
@@ -78,7 +143,8 @@ void AddFormat(Arguments verb, RecordFormat& format) {
       .ValueName("CHAR");
   verb.AddOption("--key-column", format.key_column,
                  "csv: the column that is the key, by name or number "
-                 "(default: the first).")
+                 "(default: the first); of several, A,B, load joins the texts "
+                 "by '/'. jsonl: load stores any object under this member.")
       .ValueName("COLUMN");
   verb.AddOption("--value-column", format.value_column,
                  "csv: the column that is the value (default: the other one "
@@ -92,7 +158,8 @@ void AddReading(Arguments verb, RecordFormat& format, std::string& encoding) {
             "one that is not empty); 0: there is none.");
   verb.AddFlagCallback(
       "--no-count", [&format] { format.counted = false; },
-      "ldb: the input is from 'ldb scan', which does not end with a count.");
+      "ldb, --all-families: the input need not end with the number of its "
+      "records, as that of 'ldb scan' does not.");
   verb.AddOption("--encoding", encoding,
                  "Encoding of the files, as 'iconv -l' lists them (default: "
                  "UTF-8, or as their byte-order marks say); bytes: take them "
@@ -100,19 +167,24 @@ void AddReading(Arguments verb, RecordFormat& format, std::string& encoding) {
       .ValueName("NAME");
 }
 
-absl::Status CheckFormat(const RecordFormat& format) {
-  if (NewRecordWriter(format) == nullptr) {
-    return UsageError(absl::StrCat("--format: '", Escape(format.name),
-                                   "' is not one of ", kFormatNames));
+absl::Status ChooseFormat(const Cli& cli, Direction direction,
+                          const std::vector<std::string>& files,
+                          RecordFormat* format) {
+  if (format->all_families && cli.one_family()) {
+    return UsageError("--all-families and --family exclude each other");
   }
-  for (const std::string& field : format.key_fields) {
+  if (format->name.empty()) {
+    LISSOM_ASSIGN_OR_RETURN(format->name,
+                            FormatOfFiles(files, *format, direction));
+  }
+  for (const std::string& field : format->key_fields) {
     if (field.empty() || field.find_first_of(": \t\n#") != std::string::npos) {
       return UsageError(absl::StrCat("--key-field: '", Escape(field),
                                      "' is not the name of a field"));
     }
   }
-  LISSOM_RETURN_IF_ERROR(CheckFits(format));
-  return CheckDelimiter(format);
+  LISSOM_RETURN_IF_ERROR(CheckFits(*format, direction));
+  return CheckDelimiter(*format);
 }
 
 }  // namespace lissom::tools

@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "absl/cleanup/cleanup.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "src/tools/cli/load_target.h"
 #include "src/tools/cli/record.h"
 #include "src/tools/cli/signals.h"
 #include "src/tools/cli/transfer.h"
@@ -66,27 +66,7 @@ class Counter {
   std::chrono::steady_clock::time_point next_;
 };
 
-// Makes the same changes for another column family.
-class ForFamily final : public WriteBatch::Handler {
- public:
-  explicit ForFamily(const ColumnFamily& family) : family_(family) {}
-
-  absl::Status Put(std::string_view key, std::string_view value) override {
-    batch.Put(family_, key, value);
-    return absl::OkStatus();
-  }
-  absl::Status Delete(std::string_view key) override {
-    batch.Delete(family_, key);
-    return absl::OkStatus();
-  }
-
-  WriteBatch batch;
-
- private:
-  const ColumnFamily& family_;
-};
-
-// Where records go: into the database, a batch at a time.
+// Reads the files, and gives their records to the target, a batch at a time.
 class Loader {
  public:
   Loader(Cli& cli, const LoadFlags& flags)
@@ -94,19 +74,17 @@ class Loader {
         flags_(flags),
         batch_records_(flags.batch.value_or(kBatchRecords)),
         batch_bytes_(flags.batch.has_value() ? WriteBatch::kMaxBatchBytes
-                                             : kBatchBytes) {}
+                                             : kBatchBytes),
+        target_(cli, flags.create) {}
 
   absl::Status Run() {
     // With --create not before there is something to write: input that is
     // broken from the start leaves no empty database.
-    if (!flags_.create) LISSOM_RETURN_IF_ERROR(Open(false));
-    const std::vector<std::string> stdin_only = {"-"};
-    const std::vector<std::string>& files =
-        flags_.files.empty() ? stdin_only : flags_.files;
-    const uint64_t total = TotalBytes(files);
+    if (!flags_.create) LISSOM_RETURN_IF_ERROR(target_.Open());
+    const uint64_t total = TotalBytes(flags_.files);
     Progress progress("load", total, stderr);
     if (total != 0) counter_.Disable();
-    for (const std::string& file : files) {
+    for (const std::string& file : flags_.files) {
       LISSOM_RETURN_IF_ERROR(LoadFile(file, progress));
     }
     ReportRest();
@@ -116,44 +94,47 @@ class Loader {
           absl::StrCat("--skip ", *flags_.skip, ": the input ends after ",
                        WithCommas(read_), read_ == 1 ? " record" : " records"));
     }
-    if (db_ == nullptr) LISSOM_RETURN_IF_ERROR(OpenWithoutRecords());
-    // Or every later opening would read the log.
-    absl::Status status = db_->Flush();
-    if (status.ok()) status = db_->Close();
+    if (!target_.has_families()) LISSOM_RETURN_IF_ERROR(OpenWithoutRecords());
+    const absl::Status status = target_.Close();
     return status.ok() ? status : Stopped(status);
   }
 
   uint64_t loaded() const { return loaded_; }
   uint64_t skipped() const { return skipped_; }
 
- private:
-  static bool IsNoDatabase(const absl::Status& status) {
-    return absl::IsInvalidArgument(status) &&
-           absl::EndsWith(status.message(), "no database there");
-  }
-
-  absl::Status Open(bool create) {
-    if (db_ != nullptr) return absl::OkStatus();
-    absl::StatusOr<std::unique_ptr<DB>> db =
-        cli_.OpenToWrite({.create = create});
-    if (IsNoDatabase(db.status())) {
-      return WithMessage(db.status(), absl::StrCat(db.status().message(),
-                                                   "; --create makes one"));
+  void ReportReplacements() const {
+    const Replacements& replaced = target_.replacements();
+    if (replaced.count > 0) {
+      cli_.Warn(absl::StrCat(
+          WithCommas(replaced.count), " of ", WithCommas(loaded_),
+          " records replaced a value, because an earlier record or the "
+          "database had the same key, such as ",
+          Quoted(replaced.example),
+          flags_.format.name == "deb822"
+              ? "; --key-field A,B makes a key of several fields"
+          : flags_.format.name == "csv" || !flags_.format.key_column.empty()
+              ? "; --key-column A,B makes a key of several columns"
+              : ""));
     }
-    LISSOM_RETURN_IF_ERROR(db.status());
-    LISSOM_ASSIGN_OR_RETURN(family_, cli_.FamilyIn(**db, create));
-    db_ = *std::move(db);
-    return absl::OkStatus();
+    if (replaced.unknown > 0) {
+      cli_.Warn(absl::StrCat(
+          WithCommas(replaced.unknown), " of ", WithCommas(loaded_),
+          " records may have replaced a value that could not be read: ",
+          replaced.error.message()));
+    }
   }
 
+ private:
   // An empty pipe is more often a command that failed than a wish.
   absl::Status OpenWithoutRecords() {
-    absl::StatusOr<std::unique_ptr<DB>> db = cli_.OpenToWrite({});
-    if (IsNoDatabase(db.status())) {
+    if (flags_.create &&
+        (!cli_.CheckFamily().ok() ||
+         IsNoDatabase(
+             DB::ListColumnFamilies(Options(), cli_.directory()).status()))) {
       return absl::InvalidArgumentError("no records; nothing was created");
     }
-    LISSOM_RETURN_IF_ERROR(db.status());
-    db_ = *std::move(db);
+    LISSOM_RETURN_IF_ERROR(target_.Open());
+    if (read_ == 0) cli_.Warn("no records; nothing was loaded");
     return absl::OkStatus();
   }
 
@@ -192,6 +173,9 @@ class Loader {
     progress.Erase();
     counter_.Erase();
     if (!status.ok()) return status;
+    // An error at the end may stand for many records: a quote without an end
+    // has taken all that follow it, or the file was cut short.
+    if (!unshown_.empty()) cli_.Warn(std::exchange(unshown_, ""));
     std::vector<std::string> messages;
     reader->Report(&messages);
     Report(messages, &about_records_);
@@ -228,6 +212,11 @@ class Loader {
                    std::exchange(shown, lines.bytes_read()));
       LISSOM_RETURN_IF_ERROR(CheckSignals());
       if (more.ok() && !*more) return absl::OkStatus();
+      if (more.ok() && record.comparator.has_value()) {
+        // This is no entry, so --skip neither counts it nor passes over it.
+        LISSOM_RETURN_IF_ERROR(Add(record));
+        continue;
+      }
       const bool skip = read_ < flags_.skip.value_or(0) &&
                         (more.ok() || absl::IsInvalidArgument(more.status()));
       if (!skip && !more.ok()) {
@@ -236,13 +225,16 @@ class Loader {
         LISSOM_RETURN_IF_ERROR(Broken(more.status()));
       }
       ++read_;
+      if (more.ok()) unshown_.clear();
       if (!skip && more.ok()) LISSOM_RETURN_IF_ERROR(Add(record));
     }
   }
 
   absl::Status Add(const Record& record) {
-    batch_.Put(record.key, record.value);
-    if (batch_.Count() < batch_records_ && batch_.ByteSize() < batch_bytes_) {
+    const absl::Status added = target_.Add(record);
+    if (!added.ok()) return Stopped(added);
+    const WriteBatch& batch = target_.batch();
+    if (batch.Count() < batch_records_ && batch.ByteSize() < batch_bytes_) {
       return absl::OkStatus();
     }
     return WriteBatchOut();
@@ -250,24 +242,17 @@ class Loader {
 
   absl::Status WriteBatchOut() {
     // A batch that had no memory for its only record has none.
-    const absl::Status complete = batch_.Validate();
+    const absl::Status complete = target_.batch().Validate();
     if (!complete.ok()) return Stopped(complete);
-    if (batch_.Count() == 0) return absl::OkStatus();
-    LISSOM_RETURN_IF_ERROR(Open(flags_.create));
-    const absl::Status written = Write();
+    if (!target_.has_families()) return absl::OkStatus();
+    const absl::Status opened = target_.Open();
+    if (!opened.ok()) return loaded_ == 0 ? opened : Stopped(opened);
+    const size_t records = target_.batch().Count();
+    const absl::Status written = target_.Write();
     if (!written.ok()) return Stopped(written);
-    loaded_ += batch_.Count();
+    loaded_ += records;
     read_and_written_ = read_;
-    batch_.Clear();
     return absl::OkStatus();
-  }
-
-  // The database is opened late, so batch_ is made without the column family.
-  absl::Status Write() {
-    if (family_.id() == 0) return db_->Write(WriteOptions(), batch_);
-    ForFamily changes(family_);
-    LISSOM_RETURN_IF_ERROR(batch_.Iterate(&changes));
-    return db_->Write(WriteOptions(), changes.batch);
   }
 
   // A broken record is passed over if that is wanted; another error is not.
@@ -275,9 +260,8 @@ class Loader {
     if (!flags_.skip_bad || !absl::IsInvalidArgument(status)) {
       return Stopped(status);
     }
-    if (++skipped_ <= kWarnings) {
-      cli_.Warn(absl::StrCat("skipped: ", status.message()));
-    }
+    unshown_ = absl::StrCat("skipped: ", status.message());
+    if (++skipped_ <= kWarnings) cli_.Warn(std::exchange(unshown_, ""));
     return absl::OkStatus();
   }
 
@@ -305,13 +289,12 @@ class Loader {
   const uint64_t batch_records_;
   const size_t batch_bytes_;
   const Signals signals_;
-  std::unique_ptr<DB> db_;
-  ColumnFamily family_;
-  WriteBatch batch_;
+  LoadTarget target_;
   uint64_t read_ = 0;  // Records, with those that were broken or skipped.
   uint64_t read_and_written_ = 0;  // The same, when the last batch was written.
   uint64_t loaded_ = 0;
   uint64_t skipped_ = 0;
+  std::string unshown_;  // The error of the last record, if it was not shown.
   // The numbers of messages from RecordReader and from LineReader, including
   // those that were not shown.
   uint64_t about_records_ = 0;
@@ -319,8 +302,10 @@ class Loader {
   Counter counter_;
 };
 
-absl::Status Load(Cli& cli, const LoadFlags& flags) {
-  LISSOM_RETURN_IF_ERROR(CheckFormat(flags.format));
+absl::Status Load(Cli& cli, LoadFlags& flags) {
+  if (flags.files.empty()) flags.files = {"-"};
+  LISSOM_RETURN_IF_ERROR(
+      ChooseFormat(cli, Direction::kLoad, flags.files, &flags.format));
   if (flags.batch == 0) return UsageError("--batch: must be at least 1");
   if (!flags.encoding.empty() && !IsEncoding(flags.encoding)) {
     return UsageError(absl::StrCat("--encoding: '", Escape(flags.encoding),
@@ -329,6 +314,7 @@ absl::Status Load(Cli& cli, const LoadFlags& flags) {
   }
   Loader loader(cli, flags);
   const absl::Status status = loader.Run();
+  loader.ReportReplacements();
   // The exit code of a signal comes without a message.
   if (absl::IsCancelled(status)) cli.Warn(MessageOf(status));
   LISSOM_RETURN_IF_ERROR(status);
@@ -353,10 +339,11 @@ void AddLoad(Cli& cli) {
        .footer =
            "A broken record ends the load and names its line; the batch it is\n"
            "in is not written, those before it are. All is durable when the\n"
-           "verb ends.",
+           "verb ends. Records that replace a value are counted on stderr.",
        .family = true,
        .json = true,
-       .tables = true},
+       .tables = true,
+       .changes_keys = true},
       [&cli, flags] { return Load(cli, *flags); });
   verb.AddOption("FILE", flags->files, "Files to read; -, or none: stdin.");
   AddFormat(verb, flags->format);

@@ -82,14 +82,24 @@ absl::Status Merge(Cli& cli, const MergeFlags& flags) {
 absl::StatusOr<std::string> NumberOperand(const std::string& text) {
   uint64_t number = 0;
   const char* const end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data(), end, number);
+  const bool negative = text.starts_with('-');
+  const auto parsed =
+      std::from_chars(text.data() + (negative ? 1 : 0), end, number);
   if (parsed.ec != std::errc() || parsed.ptr != end) {
     return UsageError(
         absl::StrCat("OPERAND: '", ToReadable(text, 64), "' is not a number"));
   }
   std::string bytes;
-  AppendFixed64(&bytes, number);
+  AppendFixed64(&bytes, negative ? 0 - number : number);
   return bytes;
+}
+
+absl::StatusOr<std::string> NumberText(std::string_view value) {
+  if (value.size() == sizeof(uint64_t))
+    return absl::StrCat(DecodeFixed64(value.data()));
+  return absl::FailedPreconditionError(
+      absl::StrCat("the value '", ToReadable(value, 64),
+                   "' is no counter: that has eight bytes"));
 }
 
 absl::Status CheckMerge(DB& db, const ColumnFamily& family,
@@ -116,7 +126,8 @@ void AddMerge(Cli& cli) {
                  "(hexadecimal) in between.",
        .family = true,
        .hex = true,
-       .escapes = true},
+       .escapes = true,
+       .changes_keys = true},
       [&cli, flags] { return Merge(cli, *flags); });
   verb.AddOption("KEY", flags->key, "The key.").Required();
   verb.AddOption("OPERAND", flags->operand, "The operand.").Required();
@@ -125,7 +136,8 @@ void AddMerge(Cli& cli) {
                  "needs it: the database stores the name.")
       .ValueName("NAME");
   verb.AddFlag("--number", flags->number,
-               "OPERAND is a decimal number, for lissom.UInt64Add.");
+               "OPERAND is a decimal number, for lissom.UInt64Add; a negative "
+               "one subtracts.");
 }
 
 }  // namespace lissom::tools

@@ -15,9 +15,12 @@ namespace lissom::tools {
 
 void AddMerge(Cli& cli);
 
-// A decimal number as MergeOperator::UInt64Add takes it. A UsageError: the text
-// is none.
+// A decimal number as MergeOperator::UInt64Add takes it. The sum wraps around,
+// so a negative number subtracts. A UsageError: the text is none.
 absl::StatusOr<std::string> NumberOperand(const std::string& text);
+// A value of that operator as a decimal number without a sign.
+// kFailedPrecondition: it does not have eight bytes.
+absl::StatusOr<std::string> NumberText(std::string_view value);
 
 // An error if the operator cannot merge the operand into the value that the key
 // has now. A database takes any operand, and then the key could not be read any

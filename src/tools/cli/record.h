@@ -7,7 +7,8 @@
 //   csv      rows of fields, which may be in quotes, below a header: one column
 //            is the key, and another one the value, or all others as JSON
 //   jsonl    {"key": "...", "value": "..."}, a line; bytes that are not UTF-8
-//            are "key_hex" and "value_hex", without 0x
+//            are "key_hex" and "value_hex", without 0x. record_json.cc has
+//            two more forms: any objects, and all column families
 //   lines    the line is the key, the value is empty
 //   deb822   stanzas, ended by an empty line: the value is the stanza, the key
 //            the text of one of its fields (of several: joined by '/')
@@ -40,6 +41,10 @@ namespace lissom::tools {
 struct Record {
   std::string key;
   std::string value;
+  // The next two are set only with RecordFormat::all_families.
+  std::string family;
+  // If there is one, this is no entry: it announces the family and its order.
+  std::optional<std::string> comparator;
 };
 
 // How keys and values stand in tsv.
@@ -59,14 +64,21 @@ struct RecordFormat {
   TsvText tsv_text = TsvText::kEscaped;
 
   // Of csv. A column is given by its name or, if none has that name, by its
-  // number, from 1; when it is written the name is that in the header.
+  // number, from 1; when it is written the name is that in the header. If no
+  // column has the name `key_column`, it may be a list with commas: the texts
+  // of these columns are joined by '/'. In jsonl it names members of an object.
   std::optional<char> delimiter = std::nullopt;  // None: as in the header.
   std::string key_column = {};                   // Empty: the first one.
   std::string value_column = {};  // Empty: the other one, or all as JSON.
   // Where the header is; 0: there is none. None given: it is the first line.
   std::optional<uint64_t> header_line = std::nullopt;
 
-  bool counted = true;  // ldb: the line "Keys in range: N" must be there.
+  // ldb and all_families: the last line must have the number of records.
+  bool counted = true;
+  bool all_families = false;  // jsonl: each record names its column family.
+  // csv and tsv with quotes, written: an apostrophe is put before each field
+  // that a spreadsheet would take for a formula.
+  bool formulas_as_text = false;
 };
 
 // "csv, deb822, jsonl, ldb, lines, tsv", for messages.
@@ -103,6 +115,16 @@ class RecordWriter {
                            std::string* text) = 0;
   // What follows the last entry.
   virtual void Finish(std::string* /*text*/) {}
+
+  // First all families are announced, and then the entries of each follow a
+  // call of BeginFamily. Without RecordFormat::all_families both do nothing.
+  virtual void Announce(std::string_view /*family*/,
+                        std::string_view /*comparator*/,
+                        std::string* /*text*/) {}
+  virtual void BeginFamily(std::string_view /*family*/) {}
+
+  // Appends a message about each thing that other programs may misread.
+  virtual void Report(std::vector<std::string>* /*messages*/) const {}
 
  protected:
   RecordWriter() = default;

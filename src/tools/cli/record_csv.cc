@@ -11,7 +11,9 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "src/tools/cli/record_formats.h"
 #include "src/tools/cli/row.h"
 #include "src/tools/cli/text.h"
@@ -64,9 +66,18 @@ void Glance::Add(std::string_view text) {
 struct Columns {
   std::vector<std::string> names;  // Of all; empty: it has none.
   size_t named = 0;                // Their number up to the last with a name.
-  size_t key = 0;
-  // None: the value is an object of all columns but the key.
+  std::vector<size_t> key = {0};
+  // None: the value is an object of all columns but those of the key.
   std::optional<size_t> value;
+
+  bool InKey(size_t column) const {
+    return std::find(key.begin(), key.end(), column) != key.end();
+  }
+  size_t Others() const {
+    size_t count = 0;
+    for (size_t i = 0; i < names.size(); ++i) count += InKey(i) ? 0 : 1;
+    return count;
+  }
 };
 
 class RowReader final : public RecordReader {
@@ -80,7 +91,7 @@ class RowReader final : public RecordReader {
     if (!is_tsv()) return;
     delimiter_ = '\t';
     row_.emplace('\t');
-    columns_ = {.names = {"1", "2"}, .named = 2, .key = 0, .value = 1};
+    columns_ = {.names = {"1", "2"}, .named = 2, .key = {0}, .value = 1};
   }
 
   absl::StatusOr<bool> Next(Record* record) override {
@@ -114,8 +125,7 @@ class RowReader final : public RecordReader {
   // Blanks in an empty line do not show.
   bool IsEmptyRow() const {
     return row().empty() ||
-           (row().size() == 1 && columns_.names.size() > 1 &&
-            !row()[0].quoted &&
+           (row().size() == 1 && !row()[0].quoted &&
             row()[0].text.find_first_not_of(' ') == std::string::npos);
   }
 
@@ -134,11 +144,14 @@ class RowReader final : public RecordReader {
   absl::StatusOr<char> DelimiterOf(std::string_view first_row,
                                    const std::string& found) const;
   absl::Status ChooseColumns();
+  absl::Status ChooseKey();
+  void SayWhatTheHeaderIs(std::string_view text);
   absl::StatusOr<size_t> ColumnOf(const char* option, const std::string& name);
   absl::Status CheckNames() const;
 
   absl::StatusOr<bool> ReadRow();
   absl::Status MakeRecord(Record* record);
+  absl::Status MakeKey(std::string* key) const;
   absl::Status AppendObject(std::string* json) const;
 
   const RecordFormat format_;
@@ -150,6 +163,7 @@ class RowReader final : public RecordReader {
   bool has_row_ = false;     // The next row was read already.
   uint64_t first_line_ = 0;  // Of the row.
   Columns columns_;
+  bool found_name_ = false;  // An option has named a column of the header.
   std::vector<std::string> messages_;  // About the header.
   Doubt short_rows_;
 };
@@ -171,20 +185,31 @@ absl::StatusOr<bool> RowReader::Begin() {
   has_row_ = !has_header();
   const absl::Status chosen = ChooseColumns();
   if (!chosen.ok()) return Bad(chosen.message());
-  if (has_header() && !format_.header_line.has_value() &&
-      format_.key_column.empty() && format_.value_column.empty() &&
+  // Unless an option confirms that the row is a header, it may be a record.
+  if (!format_.header_line.has_value() && !found_name_ &&
       columns_.names != std::vector<std::string>{"key", "value"}) {
-    const std::string& key = columns_.names[columns_.key];
-    Say(absl::StrCat(
-        Quoted(text), " was read as the header: the key is column ",
-        key.empty() ? "1" : Quoted(key), ", the value is ",
-        columns_.value.has_value()
-            ? absl::StrCat("column ", Quoted(columns_.names[*columns_.value]))
-            : "a JSON object of the others",
-        "; --key-column and --value-column choose, '--header-line 0' reads a "
-        "file without a header"));
+    SayWhatTheHeaderIs(text);
   }
   return true;
+}
+
+void RowReader::SayWhatTheHeaderIs(std::string_view text) {
+  std::string key;
+  for (const size_t column : columns_.key) {
+    const std::string& name = columns_.names[column];
+    absl::StrAppend(&key, key.empty() ? "" : " and ",
+                    name.empty() ? absl::StrCat(column + 1) : Quoted(name));
+  }
+  std::string value =
+      columns_.Others() == 0 ? "empty" : "a JSON object of the others";
+  if (columns_.value.has_value()) {
+    value = absl::StrCat("column ", Quoted(columns_.names[*columns_.value]));
+  }
+  Say(absl::StrCat(
+      Quoted(text), " was read as the header: the key is column ", key,
+      ", the value is ", value,
+      "; --key-column and --value-column choose, '--header-line 0' reads a "
+      "file without a header"));
 }
 
 // Reads all lines of the first row that is not empty. Its delimiter is not yet
@@ -236,11 +261,19 @@ absl::StatusOr<char> RowReader::DelimiterOf(std::string_view first_row,
   if (delimiter_.has_value()) return *delimiter_;
   if (found.size() == 1) return found.front();
   if (found.empty()) {
+    // The row may be a title. It is the only column if the user has named it.
+    const std::string& key = format_.key_column;
+    const absl::string_view name =
+        absl::StripAsciiWhitespace(ToAbsl(first_row));
+    if (!key.empty() && (key == "1" || absl::EqualsIgnoreCase(name, key) ||
+                         name == absl::StrCat("\"", key, "\""))) {
+      return ',';
+    }
     return Bad(absl::StrCat(
         "there is no comma, semicolon or TAB in ", Quoted(first_row),
         ": if it is a title, '--header-line N' says where the header is; "
-        "--delimiter names another delimiter; --format lines reads a file "
-        "with one column"));
+        "--delimiter names another delimiter; --key-column NAME reads a file "
+        "with one column, or --format lines if it has no header"));
   }
   return Bad(absl::StrCat("there is both ", NameOf(found[0]), " and ",
                           NameOf(found[1]), " in ", Quoted(first_row),
@@ -268,23 +301,38 @@ absl::Status RowReader::ChooseColumns() {
   }
   columns_.named = named;
   if (format_.value_column.empty()) columns_.names.resize(named);
-  if (named == 1 && row().size() > 1 && !format_.header_line.has_value()) {
+  if (named == 1 && row().size() > 1 && !format_.header_line.has_value() &&
+      format_.key_column != columns_.names[0]) {
     return absl::InvalidArgumentError(absl::StrCat(
         "only the first of ", row().size(), " columns has a name, ",
         Quoted(columns_.names[0]),
         ": if it is a title, '--header-line N' says where the header is"));
   }
-  if (!format_.key_column.empty()) {
-    LISSOM_ASSIGN_OR_RETURN(columns_.key,
-                            ColumnOf("--key-column", format_.key_column));
-  }
+  if (!format_.key_column.empty()) LISSOM_RETURN_IF_ERROR(ChooseKey());
   if (!format_.value_column.empty()) {
     LISSOM_ASSIGN_OR_RETURN(columns_.value,
                             ColumnOf("--value-column", format_.value_column));
-  } else if (columns_.names.size() == 2) {
-    columns_.value = 1 - columns_.key;
+  } else if (columns_.Others() == 1) {
+    size_t other = 0;
+    while (columns_.InKey(other)) ++other;
+    columns_.value = other;
   } else {
     return CheckNames();
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RowReader::ChooseKey() {
+  const std::vector<std::string>& names = columns_.names;
+  std::vector<std::string> parts = {format_.key_column};
+  if (std::find(names.begin(), names.end(), format_.key_column) ==
+      names.end()) {
+    parts = absl::StrSplit(format_.key_column, ',');
+  }
+  columns_.key.clear();
+  for (const std::string& part : parts) {
+    LISSOM_ASSIGN_OR_RETURN(columns_.key.emplace_back(),
+                            ColumnOf("--key-column", part));
   }
   return absl::OkStatus();
 }
@@ -310,6 +358,7 @@ absl::StatusOr<size_t> RowReader::ColumnOf(const char* option,
       Say(absl::StrCat(option, " ", name, " was read as the name of column ",
                        index + 1, ", not as the number of a column"));
     }
+    found_name_ = found_name_ || !is_number;
     return index;
   }
   if (is_number) return static_cast<size_t>(number - 1);
@@ -326,7 +375,7 @@ absl::StatusOr<size_t> RowReader::ColumnOf(const char* option,
 absl::Status RowReader::CheckNames() const {
   for (size_t i = 0; i < columns_.names.size(); ++i) {
     const std::string& name = columns_.names[i];
-    if (i == columns_.key || name.empty()) continue;
+    if (columns_.InKey(i) || name.empty()) continue;
     if (!IsUtf8(name)) {
       return absl::InvalidArgumentError(absl::StrCat(
           Quoted(name),
@@ -334,7 +383,7 @@ absl::Status RowReader::CheckNames() const {
           "of the file, for example WINDOWS-1252"));
     }
     for (size_t j = i + 1; j < columns_.names.size(); ++j) {
-      if (j == columns_.key || columns_.names[j] != name) continue;
+      if (columns_.InKey(j) || columns_.names[j] != name) continue;
       return absl::InvalidArgumentError(absl::StrCat(
           "columns ", i + 1, " and ", j + 1, " are both called ", Quoted(name),
           ", so the value cannot be an object of all: --value-column takes one "
@@ -400,28 +449,37 @@ absl::Status RowReader::MakeRecord(Record* record) {
         NameOf(*delimiter_), " in it must be in quotes",
         is_tsv() ? "; --format csv reads more than two columns" : ""));
   }
-  const Row::Field& key = row()[columns_.key];
-  if (key.text.empty() && !key.quoted) {
-    return absl::InvalidArgumentError(
-        "the key is empty; where that is meant it is written \"\"");
-  }
+  LISSOM_RETURN_IF_ERROR(MakeKey(&record->key));
   if (row().size() < columns_.named) {
     short_rows_.Add(first_line_, row()[0].text);
   }
-  record->key = key.text;
   record->value.clear();
   if (columns_.value.has_value()) {
     record->value = row()[*columns_.value].text;
-  } else if (columns > 1) {
+  } else if (columns_.Others() > 0) {
     LISSOM_RETURN_IF_ERROR(AppendObject(&record->value));
   }
   return CheckSizes(format_, record->key.size(), record->value.size());
 }
 
+absl::Status RowReader::MakeKey(std::string* key) const {
+  key->clear();
+  bool given = false;
+  for (size_t i = 0; i < columns_.key.size(); ++i) {
+    const Row::Field& field = row()[columns_.key[i]];
+    given = given || !field.text.empty() || field.quoted;
+    if (i > 0) *key += '/';
+    *key += field.text;
+  }
+  if (given) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      "the key is empty; where that is meant it is written \"\"");
+}
+
 absl::Status RowReader::AppendObject(std::string* json) const {
   *json += '{';
   for (size_t i = 0; i < columns_.names.size(); ++i) {
-    if (i == columns_.key) continue;
+    if (columns_.InKey(i)) continue;
     const std::string& name = columns_.names[i];
     const std::string& text = row()[i].text;
     if (name.empty()) {
@@ -454,6 +512,20 @@ void RowReader::Report(std::vector<std::string>* messages) const {
                      messages);
 }
 
+// Would a spreadsheet compute the field? Quotes around it do not prevent that.
+bool IsFormula(std::string_view field) {
+  const size_t start = field.find_first_not_of("\t\r");
+  if (start == std::string_view::npos || start + 1 == field.size())
+    return false;
+  if (field[start] == '=' || field[start] == '@') return true;
+  if (field[start] != '+' && field[start] != '-') return false;
+  const std::string_view rest = field.substr(start + 1);
+  double number = 0;  // A number with a sign is no formula.
+  const char* const end = rest.data() + rest.size();
+  return !(absl::ascii_isdigit(rest.front()) || rest.front() == '.') ||
+         std::from_chars(rest.data(), end, number).ptr != end;
+}
+
 // Fields in quotes where they need them.
 class RowWriter final : public RecordWriter {
  public:
@@ -461,6 +533,7 @@ class RowWriter final : public RecordWriter {
       : delimiter_(format.name == "tsv" ? '\t'
                                         : format.delimiter.value_or(',')),
         needs_header_(format.name == "csv" && format.header_line != 0),
+        formulas_as_text_(format.formulas_as_text),
         key_name_(format.key_column.empty() ? "key" : format.key_column),
         value_name_(format.value_column.empty() ? "value"
                                                 : format.value_column) {}
@@ -473,6 +546,14 @@ class RowWriter final : public RecordWriter {
   }
   void Finish(std::string* text) override { AddHeader(text); }
 
+  void Report(std::vector<std::string>* messages) const override {
+    if (formulas_ == 0 || formulas_as_text_) return;
+    messages->push_back(absl::StrCat(
+        "a spreadsheet would compute ", first_formula_, " as a formula (",
+        formulas_, formulas_ == 1 ? " such cell)" : " such cells)",
+        "; --formulas-as-text puts an apostrophe before each"));
+  }
+
  private:
   void AddHeader(std::string* text) {
     if (!std::exchange(needs_header_, false)) return;
@@ -480,11 +561,21 @@ class RowWriter final : public RecordWriter {
   }
 
   void AppendRow(std::string_view key, std::string_view value,
-                 std::string* text) const {
-    AppendField(key, key.empty(), text);
+                 std::string* text) {
+    AppendCell(key, key.empty(), text);
     *text += delimiter_;
-    AppendField(value, false, text);
+    AppendCell(value, false, text);
     *text += '\n';
+  }
+
+  void AppendCell(std::string_view cell, bool quote, std::string* text) {
+    const bool is_formula = IsFormula(cell);
+    if (is_formula && ++formulas_ == 1) first_formula_ = Quoted(cell);
+    if (is_formula && formulas_as_text_) {
+      AppendField(absl::StrCat("'", ToAbsl(cell)), quote, text);
+    } else {
+      AppendField(cell, quote, text);
+    }
   }
 
   // `quote`: even if it needs none.
@@ -504,8 +595,11 @@ class RowWriter final : public RecordWriter {
 
   const char delimiter_;
   bool needs_header_;
+  const bool formulas_as_text_;
   const std::string key_name_;
   const std::string value_name_;
+  uint64_t formulas_ = 0;
+  std::string first_formula_;  // As a message shows it.
 };
 
 }  // namespace

@@ -1,6 +1,9 @@
+#include <cstdint>
 #include <memory>
 #include <string>
 
+#include "absl/strings/str_cat.h"
+#include "src/tools/cli/other_families.h"
 #include "src/tools/cli/range_flags.h"
 #include "src/tools/cli/record_formats.h"
 #include "src/tools/cli/transfer.h"
@@ -14,7 +17,15 @@ struct ScanFlags {
   RangeFlags range = {};
   bool reverse = false;
   bool keys_only = false;
+  bool count = false;
 };
+
+absl::Status PrintCount(Cli& cli, DB& db, const WalkOptions& walk) {
+  LISSOM_ASSIGN_OR_RETURN(const uint64_t count, CountKeys(db, walk));
+  cli.out().Write(cli.json() ? absl::StrCat("{\"count\":", count, "}\n")
+                             : absl::StrCat(count, "\n"));
+  return absl::OkStatus();
+}
 
 absl::Status Scan(Cli& cli, const ScanFlags& flags) {
   if (flags.keys_only && cli.json()) {
@@ -27,6 +38,8 @@ absl::Status Scan(Cli& cli, const ScanFlags& flags) {
   walk.needs_value = !flags.keys_only;
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db, cli.OpenToRead());
   LISSOM_ASSIGN_OR_RETURN(walk.family, cli.FamilyIn(*db));
+  NameOtherFamilies(cli, *db);
+  if (flags.count) return PrintCount(cli, *db, walk);
   std::string line;
   return Walk(*db, walk,
               [&](std::string_view key, std::string_view value, bool* more) {
@@ -61,6 +74,7 @@ void AddScan(Cli& cli) {
   verb.AddFlag("--reverse", flags->reverse,
                "From the last key of the range to its first.");
   verb.AddFlag("--keys", flags->keys_only, "Only the keys.");
+  verb.AddFlag("--count", flags->count, "Only the number of keys.");
 }
 
 }  // namespace lissom::tools

@@ -19,6 +19,8 @@
 #include "editline/readline.h"
 #include "src/tools/cli/line_reader.h"
 #include "src/tools/cli/merge.h"
+#include "src/tools/cli/other_families.h"
+#include "src/tools/cli/server_directory.h"
 #include "src/tools/cli/signals.h"
 #include "src/tools/cli/state.h"
 #include "src/tools/cli/text.h"
@@ -33,6 +35,7 @@ namespace {
 // Below the list of commands.
 constexpr char kNotes[] =
     "merge --number KEY N merges a decimal number, for lissom.UInt64Add.\n"
+    "get --number KEY prints such a counter.\n"
     "Words end at blanks; \"quotes\" keep blanks in them, \"\" is the empty "
     "key.\n"
     "\\xNN is a byte, \\\\ a backslash, \\\" a quote.\n";
@@ -95,8 +98,12 @@ class PipeLines final : public LineSource {
 
 class Session {
  public:
-  Session(Cli& cli, DB& db, ColumnFamily family)
-      : cli_(cli), db_(db), family_(std::move(family)) {}
+  // Commands that change keys fail with `may_change`, unless that is OK.
+  Session(Cli& cli, DB& db, ColumnFamily family, absl::Status may_change)
+      : cli_(cli),
+        db_(db),
+        family_(std::move(family)),
+        may_change_(std::move(may_change)) {}
 
   // Executes one line. Its error is the command's; the session goes on.
   absl::Status Execute(std::string_view line) {
@@ -140,7 +147,7 @@ class Session {
     constexpr size_t kNoKeys = 9;
     // The numbers: min_words, max_words, first_key.
     static constexpr Command kCommands[] = {
-        {"get", "KEY", "print its value", 1, 1, 0, &Session::Get},
+        {"get", "KEY", "print its value", 1, 2, kNoKeys, &Session::Get},
         {"put", "KEY VALUE", "store it", 2, 2, 0, &Session::Put},
         {"delete", "KEY", "delete it", 1, 1, 0, &Session::Delete},
         {"delete-range", "FROM TO",
@@ -191,26 +198,48 @@ class Session {
     return cli_.ParseBytes(command, word);
   }
 
+  // Once, and only if the user has not shown that they know of the others.
+  void MentionOtherFamilies() {
+    if (std::exchange(knows_families_, true)) return;
+    NameOtherFamilies(cli_, db_, "'family NAME' chooses another");
+  }
+
   absl::Status Get(const Words& words) {
+    const bool is_number = words.size() == 2;
+    if (is_number && words[0] != "--number") return WrongForm(*Find("get"));
+    LISSOM_ASSIGN_OR_RETURN(const std::string key, Bytes("get", words.back()));
     PinnedValue value;
-    LISSOM_RETURN_IF_ERROR(db_.Get(ReadOptions(), family_, words[0], &value));
-    cli_.out().Write(cli_.Show(value.view()) + "\n");
+    const absl::Status found = db_.Get(ReadOptions(), family_, key, &value);
+    if (IsNotFound(found)) MentionOtherFamilies();
+    LISSOM_RETURN_IF_ERROR(found);
+    LISSOM_ASSIGN_OR_RETURN(
+        const std::string text,
+        is_number ? NumberText(value.view()) : cli_.Show(value.view()));
+    cli_.out().Write(text + "\n");
     return absl::OkStatus();
   }
 
   absl::Status Put(const Words& words) {
+    LISSOM_RETURN_IF_ERROR(may_change_);
     return db_.Put(WriteOptions(), family_, words[0], words[1]);
   }
 
   absl::Status Delete(const Words& words) {
+    LISSOM_RETURN_IF_ERROR(may_change_);
+    if (!knows_families_ && IsNotFound(db_.Get(family_, words[0]).status())) {
+      MentionOtherFamilies();
+    }
     return db_.Delete(WriteOptions(), family_, words[0]);
   }
 
   absl::Status DeleteRange(const Words& words) {
+    LISSOM_RETURN_IF_ERROR(may_change_);
+    MentionOtherFamilies();
     return db_.DeleteRange(WriteOptions(), family_, words[0], words[1]);
   }
 
   absl::Status Merge(const Words& words) {
+    LISSOM_RETURN_IF_ERROR(may_change_);
     const bool is_number = words.size() == 3;
     if (is_number && words[0] != "--number") return WrongForm(*Find("merge"));
     LISSOM_ASSIGN_OR_RETURN(const std::string key,
@@ -253,6 +282,7 @@ class Session {
   absl::Status Scan(const Words& words) { return Print(RangeOf(words)); }
 
   absl::Status Print(const WalkOptions& walk) {
+    MentionOtherFamilies();
     return Walk(
         db_, walk,
         [this](std::string_view key, std::string_view value, bool* more) {
@@ -263,14 +293,9 @@ class Session {
   }
 
   absl::Status Count(const Words& words) {
-    WalkOptions walk = RangeOf(words);
-    walk.needs_value = false;
-    uint64_t count = 0;
-    LISSOM_RETURN_IF_ERROR(
-        Walk(db_, walk, [&count](std::string_view, std::string_view, bool*) {
-          ++count;
-          return absl::OkStatus();
-        }));
+    MentionOtherFamilies();
+    LISSOM_ASSIGN_OR_RETURN(const uint64_t count,
+                            CountKeys(db_, RangeOf(words)));
     cli_.out().Write(absl::StrCat(count, "\n"));
     return absl::OkStatus();
   }
@@ -291,6 +316,7 @@ class Session {
     }
     LISSOM_RETURN_IF_ERROR(family.status());
     family_ = *std::move(family);
+    knows_families_ = true;
     return absl::OkStatus();
   }
 
@@ -315,15 +341,16 @@ class Session {
   Cli& cli_;
   DB& db_;
   ColumnFamily family_;
+  const absl::Status may_change_;
+  bool knows_families_ = false;
   bool has_quit_ = false;
 };
 
 // Executes lines until there are none, or they cannot be read or answered.
 // *last becomes the error of the last command that failed, which was shown
 // already.
-absl::Status Converse(Cli& cli, DB& db, LineSource& lines, absl::Status* last) {
-  LISSOM_ASSIGN_OR_RETURN(ColumnFamily family, cli.FamilyIn(db));
-  Session session(cli, db, std::move(family));
+absl::Status Converse(Cli& cli, Session& session, LineSource& lines,
+                      absl::Status* last) {
   while (!session.has_quit() && cli.out().good()) {
     LISSOM_ASSIGN_OR_RETURN(const std::optional<std::string> line,
                             lines.Next());
@@ -338,9 +365,20 @@ absl::Status Converse(Cli& cli, DB& db, LineSource& lines, absl::Status* last) {
   return absl::OkStatus();
 }
 
-absl::Status Shell(Cli& cli, bool read_only) {
-  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db,
-                          read_only ? cli.OpenToRead() : cli.OpenToWrite({}));
+struct ShellFlags {
+  bool read_only = false;
+  bool force = false;
+};
+
+absl::Status Shell(Cli& cli, const ShellFlags& flags) {
+  LISSOM_ASSIGN_OR_RETURN(
+      const std::unique_ptr<DB> db,
+      flags.read_only ? cli.OpenToRead() : cli.OpenToWrite({}));
+  LISSOM_ASSIGN_OR_RETURN(ColumnFamily family, cli.FamilyIn(*db));
+  Session session(cli, *db, std::move(family),
+                  flags.read_only || flags.force
+                      ? absl::OkStatus()
+                      : CheckNotOfServer(*db, cli.directory()));
   const bool terminal = isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1;
   std::unique_ptr<LineSource> lines;
   if (terminal) {
@@ -351,7 +389,7 @@ absl::Status Shell(Cli& cli, bool read_only) {
     lines = std::make_unique<PipeLines>();
   }
   absl::Status last;
-  const absl::Status status = Converse(cli, *db, *lines, &last);
+  const absl::Status status = Converse(cli, session, *lines, &last);
   LISSOM_RETURN_IF_ERROR(db->Close());
   LISSOM_RETURN_IF_ERROR(status);
   // Who sat at a terminal has seen and, for all we know, mended it.
@@ -361,7 +399,7 @@ absl::Status Shell(Cli& cli, bool read_only) {
 }  // namespace
 
 void AddShell(Cli& cli) {
-  auto read_only = std::make_shared<bool>(false);
+  auto flags = std::make_shared<ShellFlags>();
   Arguments verb = cli.AddVerb(
       {.name = "shell",
        .what = "Get, put, delete, merge, scan and count, line by line.",
@@ -370,9 +408,10 @@ void AddShell(Cli& cli) {
                  "pipe, the exit code is that\nof the last one that failed.",
        .family = true,
        .hex = true},
-      [&cli, read_only] { return Shell(cli, *read_only); });
-  verb.AddFlag("--read-only", *read_only,
+      [&cli, flags] { return Shell(cli, *flags); });
+  verb.AddFlag("--read-only", flags->read_only,
                "Only read. Another process may write meanwhile.");
+  AddForceForServers(verb, flags->force);
 }
 
 }  // namespace lissom::tools

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "lissom/file_system.h"
+#include "src/tools/cli/other_families.h"
 #include "src/tools/cli/state_json.h"
 #include "src/tools/report/live_data.h"
 #include "src/tools/report/report.h"
@@ -99,6 +100,7 @@ absl::Status Shape(Cli& cli) {
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db, cli.OpenToRead());
   LISSOM_ASSIGN_OR_RETURN(const ColumnFamily family, cli.FamilyIn(*db));
   LISSOM_ASSIGN_OR_RETURN(const Metrics metrics, db->GetMetrics(family));
+  NameOtherFamilies(cli, *db);
   const LiveData live = LiveDataOf(cli, *db, family, metrics);
   if (cli.json()) {
     cli.out().Write(ShapeJson(metrics, live));
@@ -133,6 +135,8 @@ absl::Status Property(Cli& cli, const PropertyFlags& flags) {
     return UsageError({message.data(), message.size()});
   }
   LISSOM_RETURN_IF_ERROR(text.status());
+  // All other properties are sums over the families.
+  if (name.ends_with(".sstables")) NameOtherFamilies(cli, *db);
   if (cli.json()) {
     const absl::StatusOr<uint64_t> number =
         cli.one_family() ? db->GetIntProperty(*cli.FamilyIn(*db), name)

@@ -11,6 +11,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "src/tools/cli/binary_files.h"
 #include "src/tools/cli/signals.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -43,24 +44,6 @@ constexpr std::array<WideEncoding, 4> kWideEncodings = {{
     {"UTF-32BE", "\0\0\xFE\xFF"sv, 4, true},
     {"UTF-16LE", "\xFF\xFE"sv, 2, false},
     {"UTF-16BE", "\xFE\xFF"sv, 2, true},
-}};
-
-// What people pass by mistake, and what it is.
-struct Binary {
-  std::string_view magic;
-  const char* what;
-};
-constexpr std::array<Binary, 5> kBinaries = {{
-    {"PK\x03\x04"sv,
-     "this is a ZIP archive, as .xlsx and .ods files are: save the sheet as "
-     "CSV, or unpack the archive"},
-    {"\xD0\xCF\x11\xE0"sv, "this is an old .xls file: save the sheet as CSV"},
-    {"\x1F\x8B"sv, "this is compressed: zcat FILE | lissom load ... reads it"},
-    {"\x28\xB5\x2F\xFD"sv,
-     "this is compressed: zstdcat FILE | lissom load ... reads it"},
-    {"\xFD"
-     "7zXZ"sv,
-     "this is compressed: xzcat FILE | lissom load ... reads it"},
 }};
 
 // Is the newline byte at `at` a newline of the wide encoding?
@@ -114,6 +97,7 @@ bool LooksLike(std::string_view text, const WideEncoding& encoding) {
 bool IsUndecided(std::string_view head) {
   if (head.size() >= kBufferBytes) return false;
   if (kUtf8Mark.starts_with(head)) return head.size() < kUtf8Mark.size();
+  if (MayBecomeBinaryFile(head)) return true;
   const bool wide = head.find('\0') != std::string_view::npos ||
                     head.starts_with('\xFF') || head.starts_with('\xFE');
   const bool carriage_return = head.find('\r') != std::string_view::npos;
@@ -173,6 +157,12 @@ absl::Status TextSource::Begin() {
   do {
     LISSOM_RETURN_IF_ERROR(Fill());
   } while (!at_end_ && IsUndecided(raw_));
+  if (const char* const what = DescribeBinaryFile(raw_)) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        what, options_.any_bytes
+                  ? "; '--encoding bytes' takes the bytes as they are"
+                  : ""));
+  }
   return options_.encoding.empty() ? Detect()
                                    : OpenConverter(options_.encoding);
 }
@@ -184,11 +174,6 @@ absl::Status TextSource::Detect() {
   for (const WideEncoding& encoding : kWideEncodings) {
     if (head.starts_with(encoding.mark) && !AreKeysInOrder(head, encoding)) {
       return OpenConverter(encoding.name);
-    }
-  }
-  for (const Binary& binary : kBinaries) {
-    if (!options_.any_bytes && head.starts_with(binary.magic)) {
-      return absl::FailedPreconditionError(binary.what);
     }
   }
   for (const WideEncoding& encoding : kWideEncodings) {

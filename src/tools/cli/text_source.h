@@ -4,7 +4,8 @@
 //
 // Text without a mark and without a name passes as it is, byte for byte, since
 // keys and values may be any bytes. A file whose lines end with carriage
-// returns alone gets newlines for them.
+// returns alone gets newlines for them. Compressed files and the others of
+// binary_files.h are refused.
 //
 // Thread-compatible.
 #ifndef LISSOM_SRC_TOOLS_CLI_TEXT_SOURCE_H_
@@ -24,8 +25,8 @@ struct TextOptions {
   // A name that iconv(3) knows. "bytes": nothing is converted or taken off.
   // Empty: as the file's own mark says.
   std::string encoding = {};
-  // True for a format whose dumps may begin with any bytes: compressed files
-  // and archives cannot be told from them.
+  // True for a format whose dumps may begin with any bytes. If a file is
+  // refused as binary, the message then says how to read it all the same.
   bool any_bytes = false;
   // The next three help to find out whether carriage returns end the lines.
   // True if fields may be in double quotes, with ends of lines in their text.

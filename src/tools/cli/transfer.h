@@ -3,6 +3,7 @@
 #define LISSOM_SRC_TOOLS_CLI_TRANSFER_H_
 
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "src/tools/cli/command.h"
@@ -15,10 +16,16 @@ void AddLoad(Cli& cli);
 void AddDump(Cli& cli);
 
 // --format and its options: those that load and dump share, and those that say
-// how load reads. CheckFormat: a UsageError says what is wrong with them.
+// how load reads.
 void AddFormat(Arguments verb, RecordFormat& format);
 void AddReading(Arguments verb, RecordFormat& format, std::string& encoding);
-absl::Status CheckFormat(const RecordFormat& format);
+
+// Without --format, takes the format from the endings of `files`. Then checks
+// it and its options: a UsageError says what is wrong with them.
+enum class Direction { kLoad, kDump };
+absl::Status ChooseFormat(const Cli& cli, Direction direction,
+                          const std::vector<std::string>& files,
+                          RecordFormat* format);
 
 }  // namespace lissom::tools
 

@@ -31,4 +31,15 @@ absl::Status Walk(DB& db, const WalkOptions& options,
   return it->status();
 }
 
+absl::StatusOr<uint64_t> CountKeys(DB& db, WalkOptions options) {
+  options.needs_value = false;
+  uint64_t count = 0;
+  LISSOM_RETURN_IF_ERROR(
+      Walk(db, options, [&count](std::string_view, std::string_view, bool*) {
+        ++count;
+        return absl::OkStatus();
+      }));
+  return count;
+}
+
 }  // namespace lissom::tools

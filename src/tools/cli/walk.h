@@ -8,6 +8,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "lissom/db.h"
 
 namespace lissom::tools {
@@ -25,6 +26,9 @@ absl::Status Walk(DB& db, const WalkOptions& options,
                   absl::FunctionRef<absl::Status(
                       std::string_view key, std::string_view value, bool* more)>
                       visit);
+
+// The number of entries that Walk would visit.
+absl::StatusOr<uint64_t> CountKeys(DB& db, WalkOptions options);
 
 }  // namespace lissom::tools
 

@@ -241,7 +241,9 @@ TEST(Jsonl, BrokenLinesSayWhatIsWrong) {
                {"!", "in:3: 'key' is not a string"},
                {"!", "in:4: not valid JSON: the line ends too early"},
                {"!", "in:5: both 'key' and 'key_hex' in the object"},
-               {"!", "in:6: unknown member 'ttl': a record has key and value"},
+               {"!",
+                "in:6: unknown member 'ttl': a record has key and value; "
+                "--key-column NAME stores any object under one of its members"},
                {"!",
                 "in:7: 'key_hex': '6' is not hexadecimal: write two digits for "
                 "each byte, with or "
@@ -447,6 +449,28 @@ TEST(Text, ArchivesAreNamed) {
   EXPECT_THAT(read[0].second, ::testing::HasSubstr("in:1: this is a ZIP"));
 }
 
+TEST(Text, CompressedFilesAreNamedInEveryFormatAndEncoding) {
+  const Entries files = {{"gzip", "\037\213\010..."},
+                         {"zstd", "(\xB5/\xFD..."},
+                         {"xz", "\3757zXZ..."},
+                         {"bzip2", "BZh91AY&SY..."},
+                         {"ZIP", "PK\003\004..."},
+                         {"tar", "name" + std::string(253, '\0') + "ustar"}};
+  for (const auto& [kind, bytes] : files) {
+    for (const char* name : {"csv", "deb822", "jsonl", "ldb", "lines", "tsv"}) {
+      for (const char* encoding : {"", "LATIN1"}) {
+        const RecordFormat format = {.name = name};
+        EXPECT_THAT(ReadAll(format, bytes, TextOptionsFor(format, encoding)),
+                    ::testing::ElementsAre(
+                        ::testing::Pair("!", ::testing::HasSubstr(kind))));
+      }
+    }
+    EXPECT_EQ(ReadAll({.name = "lines"}, bytes, {.encoding = "bytes"}),
+              (Entries{{bytes, ""}}));
+  }
+  EXPECT_EQ(ReadAll({.name = "lines"}, "BZh9"), (Entries{{"BZh9", ""}}));
+}
+
 TEST(Tsv, BackslashesAndQuotesAreWhatTheOptionSays) {
   const std::string text =
       "k1\tC:\\temp\\new\nk2\t\"he said \"\"hi\"\"\"\nk3\tplain\n";
@@ -510,6 +534,10 @@ TEST(Csv, ColumnsAreChosenByNameOrNumber) {
             (Entries{{"1", "London, UK"}, {"2", "New York"}}));
   format.key_column = "3";
   format.value_column = "1";
+  // Numbers do not confirm that the first row is a header.
+  EXPECT_THAT(ReadAll(format, kPeople).back().second,
+              ::testing::HasSubstr("was read as the header"));
+  format.header_line = 1;
   EXPECT_EQ(ReadAll(format, kPeople),
             (Entries{{"London, UK", "1"}, {"New York", "2"}}));
   format.key_column = "town";
@@ -594,7 +622,8 @@ TEST(Csv, AColumnNeedsANameOfItsOwnInAnObject) {
   const Entries read = ReadAll({.name = "csv"}, "k,a,a\n1,2,3\n");
   ASSERT_EQ(read.size(), 1u);
   EXPECT_THAT(read[0].second, ::testing::HasSubstr("--value-column"));
-  EXPECT_EQ(ReadAll({.name = "csv", .value_column = "3"}, "k,a,a\n1,2,3\n"),
+  EXPECT_EQ(ReadAll({.name = "csv", .value_column = "3", .header_line = 1},
+                    "k,a,a\n1,2,3\n"),
             (Entries{{"1", "3"}}));
 }
 
@@ -603,6 +632,7 @@ TEST(Csv, AColumnWithoutANameMayHoldAnything) {
   RecordFormat format = {.name = "csv", .value_column = "v"};
   EXPECT_EQ(ReadAll(format, text), (Entries{{"1", "2"}, {"3", "4"}}));
   format.value_column = "3";
+  format.header_line = 1;
   EXPECT_EQ(ReadAll(format, text), (Entries{{"1", "note"}, {"3", ""}}));
   EXPECT_EQ(ReadAll({.name = "csv", .key_column = "id"}, text)[0].first, "!");
 }

@@ -1,0 +1,96 @@
+#include "src/tools/cli/load_target.h"
+
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "util/status_macros.h"
+
+namespace lissom::tools {
+
+// Copies a batch, and gives each entry its column family.
+class LoadTarget::Router final : public WriteBatch::Handler {
+ public:
+  explicit Router(const std::vector<Family*>& owners) : owners_(owners) {}
+
+  absl::Status Put(std::string_view key, std::string_view value) override {
+    batch.Put(owners_[next_++]->handle, key, value);
+    return absl::OkStatus();
+  }
+  absl::Status Delete(std::string_view) override {
+    return absl::InternalError("a load deletes nothing");
+  }
+
+  WriteBatch batch;
+
+ private:
+  const std::vector<Family*>& owners_;
+  size_t next_ = 0;
+};
+
+absl::Status LoadTarget::Add(const Record& record) {
+  const std::string& name =
+      record.family.empty() ? cli_.family() : record.family;
+  const auto [family, is_new] = families_.try_emplace(name);
+  if (is_new) unopened_.push_back(name);
+  if (record.comparator.has_value()) {
+    return is_new ? cli_.SetOrderIfNew(name, *record.comparator)
+                  : absl::OkStatus();
+  }
+  batch_.Put(record.key, record.value);
+  owners_.push_back(&family->second);
+  family->second.keys.push_back(record.key);
+  return absl::OkStatus();
+}
+
+absl::Status LoadTarget::Open() {
+  if (db_ == nullptr) {
+    absl::StatusOr<std::unique_ptr<DB>> db =
+        cli_.OpenToWrite({.create = create_});
+    if (IsNoDatabase(db.status())) {
+      return WithMessage(db.status(), absl::StrCat(db.status().message(),
+                                                   "; --create makes one"));
+    }
+    LISSOM_ASSIGN_OR_RETURN(db_, std::move(db));
+  }
+  for (const std::string& name : std::exchange(unopened_, {})) {
+    const absl::StatusOr<ColumnFamily> handle =
+        cli_.FamilyNamed(*db_, name, create_);
+    if (!handle.ok() && !create_) {
+      return WithMessage(
+          handle.status(),
+          absl::StrCat(handle.status().message(), "; --create makes it"));
+    }
+    Family& family = families_[name];
+    LISSOM_ASSIGN_OR_RETURN(family.handle, handle);
+    family.counter.emplace(*db_, family.handle, cli_.OrderOf(name));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status LoadTarget::Write() {
+  if (owners_.empty()) return absl::OkStatus();
+  Replacements replaced;
+  bool only_default = true;
+  for (Family* const family : owners_) {
+    if (family->keys.empty()) continue;  // It was counted already.
+    replaced.Add(family->counter->Count(std::exchange(family->keys, {})));
+    only_default = only_default && family->handle.id() == 0;
+  }
+  Router router(owners_);
+  if (!only_default) LISSOM_RETURN_IF_ERROR(batch_.Iterate(&router));
+  LISSOM_RETURN_IF_ERROR(
+      db_->Write(WriteOptions(), only_default ? batch_ : router.batch));
+  replacements_.Add(replaced);
+  batch_.Clear();
+  owners_.clear();
+  return absl::OkStatus();
+}
+
+absl::Status LoadTarget::Close() {
+  // Without the flush every later opening would read the log.
+  LISSOM_RETURN_IF_ERROR(db_->Flush());
+  return db_->Close();
+}
+
+}  // namespace lissom::tools

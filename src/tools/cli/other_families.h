@@ -1,0 +1,21 @@
+// A verb that works on one column family says so on stderr, unless the user has
+// chosen the family or the database has no other.
+#ifndef LISSOM_SRC_TOOLS_CLI_OTHER_FAMILIES_H_
+#define LISSOM_SRC_TOOLS_CLI_OTHER_FAMILIES_H_
+
+#include <string_view>
+
+#include "lissom/db.h"
+#include "src/tools/cli/command.h"
+
+namespace lissom::tools {
+
+// Names the first ten families that were left out, and counts the rest.
+// `advice` says how to reach them.
+void NameOtherFamilies(
+    const Cli& cli, const DB& db,
+    std::string_view advice = "--family NAME chooses another");
+
+}  // namespace lissom::tools
+
+#endif  // LISSOM_SRC_TOOLS_CLI_OTHER_FAMILIES_H_

@@ -1,0 +1,30 @@
+#include "src/tools/cli/server_directory.h"
+
+#include <cstdint>
+
+#include "absl/strings/str_cat.h"
+#include "util/coding.h"
+
+namespace lissom::tools {
+
+absl::Status CheckNotOfServer(DB& db, const std::string& directory) {
+  // The value is checked, too: a list of words may have the same keys.
+  const std::string value = db.Get("sdirectory").value_or("");
+  Decoder decoder(value);
+  uint64_t number = 0;
+  if (!decoder.ReadVarint64(&number) || !decoder.rest().empty() ||
+      !(db.Get("snumbers").ok() || db.Get("smap").ok())) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(absl::StrCat(
+      directory,
+      ": this is the directory of a lissomd, which may not start after a "
+      "change; write through the server, or give --force"));
+}
+
+void AddForceForServers(Arguments verb, bool& force) {
+  verb.AddFlag("--force", force,
+               "Write even if DIR is the directory of a lissomd.");
+}
+
+}  // namespace lissom::tools
