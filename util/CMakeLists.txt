@@ -37,6 +37,7 @@ lissom_library(util
     posix_file_lock.cc
     posix_file_system.cc
     rate_limiter.cc
+    spin.cc
     sync_point.cc
   DEPS
     lissom_api absl::time absl::strings absl::str_format absl::status absl::statusor

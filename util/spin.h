@@ -34,6 +34,12 @@ bool SpinUntil(Done done) {
   return false;
 }
 
+// For a thread that has spun in vain for a lock whose holder may be suspended.
+// The first call yields the processor. That does nothing for a holder with a
+// lower priority than a real-time thread. So if the caller comes `again`, it
+// sleeps for a moment.
+void LetOthersRun(bool again);
+
 }  // namespace lissom
 
 #endif  // LISSOM_UTIL_SPIN_H_

@@ -1,10 +1,9 @@
 #include "db/memtable/entry_list.h"
 
-#include <thread>
-
 #include "util/check.h"
 #include "util/mutex.h"
 #include "util/prefetch.h"
+#include "util/spin.h"
 #include "util/sync_point.h"
 
 namespace lissom {
@@ -90,6 +89,7 @@ bool EntryList::AddToLeaf(NodeStore::Place& place, Arena::Ref entry,
   const uint64_t head = nodes_.HeadOf(entry, leaf.prefix_size);
   for (uint32_t tries = 1; place.slots.count < kSlots; ++tries) {
     if (!shared || leaf.TryLock(place.slots)) {
+      if (shared) LISSOM_SYNC_POINT("EntryList:LeafLocked");
       const bool at_end =
           place.index == place.slots.count && leaf.Upper() == Arena::kNull;
       leaf.AddSlot(place.slots, place.index, head, entry);
@@ -97,7 +97,7 @@ bool EntryList::AddToLeaf(NodeStore::Place& place, Arena::Ref entry,
       return true;
     }
     // The thread that has locked the leaf may be suspended.
-    if (tries % 64 == 0) std::this_thread::yield();
+    if (tries % 64 == 0) LetOthersRun(/*again=*/tries > 64);
     leaf.ReadSlots(&place.slots);
     place.index = nodes_.Search<false>(leaf, place.slots, 0, key);
   }

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <atomic>
 #include <barrier>
+#include <latch>
 #include <map>
 #include <memory>
 #include <new>
@@ -408,6 +409,38 @@ TEST_P(EntryListTest, FindsEveryEntryInTheMiddleOfASplit) {
     }
     SyncPoints::ClearAll();
     EXPECT_GE(splits, 20u);
+  }
+}
+
+// Only a sleep lets a holder run whose priority is lower.
+TEST_P(EntryListTest, AWriterSleepsWhileTheHolderOfItsLeafIsSuspended) {
+  const KeyOrder order(BytewiseComparator());
+  Arena arena;
+  EntryList list(order, arena, GetParam());
+  const auto write = [&](std::string_view key) {
+    return StoredEntry::Write(arena, {key, PackTrailer(1, EntryKind::kPut)},
+                              "");
+  };
+  const Arena::Ref first = write("b");
+  const Arena::Ref second = write("a");
+  Mutex shared;
+  std::latch locked(1);
+  std::atomic<bool> has_slept{false};
+  SyncPoints::Set("LetOthersRun:Sleeps", [&] { has_slept = true; });
+  SyncPoints::Set("EntryList:LeafLocked", [&] {
+    if (has_slept) return;
+    locked.count_down();
+    while (!has_slept) std::this_thread::yield();
+  });
+  std::thread holder([&] { list.Insert(first, &shared); });
+  locked.wait();
+  list.Insert(second, &shared);
+  holder.join();
+  SyncPoints::ClearAll();
+  EXPECT_TRUE(list.CheckInvariants());
+  for (const std::string_view key : {"a", "b"}) {
+    EXPECT_NE(list.FindVersion({key, PackTrailer(1, EntryKind::kPut)}),
+              nullptr);
   }
 }
 
