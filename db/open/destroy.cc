@@ -1,6 +1,7 @@
 #include "db/open/destroy.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <memory>
 #include <optional>
 #include <string>
@@ -57,6 +58,15 @@ absl::StatusOr<bool> MayDestroy(FileSystem& files, const std::string& path) {
                    "is not a lissom database (CURRENT is not lissom's)");
 }
 
+// Does this result of RemoveDirectory say that the directory is not ours to
+// remove? The process may not change the one above it, or it is a mount point,
+// or its path is a symbolic link.
+bool MustStay(const absl::Status& removed) {
+  const int error = DetailOf(removed).value_or(ErrorDetail{}).error_number;
+  return absl::IsPermissionDenied(removed) || error == EBUSY ||
+         error == ENOTDIR;
+}
+
 }  // namespace
 
 absl::Status DestroyDb(const Options& given, const std::string& given_path) {
@@ -110,7 +120,9 @@ absl::Status RemoveDatabase(FileSystem& files, const std::string& path,
   LISSOM_RETURN_IF_ERROR(files.RemoveFile(LockFileName(path), IoContext{}));
   lock.reset();
   if (others || keep_directory) return files.SyncDirectory(path);
-  LISSOM_RETURN_IF_ERROR(files.RemoveDirectory(path));
+  const absl::Status removed = files.RemoveDirectory(path);
+  if (MustStay(removed)) return files.SyncDirectory(path);
+  LISSOM_RETURN_IF_ERROR(removed);
   return files.SyncDirectory(ParentOf(path));
 }
 

@@ -16,9 +16,9 @@ namespace lissom {
 absl::Status DestroyDb(const Options& options, const std::string& path);
 
 // Removes the files of lissom in `path`, and then the directory, unless other
-// files are there or `keep_directory` is true. `lock` is held on its LOCK.
-// After an error the directory still counts as a database, so that it can be
-// destroyed later.
+// files are there, it cannot be removed by this process, or `keep_directory` is
+// true. `lock` is held on its LOCK. After an error the directory still counts
+// as a database, so that it can be destroyed later.
 absl::Status RemoveDatabase(FileSystem& files, const std::string& path,
                             std::unique_ptr<FileLock> lock,
                             bool keep_directory);

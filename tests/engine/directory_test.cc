@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -243,6 +244,20 @@ TEST_P(DirectoryTest, DestroyRemovesNothingThatTakesItsPlace) {
   EXPECT_TRUE(fs::is_empty(root_ + "/away"));
 }
 
+TEST_P(DirectoryTest, DestroyEmptiesADirectoryThatHasToStay) {
+  const std::string path = root_ + "/db";
+  ASSERT_NE(Open(path), nullptr);
+  fs::create_directory_symlink(path, root_ + "/link");
+  EXPECT_TRUE(DB::Destroy(options_, root_ + "/link").ok());
+  EXPECT_TRUE(fs::is_empty(path));
+  auto faulty = std::make_shared<FaultInjectionFileSystem>(FileSystem::Posix());
+  options_.file_system = faulty;
+  for (const int error : {EACCES, EBUSY, EIO}) {
+    faulty->Arm({.op = FileOp::kRemoveDirectory, .error_number = error});
+    EXPECT_EQ(DB::Destroy(options_, path).ok(), error != EIO) << error;
+  }
+}
+
 TEST_P(DirectoryTest, ACheckpointThatFailsRemovesNothingThatTakesItsPlace) {
   const std::string path = root_ + "/copy";
   const auto hooked = std::make_shared<FaultInjectionFileSystem>(
@@ -284,7 +299,7 @@ TEST(DirectoryFaults, AreThoseOfTheFileSystemThatOpenedIt) {
   fs::remove_all(root);
 }
 
-// In a directory below one that it may pass and not read.
+// In a directory below one that it may pass, but not read or change.
 TEST(DirectoryAbove, NeedNotBeReadable) {
   if (::getuid() != 0) GTEST_SKIP() << "needs root, to become another user";
   std::string root = ::testing::TempDir() + "/lissom_directory_XXXXXX";
@@ -298,8 +313,11 @@ TEST(DirectoryAbove, NeedNotBeReadable) {
   Options options;
   options.create_if_missing = true;
   const absl::Status opened = DB::Open(options, path).status();
+  const absl::Status destroyed = DB::Destroy(options, path);
   ASSERT_EQ(::seteuid(0), 0);
   EXPECT_TRUE(opened.ok()) << opened;
+  EXPECT_TRUE(destroyed.ok()) << destroyed;
+  EXPECT_TRUE(fs::is_empty(path));
   fs::remove_all(root);
 }
 
