@@ -4,6 +4,7 @@
 #include <pthread.h>
 #include <sched.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -78,30 +79,63 @@ Slot& TakeSlot(int fd) {
   return *slot;
 }
 
-// Identifies a file whatever its name is. The modification time also shows
-// whether another file was copied over it.
-struct FileIdentity {
-  dev_t device = 0;
-  ino_t inode = 0;
-  time_t written = 0;
-  int64_t written_ns = 0;  // The nanoseconds of `written`.
-  friend bool operator==(const FileIdentity&, const FileIdentity&) = default;
-};
+bool IsSameTime(const timespec& a, const timespec& b) {
+  return a.tv_sec == b.tv_sec && a.tv_nsec == b.tv_nsec;
+}
 
-FileIdentity IdentityOf(const struct stat& info) {
-  return {.device = info.st_dev,
-          .inode = info.st_ino,
-          .written = info.st_mtim.tv_sec,
-          .written_ns = info.st_mtim.tv_nsec};
+// fstatat, with a result that is not from a cache. NFS keeps attributes for up
+// to a minute, and does not tell the holder of a lock that it has lost it. The
+// only sign is the mark of the next holder. Returns 0 or an errno.
+int StatAfresh(const Place& place, struct stat* info) {
+#if defined(STATX_BASIC_STATS) && defined(AT_STATX_FORCE_SYNC)
+  struct statx fresh;
+  if (::statx(place.at(), place.name.c_str(), AT_STATX_FORCE_SYNC,
+              STATX_BASIC_STATS, &fresh) == 0) {
+    const auto time_of = [](const statx_timestamp& stamp) {
+      timespec time = {};
+      time.tv_sec = static_cast<time_t>(stamp.tv_sec);
+      time.tv_nsec = static_cast<decltype(time.tv_nsec)>(stamp.tv_nsec);
+      return time;
+    };
+    *info = {};
+    info->st_dev = makedev(fresh.stx_dev_major, fresh.stx_dev_minor);
+    info->st_ino = static_cast<ino_t>(fresh.stx_ino);
+    info->st_blocks = static_cast<blkcnt_t>(fresh.stx_blocks);
+    info->st_atim = time_of(fresh.stx_atime);
+    info->st_mtim = time_of(fresh.stx_mtime);
+    info->st_ctim = time_of(fresh.stx_ctime);
+    return 0;
+  }
+  // Old kernels and some sandboxes refuse statx.
+#endif
+  return ::fstatat(place.at(), place.name.c_str(), info, 0) < 0 ? errno : 0;
+}
+
+// Reserves a block after the end of an empty file. A program that copies over
+// the file truncates it, which frees the block. Returns the file's blocks, or 0
+// if the file system has reserved none.
+blkcnt_t ReserveBlock(int fd) {
+  struct stat before;
+  struct stat after;
+  const bool has_grown = ::ftruncate(fd, 0) == 0 && ::fstat(fd, &before) == 0 &&
+                         ::fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, 1) == 0 &&
+                         ::fstat(fd, &after) == 0 &&
+                         after.st_blocks > before.st_blocks;
+  return has_grown ? after.st_blocks : 0;
+}
+
+// May Mark have set this time?
+bool IsMark(const timespec& time) {
+  return time.tv_sec % 2 == 0 && time.tv_nsec == 0;
 }
 
 // Changes the modification time of the file, so that the file differs from its
 // copies. The new time is an even number of seconds, because every file system
 // can store that. A process that may write the file but does not own it can
 // only set the current time.
-void Mark(int fd, time_t now, time_t before) {
+void Mark(int fd, time_t now, const timespec& before) {
   time_t next = now / 2 * 2;
-  if (next == before) next += 2;
+  if (next == before.tv_sec && before.tv_nsec == 0) next += 2;
   const struct timespec times[2] = {{.tv_sec = 0, .tv_nsec = UTIME_OMIT},
                                     {.tv_sec = next, .tv_nsec = 0}};
   if (::futimens(fd, times) < 0) (void)::futimens(fd, nullptr);
@@ -156,7 +190,8 @@ class PosixFileLock final : public FileLock {
     if (error == EAGAIN || error == EACCES) return LockedError(path_);
     if (error != 0) return ErrnoError(error, "lock", path_);
     MutexLock lock(mu_);
-    identity_ = IdentityOf(info);
+    seen_ = info;
+    if (info.st_size == 0) reserved_blocks_ = ReserveBlock(fd);
     MarkAnew();
     return NameError() == 0;
   }
@@ -188,22 +223,40 @@ class PosixFileLock final : public FileLock {
 
   // Marks the file with a new time. The next call of NameError reads it.
   void MarkAnew() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    Mark(slot_.fd.load(), absl::ToTimeT(clock_->Now()), identity_.written);
+    Mark(slot_.fd.load(), absl::ToTimeT(clock_->Now()), seen_.st_mtim);
     is_marked_ = true;
     marked_at_ = clock_->Monotonic();
   }
 
-  // Returns 0 or an errno. ENOENT: the path does not lead to the file any more.
+  // Returns 0 or an errno. ENOENT: the path does not lead to the file any more,
+  // or another file was copied over it.
   int NameError() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    struct stat info;
-    if (::fstatat(place_.at(), place_.name.c_str(), &info, 0) < 0) return errno;
-    const FileIdentity now = IdentityOf(info);
-    if (is_marked_ && now.device == identity_.device &&
-        now.inode == identity_.inode) {
-      identity_ = now;
+    struct stat now;
+    if (const int error = StatAfresh(place_, &now); error != 0) return error;
+    const bool is_marked = std::exchange(is_marked_, false);
+    if (now.st_dev != seen_.st_dev || now.st_ino != seen_.st_ino ||
+        (!is_marked && WasRewritten(now))) {
+      return ENOENT;
     }
-    is_marked_ = false;
-    return now == identity_ ? 0 : ENOENT;
+    seen_ = now;
+    return 0;
+  }
+
+  // Has more happened to the file than a `touch` or a change of its attributes?
+  bool WasRewritten(const struct stat& now) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    const bool is_cut = now.st_blocks < reserved_blocks_;
+    if (IsSameTime(now.st_mtim, seen_.st_mtim)) {
+      return is_cut && !IsSameTime(now.st_ctim, seen_.st_ctim);
+    }
+    const bool has_one_time = IsSameTime(now.st_mtim, now.st_atim);
+    // Without the block only the times tell. `touch` sets all three to the
+    // present. Writing sets only two, and a copy's times are not the present.
+    if (reserved_blocks_ == 0) {
+      return !has_one_time || !IsSameTime(now.st_mtim, now.st_ctim);
+    }
+    // Another mark is that of a copy, or of another holder.
+    return is_cut || (IsMark(now.st_mtim) && !has_one_time);
   }
 
   const std::string path_;
@@ -211,7 +264,8 @@ class PosixFileLock final : public FileLock {
   const std::shared_ptr<Clock> clock_;
   Slot& slot_;
   mutable Mutex mu_;  // No other lock is taken while it is held.
-  mutable FileIdentity identity_ ABSL_GUARDED_BY(mu_);
+  mutable struct stat seen_ ABSL_GUARDED_BY(mu_) = {};  // At the last check.
+  blkcnt_t reserved_blocks_ ABSL_GUARDED_BY(mu_) = 0;   // See ReserveBlock.
   // Mark has changed the modification time since NameError last read it.
   mutable bool is_marked_ ABSL_GUARDED_BY(mu_) = false;
   mutable absl::Duration marked_at_ ABSL_GUARDED_BY(mu_);

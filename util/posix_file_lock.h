@@ -18,8 +18,9 @@ namespace lissom {
 
 // FileSystem::LockFile for the file `place`; `path` is for messages. The lock
 // changes the modification time of the file, first when it is taken and then
-// every few seconds in CheckInPlace. So CheckInPlace recognises an older copy
-// that replaced the file.
+// every few seconds in CheckInPlace, and it reserves a block that a truncation
+// frees. So CheckInPlace recognises a copy that was put over the file, and
+// tells that from a `touch`.
 absl::StatusOr<std::unique_ptr<FileLock>> LockPosixFile(
     const std::string& path, const Place& place,
     const std::shared_ptr<Clock>& clock);

@@ -3,6 +3,7 @@
 // they are, and once through a file system that knows paths only, as one that a
 // user wrote for the first release does.
 #include <sys/stat.h>
+#include <sys/time.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -190,6 +191,13 @@ TEST_P(DirectoryTest, FilesCopiedOverItsOwnAreLeftAlone) {
   EXPECT_EQ(db->Put({.sync = true}, "0", "lost").code(),
             absl::StatusCode::kFailedPrecondition);
   EXPECT_FALSE(db->Close().ok());
+}
+
+TEST_P(DirectoryTest, ATouchOfTheLockEndsNoWrites) {
+  const std::unique_ptr<DB> db = Open(root_ + "/db");
+  ASSERT_EQ(::utimes((root_ + "/db/LOCK").c_str(), nullptr), 0);
+  EXPECT_TRUE(db->Put({.sync = true}, "0", "kept").ok());
+  EXPECT_TRUE(db->Close().ok());
 }
 
 TEST_P(DirectoryTest, CloseSaysThatTheFilesAreGone) {

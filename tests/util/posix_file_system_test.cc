@@ -7,6 +7,7 @@
 
 #include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
@@ -640,6 +641,45 @@ TEST_F(PosixFileSystemTest, ALockKnowsWhenAnotherFileWasCopiedOverItsOwn) {
   EXPECT_TRUE(lock->CheckInPlace().ok());
   std::filesystem::resize_file(Path("LOCK"), 0);  // cp begins so.
   EXPECT_EQ(lock->CheckInPlace().code(), absl::StatusCode::kFailedPrecondition);
+}
+
+TEST_F(PosixFileSystemTest, ALockSurvivesATouchButNotTheCopyAfterIt) {
+  namespace fs = std::filesystem;
+  const std::string path = Path("LOCK");
+  // A file with bytes gets no reserved block, as on some file systems.
+  for (const char* const bytes : {"", "1"}) {
+    SCOPED_TRACE(bytes);
+    fs::remove(path);
+    Write("LOCK", bytes);
+    const timespec past[2] = {{.tv_sec = 1000, .tv_nsec = 0},
+                              {.tv_sec = 1000, .tv_nsec = 0}};
+    ASSERT_EQ(::utimensat(AT_FDCWD, path.c_str(), past, 0), 0);
+    const auto lock = *fs_->LockFile(path);
+    struct stat info;
+    ASSERT_EQ(::stat(path.c_str(), &info), 0);
+    const bool has_block = *bytes == '\0' && info.st_blocks > 0;
+    fs::copy_file(path, Path("copy"), fs::copy_options::overwrite_existing);
+    ASSERT_EQ(::utimensat(AT_FDCWD, path.c_str(), nullptr, 0), 0);
+    EXPECT_TRUE(lock->CheckInPlace().ok());
+    fs::permissions(path, fs::perms::group_read, fs::perm_options::add);
+    EXPECT_TRUE(lock->CheckInPlace().ok());
+    ASSERT_EQ(::utimensat(AT_FDCWD, path.c_str(), past, 0), 0);
+    EXPECT_EQ(lock->CheckInPlace().ok(), has_block);
+    fs::copy_file(Path("copy"), path, fs::copy_options::overwrite_existing);
+    if (!has_block)
+      fs::last_write_time(path,
+                          fs::last_write_time(path) + std::chrono::seconds(1));
+    EXPECT_TRUE(IsFailedPrecondition(lock->CheckInPlace()));
+  }
+}
+
+// As after a partition of NFS, where another host may get the lock.
+TEST_F(PosixFileSystemTest, ALockKnowsTheMarkOfAnotherHolder) {
+  const auto lock = *fs_->LockFile(Path("LOCK"));
+  std::filesystem::last_write_time(
+      Path("LOCK"), std::filesystem::last_write_time(Path("LOCK")) +
+                        std::chrono::seconds(60));
+  EXPECT_TRUE(IsFailedPrecondition(lock->CheckInPlace()));
 }
 
 // A backup is made while the database is open, and put over it later.
