@@ -138,7 +138,8 @@ bool IsLinkImpossible(const absl::Status& s) {
   switch (DetailOf(s).value_or(ErrorDetail{}).error_number) {
     case EXDEV:
     case EMLINK:
-    case EPERM:  // Also if the file system has no links (vfat).
+    case EPERM:   // Also if the file system has no links (vfat).
+    case EACCES:  // The same on Android.
     case ENOSYS:
     case EOPNOTSUPP:
       return true;

@@ -66,10 +66,10 @@ TEST(ErrnoError, MapsToTheCodesOfTheContract) {
 
 TEST(Error, KnowsWhenAFileMustBeCopiedInsteadOfLinked) {
   EXPECT_TRUE(IsLinkImpossible(absl::UnimplementedError("no links")));
-  for (int error_number : {EXDEV, EMLINK, EPERM}) {
+  for (int error_number : {EXDEV, EMLINK, EPERM, EACCES}) {
     EXPECT_TRUE(IsLinkImpossible(ErrnoError(error_number, "link", "f")));
   }
-  for (int error_number : {EIO, ENOENT, EEXIST, ENOSPC, EACCES}) {
+  for (int error_number : {EIO, ENOENT, EEXIST, ENOSPC, EROFS}) {
     EXPECT_FALSE(IsLinkImpossible(ErrnoError(error_number, "link", "f")));
   }
   EXPECT_FALSE(IsLinkImpossible(absl::OkStatus()));
