@@ -205,7 +205,7 @@ void BlockMemory::GiveBack(Slab* slab) {
 }
 
 void BlockMemory::Unmap(Slab* slab) {
-  munmap(slab, kSlabBytes);
+  UnmapPart(slab, kSlabBytes);
   slabs_.fetch_sub(1, std::memory_order_relaxed);
 }
 

@@ -2,11 +2,20 @@
 
 #include <sys/mman.h>
 
+#include <cerrno>
 #include <cstdint>
 
 #include "util/check.h"
 
 namespace lissom {
+namespace {
+
+bool IsUnmapped(void* page) {
+  unsigned char is_resident;
+  return mincore(page, 1, &is_resident) != 0 && errno == ENOMEM;
+}
+
+}  // namespace
 
 void* MapAligned(size_t bytes, size_t alignment) {
   LISSOM_DCHECK(bytes % kMaxPageBytes == 0 && alignment % kMaxPageBytes == 0);
@@ -14,12 +23,14 @@ void* MapAligned(size_t bytes, size_t alignment) {
   void* const memory = mmap(nullptr, bytes + alignment, PROT_READ | PROT_WRITE,
                             MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   if (memory == MAP_FAILED) return nullptr;
-  // Use the highest suitable address.
   char* const begin = static_cast<char*>(memory);
   const size_t past = reinterpret_cast<uintptr_t>(begin) % alignment;
-  const size_t before = alignment - past;  // 1 to alignment.
-  munmap(begin, before);
-  if (past != 0) munmap(begin + before + bytes, past);
+  size_t before = alignment - past;
+  // If both ends are suitable, use the one next to the earlier mappings. Most
+  // kernels map downwards, but with the legacy layout the room above is free.
+  if (past == 0 && IsUnmapped(begin + bytes + alignment)) before = 0;
+  if (before != 0) munmap(begin, before);
+  if (before != alignment) munmap(begin + before + bytes, alignment - before);
   return begin + before;
 }
 
@@ -27,6 +38,11 @@ void* MapHuge(size_t bytes) {
   void* const memory = MapAligned(bytes, kHugePageBytes);
   if (memory != nullptr) madvise(memory, bytes, MADV_HUGEPAGE);  // Only advice.
   return memory;
+}
+
+void UnmapPart(void* memory, size_t bytes) {
+  madvise(memory, bytes, MADV_FREE);  // Splits a huge page at once.
+  munmap(memory, bytes);
 }
 
 }  // namespace lissom

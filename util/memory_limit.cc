@@ -173,4 +173,10 @@ uint64_t ProcessMemoryLimit(FileSystem& machine_files) {
                    ControlGroupMemoryLimit(machine_files)});
 }
 
+uint64_t SystemHugePageBytes(FileSystem& machine_files) {
+  const uint64_t bytes = LimitIn(
+      machine_files, "/sys/kernel/mm/transparent_hugepage/hpage_pmd_size");
+  return bytes == kNoLimit ? 0 : bytes;
+}
+
 }  // namespace lissom

@@ -22,6 +22,9 @@ uint64_t ProcessMemoryLimit(FileSystem& machine_files);
 // the mount. A file that cannot be read sets no limit.
 uint64_t ControlGroupMemoryLimit(FileSystem& machine_files);
 
+// The size of the system's transparent huge pages. 0: it is unknown.
+uint64_t SystemHugePageBytes(FileSystem& machine_files);
+
 }  // namespace lissom
 
 #endif  // LISSOM_UTIL_MEMORY_LIMIT_H_

@@ -2,11 +2,15 @@
 
 #include <sys/mman.h>
 
+#include <cstdint>
 #include <exception>
 #include <new>
 
+#include "lissom/file_system.h"
 #include "util/background_thread.h"
+#include "util/guarded.h"
 #include "util/mapping.h"
+#include "util/memory_limit.h"
 #include "util/sync_point.h"
 
 namespace lissom {
@@ -34,6 +38,11 @@ void* PagesAhead::Take(size_t ahead) {
 }
 
 void PagesAhead::Run() {
+  // On arm64 with pages of 16 or 64 KiB, a huge page has 32 or 512 MiB. This
+  // thread would only prepare small ones.
+  uint64_t huge_bytes = 0;
+  Quietly([&] { huge_bytes = SystemHugePageBytes(*FileSystem::Posix()); });
+  if (huge_bytes > kHugePageBytes) return;
   for (;;) {
     {
       MutexLock lock(mu_);

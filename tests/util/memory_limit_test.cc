@@ -42,6 +42,14 @@ uint64_t LimitOf(const Files& files) {
   return ControlGroupMemoryLimit(*Machine(files));
 }
 
+TEST(MemoryLimit, KnowsTheSizeOfHugePages) {
+  EXPECT_EQ(SystemHugePageBytes(*Machine({})), 0u);
+  EXPECT_EQ(SystemHugePageBytes(
+                *Machine({{"/sys/kernel/mm/transparent_hugepage/hpage_pmd_size",
+                           "33554432\n"}})),
+            32u << 20);
+}
+
 const std::string kVersion2 =
     "22 1 0:21 / /proc rw - proc proc rw\n"
     "30 24 0:26 / /sys/fs/cgroup rw,nosuid shared:9 - cgroup2 cgroup2 rw\n";

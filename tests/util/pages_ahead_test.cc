@@ -10,6 +10,7 @@
 
 #include "gtest/gtest.h"
 #include "util/mapping.h"
+#include "util/memory_limit.h"
 #include "util/sync_point.h"
 
 namespace lissom::pages_ahead_test {
@@ -24,6 +25,9 @@ class PagesAheadTest : public testing::Test {
 #ifndef LISSOM_CHECKS
     GTEST_SKIP() << "built without sync points";
 #else
+    if (SystemHugePageBytes(*FileSystem::Posix()) > kHugePageBytes) {
+      GTEST_SKIP() << "huge pages are too large to be prepared";
+    }
     SyncPoints::Set("PagesAhead:Ready", [this] {
       ready_.release();
       go_on_.acquire();
