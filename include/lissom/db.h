@@ -40,7 +40,7 @@
 // removed or replaced while it is open, writes are refused
 // (kFailedPrecondition), and the new files are not changed. The engine
 // recognises this by LOCK. So while the database is open, do not replace other
-// files without LOCK, and do not change LOCK alone.
+// files without LOCK, and do not write to LOCK alone; `touch` does no harm.
 #ifndef LISSOM_DB_H_
 #define LISSOM_DB_H_
 
@@ -102,10 +102,10 @@ class LISSOM_EXPORT DB final {
   // again.
   //
   // In the opened database Put, Delete, DeleteRange, Merge, Write, Flush,
-  // SyncWal, CompactRange and CreateCheckpoint return kFailedPrecondition, and
-  // Resume and WaitForIdle do nothing. If merge_operator is missing or is for
-  // other operands, reads of keys that have merge operands return
-  // kInvalidArgument; all others work.
+  // SyncWal and CompactRange return kFailedPrecondition, and Resume and
+  // WaitForIdle do nothing. If merge_operator is missing or is for other
+  // operands, reads of keys that have merge operands return kInvalidArgument;
+  // all others work.
   //
   // A table that is open stays readable after the writer has removed it. This
   // call opens up to 4,096 tables, fewer if max_open_files or the block cache
@@ -122,8 +122,9 @@ class LISSOM_EXPORT DB final {
       const Options& options, const std::string& path);
 
   // Removes the database in `path`, and the directory if it contains nothing
-  // else. OK if there is nothing at `path`. kInvalidArgument: it is not a
-  // lissom database. kFailedPrecondition: the database is open.
+  // else and the process can remove it. OK if there is nothing at `path`.
+  // kInvalidArgument: it is not a lissom database. kFailedPrecondition: the
+  // database is open.
   static absl::Status Destroy(const Options& options, const std::string& path);
 
   ~DB();  // Calls Close(). If that fails, it logs the error.
@@ -297,6 +298,11 @@ class LISSOM_EXPORT DB final {
   // max_space_bytes is nearly used up, a put may have to wait until the call
   // returns.
   //
+  // Of a database that was opened read-only, the checkpoint has what reads
+  // show, whatever the writer does meanwhile. What was only in the logs becomes
+  // new tables in `path`, and tables that the writer has removed are copied.
+  // kUnavailable: such a table was not open here; see OpenReadOnly.
+  //
   // The checkpoint is durable, and a database like any other. Both can be open
   // at the same time, and neither sees the changes of the other.
   //
@@ -308,8 +314,8 @@ class LISSOM_EXPORT DB final {
   // kInvalidArgument: the parent directory of `path` does not exist, or `path`
   // ends with a name that lissom gives to files of a database, such as LOCK.
   // kFailedPrecondition: writes are refused because of an earlier failure (see
-  // Resume), the database was opened for reading only, or something else has
-  // taken the place of `path` during the call. That is left as it is.
+  // Resume), or something else has taken the place of `path` during the call.
+  // That is left as it is.
   absl::StatusOr<uint64_t> CreateCheckpoint(const CheckpointOptions& options,
                                             const std::string& path);
 
