@@ -251,8 +251,11 @@ absl::StatusOr<std::unique_ptr<LogWriter>> MemtableSealer::NextLog() {
 
 // Creates the log of the memtable after the current one.
 void MemtableSealer::RunLogJob() {
-  const DbState::Editing editing(deps_.state, StallCause::kMemtables);
-  const absl::Status status = deps_.logs.CreateNext(deps_.writes.visible());
+  absl::Status status;
+  {
+    const DbState::Editing editing(deps_.state, StallCause::kMemtables);
+    status = deps_.logs.CreateNext(deps_.writes.visible());
+  }
   if (status.ok()) return;
   deps_.metrics.Add(Counter::kBackgroundErrors);
   deps_.writes.Latch(status);
