@@ -13,7 +13,9 @@ lissom_library(table
     internal_key.cc
     merging_iterator.cc
     range_delete_tree.cc
+    range_delete_stream.cc
     range_deletes.cc
+    range_deletes_builder.cc
     table_builder.cc
     table_iterator.cc
     table_reader.cc
@@ -22,5 +24,6 @@ lissom_library(table
     properties.cc
     table_ends.cc
     table_in_cache.cc
+    table_range_deletes.cc
     table_verifier.cc
   DEPS lissom::util)

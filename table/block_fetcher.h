@@ -246,6 +246,8 @@ class BlockFetcher {
   const KeyOrder& order() const { return source_.order; }
   const std::string& path() const { return source_.path; }
   uint64_t file_size() const { return source_.file_size; }
+  BlockCache& cache() const { return *source_.cache; }
+  uint64_t cache_key() const { return key_; }
 
  private:
   template <typename T>

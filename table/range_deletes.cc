@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <functional>
-#include <iterator>
-#include <set>
+#include <utility>
 
+#include "table/range_deletes_builder.h"
 #include "util/check.h"
 #include "util/coding.h"
 #include "util/sync_point.h"
@@ -12,71 +12,34 @@
 namespace lissom {
 namespace {
 
-// One end of a range delete.
-struct Edge {
-  std::string_view key;
-  SequenceNumber sequence;
-  bool begins;
-};
-
-std::vector<Edge> SortedEdges(const KeyOrder& order,
-                              std::span<const RangeDelete> ranges) {
-  std::vector<Edge> edges;
-  edges.reserve(2 * ranges.size());
-  for (const RangeDelete& range : ranges) {
-    // No entry has a smaller sequence than 0.
-    if (range.sequence == 0 ||
-        order.CompareUser(range.keys.begin, range.keys.end) >= 0) {
-      continue;
-    }
-    edges.push_back({range.keys.begin, range.sequence, /*begins=*/true});
-    edges.push_back({range.keys.end, range.sequence, /*begins=*/false});
-  }
-  // If a user's comparator is not a total order, std::sort may access memory
-  // outside of the vector.
-  std::stable_sort(edges.begin(), edges.end(),
-                   [&](const Edge& a, const Edge& b) {
-                     return order.CompareUser(a.key, b.key) < 0;
-                   });
-  return edges;
-}
-
-// The sequences of the range deletes over a piece, newest first. The ends of
-// one range delete in several tables may touch, so a sequence can be there
-// twice.
-using Sequences = std::multiset<SequenceNumber, std::greater<>>;
-
-// Returns the newest reader that does not see `sequence`; 0: there is none.
-SequenceNumber NewestReaderBefore(SequenceNumber sequence,
-                                  std::span<const SequenceNumber> snapshots) {
-  if (snapshots.empty() || sequence > snapshots.back()) return sequence - 1;
-  const auto first_that_sees_it =
-      std::lower_bound(snapshots.begin(), snapshots.end(), sequence);
-  return first_that_sees_it == snapshots.begin()
-             ? 0
-             : *std::prev(first_that_sees_it);
-}
-
-// Sets *needed to the sequences that are the newest one for some reader.
-void FindNeeded(const Sequences& all, std::span<const SequenceNumber> snapshots,
-                std::vector<SequenceNumber>* needed) {
-  needed->clear();
-  for (auto it = all.begin(); it != all.end();
-       it = all.lower_bound(NewestReaderBefore(*it, snapshots))) {
-    needed->push_back(*it);
-  }
-}
-
-// Returns where the sequences that a reader at `sequence` sees begin in a list
-// with the newest first.
-size_t FirstSeen(std::span<const SequenceNumber> list,
-                 SequenceNumber sequence) {
-  const auto at =
-      std::lower_bound(list.begin(), list.end(), sequence, std::greater<>());
-  return static_cast<size_t>(at - list.begin());
-}
-
 constexpr Flaw kCutShort = {.what = "range deletes cut short"};
+constexpr Flaw kImpossibleSequence = {
+    .what = "range delete with an impossible sequence"};
+
+// Reads the key of boundary `i`. *key has that of the boundary before it.
+Flaw ReadBoundary(Decoder& in, const KeyOrder& order, uint64_t i,
+                  std::string_view* key) {
+  const std::string_view last = *key;
+  if (!in.ReadLengthPrefixed(key)) return kCutShort;
+  if (i > 0 && order.CompareUser(last, *key) >= 0) {
+    return {.what = "range deletes out of order"};
+  }
+  return {};
+}
+
+// Makes *set of all boundaries of a block.
+Flaw EndBlock(const Decoder& in, RangeDeletesBuilder& builder,
+              RangeDeletes* set) {
+  if (builder.HasOpen()) return {.what = "range delete without an end"};
+  if (!in.empty()) return {.what = "bytes behind the last range delete"};
+  *set = builder.Finish();
+  return {};
+}
+
+bool ListHas(const std::vector<SequenceNumber>& list, SequenceNumber sequence) {
+  return std::binary_search(list.begin(), list.end(), sequence,
+                            std::greater<>());
+}
 
 // Reads the list of sequences after a boundary.
 Flaw ReadSequences(Decoder& in, std::vector<SequenceNumber>* sequences) {
@@ -88,9 +51,7 @@ Flaw ReadSequences(Decoder& in, std::vector<SequenceNumber>* sequences) {
     if (!in.ReadVarint64(&sequence)) return kCutShort;
     const SequenceNumber last =
         sequences->empty() ? kMaxSequence + 1 : sequences->back();
-    if (sequence == 0 || sequence >= last) {
-      return {.what = "range delete with an impossible sequence"};
-    }
+    if (sequence == 0 || sequence >= last) return kImpossibleSequence;
     sequences->push_back(sequence);
   }
   return {};
@@ -98,32 +59,14 @@ Flaw ReadSequences(Decoder& in, std::vector<SequenceNumber>* sequences) {
 
 }  // namespace
 
-RangeDeletes RangeDeletes::Build(const KeyOrder& order,
-                                 std::span<const RangeDelete> ranges,
-                                 std::span<const SequenceNumber> snapshots) {
-  RangeDeletes result(order);
-  const std::vector<Edge> edges = SortedEdges(order, ranges);
-  Sequences open;  // Of the ranges that have begun and not ended.
-  std::vector<SequenceNumber> needed;
-  for (size_t i = 0; i < edges.size(); ++i) {
-    const Edge& edge = edges[i];
-    if (edge.begins) {
-      open.insert(edge.sequence);
-    } else if (const auto it = open.find(edge.sequence); it != open.end()) {
-      open.erase(it);
-    }
-    const bool more_at_this_key =
-        i + 1 < edges.size() &&
-        order.CompareUser(edge.key, edges[i + 1].key) == 0;
-    if (more_at_this_key) continue;
-    FindNeeded(open, snapshots, &needed);
-    result.Append(edge.key, needed);
-  }
-  // Nothing is open now, unless the comparator is not a total order. The last
-  // list must be empty even then.
-  if (!edges.empty()) result.Append(edges.back().key, {});
-  return result;
-}
+RangeDeletes::RangeDeletes(KeyOrder order, BlockMemory* memory)
+    : order_(std::move(order)),
+      boundaries_(BlockAllocator<Boundary>(memory)),
+      keys_(BlockAllocator<char>(memory)),
+      edges_(BlockAllocator<RangeEdge>(memory)),
+      node_at_(BlockAllocator<uint32_t>(memory)),
+      sequences_(BlockAllocator<SequenceNumber>(memory)),
+      summaries_(BlockAllocator<Summary>(memory)) {}
 
 std::string_view RangeDeletes::KeyOf(size_t i) const {
   const size_t begin = boundaries_[i].key_at;
@@ -132,19 +75,37 @@ std::string_view RangeDeletes::KeyOf(size_t i) const {
   return {keys_.data() + begin, end - begin};
 }
 
-// Returns the sequences over the piece that begins at boundary `i`.
-std::span<const SequenceNumber> RangeDeletes::SequencesOf(size_t i) const {
-  const size_t begin = boundaries_[i].sequences_at;
-  const size_t end = i + 1 < boundaries_.size()
-                         ? boundaries_[i + 1].sequences_at
-                         : sequences_.size();
-  return {sequences_.data() + begin, end - begin};
+std::span<const RangeEdge> RangeDeletes::edges(size_t i) const {
+  const size_t begin = boundaries_[i].edges_at;
+  const size_t end =
+      i + 1 < boundaries_.size() ? boundaries_[i + 1].edges_at : edges_.size();
+  return {edges_.data() + begin, end - begin};
+}
+
+std::span<const SequenceNumber> RangeDeletes::SequencesOf(size_t node) const {
+  return {sequences_.data() + node_at_[node],
+          sequences_.data() + node_at_[node + 1]};
+}
+
+// Sets *list to the sequences over the piece that begins at boundary `i`,
+// newest first.
+void RangeDeletes::ListOf(size_t i, std::vector<SequenceNumber>* list) const {
+  list->clear();
+  for (size_t node = boundaries_.size() + i; node > 0; node /= 2) {
+    for (const SequenceNumber each : SequencesOf(node)) list->push_back(each);
+  }
+  std::sort(list->begin(), list->end(), std::greater<>());
 }
 
 SequenceNumber RangeDeletes::NewestOf(size_t i, SequenceNumber sequence) const {
-  const std::span<const SequenceNumber> list = SequencesOf(i);
-  const size_t seen = FirstSeen(list, sequence);
-  return seen < list.size() ? list[seen] : 0;
+  SequenceNumber newest = 0;
+  for (size_t node = boundaries_.size() + i; node > 0; node /= 2) {
+    const std::span<const SequenceNumber> list = SequencesOf(node);
+    const auto seen =
+        std::lower_bound(list.begin(), list.end(), sequence, std::greater<>());
+    if (seen != list.end()) newest = std::max(newest, *seen);
+  }
+  return newest;
 }
 
 // Returns the first boundary after `key`. So `key` is in the piece before it.
@@ -162,46 +123,16 @@ size_t RangeDeletes::FirstAfter(std::string_view key) const {
   return low;
 }
 
-// Adds a boundary after all others, unless the list does not change there.
-void RangeDeletes::Append(std::string_view key,
-                          std::span<const SequenceNumber> sequences) {
-  std::span<const SequenceNumber> last;
-  if (!empty()) last = SequencesOf(boundaries_.size() - 1);
-  if (std::equal(sequences.begin(), sequences.end(), last.begin(),
-                 last.end())) {
-    return;
-  }
-  Summarise(sequences);
-  boundaries_.push_back(
-      {.key_at = keys_.size(), .sequences_at = sequences_.size()});
-  keys_.append(key);
-  sequences_.insert(sequences_.end(), sequences.begin(), sequences.end());
-}
-
-// Notes the list of the next piece in the last summary.
-void RangeDeletes::Summarise(std::span<const SequenceNumber> sequences) {
-  if (boundaries_.size() % kSummarised == 0) summaries_.emplace_back();
-  const SequenceNumber newest = sequences.empty() ? 0 : sequences.front();
-  const SequenceNumber oldest = sequences.empty() ? 0 : sequences.back();
-  Summary& pieces = summaries_.back();
-  pieces.lowest_newest = std::min(pieces.lowest_newest, newest);
-  pieces.lowest_oldest = std::min(pieces.lowest_oldest, oldest);
-  pieces.highest_oldest = std::max(pieces.highest_oldest, oldest);
-  newest_ = std::max(newest_, newest);
-}
-
 SequenceNumber RangeDeletes::Newest(std::string_view key,
                                     SequenceNumber sequence) const {
   const size_t after = FirstAfter(key);
   return after == 0 ? 0 : NewestOf(after - 1, sequence);
 }
 
-SequenceNumber RangeDeletes::oldest() const {
-  return *std::min_element(sequences_.begin(), sequences_.end());
-}
-
 size_t RangeDeletes::memory_bytes() const {
   return keys_.capacity() + boundaries_.capacity() * sizeof(Boundary) +
+         edges_.capacity() * sizeof(RangeEdge) +
+         node_at_.capacity() * sizeof(uint32_t) +
          sequences_.capacity() * sizeof(SequenceNumber) +
          summaries_.capacity() * sizeof(Summary);
 }
@@ -228,15 +159,6 @@ SequenceNumber RangeDeletes::LowestOver(const KeyRange& keys) const {
     lowest = std::min(lowest, NewestOf(i, kMaxSequence));
   }
   return lowest;
-}
-
-SequenceNumber RangeDeletes::Walk::Newest(std::string_view key,
-                                          SequenceNumber sequence) {
-  while (next_ < set_->boundaries_.size() &&
-         set_->order_.CompareUser(set_->KeyOf(next_), key) <= 0) {
-    ++next_;
-  }
-  return next_ == 0 ? 0 : set_->NewestOf(next_ - 1, sequence);
 }
 
 // Do range deletes in the window cover all these pieces? False: perhaps. True
@@ -269,8 +191,8 @@ std::optional<KeyRange> RangeDeletes::CoveredAround(
       break;
     }
   }
-  // The last boundary has an empty list, so there is always a gap after a piece
-  // that is covered.
+  // Nothing is covered after the last boundary, so there is always a gap after
+  // a piece that is covered.
   while (true) {
     if (end % kSummarised == 0 && covers_all(end / kSummarised)) {
       end += kSummarised;
@@ -283,60 +205,34 @@ std::optional<KeyRange> RangeDeletes::CoveredAround(
   return KeyRange{KeyOf(begin), KeyOf(end)};
 }
 
-RangeDeletes RangeDeletes::WithoutObsolete(SequenceNumber oldest_snapshot,
-                                           MayLieDeeper may_lie_deeper) const {
-  RangeDeletes kept(order_);
-  for (size_t i = 0; i < boundaries_.size(); ++i) {
-    std::span<const SequenceNumber> list = SequencesOf(i);
-    const size_t seen_by_all = FirstSeen(list, oldest_snapshot);
-    if (seen_by_all < list.size() &&
-        !may_lie_deeper({KeyOf(i), KeyOf(i + 1)})) {
-      list = list.first(seen_by_all);
-    }
-    kept.Append(KeyOf(i), list);
-  }
-  return kept;
-}
-
-RangeDeletes RangeDeletes::Cut(const Limits& limits) const {
-  RangeDeletes part(order_);
-  size_t i = 0;
-  if (limits.begin.has_value()) {
-    i = FirstAfter(*limits.begin);
-    if (i > 0) part.Append(*limits.begin, SequencesOf(i - 1));
-  }
-  for (; i < boundaries_.size(); ++i) {
-    if (limits.end.has_value() &&
-        order_.CompareUser(KeyOf(i), *limits.end) >= 0) {
-      break;
-    }
-    part.Append(KeyOf(i), SequencesOf(i));
-  }
-  if (limits.end.has_value()) part.Append(*limits.end, {});
-  return part;
-}
-
 void RangeDeletes::AppendTo(std::vector<RangeDelete>* ranges) const {
+  std::vector<SequenceNumber> list;
   for (size_t i = 0; i < boundaries_.size(); ++i) {
-    for (const SequenceNumber sequence : SequencesOf(i)) {
+    ListOf(i, &list);
+    for (const SequenceNumber sequence : list) {
       ranges->push_back({{KeyOf(i), KeyOf(i + 1)}, sequence});
     }
   }
 }
 
 void RangeDeletes::EncodeTo(std::string* block) const {
-  // The block may have gigabytes, and a string that grows in steps needs twice
-  // as much. The lengths of a key and of a list have at most 4 bytes together,
-  // unless the key is longer than keys may be.
-  block->reserve(block->size() + 16 + keys_.size() + 4 * boundaries_.size() +
-                 sizeof(SequenceNumber) * sequences_.size());
   AppendVarint64(block, 0);  // No flags.
+  AppendVarint64(block, boundaries_.size());
+  std::vector<SequenceNumber> list;
+  for (size_t i = 0; i < boundaries_.size(); ++i) {
+    AppendLengthPrefixed(block, KeyOf(i));
+    ListOf(i, &list);
+    AppendVarint64(block, list.size());
+    for (const SequenceNumber sequence : list) AppendVarint64(block, sequence);
+  }
+}
+
+void RangeDeletes::EncodeEdgesTo(std::string* block) const {
   AppendVarint64(block, boundaries_.size());
   for (size_t i = 0; i < boundaries_.size(); ++i) {
     AppendLengthPrefixed(block, KeyOf(i));
-    const std::span<const SequenceNumber> list = SequencesOf(i);
-    AppendVarint64(block, list.size());
-    for (const SequenceNumber sequence : list) AppendVarint64(block, sequence);
+    AppendVarint64(block, edges(i).size());
+    for (const RangeEdge edge : edges(i)) AppendVarint64(block, edge.bits);
   }
 }
 
@@ -349,22 +245,45 @@ Flaw RangeDeletes::Decode(std::string_view block) {
     return {.what = "range deletes with unknown flags", .newer = true};
   }
   if (!in.ReadVarint64(&count)) return kCutShort;
-  keys_.reserve(block.size());  // See EncodeTo. Most of the block is keys.
-  std::string_view last_key;
-  std::vector<SequenceNumber> sequences;
+  RangeDeletesBuilder builder(order_, keys_.get_allocator().memory());
+  std::string_view key;
+  std::vector<SequenceNumber> last;
+  std::vector<SequenceNumber> list;
   for (uint64_t i = 0; i < count; ++i) {
-    std::string_view key;
-    if (!in.ReadLengthPrefixed(&key)) return kCutShort;
-    if (i > 0 && order_.CompareUser(last_key, key) >= 0) {
-      return {.what = "range deletes out of order"};
+    if (Flaw flaw = ReadBoundary(in, order_, i, &key)) return flaw;
+    last.swap(list);
+    if (Flaw flaw = ReadSequences(in, &list)) return flaw;
+    for (const SequenceNumber s : last) {
+      if (!ListHas(list, s)) builder.Add(key, RangeEdge::End(s));
     }
-    if (Flaw flaw = ReadSequences(in, &sequences)) return flaw;
-    Append(key, sequences);
-    last_key = key;
+    for (const SequenceNumber s : list) {
+      if (!ListHas(last, s)) builder.Add(key, RangeEdge::Begin(s));
+    }
   }
-  if (!sequences.empty()) return {.what = "range delete without an end"};
-  if (!in.empty()) return {.what = "bytes behind the last range delete"};
-  return {};
+  return EndBlock(in, builder, this);
+}
+
+Flaw RangeDeletes::DecodeEdges(std::string_view block) {
+  LISSOM_DCHECK(empty());
+  Decoder in(block);
+  uint64_t count;
+  if (!in.ReadVarint64(&count)) return kCutShort;
+  RangeDeletesBuilder builder(order_, keys_.get_allocator().memory());
+  std::string_view key;
+  for (uint64_t i = 0; i < count; ++i) {
+    if (Flaw flaw = ReadBoundary(in, order_, i, &key)) return flaw;
+    uint64_t edge_count;
+    if (!in.ReadVarint64(&edge_count)) return kCutShort;
+    for (; edge_count > 0; --edge_count) {
+      RangeEdge edge;
+      if (!in.ReadVarint64(&edge.bits)) return kCutShort;
+      if (edge.sequence() == 0 || edge.sequence() > kMaxSequence ||
+          !builder.Add(key, edge)) {
+        return kImpossibleSequence;
+      }
+    }
+  }
+  return EndBlock(in, builder, this);
 }
 
 }  // namespace lissom

@@ -4,30 +4,37 @@
 // range_delete_tree.h.
 //
 // Idea: the ends of all range deletes divide the keys into pieces. All keys of
-//   a piece are covered by the same range deletes. For each piece the set has a
-//   list of their sequences, newest first.
+//   a piece are covered by the same range deletes. Each boundary between pieces
+//   has the *edges* of the range deletes that begin or end there.
 //
 //   range deletes   [c, m)@20   [f, r)@30
 //   boundaries      c      f          m      r
+//   edges           +20    +30        -20    -30
 //   sequences       | 20   | 30, 20   | 30   | none
 //
-// Invariants: the boundaries are in strict order. The list after the last
-//   boundary is empty. Two neighbouring lists are never equal.
-// Threads: thread-safe as soon as Build or Decode has returned.
+//   A list of sequences for each piece would need memory for n * n of them, if
+//   n range deletes overlap. So the lists are in a segment tree. Its leaves are
+//   the pieces, and the sequences over a piece are on the path from its leaf to
+//   the root. A range delete over k pieces is in at most 2 * log2(k) nodes.
+//
+// Invariants: the boundaries are in strict order, and each one has an edge.
+//   Nothing is covered after the last boundary.
+// Threads: thread-safe as soon as it is built or decoded.
 #ifndef LISSOM_TABLE_RANGE_DELETES_H_
 #define LISSOM_TABLE_RANGE_DELETES_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "lissom/options.h"
 #include "table/format.h"
 #include "table/internal_key.h"
+#include "util/block_memory.h"
 
 namespace lissom {
 
@@ -52,16 +59,26 @@ struct RangeDeletePiece {
   SequenceNumber newest = 0;  // 0: no range delete covers these keys.
 };
 
+// Says that a range delete begins or ends at some key.
+struct RangeEdge {
+  static RangeEdge Begin(SequenceNumber sequence) { return {2 * sequence + 1}; }
+  static RangeEdge End(SequenceNumber sequence) { return {2 * sequence}; }
+  SequenceNumber sequence() const { return bits / 2; }
+  bool begins() const { return bits % 2 == 1; }
+
+  uint64_t bits = 0;  // As in files.
+};
+
 class RangeDeletes {
  public:
-  explicit RangeDeletes(const KeyOrder& order) : order_(order) {}
+  // The arrays are allocated from `memory`, if that is not null.
+  explicit RangeDeletes(KeyOrder order, BlockMemory* memory = nullptr);
 
   // Makes the set of these range deletes, which may be in any order. It leaves
   // out what no reader needs. Readers are at one of the `snapshots`, which are
   // in ascending order, or at any sequence after the last one. So for each
   // piece and snapshot only the newest range delete stays that the snapshot
-  // sees. If there are no snapshots, all sequences stay: then n range deletes
-  // that overlap each other may need memory for n * n sequences.
+  // sees. If there are no snapshots, all sequences stay.
   static RangeDeletes Build(const KeyOrder& order,
                             std::span<const RangeDelete> ranges,
                             std::span<const SequenceNumber> snapshots);
@@ -71,24 +88,25 @@ class RangeDeletes {
   // !empty(). This and all other keys that the set returns are valid until the
   // set is moved or destroyed.
   KeyRange extent() const { return {KeyOf(0), KeyOf(boundaries_.size() - 1)}; }
-  // How many range deletes AppendTo appends, and their lowest and highest
-  // sequence. Requires, for both: !empty().
-  size_t count() const { return sequences_.size(); }
-  SequenceNumber oldest() const;
+  // How many range deletes AppendTo appends: each counts once for each piece.
+  size_t count() const { return count_; }
+  // How many range deletes there are, however many pieces each one covers.
+  size_t undivided_count() const { return edges_.size() / 2; }
+  // The lowest and the highest sequence. Requires: !empty().
+  SequenceNumber oldest() const { return oldest_; }
   SequenceNumber newest() const { return newest_; }
+  size_t key_bytes() const { return keys_.size(); }
   size_t memory_bytes() const;
+  const KeyOrder& order() const { return order_; }
 
-  // The ends of all pieces, ascending. BytesBefore says how much of the set is
-  // before a boundary.
+  // The ends of all pieces, ascending, and what changes there.
   size_t boundaries() const { return boundaries_.size(); }
   std::string_view boundary(size_t i) const { return KeyOf(i); }
-  size_t BytesBefore(size_t i) const {
-    return boundaries_[i].key_at +
-           boundaries_[i].sequences_at * sizeof(SequenceNumber);
-  }
+  std::span<const RangeEdge> edges(size_t i) const;
 
   // Returns the sequence of the newest range delete over `key` that a reader at
-  // `sequence` sees; 0: there is none. Cost: a binary search.
+  // `sequence` sees; 0: there is none. Cost: a binary search, and a path in
+  // the tree.
   SequenceNumber Newest(std::string_view key, SequenceNumber sequence) const;
   // Returns a piece that contains `key`, as a reader at `sequence` sees it.
   // Cost: the same.
@@ -99,19 +117,6 @@ class RangeDeletes {
   // pieces of the range.
   SequenceNumber LowestOver(const KeyRange& keys) const;
 
-  // Returns the same as Newest for keys that ascend. Cost: one comparison for
-  // each key and each boundary. The set must outlive it.
-  class Walk {
-   public:
-    explicit Walk(const RangeDeletes& set) : set_(&set) {}
-    // Requires: `key` is not before the key of the last call.
-    SequenceNumber Newest(std::string_view key, SequenceNumber sequence);
-
-   private:
-    const RangeDeletes* set_;
-    size_t next_ = 0;  // The first boundary after the last key.
-  };
-
   // Returns the largest range around `key` that range deletes in the window
   // cover without a gap; nullopt: they do not cover `key`. Cost: a binary
   // search, and a visit to the pieces of the range, without a comparison of
@@ -120,45 +125,28 @@ class RangeDeletes {
   std::optional<KeyRange> CoveredAround(std::string_view key,
                                         const SequenceWindow& window) const;
 
-  // Returns whether a table that is not an input of the compaction may contain
-  // older entries of these keys: a table below the output level, or in level 0
-  // an older one.
-  using MayLieDeeper = absl::FunctionRef<bool(const KeyRange& keys)>;
-
-  // Returns what a compaction must write to its tables. A range delete that all
-  // snapshots see hides only entries that the compaction drops, and entries of
-  // deeper tables. So it is left out where there are no such tables. The
-  // compaction needs the full set to decide which entries it drops.
-  // `may_lie_deeper` is called with ascending ranges that do not overlap.
-  RangeDeletes WithoutObsolete(SequenceNumber oldest_snapshot,
-                               MayLieDeeper may_lie_deeper) const;
-
-  // The keys from `begin` on that are before `end`. nullopt: there is no limit.
-  struct Limits {
-    std::optional<std::string_view> begin = std::nullopt;
-    std::optional<std::string_view> end = std::nullopt;
-  };
-  // Returns the part of the set within the limits. A table below level 0 gets
-  // the part from its own first key up to the first key of the next table. The
-  // first and the last table have no limit on their outer side. So no range
-  // delete of a table covers keys of its neighbours. Requires: the limits
-  // contain a key.
-  RangeDeletes Cut(const Limits& limits) const;
-
   // Appends the set as range deletes, ordered by `begin` and then newest first.
   // Two of them have either the same keys or no key in common.
   void AppendTo(std::vector<RangeDelete>* ranges) const;
 
-  // Appends the block of a table; table/FORMAT.md describes its bytes.
+  // Append the set with a list for each piece, or with the edges of each
+  // boundary. table/FORMAT.md describes the bytes. Only the size of the second
+  // form is linear in the number of range deletes.
   void EncodeTo(std::string* block) const;
-  // Reads such a block, and checks everything that the functions above rely on.
-  // Requires: the set is empty. After a flaw it must not be used any more.
+  void EncodeEdgesTo(std::string* block) const;
+  // Read such blocks, and check everything that the functions above rely on.
+  // Requires: the set is empty.
   Flaw Decode(std::string_view block);
+  Flaw DecodeEdges(std::string_view block);
 
  private:
+  friend class RangeDeletesBuilder;
+  template <typename T>
+  using Array = std::vector<T, BlockAllocator<T>>;
+
   struct Boundary {
-    size_t key_at;        // Where its key begins in keys_.
-    size_t sequences_at;  // Where the list after it begins in sequences_.
+    size_t key_at;    // Where its key begins in keys_.
+    size_t edges_at;  // Where its edges begin in edges_.
   };
 
   // The limits of the sequences over kSummarised neighbouring pieces.
@@ -171,18 +159,24 @@ class RangeDeletes {
   };
 
   std::string_view KeyOf(size_t i) const;
-  std::span<const SequenceNumber> SequencesOf(size_t i) const;
+  std::span<const SequenceNumber> SequencesOf(size_t node) const;
+  void ListOf(size_t i, std::vector<SequenceNumber>* list) const;
   SequenceNumber NewestOf(size_t i, SequenceNumber sequence) const;
   size_t FirstAfter(std::string_view key) const;
   bool CoversAll(const Summary& pieces, const SequenceWindow& window) const;
-  void Append(std::string_view key, std::span<const SequenceNumber> sequences);
-  void Summarise(std::span<const SequenceNumber> sequences);
 
   KeyOrder order_;
-  std::vector<Boundary> boundaries_;
-  std::string keys_;
-  std::vector<SequenceNumber> sequences_;
-  std::vector<Summary> summaries_;  // The last one may have fewer pieces.
+  Array<Boundary> boundaries_;
+  Array<char> keys_;
+  Array<RangeEdge> edges_;
+  // The tree. The leaf of piece i is node boundaries() + i, and the parent of
+  // node n is n / 2. The sequences of node n begin at node_at_[n], newest
+  // first.
+  Array<uint32_t> node_at_;
+  Array<SequenceNumber> sequences_;
+  Array<Summary> summaries_;  // The last one may have fewer pieces.
+  size_t count_ = 0;
+  SequenceNumber oldest_ = 0;
   SequenceNumber newest_ = 0;
 };
 

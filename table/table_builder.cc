@@ -17,6 +17,7 @@
 #include "table/lone_entry.h"
 #include "table/properties.h"
 #include "table/table_ends.h"
+#include "table/table_range_deletes.h"
 #include "util/coding.h"
 #include "util/compression.h"
 #include "util/error.h"
@@ -95,6 +96,7 @@ class TableBuilderImpl final : public TableBuilder {
   // Appends `raw` to the file as a block, and returns its handle.
   BlockHandle WriteBlock(std::string_view raw, bool may_compress);
   bool CompressBlock(std::string_view raw);
+  absl::Status DivideRangeDeletes();
   absl::Status WriteRangeDeletes(const std::optional<EndLimit>& largest_limit);
   absl::Status WriteOut();
   TableSummary Summary(uint64_t tail_at) const;
@@ -113,6 +115,8 @@ class TableBuilderImpl final : public TableBuilder {
   TableProperties properties_;
   uint64_t merge_operands_ = 0;
   RangeDeletes range_deletes_{options_.order};
+  std::string range_delete_index_;  // Empty: they are not divided into blocks.
+  uint64_t range_delete_bytes_ = 0;
   DataBlockBuilder block_;
   // The block of a large entry that is in the file, but not yet in the index.
   std::optional<BlockHandle> large_;
@@ -480,17 +484,31 @@ BlockHandle TableBuilderImpl::WriteBlock(std::string_view raw,
   return handle;
 }
 
-// Writes the block of the range deletes. The ends and the sequences of the
-// table include them.
+// If there are many range deletes, writes their blocks and makes their index.
+absl::Status TableBuilderImpl::DivideRangeDeletes() {
+  if (TableRangeDeletes::FitIntoTail(range_deletes_)) return absl::OkStatus();
+  const uint64_t begin = offset();
+  const auto write = [this](std::string_view block) {
+    WriteBlock(block, false);
+    return out_.size() >= kWriteSize ? WriteOut() : absl::OkStatus();
+  };
+  LISSOM_ASSIGN_OR_RETURN(
+      range_delete_index_,
+      TableRangeDeletes::WriteBlocks(range_deletes_, begin, write));
+  range_delete_bytes_ = offset() - begin;
+  return absl::OkStatus();
+}
+
+// Writes the range deletes, or the index of their blocks. The ends and the
+// sequences of the table include them.
 absl::Status TableBuilderImpl::WriteRangeDeletes(
     const std::optional<EndLimit>& largest_limit) {
   if (range_deletes_.empty()) return absl::OkStatus();
-  raw_.clear();
-  range_deletes_.EncodeTo(&raw_);
+  raw_ = std::move(range_delete_index_);
+  if (raw_.empty()) range_deletes_.EncodeTo(&raw_);
   if (raw_.size() > kMaxRangeDeletesSize) {
-    // Jobs begin another table before (db/output), and a replay flushes its
-    // memtables early enough (db/recovery). Only a merge within level 0 can
-    // come here, if there are snapshots between very many range deletes.
+    // Jobs begin another table long before (db/output), and a replay flushes
+    // its memtables early enough (db/recovery).
     return Fail(absl::InternalError(absl::StrCat(
         path_, ": range deletes of ", raw_.size(), " bytes are too large")));
   }
@@ -531,6 +549,7 @@ absl::StatusOr<TableSummary> TableBuilderImpl::Finish(
   properties_.largest =
       LargestEnd(options_.order, {last_key_, last_trailer_}, largest_limit);
   properties_.data_bytes = offset();
+  LISSOM_RETURN_IF_ERROR(DivideRangeDeletes());
 
   // A single partition belongs to the tail, because readers keep it in memory.
   uint64_t tail_at = offset();
@@ -575,7 +594,9 @@ TableSummary TableBuilderImpl::Summary(uint64_t tail_at) const {
           .entries = properties_.entries,
           .tombstones = properties_.tombstones,
           .merge_operands = merge_operands_,
-          .range_deletes = range_deletes_.count(),
+          .range_deletes = TableRangeDeletes::CountOf(range_deletes_,
+                                                      range_delete_bytes_ > 0),
+          .range_delete_bytes = range_delete_bytes_,
           .raw_key_bytes = properties_.raw_key_bytes,
           .raw_value_bytes = properties_.raw_value_bytes,
           .codec = static_cast<uint8_t>(properties_.codec),

@@ -61,6 +61,7 @@ struct TableSummary {
   uint64_t tombstones = 0;
   uint64_t merge_operands = 0;
   uint64_t range_deletes = 0;
+  uint64_t range_delete_bytes = 0;  // Of their blocks before the tail.
   uint64_t raw_key_bytes = 0;
   uint64_t raw_value_bytes = 0;
   uint8_t codec = 0;  // As in the file's properties.

@@ -20,6 +20,10 @@ inline BlockKey DataKey(uint64_t file, const BlockHandle& handle) {
 inline BlockKey IndexKey(uint64_t file, const BlockHandle& handle) {
   return {file, handle.offset * 2 + 1};
 }
+// No file is so large that an offset, doubled, has the highest bit.
+inline BlockKey RangeDeletesKey(uint64_t file, const BlockHandle& handle) {
+  return {file, handle.offset | uint64_t{1} << 63};
+}
 
 // Removes the data blocks that `partition` lists.
 void EraseDataBlocks(BlockCache& cache, uint64_t file,

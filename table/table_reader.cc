@@ -35,9 +35,7 @@ constexpr uint64_t kMaxTail = 16 << 20;
 class TableReaderImpl final : public TableReader {
  public:
   TableReaderImpl(BlockFetcher::Source source, const IoContext& io)
-      : fetcher_(std::move(source)),
-        io_(io),
-        range_deletes_(fetcher_.order()) {}
+      : fetcher_(std::move(source)), io_(io), range_deletes_(fetcher_) {}
   ~TableReaderImpl() override {
     // Release needs memory if this thread never had an EpochGuard. If there is
     // none, cached blocks keep the slots of the index in memory.
@@ -86,6 +84,7 @@ class TableReaderImpl final : public TableReader {
                        options, may_go_on);
   }
   void EraseBlocks() const override {
+    range_deletes_.EraseBlocks();
     if (index_.single) {
       fetcher_.Erase(*index_.single);
     } else {
@@ -93,7 +92,9 @@ class TableReaderImpl final : public TableReader {
     }
   }
   bool IsCachedAt(uint64_t offset) const override;
-  const RangeDeletes& range_deletes() const override { return range_deletes_; }
+  const TableRangeDeletes& range_deletes() const override {
+    return range_deletes_;
+  }
   const TableProperties& properties() const override { return properties_; }
   size_t memory_bytes() const override {
     constexpr size_t kFileBytes = 512;  // Estimate for descriptor and path.
@@ -149,7 +150,7 @@ class TableReaderImpl final : public TableReader {
   const IoContext io_;  // Of Load.
   Footer footer_;
   TableProperties properties_;
-  RangeDeletes range_deletes_;
+  TableRangeDeletes range_deletes_;
 };
 
 // Reads the last `size` bytes of the file into `tail`.
@@ -235,7 +236,7 @@ absl::Status TableReaderImpl::LoadRangeDeletes(Tail* tail) {
                   "properties name an impossible block of range deletes"));
   std::string_view content;
   LISSOM_RETURN_IF_ERROR(TailBlock(handle, tail, &content));
-  if (Flaw flaw = range_deletes_.Decode(content)) {
+  if (Flaw flaw = range_deletes_.Parse(content, handle.offset)) {
     return fetcher_.Error(handle.offset, flaw);
   }
   return absl::OkStatus();

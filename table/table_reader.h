@@ -25,6 +25,7 @@
 #include "table/internal_key.h"
 #include "table/properties.h"
 #include "table/range_deletes.h"
+#include "table/table_range_deletes.h"
 #include "util/block_cache.h"
 #include "util/file_id.h"
 #include "util/ref_counted.h"
@@ -173,7 +174,7 @@ class TableReader {
 
   // The range deletes of the table. Get and the iterators ignore them: the
   // caller knows which other tables they concern.
-  virtual const RangeDeletes& range_deletes() const = 0;
+  virtual const TableRangeDeletes& range_deletes() const = 0;
   virtual const TableProperties& properties() const = 0;
   // The memory that the open table needs, without its blocks in the cache.
   virtual size_t memory_bytes() const = 0;

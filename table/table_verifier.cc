@@ -47,8 +47,14 @@ class Verifier {
                       "index says");
       }
     }
-    if (next_data_ != top.handle(0).offset) {
-      return fetcher_.Error(next_data_, {.what = "bytes that no block covers"});
+    uint64_t before_partitions = next_data_;
+    for (const BlockHandle& block : table_.range_deletes.handles()) {
+      LISSOM_RETURN_IF_ERROR(ExpectAt(block, before_partitions));
+      before_partitions = EndOf(block);
+    }
+    if (before_partitions != top.handle(0).offset) {
+      return fetcher_.Error(before_partitions,
+                            {.what = "bytes that no block covers"});
     }
     // The dictionary and the blocks after it were read and verified when the
     // table was opened. Here only their places are checked.
@@ -134,8 +140,10 @@ class Verifier {
 
   absl::Status CheckProperties() const {
     const TableProperties& properties = table_.properties;
+    LISSOM_ASSIGN_OR_RETURN(const Ref<const RangeDeleteBlock> ranges,
+                            table_.range_deletes.FetchAll(options_));
     std::optional<KeyRange> extent;
-    if (!table_.range_deletes.empty()) extent = table_.range_deletes.extent();
+    if (!ranges->set.empty()) extent = ranges->set.extent();
     if (properties.entries == entries_ &&
         properties.tombstones == tombstones_ &&
         properties.raw_key_bytes == key_bytes_ &&

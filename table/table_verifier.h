@@ -11,8 +11,8 @@
 #include "absl/status/status.h"
 #include "table/format.h"
 #include "table/properties.h"
-#include "table/range_deletes.h"
 #include "table/table_iterator.h"
+#include "table/table_range_deletes.h"
 
 namespace lissom {
 
@@ -21,7 +21,7 @@ struct OpenedTable {
   const TableIndex& index;
   const TableProperties& properties;
   const Footer& footer;
-  const RangeDeletes& range_deletes;
+  const TableRangeDeletes& range_deletes;
 };
 
 // See TableReader::Verify.

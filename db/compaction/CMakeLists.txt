@@ -6,6 +6,7 @@ lissom_library(compaction
     compaction_scheduler.cc
     fit_plan.cc
     hidden_tables.cc
+    input_range_deletes.cc
     level_targets.cc
     leveled_picker.cc
     manual_compaction.cc

@@ -1,7 +1,6 @@
 #include "db/compaction/compaction_job.h"
 
 #include <cstddef>
-#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -9,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "db/compaction/input_range_deletes.h"
 #include "db/compaction/part_runner.h"
 #include "db/compaction/plan_maker.h"
 #include "db/compaction/plan_parts.h"
@@ -141,7 +141,8 @@ OutputOptions OutputOptionsOf(const CompactionInput& input) {
   // several. Small tables must also be merged into one table. Otherwise the
   // result could be divided and merged again forever: while a table is written,
   // its size is only an estimate, which may be far above the size of the
-  // compressed file.
+  // compressed file. Only too many range deletes divide such a table, and the
+  // pickers avoid that (kMaxMergedRangeBytes).
   if (plan.output_level == 0 ||
       plan.reason == CompactionPlan::Reason::kSmallTables) {
     options.target_bytes = UINT64_MAX;
@@ -167,50 +168,11 @@ class Merge {
 
   size_t count() const { return parts_.size(); }
 
-  // Reads the range deletes of all inputs. Call it before Run.
-  absl::Status ReadRangeDeletes() {
-    const CompactionPlan& plan = input_.plan;
-    // These are copies, so that a table can be closed before the next one is
-    // opened. `ranges` refers to their keys.
-    std::deque<RangeDeletes> sets;
-    std::vector<RangeDelete> ranges;
-    for (const auto* tables : {&plan.inputs, &plan.overlapping}) {
-      for (const auto& table : *tables) {
-        if (table->meta().range_deletes == 0) continue;
-        LISSOM_ASSIGN_OR_RETURN(const TablePin pin, table->Pin());
-        sets.push_back(pin->range_deletes());
-        sets.back().AppendTo(&ranges);
-      }
-    }
-    if (ranges.empty()) return absl::OkStatus();
-    range_deletes_ =
-        RangeDeletes::Build(deps_.source.order, ranges, input_.snapshots);
-    // A merge within level 0 does not include all older tables, so it must keep
-    // the range deletes.
-    const DeeperLevels deeper(plan.version, plan.output_level);
-    kept_range_deletes_ =
-        plan.output_level == 0
-            ? range_deletes_
-            : range_deletes_->WithoutObsolete(
-                  input_.snapshots.front(),
-                  [&](const KeyRange& keys) { return deeper.MayMeet(keys); });
-    return absl::OkStatus();
-  }
-
   // Merges one part. Call it once for each part, from any thread.
   absl::Status Run(size_t index, const std::atomic<bool>& stop) {
     const CompactionPlan& plan = input_.plan;
     const std::unique_ptr<InternalIterator> entries =
         NewInputIterator(plan, overlapping_entries_);
-    DeeperLevels deeper(plan.version, plan.output_level);
-    // A merge within level 0 does not include all older tables, so it must keep
-    // the tombstones.
-    EntryFilter filter(
-        input_.snapshots,
-        plan.output_level == 0
-            ? EntryFilter::MayLieDeeper()
-            : [&deeper](std::string_view key) { return deeper.MayHold(key); },
-        range_deletes_.has_value() ? &*range_deletes_ : nullptr);
     PartInput part = {.entries = *entries,
                       .begin = plan.begin,
                       .end = plan.end,
@@ -220,11 +182,23 @@ class Merge {
                       }};
     if (index > 0) part.begin = cuts_[index - 1];
     if (index < cuts_.size()) part.end = cuts_[index];
+    InputRangeDeletes ranges(plan, input_.snapshots, part.begin, part.end);
+    DeeperLevels deeper(plan.version, plan.output_level);
+    // A merge within level 0 does not include all older tables, so it must keep
+    // the tombstones.
+    EntryFilter filter(
+        input_.snapshots,
+        plan.output_level == 0
+            ? EntryFilter::MayLieDeeper()
+            : [&deeper](std::string_view key) { return deeper.MayHold(key); },
+        ranges.all());
+    OutputOptions options = OptionsOf(part);
+    options.range_deletes = ranges.kept();
     parts_[index].output =
-        std::make_unique<TableOutput>(deps_, OptionsOf(part));
+        std::make_unique<TableOutput>(deps_, std::move(options));
     LISSOM_ASSIGN_OR_RETURN(parts_[index].result,
                             MergePart(part, filter, *parts_[index].output));
-    return absl::OkStatus();
+    return ranges.status();
   }
 
   // Returns the result of all parts. It is durable then. Call it after the last
@@ -292,10 +266,6 @@ class Merge {
                                 ? EndLimit{.user_key = *part.end}
                                 : EndLimit{.user_key = range_.end,
                                            .inclusive = !range_.end_exclusive};
-    if (kept_range_deletes_.has_value()) {
-      options.range_deletes = std::make_shared<const RangeDeletes>(
-          kept_range_deletes_->Cut({.begin = part.begin, .end = part.end}));
-    }
     return options;
   }
 
@@ -320,10 +290,6 @@ class Merge {
   const KeySpan range_;  // Of all tables of the plan.
   const std::vector<std::string> cuts_;
   std::vector<Part> parts_;
-  // Those of all inputs, and those that the new tables get. nullopt: there are
-  // none.
-  std::optional<RangeDeletes> range_deletes_;
-  std::optional<RangeDeletes> kept_range_deletes_;
   uint64_t overlapping_entries_ = 0;  // Only for a step, which has one part.
 };
 
@@ -343,7 +309,6 @@ absl::StatusOr<CompactionResult> RunCompaction(const OutputDeps& deps,
     return result;
   }
   Merge merge(deps, input);
-  LISSOM_RETURN_IF_ERROR(merge.ReadRangeDeletes());
   LISSOM_RETURN_IF_ERROR(
       RunParts(input.executor, merge.count(),
                [&](size_t part, const std::atomic<bool>& stop) {

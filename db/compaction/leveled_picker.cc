@@ -211,10 +211,10 @@ class LeveledPicker {
     const Version::Level& tables = version_->level(0);
     Version::Level inputs;
     uint64_t bytes = 0;
-    uint64_t tails = 0;
+    uint64_t range_bytes = 0;
     for (const auto& table : tables) {
-      tails += table->meta().tail_size;
-      if (!maker_.IsFree(*table) || tails >= kMaxMergedTails) break;
+      range_bytes += MaxRangeBytesOf(table->meta());
+      if (!maker_.IsFree(*table) || range_bytes >= kMaxMergedRangeBytes) break;
       // Merging n tables removes n - 1 of them. Stop if one more table would
       // raise the bytes written per table removed.
       const uint64_t more = bytes + table->meta().size;

@@ -12,6 +12,8 @@
 namespace lissom {
 namespace {
 
+static_assert(2 * kMaxMergedRangeBytes <= kMaxTableRangeBytes);
+
 bool Meet(const KeyOrder& order, const KeySpan& range,
           const Claims::Output& output) {
   return order.CompareUser(range.begin, output.end) <
@@ -158,6 +160,9 @@ size_t PlanMaker::EndOfSmallRun(int level, size_t first) const {
       MaxGrandparentBytes(options_.target_file_size_base);
   const Version::Level& tables = version_->level(level);
   uint64_t bytes = tables[first]->meta().size;
+  // The tails do not count: they may be large without many range deletes. If
+  // the result is divided because of them, its tables have these bytes.
+  uint64_t range_bytes = tables[first]->meta().range_delete_bytes;
   if (bytes > limit) return first;
   // A table must not overlap too much of the next level.
   const Version::Level no_tables;
@@ -181,7 +186,8 @@ size_t PlanMaker::EndOfSmallRun(int level, size_t first) const {
   size_t end = first;
   while (spans_little(tables[end]->meta()) && ++end < tables.size()) {
     bytes += tables[end]->meta().size;
-    if (bytes > limit) break;
+    range_bytes += tables[end]->meta().range_delete_bytes;
+    if (bytes > limit || range_bytes >= kMaxMergedRangeBytes) break;
   }
   return end;
 }

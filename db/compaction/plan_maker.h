@@ -34,10 +34,18 @@ std::optional<KeySpan> RangeOf(const KeyOrder& order, const Version::Level& a,
 
 uint64_t TotalBytes(const Version::Level& tables);
 
-// A merge within level 0 writes one table, with the range deletes of all inputs
-// in one block. They are in the tails of the inputs. So the tails must have
-// fewer bytes than this, all together.
-inline constexpr uint64_t kMaxMergedTails = uint64_t{1} << 30;
+// Merges within level 0 and merges of small tables should write one table. But
+// too many range deletes divide it (kMaxTableRangeBytes), and then the same
+// tables could be merged again and again. So the range deletes of the inputs
+// must have fewer bytes than this, all together.
+inline constexpr uint64_t kMaxMergedRangeBytes = uint64_t{512} << 10;
+
+// Returns an upper limit for the bytes of the table's range deletes. Tables of
+// earlier releases have all of them in the tail.
+inline uint64_t MaxRangeBytesOf(const TableMetadata& table) {
+  return table.range_deletes == 0 ? 0
+                                  : table.tail_size + table.range_delete_bytes;
+}
 
 // The tables of one flush share no keys, but the sequences of one may be
 // between those of another. If a merge within level 0 took only some of them,

@@ -93,10 +93,10 @@ std::optional<CompactionPlan> PickLevel0Merge(const PlanMaker& maker,
                                               const CompactionSpace& space) {
   Version::Level inputs;
   uint64_t bytes = 0;
-  uint64_t tails = 0;
+  uint64_t range_bytes = 0;
   for (const auto& table : maker.version().level(0)) {
-    tails += table->meta().tail_size;
-    if (!maker.IsFree(*table) || tails >= kMaxMergedTails) break;
+    range_bytes += MaxRangeBytesOf(table->meta());
+    if (!maker.IsFree(*table) || range_bytes >= kMaxMergedRangeBytes) break;
     // If a table is larger than all newer ones together, wait until there are
     // more of these. Otherwise it would be rewritten for each new table.
     const uint64_t size = table->meta().size;

@@ -5,6 +5,7 @@
 
 #include "db/output/cache_use.h"
 #include "table/merging_iterator.h"
+#include "table/range_delete_stream.h"
 #include "util/status_macros.h"
 
 namespace lissom {
@@ -32,12 +33,17 @@ absl::StatusOr<FlushResult> RunFlush(const OutputDeps& deps,
   options.syncs_directory = input.syncs_directory;
   options.priority = IoContext::Priority::kFlush;
   options.fill_cache = input.version != nullptr && IsMuchCached(*input.version);
-  if (!range_deletes.empty()) {
-    options.range_deletes = std::make_shared<const RangeDeletes>(
-        RangeDeletes::Build(deps.source.order, range_deletes, input.snapshots));
+  const RangeDeletes ranges =
+      RangeDeletes::Build(deps.source.order, range_deletes, input.snapshots);
+  range_deletes = std::vector<RangeDelete>();  // Frees its memory.
+  RangeDeleteStream to_write(ranges);
+  RangeDeleteStream to_apply(ranges);
+  if (!ranges.empty()) {
+    options.range_deletes = &to_write;
     options.version = input.version;
   }
-  EntryFilter filter(input.snapshots, nullptr, options.range_deletes.get());
+  EntryFilter filter(input.snapshots, nullptr,
+                     ranges.empty() ? nullptr : &to_apply);
   TableOutput output(deps, options);
   LISSOM_ASSIGN_OR_RETURN(OutputResult written,
                           MergeToTables({.entries = *merged,

@@ -28,10 +28,9 @@
 
 namespace lissom {
 
-// For FlushInput::max_range_bytes. A table has its range deletes in one block,
-// which has a limit of 4 GiB. Memtables can exceed it: a single one may be that
-// large, and Resume flushes up to 64 of them at once. In the block each range
-// delete takes less than twice as many bytes as in memory.
+// For FlushInput::max_range_bytes. The index of the range deletes of a table
+// has a limit of 4 GiB. Memtables can exceed it: a single one may be that
+// large, and Resume flushes up to 64 of them at once.
 inline constexpr size_t kMaxRangeBytes = size_t{1} << 30;
 static_assert(2 * kMaxRangeBytes < kMaxRangeDeletesSize);
 

@@ -6,11 +6,10 @@ namespace lissom {
 
 EntryFilter::EntryFilter(std::vector<SequenceNumber> snapshots,
                          MayLieDeeper may_lie_deeper,
-                         const RangeDeletes* range_deletes)
+                         RangeDeleteStream* range_deletes)
     : retention_(std::move(snapshots)),
-      may_lie_deeper_(std::move(may_lie_deeper)) {
-  if (range_deletes != nullptr) range_deletes_.emplace(*range_deletes);
-}
+      may_lie_deeper_(std::move(may_lie_deeper)),
+      range_deletes_(range_deletes) {}
 
 EntryFilter::Verdict EntryFilter::Judge(const InternalKeyView& key) {
   // Compare the bytes: a comparator may call two keys equal only if their bytes
@@ -21,7 +20,7 @@ EntryFilter::Verdict EntryFilter::Judge(const InternalKeyView& key) {
     user_key_.assign(key.user_key);
     retention_.StartKey();
   }
-  if (range_deletes_.has_value() &&
+  if (range_deletes_ != nullptr &&
       Removes(
           range_deletes_->Newest(key.user_key, retention_.OldestReaderOf(key)),
           key)) {

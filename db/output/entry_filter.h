@@ -1,6 +1,6 @@
 // EntryFilter decides for each entry of a sorted stream whether a read may
 // still need it. It divides the stream into the versions of each user key, and
-// asks db/history which of them to keep. It does no I/O and does not know the
+// asks db/history which of them to keep. It does not know the
 // tables. Sequences are never changed, so the place of an entry in the history
 // stays known.
 // Threads: thread-compatible.
@@ -8,14 +8,13 @@
 #define LISSOM_DB_OUTPUT_ENTRY_FILTER_H_
 
 #include <functional>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "db/history/retention.h"
 #include "table/internal_key.h"
-#include "table/range_deletes.h"
+#include "table/range_delete_stream.h"
 
 namespace lissom {
 
@@ -29,10 +28,11 @@ class EntryFilter {
 
   // `snapshots` are in ascending order, and the last one stands for now. If
   // `may_lie_deeper` is null, no tombstone is obsolete. `range_deletes` are
-  // those of all inputs, and outlive the filter. Null: there are none.
+  // those of all inputs, and outlive the filter. Null: there are none. If that
+  // stream fails, the verdicts are wrong: check its status at the end.
   EntryFilter(std::vector<SequenceNumber> snapshots,
               MayLieDeeper may_lie_deeper,
-              const RangeDeletes* range_deletes = nullptr);
+              RangeDeleteStream* range_deletes = nullptr);
 
   // Decides about the next entry of the stream. Requires: the entries come in
   // the order of internal keys.
@@ -50,7 +50,7 @@ class EntryFilter {
  private:
   Retention retention_;
   const MayLieDeeper may_lie_deeper_;
-  std::optional<RangeDeletes::Walk> range_deletes_;
+  RangeDeleteStream* const range_deletes_;
   std::string user_key_;  // Of the last entry, if there was one (any_).
   bool any_ = false;
   bool at_new_key_ = false;

@@ -32,6 +32,7 @@ TableMetadata MetadataOf(uint64_t number, const FileId& id,
   table.tombstones = summary.tombstones;
   table.merge_operands = summary.merge_operands;
   table.range_deletes = summary.range_deletes;
+  table.range_delete_bytes = summary.range_delete_bytes;
   table.raw_key_bytes = summary.raw_key_bytes;
   table.raw_value_bytes = summary.raw_value_bytes;
   table.codec = summary.codec;
@@ -58,7 +59,9 @@ OutputOptions OutputOptionsFor(const ColumnFamilyOptions& options, int level) {
 }
 
 TableOutput::TableOutput(const OutputDeps& deps, OutputOptions options)
-    : deps_(deps), options_(std::move(options)) {}
+    : deps_(deps),
+      options_(std::move(options)),
+      range_deletes_(deps.source.order) {}
 
 TableOutput::~TableOutput() {
   if (finished_) return;
@@ -93,22 +96,18 @@ absl::Status TableOutput::Add(const InternalKeyView& key,
 }
 
 // Goes on to `user_key` in the range deletes. Ends a table between two of them
-// if they would need too much memory, because those of an open table are in
-// memory.
+// if they would need too much memory.
 absl::Status TableOutput::PassRangeDeletes(
     std::optional<std::string_view> user_key) {
-  const size_t max_bytes = options_.target_bytes == UINT64_MAX
-                               ? options_.max_range_bytes
-                               : size_t{1} << 20;
-  const RangeDeletes& ranges = *options_.range_deletes;
-  for (; boundary_ < ranges.boundaries(); ++boundary_) {
-    const std::string_view next = ranges.boundary(boundary_);
+  RangeDeleteStream& stream = *options_.range_deletes;
+  for (; stream.Valid(); stream.Next(&range_deletes_)) {
+    const std::string_view next = stream.key();
     if (user_key.has_value() && order().CompareUser(next, *user_key) > 0) break;
-    if (ranges.BytesBefore(boundary_) - range_bytes_ >= max_bytes) {
+    if (range_deletes_.IsFull(options_.max_range_bytes)) {
       LISSOM_RETURN_IF_ERROR(FinishTable(next));
     }
   }
-  return absl::OkStatus();
+  return stream.status();
 }
 
 // Moves the cursor in the grandparents to `user_key`. Returns true if there is
@@ -189,12 +188,8 @@ absl::Status TableOutput::FinishTable(
     std::optional<std::string_view> user_key) {
   std::vector<Cover> covers;
   if (options_.range_deletes != nullptr) {
-    RangeDeletes part =
-        options_.range_deletes->Cut({.begin = begin_, .end = user_key});
-    if (user_key.has_value()) begin_ = *user_key;
-    if (boundary_ < options_.range_deletes->boundaries()) {
-      range_bytes_ = options_.range_deletes->BytesBefore(boundary_);
-    }
+    RangeDeletes part = user_key.has_value() ? range_deletes_.Cut(*user_key)
+                                             : range_deletes_.Finish();
     if (builder_ == nullptr) {
       if (part.empty()) return absl::OkStatus();
       LISSOM_RETURN_IF_ERROR(StartWithoutEntries(part));

@@ -43,7 +43,9 @@
 #include "db/version/version.h"
 #include "lissom/options.h"
 #include "table/internal_iterator.h"
+#include "table/range_delete_stream.h"
 #include "table/range_deletes.h"
+#include "table/range_deletes_builder.h"
 #include "table/table_builder.h"
 #include "table/table_ends.h"
 
@@ -70,17 +72,21 @@ struct OutputDeps {
       new_builder = TableBuilder::Create;
 };
 
+// The range deletes of a table are in memory until it is finished. So the
+// tables of a compaction end when they have this many bytes of them.
+inline constexpr size_t kMaxTableRangeBytes = size_t{1} << 20;
+
 struct OutputOptions {
   size_t block_size = 4096;
   Compression compression = Compression::None();
   FilterPolicy filter_policy = FilterPolicy::Bloom(10);
   uint64_t target_bytes = UINT64_MAX;  // Of a table. UINT64_MAX: one table.
-  // If there should be one table: another one begins when its range deletes
-  // need this much memory.
-  size_t max_range_bytes = SIZE_MAX;
+  // Another table begins when the range deletes have this many bytes, even if
+  // there should be only one.
+  size_t max_range_bytes = kMaxTableRangeBytes;
   Version::Level grandparents;  // Sorted, not overlapping; may be empty.
-  // Written to the tables. Null: there are none.
-  std::shared_ptr<const RangeDeletes> range_deletes = nullptr;
+  // Written to the tables. Used until these are finished. Null: there are none.
+  RangeDeleteStream* range_deletes = nullptr;
   // With range deletes: they may hide whole tables of this version (covers.h).
   // Null: that is not noted.
   std::shared_ptr<const Version> version = nullptr;
@@ -177,10 +183,7 @@ class TableOutput {
   std::vector<uint64_t> numbers_;  // Of all files; the last is the current one.
   FileId id_;                      // Of the current table.
   std::vector<TableMetadata> tables_;  // Finished.
-  // Where the range deletes of the current table begin. nullopt: no limit.
-  std::optional<std::string> begin_;
-  size_t boundary_ = 0;  // The first of the range deletes after the last key.
-  size_t range_bytes_ = 0;  // Of the range deletes before the current table.
+  RangeDeletesBuilder range_deletes_;  // Of the current table.
   uint64_t markers_ = 0;    // Entries that StartWithoutEntries has added.
   size_t grandparent_ = 0;  // The first that does not end before the last key.
   uint64_t grandparent_bytes_ = 0;  // Of those that the current table passed.

@@ -67,14 +67,6 @@ void CountMiss(const PointResult& entry, LookupResult* result) {
   return true;
 }
 
-// Returns the sequence of the table's newest range delete over the key that the
-// reader sees; 0: there is none.
-SequenceNumber NewestRangeDelete(const TableReader& table,
-                                 const LookupKey& key) {
-  const RangeDeletes& ranges = table.range_deletes();
-  return ranges.empty() ? 0 : ranges.Newest(key.user_key, key.sequence);
-}
-
 // The tables that may contain a key, newest first. Open tables are searched
 // together. A table that is not open is opened only if the tables before it
 // have no answer, because that needs I/O. kRangeDeletes: some tables may have
@@ -94,11 +86,17 @@ class Candidates {
       if (Ask()) return true;
       if (reader == nullptr && !Open(table, &reader)) return true;
     }
+    if constexpr (kRangeDeletes) {
+      // A block of range deletes may need I/O, too.
+      const TableRangeDeletes& ranges = reader->range_deletes();
+      if (ranges.is_divided() && Ask()) return true;
+      status_ = ranges.Newest(key_, options_, &removed_by_);
+      if (!status_.ok()) return true;
+    }
     readers_[count_] = reader;
     levels_[count_] = static_cast<uint8_t>(level);
     ++count_;
     if constexpr (kRangeDeletes) {
-      removed_by_ = NewestRangeDelete(*reader, key_);
       if (removed_by_ > 0) {
         // The key does not exist, unless a table up to this one has a newer
         // entry. Older tables do not matter.
@@ -231,11 +229,11 @@ class TableQuestions {
   // A range delete that is newer than the entry found is the answer.
   [[gnu::noinline]] void ApplyRangeDeletes() {
     for (PointRequest& read : std::span(reads_).first(count_)) {
-      const SequenceNumber newest = NewestRangeDelete(*read.table, *read.key);
-      if (!read.status.ok() ||
-          newest <= (read.found ? read.result.sequence : 0)) {
-        continue;
-      }
+      if (!read.status.ok()) continue;
+      SequenceNumber newest = 0;
+      read.status =
+          read.table->range_deletes().Newest(*read.key, options_, &newest);
+      if (newest <= (read.found ? read.result.sequence : 0)) continue;
       read.found = true;
       read.result = {
           .kind = EntryKind::kDelete, .sequence = newest, .value = {}};

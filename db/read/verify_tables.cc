@@ -34,11 +34,14 @@ absl::Status CompareWithManifest(const std::string& path,
                                  const TableMetadata& said,
                                  const TableReader& table) {
   const TableProperties& found = table.properties();
+  LISSOM_ASSIGN_OR_RETURN(const Ref<const RangeDeleteBlock> ranges,
+                          table.range_deletes().FetchAll(kVerify));
+  const uint64_t range_deletes = TableRangeDeletes::CountOf(
+      ranges->set, table.range_deletes().is_divided());
   if (said.entries == found.entries && said.tombstones == found.tombstones &&
-      said.range_deletes == table.range_deletes().count() &&
-      AreTrue(said.covers, table.range_deletes()) &&
-      said.smallest == found.smallest && said.largest == found.largest &&
-      said.family == found.family &&
+      said.range_deletes == range_deletes &&
+      AreTrue(said.covers, ranges->set) && said.smallest == found.smallest &&
+      said.largest == found.largest && said.family == found.family &&
       said.smallest_sequence == found.smallest_sequence &&
       said.largest_sequence == found.largest_sequence) {
     return absl::OkStatus();

@@ -22,7 +22,7 @@ absl::StatusOr<ViewRangeDeletes::Stretch> ViewRangeDeletes::Find(
     const ViewSource& source = sources_[i];
     stretch.source = i;
     if (source.memtable == nullptr) {
-      LISSOM_RETURN_IF_ERROR(NarrowToTable(source.tables, key, &stretch));
+      LISSOM_RETURN_IF_ERROR(NarrowToTable(i, key, &stretch));
     } else if (!source.memtable->range_deletes().empty()) {
       Narrow(source.memtable->range_deletes().PieceAt(key, sequence_),
              &stretch);
@@ -39,9 +39,24 @@ size_t ViewRangeDeletes::FindTable(Version::Tables tables,
   return static_cast<size_t>(first - tables.begin());
 }
 
-absl::Status ViewRangeDeletes::NarrowToTable(Version::Tables tables,
+// Returns a block of `ranges`, which are those of `table`. It is valid until
+// the next call.
+absl::StatusOr<const RangeDeletes*> ViewRangeDeletes::BlockOf(
+    size_t source, const TableFile& table, const TableRangeDeletes& ranges,
+    size_t index) const {
+  LastBlock& last = blocks_[source];
+  if (last.table != &table || last.index != index) {
+    LISSOM_ASSIGN_OR_RETURN(last.block, ranges.Fetch(index, options_));
+    last.table = &table;
+    last.index = index;
+  }
+  return &last.block->set;
+}
+
+absl::Status ViewRangeDeletes::NarrowToTable(size_t source,
                                              std::string_view key,
                                              Stretch* stretch) const {
+  const Version::Tables tables = sources_[source].tables;
   const size_t i = FindTable(tables, key);
   const bool is_inside =
       i < tables.size() &&
@@ -57,7 +72,13 @@ absl::Status ViewRangeDeletes::NarrowToTable(Version::Tables tables,
     return absl::OkStatus();
   }
   LISSOM_ASSIGN_OR_RETURN(const TablePin table, tables[i]->Pin(options_));
-  Narrow(table->range_deletes().PieceAt(key, sequence_), stretch);
+  const TableRangeDeletes& ranges = table->range_deletes();
+  if (ranges.blocks() == 0) return absl::OkStatus();
+  const size_t index = ranges.BlockFor(key);
+  LISSOM_ASSIGN_OR_RETURN(const RangeDeletes* const block,
+                          BlockOf(source, *tables[i], ranges, index));
+  Narrow(ranges.KeysOf(index), stretch);
+  Narrow(block->PieceAt(key, sequence_), stretch);
   return absl::OkStatus();
 }
 
@@ -93,7 +114,12 @@ ViewRangeDeletes::CoveredAround(std::string_view key, size_t source,
   const size_t i = FindTable(tables, key);
   if (i == tables.size()) return std::nullopt;
   LISSOM_ASSIGN_OR_RETURN(const TablePin table, tables[i]->Pin(options_));
-  return owned(table->range_deletes().CoveredAround(key, window));
+  const TableRangeDeletes& ranges = table->range_deletes();
+  if (ranges.blocks() == 0) return std::nullopt;
+  LISSOM_ASSIGN_OR_RETURN(
+      const RangeDeletes* const block,
+      BlockOf(source, *tables[i], ranges, ranges.BlockFor(key)));
+  return owned(block->CoveredAround(key, window));
 }
 
 SequenceNumber ViewRangeDeletes::NewestChange(std::string_view key,

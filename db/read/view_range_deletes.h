@@ -20,7 +20,9 @@
 #include "absl/status/statusor.h"
 #include "db/read/view_sources.h"
 #include "table/range_deletes.h"
+#include "table/table_range_deletes.h"
 #include "table/table_reader.h"
+#include "util/ref_counted.h"
 
 namespace lissom {
 
@@ -37,7 +39,8 @@ class ViewRangeDeletes {
       : order_(order),
         sources_(std::move(sources)),
         sequence_(sequence),
-        options_(options) {}
+        options_(options),
+        blocks_(sources_.size()) {}
 
   // Keys with the same answer: from `begin` on and before `end`. nullopt: there
   // is no limit.
@@ -52,7 +55,7 @@ class ViewRangeDeletes {
              (!end.has_value() || order.CompareUser(key, *end) < 0);
     }
   };
-  // Returns the stretch around `key`. Errors: those of TableFile::Pin.
+  // Returns the stretch around `key`. Errors: those of reading a table.
   absl::StatusOr<Stretch> Find(std::string_view key) const;
 
   // A range that is covered without a gap.
@@ -62,7 +65,8 @@ class ViewRangeDeletes {
   };
   // Returns the largest range around `key` that range deletes of the source
   // cover, if each of them is newer than `above`; nullopt: they do not cover
-  // `key`. In all older sources, every entry in the range is removed.
+  // `key`. In all older sources, every entry in the range is removed. In a
+  // table the range ends with the block of range deletes.
   absl::StatusOr<std::optional<Covered>> CoveredAround(
       std::string_view key, size_t source, SequenceNumber above) const;
   // Returns a sequence that no change of the source near `key` exceeds, as far
@@ -75,14 +79,26 @@ class ViewRangeDeletes {
  private:
   // Returns the index of the first table that does not end before `key`.
   size_t FindTable(Version::Tables tables, std::string_view key) const;
-  absl::Status NarrowToTable(Version::Tables tables, std::string_view key,
+  absl::Status NarrowToTable(size_t source, std::string_view key,
                              Stretch* stretch) const;
+  absl::StatusOr<const RangeDeletes*> BlockOf(size_t source,
+                                              const TableFile& table,
+                                              const TableRangeDeletes& ranges,
+                                              size_t index) const;
   void Narrow(const RangeDeletePiece& piece, Stretch* stretch) const;
 
   const KeyOrder& order_;
   const std::vector<ViewSource> sources_;
   const SequenceNumber sequence_;
   const TableReadOptions options_;
+  // The last block of each source. A scan asks about each of its pieces, and
+  // the cache may not keep it.
+  struct LastBlock {
+    const TableFile* table = nullptr;
+    size_t index = 0;
+    Ref<const RangeDeleteBlock> block = nullptr;
+  };
+  mutable std::vector<LastBlock> blocks_;
 };
 
 }  // namespace lissom

@@ -62,7 +62,9 @@ struct TableMetadata {
   uint64_t entries = 0;
   uint64_t tombstones = 0;
   uint64_t merge_operands = 0;
-  uint64_t range_deletes = 0;  // RangeDeletes::count.
+  uint64_t range_deletes = 0;  // TableRangeDeletes::CountOf.
+  // The size of their blocks. 0: they are in the tail, or there are none.
+  uint64_t range_delete_bytes = 0;
   uint64_t raw_key_bytes = 0;
   uint64_t raw_value_bytes = 0;
   uint8_t codec = 0;

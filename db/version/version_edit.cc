@@ -62,6 +62,8 @@ constexpr uint8_t kTableFamily = Must(20);
 constexpr uint8_t kTableRangeDeletes = Must(21);
 constexpr uint8_t kTableMergeOperands = May(22);
 constexpr uint8_t kTableCover = May(25);
+// Releases that do not know this field cannot read the table.
+constexpr uint8_t kTableRangeDeleteBytes = Must(26);
 
 // The fields of a column family.
 constexpr uint8_t kFamilyName = Must(1);
@@ -143,6 +145,7 @@ void AppendTable(std::string* to, const TableMetadata& table) {
   AppendNumberUnlessZero(to, kTableFamily, table.family);
   AppendNumberUnlessZero(to, kTableRangeDeletes, table.range_deletes);
   for (const Cover& cover : table.covers) AppendCover(to, cover);
+  AppendNumberUnlessZero(to, kTableRangeDeleteBytes, table.range_delete_bytes);
 }
 
 void AppendFamily(std::string* to, const VersionEdit::Family& family) {
@@ -343,6 +346,8 @@ std::optional<bool> ReadTableField(uint8_t tag, std::string_view value,
       return ReadNumber(value, &to->family);
     case kTableRangeDeletes:
       return ReadNumber(value, &to->range_deletes);
+    case kTableRangeDeleteBytes:
+      return ReadNumber(value, &to->range_delete_bytes);
     case kTableCover:
       return ReadCover(value, &to->covers.emplace_back());
     default:

@@ -451,6 +451,24 @@ TEST_F(RangeDeleteTest, ManyOfThemOverManyTablesAreLittleWorkForEach) {
             without_tables + 10 * static_cast<uint64_t>(count));
 }
 
+// Compactions cut these range deletes into many small tables. If they merged
+// those again, they would never end.
+TEST_F(RangeDeleteTest, CompactionsEndThoughASnapshotKeepsVeryMany) {
+  options_.write_buffer_size = size_t{1} << 20;
+  options_.target_file_size_base = size_t{64} << 20;
+  options_.max_bytes_for_level_base = uint64_t{256} << 20;
+  Open();
+  const std::unique_ptr<const Snapshot> snapshot = db_->GetSnapshot();
+  for (int i = 0; i < 2500; ++i) {
+    const std::string key = Key(i * 7919 % 2503) + std::string(1000, 'k');
+    ASSERT_TRUE(db_->DeleteRange({}, key, key + "~").ok());
+    ASSERT_TRUE(db_->Put({}, Key(i), "1").ok());
+  }
+  ASSERT_TRUE(db_->CompactRange({}, {}, {}).ok());
+  for (int tasks = 0; executor_->RunOne(); ++tasks) ASSERT_LT(tasks, 100);
+  EXPECT_GE(db_->GetMetrics().levels[6].tables, 5u);
+}
+
 // --- Everything together ----------------------------------------------------
 
 class RandomRangeDeletes : public RangeDeleteTest {
@@ -533,6 +551,44 @@ class RandomRangeDeletes : public RangeDeleteTest {
   std::vector<Pinned> pinned_;
   uint64_t counter_ = 0;
 };
+
+// There are so many that tables divide them into blocks.
+TEST_F(RandomRangeDeletes, InBlocksAnswerLikeAMap) {
+  SCOPED_TRACE(testing::Message() << "LISSOM_SEED=" << seed_);
+  options_.write_buffer_size = size_t{4} << 20;
+  Open();
+  for (int round = 0; round < 6 && !HasFailure(); ++round) {
+    pinned_.push_back({db_->GetSnapshot(), model_});
+    for (int i = 0; i < 800; ++i) {
+      const std::string key = Key(Draw(kKeys));
+      if (random_.OneIn(3)) Put(key);
+      if (random_.OneIn(50)) DeleteRange();
+      const std::string begin =
+          random_.OneIn(10) ? key : absl::StrCat(key, "/", Draw(1'000'000));
+      ASSERT_TRUE(db_->DeleteRange({}, begin, begin + "!").ok());
+      model_.erase(begin);
+    }
+    ASSERT_TRUE(db_->Flush().ok());
+    if (round == 4) pinned_.erase(pinned_.begin(), pinned_.begin() + 2);
+    if (round % 2 == 1) {
+      ASSERT_TRUE(db_->CompactRange({}, {}, {}).ok());
+    }
+    Check();
+    std::vector<std::string> keys(kKeys);
+    for (int i = 0; i < kKeys; ++i) keys[static_cast<size_t>(i)] = Key(i);
+    const std::vector<std::string_view> views(keys.begin(), keys.end());
+    std::vector<PinnedValue> values(kKeys);
+    std::vector<absl::Status> statuses(kKeys);
+    db_->MultiGet({}, views, values, statuses);
+    for (size_t i = 0; i < keys.size(); ++i) {
+      ASSERT_EQ(statuses[i].ok(), model_.contains(keys[i])) << keys[i];
+    }
+    EXPECT_TRUE(db_->VerifyChecksums().ok());
+  }
+  pinned_.clear();
+  Reopen();
+  Check();
+}
 
 TEST_F(RandomRangeDeletes, AnswerLikeAMap) {
   SCOPED_TRACE(testing::Message() << "LISSOM_SEED=" << seed_);

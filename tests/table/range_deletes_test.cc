@@ -16,7 +16,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "table/range_delete_stream.h"
 #include "table/range_delete_tree.h"
+#include "table/range_deletes_builder.h"
 #include "tests/support/test_env.h"
 #include "tests/table/range_deletes_model.h"
 #include "util/arena.h"
@@ -63,6 +65,23 @@ RangeDeletes Build(const std::vector<RangeDelete>& ranges,
   return RangeDeletes::Build(KeyOrder(BytewiseComparator()), ranges, snapshots);
 }
 
+// Returns what a stream leaves of the set.
+RangeDeletes Streamed(const RangeDeletes& set,
+                      RangeDeleteStream::Options options) {
+  RangeDeleteStream stream(set, std::move(options));
+  RangeDeletesBuilder builder(set.order());
+  while (stream.Valid()) stream.Next(&builder);
+  EXPECT_FALSE(builder.HasOpen());
+  return builder.Finish();
+}
+
+RangeDeletes WithoutObsolete(
+    const RangeDeletes& set, SequenceNumber oldest_snapshot,
+    std::function<bool(const KeyRange&)> may_lie_deeper) {
+  return Streamed(set, {.snapshots = {&oldest_snapshot, 1},
+                        .may_lie_deeper = std::move(may_lie_deeper)});
+}
+
 // --- Answers -----------------------------------------------------------------
 
 TEST(RangeDeletes, AreDividedWhereOneBeginsOrEnds) {
@@ -96,7 +115,7 @@ void CheckRangesAndWalk(const RangeDeletes& set, const KeyOrder& order,
   std::sort(keys.begin(), keys.end(), [&](const auto& a, const auto& b) {
     return order.CompareUser(a, b) < 0;
   });
-  RangeDeletes::Walk walk(set);
+  RangeDeleteStream walk(set);
   for (const std::string& key : keys) {
     const SequenceNumber sequence = random.Uniform(last + 2);
     ASSERT_EQ(walk.Newest(key, sequence), model.Newest(key, sequence))
@@ -170,6 +189,11 @@ TEST(RangeDeletes, AnswerAsAListDoes) {
       ASSERT_FALSE(flaw) << flaw.what;
       ASSERT_EQ(ToString(decoded), ToString(set));
       ASSERT_NO_FATAL_FAILURE(CheckSet(decoded, model, letters, last, random));
+      block.clear();
+      set.EncodeEdgesTo(&block);
+      RangeDeletes of_edges(order);
+      ASSERT_FALSE(of_edges.DecodeEdges(block));
+      ASSERT_EQ(ToString(of_edges), ToString(set));
     }
   }
 }
@@ -182,25 +206,38 @@ TEST(RangeDeletes, SayHowMuchTheyAre) {
   ASSERT_EQ(set.boundaries(), 4u);
   EXPECT_EQ(set.boundary(0), "c");
   EXPECT_EQ(set.boundary(3), "r");
-  EXPECT_EQ(set.BytesBefore(0), 0u);
-  for (size_t i = 1; i < set.boundaries(); ++i) {
-    EXPECT_GT(set.BytesBefore(i), set.BytesBefore(i - 1));
-  }
+  EXPECT_EQ(set.undivided_count(), 2u);
+  EXPECT_EQ(set.key_bytes(), 4u);
 }
 
 TEST(RangeDeletes, CutAtTheEndsOfTablesCoverTheSameKeys) {
   const RangeDeletes set = Build({{{"c", "m"}, 20}, {{"f", "r"}, 30}});
   // Three tables, whose first keys are a, g and m.
-  EXPECT_EQ(ToString(set.Cut({.end = "g"})), "[c,f)@20 [f,g)@30,20");
-  EXPECT_EQ(ToString(set.Cut({.begin = "g", .end = "m"})), "[g,m)@30,20");
-  EXPECT_EQ(ToString(set.Cut({.begin = "m"})), "[m,r)@30");
+  EXPECT_EQ(ToString(Streamed(set, {.end = "g"})), "[c,f)@20 [f,g)@30,20");
+  EXPECT_EQ(ToString(Streamed(set, {.begin = "g", .end = "m"})), "[g,m)@30,20");
+  EXPECT_EQ(ToString(Streamed(set, {.begin = "m"})), "[m,r)@30");
   // Limits outside, and a part without range deletes.
-  EXPECT_EQ(ToString(set.Cut({.begin = "a", .end = "z"})), ToString(set));
-  EXPECT_EQ(ToString(set.Cut({})), ToString(set));
-  EXPECT_TRUE(set.Cut({.begin = "r"}).empty());
-  EXPECT_TRUE(set.Cut({.end = "c"}).empty());
+  EXPECT_EQ(ToString(Streamed(set, {.begin = "a", .end = "z"})), ToString(set));
+  EXPECT_EQ(ToString(Streamed(set, {})), ToString(set));
+  EXPECT_TRUE(Streamed(set, {.begin = "r"}).empty());
+  EXPECT_TRUE(Streamed(set, {.end = "c"}).empty());
   EXPECT_EQ(set.extent().begin, "c");
   EXPECT_EQ(set.extent().end, "r");
+}
+
+// Each range delete begins later than the one before it, and ends with it.
+TEST(RangeDeletes, ThatAllOverlapNeedLittleMemoryForEach) {
+  for (const size_t n : {size_t{100}, size_t{1000}}) {
+    std::vector<std::string> keys(n);
+    std::vector<RangeDelete> ranges(n);
+    for (size_t i = 0; i < n; ++i) {
+      keys[i] = NumberKey(i);
+      ranges[i] = {{keys[i], "z"}, i + 1};
+    }
+    const RangeDeletes set = Build(ranges);
+    EXPECT_EQ(set.Newest(keys.back(), n / 2), n / 2);
+    EXPECT_LT(set.memory_bytes(), 150 * n);
+  }
 }
 
 // --- Compactions -------------------------------------------------------------
@@ -219,9 +256,9 @@ TEST(RangeDeletes, GoWhereNothingDeeperCanBeHidden) {
   const RangeDeletes set =
       Build({{{"c", "m"}, 20}, {{"f", "r"}, 30}, {{"s", "t"}, 10}});
   const auto nowhere = [](const KeyRange&) { return false; };
-  EXPECT_TRUE(set.WithoutObsolete(30, nowhere).empty());
-  EXPECT_EQ(ToString(set.WithoutObsolete(29, nowhere)), "[f,r)@30");
-  EXPECT_EQ(ToString(set.WithoutObsolete(9, nowhere)), ToString(set));
+  EXPECT_TRUE(WithoutObsolete(set, 30, nowhere).empty());
+  EXPECT_EQ(ToString(WithoutObsolete(set, 29, nowhere)), "[f,r)@30");
+  EXPECT_EQ(ToString(WithoutObsolete(set, 9, nowhere)), ToString(set));
   // A deeper table has the keys from n to o.
   std::string asked;
   const auto from_n_to_o = [&](const KeyRange& keys) {
@@ -229,7 +266,7 @@ TEST(RangeDeletes, GoWhereNothingDeeperCanBeHidden) {
                     " ");
     return keys.begin <= "o" && keys.end > "n";
   };
-  EXPECT_EQ(ToString(set.WithoutObsolete(30, from_n_to_o)), "[m,r)@30");
+  EXPECT_EQ(ToString(WithoutObsolete(set, 30, from_n_to_o)), "[m,r)@30");
   EXPECT_EQ(asked, "cf fm mr st ");
 }
 
@@ -295,7 +332,7 @@ TEST(RangeDeletes, ACompactionChangesNoAnswer) {
       if (is_seen) left.push_back(entry);
     }
     const RangeDeletes kept =
-        set.WithoutObsolete(snapshots.front(), [&](const KeyRange& keys) {
+        WithoutObsolete(set, snapshots.front(), [&](const KeyRange& keys) {
           return std::any_of(
               deeper.begin(), deeper.end(), [&](const Entry& entry) {
                 return entry.key >= keys.begin && entry.key < keys.end;
@@ -399,6 +436,42 @@ TEST(RangeDeletesBlock, IsWhatTheFormatSays) {
                                18));
 }
 
+TEST(RangeDeletesBlock, OfEdgesIsWhatTheFormatSays) {
+  std::string block;
+  Build({{{"c", "m"}, 20}, {{"f", "r"}, 30}}).EncodeEdgesTo(&block);
+  EXPECT_EQ(block,
+            "\x04\x01"
+            "c\x01\x29\x01"
+            "f\x01\x3d\x01"
+            "m\x01\x28\x01"
+            "r\x01\x3c");
+}
+
+TEST(RangeDeletesBlock, OfEdgesIsRefusedIfItMakesNoSense) {
+  const auto flaw_of = [](std::string_view block) {
+    RangeDeletes set{KeyOrder(BytewiseComparator())};
+    return set.DecodeEdges(block.substr(1));  // It has no flags.
+  };
+  const std::string good = Block({{"c", {41}}, {"m", {40}}});
+  EXPECT_FALSE(flaw_of(good));
+  constexpr uint64_t kTooLarge = 2 * (kMaxSequence + 1);
+  std::vector<std::string> damaged = {
+      Block({{"m", {41}}, {"c", {40}}}),      // Out of order.
+      Block({{"c", {41}}, {"m", {}}}),        // No end.
+      Block({{"c", {}}, {"m", {40}}}),        // No begin.
+      Block({{"c", {41, 41}}, {"m", {40}}}),  // It begins twice.
+      Block({{"c", {1}}, {"m", {0}}}),        // Hides nothing.
+      Block({{"c", {kTooLarge + 1}}, {"m", {kTooLarge}}}),
+      good + "m",
+  };
+  for (size_t size = 1; size < good.size(); ++size) {
+    damaged.push_back(good.substr(0, size));
+  }
+  for (size_t i = 0; i < damaged.size(); ++i) {
+    EXPECT_TRUE(flaw_of(damaged[i])) << i;
+  }
+}
+
 TEST(RangeDeletesBlock, IsRefusedIfItMakesNoSense) {
   EXPECT_FALSE(FlawOf(Block({{"c", {30, 20}}, {"m", {}}})));
   const std::vector<std::string> damaged = {
@@ -417,7 +490,7 @@ TEST(RangeDeletesBlock, IsRefusedIfItMakesNoSense) {
     EXPECT_TRUE(flaw) << i;
     EXPECT_FALSE(flaw.newer) << i;
   }
-  EXPECT_TRUE(FlawOf(Block({{"c", {20}}, {"m", {}}}, /*flags=*/1)).newer);
+  EXPECT_TRUE(FlawOf(Block({{"c", {20}}, {"m", {}}}, /*flags=*/2)).newer);
 }
 
 // If no checksum notices the damage, answers may be wrong, but every access is

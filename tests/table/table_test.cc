@@ -432,6 +432,51 @@ TEST(Table, GetFirstFindsTheFirstTableThatHasTheKey) {
   }
 }
 
+// A table in which range delete i removes the number 100'000 + 2 * i.
+TestTable TableOfRangeDeletes(size_t n) {
+  std::vector<std::string> keys(2 * n);
+  for (size_t i = 0; i < 2 * n; ++i) keys[i] = absl::StrCat(100'000 + i);
+  std::vector<RangeDelete> ranges(n);
+  for (size_t i = 0; i < n; ++i) {
+    ranges[i] = {{keys[2 * i], keys[2 * i + 1]}, i + 1};
+  }
+  return BuildTable(BuilderOptions(), {Put("g", 1, "value")}, ranges);
+}
+
+TEST(Table, ReadsOneBlockOfItsRangeDeletesHoweverManyTheyAre) {
+  for (const size_t n : {size_t{1000}, size_t{10'000}}) {
+    const TestTable table = TableOfRangeDeletes(n);
+    EXPECT_EQ(table.summary.range_deletes, n);
+    EXPECT_LT(table.summary.tail_size, 300 + n / 8);
+    std::atomic<int> reads{0};
+    const auto reader = MustOpen(table, NewCache(), &reads);
+    EXPECT_LT(reader->memory_bytes(), 4096 + n);
+    const LookupKey key("100998", kMaxSequence);
+    const TableRangeDeletes& ranges = reader->range_deletes();
+    SequenceNumber newest = 0;
+    EXPECT_EQ(ranges.Newest(key, {.cache_only = true}, &newest).code(),
+              absl::StatusCode::kUnavailable);
+    for (int i = 0; i < 2; ++i) {
+      EXPECT_TRUE(ranges.Newest(key, {}, &newest).ok());
+      EXPECT_EQ(newest, 500u);
+      EXPECT_EQ(reads, 2) << "the tail, and a block that stays in the cache";
+    }
+    EXPECT_TRUE(reader->Verify({}, [] { return absl::OkStatus(); }).ok());
+  }
+}
+
+TEST(Table, FindsDamageInABlockOfRangeDeletes) {
+  const TestTable table = TableOfRangeDeletes(1000);
+  auto bytes = std::make_shared<std::string>(*table.bytes);
+  (*bytes)[MustOpen(table)->range_deletes().handles()[0].offset + 20] ^= 1;
+  const auto reader = OpenTable(table, bytes).value();
+  SequenceNumber newest = 0;
+  EXPECT_TRUE(absl::IsDataLoss(reader->range_deletes().Newest(
+      LookupKey("100000", kMaxSequence), {}, &newest)));
+  EXPECT_TRUE(
+      absl::IsDataLoss(reader->Verify({}, [] { return absl::OkStatus(); })));
+}
+
 TEST(Table, KeepsRangeDeletesApartFromItsEntries) {
   const TestTable table =
       BuildTable(BuilderOptions(),
@@ -444,9 +489,11 @@ TEST(Table, KeepsRangeDeletesApartFromItsEntries) {
   EXPECT_EQ(table.summary.entries, 1u);
   EXPECT_EQ(table.summary.range_deletes, 4u) << "[c,f) [f,m) twice [m,r)";
   const auto reader = MustOpen(table);
-  EXPECT_EQ(reader->range_deletes().Newest("g", kMaxSequence), 30u);
-  EXPECT_EQ(reader->range_deletes().Newest("g", 29), 5u);
-  EXPECT_EQ(reader->range_deletes().count(), 4u);
+  EXPECT_FALSE(reader->range_deletes().is_divided());
+  const auto ranges = reader->range_deletes().Fetch(0, {}).value();
+  EXPECT_EQ(ranges->set.Newest("g", kMaxSequence), 30u);
+  EXPECT_EQ(ranges->set.Newest("g", 29), 5u);
+  EXPECT_EQ(ranges->set.count(), 4u);
   EXPECT_EQ(reader->properties().smallest, table.summary.smallest);
   EXPECT_EQ(reader->properties().largest, table.summary.largest);
   EXPECT_EQ(reader->Verify({}, [] { return absl::OkStatus(); }),

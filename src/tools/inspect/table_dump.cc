@@ -142,8 +142,8 @@ class TableDump {
 
   // --- Layout.
 
-  // In the order of the file: data, partitions, dictionary, range deletes, top
-  // index, properties, footer.
+  // In the order of the file: data, blocks of range deletes, partitions,
+  // dictionary, range deletes or their index, top index, properties, footer.
   void ShowLayout() {
     if (!json()) sink_("layout: kind, offset, bytes, raw bytes, codec");
     const Footer& footer = layout_->footer();
@@ -153,6 +153,7 @@ class TableDump {
       for (uint32_t p = 0; p < (*top)->count() && sink_.wanted(); ++p) {
         ShowData((*top)->handle(p));
       }
+      ShowRangeDeleteBlocks();
       for (uint32_t p = 0; p < (*top)->count(); ++p) {
         ShowBlock("partition", (*top)->handle(p), (*top)->separator(p));
       }
@@ -167,6 +168,17 @@ class TableDump {
     if (!top.ok()) NoteUnless(footer.top, top.status());
     ShowBlock("properties", footer.properties, std::nullopt);
     ShowFooter();
+  }
+
+  // If the table cannot be opened, the block that is to blame is reported in
+  // its own place.
+  void ShowRangeDeleteBlocks() {
+    if (!layout_->properties().range_deletes.has_value()) return;
+    const absl::StatusOr<std::unique_ptr<TableReader>> reader = OpenReader();
+    if (!reader.ok()) return;
+    for (const BlockHandle& block : (*reader)->range_deletes().handles()) {
+      ShowBlock("ranges", block, std::nullopt);
+    }
   }
 
   void ShowData(const BlockHandle& handle) {
@@ -262,12 +274,18 @@ class TableDump {
       --left;
     }
     LISSOM_RETURN_IF_ERROR(it->status());
-    ShowRangeDeletes(reader->range_deletes());
+    const TableRangeDeletes& ranges = reader->range_deletes();
+    bool has_heading = false;
+    for (size_t i = 0; i < ranges.blocks() && sink_.wanted(); ++i) {
+      LISSOM_ASSIGN_OR_RETURN(const Ref<const RangeDeleteBlock> block,
+                              ranges.Fetch(i, ReadAll()));
+      ShowRangeDeletes(block->set, has_heading);
+    }
     return absl::OkStatus();
   }
 
   // Those that overlap the keys from --from to --to.
-  void ShowRangeDeletes(const RangeDeletes& set) const {
+  void ShowRangeDeletes(const RangeDeletes& set, bool& has_heading) const {
     const KeyOrder order = layout_->order();
     std::vector<RangeDelete> ranges;
     set.AppendTo(&ranges);
@@ -277,7 +295,9 @@ class TableDump {
              (options_.to &&
               order.CompareUser(range.keys.begin, *options_.to) >= 0);
     });
-    if (!json() && !ranges.empty()) sink_("range deletes:");
+    if (!json() && !ranges.empty() && !std::exchange(has_heading, true)) {
+      sink_("range deletes:");
+    }
     for (const RangeDelete& range : ranges) ShowRangeDelete(range);
   }
 

@@ -2,6 +2,7 @@
 // compaction_job_random_test has random trees, parts and faults.
 #include "db/compaction/compaction_job.h"
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <memory>
@@ -16,6 +17,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/db/compaction/compaction_job_world.h"
+#include "tests/support/allocated_bytes.h"
 #include "tests/support/counting_file_system.h"
 
 namespace lissom::compaction_job_test {
@@ -168,6 +170,91 @@ TEST_F(CompactionJob, OpensFewTablesAtOnceToReadTheirRangeDeletes) {
   ASSERT_TRUE(result.ok()) << result.status();
   EXPECT_EQ(result->counts.entries_out, 100u);
   EXPECT_LE(files->most_open(), 12);
+}
+
+// `n` small range deletes, with the sequences from `first` on.
+std::vector<TestEntry> SmallRanges(uint64_t n, SequenceNumber first,
+                                   const std::string& suffix = "") {
+  std::vector<TestEntry> changes;
+  changes.reserve(n);
+  for (uint64_t i = 0; i < n; ++i) {
+    const std::string key = absl::StrCat(100'000 + i, suffix);
+    changes.push_back(RangeDeletion(key, key + "~", first + i));
+  }
+  return changes;
+}
+
+TEST_F(CompactionJob, NeedsNoMoreMemoryForMoreRangeDeletes) {
+  const auto memory_for = [&](uint64_t n) {
+    level(5) = {world_.Make(SmallRanges(n, 2), options_)};
+    level(6) = {world_.Make({Put("100500", 1, "old")}, options_, 6)};
+    const size_t before = AllocatedBytes();
+    size_t most = before;
+    cancelled_ = [&] {
+      most = std::max(most, AllocatedBytes());
+      return false;
+    };
+    const auto result = Run(PlanOf(5, 6, level(5)), {n + 2});
+    EXPECT_THAT(result.value().edit.added, IsEmpty());
+    cancelled_ = nullptr;
+    // The window that is read ahead ends with the file, or at its own limit.
+    return most - before - std::min(most - before, level(5)[0]->meta().size);
+  };
+  const size_t of_few = memory_for(1000);
+  EXPECT_LE(memory_for(10'000), of_few + 50'000);
+}
+
+TEST_F(CompactionJob, TablesGrowWithSnapshotsPlusRangeDeletes) {
+  const auto bytes_for = [&](uint64_t wide, uint64_t small) {
+    std::vector<TestEntry> changes;
+    std::vector<SequenceNumber> snapshots = {0};
+    for (SequenceNumber s = 1; s <= wide; ++s) {
+      changes.push_back(RangeDeletion("0", "9", s));
+      snapshots.push_back(s);
+    }
+    snapshots.push_back(wide + small);
+    level(5) = {world_.Make(SmallRanges(small, wide + 1), options_)};
+    level(6) = {world_.Make(changes, options_, 6)};
+    return Run(PlanOf(5, 6, level(5)), snapshots).value().counts.bytes_written;
+  };
+  EXPECT_LT(bytes_for(100, 500), 40u * (100 + 500));
+  EXPECT_LT(bytes_for(1000, 500), 40u * (1000 + 500));
+  EXPECT_LT(bytes_for(100, 5000), 40u * (100 + 5000));
+}
+
+TEST_F(CompactionJob, CutsRangeDeletesEvenIfItShouldWriteOneTable) {
+  const std::string suffix(1000, 'k');
+  for (const int n : {0, 6}) {
+    levels_ = {};
+    level(n) = {world_.Make(SmallRanges(1200, 5, suffix), options_),
+                world_.Make({Put("z", 1, "Z")}, options_)};
+    CompactionPlan plan = PlanOf(n, n, level(n));
+    if (n > 0) plan.reason = CompactionPlan::Reason::kSmallTables;
+    const auto result = Run(plan, {2, 10'000});
+    ASSERT_TRUE(result.ok()) << result.status();
+    Apply(result->edit);
+    EXPECT_EQ(level(n).size(), 3u);
+    uint64_t ranges = 0;
+    for (const auto& table : level(n)) ranges += table->meta().range_deletes;
+    EXPECT_EQ(ranges, 1200u);
+  }
+}
+
+// The range deletes are dropped, so a key that they remove must not be kept.
+TEST_F(CompactionJob, FailsIfABlockOfRangeDeletesCannotBeRead) {
+  level(5) = {world_.Make(SmallRanges(1000, 2), options_)};
+  level(6) = {world_.Make({Put("100900", 1, "old")}, options_, 6)};
+  for (uint64_t operation = 0;; ++operation) {
+    world_.failing().FailAt(operation, /*sticky=*/false);
+    const auto result = Run(PlanOf(5, 6, level(5)), {2000});
+    if (result.ok()) {
+      ASSERT_THAT(result->edit.added, IsEmpty()) << operation;
+    }
+    if (world_.failing().failed()) continue;
+    EXPECT_TRUE(result.ok()) << result.status();
+    EXPECT_GT(operation, 15u);
+    break;
+  }
 }
 
 TEST_F(CompactionJob, RemovesHiddenTablesWithoutTouchingAFile) {

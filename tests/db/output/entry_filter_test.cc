@@ -48,7 +48,8 @@ TEST(EntryFilter, DropsWhatRangeDeletesHideFromAllReaders) {
   const std::vector<TestEntry> entries = {Put("a", 9, ""), Put("a", 5, ""),
                                           Put("b", 4, ""), Put("c", 3, "")};
   const auto judge = [&](std::vector<SequenceNumber> snapshots) {
-    EntryFilter filter(std::move(snapshots), nullptr, &set);
+    RangeDeleteStream stream(set);
+    EntryFilter filter(std::move(snapshots), nullptr, &stream);
     std::vector<Verdict> verdicts;
     for (const TestEntry& e : entries) {
       verdicts.push_back(filter.Judge(e.key.view()));
@@ -241,8 +242,9 @@ void CheckWithRangeDeletes(int code, SequenceNumber deeper,
   for (const RangeDelete& range : merged) {
     ranges_after.push_back(range.sequence);
   }
+  RangeDeleteStream stream(set);
   EntryFilter filter(
-      snapshots, [&](std::string_view) { return lies_deeper; }, &set);
+      snapshots, [&](std::string_view) { return lies_deeper; }, &stream);
   for (const TestEntry& e : before) {
     if (e.key.view().sequence() <= deeper ||
         filter.Judge(e.key.view()) == Verdict::kKeep) {

@@ -20,7 +20,8 @@ class RangeDeleteOutput : public ::testing::Test {
     for (const auto& table : tables) {
       const auto pin = table->Pin();
       EXPECT_TRUE(pin.ok()) << pin.status();
-      count += (*pin)->range_deletes().Newest(key, kMaxSequence) > 0 ? 1 : 0;
+      const auto all = (*pin)->range_deletes().FetchAll({}).value();
+      count += all->set.Newest(key, kMaxSequence) > 0 ? 1 : 0;
     }
     return count;
   }
@@ -65,7 +66,8 @@ TEST_F(RangeDeleteOutput, ManyRangeDeletesAreDividedAmongTables) {
   for (const auto& table : tables) {
     const auto pin = table->Pin();
     ASSERT_TRUE(pin.ok()) << pin.status();
-    EXPECT_LT((*pin)->range_deletes().memory_bytes(), size_t{4} << 20);
+    EXPECT_LT((*pin)->range_deletes().FetchAll({}).value()->charge(),
+              size_t{4} << 20);
     ranges += table->meta().range_deletes;
   }
   EXPECT_EQ(ranges, static_cast<uint64_t>(kRanges));

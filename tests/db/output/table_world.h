@@ -77,10 +77,10 @@ class TableWorld {
     VectorIterator input(order(), entries);
     OutputOptions output_options = OutputOptionsFor(options, level);
     output_options.target_bytes = target_bytes;
-    if (!ranges.empty()) {
-      output_options.range_deletes = std::make_shared<const RangeDeletes>(
-          RangeDeletes::Build(order(), ranges, {}));
-    }
+    if (target_bytes == UINT64_MAX) output_options.max_range_bytes = SIZE_MAX;
+    const RangeDeletes set = RangeDeletes::Build(order(), ranges, {});
+    RangeDeleteStream stream(set);
+    if (!ranges.empty()) output_options.range_deletes = &stream;
     const OutputDeps deps = Deps();
     TableOutput output(deps, output_options);
     EntryFilter keep_all({0}, nullptr);  // Everything is above "now".
@@ -116,8 +116,13 @@ class TableWorld {
     const auto pin = table.Pin();
     ASSERT_TRUE(pin.ok()) << pin.status();
     std::vector<RangeDelete> ranges;
-    (*pin)->range_deletes().AppendTo(&ranges);
-    EXPECT_EQ(ranges.size(), table.meta().range_deletes);
+    const TableRangeDeletes& stored = (*pin)->range_deletes();
+    const auto all = stored.FetchAll({});
+    ASSERT_TRUE(all.ok()) << all.status();
+    (*all)->set.AppendTo(&ranges);
+    EXPECT_EQ(
+        stored.is_divided() ? (*all)->set.undivided_count() : ranges.size(),
+        table.meta().range_deletes);
     for (const RangeDelete& range : ranges) {
       changes->push_back(RangeDeletion(std::string(range.keys.begin),
                                        std::string(range.keys.end),

@@ -69,6 +69,7 @@ TableMetadata RandomTable(Random& random) {
   while (random.OneIn(3)) table.blob_files.push_back(RandomFileNumber(random));
   table.family = RandomFamily(random);
   if (random.OneIn(4)) table.range_deletes = RandomNumber(random);
+  if (random.OneIn(4)) table.range_delete_bytes = RandomNumber(random);
   while (random.OneIn(4)) {
     Cover& cover = table.covers.emplace_back();
     cover.begin = RandomBytes(random);
