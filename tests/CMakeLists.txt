@@ -7,7 +7,8 @@ foreach(folder support util table db/wal db/memtable db/batch db/tables db/versi
   add_subdirectory(${folder})
 endforeach()
 if(LISSOM_BUILD_TOOLS)
-  foreach(folder src/tools src/tools/cli src/tools/inspect src/tools/report src/demo)
+  foreach(folder src/tools src/tools/cli src/tools/import src/tools/inspect src/tools/report
+          src/demo)
     add_subdirectory(${folder})
   endforeach()
 endif()

@@ -20,6 +20,7 @@ if(NOT LISSOM_BUILD_TOOLS)
   return()
 endif()
 
+add_subdirectory(import)
 add_subdirectory(inspect)
 add_subdirectory(report)
 add_subdirectory(cli)

@@ -3,6 +3,7 @@
 #include "src/tools/cli/command.h"
 #include "src/tools/cli/dumps.h"
 #include "src/tools/cli/entries.h"
+#include "src/tools/cli/import_verb.h"
 #include "src/tools/cli/merge.h"
 #include "src/tools/cli/report_verb.h"
 #include "src/tools/cli/shell.h"
@@ -14,11 +15,11 @@ namespace {
 
 // In the order in which --help lists them.
 constexpr void (*kVerbs[])(Cli&) = {
-    AddGet,        AddPut,   AddDelete,   AddMerge,        AddScan,
-    AddLoad,       AddDump,  AddFamilies, AddCreateFamily, AddDropFamily,
-    AddStats,      AddShape, AddProperty, AddVerify,       AddCompact,
-    AddCheckpoint, AddShell, AddWalDump,  AddManifestDump, AddTableDump,
-    AddReport,
+    AddGet,        AddPut,    AddDelete,   AddMerge,        AddScan,
+    AddLoad,       AddDump,   AddFamilies, AddCreateFamily, AddDropFamily,
+    AddStats,      AddShape,  AddProperty, AddVerify,       AddCompact,
+    AddCheckpoint, AddShell,  AddWalDump,  AddManifestDump, AddTableDump,
+    AddReport,     AddImport,
 };
 
 int Main(int argc, char** argv) {

@@ -1,0 +1,6 @@
+# Copies a database of RocksDB or LevelDB, for the verb import. Their libraries are
+# loaded at run time.
+lissom_library(import
+  COLD family_copy.cc import.cc merge_rule.cc recorded_options.cc source_db.cc source_files.cc
+    source_logs.cc store_library.cc target_directory.cc ttl_values.cc
+  DEPS lissom::db lissom::util lissom::cli_text absl::strings ${CMAKE_DL_LIBS})

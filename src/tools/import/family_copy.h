@@ -1,0 +1,61 @@
+// FamilyCopy writes the entries of one column family to the new database. It
+// keeps their number and a hash, so that they can be compared with what the
+// database has in the end.
+//
+// Thread-compatible.
+#ifndef LISSOM_SRC_TOOLS_IMPORT_FAMILY_COPY_H_
+#define LISSOM_SRC_TOOLS_IMPORT_FAMILY_COPY_H_
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "lissom/db.h"
+
+namespace lissom::tools {
+
+// The number and the hash of entries in a certain order.
+struct EntryDigest {
+  void Add(std::string_view key, std::string_view value);
+  bool operator==(const EntryDigest&) const = default;
+
+  uint64_t count = 0;
+  uint64_t hash = 0;
+};
+
+// Reads a whole family. `step` is called for each entry, and may end that.
+absl::StatusOr<EntryDigest> DigestOf(DB& db, const ColumnFamily& family,
+                                     const std::function<absl::Status()>& step);
+
+class FamilyCopy {
+ public:
+  FamilyCopy(DB& db, ColumnFamily family)
+      : db_(db), family_(std::move(family)) {}
+
+  // kFailedPrecondition: the entry is too large for lissom.
+  absl::Status Add(std::string_view key, std::string_view value);
+
+  // Writes the rest. The entries are durable after the database was closed.
+  // With `store_operator` the database stores the name of the family's merge
+  // operator, which must be a stock one.
+  absl::Status Finish(bool store_operator);
+
+  const EntryDigest& digest() const { return digest_; }
+
+ private:
+  absl::Status WriteOut();
+
+  DB& db_;
+  const ColumnFamily family_;
+  WriteBatch batch_;
+  std::string last_key_;
+  EntryDigest digest_;
+};
+
+}  // namespace lissom::tools
+
+#endif  // LISSOM_SRC_TOOLS_IMPORT_FAMILY_COPY_H_

@@ -1,0 +1,77 @@
+// SourceDb is a database that a StoreLibrary has opened, to be scanned.
+//
+// Errors have the library's text. kDataLoss: it has found damage, or misses a
+// file. kInternal: any other.
+// Thread-compatible. The library and the merge rules must outlive it.
+#ifndef LISSOM_SRC_TOOLS_IMPORT_SOURCE_DB_H_
+#define LISSOM_SRC_TOOLS_IMPORT_SOURCE_DB_H_
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "src/tools/import/merge_rule.h"
+#include "src/tools/import/store_library.h"
+
+namespace lissom::tools {
+
+// The names of the two orders that SourceDb knows.
+inline constexpr char kSourceBytewise[] = "leveldb.BytewiseComparator";
+inline constexpr char kSourceReversed[] = "rocksdb.ReverseBytewiseComparator";
+
+struct SourceFamily {
+  std::string name;
+  bool reversed = false;
+  MergeRule merge_rule;
+};
+
+class SourceDb {
+ public:
+  // The names of the column families, "default" first.
+  static absl::StatusOr<std::vector<std::string>> ListFamilies(
+      const StoreLibrary& library, const std::string& path);
+
+  // RocksDB holds what is in the WALs in memory. With `two_phase_commit` they
+  // may contain transactions, of which it applies the committed ones.
+  static absl::StatusOr<std::unique_ptr<SourceDb>> Open(
+      const StoreLibrary& library, const std::string& path,
+      std::vector<SourceFamily>& families, bool two_phase_commit);
+  ~SourceDb();
+  SourceDb(const SourceDb&) = delete;
+  SourceDb& operator=(const SourceDb&) = delete;
+
+  // Calls `visit` for each entry of families[index], in order. Returns the
+  // first error of the library, of the merge rule or of `visit`.
+  absl::Status Scan(size_t index,
+                    absl::FunctionRef<absl::Status(std::string_view key,
+                                                   std::string_view value)>
+                        visit);
+
+ private:
+  struct Merger;
+  using Object = std::unique_ptr<void, StoreLibrary::Destroy*>;
+
+  explicit SourceDb(const StoreLibrary& library);
+  Object NewOptions() const;
+  absl::Status OpenLevelDb(const std::string& path, const SourceFamily& family);
+  absl::Status OpenRocksDb(const std::string& path,
+                           std::vector<SourceFamily>& families,
+                           const std::string& options_text);
+
+  // Each object is destroyed before those above it, which it uses.
+  const StoreLibrary& library_;
+  const Object reversed_;
+  const Object read_options_;
+  std::vector<std::unique_ptr<Merger>> mergers_;  // By family; only of RocksDB.
+  Object db_;
+  std::vector<Object> handles_;  // By family; only of RocksDB.
+};
+
+}  // namespace lissom::tools
+
+#endif  // LISSOM_SRC_TOOLS_IMPORT_SOURCE_DB_H_

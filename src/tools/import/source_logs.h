@@ -1,0 +1,43 @@
+// Reads the logs of RocksDB and LevelDB: manifests and WALs. Their libraries
+// take some damage for the end of a log, and then silently open an older state.
+// So an import checks the logs itself.
+//
+// A log consists of blocks of 32 KiB. A record is one or more fragments:
+//
+//   checksum (4) | length (2) | type (1) | [number of the log (4)] | bytes
+//
+// Only logs whose files RocksDB recycles have the number. Their last record may
+// be followed by the former content of the file.
+#ifndef LISSOM_SRC_TOOLS_IMPORT_SOURCE_LOGS_H_
+#define LISSOM_SRC_TOOLS_IMPORT_SOURCE_LOGS_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "absl/status/statusor.h"
+
+namespace lissom::tools {
+
+enum class LogEnd : uint8_t {
+  kClean,
+  kTorn,      // The last record is incomplete, as a crash may leave it.
+  kRecycled,  // Other bytes follow the last record of a recycled file.
+};
+
+// Checks all checksums of the WAL with this number. kDataLoss: it is damaged.
+absl::StatusOr<LogEnd> CheckSourceWal(const std::string& path, uint64_t number);
+
+// What a manifest says, and the C interfaces do not tell.
+struct SourceManifest {
+  std::map<std::string, std::string> comparators;  // By column family.
+  uint64_t next_file_number = 0;  // It names no table from this number on.
+  bool has_rocksdb_fields = false;
+};
+
+// kDataLoss: it is damaged, or its last record is incomplete.
+absl::StatusOr<SourceManifest> ReadSourceManifest(const std::string& path);
+
+}  // namespace lissom::tools
+
+#endif  // LISSOM_SRC_TOOLS_IMPORT_SOURCE_LOGS_H_

@@ -1,0 +1,394 @@
+// Does an import give exactly the entries of its source, or else an error and
+// nothing? RocksDB and LevelDB write the sources themselves (make_source.cc).
+#include "src/tools/import/import.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <map>
+#include <memory>
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "lissom/db.h"
+#include "src/tools/child_process.h"
+#include "src/tools/import/merge_rule.h"
+#include "src/tools/import/recorded_options.h"
+#include "src/tools/import/source_logs.h"
+#include "tests/support/allocated_bytes.h"
+#include "util/strings.h"
+
+namespace lissom::tools::import_test {
+namespace {
+
+namespace fs = std::filesystem;
+using ::testing::AllOf;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using Code = absl::StatusCode;
+
+std::string BytesOf(const fs::path& file) {
+  std::ostringstream bytes;
+  bytes << std::ifstream(file).rdbuf();
+  return bytes.str();
+}
+
+void SetBytes(const fs::path& file, const std::string& bytes) {
+  fs::remove(file);  // Some file systems sync a file that is truncated.
+  std::ofstream(file) << bytes;
+}
+
+class ImportTest : public ::testing::Test {
+ protected:
+  ImportTest() {
+    root_ = fs::temp_directory_path() / "lissom-import-XXXXXX";
+    EXPECT_NE(::mkdtemp(root_.data()), nullptr);
+    request_.source = root_ + "/source";
+    request_.target = root_ + "/target";
+    request_.options.memory_budget = 4 << 20;
+    request_.note = [this](const std::string& note) { notes_ += note + "\n"; };
+  }
+  ~ImportTest() override { fs::remove_all(root_); }
+
+  void MakeSource(std::vector<std::string> steps) {
+    fs::remove_all(request_.source);
+    steps.insert(steps.begin(), {LISSOM_MAKE_SOURCE, request_.source});
+    ASSERT_EQ(RunProgram(steps).value().exit_code, 0);
+  }
+
+  // The last file of the source whose name contains `part`.
+  fs::path SourceFile(const std::string& part) const {
+    fs::path last;
+    for (const auto& file : fs::directory_iterator(request_.source)) {
+      if (file.path().filename().string().find(part) != std::string::npos) {
+        last = std::max(last, file.path());
+      }
+    }
+    return last;
+  }
+
+  void RemoveOptionsFiles() const {
+    while (!SourceFile("OPTIONS").empty()) fs::remove(SourceFile("OPTIONS"));
+  }
+
+  std::map<fs::path, std::string> SourceBytes() const {
+    std::map<fs::path, std::string> files;
+    for (const auto& file : fs::directory_iterator(request_.source)) {
+      files[file.path()] = BytesOf(file.path());
+    }
+    return files;
+  }
+
+  absl::StatusOr<std::vector<ImportedFamily>> ImportAnew() {
+    fs::remove_all(request_.target);
+    notes_.clear();
+    return Import(request_);
+  }
+
+  // "family(merge operator): key=value ...", a line for each family.
+  std::string Imported() {
+    const auto before = SourceBytes();
+    const auto families = ImportAnew();
+    EXPECT_TRUE(SourceBytes() == before);
+    if (!families.ok()) return families.status().ToString();
+    Options options;
+    for (const ImportedFamily& family : *families) {
+      if (!family.reversed) continue;
+      options.column_families[family.name].comparator =
+          ReverseBytewiseComparator();
+    }
+    const auto db = DB::OpenReadOnly(options, request_.target).value();
+    std::string text;
+    for (const ImportedFamily& family : *families) {
+      absl::StrAppend(&text, family.name, "(", family.merge_operator, "):");
+      const auto it = db->NewIterator({}, *db->GetColumnFamily(family.name));
+      uint64_t count = 0;
+      for (it->SeekToFirst(); it->Valid(); it->Next(), ++count) {
+        absl::StrAppend(&text, " ", Escape(it->key()), "=",
+                        Escape(it->value()));
+      }
+      EXPECT_EQ(family.source_keys, count);
+      EXPECT_EQ(family.target_keys, count);
+      text += "\n";
+    }
+    return text;
+  }
+
+  // The message of an import that must fail and leave nothing.
+  std::string Refused(Code code = Code::kFailedPrecondition) {
+    const absl::Status status = ImportAnew().status();
+    EXPECT_EQ(status.code(), code) << status;
+    EXPECT_FALSE(fs::exists(request_.target));
+    return std::string(status.message());
+  }
+
+  struct Cost {
+    size_t heap_bytes = 0;
+    long descriptors = 0;
+  };
+  // The most that the import of such a source adds at any time.
+  Cost CostOf(const std::vector<std::string>& steps) {
+    const auto now = [] {
+      return Cost{AllocatedBytes(),
+                  std::distance(fs::directory_iterator("/proc/self/fd"), {})};
+    };
+    MakeSource(steps);
+    const Cost before = now();
+    Cost peak = before;
+    request_.step = [&, calls = 0]() mutable {
+      if (calls++ % 16 == 0) {
+        const Cost cost = now();
+        peak = {std::max(peak.heap_bytes, cost.heap_bytes),
+                std::max(peak.descriptors, cost.descriptors)};
+      }
+      return absl::OkStatus();
+    };
+    EXPECT_EQ(ImportAnew().status(), absl::OkStatus());
+    return {peak.heap_bytes - before.heap_bytes,
+            peak.descriptors - before.descriptors};
+  }
+
+  std::string root_;
+  ImportRequest request_;
+  std::string notes_;
+};
+
+TEST_F(ImportTest, AllFamiliesArriveWithTheirOrdersAndMergedValues) {
+  MakeSource({"rocksdb",
+              "put a 1",
+              "put gone 1",
+              "flush",
+              "delete gone",
+              "put b",
+              "family empty merge_operator=max",
+              "family back comparator=rocksdb.ReverseBytewiseComparator",
+              "put a 1",
+              "put b 2",
+              "flush",
+              "put c 3",
+              "family sums merge_operator=uint64add",
+              "put n #60",
+              "flush",
+              "merge n #5",
+              "family lists merge_operator={id=stringappend;delimiter={;}}",
+              "merge l x",
+              "merge l y",
+              "put m",
+              "merge m z",
+              "family long merge_operator={id=stringappend;delimiter=--}",
+              "merge l x",
+              "merge l y",
+              "family xor merge_operator=bytesxor",
+              "merge x a",
+              "merge x @b"});
+  EXPECT_EQ(Imported(),
+            "default(): a=1 b=\n"
+            "empty(lissom.Max):\n"
+            "back(): c=3 b=2 a=1\n"
+            "sums(lissom.UInt64Add): n=A\\x00\\x00\\x00\\x00\\x00\\x00\\x00\n"
+            "lists(lissom.StringAppend:3b): l=x;y m=;z\n"
+            "long(): l=x--y\n"
+            "xor(): x=!b\n");
+  EXPECT_THAT(notes_, HasSubstr("lists: 2 keys were merged with "
+                                "'stringappend:;', as the OPTIONS file says"));
+  Options options;
+  options.column_families["back"].comparator = ReverseBytewiseComparator();
+  EXPECT_THAT(DB::Open(options, request_.target).status().ToString(),
+              HasSubstr("lissom.Max"));
+}
+
+TEST_F(ImportTest, ASourceMayHaveManyLevels) {
+  MakeSource(
+      {"rocksdb num_levels=20;level_compaction_dynamic_level_bytes=true;"
+       "merge_operator=max",
+       "put a 1", "compact", "merge a 2"});
+  EXPECT_EQ(Imported(), "default(lissom.Max): a=2\n");
+}
+
+TEST_F(ImportTest, AnOrderIsKnownWithoutAnOptionsFile) {
+  MakeSource({"rocksdb", "family odd own_order", "put a 1"});
+  RemoveOptionsFiles();
+  EXPECT_THAT(Refused(), AllOf(HasSubstr("odd"), HasSubstr("'test.Own'")));
+}
+
+TEST_F(ImportTest, OperandsAreMergedOnlyWithAKnownOperator) {
+  MakeSource({"rocksdb own_operator", "merge k 1", "merge k 2"});
+  EXPECT_THAT(Refused(), AllOf(HasSubstr("'k'"), HasSubstr("'test.Own'")));
+
+  // Another program has opened it since.
+  SetBytes(request_.source + "/OPTIONS-000099",
+           "[CFOptions \"default\"]\n  merge_operator=MaxOperator\n");
+  EXPECT_THAT(Refused(), HasSubstr("both 'MaxOperator' and 'test.Own'"));
+
+  RemoveOptionsFiles();
+  EXPECT_THAT(Refused(), HasSubstr("no OPTIONS file"));
+  request_.other_operator = FindSourceOperator("uint64add");
+  EXPECT_THAT(Refused(), HasSubstr("malformed"));
+  request_.operators["default"] = FindSourceOperator("put");
+  EXPECT_EQ(Imported(), "default(): k=2\n");
+}
+
+TEST_F(ImportTest, TimestampsAreStrippedOrKeptOnlyOnRequest) {
+  MakeSource({"ttl merge_operator=stringappend", "put a 1", "put l x", "flush",
+              "merge l y", "merge l z"});
+  EXPECT_THAT(Refused(), HasSubstr("--strip-ttl"));
+  request_.ttl = TtlChoice::kStrip;
+  EXPECT_EQ(Imported(), "default(lissom.StringAppend:2c): a=1 l=x,y,z\n");
+
+  MakeSource({"ttl", "put a 1"});
+  request_.ttl = TtlChoice::kUnset;
+  EXPECT_THAT(Refused(), HasSubstr("--strip-ttl"));
+  RemoveOptionsFiles();
+  EXPECT_TRUE(ImportAnew().ok());
+  EXPECT_THAT(notes_, HasSubstr("--strip-ttl"));
+}
+
+TEST_F(ImportTest, AWalInAnotherDirectoryIsFoundOrMissed) {
+  MakeSource({"rocksdb wal_dir=" + root_ + "/wal", "put a 1"});
+  EXPECT_EQ(Imported(), "default(): a=1\n");
+  fs::rename(root_ + "/wal", root_ + "/moved");
+  EXPECT_THAT(Refused(), HasSubstr("--wal-dir"));
+  request_.wal_directory = root_ + "/moved";
+  EXPECT_EQ(Imported(), "default(): a=1\n");
+  EXPECT_THAT(notes_, IsEmpty());
+}
+
+TEST_F(ImportTest, LevelDbDoesNotWriteToItsSource) {
+  MakeSource({"leveldb", "put a 1", "put b 1", "flush", "delete b", "put c 3"});
+  // A crash has left tables whose numbers LevelDB would use again.
+  for (const char* name : {"06", "07", "08", "09", "10"}) {
+    const std::string table =
+        absl::StrCat(request_.source, "/0000", name, ".ldb");
+    if (!fs::exists(table)) SetBytes(table, "unfinished");
+  }
+  EXPECT_EQ(Imported(), "default(): a=1 c=3\n");
+}
+
+TEST_F(ImportTest, DamageInTheSourceIsAnError) {
+  for (const std::string store : {"rocksdb", "leveldb"}) {
+    MakeSource({store, "put a 1", "flush", "put b 2", "put c 3"});
+    const char* const table = store == "rocksdb" ? ".sst" : ".ldb";
+    for (const char* const part : {table, ".log", "MANIFEST", "CURRENT"}) {
+      const fs::path file = SourceFile(part);
+      SCOPED_TRACE(file);
+      const std::string whole = BytesOf(file);
+      std::string damaged = whole;
+      damaged[5] ^= 0x40;  // In a log, this is the length of the first record.
+      SetBytes(file, damaged);
+      Refused(Code::kDataLoss);
+      if (part == table) {
+        fs::remove(file);
+        Refused(Code::kDataLoss);
+      }
+      SetBytes(file, whole);
+    }
+    const fs::path wal = SourceFile(".log");
+    fs::resize_file(wal, fs::file_size(wal) - 1);
+    EXPECT_EQ(Imported(), "default(): a=1 b=2\n");
+    EXPECT_THAT(notes_, HasSubstr("incomplete record"));
+  }
+}
+
+TEST_F(ImportTest, NoChangedByteOfAWalLooksLikeItsEnd) {
+  MakeSource({"rocksdb", "put a 1", "put b 2", "put c 3"});
+  const fs::path wal = SourceFile(".log");
+  const std::string whole = BytesOf(wal);
+  for (size_t i = 0; i < whole.size(); ++i) {
+    std::string damaged = whole;
+    damaged[i] ^= 0x40;
+    SetBytes(wal, damaged);
+    EXPECT_EQ(CheckSourceWal(wal, 0).status().code(), Code::kDataLoss) << i;
+    SetBytes(wal, whole.substr(0, i));
+    EXPECT_EQ(CheckSourceWal(wal, 0).value(),
+              i % (whole.size() / 3) == 0 ? LogEnd::kClean : LogEnd::kTorn);
+  }
+}
+
+TEST_F(ImportTest, ASourceThatIsInUseIsRefused) {
+  MakeSource({"rocksdb", "put a 1"});
+  const int fd = ::open(SourceFile("LOCK").c_str(), O_RDWR | O_CLOEXEC);
+  struct flock lock = {};
+  lock.l_type = F_WRLCK;
+  ASSERT_EQ(::fcntl(fd, F_OFD_SETLK, &lock), 0);
+  EXPECT_THAT(Refused(), HasSubstr("has it open"));
+  ::close(fd);
+
+  request_.step = [this] {
+    std::ofstream(SourceFile(".log"), std::ios::app) << "a write";
+    return absl::OkStatus();
+  };
+  EXPECT_THAT(Refused(), HasSubstr("changed during the import"));
+}
+
+TEST_F(ImportTest, TheTargetIsNoDatabaseUntilTheEnd) {
+  MakeSource({"rocksdb", "put a 1"});
+  int steps = 0;
+  request_.step = [&] {
+    // This is what a crash would leave.
+    Options options;
+    options.create_if_missing = true;
+    EXPECT_FALSE(DB::Open(options, request_.target).ok());
+    EXPECT_THAT(Import(request_).status().ToString(),
+                HasSubstr("unfinished import"));
+    // The second step reads the copy back.
+    return ++steps == 2 ? absl::CancelledError() : absl::OkStatus();
+  };
+  Refused(Code::kCancelled);
+}
+
+TEST_F(ImportTest, MemoryAndDescriptorsDoNotGrowWithTheData) {
+  const auto cost = [this](int keys) {
+    // Ten keys fill a table. The last put keeps the compaction from only moving
+    // the first table.
+    return CostOf({"rocksdb target_file_size_base=50000",
+                   "fill " + std::to_string(keys) + " 5000", "flush", "put 5",
+                   "compact"});
+  };
+  const Cost small = cost(150);
+  const Cost large = cost(1500);
+  EXPECT_LE(large.heap_bytes, small.heap_bytes + (3 << 20));  // Of 7 MB more.
+  EXPECT_LE(large.descriptors, 110);                          // Of 150 tables.
+}
+
+TEST_F(ImportTest, AFamilyCostsLittleMemoryAndAtMostOneDescriptor) {
+  const auto cost = [this](int families) {
+    std::vector<std::string> steps = {"rocksdb"};
+    for (int i = 0; i < families; ++i) {
+      steps.insert(steps.end(), {"family f" + std::to_string(i), "fill 16 1"});
+    }
+    return CostOf(steps);
+  };
+  const Cost few = cost(2);
+  const Cost many = cost(20);
+  EXPECT_LE(many.heap_bytes, few.heap_bytes + 18 * (size_t{128} << 10));
+  EXPECT_LE(many.descriptors, few.descriptors + 18 + 6);  // And logs.
+}
+
+TEST(RecordedOptions, UnderstandEscapesWrappersAndOlderVersions) {
+  RecordedOptions options;
+  options.Add(R"([CFOptions "a\:b"]
+  merge_operator={id=StringAppendOperator;delimiter=\n;}
+[CFOptions "old"]
+  merge_operator=StringAppendOperator
+  compaction_filter_factory=TtlCompactionFilterFactory
+[CFOptions "cut"]
+  merge_operator=MaxOperator)");
+  EXPECT_THAT(options.merge_operators["a:b"], ElementsAre("stringappend:\n"));
+  EXPECT_THAT(options.merge_operators["cut"], IsEmpty());
+  EXPECT_TRUE(options.ttl);
+  // Its delimiter is not guessed.
+  EXPECT_EQ(FindSourceOperator(options.merge_operators["old"][0]), nullptr);
+}
+
+}  // namespace
+}  // namespace lissom::tools::import_test
