@@ -189,11 +189,13 @@ absl::Status SpaceAdmission::WaitForLevel0(const WriteBatch& batch,
   FamilySet::Families full;
   {
     MutexLock lock(mu_);
-    deps_.compactions.ForEachStrained(
-        [&full](const std::shared_ptr<Family>& family) {
+    deps_.compactions.VisitStrained(
+        Strain::kStopsWrites, [&full](const std::shared_ptr<Family>& family) {
           const Keyspace& keyspace = family->keyspace();
-          if (keyspace.Level0IsFull(*keyspace.version()))
+          if (keyspace.Level0IsFull(*keyspace.version())) {
             full.push_back(family);
+          }
+          return false;
         });
   }
   for (const std::shared_ptr<Family>& family : full) {

@@ -84,26 +84,29 @@ std::optional<WriteController::Stall> WriteController::Obstacle(
   }
   std::optional<Stall> stall;
   std::optional<CompactionScheduler::Moment> moment;  // Seldom needed.
-  deps_.compactions.ForEachStrained([&](const std::shared_ptr<Family>& family) {
-    if (stall.has_value()) return;
+  const auto stops = [&](const std::shared_ptr<Family>& family) {
     Keyspace& keyspace = family->keyspace();
     const std::optional<StallCause> limit =
         keyspace.LimitReached(*keyspace.version());
-    if (!limit.has_value()) return;
+    if (!limit.has_value()) return false;
     if (!moment.has_value()) moment = deps_.compactions.Moment();
-    if (!deps_.compactions.WritesWaitFor(keyspace, *moment)) return;
+    if (!deps_.compactions.WritesWaitFor(keyspace, *moment)) return false;
     stall = Stall{.cause = *limit, .keyspace = &keyspace};
-  });
+    return true;
+  };
+  deps_.compactions.VisitStrained(Strain::kStopsWrites, stops);
   return stall;
 }
 
 void WriteController::UpdateStalls() {
   mu_.AssertHeld();
   bool is_full = false;
-  deps_.compactions.ForEachStrained([&](const std::shared_ptr<Family>& family) {
-    const Keyspace& keyspace = family->keyspace();
-    is_full = is_full || keyspace.Level0IsFull(*keyspace.version());
-  });
+  deps_.compactions.VisitStrained(
+      Strain::kStopsWrites, [&](const std::shared_ptr<Family>& family) {
+        const Keyspace& keyspace = family->keyspace();
+        is_full = is_full || keyspace.Level0IsFull(*keyspace.version());
+        return is_full;
+      });
   level0_is_full_.store(is_full, std::memory_order_relaxed);
   UpdateThrottle();
   // A put during a flush may have found no room for a requested one. Without
@@ -124,18 +127,20 @@ void WriteController::UpdateThrottle() {
     const Keyspace* keyspace = nullptr;
   };
   std::array<Highest, kStallCauses> highest;  // By cause.
-  deps_.compactions.ForEachStrained([&](const std::shared_ptr<Family>& family) {
+  const auto slows = [&](const std::shared_ptr<Family>& family) {
     Keyspace& keyspace = family->keyspace();
     const Keyspace::Pressure its = keyspace.PressureOf(*keyspace.version());
-    if (its.level0 <= 0 && its.pending <= 0) return;
-    if (!deps_.compactions.WritesWaitFor(keyspace, moment)) return;
+    if (its.level0 <= 0 && its.pending <= 0) return false;
+    if (!deps_.compactions.WritesWaitFor(keyspace, moment)) return false;
     for (const auto& [cause, pressure] :
          {std::pair(StallCause::kLevel0Files, its.level0),
           std::pair(StallCause::kPendingCompaction, its.pending)}) {
       Highest& so_far = highest[static_cast<size_t>(cause)];
       if (pressure > so_far.pressure) so_far = {pressure, &keyspace};
     }
-  });
+    return true;  // Only the highest pressure decides.
+  };
+  deps_.compactions.VisitStrained(Strain::kSlowsWrites, slows);
   WriteThrottle& throttle = deps_.writes.throttle();
   for (const StallCause cause :
        {StallCause::kLevel0Files, StallCause::kPendingCompaction}) {

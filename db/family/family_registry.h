@@ -27,6 +27,7 @@
 #include "db/keyspace/keyspace.h"
 #include "util/mutex.h"
 #include "util/published.h"
+#include "util/sync_point.h"
 
 namespace lissom {
 
@@ -77,7 +78,10 @@ class FamilyRegistry {
   void ForEach(Visit visit) const {
     mu_.AssertHeld();
     visit(default_family_);
-    for (const auto& family : others()) visit(family);
+    for (const auto& family : others()) {
+      LISSOM_SYNC_POINT("FamilyRegistry:Visit");  // Tests count the visits.
+      visit(family);
+    }
   }
   // Does any(keyspace) return true for a family?
   template <typename Predicate>

@@ -11,11 +11,11 @@
 namespace lissom {
 namespace {
 
+constexpr int64_t kRankAtLimit = std::numeric_limits<int64_t>::min();
+
 // 0: writes to no family are slowed down because of this one.
 int64_t RankInQueue(const Keyspace& keyspace, const Version& version) {
-  if (keyspace.LimitReached(version).has_value()) {
-    return std::numeric_limits<int64_t>::min();
-  }
+  if (keyspace.LimitReached(version).has_value()) return kRankAtLimit;
   // Below the limits a pressure is at most 1.
   constexpr double kSteps = 1e9;
   const Keyspace::Pressure pressure = keyspace.PressureOf(version);
@@ -156,15 +156,16 @@ PickAgain CompactionAgenda::WhenToPickAgain(const Moment& moment) {
   return again;
 }
 
-void CompactionAgenda::ForEachStrained(Visit visit) const {
+void CompactionAgenda::VisitStrained(Strain strain, VisitUntil visit) const {
   if (all_have_changed_) {
     families_.ForEach(visit);
     return;
   }
+  const int64_t max_rank = strain == Strain::kStopsWrites ? kRankAtLimit : -1;
   for (const auto& [rank, id] : queue_.order()) {
-    if (rank == 0) return;
+    if (rank > max_rank) return;
     const std::shared_ptr<Family>& family = families_.FindShared(id);
-    if (family != nullptr) visit(family);
+    if (family != nullptr && visit(family)) return;
   }
 }
 

@@ -30,10 +30,16 @@
 
 namespace lissom {
 
+enum class Strain : uint8_t {
+  kSlowsWrites,  // Or stops them.
+  kStopsWrites,
+};
+
 class CompactionAgenda {
  public:
   using Moment = CompactionScheduler::Moment;
   using Visit = absl::FunctionRef<void(const std::shared_ptr<Family>&)>;
+  using VisitUntil = absl::FunctionRef<bool(const std::shared_ptr<Family>&)>;
 
   CompactionAgenda(VersionSet& versions, const FamilyRegistry& families)
       : versions_(versions), families_(families) {}
@@ -52,9 +58,11 @@ class CompactionAgenda {
   // The earliest of CompactionScheduler::WhenToPickAgain of all families.
   PickAgain WhenToPickAgain(const Moment& moment);
 
-  // Visits at least the families that were strained at the last call of Search
-  // or WhenToPickAgain. `visit` must call neither.
-  void ForEachStrained(Visit visit) const;
+  // Visits the families that were that strained at the last call of Search or
+  // WhenToPickAgain, the most strained one first, until `visit` returns true.
+  // After an exception or AddAll it visits all families instead, whatever
+  // `visit` returns. `visit` must call neither of the two.
+  void VisitStrained(Strain strain, VisitUntil visit) const;
   // Throws only the exceptions of `visit`, which must not use this object.
   void ForEachBusy(Visit visit);
 

@@ -82,11 +82,11 @@ class CompactionManager {
   void NoteSpace();
   // job().Poke(), after a fresh look at every column family.
   void PokeAll();
-  // Visits the families whose trees slow writes down or stop them, and perhaps
-  // others. `visit` must not start compactions or call Compacting().
-  void ForEachStrained(CompactionAgenda::Visit visit) const {
+  // As in CompactionAgenda. `visit` must not start compactions or call
+  // Compacting().
+  void VisitStrained(Strain strain, CompactionAgenda::VisitUntil visit) const {
     mu_.AssertHeld();
-    agenda_.ForEachStrained(visit);
+    agenda_.VisitStrained(strain, visit);
   }
   // What the schedulers of all column families need to know of the database.
   CompactionScheduler::Moment Moment();

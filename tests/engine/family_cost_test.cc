@@ -32,6 +32,7 @@ class Tenants {
     options_.executor = executor_;
     options_.info_log = std::make_shared<NullLogger>();
     options_.level0_file_num_compaction_trigger = 2;
+    options_.level0_slowdown_writes_trigger = 2;
     Reopen();
     for (int i = 0; i < count; ++i) all_.push_back(Create(std::to_string(i)));
   }
@@ -73,12 +74,13 @@ class Tenants {
   std::vector<ColumnFamily> all_;
 };
 
-// Returns the allocations of `step`, and how often it has asked the scheduler
-// of a family.
+// Returns the allocations of `step`, and how often it has visited a family or
+// asked its scheduler.
 double CostOf(const std::function<void()>& step) {
   unsigned long looks = 0;
 #ifdef LISSOM_CHECKS
   SyncPoints::Set("CompactionScheduler:RunningBudget", [&looks] { ++looks; });
+  SyncPoints::Set("FamilyRegistry:Visit", [&looks] { ++looks; });
 #endif
   const unsigned long allocations = CountAllocations(step);
 #ifdef LISSOM_CHECKS
@@ -115,7 +117,7 @@ std::map<std::string, double> CostsBeside(int count) {
           [&] { EXPECT_EQ(db.GetMetrics(family)->levels[0].tables, 0u); });
   measure("drop", [&] { EXPECT_TRUE(db.DropColumnFamily(family).ok()); });
   EXPECT_EQ(db.GetMetrics().obsolete_bytes, 0u);
-  // Here every family is due at once.
+  // Here every family is due at once, and slows writes down.
   tenants.PutIntoAll();
   measure("compaction of each", [&] { EXPECT_TRUE(db.Flush().ok()); });
   EXPECT_EQ(db.GetMetrics().levels[0].tables, 0u);
