@@ -232,7 +232,9 @@ class Opener {
                                                             source.family_name),
                                  .memtables = {memtable},
                                  .snapshots = {memtable->largest_sequence()},
-                                 .version = version}));
+                                 .version = version,
+                                 // Install does it before it switches CURRENT.
+                                 .syncs_directory = false}));
           return std::move(flushed.table);
         },
         .order_of = [this](const VersionEdit::Family& family)

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "db/batch/batch_format.h"
+#include "db/memtable/memtable_memory.h"
+#include "util/arena.h"
 #include "util/coding.h"
 #include "util/status_macros.h"
 
@@ -26,7 +28,13 @@ void InsertChange(const BatchEntry& change, SequenceNumber sequence,
 
 // Creates the memtable of the family, and moves its first changes there.
 void MoveToMemtable(ReplayMemtables::Family& family) {
-  family.memtable = Memtable::Create(family.source->order, 0);
+  family.memtable =
+      Memtable::Create(family.source->order, 0,
+                       std::make_shared<MemtableMemory>(
+                           MemtableMemory::Sizes{.kept = 0}, nullptr),
+                       MemtableRep::kTree, 0,
+                       family.source->family == 0 ? Arena::Start::kMapped
+                                                  : Arena::Start::kSmall);
   family.empty_bytes = family.memtable->memory_bytes();
   std::string changes;
   changes.swap(family.first_changes);

@@ -60,12 +60,19 @@ class Tenants {
     while (executor_->RunOne()) {
     }
   }
+  int DirectorySyncs() const {
+    int syncs = 0;
+    for (size_t i = 0; i < files_->operation_count(); ++i) {
+      syncs +=
+          files_->operation(i).kind == MemoryOperation::Kind::kSyncDirectory;
+    }
+    return syncs;
+  }
   void Advance(absl::Duration time) { clock_->Advance(time); }
 
  private:
   const std::shared_ptr<MemoryFileSystem> files_ =
-      std::make_shared<MemoryFileSystem>(
-          MemoryFileSystem::Options{.record_operations = false});
+      std::make_shared<MemoryFileSystem>();
   const std::shared_ptr<ManualClock> clock_ = std::make_shared<ManualClock>();
   const std::shared_ptr<SimulatedExecutor> executor_ =
       std::make_shared<SimulatedExecutor>(1, clock_);
@@ -137,7 +144,7 @@ TEST(FamilyCost, NoStepCostsMoreBesideTenTimesTheFamilies) {
 
 // Together the changes are more than write_buffer_size, but they were all in
 // memory before.
-TEST(FamilyCost, AReplayWritesOneTableForEachFamily) {
+TEST(FamilyCost, AReplayWritesOneTableForEachFamilyAndSeldomSyncsTheDirectory) {
   for (const int count : {kFew, 10 * kFew}) {
     Tenants tenants(count);
     const std::string value(100'000 / static_cast<size_t>(4 * count), 'v');
@@ -148,7 +155,9 @@ TEST(FamilyCost, AReplayWritesOneTableForEachFamily) {
     }
     tenants.options().write_buffer_size = size_t{64} << 10;
     tenants.options().max_write_buffer_number = 4;
+    const int syncs = tenants.DirectorySyncs();
     tenants.Reopen();
+    EXPECT_LT(tenants.DirectorySyncs() - syncs, 10);
     EXPECT_EQ(tenants.db().GetMetrics().tables, static_cast<uint64_t>(count));
   }
 }
