@@ -521,10 +521,13 @@ absl::Status WritePath::AppendGroup(Writer& first, Writer& last) {
   return SyncLogs();
 }
 
-absl::Status WritePath::SyncLog(LogWriter& log) {
-  if (deps_.metrics == nullptr) return log.Sync();
+absl::Status WritePath::SyncLog(LogWriter& log, Then then) {
+  const auto sync = [&] {
+    return then == Then::kClose ? log.Close() : log.Sync();
+  };
+  if (deps_.metrics == nullptr) return sync();
   const LatencyTimer timer(*deps_.metrics, Operation::kWalSync);
-  absl::Status status = log.Sync();
+  absl::Status status = sync();
   if (status.ok()) deps_.metrics->Add(Counter::kWalSyncs);
   return status;
 }
@@ -609,7 +612,7 @@ absl::Status WritePath::SyncLogs() {
 // Syncs the oldest log before the current one and below `below` that is not
 // durable, and returns it. Null: there is none.
 absl::StatusOr<std::shared_ptr<LogWriter>> WritePath::SyncOldestLog(
-    uint64_t below) {
+    uint64_t below, Then then) {
   std::shared_ptr<LogWriter> log;
   {
     MutexLock lock(mu_);
@@ -630,7 +633,7 @@ absl::StatusOr<std::shared_ptr<LogWriter>> WritePath::SyncOldestLog(
     syncs_older_log_ = true;
   }
   LISSOM_SYNC_POINT("WritePath:BeforeOlderSync");
-  const absl::Status status = Guarded([&] { return SyncLog(*log); });
+  const absl::Status status = Guarded([&] { return SyncLog(*log, then); });
   MutexLock lock(mu_);
   syncs_older_log_ = false;
   cv_.SignalAll();
@@ -652,13 +655,13 @@ absl::Status WritePath::SyncEndedLogs(uint64_t number) {
   }
   while (true) {
     LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<LogWriter> log,
-                            SyncOldestLog(number));
+                            SyncOldestLog(number, Then::kClose));
     if (log == nullptr) return CloseSyncedLogs(number);
   }
 }
 
-// A log that has ended and is durable needs no descriptor. The leader does not
-// use its file any more, so it need not wait for this.
+// Closes the logs that were durable already. The leader does not use their
+// files any more, so it need not wait for this.
 absl::Status WritePath::CloseSyncedLogs(uint64_t below) {
   while (true) {
     std::shared_ptr<LogWriter> log;
@@ -681,13 +684,13 @@ absl::Status WritePath::TrySyncLogs() {
   // two syncs.
   while (true) {
     LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<LogWriter> log,
-                            SyncOldestLog(UINT64_MAX));
+                            SyncOldestLog(UINT64_MAX, Then::kKeepOpen));
     if (log == nullptr) break;
     mark_ = {log->header().number, log->synced_size()};
   }
   if (log_->synced_size() != log_->size()) {
     LISSOM_SYNC_POINT("WritePath:BeforeSync");
-    LISSOM_RETURN_IF_ERROR(SyncLog(*log_));
+    LISSOM_RETURN_IF_ERROR(SyncLog(*log_, Then::kKeepOpen));
   }
   mark_ = {log_->header().number, log_->synced_size()};
   return deps_.lock == nullptr ? absl::OkStatus() : deps_.lock->CheckInPlace();

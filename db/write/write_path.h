@@ -366,8 +366,10 @@ class WritePath {
     family_bytes_.store(bytes, std::memory_order_relaxed);
   }
   absl::Status TrySyncLogs();
-  absl::Status SyncLog(LogWriter& log);
-  absl::StatusOr<std::shared_ptr<LogWriter>> SyncOldestLog(uint64_t below)
+  enum class Then : uint8_t { kKeepOpen, kClose };
+  absl::Status SyncLog(LogWriter& log, Then then);
+  absl::StatusOr<std::shared_ptr<LogWriter>> SyncOldestLog(uint64_t below,
+                                                           Then then)
       ABSL_LOCKS_EXCLUDED(mu_);
   absl::Status CloseSyncedLogs(uint64_t below) ABSL_LOCKS_EXCLUDED(mu_);
   void UpdateThrottle();
