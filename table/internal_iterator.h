@@ -98,8 +98,12 @@ class InternalIterator {
   // time: each step prefetches what the next one reads. Call PrepareSeek with
   // the steps 0 to kSeekSteps - 1, and then EndSeek, all with the same target.
   // Another seek may come instead of any of these calls, but no other call.
+  // False: the seek has failed, and status() has the error. The remaining calls
+  // may be left out then.
   static constexpr int kSeekSteps = 5;
-  virtual void PrepareSeek(const InternalKeyView& /*target*/, int /*step*/) {}
+  virtual bool PrepareSeek(const InternalKeyView& /*target*/, int /*step*/) {
+    return true;
+  }
   virtual void EndSeek(const InternalKeyView& target) { Seek(target); }
 
   // Lends the cursor of the data block that contains the current entry. The
@@ -128,6 +132,8 @@ class EntryCursor {
       : iterator_(std::move(iterator)) {}
 
   bool has_iterator() const { return iterator_ != nullptr; }
+  // If it is moved directly, the next move of the cursor must be a seek.
+  InternalIterator& iterator() { return *iterator_; }
 
   void SeekToFirst() {
     iterator_->SeekToFirst();
@@ -141,8 +147,8 @@ class EntryCursor {
     iterator_->Seek(target);
     Look();
   }
-  void PrepareSeek(const InternalKeyView& target, int step) {
-    iterator_->PrepareSeek(target, step);
+  bool PrepareSeek(const InternalKeyView& target, int step) {
+    return iterator_->PrepareSeek(target, step);
   }
   void EndSeek(const InternalKeyView& target) {
     iterator_->EndSeek(target);

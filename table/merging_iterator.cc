@@ -34,7 +34,11 @@ class MergingIterator final : public InternalIterator {
   }
   void Seek(const InternalKeyView& target) override {
     for (int step = 0; step < kSeekSteps; ++step) {
-      for (Source& source : sources_) source.cursor.PrepareSeek(target, step);
+      for (Source& source : sources_) {
+        if (!source.cursor.PrepareSeek(target, step)) [[unlikely]] {
+          return Fail(source.cursor.status());
+        }
+      }
     }
     Position(kForward, [&](EntryCursor& it) { it.EndSeek(target); });
   }

@@ -13,7 +13,8 @@
 // Going forwards, the entry of the source with the smaller index comes first.
 // Errors: if a source has an error, the merge ends with that error. It never
 // skips a source, because a shorter result with status OK would be a wrong
-// answer. A Seek clears the error and tries all sources again.
+// answer. No other source is read after the error. A Seek clears the error and
+// tries all sources again.
 #ifndef LISSOM_TABLE_MERGING_ITERATOR_H_
 #define LISSOM_TABLE_MERGING_ITERATOR_H_
 

@@ -203,24 +203,28 @@ void TableIterator::SeekToLast() {
   }
 }
 
-void TableIterator::PrepareSeek(const InternalKeyView& target, int step) {
+bool TableIterator::PrepareSeek(const InternalKeyView& target, int step) {
   if (step == 0) {
     Reset();
-    return ChoosePartition(target);
+    ChoosePartition(target);
+    return true;
   }
-  if (!sought_.has_value()) return;
+  if (!sought_.has_value()) return status_.ok();
   switch (step) {
     case 1:
-      if (!LoadPartition(*sought_)) return;
+      if (!LoadPartition(*sought_)) return false;
       search_ = partition_->BeginFind(target, index_.fetcher->order());
-      return;
+      return true;
     case 2:
-      return ChooseBlock(target);
+      ChooseBlock(target);
+      return sought_.has_value();
     case 3:
-      if (LoadBlock(*sought_)) cursor_.BeginSeek(target);
-      return;
+      if (!LoadBlock(*sought_)) return false;
+      cursor_.BeginSeek(target);
+      return true;
     default:
-      return cursor_.ChooseEntry(target);
+      cursor_.ChooseEntry(target);
+      return true;
   }
 }
 

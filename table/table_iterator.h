@@ -56,7 +56,7 @@ class TableIterator final : public InternalIterator {
   void SeekToFirst() override;
   void SeekToLast() override;
   void Seek(const InternalKeyView& target) override { SeekInSteps(target); }
-  void PrepareSeek(const InternalKeyView& target, int step) override;
+  bool PrepareSeek(const InternalKeyView& target, int step) override;
   void EndSeek(const InternalKeyView& target) override;
   void SeekForPrev(const InternalKeyView& target) override;
   void Next() override;

@@ -25,9 +25,10 @@ class LevelIterator final : public InternalIterator {
 
   void Seek(const InternalKeyView& target) override { SeekInSteps(target); }
 
-  void PrepareSeek(const InternalKeyView& target, int step) override {
+  bool PrepareSeek(const InternalKeyView& target, int step) override {
     if (step == 0) OpenTableFor(target);
-    if (iterator_ != nullptr) iterator_->PrepareSeek(target, step);
+    if (iterator_ == nullptr) return open_error_.ok();
+    return iterator_->PrepareSeek(target, step);
   }
   void EndSeek(const InternalKeyView& target) override {
     if (iterator_ != nullptr) iterator_->EndSeek(target);

@@ -33,6 +33,7 @@ class FailingFileSystem final : public FileSystem {
     failed_ = false;
   }
   bool failed() const { return failed_; }
+  uint64_t operations() const { return operations_; }
 
   absl::StatusOr<std::unique_ptr<RandomAccessFile>> OpenForRead(
       const std::string& path, const IoContext& context) override {

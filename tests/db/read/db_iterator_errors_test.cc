@@ -55,6 +55,27 @@ TEST_F(DbIteratorTest, WithoutAReadPointItSaysWhyUntilThereIsOne) {
   EXPECT_THAT(Forward(*it), ElementsAre("a=1"));
 }
 
+TEST_F(DbIteratorTest, ASeekTouchesNoFileAfterAnError) {
+  AddOneOfEach();
+  FailingFileSystem& files = world_.tables().failing();
+  for (uint64_t n = 0;; ++n) {
+    const auto it = NewIterator(20, {.fill_cache = false});
+    files.FailAt(n, /*sticky=*/false);
+    it->Seek("c");
+    const bool failed = files.failed();
+    const uint64_t operations = files.operations();
+    files.FailAt(UINT64_MAX, /*sticky=*/false);
+    if (!failed) {
+      EXPECT_GT(n, 2u);
+      break;
+    }
+    EXPECT_FALSE(it->status().ok());
+    EXPECT_EQ(operations, n + 1);
+    it->Seek("c");
+    EXPECT_EQ(Shown(*it), "c=C");
+  }
+}
+
 TEST_F(DbIteratorTest, OfAClosedDatabaseKeepsItsEntryAndMovesNoMore) {
   AddOneOfEach();
   const std::vector<void (*)(Iterator&)> moves = {
