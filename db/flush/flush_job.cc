@@ -2,6 +2,7 @@
 
 #include <limits>
 #include <memory>
+#include <utility>
 
 #include "db/output/cache_use.h"
 #include "table/merging_iterator.h"
@@ -52,12 +53,11 @@ absl::StatusOr<FlushResult> RunFlush(const OutputDeps& deps,
                                         filter, output));
   FlushResult result;
   result.counts = written.counts;
-  for (TableMetadata& table : written.tables) {
-    if (result.table.has_value()) {
-      result.more_tables.push_back(std::move(table));
-    } else {
-      result.table = std::move(table);
-    }
+  // Nothing may throw from here on, because only the result knows the files.
+  if (!written.tables.empty()) {
+    result.table = std::move(written.tables.front());
+    written.tables.erase(written.tables.begin());
+    result.more_tables = std::move(written.tables);
   }
   return result;
 }

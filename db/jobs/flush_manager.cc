@@ -206,19 +206,17 @@ absl::Status FlushManager::FlushToTable(Flushing& flushing, VersionEdit& edit) {
     const DiskReserve::Loan more = deps_.reserve.Lend(event.memtable_bytes);
     result = flush();
   }
-  LISSOM_ASSIGN_OR_RETURN(const FlushResult flushed, std::move(result));
+  LISSOM_ASSIGN_OR_RETURN(FlushResult flushed, std::move(result));
   if (flushed.table.has_value()) {
-    edit.added.push_back({.level = 0, .table = *flushed.table});
     event.table = flushed.table->number;
     event.written_bytes = flushed.table->size;
     event.entries_written = flushed.table->entries;
   }
   for (const TableMetadata& table : flushed.more_tables) {
-    edit.added.push_back({.level = 0, .table = table});
     event.written_bytes += table.size;
     event.entries_written += table.entries;
   }
-  return absl::OkStatus();
+  return deps_.output.AddTables(std::move(flushed), edit);
 }
 
 absl::Status FlushManager::FlushAllMemory(VersionEdit& edit) {
@@ -239,11 +237,7 @@ absl::Status FlushManager::FlushAllMemory(VersionEdit& edit) {
                                         .version = keyspace->version(),
                                         .max_range_bytes = kMaxRangeBytes,
                                         .syncs_directory = false}));
-      if (!flushed.table.has_value()) continue;
-      edit.added.push_back({.level = 0, .table = *std::move(flushed.table)});
-      for (TableMetadata& table : flushed.more_tables) {
-        edit.added.push_back({.level = 0, .table = std::move(table)});
-      }
+      LISSOM_RETURN_IF_ERROR(deps_.output.AddTables(std::move(flushed), edit));
     }
     return SyncNames(edit);
   });

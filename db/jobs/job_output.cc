@@ -106,6 +106,25 @@ absl::StatusOr<uint64_t> JobOutput::MayAppend(
   return bytes;  // Close or Resume waits for this flush, so it has no limit.
 }
 
+absl::Status JobOutput::AddTables(FlushResult flushed, VersionEdit& edit) {
+  if (!flushed.table.has_value()) return absl::OkStatus();
+  absl::Status status = Guarded([&] {
+    const size_t count = edit.added.size() + 1 + flushed.more_tables.size();
+    if (count > edit.added.capacity()) edit.added.reserve(2 * count);
+    return absl::OkStatus();
+  });
+  const auto add = [&](TableMetadata& table) {
+    if (status.ok()) {
+      edit.added.push_back({.level = 0, .table = std::move(table)});
+    } else {
+      deps_.remover.RemoveUnneeded(TableFileName, table.number);
+    }
+  };
+  add(*flushed.table);
+  for (TableMetadata& table : flushed.more_tables) add(table);
+  return status;
+}
+
 // An edit is small, but a full disk has no room for it without the reserve.
 absl::Status JobOutput::Apply(const VersionEdit& edit) {
   const DbState::Editing editing(

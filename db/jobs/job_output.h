@@ -17,6 +17,7 @@
 #include "db/family/family.h"
 #include "db/files/disk_reserve.h"
 #include "db/files/file_remover.h"
+#include "db/flush/flush_job.h"
 #include "db/jobs/db_state.h"
 #include "db/metrics/event_queue.h"
 #include "db/metrics/metrics_recorder.h"
@@ -49,6 +50,9 @@ class JobOutput {
                             IoContext::Priority priority,
                             std::function<bool()> cancelled);
 
+  // Moves the tables of a flush into `edit`. If there is no memory for that, it
+  // removes their files and returns kResourceExhausted.
+  absl::Status AddTables(FlushResult flushed, VersionEdit& edit);
   // VersionSet::Apply, also on a full disk.
   absl::Status Apply(const VersionEdit& edit);
   // Posts the event of a table that is installed. Throws no exception.

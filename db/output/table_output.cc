@@ -138,12 +138,16 @@ absl::Status TableOutput::StartTable() {
   const IoContext io = {.kind = IoContext::Kind::kTable,
                         .priority = options_.priority};
   std::string path = TableFileName(deps_.source.directory, number);
-  // Reserve memory first, so that a file that was created is always in the
-  // list.
-  numbers_.reserve(numbers_.size() + 1);
-  LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<WritableFile> file,
-                          deps_.source.file_system->Create(path, io));
+  // The number is in the list first, because Create may throw after it has made
+  // the file.
   numbers_.push_back(number);
+  absl::StatusOr<std::unique_ptr<WritableFile>> created =
+      deps_.source.file_system->Create(path, io);
+  if (!created.ok()) {
+    numbers_.pop_back();
+    return std::move(created).status();
+  }
+  std::unique_ptr<WritableFile> file = *std::move(created);
   if (deps_.may_append != nullptr) {
     file = NewLimitedFile(std::move(file), deps_.may_append);
   }

@@ -415,5 +415,49 @@ TEST(Exception, MemoryThatRunsOutIsAnErrorOfTheCall) {
   }
 }
 
+// Each allocation of a flush or of a compaction fails in turn.
+void ExpectNoUnusedOutput(bool compacts) {
+  const std::string path =
+      (std::filesystem::exists("/dev/shm") ? "/dev/shm/" : testing::TempDir()) +
+      "lissom_exception_job_" + std::to_string(getpid());
+  Options options;
+  options.create_if_missing = true;
+  options.info_log = std::make_shared<NullLogger>();
+  options.write_buffer_size = size_t{64} << 10;
+  bool failed = true;
+  for (long n = 0; failed; ++n) {
+    SCOPED_TRACE(testing::Message() << "allocation " << n);
+    options.executor = std::make_shared<SimulatedExecutor>(1);
+    const std::unique_ptr<DB> db = DB::Open(options, path).value();
+    // The ends of a table with such a key need memory of their own.
+    const std::string key(40, 'k');
+    EXPECT_TRUE(db->Put({}, key, "1").ok() && db->Flush().ok() &&
+                db->Put({}, key, "2").ok() && (!compacts || db->Flush().ok()));
+    failed = WithFailingAllocation(n, [&] {
+      (compacts ? db->CompactRange({}, std::nullopt, std::nullopt)
+                : db->Flush())
+          .IgnoreError();
+    });
+    EXPECT_EQ(db->Resume(), absl::OkStatus());
+    const uint64_t tables = db->GetMetrics().levels[0].tables;
+    EXPECT_EQ(db->Close(), absl::OkStatus());
+    uint64_t files = 0;
+    for (const auto& file : std::filesystem::directory_iterator(path)) {
+      if (file.path().extension() == ".sst") ++files;
+    }
+    // The inputs of a compaction that has succeeded may stay for longer.
+    if (tables > 0) {
+      EXPECT_EQ(files, tables);
+    }
+    std::filesystem::remove_all(path);
+  }
+}
+
+TEST(Exception, AJobWithoutMemoryLeavesNoNewTable) {
+  if (!kCountsAllocations) GTEST_SKIP() << "a sanitizer owns operator new";
+  ExpectNoUnusedOutput(/*compacts=*/false);
+  ExpectNoUnusedOutput(/*compacts=*/true);
+}
+
 }  // namespace
 }  // namespace lissom::exception_test
