@@ -260,7 +260,8 @@ void CompactionManager::RunJob() {
     if (status.ok()) {
       CompactionEvent event;
       Quietly([&] { event = EventOf(*plan, deps_.events.NewJob(), *family); });
-      deps_.events.Post(EventKind::kCompactionBegin, event);
+      // The copy may throw, and the plan must be finished in any case.
+      Quietly([&] { deps_.events.Post(EventKind::kCompactionBegin, event); });
       status = Guarded([&] { return Compact(*family, *plan, event); });
       event.status = status;
       deps_.events.Post(EventKind::kCompactionCompleted, std::move(event));

@@ -440,7 +440,6 @@ void ExpectNoUnusedOutput(bool compacts) {
     });
     EXPECT_EQ(db->Resume(), absl::OkStatus());
     const uint64_t tables = db->GetMetrics().levels[0].tables;
-    EXPECT_EQ(db->Close(), absl::OkStatus());
     uint64_t files = 0;
     for (const auto& file : std::filesystem::directory_iterator(path)) {
       if (file.path().extension() == ".sst") ++files;
@@ -449,6 +448,7 @@ void ExpectNoUnusedOutput(bool compacts) {
     if (tables > 0) {
       EXPECT_EQ(files, tables);
     }
+    EXPECT_EQ(db->Close(), absl::OkStatus());
     std::filesystem::remove_all(path);
   }
 }
