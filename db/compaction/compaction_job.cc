@@ -25,17 +25,20 @@ namespace {
 // memory.
 constexpr size_t kReadaheadBytes = size_t{1} << 20;
 
-// Counts the entries that a forward scan visits.
+// Counts the entries that a forward scan visits. If the scan seeks back, for
+// merge operands, it counts no entry twice.
 class CountingIterator final : public InternalIterator {
  public:
-  CountingIterator(std::unique_ptr<InternalIterator> base, uint64_t& count)
-      : base_(std::move(base)), count_(count) {}
+  CountingIterator(const KeyOrder& order,
+                   std::unique_ptr<InternalIterator> base, uint64_t& count)
+      : order_(order), base_(std::move(base)), count_(count) {}
 
   void SeekToFirst() override {
     base_->SeekToFirst();
     Count();
   }
   void Seek(const InternalKeyView& target) override {
+    if (base_->Valid() && !counted_.has_value()) counted_.emplace(base_->key());
     base_->Seek(target);
     Count();
   }
@@ -57,10 +60,21 @@ class CountingIterator final : public InternalIterator {
   }
 
  private:
-  void Count() { count_ += base_->Valid() ? 1 : 0; }
+  void Count() {
+    if (!base_->Valid()) has_ended_ = true;
+    if (has_ended_ || (counted_.has_value() &&
+                       order_.Compare(base_->key(), counted_->view()) <= 0)) {
+      return;
+    }
+    counted_.reset();
+    ++count_;
+  }
 
+  const KeyOrder& order_;
   const std::unique_ptr<InternalIterator> base_;
   uint64_t& count_;
+  std::optional<InternalKey> counted_;  // After a seek back: the last one.
+  bool has_ended_ = false;              // All entries are counted.
 };
 
 // Returns an iterator over all entries of the plan's tables, in order. Tables
@@ -90,7 +104,7 @@ std::unique_ptr<InternalIterator> NewInputIterator(
     sources.push_back(NewLevelIterator(order, plan.overlapping, options));
     if (plan.is_step()) {
       sources.back() = std::make_unique<CountingIterator>(
-          std::move(sources.back()), overlapping_entries);
+          order, std::move(sources.back()), overlapping_entries);
     }
   }
   return NewMergingIterator(order, std::move(sources));

@@ -1,5 +1,6 @@
 #include "db/output/operand_writer.h"
 
+#include <cstddef>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -8,92 +9,125 @@
 #include "util/status_macros.h"
 
 namespace lissom {
-namespace {
-
-// Operands are copied into memory until they are folded. If they need more
-// memory than this, those that were collected are folded without the others. If
-// the operator has no PartialMerge, they stay as they are, and reads need all
-// of them. So the limit is not small.
-constexpr size_t kMaxPendingBytes = size_t{16} << 20;
-
-}  // namespace
 
 void OperandWriter::Begin(const InternalKeyView& newest,
                           std::string_view operand, const Place& place) {
   LISSOM_DCHECK(!pending());
   user_key_.assign(newest.user_key);
   place_ = place;
-  run_.Add(newest.sequence(), operand);
+  chain_.Add(newest.sequence(), operand);
 }
 
 absl::Status OperandWriter::Fold(const InternalKeyView& version,
                                  std::string_view value) {
   LISSOM_DCHECK(pending());
   if (NeedsOlder(version.kind())) {
-    if (run_.bytes() + value.size() > kMaxPendingBytes) {
-      LISSOM_RETURN_IF_ERROR(End(/*has_older=*/true));
-    }
-    run_.Add(version.sequence(), value);
+    chain_.Add(version.sequence(), value);
     return absl::OkStatus();
   }
+  const InternalKeyView last = {user_key_, version.trailer};
   std::optional<std::string_view> base;
-  if (ShowsValue(version.kind())) base = value;
+  if (ShowsValue(last.kind())) base = value;
   bool is_written = false;
-  LISSOM_RETURN_IF_ERROR(WriteValue(base, &is_written));
+  LISSOM_RETURN_IF_ERROR(WriteChain([&](const Source& source) {
+    return WriteOnto(source, base, &is_written);
+  }));
   if (is_written) {
     ++counts_.folded;  // The base itself.
     return absl::OkStatus();
   }
-  LISSOM_RETURN_IF_ERROR(WriteAll());
-  return output_.Add(version, value, /*may_cut=*/false);
+  // The input may have moved away and back, so `value` is not valid any more.
+  value = input_.entries.value();
+  if (value.empty()) LISSOM_RETURN_IF_ERROR(input_.entries.LoadValue(&value));
+  return output_.Add(last, value, /*may_cut=*/false);
 }
 
 absl::Status OperandWriter::End(bool has_older) {
-  if (!has_older && !place_.may_lie_deeper) {
+  return WriteChain([&](const Source& source) {
+    if (has_older || place_.may_lie_deeper) {
+      return WriteOperands(source, /*fold=*/true);
+    }
     bool is_written = false;
-    LISSOM_RETURN_IF_ERROR(WriteValue(std::nullopt, &is_written));
-    return is_written ? absl::OkStatus() : WriteAll();
-  }
-  const absl::StatusOr<std::optional<std::string>> operand =
-      run_.FoldIntoOne(user_key_);
-  if (!operand.ok()) output_.ReportMergeFailure(operand.status());
-  if (!operand.ok() || !operand->has_value()) return WriteAll();
-  return WriteFolded(EntryKind::kMerge, **operand);
+    return WriteOnto(source, std::nullopt, &is_written);
+  });
 }
 
-// Folds the operands onto `base` and writes the value. *is_written stays false
-// if the operator fails.
-absl::Status OperandWriter::WriteValue(std::optional<std::string_view> base,
-                                       bool* is_written) {
+// Calls write(), and then brings the input back to its current entry.
+absl::Status OperandWriter::WriteChain(
+    absl::FunctionRef<absl::Status(const Source&)> write) {
+  InternalIterator& it = input_.entries;
+  std::optional<InternalKey> current;
+  if (!chain_.fits_one_step() && it.Valid()) current.emplace(it.key());
+  const auto may_go_on = [this] {
+    return input_.cancelled != nullptr && input_.cancelled()
+               ? absl::CancelledError("the job was cancelled")
+               : absl::OkStatus();
+  };
+  LISSOM_RETURN_IF_ERROR(
+      write({.versions = it, .key = user_key_, .may_go_on = may_go_on}));
+  chain_.Clear();
+  if (!current.has_value()) return absl::OkStatus();
+  it.Seek(current->view());
+  if (it.Valid() && it.key() == current->view()) return absl::OkStatus();
+  LISSOM_RETURN_IF_ERROR(it.status());
+  return absl::InternalError("an input is out of order");
+}
+
+// Folds the operands onto `base` and writes the value. If the operator fails,
+// it writes the operands, and *is_written stays false.
+absl::Status OperandWriter::WriteOnto(const Source& source,
+                                      std::optional<std::string_view> base,
+                                      bool* is_written) {
   // Without an operator the operands stay. (Only a damaged manifest can lead to
   // this: it would not name the operator.)
-  if (output_.merge_operator() == nullptr) return absl::OkStatus();
-  const absl::StatusOr<std::string> value = run_.FoldOnto(user_key_, base);
-  if (!value.ok()) {
+  if (output_.merge_operator() != nullptr) {
+    absl::StatusOr<std::string> value;
+    LISSOM_RETURN_IF_ERROR(chain_.FoldOnto(source, base, &value));
+    if (value.ok()) {
+      *is_written = true;
+      counts_.folded += chain_.count() - 1;
+      return Write(chain_.newest(), EntryKind::kPut, *value);
+    }
     output_.ReportMergeFailure(value.status());
-    return absl::OkStatus();
   }
-  *is_written = true;
-  return WriteFolded(EntryKind::kPut, *value);
+  return WriteOperands(source, /*fold=*/false);
 }
 
-absl::Status OperandWriter::WriteFolded(EntryKind kind,
-                                        std::string_view value) {
-  const uint64_t trailer = PackTrailer(run_.operands().front().sequence, kind);
-  counts_.folded += run_.operands().size() - 1;
-  run_.Clear();
-  return output_.Add({user_key_, trailer}, value,
-                     std::exchange(place_.may_cut, false));
-}
-
-absl::Status OperandWriter::WriteAll() {
-  for (const OperandRun::Operand& operand : run_.operands()) {
-    LISSOM_RETURN_IF_ERROR(output_.Add(
-        {user_key_, PackTrailer(operand.sequence, EntryKind::kMerge)},
-        operand.bytes, std::exchange(place_.may_cut, false)));
+// Writes the parts of the chain. With `fold` each becomes one operand if the
+// operator can do that. A small result is folded again with the next part.
+absl::Status OperandWriter::WriteOperands(const Source& source, bool fold) {
+  OperandRun& run = chain_.run();
+  const size_t parts = chain_.EndParts();
+  for (size_t part = 0; part < parts; ++part) {
+    LISSOM_RETURN_IF_ERROR(chain_.Load(part, source));
+    absl::StatusOr<std::optional<std::string>> one = std::nullopt;
+    if (fold) one = run.FoldIntoOne(user_key_);
+    if (!one.ok()) output_.ReportMergeFailure(one.status());
+    if (one.ok() && one->has_value()) {
+      const std::string& operand = **one;
+      const SequenceNumber newest = run.operands().front().sequence;
+      counts_.folded += run.operands().size() - 1;
+      run.Clear();
+      if (part + 1 < parts && operand.size() <= kStepBytes / 2) {
+        run.Add(newest, operand);
+      } else {
+        LISSOM_RETURN_IF_ERROR(Write(newest, EntryKind::kMerge, operand));
+      }
+      continue;
+    }
+    for (const OperandRun::Operand& operand : run.operands()) {
+      LISSOM_RETURN_IF_ERROR(
+          Write(operand.sequence, EntryKind::kMerge, operand.bytes));
+    }
+    run.Clear();
   }
-  run_.Clear();
   return absl::OkStatus();
+}
+
+absl::Status OperandWriter::Write(SequenceNumber sequence, EntryKind kind,
+                                  std::string_view value) {
+  return output_.Add({user_key_, PackTrailer(sequence, kind)}, value,
+                     std::exchange(place_.may_cut, false));
 }
 
 }  // namespace lissom

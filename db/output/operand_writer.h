@@ -5,19 +5,24 @@
 // - otherwise into one operand, if the merge operator can do that.
 // The result has the sequence of the newest operand.
 //
+// Operands that do not fit into one step are read from the input a second time
+// (db/history/operand_chain.h). So Fold and End may move the input. They bring
+// it back to its entry, but views of that entry are no longer valid then.
+//
 // If the operator fails, nothing is lost: the operands are written as they are,
 // and the failure is reported (OutputDeps::on_merge_failure).
 // Threads: thread-compatible.
 #ifndef LISSOM_DB_OUTPUT_OPERAND_WRITER_H_
 #define LISSOM_DB_OUTPUT_OPERAND_WRITER_H_
 
-#include <cstdint>
+#include <cstddef>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
-#include "db/history/operand_run.h"
+#include "db/history/operand_chain.h"
 #include "db/output/table_output.h"
 #include "table/internal_key.h"
 
@@ -25,9 +30,16 @@ namespace lissom {
 
 class OperandWriter {
  public:
-  // Adds to counts.folded.
-  OperandWriter(TableOutput& output, OutputCounts& counts)
-      : output_(output), counts_(counts), run_(output.merge_operator()) {}
+  // The memory for the operands of one step.
+  static constexpr size_t kStepBytes = size_t{4} << 20;
+
+  // The arguments outlive the writer. Adds to counts.folded.
+  OperandWriter(const PartInput& input, TableOutput& output,
+                OutputCounts& counts)
+      : input_(input),
+        output_(output),
+        counts_(counts),
+        chain_(output.merge_operator(), kStepBytes) {}
 
   // What Begin needs to know of the key.
   struct Place {
@@ -39,21 +51,29 @@ class OperandWriter {
   void Begin(const InternalKeyView& newest, std::string_view operand,
              const Place& place);
   // Are there operands that are not written yet?
-  bool pending() const { return !run_.empty(); }
-  // The next older version, with the verdict kFold. Requires: pending().
+  bool pending() const { return chain_.count() > 0; }
+  // The next older version, which is the current entry of the input and has the
+  // verdict kFold. Requires: pending().
   absl::Status Fold(const InternalKeyView& version, std::string_view value);
   // Writes what is pending. `has_older`: an older version of the key follows.
+  // If the input was at its end, its next move must be a seek.
   absl::Status End(bool has_older);
 
  private:
-  absl::Status WriteValue(std::optional<std::string_view> base,
-                          bool* is_written);
-  absl::Status WriteFolded(EntryKind kind, std::string_view value);
-  absl::Status WriteAll();
+  using Source = OperandChain::Source;
 
+  absl::Status WriteChain(absl::FunctionRef<absl::Status(const Source&)> write);
+  absl::Status WriteOnto(const Source& source,
+                         std::optional<std::string_view> base,
+                         bool* is_written);
+  absl::Status WriteOperands(const Source& source, bool fold);
+  absl::Status Write(SequenceNumber sequence, EntryKind kind,
+                     std::string_view value);
+
+  const PartInput& input_;
   TableOutput& output_;
   OutputCounts& counts_;
-  OperandRun run_;
+  OperandChain chain_;
   std::string user_key_;
   Place place_;
 };

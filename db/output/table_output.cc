@@ -288,7 +288,7 @@ absl::Status Feed(const PartInput& input, EntryFilter& filter,
                   TableOutput& output, OutputCounts& counts) {
   constexpr uint64_t kEntriesBetweenPolls = 1024;
   InternalIterator& it = input.entries;
-  OperandWriter operands(output, counts);
+  OperandWriter operands(input, output, counts);
   bool key_has_output = false;
   uint64_t newer_trailer = 0;  // Of the previous version of the key.
   if (input.begin.has_value()) {
@@ -305,7 +305,7 @@ absl::Status Feed(const PartInput& input, EntryFilter& filter,
         input.cancelled != nullptr && input.cancelled()) {
       return absl::CancelledError("the job was cancelled");
     }
-    const InternalKeyView key = it.key();
+    InternalKeyView key = it.key();
     const EntryFilter::Verdict verdict = filter.Judge(key);
     if (operands.pending() && verdict != EntryFilter::Verdict::kFold) {
       // An obsolete tombstone says that the key has no older version. So does a
@@ -313,6 +313,7 @@ absl::Status Feed(const PartInput& input, EntryFilter& filter,
       LISSOM_RETURN_IF_ERROR(
           operands.End(/*has_older=*/!filter.at_new_key() &&
                        verdict == EntryFilter::Verdict::kKeep));
+      key = it.key();  // The input may have moved away and back.
     }
     if (filter.at_new_key()) {
       key_has_output = false;

@@ -11,6 +11,7 @@
 #include "db/history/operand_run.h"
 #include "db/history/visibility.h"
 #include "db/read/entry_run.h"
+#include "db/read/long_chain.h"
 #include "db/read/range_delete_iterator.h"
 #include "db/read/table_options.h"
 #include "db/read/view_range_deletes.h"
@@ -570,7 +571,7 @@ class DbIterator final : public Iterator {
   // Moves inner_ before all versions of key_. Returns `found`, or false after
   // an error.
   bool LeaveKey(bool found) {
-    if (!inner_.status().ok()) return false;
+    if (!status_.ok() || !inner_.status().ok()) return false;
     return SeekOn(kBeforeAllVersions) && found;
   }
 
@@ -616,6 +617,7 @@ class DbIterator final : public Iterator {
     copied_ = true;
     OperandRun run(core_->merge_operator.get());
     do {
+      if (!HasRoom(run)) return TakeLongChain(run.operands().front().sequence);
       run.Add(inner_.key().sequence(), inner_.value());
       if (has_deadline_ && !LookAtClock()) return false;
       inner_.Next();
@@ -636,6 +638,25 @@ class DbIterator final : public Iterator {
       return false;
     }
     value_ = *std::move(value);
+    return true;
+  }
+
+  // Does the same if there are many operands. `newest` is the first of them.
+  // Going backwards, the caller must seek afterwards.
+  bool TakeLongChain(SequenceNumber newest) {
+    absl::StatusOr<Ref<const FoldedValue>> folded =
+        FoldLongChain({.versions = inner_.iterator(),
+                       .key = key_,
+                       .newest = newest,
+                       .merge_operator = core_->merge_operator.get(),
+                       .cache = core_->folds.get()},
+                      table_options_);
+    if (!folded.ok()) {
+      Fail(std::move(folded).status());
+      return false;
+    }
+    value_.assign((*folded)->value());
+    if (!reverse_) inner_.Seek({key_, kAfterAllVersions});
     return true;
   }
 

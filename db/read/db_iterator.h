@@ -28,6 +28,7 @@
 
 #include "db/metrics/metrics_recorder.h"
 #include "db/read/error_iterator.h"  // Callers need both.
+#include "db/read/fold_cache.h"
 #include "db/read/view.h"
 #include "lissom/clock.h"
 #include "lissom/iterator.h"
@@ -65,6 +66,7 @@ struct IteratorCore {
   std::function<void(uint64_t log_number)> tombstones_skipped;
   // Null: moves to keys that have merge operands fail.
   std::shared_ptr<const MergeOperator> merge_operator;
+  std::unique_ptr<FoldCache> folds;  // May be null. Get uses it, too.
   // The log number of the newest memtable, and how many of its tombstones were
   // skipped. Relaxed: a lost count only delays a flush.
   std::atomic<uint64_t> newest_log_number{0};

@@ -1,6 +1,5 @@
 #include "db/read/merged_lookup.h"
 
-#include <cstddef>
 #include <memory>
 #include <optional>
 #include <string>
@@ -10,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "db/history/operand_run.h"
-#include "db/history/visibility.h"
+#include "db/read/long_chain.h"
 #include "db/read/view_range_deletes.h"
 #include "db/read/view_sources.h"
 #include "table/internal_iterator.h"
@@ -31,16 +30,12 @@ class MergedValue final : public RefCounted {
   const std::string bytes_;
 };
 
-void SetValue(std::string value, LookupResult* result) {
-  const Ref<const MergedValue> merged =
-      MakeRef<const MergedValue>(std::move(value));
-  result->value = merged->view();
-  result->owner = merged.get();
-  result->pin = merged;
+void SetValue(std::string_view value, const RefCounted& owner,
+              LookupResult* result) {
+  result->value = value;
+  result->owner = &owner;
+  result->pin = Ref<const RefCounted>(&owner);
 }
-
-// A lookup finds one version. After this many, an iterator is faster.
-constexpr size_t kMaxLookups = 16;
 
 // Returns an iterator over everything in `view` that may contain versions of
 // the key. It uses the tables in *pins.
@@ -74,12 +69,11 @@ absl::StatusOr<SequenceNumber> NewestRangeDelete(
   return stretch.newest;
 }
 
-// Adds the operands that a reader at `key` sees to `run`, down to the first
-// other version. Returns as PointLookup: OK with a value, or kNotFound.
-absl::Status TakeOperands(const View& view, const LookupKey& key,
-                          TableReadOptions options, OperandRun& run,
-                          LookupResult* result) {
-  constexpr size_t kOperandsPerLook = 256;  // At the clock.
+// Folds the operands of `key` from the one with the sequence `newest` on.
+absl::StatusOr<Ref<const FoldedValue>> LookupLongChain(
+    const View& view, const LookupKey& key, SequenceNumber newest,
+    TableReadOptions options, const MergeOperator* merge_operator,
+    FoldCache* cache) {
   options.auto_readahead = true;
   std::vector<TablePin> pins;
   LISSOM_ASSIGN_OR_RETURN(
@@ -87,21 +81,13 @@ absl::Status TakeOperands(const View& view, const LookupKey& key,
       NewVersionIterator(view, key.user_key, options, &pins));
   LISSOM_ASSIGN_OR_RETURN(const SequenceNumber removed_by,
                           NewestRangeDelete(view, key, options));
-  for (it->Seek(key.seek_key());
-       it->Valid() && it->key().user_key == key.user_key; it->Next()) {
-    if (Removes(removed_by, it->key())) break;
-    if (ShowsValue(it->key().kind())) {
-      SetValue(std::string(it->value()), result);
-      return absl::OkStatus();
-    }
-    if (!NeedsOlder(it->key().kind())) return absl::NotFoundError("");
-    run.Add(it->key().sequence(), it->value());
-    if (run.operands().size() % kOperandsPerLook == 0) {
-      LISSOM_RETURN_IF_ERROR(CheckDeadline(options));
-    }
-  }
-  LISSOM_RETURN_IF_ERROR(it->status());
-  return absl::NotFoundError("");
+  return FoldLongChain({.versions = *it,
+                        .key = key.user_key,
+                        .newest = newest,
+                        .removed_by = removed_by,
+                        .merge_operator = merge_operator,
+                        .cache = cache},
+                       options);
 }
 
 }  // namespace
@@ -109,20 +95,27 @@ absl::Status TakeOperands(const View& view, const LookupKey& key,
 absl::Status MergedLookup(ReadView& view, const LookupKey& key,
                           const TableReadOptions& options,
                           const MergeOperator* merge_operator,
-                          LookupResult* result) {
-  LISSOM_DCHECK(result->operand_sequence != 0);
+                          LookupResult* result, FoldCache* cache) {
+  const SequenceNumber newest = result->operand_sequence;
+  LISSOM_DCHECK(newest != 0);
   OperandRun run(merge_operator);
   LookupKey older = key;
   absl::Status status;
   do {
     run.Add(result->operand_sequence, result->value);
     older.sequence = std::exchange(result->operand_sequence, 0) - 1;
-    status = run.operands().size() < kMaxLookups
-                 ? PointLookup(view, older, options, result)
-                 : view.OutsideEpoch([&] {
-                     return TakeOperands(*view, older, options, run, result);
-                   });
-  } while (result->operand_sequence != 0);
+    status = PointLookup(view, older, options, result);
+  } while (result->operand_sequence != 0 && HasRoom(run));
+  if (std::exchange(result->operand_sequence, 0) != 0) {
+    run.Clear();
+    LISSOM_ASSIGN_OR_RETURN(
+        const Ref<const FoldedValue> folded, view.OutsideEpoch([&] {
+          return LookupLongChain(*view, key, newest, options, merge_operator,
+                                 cache);
+        }));
+    SetValue(folded->value(), *folded, result);
+    return absl::OkStatus();
+  }
   if (!status.ok() && !absl::IsNotFound(status)) return status;
   std::optional<std::string_view> base;
   if (status.ok()) {
@@ -132,7 +125,8 @@ absl::Status MergedLookup(ReadView& view, const LookupKey& key,
   LISSOM_ASSIGN_OR_RETURN(std::string value, view.OutsideEpoch([&] {
     return run.FoldOnto(key.user_key, base);
   }));
-  SetValue(std::move(value), result);
+  const auto merged = MakeRef<const MergedValue>(std::move(value));
+  SetValue(merged->view(), *merged, result);
   return absl::OkStatus();
 }
 

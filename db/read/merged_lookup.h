@@ -1,11 +1,12 @@
 // MergedLookup finds the value of a key whose newest version is a merge
 // operand. PointLookup stops at that operand, so that reads of plain values do
 // not become slower. This function looks up the older versions, one after the
-// other. If there are many, it goes on with one iterator over all of them.
+// other. If there are many, it begins again with an iterator (long_chain.h).
 #ifndef LISSOM_DB_READ_MERGED_LOOKUP_H_
 #define LISSOM_DB_READ_MERGED_LOOKUP_H_
 
 #include "absl/status/status.h"
+#include "db/read/fold_cache.h"
 #include "db/read/point_lookup.h"
 #include "db/read/view.h"
 #include "lissom/merge_operator.h"
@@ -17,11 +18,12 @@ namespace lissom {
 // Continues a PointLookup of `key` that has set result->operand_sequence, in
 // the same `view`. Sets *result to the value, which result->pin keeps. To call
 // the operator, it leaves the epoch of `view`. Errors: those of PointLookup and
-// of OperandRun::FoldOnto. `merge_operator` may be null, as there.
+// of OperandRun::FoldOnto. `merge_operator` may be null, as there, and so may
+// `cache`.
 absl::Status MergedLookup(ReadView& view, const LookupKey& key,
                           const TableReadOptions& options,
                           const MergeOperator* merge_operator,
-                          LookupResult* result);
+                          LookupResult* result, FoldCache* cache = nullptr);
 
 }  // namespace lissom
 

@@ -77,6 +77,9 @@ Reader::Reader(ReaderDeps deps)
   core_->released = [this](bool ends) { OnViewReleased(ends); };
   core_->tombstones_skipped = deps_.tombstones_skipped;
   core_->merge_operator = deps_.merge_operator;
+  if (deps_.merge_operator != nullptr && deps_.source->cache != nullptr) {
+    core_->folds = std::make_unique<FoldCache>(deps_.source->cache);
+  }
 }
 
 [[gnu::always_inline]] inline absl::StatusOr<SequenceNumber>
@@ -97,8 +100,8 @@ template <typename Use>
   LookupResult result;
   absl::Status status = PointLookup(view, key, options, &result);
   if (result.operand_sequence != 0) [[unlikely]] {
-    status =
-        MergedLookup(view, key, options, deps_.merge_operator.get(), &result);
+    status = MergedLookup(view, key, options, deps_.merge_operator.get(),
+                          &result, core_->folds.get());
   }
   Count(metrics, status, result);
   if (!status.ok()) {

@@ -71,6 +71,27 @@ TEST_F(CompactionJob, GoesInSteps) {
                           Put("n", 4, "N"), Put("z", 7, "new")));
 }
 
+// A long chain of operands is read twice. Its values are loaded late.
+TEST_F(CompactionJob, AStepCountsNoOperandTwice) {
+  options_.merge_operator = MergeOperator::Max();
+  std::vector<TestEntry> old = {Put("c", 1, "C")};
+  for (SequenceNumber s = 2; s <= 6; ++s) {
+    old.push_back(
+        Operand("b", s, std::string(size_t{1} << 20, s == 3 ? 'w' : 'v')));
+  }
+  level(0) = {world_.Make({Put("a", 9, "A"), Put("z", 8, "Z")}, options_)};
+  level(6) = {world_.Make(old, options_, 6),
+              world_.Make({Put("m", 7, "M")}, options_, 6)};
+  CompactionPlan plan = PlanOf(0, 6, level(0));
+  plan.budget = 1;
+  const auto result = Run(FirstStep(plan), {10});
+  ASSERT_TRUE(result.ok()) << result.status();
+  EXPECT_EQ(result->merged_entries, 1u);
+  const std::vector<TestEntry> expected = {
+      Put("a", 9, "A"), Put("b", 6, old[2].value), Put("c", 1, "C")};
+  EXPECT_TRUE(SortedOutput(*result) == expected);
+}
+
 // Merges load large values late; those of the output level are counted, too.
 TEST_F(CompactionJob, AStepKeepsLargeValues) {
   const std::string above(300'000, 'n'), below(400'000, 'o');

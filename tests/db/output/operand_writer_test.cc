@@ -189,21 +189,55 @@ TEST_F(OperandWriterTest, WithoutAnOperatorItKeepsEveryOperand) {
   EXPECT_THAT(failures_, IsEmpty());
 }
 
-// Operands wait in memory until they are folded. There must not be too many.
-TEST_F(OperandWriterTest, FoldsManyBytesInParts) {
-  const std::string large(size_t{3} << 20, 'v');
-  std::vector<TestEntry> entries = {Put("k", 1, "a")};
-  for (SequenceNumber s = 2; s <= 10; ++s) {
-    entries.push_back(Operand("k", s, large));
+// The operands of "k" and "m" need several steps each. After "m" the input is
+// at its end.
+std::vector<TestEntry> LongChains(const std::string& oldest) {
+  std::vector<TestEntry> entries = {Put("k", 1, "a"), Operand("k", 2, oldest),
+                                    Put("l", 1, "L")};
+  for (const char* key : {"k", "m"}) {
+    for (SequenceNumber s = 3; s <= 7; ++s) {
+      entries.push_back(Operand(key, s,
+                                std::string(OperandWriter::kStepBytes / 3,
+                                            static_cast<char>('a' + s))));
+    }
   }
-  std::string expected = "a";
-  for (int i = 0; i < 9; ++i) expected += "," + large;
-  const std::vector<TestEntry> written = Merge(entries, {20});
-  EXPECT_GT(written.size(), 1u);
-  EXPECT_LT(written.size(), 5u);
-  EXPECT_EQ(written.front().key.view().sequence(), 10u);
-  std::vector<TestEntry> oldest_first(written.rbegin(), written.rend());
-  EXPECT_TRUE(MergedAt(oldest_first, "k", 20) == expected);
+  return entries;
+}
+
+// Shows the length of long values, and not their bytes.
+std::vector<std::string> Outline(std::vector<TestEntry> entries) {
+  std::vector<std::string> texts;
+  texts.reserve(entries.size());
+  for (TestEntry& entry : entries) {
+    const size_t thirds = entry.value.size() / (OperandWriter::kStepBytes / 3);
+    if (thirds > 0) entry.value = absl::StrCat(thirds, "/3");
+    texts.push_back(ToText(entry));
+  }
+  return texts;
+}
+
+TEST_F(OperandWriterTest, FoldsManyBytesInSteps) {
+  const std::vector<TestEntry> entries = LongChains("b");
+  std::vector<TestEntry> written = Merge(entries, {20});
+  EXPECT_THAT(Outline(written),
+              ElementsAre("k@7=5/3", "l@1=L", "m@7+2/3", "m@5+2/3", "m@3+1/3"));
+  std::reverse(written.begin(), written.end());
+  for (const char* key : {"k", "m"}) {
+    EXPECT_TRUE(MergedAt(written, key, 20) == MergedAt(entries, key, 20));
+  }
+}
+
+TEST_F(OperandWriterTest, AnOperatorThatFailsInAStepLosesNothing) {
+  EXPECT_THAT(Outline(Merge(LongChains("x"), {20}, /*may_lie_deeper=*/false)),
+              ElementsAre("k@7+1/3", "k@6+1/3", "k@5+1/3", "k@4+1/3", "k@3+1/3",
+                          "k@2+x", "k@1=a", "l@1=L", "m@7=5/3"));
+  EXPECT_EQ(failures_.size(), 1u);
+}
+
+TEST_F(OperandWriterTest, SmallResultsOfStepsBecomeOneOperand) {
+  merge_operator_ = MergeOperator::Max();
+  EXPECT_THAT(Outline(Merge(LongChains("b"), {20})),
+              ElementsAre("k@7=1/3", "l@1=L", "m@7+1/3"));
 }
 
 // Every reader sees the same before and after: also if the operator fails for
