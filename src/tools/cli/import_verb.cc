@@ -124,8 +124,7 @@ void AddImport(Cli& cli) {
        .footer =
            "All column families are copied, read back and compared. SOURCE is "
            "not changed,\nand must not be in use. DIR is a database only when "
-           "all has succeeded.\nOf wide columns only the default one is "
-           "copied: RocksDB's C interface does\nnot show the others.",
+           "all has succeeded.",
        .database = false,
        .json = true,
        .tables = true},

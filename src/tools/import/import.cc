@@ -84,10 +84,23 @@ class Importer {
     if (const std::string note = values_.Note(); !note.empty()) {
       request_.note(note);
     }
+    if (MayHaveUnseenColumns()) {
+      request_.note(absl::StrCat(
+          "lissom cannot see wide columns with ", library_.file,
+          "; if your program calls PutEntity, only the default column of those "
+          "keys was copied"));
+    }
     return imported_;
   }
 
  private:
+  bool MayHaveUnseenColumns() const {
+    if (files_.is_leveldb() || library_.wide_columns.has_value()) return false;
+    constexpr std::pair<int, int> kFirstWithColumns = {7, 5};
+    const std::pair<int, int> writer = MajorAndMinor(files_.options().version);
+    return writer.first == 0 || writer >= kFirstWithColumns;
+  }
+
   absl::Status FindFamilies() {
     const auto names = SourceDb::ListFamilies(library_, target_.scratch());
     if (!names.ok()) return Explained(names.status());
@@ -221,7 +234,7 @@ class Importer {
   // An error of the library for the user. The library calls a format that it
   // does not know damage, too.
   absl::Status Explained(const absl::Status& status) const {
-    if (absl::IsFailedPrecondition(status)) return status;  // Of a MergeRule.
+    if (absl::IsFailedPrecondition(status)) return status;  // Our own.
     const std::string text = absl::StrReplaceAll(
         status.message(), {{target_.scratch(), request_.source}});
     const RecordedOptions& recorded = files_.options();

@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "src/tools/cli/text.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 
@@ -30,6 +31,19 @@ absl::Status TakeLibraryError(const StoreLibrary& library, char* error) {
       absl::StrContains(text, "No such file") ||
       (library.is_leveldb && text.ends_with(": Invalid argument"));
   return damage ? absl::DataLossError(text) : absl::InternalError(text);
+}
+
+absl::Status CheckNoWideColumns(const StoreLibrary& library,
+                                const void* iterator, std::string_view key) {
+  if (!library.wide_columns.has_value()) return absl::OkStatus();
+  const std::string_view column = library.wide_columns->NamedColumn(iterator);
+  if (column.empty()) return absl::OkStatus();
+  constexpr size_t kMaxBytes = 200;
+  return absl::FailedPreconditionError(absl::StrCat(
+      "key '", ToReadable(key, kMaxBytes), "' has wide columns, such as '",
+      ToReadable(column, kMaxBytes),
+      "', and lissom has one value for a key; let the database's own program "
+      "rewrite such keys with Put"));
 }
 
 void KeepState(void*) {}
@@ -199,6 +213,7 @@ absl::Status SourceDb::Scan(
     size_t value_size = 0;
     const char* const key = library_.iter_key(it, &key_size);
     const char* const value = library_.iter_value(it, &value_size);
+    LISSOM_RETURN_IF_ERROR(CheckNoWideColumns(library_, it, {key, key_size}));
     LISSOM_RETURN_IF_ERROR(visit({key, key_size}, {value, value_size}));
   }
   // The library would call a failed merge damage.

@@ -47,6 +47,7 @@ class SourceDb {
 
   // Calls `visit` for each entry of families[index], in order. Returns the
   // first error of the library, of the merge rule or of `visit`.
+  // kFailedPrecondition: an entry has wide columns.
   absl::Status Scan(size_t index,
                     absl::FunctionRef<absl::Status(std::string_view key,
                                                    std::string_view value)>

@@ -142,6 +142,7 @@ absl::StatusOr<StoreLibrary> StoreLibrary::Load(
                      for_leveldb ? " or libleveldb" : ""));
   }
   library.file = FileOfFunction(reinterpret_cast<void*>(library.close));
+  if (!library.is_leveldb) library.wide_columns = WideColumnReader::For(handle);
   return library;
 }
 

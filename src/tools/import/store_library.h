@@ -11,6 +11,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "src/tools/import/wide_columns.h"
 
 namespace lissom::tools {
 
@@ -24,6 +25,7 @@ struct StoreLibrary {
 
   std::string file;  // Symbolic links are followed, so it shows the version.
   bool is_leveldb = false;
+  std::optional<WideColumnReader> wide_columns;  // Unset: it cannot show them.
 
   // The objects of the library are void*. A function with a last argument of
   // type char** stores an error there, which `free` releases.

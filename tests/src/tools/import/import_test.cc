@@ -24,6 +24,7 @@
 #include "src/tools/import/merge_rule.h"
 #include "src/tools/import/recorded_options.h"
 #include "src/tools/import/source_logs.h"
+#include "src/tools/import/wide_columns.h"
 #include "tests/support/allocated_bytes.h"
 #include "util/strings.h"
 
@@ -219,6 +220,30 @@ TEST_F(ImportTest, AnOrderIsKnownWithoutAnOptionsFile) {
   MakeSource({"rocksdb", "family odd own_order", "put a 1"});
   RemoveOptionsFiles();
   EXPECT_THAT(Refused(), AllOf(HasSubstr("odd"), HasSubstr("'test.Own'")));
+}
+
+TEST_F(ImportTest, WideColumnsAreRefusedUnlessNoneWouldBeLost) {
+  const auto names_them = HasSubstr("'k' has wide columns, such as 'age'");
+  MakeSource({"rocksdb", "put a 1", "entity k age"});
+  EXPECT_THAT(Refused(), names_them);
+  MakeSource({"rocksdb", "put a 1", "entity k age", "flush"});
+  EXPECT_THAT(Refused(), names_them);
+  MakeSource({"rocksdb", "entity a", "entity k age", "flush", "put k 2"});
+  EXPECT_EQ(Imported(), "default(): a=d k=2\n");
+  EXPECT_THAT(notes_, IsEmpty());
+}
+
+TEST(WideColumnReader, CallsNothingInALayoutThatItDoesNotKnow) {
+  const auto knows = [](const std::string& pattern) {
+    const char addresses[3] = {};
+    std::vector<const void*> functions(2);  // The destructors.
+    for (const char c : pattern) functions.push_back(&addresses[c != 'p']);
+    functions.push_back(&addresses[2]);
+    return WideColumnReader::For(functions.data(), &addresses[2]).has_value();
+  };
+  EXPECT_TRUE(knows("ppppppp---ppp-"));
+  EXPECT_FALSE(knows("ppppppp---ppp--"));  // It has one more function.
+  EXPECT_FALSE(knows("pppppppppp-"));      // It has no columns.
 }
 
 TEST_F(ImportTest, OperandsAreMergedOnlyWithAKnownOperator) {

@@ -11,6 +11,8 @@
 //   family NAME [OPTIONS]   creates it; later steps write to it
 //   put KEY VALUE           the value #N is the number N in eight bytes
 //   merge KEY OPERAND
+//   entity KEY [COLUMN]     in the default family: the default column is "d",
+//                           and COLUMN is "c"
 //   delete KEY              in the default family
 //   fill COUNT BYTES        puts so many keys with values of this size
 //   flush
@@ -93,6 +95,24 @@ struct Store {
     }
   }
 
+  // The C interface has no PutEntity, so this makes the bytes of its batch.
+  void PutEntity(const std::string& key, const std::string& column) const {
+    const auto sized = [](const std::string& text) {
+      return static_cast<char>(text.size()) + text;
+    };
+    // The version, the count, each name with the size of its value, the values.
+    const std::string entity =
+        column.empty() ? "\1\1" + sized("") + "\1d"
+                       : "\1\2" + sized("") + "\1" + sized(column) + "\1dc";
+    std::string bytes(12, '\0');  // The sequence and the count.
+    bytes[8] = 1;
+    bytes += "\x16" + sized(key) + sized(entity);
+    rocksdb_writebatch_t* const batch =
+        rocksdb_writebatch_create_from(bytes.data(), bytes.size());
+    rocksdb_write(rocksdb, write, batch, &error);
+    rocksdb_writebatch_destroy(batch);
+  }
+
   void Delete(const std::string& key) const {  // In the default family.
     if (leveldb != nullptr) {
       leveldb_delete(leveldb, leveldb_write, key.data(), key.size(), &error);
@@ -131,6 +151,8 @@ struct Store {
       Put(first, ParseValue(second));
     } else if (verb == "merge") {
       Merge(first, ParseValue(second));
+    } else if (verb == "entity") {
+      PutEntity(first, second);
     } else if (verb == "delete") {
       Delete(first);
     } else if (verb == "fill") {
