@@ -87,8 +87,8 @@ struct VerbInfo {
   bool json = false;     // --json.
   // --compression and --bloom-bits, for a verb that writes tables that stay.
   bool tables = false;
-  // The verb changes keys. OpenToWrite refuses the directory of a server,
-  // unless the flag --force is given.
+  // The verb changes keys, or adds a family. OpenToWrite refuses the directory
+  // of a server, unless the flag --force is given.
   bool changes_keys = false;
 };
 

@@ -186,7 +186,7 @@ void AddGet(Cli& cli) {
   verb.AddFlag("--raw", flags->raw,
                "Print the value's bytes as they are, and no newline.");
   verb.AddFlag("--number", flags->number,
-               "Print a counter of lissom.UInt64Add as a decimal number.");
+               "Print a counter of lissom.UInt64Add as a signed number.");
 }
 
 void AddPut(Cli& cli) {

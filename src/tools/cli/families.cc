@@ -103,7 +103,8 @@ void AddCreateFamily(Cli& cli) {
   Arguments verb = cli.AddVerb(
       {.name = "create-family",
        .what = "Create an empty column family, unless it exists already.",
-       .escapes = true},
+       .escapes = true,
+       .changes_keys = true},
       [&cli] { return CreateFamily(cli); });
   cli.AddFamily(verb, "NAME", "The name of the column family.").Required();
 }

@@ -89,6 +89,10 @@ absl::StatusOr<std::string> NumberOperand(const std::string& text) {
     return UsageError(
         absl::StrCat("OPERAND: '", ToReadable(text, 64), "' is not a number"));
   }
+  if (negative && number > uint64_t{1} << 63) {  // It would add.
+    return UsageError(absl::StrCat("OPERAND: ", ToReadable(text, 64),
+                                   " is below the smallest counter, -2^63"));
+  }
   std::string bytes;
   AppendFixed64(&bytes, negative ? 0 - number : number);
   return bytes;
@@ -96,7 +100,7 @@ absl::StatusOr<std::string> NumberOperand(const std::string& text) {
 
 absl::StatusOr<std::string> NumberText(std::string_view value) {
   if (value.size() == sizeof(uint64_t))
-    return absl::StrCat(DecodeFixed64(value.data()));
+    return absl::StrCat(static_cast<int64_t>(DecodeFixed64(value.data())));
   return absl::FailedPreconditionError(
       absl::StrCat("the value '", ToReadable(value, 64),
                    "' is no counter: that has eight bytes"));

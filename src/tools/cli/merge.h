@@ -18,7 +18,7 @@ void AddMerge(Cli& cli);
 // A decimal number as MergeOperator::UInt64Add takes it. The sum wraps around,
 // so a negative number subtracts. A UsageError: the text is none.
 absl::StatusOr<std::string> NumberOperand(const std::string& text);
-// A value of that operator as a decimal number without a sign.
+// A value of that operator as a decimal number. From 2^63 on it is negative.
 // kFailedPrecondition: it does not have eight bytes.
 absl::StatusOr<std::string> NumberText(std::string_view value);
 
