@@ -20,6 +20,7 @@ lissom_library(table
     table_iterator.cc
     table_reader.cc
   COLD
+    hot_blocks.cc
     lone_entry.cc
     properties.cc
     table_ends.cc

@@ -149,14 +149,17 @@ class BlockFetcher {
   }
 
   // Like Borrow, but the caller may keep the block, and needs no EpochGuard.
-  // The file is read outside of any guard.
+  // The file is read outside of any guard. A read for a compaction is neither a
+  // hit nor a miss, and does not keep the block in the cache any longer.
   absl::Status Fetch(const IndexBlock& index, uint32_t i,
                      const TableReadOptions& options,
                      ReadaheadBuffer* readahead,
                      Ref<const DataBlock>* block) const {
     {
       const EpochGuard guard;
-      *block = Ref<const DataBlock>(Find(index, i));
+      *block = Ref<const DataBlock>(IsForCompaction(options)
+                                        ? PeekData(index.handle(i))
+                                        : Find(index, i));
     }
     if (*block) return absl::OkStatus();
     return LoadData(index, i, options, readahead, block);
@@ -167,7 +170,9 @@ class BlockFetcher {
     {
       const EpochGuard guard;
       top.FetchBlock(i);
-      *block = Ref<const IndexBlock>(FindPartition(top, i));
+      *block = Ref<const IndexBlock>(IsForCompaction(options)
+                                         ? PeekPartition(top.handle(i))
+                                         : FindPartition(top, i));
     }
     if (*block) return absl::OkStatus();
     return LoadIndex(top, i, filter, options, block);
@@ -219,6 +224,14 @@ class BlockFetcher {
   // in the cache, and the data blocks of these partitions.
   void Erase(const IndexBlock& index) const;
   void EraseAll(const IndexBlock& top) const;
+  // As BlockCache::Erase, Reclaim and Renew, for data blocks of this table.
+  Ref<const DataBlock> EraseData(const BlockHandle& handle) const {
+    return Downcast<DataBlock>(source_.cache->Erase(DataKey(key_, handle)));
+  }
+  void Reclaim() const { source_.cache->Reclaim(); }
+  void Renew(const BlockHandle& handle, uint8_t renewals) const {
+    source_.cache->Renew(DataKey(key_, handle), renewals);
+  }
 
   // These functions read several blocks together. Call Begin... for each block,
   // then ReadBatch, then Finish... for each block whose status is OK. Requires:
@@ -250,6 +263,9 @@ class BlockFetcher {
   uint64_t cache_key() const { return key_; }
 
  private:
+  static bool IsForCompaction(const TableReadOptions& options) {
+    return options.io.priority == IoContext::Priority::kCompaction;
+  }
   template <typename T>
   static Ref<const T> Downcast(const Ref<const CachedBlock>& block) {
     return Ref<const T>(static_cast<const T*>(block.get()));

@@ -92,6 +92,7 @@ class TableReaderImpl final : public TableReader {
     }
   }
   bool IsCachedAt(uint64_t offset) const override;
+  const TableIndex& index() const override { return index_; }
   const TableRangeDeletes& range_deletes() const override {
     return range_deletes_;
   }

@@ -97,6 +97,7 @@ struct TablesAsked {
 };
 
 class TableReader;
+struct TableIndex;
 
 // One of the point reads of a MultiGet.
 struct PointRequest {
@@ -172,6 +173,8 @@ class TableReader {
   // caller is inside an EpochGuard.
   virtual bool IsCachedAt(uint64_t offset) const = 0;
 
+  // For functions that work on blocks, not on entries (table_iterator.h).
+  virtual const TableIndex& index() const = 0;
   // The range deletes of the table. Get and the iterators ignore them: the
   // caller knows which other tables they concern.
   virtual const TableRangeDeletes& range_deletes() const = 0;

@@ -289,6 +289,16 @@ class alignas(64) BlockCache::Shard {
     slots->at(slot).store(block, std::memory_order_release);
   }
 
+  void Renew(const Key& key, uint64_t hash, uint8_t renewals) {
+    MutexLock lock(mu_);
+    const CachedBlock* const block = Find(key, hash);
+    if (block == nullptr) return;
+    block->renewals_ = std::max(block->renewals_, renewals);
+    if (block->in_main_) return;
+    small_.Remove(block);
+    Push(block, /*main=*/true);
+  }
+
   void Leave(const CachedBlock* block, const BlockSlots& slots) {
     MutexLock lock(mu_);
     if (block->home_.get() == &slots) Unlink(block);
@@ -367,6 +377,7 @@ class alignas(64) BlockCache::Shard {
   void Promote(const CachedBlock* block) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     small_.Remove(block);
     block->uses_.store(0, std::memory_order_relaxed);
+    block->renewals_ = CachedBlock::kMaxRenewals;
     Push(block, /*main=*/true);
   }
 
@@ -374,6 +385,7 @@ class alignas(64) BlockCache::Shard {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     const uint8_t uses = block->uses_.load(std::memory_order_relaxed);
     block->uses_.store(uses - 1, std::memory_order_relaxed);
+    block->renewals_ = CachedBlock::kMaxRenewals;
     main_.Remove(block);
     main_.Push(block);
   }
@@ -511,6 +523,11 @@ void BlockCache::Link(const Key& key, const Ref<BlockSlots>& slots,
   if (!slots || !direct_) return;
   const uint64_t hash = HashOf(key);
   ShardOf(hash).Link(key, hash, slots, slot);
+}
+
+void BlockCache::Renew(const Key& key, uint8_t renewals) {
+  const uint64_t hash = HashOf(key);
+  ShardOf(hash).Renew(key, hash, renewals);
 }
 
 bool BlockCache::InsertIfRoom(const Key& key, const CachedBlock& block,

@@ -103,6 +103,14 @@ class CachedBlock : public RefCounted {
   // The bytes of memory that it takes, including the object itself. Constant.
   virtual size_t charge() const = 0;
 
+  // How often the block may still be replaced by one of a new table without
+  // being read (table/hot_blocks.h). Requires: it has left the cache.
+  static constexpr uint8_t kMaxRenewals = 4;
+  uint8_t renewals() const {
+    return uses_.load(std::memory_order_relaxed) != 0 ? kMaxRenewals
+                                                      : renewals_;
+  }
+
   // Prefetches what a reader of the block needs next: the counter of its
   // references, and the data, which is usually in the lines after that one.
   // Nothing is read, so the block may have been destroyed.
@@ -119,13 +127,14 @@ class CachedBlock : public RefCounted {
 
   // These fields belong to the cache. key_ is written once, before other
   // threads can see the block. The lock of the shard guards the queue of the
-  // block, its neighbours there, and the slot that points to it.
+  // block, its neighbours there, its renewals, and the slot that points to it.
   mutable uint32_t home_slot_ = 0;  // Index in home_.
   mutable BlockKey key_;
   mutable const CachedBlock* newer_ = nullptr;
   mutable const CachedBlock* older_ = nullptr;
   mutable Ref<BlockSlots> home_ = nullptr;
   mutable bool in_main_ = false;  // Which queue it is in.
+  mutable uint8_t renewals_ = 0;
   // Relaxed: only a hint. Each hit reads this. Therefore it is behind the first
   // cache line, together with the first members of the derived class.
   alignas(8) mutable std::atomic<uint8_t> uses_{0};
@@ -191,6 +200,10 @@ class BlockCache final {
   // Stores a pointer to the block in its slot, if the block is in the cache.
   // The first hit would do the same. `slots` may be null.
   void Link(const Key& key, const Ref<BlockSlots>& slots, uint32_t slot);
+
+  // Says that the block replaces one that was often read. It goes to the main
+  // queue and has at least these renewals. It need not be in the cache.
+  void Renew(const Key& key, uint8_t renewals);
 
   // Removes a block that will not be read again. Returns it, or null if it was
   // not in the cache. Reclaim frees the memory: call it after the last Erase.

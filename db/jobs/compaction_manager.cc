@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "db/compaction/compaction_job.h"
+#include "db/output/cache_use.h"
 #include "table/block_dictionary.h"
 #include "util/block_cache.h"
 #include "util/error.h"
@@ -384,6 +385,13 @@ absl::StatusOr<bool> CompactionManager::CompactStep(
       keyspace.PublishView();
     });
     keyspace.reader().DeleteAfterIterators();
+  }
+  if (!step.is_only_an_edit()) {
+    Quietly([&] {
+      MoveHotBlocks(*step.version, result.edit, *keyspace.version(), [&] {
+        return cancelled() || ending_.load(std::memory_order_relaxed);
+      });
+    });
   }
   steps_.fetch_add(1, std::memory_order_relaxed);
   CountCompaction(step, result, deps_.metrics.Now() - start, event,

@@ -1,10 +1,14 @@
 #include "db/output/cache_use.h"
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <span>
+#include <vector>
 
+#include "table/hot_blocks.h"
 #include "util/epoch.h"
+#include "util/status_macros.h"
 
 namespace lissom {
 namespace {
@@ -36,6 +40,38 @@ bool SampleIsMuchCached(std::span<const Version::Tables> lists) {
   return cached > 0 && 8 * cached >= samples;
 }
 
+// Null: the level has no table with this number.
+const TableFile* TableWithNumber(const Version& version, int level,
+                                 uint64_t number) {
+  for (const auto& table : version.level(level)) {
+    if (table->meta().number == number) return table.get();
+  }
+  return nullptr;
+}
+
+// `tables` are in the order of their keys.
+absl::Status CacheSuccessorsIn(std::span<const TableFile* const> tables,
+                               const KeyOrder& order, const HotBlock& hot) {
+  const auto begin = std::partition_point(
+      tables.begin(), tables.end(), [&](const TableFile* table) {
+        return table->meta().EndsBefore(order, hot.first_key);
+      });
+  const auto end =
+      std::partition_point(begin, tables.end(), [&](const TableFile* table) {
+        return order.CompareUser(table->meta().smallest.user_key,
+                                 hot.last_key) <= 0;
+      });
+  if (end - begin > 2) return absl::OkStatus();  // Too many successors.
+  for (auto table = begin; table != end; ++table) {
+    LISSOM_ASSIGN_OR_RETURN(
+        const TablePin pin,
+        (*table)->Pin({.io = {.kind = IoContext::Kind::kTable,
+                              .priority = IoContext::Priority::kCompaction}}));
+    LISSOM_RETURN_IF_ERROR(CacheSuccessors(*pin.get(), hot));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 bool IsMuchCached(std::initializer_list<Version::Tables> lists) {
@@ -48,6 +84,30 @@ bool IsMuchCached(const Version& version) {
     levels[n] = version.level(static_cast<int>(n));
   }
   return SampleIsMuchCached(levels);
+}
+
+void MoveHotBlocks(const Version& before, const VersionEdit& edit,
+                   const Version& after,
+                   const std::function<bool()>& cancelled) {
+  std::vector<const TableFile*> added;
+  for (const VersionEdit::NewTable& table : edit.added) {
+    // Another compaction may have taken it since.
+    const TableFile* const file =
+        TableWithNumber(after, table.level, table.table.number);
+    if (file != nullptr) added.push_back(file);
+  }
+  const auto replace = [&](const HotBlock& hot) {
+    return cancelled() ? absl::CancelledError()
+                       : CacheSuccessorsIn(added, after.order(), hot);
+  };
+  for (const VersionEdit::RemovedTable& table : edit.removed) {
+    const TableFile* const file =
+        TableWithNumber(before, table.level, table.number);
+    if (file == nullptr) continue;
+    // The compaction has just read it, so it is usually open.
+    const absl::StatusOr<TablePin> pin = file->Pin({.cache_only = true});
+    if (pin.ok() && !TakeHotBlocks(*pin->get(), replace).ok()) return;
+  }
 }
 
 }  // namespace lissom

@@ -133,7 +133,7 @@ struct Metrics {
   // removed everything in them.
   uint64_t hidden_tables_removed = 0;
 
-  // --- Block cache. hits + misses = lookups.
+  // --- Block cache. hits + misses = lookups, without those of compactions.
   uint64_t block_cache_hits = 0;
   uint64_t block_cache_misses = 0;
   uint64_t block_cache_evictions = 0;

@@ -1,5 +1,6 @@
 // Flushes and compactions put their new blocks into the cache if reads use the
-// cache, and if it has room (db/output/cache_use.h).
+// cache, and if it has room. Hot blocks stay in it across compactions
+// (db/output/cache_use.h).
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -105,7 +106,56 @@ TEST_F(CachedOutputTest, AFewReadsDoNotCacheWholeTables) {
   PutAndFlush(kKeys, 'b');
   EXPECT_EQ(usage(), after_reads);
   Compact();
+  EXPECT_LT(usage(), after_reads * 11 / 10);
+  EXPECT_EQ(Read(kKeys / 20, 'b'), 0u);
+}
+
+TEST_F(CachedOutputTest, HotBlocksNeedNoRoomForASecondCopy) {
+  Fill();
+  for (const int hot : {kKeys / 20, kKeys / 2}) {
+    db_.reset();
+    options_.block_cache_size = size_t{64} << 20;
+    db_ = OpenDb(options_);
+    Read(hot, 'a');
+    const uint64_t hot_bytes = usage();
+    db_.reset();
+    constexpr size_t kBuffersOfCompaction = size_t{1900} << 10;
+    options_.block_cache_size = hot_bytes * 3 / 2 + kBuffersOfCompaction;
+    db_ = OpenDb(options_);
+    Read(hot, 'a');
+    // Each of these keys moves the ends of all blocks.
+    for (const char* key : {"a", "b", "c"}) {
+      ASSERT_TRUE(db_->Put({}, key + std::to_string(hot), Value(0, 'a')).ok());
+      ASSERT_TRUE(db_->Put({}, "z", "").ok());
+      Compact();
+    }
+    EXPECT_LT(Read(hot, 'a'), 6u) << hot;
+  }
+}
+
+TEST_F(CachedOutputTest, BlocksThatAreNotReadAgainDoNotMultiply) {
+  Fill();
+  for (int i = 0; i < 2 * kKeys; i += 200) {
+    ASSERT_TRUE(db_->Get(Key(i % kKeys)).ok());
+  }
+  const uint64_t after_reads = usage();
+  for (const char* key : {"a", "b", "c", "d", "e"}) {
+    ASSERT_TRUE(db_->Put({}, key, Value(0, 'a')).ok());
+    ASSERT_TRUE(db_->Put({}, "z", "").ok());
+    Compact();
+    EXPECT_LT(usage(), 2 * after_reads);
+  }
   EXPECT_EQ(usage(), 0u);
+}
+
+TEST_F(CachedOutputTest, ReadsOfCompactionsAreNeitherHitsNorMisses) {
+  Fill();
+  Read(kKeys / 2, 'a');
+  const Metrics before = db_->GetMetrics();
+  PutAndFlush(kKeys, 'b');
+  Compact();
+  EXPECT_EQ(db_->GetMetrics().block_cache_hits, before.block_cache_hits);
+  EXPECT_EQ(db_->GetMetrics().block_cache_misses, before.block_cache_misses);
 }
 
 TEST_F(CachedOutputTest, CachingEndsWhenReadsEnd) {
@@ -116,8 +166,11 @@ TEST_F(CachedOutputTest, CachingEndsWhenReadsEnd) {
   Compact();
   EXPECT_LT(usage(), once * 11 / 10);
   EXPECT_GT(usage(), once * 9 / 10);
-  PutAndFlush(kKeys, 'c');
-  Compact();
+  // Blocks that were read stay for four compactions.
+  for (int i = 0; i < 5; ++i) {
+    PutAndFlush(kKeys, 'c');
+    Compact();
+  }
   EXPECT_EQ(usage(), 0u);
 }
 
