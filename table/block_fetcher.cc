@@ -83,6 +83,11 @@ absl::Status BlockFetcher::FillWindow(uint64_t offset, size_t size,
                                               : 0;
   const uint64_t stop =
       std::min<uint64_t>(start + ahead.window, source_.file_size);
+  // A buffer of this size is mapped, and only what is read takes memory.
+  // malloc would keep a smaller buffer in the arena of each compaction thread.
+  if (io.priority == IoContext::Priority::kCompaction) {
+    ahead.bytes.Resize(std::max(ahead.window, PageBuffer::kMappedBytes));
+  }
   ahead.bytes.Resize(stop - start);
   ahead.offset = start;
   absl::Status status = Read(start, ahead.bytes.size(), io, ahead.bytes.data());

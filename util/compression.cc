@@ -99,6 +99,11 @@ bool IsOneFrame(std::string_view in) {
 
 }  // namespace
 
+void FreeCompressionContexts() {
+  Free(std::exchange(SlotOfThread<ZSTD_CCtx>().context, nullptr));
+  Free(std::exchange(SlotOfThread<ZSTD_DCtx>().context, nullptr));
+}
+
 bool Compress(int level, std::string_view in, std::string* out) {
   Compressor compressor;
   if (compressor.get() == nullptr) return false;

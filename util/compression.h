@@ -106,6 +106,10 @@ std::string TrainDictionary(int level, size_t max_bytes,
                             std::string_view content, std::string_view samples,
                             std::span<const size_t> sizes);
 
+// Frees the zstd contexts that this thread keeps between calls. The next call
+// makes a new one.
+void FreeCompressionContexts();
+
 }  // namespace lissom
 
 #endif  // LISSOM_UTIL_COMPRESSION_H_

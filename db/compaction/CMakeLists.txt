@@ -3,6 +3,7 @@ lissom_library(compaction
   SRCS compaction_job.cc
   COLD
     compaction.cc
+    compaction_memory.cc
     compaction_scheduler.cc
     fit_plan.cc
     hidden_tables.cc

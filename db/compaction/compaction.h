@@ -28,6 +28,7 @@
 #define LISSOM_DB_COMPACTION_COMPACTION_H_
 
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -74,6 +75,10 @@ struct CompactionPlan {
   uint64_t budget = UINT64_MAX;
   uint64_t id = 0;
   std::shared_ptr<const std::atomic<bool>> cancelled;
+
+  // How much of each input is read at once. With reads of this size, a disk
+  // reaches its full throughput.
+  size_t readahead_bytes = size_t{1} << 20;
 
   bool stays_in_level() const { return start_level == output_level; }
   // True if the plan reads and writes no tables.

@@ -21,10 +21,6 @@
 namespace lissom {
 namespace {
 
-// With reads of this size, a disk reaches its full throughput. They need little
-// memory.
-constexpr size_t kReadaheadBytes = size_t{1} << 20;
-
 // Counts the entries that a forward scan visits. If the scan seeks back, for
 // merge operands, it counts no entry twice.
 class CountingIterator final : public InternalIterator {
@@ -86,7 +82,7 @@ std::unique_ptr<InternalIterator> NewInputIterator(
   const TableReadOptions options = {
       .verify_checksums = true,
       .fill_cache = false,
-      .readahead_bytes = kReadaheadBytes,
+      .readahead_bytes = plan.readahead_bytes,
       .large_values_later = true,
       .io = {.kind = IoContext::Kind::kTable,
              .priority = IoContext::Priority::kCompaction}};

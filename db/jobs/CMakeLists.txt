@@ -11,5 +11,5 @@ lissom_library(jobs
     job_output.cc
     manifest_wait.cc
   DEPS
-    lissom::family lissom::flush lissom::compaction lissom::write lissom::files lissom::output
+    lissom::open lissom::family lissom::flush lissom::compaction lissom::write lissom::files lissom::output
     lissom::metrics lissom::util)

@@ -6,9 +6,11 @@
 #include <vector>
 
 #include "db/compaction/compaction_job.h"
+#include "db/compaction/compaction_memory.h"
+#include "db/open/resources.h"
 #include "db/output/cache_use.h"
-#include "table/block_dictionary.h"
 #include "util/block_cache.h"
+#include "util/compression.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/on_stop.h"
@@ -264,6 +266,8 @@ void CompactionManager::RunJob() {
       // The copy may throw, and the plan must be finished in any case.
       Quietly([&] { deps_.events.Post(EventKind::kCompactionBegin, event); });
       status = Guarded([&] { return Compact(*family, *plan, event); });
+      // Each database may have its own thread, which is idle most of the time.
+      FreeCompressionContexts();
       event.status = status;
       deps_.events.Post(EventKind::kCompactionCompleted, std::move(event));
       deps_.log_metrics();
@@ -316,10 +320,6 @@ void CompactionManager::NextCompaction(std::shared_ptr<Family>& family,
 
 absl::Status CompactionManager::Compact(Family& family, CompactionPlan& plan,
                                         CompactionEvent& event) {
-  std::optional<LatencyTimer> timer;
-  if (!plan.is_only_an_edit()) {
-    timer.emplace(deps_.metrics, Operation::kCompaction);
-  }
   constexpr uint64_t kLittleBytes = uint64_t{16} << 20;
   const bool is_little = plan.input_bytes() <= kLittleBytes;
   const auto cancelled = [this, &family, is_little, flag = plan.cancelled] {
@@ -327,21 +327,25 @@ absl::Status CompactionManager::Compact(Family& family, CompactionPlan& plan,
            (ending_.load(std::memory_order_relaxed) && !is_little) ||
            (flag != nullptr && flag->load(std::memory_order_relaxed));
   };
-  // How much of an input is read ahead, and how much a table builder collects.
-  constexpr size_t kInputBytes = size_t{1} << 20;
-  constexpr size_t kOutputBytes = size_t{4} << 20;
-  // A builder holds the samples, and copies them once to make the dictionary.
-  const size_t sample_bytes =
-      2 * DictionarySampleBytes(
-              CompressionOf(family.keyspace().options(), plan.output_level));
-  const CacheReservation buffers(
-      deps_.source.cache,
-      plan.is_only_an_edit()
-          ? 0
-          : (kInputBytes *
-                 (plan.start_level == 0 ? plan.inputs.size() + 1 : 2) +
-             kOutputBytes + sample_bytes) *
-                static_cast<size_t>(deps_.options.max_subcompactions));
+  FitReadahead(plan, deps_.source.cache->capacity());
+  const size_t bytes = BufferBytes(plan, family.keyspace().options()) *
+                       static_cast<size_t>(deps_.options.max_subcompactions);
+  CompactionMemory::Request memory(
+      static_cast<SharedResources&>(*deps_.options.resources).compactions(),
+      bytes, mu_, deps_.state.cv());
+  // Close does not wait for the compactions of other databases.
+  if (!memory.Wait(
+          [&] {
+            return cancelled() || ending_.load(std::memory_order_relaxed);
+          },
+          [this] { return deps_.writes.throttle().active(); })) {
+    return absl::CancelledError("the job was cancelled");
+  }
+  const CacheReservation buffers(deps_.source.cache, bytes);
+  std::optional<LatencyTimer> timer;
+  if (!plan.is_only_an_edit()) {
+    timer.emplace(deps_.metrics, Operation::kCompaction);
+  }
   const DiskReserve::Loan loan =
       deps_.reserve.LendSpare(std::min(plan.budget, BytesNeeded(plan)),
                               DiskReserve::Wanted(deps_.writes.wal_bytes()));

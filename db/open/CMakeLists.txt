@@ -1,4 +1,5 @@
 # From options and a path to the files of a database; and destroying these.
 lissom_library(open
   COLD destroy.cc open.cc paths.cc resources.cc
-  DEPS lissom::options lissom::family lissom::recovery lissom::files lissom::flush lissom::version lissom::util)
+  DEPS lissom::options lissom::family lissom::recovery lissom::files lissom::flush lissom::compaction
+    lissom::version lissom::util)

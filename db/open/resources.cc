@@ -68,14 +68,16 @@ SharedResources::SharedResources(const Options& sizes)
     : memory_budget_(*sizes.memory_budget),
       cache_(std::make_shared<BlockCache>(*sizes.block_cache_size)),
       memtables_(
-          std::make_shared<MemtableMemory>(MemtableSizes(sizes), cache_)) {}
+          std::make_shared<MemtableMemory>(MemtableSizes(sizes), cache_)),
+      compactions_(std::make_shared<CompactionMemory>(memory_budget_ / 4)) {}
 
 SharedResources::SharedResources(std::shared_ptr<const SharedResources> others,
                                  size_t block_cache_size)
     : others_(std::move(others)),
       memory_budget_(others_->memory_budget_),
       cache_(std::make_shared<BlockCache>(block_cache_size)),
-      memtables_(others_->memtables_) {}
+      memtables_(others_->memtables_),
+      compactions_(others_->compactions_) {}
 
 std::shared_ptr<SharedResources> SharedResources::For(const Options& options,
                                                       Access access) {

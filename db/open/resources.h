@@ -1,6 +1,6 @@
 // SharedResources implements ResourceManager: it has the block cache and the
-// memory of memtables that databases with a common memory budget share. A
-// database that shares nothing has one, too.
+// memory of memtables and compactions that databases with a common memory
+// budget share. A database that shares nothing has one, too.
 //
 // Threads: thread-safe.
 #ifndef LISSOM_DB_OPEN_RESOURCES_H_
@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <memory>
 
+#include "db/compaction/compaction_memory.h"
 #include "db/memtable/memtable_memory.h"
 #include "lissom/options.h"
 #include "lissom/resource_manager.h"
@@ -31,7 +32,8 @@ class SharedResources final : public ResourceManager {
 
   // Requires: all sizes in `sizes` are set.
   explicit SharedResources(const Options& sizes);
-  // Shares the memory of memtables with `others`, but has its own cache.
+  // Shares the memory of memtables and compactions with `others`, but has its
+  // own cache.
   SharedResources(std::shared_ptr<const SharedResources> others,
                   size_t block_cache_size);
 
@@ -39,6 +41,7 @@ class SharedResources final : public ResourceManager {
   const std::shared_ptr<MemtableMemory>& memtables() const {
     return memtables_;
   }
+  CompactionMemory& compactions() const { return *compactions_; }
 
   size_t memory_budget() const override { return memory_budget_; }
   size_t block_cache_capacity() const override { return cache_->capacity(); }
@@ -50,6 +53,7 @@ class SharedResources final : public ResourceManager {
   const size_t memory_budget_;
   const std::shared_ptr<BlockCache> cache_;
   const std::shared_ptr<MemtableMemory> memtables_;
+  const std::shared_ptr<CompactionMemory> compactions_;
 };
 
 }  // namespace lissom

@@ -14,6 +14,8 @@
 //   again stay there.
 // - When the memtables of all databases together hold too much, the largest one
 //   is flushed, even if its database is idle.
+// - The buffers of running compactions take about a quarter of the budget at
+//   most. Further compactions wait, in the order in which they became due.
 // - A database gives its share back when its DB object and its iterators are
 //   destroyed. The ResourceManager itself lives as long as a shared_ptr to it.
 //

@@ -1,0 +1,122 @@
+#include "db/compaction/compaction_memory.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "db/compaction/plan_maker.h"
+#include "db/output/table_output.h"
+#include "table/block_dictionary.h"
+#include "util/sync_point.h"
+
+namespace lissom {
+
+namespace {
+
+// Each table of level 0 is read on its own. Those of a deeper level are read
+// one after the other.
+size_t SourcesInStartLevel(const CompactionPlan& plan) {
+  return plan.start_level == 0 ? plan.inputs.size() : 1;
+}
+
+}  // namespace
+
+void FitReadahead(CompactionPlan& plan, size_t cache_bytes) {
+  constexpr size_t kMinBytes = size_t{128} << 10;
+  const size_t share = cache_bytes / 8 / (SourcesInStartLevel(plan) + 1);
+  plan.readahead_bytes =
+      std::min(plan.readahead_bytes, std::max(share, kMinBytes));
+}
+
+size_t BufferBytes(const CompactionPlan& plan,
+                   const ColumnFamilyOptions& options) {
+  if (plan.is_only_an_edit()) return 0;
+  // How much a table builder collects.
+  constexpr uint64_t kMinOutputBytes = uint64_t{1} << 20;
+  constexpr uint64_t kMaxOutputBytes = uint64_t{4} << 20;
+  const uint64_t readahead = plan.readahead_bytes;
+  // A builder holds the samples, and copies them once to make the dictionary.
+  return std::min(SourcesInStartLevel(plan) * readahead,
+                  TotalBytes(plan.inputs)) +
+         std::min(readahead, TotalBytes(plan.overlapping)) +
+         std::clamp(plan.input_bytes(), kMinOutputBytes, kMaxOutputBytes) +
+         2 * DictionarySampleBytes(CompressionOf(options, plan.output_level));
+}
+
+CompactionMemory::Request::Request(CompactionMemory& memory, size_t bytes,
+                                   Mutex& mu, CondVar& cv)
+    : memory_(memory), bytes_(bytes), mu_(mu), cv_(cv), granted_(bytes == 0) {
+  if (bytes_ == 0) return;
+  MutexLock lock(memory_.mu_);
+  for (const Request* other : memory_.requests_) {
+    if (other->thread_ != thread_) continue;
+    granted_.store(true, std::memory_order_relaxed);
+  }
+  memory_.requests_.push_back(this);
+  memory_.Grant();
+}
+
+CompactionMemory::Request::~Request() {
+  if (bytes_ == 0) return;
+  MutexLock lock(memory_.mu_);
+  std::erase(memory_.requests_, this);
+  memory_.Grant();
+}
+
+bool CompactionMemory::Request::Wait(absl::FunctionRef<bool()> cancelled,
+                                     absl::FunctionRef<bool()> is_urgent) {
+  while (!granted_.load(std::memory_order_relaxed)) {
+    LISSOM_SYNC_POINT("CompactionMemory:Waits");
+    {
+      MutexLock lock(mu_);
+      // Do not wait through the executor. It could run another task here, or
+      // start a thread for each database that waits.
+      while (true) {
+        if (granted_.load(std::memory_order_relaxed)) return true;
+        if (cancelled()) return false;
+        if (!is_urgent_ && is_urgent()) break;
+        cv_.Wait(mu_);
+      }
+    }
+    MutexLock lock(memory_.mu_);
+    is_urgent_ = true;
+    memory_.Grant();
+  }
+  return true;
+}
+
+void CompactionMemory::Grant() {
+  size_t used = 0;
+  bool has_extra = false;
+  for (const Request* request : requests_) {
+    if (!request->granted_.load(std::memory_order_relaxed)) continue;
+    used += request->bytes_;
+    has_extra = has_extra || request->is_extra_;
+  }
+  bool older_one_waits = false;
+  for (Request* request : requests_) {
+    if (request->granted_.load(std::memory_order_relaxed)) continue;
+    if (older_one_waits ||
+        (used + request->bytes_ > limit_ && !OnlyItsDatabaseRuns(*request))) {
+      older_one_waits = true;
+      if (has_extra || !request->is_urgent_) continue;
+      has_extra = request->is_extra_ = true;
+    }
+    used += request->bytes_;
+    request->granted_.store(true, std::memory_order_relaxed);
+    if (request->thread_ == std::this_thread::get_id()) continue;
+    MutexLock lock(request->mu_);
+    request->cv_.SignalAll();
+  }
+}
+
+// An urgent request does not count: a series of them must not keep the oldest
+// request waiting.
+bool CompactionMemory::OnlyItsDatabaseRuns(const Request& request) const {
+  return std::none_of(
+      requests_.begin(), requests_.end(), [&request](const Request* other) {
+        return other->granted_.load(std::memory_order_relaxed) &&
+               !other->is_extra_ && &other->mu_ != &request.mu_;
+      });
+}
+
+}  // namespace lissom

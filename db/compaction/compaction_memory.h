@@ -1,0 +1,91 @@
+// CompactionMemory limits the memory for the buffers of running compactions,
+// over all databases that share a budget. A compaction requests its memory when
+// it has its plan, and waits until running ones have left enough.
+//
+// Requests are granted in the order in which they were made, so no database
+// starves. These requests are granted even beyond the limit:
+// - The first one, if no other database runs a compaction. So a compaction may
+//   be larger than the limit, and a single database is limited only by its own
+//   options.
+// - One at a time of the databases that slow their writes down. Otherwise a
+//   long compaction of one database would stop the writes of another.
+// - One of a thread that has memory already, which would wait for itself. An
+//   executor may run a task on the thread of a compaction that waits.
+//
+// Only compactions that run on a thread have memory, and they wait for no task.
+// So a request does not depend on the executor of any database.
+//
+// Flushes are not counted: their buffers are smaller than their memtables.
+// Threads: thread-safe. mu_ is taken before the mutex of a database.
+#ifndef LISSOM_DB_COMPACTION_COMPACTION_MEMORY_H_
+#define LISSOM_DB_COMPACTION_COMPACTION_MEMORY_H_
+
+#include <atomic>
+#include <cstddef>
+#include <thread>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "db/compaction/compaction.h"
+#include "lissom/options.h"
+#include "util/mutex.h"
+
+namespace lissom {
+
+// Reduces the readahead of a plan with many inputs, so that it takes about an
+// eighth of the block cache at most. Otherwise it would evict the hot blocks.
+void FitReadahead(CompactionPlan& plan, size_t cache_bytes);
+// Estimates the memory for the buffers of one part of the plan.
+size_t BufferBytes(const CompactionPlan& plan,
+                   const ColumnFamilyOptions& options);
+
+class CompactionMemory {
+ public:
+  explicit CompactionMemory(size_t limit) : limit_(limit) {}
+
+  // The memory of one compaction, until the object is destroyed. Only the
+  // thread of the compaction uses it, and never while it holds `mu`.
+  class Request {
+   public:
+    // `mu` and `cv` are those of the database. A request for 0 bytes is granted
+    // at once.
+    Request(CompactionMemory& memory, size_t bytes, Mutex& mu, CondVar& cv);
+    ~Request();
+    Request(const Request&) = delete;
+    Request& operator=(const Request&) = delete;
+
+    // Waits until the request is granted. False: cancelled() was true before.
+    // Both functions are called with `mu` held, and again when `cv` is
+    // signalled. is_urgent() says whether the database slows its writes down.
+    bool Wait(absl::FunctionRef<bool()> cancelled,
+              absl::FunctionRef<bool()> is_urgent);
+
+   private:
+    friend class CompactionMemory;
+
+    CompactionMemory& memory_;
+    const size_t bytes_;
+    Mutex& mu_;
+    CondVar& cv_;
+    const std::thread::id thread_ = std::this_thread::get_id();
+    // These three are written with memory_.mu_ held. Relaxed: mu_ is taken
+    // between the store and the signal.
+    std::atomic<bool> granted_{false};
+    bool is_urgent_ = false;
+    bool is_extra_ = false;  // It was granted only because it is urgent.
+  };
+
+ private:
+  // Grants the requests that may begin now, and wakes their threads.
+  void Grant() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool OnlyItsDatabaseRuns(const Request& request) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
+  const size_t limit_;
+  Mutex mu_;
+  std::vector<Request*> requests_ ABSL_GUARDED_BY(mu_);  // The oldest first.
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_COMPACTION_COMPACTION_MEMORY_H_
