@@ -431,6 +431,7 @@ bool DbImpl::JobsAreIdle() {
 
 absl::Status DbImpl::WaitForIdle() {
   if (closed()) return ClosedError();
+  triggers_.MeasureRangeDeletes();
   // A requested flush is pending, too. Its task may not have run yet.
   const absl::Status sealed = controller_.SealRequested();
   MutexLock lock(state_.mu());

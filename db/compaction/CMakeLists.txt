@@ -6,6 +6,7 @@ lissom_library(compaction
     compaction_memory.cc
     compaction_scheduler.cc
     fit_plan.cc
+    hidden_bytes.cc
     hidden_tables.cc
     input_range_deletes.cc
     level_targets.cc
@@ -15,5 +16,5 @@ lissom_library(compaction
     plan_maker.cc
     plan_parts.cc
     space_picker.cc
-  DEPS lissom::output lissom::version lissom::filename
+  DEPS lissom::output lissom::memtable lissom::version lissom::filename
     lissom::table lissom::util)

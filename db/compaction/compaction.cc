@@ -148,6 +148,7 @@ absl::Status CheckPlan(const CompactionPlan& plan) {
       plan.output_level >= Version::kLevels) {
     return absl::InternalError("a plan without inputs or levels");
   }
+  if (plan.measures_inputs) return absl::OkStatus();
   if (plan.removes_inputs) return CheckRemoval(plan);
   if (plan.stays_in_level()) return CheckStay(plan);
   for (int n = plan.start_level + 1; n < plan.output_level; ++n) {
@@ -198,6 +199,7 @@ std::string_view ReasonName(CompactionPlan::Reason reason) {
 
 std::string DebugString(const CompactionPlan& plan) {
   std::string out = plan.removes_inputs      ? "remove"
+                    : plan.measures_inputs   ? "measure"
                     : plan.trivial_move      ? "move"
                     : !plan.stays_in_level() ? "compact"
                     : plan.start_level == 0  ? "merge"

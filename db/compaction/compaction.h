@@ -3,7 +3,7 @@
 // Version for which it was made, so that the files of this Version are not
 // deleted.
 //
-// There are four kinds of plans. CheckPlan checks their invariants.
+// There are five kinds of plans. CheckPlan checks their invariants.
 //   down      From a level to a deeper one.
 //     - `inputs` include every table of the start level that is between two of
 //       them. In level 0, they include every older table that shares keys with
@@ -19,6 +19,9 @@
 //             tables.
 //   remove    Range deletes hide the tables from all readers. They are removed
 //             without being read (hidden_tables.h).
+//   measure   Estimates what the range deletes of the tables hide
+//             (hidden_bytes.h). It has no edit, and does not count as a
+//             compaction.
 //
 // A plan of the first kind can run in steps (fit_plan.h). Each step is a plan
 // of its own that merges a range of keys, and it is installed before the next
@@ -49,7 +52,7 @@ struct CompactionPlan {
     kSmallTables,  // Neighbours are much smaller than a table should be.
     kManual,       // A call of CompactRange requested it.
     kSpace,        // Disk space is short, and this plan frees some.
-    kRangeDelete,  // Range deletes hide the tables.
+    kRangeDelete,  // Range deletes hide the tables, or much of them.
   };
 
   std::shared_ptr<const Version> version;
@@ -62,6 +65,7 @@ struct CompactionPlan {
   Version::Level grandparents;  // Tables of the next level, within the range.
   bool trivial_move = false;    // Only assign the inputs to the output level.
   bool removes_inputs = false;  // Only remove them. The output level is theirs.
+  bool measures_inputs = false;  // Only measure them. Likewise.
 
   // A step merges only the user keys from `begin` on and before `end`. nullopt:
   // no limit on that side. The last step has no `end`.

@@ -46,7 +46,8 @@ std::optional<CompactionPlan> CompactionScheduler::Next(
   LISSOM_DCHECK(CheckPlan(plan).ok());
   plan.id = last_id_ + 1;
   Running running;
-  running.claims.Add(version->order(), plan);
+  running.measures = plan.measures_inputs;
+  if (!running.measures) running.claims.Add(version->order(), plan);
   running.failures_before = failures_;
   running.budget = plan.budget;
   if (choice->request != nullptr) {
@@ -145,13 +146,38 @@ std::optional<CompactionScheduler::Choice> CompactionScheduler::Choose(
       std::ssize(version->level(0)) >=
           options_.level0_file_num_compaction_trigger + kLevel0Patience;
   if (due.has_value()) space.shortage = 1;
-  if (space.shortage <= 0 && !level0_is_stuck) return due;
+  if (space.shortage <= 0 && !level0_is_stuck) return ChooseUnmeasured(version);
   plan = PickForSpace(maker, space);
   if (!plan.has_value() && level0_is_stuck) {
     plan = PickLevel0Merge(maker, space);
   }
   if (plan.has_value()) return Choice{.plan = *std::move(plan)};
-  return try_it(std::move(due));
+  return due.has_value() ? try_it(std::move(due)) : ChooseUnmeasured(version);
+}
+
+// Tables of the last level need no estimate: a range delete makes them due.
+std::optional<CompactionScheduler::Choice>
+CompactionScheduler::ChooseUnmeasured(const VersionPtr& version) const {
+  // A compaction that becomes due meanwhile may have to wait for the plan.
+  constexpr size_t kMaxTables = 16;
+  if (!version->has_range_deletes()) return std::nullopt;
+  for (const auto& [id, running] : running_) {
+    if (running.measures) return std::nullopt;
+  }
+  CompactionPlan plan;
+  for (int n = 0; n < kLastLevel && plan.inputs.empty(); ++n) {
+    plan.start_level = plan.output_level = n;
+    for (const auto& table : version->range_delete_tables(n)) {
+      if (!table->is_measured()) plan.inputs.push_back(table);
+      if (plan.inputs.size() == kMaxTables) break;
+    }
+  }
+  if (plan.inputs.empty()) return std::nullopt;
+  plan.version = version;
+  plan.reason = CompactionPlan::Reason::kRangeDelete;
+  plan.measures_inputs = true;
+  plan.budget = 0;
+  return Choice{.plan = std::move(plan)};
 }
 
 uint64_t CompactionScheduler::running_budget() const {
@@ -284,7 +310,7 @@ void CompactionScheduler::Finished(const CompactionPlan& plan,
 // If a plan began before the last failure, its success does not show that the
 // cause of the failure is gone.
 void CompactionScheduler::NoteSuccess(const Running& ended) {
-  if (ended.failures_before != failures_) return;
+  if (ended.measures || ended.failures_before != failures_) return;
   failures_in_a_row_ = 0;
   largest_budget_ = std::max(largest_budget_, 2 * largest_budget_);
   error_ = absl::OkStatus();

@@ -15,6 +15,8 @@
 //
 // Tables that range deletes hide (hidden_tables.h) are removed before anything
 // else is done. Otherwise they would be merged with the range deletes.
+// If nothing else is due, tables with range deletes are measured
+// (hidden_bytes.h), which may make them due.
 //
 // Failures (P6): after a failed compaction, all automatic compactions wait, for
 // 1, 2, 4 ... 256 s. If the disk had no space, they wait for at most 8 s, and
@@ -138,6 +140,7 @@ class CompactionScheduler {
     std::shared_ptr<ManualCompaction> request;  // May be null.
     uint64_t failures_before = 0;
     uint64_t budget = 0;
+    bool measures = false;
   };
   struct Choice {
     CompactionPlan plan;
@@ -149,6 +152,7 @@ class CompactionScheduler {
                                LeveledPickerState& state) const;
   std::optional<Choice> ChooseManual(const VersionPtr& version,
                                      Claims& claims) const;
+  std::optional<Choice> ChooseUnmeasured(const VersionPtr& version) const;
   CompactionSpace SpaceLeft(const Moment& moment) const;
   void NoteNoSpace(const Choice& choice, const VersionPtr& version,
                    const Moment& moment);

@@ -112,7 +112,8 @@ class LeveledPicker {
     // due by size, because it could use the tables that the level needs next.
     const bool is_busy = !context_.claims.tables.empty();
     if (!due.empty() && is_busy) return std::nullopt;
-    plan = PickTombstones();
+    plan = PickHiddenBytes();
+    if (!plan.has_value()) plan = PickTombstones();
     if (!plan.has_value()) plan = PickOld();
     return plan.has_value() ? std::move(plan) : PickSmall();
   }
@@ -366,6 +367,29 @@ class LeveledPicker {
     return std::nullopt;
   }
 
+  // The bytes that the range deletes of the table hide from all readers.
+  uint64_t HiddenFromAll(const TableFile& table) const {
+    return table.meta().largest_sequence > context_.oldest_snapshot
+               ? 0
+               : table.hidden_bytes();
+  }
+
+  std::optional<CompactionPlan> PickHiddenBytes() const {
+    constexpr uint64_t kMaxReadPerHidden = 4;
+    for (int n = 0; n < kLastLevel; ++n) {
+      for (const auto& table : version_->range_delete_tables(n)) {
+        if (HiddenFromAll(*table) == 0) continue;
+        std::optional<CompactionPlan> plan =
+            Down(Reason::kRangeDelete, n, *table);
+        if (!plan.has_value()) continue;
+        uint64_t hidden = 0;
+        for (const auto& input : plan->inputs) hidden += HiddenFromAll(*input);
+        if (hidden >= plan->input_bytes() / kMaxReadPerHidden) return plan;
+      }
+    }
+    return std::nullopt;
+  }
+
   std::optional<CompactionPlan> PickTombstones() const {
     std::vector<Found> found;
     for (int n = 1; n <= kLastLevel; ++n) {
@@ -462,7 +486,7 @@ PickAgain WhenToPickAgain(const Version& version,
       const TableMetadata& meta = table->meta();
       if (meta.largest_sequence > context.oldest_snapshot &&
           ((n > 0 && MustOutliveSnapshots(n, meta) && HidesMuch(n, meta)) ||
-           SkipScore(*table, meta.entries) >= 1)) {
+           SkipScore(*table, meta.entries) >= 1 || table->hidden_bytes() > 0)) {
         again.snapshot = std::min(again.snapshot, meta.largest_sequence);
       }
       if (n == kLastLevel) continue;

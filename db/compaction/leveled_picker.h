@@ -41,7 +41,12 @@
 //      is rewritten. This rule comes first if its score is at least as high.
 //      The table waits while a snapshot is older than its newest entry, because
 //      then some tombstones would stay.
-// Repeated compactions come to an end: rules 3, 4 and 6 only take tables to
+//   7. Hidden bytes, if nothing is due by size, before rule 3. A table with
+//      range deletes is compacted into the next level, from level 0, too, if
+//      the inputs hide at least a quarter as many bytes as the compaction reads
+//      (hidden_bytes.h). An input counts only if no snapshot is older than its
+//      newest change.
+// Repeated compactions come to an end: rules 3, 4, 6 and 7 only take tables to
 // deeper levels, or remove all tombstones of a table in the last level, and
 // rule 5 leaves fewer tables.
 #ifndef LISSOM_DB_COMPACTION_LEVELED_PICKER_H_

@@ -1,9 +1,12 @@
 #include "db/control/flush_triggers.h"
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
+#include <utility>
 
+#include "db/compaction/hidden_bytes.h"
 #include "db/compaction/hidden_tables.h"
 #include "db/family/batch_checker.h"
 #include "util/guarded.h"
@@ -100,7 +103,11 @@ void FlushTriggers::FlushIfTablesAreHidden(const WriteBatch& batch) {
   {
     MutexLock lock(mu_);
     for (const auto& [family, tables] : all) {
-      if (tables.version == nullptr || !tables.is_enough()) continue;
+      if (tables.version == nullptr) continue;
+      if (!tables.is_enough()) {
+        unmeasured_.insert(family);
+        continue;
+      }
       Keyspace* const keyspace = deps_.families.KeyspaceOf(family);
       if (keyspace == nullptr || keyspace->flush_requested()) continue;
       deps_.controller.queue().RequestFlush(*keyspace, tables.log_number);
@@ -108,7 +115,79 @@ void FlushTriggers::FlushIfTablesAreHidden(const WriteBatch& batch) {
     }
   }
   all.clear();  // The versions would keep the files of the tables.
-  if (!is_any_new) return;
+  if (is_any_new) ScheduleRequested();
+  MeasureLater();
+}
+
+// The delay limits how often a memtable is measured, however many range deletes
+// are written.
+void FlushTriggers::MeasureLater() {
+  constexpr absl::Duration kDelay = absl::Seconds(2);
+  const std::function<void()> task = [this] {
+    {
+      MutexLock lock(mu_);
+      has_timer_ = false;
+    }
+    MeasureRangeDeletes();
+  };
+  {
+    MutexLock lock(mu_);
+    if (unmeasured_.empty() || std::exchange(has_timer_, true)) return;
+  }
+  if (deps_.state.CallLater(kDelay, Executor::Priority::kLow, task)) return;
+  MutexLock lock(mu_);
+  has_timer_ = false;
+}
+
+void FlushTriggers::MeasureRangeDeletes() {
+  Quietly([this] {
+    std::set<uint32_t> families;
+    {
+      MutexLock lock(mu_);
+      families.swap(unmeasured_);
+    }
+    if (families.empty()) return;
+    for (const uint32_t family : families) {
+      if (Measure(family)) ScheduleRequested();
+    }
+    MeasureLater();
+  });
+}
+
+bool FlushTriggers::Measure(uint32_t family) {
+  // These keep what they refer to, even if the family is dropped meanwhile.
+  Ref<const Memtable> memtable;
+  std::shared_ptr<const Version> version;
+  uint64_t worth_a_flush = 0;
+  {
+    MutexLock lock(mu_);
+    const Keyspace* const keyspace = deps_.families.KeyspaceOf(family);
+    // If writes are refused, Resume flushes all memtables.
+    if (deps_.state.closing() || !deps_.writes.latched().ok() ||
+        keyspace == nullptr || keyspace->active_is_empty()) {
+      return false;
+    }
+    // The range deletes may also hide what is being flushed.
+    if (!keyspace->sealed().empty()) unmeasured_.insert(family);
+    memtable = keyspace->active();
+    version = keyspace->version();
+    worth_a_flush = *keyspace->options().write_buffer_size / 4;
+  }
+  const uint64_t hidden = HiddenBytes(
+      *memtable, deps_.writes.visible().load(std::memory_order_acquire),
+      *version, [this] { return deps_.families.closed(); });
+  if (hidden < worth_a_flush) return false;
+  MutexLock lock(mu_);
+  Keyspace* const keyspace = deps_.families.KeyspaceOf(family);
+  if (deps_.state.closing() || keyspace == nullptr ||
+      keyspace->active().get() != memtable.get()) {
+    return false;
+  }
+  deps_.controller.queue().RequestFlush(*keyspace, memtable->log_number());
+  return true;
+}
+
+void FlushTriggers::ScheduleRequested() {
   const absl::Status scheduled = Guarded([this] {
     deps_.state.Schedule(Executor::Priority::kHigh,
                          [this] { Quietly([this] { FlushRequested(); }); });

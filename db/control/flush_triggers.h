@@ -3,17 +3,19 @@
 //
 //   another database needs the memory of an idle one
 //   range deletes hide large tables, which can be removed after a flush
+//   range deletes hide large parts of tables, or of their own memtable
 //   iterators have skipped many tombstones
 //
 // Each of them only schedules a task. The task never queues for leadership: the
 // leader may wait for a job that needs its thread.
 //
-// Threads: thread-safe. No function waits, and the database's mutex must not be
-//   held.
+// Threads: thread-safe. Only MeasureRangeDeletes reads files, and no other
+//   function waits. The database's mutex must not be held.
 #ifndef LISSOM_DB_CONTROL_FLUSH_TRIGGERS_H_
 #define LISSOM_DB_CONTROL_FLUSH_TRIGGERS_H_
 
 #include <cstdint>
+#include <set>
 
 #include "db/control/memtable_sealer.h"
 #include "db/control/write_controller.h"
@@ -47,13 +49,23 @@ class FlushTriggers {
   // As MemtableMemory::Member::FlushSoon.
   void FlushSoon();
   // The batch was written. Requests a flush of each family in which its range
-  // deletes hide as many bytes of tables as a memtable has.
+  // deletes hide as many bytes of tables as a memtable has. For the other
+  // families, a timer calls MeasureRangeDeletes.
   void FlushIfTablesAreHidden(const WriteBatch& batch);
+  // Estimates what the range deletes of the active memtables hide, if there are
+  // new ones. Requests a flush where it is a quarter of a full memtable. Throws
+  // no exception.
+  void MeasureRangeDeletes();
   // Iterators have skipped so many tombstones that a flush of the memtable with
   // this log may be due, or a compaction if `log_number` is 0.
   void OnTombstonesSkipped(uint32_t family, uint64_t log_number);
 
  private:
+  void MeasureLater();
+  // True: it has requested a flush.
+  bool Measure(uint32_t family);
+  void ScheduleRequested();
+
   // The tasks of the functions above.
   void FlushIfIdle();
   void FlushRequested();
@@ -61,6 +73,9 @@ class FlushTriggers {
 
   const FlushTriggersDeps deps_;
   Mutex& mu_;
+  // The families for MeasureRangeDeletes, and whether its timer is set.
+  std::set<uint32_t> unmeasured_ ABSL_GUARDED_BY(mu_);
+  bool has_timer_ ABSL_GUARDED_BY(mu_) = false;
 };
 
 }  // namespace lissom

@@ -7,6 +7,7 @@
 
 #include "db/compaction/compaction_job.h"
 #include "db/compaction/compaction_memory.h"
+#include "db/compaction/hidden_bytes.h"
 #include "db/open/resources.h"
 #include "db/output/cache_use.h"
 #include "util/block_cache.h"
@@ -260,7 +261,9 @@ void CompactionManager::RunJob() {
     return absl::OkStatus();
   });
   if (plan.has_value()) {
-    if (status.ok()) {
+    if (status.ok() && plan->measures_inputs) {
+      Measure(*family, *plan);
+    } else if (status.ok()) {
       CompactionEvent event;
       Quietly([&] { event = EventOf(*plan, deps_.events.NewJob(), *family); });
       // The copy may throw, and the plan must be finished in any case.
@@ -315,6 +318,16 @@ void CompactionManager::NextCompaction(std::shared_ptr<Family>& family,
       }
       RetryCompactionsAt(failure.retry_at);
     }
+  });
+}
+
+void CompactionManager::Measure(const Family& family,
+                                const CompactionPlan& plan) {
+  Quietly([&] {
+    MeasureInputs(plan, [&] {
+      return family.reader().dropped() || deps_.state.stopping();
+    });
+    steps_.fetch_add(1, std::memory_order_relaxed);
   });
 }
 
@@ -429,6 +442,8 @@ void CompactionManager::FinishCompaction(Family& family,
     agenda_.ForEachBusy([](const std::shared_ptr<Family>& other) {
       other->keyspace().compactions().NotePlanEnded();
     });
+    // Its tables are the same, but may now be due or wait for a snapshot.
+    if (plan.measures_inputs) agenda_.Add(family.id);
     retry_at = keyspace.compactions().RetryAt();
     NoteShape();
     deps_.state.SignalAll();  // For CompactRange, and for writers that wait.

@@ -130,6 +130,8 @@ class CompactionManager {
   void RunJob();
   void NextCompaction(std::shared_ptr<Family>& family,
                       std::optional<CompactionPlan>& plan);
+  // Carries out a plan that only measures its inputs.
+  void Measure(const Family& family, const CompactionPlan& plan);
   // Carries out the plan, in several steps if its budget is too small for one.
   absl::Status Compact(Family& family, CompactionPlan& plan,
                        CompactionEvent& event);

@@ -50,7 +50,9 @@ TableFile::TableFile(std::shared_ptr<const TableSource> source,
       cache_key_(CacheKeyOf(source_.get(), filler_.get())),
       metadata_(std::move(metadata)),
       share_(CacheOf(source_.get()), MetadataBytes(metadata_)) {
-  if (source_ != nullptr) source_->open_tables->AddMetadata(share_.bytes());
+  if (source_ == nullptr) return;
+  source_->open_tables->AddMetadata(share_.bytes());
+  if (metadata_.range_deletes > 0) set_hidden_bytes(kNotMeasured);
 }
 
 TableFile::~TableFile() {

@@ -128,7 +128,7 @@ constexpr uint64_t SkipsWorthWriting(uint64_t entries) {
   return (uint64_t{1} << 15) + 4 * entries;
 }
 
-// Immutable, except for the reader and a count of skipped tombstones. The
+// Immutable, except for the reader and two figures that guide compactions. The
 // reader is opened when it is needed, and may be closed to make room for other
 // tables (open_tables.h). Thread-safe.
 class TableFile {
@@ -176,6 +176,20 @@ class TableFile {
     return before / worth != (before + count) / worth;
   }
 
+  // The bytes that the range deletes of this table hide in older tables and in
+  // itself (db/compaction/hidden_bytes.h). The estimate is only in memory.
+  static constexpr uint64_t kNotMeasured = UINT64_MAX;
+  bool is_measured() const {
+    return hidden_bytes_.load(std::memory_order_relaxed) != kNotMeasured;
+  }
+  uint64_t hidden_bytes() const {  // 0 if it is not measured.
+    const uint64_t bytes = hidden_bytes_.load(std::memory_order_relaxed);
+    return bytes == kNotMeasured ? 0 : bytes;
+  }
+  void set_hidden_bytes(uint64_t bytes) const {
+    hidden_bytes_.store(bytes, std::memory_order_relaxed);
+  }
+
  private:
   absl::StatusOr<TablePin> Open(const TableReadOptions& options) const;
   TablePin PinOpen() const;
@@ -190,8 +204,9 @@ class TableFile {
   const CacheReservation share_;
   mutable Mutex mu_;  // Serialises opening. Taken before OpenTables::mu_.
   mutable TablePlace place_;
-  // Relaxed: it is only used to choose compactions.
+  // Relaxed: they are only used to choose compactions.
   mutable std::atomic<uint64_t> skipped_tombstones_{0};
+  mutable std::atomic<uint64_t> hidden_bytes_{0};
 };
 
 }  // namespace lissom

@@ -166,9 +166,10 @@ class LISSOM_EXPORT DB final {
   // Deletes all keys from `begin` on and before `end`. If both are equal, it
   // does nothing. Cost: that of a single Delete, however many keys there are.
   // The disk space is free soon after the next flush. If that frees much, it
-  // begins at once. As long as a snapshot needs the keys, they stay. Once a
-  // database has used this function, versions of lissom without it refuse to
-  // open the database.
+  // begins by itself. Tables that lose less than about a quarter of their bytes
+  // are not rewritten for it. As long as a snapshot needs the keys, they stay.
+  // Once a database has used this function, versions of lissom without it
+  // refuse to open the database.
   absl::Status DeleteRange(const WriteOptions& options, std::string_view begin,
                            std::string_view end);
   absl::Status DeleteRange(const WriteOptions& options,
