@@ -117,24 +117,45 @@ absl::Status TableIterator::LoadValue(std::string_view* value) {
   return absl::OkStatus();
 }
 
-void TableIterator::ChoosePartition(const InternalKeyView& target) {
+// The next four functions are steps of a seek. They are not inline, because
+// PrepareSeek would then save the registers of all steps in each of them.
+
+[[gnu::noinline]] bool TableIterator::ChoosePartition(
+    const InternalKeyView& target) {
+  Reset();
   const uint32_t p = index_.top->Find(target, index_.fetcher->order());
-  if (p == index_.top->count()) return;
+  if (p == index_.top->count()) return true;
   index_.top->FetchBlock(p);
   sought_ = p;
+  return true;
 }
 
-void TableIterator::ChooseBlock(const InternalKeyView& target) {
+[[gnu::noinline]] bool TableIterator::EnterPartition(
+    const InternalKeyView& target) {
+  if (!LoadPartition(*sought_)) return false;
+  search_ = partition_->BeginFind(target, index_.fetcher->order());
+  return true;
+}
+
+[[gnu::noinline]] bool TableIterator::ChooseBlock(
+    const InternalKeyView& target) {
   const uint32_t b =
       partition_->EndFind(search_, target, index_.fetcher->order());
   if (b == partition_->count()) {
-    Fail(index_.fetcher->Error(
+    return Fail(index_.fetcher->Error(
         index_.top->handle(partition_index_).offset,
         {.what = "partition ends before the top index says"}));
-    return;
   }
   partition_->FetchBlock(b);
   sought_ = b;
+  return true;
+}
+
+[[gnu::noinline]] bool TableIterator::EnterBlock(
+    const InternalKeyView& target) {
+  if (!LoadBlock(*sought_)) return false;
+  cursor_.BeginSeek(target);
+  return true;
 }
 
 bool TableIterator::ScanBlock(uint32_t b, bool forward) {
@@ -204,24 +225,15 @@ void TableIterator::SeekToLast() {
 }
 
 bool TableIterator::PrepareSeek(const InternalKeyView& target, int step) {
-  if (step == 0) {
-    Reset();
-    ChoosePartition(target);
-    return true;
-  }
+  if (step == 0) return ChoosePartition(target);
   if (!sought_.has_value()) return status_.ok();
   switch (step) {
     case 1:
-      if (!LoadPartition(*sought_)) return false;
-      search_ = partition_->BeginFind(target, index_.fetcher->order());
-      return true;
+      return EnterPartition(target);
     case 2:
-      ChooseBlock(target);
-      return sought_.has_value();
+      return ChooseBlock(target);
     case 3:
-      if (!LoadBlock(*sought_)) return false;
-      cursor_.BeginSeek(target);
-      return true;
+      return EnterBlock(target);
     default:
       cursor_.ChooseEntry(target);
       return true;

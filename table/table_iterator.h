@@ -88,14 +88,18 @@ class TableIterator final : public InternalIterator {
   }
 
  private:
+  // Steps of PrepareSeek, with its result.
+  bool ChoosePartition(const InternalKeyView& target);
+  bool EnterPartition(const InternalKeyView& target);
+  bool ChooseBlock(const InternalKeyView& target);
+  bool EnterBlock(const InternalKeyView& target);
+
   // The functions that return bool load a partition or a block, and return
   // true. If there is none, or after an error, they return false, and the
   // iterator is not Valid().
   bool LoadPartition(uint32_t p);
   void FetchPartitionsAhead(uint32_t p) const;
   bool LoadBlock(uint32_t b);
-  void ChoosePartition(const InternalKeyView& target);
-  void ChooseBlock(const InternalKeyView& target);
   bool NextBlock();
   bool PrevBlock();
   // Like LoadBlock, but also prefetches what a scan in this direction needs
