@@ -30,6 +30,24 @@ bool IsBusy(const Family& family) {
          !compactions.error().ok();
 }
 
+// No range delete of the version has a larger sequence.
+SequenceNumber NewestRangeDeleteOf(const Version& version) {
+  SequenceNumber newest = 0;
+  for (int n = 0; n < Version::kLevels; ++n) {
+    for (const auto& table : version.range_delete_tables(n)) {
+      newest = std::max(newest, table->meta().largest_sequence);
+    }
+  }
+  return newest;
+}
+
+size_t SnapshotsBefore(SequenceNumber sequence,
+                       const CompactionAgenda::Moment& moment) {
+  const auto& all = moment.snapshots;
+  return static_cast<size_t>(
+      std::lower_bound(all.begin(), all.end(), sequence) - all.begin());
+}
+
 // Rounds up: a timer must not end before `time`.
 int64_t MicrosNotBefore(absl::Time time) {
   return absl::ToUnixMicros(
@@ -86,12 +104,20 @@ void CompactionAgenda::Update(const Moment& moment) {
   std::set<uint32_t> changed = versions_.TakeChangedFamilies();
   changed.merge(added_);
   added_.clear();
-  by_snapshot_.CopyUpTo(static_cast<int64_t>(moment.oldest_snapshot), changed);
+  // A table under a range delete waits only for the snapshots that see it. The
+  // oldest one need not be among them.
+  const bool any_has_ended =
+      SnapshotsBefore(newest_range_delete_, moment) < older_snapshots_;
+  by_snapshot_.CopyUpTo(
+      static_cast<int64_t>(any_has_ended ? kMaxSequence
+                                         : moment.oldest_snapshot),
+      changed);
   by_time_.CopyUpTo(absl::ToUnixMicros(moment.wall), changed);
   if (all) {
     families_.ForEach([&](const auto& family) { changed.insert(family->id); });
   }
   for (const uint32_t id : changed) Rank(id, moment);
+  older_snapshots_ = SnapshotsBefore(newest_range_delete_, moment);
   all_have_changed_ = false;
 }
 
@@ -109,6 +135,8 @@ void CompactionAgenda::Rank(uint32_t id, const Moment& moment) {
       keyspace->compactions().WhenToPickAgain(*version, moment);
   if (again.snapshot < kMaxSequence) {
     by_snapshot_.Set(id, static_cast<int64_t>(again.snapshot));
+    newest_range_delete_ =
+        std::max(newest_range_delete_, NewestRangeDeleteOf(*version));
   }
   if (again.time < absl::InfiniteFuture()) {
     by_time_.Set(id, MicrosNotBefore(again.time));
@@ -140,7 +168,11 @@ std::optional<CompactionPlan> CompactionAgenda::Next(Family& family,
   Keyspace& keyspace = family.keyspace();
   std::optional<CompactionPlan> plan =
       keyspace.compactions().Next(keyspace.version(), moment);
-  if (plan.has_value()) queue_.MoveBack(family.id);
+  if (plan.has_value()) {
+    queue_.MoveBack(family.id);
+  } else if (keyspace.compactions().HasWork(keyspace.version(), moment)) {
+    Add(family.id);  // A request has found no space, but there is other work.
+  }
   return plan;
 }
 

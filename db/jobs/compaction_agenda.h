@@ -3,8 +3,9 @@
 // every family.
 //
 // A family enters the queue when its tables change, when Add is called, and at
-// the time or the oldest snapshot that its scheduler waits for. It leaves when
-// a search finds no work for it, unless it is
+// the time or the oldest snapshot that its scheduler waits for. If it waits for
+// a snapshot, it also enters when one ends that is older than a range delete.
+// It leaves when a search finds no work for it, unless it is
 //   strained: its tree slows writes down or stops them, or
 //   busy: a plan of it runs or waits for space, or its last one has failed.
 // The most strained family comes first. The others take turns.
@@ -17,6 +18,7 @@
 #ifndef LISSOM_DB_JOBS_COMPACTION_AGENDA_H_
 #define LISSOM_DB_JOBS_COMPACTION_AGENDA_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -98,7 +100,11 @@ class CompactionAgenda {
   Ranking queue_;             // The rank of a strained family is below 0.
   Ranking by_snapshot_;       // PickAgain::snapshot.
   Ranking by_time_;           // PickAgain::time, in microseconds.
-  std::set<uint32_t> busy_;   // And some that are not any more.
+  // The newest range delete of the families that have waited for a snapshot,
+  // and the number of older snapshots at the last Update. It can only fall.
+  SequenceNumber newest_range_delete_ = 0;
+  size_t older_snapshots_ = 0;
+  std::set<uint32_t> busy_;  // And some that are not any more.
 };
 
 }  // namespace lissom

@@ -1,5 +1,6 @@
 #include "db/jobs/compaction_manager.h"
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -91,6 +92,29 @@ TEST(CompactionManager, CompactRangeWaitsForACompactionThatIsNotDue) {
                                 std::nullopt)
                   .ok());
   EXPECT_EQ(db.TablesInLevel0(), 0u);
+}
+
+// The disk has no room for the plan, although space does not count as short.
+TEST(CompactionAgenda, EachRequestThatFindsNoSpaceEnds) {
+  DbParts db;
+  FlushTables(db, 2);
+  CompactionAgenda agenda(db.versions, db.families);
+  MutexLock lock(db.state.mu());
+  CompactionScheduler::Moment moment = db.compactions.Moment();
+  moment.space = {.wanted = 0, .available = 0, .shortage = 0};
+  Keyspace& keyspace = db.KeyspaceOf();
+  std::vector<std::shared_ptr<const ManualCompaction>> requests;
+  for (int i = 0; i < 2; ++i) {
+    requests.push_back(keyspace.compactions().AddManual(
+        std::nullopt, std::nullopt, {}, keyspace.version()));
+  }
+  for (const auto& request : requests) {
+    agenda.Search(moment, [&](Family& family) {
+      return agenda.Next(family, moment).has_value();
+    });
+    ASSERT_TRUE(request->done());
+    EXPECT_TRUE(absl::IsResourceExhausted(request->status()));
+  }
 }
 
 TEST(CompactionManager, SmallCompactionsRunWhileTheDatabaseCloses) {

@@ -209,6 +209,23 @@ TEST_F(DbCompactionsTest, AFamilyAtTheLimitOfItsLevel0IsCompactedFirst) {
   EXPECT_THAT(order, ElementsAre("urgent", "due"));
 }
 
+// The oldest snapshot stays, but it has never seen the table.
+TEST_F(DbCompactionsTest, AHiddenTableOfAnIdleFamilyGoesAfterItsLastSnapshot) {
+  const ColumnFamily idle = Create("idle", ColumnFamilyOptions());
+  const ColumnFamily other = Create("other");
+  const auto oldest = db_->GetSnapshot();
+  AddTable(idle);
+  auto sees_table = db_->GetSnapshot();
+  ASSERT_TRUE(db_->DeleteRange({}, idle, "a", "z").ok());
+  ASSERT_TRUE(db_->Flush({}, idle).ok());
+  RunAll();
+  ASSERT_EQ(TablesOfLevel0(idle), 2u);
+  sees_table.reset();
+  AddTable(other);
+  RunAll();
+  EXPECT_EQ(TablesOfLevel0(idle), 1u);
+}
+
 #endif  // LISSOM_CHECKS
 
 }  // namespace
