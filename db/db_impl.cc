@@ -74,9 +74,9 @@ DbImpl::DbImpl(OpenedDb parts)
                   [this](Features features, std::span<const uint32_t> merged) {
                     return family_manager_.NameFeatures(features, merged);
                   },
-              .wait_for_manifest =
-                  [this](const Patience& patience) {
-                    return WaitForManifest(state_, *writes_, patience);
+              .with_manifest =
+                  [this](const Patience& patience, auto use) {
+                    return WithManifest(state_, *writes_, patience, use);
                   },
               .begin_memtable =
                   [this](uint32_t family) {
@@ -216,35 +216,36 @@ DbImpl::DbImpl(OpenedDb parts)
            .on_restart =
                [this](SequenceNumber last) { checkpointer_.NoteRestart(last); },
            .pin_tables = [this] { checkpointer_.PinTables(); }}),
-      family_manager_(
-          {.options = parts_.options,
-           .source = *parts_.source,
-           .mu = state_.mu(),
-           .versions = *parts_.versions,
-           .writes = *writes_,
-           .families = families_,
-           .new_family =
-               [this](uint32_t id, std::string name) {
-                 return NewFamily(id, std::move(name));
-               },
-           .reads_of =
-               [this](std::shared_ptr<const TableSource> source,
-                      const ColumnFamilyOptions& options) {
-                 return ReadsOf(std::move(source), options);
-               },
-           .apply =
-               [this](const VersionEdit& edit) {
-                 LISSOM_RETURN_IF_ERROR(WaitForManifest(state_, *writes_));
-                 return output_.Apply(edit);
-               },
-           .lead =
-               std::bind_front(&Checkpointer::LeadWithoutPins, &checkpointer_),
-           .on_dropped =
-               [this] {
-                 compactions_.NoteShape();
-                 // A Flush or a CompactRange of the family may wait.
-                 state_.SignalAll();
-               }}),
+      family_manager_({.options = parts_.options,
+                       .source = *parts_.source,
+                       .mu = state_.mu(),
+                       .versions = *parts_.versions,
+                       .writes = *writes_,
+                       .families = families_,
+                       .new_family =
+                           [this](uint32_t id, std::string name) {
+                             return NewFamily(id, std::move(name));
+                           },
+                       .reads_of =
+                           [this](std::shared_ptr<const TableSource> source,
+                                  const ColumnFamilyOptions& options) {
+                             return ReadsOf(std::move(source), options);
+                           },
+                       .apply =
+                           [this](const VersionEdit& edit) {
+                             return WithManifest(state_, *writes_, {}, [&] {
+                               return output_.Apply(edit);
+                             });
+                           },
+                       .lead = std::bind_front(&Checkpointer::LeadWithoutPins,
+                                               &checkpointer_),
+                       .on_dropped =
+                           [this] {
+                             compactions_.NoteShape();
+                             // A Flush or a CompactRange of the family may
+                             // wait.
+                             state_.SignalAll();
+                           }}),
       reporter_({.options = parts_.options,
                  .source = *parts_.source,
                  .mu = state_.mu(),
@@ -367,7 +368,11 @@ absl::Status DbImpl::SyncWal() {
 
 absl::Status DbImpl::VerifyChecksums() {
   if (closed()) return ClosedError();
-  LISSOM_RETURN_IF_ERROR(parts_.versions->VerifyManifest());
+  {
+    // It holds the manifest's lock while it reads, as an edit does.
+    const DbState::Editing editing(state_, StallCause::kMemtables);
+    LISSOM_RETURN_IF_ERROR(parts_.versions->VerifyManifest());
+  }
   LISSOM_RETURN_IF_ERROR(families_.default_keyspace().reader().VerifyTables());
   for (const std::shared_ptr<Family>& family : OtherFamilies()) {
     LISSOM_RETURN_IF_ERROR(family->reader().VerifyTables());

@@ -56,10 +56,11 @@ absl::StatusOr<std::shared_ptr<Checkpointer::Pin>> Checkpointer::FlushAndPin() {
     // All tables are there, and the flush job has nothing to do as long as this
     // thread is the leader. Leave the other pins to the job: it knows when
     // their tables are complete.
-    LISSOM_RETURN_IF_ERROR(WaitForManifest(deps_.state, deps_.writes));
-    pin->tables =
-        std::make_shared<const VersionSet::Pinned>(deps_.versions.PinState());
-    return absl::OkStatus();
+    return WithManifest(deps_.state, deps_.writes, {}, [&] {
+      pin->tables =
+          std::make_shared<const VersionSet::Pinned>(deps_.versions.PinState());
+      return absl::OkStatus();
+    });
   }));
   LISSOM_SYNC_POINT("Checkpointer:AwaitsPin");
   MutexLock lock(mu_);
@@ -147,7 +148,6 @@ absl::Status Checkpointer::LeadWithoutPins(
         if (!pins_.empty()) return deps_.writes.latched();
       }
       has_run = true;
-      LISSOM_RETURN_IF_ERROR(WaitForManifest(deps_.state, deps_.writes));
       return change();
     });
   }

@@ -158,10 +158,10 @@ bool MemtableSealer::HasUnlogged() {
          });
 }
 
-absl::Status MemtableSealer::SealMemtables(const Keyspaces& sealing,
-                                           bool more) {
+absl::Status MemtableSealer::SealMemtables(const Keyspaces& sealing, bool more,
+                                           const Patience& patience) {
   try {
-    return TrySealMemtables(sealing, more);
+    return TrySealMemtables(sealing, more, patience);
   } catch (...) {
     // The log and the memtables may not match any more, so no write may follow.
     absl::Status status = StatusOfException();
@@ -170,7 +170,15 @@ absl::Status MemtableSealer::SealMemtables(const Keyspaces& sealing,
   }
 }
 
-absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more) {
+absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
+                                              const Patience& patience) {
+  // NextLog waits, too. But then a sequence may have been used up, and the log
+  // job does not create the log any more.
+  if (!deps_.logs.has_next()) {
+    LISSOM_RETURN_IF_ERROR(
+        WaitForManifest(deps_.state, deps_.writes, patience));
+    LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+  }
   FlushQueue& queue = deps_.flushes.queue();
   uint64_t oldest_allowed = 0;
   {
@@ -188,11 +196,8 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more) {
   last_seal_ = deps_.writes.last_sequence();
   LISSOM_RETURN_IF_ERROR(deps_.writes.EndLog());
   const SequenceNumber last = deps_.writes.last_sequence();
-  absl::StatusOr<std::unique_ptr<LogWriter>> log = NextLog();
-  if (!log.ok()) {
-    deps_.writes.Latch(log.status());
-    return log.status();
-  }
+  absl::StatusOr<std::unique_ptr<LogWriter>> log = NextLog(patience);
+  LISSOM_RETURN_IF_ERROR(log.status());
   const uint64_t number = (*log)->header().number;
   const bool seals_default = HasFamily(sealing, 0);
   Ref<Memtable> fresh = seals_default
@@ -231,22 +236,32 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more) {
   return absl::OkStatus();
 }
 
-absl::Status MemtableSealer::WaitForLog(const Patience& patience) {
-  if (deps_.logs.has_next()) return absl::OkStatus();
-  return WaitForManifest(deps_.state, deps_.writes, patience);
-}
-
-absl::StatusOr<std::unique_ptr<LogWriter>> MemtableSealer::NextLog() {
-  // If the job has not begun, it leaves the log to us.
-  deps_.logs.CancelNext();
-  LISSOM_RETURN_IF_ERROR(WaitForLog({}));
+absl::Status MemtableSealer::WaitForLogJob(const Patience& patience) {
+  const auto has_ended = [this] { return log_job_.running() == 0; };
   {
     MutexLock lock(mu_);
-    deps_.state.Await([this] { return log_job_.running() == 0; });
+    if (has_ended() || deps_.logs.has_next()) return absl::OkStatus();
   }
-  std::unique_ptr<LogWriter> log = deps_.logs.TakeNext();
-  if (log != nullptr) return log;
-  return deps_.logs.CreateRegistered(deps_.writes.last_sequence());
+  return deps_.writes.Stall(StallCause::kMemtables, patience, [&] {
+    MutexLock lock(mu_);
+    return deps_.state.AwaitUntil(patience.deadline, has_ended);
+  });
+}
+
+absl::StatusOr<std::unique_ptr<LogWriter>> MemtableSealer::NextLog(
+    const Patience& patience) {
+  // If the job has not begun, it leaves the log to us.
+  deps_.logs.CancelNext();
+  LISSOM_RETURN_IF_ERROR(WaitForLogJob(patience));
+  absl::StatusOr<std::unique_ptr<LogWriter>> log = deps_.logs.TakeNext();
+  if (*log != nullptr) return log;
+  LISSOM_SYNC_POINT("MemtableSealer:BeforeOwnLog");
+  LISSOM_RETURN_IF_ERROR(WithManifest(deps_.state, deps_.writes, patience, [&] {
+    log = deps_.logs.CreateRegistered(deps_.writes.last_sequence());
+    return absl::OkStatus();
+  }));
+  if (!log.ok()) deps_.writes.Latch(log.status());
+  return log;
 }
 
 // Creates the log of the memtable after the current one.

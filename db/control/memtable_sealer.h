@@ -56,11 +56,10 @@ class MemtableSealer {
 
   // Seals these, and others as the invariants demand. After an error writes are
   // refused. `more`: more memtables will probably be sealed soon, so the next
-  // log is created in the background.
-  absl::Status SealMemtables(const Keyspaces& sealing, bool more);
-  // Waits for the jobs that keep a seal from getting its log. SealMemtables
-  // does that, too, but without a limit.
-  absl::Status WaitForLog(const Patience& patience);
+  // log is created in the background. If `patience` ends while jobs keep the
+  // seal from getting its log, nothing is sealed, and writes are not refused.
+  absl::Status SealMemtables(const Keyspaces& sealing, bool more,
+                             const Patience& patience = {});
   // As WritePathDeps::begin_memtable.
   FamilyMemtable BeginMemtable(uint32_t family);
 
@@ -71,9 +70,11 @@ class MemtableSealer {
   void AddKeepersOfOldestLog(Keyspaces* sealing);
   void AddKeepersOfLogsBelow(uint64_t number, Keyspaces* sealing);
   void AddUnlogged(Keyspaces* sealing);
-  absl::Status TrySealMemtables(Keyspaces sealing, bool more);
-  // A registered log for the next memtable.
-  absl::StatusOr<std::unique_ptr<LogWriter>> NextLog();
+  absl::Status TrySealMemtables(Keyspaces sealing, bool more,
+                                const Patience& patience);
+  // A registered log for the next memtable. Latches a failure to create it.
+  absl::StatusOr<std::unique_ptr<LogWriter>> NextLog(const Patience& patience);
+  absl::Status WaitForLogJob(const Patience& patience);
   void RunLogJob();
 
   const MemtableSealerDeps deps_;

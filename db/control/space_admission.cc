@@ -262,19 +262,17 @@ absl::Status SpaceAdmission::FlushToMakeRoom(const Patience& patience) {
     return deps_.state.closing() || !deps_.flushes.queue().empty();
   };
   if (flushing()) return absl::OkStatus();
-  bool is_leader = false;
   const absl::Status status = deps_.writes.RunExclusive(
       [&]() -> absl::Status {
-        LISSOM_RETURN_IF_ERROR(deps_.sealer.WaitForLog(patience));
-        is_leader = true;
         LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
         const Keyspaces changed = deps_.sealer.ChangedKeyspaces();
         if (changed.empty() || flushing()) return absl::OkStatus();
-        return deps_.sealer.SealMemtables(changed, /*more=*/false);
+        return deps_.sealer.SealMemtables(changed, /*more=*/false, patience);
       },
       patience);
   // If sealing has failed, the write queue returns the error.
-  return is_leader ? absl::OkStatus() : status;
+  return absl::IsFailedPrecondition(deps_.writes.latched()) ? absl::OkStatus()
+                                                            : status;
 }
 
 // A put would be refused. Perhaps the files that could not be removed can be

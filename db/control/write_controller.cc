@@ -39,10 +39,10 @@ absl::Status WriteController::MakeRoom(bool seal, const Patience& patience) {
   // A large batch would have to wait until these are flushed.
   if (full.empty() && patience.large_bytes == 0) full = RequestedKeyspaces();
   LISSOM_RETURN_IF_ERROR(WaitForRoom(full, patience));
-  if (!full.empty()) LISSOM_RETURN_IF_ERROR(deps_.sealer.WaitForLog(patience));
   LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
   if (full.empty()) return absl::OkStatus();
-  LISSOM_RETURN_IF_ERROR(deps_.sealer.SealMemtables(full, /*more=*/true));
+  LISSOM_RETURN_IF_ERROR(
+      deps_.sealer.SealMemtables(full, /*more=*/true, patience));
   // The memtable that was just sealed may be large, too.
   return patience.large_bytes == 0 ? absl::OkStatus()
                                    : WaitForRoom(/*sealing=*/{}, patience);

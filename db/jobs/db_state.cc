@@ -1,5 +1,7 @@
 #include "db/jobs/db_state.h"
 
+#include <utility>
+
 #include "absl/status/statusor.h"
 #include "util/guarded.h"
 
@@ -7,6 +9,11 @@ namespace lissom {
 
 DbState::Editing::Editing(DbState& state, StallCause cause) : state_(state) {
   MutexLock lock(state_.mu_);
+  const auto may_begin = [&state, self = std::this_thread::get_id()] {
+    state.mu_.AssertHeld();
+    return state.claimer_ == std::thread::id() || state.claimer_ == self;
+  };
+  if (!may_begin()) state_.Await(may_begin);
   ++state_.edits_begun_;
   state_.edit_cause_ = cause;
 }
@@ -14,6 +21,20 @@ DbState::Editing::Editing(DbState& state, StallCause cause) : state_(state) {
 DbState::Editing::~Editing() {
   MutexLock lock(state_.mu_);
   ++state_.edits_ended_;
+  state_.cv_.SignalAll();
+}
+
+DbState::ManifestClaim::ManifestClaim(DbState& state) : state_(state) {
+  MutexLock lock(state_.mu_);
+  obstacle_ = state_.editing();
+  if (obstacle_.has_value()) return;
+  before_ = std::exchange(state_.claimer_, std::this_thread::get_id());
+}
+
+DbState::ManifestClaim::~ManifestClaim() {
+  if (obstacle_.has_value()) return;
+  MutexLock lock(state_.mu_);
+  state_.claimer_ = before_;
   state_.cv_.SignalAll();
 }
 

@@ -22,6 +22,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <thread>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
@@ -36,8 +37,9 @@ namespace lissom {
 class DbState {
  public:
   // Exists while a thread writes an edit to the manifest, or is about to. A
-  // leader that waits for it stalls with `cause` (manifest_wait.h). Requires:
-  // the mutex is not held, and the thread does not call Await meanwhile.
+  // leader that waits for it stalls with `cause` (manifest_wait.h). It begins
+  // only when no other thread has a ManifestClaim. Requires: the mutex is not
+  // held, and the thread does not call Await meanwhile.
   class Editing {
    public:
     Editing(DbState& state, StallCause cause);
@@ -47,6 +49,24 @@ class DbState {
 
    private:
     DbState& state_;
+  };
+
+  // Keeps other threads from beginning an Editing, unless there is one already.
+  // It is for the leader of the writes, and requires the same as Editing.
+  class ManifestClaim {
+   public:
+    explicit ManifestClaim(DbState& state);
+    ~ManifestClaim();
+    ManifestClaim(const ManifestClaim&) = delete;
+    ManifestClaim& operator=(const ManifestClaim&) = delete;
+
+    // The cause of the Editing that has made the claim fail, or nullopt.
+    std::optional<StallCause> obstacle() const { return obstacle_; }
+
+   private:
+    DbState& state_;
+    std::optional<StallCause> obstacle_;
+    std::thread::id before_;  // The claims of one thread may be nested.
   };
 
   DbState(Executor& executor, Clock& clock)
@@ -114,6 +134,7 @@ class DbState {
   bool closing_ ABSL_GUARDED_BY(mu_) = false;
   uint64_t edits_begun_ ABSL_GUARDED_BY(mu_) = 0;
   uint64_t edits_ended_ ABSL_GUARDED_BY(mu_) = 0;
+  std::thread::id claimer_ ABSL_GUARDED_BY(mu_);  // Of the ManifestClaim.
   StallCause edit_cause_ ABSL_GUARDED_BY(mu_) = StallCause::kMemtables;
 };
 

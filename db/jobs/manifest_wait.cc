@@ -2,6 +2,9 @@
 
 #include <optional>
 
+#include "absl/time/time.h"
+#include "util/status_macros.h"
+
 namespace lissom {
 
 absl::Status WaitForManifest(DbState& state, WritePath& writes,
@@ -16,6 +19,33 @@ absl::Status WaitForManifest(DbState& state, WritePath& writes,
     MutexLock lock(state.mu());
     return state.AwaitEdits(patience.deadline);
   });
+}
+
+absl::Status WithManifest(DbState& state, WritePath& writes,
+                          const Patience& patience,
+                          absl::FunctionRef<absl::Status()> use) {
+  std::optional<StallCause> cause;
+  while (true) {
+    {
+      const DbState::ManifestClaim claim(state);
+      cause = claim.obstacle();
+      if (!cause.has_value()) return use();
+    }
+    if (patience.deadline == absl::InfiniteDuration()) break;
+    LISSOM_RETURN_IF_ERROR(WaitForManifest(state, writes, patience));
+  }
+  // The edits of many jobs may overlap for a long time. So a leader without a
+  // deadline queues for the lock with them, and its stall lasts until the end.
+  absl::Status status;
+  LISSOM_RETURN_IF_ERROR(writes.Stall(*cause, patience, [&] {
+    {
+      MutexLock lock(state.mu());
+      state.AwaitEdits(patience.deadline);
+    }
+    status = use();
+    return true;
+  }));
+  return status;
 }
 
 }  // namespace lissom

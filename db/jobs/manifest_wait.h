@@ -5,6 +5,7 @@
 #ifndef LISSOM_DB_JOBS_MANIFEST_WAIT_H_
 #define LISSOM_DB_JOBS_MANIFEST_WAIT_H_
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "db/jobs/db_state.h"
 #include "db/write/write_path.h"
@@ -15,7 +16,15 @@ namespace lissom {
 // the last one. Only `patience` can make this fail. Requires: the database's
 // mutex is not held.
 absl::Status WaitForManifest(DbState& state, WritePath& writes,
-                             const Patience& patience = {});
+                             const Patience& patience);
+
+// The leader runs `use`, which needs the manifest's lock, and returns its
+// status. It waits for the edits of other threads only in a stall, even for
+// those that begin meanwhile. If `patience` ends, `use` does not run. Requires:
+// the database's mutex is not held, and `use` does not call Await.
+absl::Status WithManifest(DbState& state, WritePath& writes,
+                          const Patience& patience,
+                          absl::FunctionRef<absl::Status()> use);
 
 }  // namespace lissom
 

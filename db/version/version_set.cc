@@ -137,6 +137,7 @@ struct VersionSet::Rep {
   VersionEdit WithoutDropped(VersionEdit edit, VersionEdit* left_out)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
   VersionEdit Complete(VersionEdit edit);
+  void TakeAddedSources() ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
   absl::StatusOr<Step> Prepare(VersionEdit edit)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
   VersionEdit SnapshotAfter(const Step& step)
@@ -177,6 +178,10 @@ struct VersionSet::Rep {
   FamilyVersions trees ABSL_GUARDED_BY(mu);
   uint64_t table_bytes ABSL_GUARDED_BY(mu) = 0;  // Of `trees`.
   size_t table_count ABSL_GUARDED_BY(mu) = 0;
+  // The leader of the writes adds a family, and must not wait for an edit of a
+  // job. So the next edit moves these to `sources`.
+  FamilySources added_sources ABSL_GUARDED_BY(mu);
+  uint32_t last_family ABSL_GUARDED_BY(mu) = 0;
   std::set<uint32_t> changed_families ABSL_GUARDED_BY(mu);
   // Of `trees`: the changes up to here are in them.
   SequenceNumber flushed_sequence ABSL_GUARDED_BY(mu) = 0;
@@ -400,8 +405,23 @@ VersionEdit VersionSet::Rep::Complete(VersionEdit edit) {
   return edit;
 }
 
-// Checks `edit`, and returns what it would change. Changes nothing.
+void VersionSet::Rep::TakeAddedSources() {
+  FamilySources added;
+  {
+    MutexLock lock(mu);
+    added.swap(added_sources);
+  }
+  if (added.empty()) return;
+  for (const uint32_t dropped : dropped_sources) sources.erase(dropped);
+  dropped_sources.clear();
+  // An attempt that has failed may have used the same id.
+  for (const auto& [family, source] : added) sources.erase(family);
+  sources.merge(added);
+}
+
+// Checks `edit`, and returns what it would change, without changing the state.
 absl::StatusOr<Step> VersionSet::Rep::Prepare(VersionEdit edit) {
+  TakeAddedSources();
   ManifestNumbers part = numbers.PartFor(edit);
   FamilyVersions named = TreesNamedBy(edit);
   return Take(sources, std::move(part), std::move(named), std::move(edit));
@@ -521,6 +541,7 @@ void VersionSet::Rep::Show(Step step) {
   numbers.Adopt(step.edit, std::move(step.numbers));
   flushed_sequence = numbers.flushed_sequence();
   features = numbers.features();
+  last_family = numbers.last_family();
   min_log_number = numbers.min_log_number();
   if (manifest != nullptr) manifest_number = manifest->number();
 }
@@ -624,17 +645,14 @@ std::set<uint32_t> VersionSet::TakeChangedFamilies() {
 }
 
 void VersionSet::AddFamily(std::shared_ptr<const TableSource> source) {
-  Rep& rep = *rep_;
-  MutexLock lock(rep.apply_mu);
-  for (const uint32_t dropped : rep.dropped_sources) rep.sources.erase(dropped);
-  rep.dropped_sources.clear();
+  MutexLock lock(rep_->mu);
   const uint32_t family = source->family;
-  rep.sources[family] = std::move(source);
+  rep_->added_sources[family] = std::move(source);
 }
 
 uint32_t VersionSet::last_family() const {
-  MutexLock lock(rep_->apply_mu);
-  return rep_->numbers.last_family();
+  MutexLock lock(rep_->mu);
+  return rep_->last_family;
 }
 
 VersionSet::Flushed VersionSet::flushed(uint32_t family) const {

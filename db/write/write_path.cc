@@ -145,6 +145,9 @@ bool WritePath::Join(Writer& writer) {
   LISSOM_SYNC_POINT("WritePath:Joined");
   if (front_ == &writer) return true;
   writer.stay.Begin(this);
+  if (writer.request.patience.no_slowdown && throttle_.active()) {
+    cv_.SignalAll();  // For PayThrottle.
+  }
   // A sync takes long, and so does a leader that waits for room.
   if (!writer.request.sync && !stalled_.has_value()) Watch(writer);
   while (!writer.done && front_ != &writer) {
@@ -209,6 +212,14 @@ void WritePath::AwaitCall(Writer& writer) {
 bool WritePath::WillNotWait(const Writer& writer) const {
   return stalled_.has_value() && writer.request.patience.no_slowdown &&
          !writer.taken;
+}
+
+bool WritePath::IsNoSlowdownQueued() const {
+  for (const Writer* writer = front_; writer != nullptr;
+       writer = writer->next) {
+    if (writer->request.patience.no_slowdown) return true;
+  }
+  return false;
 }
 
 void WritePath::Unlink(Writer& writer) {
@@ -336,13 +347,14 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
   }
   if (last_memtable_.load(std::memory_order_relaxed)) UpdateThrottle();
   if (throttle_.active()) LISSOM_RETURN_IF_ERROR(PayThrottle(request));
-  return UsesNewFeature(request) ? NameFeatures(request) : absl::OkStatus();
+  if (!UsesNewFeature(request)) return absl::OkStatus();
+  const auto name = [&] { return NameFeatures(request); };
+  return deps_.with_manifest == nullptr
+             ? name()
+             : deps_.with_manifest(request.patience, name);
 }
 
 absl::Status WritePath::NameFeatures(const WriteRequest& request) {
-  if (deps_.wait_for_manifest != nullptr) {
-    LISSOM_RETURN_IF_ERROR(deps_.wait_for_manifest(request.patience));
-  }
   absl::Status status =
       deps_.name_features(request.features & unnamed_features_, request.merged);
   if (status.ok()) {
@@ -367,6 +379,8 @@ absl::Status WritePath::PayThrottle(const WriteRequest& request) {
   const absl::Duration wait = throttle_.Due();
   if (wait <= absl::ZeroDuration()) return absl::OkStatus();
   // For the same reason, no write in the queue is refused near max_space_bytes.
+  // One with `no_slowdown` ends the wait instead, and later leaders wait
+  // longer.
   const bool accepts_all = cause == StallCause::kSpaceLimit;
   if (!accepts_all) NoteStall(cause);
   const absl::Duration start = deps_.clock.Monotonic();
@@ -375,9 +389,10 @@ absl::Status WritePath::PayThrottle(const WriteRequest& request) {
   {
     MutexLock lock(mu_);
     Pause(deps_.executor, deps_.clock, std::min(end, request.patience.deadline),
-          mu_, cv_, [this] {
+          mu_, cv_, [this, accepts_all] {
             mu_.AssertHeld();
-            return !refusal_.ok() || throttling_ended_;
+            return !refusal_.ok() || throttling_ended_ ||
+                   (accepts_all && IsNoSlowdownQueued());
           });
     in_time = accepts_all || end <= request.patience.deadline ||
               !refusal_.ok() || throttling_ended_;

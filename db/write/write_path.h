@@ -127,9 +127,11 @@ struct WritePathDeps {
   // WriteRequest::merged. If it fails, later writes are refused.
   std::function<absl::Status(Features, std::span<const uint32_t> merged)>
       name_features = nullptr;
-  // The leader calls this before name_features. An error fails only its own
-  // write. May be null.
-  std::function<absl::Status(const Patience&)> wait_for_manifest = nullptr;
+  // The leader calls name_features through this, which waits for the manifest.
+  // If the patience ends first, only the leader's own write fails. May be null.
+  std::function<absl::Status(const Patience&,
+                             absl::FunctionRef<absl::Status()>)>
+      with_manifest = nullptr;
   // The leader calls this for the first change of a column family that has no
   // active memtable. Returns a new one, which reads see already. Its memtable
   // is null if there is no such family.
@@ -324,6 +326,7 @@ class WritePath {
   void GiveUp(Writer& writer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool WillNotWait(const Writer& writer) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool IsNoSlowdownQueued() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Unlink(Writer& writer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Removes the writers from the front up to `last` from the queue, and gives
   // them `status`. The next writer becomes the leader.

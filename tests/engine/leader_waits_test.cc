@@ -173,6 +173,19 @@ TEST_F(LeaderWaits, ANewFeatureThatWaitsForTheManifestStalls) {
   ExpectStall();
 }
 
+// The leader has found the manifest free, and creates the log that it will name
+// there. So it must get the manifest first.
+TEST_F(LeaderWaits, OthersWaitForTheManifestWhileASealCreatesItsLog) {
+  for (const bool is_held : {false, true}) {  // Open may have prepared a log.
+    ASSERT_TRUE(db_->Put({}, "key", "").ok());
+    if (is_held) Hold(IoContext::Kind::kWal);
+    calls_.emplace_back([&] { EXPECT_TRUE(db_->Flush().ok()); });
+    if (!is_held) calls_.clear();
+  }
+  held_.wait();
+  Begin([&] { return db_->VerifyChecksums(); });
+}
+
 TEST_F(LeaderWaits, AResumeStalls) {
   HoldFlush(IoContext::Kind::kTable);
   files_->Arm({.op = FileOp::kAppend, .kind = IoContext::Kind::kWal});

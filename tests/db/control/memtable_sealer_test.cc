@@ -1,7 +1,11 @@
 #include "db/control/memtable_sealer.h"
 
+#include <optional>
+
 #include "gtest/gtest.h"
+#include "lissom/db.h"
 #include "tests/support/db_parts.h"
+#include "util/sync_point.h"
 
 namespace lissom::memtable_sealer_test {
 namespace {
@@ -55,6 +59,42 @@ TEST(MemtableSealer, RefusesWritesIfThereIsNoNextLog) {
   EXPECT_TRUE(absl::IsFailedPrecondition(db.Put("b", "1")));
   EXPECT_EQ(db.Get("a"), "1");
 }
+
+#ifdef LISSOM_CHECKS
+// A job begins its edit when the leader has found the manifest free already.
+TEST(MemtableSealer, PatienceEndsTheWaitForAnEditThatBeginsLate) {
+  DbParts db;
+  db.write_options.disable_wal = true;  // So a record ends the log.
+  ASSERT_TRUE(db.Put("a", "1").ok());
+  const auto seal = [&db](const Patience& patience) {
+    std::optional<DbState::Editing> edit;
+    SyncPoints::Set("MemtableSealer:BeforeOwnLog",
+                    [&] { edit.emplace(db.state, StallCause::kMemtables); });
+    absl::Status status = db.writes->RunExclusive([&] {
+      return db.sealer.SealMemtables(db.sealer.ChangedKeyspaces(),
+                                     /*more=*/false, patience);
+    });
+    SyncPoints::ClearAll();
+    return status;
+  };
+  EXPECT_TRUE(absl::IsUnavailable(seal({.no_slowdown = true})));
+  EXPECT_TRUE(absl::IsDeadlineExceeded(
+      seal({.deadline = db.clock->Monotonic() + absl::Seconds(1)})));
+  EXPECT_EQ(db.SealedMemtables(), 0u);
+  db.write_options.disable_wal = false;
+  ASSERT_TRUE(db.Put("b", "2").ok());
+  ASSERT_TRUE(
+      db.writes->RunExclusive([&] { return db.writes->SyncLogs(); }).ok());
+
+  // The log went on after its end, and can still be replayed.
+  Options options;
+  options.file_system = db.files;
+  const auto reader = DB::OpenReadOnly(options, db.opened.path);
+  ASSERT_TRUE(reader.ok()) << reader.status();
+  EXPECT_EQ((*reader)->Get("b").value_or("?"), "2");
+  EXPECT_TRUE(db.Seal().ok());
+}
+#endif  // LISSOM_CHECKS
 
 }  // namespace
 }  // namespace lissom::memtable_sealer_test

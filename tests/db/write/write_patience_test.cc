@@ -280,6 +280,17 @@ TEST_F(WritePatienceTest, WhoWaitsWhenTheStallBeginsLeavesFromTheMiddle) {
       ElementsAre(Pair(1, "leader"), Pair(2, "a"), Pair(3, "b"), Pair(4, "c")));
 }
 
+// The clock stands still, so only the second write can end the leader's wait.
+TEST_F(WritePatienceTest, NoSlowdownEndsTheDelayNearTheLimitOfSpace) {
+  path_->throttle().Set(StallCause::kSpaceLimit, 0.99);
+  ASSERT_TRUE(Write(PutOf("a", 64 * kKiB)).ok());
+  const absl::Duration due = path_->throttle().Due();
+  auto leader = Queue1(Writing(Puts({"b"})));
+  EXPECT_TRUE(WritingWith(Puts({"c"}), Unwilling())().ok());
+  EXPECT_TRUE(leader->Join().ok());
+  EXPECT_GE(path_->throttle().Due(), due) << "later writes pay";
+}
+
 TEST_F(WritePatienceTest, WhoseTimePassesInTheQueueLeaves) {
   BeginStall(StallCause::kMemtables);
   auto a = Queue1(Writing(Puts({"a"})));
