@@ -1,5 +1,6 @@
 // The way of a batch from the user to the queue of writes. It is the only part
 // of DbImpl that is hot, so it is compiled for speed, and the rest for size.
+#include <cstddef>
 #include <cstdint>
 #include <span>
 #include <string>
@@ -13,6 +14,10 @@
 
 namespace lissom {
 namespace {
+
+// A range delete copies a path of its memtable's tree. This is about the size
+// of a path if there are 100,000 of them (table/range_delete_tree.h).
+constexpr size_t kTreeBytesOfRangeDelete = 700;
 
 // Tells the leader to name the merge operators of these families.
 void NameOperatorsOf(std::span<const uint32_t> merged, WriteRequest& request) {
@@ -87,7 +92,10 @@ absl::Status DbImpl::Write(const WriteOptions& options,
     NameOperatorsOf(merged, request);
   }
   const bool has_ranges = (request.features & kRangeDeletes) != 0;
-  if (has_ranges) LISSOM_RETURN_IF_ERROR(checker_.CheckRanges(batch));
+  if (has_ranges) {
+    LISSOM_ASSIGN_OR_RETURN(const size_t ranges, checker_.CheckRanges(batch));
+    request.range_tree_bytes = ranges * kTreeBytesOfRangeDelete;
+  }
   LISSOM_RETURN_IF_ERROR(Submit(options, batch, request));
   if (has_ranges) Quietly([&] { triggers_.FlushIfTablesAreHidden(batch); });
   return absl::OkStatus();

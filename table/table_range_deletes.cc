@@ -1,6 +1,7 @@
 #include "table/table_range_deletes.h"
 
 #include <algorithm>
+#include <memory>
 
 #include "table/block_fetcher.h"
 #include "table/range_deletes_builder.h"
@@ -15,6 +16,13 @@ namespace {
 
 // The flags of the block in the tail, if it is an index.
 constexpr uint64_t kIsRangeDeleteIndex = 1;
+
+// Returns the same order, without a share in the comparator. A block may stay
+// in a shared cache after its database is gone, and must not keep an object of
+// the user alive. It compares keys only for readers of its table.
+KeyOrder WithoutOwnership(const KeyOrder& order) {
+  return KeyOrder({std::shared_ptr<void>(), &order.comparator()});
+}
 
 }  // namespace
 
@@ -136,7 +144,7 @@ absl::StatusOr<RangeDeletes> TableRangeDeletes::Read(
       fetcher_.Read(handle.offset, bytes.size(), options.io, bytes.data()));
   std::string_view content;
   LISSOM_RETURN_IF_ERROR(fetcher_.OpenBlock(handle, bytes, &content));
-  RangeDeletes set(fetcher_.order(),
+  RangeDeletes set(WithoutOwnership(fetcher_.order()),
                    options.fill_cache ? &fetcher_.memory() : nullptr);
   if (Flaw flaw = set.DecodeEdges(content)) {
     return fetcher_.Error(handle.offset, flaw);

@@ -31,7 +31,8 @@ namespace lissom {
 class BlockFetcher;
 struct TableReadOptions;
 
-// Range deletes that readers and the cache share. It may outlive its table.
+// Range deletes that readers and the cache share. It may outlive its table, but
+// must not be searched after its database is destroyed.
 struct RangeDeleteBlock final : CachedBlock {
   explicit RangeDeleteBlock(RangeDeletes ranges) : set(std::move(ranges)) {}
   size_t charge() const override { return sizeof(*this) + set.memory_bytes(); }

@@ -80,14 +80,15 @@ absl::Status BatchChecker::CheckMerge(const Family& family,
   return absl::OkStatus();
 }
 
-absl::Status BatchChecker::CheckRanges(const WriteBatch& batch) {
+absl::StatusOr<size_t> BatchChecker::CheckRanges(const WriteBatch& batch) {
   const EpochGuard guard;
   const FamilySet& families = families_.current();
   size_t key_bytes = 0;
-  return ForEachRange(
+  size_t ranges = 0;
+  const absl::Status status = ForEachRange(
       batch, [&](uint32_t id, const KeyRange& keys) -> absl::Status {
-        // A memtable gets all of them, and a flush writes them to a table as
-        // one block.
+        ++ranges;
+        // A memtable gets all of them, and a flush writes them to one table.
         key_bytes += keys.begin.size() + keys.end.size();
         if (key_bytes > WriteBatch::kMaxRangeKeyBytes) {
           return absl::InvalidArgumentError(
@@ -105,6 +106,8 @@ absl::Status BatchChecker::CheckRanges(const WriteBatch& batch) {
             absl::StrCat("DeleteRange: the range [", Escape(keys.begin), ", ",
                          Escape(keys.end), ") ends before it begins"));
       });
+  if (!status.ok()) return status;
+  return ranges;
 }
 
 }  // namespace lissom

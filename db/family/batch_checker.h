@@ -8,11 +8,13 @@
 #define LISSOM_DB_FAMILY_BATCH_CHECKER_H_
 
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "db/family/family_registry.h"
 #include "lissom/write_batch.h"
 
@@ -43,9 +45,9 @@ class BatchChecker {
   // operator.
   static absl::Status CheckMerge(const Family& family,
                                  std::vector<uint32_t>* merged);
-  // kInvalidArgument: a range delete of the batch ends before it begins, or the
-  // keys of all of them are too long.
-  absl::Status CheckRanges(const WriteBatch& batch);
+  // Returns the number of range deletes in the batch. kInvalidArgument: one of
+  // them ends before it begins, or the keys of all of them are too long.
+  absl::StatusOr<size_t> CheckRanges(const WriteBatch& batch);
 
  private:
   bool IsOrderSample() {

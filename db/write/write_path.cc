@@ -250,7 +250,7 @@ void WritePath::Leave(Writer& last, const absl::Status& status) {
 }
 
 WritePath::Writer& WritePath::GatherGroup(Writer& leader) {
-  size_t bytes = leader.request.bytes();
+  size_t bytes = leader.request.memtable_bytes();
   const size_t limit =
       bytes <= kSmallBatchBytes ? bytes + kSmallBatchBytes : kMaxGroupBytes;
   Writer* last = &leader;
@@ -258,7 +258,7 @@ WritePath::Writer& WritePath::GatherGroup(Writer& leader) {
   // A write that needs a new feature must lead, because only Admit names it.
   while (last->next != nullptr && !last->next->exclusive &&
          !UsesNewFeature(last->next->request)) {
-    bytes += last->next->request.bytes();
+    bytes += last->next->request.memtable_bytes();
     if (bytes > limit) break;
     last = last->next;
     last->taken = true;
@@ -278,8 +278,8 @@ bool WritePath::logs_are_full() const {
 bool WritePath::MustSeal(const WriteRequest& request) const {
   const size_t filled = memtable_->memory_bytes();
   return filled >= deps_.write_buffer_size ||
-         (request.bytes() > most_filled_ - filled && request.drops == 0 &&
-          !memtable_->empty()) ||
+         (request.memtable_bytes() > most_filled_ - filled &&
+          request.drops == 0 && !memtable_->empty()) ||
          (family_memtables_.empty() && logs_are_full());
 }
 
@@ -287,8 +287,9 @@ bool WritePath::MustWait(const WriteRequest& request) const {
   const size_t filled = memtable_->memory_bytes();
   return need_room_.load(std::memory_order_relaxed) ||
          last_memtable_.load(std::memory_order_relaxed) || throttle_.active() ||
-         filled >= next_growth_ || request.bytes() > most_filled_ - filled ||
-         logs_are_full() || UsesNewFeature(request);
+         filled >= next_growth_ ||
+         request.memtable_bytes() > most_filled_ - filled || logs_are_full() ||
+         UsesNewFeature(request);
 }
 
 bool WritePath::NoteGrowth() {
@@ -336,7 +337,9 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
   const bool seal =
       MustSeal(request) || ((grown || wanted) && !memtable_->empty());
   Patience patience = request.patience;
-  if (request.bytes() > most_filled_) patience.large_bytes = request.bytes();
+  if (request.memtable_bytes() > most_filled_) {
+    patience.large_bytes = request.memtable_bytes();
+  }
   if (asked || seal || patience.large_bytes != 0 || logs_are_full()) {
     absl::Status status = deps_.room_maker.MakeRoom(seal, patience);
     // The next leader may be allowed to wait longer, so it has to try again.

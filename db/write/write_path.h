@@ -160,8 +160,12 @@ struct WriteRequest {
   // With kNewMergeOperator: the column families into which the batch merges,
   // and whose merge operators the manifest does not name yet.
   std::span<const uint32_t> merged = {};
+  // What a memtable needs for the range deletes, besides their keys.
+  size_t range_tree_bytes = 0;
 
   size_t bytes() const { return batch.size() + large_value.size(); }
+  // An estimate of what the batch adds to the memtables.
+  size_t memtable_bytes() const { return bytes() + range_tree_bytes; }
 };
 
 // The padding keeps what writers change out of the cache lines of readers.

@@ -16,6 +16,7 @@
 #include <set>
 #include <stdexcept>
 #include <string>
+#include <vector>
 
 #include "gtest/gtest.h"
 #include "lissom/db.h"
@@ -457,6 +458,52 @@ TEST(Exception, AJobWithoutMemoryLeavesNoNewTable) {
   if (!kCountsAllocations) GTEST_SKIP() << "a sanitizer owns operator new";
   ExpectNoUnusedOutput(/*compacts=*/false);
   ExpectNoUnusedOutput(/*compacts=*/true);
+}
+
+// The keys are so long that a table divides these range deletes into blocks.
+TEST(Exception, NoKeyComesBackIfThereIsNoMemoryForRangeDeletes) {
+  if (!kCountsAllocations) GTEST_SKIP() << "a sanitizer owns operator new";
+  const std::string path =
+      (std::filesystem::exists("/dev/shm") ? "/dev/shm/" : testing::TempDir()) +
+      "lissom_exception_ranges_" + std::to_string(getpid());
+  Options options;
+  options.create_if_missing = true;
+  options.info_log = std::make_shared<NullLogger>();
+  options.write_buffer_size = size_t{256} << 10;
+  options.compression = {Compression::None()};
+  std::vector<std::string> keys;
+  for (int i = 10; i < 52; ++i) {
+    keys.push_back(std::to_string(i) + std::string(400, 'k'));
+  }
+  WriteBatch puts;
+  WriteBatch deletes;  // Of the keys with an even index.
+  for (size_t i = 0; i < keys.size(); ++i) {
+    puts.Put(keys[i], "1");
+    if (i % 2 == 0) deletes.DeleteRange(keys[i], keys[i + 1]);
+  }
+  bool failed = true;
+  for (long n = 0; failed && !HasFailure();
+       n += static_cast<long>(500 / Scaled(100))) {
+    SCOPED_TRACE(testing::Message() << "allocation " << n);
+    options.executor = std::make_shared<SimulatedExecutor>(1);
+    const std::unique_ptr<DB> db = DB::Open(options, path).value();
+    EXPECT_TRUE(db->Write({}, puts).ok() && db->Flush().ok() &&
+                db->Write({}, deletes).ok());
+    std::string value;
+    failed = WithFailingAllocation(n, [&] {
+      db->Flush().IgnoreError();
+      EXPECT_FALSE(db->Get({}, keys[20], &value).ok());
+      EXPECT_FALSE(absl::IsNotFound(db->Get({}, keys[39], &value)));
+      db->CompactRange({}, std::nullopt, std::nullopt).IgnoreError();
+    });
+    EXPECT_EQ(db->Resume(), absl::OkStatus());
+    for (size_t i = 0; i < keys.size(); ++i) {
+      const absl::Status status = db->Get({}, keys[i], &value);
+      EXPECT_TRUE(i % 2 == 0 ? absl::IsNotFound(status) : status.ok()) << i;
+    }
+    EXPECT_EQ(db->Close(), absl::OkStatus());
+    std::filesystem::remove_all(path);
+  }
 }
 
 }  // namespace
