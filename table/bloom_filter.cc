@@ -15,6 +15,16 @@ size_t LinesFor(size_t keys, double bits_per_key) {
   return std::max<size_t>(1, static_cast<size_t>(lines));
 }
 
+// Each new table needs two thousand of these, for which std::pow takes longer
+// than writing a small table does.
+double Power(double base, int exponent) {
+  double result = 1;
+  for (; exponent > 0; exponent /= 2, base *= base) {
+    if (exponent % 2 == 1) result *= base;
+  }
+  return result;
+}
+
 }  // namespace
 
 double BloomFalsePositiveRate(double bits_per_key, int probes) {
@@ -22,12 +32,12 @@ double BloomFalsePositiveRate(double bits_per_key, int probes) {
   double share = std::exp(-mean);  // Of lines with `i` keys (Poisson).
   double rate = 0;
   // The share of a line's bits that one key leaves clear, and that `i` keys do.
-  const double clear_by_one = std::pow(1 - 1 / kLineBits, probes);
+  const double clear_by_one = Power(1 - 1 / kLineBits, probes);
   double clear = 1;
   for (int i = 1; i < static_cast<int>(mean * 4) + 64; ++i) {
     share *= mean / i;
     clear *= clear_by_one;
-    rate += share * std::pow(1 - clear, probes);
+    rate += share * Power(1 - clear, probes);
   }
   return rate;
 }

@@ -41,6 +41,7 @@ uint64_t Nanos(absl::Duration time) {
 uint64_t Micros(absl::Duration time) { return Nanos(time) / 1000; }
 
 LatencySummary Summary(const LatencyHistogram& histogram) {
+  if (histogram.count() == 0) return {};
   return {.count = histogram.count(),
           .p50 = histogram.Percentile(50),
           .p90 = histogram.Percentile(90),
@@ -142,11 +143,11 @@ void MetricsRecorder::ReadInto(Metrics* metrics) const {
   ReadCounters(metrics);
   ReadLevels(metrics);
   for (size_t i = 0; i < stalls_.size(); ++i) {
-    const LatencyHistogram times = stalls_[i].times.Read();
-    metrics->stalls[i] = {.count = times.count(),
+    const LatencySummary times = Summary(stalls_[i].times.Read());
+    metrics->stalls[i] = {.count = times.count,
                           .micros = Get(stalls_[i].nanos) / 1000,
-                          .p99_micros = times.Percentile(99) / 1000,
-                          .max_micros = times.max() / 1000};
+                          .p99_micros = times.p99 / 1000,
+                          .max_micros = times.max / 1000};
   }
   const std::array<LatencySummary*, kOperations> summaries = {
       &metrics->get_latency,       &metrics->multiget_latency,
