@@ -1,23 +1,22 @@
-# The headers that most sources include, compiled once for all of them: sources
-# then compile in half the time. Only the builds for tests have this. In a
-# release build a source that forgot an include does not compile.
+# The headers of the system that most sources include, compiled once for all of them.
+# The builds for tests precompile many. The preset `release` takes only those that come
+# with a status and a mutex, so that other missing includes still show. A project that
+# embeds lissom gets none, because its flags are not known here.
 
-# lissom_precompiled(name FLAGS ...): these headers, as a compilation with FLAGS sees
-# them. A header of the system is the source, because clang looks for the source at
-# the path of the checkout that compiled it.
+# lissom_precompiled(name HEADERS ... DEPS ... FLAGS ...): these headers, as a compilation
+# with FLAGS sees them. The last header is the source, because clang looks for the source
+# at the path of the checkout that compiled it.
 function(lissom_precompiled name)
-  find_file(LISSOM_GMOCK gmock/gmock.h REQUIRED)
-  add_library(${name} OBJECT ${LISSOM_GMOCK})
-  set_source_files_properties(${LISSOM_GMOCK} PROPERTIES LANGUAGE CXX)
-  target_link_libraries(${name} PRIVATE GTest::gmock absl::statusor absl::synchronization lissom_flags)
+  cmake_parse_arguments(arg "" "" "HEADERS;DEPS;FLAGS" ${ARGN})
+  list(POP_BACK arg_HEADERS last)
+  find_file(source ${last} REQUIRED NO_CACHE)
+  add_library(${name} OBJECT ${source})
+  set_source_files_properties(${source} PROPERTIES LANGUAGE CXX)
+  target_link_libraries(${name} PRIVATE ${arg_DEPS} absl::statusor lissom_flags)
   set_target_properties(${name} PROPERTIES
     CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON)
-  target_compile_options(${name} PRIVATE ${ARGN} "SHELL:-x c++-header")
-  foreach(header algorithm array atomic chrono condition_variable deque filesystem fstream functional
-          map memory mutex optional set span sstream string string_view thread utility variant vector
-          absl/container/flat_hash_map.h absl/container/inlined_vector.h absl/status/statusor.h
-          absl/strings/str_cat.h absl/strings/str_format.h absl/strings/str_join.h
-          absl/strings/str_split.h absl/synchronization/mutex.h absl/time/clock.h)
+  target_compile_options(${name} PRIVATE ${arg_FLAGS} "SHELL:-x c++-header")
+  foreach(header ${arg_HEADERS})
     target_compile_options(${name} PRIVATE "SHELL:-include ${header}")
   endforeach()
   set(result $<TARGET_OBJECTS:${name}>)
@@ -32,8 +31,10 @@ function(lissom_precompiled name)
     add_custom_command(OUTPUT ${header}.gch
       COMMAND ${CMAKE_COMMAND} -E copy ${result} ${header}.gch DEPENDS ${result})
     set(result ${header}.gch)
-    set(use "SHELL:-include ${header}" -fpch-preprocess
-      $<TARGET_PROPERTY:GTest::gtest,INTERFACE_COMPILE_OPTIONS>)
+    set(use -include ${header} -fpch-preprocess)
+    if(GTest::gmock IN_LIST arg_DEPS)
+      list(APPEND use $<TARGET_PROPERTY:GTest::gtest,INTERFACE_COMPILE_OPTIONS>)
+    endif()
   endif()
   # The compilations of a target wait for custom targets, but not for objects.
   add_custom_target(${name}_ready DEPENDS ${result})
@@ -50,13 +51,53 @@ function(lissom_use_precompiled target name)
   endif()
 endfunction()
 
-# LISSOM_CHECKS tells a build for tests from one that a user may install.
-if(LISSOM_BUILD_TESTS AND LISSOM_CHECKS AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo"
-   AND NOT BUILD_SHARED_LIBS AND NOT CMAKE_POSITION_INDEPENDENT_CODE)
-  find_package(GTest REQUIRED)
-  if(CMAKE_CXX_COMPILER_ID MATCHES "^(GNU|Clang)$")
+# In a release a target has sources of both kinds: for speed and for size.
+function(lissom_use_precompiled_in_release target)
+  add_dependencies(${target} lissom_precompiled_hot_ready lissom_precompiled_cold_ready)
+  set_target_properties(${target} PROPERTIES
+    CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON)
+  # <string> switches these off for its own code, which GCC forgets in a precompiled header.
+  # With -O3 they then give false alarms. The preset `test` keeps them.
+  target_compile_options(${target} PRIVATE -Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread)
+  get_target_property(sources ${target} SOURCES)
+  get_target_property(folder ${target} SOURCE_DIR)
+  list(FILTER sources INCLUDE REGEX "\\.cc$")
+  foreach(source ${sources})
+    cmake_path(ABSOLUTE_PATH source BASE_DIRECTORY ${folder})
+    get_property(options SOURCE ${source} TARGET_DIRECTORY ${target} PROPERTY COMPILE_OPTIONS)
+    if(-Os IN_LIST options)
+      get_target_property(use lissom_precompiled_cold LISSOM_USE)
+    else()
+      get_target_property(use lissom_precompiled_hot LISSOM_USE)
+    endif()
+    if(NOT -include IN_LIST options)  # Two targets may share a source.
+      set_property(SOURCE ${source} TARGET_DIRECTORY ${target} APPEND PROPERTY COMPILE_OPTIONS ${use})
+    endif()
+  endforeach()
+endfunction()
+
+function(lissom_precompile_headers)
+  set(common algorithm array atomic chrono condition_variable functional memory mutex optional span
+    string string_view thread utility vector absl/strings/str_cat.h absl/time/time.h
+    absl/status/statusor.h)
+  # LISSOM_CHECKS tells a build for tests from one that a user may install.
+  if(LISSOM_BUILD_TESTS AND LISSOM_CHECKS AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
+    find_package(GTest REQUIRED)
+    set(all HEADERS ${common} deque filesystem fstream map set sstream variant
+      absl/container/flat_hash_map.h absl/container/inlined_vector.h absl/strings/str_format.h
+      absl/strings/str_join.h absl/strings/str_split.h absl/synchronization/mutex.h
+      absl/time/clock.h gmock/gmock.h DEPS GTest::gmock absl::synchronization)
     # Both compilers demand that the headers are optimised if their user is.
-    lissom_precompiled(lissom_precompiled)
-    lissom_precompiled(lissom_precompiled_unoptimized -O0)
+    lissom_precompiled(lissom_precompiled ${all})
+    lissom_precompiled(lissom_precompiled_unoptimized ${all} FLAGS -O0)
+  elseif(PROJECT_IS_TOP_LEVEL AND NOT LISSOM_BATCHES AND CMAKE_BUILD_TYPE STREQUAL "Release"
+         AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    lissom_precompiled(lissom_precompiled_hot HEADERS ${common})
+    lissom_precompiled(lissom_precompiled_cold HEADERS ${common} FLAGS -Os)
   endif()
+endfunction()
+
+if(CMAKE_CXX_COMPILER_ID MATCHES "^(GNU|Clang)$" AND NOT BUILD_SHARED_LIBS
+   AND NOT CMAKE_POSITION_INDEPENDENT_CODE)
+  lissom_precompile_headers()
 endif()
