@@ -49,6 +49,10 @@ function(lissom_test name)
     add_test(NAME ${test} COMMAND ${program} --gtest_brief=1 --file=${name}.cc --no_threads)
   endif()
   set_tests_properties(${test} PROPERTIES TIMEOUT ${arg_TIMEOUT})
+  if(arg_COMPUTES OR arg_TIMEOUT GREATER 300)
+    # ctest starts these first, so that it does not wait for one of them at the end.
+    set_tests_properties(${test} PROPERTIES COST 100)
+  endif()
 endfunction()
 
 # lissom_test_program(target computes SOURCE...)

@@ -6,12 +6,10 @@ if(NOT LISSOM_HAS_PEERS)
   return()
 endif()
 
-# The results, and the pages and charts made from them. Needs no engine. The two
-# sources that use nlohmann/json.hpp are compiled together: it is most of their time.
+# The results, and the pages and charts made from them. Needs no engine.
 lissom_library(compare_result
-  SRCS charts.cc headline.cc machine.cc page.cc processes.cc result.cc
-       statistics.cc summary.cc svg.cc
-  COLD protocol.cc result_json.cc
+  COLD charts.cc headline.cc machine.cc page.cc processes.cc protocol.cc result.cc
+       result_json.cc statistics.cc summary.cc svg.cc
   DEPS lissom::util lissom::markup lissom::terminal absl::status absl::statusor absl::strings
        absl::str_format absl::time)
 
@@ -25,9 +23,9 @@ target_compile_definitions(lissom_compare_engines PRIVATE
 
 # What is measured and when, and the processes that do it.
 lissom_library(compare_driver
-  SRCS calibrate.cc child.cc compare.cc compare_flags.cc compare_full.cc
-       compare_reads.cc compare_writes.cc host.cc interrupt.cc measure.cc
-       offered_load.cc plan.cc
+  SRCS host.cc measure.cc offered_load.cc
+  COLD calibrate.cc child.cc compare.cc compare_flags.cc compare_full.cc
+       compare_reads.cc compare_writes.cc interrupt.cc plan.cc
   DEPS lissom::compare_engines lissom::compare_result lissom::bench_workloads lissom::child_process)
 
 lissom_program(lissom_compare DEPS lissom::compare_driver)

@@ -105,6 +105,8 @@ logged "add_subdirectory" cmake -S "$source/tests/packaging/parent" -B "$parent"
   -DCMAKE_CXX_COMPILER_LAUNCHER="$(command -v ccache || true)"
 grep -q -- ' -O2 .*lissom_table_batch\.cc' "$parent/compile_commands.json" ||
   fail "a project without a build type gets a library that is not optimised"
+# What is linked and shown is tested here, not speed, and -O0 compiles in half the time.
+logged "add_subdirectory for debugging" cmake -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG=-O0 "$parent"
 logged "the build with add_subdirectory" cmake --build "$parent" --target all testing_consumer
 logged "the install of the shared library" cmake --install "$parent"
 for project in $(projects_for "$scratch/shared"); do
