@@ -198,8 +198,8 @@ class LISSOM_EXPORT FileSystem {
   // exists until both names are removed. kAlreadyExists: there is a file, a
   // directory or anything else with the name `to`. kUnimplemented: this file
   // system has no hard links, so the caller has to copy the file. The default
-  // returns this. An ErrorDetail with the errno EXDEV, EMLINK or EPERM says the
-  // same for this one file.
+  // returns this. An ErrorDetail with the errno EXDEV, EMLINK, EPERM or EACCES
+  // says the same for this one file.
   virtual absl::Status LinkFile(const std::string& from, const std::string& to,
                                 const IoContext& context);
 
