@@ -116,7 +116,8 @@ struct DBOptions {
   // are several column families, the limit is twice the size that all memtables
   // may have (write_buffer_size times max_write_buffer_number). Set this to a
   // few times write_buffer_size if disk space is short, or if many overwrites
-  // keep memtables small and logs long.
+  // keep memtables small and logs long. Whatever the limit, a memtable is also
+  // flushed when it needs 64 logs.
   uint64_t max_total_wal_size = 0;
 
   // The number of files that the database may keep open, 64 to 2^30. 16 of them
@@ -179,7 +180,8 @@ struct ColumnFamilyOptions {
   // wait for a flush. 2 to 64. Unset: 4. The memtables of all column families
   // together have at most the size that those of the default one may have. So
   // if there are many families, their memtables are flushed when they are
-  // smaller.
+  // smaller. Thousands of families may exceed a small size: a memtable takes
+  // a few KiB at least.
   std::optional<int> max_write_buffer_number;
 
   // The size of the cache for uncompressed blocks, indexes and filters. All
