@@ -2,7 +2,7 @@
 # may use. The folders of the first list are components, which keep state. Those of
 # the second list are paths through these components, such as a write. README.md
 # describes both.
-lissom_library(filename SRCS filename.cc DEPS lissom::util)
+lissom_library(filename COLD filename.cc DEPS lissom::util)
 
 foreach(component wal memtable batch tables version history output metrics)
   add_subdirectory(${component})

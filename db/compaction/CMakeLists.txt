@@ -1,8 +1,8 @@
 # Decides which tables to merge next, and merges them.
 lissom_library(compaction
-  SRCS compaction_job.cc
   COLD
     compaction.cc
+    compaction_job.cc
     compaction_memory.cc
     compaction_scheduler.cc
     fit_plan.cc
