@@ -275,8 +275,9 @@ TEST_F(ColumnFamiliesTest, TenTimesTheFamiliesNeedAboutAsManyLogsAndSyncs) {
       ASSERT_TRUE(
           it.db->Put({}, it.families[i % count], std::to_string(i), value)
               .ok());
-      if (i % 100 == 0)
+      if (i % 100 == 0) {
         ASSERT_LE(it.db->GetMetrics().memtable_bytes, kShare * 9 / 8);
+      }
     }
     ASSERT_TRUE(it.db->WaitForIdle().ok());
     const Metrics metrics = it.db->GetMetrics();
