@@ -14,7 +14,10 @@ namespace {
 
 struct Registry {
   Mutex mu;
-  std::map<std::string, std::function<void()>> actions ABSL_GUARDED_BY(mu);
+  // Passing a point without an action must not allocate: a test may let that
+  // fail where the real code cannot.
+  std::map<std::string, std::function<void()>, std::less<>> actions
+      ABSL_GUARDED_BY(mu);
   // If no test has set an action, passing a point costs only this load.
   // Relaxed: a test sets its actions before it starts the threads that pass
   // them.
