@@ -15,6 +15,9 @@ namespace {
 // After this many removed neighbours the iterator looks for the end of the
 // range. Before that, stepping is faster than a seek in every source.
 constexpr int kStepsBeforeSkip = 8;
+// One move follows a range through so many blocks of range deletes. Then the
+// caller gets an entry, and can stop at its bound.
+constexpr int kMaxBlocksPerMove = 64;
 
 class RangeDeleteIterator final : public InternalIterator {
  public:
@@ -61,6 +64,9 @@ class RangeDeleteIterator final : public InternalIterator {
   }
 
  private:
+  // kBlock: the range as far as one block of range deletes has it.
+  enum class Skipped { kNothing, kRange, kBlock };
+
   void Fail(absl::Status status) {
     valid_ = false;
     status_ = std::move(status);
@@ -92,17 +98,32 @@ class RangeDeleteIterator final : public InternalIterator {
     LISSOM_DCHECK(valid_);
     if (removed_ > kStepsBeforeSkip) {
       removed_ = 0;
-      const absl::StatusOr<bool> skipped = SkipRange(forward);
+      const absl::StatusOr<Skipped> skipped = SkipRange(forward);
       if (!skipped.ok()) return Fail(skipped.status());
-      if (*skipped) return Look();
+      if (*skipped == Skipped::kBlock) return SkipMoreBlocks(forward);
+      if (*skipped == Skipped::kRange) return Look();
     }
     forward ? merged_->Next() : merged_->Prev();
     Look();
   }
 
-  // Moves past the range that removes the current entry. Returns false, and
-  // changes nothing, if the source of this entry may have newer ones there.
-  absl::StatusOr<bool> SkipRange(bool forward) {
+  // How range deletes are stored must not add much to the entries that count
+  // for max_skipped_entries.
+  void SkipMoreBlocks(bool forward) {
+    Look();
+    for (int i = 1; i < kMaxBlocksPerMove && valid_ && removed_ > 0; ++i) {
+      const absl::StatusOr<Skipped> skipped = SkipRange(forward);
+      if (!skipped.ok()) return Fail(skipped.status());
+      if (*skipped == Skipped::kNothing) return;
+      removed_ = 0;
+      Look();
+      if (*skipped == Skipped::kRange) return;
+    }
+  }
+
+  // Moves past the range that removes the current entry. Changes nothing if the
+  // source of this entry may have newer ones there.
+  absl::StatusOr<Skipped> SkipRange(bool forward) {
     const std::string_view key = entry_.key.user_key;
     const size_t holder = stretch_->source;
     const size_t source = SourceOfEntry(*merged_);
@@ -115,14 +136,18 @@ class RangeDeleteIterator final : public InternalIterator {
       first = holder + 1;
       // Otherwise all entries of `holder` in the range would look for its ends,
       // one after the other and in vain.
-      if (source < first) return false;
+      if (source < first) return Skipped::kNothing;
       LISSOM_ASSIGN_OR_RETURN(
           range, range_deletes_.CoveredAround(key, holder, /*above=*/0));
     }
-    if (!range.has_value() || source < first) return false;
-    return SkipSources(
-        *merged_, first,
-        {forward ? range->end : range->begin, kBeforeAllVersions}, forward);
+    if (!range.has_value() || source < first ||
+        !SkipSources(*merged_, first,
+                     {forward ? range->end : range->begin, kBeforeAllVersions},
+                     forward)) {
+      return Skipped::kNothing;
+    }
+    const bool is_cut = forward ? range->end_is_cut : range->begin_is_cut;
+    return is_cut ? Skipped::kBlock : Skipped::kRange;
   }
 
   const std::unique_ptr<InternalIterator> merged_;

@@ -116,10 +116,16 @@ ViewRangeDeletes::CoveredAround(std::string_view key, size_t source,
   LISSOM_ASSIGN_OR_RETURN(const TablePin table, tables[i]->Pin(options_));
   const TableRangeDeletes& ranges = table->range_deletes();
   if (ranges.blocks() == 0) return std::nullopt;
-  LISSOM_ASSIGN_OR_RETURN(
-      const RangeDeletes* const block,
-      BlockOf(source, *tables[i], ranges, ranges.BlockFor(key)));
-  return owned(block->CoveredAround(key, window));
+  const size_t index = ranges.BlockFor(key);
+  LISSOM_ASSIGN_OR_RETURN(const RangeDeletes* const block,
+                          BlockOf(source, *tables[i], ranges, index));
+  std::optional<Covered> covered = owned(block->CoveredAround(key, window));
+  if (covered.has_value()) {
+    const RangeDeletePiece keys = ranges.KeysOf(index);
+    covered->begin_is_cut = keys.begin == covered->begin;
+    covered->end_is_cut = keys.end == covered->end;
+  }
+  return covered;
 }
 
 SequenceNumber ViewRangeDeletes::NewestChange(std::string_view key,

@@ -62,6 +62,9 @@ class ViewRangeDeletes {
   struct Covered {
     std::string begin;
     std::string end;
+    // A block of range deletes ends there, so the range may go on in the next.
+    bool begin_is_cut = false;
+    bool end_is_cut = false;
   };
   // Returns the largest range around `key` that range deletes of the source
   // cover, if each of them is newer than `above`; nullopt: they do not cover
