@@ -473,6 +473,29 @@ TEST_F(CheckpointTest, OfAReaderLeavesNothingHalfMade) {
             Left::kWhole);
 }
 
+TEST_F(CheckpointTest, CostsALinkForEachTableHoweverManyWereMadeBefore) {
+  const auto files = std::make_shared<FaultInjectionFileSystem>(memory_);
+  Options options = OptionsOn(files);
+  options.level0_file_num_compaction_trigger = 200;
+  options.level0_slowdown_writes_trigger = 300;
+  options.level0_stop_writes_trigger = 400;
+  const auto db = Open(options);
+  std::optional<uint64_t> first_syncs;
+  for (uint64_t tables = 1; tables <= 100; ++tables) {
+    ASSERT_TRUE(db->Put({}, "key", "flushed").ok());
+    ASSERT_TRUE(db->Flush().ok());
+    ASSERT_TRUE(db->WaitForIdle().ok());
+    if (tables % 10 != 0) continue;
+    files->ResetCounters();
+    ASSERT_TRUE(db->CreateCheckpoint({}, kCopy + std::to_string(tables)).ok());
+    EXPECT_EQ(files->count(FileOp::kLink), tables);
+    EXPECT_EQ(files->count(FileOp::kRead, IoContext::Kind::kTable), 0u);
+    EXPECT_EQ(files->count(FileOp::kCreate, IoContext::Kind::kTable), 0u);
+    if (!first_syncs.has_value()) first_syncs = files->count(FileOp::kSync);
+    EXPECT_EQ(files->count(FileOp::kSync), *first_syncs);
+  }
+}
+
 // With 100 tables the reader cannot keep all of them open.
 TEST_F(CheckpointTest, OfAReaderCostsALinkForEachTable) {
   const auto files = std::make_shared<FaultInjectionFileSystem>(memory_);

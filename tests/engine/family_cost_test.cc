@@ -129,7 +129,11 @@ std::map<std::string, double> CostsBeside(int count) {
   measure("compaction of each", [&] { EXPECT_TRUE(db.Flush().ok()); });
   EXPECT_EQ(db.GetMetrics().levels[0].tables, 0u);
   tenants.PutIntoAll();
+  measure("checkpoint of each",
+          [&] { EXPECT_TRUE(db.CreateCheckpoint({}, "/copy").ok()); });
+  tenants.PutIntoAll();
   measure("close and open of each", [&] { tenants.Reopen(); });
+  costs["checkpoint of each"] /= count;
   costs["compaction of each"] /= count;
   costs["close and open of each"] /= count;
   return costs;

@@ -94,7 +94,7 @@ TEST_F(SpacePicker, MergesTheYoungestOfLevel0) {
 }
 
 TEST_F(SpacePicker, MergesNoMoreRangeDeletesThanATableCanHave) {
-  EXPECT_EQ(Merge("L0: 9[a-f]:500M*1 8[a-f]:500M*1 7[a-f]:500M*1"),
+  EXPECT_EQ(Merge("L0: 9[a-f]:200K*1 8[a-f]:200K*1 7[a-f]:200K*1"),
             "merge 9 8 L0");
 }
 
