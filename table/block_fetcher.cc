@@ -148,6 +148,10 @@ void BlockFetcher::Erase(const IndexBlock& index) const {
   EraseDataBlocks(*source_.cache, key_, index);
 }
 
+Ref<const DataBlock> BlockFetcher::EraseData(const BlockHandle& handle) const {
+  return Downcast<DataBlock>(source_.cache->Erase(DataKey(key_, handle)));
+}
+
 void BlockFetcher::EraseAll(const IndexBlock& top) const {
   for (uint32_t i = 0; i < top.count(); ++i) {
     ErasePartition(*source_.cache, key_, top.handle(i));

@@ -225,9 +225,7 @@ class BlockFetcher {
   void Erase(const IndexBlock& index) const;
   void EraseAll(const IndexBlock& top) const;
   // As BlockCache::Erase, Reclaim and Renew, for data blocks of this table.
-  Ref<const DataBlock> EraseData(const BlockHandle& handle) const {
-    return Downcast<DataBlock>(source_.cache->Erase(DataKey(key_, handle)));
-  }
+  Ref<const DataBlock> EraseData(const BlockHandle& handle) const;
   void Reclaim() const { source_.cache->Reclaim(); }
   void Renew(const BlockHandle& handle, uint8_t renewals) const {
     source_.cache->Renew(DataKey(key_, handle), renewals);

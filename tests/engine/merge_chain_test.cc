@@ -62,7 +62,8 @@ constexpr Read kReads[] = {Read::kGet, Read::kMultiGet, Read::kForward,
 class MergeChainTest : public testing::Test {
  protected:
   // Opens a new database, whose key "k" is between two others in a table.
-  void Begin(std::shared_ptr<const MergeOperator> merge_operator = nullptr) {
+  void Begin(
+      const std::shared_ptr<const MergeOperator>& merge_operator = nullptr) {
     db_.reset();
     options_.create_if_missing = true;
     options_.file_system = std::make_shared<MemoryFileSystem>(

@@ -437,6 +437,7 @@ TEST_P(ReadOnlyTest, ShowsWhatBusyThreadsHadAcknowledged) {
   std::atomic<bool> stop = false;
   std::atomic<uint64_t> acknowledged[kThreads] = {};
   std::vector<std::thread> threads;
+  threads.reserve(kThreads);
   for (int t = 0; t < kThreads; ++t) {
     threads.emplace_back([&, t] {
       for (uint64_t n = 1; !stop; ++n) {

@@ -354,8 +354,9 @@ TEST_F(CompactionJob, RewritesATableWithoutItsTombstones) {
 }
 
 TEST_F(CompactionJob, TablesAreAsOldAsTheOldestEntryThatMayBeInThem) {
-  const auto aged = [this](std::vector<TestEntry> entries, uint64_t time) {
-    TableMetadata meta = world_.Make(std::move(entries), options_)->meta();
+  const auto aged = [this](const std::vector<TestEntry>& entries,
+                           uint64_t time) {
+    TableMetadata meta = world_.Make(entries, options_)->meta();
     meta.creation_time = time;
     return world_.Open(meta);
   };

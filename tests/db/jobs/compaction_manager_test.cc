@@ -104,6 +104,7 @@ TEST(CompactionAgenda, EachRequestThatFindsNoSpaceEnds) {
   moment.space = {.wanted = 0, .available = 0, .shortage = 0};
   Keyspace& keyspace = db.KeyspaceOf();
   std::vector<std::shared_ptr<const ManualCompaction>> requests;
+  requests.reserve(2);
   for (int i = 0; i < 2; ++i) {
     requests.push_back(keyspace.compactions().AddManual(
         std::nullopt, std::nullopt, {}, keyspace.version()));

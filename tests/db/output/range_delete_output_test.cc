@@ -57,7 +57,7 @@ TEST_F(RangeDeleteOutput, ManyRangeDeletesAreDividedAmongTables) {
   for (int i = 0; i < kRanges; ++i) {
     const std::string key = absl::StrCat(10'000 + i, std::string(1000, 'k'));
     changes.push_back(
-        RangeDeletion(key, key + "z", static_cast<SequenceNumber>(i + 1)));
+        RangeDeletion(key, key + "z", static_cast<SequenceNumber>(i) + 1));
   }
   const Version::Level tables =
       world_.MakeLevel(changes, options_, 6, uint64_t{64} << 20);

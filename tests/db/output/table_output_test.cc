@@ -71,7 +71,7 @@ class TableOutputTest : public ::testing::Test {
   }
 
   // Merges `entries`, 5 bytes each by habit, at a target of `target_bytes`.
-  absl::StatusOr<OutputResult> Merge(std::vector<TestEntry> entries,
+  absl::StatusOr<OutputResult> Merge(const std::vector<TestEntry>& entries,
                                      uint64_t target_bytes,
                                      const std::string& grandparents = "") {
     VectorIterator input(source_.order, entries);
@@ -128,7 +128,7 @@ class TableOutputTest : public ::testing::Test {
                                return FileId{1, next_number_};
                              },
                          .new_builder =
-                             [](TableBuilderOptions options, std::string,
+                             [](TableBuilderOptions options, const std::string&,
                                 std::unique_ptr<WritableFile> file) {
                                return std::make_unique<FakeBuilder>(
                                    std::move(options), std::move(file));
