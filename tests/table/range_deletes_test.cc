@@ -110,8 +110,8 @@ void CheckSet(const RangeDeletes& set, const Model& model, uint64_t letters,
 void CheckRangesAndWalk(const RangeDeletes& set, const KeyOrder& order,
                         const Model& model, uint64_t letters,
                         SequenceNumber last, Random& random) {
-  std::vector<std::string> keys;
-  for (int i = 0; i < 20; ++i) keys.push_back(RandomKey(random, letters));
+  std::vector<std::string> keys(20);
+  for (std::string& key : keys) key = RandomKey(random, letters);
   std::sort(keys.begin(), keys.end(), [&](const auto& a, const auto& b) {
     return order.CompareUser(a, b) < 0;
   });

@@ -23,6 +23,7 @@ std::vector<Verdict> Judge(const std::vector<TestEntry>& entries,
                            EntryFilter::MayLieDeeper deeper) {
   EntryFilter filter(std::move(snapshots), std::move(deeper));
   std::vector<Verdict> verdicts;
+  verdicts.reserve(entries.size());
   for (const TestEntry& e : entries) {
     verdicts.push_back(filter.Judge(e.key.view()));
   }
@@ -51,6 +52,7 @@ TEST(EntryFilter, DropsWhatRangeDeletesHideFromAllReaders) {
     RangeDeleteStream stream(set);
     EntryFilter filter(std::move(snapshots), nullptr, &stream);
     std::vector<Verdict> verdicts;
+    verdicts.reserve(entries.size());
     for (const TestEntry& e : entries) {
       verdicts.push_back(filter.Judge(e.key.view()));
     }
@@ -96,7 +98,7 @@ std::vector<History> AllHistories() {
 }
 
 TestEntry EntryOf(const History& h, const std::string& key, int version) {
-  const auto sequence = static_cast<SequenceNumber>(version + 1);
+  const auto sequence = static_cast<SequenceNumber>(version) + 1;
   return h.forms[version] == Form::kPut
              ? Put(key, sequence, absl::StrCat(key, version))
              : Tombstone(key, sequence);

@@ -205,7 +205,7 @@ TEST(VersionEdit, FlippedBitsNeverCrash) {
     const std::string bytes = RandomEdit(random).Encode();
     for (size_t bit = 0; bit < bytes.size() * 8; ++bit) {
       std::string flipped = bytes;
-      flipped[bit / 8] ^= static_cast<char>(1 << (bit % 8));
+      flipped[bit / 8] = static_cast<char>(bytes[bit / 8] ^ (1 << (bit % 8)));
       const auto decoded = VersionEdit::Decode(flipped);
       if (decoded.ok()) {
         // What is believed can be written and read again.

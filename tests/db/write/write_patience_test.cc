@@ -373,6 +373,7 @@ TEST_F(WritePatienceTest, ManyImpatientWritersLoseNothing) {
   std::atomic<uint64_t> left{0};
   std::vector<std::set<std::string>> written(kWriters);
   std::vector<std::thread> threads;
+  threads.reserve(kWriters);
   for (int t = 0; t < kWriters; ++t) {
     threads.emplace_back([&, t] {
       Random random(seed + 1 + static_cast<uint64_t>(t));
