@@ -159,7 +159,7 @@ TEST(TcpTransport, TakesOtherServersFromTheReceiver) {
   TestServer two(2);
   TestServer three(3);
   const cluster::Map map = MapOf({one.port(), two.port(), three.port()});
-  one.receiver.on_link = [&](cluster::ServerNumber server, bool open) {
+  one.receiver.on_link = [&one, map](cluster::ServerNumber server, bool open) {
     if (server == 2 && open) one.transport.SetServers({map.servers[2]});
   };
   two.Start(map);
@@ -187,10 +187,11 @@ int LostBeforeOpenLink(RecordingReceiver& receiver,
 // In the thread of server 1 one allocation fails between two links to server 2:
 // the first one after the earlier link has opened, then the second, and so on.
 TEST(TcpTransport, LinksAgainWhateverAllocationFails) {
-  TestServer one(1);
-  TestServer two(2);
+  // These outlive the thread of server 1, which may open one more link.
   std::atomic<long> next{0};
   std::atomic<bool> failed{true};
+  TestServer one(1);
+  TestServer two(2);
   one.receiver.on_link = [&](cluster::ServerNumber, bool open) {
     if (open) failed = std::exchange(t_allocations_left, next++) < 0;
   };
