@@ -1,15 +1,21 @@
 # The headers of the system that most sources include, compiled once for all of them.
 # The builds for tests precompile many. The preset `release` takes only those that come
-# with a status and a mutex, so that other missing includes still show. A project that
-# embeds lissom gets none, because its flags are not known here.
+# with a status and a mutex, so that other missing includes still show. So does a release
+# that embeds lissom, unless it uses a compiler cache, which would then cache nothing.
 
 # lissom_precompiled(name HEADERS ... DEPS ... FLAGS ...): these headers, as a compilation
-# with FLAGS sees them. The last header is the source, because clang looks for the source
-# at the path of the checkout that compiled it.
+# with FLAGS sees them.
 function(lissom_precompiled name)
   cmake_parse_arguments(arg "" "" "HEADERS;DEPS;FLAGS" ${ARGN})
-  list(POP_BACK arg_HEADERS last)
-  find_file(source ${last} REQUIRED NO_CACHE)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    # The last header is the source, because clang looks for the source at the path of
+    # the checkout that compiled it.
+    list(POP_BACK arg_HEADERS last)
+    find_file(source ${last} REQUIRED NO_CACHE)
+  else()
+    set(source ${PROJECT_BINARY_DIR}/${name}_source.h)
+    file(CONFIGURE OUTPUT ${source} CONTENT "")
+  endif()
   add_library(${name} OBJECT ${source})
   set_source_files_properties(${source} PROPERTIES LANGUAGE CXX)
   target_link_libraries(${name} PRIVATE ${arg_DEPS} absl::statusor lissom_flags)
@@ -90,8 +96,9 @@ function(lissom_precompile_headers)
     # Both compilers demand that the headers are optimised if their user is.
     lissom_precompiled(lissom_precompiled ${all})
     lissom_precompiled(lissom_precompiled_unoptimized ${all} FLAGS -O0)
-  elseif(PROJECT_IS_TOP_LEVEL AND NOT LISSOM_BATCHES AND CMAKE_BUILD_TYPE STREQUAL "Release"
-         AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  elseif(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU"
+         AND NOT (PROJECT_IS_TOP_LEVEL AND LISSOM_BATCHES)
+         AND (PROJECT_IS_TOP_LEVEL OR NOT CMAKE_CXX_COMPILER_LAUNCHER))
     lissom_precompiled(lissom_precompiled_hot HEADERS ${common})
     lissom_precompiled(lissom_precompiled_cold HEADERS ${common} FLAGS -Os)
   endif()
