@@ -13,7 +13,9 @@ if(PROJECT_IS_TOP_LEVEL)
   if(LISSOM_CCACHE)
     # With paths relative to the checkout, every checkout on a machine shares
     # what one of them has compiled. DEPEND saves a run of the preprocessor.
+    # Huge pages for the compiler's heap save most of its page faults.
     set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env
+      GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=16777216
       CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
       CCACHE_SLOPPINESS=pch_defines,time_macros ${LISSOM_CCACHE})
   endif()

@@ -1,9 +1,12 @@
 # The tests that look at the tree as a whole. Included by tests/CMakeLists.txt.
 
-# Includes point down.
-lissom_test(layering_test ALONE)
-target_compile_definitions(layering_test PRIVATE
-  LISSOM_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+# Includes point down. The test runs none of the library's code, so a sanitizer has
+# nothing to look at.
+if(NOT LISSOM_SANITIZE)
+  lissom_test(layering_test ALONE)
+  target_compile_definitions(layering_test PRIVATE
+    LISSOM_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+endif()
 
 # The library's static libraries, whichever folders exist.
 set(libraries)
