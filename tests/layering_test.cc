@@ -44,7 +44,8 @@ size_t RankAbovePaths(const std::string& name) {
 // The folders of src/cluster from the lowest to the highest. Each may include
 // those below it.
 const std::vector<std::string> kClusterFolders = {
-    "map", "record", "store", "wire", "lane", "control", "node"};
+    "map",      "record",    "store",  "wire",   "calls",   "strong",
+    "eventual", "rebalance", "repair", "worker", "control", "node"};
 
 // Components do not include one another, with these exceptions. (Any may
 // include db/filename.h.)
@@ -344,8 +345,8 @@ TEST(LayeringRules, AllowWhatPointsDown) {
            {"src/testing/a.cc", "util/b.h"},
            {"src/testing/a.cc", "lissom/testing/b.h"},
            {"include/lissom/testing/a.h", "lissom/testing/b.h"},
-           {"src/cluster/lane/a.cc", "src/cluster/map/b.h"},
-           {"src/cluster/lane/a.cc", "util/b.h"},
+           {"src/cluster/worker/a.cc", "src/cluster/map/b.h"},
+           {"src/cluster/worker/a.cc", "util/b.h"},
            {"src/cluster/store/a.cc", "lissom/db.h"},
            {"src/demo/a.cc", "db/version/b.h"},
            {"src/tools/a.cc", "db/wal/b.h"}}) {
@@ -388,8 +389,8 @@ TEST(LayeringRules, RefuseWhatPointsUpOrAside) {
            {"src/viewer/a.cc", "util/b.h", "public headers only"},
            {"src/server/a.cc", "table/b.h", "public headers only"},
            {"src/cluster/store/a.cc", "db/db_impl.h", "public headers only"},
-           {"src/cluster/map/a.cc", "src/cluster/lane/b.h", "below them"},
-           {"src/cluster/lane/a.cc", "src/net/b.h", "below them"},
+           {"src/cluster/map/a.cc", "src/cluster/worker/b.h", "below them"},
+           {"src/cluster/worker/a.cc", "src/net/b.h", "below them"},
            {"src/cluster/attic/a.cc", "util/b.h", "unknown folder"},
            {"db/attic/a.cc", "util/b.h", "unknown folder"},
            {"db/db.cc", "db/attic/b.h", "no such folder"}}) {

@@ -187,7 +187,7 @@ struct CallOptions {
 
   // For the eventual database: only servers that keep the key may answer. If
   // this is off, and one of them does not answer in time, another server of the
-  // cluster stands in for it. The stand-in takes writes, and passes them on
+  // cluster stands in for it. The fallback takes writes, and passes them on
   // when that server answers again. Until then reads may miss them.
   // If all calls on a key are strict, and r + w is more than the number of
   // copies, GetVersions finds every acknowledged write, or what replaced it.

@@ -26,15 +26,16 @@
 namespace lissom {
 namespace {
 
-// Greets other servers, and judges by the maps that come with their refusals.
+// Handshakes other servers, and judges by the maps that come with their
+// refusals.
 class Asker final : public cluster::Receiver, public Logger {
  public:
   explicit Asker(const ReplaceQuestion& question) : question_(question) {}
 
   // nullopt: nobody has answered in time.
-  std::optional<absl::Status> Await(absl::Duration patience) {
+  std::optional<absl::Status> Await(absl::Duration timeout) {
     const std::shared_ptr<Clock> clock = Clock::System();
-    const absl::Duration end = clock->Monotonic() + patience;
+    const absl::Duration end = clock->Monotonic() + timeout;
     MutexLock lock(mu_);
     while (!answer_.has_value()) {
       const absl::Duration left = end - clock->Monotonic();
@@ -70,7 +71,7 @@ class Asker final : public cluster::Receiver, public Logger {
   }
 
   // Whoever has no number gets no link.
-  absl::StatusOr<uint64_t> Greet(const cluster::Hello& /*peer*/) override {
+  absl::StatusOr<uint64_t> Handshake(const cluster::Hello& /*peer*/) override {
     return absl::UnavailableError("this server only asks");
   }
   void Receive(cluster::ServerNumber, uint64_t,
@@ -101,7 +102,7 @@ class Asker final : public cluster::Receiver, public Logger {
 }  // namespace
 
 absl::Status AskOthers(const ReplaceQuestion& question,
-                       absl::Duration patience) {
+                       absl::Duration timeout) {
   Asker asker(question);
   const std::shared_ptr<Clock> clock = Clock::System();
   const std::map<cluster::ServerNumber, links::LinkFault> no_faults;
@@ -120,14 +121,14 @@ absl::Status AskOthers(const ReplaceQuestion& question,
     loop.Post([link = links.back()] { link->Connect(); });
   }
   LISSOM_RETURN_IF_ERROR(loop.Start());
-  std::optional<absl::Status> answer = asker.Await(patience);
+  std::optional<absl::Status> answer = asker.Await(timeout);
   loop.Stop();
   for (const auto& link : links) link->Abandon();
   if (answer.has_value()) return *std::move(answer);
   return absl::UnavailableError(
       absl::StrCat("no server of the cluster answers at ",
                    absl::StrJoin(question.through, ", "), " within ",
-                   absl::FormatDuration(patience)));
+                   absl::FormatDuration(timeout)));
 }
 
 }  // namespace lissom

@@ -21,9 +21,9 @@ struct ReplaceQuestion {
 // OK: a new server can take the place of `question.server`, or that is gone.
 // The first server that answers decides, by the newest map that it knows.
 // kFailedPrecondition: it cannot, and why. kUnavailable: nobody has answered
-// within `patience`.
+// within `timeout`.
 absl::Status AskOthers(const ReplaceQuestion& question,
-                       absl::Duration patience = absl::Seconds(5));
+                       absl::Duration timeout = absl::Seconds(5));
 
 }  // namespace lissom
 

@@ -26,9 +26,9 @@ struct Share {
 std::vector<Share> SharesOf(const cluster::Map& map) {
   std::vector<Share> shares(map.servers.size() + 1);  // By number; 0: nobody.
   for (const cluster::PartitionMap& partition : map.partitions) {
-    for (const cluster::Slot& slot : partition.slots()) {
-      ++shares[slot.server].has;
-      ++shares[slot.next].gets;
+    for (const cluster::Replica& replica : partition.replicas()) {
+      ++shares[replica.server].has;
+      ++shares[replica.next].gets;
     }
     for (const ServerNumber learner : partition.learners()) {
       ++shares[learner].gets;

@@ -20,8 +20,8 @@ std::vector<cluster::ServerNumber> LinkWatch::Missing(
   return missing;
 }
 
-absl::StatusOr<uint64_t> LinkWatch::Greet(const cluster::Hello& peer) {
-  absl::StatusOr<uint64_t> link = node_.Greet(peer);
+absl::StatusOr<uint64_t> LinkWatch::Handshake(const cluster::Hello& peer) {
+  absl::StatusOr<uint64_t> link = node_.Handshake(peer);
   if (!absl::IsUnavailable(link.status())) return link;
   Change(peer.server,
          [this](Peer& found) { found.waited = clock_.Monotonic(); });

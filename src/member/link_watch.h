@@ -38,7 +38,7 @@ class LinkWatch final : public cluster::Receiver {
 
   // Receiver.
   cluster::Hello OwnHello() override { return node_.OwnHello(); }
-  absl::StatusOr<uint64_t> Greet(const cluster::Hello& peer) override;
+  absl::StatusOr<uint64_t> Handshake(const cluster::Hello& peer) override;
   void TakeRefusal(cluster::ServerNumber server, const absl::Status& why,
                    const std::string& map) override {
     node_.TakeRefusal(server, why, map);

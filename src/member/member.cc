@@ -105,7 +105,7 @@ absl::Status Member::OpenNode(std::optional<cluster::JoinOptions> rejoins) {
       node_, cluster::Node::Open({.address = options_.address,
                                   .map = std::move(place.map),
                                   .join = std::move(place.join),
-                                  .lanes = options_.lanes,
+                                  .workers = options_.workers,
                                   .sync_every_write = options_.sync_every_write,
                                   .on_failure = options_.on_failure,
                                   .clock = options_.clock,
@@ -123,11 +123,11 @@ size_t Member::CountServers() const {
       }));
 }
 
-void Member::Change(cluster::MapChange change, absl::Duration patience,
+void Member::Change(cluster::MapChange change, absl::Duration timeout,
                     std::function<void(absl::Status)> done) {
   absl::Status refusal = CheckChange(change);
   if (!refusal.ok()) return done(std::move(refusal));
-  node_->Change(std::move(change), patience, std::move(done));
+  node_->Change(std::move(change), timeout, std::move(done));
 }
 
 absl::Status Member::CheckChange(const cluster::MapChange& change) const {
@@ -167,10 +167,10 @@ std::string Member::DescribeAbsent() const {
   return absl::StrJoin(texts, "; ");
 }
 
-absl::Status Member::AwaitSettled(absl::Duration patience) {
+absl::Status Member::AwaitSettled(absl::Duration timeout) {
   // Nobody tells when a server is heard again.
   constexpr absl::Duration kLook = absl::Milliseconds(100);
-  const absl::Duration end = options_.clock->Monotonic() + patience;
+  const absl::Duration end = options_.clock->Monotonic() + timeout;
   while (true) {
     absl::Status moved = node_->AwaitSettled(end - options_.clock->Monotonic());
     if (!ready() || (!moved.ok() && !absl::IsUnavailable(moved))) return moved;

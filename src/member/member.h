@@ -40,7 +40,7 @@ class Member final {
  public:
   using Done = cluster::Node::Done;
 
-  // Does not wait for the other servers; calls do, for their patience. Only a
+  // Does not wait for the other servers; calls do, for their timeout. Only a
   // server that comes back as a new one (MemberOptions::rejoin) asks the others
   // first, for 5 seconds at most. kUnavailable: none has answered.
   // kInvalidArgument: the options are impossible, or the directory has other
@@ -61,18 +61,18 @@ class Member final {
 
   // The contract of cluster::Node::Call: calls `done` once, in this thread or
   // another; it must not block.
-  void Call(cluster::Command command, absl::Duration patience, Done done) {
-    node_->Call(std::move(command), patience, std::move(done));
+  void Call(cluster::Command command, absl::Duration timeout, Done done) {
+    node_->Call(std::move(command), timeout, std::move(done));
   }
 
   // Node::Change. kFailedPrecondition, too: the server that is to leave is
   // down, or the only one of the cluster.
-  void Change(cluster::MapChange change, absl::Duration patience,
+  void Change(cluster::MapChange change, absl::Duration timeout,
               std::function<void(absl::Status)> done);
   // Waits until one more server may fail, or be stopped: Node::AwaitSettled,
   // and all servers work. kUnavailable: not yet, and what is left, with the
   // servers that are down.
-  absl::Status AwaitSettled(absl::Duration patience);
+  absl::Status AwaitSettled(absl::Duration timeout);
 
   // The present map, with the addresses of all servers. Null: this server joins
   // a cluster, and has none yet. Its own number is 0 then.
@@ -91,7 +91,7 @@ class Member final {
     const std::shared_ptr<const cluster::Map> now = map();
     return now == nullptr ? 7 : now->copies;
   }
-  size_t lanes() const { return node_->lanes(); }
+  size_t workers() const { return node_->workers(); }
 
   // Whether the cluster exists and this server has greeted the others, so that
   // calls can succeed.
@@ -105,8 +105,8 @@ class Member final {
   // Node::refusal.
   std::string refusal() const { return node_->refusal(); }
   // Node::AwaitReady.
-  absl::Status AwaitReady(absl::Duration patience) {
-    return node_->AwaitReady(patience);
+  absl::Status AwaitReady(absl::Duration timeout) {
+    return node_->AwaitReady(timeout);
   }
   // LinkWatch::Missing.
   std::vector<cluster::ServerNumber> MissingLinks() const {

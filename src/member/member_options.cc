@@ -89,10 +89,10 @@ absl::StatusOr<MemberOptions> CheckOptions(MemberOptions options) {
                           NumericAddress::Parse(options.address));
   options.address = own.ToString();
   LISSOM_RETURN_IF_ERROR(CheckOwnAddress(own, options));
-  if (options.lanes > MemberOptions::kMaxLanes) {
+  if (options.workers > MemberOptions::kMaxWorkers) {
     return absl::InvalidArgumentError(
-        absl::StrCat("a server has at most ", MemberOptions::kMaxLanes,
-                     " lanes, not ", options.lanes));
+        absl::StrCat("a server has at most ", MemberOptions::kMaxWorkers,
+                     " workers, not ", options.workers));
   }
   // A null comparator is refused by the database.
   if (options.db.comparator != nullptr &&

@@ -19,7 +19,7 @@
 namespace lissom {
 
 struct MemberOptions {
-  static constexpr size_t kMaxLanes = 256;
+  static constexpr size_t kMaxWorkers = 256;
 
   // Of the database, which is created if it is missing. The directory above it
   // must exist.
@@ -61,7 +61,7 @@ struct MemberOptions {
   std::string data_center = {};
 
   // Threads that work on keys. 0: two for each processor, 4 to 32.
-  size_t lanes = 0;
+  size_t workers = 0;
   // False: a power cut may take the last second of all servers that it hits,
   // and with it what the cluster has promised.
   bool sync_every_write = true;

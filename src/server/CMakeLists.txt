@@ -3,7 +3,7 @@ lissom_library(server
   SRCS client_port.cc command_table.cc commands.cc conversation.cc key_calls.cc key_commands.cc
   COLD command_commands.cc connection_commands.cc level_command.cc map_commands.cc
     server_commands.cc settled_waits.cc
-  DEPS lissom::cluster_lane lissom::resp lissom::util absl::flat_hash_map absl::strings)
+  DEPS lissom::cluster_worker lissom::resp lissom::util absl::flat_hash_map absl::strings)
 target_link_libraries(lissom_server PRIVATE lissom::asio)
 target_link_libraries(lissom_server PUBLIC Threads::Threads)
 

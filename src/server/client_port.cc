@@ -236,14 +236,14 @@ void ClientPort::Impl::Welcome(Tcp::socket socket) {
     const absl::Duration waited =
         options_.facts.clock->Monotonic() - call.began;
     options_.call(
-        std::move(command), options_.patience - waited,
+        std::move(command), options_.timeout - waited,
         [finished = finished_, id, call](absl::StatusOr<cluster::Reply> reply) {
           finished->Add({id, call, std::move(reply)});
         });
   };
   auto begin_late = [this, id = session.id](const Conversation::CallId& call,
                                             const LateReply& begin) {
-    begin(options_.patience,
+    begin(options_.timeout,
           [finished = finished_, id, call](std::string reply) {
             finished->Add({id, call, std::move(reply)});
           });

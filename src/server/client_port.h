@@ -29,14 +29,14 @@ namespace lissom::server {
 
 // Makes a call to the cluster: the contract of cluster::Node::Call.
 using CallCluster = std::function<void(
-    cluster::Command command, absl::Duration patience,
+    cluster::Command command, absl::Duration timeout,
     std::function<void(absl::StatusOr<cluster::Reply>)> done)>;
 
 struct ClientPortOptions {
   ServerFacts facts;  // Its port is that of the ClientPort.
   CallCluster call;
-  absl::Duration patience = absl::Seconds(2);  // Of each call and late reply.
-  std::shared_ptr<Logger> log;                 // Not null.
+  absl::Duration timeout = absl::Seconds(2);  // Of each call and late reply.
+  std::shared_ptr<Logger> log;                // Not null.
 };
 
 class ClientPort {

@@ -25,11 +25,11 @@
 namespace lissom::server {
 
 // Begins what would hold up other clients, and does not block. It calls `take`
-// once with the reply, in this thread or another: after about `patience` at the
+// once with the reply, in this thread or another: after about `timeout` at the
 // latest, unless the command names another time.
 using TakeReply = std::function<void(std::string reply)>;
 using LateReply =
-    std::function<void(absl::Duration patience, const TakeReply& take)>;
+    std::function<void(absl::Duration timeout, const TakeReply& take)>;
 
 // How a command is answered: by `calls` or `late` if there are some, else by
 // `reply`.

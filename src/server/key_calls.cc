@@ -49,7 +49,7 @@ void WriteContext(const cluster::Reply& reply, resp::Writer& out) {
   out.String("context");
   out.String(reply.context);
   out.String("stand-in");
-  out.Integer(reply.has_stand_in ? 1 : 0);
+  out.Integer(reply.has_fallback ? 1 : 0);
 }
 
 }  // namespace

@@ -28,7 +28,7 @@ class KeyCalls {
     kNumber,    // The sum of the numbers.
     kPresence,  // How many keys have a value.
     kVersions,  // All values of the key, and the context.
-    kContext,   // The new context, and whether a stand-in took the write.
+    kContext,   // The new context, and whether a fallback took the write.
   };
 
   // Makes the call of `command` for each of `keys`, which takes the place of

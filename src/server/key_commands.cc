@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "src/cluster/lane/command.h"
+#include "src/cluster/calls/command.h"
 #include "src/server/command_functions.h"
 #include "util/strings.h"
 

@@ -88,7 +88,7 @@ absl::Status Serve(LissomdOptions options) {
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<LissomdServer> server,
                           LissomdServer::Open(std::move(options), log));
   log->Log(LogLevel::kInfo,
-           absl::StrCat("lissomd " LISSOM_VERSION " ", server->Greeting()));
+           absl::StrCat("lissomd " LISSOM_VERSION " ", server->Banner()));
   int signal = 0;
   sigwait(&end_signals, &signal);
   absl::Status failure = server->failure();

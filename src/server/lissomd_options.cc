@@ -335,7 +335,7 @@ absl::StatusOr<LissomdOptions> OptionsOf(const Flags& flags) {
       ParseClientAddress("--listen", flags.listen, flags.trusted_network));
   LISSOM_ASSIGN_OR_RETURN(const int timeout,
                           ParseNumber("--timeout", flags.timeout));
-  options.patience = absl::Milliseconds(timeout);
+  options.timeout = absl::Milliseconds(timeout);
   options.debug = flags.debug;
 
   MemberOptions& member = options.member;

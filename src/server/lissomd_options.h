@@ -15,8 +15,8 @@ namespace lissom::server {
 struct LissomdOptions {
   MemberOptions member;  // Without a log.
   NumericAddress clients;
-  absl::Duration patience = absl::Seconds(2);  // Of each call.
-  bool debug = false;                          // DEBUG is allowed.
+  absl::Duration timeout = absl::Seconds(2);  // Of each call.
+  bool debug = false;                         // DEBUG is allowed.
 };
 
 struct CommandLine {

@@ -102,7 +102,7 @@ absl::Status LissomdServer::Serve(const LissomdOptions& options,
                 .sync_every_write = options.member.sync_every_write,
                 .clock = clock,
                 .since = clock->Monotonic(),
-                .lanes = member.lanes(),
+                .workers = member.workers(),
                 .map = [&member] { return member.map(); },
                 .self = [&member] { return member.self(); },
                 .copies = [&member] { return member.copies(); },
@@ -111,21 +111,21 @@ absl::Status LissomdServer::Serve(const LissomdOptions& options,
                 .status = [this] { return DescribeJson(); },
                 .change =
                     [&member](const cluster::MapChange& change,
-                              absl::Duration patience, auto done) {
-                      member.Change(change, patience, std::move(done));
+                              absl::Duration timeout, auto done) {
+                      member.Change(change, timeout, std::move(done));
                     },
                 .await_settled =
-                    [this](absl::Duration patience, auto done) {
-                      settled_waits_.Add(patience, std::move(done));
+                    [this](absl::Duration timeout, auto done) {
+                      settled_waits_.Add(timeout, std::move(done));
                     },
                 .debug = options.debug,
                 .faults = &faults_},
       .call =
-          [&member](cluster::Command command, absl::Duration patience,
+          [&member](cluster::Command command, absl::Duration timeout,
                     Member::Done done) {
-            member.Call(std::move(command), patience, std::move(done));
+            member.Call(std::move(command), timeout, std::move(done));
           },
-      .patience = options.patience,
+      .timeout = options.timeout,
       .log = std::move(log)};
   return port_->Serve(std::move(serving));
 }
@@ -142,7 +142,7 @@ std::string LissomdServer::DescribeJson() const {
   return ToJson(status);
 }
 
-std::string LissomdServer::Greeting() const {
+std::string LissomdServer::Banner() const {
   std::string text = absl::StrCat("listens on ", clients_.ToString());
   if (member_->self() == 0) {
     return absl::StrCat(text, "; it answers when it has joined the cluster");

@@ -39,7 +39,7 @@ class LissomdServer final {
 
   // What an operator is told when it has started: where clients connect, which
   // server of the cluster it is, and whether it waits for others.
-  std::string Greeting() const;
+  std::string Banner() const;
 
  private:
   // DEBUG LINK, by the faults that the transport can play.

@@ -13,8 +13,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "src/cluster/map/change.h"
+#include "src/cluster/map/hash_slot.h"
 #include "src/cluster/map/plan.h"
-#include "src/cluster/map/slot16.h"
 #include "src/member/weight.h"
 #include "src/net/resp/integer.h"
 #include "src/server/command_functions.h"
@@ -86,9 +86,9 @@ void BeginChange(Invocation& call, MapChange change) {
   const bool was_gone = IsGone(call.server.map().get(), change.server);
   // The answer may come when the client's port is gone, and the facts with it.
   call.answer.late = [make = call.server.change, map = call.server.map,
-                      change = std::move(change), was_gone](
-                         absl::Duration patience, const TakeReply& take) {
-    make(change, patience,
+                      change = std::move(change),
+                      was_gone](absl::Duration timeout, const TakeReply& take) {
+    make(change, timeout,
          [map, change, was_gone, take](const absl::Status& status) {
            take(ReplyOf(status.ok() ? absl::StatusOr<std::string>(
                                           ResultText(change, *map(), was_gone))
@@ -139,13 +139,13 @@ void RunLissomOwners(Invocation& call) {
         "keeps the key");
   }
   const cluster::PartitionNumber number =
-      map->PartitionOf(cluster::Slot16Of(call.arguments[2]));
+      map->PartitionOf(cluster::HashSlotOf(call.arguments[2]));
   const cluster::PartitionMap& partition = map->partitions[number];
   std::vector<ServerNumber> owners;
   std::vector<ServerNumber> next;
-  for (const cluster::Slot& slot : partition.slots()) {
-    if (slot.server != 0) owners.push_back(slot.server);
-    if (slot.next != 0) next.push_back(slot.next);
+  for (const cluster::Replica& replica : partition.replicas()) {
+    if (replica.server != 0) owners.push_back(replica.server);
+    if (replica.next != 0) next.push_back(replica.next);
   }
   next.insert(next.end(), partition.learners().begin(),
               partition.learners().end());
@@ -182,8 +182,8 @@ void RunLissomWait(Invocation& call) {
     wanted = absl::Milliseconds(*millis);
   }
   call.answer.late = [await = call.server.await_settled, wanted](
-                         absl::Duration patience, const TakeReply& take) {
-    await(wanted.value_or(patience), [take](const absl::Status& status) {
+                         absl::Duration timeout, const TakeReply& take) {
+    await(wanted.value_or(timeout), [take](const absl::Status& status) {
       take(ReplyOf(status.ok() ? absl::StatusOr<std::string>("OK") : status));
     });
   };

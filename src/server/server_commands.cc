@@ -98,7 +98,9 @@ std::string ClusterSection(const Invocation& call) {
       "# Cluster\r\ncluster_enabled:0\r\nlissom_server:", server.self(),
       "\r\nlissom_servers:", absl::StrJoin(PresentServers(server), ","),
       "\r\nlissom_down:", absl::StrJoin(server.down(), ","),
-      "\r\nlissom_lanes:", server.lanes, "\r\nlissom_copies:", server.copies(),
+      "\r\nlissom_lanes:", server.workers,
+      "\r\nlissom_workers:", server.workers,
+      "\r\nlissom_copies:", server.copies(),
       "\r\nlissom_ready:", server.ready() ? 1 : 0, "\r\n");
 }
 

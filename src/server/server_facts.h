@@ -30,7 +30,7 @@ struct ServerFacts {
   std::shared_ptr<Clock> clock = Clock::System();
   absl::Duration since;  // When the server started, by the monotonic clock.
 
-  size_t lanes = 0;
+  size_t workers = 0;
   // What Member says of the cluster now, under the same names. The map is null
   // while the server joins a cluster.
   std::function<std::shared_ptr<const cluster::Map>()> map = [] {
@@ -44,11 +44,10 @@ struct ServerFacts {
   };
   std::function<std::string()> status;  // As JSON: ClusterStatus.
   // The contracts of cluster::Node::Change, and of SettledWaits::Add.
-  std::function<void(cluster::MapChange, absl::Duration patience,
+  std::function<void(cluster::MapChange, absl::Duration timeout,
                      std::function<void(absl::Status)>)>
       change;
-  std::function<void(absl::Duration patience,
-                     std::function<void(absl::Status)>)>
+  std::function<void(absl::Duration timeout, std::function<void(absl::Status)>)>
       await_settled;
 
   bool debug = false;            // DEBUG is allowed.

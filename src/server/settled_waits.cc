@@ -21,13 +21,13 @@ SettledWaits::~SettledWaits() {
   if (thread.joinable()) thread.join();
 }
 
-void SettledWaits::Add(absl::Duration patience, Done done) {
+void SettledWaits::Add(absl::Duration timeout, Done done) {
   MutexLock lock(mu_);
   if (!thread_.joinable()) {
     thread_ = StartBackgroundThread("lissom-settled", [this] { Run(); });
   }
   waits_.push_back(
-      {.end = clock_->Monotonic() + patience, .done = std::move(done)});
+      {.end = clock_->Monotonic() + timeout, .done = std::move(done)});
   changed_.Signal();
 }
 

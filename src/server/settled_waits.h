@@ -23,7 +23,7 @@ namespace lissom::server {
 class SettledWaits {
  public:
   // The contract of cluster::Node::AwaitSettled. It blocks.
-  using Await = std::function<absl::Status(absl::Duration patience)>;
+  using Await = std::function<absl::Status(absl::Duration timeout)>;
   using Done = std::function<void(absl::Status)>;
 
   SettledWaits(Await await, std::shared_ptr<Clock> clock)
@@ -34,8 +34,8 @@ class SettledWaits {
   SettledWaits& operator=(const SettledWaits&) = delete;
 
   // Calls `done` once, in another thread, with what AwaitSettled returns after
-  // `patience`, or up to kLook later. It must not block.
-  void Add(absl::Duration patience, Done done);
+  // `timeout`, or up to kLook later. It must not block.
+  void Add(absl::Duration timeout, Done done);
 
  private:
   // The thread asks again after this time, because somebody may have come who

@@ -19,81 +19,84 @@ constexpr absl::Duration kPlanPause = absl::Milliseconds(100);
 
 // Whether `server` gets a copy.
 bool IsFilling(const PartitionMap& partition, ServerNumber server) {
-  const std::vector<Slot>& slots = partition.slots();
+  const std::vector<Replica>& replicas = partition.replicas();
   return Contains(partition.learners(), server) ||
-         std::any_of(slots.begin(), slots.end(), [server](const Slot& slot) {
-           return slot.next == server;
-         });
+         std::any_of(replicas.begin(), replicas.end(),
+                     [server](const Replica& replica) {
+                       return replica.next == server;
+                     });
 }
 
 }  // namespace
 
 MapKeeper::MapKeeper(const Options& options, std::shared_ptr<const Map> map)
     : options_(options),
-      council_(options.self, options.start, std::move(map), options.seed) {}
+      consensus_(options.self, options.start, std::move(map), options.seed) {}
 
 void MapKeeper::Take(ServerNumber from, const Body& message, Time now,
                      Output* output) {
   if (const auto* about_map = std::get_if<MapMessage>(&message)) {
-    council_.Take(from, *about_map, now, output);
-  } else if (const auto* sealed = std::get_if<Sealed>(&message)) {
-    NoteSealed(from, *sealed);
+    consensus_.Take(from, *about_map, now, output);
+  } else if (const auto* caught_up = std::get_if<CaughtUp>(&message)) {
+    NoteCaughtUp(from, *caught_up);
   }
   if (output->map != nullptr) has_news_ = true;
 }
 
 void MapKeeper::Learn(std::string_view map, Output* output) {
-  council_.Learn(map, output);
+  consensus_.Learn(map, output);
   if (output->map != nullptr) has_news_ = true;
 }
 
 // --- Reports of finished copies ----------------------------------------------
 
-void MapKeeper::Seal(const Sealed& sealed) {
-  NoteSealed(options_.self, sealed);
+void MapKeeper::NoteOwnCaughtUp(const CaughtUp& caught_up) {
+  NoteCaughtUp(options_.self, caught_up);
   next_report_ = -absl::InfiniteDuration();
 }
 
-void MapKeeper::NoteSealed(ServerNumber server, const Sealed& sealed) {
+void MapKeeper::NoteCaughtUp(ServerNumber server, const CaughtUp& caught_up) {
   const Server* const sender = map()->Find(server);
-  if (sealed.is_empty && sender != nullptr &&
+  if (caught_up.is_empty && sender != nullptr &&
       sender->state == Server::State::kLeaving &&
       empty_.insert(server).second) {
     has_news_ = true;
   }
-  for (const Sealed::Copy& copy : sealed.copies) {
+  for (const CaughtUp::Copy& copy : caught_up.copies) {
     if (copy.partition >= map()->partitions.size()) continue;
     const PartitionMap& partition = map()->partitions[copy.partition];
     if (copy.epoch != partition.epoch() || !IsFilling(partition, server)) {
       continue;
     }
-    Epoch& known = sealed_[{copy.partition, server}];
+    Epoch& known = caught_up_[{copy.partition, server}];
     if (known == copy.epoch) continue;
     known = copy.epoch;
     has_news_ = true;
   }
 }
 
-bool MapKeeper::IsSealed(PartitionNumber partition, ServerNumber server) const {
-  const auto found = sealed_.find({partition, server});
-  return found != sealed_.end() &&
+bool MapKeeper::IsCaughtUp(PartitionNumber partition,
+                           ServerNumber server) const {
+  const auto found = caught_up_.find({partition, server});
+  return found != caught_up_.end() &&
          found->second == map()->partitions[partition].epoch();
 }
 
-void MapKeeper::ReportSealed(Time now, Output* output) {
+void MapKeeper::SendCaughtUp(Time now, Output* output) {
   if (now < next_report_) return;
   next_report_ = now + kInterval;
-  Sealed sealed = {.copies = {}, .is_empty = empty_.contains(options_.self)};
-  for (const auto& [copy, epoch] : sealed_) {
+  CaughtUp caught_up = {.copies = {},
+                        .is_empty = empty_.contains(options_.self)};
+  for (const auto& [copy, epoch] : caught_up_) {
     const auto& [partition, server] = copy;
     if (server != options_.self) continue;
-    sealed.copies.push_back({.partition = partition, .epoch = epoch});
+    caught_up.copies.push_back({.partition = partition, .epoch = epoch});
   }
-  if (sealed.copies.empty() && !sealed.is_empty) return;
+  if (caught_up.copies.empty() && !caught_up.is_empty) return;
   for (const ServerNumber voter : map()->voters) {
     if (voter == options_.self) continue;
     output->messages.push_back(
-        {.to = voter, .message = {.call = {}, .body = sealed}});
+        {.to = voter, .message = {.call = {}, .body = caught_up}});
   }
 }
 
@@ -109,7 +112,7 @@ uint64_t MapKeeper::Request(MapChange change) {
 // again.
 void MapKeeper::Withdraw(uint64_t request) {
   if (!requests_.empty() && requests_.front().number == request) {
-    council_.Withdraw();
+    consensus_.Withdraw();
   }
   std::erase_if(requests_, [request](const Waiting& waiting) {
     return waiting.number == request;
@@ -119,11 +122,11 @@ void MapKeeper::Withdraw(uint64_t request) {
 
 // Proposes what the first request wants, until the map has it.
 void MapKeeper::ServeRequests(Time now, Output* output) {
-  while (!requests_.empty() && !council_.proposing()) {
+  while (!requests_.empty() && !consensus_.proposing()) {
     const absl::StatusOr<Map> next = Apply(*map(), requests_.front().change);
     absl::Status result = next.status();
     if (next.ok() && next->version != map()->version) {
-      result = council_.Propose(*next, now, output);
+      result = consensus_.Propose(*next, now, output);
       if (result.ok()) break;
     }
     output->answers.push_back(
@@ -153,7 +156,7 @@ bool MapKeeper::IsPlanner(const std::vector<ServerNumber>& down) const {
 
 void MapKeeper::Plan(Time now, const std::vector<ServerNumber>& down,
                      Output* output) {
-  if (now < next_plan_ || council_.proposing()) return;
+  if (now < next_plan_ || consensus_.proposing()) return;
   next_plan_ = now + kInterval;
   if (!IsPlanner(down)) return;
   const std::optional<Map> next = NextMap(
@@ -166,14 +169,15 @@ void MapKeeper::Plan(Time now, const std::vector<ServerNumber>& down,
              return since != down_since_.end() &&
                     now - since->second >= kSilence;
            },
-       .is_sealed =
+       .is_caught_up =
            [this](PartitionNumber partition, ServerNumber server) {
-             return !options_.waits_for_seals || IsSealed(partition, server);
+             return options_.left_out == Rule::kS4 ||
+                    IsCaughtUp(partition, server);
            },
        .is_empty =
            [this](ServerNumber server) { return empty_.contains(server); }});
   if (!next.has_value()) return;
-  const absl::Status status = council_.Propose(*next, now, output);
+  const absl::Status status = consensus_.Propose(*next, now, output);
   LISSOM_DCHECK(status.ok());
 }
 
@@ -182,27 +186,27 @@ void MapKeeper::Plan(Time now, const std::vector<ServerNumber>& down,
 void MapKeeper::Tick(Time now, const std::vector<ServerNumber>& down,
                      Output* output,
                      const std::vector<ServerNumber>& unreachable) {
-  council_.Tick(now, output);
+  consensus_.Tick(now, output);
   if (has_news_ || output->map != nullptr) {
     has_news_ = false;
     next_plan_ = std::min(next_plan_, now + kPlanPause);
-    std::erase_if(sealed_, [this](const auto& entry) {
-      return !IsSealed(entry.first.first, entry.first.second);
+    std::erase_if(caught_up_, [this](const auto& entry) {
+      return !IsCaughtUp(entry.first.first, entry.first.second);
     });
   }
   std::vector<ServerNumber> without_moves = down;
   without_moves.insert(without_moves.end(), unreachable.begin(),
                        unreachable.end());
   NoteDown(now, without_moves);
-  ReportSealed(now, output);
+  SendCaughtUp(now, output);
   ServeRequests(now, output);
   Plan(now, down, output);
 }
 
 Time MapKeeper::NextTimer() const {
   if (has_news_) return -absl::InfiniteDuration();
-  Time next = std::min(council_.NextTimer(), next_report_);
-  if (!council_.proposing()) next = std::min(next, next_plan_);
+  Time next = std::min(consensus_.NextTimer(), next_report_);
+  if (!consensus_.proposing()) next = std::min(next, next_plan_);
   return next;
 }
 

@@ -66,7 +66,7 @@ std::string WhyNeeded(const Map& map, const Server& server) {
   if (!server.KeepsData()) return "";
   size_t copies = 0;
   for (const PartitionMap& partition : map.partitions) {
-    copies = std::max(copies, partition.slots().size());
+    copies = std::max(copies, partition.replicas().size());
   }
   copies |= 1;  // An even number is about to grow.
   const auto others = static_cast<size_t>(std::count_if(
@@ -117,20 +117,20 @@ absl::StatusOr<Map> SetWeight(const Map& map, ServerNumber number,
 
 PartitionMap Without(const PartitionMap& partition, ServerNumber server,
                      Epoch epoch) {
-  std::vector<Slot> slots = partition.slots();
-  for (Slot& slot : slots) {
-    if (slot.server == server) slot.server = 0;
-    if (slot.next == server) slot.next = 0;
+  std::vector<Replica> replicas = partition.replicas();
+  for (Replica& replica : replicas) {
+    if (replica.server == server) replica.server = 0;
+    if (replica.next == server) replica.next = 0;
   }
   std::vector<ServerNumber> learners = partition.learners();
   std::erase(learners, server);
-  return {epoch, std::move(slots), std::move(learners)};
+  return {epoch, std::move(replicas), std::move(learners)};
 }
 
 absl::Status TooFewCopies(ServerNumber server, const PartitionMap& left) {
   const std::string instead =
       absl::StrCat("start server ", server, " again with its directory");
-  if (left.slots().size() <= 2) {
+  if (left.replicas().size() <= 2) {
     return absl::FailedPreconditionError(absl::StrCat(
         "server ", server,
         " cannot be replaced: it may have the only copy of some data. To get "

@@ -40,51 +40,51 @@ absl::Status CheckVoters(const Map& from, const Map& to) {
 }
 
 // `map` is the new one.
-bool MayFollow(const Slot& from, const Slot& to, const Map& map) {
+bool MayFollow(const Replica& from, const Replica& to, const Map& map) {
   if (to.server == 0) {
     return from.server == 0 || map.Find(from.server) == nullptr;
   }
   if (to.server == from.server) {
     return to.next == from.next || to.next == 0 || from.next == 0;
   }
-  return to == Slot{.server = from.next};
+  return to == Replica{.server = from.next};
 }
 
 bool MayFollow(const PartitionMap& from, const PartitionMap& to,
                const Map& map) {
-  const std::vector<Slot>& old = from.slots();
-  const std::vector<Slot>& slots = to.slots();
+  const std::vector<Replica>& old = from.replicas();
+  const std::vector<Replica>& replicas = to.replicas();
   if (to.epoch() != map.version) return to == from;
-  if (slots.size() == old.size() + 1) {
+  if (replicas.size() == old.size() + 1) {
     return std::all_of(old.begin(), old.end(), IsWhole) &&
-           std::equal(old.begin(), old.end(), slots.begin()) &&
-           IsWhole(slots.back()) &&
-           Contains(from.learners(), slots.back().server);
+           std::equal(old.begin(), old.end(), replicas.begin()) &&
+           IsWhole(replicas.back()) &&
+           Contains(from.learners(), replicas.back().server);
   }
-  if (slots.size() != old.size()) return false;
-  if (slots.size() % 2 == 1 &&
-      std::is_permutation(old.begin(), old.end(), slots.begin())) {
+  if (replicas.size() != old.size()) return false;
+  if (replicas.size() % 2 == 1 &&
+      std::is_permutation(old.begin(), old.end(), replicas.begin())) {
     return true;
   }
   return HasMajority(to) &&
-         std::equal(old.begin(), old.end(), slots.begin(),
-                    [&](const Slot& before, const Slot& after) {
+         std::equal(old.begin(), old.end(), replicas.begin(),
+                    [&](const Replica& before, const Replica& after) {
                       return MayFollow(before, after, map);
                     });
 }
 
 }  // namespace
 
-// With an even number of slots, the last one was a learner until now. The
+// With an even number of replicas, the last one was a learner until now. The
 // others may not know yet that it counts, and acknowledge writes without it. So
 // a majority of the others is needed. It also has each write that was
-// acknowledged since: that takes one more than half of all slots.
+// acknowledged since: that takes one more than half of all replicas.
 bool HasMajority(const PartitionMap& partition) {
-  const std::vector<Slot>& slots = partition.slots();
-  const size_t others = (slots.size() - 1) | 1;
+  const std::vector<Replica>& replicas = partition.replicas();
+  const size_t others = (replicas.size() - 1) | 1;
   const auto count = std::count_if(
-      slots.begin(), slots.begin() + static_cast<std::ptrdiff_t>(others),
-      [](const Slot& slot) { return slot.server != 0; });
+      replicas.begin(), replicas.begin() + static_cast<std::ptrdiff_t>(others),
+      [](const Replica& replica) { return replica.server != 0; });
   return static_cast<size_t>(count) > others / 2;
 }
 

@@ -8,7 +8,7 @@
 
 namespace lissom::cluster {
 
-// A slot may change like this:
+// A replica may change like this:
 //
 //   {x}      -> {x, next y}    y begins to get the copy
 //   {x, y}   -> {y}            y has reported that it has all records (S4)
@@ -17,12 +17,12 @@ namespace lissom::cluster {
 //            -> {0}            and nobody can get it yet
 //   {0, y}   -> {y}            y has reported that it has all records (S4, S5)
 //
-// The slots that have a server always have all acknowledged writes between them
-// (HasMajority): otherwise a lost copy could not be made again.
-// Servers may begin and cease to be learners at any time. One learner of a
-// partition may become a slot in one step, while no slot changes or is lost. No
-// slot ever vanishes.
-// A partition without changes may get another order of its slots if their
+// The replicas that have a server always have all acknowledged writes between
+// them (HasMajority): otherwise a lost copy could not be made again. Servers
+// may begin and cease to be learners at any time. One learner of a partition
+// may become a replica in one step, while no replica changes or is lost. No
+// replica ever vanishes.
+// A partition without changes may get another order of its replicas if their
 // number is odd. Of an even number, the last one is the newest.
 //
 // A server keeps its address, directory, rack and data centre, and one that is
@@ -33,7 +33,7 @@ namespace lissom::cluster {
 // pass CheckMap. The seals are not checked: the reports go to the planner only.
 absl::Status CheckStep(const Map& from, const Map& to);
 
-// Whether the slots that have a server are enough to make the other copies
+// Whether the replicas that have a server are enough to make the other copies
 // again: more than half of them. Of an even number the last one does not count.
 bool HasMajority(const PartitionMap& partition);
 

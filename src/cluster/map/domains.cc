@@ -8,7 +8,7 @@
 namespace lissom::cluster {
 namespace {
 
-constexpr int kFractionBits = 32;  // Of shares, which are slots.
+constexpr int kFractionBits = 32;  // Of shares, which are replicas.
 
 }  // namespace
 
@@ -22,7 +22,7 @@ Domains::Domains(const std::vector<Server>& servers, size_t copies,
   cluster.min = cluster.max = std::min(copies, cluster.servers);
   cluster.quota = cluster.max * partitions;
   // Each domain comes after its parent, which divides what it has.
-  for (Domain& domain : domains_) SpreadSlots(&domain);
+  for (Domain& domain : domains_) SpreadReplicas(&domain);
   for (const Domain& domain : domains_) DivideQuota(domain);
   without_server_ = (copies - cluster.max) * partitions;
 }
@@ -49,15 +49,16 @@ void Domains::AddServers(const std::vector<Server>& servers) {
   }
 }
 
-// With three slots and two racks, one rack has one of them, and the other two.
-void Domains::SpreadSlots(Domain* domain) {
+// With three replicas and two racks, one rack has one of them, and the other
+// two.
+void Domains::SpreadReplicas(Domain* domain) {
   if (domain->parts.empty()) return;
-  size_t level = 0;  // As many slots as a part has, if it has the servers.
-  for (size_t slots = 0; slots < domain->max;) {
+  size_t level = 0;  // As many replicas as a part has, if it has the servers.
+  for (size_t replicas = 0; replicas < domain->max;) {
     ++level;
-    slots = 0;
+    replicas = 0;
     for (const size_t part : domain->parts) {
-      slots += std::min(level, domains_[part].servers);
+      replicas += std::min(level, domains_[part].servers);
     }
   }
   for (const size_t i : domain->parts) {
@@ -68,7 +69,7 @@ void Domains::SpreadSlots(Domain* domain) {
   }
 }
 
-// The slots that a domain gets if there are `rate` for each unit of weight.
+// The replicas that a domain gets if there are `rate` for each unit of weight.
 uint64_t Domains::ShareAt(uint64_t rate, const Domain& domain) const {
   uint64_t share = domain.weight * rate;
   for (const size_t part : domain.parts) share += ShareAt(rate, domains_[part]);
@@ -87,9 +88,9 @@ void Domains::DivideQuota(const Domain& domain) {
     }
     if (shares <= uint64_t{domain.quota} << kFractionBits) rate += step;
   }
-  // The fractions make some whole slots, which go to those that would be the
-  // first to have half a slot more at a higher rate. By the largest fraction
-  // alone, a server that joins would make others win slots.
+  // The fractions make some whole replicas, which go to those that would be the
+  // first to have half a replica more at a higher rate. By the largest fraction
+  // alone, a server that joins would make others win replicas.
   size_t left = domain.quota;
   std::vector<std::pair<double, size_t>> order;
   for (const size_t i : domain.parts) {
@@ -110,29 +111,29 @@ void Domains::DivideQuota(const Domain& domain) {
 
 OwnerGroup::OwnerGroup(const Domains& domains) : domains_(domains) {
   for (size_t i = 0; i < domains.size(); ++i) {
-    slots_.push_back(domains[i].min_of_parts);
+    replicas_.push_back(domains[i].min_of_parts);
   }
 }
 
-// A slot that a domain must get anyway is counted in the domains around it from
-// the beginning. So these functions go up only as long as there are more.
+// A replica that a domain must get anyway is counted in the domains around it
+// from the beginning. So these functions go up only as long as there are more.
 bool OwnerGroup::HasRoom(size_t domain) const {
   for (; domain != 0; domain = domains_[domain].parent) {
-    if (slots_[domain] == domains_[domain].max) return false;
-    if (slots_[domain] < domains_[domain].min) return true;
+    if (replicas_[domain] == domains_[domain].max) return false;
+    if (replicas_[domain] < domains_[domain].min) return true;
   }
   return true;
 }
 
 void OwnerGroup::Add(ServerNumber server) {
   for (size_t i = domains_.Of(server); i != 0; i = domains_[i].parent) {
-    if (++slots_[i] <= domains_[i].min) return;
+    if (++replicas_[i] <= domains_[i].min) return;
   }
 }
 
 void OwnerGroup::Remove(ServerNumber server) {
   for (size_t i = domains_.Of(server); i != 0; i = domains_[i].parent) {
-    if (slots_[i]-- <= domains_[i].min) return;
+    if (replicas_[i]-- <= domains_[i].min) return;
   }
 }
 

@@ -1,12 +1,12 @@
 // Domains are the parts of a cluster that may fail as one: its data centres,
 // their racks, and the servers in those. They say which servers may own a
-// partition together, and how many slots each server should have.
+// partition together, and how many replicas each server should have.
 //
 //   cluster --> data centres --> racks --> servers
 //
-// The slots of a partition are spread over the parts of a domain as evenly as
-// these have servers. Within that limit, a server gets slots in proportion to
-// its weight.
+// The replicas of a partition are spread over the parts of a domain as evenly
+// as these have servers. Within that limit, a server gets replicas in
+// proportion to its weight.
 #ifndef LISSOM_SRC_CLUSTER_MAP_DOMAINS_H_
 #define LISSOM_SRC_CLUSTER_MAP_DOMAINS_H_
 
@@ -25,11 +25,11 @@ struct Domain {
   // If it is a server.
   ServerNumber server = 0;
   uint64_t weight = 0;
-  // How many slots of one partition it must have, and may have.
+  // How many replicas of one partition it must have, and may have.
   size_t min = 0;
   size_t max = 0;
   size_t min_of_parts = 0;  // The sum.
-  size_t quota = 0;         // How many slots of all partitions it should have.
+  size_t quota = 0;  // How many replicas of all partitions it should have.
 };
 
 // Immutable.
@@ -46,15 +46,15 @@ class Domains {
   // 0: the server keeps no data.
   size_t Of(ServerNumber server) const { return domain_of_[server]; }
 
-  // How many slots the server should have, of all partitions together. For 0:
-  // how many nobody can have, because there are fewer servers than copies.
+  // How many replicas the server should have, of all partitions together. For
+  // 0: how many nobody can have, because there are fewer servers than copies.
   size_t QuotaOf(ServerNumber server) const {
     return server == 0 ? without_server_ : domains_[Of(server)].quota;
   }
 
  private:
   void AddServers(const std::vector<Server>& servers);
-  void SpreadSlots(Domain* domain);
+  void SpreadReplicas(Domain* domain);
   void DivideQuota(const Domain& domain);
   uint64_t ShareAt(uint64_t rate, const Domain& domain) const;
 
@@ -82,8 +82,8 @@ class OwnerGroup {
 
  private:
   const Domains& domains_;
-  // How many slots of the partition each domain has, or must get.
-  std::vector<size_t> slots_;
+  // How many replicas of the partition each domain has, or must get.
+  std::vector<size_t> replicas_;
 };
 
 }  // namespace lissom::cluster

@@ -40,11 +40,11 @@ absl::Status CheckShape(int copies, size_t partitions) {
     return absl::InvalidArgumentError(absl::StrCat(
         "the number of copies must be 1, 3, 5 or 7, not ", copies));
   }
-  if (partitions < 64 || partitions > kSlot16Count ||
+  if (partitions < 64 || partitions > kHashSlotCount ||
       !std::has_single_bit(partitions)) {
     return absl::InvalidArgumentError(absl::StrCat(
         "the number of partitions must be a power of two from 64 to ",
-        kSlot16Count, ", not ", partitions));
+        kHashSlotCount, ", not ", partitions));
   }
   return absl::OkStatus();
 }
@@ -115,7 +115,7 @@ absl::Status CheckPartition(const Map& map, const PartitionMap& partition) {
   const bool all_members = std::all_of(
       owners.begin(), owners.end(),
       [&](ServerNumber server) { return map.Find(server) != nullptr; });
-  const size_t copies = partition.slots().size();
+  const size_t copies = partition.replicas().size();
   if (partition.epoch() == 0 || partition.epoch() > map.version ||
       copies == 0 ||
       copies + partition.learners().size() > static_cast<size_t>(map.copies) ||
@@ -133,24 +133,27 @@ bool Contains(const std::vector<ServerNumber>& servers, ServerNumber server) {
   return std::find(servers.begin(), servers.end(), server) != servers.end();
 }
 
-PartitionMap::PartitionMap(Epoch epoch, std::vector<Slot> slots,
+PartitionMap::PartitionMap(Epoch epoch, std::vector<Replica> replicas,
                            std::vector<ServerNumber> learners)
-    : epoch_(epoch), slots_(std::move(slots)), learners_(std::move(learners)) {
-  for (const Slot& slot : slots_) {
-    if (slot.server != 0) owners_.push_back(slot.server);
+    : epoch_(epoch),
+      replicas_(std::move(replicas)),
+      learners_(std::move(learners)) {
+  for (const Replica& replica : replicas_) {
+    if (replica.server != 0) owners_.push_back(replica.server);
   }
-  for (const Slot& slot : slots_) {
-    if (slot.next != 0) owners_.push_back(slot.next);
+  for (const Replica& replica : replicas_) {
+    if (replica.next != 0) owners_.push_back(replica.next);
   }
   owners_.insert(owners_.end(), learners_.begin(), learners_.end());
 }
 
 PartitionMap PartitionMap::Of(Epoch epoch,
                               const std::vector<ServerNumber>& servers) {
-  std::vector<Slot> slots;
-  slots.reserve(servers.size());
-  for (const ServerNumber server : servers) slots.push_back({.server = server});
-  return {epoch, std::move(slots)};
+  std::vector<Replica> replicas;
+  replicas.reserve(servers.size());
+  for (const ServerNumber server : servers)
+    replicas.push_back({.server = server});
+  return {epoch, std::move(replicas)};
 }
 
 bool PartitionMap::IsOwner(ServerNumber server) const {
@@ -158,17 +161,18 @@ bool PartitionMap::IsOwner(ServerNumber server) const {
 }
 
 bool PartitionMap::HasCopy(ServerNumber server) const {
-  return server != 0 &&
-         std::any_of(slots_.begin(), slots_.end(), [server](const Slot& slot) {
-           return slot.server == server;
-         });
+  return server != 0 && std::any_of(replicas_.begin(), replicas_.end(),
+                                    [server](const Replica& replica) {
+                                      return replica.server == server;
+                                    });
 }
 
 bool PartitionMap::IsChanging() const {
-  return !learners_.empty() ||
-         std::any_of(slots_.begin(), slots_.end(), [](const Slot& slot) {
-           return slot.server == 0 || slot.next != 0;
-         });
+  return !learners_.empty() || std::any_of(replicas_.begin(), replicas_.end(),
+                                           [](const Replica& replica) {
+                                             return replica.server == 0 ||
+                                                    replica.next != 0;
+                                           });
 }
 
 const Server* Map::Find(ServerNumber server) const {
@@ -207,22 +211,22 @@ void ServerSet::Insert(ServerNumber server) {
 }
 
 bool Counts(const PartitionMap& partition, const ServerSet& answered,
-            size_t slot) {
-  const Slot& of = partition.slots()[slot];
+            size_t replica) {
+  const Replica& of = partition.replicas()[replica];
   return of.server != 0 && answered.Contains(of.server) &&
          (of.next == 0 || answered.Contains(of.next));
 }
 
-size_t CountSlots(const PartitionMap& partition, const ServerSet& answered) {
+size_t CountReplicas(const PartitionMap& partition, const ServerSet& answered) {
   size_t count = 0;
-  for (size_t slot = 0; slot < partition.slots().size(); ++slot) {
-    if (Counts(partition, answered, slot)) ++count;
+  for (size_t replica = 0; replica < partition.replicas().size(); ++replica) {
+    if (Counts(partition, answered, replica)) ++count;
   }
   return count;
 }
 
 bool MajorityCounts(const PartitionMap& partition, const ServerSet& answered) {
-  return CountSlots(partition, answered) > partition.slots().size() / 2;
+  return CountReplicas(partition, answered) > partition.replicas().size() / 2;
 }
 
 absl::StatusOr<Map> FixedMap(const FixedMapOptions& options) {

@@ -1,10 +1,11 @@
 // Map says which server owns which part of the keys. Every server has all of
 // it. Reads and writes look into it, and never wait for those who change it.
 //
-//   key --Slot16Of--> slot16 --top bits--> partition --> slots: N copies
+//   key --HashSlotOf--> hash slot --top bits--> partition --> replicas: N
+//   copies
 //
-// The servers decide together which map comes next (control/council.h). Each
-// one has the version after that of the last one.
+// The servers decide together which map comes next (control/map_consensus.h).
+// Each one has the version after that of the last one.
 //
 // Threads: immutable once it is made; share it freely.
 #ifndef LISSOM_SRC_CLUSTER_MAP_MAP_H_
@@ -17,7 +18,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "src/cluster/map/slot16.h"
+#include "src/cluster/map/hash_slot.h"
 
 namespace lissom::cluster {
 
@@ -51,39 +52,39 @@ struct Server {
 };
 
 // One copy of a partition.
-struct Slot {
+struct Replica {
   ServerNumber server = 0;  // Has it. 0: nobody, because its server is lost.
   // Gets it, and will have it in the place of `server`. 0: nobody does.
   ServerNumber next = 0;
 
-  bool operator==(const Slot&) const = default;
+  bool operator==(const Replica&) const = default;
 };
 
-// Whether a server has the slot's copy, and the copy does not move.
-inline bool IsWhole(const Slot& slot) {
-  return slot.server != 0 && slot.next == 0;
+// Whether a server has the replica's copy, and the copy does not move.
+inline bool IsWhole(const Replica& replica) {
+  return replica.server != 0 && replica.next == 0;
 }
 
 class PartitionMap {
  public:
   PartitionMap() = default;
-  PartitionMap(Epoch epoch, std::vector<Slot> slots,
+  PartitionMap(Epoch epoch, std::vector<Replica> replicas,
                std::vector<ServerNumber> learners = {});
-  // With a slot for each of these servers.
+  // With a replica for each of these servers.
   static PartitionMap Of(Epoch epoch, const std::vector<ServerNumber>& servers);
 
   // The version of the map that last changed this partition.
   Epoch epoch() const { return epoch_; }
-  const std::vector<Slot>& slots() const { return slots_; }
+  const std::vector<Replica>& replicas() const { return replicas_; }
   // Servers that get further copies, which do not count yet. They are to become
-  // slots, because the cluster has fewer copies than it should have.
+  // replicas, because the cluster has fewer copies than it should have.
   const std::vector<ServerNumber>& learners() const { return learners_; }
 
   // The servers that get every write: first those that have copies, in the
-  // order of the slots, then those that get some.
+  // order of the replicas, then those that get some.
   const std::vector<ServerNumber>& owners() const { return owners_; }
   bool IsOwner(ServerNumber server) const;
-  // Whether a slot has its copy at this server.
+  // Whether a replica has its copy at this server.
   bool HasCopy(ServerNumber server) const;
   // Whether somebody gets a copy, or should.
   bool IsChanging() const;
@@ -92,26 +93,27 @@ class PartitionMap {
 
  private:
   Epoch epoch_ = 0;
-  std::vector<Slot> slots_;
+  std::vector<Replica> replicas_;
   std::vector<ServerNumber> learners_;
   std::vector<ServerNumber> owners_;
 };
 
 struct Map {
   uint64_t version = 0;
-  uint64_t cluster = 0;         // A random number. 0: it does not exist yet.
-  int copies = 0;               // N: how many slots each partition should have.
-  std::vector<Server> servers;  // By number, from 1 on.
+  uint64_t cluster = 0;  // A random number. 0: it does not exist yet.
+  int copies = 0;        // N: how many replicas each partition should have.
+  std::vector<Server> servers;           // By number, from 1 on.
   std::vector<ServerNumber> voters;      // They decide the next map.
   std::vector<PartitionMap> partitions;  // A power of two, 64 to 16384.
 
-  PartitionNumber PartitionOf(Slot16 slot) const {
+  PartitionNumber PartitionOf(HashSlot slot) const {
     return static_cast<PartitionNumber>(slot * partitions.size() /
-                                        kSlot16Count);
+                                        kHashSlotCount);
   }
-  // The first slot16 of a partition. It has those up to the next one's first.
+  // The first hash slot of a partition. It has those up to the next one's
+  // first.
   uint32_t FirstSlotOf(PartitionNumber partition) const {
-    return static_cast<uint32_t>(size_t{partition} * kSlot16Count /
+    return static_cast<uint32_t>(size_t{partition} * kHashSlotCount /
                                  partitions.size());
   }
   // Null: there is no such server, or it is gone.
@@ -145,15 +147,15 @@ class ServerSet {
   std::vector<ServerNumber> servers_;
 };
 
-// Whether slot number `slot` of `partition` has answered, when the servers in
-// `answered` have. All callers ask here what an answer is worth.
+// Whether replica number `replica` of `partition` has answered, when the
+// servers in `answered` have. All callers ask here what an answer is worth.
 //
-// Rule S3: while a slot moves, both of its servers must have answered.
-// Rule S5: a lost slot never answers, whoever is getting the copy.
+// Rule S3: while a replica moves, both of its servers must have answered.
+// Rule S5: a lost replica never answers, whoever is getting the copy.
 bool Counts(const PartitionMap& partition, const ServerSet& answered,
-            size_t slot);
-// How many slots have answered, and whether they are a majority.
-size_t CountSlots(const PartitionMap& partition, const ServerSet& answered);
+            size_t replica);
+// How many replicas have answered, and whether they are a majority.
+size_t CountReplicas(const PartitionMap& partition, const ServerSet& answered);
 bool MajorityCounts(const PartitionMap& partition, const ServerSet& answered);
 
 struct FixedMapOptions {

@@ -73,10 +73,10 @@ bool ReadNumbers(Decoder* decoder, std::vector<ServerNumber>* list) {
 
 void AppendPartition(std::string* bytes, const PartitionMap& partition) {
   AppendVarint64(bytes, partition.epoch());
-  AppendVarint64(bytes, partition.slots().size());
-  for (const Slot& slot : partition.slots()) {
-    AppendVarint64(bytes, slot.server);
-    AppendVarint64(bytes, slot.next);
+  AppendVarint64(bytes, partition.replicas().size());
+  for (const Replica& replica : partition.replicas()) {
+    AppendVarint64(bytes, replica.server);
+    AppendVarint64(bytes, replica.next);
   }
   AppendNumbers(bytes, partition.learners());
 }
@@ -88,23 +88,23 @@ bool ReadPartition(Decoder* decoder, PartitionMap* partition) {
       count > kMaxServers) {
     return false;
   }
-  std::vector<Slot> slots(count);
-  for (Slot& slot : slots) {
-    if (!decoder->ReadVarint32(&slot.server) ||
-        !decoder->ReadVarint32(&slot.next)) {
+  std::vector<Replica> replicas(count);
+  for (Replica& replica : replicas) {
+    if (!decoder->ReadVarint32(&replica.server) ||
+        !decoder->ReadVarint32(&replica.next)) {
       return false;
     }
   }
   std::vector<ServerNumber> learners;
   if (!ReadNumbers(decoder, &learners)) return false;
-  *partition = PartitionMap(epoch, std::move(slots), std::move(learners));
+  *partition = PartitionMap(epoch, std::move(replicas), std::move(learners));
   return true;
 }
 
 bool ReadPartitions(Decoder* decoder, Map* map) {
   uint32_t count = 0;
   if (!decoder->ReadVarint32(&count) || !std::has_single_bit(count) ||
-      count > kSlot16Count) {
+      count > kHashSlotCount) {
     return false;
   }
   for (; count > 0; --count) {

@@ -14,12 +14,12 @@
 namespace lissom::cluster {
 namespace {
 
-// Gives slots of servers that have too many to servers that have too few. It
-// never moves a slot twice. So a few may be left that nobody can take, because
-// those who need them own these partitions already.
-class SlotMover {
+// Gives replicas of servers that have too many to servers that have too few. It
+// never moves a replica twice. So a few may be left that nobody can take,
+// because those who need them own these partitions already.
+class ReplicaMover {
  public:
-  SlotMover(const Domains& domains, size_t servers, Placement* owners)
+  ReplicaMover(const Domains& domains, size_t servers, Placement* owners)
       : domains_(domains),
         group_(domains),
         owners_(*owners),
@@ -36,21 +36,21 @@ class SlotMover {
     for (size_t i = domains_.size() - 1; i >= Domains::kCluster; --i) {
       const Domain& domain = domains_[i];
       if (domain.server != 0 && Surplus(domain.server) < 0) {
-        needs_[i].slots = static_cast<uint64_t>(-Surplus(domain.server));
+        needs_[i].replicas = static_cast<uint64_t>(-Surplus(domain.server));
       }
       SetTurn(i);
-      needs_[domain.parent].slots += needs_[i].slots;
+      needs_[domain.parent].replicas += needs_[i].replicas;
     }
     FillVacant();
     GiveSurplus();
   }
 
  private:
-  // Of a domain: how many slots its servers need.
+  // Of a domain: how many replicas its servers need.
   struct Need {
-    uint64_t slots = 0;
+    uint64_t replicas = 0;
     uint64_t taken = 0;
-    // Who has the lowest takes the next slot. 0: it needs no more.
+    // Who has the lowest takes the next replica. 0: it needs no more.
     uint64_t turn = 0;
   };
 
@@ -59,19 +59,20 @@ class SlotMover {
            static_cast<int64_t>(domains_.QuotaOf(server));
   }
 
-  // Each domain gets its slots evenly over the partitions. Random draws vary
+  // Each domain gets its replicas evenly over the partitions. Random draws vary
   // that, so that a server has many partners, who share its load when it fails.
   // But a domain that must be in almost every partition could not make up for
-  // those that it missed. So the more slots it needs, the smaller is the draw.
+  // those that it missed. So the more replicas it needs, the smaller is the
+  // draw.
   void SetTurn(size_t domain) {
     Need& need = needs_[domain];
     need.turn = 0;
-    if (need.taken == need.slots) return;
+    if (need.taken == need.replicas) return;
     const uint64_t limit = domains_[domain].max * owners_.size();
-    const uint64_t draw =
-        (random_.Next() >> 32) * (limit - std::min(limit, need.slots)) / limit;
+    const uint64_t draw = (random_.Next() >> 32) *
+                          (limit - std::min(limit, need.replicas)) / limit;
     need.turn = (((need.taken + 1) << 32) - draw) << 14;
-    need.turn = need.turn / need.slots + random_.Uniform(1000);  // No ties.
+    need.turn = need.turn / need.replicas + random_.Uniform(1000);  // No ties.
   }
 
   // Leaves only servers that may own the partition together. Of those that are
@@ -109,7 +110,7 @@ class SlotMover {
     }
   }
 
-  // One slot of each partition at a time: if some partitions got only new
+  // One replica of each partition at a time: if some partitions got only new
   // owners, these would have no other partners.
   void GiveSurplus() {
     for (bool has_moved = true; has_moved;) {
@@ -121,29 +122,31 @@ class SlotMover {
     }
   }
 
-  // Gives the slot whose owner has the largest surplus; among equals the next
-  // one from `first` on, so that the first owners do not give more than others.
+  // Gives the replica whose owner has the largest surplus; among equals the
+  // next one from `first` on, so that the first owners do not give more than
+  // others.
   bool GiveOne(std::vector<ServerNumber>* partition, size_t first) {
-    ServerNumber* slot = nullptr;
+    ServerNumber* replica = nullptr;
     ServerNumber taker = 0;
     AddToGroup(*partition);
     for (size_t i = 0; i < partition->size(); ++i) {
       ServerNumber& owner = (*partition)[(first + i) % partition->size()];
-      if (owner == 0 || Surplus(owner) <= (slot ? Surplus(*slot) : 0)) continue;
+      if (owner == 0 || Surplus(owner) <= (replica ? Surplus(*replica) : 0))
+        continue;
       group_.Remove(owner);
       if (const ServerNumber found = FindTaker(Domains::kCluster); found != 0) {
-        slot = &owner;
+        replica = &owner;
         taker = found;
       }
       group_.Add(owner);
     }
     RemoveFromGroup(*partition);
-    if (slot != nullptr) Give(slot, taker);
-    return slot != nullptr;
+    if (replica != nullptr) Give(replica, taker);
+    return replica != nullptr;
   }
 
   // Whose turn it is in the domain: first of its parts, then in that part. 0:
-  // nobody who needs slots may join the group.
+  // nobody who needs replicas may join the group.
   ServerNumber FindTaker(size_t domain) const {
     const std::vector<size_t>& parts = domains_[domain].parts;
     if (parts.empty()) return domains_[domain].server;
@@ -164,18 +167,18 @@ class SlotMover {
   }
 
   // Nothing happens if `taker` is 0.
-  void Give(ServerNumber* slot, ServerNumber taker) {
+  void Give(ServerNumber* replica, ServerNumber taker) {
     if (taker == 0) return;
-    SetOwner(slot, taker);
+    SetOwner(replica, taker);
     for (size_t i = domains_.Of(taker); i != 0; i = domains_[i].parent) {
       ++needs_[i].taken;
       SetTurn(i);
     }
   }
 
-  void SetOwner(ServerNumber* slot, ServerNumber owner) {
-    --counts_[*slot];
-    *slot = owner;
+  void SetOwner(ServerNumber* replica, ServerNumber owner) {
+    --counts_[*replica];
+    *replica = owner;
     ++counts_[owner];
   }
 
@@ -200,9 +203,9 @@ class SlotMover {
   Random random_;
 };
 
-// Places that servers have in partitions: their slots, or the first ones. They
-// move along paths: a server with too many gives one to another server, which
-// gives one of its own to the next, up to somebody who has too few.
+// Places that servers have in partitions: their replicas, or the first ones.
+// They move along paths: a server with too many gives one to another server,
+// which gives one of its own to the next, up to somebody who has too few.
 class Places {
  public:
   virtual ~Places() = default;
@@ -321,11 +324,11 @@ class Places {
   std::vector<std::optional<Step>> steps_;       // [server]: how to get there.
 };
 
-// All slots, with those that SlotMover has left where they were.
-class Slots final : public Places {
+// All replicas, with those that ReplicaMover has left where they were.
+class Replicas final : public Places {
  public:
-  Slots(const Domains& domains, const Placement& before, size_t servers,
-        Placement* owners)
+  Replicas(const Domains& domains, const Placement& before, size_t servers,
+           Placement* owners)
       : Places(before, servers, owners),
         domains_(domains),
         everybody_(servers),
@@ -360,12 +363,12 @@ class Slots final : public Places {
   void Give(size_t partition, ServerNumber from, ServerNumber to) override {
     std::vector<ServerNumber>& owners = owners_[partition];
     const std::vector<ServerNumber>& before = before_[partition];
-    const auto slot = std::find(owners.begin(), owners.end(), from);
-    *slot = to;
-    // Who comes back gets its old slot. The owner there is a new one, too.
+    const auto replica = std::find(owners.begin(), owners.end(), from);
+    *replica = to;
+    // Who comes back gets its old replica. The owner there is a new one, too.
     const auto old = std::find(before.begin(), before.end(), to);
     if (old != before.end()) {
-      std::iter_swap(slot, owners.begin() + (old - before.begin()));
+      std::iter_swap(replica, owners.begin() + (old - before.begin()));
     }
   }
 
@@ -379,10 +382,10 @@ class Slots final : public Places {
 class FirstOwners final : public Places {
  public:
   FirstOwners(const Placement& before, size_t servers, Placement* owners)
-      : Places(before, servers, owners), slots_(servers + 1) {
+      : Places(before, servers, owners), replicas_(servers + 1) {
     for (size_t partition = 0; partition < owners_.size(); ++partition) {
       Add(owners_[partition].front(), partition);
-      for (const ServerNumber owner : owners_[partition]) ++slots_[owner];
+      for (const ServerNumber owner : owners_[partition]) ++replicas_[owner];
     }
   }
 
@@ -397,7 +400,7 @@ class FirstOwners final : public Places {
 
  private:
   size_t QuotaOf(ServerNumber server) const override {
-    return (slots_[server] + rounding_) / owners_.front().size();
+    return (replicas_[server] + rounding_) / owners_.front().size();
   }
   bool HadPlace(size_t partition, ServerNumber server) const override {
     return before_[partition].front() == server;
@@ -416,7 +419,7 @@ class FirstOwners final : public Places {
     std::iter_swap(owners.begin(), std::find(owners.begin(), owners.end(), to));
   }
 
-  std::vector<size_t> slots_;  // [server]
+  std::vector<size_t> replicas_;  // [server]
   size_t rounding_ = 0;
 };
 
@@ -425,8 +428,8 @@ class FirstOwners final : public Places {
 Placement Place(const std::vector<Server>& servers, const Placement& present) {
   const Domains domains(servers, present.front().size(), present.size());
   Placement owners = present;
-  SlotMover(domains, servers.size(), &owners).Move();
-  Slots(domains, present, servers.size(), &owners).Balance();
+  ReplicaMover(domains, servers.size(), &owners).Move();
+  Replicas(domains, present, servers.size(), &owners).Balance();
   if (domains.QuotaOf(0) == 0) {
     FirstOwners(present, servers.size(), &owners).Spread();
   }

@@ -15,7 +15,8 @@ using Placement = std::vector<std::vector<ServerNumber>>;
 //
 // - The owners of a partition are different servers, in different data centres
 //   and racks if there are enough of them.
-// - A server gets slots in proportion to its weight, as far as that allows it.
+// - A server gets replicas in proportion to its weight, as far as that allows
+// it.
 //   It is the first owner of its share, too.
 // - Only what must change does. Slots go from servers that have too many to
 //   servers that have too few, and who stays keeps its place. But partitions

@@ -20,8 +20,8 @@ Placement PlaceCopies(const Map& map) {
   present.reserve(map.partitions.size());
   for (const PartitionMap& partition : map.partitions) {
     std::vector<ServerNumber>& owners = present.emplace_back();
-    for (const Slot& slot : partition.slots()) {
-      owners.push_back(slot.next != 0 ? slot.next : slot.server);
+    for (const Replica& replica : partition.replicas()) {
+      owners.push_back(replica.next != 0 ? replica.next : replica.server);
     }
     owners.insert(owners.end(), partition.learners().begin(),
                   partition.learners().end());
@@ -30,17 +30,18 @@ Placement PlaceCopies(const Map& map) {
   return Place(map.servers, present);
 }
 
-// How many slots a partition should have that these servers are to own. An even
-// number survives no more failures than one less.
-size_t CountWantedSlots(const std::vector<ServerNumber>& owners) {
+// How many replicas a partition should have that these servers are to own. An
+// even number survives no more failures than one less.
+size_t CountWantedReplicas(const std::vector<ServerNumber>& owners) {
   const auto nobody = std::count(owners.begin(), owners.end(), 0u);
   const size_t servers = owners.size() - static_cast<size_t>(nobody);
   return servers == 0 ? 0 : (servers - 1) | 1;
 }
 
-bool HasLostSlot(const PartitionMap& partition) {
-  return std::any_of(partition.slots().begin(), partition.slots().end(),
-                     [](const Slot& slot) { return slot.server == 0; });
+bool HasLostReplica(const PartitionMap& partition) {
+  return std::any_of(
+      partition.replicas().begin(), partition.replicas().end(),
+      [](const Replica& replica) { return replica.server == 0; });
 }
 
 class Planner {
@@ -55,7 +56,7 @@ class Planner {
   std::optional<Map> Plan() {
     for (const bool is_urgent : {true, false}) {  // Lost copies come first.
       for (PartitionNumber p = 0; p < map_.partitions.size(); ++p) {
-        if (HasLostSlot(map_.partitions[p]) == is_urgent) ChangePartition(p);
+        if (HasLostReplica(map_.partitions[p]) == is_urgent) ChangePartition(p);
       }
     }
     OrderOwners();
@@ -72,19 +73,20 @@ class Planner {
   struct Draft {
     const PartitionNumber number;
     const std::vector<ServerNumber>& wanted;  // As owners.
-    std::vector<Slot> slots;
+    std::vector<Replica> replicas;
     std::vector<ServerNumber> learners;
   };
 
   bool IsUp(ServerNumber server) const { return !reports_.is_down(server); }
   bool IsReady(const Draft& draft, ServerNumber server) const {
-    return IsUp(server) && reports_.is_sealed(draft.number, server);
+    return IsUp(server) && reports_.is_caught_up(draft.number, server);
   }
-  bool AreUp(const std::vector<Slot>& slots) const {
-    return std::all_of(slots.begin(), slots.end(), [this](const Slot& slot) {
-      return slot.server != 0 && IsUp(slot.server) &&
-             (slot.next == 0 || IsUp(slot.next));
-    });
+  bool AreUp(const std::vector<Replica>& replicas) const {
+    return std::all_of(replicas.begin(), replicas.end(),
+                       [this](const Replica& replica) {
+                         return replica.server != 0 && IsUp(replica.server) &&
+                                (replica.next == 0 || IsUp(replica.next));
+                       });
   }
 
   // The copies that are being made. Those that wait for a server that is down
@@ -93,11 +95,12 @@ class Planner {
     size_t count = 0;
     for (PartitionNumber p = 0; p < map_.partitions.size(); ++p) {
       const auto is_getting = [&](ServerNumber server) {
-        return IsUp(server) && !reports_.is_sealed(p, server);
+        return IsUp(server) && !reports_.is_caught_up(p, server);
       };
-      for (const Slot& slot : map_.partitions[p].slots()) {
-        const bool has_source = slot.server == 0 || IsUp(slot.server);
-        if (slot.next != 0 && has_source && is_getting(slot.next)) ++count;
+      for (const Replica& replica : map_.partitions[p].replicas()) {
+        const bool has_source = replica.server == 0 || IsUp(replica.server);
+        if (replica.next != 0 && has_source && is_getting(replica.next))
+          ++count;
       }
       const std::vector<ServerNumber>& learners = map_.partitions[p].learners();
       count += static_cast<size_t>(
@@ -110,25 +113,26 @@ class Planner {
     const PartitionMap& now = map_.partitions[number];
     Draft draft = {.number = number,
                    .wanted = placement_[number],
-                   .slots = now.slots(),
+                   .replicas = now.replicas(),
                    .learners = now.learners()};
     if (!EndMoves(&draft) && !Grow(&draft)) BeginMoves(&draft);
-    if (draft.slots == now.slots() && draft.learners == now.learners()) return;
+    if (draft.replicas == now.replicas() && draft.learners == now.learners())
+      return;
     next_.partitions[number] = PartitionMap(
-        map_.version + 1, std::move(draft.slots), std::move(draft.learners));
+        map_.version + 1, std::move(draft.replicas), std::move(draft.learners));
   }
 
   // Copies that are complete take over. Others are given up if their server is
   // silent, or should not own the partition any more.
   bool EndMoves(Draft* draft) const {
     bool has_ended = false;
-    for (Slot& slot : draft->slots) {
-      if (slot.next == 0) continue;
-      if (IsReady(*draft, slot.next)) {
-        slot = {.server = slot.next};
-      } else if (reports_.is_silent(slot.next) ||
-                 !Contains(draft->wanted, slot.next)) {
-        slot.next = 0;
+    for (Replica& replica : draft->replicas) {
+      if (replica.next == 0) continue;
+      if (IsReady(*draft, replica.next)) {
+        replica = {.server = replica.next};
+      } else if (reports_.is_silent(replica.next) ||
+                 !Contains(draft->wanted, replica.next)) {
+        replica.next = 0;
       } else {
         continue;
       }
@@ -137,13 +141,13 @@ class Planner {
     return has_ended;
   }
 
-  // Makes a learner a slot. From an odd number of slots that needs a second
-  // learner, which follows soon after: with an even number, fewer servers may
-  // fail.
+  // Makes a learner a replica. From an odd number of replicas that needs a
+  // second learner, which follows soon after: with an even number, fewer
+  // servers may fail.
   bool Grow(Draft* draft) const {
-    const size_t slots = draft->slots.size();
-    if (slots >= CountWantedSlots(draft->wanted) ||
-        !std::all_of(draft->slots.begin(), draft->slots.end(), IsWhole)) {
+    const size_t replicas = draft->replicas.size();
+    if (replicas >= CountWantedReplicas(draft->wanted) ||
+        !std::all_of(draft->replicas.begin(), draft->replicas.end(), IsWhole)) {
       return false;
     }
     std::vector<ServerNumber> ready;
@@ -152,11 +156,12 @@ class Planner {
         ready.push_back(learner);
       }
     }
-    const bool is_odd = slots % 2 == 1;
-    if (ready.size() < (is_odd ? 2 : 1) || (is_odd && !AreUp(draft->slots))) {
+    const bool is_odd = replicas % 2 == 1;
+    if (ready.size() < (is_odd ? 2 : 1) ||
+        (is_odd && !AreUp(draft->replicas))) {
       return false;
     }
-    draft->slots.push_back({.server = ready[0]});
+    draft->replicas.push_back({.server = ready[0]});
     std::erase(draft->learners, ready[0]);
     return true;
   }
@@ -164,11 +169,13 @@ class Planner {
   void BeginMoves(Draft* draft) {
     std::vector<ServerNumber> takers = FindTakers(*draft);
     // Otherwise a further failure could cost the majority.
-    const bool may_move = draft->slots.size() % 2 == 1 && AreUp(draft->slots);
-    for (Slot& slot : draft->slots) {
-      const bool is_misplaced = !Contains(draft->wanted, slot.server);
-      if (slot.next == 0 && (slot.server == 0 || (is_misplaced && may_move))) {
-        slot.next = TakeFirst(&takers);
+    const bool may_move =
+        draft->replicas.size() % 2 == 1 && AreUp(draft->replicas);
+    for (Replica& replica : draft->replicas) {
+      const bool is_misplaced = !Contains(draft->wanted, replica.server);
+      if (replica.next == 0 &&
+          (replica.server == 0 || (is_misplaced && may_move))) {
+        replica.next = TakeFirst(&takers);
       }
     }
     ChooseLearners(takers, draft);
@@ -203,7 +210,7 @@ class Planner {
   }
 
   void ChooseLearners(const std::vector<ServerNumber>& takers, Draft* draft) {
-    const size_t room = draft->wanted.size() - draft->slots.size();
+    const size_t room = draft->wanted.size() - draft->replicas.size();
     std::vector<ServerNumber> learners;
     for (const ServerNumber server : takers) {
       const bool is_new = !Contains(draft->learners, server);
@@ -219,12 +226,12 @@ class Planner {
     std::vector<PartitionMap> ordered;
     for (size_t p = 0; p < map_.partitions.size(); ++p) {
       const PartitionMap& now = map_.partitions[p];
-      const std::vector<Slot>& slots = now.slots();
+      const std::vector<Replica>& replicas = now.replicas();
       ordered.push_back(PartitionMap::Of(map_.version + 1, placement_[p]));
-      const std::vector<Slot>& wanted = ordered.back().slots();
-      if (slots == wanted) {
+      const std::vector<Replica>& wanted = ordered.back().replicas();
+      if (replicas == wanted) {
         ordered.back() = now;
-      } else if (!std::is_permutation(slots.begin(), slots.end(),
+      } else if (!std::is_permutation(replicas.begin(), replicas.end(),
                                       wanted.begin(), wanted.end())) {
         return;
       }
@@ -269,13 +276,14 @@ size_t CountOpenMoves(const Map& map) {
   for (size_t p = 0; p < map.partitions.size(); ++p) {
     const PartitionMap& partition = map.partitions[p];
     const std::vector<ServerNumber>& wanted = placement[p];
-    const std::vector<Slot>& slots = partition.slots();
-    const auto changing = static_cast<size_t>(
-        std::count_if(slots.begin(), slots.end(), [&](const Slot& slot) {
-          return !IsWhole(slot) || !Contains(wanted, slot.server);
+    const std::vector<Replica>& replicas = partition.replicas();
+    const auto changing = static_cast<size_t>(std::count_if(
+        replicas.begin(), replicas.end(), [&](const Replica& replica) {
+          return !IsWhole(replica) || !Contains(wanted, replica.server);
         }));
     const size_t missing =
-        std::max(CountWantedSlots(wanted), slots.size()) - slots.size();
+        std::max(CountWantedReplicas(wanted), replicas.size()) -
+        replicas.size();
     const auto without_copy = static_cast<size_t>(
         std::count_if(wanted.begin(), wanted.end(), [&](ServerNumber server) {
           return server != 0 && !partition.IsOwner(server);

@@ -21,7 +21,7 @@ struct Reports {
   std::function<bool(ServerNumber)> is_silent;
   // Whether the server has reported all records of a partition, under the
   // partition's present epoch.
-  std::function<bool(PartitionNumber, ServerNumber)> is_sealed;
+  std::function<bool(PartitionNumber, ServerNumber)> is_caught_up;
   // Whether a server that leaves has reported that it has no records any more,
   // not even such that it has taken for others.
   std::function<bool(ServerNumber)> is_empty;
@@ -30,7 +30,8 @@ struct Reports {
 // nullopt: nothing is to change now. The result passes CheckStep.
 //
 // - Who has reported all records takes its place as the owner.
-// - Copies move to where placement.h wants them: at most kMaxMoves slots at a
+// - Copies move to where placement.h wants them: at most kMaxMoves replicas at
+// a
 //   time, and only in partitions whose other servers are up, so that a further
 //   failure does not cost the majority.
 // - The number of copies grows with the number of servers: from one to three,
@@ -46,9 +47,9 @@ std::optional<Map> NextMap(const Map& map, const Reports& reports);
 
 inline constexpr size_t kMaxMoves = 256;
 
-// How many slots of partitions are not where they belong, or incomplete. 0: the
-// cluster has settled. Learners that have to stay learners do not count, though
-// their copies may be incomplete: the map does not say so.
+// How many replicas of partitions are not where they belong, or incomplete. 0:
+// the cluster has settled. Learners that have to stay learners do not count,
+// though their copies may be incomplete: the map does not say so.
 size_t CountOpenMoves(const Map& map);
 
 }  // namespace lissom::cluster

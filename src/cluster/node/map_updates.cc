@@ -55,22 +55,22 @@ void MapUpdates::Hear(ServerNumber from, uint64_t version) {
   });
 }
 
-// Nothing is dropped: the lanes say it only once.
-void MapUpdates::Seal(Sealed sealed) {
+// Nothing is dropped: the workers say it only once.
+void MapUpdates::NoteOwnCaughtUp(CaughtUp caught_up) {
   {
     MutexLock lock(mu_);
     if (!stopped_.ok()) return;
-    sealed_.push_back(std::move(sealed));
-    if (sealed_.size() > 1) return;
+    caught_up_.push_back(std::move(caught_up));
+    if (caught_up_.size() > 1) return;
   }
   parts_.wake();
 }
 
-void MapUpdates::Change(MapChange change, absl::Duration patience, Done done) {
+void MapUpdates::Change(MapChange change, absl::Duration timeout, Done done) {
   absl::Status refusal = Guarded([&] {
     Changes wanted;
     wanted.push_back({.change = std::move(change),
-                      .deadline = parts_.clock.Monotonic() + patience});
+                      .deadline = parts_.clock.Monotonic() + timeout});
     MutexLock lock(mu_);
     if (!stopped_.ok()) return CopyForThread(stopped_);
     wanted.back().done = std::move(done);  // Nothing can fail after this.
@@ -88,7 +88,7 @@ void MapUpdates::Stop(const absl::Status& why) {
     if (!stopped_.ok()) return;
     stopped_ = why;
     tasks_.clear();
-    sealed_.clear();
+    caught_up_.clear();
     changes.swap(changes_);
   }
   End(changes, why);
@@ -140,7 +140,7 @@ absl::Status MapUpdates::Run(
     (*task)(*keeper_, parts_.clock.Monotonic(), &output_);
     LISSOM_RETURN_IF_ERROR(Finish());
   }
-  LISSOM_RETURN_IF_ERROR(TakeSealed());
+  LISSOM_RETURN_IF_ERROR(TakeCaughtUp());
   if (!down.has_value()) return absl::OkStatus();
   RequestChanges();
   keeper_->Tick(parts_.clock.Monotonic(), *down, &output_, unreachable);
@@ -150,21 +150,22 @@ absl::Status MapUpdates::Run(
 // Rule S4. After the report other servers may delete their copies, so a power
 // cut must not take this one. While a server gets many copies, its calls wait
 // for each of these syncs.
-absl::Status MapUpdates::TakeSealed() {
+absl::Status MapUpdates::TakeCaughtUp() {
   constexpr absl::Duration kBetweenSyncs = absl::Milliseconds(250);
   const Time now = parts_.clock.Monotonic();
   size_t count = 0;
   {
     MutexLock lock(mu_);
-    count = sealed_.size();
+    count = caught_up_.size();
   }
-  if (count == 0 || now < next_sealed_) return absl::OkStatus();
-  if (!parts_.lanes_sync) LISSOM_RETURN_IF_ERROR(parts_.db.SyncWal());
-  next_sealed_ = now + kBetweenSyncs;
+  if (count == 0 || now < next_caught_up_) return absl::OkStatus();
+  if (!parts_.workers_sync) LISSOM_RETURN_IF_ERROR(parts_.db.SyncWal());
+  next_caught_up_ = now + kBetweenSyncs;
   MutexLock lock(mu_);
-  const auto end = sealed_.begin() + static_cast<ptrdiff_t>(count);
-  for (auto it = sealed_.begin(); it != end; ++it) keeper_->Seal(*it);
-  sealed_.erase(sealed_.begin(), end);
+  const auto end = caught_up_.begin() + static_cast<ptrdiff_t>(count);
+  for (auto it = caught_up_.begin(); it != end; ++it)
+    keeper_->NoteOwnCaughtUp(*it);
+  caught_up_.erase(caught_up_.begin(), end);
   return absl::OkStatus();
 }
 
@@ -202,7 +203,7 @@ absl::Duration MapUpdates::NextTimer() const {
   absl::Duration next =
       keeper_.has_value() ? keeper_->NextTimer() : absl::InfiniteDuration();
   MutexLock lock(mu_);
-  if (!sealed_.empty()) next = std::min(next, next_sealed_);
+  if (!caught_up_.empty()) next = std::min(next, next_caught_up_);
   for (const Wanted& change : changes_) next = std::min(next, change.deadline);
   return next;
 }

@@ -41,9 +41,9 @@ class MapUpdates {
   // All of it outlives it.
   struct Parts {
     DB& db;
-    // Whether all that the lanes have written is durable. If not, it is synced
-    // before this server says which copies it has.
-    bool lanes_sync = true;
+    // Whether all that the workers have written is durable. If not, it is
+    // synced before this server says which copies it has.
+    bool workers_sync = true;
     Clock& clock;
     // The map is stored, and the server is to act under it. Called by Run,
     // before any other server is told of it.
@@ -68,12 +68,12 @@ class MapUpdates {
   void Take(ServerNumber from, Body message);
   void Learn(std::string map);
   void Hear(ServerNumber from, uint64_t version);
-  void Seal(Sealed sealed);
+  void NoteOwnCaughtUp(CaughtUp caught_up);
   // Calls `done` once, in the control thread or in this one, whatever fails.
-  // kUnavailable: the change was not decided within `patience`, but may still
+  // kUnavailable: the change was not decided within `timeout`, but may still
   // come. kResourceExhausted: there is no memory. Others: those of
   // MapKeeper::Answer, and that of Stop.
-  void Change(MapChange change, absl::Duration patience, Done done);
+  void Change(MapChange change, absl::Duration timeout, Done done);
 
   // Ends the changes that were not decided in time. Call it before Run, and at
   // NextTimer also if Run cannot be called.
@@ -109,8 +109,8 @@ class MapUpdates {
   std::optional<Task> NextTask();
   // Hands the new changes to the keeper.
   void RequestChanges();
-  // Tells the keeper what the lanes have reported.
-  absl::Status TakeSealed();
+  // Tells the keeper what the workers have reported.
+  absl::Status TakeCaughtUp();
   // Does what the keeper has said.
   absl::Status Finish();
   // These two need no memory, and do not throw.
@@ -127,11 +127,12 @@ class MapUpdates {
   std::optional<MapKeeper> keeper_;
   Transport* transport_ = nullptr;
   MapKeeper::Output output_;  // That could not be stored yet.
-  Time next_sealed_ = -absl::InfiniteDuration();
+  Time next_caught_up_ = -absl::InfiniteDuration();
 
   mutable Mutex mu_;
   std::deque<Task> tasks_ ABSL_GUARDED_BY(mu_);
-  std::vector<Sealed> sealed_ ABSL_GUARDED_BY(mu_);  // That the lanes report.
+  std::vector<CaughtUp> caught_up_
+      ABSL_GUARDED_BY(mu_);  // That the workers report.
   Changes changes_ ABSL_GUARDED_BY(mu_);
   absl::Status stopped_ ABSL_GUARDED_BY(mu_);  // Not OK: it has.
 };

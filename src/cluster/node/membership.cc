@@ -127,7 +127,7 @@ absl::Status Membership::Check(const Hello& hello, absl::Duration now) {
         "this server joins a cluster, and has no number yet");
   }
   if (!created()) {
-    if (!Exists(*theirs)) NoteGreeting(hello, now);
+    if (!Exists(*theirs)) NoteHandshake(hello, now);
     return absl::UnavailableError(
         absl::StrCat("server ", self_, " does not know the cluster yet"));
   }
@@ -226,15 +226,15 @@ std::shared_ptr<const Map> Membership::TakeLearned() {
 
 // With nobody's word that there is a cluster, and everybody here, there is
 // none: server 1 creates it.
-void Membership::NoteGreeting(const Hello& hello, absl::Duration now) {
-  greetings_.resize(map_->servers.size());
-  greetings_[hello.server - 1] = {.directory = hello.directory, .when = now};
+void Membership::NoteHandshake(const Hello& hello, absl::Duration now) {
+  handshakes_.resize(map_->servers.size());
+  handshakes_[hello.server - 1] = {.directory = hello.directory, .when = now};
   if (self_ != 1 || learned_ != nullptr) return;
-  greetings_[0] = {.directory = directory_, .when = now};
+  handshakes_[0] = {.directory = directory_, .when = now};
   std::vector<uint64_t> directories;
-  for (const Greeting& greeting : greetings_) {
-    if (now - greeting.when > kPresent) return;
-    directories.push_back(greeting.directory);
+  for (const LastHandshake& handshake : handshakes_) {
+    if (now - handshake.when > kPresent) return;
+    directories.push_back(handshake.directory);
   }
   learned_ = std::make_shared<const Map>(CreateCluster(*map_, directories));
 }

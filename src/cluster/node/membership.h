@@ -62,7 +62,7 @@ class Membership {
 
   // Without heartbeats.
   Hello OwnHello() const;
-  // How this server has answered the greeting of `server`, or the other way
+  // How this server has answered the handshake of `server`, or the other way
   // round.
   void NoteAnswer(ServerNumber server, const absl::Status& answer);
   // Why there is no cluster with another server, in the words of the one that
@@ -91,7 +91,7 @@ class Membership {
   absl::Status Adopt(std::shared_ptr<const Map> map);
 
  private:
-  struct Greeting {
+  struct LastHandshake {
     uint64_t directory = 0;
     absl::Duration when = -absl::InfiniteDuration();
   };
@@ -104,7 +104,7 @@ class Membership {
   bool IsNewer(const Map& map) const;
   bool ShouldHave(const Map& map) const;
   void Learn(const std::shared_ptr<const Map>& map);
-  void NoteGreeting(const Hello& hello, absl::Duration now);
+  void NoteHandshake(const Hello& hello, absl::Duration now);
 
   const uint64_t directory_;
   const absl::Duration alone_until_;
@@ -114,8 +114,8 @@ class Membership {
   std::shared_ptr<const Map> map_;
   std::string map_bytes_;
   std::shared_ptr<const Map> learned_;
-  // By server, from number 1 on: the last greeting without a cluster.
-  std::vector<Greeting> greetings_;
+  // By server, from number 1 on: the last handshake without a cluster.
+  std::vector<LastHandshake> handshakes_;
   std::string refusal_;
   ServerNumber refusal_with_ = 0;  // The other server.
 };

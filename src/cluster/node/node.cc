@@ -19,7 +19,7 @@
 namespace lissom::cluster {
 namespace {
 
-size_t LaneCount(size_t wanted) {
+size_t WorkerCount(size_t wanted) {
   if (wanted != 0) return wanted;
   return std::clamp(size_t{2} * std::thread::hardware_concurrency(), size_t{4},
                     size_t{32});
@@ -53,13 +53,13 @@ std::string WhatIsLeft(const Map& map) {
 
 Node::Node(NodeOptions options, DB& db)
     : options_([&] {
-        options.lanes = LaneCount(options.lanes);
+        options.workers = WorkerCount(options.workers);
         return std::move(options);
       }()),
       opened_(options_.clock->Monotonic()),
       db_(db),
       updates_({.db = db,
-                .lanes_sync = options_.sync_every_write,
+                .workers_sync = options_.sync_every_write,
                 .clock = *options_.clock,
                 .adopt = [this](const auto& map) { Adopt(map); },
                 .wake =
@@ -110,7 +110,7 @@ absl::Status Node::OpenPlace() {
     if (!standing_->failure().ok()) ready_.store(false);
     Wake();
   });
-  return standing_->LoadBeats(db_, opened_);
+  return standing_->LoadHeartbeats(db_, opened_);
 }
 
 absl::Status Node::Start(Transport& transport) {
@@ -118,7 +118,7 @@ absl::Status Node::Start(Transport& transport) {
   return Guarded([this] {
     const std::shared_ptr<const Map> map = this->map();
     if (map != nullptr) transport_->SetServers(OthersOf(*map, self()));
-    LISSOM_RETURN_IF_ERROR(StartLanesWhenMet());
+    LISSOM_RETURN_IF_ERROR(StartWorkersWhenMet());
     control_ =
         StartBackgroundThread("lissom-control", [this] { RunControl(); });
     return absl::OkStatus();
@@ -132,7 +132,7 @@ void Node::Stop() {
     changed_.SignalAll();
   }
   if (control_.joinable()) control_.join();
-  lanes_.Stop();
+  workers_.Stop();
   updates_.Stop(absl::CancelledError("the server has stopped"));
 }
 
@@ -150,7 +150,7 @@ void Node::RunControl() {
                           absl::StrCat("the server: ", status.ToString()));
       });
     }
-    wait = status.ok() ? NextWait() : options_.beat_interval;
+    wait = status.ok() ? NextWait() : options_.heartbeat_interval;
     last = std::move(status);
   }
   GiveUp();
@@ -166,9 +166,10 @@ bool Node::AwaitWork(absl::Duration wait) {
 }
 
 absl::Duration Node::NextWait() const {
-  const absl::Duration until_beat = next_beat_ - Clock::System()->Monotonic();
-  if (!ready()) return until_beat;  // Until then UpdateMap runs no timers.
-  return std::min(until_beat,
+  const absl::Duration until_heartbeat =
+      next_heartbeat_ - Clock::System()->Monotonic();
+  if (!ready()) return until_heartbeat;  // Until then UpdateMap runs no timers.
+  return std::min(until_heartbeat,
                   updates_.NextTimer() - options_.clock->Monotonic());
 }
 
@@ -177,9 +178,9 @@ absl::Status Node::Control() {
   LISSOM_RETURN_IF_ERROR(ResumeWrites());
   AskToJoin();
   LISSOM_RETURN_IF_ERROR(TakeLearnedMap());
-  LISSOM_RETURN_IF_ERROR(StartLanesWhenMet());
+  LISSOM_RETURN_IF_ERROR(StartWorkersWhenMet());
   LISSOM_RETURN_IF_ERROR(UpdateMap());
-  return Beat();
+  return Heartbeat();
 }
 
 // The database does this itself only if the cause may pass by itself. Each try
@@ -189,9 +190,10 @@ absl::Status Node::ResumeWrites() {
   const absl::Duration now = options_.clock->Monotonic();
   if (now < next_resume_) return absl::OkStatus();
   absl::Status status = db_.Resume();
-  resume_wait_ = status.ok() ? absl::ZeroDuration()
-                             : std::clamp(2 * resume_wait_,
-                                          options_.beat_interval, kMaxWait);
+  resume_wait_ =
+      status.ok()
+          ? absl::ZeroDuration()
+          : std::clamp(2 * resume_wait_, options_.heartbeat_interval, kMaxWait);
   next_resume_ = now + resume_wait_;
   return status;
 }
@@ -224,7 +226,7 @@ absl::Status Node::TakeLearnedMap() {
   return absl::OkStatus();
 }
 
-// The lanes come last: what they send then finds links to the new servers.
+// The workers come last: what they send then finds links to the new servers.
 void Node::Adopt(const std::shared_ptr<const Map>& map) {
   std::vector<Server> others;
   bool belongs = false;
@@ -238,41 +240,44 @@ void Node::Adopt(const std::shared_ptr<const Map>& map) {
   }
   transport_->SetServers(std::move(others));
   // A server that was replaced must not delete what may exist nowhere else.
-  if (belongs) lanes_.Adopt(map);
+  if (belongs) workers_.Adopt(map);
 }
 
-absl::Status Node::StartLanesWhenMet() {
-  if (!lanes_.empty()) return absl::OkStatus();
+absl::Status Node::StartWorkersWhenMet() {
+  if (!workers_.empty()) return absl::OkStatus();
   {
     MutexLock lock(mu_);
     if (!standing_->MayBegin(options_.clock->Monotonic(),
-                             options_.greeting_time)) {
+                             options_.handshake_time)) {
       return absl::OkStatus();
     }
   }
-  return StartLanes();
+  return StartWorkers();
 }
 
-absl::Status Node::StartLanes() {
+absl::Status Node::StartWorkers() {
   const std::shared_ptr<const Map> map = this->map();
   const ServerNumber self = this->self();
-  LISSOM_RETURN_IF_ERROR(lanes_.Start(
-      {.db = db_,
-       .numbers = *numbers_,
-       .clock = *options_.clock,
-       .log = *options_.log,
-       .transport = *transport_,
-       .newest_link = newest_link_,
-       .map = map,
-       .self = self,
-       .sync = options_.sync_every_write,
-       .hash_seed = map->cluster,
-       .lanes = options_.lanes,
-       .on_sealed = [this](Sealed sealed) { updates_.Seal(std::move(sealed)); },
-       .on_newer_map =
-           [this](const Output::NewerMap& newer) {
-             updates_.Hear(newer.server, newer.version);
-           }}));
+  LISSOM_RETURN_IF_ERROR(
+      workers_.Start({.db = db_,
+                      .numbers = *numbers_,
+                      .clock = *options_.clock,
+                      .log = *options_.log,
+                      .transport = *transport_,
+                      .newest_link = newest_link_,
+                      .map = map,
+                      .self = self,
+                      .sync = options_.sync_every_write,
+                      .hash_seed = map->cluster,
+                      .workers = options_.workers,
+                      .on_caught_up =
+                          [this](CaughtUp caught_up) {
+                            updates_.NoteOwnCaughtUp(std::move(caught_up));
+                          },
+                      .on_newer_map =
+                          [this](const Output::NewerMap& newer) {
+                            updates_.Hear(newer.server, newer.version);
+                          }}));
   {
     MutexLock lock(mu_);
     standing_->Begin(options_.clock->Monotonic());
@@ -320,38 +325,38 @@ absl::Status Node::UpdateMap() {
 }
 
 // The synced write comes first, so that a disk which hangs silences the server.
-// It also makes the earlier writes of the lanes durable. A server without
+// It also makes the earlier writes of the workers durable. A server without
 // links, such as a server of one, has nobody to tell and writes nothing.
 // The pace is that of the system's clock, also in tests with another one.
-absl::Status Node::Beat() {
+absl::Status Node::Heartbeat() {
   const absl::Duration now = Clock::System()->Monotonic();
-  if (now < next_beat_) return absl::OkStatus();
-  next_beat_ = now + options_.beat_interval;
-  BeatTable::Beat beat;
+  if (now < next_heartbeat_) return absl::OkStatus();
+  next_heartbeat_ = now + options_.heartbeat_interval;
+  HeartbeatTable::Heartbeat heartbeat;
   {
     MutexLock lock(mu_);
-    beat = standing_->NextBeat(random_);
+    heartbeat = standing_->NextHeartbeat(random_);
   }
-  if (beat.receivers.empty()) {
+  if (heartbeat.receivers.empty()) {
     return options_.sync_every_write ? absl::OkStatus() : db_.SyncWal();
   }
   LISSOM_RETURN_IF_ERROR(
-      db_.Put({.sync = true}, Standing::kBeatsKey, beat.stored));
-  for (const ServerNumber receiver : beat.receivers) {
+      db_.Put({.sync = true}, Standing::kHeartbeatsKey, heartbeat.stored));
+  for (const ServerNumber receiver : heartbeat.receivers) {
     Message message;
-    message.body = beat.beats;
+    message.body = heartbeat.heartbeats;
     transport_->Send(receiver, {std::move(message)});
   }
   return absl::OkStatus();
 }
 
-// No link opens again: Greet refuses everybody. No effect if the node has only
-// stopped.
+// No link opens again: Handshake refuses everybody. No effect if the node has
+// only stopped.
 void Node::GiveUp() {
   const absl::Status why = Guarded([this] { return failure(); });
   if (why.ok()) return;
   transport_->Reconnect();
-  lanes_.Fail(why);
+  workers_.Fail(why);
   updates_.Stop(why);
   Quietly([&] {
     options_.log->Log(
@@ -398,16 +403,17 @@ Hello Node::OwnHello() {
   return standing_->OwnHello();
 }
 
-absl::StatusOr<uint64_t> Node::Greet(const Hello& peer) {
+absl::StatusOr<uint64_t> Node::Handshake(const Hello& peer) {
   if (peer.joins.has_value()) return PassOnJoin(peer);
   MutexLock lock(mu_);
-  LISSOM_RETURN_IF_ERROR(standing_->Greet(peer, options_.clock->Monotonic()));
+  LISSOM_RETURN_IF_ERROR(
+      standing_->Handshake(peer, options_.clock->Monotonic()));
   return ++newest_link_;
 }
 
 // The refusal comes with the map. So the server learns when it has joined.
 absl::Status Node::PassOnJoin(const Hello& hello) {
-  constexpr absl::Duration kPatience = absl::Seconds(5);
+  constexpr absl::Duration kTimeout = absl::Seconds(5);
   MapChange change = {.kind = MapChange::Kind::kJoin, .joining = *hello.joins};
   std::shared_ptr<const Map> map;
   {
@@ -436,7 +442,7 @@ absl::Status Node::PassOnJoin(const Hello& hello) {
     is_asked = std::exchange(join_is_asked_, true);
   }
   if (!is_asked) {
-    updates_.Change(std::move(change), kPatience, [this](const absl::Status&) {
+    updates_.Change(std::move(change), kTimeout, [this](const absl::Status&) {
       MutexLock lock(mu_);
       join_is_asked_ = false;
     });
@@ -448,23 +454,26 @@ void Node::Receive(ServerNumber from, uint64_t link,
                    std::vector<Message> messages) {
   if (!ready()) return;
   for (Message& message : messages) {
-    if (const Beats* const beats = std::get_if<Beats>(&message.body)) {
-      TakeBeats(from, *beats);
+    if (const Heartbeats* const heartbeats =
+            std::get_if<Heartbeats>(&message.body)) {
+      TakeHeartbeats(from, *heartbeats);
     } else if (std::holds_alternative<MapMessage>(message.body) ||
-               std::holds_alternative<Sealed>(message.body)) {
+               std::holds_alternative<CaughtUp>(message.body)) {
       updates_.Take(from, std::move(message.body));
     } else {
-      lanes_.Receive(from, link, std::move(message));
+      workers_.Receive(from, link, std::move(message));
     }
   }
 }
 
-void Node::TakeBeats(ServerNumber from, const Beats& beats) {
+void Node::TakeHeartbeats(ServerNumber from, const Heartbeats& heartbeats) {
   {
     MutexLock lock(mu_);
-    if (!standing_->TakeBeats(from, beats, options_.clock->Monotonic())) return;
+    if (!standing_->TakeHeartbeats(from, heartbeats,
+                                   options_.clock->Monotonic()))
+      return;
   }
-  updates_.Hear(from, beats.map);
+  updates_.Hear(from, heartbeats.map);
 }
 
 void Node::SetLinked(ServerNumber server, bool linked) {
@@ -475,13 +484,13 @@ void Node::SetLinked(ServerNumber server, bool linked) {
 void Node::LoseLink(ServerNumber server) {
   if (!ready()) return;
   SetLinked(server, false);
-  lanes_.LoseLink(server);
+  workers_.LoseLink(server);
 }
 
 void Node::GainLink(ServerNumber server) {
   if (!ready()) return;
   SetLinked(server, true);
-  lanes_.GainLink(server);
+  workers_.GainLink(server);
 }
 
 // --- What clients and people want --------------------------------------------
@@ -496,9 +505,9 @@ ServerNumber Node::self() const {
   return standing_->self();
 }
 
-absl::Status Node::AwaitReady(absl::Duration patience) {
+absl::Status Node::AwaitReady(absl::Duration timeout) {
   if (ready()) return absl::OkStatus();
-  const absl::Duration end = options_.clock->Monotonic() + patience;
+  const absl::Duration end = options_.clock->Monotonic() + timeout;
   MutexLock lock(mu_);
   while (!ready()) {
     if (stopped_) return absl::CancelledError("the server has stopped");
@@ -511,7 +520,7 @@ absl::Status Node::AwaitReady(absl::Duration patience) {
   return absl::OkStatus();
 }
 
-void Node::Call(Command command, absl::Duration patience, Done done) {
+void Node::Call(Command command, absl::Duration timeout, Done done) {
   if (!ready()) {
     absl::Status why;
     {
@@ -520,7 +529,7 @@ void Node::Call(Command command, absl::Duration patience, Done done) {
     }
     return done(std::move(why));
   }
-  lanes_.Call(std::move(command), patience, std::move(done));
+  workers_.Call(std::move(command), timeout, std::move(done));
 }
 
 absl::Status Node::CheckChange(const MapChange& change) const {
@@ -528,16 +537,16 @@ absl::Status Node::CheckChange(const MapChange& change) const {
   return standing_->CheckChange(change, options_.clock->Monotonic());
 }
 
-void Node::Change(MapChange change, absl::Duration patience,
+void Node::Change(MapChange change, absl::Duration timeout,
                   std::function<void(absl::Status)> done) {
   absl::Status refusal = Guarded([&] { return CheckChange(change); });
   if (!refusal.ok()) return done(std::move(refusal));
-  updates_.Change(std::move(change), patience, std::move(done));
+  updates_.Change(std::move(change), timeout, std::move(done));
 }
 
-absl::Status Node::AwaitSettled(absl::Duration patience) {
-  const absl::Duration end = options_.clock->Monotonic() + patience;
-  LISSOM_RETURN_IF_ERROR(AwaitReady(patience));
+absl::Status Node::AwaitSettled(absl::Duration timeout) {
+  const absl::Duration end = options_.clock->Monotonic() + timeout;
+  LISSOM_RETURN_IF_ERROR(AwaitReady(timeout));
   while (true) {
     {
       MutexLock lock(mu_);

@@ -1,7 +1,7 @@
-// Node is one server of a cluster, without its network: lanes over a database,
-// the map of the cluster, and heartbeats.
+// Node is one server of a cluster, without its network: workers over a
+// database, the map of the cluster, and heartbeats.
 //
-//   clients --Call--> lane --Transport--> other nodes
+//   clients --Call--> worker --Transport--> other nodes
 //                      |
 //                   database
 //
@@ -9,16 +9,16 @@
 // cluster at once; more of them create it when all have met; others join a
 // cluster that exists (Membership). When a server starts again, it first greets
 // the others: they know whether its directory is an old copy. If it is, the
-// server gives up (BeatTable). It also does so when it has left the cluster, or
-// was replaced.
+// server gives up (HeartbeatTable). It also does so when it has left the
+// cluster, or was replaced.
 //
 //   joins, or waits for the cluster --> greets the others --> ready --> failed
 //
 // The map may change at any time (MapUpdates). The server stores the new one,
 // and then acts under it (rule S1).
 //
-// Threads: thread-safe. Its own: one for each lane, and a control thread. That
-// one changes the map when there is a reason, and once a second it sends a
+// Threads: thread-safe. Its own: one for each worker, and a control thread.
+// That one changes the map when there is a reason, and once a second it sends a
 // heartbeat and, without `sync_every_write`, makes the writes of that second
 // durable. If the database refuses writes, it also tries once a second to go on
 // (DB::Resume).
@@ -42,11 +42,11 @@
 #include "lissom/logger.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map.h"
-#include "src/cluster/node/lane_threads.h"
 #include "src/cluster/node/map_updates.h"
 #include "src/cluster/node/node_options.h"
 #include "src/cluster/node/standing.h"
 #include "src/cluster/node/transport.h"
+#include "src/cluster/node/worker_threads.h"
 #include "src/cluster/store/numbers.h"
 #include "util/mutex.h"
 #include "util/random.h"
@@ -55,7 +55,7 @@ namespace lissom::cluster {
 
 class Node final : public Receiver {
  public:
-  using Done = LaneThread::Done;
+  using Done = WorkerThread::Done;
 
   // `db` outlives the node. kInvalidArgument: there is no cluster for a new
   // directory. kFailedPrecondition: the directory contradicts the options.
@@ -80,11 +80,11 @@ class Node final : public Receiver {
   // kUnavailable: nothing was written, try again. kUnknown: it may have been
   // written. kInvalidArgument, kFailedPrecondition: of the command.
   // kCancelled: stopped before the call began. Or it is failure().
-  void Call(Command command, absl::Duration patience, Done done);
+  void Call(Command command, absl::Duration timeout, Done done);
 
-  // Waits until calls can succeed. kUnavailable: they cannot after `patience`,
+  // Waits until calls can succeed. kUnavailable: they cannot after `timeout`,
   // and why. kCancelled: stopped meanwhile. Or it is failure(), at once.
-  absl::Status AwaitReady(absl::Duration patience);
+  absl::Status AwaitReady(absl::Duration timeout);
 
   // Changes the map. The copies move later: see AwaitSettled. Calls `done`
   // once, in this thread or another. It must not block or throw. OK: it is so
@@ -92,34 +92,34 @@ class Node final : public Receiver {
   // kFailedPrecondition: those of Apply, or the server that is to be replaced
   // is up. kUnavailable: the voters have not agreed in time, or this server is
   // not ready; the change may still come. kCancelled, or failure(): as in Call.
-  void Change(MapChange change, absl::Duration patience,
+  void Change(MapChange change, absl::Duration timeout,
               std::function<void(absl::Status)> done);
 
   // Waits until no copy is to move, and nobody is about to leave, in the newest
   // map that this server knows. kUnavailable: not yet, and what is left.
   // Others: those of AwaitReady.
-  absl::Status AwaitSettled(absl::Duration patience);
+  absl::Status AwaitSettled(absl::Duration timeout);
 
   // The map that it acts under. Null: it joins a cluster, and has none yet. If
   // its `cluster` is 0, the cluster does not exist yet.
   std::shared_ptr<const Map> map() const;
   ServerNumber self() const;  // 0: it joins a cluster, and has no number yet.
-  size_t lanes() const { return options_.lanes; }
+  size_t workers() const { return options_.workers; }
   // Whether calls can succeed.
   bool ready() const { return ready_.load(std::memory_order_acquire); }
   // OK until the node has failed. Then it does nothing any more, and calls end
-  // with this error. kDataLoss: its data are old or lost (BeatTable::Greet,
-  // Membership::Check), or it was replaced. kCancelled: it has left the
-  // cluster, and all is well.
+  // with this error. kDataLoss: its data are old or lost
+  // (HeartbeatTable::Handshake, Membership::Check), or it was replaced.
+  // kCancelled: it has left the cluster, and all is well.
   absl::Status failure() const;
   // Membership::refusal.
   std::string refusal() const;
-  // The servers that nobody has heard for some seconds: BeatTable::Down.
+  // The servers that nobody has heard for some seconds: HeartbeatTable::Down.
   std::vector<ServerNumber> DownServers() const;
 
   // Receiver.
   Hello OwnHello() override;
-  absl::StatusOr<uint64_t> Greet(const Hello& peer) override;
+  absl::StatusOr<uint64_t> Handshake(const Hello& peer) override;
   void TakeRefusal(ServerNumber server, const absl::Status& why,
                    const std::string& map) override;
   void Receive(ServerNumber from, uint64_t link,
@@ -142,14 +142,14 @@ class Node final : public Receiver {
   absl::Status TakeLearnedMap();
   // The map is stored.
   void Adopt(const std::shared_ptr<const Map>& map);
-  absl::Status StartLanesWhenMet();
-  absl::Status StartLanes();
+  absl::Status StartWorkersWhenMet();
+  absl::Status StartWorkers();
   absl::Status UpdateMap();
-  absl::Status Beat();
+  absl::Status Heartbeat();
   void GiveUp();
 
   void Wake() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void TakeBeats(ServerNumber from, const Beats& beats);
+  void TakeHeartbeats(ServerNumber from, const Heartbeats& heartbeats);
   void SetLinked(ServerNumber server, bool linked);
 
   // What a server that wants to join is answered. Never OK.
@@ -167,16 +167,17 @@ class Node final : public Receiver {
   // Used by Open and Start, then by the control thread.
   Random random_{SystemSeed()};
   std::optional<std::string> vote_;  // As it was stored when the node began.
-  absl::Duration next_beat_ = absl::ZeroDuration();  // By the system's clock.
+  absl::Duration next_heartbeat_ =
+      absl::ZeroDuration();  // By the system's clock.
   absl::Duration next_ask_ = -absl::InfiniteDuration();
   size_t asked_ = 0;  // How many servers it has asked to let it join.
   absl::Duration next_resume_ = -absl::InfiniteDuration();
   absl::Duration resume_wait_ = absl::ZeroDuration();
 
-  // Standing::ready, for all threads. Release after the lanes have begun;
+  // Standing::ready, for all threads. Release after the workers have begun;
   // acquire before they are used.
   std::atomic<bool> ready_{false};
-  LaneThreads lanes_;
+  WorkerThreads workers_;
 
   mutable Mutex mu_;
   CondVar changed_;

@@ -38,14 +38,14 @@ struct NodeOptions {
   // Later they are ignored.
   std::optional<Map> map = std::nullopt;
   std::optional<JoinOptions> join = std::nullopt;
-  size_t lanes = 0;  // 0: by the number of processors.
+  size_t workers = 0;  // 0: by the number of processors.
   // False: a power cut may take the last second of all servers that it hits,
   // and with it what the cluster has promised.
   bool sync_every_write = true;
   // How often it sends a heartbeat. Tests do not wait a second for each.
-  absl::Duration beat_interval = absl::Seconds(1);
+  absl::Duration heartbeat_interval = absl::Seconds(1);
   // How long a start waits for servers that do not greet.
-  absl::Duration greeting_time = absl::Seconds(5);
+  absl::Duration handshake_time = absl::Seconds(5);
   // Called once, by the control thread, when the node has failed. It must not
   // stop the node. May be null.
   std::function<void()> on_failure = nullptr;

@@ -120,11 +120,12 @@ absl::Status CheckMissing(const Map& map, ServerNumber server,
                           const std::vector<ServerNumber>& down) {
   for (const PartitionMap& partition : map.partitions) {
     if (server == 0 || !partition.HasCopy(server)) continue;
-    std::vector<Slot> slots = partition.slots();
-    for (Slot& slot : slots) {
-      if (slot.server == server || Contains(down, slot.server)) slot.server = 0;
+    std::vector<Replica> replicas = partition.replicas();
+    for (Replica& replica : replicas) {
+      if (replica.server == server || Contains(down, replica.server))
+        replica.server = 0;
     }
-    if (HasMajority(PartitionMap(partition.epoch(), std::move(slots)))) {
+    if (HasMajority(PartitionMap(partition.epoch(), std::move(replicas)))) {
       continue;
     }
     return absl::FailedPreconditionError(

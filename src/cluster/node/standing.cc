@@ -7,34 +7,36 @@
 
 namespace lissom::cluster {
 
-absl::Status Standing::LoadBeats(DB& db, absl::Duration now) {
+absl::Status Standing::LoadHeartbeats(DB& db, absl::Duration now) {
   if (map() == nullptr) return absl::OkStatus();
-  beats_.emplace(self(), *map(), now);
+  heartbeats_.emplace(self(), *map(), now);
   std::string stored;
-  const absl::Status status = db.Get(ReadOptions(), kBeatsKey, &stored);
+  const absl::Status status = db.Get(ReadOptions(), kHeartbeatsKey, &stored);
   if (absl::IsNotFound(status)) return absl::OkStatus();
-  return status.ok() ? beats_->Load(stored) : status;
+  return status.ok() ? heartbeats_->Load(stored) : status;
 }
 
 // --- What the others say -----------------------------------------------------
 
 Hello Standing::OwnHello() const {
   Hello hello = membership_.OwnHello();
-  if (!beats_.has_value()) return hello;
-  hello.beats = beats_->Known();
-  hello.beats.map = map()->version;
+  if (!heartbeats_.has_value()) return hello;
+  hello.heartbeats = heartbeats_->Known();
+  hello.heartbeats.map = map()->version;
   return hello;
 }
 
-absl::Status Standing::Greet(const Hello& peer, absl::Duration now) {
+absl::Status Standing::Handshake(const Hello& peer, absl::Duration now) {
   absl::Status status = membership_.Check(peer, now);
   membership_.NoteAnswer(peer.server, status);
   // Only a member is believed.
-  if (status.ok()) status = beats_->Greet(peer.server, peer.beats);
+  if (status.ok())
+    status = heartbeats_->Handshake(peer.server, peer.heartbeats);
   status = NoteFailure(std::move(status));
   // There may be a map to store, or all others have greeted now.
   if (!is_ready_ || membership_.has_learned()) on_news_();
-  // Until the lanes run, messages would be lost, and their senders would wait.
+  // Until the workers run, messages would be lost, and their senders would
+  // wait.
   return status.ok() && !is_ready_ ? NotReadyError() : status;
 }
 
@@ -46,10 +48,10 @@ void Standing::TakeRefusal(ServerNumber server, const absl::Status& why,
 }
 
 // What cannot be true is dropped.
-bool Standing::TakeBeats(ServerNumber from, const Beats& beats,
-                         absl::Duration now) {
-  NoteFailure(beats_->Take(from, beats, now)).IgnoreError();
-  return beats.map > map()->version;
+bool Standing::TakeHeartbeats(ServerNumber from, const Heartbeats& heartbeats,
+                              absl::Duration now) {
+  NoteFailure(heartbeats_->Take(from, heartbeats, now)).IgnoreError();
+  return heartbeats.map > map()->version;
 }
 
 // --- What the server does ----------------------------------------------------
@@ -57,22 +59,22 @@ bool Standing::TakeBeats(ServerNumber from, const Beats& beats,
 void Standing::Adopt(const std::shared_ptr<const Map>& map,
                      absl::Duration now) {
   // A directory that joins only now is no old copy, so the server need not wait
-  // for greetings.
-  if (this->map() == nullptr) greeting_end_ = -absl::InfiniteDuration();
+  // for handshakes.
+  if (this->map() == nullptr) handshake_end_ = -absl::InfiniteDuration();
   absl::Status status = membership_.Adopt(map);
-  if (!beats_.has_value()) beats_.emplace(self(), *map, now);
-  beats_->SetServers(*map, now);
+  if (!heartbeats_.has_value()) heartbeats_.emplace(self(), *map, now);
+  heartbeats_->SetServers(*map, now);
   NoteFailure(std::move(status)).IgnoreError();
 }
 
-bool Standing::MayBegin(absl::Duration now, absl::Duration greeting_time) {
+bool Standing::MayBegin(absl::Duration now, absl::Duration handshake_time) {
   if (!membership_.created() || !failure_.ok()) return false;
-  greeting_end_ = std::min(greeting_end_, now + greeting_time);
-  return beats_->HasMetAll() || now >= greeting_end_;
+  handshake_end_ = std::min(handshake_end_, now + handshake_time);
+  return heartbeats_->HasMetAll() || now >= handshake_end_;
 }
 
 void Standing::Begin(absl::Duration now) {
-  beats_->BeginToListen(now);
+  heartbeats_->BeginToListen(now);
   is_ready_ = failure_.ok();
 }
 
@@ -101,19 +103,20 @@ absl::Status Standing::NotReadyError() const {
   return absl::UnavailableError(absl::StrCat("nothing was written: ", why));
 }
 
-BeatTable::Beat Standing::NextBeat(Random& random) {
-  if (!beats_.has_value()) return {};
-  BeatTable::Beat beat = beats_->Next(random);
-  beat.beats.map = map()->version;
-  return beat;
+HeartbeatTable::Heartbeat Standing::NextHeartbeat(Random& random) {
+  if (!heartbeats_.has_value()) return {};
+  HeartbeatTable::Heartbeat heartbeat = heartbeats_->Next(random);
+  heartbeat.heartbeats.map = map()->version;
+  return heartbeat;
 }
 
 std::vector<ServerNumber> Standing::Down(absl::Duration now) const {
-  return is_ready_ ? beats_->Down(now) : std::vector<ServerNumber>();
+  return is_ready_ ? heartbeats_->Down(now) : std::vector<ServerNumber>();
 }
 
 std::vector<ServerNumber> Standing::Unreachable(absl::Duration now) const {
-  return is_ready_ ? beats_->Unreachable(now) : std::vector<ServerNumber>();
+  return is_ready_ ? heartbeats_->Unreachable(now)
+                   : std::vector<ServerNumber>();
 }
 
 absl::Status Standing::CheckChange(const MapChange& change,

@@ -1,6 +1,6 @@
 // Standing is what a server knows of itself and the others of its cluster:
 // which map it has, who may be linked, who is down, and whether it works itself
-// or must stop. It brings together Membership and BeatTable.
+// or must stop. It brings together Membership and HeartbeatTable.
 //
 //   waits --all others have greeted, or the time is over--> ready --> failed
 //
@@ -20,7 +20,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "lissom/db.h"
-#include "src/cluster/control/beats.h"
+#include "src/cluster/control/heartbeats.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map.h"
 #include "src/cluster/node/membership.h"
@@ -31,17 +31,17 @@ namespace lissom::cluster {
 
 class Standing {
  public:
-  // Where BeatTable::Beat::stored is kept.
-  static constexpr char kBeatsKey[] = "sbeats";
+  // Where HeartbeatTable::Heartbeat::stored is kept.
+  static constexpr char kHeartbeatsKey[] = "sbeats";
 
   // The functions below call `on_news` when the server has something to do: a
-  // map to store, a greeting to count, or a failure.
+  // map to store, a handshake to count, or a failure.
   Standing(const Membership::Options& options, std::function<void()> on_news)
       : membership_(options), on_news_(std::move(on_news)) {}
 
   // Reads the heartbeats that the server has stored. Call it first. kDataLoss:
   // they are damaged. Others: those of the database.
-  absl::Status LoadBeats(DB& db, absl::Duration now);
+  absl::Status LoadHeartbeats(DB& db, absl::Duration now);
 
   const Membership& membership() const { return membership_; }
   const std::shared_ptr<const Map>& map() const { return membership_.map(); }
@@ -51,14 +51,15 @@ class Standing {
 
   Hello OwnHello() const;
   // Not for servers that join. OK: there may be a link.
-  absl::Status Greet(const Hello& peer, absl::Duration now);
+  absl::Status Handshake(const Hello& peer, absl::Duration now);
   void TakeRefusal(ServerNumber server, const absl::Status& why,
                    const std::string& map);
   void SetLinked(ServerNumber server, bool linked, absl::Duration now) {
-    beats_->SetLinked(server, linked, now);
+    heartbeats_->SetLinked(server, linked, now);
   }
   // Returns whether the other server has a newer map.
-  bool TakeBeats(ServerNumber from, const Beats& beats, absl::Duration now);
+  bool TakeHeartbeats(ServerNumber from, const Heartbeats& heartbeats,
+                      absl::Duration now);
 
   // --- What the server does --------------------------------------------------
 
@@ -69,8 +70,8 @@ class Standing {
 
   // Whether the server may begin to work. An old copy of a directory is found
   // out when the others greet, so it waits for them, but not longer than
-  // `greeting_time`. From those that stay silent it learns that later.
-  bool MayBegin(absl::Duration now, absl::Duration greeting_time);
+  // `handshake_time`. From those that stay silent it learns that later.
+  bool MayBegin(absl::Duration now, absl::Duration handshake_time);
   // It works from now on, unless it has failed.
   void Begin(absl::Duration now);
   bool ready() const { return is_ready_; }
@@ -82,7 +83,7 @@ class Standing {
   absl::Status NotReadyError() const;
 
   // The next heartbeat. Without receivers there is nothing to store.
-  BeatTable::Beat NextBeat(Random& random);
+  HeartbeatTable::Heartbeat NextHeartbeat(Random& random);
   // These are empty until it works.
   std::vector<ServerNumber> Down(absl::Duration now) const;
   std::vector<ServerNumber> Unreachable(absl::Duration now) const;
@@ -93,9 +94,9 @@ class Standing {
 
  private:
   Membership membership_;
-  std::optional<BeatTable> beats_;  // None without a number.
+  std::optional<HeartbeatTable> heartbeats_;  // None without a number.
   const std::function<void()> on_news_;
-  absl::Duration greeting_end_ = absl::InfiniteDuration();
+  absl::Duration handshake_end_ = absl::InfiniteDuration();
   bool is_ready_ = false;
   absl::Status failure_;
 };

@@ -32,12 +32,13 @@ class Receiver {
   // What the server at the other end said. Called for both directions before
   // any message. An error closes the link; the other server gets its message.
   // Returns the number that the link's messages are handed over with.
-  virtual absl::StatusOr<uint64_t> Greet(const Hello& peer) = 0;
-  // `server` has refused an outgoing link, and said why: what its Greet has
+  virtual absl::StatusOr<uint64_t> Handshake(const Hello& peer) = 0;
+  // `server` has refused an outgoing link, and said why: what its Handshake has
   // returned. `map` is Hello::map of that server.
   virtual void TakeRefusal(ServerNumber server, const absl::Status& why,
                            const std::string& map) = 0;
-  // Messages that came on an incoming link. Greet has returned `link` for it.
+  // Messages that came on an incoming link. Handshake has returned `link` for
+  // it.
   virtual void Receive(ServerNumber from, uint64_t link,
                        std::vector<Message> messages) = 0;
   // The outgoing link to `server` broke, or could not be opened: what was sent

@@ -18,7 +18,7 @@ struct Ballot {
   uint64_t epoch = 0;   // Of the partition.
   uint64_t round = 0;   // Above all rounds that the server has seen.
   uint32_t server = 0;  // Who drew it.
-  uint64_t start = 0;   // Of the lane: new after each restart.
+  uint64_t start = 0;   // Of the worker: new after each restart.
 
   // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 mistakes <=> for it.
   auto operator<=>(const Ballot&) const = default;

@@ -23,7 +23,7 @@ struct Context {
   VectorClock clock = {};
   // The client's own last write, if there are versions beside it that the
   // client has not seen. The clock cannot cover this event then: it would cover
-  // earlier events of the same birth, too, and those may be such versions.
+  // earlier events of the same actor, too, and those may be such versions.
   std::optional<EventId> own = std::nullopt;
 
   bool operator==(const Context&) const = default;

@@ -9,11 +9,11 @@
 namespace lissom::cluster {
 
 bool VectorClock::Covers(const EventId& event) const {
-  // The first that is not before `event`. If it is of the same birth, it is
+  // The first that is not before `event`. If it is of the same actor, it is
   // `event` or a later one.
   const auto it =
       std::lower_bound(last_events_.begin(), last_events_.end(), event);
-  return it != last_events_.end() && it->birth == event.birth;
+  return it != last_events_.end() && it->actor == event.actor;
 }
 
 void VectorClock::Join(const VectorClock& other) {
@@ -22,11 +22,11 @@ void VectorClock::Join(const VectorClock& other) {
   std::merge(last_events_.begin(), last_events_.end(),
              other.last_events_.begin(), other.last_events_.end(),
              std::back_inserter(joined));
-  // Of two events of one birth the later one stays. Seen from the back it is
+  // Of two events of one actor the later one stays. Seen from the back it is
   // the first, which is the one that std::unique keeps.
   const auto kept = std::unique(
       joined.rbegin(), joined.rend(),
-      [](const EventId& a, const EventId& b) { return a.birth == b.birth; });
+      [](const EventId& a, const EventId& b) { return a.actor == b.actor; });
   joined.erase(joined.begin(), kept.base());
   last_events_ = std::move(joined);
 }
@@ -34,7 +34,7 @@ void VectorClock::Join(const VectorClock& other) {
 std::optional<EventId> VectorClock::LastEventOf(uint32_t server) const {
   const auto it = std::find_if(
       last_events_.rbegin(), last_events_.rend(),
-      [server](const EventId& event) { return event.birth.server == server; });
+      [server](const EventId& event) { return event.actor.server == server; });
   if (it == last_events_.rend()) return std::nullopt;
   return *it;
 }
@@ -51,7 +51,7 @@ bool VectorClock::ReadFrom(Decoder* decoder) {
   for (; count > 0; --count) {
     EventId event;
     if (!ReadEvent(decoder, &event)) return false;
-    if (!last_events_.empty() && event.birth <= last_events_.back().birth) {
+    if (!last_events_.empty() && event.actor <= last_events_.back().actor) {
       return false;
     }
     last_events_.push_back(event);
@@ -60,14 +60,14 @@ bool VectorClock::ReadFrom(Decoder* decoder) {
 }
 
 void AppendEvent(std::string* to, const EventId& event) {
-  AppendVarint64(to, event.birth.server);
-  AppendVarint64(to, event.birth.number);
+  AppendVarint64(to, event.actor.server);
+  AppendVarint64(to, event.actor.number);
   AppendVarint64(to, event.count);
 }
 
 bool ReadEvent(Decoder* decoder, EventId* event) {
-  return ReadServer(decoder, &event->birth.server) &&
-         ReadNumber(decoder, &event->birth.number) &&
+  return ReadServer(decoder, &event->actor.server) &&
+         ReadNumber(decoder, &event->actor.number) &&
          ReadNumber(decoder, &event->count) && event->count > 0;
 }
 

@@ -1,12 +1,12 @@
 // VectorClock says which writes of a key a record or a client knows of.
 //
 // A write of the eventual database is an event. Each server counts its events
-// of a key from 1 on, under a birth. When it may have forgotten some of them it
-// begins a new birth (rule V1 in mint.h). So no event ever stands for two
-// writes.
+// of a key from 1 on, under a actor. When it may have forgotten some of them it
+// begins a new actor (rule V1 in new_version.h). So no event ever stands for
+// two writes.
 //
-// Who knows an event knows all earlier ones of the same birth, too. So a clock
-// needs only the last one of each birth. (Papers call such a clock a version
+// Who knows an event knows all earlier ones of the same actor, too. So a clock
+// needs only the last one of each actor. (Papers call such a clock a version
 // vector, and an event a dot.)
 //
 // Thread-compatible.
@@ -23,16 +23,16 @@
 
 namespace lissom::cluster {
 
-struct Birth {
+struct Actor {
   uint32_t server = 0;
   uint64_t number = 0;  // The server never has it twice; later ones are higher.
 
   // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 mistakes <=> for it.
-  auto operator<=>(const Birth&) const = default;
+  auto operator<=>(const Actor&) const = default;
 };
 
 struct EventId {
-  Birth birth = {};
+  Actor actor = {};
   uint64_t count = 0;  // From 1.
 
   // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 mistakes <=> for it.
@@ -42,7 +42,7 @@ struct EventId {
 class VectorClock {
  public:
   VectorClock() = default;  // Covers nothing.
-  // Covers `event`, and with it all earlier ones of its birth.
+  // Covers `event`, and with it all earlier ones of its actor.
   explicit VectorClock(const EventId& event) : last_events_{event} {}
 
   // Whether it knows of `event`.
@@ -50,9 +50,9 @@ class VectorClock {
   // From now on it covers what `other` covers, too.
   void Join(const VectorClock& other);
 
-  // One for each birth, in their order.
+  // One for each actor, in their order.
   const std::vector<EventId>& last_events() const { return last_events_; }
-  // The last event under the server's newest birth; nullopt: it has none.
+  // The last event under the server's newest actor; nullopt: it has none.
   std::optional<EventId> LastEventOf(uint32_t server) const;
 
   bool operator==(const VectorClock&) const = default;

@@ -67,7 +67,7 @@ void Merge(VersionedRecord* into, const VersionedRecord& other);
 struct StoredVersions {
   VersionedRecord record = {};
   // Rule V1: the copy was never missing since the server's last write, and
-  // knows all events of the server's newest birth. Other servers never see
+  // knows all events of the server's newest actor. Other servers never see
   // this.
   bool may_continue = false;
 

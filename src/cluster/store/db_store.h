@@ -1,5 +1,5 @@
 // DbStore is the Store of a real server: a turn is one batch of a lissom::DB,
-// which all lanes of the server share.
+// which all workers of the server share.
 #ifndef LISSOM_SRC_CLUSTER_STORE_DB_STORE_H_
 #define LISSOM_SRC_CLUSTER_STORE_DB_STORE_H_
 

@@ -1,5 +1,5 @@
 // Numbers is a server's one source of numbers that never repeat, whatever
-// happens to the process, the machine or its clock. A lane draws its start
+// happens to the process, the machine or its clock. A worker draws its start
 // number here.
 //
 // When the process starts, the counter goes on from the larger of the wall
@@ -32,7 +32,7 @@ class Numbers {
                                                        uint64_t wall_micros);
 
   // Cost: a synced write for every millionth number. Reserves again when half
-  // are left, so that a lane gets one even while the disk is full. An error:
+  // are left, so that a worker gets one even while the disk is full. An error:
   // none are left and the database refuses to write.
   absl::StatusOr<uint64_t> Next();
 

@@ -20,7 +20,7 @@ absl::Status SlotHashes::Count(size_t max_bytes, Visit visit) {
     bool more = false;  // Records follow from next_ on.
     const std::string begin = next_;
     const auto take = [&](std::string_view key, std::string_view record) {
-      const std::optional<Slot16> slot = SlotOfRecord(key);
+      const std::optional<HashSlot> slot = SlotOfRecord(key);
       if (!slot.has_value()) return false;
       more = true;
       if (!keeps_(*slot)) {
@@ -41,20 +41,21 @@ absl::Status SlotHashes::Count(size_t max_bytes, Visit visit) {
   return absl::OkStatus();
 }
 
-// Other lanes have the slot16s between, and they may be most of the database.
-std::string SlotHashes::PrefixOfNextKept(Slot16 after) const {
+// Other workers have the hash slots between, and they may be most of the
+// database.
+std::string SlotHashes::PrefixOfNextKept(HashSlot after) const {
   uint32_t slot = after + 1;
-  while (slot < kSlot16Count && !keeps_(static_cast<Slot16>(slot))) ++slot;
+  while (slot < kHashSlotCount && !keeps_(static_cast<HashSlot>(slot))) ++slot;
   return SlotPrefix(slot);
 }
 
 void SlotHashes::Change(std::string_view stored_key, uint64_t change) {
   if (stored_key >= next_) return;
-  const std::optional<Slot16> slot = SlotOfRecord(stored_key);
+  const std::optional<HashSlot> slot = SlotOfRecord(stored_key);
   if (slot.has_value() && keeps_(*slot)) hashes_[*slot] ^= change;
 }
 
-std::optional<uint64_t> SlotHashes::Of(Slot16 slot) const {
+std::optional<uint64_t> SlotHashes::Of(HashSlot slot) const {
   if (next_ < SlotPrefix(slot + 1)) return std::nullopt;
   const auto it = hashes_.find(slot);
   return it == hashes_.end() ? 0 : it->second;
@@ -64,7 +65,7 @@ std::optional<std::vector<SlotHashes::SlotHash>> SlotHashes::Between(
     uint32_t first, uint32_t end) const {
   if (next_ < SlotPrefix(end)) return std::nullopt;
   std::vector<SlotHash> found;
-  for (auto it = hashes_.lower_bound(static_cast<Slot16>(first));
+  for (auto it = hashes_.lower_bound(static_cast<HashSlot>(first));
        it != hashes_.end() && it->first < end; ++it) {
     if (it->second != 0) found.push_back({it->first, it->second});
   }

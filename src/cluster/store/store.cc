@@ -186,11 +186,11 @@ absl::Status Store::Commit() {
 absl::Status Store::HashMore(size_t max_bytes) {
   return hashes_.Count(
       max_bytes, [this](std::string_view begin, SlotHashes::Visitor visitor) {
-        return Scan(begin, SlotPrefix(kSlot16Count), visitor);
+        return Scan(begin, SlotPrefix(kHashSlotCount), visitor);
       });
 }
 
-absl::Status Store::Visit(Slot16 slot, std::string_view from,
+absl::Status Store::Visit(HashSlot slot, std::string_view from,
                           absl::FunctionRef<bool(const Entry&)> visitor) {
   const std::string first = SlotPrefix(slot);
   const std::string_view begin = std::max(from, std::string_view(first));

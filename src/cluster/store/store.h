@@ -1,11 +1,11 @@
-// Store is what a lane keeps on disk: the records of both databases, and
+// Store is what a worker keeps on disk: the records of both databases, and
 // promised ballots. What a turn writes is gathered, seen by later reads of the
 // turn, and written as one atomic, durable batch by Commit.
 //
 // It can also tell what a server has without sending it all: the hashes of
-// slot16s and of records.
+// hash slots and of records.
 //
-// Threads: thread-compatible; each lane has its own over the common database.
+// Threads: thread-compatible; each worker has its own over the common database.
 #ifndef LISSOM_SRC_CLUSTER_STORE_STORE_H_
 #define LISSOM_SRC_CLUSTER_STORE_STORE_H_
 
@@ -53,11 +53,11 @@ class Store {
 
   struct SlotRange {
     uint32_t first = 0;
-    uint32_t end = 0;  // The first slot16 that is not in it.
+    uint32_t end = 0;  // The first hash slot that is not in it.
   };
-  // The next committed key of the eventual database, in the order of slot16s
+  // The next committed key of the eventual database, in the order of hash slots
   // and keys. `after` is the last one that is known; nullopt: none is. Returns
-  // nullopt at the end of `slots`.
+  // nullopt at the end of `replicas`.
   absl::StatusOr<std::optional<std::string>> NextKey(
       const SlotRange& slots, const std::optional<std::string>& after);
 
@@ -67,7 +67,7 @@ class Store {
                             SlotHashes::Visitor visitor) {
     return Scan(begin, end, visitor);
   }
-  // Whether no record of these slot16s is committed.
+  // Whether no record of these hash slots is committed.
   absl::StatusOr<bool> IsEmpty(const SlotRange& slots);
   enum class Fate { kDelete, kKeep, kStop };
   // Shows the same records as VisitRecords, and deletes those for which `judge`
@@ -85,12 +85,12 @@ class Store {
   void Promise(PartitionNumber partition, const Ballot& ballot);
 
   // Writes what was put since the last Commit. After an error it is unknown
-  // what is on disk: the lane must begin again, with a new Store.
+  // what is on disk: the worker must begin again, with a new Store.
   absl::Status Commit();
 
-  // Begins to keep the hashes of slot16s; see SlotHashes. Requires: nothing was
-  // put since the last Commit.
-  void KeepHashes(uint64_t seed, std::function<bool(Slot16)> keeps) {
+  // Begins to keep the hashes of hash slots; see SlotHashes. Requires: nothing
+  // was put since the last Commit.
+  void KeepHashes(uint64_t seed, std::function<bool(HashSlot)> keeps) {
     hashes_ = SlotHashes(seed, std::move(keeps));
   }
   // Reads about `max_bytes` more of the records, until hashes() is complete. It
@@ -103,9 +103,9 @@ class Store {
     std::string_view record;
     RecordHash hash;
   };
-  // Shows the committed records of a slot16, of both databases, in the order of
-  // their stored keys, from `from` on, until `visitor` returns false.
-  absl::Status Visit(Slot16 slot, std::string_view from,
+  // Shows the committed records of a hash slot, of both databases, in the order
+  // of their stored keys, from `from` on, until `visitor` returns false.
+  absl::Status Visit(HashSlot slot, std::string_view from,
                      absl::FunctionRef<bool(const Entry&)> visitor);
 
  protected:

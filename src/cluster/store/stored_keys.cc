@@ -1,6 +1,6 @@
 #include "src/cluster/store/stored_keys.h"
 
-#include "src/cluster/map/slot16.h"
+#include "src/cluster/map/hash_slot.h"
 
 namespace lissom::cluster {
 namespace {
@@ -16,7 +16,7 @@ constexpr char kEventualDatabase = 1;
 constexpr size_t kDatabaseAt = 3;
 
 std::string KeyIn(char database, std::string_view key) {
-  std::string stored = SlotPrefix(Slot16Of(key));
+  std::string stored = SlotPrefix(HashSlotOf(key));
   stored.push_back(database);
   stored += key;
   return stored;
@@ -56,12 +56,12 @@ std::string SlotPrefix(uint32_t slot) {
   return prefix;
 }
 
-std::optional<Slot16> SlotOfRecord(std::string_view stored_key) {
+std::optional<HashSlot> SlotOfRecord(std::string_view stored_key) {
   if (stored_key.size() <= kDatabaseAt || stored_key[0] != 'd')
     return std::nullopt;
   const auto high = static_cast<uint8_t>(stored_key[1]);
   const auto low = static_cast<uint8_t>(stored_key[2]);
-  return static_cast<Slot16>(high << 8 | low);
+  return static_cast<HashSlot>(high << 8 | low);
 }
 
 }  // namespace lissom::cluster

@@ -1,5 +1,6 @@
-// The keys under which a Store keeps things (record/FORMAT.md). With the slot16
-// first, the records of a slot16 lie together, and so do those of a partition.
+// The keys under which a Store keeps things (record/FORMAT.md). With the hash
+// slot first, the records of a hash slot lie together, and so do those of a
+// partition.
 #ifndef LISSOM_SRC_CLUSTER_STORE_STORED_KEYS_H_
 #define LISSOM_SRC_CLUSTER_STORE_STORED_KEYS_H_
 
@@ -16,11 +17,11 @@ std::string RecordKey(std::string_view key);    // Of the strong database.
 std::string VersionsKey(std::string_view key);  // Of the eventual one.
 std::string BallotKey(PartitionNumber partition);
 
-// What the keys of all records of a slot16 begin with. Of kSlot16Count: a key
-// after those of all records.
+// What the keys of all records of a hash slot begin with. Of kHashSlotCount: a
+// key after those of all records.
 std::string SlotPrefix(uint32_t slot);
 // nullopt: it is not the key of a record.
-std::optional<Slot16> SlotOfRecord(std::string_view stored_key);
+std::optional<HashSlot> SlotOfRecord(std::string_view stored_key);
 // The user's key. Requires: it is the key of a record.
 std::string_view KeyOfRecord(std::string_view stored_key);
 // The same of a record of the eventual database; nullopt: it is another stored

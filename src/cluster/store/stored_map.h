@@ -24,7 +24,7 @@ struct StoredPlace {
   // server has used the directory yet.
   uint64_t directory = 0;
   std::shared_ptr<const Map> map = nullptr;        // Null: it has none yet.
-  std::optional<std::string> vote = std::nullopt;  // See Council::Load.
+  std::optional<std::string> vote = std::nullopt;  // See MapConsensus::Load.
   // Why the server must not start with this directory again. OK: it may.
   absl::Status failure = absl::OkStatus();
 };

@@ -47,12 +47,12 @@ struct BodySize {
     return answer.reply.ok() ? SizeOf(*answer.reply)
                              : answer.reply.status().message().size();
   }
-  size_t operator()(const Beats&) const { return 0; }
+  size_t operator()(const Heartbeats&) const { return 0; }
   size_t operator()(const MapMessage& message) const {
     return message.map.size();
   }
-  size_t operator()(const Sealed& sealed) const {
-    return sealed.copies.size() * sizeof(Sealed::Copy);
+  size_t operator()(const CaughtUp& caught_up) const {
+    return caught_up.copies.size() * sizeof(CaughtUp::Copy);
   }
 
   static size_t SizeOf(const std::optional<std::string>& value) {

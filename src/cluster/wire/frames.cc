@@ -123,11 +123,11 @@ absl::StatusOr<Frame> DecodeHello(std::string_view bytes) {
   proto::Hello from;
   LISSOM_RETURN_IF_ERROR(Parse(bytes, &from));
   LISSOM_RETURN_IF_ERROR(CheckFields(from));
-  LISSOM_RETURN_IF_ERROR(CheckFields(from.beats()));
+  LISSOM_RETURN_IF_ERROR(CheckFields(from.heartbeats()));
   Hello hello = {.server = from.server(),
                  .directory = from.directory(),
                  .map = std::move(*from.mutable_map()),
-                 .beats = DecodeBeats(from.beats())};
+                 .heartbeats = DecodeHeartbeats(from.heartbeats())};
   if (from.has_joins()) {
     LISSOM_ASSIGN_OR_RETURN(hello.joins, DecodeServer(from.joins()));
   }
@@ -176,7 +176,7 @@ std::string EncodeHello(const Hello& hello) {
   to->set_server(hello.server);
   to->set_directory(hello.directory);
   to->set_map(hello.map);
-  EncodeBeats(hello.beats, to->mutable_beats());
+  EncodeHeartbeats(hello.heartbeats, to->mutable_heartbeats());
   if (hello.joins.has_value()) EncodeServer(*hello.joins, to->mutable_joins());
   return Encode(frame);
 }

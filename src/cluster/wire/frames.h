@@ -5,7 +5,7 @@
 //   +--------------+--------------+------------------------------------+
 //     of the body    low half of the body's XXH3; both little-endian
 //
-// The first frame of each side is a greeting: a Hello or a refusal. All others
+// The first frame of each side is a handshake: a Hello or a refusal. All others
 // carry messages.
 //
 // Decoding trusts nothing: whoever can connect can send a frame.
@@ -29,9 +29,9 @@ namespace lissom::cluster {
 
 // Of a body.
 inline constexpr size_t kMaxFrameBytes = size_t{256} << 20;
-// A stranger may send a greeting, so it must be small. It has the map, which
+// A stranger may send a handshake, so it must be small. It has the map, which
 // takes 10 KiB in most clusters, and less than this in the largest ones.
-inline constexpr size_t kMaxGreetingBytes = size_t{1} << 20;
+inline constexpr size_t kMaxHandshakeBytes = size_t{1} << 20;
 
 // Why a server does not want the link. Not OK.
 struct Refusal {

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "src/cluster/map/map.h"
-#include "src/cluster/wire/beats.h"
+#include "src/cluster/wire/heartbeats.h"
 
 namespace lissom::cluster {
 
@@ -24,7 +24,7 @@ struct Hello {
   // EncodeMap of the newest map that it knows. If the cluster does not exist
   // yet, it is the map that the list of servers gives. Empty: it has none.
   std::string map = {};
-  Beats beats = {};
+  Heartbeats heartbeats = {};
   // The server wants to join the cluster. `number` is that of the server that
   // it replaces; 0: it replaces none. `map` may be an old one, or empty.
   std::optional<Server> joins = std::nullopt;

@@ -1,5 +1,5 @@
 // What servers tell each other about the map. These messages are about no
-// partition, and no lane gets them.
+// partition, and no worker gets them.
 #ifndef LISSOM_SRC_CLUSTER_WIRE_MAP_MESSAGES_H_
 #define LISSOM_SRC_CLUSTER_WIRE_MAP_MESSAGES_H_
 
@@ -44,7 +44,7 @@ struct MapMessage {
 
 // The sender has all records of these partitions, durably, and could be their
 // owner now (rule S4).
-struct Sealed {
+struct CaughtUp {
   struct Copy {
     PartitionNumber partition = 0;
     Epoch epoch = 0;  // Under which it got them.
@@ -55,7 +55,7 @@ struct Sealed {
   // The sender leaves the cluster, and has no records any more.
   bool is_empty = false;
 
-  bool operator==(const Sealed&) const = default;
+  bool operator==(const CaughtUp&) const = default;
 };
 
 }  // namespace lissom::cluster

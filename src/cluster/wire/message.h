@@ -1,4 +1,4 @@
-// What servers, and the lanes inside them, say to each other. Each message is
+// What servers, and the workers inside them, say to each other. Each message is
 // about one partition. A request is answered with its CallId; any message may
 // be lost, and a request that changes nothing when it comes twice is sent
 // again.
@@ -6,7 +6,7 @@
 //   to an owner   Promise, Write, Copy     answered by  Done, Refused
 //                 Read                                  Found, Refused
 //                 List                                  Listed, Refused
-//   to a holder   ClientCall                            ClientAnswer, Refused
+//   to a leader   ClientCall                            ClientAnswer, Refused
 //                 Finished                              nothing
 //
 // On the eventual database, where any server may get them:
@@ -14,8 +14,8 @@
 //   MergeRequest  answered by  Merged
 //   ClientCall    answered by  ClientAnswer, Refused
 //
-// Beats, and the messages of map_messages.h, are about no partition, and no
-// lane gets them.
+// Heartbeats, and the messages of map_messages.h, are about no partition, and
+// no worker gets them.
 #ifndef LISSOM_SRC_CLUSTER_WIRE_MESSAGE_H_
 #define LISSOM_SRC_CLUSTER_WIRE_MESSAGE_H_
 
@@ -33,15 +33,15 @@
 #include "src/cluster/record/ballot.h"
 #include "src/cluster/record/strong_record.h"
 #include "src/cluster/record/versions.h"
-#include "src/cluster/wire/beats.h"
+#include "src/cluster/wire/heartbeats.h"
 #include "src/cluster/wire/map_messages.h"
 
 namespace lissom::cluster {
 
-// Names a request of a server for ever: a lane never has the start number of an
-// earlier one.
+// Names a request of a server for ever: a worker never has the start number of
+// an earlier one.
 struct CallId {
-  uint64_t start = 0;   // Of the lane that asks.
+  uint64_t start = 0;   // Of the worker that asks.
   uint64_t number = 0;  // Increasing.
 
   // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 mistakes <=> for it.
@@ -49,7 +49,7 @@ struct CallId {
 };
 
 inline constexpr size_t kMaxKeyBytes = size_t{64} << 10;
-// With the slot16 and the database in front: see record/FORMAT.md.
+// With the hash slot and the database in front: see record/FORMAT.md.
 inline constexpr size_t kMaxStoredKeyBytes = kMaxKeyBytes + 4;
 inline constexpr size_t kMaxValueBytes = size_t{16} << 20;
 
@@ -62,7 +62,7 @@ struct Level {
 
   int read = kQuorum;  // R: 1 to N, or one of the above.
   int write = kQuorum;
-  bool strict = false;  // Only owners of the key may answer, no stand-ins.
+  bool strict = false;  // Only owners of the key may answer, no fallbacks.
 
   bool operator==(const Level&) const = default;
 };
@@ -102,8 +102,8 @@ struct Reply {
   // What the client has seen now: of kGet with all_versions, and of writes to
   // the eventual database.
   std::string context = {};
-  // A stand-in has answered for an owner that was not reached.
-  bool has_stand_in = false;
+  // A fallback has answered for an owner that was not reached.
+  bool has_fallback = false;
 
   bool operator==(const Reply&) const = default;
 };
@@ -146,20 +146,21 @@ struct Copy {
 };
 
 // Asks an owner what it has in both databases, one level of a Merkle tree at a
-// time: the slot16s of the partition, the 256 buckets of each slot16, and the
-// keys of each bucket. A server that gets a copy asks for whole records.
+// time: the hash slots of the partition, the 256 buckets of each hash slot, and
+// the keys of each bucket. A server that gets a copy asks for whole records.
 struct List {
   enum class Level : uint8_t { kSlots, kBuckets, kKeys, kRecords };
 
   Level level = Level::kSlots;
-  // kBuckets: the slot16s whose buckets are wanted. kKeys: the buckets, each as
-  // 256 * its slot16 + its number. kRecords: the slot16s. They increase.
+  // kBuckets: the hash slots whose buckets are wanted. kKeys: the buckets, each
+  // as 256 * its hash slot + its number. kRecords: the hash slots. They
+  // increase.
   std::vector<uint32_t> parts = {};
   // Where to begin, in the order of stored keys: Listed::next.
   std::optional<std::string> from = std::nullopt;
   Ballot highest = {};  // The highest one that the sender knows.
-  // The holder that the sender finds silent, and whose part it takes in this
-  // comparison; 0: the sender is the holder.
+  // The leader that the sender finds silent, and whose part it takes in this
+  // comparison; 0: the sender is the leader.
   ServerNumber instead_of = 0;
 
   bool operator==(const List&) const = default;
@@ -168,9 +169,9 @@ struct List {
 // From a client, or handed on by the server that a client has called.
 struct ClientCall {
   Command command;
-  absl::Duration patience;  // Until nobody waits for the answer any more.
+  absl::Duration timeout;  // Until nobody waits for the answer any more.
   // When a server hands it on: the highest ballot that it knows, and whether it
-  // has found the holder of that ballot silent and asks the receiver to take
+  // has found the leader of that ballot silent and asks the receiver to take
   // its place.
   Ballot highest = {};
   bool take_over = false;
@@ -190,7 +191,7 @@ struct Done {
 };
 struct Found {
   StrongRecord record;  // With a stamp of zeros if there is none.
-  // What the owner has promised. So a holder that did not notice its
+  // What the owner has promised. So a leader that did not notice its
   // replacement learns of it from any read, before it tries to write.
   Ballot promised;
 
@@ -211,9 +212,10 @@ struct ListedVersions {
   bool operator==(const ListedVersions&) const = default;
 };
 struct Listed {
-  // False: the owner still computes the hashes of its slot16s.
+  // False: the owner still computes the hashes of its hash slots.
   bool known = true;
-  std::vector<PartHash> hashes = {};  // Of the slot16s or buckets with records.
+  std::vector<PartHash> hashes =
+      {};  // Of the hash slots or buckets with records.
   // kKeys: strong records without their values. kRecords: complete ones.
   std::vector<Write> stamps = {};
   std::vector<ListedVersions> versions = {};  // kKeys.
@@ -223,7 +225,7 @@ struct Listed {
 
   bool operator==(const Listed&) const = default;
 };
-// The receiver did nothing. The server of this ballot is the holder that it
+// The receiver did nothing. The server of this ballot is the leader that it
 // knows.
 struct Refused {
   Ballot promised;
@@ -231,7 +233,7 @@ struct Refused {
   bool operator==(const Refused&) const = default;
 };
 // The sender held the partition under this ballot until its copy moved away.
-// Now none of its writes is under way, and the next holder need not wait for
+// Now none of its writes is under way, and the next leader need not wait for
 // them.
 struct Finished {
   Ballot ballot;
@@ -249,9 +251,10 @@ struct ClientAnswer {
 // One of the messages above. It is used like the variant that it is. Its
 // members are defined in message.cc, because each of them has code for every
 // alternative, which each source would otherwise compile again.
-struct Body : std::variant<Promise, Write, Read, Copy, List, MergeRequest,
-                           ClientCall, Done, Found, Listed, Merged, Refused,
-                           Finished, ClientAnswer, Beats, MapMessage, Sealed> {
+struct Body
+    : std::variant<Promise, Write, Read, Copy, List, MergeRequest, ClientCall,
+                   Done, Found, Listed, Merged, Refused, Finished, ClientAnswer,
+                   Heartbeats, MapMessage, CaughtUp> {
   using variant::variant;
   Body() = default;
   Body(const Body& other);

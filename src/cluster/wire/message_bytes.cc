@@ -59,7 +59,7 @@ void EncodeReply(Reply& reply, proto::Reply* to) {
   if (reply.value.has_value()) to->set_value(*std::move(reply.value));
   for (std::string& value : reply.values) to->add_values(std::move(value));
   if (!reply.context.empty()) to->set_context(std::move(reply.context));
-  if (reply.has_stand_in) to->set_has_stand_in(true);
+  if (reply.has_fallback) to->set_has_fallback(true);
 }
 
 void EncodeWrite(Write& write, proto::Write* to) {
@@ -111,7 +111,7 @@ struct BodyEncoder {
     body->set_condition(EncodeCondition(call.command.condition));
     body->set_key(std::move(call.command.key));
     body->set_value(std::move(call.command.value));
-    body->set_patience(absl::ToInt64Nanoseconds(call.patience));
+    body->set_timeout(absl::ToInt64Nanoseconds(call.timeout));
     body->set_highest(EncodeBallot(call.highest));
     body->set_take_over(call.take_over);
     body->set_expected(std::move(call.command.expected));
@@ -162,8 +162,8 @@ struct BodyEncoder {
     }
     EncodeReply(*answer.reply, body->mutable_reply());
   }
-  void operator()(Beats& beats) const {
-    EncodeBeats(beats, to->mutable_beats());
+  void operator()(Heartbeats& heartbeats) const {
+    EncodeHeartbeats(heartbeats, to->mutable_heartbeats());
   }
   void operator()(MapMessage& message) const {
     proto::MapMessage* const body = to->mutable_map_message();
@@ -173,13 +173,13 @@ struct BodyEncoder {
     body->set_accepted(EncodeBallot(message.accepted));
     body->set_map(std::move(message.map));
   }
-  void operator()(Sealed& sealed) const {
-    proto::Sealed* const body = to->mutable_sealed();
-    for (const Sealed::Copy& copy : sealed.copies) {
+  void operator()(CaughtUp& caught_up) const {
+    proto::CaughtUp* const body = to->mutable_caught_up();
+    for (const CaughtUp::Copy& copy : caught_up.copies) {
       body->add_partitions(copy.partition);
       body->add_epochs(copy.epoch);
     }
-    body->set_is_empty(sealed.is_empty);
+    body->set_is_empty(caught_up.is_empty);
   }
 };
 
@@ -344,7 +344,7 @@ absl::StatusOr<Body> Decode(proto::ClientCall* from) {
   command.condition = DecodeCondition(from->condition());
   LISSOM_RETURN_IF_ERROR(DecodeKey(from->mutable_key(), &command.key));
   LISSOM_RETURN_IF_ERROR(DecodeValue(from->mutable_value(), &command.value));
-  call.patience = absl::Nanoseconds(from->patience());
+  call.timeout = absl::Nanoseconds(from->timeout());
   LISSOM_ASSIGN_OR_RETURN(call.highest, DecodeBallot(from->highest()));
   call.take_over = from->take_over();
   LISSOM_RETURN_IF_ERROR(
@@ -421,7 +421,7 @@ absl::StatusOr<Reply> DecodeReply(proto::Reply* from) {
     LISSOM_RETURN_IF_ERROR(DecodeValue(&value, &reply.values.emplace_back()));
   }
   reply.context = std::move(*from->mutable_context());
-  reply.has_stand_in = from->has_stand_in();
+  reply.has_fallback = from->has_fallback();
   return reply;
 }
 
@@ -440,7 +440,9 @@ absl::StatusOr<Body> Decode(proto::ClientAnswer* from) {
   return ClientAnswer{.reply = std::move(reply)};
 }
 
-absl::StatusOr<Body> Decode(proto::Beats* from) { return DecodeBeats(*from); }
+absl::StatusOr<Body> Decode(proto::Heartbeats* from) {
+  return DecodeHeartbeats(*from);
+}
 
 absl::StatusOr<Body> Decode(proto::MapMessage* from) {
   MapMessage message;
@@ -452,19 +454,19 @@ absl::StatusOr<Body> Decode(proto::MapMessage* from) {
   return message;
 }
 
-absl::StatusOr<Body> Decode(proto::Sealed* from) {
+absl::StatusOr<Body> Decode(proto::CaughtUp* from) {
   if (from->partitions_size() != from->epochs_size()) {
     return absl::DataLossError(absl::StrCat(from->epochs_size(), " epochs of ",
                                             from->partitions_size(),
                                             " partitions"));
   }
-  Sealed sealed = {.copies = {}, .is_empty = from->is_empty()};
+  CaughtUp caught_up = {.copies = {}, .is_empty = from->is_empty()};
   for (int i = 0; i < from->partitions_size(); ++i) {
     LISSOM_RETURN_IF_ERROR(CheckPartition(from->partitions(i)));
-    sealed.copies.push_back(
+    caught_up.copies.push_back(
         {.partition = from->partitions(i), .epoch = from->epochs(i)});
   }
-  return sealed;
+  return caught_up;
 }
 
 template <typename Proto>
@@ -503,12 +505,12 @@ absl::StatusOr<Body> DecodeBody(proto::Message* from) {
       return DecodeChecked(from->mutable_list());
     case proto::Message::kListed:
       return DecodeChecked(from->mutable_listed());
-    case proto::Message::kBeats:
-      return DecodeChecked(from->mutable_beats());
+    case proto::Message::kHeartbeats:
+      return DecodeChecked(from->mutable_heartbeats());
     case proto::Message::kMapMessage:
       return DecodeChecked(from->mutable_map_message());
-    case proto::Message::kSealed:
-      return DecodeChecked(from->mutable_sealed());
+    case proto::Message::kCaughtUp:
+      return DecodeChecked(from->mutable_caught_up());
     case proto::Message::BODY_NOT_SET:
       break;
   }
@@ -539,13 +541,13 @@ absl::StatusOr<Message> DecodeMessage(proto::Message* from) {
   return message;
 }
 
-void EncodeBeats(const Beats& beats, proto::Beats* to) {
-  to->mutable_newest()->Add(beats.newest.begin(), beats.newest.end());
-  to->mutable_heard()->Add(beats.heard.begin(), beats.heard.end());
-  to->set_map(beats.map);
+void EncodeHeartbeats(const Heartbeats& heartbeats, proto::Heartbeats* to) {
+  to->mutable_newest()->Add(heartbeats.newest.begin(), heartbeats.newest.end());
+  to->mutable_heard()->Add(heartbeats.heard.begin(), heartbeats.heard.end());
+  to->set_map(heartbeats.map);
 }
 
-Beats DecodeBeats(const proto::Beats& from) {
+Heartbeats DecodeHeartbeats(const proto::Heartbeats& from) {
   return {.newest = {from.newest().begin(), from.newest().end()},
           .heard = {from.heard().begin(), from.heard().end()},
           .map = from.map()};

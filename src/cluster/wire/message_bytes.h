@@ -18,8 +18,8 @@ void EncodeMessage(Message& message, proto::Message* to);
 // Moves them out of `from`. Errors: those of FrameReader::Next.
 absl::StatusOr<Message> DecodeMessage(proto::Message* from);
 
-void EncodeBeats(const Beats& beats, proto::Beats* to);
-Beats DecodeBeats(const proto::Beats& from);
+void EncodeHeartbeats(const Heartbeats& heartbeats, proto::Heartbeats* to);
+Heartbeats DecodeHeartbeats(const proto::Heartbeats& from);
 
 // `Proto` is proto::Error, or proto::Refusal, which begins like it.
 template <typename Proto>

@@ -21,7 +21,7 @@
 namespace lissom::tools {
 namespace {
 
-constexpr absl::Duration kPatience = absl::Seconds(30);
+constexpr absl::Duration kTimeout = absl::Seconds(30);
 
 }  // namespace
 
@@ -115,7 +115,7 @@ absl::Status LocalCluster::Launch(size_t number) {
           {.command = command, .output = directory(number) + ".log"}));
   ChildProcess& process = server.process.emplace(std::move(started));
   return WaitUntil(
-      absl::StrCat("server ", number, " listens"), kPatience,
+      absl::StrCat("server ", number, " listens"), kTimeout,
       [&]() -> absl::StatusOr<bool> {
         if (!process.ExitCode().has_value()) {
           return absl::StrContains(process.Output(), "listens on ");
@@ -143,8 +143,8 @@ absl::Status LocalCluster::AwaitReady() const {
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RedisClient> client,
                             RedisClient::Connect(address));
     LISSOM_RETURN_IF_ERROR(WaitUntil(
-        absl::StrCat(address.ToString(), " is linked to all servers"),
-        kPatience, [&]() -> absl::StatusOr<bool> {
+        absl::StrCat(address.ToString(), " is linked to all servers"), kTimeout,
+        [&]() -> absl::StatusOr<bool> {
           LISSOM_ASSIGN_OR_RETURN(const std::optional<std::string> status,
                                   client->Ask({"LISSOM", "STATUS"}));
           return absl::StrContains(status.value_or(""), "\"ready\": true") &&
@@ -176,7 +176,7 @@ absl::Status LocalCluster::SetLinks(size_t left,
 absl::Status LocalCluster::AwaitEnd(size_t number) {
   ChildProcess& process = *servers_.at(number).process;
   LISSOM_RETURN_IF_ERROR(
-      WaitUntil(absl::StrCat("server ", number, " ends"), kPatience,
+      WaitUntil(absl::StrCat("server ", number, " ends"), kTimeout,
                 [&] { return process.ExitCode().has_value(); }));
   if (process.ExitCode() == 0) return absl::OkStatus();
   return absl::InternalError(absl::StrCat("server ", number, " ended with ",

@@ -32,8 +32,8 @@ uint64_t CountMovedCopies(const cluster::Map& before,
                           const cluster::Map& after) {
   uint64_t moved = 0;
   for (size_t p = 0; p < after.partitions.size(); ++p) {
-    for (const cluster::Slot& slot : after.partitions[p].slots()) {
-      if (!before.partitions[p].HasCopy(slot.server)) ++moved;
+    for (const cluster::Replica& replica : after.partitions[p].replicas()) {
+      if (!before.partitions[p].HasCopy(replica.server)) ++moved;
     }
   }
   return moved;

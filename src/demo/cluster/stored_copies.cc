@@ -22,7 +22,7 @@ Records ReadRecords(std::span<const std::unique_ptr<DB>> databases) {
     all.push_back(database->NewIterator(
         {.fill_cache = false,
          .iterate_lower_bound = cluster::SlotPrefix(0),
-         .iterate_upper_bound = cluster::SlotPrefix(cluster::kSlot16Count)}));
+         .iterate_upper_bound = cluster::SlotPrefix(cluster::kHashSlotCount)}));
     all.back()->SeekToFirst();
   }
   return all;

@@ -9,17 +9,17 @@
 
 namespace lissom::tools {
 
-absl::Status WaitUntil(const std::string& what, absl::Duration patience,
+absl::Status WaitUntil(const std::string& what, absl::Duration timeout,
                        absl::FunctionRef<absl::StatusOr<bool>()> done) {
   const std::shared_ptr<Clock> clock = Clock::System();
-  const absl::Duration end = clock->Monotonic() + patience;
+  const absl::Duration end = clock->Monotonic() + timeout;
   while (clock->Monotonic() < end) {
     LISSOM_ASSIGN_OR_RETURN(const bool is_done, done());
     if (is_done) return absl::OkStatus();
     absl::SleepFor(absl::Milliseconds(5));
   }
   return absl::DeadlineExceededError(absl::StrCat(
-      "waited ", absl::FormatDuration(patience), " in vain until ", what));
+      "waited ", absl::FormatDuration(timeout), " in vain until ", what));
 }
 
 }  // namespace lissom::tools

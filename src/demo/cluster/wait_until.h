@@ -12,9 +12,9 @@
 namespace lissom::tools {
 
 // Calls `done` every few milliseconds until it returns true or an error, which
-// is then the result. kDeadlineExceeded: `patience` was over before. `what`
+// is then the result. kDeadlineExceeded: `timeout` was over before. `what`
 // completes the sentence "waited in vain until ...".
-absl::Status WaitUntil(const std::string& what, absl::Duration patience,
+absl::Status WaitUntil(const std::string& what, absl::Duration timeout,
                        absl::FunctionRef<absl::StatusOr<bool>()> done);
 
 }  // namespace lissom::tools

@@ -32,7 +32,7 @@ class IncomingLinks::Link final : public Connection {
               }) {}
 
   void Start() {
-    SetDeadline(links_.parts_.limits.greeting,
+    SetDeadline(links_.parts_.limits.handshake,
                 absl::AbortedError("it did not greet"));
     Read();
   }
@@ -49,7 +49,7 @@ class IncomingLinks::Link final : public Connection {
     }
     if (const Hello* hello = std::get_if<Hello>(&frame);
         hello != nullptr && server_ == 0 && refusal_.ok()) {
-      return Greet(*hello);
+      return Handshake(*hello);
     }
     if (const auto* refusal = std::get_if<cluster::Refusal>(&frame);
         refusal != nullptr && server_ != 0) {
@@ -62,12 +62,12 @@ class IncomingLinks::Link final : public Connection {
                                    : "it greeted twice");
   }
 
-  absl::Status Greet(const Hello& hello) {
+  absl::Status Handshake(const Hello& hello) {
     if (links_.parts_.FaultOf(hello.server).drop) {
       return absl::AbortedError("the link is cut on purpose");
     }
     cluster::Receiver& receiver = links_.parts_.receiver;
-    absl::StatusOr<uint64_t> number = receiver.Greet(hello);
+    absl::StatusOr<uint64_t> number = receiver.Handshake(hello);
     if (number.ok() && hello.server == 0) {
       number = absl::UnavailableError("a server without a number has no links");
     }
@@ -101,14 +101,14 @@ class IncomingLinks::Link final : public Connection {
   IncomingLinks& links_;
   const std::string from_;
   ServerNumber server_ = 0;
-  uint64_t number_ = 0;   // Receiver::Greet gave it.
+  uint64_t number_ = 0;   // Receiver::Handshake gave it.
   absl::Status refusal_;  // What this server has against the other one.
   DelayLine<std::vector<Message>> late_;
 };
 
 IncomingLinks::IncomingLinks(const LinkParts& parts,
-                             std::function<void(ServerNumber)> greeted)
-    : parts_(parts), greeted_(std::move(greeted)) {}
+                             std::function<void(ServerNumber)> handshake_done)
+    : parts_(parts), handshake_done_(std::move(handshake_done)) {}
 
 void IncomingLinks::Add(absl::StatusOr<std::shared_ptr<Socket>> socket) {
   if (!socket.ok()) {
@@ -132,7 +132,7 @@ void IncomingLinks::Open(ServerNumber server, std::shared_ptr<Link> link) {
   strangers_.remove(link);
   Close(server, absl::AbortedError("the server has a new link"));
   servers_[server] = std::move(link);
-  greeted_(server);
+  handshake_done_(server);
 }
 
 void IncomingLinks::Remove(const Link& link) {

@@ -24,7 +24,7 @@ class IncomingLinks {
  public:
   // `greeted` is called when a server has a new link.
   IncomingLinks(const LinkParts& parts,
-                std::function<void(cluster::ServerNumber)> greeted);
+                std::function<void(cluster::ServerNumber)> handshake_done);
   IncomingLinks(const IncomingLinks&) = delete;
   IncomingLinks& operator=(const IncomingLinks&) = delete;
 
@@ -44,7 +44,7 @@ class IncomingLinks {
   void Remove(const Link& link);
 
   const LinkParts& parts_;
-  const std::function<void(cluster::ServerNumber)> greeted_;
+  const std::function<void(cluster::ServerNumber)> handshake_done_;
   std::list<std::shared_ptr<Link>> strangers_;  // Oldest first.
   std::map<cluster::ServerNumber, std::shared_ptr<Link>> servers_;
 };

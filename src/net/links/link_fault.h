@@ -28,15 +28,15 @@ struct LinkFault {
 template <typename Thing>
 class DelayLine {
  public:
-  DelayLine(Loop& loop, Clock& clock, std::function<void(Thing)> hand_on)
+  DelayLine(Loop& loop, Clock& clock, std::function<void(Thing)> forward)
       : clock_(clock),
-        hand_on_(std::move(hand_on)),
-        timer_(loop, [this] { HandOnNext(); }) {}
+        forward_(std::move(forward)),
+        timer_(loop, [this] { ForwardNext(); }) {}
 
   // Without a delay, and if none waits, at once.
   void Add(Thing thing, absl::Duration delay) {
     if (delay <= absl::ZeroDuration() && things_.empty()) {
-      return hand_on_(std::move(thing));
+      return forward_(std::move(thing));
     }
     things_.emplace_back(clock_.Monotonic() + delay, std::move(thing));
     if (things_.size() == 1) Wait();
@@ -48,15 +48,15 @@ class DelayLine {
 
  private:
   void Wait() { timer_.Start(things_.front().first - clock_.Monotonic()); }
-  void HandOnNext() {
+  void ForwardNext() {
     Thing thing = std::move(things_.front().second);
     things_.pop_front();
     if (!things_.empty()) Wait();
-    hand_on_(std::move(thing));
+    forward_(std::move(thing));
   }
 
   Clock& clock_;
-  const std::function<void(Thing)> hand_on_;
+  const std::function<void(Thing)> forward_;
   std::deque<std::pair<absl::Duration, Thing>> things_;
   Timer timer_;
 };

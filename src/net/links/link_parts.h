@@ -17,11 +17,11 @@ namespace lissom::links {
 
 struct LinkLimits {
   // For connecting, and until both servers have greeted.
-  absl::Duration greeting = absl::Seconds(5);
+  absl::Duration handshake = absl::Seconds(5);
   // What may wait to be sent to one server. Further messages are dropped.
   size_t waiting_bytes = size_t{64} << 20;
   // Connections that have not greeted, or were refused. A further one closes
-  // the oldest. Each takes up to cluster::kMaxGreetingBytes for what it has
+  // the oldest. Each takes up to cluster::kMaxHandshakeBytes for what it has
   // sent, 64 MiB in all, and as much as the map for the refusal.
   size_t strangers = 64;
 };

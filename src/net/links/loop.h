@@ -155,7 +155,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Timer deadline_;
   absl::Status deadline_error_;  // Why it is closed then.
   cluster::FrameReader reader_;
-  size_t max_frame_bytes_ = cluster::kMaxGreetingBytes;
+  size_t max_frame_bytes_ = cluster::kMaxHandshakeBytes;
   std::string input_;
   std::string writing_;  // The system reads from it.
   size_t written_ = 0;   // Of writing_.

@@ -21,7 +21,7 @@ class OutgoingLink::Attempt final : public Connection {
       : Connection(link.parts_.loop), link_(link) {}
 
   void Start() {
-    const absl::Duration time = link_.parts_.limits.greeting;
+    const absl::Duration time = link_.parts_.limits.handshake;
     SetDeadline(time, absl::AbortedError(absl::StrCat(
                           "no answer within ", absl::FormatDuration(time))));
     Connect(link_.address());
@@ -41,7 +41,8 @@ class OutgoingLink::Attempt final : public Connection {
   absl::Status Take(cluster::Frame frame) override {
     answered_ = true;
     if (refusal_.ok() && !link_.linked_) {
-      if (const Hello* hello = std::get_if<Hello>(&frame)) return Greet(*hello);
+      if (const Hello* hello = std::get_if<Hello>(&frame))
+        return Handshake(*hello);
       if (const auto* refusal = std::get_if<cluster::Refusal>(&frame)) {
         link_.parts_.receiver.TakeRefusal(link_.server_.number, refusal->status,
                                           refusal->map);
@@ -59,7 +60,7 @@ class OutgoingLink::Attempt final : public Connection {
     return absl::DataLossError("it sent what nobody has asked for");
   }
 
-  absl::Status Greet(const Hello& hello) {
+  absl::Status Handshake(const Hello& hello) {
     refusal_ = Check(hello);
     if (!refusal_.ok()) {
       Write(cluster::EncodeRefusal(refusal_,
@@ -80,7 +81,7 @@ class OutgoingLink::Attempt final : public Connection {
           absl::StrCat("server ", hello.server, " is at the address of server ",
                        link_.server_.number, ", ", link_.address()));
     }
-    return link_.parts_.receiver.Greet(hello).status();
+    return link_.parts_.receiver.Handshake(hello).status();
   }
 
   absl::Status Written() override {

@@ -1,3 +1,3 @@
-lissom_test(beats_test DEPS lissom::cluster_control)
-lissom_test(council_test DEPS lissom::cluster_control)
+lissom_test(heartbeats_test DEPS lissom::cluster_control)
+lissom_test(map_consensus_test DEPS lissom::cluster_control)
 lissom_test(map_keeper_test DEPS lissom::cluster_control)

@@ -28,12 +28,13 @@ using ::testing::SizeIs;
 constexpr Time kNow = absl::Seconds(5);
 
 // The partitions of which `server` gets a copy.
-Sealed FillingOf(const Map& map, ServerNumber server) {
-  Sealed filling;
+CaughtUp FillingOf(const Map& map, ServerNumber server) {
+  CaughtUp filling;
   for (PartitionNumber i = 0; i < map.partitions.size(); ++i) {
     const PartitionMap& partition = map.partitions[i];
     std::vector<ServerNumber> gets = partition.learners();
-    for (const Slot& slot : partition.slots()) gets.push_back(slot.next);
+    for (const Replica& replica : partition.replicas())
+      gets.push_back(replica.next);
     if (!Contains(gets, server)) continue;
     filling.copies.push_back({.partition = i, .epoch = partition.epoch()});
   }
@@ -58,8 +59,9 @@ class MapKeeperTest : public testing::Test {
       answers.insert(answers.end(), output.answers.begin(),
                      output.answers.end());
       for (const Outgoing& outgoing : output.messages) {
-        if (const auto* sealed = std::get_if<Sealed>(&outgoing.message.body)) {
-          reports_.emplace_back(outgoing.to, *sealed);
+        if (const auto* caught_up =
+                std::get_if<CaughtUp>(&outgoing.message.body)) {
+          reports_.emplace_back(outgoing.to, *caught_up);
         } else {
           proposals_.push_back(std::get<MapMessage>(outgoing.message.body));
         }
@@ -69,7 +71,8 @@ class MapKeeperTest : public testing::Test {
   }
 
   Time now_ = kNow;
-  std::vector<std::pair<ServerNumber, Sealed>> reports_;  // To whom, and what.
+  std::vector<std::pair<ServerNumber, CaughtUp>>
+      reports_;  // To whom, and what.
   std::vector<MapMessage> proposals_;
   MapKeeper keeper_;
 };
@@ -123,15 +126,15 @@ TEST_F(ThreeMapKeepersTest, ReportsFinishedCopiesUntilTheMapHasChanged) {
                                    /*learners=*/{1});
   MapKeeper::Output output;
   keeper_.Learn(EncodeMap(map), &output);
-  const Sealed sealed = {{{.partition = 5, .epoch = map.version}}};
-  Sealed with_others = sealed;
+  const CaughtUp caught_up = {{{.partition = 5, .epoch = map.version}}};
+  CaughtUp with_others = caught_up;
   with_others.copies.push_back({.partition = 5, .epoch = map.version - 1});
   with_others.copies.push_back({.partition = 4, .epoch = 1});
   with_others.copies.push_back({.partition = 64, .epoch = 1});
-  keeper_.Seal(with_others);
+  keeper_.NoteOwnCaughtUp(with_others);
   Settle();
   EXPECT_THAT(reports_,
-              ElementsAre(std::pair(2u, sealed), std::pair(3u, sealed)));
+              ElementsAre(std::pair(2u, caught_up), std::pair(3u, caught_up)));
   now_ += absl::Milliseconds(999);
   Settle();
   EXPECT_THAT(reports_, SizeIs(2));
@@ -152,24 +155,26 @@ TEST_F(ThreeMapKeepersTest, ReportsFinishedCopiesUntilTheMapHasChanged) {
 // Servers that join, leave, are lost, and get other weights.
 class RandomKeepers {
  public:
-  RandomKeepers(uint64_t seed, bool waits_for_seals)
+  RandomKeepers(uint64_t seed, bool waits_for_catch_up)
       : random_(seed),
-        world_(CreatedMap(random_.OneIn(2) ? 1 : 3), seed,
-               [this, waits_for_seals](ServerNumber self, uint64_t start,
+        world_(
+            CreatedMap(random_.OneIn(2) ? 1 : 3), seed,
+            [this, waits_for_catch_up](ServerNumber self, uint64_t start,
                                        std::shared_ptr<const Map> map) {
-                 return std::make_unique<MapKeeper>(
-                     MapKeeper::Options{.self = self,
-                                        .start = start,
-                                        .seed = random_.Next(),
-                                        .waits_for_seals = waits_for_seals},
-                     std::move(map));
-               }) {}
+              return std::make_unique<MapKeeper>(
+                  MapKeeper::Options{
+                      .self = self,
+                      .start = start,
+                      .seed = random_.Next(),
+                      .left_out = waits_for_catch_up ? Rule::kNone : Rule::kS4},
+                  std::move(map));
+            }) {}
 
   // Returns what was wrong; empty: nothing.
   std::string Run() {
     for (int i = 0; i < 60; ++i) {
       if (random_.OneIn(3)) AskAt(world_.AnyServer(), AnyChange());
-      RunAndSeal();
+      RunAndCatchUp();
     }
     world_.Heal();
     for (int i = 0; i < 600 && !HasSettled(); ++i) {
@@ -177,11 +182,11 @@ class RandomKeepers {
       if (CountServers() < 3) {
         AskAt(world_.AnyServer(), Joining(world_.newest()));
       }
-      RunAndSeal();
+      RunAndCatchUp();
     }
     if (!world_.wrong().empty()) return world_.wrong();
     if (!HasSettled()) return "it does not settle";
-    return FindUnsealedOwner();
+    return FindOwnerThatIsBehind();
   }
   const Map& map() const { return world_.newest(); }
 
@@ -216,7 +221,7 @@ class RandomKeepers {
     return lost_ == 0 && map.voters.size() > 1 && map.Find(server) != nullptr &&
            std::all_of(map.partitions.begin(), map.partitions.end(),
                        [](const PartitionMap& partition) {
-                         return partition.slots().size() == 3;
+                         return partition.replicas().size() == 3;
                        });
   }
   // Somebody asks for it again until it is done.
@@ -230,21 +235,21 @@ class RandomKeepers {
   }
 
   // Each server gets some of the records that it lacks. It says so once.
-  void RunAndSeal() {
+  void RunAndCatchUp() {
     world_.Run(absl::Milliseconds(random_.Uniform(1000)));
     for (const Server& server : world_.newest().servers) {
       world_.Do(server.number, [&](MapKeeper& keeper, MapKeeper::Output*) {
-        for (const Sealed::Copy& copy :
+        for (const CaughtUp::Copy& copy :
              FillingOf(world_.map(server.number), server.number).copies) {
           if (random_.OneIn(4)) continue;
           const auto id = std::tuple(copy.partition, copy.epoch, server.number);
-          uint64_t& told = sealed_[id];
+          uint64_t& told = caught_up_[id];
           if (told == world_.StartOf(server.number)) continue;
           told = world_.StartOf(server.number);
-          keeper.Seal({{copy}});
+          keeper.NoteOwnCaughtUp({{copy}});
         }
         if (HasLeft(world_.map(server.number), server.number)) {
-          keeper.Seal({.is_empty = true});
+          keeper.NoteOwnCaughtUp({.is_empty = true});
         }
       });
     }
@@ -280,19 +285,20 @@ class RandomKeepers {
 
   // Rule S4: a server owns a partition only if it has reported all records,
   // under the epoch in which it got them.
-  std::string FindUnsealedOwner() const {
+  std::string FindOwnerThatIsBehind() const {
     const std::shared_ptr<const Map>* before = nullptr;
     for (const auto& [version, map] : world_.maps()) {
       for (PartitionNumber i = 0; before != nullptr && i < 64; ++i) {
         const PartitionMap& old = (*before)->partitions[i];
         std::vector<ServerNumber> owned = {0};
-        for (const Slot& slot : old.slots()) owned.push_back(slot.server);
-        for (const Slot& slot : map->partitions[i].slots()) {
-          if (Contains(owned, slot.server) ||
-              sealed_.contains({i, old.epoch(), slot.server})) {
+        for (const Replica& replica : old.replicas())
+          owned.push_back(replica.server);
+        for (const Replica& replica : map->partitions[i].replicas()) {
+          if (Contains(owned, replica.server) ||
+              caught_up_.contains({i, old.epoch(), replica.server})) {
             continue;
           }
-          return absl::StrCat("server ", slot.server, " owns partition ", i,
+          return absl::StrCat("server ", replica.server, " owns partition ", i,
                               " in version ", version, " too early");
         }
       }
@@ -306,14 +312,15 @@ class RandomKeepers {
   ServerNumber lost_ = 0;  // Its directory is gone, and it is on the map.
   std::map<ServerNumber, uint64_t> asked_;  // The last request at each server.
   // Who has reported which partition under which epoch, and in which start.
-  std::map<std::tuple<PartitionNumber, Epoch, ServerNumber>, uint64_t> sealed_;
+  std::map<std::tuple<PartitionNumber, Epoch, ServerNumber>, uint64_t>
+      caught_up_;
 };
 
 TEST(MapKeeper, TheClusterSettlesWhateverIsAskedFor) {
   const uint64_t seed = TestSeed();
   uint64_t versions = 0;
   for (uint64_t i = 0; i < Scaled(50) && !testing::Test::HasFailure(); ++i) {
-    RandomKeepers keepers(seed + i, /*waits_for_seals=*/true);
+    RandomKeepers keepers(seed + i, /*waits_for_catch_up=*/true);
     EXPECT_EQ(keepers.Run(), "") << "LISSOM_SEED=" << seed + i;
     versions += keepers.map().version;
   }
@@ -323,7 +330,7 @@ TEST(MapKeeper, TheClusterSettlesWhateverIsAskedFor) {
 TEST(MapKeeper, WithoutRuleS4AServerOwnsACopyTooEarly) {
   const uint64_t seed = TestSeed();
   uint64_t runs = 0;
-  while (RandomKeepers(seed + runs, /*waits_for_seals=*/false)
+  while (RandomKeepers(seed + runs, /*waits_for_catch_up=*/false)
              .Run()
              .find("too early") == std::string::npos) {
     ASSERT_LT(++runs, 100u);

@@ -105,7 +105,7 @@ class MapWorld {
     uint64_t start = 0;
     // When its disk has done its work, or when it starts again.
     absl::Duration ready = absl::ZeroDuration();
-    absl::Duration next_beat = absl::ZeroDuration();
+    absl::Duration next_heartbeat = absl::ZeroDuration();
   };
   struct Letter {
     ServerNumber from = 0;
@@ -143,8 +143,9 @@ class MapWorld {
   }
   absl::Duration DueTime(const Member& member) const {
     if (member.machine == nullptr) return member.ready;
-    return std::max({now_, member.ready,
-                     std::min(member.machine->NextTimer(), member.next_beat)});
+    return std::max(
+        {now_, member.ready,
+         std::min(member.machine->NextTimer(), member.next_heartbeat)});
   }
 
   void Wake(ServerNumber number, Member& member) {
@@ -155,12 +156,12 @@ class MapWorld {
                                       ? absl::OkStatus()
                                       : member.machine->Load(member.vote);
       if (!status.ok()) wrong_ = status.ToString();
-    } else if (now_ >= member.next_beat) {
-      member.next_beat = now_ + absl::Seconds(1);
+    } else if (now_ >= member.next_heartbeat) {
+      member.next_heartbeat = now_ + absl::Seconds(1);
       Post({.from = number,
             .to = AnyServer(),
-            .body =
-                Beats{.newest = {}, .heard = {}, .map = member.map->version}});
+            .body = Heartbeats{
+                .newest = {}, .heard = {}, .map = member.map->version}});
     } else {
       Do(number, [this](Machine& machine, Output* output) {
         machine.Tick(now_, Down(), output);
@@ -195,11 +196,11 @@ class MapWorld {
     if (now_ < receiver.ready) {
       letters_.emplace(receiver.ready, letter);
     } else if (receiver.map->Find(letter.from) == nullptr) {
-      Greet(letter.from, letter.to);
+      Handshake(letter.from, letter.to);
     } else {
       Do(letter.to, [&](Machine& machine, Output* output) {
-        if (const auto* beats = std::get_if<Beats>(&letter.body)) {
-          machine.Hear(letter.from, beats->map, now_, output);
+        if (const auto* heartbeats = std::get_if<Heartbeats>(&letter.body)) {
+          machine.Hear(letter.from, heartbeats->map, now_, output);
         } else {
           machine.Take(letter.from, letter.body, now_, output);
         }
@@ -209,7 +210,7 @@ class MapWorld {
 
   // One of them does not know that the other has joined, or is gone. So the
   // link is refused, and they tell each other their maps.
-  void Greet(ServerNumber a, ServerNumber b) {
+  void Handshake(ServerNumber a, ServerNumber b) {
     for (const auto& [from, to] : {std::pair(a, b), std::pair(b, a)}) {
       const std::string map = EncodeMap(*members_.at(from).map);
       Do(to,

@@ -24,7 +24,7 @@ bool MayFollow(const std::string& from, const std::string& to,
   return CheckStep(old, WithPartitions(next, to)).ok();
 }
 
-TEST(CheckStep, ASlotMovesInTwoSteps) {
+TEST(CheckStep, AReplicaMovesInTwoSteps) {
   EXPECT_TRUE(MayFollow("1 2 4", "1 2 4>5"));
   EXPECT_TRUE(MayFollow("1 2 4>5", "1 2 5"));
   EXPECT_TRUE(MayFollow("1 2 4>5", "1 2 4"));
@@ -53,8 +53,8 @@ TEST(CheckStep, AMajorityOfCopiesStays) {
   EXPECT_FALSE(MayFollow("4", "0>1", {4}));
 }
 
-// Of two slots both have acknowledged each write, but the first one alone those
-// before. If it was cut off, it may not even know that there are two.
+// Of two replicas both have acknowledged each write, but the first one alone
+// those before. If it was cut off, it may not even know that there are two.
 TEST(CheckStep, OfAnEvenNumberOfCopiesTheLastOneMayBeLost) {
   EXPECT_TRUE(MayFollow("1 4", "1 0", {4}));
   EXPECT_TRUE(MayFollow("1 4 +5", "1 0>5", {4}));

@@ -1,7 +1,8 @@
 // Maps of clusters that exist, for tests of what may follow them, and
 // partitions drawn as text:
 //
-//   "1 2>4 0>5 +6"   three slots: server 1 has the first; the second one moves
+//   "1 2>4 0>5 +6"   three replicas: server 1 has the first; the second one
+//   moves
 //                    from 2 to 4; the third was lost, and 5 gets it. 6 learns.
 #ifndef LISSOM_TESTS_CLUSTER_MAP_CREATED_MAP_H_
 #define LISSOM_TESTS_CLUSTER_MAP_CREATED_MAP_H_
@@ -31,7 +32,7 @@ inline Map CreatedMap(int servers, int copies = 3, int partitions = 64) {
 }
 
 inline PartitionMap ParsePartition(const std::string& text, Epoch epoch) {
-  std::vector<Slot> slots;
+  std::vector<Replica> replicas;
   std::vector<ServerNumber> learners;
   std::istringstream words(text);
   for (std::string word; words >> word;) {
@@ -39,20 +40,20 @@ inline PartitionMap ParsePartition(const std::string& text, Epoch epoch) {
       learners.push_back(static_cast<ServerNumber>(std::stoul(word.substr(1))));
       continue;
     }
-    Slot& slot = slots.emplace_back();
+    Replica& replica = replicas.emplace_back();
     size_t end = 0;
-    slot.server = static_cast<ServerNumber>(std::stoul(word, &end));
+    replica.server = static_cast<ServerNumber>(std::stoul(word, &end));
     if (end == word.size()) continue;
-    slot.next = static_cast<ServerNumber>(std::stoul(word.substr(end + 1)));
+    replica.next = static_cast<ServerNumber>(std::stoul(word.substr(end + 1)));
   }
-  return {epoch, std::move(slots), std::move(learners)};
+  return {epoch, std::move(replicas), std::move(learners)};
 }
 
 inline std::string ToText(const PartitionMap& partition) {
   std::string text;
-  for (const Slot& slot : partition.slots()) {
-    absl::StrAppend(&text, text.empty() ? "" : " ", slot.server);
-    if (slot.next != 0) absl::StrAppend(&text, ">", slot.next);
+  for (const Replica& replica : partition.replicas()) {
+    absl::StrAppend(&text, text.empty() ? "" : " ", replica.server);
+    if (replica.next != 0) absl::StrAppend(&text, ">", replica.next);
   }
   for (const ServerNumber server : partition.learners()) {
     absl::StrAppend(&text, " +", server);

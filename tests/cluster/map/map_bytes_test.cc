@@ -115,8 +115,8 @@ TEST(MapBytes, AMapThatReadsBackCanBeUsed) {
     if (!map.ok()) continue;
     ASSERT_EQ(EncodeMap(*map), bytes);
     const PartitionMap& partition =
-        map->partitions[map->PartitionOf(kSlot16Count - 1)];
-    ASSERT_GE(partition.slots().size(), 1u);
+        map->partitions[map->PartitionOf(kHashSlotCount - 1)];
+    ASSERT_GE(partition.replicas().size(), 1u);
     for (const ServerNumber owner : partition.owners()) {
       ASSERT_NE(map->Find(owner), nullptr);
     }

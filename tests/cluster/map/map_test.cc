@@ -54,7 +54,7 @@ TEST(FixedMap, RefusesWhatCannotWork) {
               HasSubstr("not 100"));
 }
 
-TEST(Map, APartitionHasTheTopBitsOfSlot16) {
+TEST(Map, APartitionHasTheTopBitsOfHashSlot) {
   const absl::StatusOr<Map> map =
       FixedMap({.addresses = {"a"}, .copies = 1, .partitions = 64});
   ASSERT_TRUE(map.ok()) << map.status();
@@ -84,14 +84,14 @@ TEST(Map, AMovingSlotCountsWhenBothServersHaveAnswered) {
   EXPECT_FALSE(Counts(partition, answered, 0));
   answered.Insert(5);
   EXPECT_TRUE(Counts(partition, answered, 0));
-  EXPECT_EQ(CountSlots(partition, answered), 1u);
+  EXPECT_EQ(CountReplicas(partition, answered), 1u);
 }
 
 TEST(Map, ALostSlotAndALearnerDoNotCount) {
   const PartitionMap partition(1, {{.next = 5}, {.server = 2}}, {3});
   ServerSet answered;
   for (const ServerNumber server : {5, 3}) answered.Insert(server);
-  EXPECT_EQ(CountSlots(partition, answered), 0u);
+  EXPECT_EQ(CountReplicas(partition, answered), 0u);
   answered.Insert(2);
   EXPECT_FALSE(MajorityCounts(partition, answered));  // One of two.
 }

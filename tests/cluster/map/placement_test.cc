@@ -33,8 +33,8 @@ Placement Nobody(size_t partitions, size_t copies) {
 }
 
 // By server number.
-std::vector<size_t> CountSlots(const Placement& owners,
-                               const Servers& servers) {
+std::vector<size_t> CountReplicas(const Placement& owners,
+                                  const Servers& servers) {
   std::vector<size_t> counts(servers.size() + 1);
   for (const std::vector<ServerNumber>& partition : owners) {
     for (const ServerNumber server : partition) ++counts[server];
@@ -52,14 +52,14 @@ size_t CountMoved(const Placement& from, const Placement& to) {
   return moved;
 }
 
-// Whether no other placement gives the servers as many slots and moves fewer.
-// If there was one, servers could pass slots on in a circle and save a move.
-// Racks are ignored.
+// Whether no other placement gives the servers as many replicas and moves
+// fewer. If there was one, servers could pass replicas on in a circle and save
+// a move. Racks are ignored.
 bool MovesTheMinimum(const Placement& from, const Placement& to,
                      const Servers& servers) {
   constexpr int kNever = 1000;
   const size_t end = servers.size() + 1;
-  // How many slots more would move if a server gave one to another.
+  // How many replicas more would move if a server gave one to another.
   std::vector<std::vector<int>> costs(end, std::vector<int>(end, kNever));
   for (size_t p = 0; p < from.size(); ++p) {
     for (const ServerNumber owner : to[p]) {
@@ -82,11 +82,11 @@ bool MovesTheMinimum(const Placement& from, const Placement& to,
   return true;
 }
 
-// The slots of each server if there were fractions of them: in proportion to
+// The replicas of each server if there were fractions of them: in proportion to
 // the weights, but at most one of each partition.
 std::vector<double> Shares(const Placement& owners, const Servers& servers) {
   const auto partitions = static_cast<double>(owners.size());
-  double slots = partitions * static_cast<double>(owners[0].size());
+  double replicas = partitions * static_cast<double>(owners[0].size());
   std::vector<double> shares(servers.size() + 1);
   std::vector<std::pair<uint32_t, ServerNumber>> heaviest_last;
   double weight = 0;
@@ -98,8 +98,8 @@ std::vector<double> Shares(const Placement& owners, const Servers& servers) {
   std::sort(heaviest_last.begin(), heaviest_last.end());
   for (; !heaviest_last.empty(); heaviest_last.pop_back()) {
     const auto [own, number] = heaviest_last.back();
-    shares[number] = std::min(partitions, slots * own / weight);
-    slots -= shares[number];
+    shares[number] = std::min(partitions, replicas * own / weight);
+    replicas -= shares[number];
     weight -= own;
   }
   return shares;
@@ -107,7 +107,7 @@ std::vector<double> Shares(const Placement& owners, const Servers& servers) {
 
 void ExpectShares(const Placement& owners, const Servers& servers) {
   const std::vector<double> shares = Shares(owners, servers);
-  const std::vector<size_t> counts = CountSlots(owners, servers);
+  const std::vector<size_t> counts = CountReplicas(owners, servers);
   for (size_t server = 1; server <= servers.size(); ++server) {
     EXPECT_NEAR(static_cast<double>(counts[server]), shares[server],
                 std::max(1.001, 0.02 * shares[server]))
@@ -115,7 +115,8 @@ void ExpectShares(const Placement& owners, const Servers& servers) {
   }
 }
 
-// `counts` of a partition's slots are as even as the numbers of servers allow.
+// `counts` of a partition's replicas are as even as the numbers of servers
+// allow.
 template <typename Name>
 void ExpectSpread(std::map<Name, size_t> counts,
                   const std::map<Name, size_t>& servers) {
@@ -162,7 +163,7 @@ void ExpectFirstOwnersSpread(const Placement& owners, const Servers& servers) {
   for (const std::vector<ServerNumber>& partition : owners) {
     ++firsts[partition[0]];
   }
-  const std::vector<size_t> counts = CountSlots(owners, servers);
+  const std::vector<size_t> counts = CountReplicas(owners, servers);
   const size_t copies = owners[0].size();
   for (size_t server = 1; server <= servers.size(); ++server) {
     EXPECT_GE(firsts[server], counts[server] / copies);
@@ -240,7 +241,7 @@ TEST(Placement, ServersAreAlikeInClustersOfAnySize) {
   }
 }
 
-// How many slots the servers have won that have more than before.
+// How many replicas the servers have won that have more than before.
 size_t CountWon(const std::vector<size_t>& before,
                 const std::vector<size_t>& after) {
   size_t won = 0;
@@ -266,7 +267,7 @@ TEST(Placement, FewSlotsMoveWhenAServerChanges) {
     }
     const Placement before =
         PlaceAndCheck(servers, Nobody(shape.partitions, shape.copies));
-    const std::vector<size_t> old_counts = CountSlots(before, servers);
+    const std::vector<size_t> old_counts = CountReplicas(before, servers);
     if (!shape.has_racks) ExpectShares(before, servers);
 
     const ServerNumber changed = ChangeOne(shape, &servers, &random);
@@ -274,7 +275,7 @@ TEST(Placement, FewSlotsMoveWhenAServerChanges) {
     if (!shape.has_racks) {
       ExpectShares(after, servers);
       // All others win, or all lose.
-      const std::vector<size_t> counts = CountSlots(after, servers);
+      const std::vector<size_t> counts = CountReplicas(after, servers);
       const size_t old = changed < old_counts.size() ? old_counts[changed] : 0;
       const size_t difference =
           std::max(counts[changed], old) - std::min(counts[changed], old);
@@ -293,7 +294,7 @@ TEST(Placement, AServerThatJoinsARackGetsItsSlotsFromThere) {
   ExpectShares(before, servers);
   servers.push_back({.number = 13, .address = "", .rack = "a"});
   const Placement after = PlaceAndCheck(servers, before);
-  const std::vector<size_t> counts = CountSlots(after, servers);
+  const std::vector<size_t> counts = CountReplicas(after, servers);
   EXPECT_NEAR(static_cast<double>(counts[13]), 1024.0 / 5, 1);
   EXPECT_EQ(CountMoved(before, after), counts[13]);
 }
@@ -306,9 +307,9 @@ TEST(Placement, OwnersThatStayKeepTheirPlaces) {
   const Placement after = Place(fewer, before);
   size_t reordered = 0;
   for (size_t p = 0; p < before.size(); ++p) {
-    for (size_t slot = 0; slot < 3; ++slot) {
-      if (after[p][slot] == before[p][slot]) continue;
-      if (Contains(before[p], after[p][slot])) ++reordered;
+    for (size_t replica = 0; replica < 3; ++replica) {
+      if (after[p][replica] == before[p][replica]) continue;
+      if (Contains(before[p], after[p][replica])) ++reordered;
     }
   }
   EXPECT_LT(reordered, 100u);  // For the first owners.

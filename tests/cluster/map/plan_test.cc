@@ -74,8 +74,8 @@ class Cluster {
     const absl::Status status = CheckStep(map_, next);
     ASSERT_TRUE(status.ok()) << status;
     for (PartitionNumber p = 0; p < next.partitions.size(); ++p) {
-      for (const Slot& slot : next.partitions[p].slots()) {
-        EXPECT_TRUE(HadCopy(p, slot.server))
+      for (const Replica& replica : next.partitions[p].replicas()) {
+        EXPECT_TRUE(HadCopy(p, replica.server))
             << ToText(map_.partitions[p]) << " -> "
             << ToText(next.partitions[p]);
       }
@@ -85,10 +85,12 @@ class Cluster {
 
   bool HadCopy(PartitionNumber p, ServerNumber server) const {
     const PartitionMap& partition = map_.partitions[p];
-    const std::vector<Slot>& slots = partition.slots();
+    const std::vector<Replica>& replicas = partition.replicas();
     return server == 0 || reported_.contains({p, partition.epoch(), server}) ||
-           std::any_of(slots.begin(), slots.end(),
-                       [&](const Slot& slot) { return slot.server == server; });
+           std::any_of(replicas.begin(), replicas.end(),
+                       [&](const Replica& replica) {
+                         return replica.server == server;
+                       });
   }
 
   Map map_;
@@ -99,7 +101,7 @@ class Cluster {
       .is_down = [this](ServerNumber server) { return down_.contains(server); },
       .is_silent =
           [this](ServerNumber server) { return silent_.contains(server); },
-      .is_sealed =
+      .is_caught_up =
           [this](PartitionNumber p, ServerNumber server) {
             return reported_.contains({p, map_.partitions[p].epoch(), server});
           },
@@ -118,7 +120,7 @@ void ExpectSettled(const Map& map) {
   EXPECT_EQ(map.voters.size(), VoterCount(members));
   for (const PartitionMap& partition : map.partitions) {
     EXPECT_FALSE(partition.IsChanging()) << ToText(partition);
-    EXPECT_EQ(partition.slots().size(), static_cast<size_t>(map.copies));
+    EXPECT_EQ(partition.replicas().size(), static_cast<size_t>(map.copies));
     owners.push_back(partition.owners());
   }
   EXPECT_EQ(Place(map.servers, owners), owners);
@@ -219,7 +221,7 @@ TEST(Plan, CopiesGrowOnlyWithTheServersThatStay) {
   EXPECT_EQ(cluster.Partition(0), "1>2 +3");
 }
 
-TEST(Plan, FewSlotsMoveAtATime) {
+TEST(Plan, FewReplicasMoveAtATime) {
   Cluster cluster(CreatedMap(3, 3, 1024));
   ASSERT_TRUE(cluster.Change(Joining(cluster.map())));
   EXPECT_EQ(CountOpenMoves(cluster.map()), 768u);
@@ -277,7 +279,7 @@ TEST(Plan, LostCopiesComeBeforeMoves) {
   Cluster cluster(map);
   ASSERT_TRUE(cluster.Plan());
   for (size_t i = 1000; i < 1024; ++i) {
-    EXPECT_NE(cluster.map().partitions[i].slots()[2].next, 0u);
+    EXPECT_NE(cluster.map().partitions[i].replicas()[2].next, 0u);
   }
 }
 
@@ -292,7 +294,7 @@ class RandomRun {
       cluster_.SetUp(server.number);
     }
     while (CountServers() < cluster_.map().copies) Join();
-    // All 5 x 64 slots could move in two batches, 5 x 1024 in twenty.
+    // All 5 x 64 replicas could move in two batches, 5 x 1024 in twenty.
     EXPECT_LE(cluster_.Settle(),
               cluster_.map().partitions.size() == 64 ? 10u : 30u);
     ExpectSettled(cluster_.map());

@@ -2,8 +2,8 @@
 // over the rules of strong keys, apart from the code that keeps them.
 //
 // There are three owners. Each has promised one ballot, and stores for one key
-// a stamp (ballot, count) and a value. The holder of a ballot writes in one
-// round. A read asks a majority and returns what they agree on, else the holder
+// a stamp (ballot, count) and a value. The leader of a ballot writes in one
+// round. A read asks a majority and returns what they agree on, else the leader
 // settles it. Messages are lost, late and repeated; any owner takes over at any
 // time. Histories of up to nine calls are checked by trying every order.
 //
@@ -31,7 +31,7 @@ enum class Rule {
   kNone,
   kNewBallots,   // B1: a ballot is never tried twice.
   kOldRefused,   // B2: an owner refuses ballots below its promise.
-  kSettle,       // B3: only what a majority agrees on is an answer.
+  kReadRepair,   // B3: only what a majority agrees on is an answer.
   kConfirm,      // B4: an answer takes a majority.
   kOnlyDecided,  // B5: only what a majority holds is copied.
   kFate,         // B6: a refused write is written again only if that is right,
@@ -116,7 +116,7 @@ class Model {
   struct Owner {
     Ballot promised;
     Record record;
-    // As a holder:
+    // As a leader:
     std::optional<Ballot> ballot;
     int tried = 0;  // Highest round.
     int count = 0;
@@ -149,11 +149,11 @@ class Model {
     const size_t from = random_.Uniform(3);
     const size_t to = (from + 1 + random_.Uniform(2)) % 3;
     const Record& record = owners_[from].record;
-    const auto holders = std::count_if(
+    const auto leaders = std::count_if(
         owners_.begin(), owners_.end(),
         [&](const Owner& o) { return o.record.first == record.first; });
     if (record.first <= owners_[to].record.first) return;
-    if (holders > 1 || !Keeps(Rule::kOnlyDecided)) owners_[to].record = record;
+    if (leaders > 1 || !Keeps(Rule::kOnlyDecided)) owners_[to].record = record;
   }
 
   // What an owner is asked. It refuses ballots below its promise.
@@ -198,35 +198,35 @@ class Model {
   }
 
   Routine<bool> TakeOver(size_t self) {
-    Owner& holder = owners_[self];
-    int round = holder.promised.first + 1;
+    Owner& leader = owners_[self];
+    int round = leader.promised.first + 1;
     if (Percent(70)) {
       for (const Owner& o : owners_) {
         round = std::max(round, o.promised.first + 1);
       }
     }
-    if (Keeps(Rule::kNewBallots)) round = std::max(round, holder.tried + 1);
-    holder.tried = round;
+    if (Keeps(Rule::kNewBallots)) round = std::max(round, leader.tried + 1);
+    leader.tried = round;
     const Ballot ballot(round, static_cast<int>(self));
     Routine<Records> ask = Ask({.ballot = ballot});
     const Records promises = co_await ask;
     if (!promises.has_value()) co_return false;
-    holder.ballot = ballot;
-    holder.count = 0;
-    holder.sure.reset();
+    leader.ballot = ballot;
+    leader.count = 0;
+    leader.sure.reset();
     co_return true;
   }
 
   Routine<bool> Write(size_t self, std::string value) {
-    Owner& holder = owners_[self];
-    const Record record(Stamp(*holder.ballot, ++holder.count), value);
-    holder.sure.reset();
+    Owner& leader = owners_[self];
+    const Record record(Stamp(*leader.ballot, ++leader.count), value);
+    leader.sure.reset();
     Routine<Records> ask = Ask({.write = record});
     const Records stored = co_await ask;
     if (stored.has_value()) {
-      holder.sure = record;
+      leader.sure = record;
     } else {
-      holder.ballot.reset();
+      leader.ballot.reset();
     }
     co_return stored.has_value();
   }
@@ -252,7 +252,7 @@ class Model {
     const size_t self = random_.Uniform(3);
     while (owners_[self].busy) co_await Pause();
     owners_[self].busy = true;
-    Routine<bool> work = AtHolder(call, self);
+    Routine<bool> work = AtLeader(call, self);
     const bool answered = co_await work;
     owners_[self].busy = false;
     co_return answered;
@@ -267,14 +267,14 @@ class Model {
       Answer(call, record.second);
       return true;
     }
-    if (Keeps(Rule::kSettle)) return false;
+    if (Keeps(Rule::kReadRepair)) return false;
     Answer(call, std::max_element(records.begin(), records.end())->second);
     return true;
   }
 
-  Routine<bool> AtHolder(Call& call, size_t self) {
-    Owner& holder = owners_[self];
-    if (!holder.ballot.has_value()) {
+  Routine<bool> AtLeader(Call& call, size_t self) {
+    Owner& leader = owners_[self];
+    if (!leader.ballot.has_value()) {
       Routine<bool> take = TakeOver(self);
       const bool taken = co_await take;
       if (!taken) co_return false;
@@ -282,20 +282,20 @@ class Model {
     Record base;
     std::string value = call.argument;
     if (call.kind != Kind::kSet) {
-      if (holder.sure.has_value()) {
-        base = *holder.sure;
+      if (leader.sure.has_value()) {
+        base = *leader.sure;
       } else {
-        Routine<Records> ask = Ask({.ballot = holder.ballot});
+        Routine<Records> ask = Ask({.ballot = leader.ballot});
         const Records records = co_await ask;
         if (!records.has_value()) {
-          holder.ballot.reset();
+          leader.ballot.reset();
           co_return false;
         }
         base = *std::max_element(records->begin(), records->end());
       }
       value = base.second + call.argument;
     }
-    std::vector<Stamp> own = {Stamp(*holder.ballot, holder.count + 1)};
+    std::vector<Stamp> own = {Stamp(*leader.ballot, leader.count + 1)};
     bool done = call.kind == Kind::kGet && !Keeps(Rule::kConfirm);
     if (!done) {
       Routine<bool> write = Write(self, value);
@@ -305,10 +305,10 @@ class Model {
       Routine<bool> take = TakeOver(self);
       const bool taken = co_await take;
       if (!taken) co_return false;
-      Routine<Records> ask = Ask({.ballot = holder.ballot});
+      Routine<Records> ask = Ask({.ballot = leader.ballot});
       const Records records = co_await ask;
       if (!records.has_value()) {
-        holder.ballot.reset();
+        leader.ballot.reset();
         co_return false;
       }
       const Record highest =
@@ -319,7 +319,7 @@ class Model {
       } else if (!MayWriteAgain(call.kind, own, base.first, highest.first)) {
         co_return false;
       }
-      own.emplace_back(*holder.ballot, holder.count + 1);
+      own.emplace_back(*leader.ballot, leader.count + 1);
       Routine<bool> write = Write(self, value);
       done = co_await write;
     }
@@ -359,7 +359,7 @@ TEST_P(WithoutRule, SomeHistoryHasNone) {
 
 INSTANTIATE_TEST_SUITE_P(BallotModel, WithoutRule,
                          testing::Values(Rule::kNewBallots, Rule::kOldRefused,
-                                         Rule::kSettle, Rule::kConfirm,
+                                         Rule::kReadRepair, Rule::kConfirm,
                                          Rule::kOnlyDecided, Rule::kFate,
                                          Rule::kBlindSetsBelow));
 

@@ -34,23 +34,24 @@ constexpr Servers kZ = 16;
 constexpr Servers kV = 32;
 constexpr size_t kServers = 6;
 
-// The servers that must all have answered before a slot counts; none: it does
-// not count.
-struct Slot {
+// The servers that must all have answered before a replica counts; none: it
+// does not count.
+struct Replica {
   Servers for_write = 0;
   Servers for_read = 0;
 };
 
 struct Map {
-  std::vector<Slot> slots;
+  std::vector<Replica> replicas;
   int w = 0;
   int r = 0;
-  std::vector<size_t> seals = {};  // That must be done before it is decided.
+  std::vector<size_t> catch_ups =
+      {};  // That must be done before it is decided.
 };
 
 // `target` takes over what each of `sources` has at a moment at which it has
 // adopted map `after`.
-struct Seal {
+struct NoteOwnCaughtUp {
   Servers sources = 0;
   Servers target = 0;
   size_t after = 0;
@@ -60,7 +61,7 @@ struct Row {
   std::string name;
   bool is_safe = false;  // What must come out.
   std::vector<Map> maps;
-  std::vector<Seal> seals;
+  std::vector<NoteOwnCaughtUp> catch_ups;
   bool refuses_old_maps = true;  // S1.
   bool asks_again = true;        // S2: answers under an older map do not count.
 };
@@ -71,11 +72,11 @@ struct State {
   Servers has_write = 0;
   Servers taken[2] = {};   // By each seal: sources that it has read.
   uint8_t found = 0;       // Seals that found the write,
-  uint8_t sealed = 0;      // and those that are done.
+  uint8_t caught_up = 0;   // and those that are done.
   uint8_t is_reading = 0;  // The write was acknowledged.
   uint8_t client_map = 0;
-  Servers answered = 0;       // The present call,
-  uint8_t slots_counted = 0;  // and what that is worth.
+  Servers answered = 0;          // The present call,
+  uint8_t replicas_counted = 0;  // and what that is worth.
 
   uint64_t Pack() const {
     uint64_t packed = decided;
@@ -87,11 +88,11 @@ struct State {
     add(taken[0], kServers);
     add(taken[1], kServers);
     add(found, 2);
-    add(sealed, 2);
+    add(caught_up, 2);
     add(is_reading, 1);
     add(client_map, 3);
     add(answered, kServers);
-    add(slots_counted, 5);
+    add(replicas_counted, 5);
     return packed;
   }
 };
@@ -108,11 +109,12 @@ class Search {
  public:
   explicit Search(const Row& row) : row_(row) {
     for (const Map& map : row.maps) {
-      for (const Slot& slot : map.slots) {
-        servers_ |= slot.for_write | slot.for_read;
+      for (const Replica& replica : map.replicas) {
+        servers_ |= replica.for_write | replica.for_read;
       }
     }
-    for (const Seal& seal : row.seals) servers_ |= seal.sources | seal.target;
+    for (const NoteOwnCaughtUp& catch_up : row.catch_ups)
+      servers_ |= catch_up.sources | catch_up.target;
   }
 
   // The steps that lead to a read without the write; nullopt: there are none.
@@ -129,7 +131,7 @@ class Search {
         TakeSnapshot(server);
         Answer(server);
       }
-      FinishSeals();
+      FinishCatchUp();
       LearnMap();
     }
     return loss_;
@@ -144,8 +146,8 @@ class Search {
   void Decide() {
     if (now_.decided + size_t{1} >= row_.maps.size()) return;
     const Map& next_map = row_.maps[now_.decided + size_t{1}];
-    for (const size_t seal : next_map.seals) {
-      if ((now_.sealed >> seal & 1) == 0) return;
+    for (const size_t catch_up : next_map.catch_ups) {
+      if ((now_.caught_up >> catch_up & 1) == 0) return;
     }
     State next = now_;
     ++next.decided;
@@ -162,29 +164,30 @@ class Search {
 
   void TakeSnapshot(size_t server) {
     const Servers bit = Servers(1 << server);
-    for (size_t i = 0; i < row_.seals.size(); ++i) {
-      const Seal& seal = row_.seals[i];
-      if ((seal.sources & bit) == 0 || (now_.taken[i] & bit) != 0 ||
-          now_.adopted[server] < seal.after || now_.decided == 0) {
+    for (size_t i = 0; i < row_.catch_ups.size(); ++i) {
+      const NoteOwnCaughtUp& catch_up = row_.catch_ups[i];
+      if ((catch_up.sources & bit) == 0 || (now_.taken[i] & bit) != 0 ||
+          now_.adopted[server] < catch_up.after || now_.decided == 0) {
         continue;
       }
       State next = now_;
       next.taken[i] |= bit;
       if ((now_.has_write & bit) != 0) next.found |= uint8_t(1 << i);
-      Go(next, absl::StrCat(Name(seal.target), " pulls from ", Name(bit)));
+      Go(next, absl::StrCat(Name(catch_up.target), " pulls from ", Name(bit)));
     }
   }
 
-  void FinishSeals() {
-    for (size_t i = 0; i < row_.seals.size(); ++i) {
-      if ((now_.sealed >> i & 1) != 0 ||
-          now_.taken[i] != row_.seals[i].sources) {
+  void FinishCatchUp() {
+    for (size_t i = 0; i < row_.catch_ups.size(); ++i) {
+      if ((now_.caught_up >> i & 1) != 0 ||
+          now_.taken[i] != row_.catch_ups[i].sources) {
         continue;
       }
       State next = now_;
-      next.sealed |= uint8_t(1 << i);
-      if ((now_.found >> i & 1) != 0) next.has_write |= row_.seals[i].target;
-      Go(next, absl::StrCat(Name(row_.seals[i].target), " is sealed"));
+      next.caught_up |= uint8_t(1 << i);
+      if ((now_.found >> i & 1) != 0)
+        next.has_write |= row_.catch_ups[i].target;
+      Go(next, absl::StrCat(Name(row_.catch_ups[i].target), " is sealed"));
     }
   }
 
@@ -194,8 +197,8 @@ class Search {
     Servers asked = 0;
     const size_t first = row_.asks_again ? now_.client_map : 0;
     for (size_t map = first; map <= now_.client_map; ++map) {
-      for (const Slot& slot : row_.maps[map].slots) {
-        asked |= now_.is_reading != 0 ? slot.for_read : slot.for_write;
+      for (const Replica& replica : row_.maps[map].replicas) {
+        asked |= now_.is_reading != 0 ? replica.for_read : replica.for_write;
       }
     }
     return asked;
@@ -228,23 +231,23 @@ class Search {
 
   void Go(State next, std::string step) {
     const Map& map = row_.maps[next.client_map];
-    if (row_.asks_again) next.slots_counted = 0;
-    for (size_t i = 0; i < map.slots.size(); ++i) {
-      const Servers needed =
-          next.is_reading != 0 ? map.slots[i].for_read : map.slots[i].for_write;
+    if (row_.asks_again) next.replicas_counted = 0;
+    for (size_t i = 0; i < map.replicas.size(); ++i) {
+      const Servers needed = next.is_reading != 0 ? map.replicas[i].for_read
+                                                  : map.replicas[i].for_write;
       if (needed != 0 && (needed & ~next.answered) == 0) {
-        next.slots_counted |= uint8_t(1 << i);
+        next.replicas_counted |= uint8_t(1 << i);
       }
     }
     const bool is_read = next.is_reading != 0;
-    if (std::popcount(next.slots_counted) >= (is_read ? map.r : map.w)) {
+    if (std::popcount(next.replicas_counted) >= (is_read ? map.r : map.w)) {
       if (is_read) {
         loss_ = Path(step + "; the read ends without the write");
         return;
       }
       step += "; the write is acknowledged, and a read begins";
       next.is_reading = 1;
-      next.client_map = next.answered = next.slots_counted = 0;
+      next.client_map = next.answered = next.replicas_counted = 0;
     }
     if (seen_.try_emplace(next.Pack(), Origin{now_.Pack(), std::move(step)})
             .second) {
@@ -270,56 +273,71 @@ class Search {
 };
 
 // Slots with one owner, and moving ones, which count when both have answered.
-constexpr Slot One(Servers server) { return {server, server}; }
-constexpr Slot kSlotA = One(kA);
-constexpr Slot kSlotB = One(kB);
-constexpr Slot kSlotX = One(kX);
-constexpr Slot kSlotY = One(kY);
-constexpr Slot kSlotZ = One(kZ);
-constexpr Slot kSlotXy = One(kX | kY);
-constexpr Slot kFilling = {};
+constexpr Replica One(Servers server) { return {server, server}; }
+constexpr Replica kReplicaA = One(kA);
+constexpr Replica kReplicaB = One(kB);
+constexpr Replica kReplicaX = One(kX);
+constexpr Replica kReplicaY = One(kY);
+constexpr Replica kReplicaZ = One(kZ);
+constexpr Replica kReplicaXy = One(kX | kY);
+constexpr Replica kFilling = {};
 
-// x's slot moves to y; `moving` is how it counts meanwhile.
-std::vector<Map> Move(int w, int r, Slot moving = kSlotXy) {
-  return {{.slots = {kSlotA, kSlotB, kSlotX}, .w = w, .r = r},
-          {.slots = {kSlotA, kSlotB, moving}, .w = w, .r = r},
-          {.slots = {kSlotA, kSlotB, kSlotY}, .w = w, .r = r, .seals = {0}}};
+// x's replica moves to y; `moving` is how it counts meanwhile.
+std::vector<Map> Move(int w, int r, Replica moving = kReplicaXy) {
+  return {{.replicas = {kReplicaA, kReplicaB, kReplicaX}, .w = w, .r = r},
+          {.replicas = {kReplicaA, kReplicaB, moving}, .w = w, .r = r},
+          {.replicas = {kReplicaA, kReplicaB, kReplicaY},
+           .w = w,
+           .r = r,
+           .catch_ups = {0}}};
 }
 
 std::vector<Row> Rows() {
-  const Seal from_x = {kX, kY, 1};
-  const Seal from_both = {kA | kB, kY, 1};
-  std::vector<Map> unsealed = Move(2, 2);
-  unsealed[2].seals.clear();
+  const NoteOwnCaughtUp from_x = {kX, kY, 1};
+  const NoteOwnCaughtUp from_both = {kA | kB, kY, 1};
+  std::vector<Map> behind = Move(2, 2);
+  behind[2].catch_ups.clear();
   const std::vector<Map> growth = {
-      {.slots = {kSlotA}, .w = 1, .r = 1},
-      {.slots = {kSlotA, kFilling}, .w = 1, .r = 1},
-      {.slots = {kSlotA, kSlotB}, .w = 2, .r = 2, .seals = {0}},
-      {.slots = {kSlotA, kSlotB, kFilling}, .w = 2, .r = 2},
-      {.slots = {kSlotA, kSlotB, kSlotX}, .w = 2, .r = 2, .seals = {1}}};
+      {.replicas = {kReplicaA}, .w = 1, .r = 1},
+      {.replicas = {kReplicaA, kFilling}, .w = 1, .r = 1},
+      {.replicas = {kReplicaA, kReplicaB}, .w = 2, .r = 2, .catch_ups = {0}},
+      {.replicas = {kReplicaA, kReplicaB, kFilling}, .w = 2, .r = 2},
+      {.replicas = {kReplicaA, kReplicaB, kReplicaX},
+       .w = 2,
+       .r = 2,
+       .catch_ups = {1}}};
   return {
       {"a slot moves, R 2 W 2", true, Move(2, 2), {from_x}},
       {"a slot moves, R 1 W 3", true, Move(3, 1), {from_x}},
       {"a slot moves, R 3 W 1", true, Move(1, 3), {from_x}},
       {"a move is given up",
        true,
-       {{.slots = {kSlotA, kSlotB, kSlotX}, .w = 2, .r = 2},
-        {.slots = {kSlotA, kSlotB, kSlotXy}, .w = 2, .r = 2},
-        {.slots = {kSlotA, kSlotB, kSlotX}, .w = 2, .r = 2}},
+       {{.replicas = {kReplicaA, kReplicaB, kReplicaX}, .w = 2, .r = 2},
+        {.replicas = {kReplicaA, kReplicaB, kReplicaXy}, .w = 2, .r = 2},
+        {.replicas = {kReplicaA, kReplicaB, kReplicaX}, .w = 2, .r = 2}},
        {from_x}},
       {"two slots move at once",
        true,
-       {{.slots = {kSlotA, kSlotB, kSlotX}, .w = 2, .r = 2},
-        {.slots = {kSlotA, One(kB | kZ), kSlotXy}, .w = 2, .r = 2},
-        {.slots = {kSlotA, kSlotZ, kSlotY}, .w = 2, .r = 2, .seals = {0, 1}}},
+       {{.replicas = {kReplicaA, kReplicaB, kReplicaX}, .w = 2, .r = 2},
+        {.replicas = {kReplicaA, One(kB | kZ), kReplicaXy}, .w = 2, .r = 2},
+        {.replicas = {kReplicaA, kReplicaZ, kReplicaY},
+         .w = 2,
+         .r = 2,
+         .catch_ups = {0, 1}}},
        {from_x, {kB, kZ, 1}}},
       {"one slot moves after the other",
        true,
-       {{.slots = {kSlotA, kSlotB, kSlotX}, .w = 2, .r = 2},
-        {.slots = {kSlotA, kSlotB, kSlotXy}, .w = 2, .r = 2},
-        {.slots = {kSlotA, kSlotB, kSlotY}, .w = 2, .r = 2, .seals = {0}},
-        {.slots = {One(kA | kZ), kSlotB, kSlotY}, .w = 2, .r = 2},
-        {.slots = {kSlotZ, kSlotB, kSlotY}, .w = 2, .r = 2, .seals = {1}}},
+       {{.replicas = {kReplicaA, kReplicaB, kReplicaX}, .w = 2, .r = 2},
+        {.replicas = {kReplicaA, kReplicaB, kReplicaXy}, .w = 2, .r = 2},
+        {.replicas = {kReplicaA, kReplicaB, kReplicaY},
+         .w = 2,
+         .r = 2,
+         .catch_ups = {0}},
+        {.replicas = {One(kA | kZ), kReplicaB, kReplicaY}, .w = 2, .r = 2},
+        {.replicas = {kReplicaZ, kReplicaB, kReplicaY},
+         .w = 2,
+         .r = 2,
+         .catch_ups = {1}}},
        {from_x, {kA, kZ, 3}}},
       {"without S1: servers do not refuse old maps",
        false,
@@ -340,7 +358,7 @@ std::vector<Row> Rows() {
        false,
        Move(2, 2),
        {{kX, kY, 0}}},
-      {"without S4: y alone before the seal", false, unsealed, {from_x}},
+      {"without S4: y alone before the seal", false, behind, {from_x}},
       {"a lost slot is filled from all others",
        true,
        Move(2, 2, kFilling),
@@ -363,38 +381,50 @@ std::vector<Row> Rows() {
        {{kA, kB, 1}, {kA | kB, kX, 3}}},
       {"growth from three copies to four to five",
        true,
-       {{.slots = {kSlotA, kSlotB, kSlotX}, .w = 2, .r = 2},
-        {.slots = {kSlotA, kSlotB, kSlotX, kFilling, kFilling}, .w = 2, .r = 2},
-        {.slots = {kSlotA, kSlotB, kSlotX, kSlotY, kFilling},
+       {{.replicas = {kReplicaA, kReplicaB, kReplicaX}, .w = 2, .r = 2},
+        {.replicas = {kReplicaA, kReplicaB, kReplicaX, kFilling, kFilling},
+         .w = 2,
+         .r = 2},
+        {.replicas = {kReplicaA, kReplicaB, kReplicaX, kReplicaY, kFilling},
          .w = 3,
          .r = 3,
-         .seals = {0}},
-        {.slots = {kSlotA, kSlotB, kSlotX, kSlotY, kSlotZ},
+         .catch_ups = {0}},
+        {.replicas = {kReplicaA, kReplicaB, kReplicaX, kReplicaY, kReplicaZ},
          .w = 3,
          .r = 3,
-         .seals = {1}}},
+         .catch_ups = {1}}},
        {{kA | kB | kX, kY, 1}, {kA | kB | kX | kY, kZ, 2}}},
       {"a lost slot of five is filled from all others",
        true,
-       {{.slots = {kSlotA, kSlotB, kSlotX, kSlotY, kSlotZ}, .w = 3, .r = 3},
-        {.slots = {kSlotA, kSlotB, kSlotX, kSlotY, kFilling}, .w = 3, .r = 3},
-        {.slots = {kSlotA, kSlotB, kSlotX, kSlotY, One(kV)},
+       {{.replicas = {kReplicaA, kReplicaB, kReplicaX, kReplicaY, kReplicaZ},
+         .w = 3,
+         .r = 3},
+        {.replicas = {kReplicaA, kReplicaB, kReplicaX, kReplicaY, kFilling},
+         .w = 3,
+         .r = 3},
+        {.replicas = {kReplicaA, kReplicaB, kReplicaX, kReplicaY, One(kV)},
          .w = 3,
          .r = 3,
-         .seals = {0}}},
+         .catch_ups = {0}}},
        {{kA | kB | kX | kY, kV, 1}}},
       {"a slot is lost while another one moves",
        true,
-       {{.slots = {kSlotA, kSlotB, kSlotX}, .w = 2, .r = 2},
-        {.slots = {kSlotA, kSlotB, kSlotXy}, .w = 2, .r = 2},
-        {.slots = {kSlotA, kFilling, kSlotXy}, .w = 2, .r = 2},
-        {.slots = {kSlotA, kSlotZ, kSlotY}, .w = 2, .r = 2, .seals = {0, 1}}},
+       {{.replicas = {kReplicaA, kReplicaB, kReplicaX}, .w = 2, .r = 2},
+        {.replicas = {kReplicaA, kReplicaB, kReplicaXy}, .w = 2, .r = 2},
+        {.replicas = {kReplicaA, kFilling, kReplicaXy}, .w = 2, .r = 2},
+        {.replicas = {kReplicaA, kReplicaZ, kReplicaY},
+         .w = 2,
+         .r = 2,
+         .catch_ups = {0, 1}}},
        {{kA | kX, kZ, 2}, {kX, kY, 2}}},
       {"growth from one copy to three at once",
        false,
-       {{.slots = {kSlotA}, .w = 1, .r = 1},
-        {.slots = {kSlotA, kFilling, kFilling}, .w = 1, .r = 1},
-        {.slots = {kSlotA, kSlotB, kSlotX}, .w = 2, .r = 2, .seals = {0, 1}}},
+       {{.replicas = {kReplicaA}, .w = 1, .r = 1},
+        {.replicas = {kReplicaA, kFilling, kFilling}, .w = 1, .r = 1},
+        {.replicas = {kReplicaA, kReplicaB, kReplicaX},
+         .w = 2,
+         .r = 2,
+         .catch_ups = {0, 1}}},
        {{kA, kB, 1}, {kA, kX, 1}}},
   };
 }

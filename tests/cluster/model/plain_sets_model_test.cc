@@ -1,5 +1,5 @@
 // Does a SET without a context replace what was there, and nothing else? A
-// random search over the real MintPlain and HasOthers.
+// random search over the real MakePlainVersion and HasOthers.
 //
 // There are one key and three owners. A SET goes through any of them and is
 // acknowledged when two have stored it. Messages are lost, and some arrive
@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
-#include "src/cluster/record/mint.h"
+#include "src/cluster/record/new_version.h"
 #include "tests/cluster/model/find_wrong_seed.h"
 #include "tests/cluster/model/routine.h"
 #include "tests/support/test_env.h"
@@ -60,14 +60,14 @@ class Model {
   // Makes the version of a SET, whose time is the number of the SET.
   VersionedRecord Write(size_t server, uint64_t set) {
     StoredVersions& copy = copies_[server];
-    const Births births = {.server = NumberOf(server),
+    const Actors actors = {.server = NumberOf(server),
                            .start = 0,
-                           .next = [this] { return ++last_birth_; }};
+                           .next = [this] { return ++last_actor_; }};
     const Version version = {.time_ms = set};
-    absl::StatusOr<Minted> minted = left_out_ == Rule::kOwnCopy
-                                        ? Mint(copy, {}, version, births)
-                                        : MintPlain(copy, version, births);
-    if (minted.ok()) copy = std::move(minted->copy);
+    absl::StatusOr<NewVersion> made =
+        left_out_ == Rule::kOwnCopy ? MakeVersion(copy, {}, version, actors)
+                                    : MakePlainVersion(copy, version, actors);
+    if (made.ok()) copy = std::move(made->copy);
     return copy.record;
   }
 
@@ -148,7 +148,7 @@ class Model {
   const Rule left_out_;
   std::array<StoredVersions, 3> copies_;
   std::vector<Message> late_;
-  uint64_t last_birth_ = 0;
+  uint64_t last_actor_ = 0;
   uint64_t last_set_ = 0;
   uint64_t acknowledged_ = 0;  // The newest SET that was.
 };

@@ -1,8 +1,8 @@
 // Do versions say exactly what has happened? A random search over the real
-// Merge and Mint.
+// Merge and MakeVersion.
 //
-// There are one key, three owners and two stand-ins. Messages are lost and
-// late, servers lose what they have not synced, stand-ins hand their copies
+// There are one key, three owners and two fallbacks. Messages are lost and
+// late, servers lose what they have not synced, fallbacks hand their copies
 // over, and sweeps remove what no version needs. Beside each copy stands the
 // truth: the set of writes that it knows of. After every merge and every put
 // the copy must have exactly the versions that these sets give. What a sweep
@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
-#include "src/cluster/record/mint.h"
+#include "src/cluster/record/new_version.h"
 #include "tests/cluster/model/find_wrong_seed.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -26,10 +26,10 @@ namespace {
 
 enum class Rule {
   kNone,
-  kNewStart,     // V1: a birth ends when the lane begins again,
+  kNewStart,     // V1: a actor ends when the worker begins again,
   kCopyStayed,   // and when the server's copy was missing or lacked events.
   kOwnWrite,     // The context of a put covers no version that was not seen.
-  kSweepAll,     // A sweep waits for all messages, and for the stand-ins,
+  kSweepAll,     // A sweep waits for all messages, and for the fallbacks,
   kSweepSynced,  // and all servers sync what they have before it.
 };
 
@@ -54,8 +54,8 @@ struct Server {
   uint32_t number = 0;
   Copy copy;
   Copy disk;                // What a power cut leaves.
-  uint64_t start = 0;       // Of its lane.
-  uint64_t last_drawn = 0;  // Of start numbers and births.
+  uint64_t start = 0;       // Of its worker.
+  uint64_t last_drawn = 0;  // Of start numbers and actors.
 };
 
 // What a client has seen: the writes that its context's clock stands for, and
@@ -86,7 +86,7 @@ class Model {
   }
 
  private:
-  static constexpr size_t kOwners = 3;  // The other servers are stand-ins.
+  static constexpr size_t kOwners = 3;  // The other servers are fallbacks.
   struct Message {
     size_t to;
     Copy copy;
@@ -107,7 +107,7 @@ class Model {
       const Copy copy = AnyServer().copy;
       Take(AnyServer(), copy);
     } else if (dice < 86) {
-      HandOver(servers_[kOwners + random_.Uniform(2)]);
+      HintedHandoff(servers_[kOwners + random_.Uniform(2)]);
     } else if (dice < 90) {
       Sweep();
     } else if (dice < 94) {
@@ -135,23 +135,23 @@ class Model {
 
   void Put(Server& server, const Seen& seen) {
     Copy& copy = server.copy;
-    const Births births = {.server = server.number,
+    const Actors actors = {.server = server.number,
                            .start = Keeps(Rule::kNewStart) ? server.start : 0,
                            .next = [&server] { return ++server.last_drawn; }};
     if (!Keeps(Rule::kCopyStayed)) copy.stored.may_continue = true;
     const Writes write = Writes{1} << write_count_;
     const Writes left = VersionsOf(copy.stored) & ~(seen.known | seen.own);
-    absl::StatusOr<Minted> minted =
-        Mint(copy.stored, seen.context, {.time_ms = write_count_++}, births);
-    if (!minted.ok()) return Fail();
-    copy.stored = std::move(minted->copy);
+    absl::StatusOr<NewVersion> made = MakeVersion(
+        copy.stored, seen.context, {.time_ms = write_count_++}, actors);
+    if (!made.ok()) return Fail();
+    copy.stored = std::move(made->copy);
     copy.known |= seen.known | write;
     if (VersionsOf(copy.stored) != (left | write)) Fail();
     for (size_t owner = 0; owner < kOwners; ++owner) {
       if (random_.Uniform(10) < 6) messages_.push_back({owner, copy});
     }
-    Seen after = {minted->context, seen.known, write};
-    if (left == 0) after = {minted->context, copy.known};
+    Seen after = {made->context, seen.known, write};
+    if (left == 0) after = {made->context, copy.known};
     if (!Keeps(Rule::kOwnWrite)) after.context = SeenBy(copy).context;
     contexts_.push_back(std::move(after));
   }
@@ -180,20 +180,20 @@ class Model {
     return SeenBy(reader.copy);
   }
 
-  void HandOver(Server& stand_in) {
+  void HintedHandoff(Server& fallback) {
     for (size_t owner = 0; owner < kOwners; ++owner) {
-      Take(servers_[owner], stand_in.copy);
+      Take(servers_[owner], fallback.copy);
     }
-    stand_in.copy = {};
+    fallback.copy = {};
   }
 
-  // When all owners have the same record, they forget the births that no
+  // When all owners have the same record, they forget the actors that no
   // version needs, and sometimes a record that is only a tombstone.
   void Sweep() {
     if (Keeps(Rule::kSweepAll)) {
       while (!messages_.empty()) DeliverOne();
-      HandOver(servers_[3]);
-      HandOver(servers_[4]);
+      HintedHandoff(servers_[3]);
+      HintedHandoff(servers_[4]);
     }
     for (size_t i = 0; i < 2 * kOwners; ++i) {
       Take(servers_[(i + 1) % kOwners], servers_[i % kOwners].copy);
@@ -206,7 +206,7 @@ class Model {
     VectorClock needed;
     for (const EventId& last : copy.stored.record.clock.last_events()) {
       for (const Version& version : copy.stored.record.versions) {
-        if (version.event.birth == last.birth) needed.Join(VectorClock(last));
+        if (version.event.actor == last.actor) needed.Join(VectorClock(last));
       }
     }
     copy.stored.record.clock = needed;

@@ -1,4 +1,4 @@
-lissom_test(lane_thread_test DEPS lissom::cluster_node ALONE THREADS)
+lissom_test(worker_thread_test DEPS lissom::cluster_node ALONE THREADS)
 lissom_test(map_updates_test DEPS lissom::cluster_node ALONE)
 lissom_test(membership_test DEPS lissom::cluster_node)
 lissom_test(node_place_test DEPS lissom::cluster_node)

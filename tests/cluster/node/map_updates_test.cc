@@ -50,14 +50,14 @@ TEST(MapUpdates, APowerCutDoesNotTakeWhatWasReported) {
   const std::unique_ptr<DB> db = OpenDatabase(files);
   ManualClock clock;
   MapUpdates updates({.db = *db,
-                      .lanes_sync = false,
+                      .workers_sync = false,
                       .clock = clock,
                       .adopt = [](auto) {},
                       .wake = [] {}});
   LossyTransport transport;
   std::shared_ptr<MemoryFileSystem> after_cut;
   transport.on_message = [&](const Message& message) {
-    if (std::holds_alternative<Sealed>(message.body)) {
+    if (std::holds_alternative<CaughtUp>(message.body)) {
       after_cut = files->CrashImageNow(CrashPolicy::SyncedOnly());
     }
   };
@@ -68,7 +68,7 @@ TEST(MapUpdates, APowerCutDoesNotTakeWhatWasReported) {
   for (const std::string key : {"first", "second"}) {
     after_cut = nullptr;
     ASSERT_TRUE(db->Put({.sync = false}, key, "written before").ok());
-    updates.Seal({.is_empty = true});
+    updates.NoteOwnCaughtUp({.is_empty = true});
     ASSERT_TRUE(updates.Run(std::vector<ServerNumber>()).ok());
     if (key == "second") {  // The last sync was a moment ago.
       EXPECT_EQ(after_cut, nullptr);
@@ -84,7 +84,7 @@ TEST(MapUpdates, APowerCutDoesNotTakeWhatWasReported) {
 // Each allocation fails in turn. The server leaves, so it has messages for the
 // voters in the same step in which it has an answer.
 TEST(MapUpdates, WithoutMemoryEachChangeEndsOnce) {
-  constexpr absl::Duration kPatience = absl::Seconds(2);
+  constexpr absl::Duration kTimeout = absl::Seconds(2);
   const std::vector<ServerNumber> nobody;
   const std::unique_ptr<DB> db =
       OpenDatabase(std::make_shared<MemoryFileSystem>());
@@ -103,15 +103,15 @@ TEST(MapUpdates, WithoutMemoryEachChangeEndsOnce) {
     results.clear();
     results.reserve(2);
     has_failed = WithFailingAllocation(n, [&] {
-      Quietly([&] { updates.Seal({.is_empty = true}); });
-      updates.Change(Leaving(9), kPatience, [&](absl::Status result) {
+      Quietly([&] { updates.NoteOwnCaughtUp({.is_empty = true}); });
+      updates.Change(Leaving(9), kTimeout, [&](absl::Status result) {
         results.push_back(std::move(result));
       });
       Quietly([&] { updates.Run(nobody).IgnoreError(); });
     });
     ASSERT_TRUE(updates.Run(nobody).ok());
     ASSERT_EQ(results.size(), 1u) << n;
-    clock.Advance(kPatience);
+    clock.Advance(kTimeout);
     updates.EndOverdue();
     ASSERT_EQ(results.size(), 1u) << n;
   }

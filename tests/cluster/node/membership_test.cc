@@ -30,12 +30,12 @@ class MembershipTest : public testing::Test {
   }
 
   // Server `from` greets server `to`.
-  absl::Status Greet(ServerNumber from, ServerNumber to,
-                     absl::Duration now = kNow) {
+  absl::Status Handshake(ServerNumber from, ServerNumber to,
+                         absl::Duration now = kNow) {
     return members_[to]->Check(members_[from]->OwnHello(), now);
   }
   std::string Refusal(ServerNumber from, ServerNumber to) {
-    const absl::Status status = Greet(from, to);
+    const absl::Status status = Handshake(from, to);
     EXPECT_TRUE(absl::IsFailedPrecondition(status)) << status;
     return std::string(status.message());
   }
@@ -46,11 +46,11 @@ class MembershipTest : public testing::Test {
     return members_[server]->Adopt(learned);
   }
   void Create() {
-    EXPECT_TRUE(absl::IsUnavailable(Greet(2, 1)));
-    EXPECT_TRUE(absl::IsUnavailable(Greet(3, 1)));
+    EXPECT_TRUE(absl::IsUnavailable(Handshake(2, 1)));
+    EXPECT_TRUE(absl::IsUnavailable(Handshake(3, 1)));
     ASSERT_TRUE(Adopt(1).ok());
     for (const ServerNumber server : {2, 3}) {
-      EXPECT_TRUE(absl::IsUnavailable(Greet(1, server)));
+      EXPECT_TRUE(absl::IsUnavailable(Handshake(1, server)));
       ASSERT_TRUE(Adopt(server).ok());
       ASSERT_TRUE(members_[server]->created());
     }
@@ -74,9 +74,9 @@ class MembershipTest : public testing::Test {
 // --- The cluster is created --------------------------------------------------
 
 TEST_F(MembershipTest, TheClusterIsCreatedWhenAllHaveMet) {
-  EXPECT_TRUE(absl::IsUnavailable(Greet(2, 1)));
+  EXPECT_TRUE(absl::IsUnavailable(Handshake(2, 1)));
   EXPECT_FALSE(members_[1]->has_learned());  // Server 3 is missing.
-  EXPECT_TRUE(absl::IsUnavailable(Greet(3, 1)));
+  EXPECT_TRUE(absl::IsUnavailable(Handshake(3, 1)));
   EXPECT_TRUE(members_[1]->has_learned());
   EXPECT_FALSE(members_[1]->created());
   Create();
@@ -85,27 +85,27 @@ TEST_F(MembershipTest, TheClusterIsCreatedWhenAllHaveMet) {
   for (const ServerNumber from : {1, 2, 3}) {
     for (const ServerNumber to : {1, 2, 3}) {
       if (from != to) {
-        EXPECT_TRUE(Greet(from, to).ok());
+        EXPECT_TRUE(Handshake(from, to).ok());
       }
     }
   }
 }
 
 TEST_F(MembershipTest, OnlyServer1CreatesIt) {
-  EXPECT_TRUE(absl::IsUnavailable(Greet(1, 2)));
-  EXPECT_TRUE(absl::IsUnavailable(Greet(3, 2)));
+  EXPECT_TRUE(absl::IsUnavailable(Handshake(1, 2)));
+  EXPECT_TRUE(absl::IsUnavailable(Handshake(3, 2)));
   EXPECT_FALSE(members_[2]->has_learned());
 }
 
-TEST_F(MembershipTest, AServerThatGreetedLongAgoMayHaveANewDirectory) {
-  EXPECT_TRUE(absl::IsUnavailable(Greet(2, 1)));
+TEST_F(MembershipTest, AServerThatHandshakeedLongAgoMayHaveANewDirectory) {
+  EXPECT_TRUE(absl::IsUnavailable(Handshake(2, 1)));
   const absl::Duration later = kNow + Membership::kPresent + absl::Seconds(1);
-  EXPECT_TRUE(absl::IsUnavailable(Greet(3, 1, later)));
+  EXPECT_TRUE(absl::IsUnavailable(Handshake(3, 1, later)));
   EXPECT_FALSE(members_[1]->has_learned());
   Begin(2);
-  EXPECT_TRUE(absl::IsUnavailable(Greet(2, 1, later)));
+  EXPECT_TRUE(absl::IsUnavailable(Handshake(2, 1, later)));
   ASSERT_TRUE(Adopt(1).ok());
-  EXPECT_TRUE(Greet(2, 1, later).ok());
+  EXPECT_TRUE(Handshake(2, 1, later).ok());
 }
 
 TEST_F(MembershipTest, TheOthersLearnOfItFromARefusal) {
@@ -135,7 +135,7 @@ TEST_F(MembershipTest, ServersThatLostTheirDirectoriesCreateNoNewCluster) {
   Create();
   Begin(1);
   Begin(2);
-  EXPECT_TRUE(absl::IsUnavailable(Greet(2, 1)));
+  EXPECT_TRUE(absl::IsUnavailable(Handshake(2, 1)));
   EXPECT_THAT(Refusal(3, 1), HasSubstr("server 1 was started with another"));
   EXPECT_FALSE(members_[1]->has_learned());
 }
@@ -198,13 +198,13 @@ TEST_F(MembershipTest, AServerThatBeganAloneStopsWhenAClusterKnowsItsAddress) {
 
 // --- The map changes ---------------------------------------------------------
 
-TEST_F(MembershipTest, ANewerMapIsLearnedFromAGreeting) {
+TEST_F(MembershipTest, ANewerMapIsLearnedFromAHandshake) {
   Create();
   Give(2, NextMap());
   ASSERT_TRUE(Adopt(2).ok());
-  EXPECT_TRUE(Greet(1, 2).ok());  // The older one is no reason to refuse.
+  EXPECT_TRUE(Handshake(1, 2).ok());  // The older one is no reason to refuse.
   EXPECT_FALSE(members_[2]->has_learned());
-  EXPECT_TRUE(Greet(2, 1).ok());
+  EXPECT_TRUE(Handshake(2, 1).ok());
   EXPECT_TRUE(Adopt(1).ok());
   EXPECT_EQ(members_[1]->map()->version, 2u);
 
@@ -228,15 +228,15 @@ TEST_F(MembershipTest, AServerThatJoinsLearnsItsNumber) {
   next.servers.push_back({.number = 4, .address = "d", .directory = 77});
   Give(2, next);
   ASSERT_TRUE(Adopt(2).ok());
-  EXPECT_TRUE(absl::IsUnavailable(Greet(2, 4)));
+  EXPECT_TRUE(absl::IsUnavailable(Handshake(2, 4)));
   ASSERT_TRUE(Adopt(4).ok());
   EXPECT_EQ(members_[4]->self(), 4u);
   EXPECT_EQ(members_[4]->refusal(), "");
-  EXPECT_TRUE(Greet(4, 2).ok());
+  EXPECT_TRUE(Handshake(4, 2).ok());
   // Server 1 does not know it yet.
-  EXPECT_TRUE(absl::IsUnavailable(Greet(4, 1)));
+  EXPECT_TRUE(absl::IsUnavailable(Handshake(4, 1)));
   EXPECT_TRUE(Adopt(1).ok());
-  EXPECT_TRUE(Greet(4, 1).ok());
+  EXPECT_TRUE(Handshake(4, 1).ok());
 }
 
 TEST_F(MembershipTest, AServerThatIsGoneIsRefusedAndStops) {

@@ -34,7 +34,7 @@ class MemoryNetwork {
   using Place = uint32_t;
 
   explicit MemoryNetwork(Place places)
-      : greeter_([this] { GreetUntilStopped(); }) {
+      : handshaker_([this] { HandshakeUntilStopped(); }) {
     MutexLock lock(mu_);
     for (Place place = 1; place <= places; ++place) {
       ports_.emplace(place, Port(this, place));
@@ -46,7 +46,7 @@ class MemoryNetwork {
       stopped_ = true;
       changed_.SignalAll();
     }
-    greeter_.join();
+    handshaker_.join();
   }
   MemoryNetwork(const MemoryNetwork&) = delete;
   MemoryNetwork& operator=(const MemoryNetwork&) = delete;
@@ -86,7 +86,7 @@ class MemoryNetwork {
     ServerNumber from = 0;  // The sender's number.
     Place receiver = 0;
     ServerNumber to = 0;  // The receiver's.
-    uint64_t number = 0;  // The receiver's Greet has returned it.
+    uint64_t number = 0;  // The receiver's Handshake has returned it.
   };
 
   class Port final : public Transport {
@@ -153,7 +153,7 @@ class MemoryNetwork {
     changed_.SignalAll();
   }
 
-  void GreetUntilStopped() {
+  void HandshakeUntilStopped() {
     MutexLock lock(mu_);
     while (!stopped_) {
       TakeServers();
@@ -163,7 +163,7 @@ class MemoryNetwork {
           const auto receiver = receivers_.find(PlaceOf(server.address));
           if (receiver != receivers_.end() &&
               !closed_.contains(receiver->first)) {
-            Greet(place, *sender, server, *receiver->second);
+            Handshake(place, *sender, server, *receiver->second);
           } else if (server.number != 0) {
             sender->LoseLink(server.number);
           }
@@ -194,11 +194,11 @@ class MemoryNetwork {
     }
   }
 
-  void Greet(Place place, Receiver& sender, const Server& server,
-             Receiver& receiver) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+  void Handshake(Place place, Receiver& sender, const Server& server,
+                 Receiver& receiver) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     const Place to = PlaceOf(server.address);
     const Hello hello = sender.OwnHello();
-    const absl::StatusOr<uint64_t> link = receiver.Greet(hello);
+    const absl::StatusOr<uint64_t> link = receiver.Handshake(hello);
     const Hello answer = receiver.OwnHello();
     if (!link.ok()) {
       sender.TakeRefusal(server.number, link.status(), answer.map);
@@ -209,7 +209,7 @@ class MemoryNetwork {
     }
     // Another server may be at that address now.
     if (server.number != 0 && answer.server != server.number) return;
-    if (!sender.Greet(answer).ok()) return;
+    if (!sender.Handshake(answer).ok()) return;
     if (server.number == 0 || hello.server == 0) return;
     links_.push_back({.sender = place,
                       .from = hello.server,
@@ -232,7 +232,7 @@ class MemoryNetwork {
   Mutex new_servers_mu_;
   std::map<Place, std::vector<Server>> new_servers_
       ABSL_GUARDED_BY(new_servers_mu_);
-  std::thread greeter_;  // Last: it uses all of the above.
+  std::thread handshaker_;  // Last: it uses all of the above.
 };
 
 }  // namespace lissom::cluster

@@ -30,7 +30,7 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-constexpr absl::Duration kPatience = absl::Seconds(30);
+constexpr absl::Duration kTimeout = absl::Seconds(30);
 
 Command Set(std::string key, std::string value) {
   return {.kind = Command::Kind::kSet,
@@ -77,9 +77,9 @@ class TestServer {
     node_ = Node::Open({.address = std::string(1, "?abcdefg"[place_]),
                         .map = map_,
                         .join = join_,
-                        .lanes = 2,
-                        .beat_interval = absl::Milliseconds(5),
-                        .greeting_time = greeting_time,
+                        .workers = 2,
+                        .heartbeat_interval = absl::Milliseconds(5),
+                        .handshake_time = handshake_time,
                         .on_failure = [this] { ++failures; },
                         .clock = clock,
                         .log = std::make_shared<NullLogger>()},
@@ -113,9 +113,9 @@ class TestServer {
   // The thread that answers calls `on_answer` first, if there is one.
   std::future<absl::StatusOr<Reply>> Begin(
       Command command, const std::function<void()>& on_answer = nullptr,
-      absl::Duration patience = kPatience) {
+      absl::Duration timeout = kTimeout) {
     auto promise = std::make_shared<std::promise<absl::StatusOr<Reply>>>();
-    node_->Call(std::move(command), patience,
+    node_->Call(std::move(command), timeout,
                 [promise, on_answer](absl::StatusOr<Reply> reply) {
                   if (on_answer != nullptr) on_answer();
                   promise->set_value(std::move(reply));
@@ -124,7 +124,7 @@ class TestServer {
   }
   // As a client does it: again, if nothing was written.
   absl::StatusOr<Reply> Call(const Command& command) {
-    const absl::Time end = absl::Now() + kPatience;
+    const absl::Time end = absl::Now() + kTimeout;
     while (true) {
       absl::StatusOr<Reply> reply = Begin(command).get();
       if (!absl::IsUnavailable(reply.status()) || absl::Now() > end) {
@@ -134,17 +134,19 @@ class TestServer {
   }
 
   absl::Status Change(const MapChange& change,
-                      absl::Duration patience = kPatience) {
+                      absl::Duration timeout = kTimeout) {
     std::promise<absl::Status> done;
-    node_->Change(change, patience,
+    node_->Change(change, timeout,
                   [&](const absl::Status& status) { done.set_value(status); });
     return done.get_future().get();
   }
 
   // The last heartbeat that it has sent, or heard from `server` itself.
-  uint64_t Beat() { return node_->OwnHello().beats.newest[node_->self() - 1]; }
+  uint64_t Heartbeat() {
+    return node_->OwnHello().heartbeats.newest[node_->self() - 1];
+  }
   uint64_t Heard(ServerNumber server) {
-    return node_->OwnHello().beats.heard[server - 1];
+    return node_->OwnHello().heartbeats.heard[server - 1];
   }
   // All records that it has stored.
   std::map<std::string, std::string> Records() {
@@ -160,7 +162,7 @@ class TestServer {
   FaultInjectionFileSystem& files() { return *files_; }
   Node& node() { return *node_; }
 
-  absl::Duration greeting_time = absl::Seconds(5);
+  absl::Duration handshake_time = absl::Seconds(5);
   std::shared_ptr<Clock> clock = Clock::System();
   std::atomic<int> failures = 0;
 
@@ -200,7 +202,7 @@ class NodeTest : public testing::Test {
         std::make_unique<TestServer>(place, std::nullopt, network_));
     servers_.back()->clock = clock_;
     servers_.back()->Start();
-    EXPECT_EQ(servers_.back()->node().AwaitReady(kPatience), absl::OkStatus());
+    EXPECT_EQ(servers_.back()->node().AwaitReady(kTimeout), absl::OkStatus());
     EXPECT_EQ(servers_.back()->node().self(), place);
     return *servers_.back();
   }
@@ -222,11 +224,11 @@ class NodeTest : public testing::Test {
   }
 
   // Until `by` has heard, and stored, a heartbeat that `of` sends from now on.
-  void AwaitBeat(ServerNumber of, ServerNumber by) {
-    const uint64_t last = server(of).Beat();
+  void AwaitHeartbeat(ServerNumber of, ServerNumber by) {
+    const uint64_t last = server(of).Heartbeat();
     while (server(by).Heard(of) <= last) std::this_thread::yield();
-    const uint64_t own = server(by).Beat();
-    while (server(by).Beat() < own + 2) std::this_thread::yield();
+    const uint64_t own = server(by).Heartbeat();
+    while (server(by).Heartbeat() < own + 2) std::this_thread::yield();
   }
   // Until the server has noticed that its directory is an old copy.
   std::string AwaitFailure(ServerNumber number) {
@@ -274,7 +276,7 @@ TEST_F(NodeTest, TwoOfThreeGoOnAndTheThirdComesBack) {
     for (int i = 0; i < 20; ++i) {
       const absl::StatusOr<Reply> reply =
           server(through).Call(Increment(absl::StrCat("n", i)));
-      // The holder may have been stopped in the midst of a call.
+      // The leader may have been stopped in the midst of a call.
       ASSERT_TRUE(reply.ok()) << reply.status();
       ASSERT_EQ(reply->number, expected);
     }
@@ -306,10 +308,10 @@ TEST_F(NodeTest, AServerGetsTheWritesThatItMissed) {
   server(3).Start();
   const absl::Time begin = absl::Now();
   while (server(3).Records() != server(1).Records() &&
-         absl::Now() < begin + kPatience) {
+         absl::Now() < begin + kTimeout) {
     std::this_thread::yield();
   }
-  EXPECT_LT(absl::Now() - begin, kPatience);
+  EXPECT_LT(absl::Now() - begin, kTimeout);
   RecordProperty(
       "milliseconds",
       static_cast<int>(absl::ToInt64Milliseconds(absl::Now() - begin)));
@@ -317,7 +319,7 @@ TEST_F(NodeTest, AServerGetsTheWritesThatItMissed) {
 }
 
 // Nothing would take what the others send.
-TEST_F(NodeTest, ANodeWithoutLanesWantsNoLinks) {
+TEST_F(NodeTest, ANodeWithoutWorkersWantsNoLinks) {
   StartServers({"a", "b", "c"});
   for (const ServerNumber number : {1, 2, 3}) {  // All know the cluster.
     ASSERT_TRUE(server(number).Call(Get("k")).ok());
@@ -325,11 +327,11 @@ TEST_F(NodeTest, ANodeWithoutLanesWantsNoLinks) {
   server(3).Stop();
   server(3).Open();
   const Hello hello = server(1).node().OwnHello();
-  const absl::Status early = server(3).node().Greet(hello).status();
+  const absl::Status early = server(3).node().Handshake(hello).status();
   EXPECT_TRUE(absl::IsUnavailable(early)) << early;
   server(3).Run();
   while (!server(3).node().ready()) std::this_thread::yield();
-  EXPECT_TRUE(server(3).node().Greet(hello).ok());
+  EXPECT_TRUE(server(3).node().Handshake(hello).ok());
 }
 
 TEST_F(NodeTest, AnEmptyDirectoryDoesNotReplaceALostOne) {
@@ -371,7 +373,7 @@ TEST_F(NodeTest, AnOldCopyOfADirectoryIsRefused) {
   StartServers({"a", "b", "c"});
   ASSERT_TRUE(server(3).Call(Set("k", "v")).ok());
   const std::shared_ptr<MemoryFileSystem> copy = server(3).CopyDisk();
-  AwaitBeat(/*of=*/3, /*by=*/1);
+  AwaitHeartbeat(/*of=*/3, /*by=*/1);
   server(3).Stop();
   server(3).UseDisk(copy);
   server(3).Start();
@@ -379,9 +381,9 @@ TEST_F(NodeTest, AnOldCopyOfADirectoryIsRefused) {
   EXPECT_THAT(why, HasSubstr("the directory of server 3 is an old copy"));
   const absl::Status call = server(3).Begin(Get("k")).get().status();
   EXPECT_EQ(call, absl::DataLossError(why));
-  EXPECT_EQ(server(3).node().AwaitReady(kPatience), call);
+  EXPECT_EQ(server(3).node().AwaitReady(kTimeout), call);
   const Hello hello = server(1).node().OwnHello();
-  EXPECT_FALSE(server(3).node().Greet(hello).ok());
+  EXPECT_FALSE(server(3).node().Handshake(hello).ok());
   EXPECT_EQ(server(3).failures, 1);
   EXPECT_EQ(server(2).Call(Get("k"))->value, "v");
 }
@@ -390,7 +392,7 @@ TEST_F(NodeTest, AnOldCopyIsRefusedAfterAnHourAlone) {
   StartServers({"a", "b", "c"});
   ASSERT_TRUE(server(3).Call(Set("k", "v")).ok());
   const std::shared_ptr<MemoryFileSystem> copy = server(3).CopyDisk();
-  AwaitBeat(/*of=*/3, /*by=*/1);
+  AwaitHeartbeat(/*of=*/3, /*by=*/1);
   for (const ServerNumber number : {1, 2, 3}) server(number).Stop();
   server(3).UseDisk(copy);
   const auto clock = std::make_shared<ManualClock>();
@@ -409,11 +411,11 @@ TEST_F(NodeTest, AnOldCopyIsRefusedByTheLastServerThatItMeets) {
   StartServers({"a", "b", "c"});
   for (const ServerNumber number : {1, 2, 3}) {
     ASSERT_TRUE(server(number).Call(Get("k")).ok());
-    server(number).greeting_time = absl::ZeroDuration();
+    server(number).handshake_time = absl::ZeroDuration();
   }
   server(1).Stop();
   const std::shared_ptr<MemoryFileSystem> copy = server(3).CopyDisk();
-  AwaitBeat(/*of=*/3, /*by=*/2);
+  AwaitHeartbeat(/*of=*/3, /*by=*/2);
   const uint64_t remembered = server(2).Heard(3);
   server(2).Stop();
   server(3).Stop();
@@ -423,7 +425,7 @@ TEST_F(NodeTest, AnOldCopyIsRefusedByTheLastServerThatItMeets) {
   while (server(1).Heard(3) <= remembered) std::this_thread::yield();
   server(3).Stop();
   server(3).Start();
-  AwaitBeat(/*of=*/3, /*by=*/1);
+  AwaitHeartbeat(/*of=*/3, /*by=*/1);
   EXPECT_EQ(server(3).failures, 0);
   server(2).Start();
   AwaitFailure(3);
@@ -433,7 +435,7 @@ TEST_F(NodeTest, ACrashMakesNoDirectoryOld) {
   StartServers({"a", "b", "c"});
   ASSERT_TRUE(server(3).Call(Set("k", "v")).ok());
   for (int i = 0; i < 10; ++i) {
-    AwaitBeat(/*of=*/3, /*by=*/1);
+    AwaitHeartbeat(/*of=*/3, /*by=*/1);
     server(3).Crash(i % 2 == 0 ? CrashPolicy::Everything()  // kill -9
                                : CrashPolicy::SyncedOnly());
     server(3).Start();
@@ -446,7 +448,7 @@ TEST_F(NodeTest, ACrashMakesNoDirectoryOld) {
 }
 
 // One that does not answer could be the only one that knows of newer writes.
-TEST_F(NodeTest, AStartedServerGreetsAllOthersBeforeItWorks) {
+TEST_F(NodeTest, AStartedServerHandshakesAllOthersBeforeItWorks) {
   StartServers({"a", "b", "c"});
   ASSERT_TRUE(server(3).Call(Set("k", "v")).ok());
   server(2).Stop();
@@ -479,7 +481,7 @@ TEST_F(NodeTest, ASilentServerIsDown) {
   server(1).Stop();
   server(1).clock = clock;
   server(1).Start();
-  AwaitBeat(/*of=*/3, /*by=*/1);
+  AwaitHeartbeat(/*of=*/3, /*by=*/1);
   server(3).Stop();
   EXPECT_THAT(server(1).node().DownServers(), IsEmpty());
   clock->Advance(absl::Seconds(6));
@@ -505,10 +507,10 @@ TEST_F(NodeTest, AServerOfOneGrowsToThree) {
   Join();
   WriteKeys(100, 200, /*through=*/2);
   Join();
-  const absl::Status settled = server(3).node().AwaitSettled(kPatience);
+  const absl::Status settled = server(3).node().AwaitSettled(kTimeout);
   ASSERT_TRUE(settled.ok()) << settled;
   const std::shared_ptr<const Map> map = server(3).node().map();
-  EXPECT_EQ(map->partitions[7].slots().size(), 3u);
+  EXPECT_EQ(map->partitions[7].replicas().size(), 3u);
   EXPECT_EQ(map->voters.size(), 3u);
   for (const ServerNumber number : {1, 2, 3}) {
     ExpectKeys(200, number);
@@ -533,7 +535,7 @@ TEST_F(NodeTest, AServerThatLeavesStopsWhenOthersHaveItsData) {
   const absl::Status leaves =
       server(2).Change({.kind = MapChange::Kind::kLeave, .server = 3});
   ASSERT_TRUE(leaves.ok()) << leaves;
-  const absl::Status settled = server(2).node().AwaitSettled(kPatience);
+  const absl::Status settled = server(2).node().AwaitSettled(kTimeout);
   EXPECT_TRUE(settled.ok()) << settled;
   while (server(3).failures == 0) std::this_thread::yield();
   const absl::Status left = server(3).node().failure();
@@ -557,7 +559,7 @@ TEST_F(NodeTest, OnlyAServerThatIsDownIsReplaced) {
   server(3).Stop();
   while (!server(1).Change(replace).ok()) std::this_thread::yield();
   Join();
-  const absl::Status settled = server(4).node().AwaitSettled(kPatience);
+  const absl::Status settled = server(4).node().AwaitSettled(kTimeout);
   EXPECT_TRUE(settled.ok()) << settled;
   ExpectKeys(50, /*through=*/4);
   EXPECT_EQ(server(4).Records().size(), 50u);
@@ -578,7 +580,7 @@ TEST_F(NodeTest, AServerThatCannotBeReachedHasNoPartInThePlan) {
   ASSERT_NE(server(1).node().map()->voters, others);
   network_.CloseDoorOf(3);
   while (server(1).node().map()->voters != others) std::this_thread::yield();
-  AwaitBeat(/*of=*/3, /*by=*/1);
+  AwaitHeartbeat(/*of=*/3, /*by=*/1);
 }
 
 TEST_F(NodeTest, AServerThatMissedChangesComesBack) {
@@ -598,7 +600,7 @@ TEST_F(NodeTest, AServerThatMissedChangesComesBack) {
   ExpectKeys(100, /*through=*/2);
   EXPECT_EQ(server(2).node().map()->servers.size(), 4u);
   for (const ServerNumber number : {1, 2, 3, 4}) {
-    const absl::Status settled = server(number).node().AwaitSettled(kPatience);
+    const absl::Status settled = server(number).node().AwaitSettled(kTimeout);
     EXPECT_TRUE(settled.ok()) << settled;
     ExpectKeys(100, number);
   }
@@ -609,7 +611,7 @@ TEST_F(NodeTest, WhyAServerCannotJoinIsTold) {
   Node& node = server(1).node();
   const Hello hello = {.directory = 5,
                        .joins = Server{.address = "a", .directory = 5}};
-  const absl::Status taken = node.Greet(hello).status();
+  const absl::Status taken = node.Handshake(hello).status();
   EXPECT_TRUE(absl::IsFailedPrecondition(taken)) << taken;
   EXPECT_THAT(std::string(taken.message()), HasSubstr("has the address a"));
 
@@ -631,7 +633,7 @@ TEST_F(NodeTest, AServerThatComesBackWaitsUntilItWasSilent) {
   const Hello hello = {
       .directory = 5,
       .joins = Server{.number = 3, .address = "c", .directory = 5}};
-  const absl::Status answer = server(1).node().Greet(hello).status();
+  const absl::Status answer = server(1).node().Handshake(hello).status();
   EXPECT_TRUE(absl::IsUnavailable(answer)) << answer;
   EXPECT_THAT(std::string(answer.message()), HasSubstr("has to wait"));
 }
@@ -647,7 +649,7 @@ TEST_F(NodeTest, AFullDiskKeepsNoCallsOfOthers) {
                          .kind = IoContext::Kind::kWal,
                          .sticky = true,
                          .error_number = ENOSPC});
-  // Both of its lanes have noticed.
+  // Both of its workers have noticed.
   for (int refusals = 0, i = 0; refusals < 20; ++i) {
     const absl::Status status =
         server(3).Begin(Set(absl::StrCat("x", i), "")).get().status();
@@ -678,7 +680,7 @@ TEST_F(NodeTest, AFullDiskKeepsNobodyWaitingForAChange) {
                          .sticky = true,
                          .error_number = ENOSPC});
   const absl::Status late =
-      server(1).Change(change, /*patience=*/absl::Milliseconds(50));
+      server(1).Change(change, /*timeout=*/absl::Milliseconds(50));
   EXPECT_TRUE(absl::IsUnavailable(late)) << late;
   // It does not come when there is room again.
   server(1).files().DisarmAll();
@@ -688,7 +690,7 @@ TEST_F(NodeTest, AFullDiskKeepsNobodyWaitingForAChange) {
   EXPECT_EQ(server(1).node().map()->version, version + 1);
 }
 
-TEST_F(NodeTest, ALaneBeginsAnewAfterAFailedWrite) {
+TEST_F(NodeTest, AWorkerBeginsAnewAfterAFailedWrite) {
   StartServers({"a"});
   ASSERT_TRUE(server(1).Call(Set("k", "before")).ok());
   const uint64_t fault = server(1).files().Arm(
@@ -714,7 +716,7 @@ TEST_F(NodeTest, TheDatabaseTakesWritesAgainWhenTheCauseIsGone) {
   EXPECT_TRUE(after.ok()) << after.status();
 }
 
-// Each allocation of the lane's thread fails in turn, from one read to the
+// Each allocation of the worker's thread fails in turn, from one read to the
 // next.
 TEST_F(NodeTest, AReadWithoutMemoryFailsAlone) {
   StartServers({"a"});
@@ -758,7 +760,7 @@ TEST_F(NodeTest, AStrangerDoesNotStopAServerOfOneThatHasWorkedForLong) {
       CreateCluster(*FixedMap({.addresses = {"x", "y", "a"}}), {4, 5, 6});
   const Hello stranger = {.server = 2, .directory = 5, .map = EncodeMap(other)};
   clock->Advance(absl::Hours(1));
-  const absl::Status late = server(1).node().Greet(stranger).status();
+  const absl::Status late = server(1).node().Handshake(stranger).status();
   EXPECT_TRUE(absl::IsFailedPrecondition(late)) << late;
   EXPECT_EQ(server(1).Call(Get("k"))->value, "v");
 }

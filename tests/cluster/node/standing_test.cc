@@ -1,5 +1,5 @@
-// Greetings, heartbeats and maps together. Membership and BeatTable have tests
-// of their own.
+// Handshakes, heartbeats and maps together. Membership and HeartbeatTable have
+// tests of their own.
 #include "src/cluster/node/standing.h"
 
 #include <memory>
@@ -18,7 +18,7 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
 constexpr absl::Duration kNow = absl::Seconds(100);
-constexpr absl::Duration kGreetingTime = absl::Seconds(5);
+constexpr absl::Duration kHandshakeTime = absl::Seconds(5);
 
 // Three servers of a cluster that exists. They have just started, with
 // directories that have no heartbeats.
@@ -39,15 +39,15 @@ class StandingTest : public testing::Test {
 
   std::unique_ptr<Standing> Start(const Membership::Options& options) {
     auto server = std::make_unique<Standing>(options, [this] { ++news_; });
-    EXPECT_TRUE(server->LoadBeats(*db_, kNow).ok());
+    EXPECT_TRUE(server->LoadHeartbeats(*db_, kNow).ok());
     return server;
   }
-  // What server 1 says to a greeting of another one.
-  absl::Status Greet(ServerNumber from) {
-    return servers_[0]->Greet(servers_[from - 1]->OwnHello(), kNow);
+  // What server 1 says to a handshake of another one.
+  absl::Status Handshake(ServerNumber from) {
+    return servers_[0]->Handshake(servers_[from - 1]->OwnHello(), kNow);
   }
   bool MayBegin(absl::Duration now) {
-    return servers_[0]->MayBegin(now, kGreetingTime);
+    return servers_[0]->MayBegin(now, kHandshakeTime);
   }
 
   std::unique_ptr<DB> db_;
@@ -55,23 +55,23 @@ class StandingTest : public testing::Test {
   std::unique_ptr<Standing> servers_[3];
 };
 
-TEST_F(StandingTest, BeginsWhenAllOthersHaveGreeted) {
+TEST_F(StandingTest, BeginsWhenAllOthersHaveHandshakeed) {
   EXPECT_FALSE(MayBegin(kNow));
-  const absl::Status too_early = Greet(2);
+  const absl::Status too_early = Handshake(2);
   EXPECT_TRUE(absl::IsUnavailable(too_early)) << too_early;
   EXPECT_FALSE(MayBegin(kNow));
-  EXPECT_TRUE(absl::IsUnavailable(Greet(3)));
+  EXPECT_TRUE(absl::IsUnavailable(Handshake(3)));
   EXPECT_EQ(news_, 2);
   EXPECT_TRUE(MayBegin(kNow));
   servers_[0]->Begin(kNow);
   EXPECT_TRUE(servers_[0]->ready());
-  EXPECT_TRUE(Greet(2).ok());
+  EXPECT_TRUE(Handshake(2).ok());
 }
 
 TEST_F(StandingTest, DoesNotWaitLongForSilentServers) {
   EXPECT_FALSE(MayBegin(kNow));
-  EXPECT_FALSE(MayBegin(kNow + kGreetingTime - absl::Milliseconds(1)));
-  EXPECT_TRUE(MayBegin(kNow + kGreetingTime));
+  EXPECT_FALSE(MayBegin(kNow + kHandshakeTime - absl::Milliseconds(1)));
+  EXPECT_TRUE(MayBegin(kNow + kHandshakeTime));
 }
 
 TEST_F(StandingTest, StopsWhenItsDirectoryIsAnOldCopy) {
@@ -80,13 +80,14 @@ TEST_F(StandingTest, StopsWhenItsDirectoryIsAnOldCopy) {
   second.Begin(kNow);
   servers_[0]->Begin(kNow);
   servers_[0]->SetLinked(2, true, kNow);
-  const BeatTable::Beat beat = servers_[0]->NextBeat(random);
-  second.TakeBeats(1, beat.beats, kNow);
+  const HeartbeatTable::Heartbeat heartbeat =
+      servers_[0]->NextHeartbeat(random);
+  second.TakeHeartbeats(1, heartbeat.heartbeats, kNow);
 
   // Its directory does not have that heartbeat.
   servers_[0] = Start({.directory = 1, .map = servers_[0]->map()});
   news_ = 0;
-  const absl::Status status = Greet(2);
+  const absl::Status status = Handshake(2);
   EXPECT_TRUE(absl::IsDataLoss(status)) << status;
   EXPECT_EQ(servers_[0]->failure(), status);
   EXPECT_GT(news_, 0);
@@ -94,7 +95,7 @@ TEST_F(StandingTest, StopsWhenItsDirectoryIsAnOldCopy) {
   EXPECT_TRUE(absl::IsDataLoss(servers_[0]->NotReadyError()));
 }
 
-TEST_F(StandingTest, AServerThatJoinsWaitsForNoGreeting) {
+TEST_F(StandingTest, AServerThatJoinsWaitsForNoHandshake) {
   servers_[0] = Start({.directory = 4, .joining = {.address = "s4"}});
   EXPECT_THAT(std::string(servers_[0]->NotReadyError().message()),
               HasSubstr("this server is joining a cluster"));
@@ -111,7 +112,7 @@ TEST_F(StandingTest, AServerIsReplacedOnlyIfItIsDown) {
   server.Begin(kNow);
   EXPECT_TRUE(
       absl::IsFailedPrecondition(server.CheckChange(Replacing(2), kNow)));
-  const absl::Duration later = kNow + 2 * BeatTable::kSilence;
+  const absl::Duration later = kNow + 2 * HeartbeatTable::kSilence;
   EXPECT_THAT(server.Down(later), ElementsAre(2, 3));
   EXPECT_TRUE(server.CheckChange(Replacing(2), later).ok());
 }

@@ -5,11 +5,11 @@
 namespace lissom::cluster::vector_clock_test {
 namespace {
 
-constexpr Birth kFirst = {.server = 1, .number = 10};
-constexpr Birth kSecond = {.server = 1, .number = 20};
-constexpr Birth kOther = {.server = 2, .number = 15};
+constexpr Actor kFirst = {.server = 1, .number = 10};
+constexpr Actor kSecond = {.server = 1, .number = 20};
+constexpr Actor kOther = {.server = 2, .number = 15};
 
-TEST(VectorClock, CoversAllEarlierEventsOfABirthAndNoOthers) {
+TEST(VectorClock, CoversAllEarlierEventsOfAActorAndNoOthers) {
   const VectorClock clock(EventId{kFirst, 3});
   EXPECT_TRUE(clock.Covers({kFirst, 1}));
   EXPECT_TRUE(clock.Covers({kFirst, 3}));
@@ -19,7 +19,7 @@ TEST(VectorClock, CoversAllEarlierEventsOfABirthAndNoOthers) {
   EXPECT_FALSE(VectorClock().Covers({kFirst, 1}));
 }
 
-TEST(VectorClock, JoinKeepsTheLastEventOfEachBirth) {
+TEST(VectorClock, JoinKeepsTheLastEventOfEachActor) {
   VectorClock clock(EventId{kFirst, 3});
   clock.Join(VectorClock(EventId{kOther, 1}));
   clock.Join(VectorClock(EventId{kFirst, 2}));

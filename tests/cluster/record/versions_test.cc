@@ -10,16 +10,16 @@
 namespace lissom::cluster::versions_test {
 namespace {
 
-constexpr Birth kBirth1 = {.server = 1, .number = 300};
-constexpr Birth kBirth2 = {.server = 2, .number = 400};
+constexpr Actor kActor1 = {.server = 1, .number = 300};
+constexpr Actor kActor2 = {.server = 2, .number = 400};
 
 // All events that random records can know. They are few, so that two records
 // often know the same ones.
 std::vector<EventId> AllEvents() {
   std::vector<EventId> events;
-  for (const Birth& birth : {Birth{1, 1}, Birth{1, 2}, Birth{2, 1}}) {
+  for (const Actor& actor : {Actor{1, 1}, Actor{1, 2}, Actor{2, 1}}) {
     for (uint64_t count = 1; count <= 3; ++count) {
-      events.push_back({birth, count});
+      events.push_back({actor, count});
     }
   }
   return events;
@@ -30,7 +30,7 @@ VersionedRecord RandomRecord(Random& random) {
   VersionedRecord record;
   for (const EventId& event : AllEvents()) {
     const bool known =
-        event.count == 1 || record.clock.Covers({event.birth, event.count - 1});
+        event.count == 1 || record.clock.Covers({event.actor, event.count - 1});
     if (!known || random.OneIn(3)) continue;
     record.clock.Join(VectorClock(event));
     if (random.OneIn(2)) continue;
@@ -85,17 +85,17 @@ TEST(Merge, KeepsWhatBothHaveOrOneDoesNotKnow) {
 
 TEST(NewestFirst, GoesByTimeAndThenByEvent) {
   VersionedRecord record;
-  record.versions = {{.event = {kBirth1, 1}, .time_ms = 5, .value = "a"},
-                     {.event = {kBirth1, 2}, .time_ms = 7},
-                     {.event = {kBirth2, 1}, .time_ms = 5, .value = "b"},
-                     {.event = {kBirth2, 2},
+  record.versions = {{.event = {kActor1, 1}, .time_ms = 5, .value = "a"},
+                     {.event = {kActor1, 2}, .time_ms = 7},
+                     {.event = {kActor2, 1}, .time_ms = 5, .value = "b"},
+                     {.event = {kActor2, 2},
                       .time_ms = 9,
                       .value = "expired",
                       .expiry_ms = 10}};
   const auto times = [&record](uint64_t now_ms) {
     std::vector<uint64_t> found;
     for (const Version* version : NewestFirst(record, now_ms)) {
-      found.push_back(version->event.birth.server * 10 + version->event.count);
+      found.push_back(version->event.actor.server * 10 + version->event.count);
     }
     return found;
   };
@@ -113,19 +113,19 @@ void ExpectBytes(const StoredVersions& copy, const std::string& hex) {
 
 TEST(VersionsBytes, AreThoseOfFormatMd) {
   StoredVersions copy;
-  copy.record.clock.Join(VectorClock(EventId{kBirth1, 3}));
-  copy.record.clock.Join(VectorClock(EventId{kBirth2, 1}));
+  copy.record.clock.Join(VectorClock(EventId{kActor1, 3}));
+  copy.record.clock.Join(VectorClock(EventId{kActor2, 1}));
   copy.record.versions = {
-      {.event = {kBirth2, 1}, .time_ms = 1000, .value = "otter"}};
+      {.event = {kActor2, 1}, .time_ms = 1000, .value = "otter"}};
   ExpectBytes(copy,
               "00020201ac020302900301"
               "0102900301e80700056f74746572");
 
   copy.may_continue = true;
-  copy.record.clock = VectorClock(EventId{kBirth2, 2});
+  copy.record.clock = VectorClock(EventId{kActor2, 2});
   copy.record.versions = {
-      {.event = {kBirth2, 1}, .time_ms = 1000, .value = "x", .expiry_ms = 2000},
-      {.event = {kBirth2, 2}, .time_ms = 1001}};
+      {.event = {kActor2, 1}, .time_ms = 1000, .value = "x", .expiry_ms = 2000},
+      {.event = {kActor2, 2}, .time_ms = 1001}};
   ExpectBytes(copy,
               "01020102900302"
               "0202900301e80702d00f0178"
@@ -165,21 +165,21 @@ TEST(VersionsBytes, HaveOneValidForm) {
   const auto decode = [](const std::string& hex) {
     return DecodeVersions(absl::HexStringToBytes("0002" + hex)).status();
   };
-  const std::string births = "02010101020101";
+  const std::string actors = "02010101020101";
   const std::string versions = "0201010100010201010001";
-  EXPECT_TRUE(decode(births + versions).ok());
+  EXPECT_TRUE(decode(actors + versions).ok());
   const std::pair<const char*, std::string> damaged[] = {
       {"births in another order", "0202010101010100"},
       {"a birth twice", "0201010101010200"},
       {"an event with the count 0", "0101010000"},
       {"a longer form of 1", "010101810000"},
-      {"versions in another order", births + "0202010100010101010001"},
-      {"a version twice", births + "0201010100010101010001"},
-      {"a version that the clock does not cover", births + "010101020001"},
-      {"a tombstone with an expiry", births + "01010101000300"},
-      {"bytes after the end", births + versions + "00"},
+      {"versions in another order", actors + "0202010100010101010001"},
+      {"a version twice", actors + "0201010100010101010001"},
+      {"a version that the clock does not cover", actors + "010101020001"},
+      {"a tombstone with an expiry", actors + "01010101000300"},
+      {"bytes after the end", actors + versions + "00"},
       {"more births than bytes", "ffffffffffffffffff01"},
-      {"more versions than bytes", births + "ffffffffffffffffff01"},
+      {"more versions than bytes", actors + "ffffffffffffffffff01"},
   };
   for (const auto& [what, hex] : damaged) {
     EXPECT_TRUE(absl::IsDataLoss(decode(hex))) << what;

@@ -43,7 +43,7 @@ TEST_P(ChangingSimulation, NothingIsLostWhileCopiesMove) {
   EXPECT_GT(maps, 5 * Scaled(60, /*least=*/20));
 }
 
-// Very seldom another server takes a partition over before its last holder has
+// Very seldom another server takes a partition over before its last leader has
 // finished a write.
 TEST_P(ChangingSimulation, WithoutFaultsAlmostEveryCallIsAnswered) {
   const uint64_t seed = TestSeed();

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "src/cluster/lane/timers.h"
+#include "src/cluster/calls/timers.h"
 #include "src/cluster/store/db_store.h"
 #include "tests/cluster/sim/world.h"
 

@@ -6,11 +6,12 @@
 
 namespace lissom::cluster {
 
-void InstantPlanner::NoteSealed(ServerNumber server, const Sealed& sealed) {
-  for (const Sealed::Copy& copy : sealed.copies) {
-    sealed_[{copy.partition, server}] = copy.epoch;
+void InstantPlanner::NoteCaughtUp(ServerNumber server,
+                                  const CaughtUp& caught_up) {
+  for (const CaughtUp::Copy& copy : caught_up.copies) {
+    caught_up_[{copy.partition, server}] = copy.epoch;
   }
-  if (sealed.is_empty) empty_.insert(server);
+  if (caught_up.is_empty) empty_.insert(server);
   PlanLater();
 }
 
@@ -31,11 +32,11 @@ void InstantPlanner::Plan() {
     return is_down(server) &&
            parts_.world.now() - down_since_[server] > absl::Seconds(10);
   };
-  const auto is_sealed = [this](PartitionNumber partition,
-                                ServerNumber server) {
-    const auto report = sealed_.find({partition, server});
-    return !parts_.waits_for_seals ||
-           (report != sealed_.end() &&
+  const auto is_caught_up = [this](PartitionNumber partition,
+                                   ServerNumber server) {
+    const auto report = caught_up_.find({partition, server});
+    return !parts_.waits_for_catch_up ||
+           (report != caught_up_.end() &&
             report->second == parts_.map->partitions[partition].epoch());
   };
   const auto is_empty = [this](ServerNumber server) {
@@ -43,7 +44,7 @@ void InstantPlanner::Plan() {
   };
   std::optional<Map> next = NextMap(*parts_.map, {.is_down = is_down,
                                                   .is_silent = is_silent,
-                                                  .is_sealed = is_sealed,
+                                                  .is_caught_up = is_caught_up,
                                                   .is_empty = is_empty});
   const bool has_next = next.has_value();
   if (has_next) parts_.decide(*std::move(next));

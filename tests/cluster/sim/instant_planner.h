@@ -22,14 +22,14 @@ class InstantPlanner {
   struct Parts {
     World& world;
     const std::shared_ptr<const Map>& map;  // The newest one.
-    bool waits_for_seals;                   // Rule S4.
+    bool waits_for_catch_up;                // Rule S4.
     std::function<bool(ServerNumber)> is_up;
     // This map comes next.
     std::function<void(Map)> decide;
   };
   explicit InstantPlanner(Parts parts) : parts_(std::move(parts)) {}
 
-  void NoteSealed(ServerNumber server, const Sealed& sealed);
+  void NoteCaughtUp(ServerNumber server, const CaughtUp& caught_up);
   // The server is down from now on.
   void NoteDown(ServerNumber server) {
     down_since_[server] = parts_.world.now();
@@ -43,7 +43,7 @@ class InstantPlanner {
 
   const Parts parts_;
   bool is_planning_ = false;  // Plan comes again.
-  std::map<std::pair<PartitionNumber, ServerNumber>, Epoch> sealed_;
+  std::map<std::pair<PartitionNumber, ServerNumber>, Epoch> caught_up_;
   std::set<ServerNumber> empty_;  // Leaving servers without records.
   std::map<ServerNumber, Time> down_since_;
 };

@@ -42,14 +42,14 @@ TEST(LongSimulation, FreshSeeds) {
 
 // Each of them has found a fault that few others find.
 TEST(LongSimulation, SeedsThatHaveFoundFaults) {
-  // An owner refused the last write of the earlier holder.
+  // An owner refused the last write of the earlier leader.
   RunAndCheck({.seed = 5298, .length = absl::Seconds(20)});
   // A SET was replaced, and its successor had not reached as many owners.
   RunAndCheck({.seed = 21100076,
                .servers = 5,
                .length = absl::Minutes(1),
                .database = Database::kEventual});
-  // A stand-in could not reach one of the owners.
+  // A fallback could not reach one of the owners.
   RunAndCheck({.seed = 21000393,
                .servers = 5,
                .length = TenMinutes(),

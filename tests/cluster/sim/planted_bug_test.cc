@@ -4,7 +4,7 @@
 
 #include "absl/time/time.h"
 #include "gtest/gtest.h"
-#include "src/cluster/lane/lane_options.h"
+#include "src/cluster/calls/worker_options.h"
 #include "tests/cluster/sim/simulation.h"
 
 namespace lissom::cluster::planted_bug_test {

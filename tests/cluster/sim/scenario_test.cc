@@ -31,14 +31,14 @@ class ScenarioTest : public testing::Test {
                   .voters = voters,
                   .left_out = left_out}) {
     const Map& map = cluster_.map();
-    owners_ = map.partitions[map.PartitionOf(Slot16Of(kKey))].owners();
-    // The first owner becomes the holder.
+    owners_ = map.partitions[map.PartitionOf(HashSlotOf(kKey))].owners();
+    // The first owner becomes the leader.
     EXPECT_EQ(cluster_.CallAndWait(owners_[0], Increment())->number, 1);
   }
 
   Time now() { return cluster_.world().now(); }
 
-  // Kills the holder while clients of both other servers keep calling, each
+  // Kills the leader while clients of both other servers keep calling, each
   // with a connection for each call.
   absl::Duration TimeUntilAWrite(bool power_cut) {
     cluster_.Kill(owners_[0], power_cut);
@@ -58,8 +58,8 @@ class ScenarioTest : public testing::Test {
   std::vector<ServerNumber> owners_;
 };
 
-// The holder did the INCR and its answer was lost. No other server may do it
-// again, whatever the client's server thinks of the holder (S6, B6).
+// The leader did the INCR and its answer was lost. No other server may do it
+// again, whatever the client's server thinks of the leader (S6, B6).
 TEST_F(ScenarioTest, TwiceForwarded) {
   cluster_.Cut(owners_[0], owners_[1], now() + absl::Seconds(3));
   const absl::StatusOr<Reply> lost =
@@ -84,7 +84,7 @@ TEST_F(ScenarioTest, ComparedAndLost) {
   EXPECT_EQ(cluster_.CallAndWait(owners_[2], set)->number, 0);
 }
 
-// Only the holder's own copy has the write when its power fails. Whether the
+// Only the leader's own copy has the write when its power fails. Whether the
 // write counts is open, but all must agree from then on (B1, B3).
 TEST_F(ScenarioTest, SameBallotAgain) {
   cluster_.Cut(owners_[0], owners_[1], now() + kLong);
@@ -103,9 +103,9 @@ TEST_F(ScenarioTest, SameBallotAgain) {
   }
 }
 
-// A holder that is cut off learns of nothing. It must refuse to say that the
+// A leader that is cut off learns of nothing. It must refuse to say that the
 // key is there, because it may be deleted by now (B4).
-TEST_F(ScenarioTest, CutOffHolder) {
+TEST_F(ScenarioTest, CutOffLeader) {
   for (const ServerNumber other : {owners_[1], owners_[2]}) {
     cluster_.Cut(owners_[0], other, now() + kLong);
     cluster_.Cut(other, owners_[0], now() + kLong);
@@ -247,7 +247,7 @@ TEST_F(ScenarioTest, CallsOfABrokenConnectionEndWithIt) {
   EXPECT_TRUE(absl::IsUnknown(status)) << status;
 }
 
-// The call finds no link to the holder, which is alive, and the answer may find
+// The call finds no link to the leader, which is alive, and the answer may find
 // none back. They have to wait, and are not lost.
 TEST_F(ScenarioTest, ARestartedServerHandsCallsOnBeforeItHasLinks) {
   cluster_.Kill(owners_[1], /*power_cut=*/false);
@@ -259,8 +259,8 @@ TEST_F(ScenarioTest, ARestartedServerHandsCallsOnBeforeItHasLinks) {
   EXPECT_EQ(reply->number, 2);
 }
 
-// A server that owns no copy of the key, and only writes. The holder never has
-// a reason to talk to it, and the other owners hear the holder and refuse to
+// A server that owns no copy of the key, and only writes. The leader never has
+// a reason to talk to it, and the other owners hear the leader and refuse to
 // take its place.
 class StrangerTest : public ScenarioTest {
  protected:
@@ -272,30 +272,30 @@ class StrangerTest : public ScenarioTest {
     EXPECT_TRUE(cluster_.CallAndWait(stranger_, Increment()).ok());
   }
 
-  // While the holder is busy with other calls.
+  // While the leader is busy with other calls.
   absl::StatusOr<Reply> CallFromStranger() {
-    KeepHolderBusy(now() + absl::Seconds(3));
+    KeepLeaderBusy(now() + absl::Seconds(3));
     cluster_.RunUntil(now() + absl::Milliseconds(100));
     return cluster_.CallAndWait(stranger_, Increment());
   }
-  void KeepHolderBusy(Time end) {
+  void KeepLeaderBusy(Time end) {
     if (now() >= end) return;
     cluster_.Call(owners_[0], Increment(), [](const absl::StatusOr<Reply>&) {});
     cluster_.world().After(absl::Milliseconds(20),
-                           [this, end] { KeepHolderBusy(end); });
+                           [this, end] { KeepLeaderBusy(end); });
   }
 
   ServerNumber stranger_ = 1;
 };
 
-TEST_F(StrangerTest, FindsTheHolderAgainWhenTheLinkIsBack) {
+TEST_F(StrangerTest, FindsTheLeaderAgainWhenTheLinkIsBack) {
   cluster_.BreakLink(stranger_, owners_[0]);
   const absl::StatusOr<Reply> reply = CallFromStranger();
   EXPECT_TRUE(reply.ok()) << reply.status();
 }
 
 // The network loses everything for a while, and no link breaks.
-TEST_F(StrangerTest, FindsTheHolderAgainWhenMessagesArriveAgain) {
+TEST_F(StrangerTest, FindsTheLeaderAgainWhenMessagesArriveAgain) {
   cluster_.Cut(stranger_, owners_[0], now() + absl::Seconds(3));
   const absl::Status lost =
       cluster_.CallAndWait(stranger_, Increment()).status();
@@ -322,7 +322,7 @@ TEST_F(ScenarioTest, SlowLinksAreNotTakenForDeadServers) {
     }
     cluster_.RunUntil(now() + absl::Seconds(3));
   }
-  // To the holder, from there to the owners, and back.
+  // To the leader, from there to the owners, and back.
   EXPECT_LT(longest, absl::Milliseconds(850));
 }
 

@@ -33,11 +33,11 @@ Map FirstMap(size_t servers, size_t copies) {
   return map;
 }
 
-// Whether it is about no partition, so that no lane gets it.
+// Whether it is about no partition, so that no worker gets it.
 bool IsForControl(const Message& message) {
-  return std::holds_alternative<Beats>(message.body) ||
+  return std::holds_alternative<Heartbeats>(message.body) ||
          std::holds_alternative<MapMessage>(message.body) ||
-         std::holds_alternative<Sealed>(message.body);
+         std::holds_alternative<CaughtUp>(message.body);
 }
 
 // Of a record: all but the byte that belongs to one server.
@@ -55,7 +55,7 @@ SimulatedCluster::SimulatedCluster(const Options& options)
       maps_({{map_->version, map_}}),
       planner_({.world = world_,
                 .map = map_,
-                .waits_for_seals = options.left_out != Rule::kS4,
+                .waits_for_catch_up = options.left_out != Rule::kS4,
                 .is_up = [this](ServerNumber server) { return is_up(server); },
                 .decide = [this](Map next) { Decide(std::move(next)); }}) {
   for (size_t i = 0; i < options.servers; ++i) AddServer();
@@ -71,17 +71,17 @@ void SimulatedCluster::AddServer() {
       world_,
       SimulatedServer::Options{
           .number = number,
-          .lanes = 1 + world_.random.Uniform(2),
+          .workers = 1 + world_.random.Uniform(2),
           .sync_time = absl::Microseconds(400),
           .hash_seed = options_.seed,
           .left_out = options_.left_out,
           .has_control = options_.voters,
-          .on_sealed =
-              [this, number](const Sealed& sealed) {
+          .on_caught_up =
+              [this, number](const CaughtUp& caught_up) {
                 if (!options_.voters) {
-                  return planner_.NoteSealed(number, sealed);
+                  return planner_.NoteCaughtUp(number, caught_up);
                 }
-                controls_[number - 1]->updates().Seal(sealed);
+                controls_[number - 1]->updates().NoteOwnCaughtUp(caught_up);
               },
           .on_reconnect = [this, number] { Reconnect(number); },
           .on_newer_map =
@@ -116,7 +116,7 @@ void SimulatedCluster::StartControl(ServerNumber number) {
            .server = server(number),
            .send = [this,
                     number](const Outgoing& out) { return Send(number, out); },
-           .waits_for_seals = options_.left_out != Rule::kS4,
+           .waits_for_catch_up = options_.left_out != Rule::kS4,
            .on_map = [this, number](const auto& map) { NoteMap(number, map); },
            .on_failure =
                [this, number](const absl::Status& why) {
@@ -130,12 +130,12 @@ void SimulatedCluster::StartControl(ServerNumber number) {
 
 // Asks the next server that works, from a random one on.
 absl::Status SimulatedCluster::Request(const MapChange& change) {
-  constexpr absl::Duration kPatience = absl::Seconds(5);
+  constexpr absl::Duration kTimeout = absl::Seconds(5);
   const uint64_t first = world_.random.Uniform(size());
   for (size_t i = 0; i < controls_.size(); ++i) {
     SimulatedControl* control = controls_[(first + i) % size()].get();
     if (control == nullptr || !control->is_ready()) continue;
-    control->updates().Change(change, kPatience, [](const absl::Status&) {});
+    control->updates().Change(change, kTimeout, [](const absl::Status&) {});
     return absl::OkStatus();
   }
   return absl::UnavailableError("no server works");
@@ -240,8 +240,8 @@ bool SimulatedCluster::MayPlan() const {
   const auto nobody = [](ServerNumber) { return false; };
   return NextMap(*map_, {.is_down = nobody,
                          .is_silent = nobody,
-                         .is_sealed = [](PartitionNumber,
-                                         ServerNumber) { return false; },
+                         .is_caught_up = [](PartitionNumber,
+                                            ServerNumber) { return false; },
                          .is_empty = nobody})
       .has_value();
 }
@@ -274,14 +274,14 @@ void SimulatedCluster::Call(ServerNumber number, const Command& command,
                             Answer answer) {
   const CallId id = {.start = number, .number = ++last_call_};
   calls_[id] = {.server = number, .answer = std::move(answer)};
-  const PartitionNumber partition = map_->PartitionOf(Slot16Of(command.key));
+  const PartitionNumber partition = map_->PartitionOf(HashSlotOf(command.key));
   server(number).Receive(
       {.from = 0,
        .message = {.partition = partition,
                    .epoch = 0,
                    .call = id,
                    .body = ClientCall{.command = command,
-                                      .patience = options_.patience}}});
+                                      .timeout = options_.timeout}}});
 }
 
 absl::StatusOr<Reply> SimulatedCluster::CallAndWait(ServerNumber number,
@@ -290,7 +290,7 @@ absl::StatusOr<Reply> SimulatedCluster::CallAndWait(ServerNumber number,
   Call(number, command,
        [&](const absl::StatusOr<Reply>& reply) { result = reply; });
   const CallId id = {.start = number, .number = last_call_};
-  const Time end = world_.now() + 2 * options_.patience;
+  const Time end = world_.now() + 2 * options_.timeout;
   while (world_.error.empty() && !result.has_value() &&
          world_.events.Next() <= end) {
     RunUntil(world_.events.Next());
@@ -330,7 +330,7 @@ std::string SimulatedCluster::FindForeignRecord() const {
   for (ServerNumber number = 1; number <= size(); ++number) {
     if (!is_up(number)) continue;
     for (const auto& [key, record] : servers_[number - 1]->Records()) {
-      const Slot16 slot = SlotOfRecord(key).value();
+      const HashSlot slot = SlotOfRecord(key).value();
       if (map_->partitions[map_->PartitionOf(slot)].IsOwner(number)) continue;
       return absl::StrCat("server ", number,
                           " still has a foreign record: ", Escape(key));
@@ -341,7 +341,7 @@ std::string SimulatedCluster::FindForeignRecord() const {
 
 std::string SimulatedCluster::FindUnequalCopy() const {
   std::vector<Store::Changes> records;
-  std::map<Slot16, uint64_t> no_hashes;  // Of all slot16s that are in use.
+  std::map<HashSlot, uint64_t> no_hashes;  // Of all hash slots that are in use.
   for (const auto& server : servers_) {
     records.push_back(server->is_up() ? server->Records() : Store::Changes());
     for (const auto& [key, record] : records.back()) {
@@ -350,14 +350,14 @@ std::string SimulatedCluster::FindUnequalCopy() const {
   }
   for (ServerNumber number = 1; number <= size(); ++number) {
     if (!is_up(number)) continue;  // It is gone.
-    std::map<Slot16, uint64_t> hashes = no_hashes;
+    std::map<HashSlot, uint64_t> hashes = no_hashes;
     for (const auto& [key, record] : records[number - 1]) {
-      const Slot16 slot = SlotOfRecord(key).value();
+      const HashSlot slot = SlotOfRecord(key).value();
       const PartitionMap& partition = map_->partitions[map_->PartitionOf(slot)];
       hashes[slot] ^= HashRecord(options_.seed, key, *record).hash;
       // A learner may have missed something: nobody reads its copy alone.
       if (!partition.HasCopy(number)) continue;
-      for (const Slot& of : partition.slots()) {
+      for (const Replica& of : partition.replicas()) {
         const ServerNumber owner = of.server;
         const auto other = records[owner - 1].find(key);
         if (other != records[owner - 1].end() &&
@@ -495,13 +495,14 @@ bool SimulatedCluster::CanOpen(const Link& link) const {
 
 // As in src/net: each end may refuse the other one. Whoever is refused gets the
 // map of the other one.
-bool SimulatedCluster::Greet(const Link& link) {
+bool SimulatedCluster::Handshake(const Link& link) {
   if (!options_.voters) return true;
   Standing& sender = controls_[link.first - 1]->standing();
   Standing& receiver = controls_[link.second - 1]->standing();
-  const absl::Status refusal = receiver.Greet(sender.OwnHello(), world_.now());
+  const absl::Status refusal =
+      receiver.Handshake(sender.OwnHello(), world_.now());
   const Hello answer = receiver.OwnHello();
-  if (refusal.ok()) return sender.Greet(answer, world_.now()).ok();
+  if (refusal.ok()) return sender.Handshake(answer, world_.now()).ok();
   sender.TakeRefusal(link.second, refusal, answer.map);
   return false;
 }
@@ -510,7 +511,7 @@ void SimulatedCluster::OpenLinkLater(const Link& link, absl::Duration longest) {
   world_.After(
       world_.Delay(absl::Milliseconds(1), longest), [this, link, longest] {
         if (!closed_links_.contains(link) || !IsWanted(link)) return;
-        if (!CanOpen(link) || !Greet(link)) {
+        if (!CanOpen(link) || !Handshake(link)) {
           TellLink(link, /*is_open=*/false);
           return OpenLinkLater(link, std::min(2 * longest, absl::Seconds(1)));
         }
@@ -577,11 +578,12 @@ void SimulatedCluster::EndCuts() {
 
 SimulatedCluster::OldDirectory SimulatedCluster::CopyDirectory(
     ServerNumber number) {
-  OldDirectory old = {
-      .server = number,
-      .files = server(number).CopyFiles(),
-      .beat = controls_[number - 1]->standing().OwnHello().beats.newest[number -
-                                                                        1]};
+  OldDirectory old = {.server = number,
+                      .files = server(number).CopyFiles(),
+                      .heartbeat = controls_[number - 1]
+                                       ->standing()
+                                       .OwnHello()
+                                       .heartbeats.newest[number - 1]};
   for (const Server& other : server(number).map().servers) {
     if (other.number != number) old.others.push_back(other.number);
   }
@@ -590,8 +592,9 @@ SimulatedCluster::OldDirectory SimulatedCluster::CopyDirectory(
 
 // A server greets the others before it answers anybody, but it does not wait
 // for ever. So an old copy is noticed in time only if somebody who has heard a
-// later beat can be reached. If all of those are down, paused or cut off, the
-// server may work for a while: see "Heartbeats" in docs/internals/cluster.md.
+// later heartbeat can be reached. If all of those are down, paused or cut off,
+// the server may work for a while: see "Heartbeats" in
+// docs/internals/cluster.md.
 bool SimulatedCluster::MustBeRefused(const OldDirectory& old) const {
   return std::any_of(
       old.others.begin(), old.others.end(), [&](ServerNumber other) {
@@ -599,8 +602,9 @@ bool SimulatedCluster::MustBeRefused(const OldDirectory& old) const {
         const SimulatedControl* const control = controls_[other - 1].get();
         return member != nullptr && member->state == Server::State::kMember &&
                control != nullptr && control->is_ready() &&
-               control->standing().OwnHello().beats.newest[old.server - 1] >
-                   old.beat &&
+               control->standing()
+                       .OwnHello()
+                       .heartbeats.newest[old.server - 1] > old.heartbeat &&
                servers_[other - 1]->paused_until() <= world_.now() &&
                !IsCut({other, old.server}) && !IsCut({old.server, other});
       });

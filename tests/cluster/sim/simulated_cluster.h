@@ -21,7 +21,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "src/cluster/lane/lane_options.h"
+#include "src/cluster/calls/worker_options.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/wire/message.h"
 #include "tests/cluster/sim/instant_planner.h"
@@ -47,8 +47,8 @@ class SimulatedCluster {
     uint64_t seed = 0;
     size_t servers = 3;
     size_t copies = 3;  // At most as many as servers are made.
-    absl::Duration patience = absl::Seconds(2);  // Of a client's call.
-    bool voters = false;                         // See above.
+    absl::Duration timeout = absl::Seconds(2);  // Of a client's call.
+    bool voters = false;                        // See above.
     bool late_maps = true;  // Without voters: some servers learn late of a map.
     Rule left_out = Rule::kNone;
   };
@@ -102,7 +102,7 @@ class SimulatedCluster {
   // empty: nowhere.
   std::string FindForeignRecord() const;
   // Where owners of a partition have stored different records, or one knows a
-  // wrong hash of a slot16; empty: nowhere. Requires: all members are up.
+  // wrong hash of a hash slot; empty: nowhere. Requires: all members are up.
   std::string FindUnequalCopy() const;
 
   // Faults. A server that is up is not started again; one that is down is not
@@ -123,7 +123,7 @@ class SimulatedCluster {
   struct OldDirectory {
     ServerNumber server = 0;
     std::shared_ptr<MemoryFileSystem> files = nullptr;
-    uint64_t beat = 0;                      // The last one that it has.
+    uint64_t heartbeat = 0;                 // The last one that it has.
     std::vector<ServerNumber> others = {};  // Of its map.
   };
   // Requires: the server is up.
@@ -164,13 +164,13 @@ class SimulatedCluster {
   void Decide(Map next);
   void TellMap(ServerNumber number, absl::Duration longest);
 
-  // Who takes a message. 0: nobody. A later process, or a later lane, is
+  // Who takes a message. 0: nobody. A later process, or a later worker, is
   // another receiver.
   uint64_t ReceiverOf(const Outgoing& outgoing) const;
   bool IsCut(const Link& link) const;
   bool IsWanted(const Link& link) const;
   bool CanOpen(const Link& link) const;
-  bool Greet(const Link& link);
+  bool Handshake(const Link& link);
   void TellLink(const Link& link, bool is_open);
   // Breaks all links of a server. New ones open soon.
   void Reconnect(ServerNumber number);

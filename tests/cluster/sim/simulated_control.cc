@@ -12,8 +12,8 @@ namespace lissom::cluster {
 namespace {
 
 // How long a start waits for servers that do not greet, as in NodeOptions.
-constexpr absl::Duration kGreetingTime = absl::Seconds(5);
-constexpr absl::Duration kBeatInterval = absl::Seconds(1);
+constexpr absl::Duration kHandshakeTime = absl::Seconds(5);
+constexpr absl::Duration kHeartbeatInterval = absl::Seconds(1);
 
 }  // namespace
 
@@ -40,32 +40,32 @@ SimulatedControl::SimulatedControl(Parts parts, const StoredPlace& place)
                 .clock = *parts_.world.clock,
                 .adopt = [this](const auto& map) { Adopt(map); },
                 .wake = [this] { RunAt(now()); }}),
-      greeting_time_(place.directory == 0 ? absl::ZeroDuration()
-                                          : kGreetingTime),
-      next_beat_(now()) {}
+      handshake_time_(place.directory == 0 ? absl::ZeroDuration()
+                                           : kHandshakeTime),
+      next_heartbeat_(now()) {}
 
 absl::Status SimulatedControl::Begin(const StoredPlace& place) {
   DB& db = parts_.server.db();
   if (place.directory == 0) {
     LISSOM_RETURN_IF_ERROR(StorePlace(db, {.directory = self_}));
   }
-  LISSOM_RETURN_IF_ERROR(standing_.LoadBeats(db, now()));
+  LISSOM_RETURN_IF_ERROR(standing_.LoadHeartbeats(db, now()));
   LISSOM_ASSIGN_OR_RETURN(const uint64_t start, parts_.server.numbers().Next());
-  LISSOM_RETURN_IF_ERROR(
-      updates_.Begin({.self = self_,
-                      .start = start,
-                      .seed = parts_.world.random.Next(),
-                      .waits_for_seals = parts_.waits_for_seals},
-                     place.map, place.vote, *this));
+  LISSOM_RETURN_IF_ERROR(updates_.Begin(
+      {.self = self_,
+       .start = start,
+       .seed = parts_.world.random.Next(),
+       .left_out = parts_.waits_for_catch_up ? Rule::kNone : Rule::kS4},
+      place.map, place.vote, *this));
   RunAt(now());
-  return BeginLanesWhenMet();
+  return BeginWorkersWhenMet();
 }
 
-absl::Status SimulatedControl::BeginLanesWhenMet() {
-  if (is_ready() || !standing_.MayBegin(now(), greeting_time_)) {
+absl::Status SimulatedControl::BeginWorkersWhenMet() {
+  if (is_ready() || !standing_.MayBegin(now(), handshake_time_)) {
     return absl::OkStatus();
   }
-  LISSOM_RETURN_IF_ERROR(parts_.server.BeginLanes());
+  LISSOM_RETURN_IF_ERROR(parts_.server.BeginWorkers());
   standing_.Begin(now());
   return absl::OkStatus();
 }
@@ -91,11 +91,12 @@ void SimulatedControl::Run() {
   updates_.EndOverdue();
   const std::shared_ptr<const Map> learned = standing_.TakeLearned();
   if (learned != nullptr) updates_.Learn(EncodeMap(*learned));
-  absl::Status status = BeginLanesWhenMet();
+  absl::Status status = BeginWorkersWhenMet();
   if (status.ok()) status = UpdateMap();
   if (!status.ok()) return parts_.world.Fail(status.ToString());
-  Beat();
-  RunAt(is_ready() ? std::min(next_beat_, updates_.NextTimer()) : next_beat_);
+  Heartbeat();
+  RunAt(is_ready() ? std::min(next_heartbeat_, updates_.NextTimer())
+                   : next_heartbeat_);
 }
 
 absl::Status SimulatedControl::UpdateMap() {
@@ -118,23 +119,27 @@ void SimulatedControl::Adopt(const std::shared_ptr<const Map>& map) {
   if (map->Find(self_) != nullptr) parts_.server.Adopt(map);
 }
 
-// Others may greet before the beat is stored, and the process may end then.
-void SimulatedControl::Beat() {
-  if (now() < next_beat_) return;
-  next_beat_ = now() + kBeatInterval;
-  BeatTable::Beat beat = standing_.NextBeat(parts_.world.random);
-  if (beat.receivers.empty()) return;
-  parts_.server.After(DrawTime(),
-                      [this, beat = std::move(beat)] { SendBeat(beat); });
+// Others may greet before the heartbeat is stored, and the process may end
+// then.
+void SimulatedControl::Heartbeat() {
+  if (now() < next_heartbeat_) return;
+  next_heartbeat_ = now() + kHeartbeatInterval;
+  HeartbeatTable::Heartbeat heartbeat =
+      standing_.NextHeartbeat(parts_.world.random);
+  if (heartbeat.receivers.empty()) return;
+  parts_.server.After(DrawTime(), [this, heartbeat = std::move(heartbeat)] {
+    SendHeartbeat(heartbeat);
+  });
 }
 
-void SimulatedControl::SendBeat(const BeatTable::Beat& beat) {
-  const absl::Status status =
-      parts_.server.db().Put({.sync = true}, Standing::kBeatsKey, beat.stored);
+void SimulatedControl::SendHeartbeat(
+    const HeartbeatTable::Heartbeat& heartbeat) {
+  const absl::Status status = parts_.server.db().Put(
+      {.sync = true}, Standing::kHeartbeatsKey, heartbeat.stored);
   if (!status.ok()) return parts_.world.Fail(status.ToString());
-  for (const ServerNumber receiver : beat.receivers) {
+  for (const ServerNumber receiver : heartbeat.receivers) {
     Message message;
-    message.body = beat.beats;
+    message.body = heartbeat.heartbeats;
     Send(receiver, {std::move(message)});
   }
 }
@@ -151,10 +156,10 @@ void SimulatedControl::GiveUp() {
 void SimulatedControl::Receive(ServerNumber from, const Message& message) {
   parts_.server.After({}, [this, from, body = message.body] {
     if (!is_ready()) return;
-    const Beats* const beats = std::get_if<Beats>(&body);
-    if (beats == nullptr) return updates_.Take(from, body);
-    if (standing_.TakeBeats(from, *beats, now())) {
-      updates_.Hear(from, beats->map);
+    const Heartbeats* const heartbeats = std::get_if<Heartbeats>(&body);
+    if (heartbeats == nullptr) return updates_.Take(from, body);
+    if (standing_.TakeHeartbeats(from, *heartbeats, now())) {
+      updates_.Hear(from, heartbeats->map);
     }
   });
 }

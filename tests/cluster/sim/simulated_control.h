@@ -17,7 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "src/cluster/control/beats.h"
+#include "src/cluster/control/heartbeats.h"
 #include "src/cluster/node/map_updates.h"
 #include "src/cluster/node/standing.h"
 #include "src/cluster/node/transport.h"
@@ -35,7 +35,7 @@ class SimulatedControl final : private Transport {
     World& world;
     SimulatedServer& server;
     SimulatedServer::Send send;
-    bool waits_for_seals = true;  // See MapKeeper::Options.
+    bool waits_for_catch_up = true;  // See MapKeeper::Options.
     // The server has stored this map, and acts under it next.
     std::function<void(const std::shared_ptr<const Map>&)> on_map;
     // The server must stop, and never start again with this directory. The
@@ -43,16 +43,16 @@ class SimulatedControl final : private Transport {
     std::function<void(const absl::Status&)> on_failure;
   };
 
-  // For a server that has just started, and has no lanes yet. Errors: those of
-  // the database, and why the server must not start with this directory.
+  // For a server that has just started, and has no workers yet. Errors: those
+  // of the database, and why the server must not start with this directory.
   static absl::StatusOr<std::unique_ptr<SimulatedControl>> Start(Parts parts);
 
-  // Whether the server has lanes, and may have links.
+  // Whether the server has workers, and may have links.
   bool is_ready() const { return standing_.ready(); }
   // What links to other servers tell, and ask.
   Standing& standing() { return standing_; }
   const Standing& standing() const { return standing_; }
-  // For what the lanes report, and for changes of the map.
+  // For what the workers report, and for changes of the map.
   MapUpdates& updates() { return updates_; }
 
   void Receive(ServerNumber from, const Message& message);
@@ -71,11 +71,11 @@ class SimulatedControl final : private Transport {
   absl::Duration DrawTime();
   void RunAt(Time when);
   void Run();
-  absl::Status BeginLanesWhenMet();
+  absl::Status BeginWorkersWhenMet();
   absl::Status UpdateMap();
   void Adopt(const std::shared_ptr<const Map>& map);
-  void Beat();
-  void SendBeat(const BeatTable::Beat& beat);
+  void Heartbeat();
+  void SendHeartbeat(const HeartbeatTable::Heartbeat& heartbeat);
   void GiveUp();
 
   const Parts parts_;
@@ -83,8 +83,8 @@ class SimulatedControl final : private Transport {
   Standing standing_;
   MapUpdates updates_;
   // A new directory is no old copy, so its server waits for nobody.
-  const absl::Duration greeting_time_;
-  Time next_beat_;
+  const absl::Duration handshake_time_;
+  Time next_heartbeat_;
   Time next_run_ = absl::InfiniteDuration();
 };
 

@@ -27,23 +27,23 @@ lissom::Options SmallDatabase(World& world,
   return options;
 }
 
-// What a server acts under that does not keep rule S3 or S5: a slot that moves,
-// or a lost one, counts with its next server alone.
+// What a server acts under that does not keep rule S3 or S5: a replica that
+// moves, or a lost one, counts with its next server alone.
 std::shared_ptr<const Map> WithoutRule(std::shared_ptr<const Map> map,
                                        Rule rule) {
   if (rule != Rule::kS3 && rule != Rule::kS5) return map;
   Map wrong = *map;
   for (PartitionMap& partition : wrong.partitions) {
-    std::vector<Slot> slots = partition.slots();
+    std::vector<Replica> replicas = partition.replicas();
     std::vector<ServerNumber> learners = partition.learners();
-    for (Slot& slot : slots) {
-      const bool is_lost = slot.server == 0;
-      if (slot.next == 0 || is_lost != (rule == Rule::kS5)) continue;
-      if (!is_lost) learners.push_back(slot.server);
-      slot.server = std::exchange(slot.next, 0);
+    for (Replica& replica : replicas) {
+      const bool is_lost = replica.server == 0;
+      if (replica.next == 0 || is_lost != (rule == Rule::kS5)) continue;
+      if (!is_lost) learners.push_back(replica.server);
+      replica.server = std::exchange(replica.next, 0);
     }
-    partition =
-        PartitionMap(partition.epoch(), std::move(slots), std::move(learners));
+    partition = PartitionMap(partition.epoch(), std::move(replicas),
+                             std::move(learners));
   }
   return std::make_shared<const Map>(std::move(wrong));
 }
@@ -87,15 +87,15 @@ absl::Status SimulatedServer::OpenAll(absl::Duration wall_clock,
   pause_before_commit_ = absl::ZeroDuration();
   pause_after_commit_ = absl::ZeroDuration();
   disk_ = {};
-  lanes_.resize(options_.lanes);
-  return options_.has_control ? absl::OkStatus() : BeginLanes();
+  workers_.resize(options_.workers);
+  return options_.has_control ? absl::OkStatus() : BeginWorkers();
 }
 
-absl::Status SimulatedServer::BeginLanes() {
-  for (size_t index = 0; index < lanes_.size(); ++index) {
+absl::Status SimulatedServer::BeginWorkers() {
+  for (size_t index = 0; index < workers_.size(); ++index) {
     // Without a control part the servers of a new cluster begin with links.
     const bool has_links = process_ == 1 && !options_.has_control;
-    LISSOM_RETURN_IF_ERROR(BeginLane(index, has_links));
+    LISSOM_RETURN_IF_ERROR(BeginWorker(index, has_links));
   }
   return absl::OkStatus();
 }
@@ -107,38 +107,38 @@ void SimulatedServer::Adopt(std::shared_ptr<const Map> map) {
     if (!status.ok()) return world_.Fail(status.ToString());
   }
   map_ = std::move(map);
-  for (size_t index = 0; index < lanes_.size(); ++index) {
-    if (lanes_[index].lane == nullptr) continue;
-    lanes_[index].lane->Adopt(WithoutRule(map_, options_.left_out));
-    lanes_[index].has_map = true;
+  for (size_t index = 0; index < workers_.size(); ++index) {
+    if (workers_[index].worker == nullptr) continue;
+    workers_[index].worker->Adopt(WithoutRule(map_, options_.left_out));
+    workers_[index].has_map = true;
     WakeAt(index, world_.now());
   }
 }
 
-absl::Status SimulatedServer::BeginLane(size_t index, bool has_links) {
-  LaneOfServer& lane = lanes_[index];
-  LISSOM_ASSIGN_OR_RETURN(lane.start, numbers_->Next());
-  lane.store = std::make_unique<FaultyStore>(*db_, world_, disk_);
-  lane.lane = std::make_unique<Lane>(
-      *lane.store,
-      LaneOptions{.self = options_.number,
-                  .map = WithoutRule(map_, options_.left_out),
-                  .start = lane.start,
-                  .has_links = has_links,
-                  .lane = index,
-                  .lanes = lanes_.size(),
-                  .hash_seed = options_.hash_seed,
-                  .next_number = [this] { return numbers_->Next(); },
-                  .left_out = options_.left_out},
+absl::Status SimulatedServer::BeginWorker(size_t index, bool has_links) {
+  WorkerOfServer& worker = workers_[index];
+  LISSOM_ASSIGN_OR_RETURN(worker.start, numbers_->Next());
+  worker.store = std::make_unique<FaultyStore>(*db_, world_, disk_);
+  worker.worker = std::make_unique<Worker>(
+      *worker.store,
+      WorkerOptions{.self = options_.number,
+                    .map = WithoutRule(map_, options_.left_out),
+                    .start = worker.start,
+                    .has_links = has_links,
+                    .worker = index,
+                    .workers = workers_.size(),
+                    .hash_seed = options_.hash_seed,
+                    .next_number = [this] { return numbers_->Next(); },
+                    .left_out = options_.left_out},
       world_.random.Next());
   WakeAt(index, world_.now());
   return absl::OkStatus();
 }
 
-void SimulatedServer::EndLane(size_t index) {
-  const LaneOfServer lane = std::exchange(lanes_[index], {});
-  lanes_[index].links = lane.links;
-  for (const auto& [call, partition] : lane.clients) {
+void SimulatedServer::EndWorker(size_t index) {
+  const WorkerOfServer worker = std::exchange(workers_[index], {});
+  workers_[index].links = worker.links;
+  for (const auto& [call, partition] : worker.clients) {
     send_({.to = 0,
            .message = {.partition = partition,
                        .epoch = 0,
@@ -148,13 +148,13 @@ void SimulatedServer::EndLane(size_t index) {
   }
   options_.on_reconnect();
   After(world_.Delay({}, absl::Seconds(1)), [this, index] {
-    const absl::Status status = BeginLane(index, /*has_links=*/true);
+    const absl::Status status = BeginWorker(index, /*has_links=*/true);
     if (!status.ok()) world_.Fail(status.ToString());
   });
 }
 
 uint64_t SimulatedServer::StartOf(PartitionNumber partition) const {
-  return is_up() ? lanes_[partition % lanes_.size()].start : 0;
+  return is_up() ? workers_[partition % workers_.size()].start : 0;
 }
 
 Store::Changes SimulatedServer::Records() const {
@@ -168,9 +168,11 @@ Store::Changes SimulatedServer::Records() const {
   return records;
 }
 
-std::optional<uint64_t> SimulatedServer::HashOf(Slot16 slot) const {
-  const LaneOfServer& lane = lanes_[map_->PartitionOf(slot) % lanes_.size()];
-  return lane.store == nullptr ? std::nullopt : lane.store->hashes().Of(slot);
+std::optional<uint64_t> SimulatedServer::HashOf(HashSlot slot) const {
+  const WorkerOfServer& worker =
+      workers_[map_->PartitionOf(slot) % workers_.size()];
+  return worker.store == nullptr ? std::nullopt
+                                 : worker.store->hashes().Of(slot);
 }
 
 void SimulatedServer::Kill(bool power_cut) {
@@ -179,7 +181,7 @@ void SimulatedServer::Kill(bool power_cut) {
       power_cut ? files_->CrashImageNow(CrashPolicy::Torn(world_.random.Next()))
                 : files_->Clone();
   if (power_cut && world_.random.OneIn(2)) disk_.left_in_log.clear();
-  lanes_.clear();
+  workers_.clear();
   numbers_.reset();
   db_.reset();
   files_ = std::move(image);
@@ -203,21 +205,21 @@ void SimulatedServer::After(absl::Duration delay, std::function<void()> task) {
 
 void SimulatedServer::Receive(Event event) {
   const Message& message = event.message;
-  const size_t index = message.partition % lanes_.size();
-  LaneOfServer& lane = lanes_[index];
+  const size_t index = message.partition % workers_.size();
+  WorkerOfServer& worker = workers_[index];
   if (event.from == 0) {
-    if (lane.lane == nullptr) {
+    if (worker.worker == nullptr) {
       send_({.to = 0,
              .message = {.partition = message.partition,
                          .epoch = message.epoch,
                          .call = message.call,
                          .body = ClientAnswer{
-                             absl::UnavailableError("there is no lane")}}});
+                             absl::UnavailableError("there is no worker")}}});
       return;
     }
-    lane.clients[message.call] = message.partition;
+    worker.clients[message.call] = message.partition;
   }
-  lane.inbox.push_back(std::move(event));
+  worker.inbox.push_back(std::move(event));
   WakeAt(index, world_.now());
 }
 
@@ -232,35 +234,36 @@ void SimulatedServer::GainLink(ServerNumber server) {
 template <typename Change>
 void SimulatedServer::ChangeLinks(Change change) {
   if (!is_up()) return;
-  for (size_t index = 0; index < lanes_.size(); ++index) {
-    change(lanes_[index].links);
-    if (lanes_[index].lane != nullptr) WakeAt(index, world_.now());
+  for (size_t index = 0; index < workers_.size(); ++index) {
+    change(workers_[index].links);
+    if (workers_[index].worker != nullptr) WakeAt(index, world_.now());
   }
 }
 
 void SimulatedServer::WakeAt(size_t index, Time when) {
-  LaneOfServer& lane = lanes_[index];
-  if (lane.in_turn || when >= lane.next_wake) return;
-  lane.next_wake = when;
+  WorkerOfServer& worker = workers_[index];
+  if (worker.in_turn || when >= worker.next_wake) return;
+  worker.next_wake = when;
   After(std::max(absl::ZeroDuration(), when - world_.now()),
         [this, index, when] {
-          if (lanes_[index].next_wake == when) BeginTurn(index);
+          if (workers_[index].next_wake == when) BeginTurn(index);
         });
 }
 
 void SimulatedServer::BeginTurn(size_t index) {
-  LaneOfServer& lane = lanes_[index];
-  lane.in_turn = true;
-  lane.next_wake = absl::InfiniteDuration();
-  lane.has_map = false;
-  const std::vector<Event> events = std::exchange(lane.inbox, {});
+  WorkerOfServer& worker = workers_[index];
+  worker.in_turn = true;
+  worker.next_wake = absl::InfiniteDuration();
+  worker.has_map = false;
+  const std::vector<Event> events = std::exchange(worker.inbox, {});
   Output output;
-  lane.lane->Step(world_.now(), events, std::exchange(lane.links, {}), &output);
+  worker.worker->Step(world_.now(), events, std::exchange(worker.links, {}),
+                      &output);
   for (const Outgoing& request : output.requests) {
     if (send_(request)) continue;
     std::optional<Event> event =
-        Lane::EventOfUnsent(options_.number, request.message);
-    if (event.has_value()) lane.inbox.push_back(*std::move(event));
+        Worker::EventOfUnsent(options_.number, request.message);
+    if (event.has_value()) worker.inbox.push_back(*std::move(event));
   }
   if (output.newer_map.has_value()) options_.on_newer_map(*output.newer_map);
   output.requests.clear();
@@ -279,8 +282,8 @@ void SimulatedServer::Commit(size_t index, Output output) {
       Commit(index, std::move(output));
     });
   }
-  const absl::Status status = lanes_[index].store->Commit();
-  if (absl::IsAborted(status)) return EndLane(index);
+  const absl::Status status = workers_[index].store->Commit();
+  if (absl::IsAborted(status)) return EndWorker(index);
   if (!status.ok()) return world_.Fail(status.ToString());
   PauseUntil(world_.now() +
              std::exchange(pause_after_commit_, absl::ZeroDuration()));
@@ -291,20 +294,21 @@ void SimulatedServer::Commit(size_t index, Output output) {
 }
 
 void SimulatedServer::EndTurn(size_t index, const Output& output) {
-  LaneOfServer& lane = lanes_[index];
+  WorkerOfServer& worker = workers_[index];
   for (const Outgoing& answer : output.answers) {
-    if (answer.to == 0) lane.clients.erase(answer.message.call);
+    if (answer.to == 0) worker.clients.erase(answer.message.call);
     send_(answer);
   }
-  lane.is_empty = output.sealed.is_empty;
-  Sealed sealed = output.sealed;
-  sealed.is_empty =
-      std::all_of(lanes_.begin(), lanes_.end(),
-                  [](const LaneOfServer& each) { return each.is_empty; });
-  if (sealed != Sealed()) options_.on_sealed(sealed);
-  lane.in_turn = false;
-  const bool idle = lane.inbox.empty() && lane.links.empty() && !lane.has_map;
-  WakeAt(index, idle ? lane.lane->NextTimer() : world_.now());
+  worker.is_empty = output.caught_up.is_empty;
+  CaughtUp caught_up = output.caught_up;
+  caught_up.is_empty =
+      std::all_of(workers_.begin(), workers_.end(),
+                  [](const WorkerOfServer& each) { return each.is_empty; });
+  if (caught_up != CaughtUp()) options_.on_caught_up(caught_up);
+  worker.in_turn = false;
+  const bool idle =
+      worker.inbox.empty() && worker.links.empty() && !worker.has_map;
+  WakeAt(index, idle ? worker.worker->NextTimer() : world_.now());
 }
 
 }  // namespace lissom::cluster

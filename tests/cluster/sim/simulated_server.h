@@ -1,4 +1,4 @@
-// SimulatedServer is one server of a simulated cluster: real lanes over the
+// SimulatedServer is one server of a simulated cluster: real workers over the
 // real engine, on files in memory. It does what a server's threads would do, in
 // the events of one loop, so that the simulator can stop it between any two
 // steps.
@@ -21,10 +21,10 @@
 #include "absl/status/status.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
-#include "src/cluster/lane/lane.h"
-#include "src/cluster/lane/link_changes.h"
-#include "src/cluster/lane/timers.h"
+#include "src/cluster/calls/timers.h"
 #include "src/cluster/store/numbers.h"
+#include "src/cluster/worker/link_changes.h"
+#include "src/cluster/worker/worker.h"
 #include "tests/cluster/sim/faulty_store.h"
 #include "tests/cluster/sim/world.h"
 
@@ -37,15 +37,15 @@ class SimulatedServer {
 
   struct Options {
     ServerNumber number = 0;
-    size_t lanes = 1;
+    size_t workers = 1;
     absl::Duration sync_time;  // About how long a commit takes.
-    uint64_t hash_seed = 0;    // See LaneOptions.
+    uint64_t hash_seed = 0;    // See WorkerOptions.
     Rule left_out = Rule::kNone;
-    // It has a SimulatedControl, which stores its maps and begins its lanes.
+    // It has a SimulatedControl, which stores its maps and begins its workers.
     bool has_control = false;
     // This server has all records of these partitions.
-    std::function<void(const Sealed&)> on_sealed;
-    // It greets all others anew, because a lane could not write.
+    std::function<void(const CaughtUp&)> on_caught_up;
+    // It greets all others anew, because a worker could not write.
     std::function<void()> on_reconnect;
     // It has heard of a map that it does not have.
     std::function<void(const Output::NewerMap&)> on_newer_map;
@@ -68,7 +68,7 @@ class SimulatedServer {
   ServerNumber number() const { return options_.number; }
   DB& db() { return *db_; }
   Numbers& numbers() { return *numbers_; }
-  absl::Status BeginLanes();
+  absl::Status BeginWorkers();
   // Runs `task` then, unless the process has ended; later, if it is paused.
   void After(absl::Duration delay, std::function<void()> task);
 
@@ -88,13 +88,13 @@ class SimulatedServer {
   void PauseBeforeCommit(absl::Duration time) { pause_before_commit_ = time; }
   void PauseAfterCommit(absl::Duration time) { pause_after_commit_ = time; }
   Time paused_until() const { return paused_until_; }
-  // After a failed write a lane begins again a little later; its clients are
+  // After a failed write a worker begins again a little later; its clients are
   // told that nobody knows.
   DiskFaults& disk() { return disk_; }
 
   bool is_up() const { return db_ != nullptr; }
-  // The start number of the lane that has a partition; 0: it is down. A message
-  // to an earlier lane is lost.
+  // The start number of the worker that has a partition; 0: it is down. A
+  // message to an earlier worker is lost.
   uint64_t StartOf(PartitionNumber partition) const;
   bool was_up() const { return process_ != 0; }
   // Counts the starts. 0: it is down.
@@ -104,8 +104,8 @@ class SimulatedServer {
   const Map& map() const { return *map_; }
   // What it has stored of records, by their stored keys. Requires: is_up().
   Store::Changes Records() const;
-  // As its lane knows it. Requires: is_up().
-  std::optional<uint64_t> HashOf(Slot16 slot) const;
+  // As its worker knows it. Requires: is_up().
+  std::optional<uint64_t> HashOf(HashSlot slot) const;
 
   // Requires: is_up().
   void Receive(Event event);
@@ -114,15 +114,15 @@ class SimulatedServer {
   void GainLink(ServerNumber server);
 
  private:
-  struct LaneOfServer {
+  struct WorkerOfServer {
     std::unique_ptr<FaultyStore> store;
-    std::unique_ptr<Lane> lane;  // Null after a failed commit.
+    std::unique_ptr<Worker> worker;  // Null after a failed commit.
     uint64_t start = 0;
     std::map<CallId, PartitionNumber> clients;  // Calls that are not answered.
     std::vector<Event> inbox;
     LinkChanges links;
     bool in_turn = false;
-    bool is_empty = false;  // See Sealed.
+    bool is_empty = false;  // See CaughtUp.
     bool has_map = false;   // That it does not act under yet.
     Time next_wake = absl::InfiniteDuration();
   };
@@ -134,8 +134,8 @@ class SimulatedServer {
   void BeginTurn(size_t index);
   void Commit(size_t index, Output output);
   void EndTurn(size_t index, const Output& output);
-  absl::Status BeginLane(size_t index, bool has_links);
-  void EndLane(size_t index);
+  absl::Status BeginWorker(size_t index, bool has_links);
+  void EndWorker(size_t index);
 
   World& world_;
   const Options options_;
@@ -144,7 +144,7 @@ class SimulatedServer {
   std::unique_ptr<DB> db_;
   std::unique_ptr<Numbers> numbers_;
   std::shared_ptr<const Map> map_;  // The newest one that it has adopted.
-  std::vector<LaneOfServer> lanes_;
+  std::vector<WorkerOfServer> workers_;
   uint64_t process_ = 0;  // Counts the starts.
   DiskFaults disk_;
   Time paused_until_ = absl::ZeroDuration();

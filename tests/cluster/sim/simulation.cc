@@ -16,7 +16,7 @@ constexpr size_t kMaxUnknown = 8;
 constexpr size_t kMaxCalls = 200;
 
 // With voters some faults take so long that the others call a server down, give
-// up its moves, and begin to work without its greeting.
+// up its moves, and begin to work without its handshake.
 constexpr absl::Duration kLongOutage = absl::Seconds(30);
 
 Command CommandOf(const Call& call, const std::string& key) {
@@ -60,17 +60,17 @@ std::optional<int64_t> AnswerOf(Call::Kind kind, const Reply& reply) {
 
 Simulation::Simulation(const SimulationOptions& options)
     : options_(options),
-      patience_(absl::Milliseconds(125 << options.seed % 5)),
+      timeout_(absl::Milliseconds(125 << options.seed % 5)),
       cluster_({.seed = options.seed,
                 .servers = options.servers,
                 .copies = options.seed / 4 % 2 == 0 ? 3u : 5u,
-                .patience = patience_,
+                .timeout = timeout_,
                 .voters = options.voters,
                 .late_maps = options.faults,
                 .left_out = options.left_out}),
       random_(cluster_.world().random),
-      // Two partitions with two keys each. A server with two lanes has one of
-      // these partitions in each lane.
+      // Two partitions with two keys each. A server with two workers has one of
+      // these partitions in each worker.
       keys_({"{a}1", "{a}2", "{k}1", "{k}2"}),
       version_clients_(cluster_) {}
 
@@ -355,12 +355,12 @@ void Simulation::BeginCall(ServerNumber number) {
                 });
 }
 
-// A server that was not paused answers when the client's patience ends, at the
+// A server that was not paused answers when the client's timeout ends, at the
 // latest. It may have to end a turn first.
 void Simulation::CheckTime(ServerNumber number, Time begin) {
   constexpr absl::Duration kTurn = absl::Milliseconds(5);
   const absl::Duration time = cluster_.world().now() - begin;
-  if (time <= patience_ + kTurn ||
+  if (time <= timeout_ + kTurn ||
       cluster_.server(number).paused_until() >= begin) {
     return;
   }

@@ -22,7 +22,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "src/cluster/lane/lane_options.h"
+#include "src/cluster/calls/worker_options.h"
 #include "tests/cluster/sim/history.h"
 #include "tests/cluster/sim/simulated_cluster.h"
 #include "tests/cluster/sim/version_clients.h"
@@ -97,7 +97,7 @@ class Simulation {
                     const std::string& key);
 
   const SimulationOptions options_;
-  const absl::Duration patience_;  // Of a client.
+  const absl::Duration timeout_;  // Of a client.
   SimulatedCluster cluster_;
   Random& random_;
   std::vector<int> fault_kinds_;

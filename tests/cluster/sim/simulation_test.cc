@@ -12,7 +12,7 @@ namespace {
 
 TEST(Simulation, WithoutFaultsEveryCallIsAnswered) {
   const uint64_t seed = TestSeed();
-  // The numbers of lanes differ from run to run.
+  // The numbers of workers differ from run to run.
   for (uint64_t i = 0; i < Scaled(10, /*least=*/4); ++i) {
     const SimulationResult result =
         Simulation({.seed = seed + i, .faults = false}).Run();

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "src/cluster/lane/eventual_command.h"
+#include "src/cluster/calls/eventual_command.h"
 
 namespace lissom::cluster {
 
@@ -73,7 +73,7 @@ void VersionClients::TakeRead(const std::string& name, VersionRead read,
                               const Reply& reply) {
   Key& key = keys_.at(name);
   read.end = Moment();
-  if (reply.has_stand_in) read.copies = 0;
+  if (reply.has_fallback) read.copies = 0;
   for (const std::string& value : reply.values) {
     read.values.insert(std::stoll(value));
   }
@@ -127,7 +127,7 @@ void VersionClients::TakePut(const std::string& name, VersionPut put,
   Key& key = keys_.at(name);
   if (reply.ok()) {
     put.end = Moment();
-    put.copies = reply->has_stand_in ? 0 : CopiesOf(write_level, owners());
+    put.copies = reply->has_fallback ? 0 : CopiesOf(write_level, owners());
     key.contexts.push_back({.context = reply->context,
                             .values = put.seen,
                             .read_at = put.seen_at,

@@ -46,7 +46,9 @@ class VersionClients {
   };
 
   uint64_t Moment() { return ++moments_; }
-  size_t owners() const { return cluster_.map().partitions[0].slots().size(); }
+  size_t owners() const {
+    return cluster_.map().partitions[0].replicas().size();
+  }
   Level DrawLevel();
   std::string DrawKey();
   Command CommandOf(Command::Kind kind, const std::string& name);

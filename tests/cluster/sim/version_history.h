@@ -11,7 +11,7 @@
 //   - What was replaced or deleted never comes back.
 //
 // After all faults have ended, a read of all copies must know of all puts, even
-// of those that stand-ins took. And a context always stands for the same
+// of those that fallbacks took. And a context always stands for the same
 // versions.
 #ifndef LISSOM_TESTS_CLUSTER_SIM_VERSION_HISTORY_H_
 #define LISSOM_TESTS_CLUSTER_SIM_VERSION_HISTORY_H_
@@ -41,13 +41,13 @@ struct VersionPut {
   std::optional<int64_t> own = std::nullopt;
   uint64_t begin = 0;     // Moments of the run; no two are the same.
   uint64_t end = kNoEnd;  // kNoEnd: its fate is unknown.
-  size_t copies = 0;      // Owners that have it; 0: a stand-in took part.
+  size_t copies = 0;      // Owners that have it; 0: a fallback took part.
 };
 
 struct VersionRead {
   uint64_t begin = 0;
   uint64_t end = 0;
-  // Owners that have answered; 0: a stand-in took part; N + 1: all of them,
+  // Owners that have answered; 0: a fallback took part; N + 1: all of them,
   // after all faults have ended.
   size_t copies = 0;
   std::set<int64_t> values = {};

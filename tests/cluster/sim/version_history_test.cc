@@ -87,7 +87,7 @@ TEST(VersionHistory, TheSecondReadNeverShowsLess) {
               HasSubstr("1 was lost"));
 }
 
-TEST(VersionHistory, StandInsCountAtTheEnd) {
+TEST(VersionHistory, FallbacksCountAtTheEnd) {
   VersionPut foreign = Put(1, 10);
   foreign.copies = 0;
   EXPECT_EQ(ErrorOf(foreign, Read(20, {}, kOwners)), "");

@@ -30,11 +30,11 @@ class VersionScenarioTest : public testing::Test {
       : cluster_(
             {.seed = TestSeed(), .servers = servers, .left_out = left_out}) {
     const Map& map = cluster_.map();
-    const PartitionNumber partition = map.PartitionOf(Slot16Of("k"));
+    const PartitionNumber partition = map.PartitionOf(HashSlotOf("k"));
     others_ = PreferenceList(map, partition);
     const auto end =
         others_.begin() +
-        static_cast<ptrdiff_t>(map.partitions[partition].slots().size());
+        static_cast<ptrdiff_t>(map.partitions[partition].replicas().size());
     owners_ = {others_.begin(), end};
     others_.erase(others_.begin(), end);
   }
@@ -84,7 +84,7 @@ class VersionScenarioTest : public testing::Test {
     for (const ServerNumber number : servers) cluster_.Start(number);
     Wait(absl::Seconds(3));
   }
-  void AwaitHandOver() {
+  void AwaitHandoff() {
     for (int i = 0; i < 30 && !cluster_.FindForeignRecord().empty(); ++i) {
       Wait(absl::Seconds(1));
     }
@@ -194,11 +194,11 @@ TEST_F(VersionScenarioTest, BadInputChangesNothing) {
   EXPECT_EQ(cluster_.server(owners_[1]).Records(), before);
 }
 
-// --- Stand-ins ---------------------------------------------------------------
+// --- Fallbacks ---------------------------------------------------------------
 
-class StandInTest : public VersionScenarioTest {
+class FallbackTest : public VersionScenarioTest {
  protected:
-  StandInTest() : VersionScenarioTest(/*servers=*/5) {}
+  FallbackTest() : VersionScenarioTest(/*servers=*/5) {}
 
   // The owners on one side, the two other servers on the other one.
   void CutInTwo() {
@@ -214,22 +214,22 @@ class StandInTest : public VersionScenarioTest {
   }
 };
 
-TEST_F(StandInTest, BothHalvesOfACutClusterWrite) {
+TEST_F(FallbackTest, BothHalvesOfACutClusterWrite) {
   const std::string nothing = Read(owners_[0]).context;
   CutInTwo();
-  EXPECT_FALSE(Call(owners_[0], Set("left", nothing)).has_stand_in);
-  EXPECT_TRUE(Call(others_[0], Set("right", nothing)).has_stand_in);
+  EXPECT_FALSE(Call(owners_[0], Set("left", nothing)).has_fallback);
+  EXPECT_TRUE(Call(others_[0], Set("right", nothing)).has_fallback);
   EXPECT_EQ(Get(owners_[1]), "left");
   EXPECT_EQ(Get(others_[1]), "right");
   cluster_.EndCuts();
-  AwaitHandOver();
+  AwaitHandoff();
   const Reply both = Read(others_[0]);
   EXPECT_THAT(both.values, UnorderedElementsAre("left", "right"));
   Call(others_[1], Set("one", both.context));
   EXPECT_THAT(Read(owners_[2]).values, ElementsAre("one"));
 }
 
-TEST_F(StandInTest, AStrictCallIsAnsweredByOwnersOnly) {
+TEST_F(FallbackTest, AStrictCallIsAnsweredByOwnersOnly) {
   CutInTwo();
   Command set = Set("v");
   set.level.strict = true;
@@ -239,13 +239,13 @@ TEST_F(StandInTest, AStrictCallIsAnsweredByOwnersOnly) {
   const absl::Status alone = cluster_.CallAndWait(owners_[0], set).status();
   EXPECT_TRUE(absl::IsUnavailable(alone)) << alone;
   Start({owners_[1]});
-  EXPECT_FALSE(Call(owners_[0], set).has_stand_in);
+  EXPECT_FALSE(Call(owners_[0], set).has_fallback);
   cluster_.EndCuts();
-  EXPECT_FALSE(Call(others_[0], set).has_stand_in);
+  EXPECT_FALSE(Call(others_[0], set).has_fallback);
 }
 
 // Those who could stand in for them do not know the key.
-TEST_F(StandInTest, ASlowOwnerIsWaitedFor) {
+TEST_F(FallbackTest, ASlowOwnerIsWaitedFor) {
   Call(owners_[0], Set("v", std::nullopt, Level::kAll));
   for (const int milliseconds : {100, 600}) {
     for (const ServerNumber owner : owners_) {
@@ -257,7 +257,7 @@ TEST_F(StandInTest, ASlowOwnerIsWaitedFor) {
 }
 
 // Only the other side has the client's own last write. It would come back.
-TEST_F(StandInTest, ADeleteOfAnUnknownValueIsNotAcknowledged) {
+TEST_F(FallbackTest, ADeleteOfAnUnknownValueIsNotAcknowledged) {
   const std::string nothing = Read(owners_[0]).context;
   CutInTwo();
   Call(others_[0], Set("of another client", nothing));
@@ -266,18 +266,18 @@ TEST_F(StandInTest, ADeleteOfAnUnknownValueIsNotAcknowledged) {
   const absl::Status status = cluster_.CallAndWait(owners_[0], own).status();
   EXPECT_TRUE(absl::IsUnavailable(status)) << status;
   cluster_.EndCuts();
-  AwaitHandOver();
+  AwaitHandoff();
   EXPECT_EQ(Call(owners_[0], own).number, 1);
   EXPECT_THAT(Read(owners_[1]).values, ElementsAre("of another client"));
 }
 
-TEST_F(StandInTest, ForeignRecordsSurviveARestart) {
+TEST_F(FallbackTest, ForeignRecordsSurviveARestart) {
   Kill(owners_);
   Call(others_[0], Set("v"));
   Kill(others_);
   Start(others_);
   Start(owners_);
-  AwaitHandOver();
+  AwaitHandoff();
   EXPECT_THAT(Read(owners_[0]).values, ElementsAre("v"));
 }
 
@@ -313,27 +313,27 @@ TEST_P(EventTest, SameEventAgain) {
   ExpectAll({"first", "second"});
 }
 
-// A stand-in makes two versions, hands them over and forgets them. Then it
+// A fallback makes two versions, hands them over and forgets them. Then it
 // learns of the first one again, from an owner that has missed the second, and
 // makes another version.
-TEST_P(EventTest, DoomedHandOver) {
+TEST_P(EventTest, DoomedHandoff) {
   const std::string nothing = Read(owners_[0]).context;
-  const ServerNumber stand_in = others_[0];
+  const ServerNumber fallback = others_[0];
   Kill(owners_);
-  Call(stand_in, Set("first", nothing, 1));
+  Call(fallback, Set("first", nothing, 1));
   Start({owners_[0]});
-  Read(stand_in, 2);  // Read repair: the owner gets it.
+  Read(fallback, 2);  // Read repair: the owner gets it.
   Kill({owners_[0]});
-  Call(stand_in, Set("second", nothing, 1));
+  Call(fallback, Set("second", nothing, 1));
   Start({owners_[1], owners_[2]});
-  AwaitHandOver();
+  AwaitHandoff();
   Kill({owners_[1], owners_[2]});
   Start({owners_[0]});
-  EXPECT_TRUE(Call(owners_[0], Set("third", nothing)).has_stand_in);
+  EXPECT_TRUE(Call(owners_[0], Set("third", nothing)).has_fallback);
   Kill({owners_[0]});
-  Call(stand_in, Set("fourth", nothing, 1));
+  Call(fallback, Set("fourth", nothing, 1));
   Start(owners_);
-  AwaitHandOver();
+  AwaitHandoff();
   ExpectAll({"first", "second", "third", "fourth"});
 }
 

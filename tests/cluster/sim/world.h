@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "absl/time/time.h"
-#include "src/cluster/lane/timers.h"
+#include "src/cluster/calls/timers.h"
 #include "tests/support/simulated_executor.h"
 #include "util/manual_clock.h"
 #include "util/random.h"

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
-#include "src/cluster/map/slot16.h"
+#include "src/cluster/map/hash_slot.h"
 #include "src/cluster/store/db_store.h"
 #include "src/cluster/store/stored_keys.h"
 #include "tests/cluster/store/map_store.h"
@@ -53,10 +53,10 @@ TEST(Store, ATurnSeesWhatItWrote) {
   EXPECT_EQ(*store.Get("otter"), kRecord);
 }
 
-TEST(Store, KeysStandBySlot16) {
+TEST(Store, KeysStandByHashSlot) {
   MapStore::Disk disk;
   MapStore store(disk);
-  ASSERT_TRUE(store.Put("foo", kRecord).ok());  // Slot16 12182, 0x2f96.
+  ASSERT_TRUE(store.Put("foo", kRecord).ok());  // HashSlot 12182, 0x2f96.
   store.Promise(0x102, kRecord.stamp.ballot);
   ASSERT_TRUE(store.Commit().ok());
   EXPECT_EQ(disk.begin()->first, "b\x01\x02");
@@ -87,7 +87,7 @@ TEST(Store, NextKeyGoesThroughARangeOfSlots) {
     ASSERT_TRUE(store.Put(key, kRecord).ok());
   }
   ASSERT_TRUE(store.Commit().ok());
-  const uint32_t slot = Slot16Of("{foo}");
+  const uint32_t slot = HashSlotOf("{foo}");
   std::vector<std::string> found;
   std::optional<std::string> key;
   while (true) {
@@ -96,11 +96,11 @@ TEST(Store, NextKeyGoesThroughARangeOfSlots) {
     found.push_back(*key);
   }
   EXPECT_EQ(found, (std::vector<std::string>{"{foo}", "{foo}a", "{foo}b"}));
-  EXPECT_EQ(*store.NextKey({.first = slot + 1, .end = kSlot16Count}, {}),
+  EXPECT_EQ(*store.NextKey({.first = slot + 1, .end = kHashSlotCount}, {}),
             std::nullopt);
 }
 
-// Ten records of one slot16, "{foo}0" to "{foo}9", and others.
+// Ten records of one hash slot, "{foo}0" to "{foo}9", and others.
 void PutTen(Store& store) {
   for (int i = 0; i < 10; ++i) {
     ASSERT_TRUE(store.Put(absl::StrCat("{foo}", i), kRecord).ok());
@@ -112,7 +112,7 @@ void PutTen(Store& store) {
 
 // Deletes the records of "{foo}", but keeps those with the key `kept`.
 std::optional<std::string> DeleteAllBut(Store& store, std::string_view kept) {
-  const uint32_t slot = Slot16Of("foo");
+  const uint32_t slot = HashSlotOf("foo");
   return store
       .DeleteRecords(SlotPrefix(slot), SlotPrefix(slot + 1),
                      [&](std::string_view stored_key, std::string_view) {
@@ -150,7 +150,7 @@ TEST(Store, StopsDeletingWhereItIsTold) {
   int seen = 0;
   const std::optional<std::string> next =
       store
-          .DeleteRecords(SlotPrefix(0), SlotPrefix(kSlot16Count),
+          .DeleteRecords(SlotPrefix(0), SlotPrefix(kHashSlotCount),
                          [&](std::string_view, std::string_view) {
                            return seen++ < 9 ? Store::Fate::kDelete
                                              : Store::Fate::kStop;
@@ -207,8 +207,8 @@ const std::vector<std::string> kKeys = {"foo",  "{foo}1", "{foo}2", "otter",
                                         "seal", "",       "walrus"};
 
 // Of everything that is stored, counted at once.
-std::optional<uint64_t> HashOf(Store& store, Slot16 slot) {
-  store.KeepHashes(kSeed, [](Slot16) { return true; });
+std::optional<uint64_t> HashOf(Store& store, HashSlot slot) {
+  store.KeepHashes(kSeed, [](HashSlot) { return true; });
   EXPECT_TRUE(store.HashMore(size_t{1} << 30).ok());
   return store.hashes().Of(slot);
 }
@@ -219,7 +219,7 @@ TEST(SlotHashes, AreRightWhateverIsWrittenWhileTheyAreCounted) {
   uint64_t count = 0;
   const auto delete_some = [&](Store& store) {
     ASSERT_TRUE(store
-                    .DeleteRecords(SlotPrefix(0), SlotPrefix(kSlot16Count),
+                    .DeleteRecords(SlotPrefix(0), SlotPrefix(kHashSlotCount),
                                    [&](std::string_view, std::string_view) {
                                      return random.OneIn(20)
                                                 ? Store::Fate::kKeep
@@ -246,8 +246,8 @@ TEST(SlotHashes, AreRightWhateverIsWrittenWhileTheyAreCounted) {
 
     MapStore store(disk);
     // This server does not own the otter.
-    const Slot16 foreign = Slot16Of("otter");
-    store.KeepHashes(kSeed, [=](Slot16 slot) { return slot != foreign; });
+    const HashSlot foreign = HashSlotOf("otter");
+    store.KeepHashes(kSeed, [=](HashSlot slot) { return slot != foreign; });
     for (int turn = 0; turn < 10; ++turn) {
       if (random.OneIn(2)) put(store);
       store.FailReads(random.OneIn(4));
@@ -256,11 +256,12 @@ TEST(SlotHashes, AreRightWhateverIsWrittenWhileTheyAreCounted) {
       if (random.OneIn(2)) put(store);
       ASSERT_TRUE(store.Commit().ok());
       for (const std::string& key : kKeys) {
-        const std::optional<uint64_t> known = store.hashes().Of(Slot16Of(key));
+        const std::optional<uint64_t> known =
+            store.hashes().Of(HashSlotOf(key));
         if (!known.has_value()) continue;
         MapStore reader(disk);
         ASSERT_EQ(known, key == "otter" ? std::optional<uint64_t>(0)
-                                        : HashOf(reader, Slot16Of(key)))
+                                        : HashOf(reader, HashSlotOf(key)))
             << key;
       }
     }
@@ -275,7 +276,7 @@ TEST(SlotHashes, OfAnotherRecordOrKeyDiffer) {
     MapStore store(disk);
     EXPECT_TRUE(store.Put(key, record).ok());
     EXPECT_TRUE(store.Commit().ok());
-    return HashOf(store, Slot16Of("foo"));
+    return HashOf(store, HashSlotOf("foo"));
   };
   StrongRecord deleted = kRecord;
   deleted.value = std::nullopt;
@@ -292,13 +293,13 @@ TEST(SlotHashes, DoNotDependOnTheLocalByte) {
   StoredVersions copy = CopyOf(1);
   ASSERT_TRUE(store.PutVersions("otter", copy).ok());
   ASSERT_TRUE(store.Commit().ok());
-  const std::optional<uint64_t> hash = HashOf(store, Slot16Of("otter"));
+  const std::optional<uint64_t> hash = HashOf(store, HashSlotOf("otter"));
   EXPECT_NE(hash, 0u);
   copy.may_continue = false;
   ASSERT_TRUE(store.PutVersions("otter", copy).ok());
   ASSERT_TRUE(store.Commit().ok());
-  EXPECT_EQ(store.hashes().Of(Slot16Of("otter")), hash);
-  EXPECT_EQ(HashOf(store, Slot16Of("otter")), hash);
+  EXPECT_EQ(store.hashes().Of(HashSlotOf("otter")), hash);
+  EXPECT_EQ(HashOf(store, HashSlotOf("otter")), hash);
 }
 
 TEST(DbStore, HashesWhatItHas) {
@@ -313,7 +314,7 @@ TEST(DbStore, HashesWhatItHas) {
     }
     ASSERT_TRUE(store->Commit().ok());
   }
-  const Slot16 slot = Slot16Of("foo");
+  const HashSlot slot = HashSlotOf("foo");
   EXPECT_NE(HashOf(db_store, slot), 0u);
   EXPECT_EQ(HashOf(db_store, slot), HashOf(map_store, slot));
 }
@@ -347,7 +348,7 @@ TEST(DbStore, AnEmptyRangeCostsNothingWhateverWasDeletedBehindIt) {
     return count() - before;
   };
   EXPECT_LT(count_blocks({.first = 0, .end = 1}), 10u);
-  EXPECT_GT(count_blocks({.first = 0, .end = kSlot16Count}), 20u);
+  EXPECT_GT(count_blocks({.first = 0, .end = kHashSlotCount}), 20u);
 }
 
 TEST(DbStore, ACommittedTurnSurvivesAPowerCut) {

@@ -67,7 +67,7 @@ proto::ClientCall* SetCall(proto::Message* message) {
   call->set_condition(proto::ClientCall::NONE);
   call->set_key("k");
   call->set_value("v");
-  call->set_patience(1);
+  call->set_timeout(1);
   call->set_highest(EncodeBallot(kBallot));
   call->set_take_over(false);
   call->set_expected("");
@@ -160,16 +160,16 @@ std::vector<BadMessage> BadMessages() {
       {"not a ballot", [](auto* m) { SetMapMessage(m)->set_accepted("x"); }},
       {"1 epochs of 2 partitions",
        [](auto* m) {
-         m->mutable_sealed()->set_is_empty(false);
-         m->mutable_sealed()->add_partitions(1);
-         m->mutable_sealed()->add_partitions(2);
-         m->mutable_sealed()->add_epochs(1);
+         m->mutable_caught_up()->set_is_empty(false);
+         m->mutable_caught_up()->add_partitions(1);
+         m->mutable_caught_up()->add_partitions(2);
+         m->mutable_caught_up()->add_epochs(1);
        }},
       {"partition 65536",
        [](auto* m) {
-         m->mutable_sealed()->set_is_empty(false);
-         m->mutable_sealed()->add_partitions(65536);
-         m->mutable_sealed()->add_epochs(1);
+         m->mutable_caught_up()->set_is_empty(false);
+         m->mutable_caught_up()->add_partitions(65536);
+         m->mutable_caught_up()->add_epochs(1);
        }},
       {"a key of", [=](auto* m) { SetCall(m)->set_key(long_key); }},
       {"a value of", [=](auto* m) { SetCall(m)->set_value(long_value); }},
@@ -222,7 +222,7 @@ TEST(FrameReader, RefusesMissingFields) {
       [](auto* m) { m->mutable_copy(); },
       [](auto* m) { m->mutable_list()->set_highest("x"); },
       [](auto* m) { m->mutable_listed(); },
-      [](auto* m) { m->mutable_beats(); },
+      [](auto* m) { m->mutable_heartbeats(); },
       [](auto* m) { SetMapMessage(m)->clear_kind(); },
       [](auto* m) { SetMapMessage(m)->clear_map(); },
       [](auto* m) { SetCall(m)->clear_kind(); },
@@ -243,13 +243,13 @@ TEST(FrameReader, RefusesUnknownFields) {
       [](auto* m) { return m->mutable_unknown_fields(); },
       [](auto* m) { return m->mutable_done()->mutable_unknown_fields(); },
       [](auto* m) {
-        m->mutable_beats()->set_map(1);
-        return m->mutable_beats()->mutable_unknown_fields();
+        m->mutable_heartbeats()->set_map(1);
+        return m->mutable_heartbeats()->mutable_unknown_fields();
       },
       [](auto* m) { return SetMapMessage(m)->mutable_unknown_fields(); },
       [](auto* m) {
-        m->mutable_sealed()->set_is_empty(false);
-        return m->mutable_sealed()->mutable_unknown_fields();
+        m->mutable_caught_up()->set_is_empty(false);
+        return m->mutable_caught_up()->mutable_unknown_fields();
       },
       [](auto* m) {
         m->mutable_listed()->set_known(true);

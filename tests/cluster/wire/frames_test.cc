@@ -51,7 +51,7 @@ std::vector<Message> AllMessages() {
                   .condition = Command::Condition::kIfAbsent,
                   .key = "otter",
                   .value = binary},
-      .patience = absl::Milliseconds(-1),
+      .timeout = absl::Milliseconds(-1),
       .highest = kBallot,
       .take_over = true};
   ClientCall set_present = call;
@@ -76,7 +76,7 @@ std::vector<Message> AllMessages() {
   };
   const auto simple = [](Command::Kind kind) {
     return Of(ClientCall{.command = {.kind = kind, .key = "", .value = ""},
-                         .patience = absl::Seconds(2)});
+                         .timeout = absl::Seconds(2)});
   };
   return {
       Of(Promise{kBallot}),
@@ -109,7 +109,7 @@ std::vector<Message> AllMessages() {
       Of(Merged{.other = Siblings()}),
       Of(Merged()),
       Of(ClientAnswer{Reply{
-          .values = {binary, ""}, .context = "seen", .has_stand_in = true}}),
+          .values = {binary, ""}, .context = "seen", .has_fallback = true}}),
       simple(Command::Kind::kGet),
       simple(Command::Kind::kDelete),
       simple(Command::Kind::kIncrement),
@@ -123,7 +123,7 @@ std::vector<Message> AllMessages() {
       Of(ClientAnswer{Reply{.number = std::numeric_limits<int64_t>::min()}}),
       Of(ClientAnswer{absl::UnknownError("it may have been written")}),
       Of(ClientAnswer{absl::UnavailableError(binary)}),
-      Of(Beats{.newest = {0, 7, ~uint64_t{0}}, .heard = {1}, .map = 9}),
+      Of(Heartbeats{.newest = {0, 7, ~uint64_t{0}}, .heard = {1}, .map = 9}),
       Of(MapMessage()),
       about_map(MapMessage::Kind::kAsk),
       about_map(MapMessage::Kind::kMap),
@@ -132,8 +132,9 @@ std::vector<Message> AllMessages() {
       about_map(MapMessage::Kind::kAccept),
       about_map(MapMessage::Kind::kAccepted),
       about_map(MapMessage::Kind::kRefused),
-      Of(Sealed()),
-      Of(Sealed{.copies = {{65535, 1}, {0, ~uint64_t{0}}}, .is_empty = true})};
+      Of(CaughtUp()),
+      Of(CaughtUp{.copies = {{65535, 1}, {0, ~uint64_t{0}}},
+                  .is_empty = true})};
 }
 
 Hello HelloOf(ServerNumber server) {
@@ -144,15 +145,16 @@ Hello HelloOf(ServerNumber server) {
 
 // Of a server that joins.
 Hello FullHello() {
-  return {.directory = std::numeric_limits<uint64_t>::max(),
-          .map = std::string("\0\xff\n", 3),
-          .beats = {.newest = {3, 4}, .heard = {0, ~uint64_t{0}}, .map = 5},
-          .joins = Server{.number = 3,
-                          .address = "[::1]:7000",
-                          .directory = 1,
-                          .weight = 0,
-                          .rack = std::string(255, '\xff'),
-                          .data_center = "north"}};
+  return {
+      .directory = std::numeric_limits<uint64_t>::max(),
+      .map = std::string("\0\xff\n", 3),
+      .heartbeats = {.newest = {3, 4}, .heard = {0, ~uint64_t{0}}, .map = 5},
+      .joins = Server{.number = 3,
+                      .address = "[::1]:7000",
+                      .directory = 1,
+                      .weight = 0,
+                      .rack = std::string(255, '\xff'),
+                      .data_center = "north"}};
 }
 
 std::string EncodeAll(std::vector<Message> messages) {
@@ -175,7 +177,7 @@ TEST(Frames, KeepEveryFieldOfEveryMessage) {
   }
 }
 
-TEST(Frames, KeepGreetings) {
+TEST(Frames, KeepHandshakes) {
   for (const Hello& hello : {FullHello(), HelloOf(3), Hello()}) {
     EXPECT_EQ(Decode(EncodeHello(hello)).value(), Frame(hello));
   }
@@ -198,23 +200,23 @@ std::string LargeMap() {
                            .rack = std::string(50, 'r'),
                            .data_center = std::string(50, 'd')});
   }
-  const PartitionMap partition(1 << 20, std::vector<Slot>(7, {999, 1000}));
-  map.partitions.resize(kSlot16Count, partition);
+  const PartitionMap partition(1 << 20, std::vector<Replica>(7, {999, 1000}));
+  map.partitions.resize(kHashSlotCount, partition);
   return EncodeMap(map);
 }
 
-TEST(Frames, AGreetingOfAThousandServersIsSmallEnough) {
+TEST(Frames, AHandshakeOfAThousandServersIsSmallEnough) {
   Hello hello = FullHello();
   hello.map = LargeMap();
-  hello.beats.newest.resize(kMaxServers, ~uint64_t{0});
-  hello.beats.heard.resize(kMaxServers, ~uint64_t{0});
+  hello.heartbeats.newest.resize(kMaxServers, ~uint64_t{0});
+  hello.heartbeats.heard.resize(kMaxServers, ~uint64_t{0});
   FrameReader reader;
   reader.Add(EncodeHello(hello));
-  EXPECT_EQ(reader.Next(kMaxGreetingBytes).value(), Frame(hello));
+  EXPECT_EQ(reader.Next(kMaxHandshakeBytes).value(), Frame(hello));
 
   reader.Add(
       EncodeRefusal(absl::InternalError(std::string(1 << 20, 'x')), hello.map));
-  EXPECT_TRUE(reader.Next(kMaxGreetingBytes).value().has_value());
+  EXPECT_TRUE(reader.Next(kMaxHandshakeBytes).value().has_value());
 }
 
 TEST(Frames, AreFilledToAMebibyte) {
@@ -317,7 +319,7 @@ TEST(FrameReader, RefusesATooLongFrameByItsHeader) {
 
   FrameReader reader;
   reader.Add(header);
-  EXPECT_THAT(reader.Next(kMaxGreetingBytes).status().message(),
+  EXPECT_THAT(reader.Next(kMaxHandshakeBytes).status().message(),
               HasSubstr("at most 1048576 are allowed"));
 }
 
@@ -392,7 +394,7 @@ TEST(FrameReader, SurvivesDamagedMessages) {
   EXPECT_GT(refused, 0u);
 }
 
-std::string EncodeGreeting(const Frame& frame) {
+std::string EncodeHandshake(const Frame& frame) {
   if (const Hello* const hello = std::get_if<Hello>(&frame)) {
     return EncodeHello(*hello);
   }
@@ -400,7 +402,7 @@ std::string EncodeGreeting(const Frame& frame) {
   return EncodeRefusal(refusal.status, refusal.map);
 }
 
-TEST(FrameReader, SurvivesDamagedGreetings) {
+TEST(FrameReader, SurvivesDamagedHandshakes) {
   Random random(TestSeed());
   proto::Frame good;
   ASSERT_TRUE(good.ParseFromString(EncodeHello(FullHello()).substr(8)));
@@ -418,7 +420,7 @@ TEST(FrameReader, SurvivesDamagedGreetings) {
         Decode(FrameOfField(is_hello ? kHelloTag : kRefusalTag, bytes));
     ++(frame.ok() ? taken : refused);
     if (!frame.ok()) continue;
-    EXPECT_EQ(Decode(EncodeGreeting(**frame)).value(), **frame);
+    EXPECT_EQ(Decode(EncodeHandshake(**frame)).value(), **frame);
   }
   EXPECT_GT(taken, 0u);
   EXPECT_GT(refused, 0u);
@@ -433,7 +435,7 @@ TEST(FrameReader, ReadsTwoNumbersOfAnotherVersionsHello) {
               HasSubstr("a field is missing"));
   AppendVarint64(&bytes, 2 << 3);
   AppendVarint64(&bytes, 7);
-  // In this version field 7 has Beats, and field 9 a server.
+  // In this version field 7 has Heartbeats, and field 9 a server.
   for (const char* const rest :
        {"", "\x3a\x01\xff", "\x48\x05", "\xa0\x06\x01"}) {
     EXPECT_EQ(Decode(FrameOfField(kHelloTag, bytes + rest)).value(),
@@ -460,7 +462,9 @@ TEST(FrameReader, NamesWhatIsWrongWithAHello) {
   for (const std::function<std::string*(proto::Hello*)>& fields :
        std::vector<std::function<std::string*(proto::Hello*)>>{
            [](auto* h) { return h->mutable_unknown_fields(); },
-           [](auto* h) { return h->mutable_beats()->mutable_unknown_fields(); },
+           [](auto* h) {
+             return h->mutable_heartbeats()->mutable_unknown_fields();
+           },
            [](auto* h) {
              return h->mutable_joins()->mutable_unknown_fields();
            }}) {

@@ -121,7 +121,7 @@ TEST_F(MemberChanges, AServerOfOneGrowsToThreeWhileAClientWrites) {
   AwaitSettled(*third);
   const int keys = writer.Stop();
   EXPECT_GT(keys, 0);
-  EXPECT_EQ(third->map()->partitions[0].slots().size(), 3u);
+  EXPECT_EQ(third->map()->partitions[0].replicas().size(), 3u);
   for (Member* const member : {&*first, &*second, &*third}) {
     ExpectKeys(keys, *member);
   }

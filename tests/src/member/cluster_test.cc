@@ -29,8 +29,8 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::UnorderedElementsAre;
 
-constexpr CallOptions kPatient = {.timeout = kDeadline};
-constexpr CallOptions kImpatient = {.timeout = absl::Milliseconds(20)};
+constexpr CallOptions kLongTimeout = {.timeout = kDeadline};
+constexpr CallOptions kShortTimeout = {.timeout = absl::Milliseconds(20)};
 
 ClusterOptions OptionsOf(std::string address) {
   ClusterOptions options;
@@ -136,7 +136,7 @@ TEST(Cluster, AForkedChildIsRefused) {
 // --- One server, the eventual database ---------------------------------------
 
 Versions VersionsOf(Cluster& cluster) {
-  return cluster.GetVersions("k", kPatient).value();
+  return cluster.GetVersions("k", kLongTimeout).value();
 }
 
 TEST(EventualCluster, KeepsSiblingsUntilTheyAreReconciled) {
@@ -281,7 +281,7 @@ TEST(EventualCluster, LevelsAreUpToTheNumberOfCopies) {
 TEST(EventualCluster, LevelsMayHaveToWaitForMoreServers) {
   const std::unique_ptr<Cluster> cluster = Open(OptionsOf("127.0.0.1:0"));
   ASSERT_NE(cluster, nullptr);
-  const CallOptions two = {.w = 2, .timeout = kImpatient.timeout};
+  const CallOptions two = {.w = 2, .timeout = kShortTimeout.timeout};
   EXPECT_TRUE(absl::IsUnavailable(
       cluster->PutVersion("k", "v", std::nullopt, two).status()));
   EXPECT_TRUE(cluster->PutVersion("k", "v", std::nullopt).ok());
@@ -351,7 +351,7 @@ TEST(Cluster, GrowsFromOneServerAndOutlivesIt) {
     servers.push_back(Open(options.back()));
     ASSERT_NE(servers.back(), nullptr);
     ASSERT_TRUE(servers.back()->WaitUntilReady(kDeadline).ok());
-    ASSERT_TRUE(servers.back()->Put("k", "v", kPatient).ok());
+    ASSERT_TRUE(servers.back()->Put("k", "v", kLongTimeout).ok());
   }
   EXPECT_TRUE(servers[3]->WaitUntilSettled(kDeadline).ok());
   EXPECT_THAT(servers[3]->DescribeJson(),
@@ -367,13 +367,13 @@ TEST(Cluster, GrowsFromOneServerAndOutlivesIt) {
   EXPECT_TRUE(absl::IsCancelled(Cluster::Open(options[0], "/db").status()));
   EXPECT_TRUE(servers[3]->WaitUntilSettled(kDeadline).ok());
   EXPECT_THAT(servers[3]->DescribeJson(), HasSubstr("\"state\": \"gone\""));
-  EXPECT_EQ(servers[1]->Get("k", kPatient).value(), "v");
+  EXPECT_EQ(servers[1]->Get("k", kLongTimeout).value(), "v");
 
   options[0].rejoin = 1;
   servers[0] = Open(options[0]);
   ASSERT_NE(servers[0], nullptr);
   EXPECT_TRUE(servers[0]->WaitUntilReady(kDeadline).ok());
-  EXPECT_EQ(servers[0]->Get("k", kPatient).value(), "v");
+  EXPECT_EQ(servers[0]->Get("k", kLongTimeout).value(), "v");
   EXPECT_THAT(servers[0]->DescribeJson(), HasSubstr("\"server\": 5"));
 }
 
@@ -435,26 +435,26 @@ TEST_F(ThreeServers, ShareTheirKeys) {
     threads.emplace_back([&, i] { AddWords(*servers_[i], "abc"[i]); });
   }
   for (std::thread& thread : threads) thread.join();
-  const std::string text = servers_[0]->Get("k", kPatient).value();
+  const std::string text = servers_[0]->Get("k", kLongTimeout).value();
   EXPECT_EQ(text.size(), 3 * kWords * 3) << text;
 
   EXPECT_TRUE(servers_[2]->Close().ok());
   const std::vector<std::string> third = {addresses_[2]};
   EXPECT_TRUE(Await([&] { return servers_[0]->MissingServers() == third; }));
-  EXPECT_EQ(servers_[1]->Get("k", kPatient).value(), text);
+  EXPECT_EQ(servers_[1]->Get("k", kLongTimeout).value(), text);
 }
 
 TEST_F(ThreeServers, ShareTheirVersions) {
   ASSERT_NO_FATAL_FAILURE(OpenAll());
   const std::string none = VersionsOf(*servers_[0]).context;
-  EXPECT_TRUE(servers_[0]->PutVersion("k", "otter", none, kPatient).ok());
-  EXPECT_TRUE(servers_[1]->PutVersion("k", "heron", none, kPatient).ok());
+  EXPECT_TRUE(servers_[0]->PutVersion("k", "otter", none, kLongTimeout).ok());
+  EXPECT_TRUE(servers_[1]->PutVersion("k", "heron", none, kLongTimeout).ok());
   const Versions both = VersionsOf(*servers_[2]);
   EXPECT_THAT(both.values, UnorderedElementsAre("otter", "heron"));
   const std::string context =
-      servers_[2]->PutVersion("k", "both", both.context, kPatient).value();
+      servers_[2]->PutVersion("k", "both", both.context, kLongTimeout).value();
   EXPECT_THAT(VersionsOf(*servers_[0]).values, ElementsAre("both"));
-  EXPECT_TRUE(servers_[1]->DeleteVersions("k", context, kPatient).ok());
+  EXPECT_TRUE(servers_[1]->DeleteVersions("k", context, kLongTimeout).ok());
   EXPECT_THAT(VersionsOf(*servers_[0]).values, IsEmpty());
   ExpectRangeOfLevels(*servers_[0], 3);
 }
@@ -466,17 +466,17 @@ TEST_F(ThreeServers, TheLastOneCanStillTakeVersions) {
   EXPECT_TRUE(servers_[0]->PutVersion("k", "v", std::nullopt, alone).ok());
   EXPECT_THAT(servers_[0]->GetVersions("k", alone).value().values,
               ElementsAre("v"));
-  EXPECT_TRUE(
-      absl::IsUnavailable(servers_[0]->GetVersions("k", kImpatient).status()));
+  EXPECT_TRUE(absl::IsUnavailable(
+      servers_[0]->GetVersions("k", kShortTimeout).status()));
 }
 
-TEST_F(ThreeServers, StandInForAnother) {
+TEST_F(ThreeServers, FallbackForAnother) {
   for (ClusterOptions& options : options_) options.copies = 1;
   ASSERT_NO_FATAL_FAILURE(OpenAll());
   CallOptions strict = {.strict = true, .timeout = kDeadline};
   EXPECT_TRUE(servers_[0]->GetVersions("k", strict).ok());
   servers_.pop_back();
-  strict.timeout = kImpatient.timeout;
+  strict.timeout = kShortTimeout.timeout;
   std::string key = "k";  // Becomes one that only the third server keeps.
   while (servers_[0]->GetVersions(key, strict).ok()) key += "k";
   EXPECT_TRUE(Await(
@@ -504,13 +504,14 @@ TEST_F(ThreeServers, StopOneThatBeginsAnewAlone) {
 TEST_F(ThreeServers, WaitForEachOther) {
   const std::unique_ptr<Cluster> first = Open(options_[0]);
   ASSERT_NE(first, nullptr);
-  EXPECT_TRUE(absl::IsUnavailable(first->Put("k", "v", kImpatient)));
-  EXPECT_TRUE(absl::IsUnavailable(first->WaitUntilReady(kImpatient.timeout)));
+  EXPECT_TRUE(absl::IsUnavailable(first->Put("k", "v", kShortTimeout)));
+  EXPECT_TRUE(
+      absl::IsUnavailable(first->WaitUntilReady(kShortTimeout.timeout)));
   EXPECT_THAT(first->MissingServers(),
               ElementsAre(addresses_[1], addresses_[2]));
 
   absl::Status waiting;
-  std::thread thread([&] { waiting = first->Put("k", "v", kPatient); });
+  std::thread thread([&] { waiting = first->Put("k", "v", kLongTimeout); });
   EXPECT_TRUE(first->Close().ok());
   thread.join();
   EXPECT_TRUE(absl::IsCancelled(waiting)) << waiting;

@@ -14,8 +14,8 @@ using ::testing::IsEmpty;
 
 class LinkWatchTest : public testing::Test {
  protected:
-  absl::Status Greet(cluster::ServerNumber server) {
-    return watch_.Greet(links::HelloOf(server)).status();
+  absl::Status Handshake(cluster::ServerNumber server) {
+    return watch_.Handshake(links::HelloOf(server)).status();
   }
 
   links::RecordingReceiver node_{1};
@@ -33,7 +33,7 @@ TEST_F(LinkWatchTest, KnowsWhichServersAreLinked) {
   watch_.GainLink(3);
   EXPECT_THAT(Missing(), ElementsAre(2));
   // The link from a server says nothing about the one to it.
-  EXPECT_TRUE(Greet(2).ok());
+  EXPECT_TRUE(Handshake(2).ok());
   EXPECT_THAT(Missing(), ElementsAre(2));
   watch_.GainLink(2);
   EXPECT_THAT(Missing(), IsEmpty());
@@ -44,7 +44,7 @@ TEST_F(LinkWatchTest, KnowsWhichServersAreLinked) {
 // While the cluster is created, servers greet each other once a second.
 TEST_F(LinkWatchTest, AServerThatWaitsForTheClusterIsNotMissing) {
   node_.Refuse(absl::UnavailableError("not yet"));
-  EXPECT_TRUE(absl::IsUnavailable(Greet(2)));
+  EXPECT_TRUE(absl::IsUnavailable(Handshake(2)));
   watch_.LoseLink(2);
   watch_.LoseLink(3);
   EXPECT_THAT(Missing(), ElementsAre(3));
@@ -52,9 +52,9 @@ TEST_F(LinkWatchTest, AServerThatWaitsForTheClusterIsNotMissing) {
   EXPECT_THAT(Missing(), ElementsAre(2, 3));
 
   // Once it was linked, a lost link shows at once.
-  EXPECT_TRUE(absl::IsUnavailable(Greet(2)));
+  EXPECT_TRUE(absl::IsUnavailable(Handshake(2)));
   node_.Refuse(absl::OkStatus());
-  EXPECT_TRUE(Greet(2).ok());
+  EXPECT_TRUE(Handshake(2).ok());
   watch_.GainLink(2);
   watch_.LoseLink(2);
   EXPECT_THAT(Missing(), ElementsAre(2, 3));
@@ -62,8 +62,8 @@ TEST_F(LinkWatchTest, AServerThatWaitsForTheClusterIsNotMissing) {
 
 TEST_F(LinkWatchTest, ARefusedServerIsMissing) {
   node_.Refuse(absl::FailedPreconditionError("another directory"));
-  EXPECT_TRUE(absl::IsFailedPrecondition(Greet(2)));
-  EXPECT_TRUE(absl::IsFailedPrecondition(Greet(99)));
+  EXPECT_TRUE(absl::IsFailedPrecondition(Handshake(2)));
+  EXPECT_TRUE(absl::IsFailedPrecondition(Handshake(99)));
   EXPECT_THAT(Missing(), ElementsAre(2, 3));
 }
 
@@ -78,7 +78,7 @@ TEST_F(LinkWatchTest, TheMapSaysWhoIsAServer) {
 
 TEST_F(LinkWatchTest, TellsTheNodeEverything) {
   EXPECT_EQ(watch_.OwnHello(), node_.OwnHello());
-  const absl::StatusOr<uint64_t> link = watch_.Greet(links::HelloOf(2));
+  const absl::StatusOr<uint64_t> link = watch_.Handshake(links::HelloOf(2));
   ASSERT_TRUE(link.ok());
   watch_.TakeRefusal(3, absl::FailedPreconditionError("why"), "their map");
   watch_.Receive(2, *link, {links::Numbered(7)});
@@ -88,7 +88,7 @@ TEST_F(LinkWatchTest, TellsTheNodeEverything) {
   EXPECT_EQ(
       events.refused_by[3],
       (cluster::Refusal{absl::FailedPreconditionError("why"), "their map"}));
-  EXPECT_EQ(events.GreetingsOf(2), 1);
+  EXPECT_EQ(events.HandshakesOf(2), 1);
   EXPECT_EQ(events.LastNumber(), 7u);
   EXPECT_EQ(events.messages.back().link, *link);
   EXPECT_EQ(events.LostLinksTo(2), 1);

@@ -72,7 +72,7 @@ TEST(MemberOptions, ImpossibleOnesAreRefusedByName) {
        [](auto& o) { o.weight = cluster::Server::kMaxWeight + 1; }},
       {"have at most 255 bytes",
        [](auto& o) { o.data_center.assign(256, 'x'); }},
-      {"at most 256 lanes, not 257", [](auto& o) { o.lanes = 257; }},
+      {"at most 256 workers, not 257", [](auto& o) { o.workers = 257; }},
       {"leave the comparator as it is",
        [](auto& o) { o.db.comparator = ReverseBytewiseComparator(); }},
   };

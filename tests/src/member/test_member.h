@@ -30,10 +30,10 @@ inline cluster::Command Get(std::string key) {
 }
 
 inline std::future<absl::StatusOr<cluster::Reply>> Begin(
-    Member& member, cluster::Command command, absl::Duration patience) {
+    Member& member, cluster::Command command, absl::Duration timeout) {
   auto promise =
       std::make_shared<std::promise<absl::StatusOr<cluster::Reply>>>();
-  member.Call(std::move(command), patience,
+  member.Call(std::move(command), timeout,
               [promise](absl::StatusOr<cluster::Reply> reply) {
                 promise->set_value(std::move(reply));
               });
@@ -41,8 +41,8 @@ inline std::future<absl::StatusOr<cluster::Reply>> Begin(
 }
 inline absl::StatusOr<cluster::Reply> CallOnce(
     Member& member, cluster::Command command,
-    absl::Duration patience = kDeadline) {
-  return Begin(member, std::move(command), patience).get();
+    absl::Duration timeout = kDeadline) {
+  return Begin(member, std::move(command), timeout).get();
 }
 
 // As a client does it whose command may run twice: until it succeeds.
@@ -69,7 +69,7 @@ struct Directory {
     options.directory = "/db";
     options.address = std::move(address);
     options.servers = std::move(servers);
-    options.lanes = 2;
+    options.workers = 2;
     options.db.file_system = std::make_shared<MemoryFileSystem>();
     options.db.info_log = std::make_shared<NullLogger>();
     options.log = std::make_shared<NullLogger>();

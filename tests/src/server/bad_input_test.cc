@@ -72,7 +72,7 @@ class Lissomd {
   absl::Status Start() {
     LISSOM_ASSIGN_OR_RETURN(CommandLine line, ParseCommandLine(options_));
     line.options.member.db = directory_.options.db;
-    line.options.member.lanes = directory_.options.lanes;
+    line.options.member.workers = directory_.options.workers;
     LISSOM_ASSIGN_OR_RETURN(
         server_,
         LissomdServer::Open(std::move(line.options), directory_.options.log));
@@ -152,7 +152,7 @@ class BadInput : public testing::Test {
     }));
     old_.emplace(3, Lines{list});
     old_->CopyDirectory(servers_[2]);
-    old_beats_ = CountBeats();
+    old_heartbeats_ = CountHeartbeats();
   }
 
   void Join() {
@@ -164,7 +164,7 @@ class BadInput : public testing::Test {
                                  .weight = 0}};
     ASSERT_TRUE(Await([&] {
       absl::StatusOr<cluster::Map> map =
-          cluster::DecodeMap(Greet(1, hello).map);
+          cluster::DecodeMap(Handshake(1, hello).map);
       if (map.ok()) map_ = *std::move(map);
       return cluster::FindDirectory(map_, kDirectory) != 0;
     }));
@@ -218,8 +218,8 @@ class BadInput : public testing::Test {
   static std::string Start(const Lines& options) {
     return std::string(Lissomd(6, options).Start().message());
   }
-  // What server `number` has against this greeting.
-  static cluster::Refusal Greet(int number, const Hello& hello) {
+  // What server `number` has against this handshake.
+  static cluster::Refusal Handshake(int number, const Hello& hello) {
     links::RawPeer peer(ServerPortOf(number));
     peer.Send(cluster::EncodeHello(hello));
     std::optional<cluster::Frame> answer = peer.Read();
@@ -230,10 +230,10 @@ class BadInput : public testing::Test {
     return {.status = absl::UnknownError("(welcome, or closed)")};
   }
   // The same for one that differs from that of server 5.
-  std::string GreetWith(const std::function<void(Hello&)>& change) const {
+  std::string HandshakeWith(const std::function<void(Hello&)>& change) const {
     Hello hello = hello_;
     change(hello);
-    return std::string(Greet(1, hello).status.message());
+    return std::string(Handshake(1, hello).status.message());
   }
   // Opens a link from server 5 to server 1. Returns what that says.
   Hello Link(links::RawPeer& peer) const {
@@ -255,7 +255,7 @@ class BadInput : public testing::Test {
     }
     return kClosed;
   }
-  // A write as the owners of the key get it from its holder.
+  // A write as the owners of the key get it from its leader.
   std::string WriteUnder(cluster::Epoch epoch,
                          std::string value = "crab") const {
     std::vector<cluster::Message> messages;
@@ -275,28 +275,28 @@ class BadInput : public testing::Test {
     return cluster::EncodeMessages(&rest);
   }
   cluster::PartitionNumber partition() const {
-    return map_.PartitionOf(cluster::Slot16Of("otter"));
+    return map_.PartitionOf(cluster::HashSlotOf("otter"));
   }
   cluster::Epoch epoch() const { return map_.partitions[partition()].epoch(); }
 
   // How many heartbeats of server 3 have reached server 1.
-  uint64_t CountBeats() const {
+  uint64_t CountHeartbeats() const {
     links::RawPeer peer(ServerPortOf(1));
-    return Link(peer).beats.heard.at(2);
+    return Link(peer).heartbeats.heard.at(2);
   }
   // Starts server 3 with the old copy of its directory, and then with the right
   // one again.
   std::string StartOldCopy() {
     // The others must remember a later heartbeat than the copy has. It may have
     // one that was not sent yet.
-    EXPECT_TRUE(Await([&] { return CountBeats() > old_beats_ + 1; }));
+    EXPECT_TRUE(Await([&] { return CountHeartbeats() > old_heartbeats_ + 1; }));
     servers_[2].Stop();
     EXPECT_TRUE(old_->Start().ok());
     EXPECT_TRUE(Await([&] { return !old_->failure().ok(); }));
     std::string answer(old_->failure().message());
     old_->Stop();
     EXPECT_TRUE(servers_[2].Start().ok());
-    Greet(3, hello_);  // It waits for a greeting of each server.
+    Handshake(3, hello_);  // It waits for a handshake of each server.
     return answer;
   }
 
@@ -328,7 +328,7 @@ class BadInput : public testing::Test {
   std::vector<std::map<std::string, std::string>> stored_;  // By each of them.
   std::vector<std::unique_ptr<TestClient>> clients_;
   std::optional<Lissomd> old_;  // Server 3, with a copy of its directory.
-  uint64_t old_beats_ = 0;
+  uint64_t old_heartbeats_ = 0;
   cluster::Map map_;
   Hello hello_;  // Of server 5.
 };
@@ -452,15 +452,15 @@ TEST_F(BadInput, GetsAnErrorAndChangesNothing) {
        [&] {
          cluster::Map other = map_;
          ++other.cluster;
-         return GreetWith(
+         return HandshakeWith(
              [&](Hello& hello) { hello.map = cluster::EncodeMap(other); });
        }},
       {"a greeting of another version", "version",
-       [&] { return GreetWith([](Hello& hello) { ++hello.protocol; }); }},
+       [&] { return HandshakeWith([](Hello& hello) { ++hello.protocol; }); }},
       {"a greeting with the receiver's own number", "two servers",
-       [&] { return GreetWith([](Hello& hello) { hello.server = 1; }); }},
+       [&] { return HandshakeWith([](Hello& hello) { hello.server = 1; }); }},
       {"a greeting with the number of another server", "another directory",
-       [&] { return GreetWith([](Hello& hello) { hello.server = 2; }); }},
+       [&] { return HandshakeWith([](Hello& hello) { hello.server = 2; }); }},
       {"a copy of a server's directory at another address", "server 2",
        [&] {
          Lissomd copy(6, {});
@@ -489,7 +489,7 @@ TEST_F(BadInput, GetsAnErrorAndChangesNothing) {
        [&] { return Start({"--join=" + AddressOf(ClientPortOf(6))}); }},
       {"a join at the address of another server", "server 2 has the address",
        [&] {
-         return GreetWith([](Hello& hello) {
+         return HandshakeWith([](Hello& hello) {
            hello = {
                .directory = 66,
                .joins = cluster::Server{.address = AddressOf(ServerPortOf(2)),

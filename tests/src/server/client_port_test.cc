@@ -30,8 +30,8 @@ class ClientPortTest : public testing::Test {
   ClientPortTest() {
     options_.facts.address = OwnAddress();
     options_.log = std::make_shared<NullLogger>();
-    options_.call = [this](auto command, auto patience, auto done) {
-      cluster_.Call(std::move(command), patience, std::move(done));
+    options_.call = [this](auto command, auto timeout, auto done) {
+      cluster_.Call(std::move(command), timeout, std::move(done));
     };
   }
 
@@ -89,13 +89,13 @@ TEST_F(ClientPortTest, TheSecondOfTwoServersCannotServe) {
 }
 
 // A client waits for its second answer as long as for its first one.
-TEST_F(ClientPortTest, ACallThatWaitsForAnEarlierOneLosesPatience) {
+TEST_F(ClientPortTest, ACallThatWaitsForAnEarlierOneLosesTimeout) {
   const auto clock = std::make_shared<ManualClock>();
-  std::vector<absl::Duration> patiences;
+  std::vector<absl::Duration> timeouts;
   options_.facts.clock = clock;
-  options_.call = [&](auto command, auto patience, auto done) {
-    patiences.push_back(patience);
-    cluster_.Call(std::move(command), patience, std::move(done));
+  options_.call = [&](auto command, auto timeout, auto done) {
+    timeouts.push_back(timeout);
+    cluster_.Call(std::move(command), timeout, std::move(done));
   };
   Open();
   cluster_.Hold();
@@ -107,8 +107,8 @@ TEST_F(ClientPortTest, ACallThatWaitsForAnEarlierOneLosesPatience) {
   ASSERT_TRUE(cluster_.AwaitWaiting(1));
   cluster_.AnswerWaiting();
   EXPECT_EQ(client->Read(12), ":1\r\n:2\r\n:1\r\n");
-  EXPECT_THAT(patiences, ElementsAre(absl::Seconds(2), absl::Seconds(2),
-                                     absl::Milliseconds(500)));
+  EXPECT_THAT(timeouts, ElementsAre(absl::Seconds(2), absl::Seconds(2),
+                                    absl::Milliseconds(500)));
 }
 
 // Each half of the calls is answered by another thread, the last one first.
@@ -132,7 +132,7 @@ TEST_F(ClientPortTest, AnswersAPipelineInOrder) {
 
 TEST_F(ClientPortTest, ServesOthersWhileAReplyIsLate) {
   std::promise<std::function<void(absl::Status)>> waiting;
-  options_.facts.await_settled = [&](auto /*patience*/, auto done) {
+  options_.facts.await_settled = [&](auto /*timeout*/, auto done) {
     waiting.set_value(std::move(done));
   };
   Open();

@@ -50,11 +50,11 @@ class CommandsTest : public testing::Test {
     facts_.version = "0.2.0";
     facts_.address = "127.0.0.1";
     facts_.port = 7101;
-    facts_.lanes = 4;
+    facts_.workers = 4;
     facts_.map = [this] { return map_; };
     facts_.copies = [] { return 3; };
     facts_.change = [this](const cluster::MapChange& change,
-                           absl::Duration /*patience*/, const auto& done) {
+                           absl::Duration /*timeout*/, const auto& done) {
       absl::StatusOr<cluster::Map> next = cluster::Apply(*map_, change);
       if (next.ok()) SetMap(*next);
       done(next.status());
@@ -216,13 +216,13 @@ TEST_F(CommandsTest, SaysWhatIsWrong) {
 }
 
 TEST_F(CommandsTest, HelloSpeaksVersionTwoOnly) {
-  const std::string greeting =
+  const std::string handshake =
       "*14\r\n$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n7.0.0\r\n"
       "$5\r\nproto\r\n:2\r\n$2\r\nid\r\n:1\r\n$4\r\nmode\r\n"
       "$10\r\nstandalone\r\n$4\r\nrole\r\n$6\r\nmaster\r\n"
       "$7\r\nmodules\r\n*0\r\n";
-  EXPECT_EQ(Ask("hello"), greeting);
-  EXPECT_EQ(Ask("hello 2 setname me"), greeting);
+  EXPECT_EQ(Ask("hello"), handshake);
+  EXPECT_EQ(Ask("hello 2 setname me"), handshake);
   EXPECT_EQ(Ask("client getname"), "$2\r\nme\r\n");
   EXPECT_EQ(Ask("hello 3"), "-NOPROTO unsupported protocol version\r\n");
   EXPECT_EQ(Ask("hello 2 auth me secret"),
@@ -321,15 +321,15 @@ TEST_F(CommandsTest, LissomOwnersNamesThoseThatGetACopyApart) {
 
 TEST_F(CommandsTest, LissomWaitSaysWhatIsLeft) {
   absl::Status settled;
-  std::vector<absl::Duration> patiences;
-  facts_.await_settled = [&](absl::Duration patience, const auto& done) {
-    patiences.push_back(patience);
+  std::vector<absl::Duration> timeouts;
+  facts_.await_settled = [&](absl::Duration timeout, const auto& done) {
+    timeouts.push_back(timeout);
     done(settled);
   };
   EXPECT_EQ(AskLate("lissom wait"), "+OK\r\n");
   settled = absl::UnavailableError("7 copies are missing");
   EXPECT_EQ(AskLate("lissom wait 50"), "-TRYAGAIN 7 copies are missing\r\n");
-  EXPECT_THAT(patiences, ElementsAre(absl::Seconds(2), absl::Milliseconds(50)));
+  EXPECT_THAT(timeouts, ElementsAre(absl::Seconds(2), absl::Milliseconds(50)));
 }
 
 // Of four servers with three copies of 64 partitions, each has 48.

@@ -14,7 +14,7 @@
 #include "absl/strings/str_join.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "src/cluster/lane/command.h"
+#include "src/cluster/calls/command.h"
 #include "tests/src/server/fake_cluster.h"
 #include "tests/support/test_env.h"
 
@@ -218,9 +218,9 @@ TEST_F(ConversationTest, ErrorsSayWhatWasWrittenOfSeveralKeys) {
 }
 
 // The answer of LISSOM SET and LISSOM DEL.
-std::string Written(const std::string& context, int stand_in = 0) {
+std::string Written(const std::string& context, int fallback = 0) {
   return absl::StrCat("*4\r\n$7\r\ncontext\r\n$", context.size(), "\r\n",
-                      context, "\r\n$8\r\nstand-in\r\n:", stand_in, "\r\n");
+                      context, "\r\n$8\r\nstand-in\r\n:", fallback, "\r\n");
 }
 
 TEST_F(ConversationTest, SiblingsStayUntilAWriterHasSeenThem) {
@@ -246,7 +246,7 @@ TEST_F(ConversationTest, WritesWithContextSayWhatHappened) {
     return Hear();
   };
   Ask("SELECT 1");
-  EXPECT_EQ(answer(Reply{.number = 1, .context = "c", .has_stand_in = true}),
+  EXPECT_EQ(answer(Reply{.number = 1, .context = "c", .has_fallback = true}),
             Written("c", 1));
   EXPECT_EQ(answer(absl::FailedPreconditionError("reconcile the versions")),
             "-ERR reconcile the versions\r\n");

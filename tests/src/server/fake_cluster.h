@@ -21,7 +21,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "src/cluster/lane/command.h"
+#include "src/cluster/calls/command.h"
 #include "src/cluster/wire/message.h"
 #include "util/mutex.h"
 
@@ -32,7 +32,7 @@ class FakeCluster {
   using Done = std::function<void(absl::StatusOr<cluster::Reply>)>;
 
   // As cluster::Node::Call. Answers at once, in this thread, unless calls wait.
-  void Call(cluster::Command command, absl::Duration /*patience*/, Done done) {
+  void Call(cluster::Command command, absl::Duration /*timeout*/, Done done) {
     {
       MutexLock lock(mu_);
       ++calls_;

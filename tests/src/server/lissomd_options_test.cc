@@ -23,7 +23,7 @@ TEST(LissomdOptions, ADirectoryIsEnough) {
   EXPECT_EQ(line->text, "");
   const LissomdOptions& options = line->options;
   EXPECT_EQ(options.clients.ToString(), "127.0.0.1:6379");
-  EXPECT_EQ(options.patience, absl::Seconds(2));
+  EXPECT_EQ(options.timeout, absl::Seconds(2));
   EXPECT_FALSE(options.debug);
   EXPECT_EQ(options.member.directory, "D");
   EXPECT_EQ(options.member.address, "127.0.0.1:16379");
@@ -48,7 +48,7 @@ TEST(LissomdOptions, EachOptionHasItsEffect) {
   ASSERT_TRUE(line.ok()) << line.status();
   const LissomdOptions& options = line->options;
   EXPECT_EQ(options.clients.ToString(), "10.0.0.2:55535");
-  EXPECT_EQ(options.patience, absl::Milliseconds(500));
+  EXPECT_EQ(options.timeout, absl::Milliseconds(500));
   EXPECT_TRUE(options.debug);
   EXPECT_EQ(options.member.address, "10.0.0.2:65535");
   EXPECT_THAT(

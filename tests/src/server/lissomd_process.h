@@ -74,8 +74,8 @@ class LissomdProcess {
   // False: it has ended, or is silent for too long, which is a failure.
   bool Read() {
     pollfd what = {.fd = process_.pipe(), .events = POLLIN, .revents = 0};
-    constexpr int kPatienceMs = 60'000;
-    if (poll(&what, 1, kPatienceMs) <= 0) {
+    constexpr int kTimeoutMs = 60'000;
+    if (poll(&what, 1, kTimeoutMs) <= 0) {
       ADD_FAILURE() << "lissomd is silent";
       Signal(SIGKILL);
       return false;

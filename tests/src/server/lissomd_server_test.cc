@@ -64,7 +64,7 @@ TEST(LissomdServer, ServersThatAreGoneAreNotCounted) {
   }
   const std::unique_ptr<LissomdServer> server = Open(options);
   ASSERT_NE(server, nullptr);
-  EXPECT_THAT(server->Greeting(), HasSubstr(", server 1 in a cluster of 3;"));
+  EXPECT_THAT(server->Banner(), HasSubstr(", server 1 in a cluster of 3;"));
 }
 
 // Half of the descriptors, without those for servers and strangers.
@@ -77,8 +77,8 @@ TEST(LissomdServer, ClientsLeaveDescriptorsForOthers) {
   const std::unique_ptr<LissomdServer> server = Open(OptionsInMemory());
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &before), 0);
   ASSERT_NE(server, nullptr);
-  const std::string greeting = server->Greeting();
-  const int port = std::atoi(greeting.c_str() + greeting.rfind(':') + 1);
+  const std::string handshake = server->Banner();
+  const int port = std::atoi(handshake.c_str() + handshake.rfind(':') + 1);
   TestClient client(OwnAddress(), static_cast<uint16_t>(port));
   client.Send("config get maxclients\r\n");
   const std::string expected = "*2\r\n$10\r\nmaxclients\r\n$3\r\n384\r\n";

@@ -202,7 +202,8 @@ TEST_F(LissomdTest, EndsWhenItsDirectoryIsAnOldCopy) {
     LissomdProcess third(arguments[2]);
     TestClient client(OwnAddress(), third.ReadPort());
     EXPECT_EQ(AskUntil(client, "set k v", "+OK"), "+OK\r\n");
-    if (!is_first_start) AwaitUptime(client, 3);  // It beats once a second.
+    if (!is_first_start)
+      AwaitUptime(client, 3);  // It heartbeats once a second.
     third.Signal(SIGTERM);
     EXPECT_EQ(third.Await(), 0) << third.unread();
     if (is_first_start) {

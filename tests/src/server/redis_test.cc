@@ -114,8 +114,8 @@ class RedisTest : public testing::Test {
     ClientPortOptions options;
     options.facts.address = OwnAddress();
     options.log = std::make_shared<NullLogger>();
-    options.call = [&cluster](auto command, auto patience, auto done) {
-      cluster.Call(std::move(command), patience, std::move(done));
+    options.call = [&cluster](auto command, auto timeout, auto done) {
+      cluster.Call(std::move(command), timeout, std::move(done));
     };
     const auto port = ClientPort::Bind(options.facts.address, 0);
     ASSERT_TRUE(port.ok()) << port.status();

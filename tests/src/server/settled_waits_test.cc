@@ -46,7 +46,7 @@ class SettledWaitsTest : public testing::Test {
   Mutex mu_;
   absl::Status status_ ABSL_GUARDED_BY(mu_) =
       absl::UnavailableError("7 copies are missing");
-  SettledWaits waits_{[this](absl::Duration /*patience*/) {
+  SettledWaits waits_{[this](absl::Duration /*timeout*/) {
                         MutexLock lock(mu_);
                         return status_;
                       },
@@ -85,7 +85,7 @@ TEST(SettledWaits, WhoComesDuringALookWaitsForTheNext) {
   std::promise<void> goes_on;
   int looked = 0;
   SettledWaits waits(
-      [&](absl::Duration /*patience*/) {
+      [&](absl::Duration /*timeout*/) {
         if (++looked > 1) return absl::CancelledError("the second look");
         looks.set_value();
         goes_on.get_future().wait();

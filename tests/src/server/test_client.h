@@ -113,14 +113,14 @@ class TestClient {
   bool closed() const { return closed_; }
 
  private:
-  bool Poll(short events, int patience_ms) const {
+  bool Poll(short events, int timeout_ms) const {
     pollfd what = {.fd = socket_, .events = events, .revents = 0};
-    return poll(&what, 1, patience_ms) > 0;
+    return poll(&what, 1, timeout_ms) > 0;
   }
   // How many of `bytes` the server has room for now, or soon.
   size_t SendSome(std::string_view bytes) {
-    constexpr int kPatienceMs = 300;
-    if (!Poll(POLLOUT, kPatienceMs)) return 0;
+    constexpr int kTimeoutMs = 300;
+    if (!Poll(POLLOUT, kTimeoutMs)) return 0;
     const ssize_t sent =
         send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
     return sent < 0 ? 0 : static_cast<size_t>(sent);

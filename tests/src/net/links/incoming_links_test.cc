@@ -38,18 +38,18 @@ std::string HeaderOf(uint32_t length) {
   return header;
 }
 
-// Greets as `server`, and has the answer.
-std::unique_ptr<RawPeer> Greeted(const TestServer& server,
-                                 cluster::ServerNumber as) {
+// Handshakes as `server`, and has the answer.
+std::unique_ptr<RawPeer> HandshakeDone(const TestServer& server,
+                                       cluster::ServerNumber as) {
   auto peer = std::make_unique<RawPeer>(server.port());
   peer->Send(cluster::EncodeHello(HelloOf(as)));
   EXPECT_EQ(peer->Read(), cluster::Frame(HelloOf(server.self)));
   return peer;
 }
 
-TEST(IncomingLinks, AnswerAGreetingAndTakeMessages) {
+TEST(IncomingLinks, AnswerAHandshakeAndTakeMessages) {
   Lonely server;
-  const auto peer = Greeted(server, 2);
+  const auto peer = HandshakeDone(server, 2);
   // One byte at a time at first, then several frames at once.
   const std::string bytes = Messages({Numbered(1), Numbered(2)});
   for (const char byte : bytes) peer->Send({&byte, 1});
@@ -87,11 +87,11 @@ TEST(IncomingLinks, RefuseAServerWithoutANumber) {
     ASSERT_TRUE(answer.has_value());
     EXPECT_EQ(std::get<cluster::Refusal>(*answer).map, kMap);
     EXPECT_EQ(peer.Read(), std::nullopt);
-    EXPECT_EQ(server.receiver.events().GreetingsOf(0), i);
+    EXPECT_EQ(server.receiver.events().HandshakesOf(0), i);
   }
 }
 
-TEST(IncomingLinks, CloseOnWhatIsNoGreeting) {
+TEST(IncomingLinks, CloseOnWhatIsNoHandshake) {
   Lonely server;
   Random random(TestSeed());
   std::string noise(1000, '\0');
@@ -106,13 +106,13 @@ TEST(IncomingLinks, CloseOnWhatIsNoGreeting) {
       Messages({Numbered(1)}),
       "GET / HTTP/1.1\r\n\r\n",
       cluster::EncodeRefusal(absl::InternalError("no")),
-      HeaderOf(cluster::kMaxGreetingBytes + 1)};
+      HeaderOf(cluster::kMaxHandshakeBytes + 1)};
   for (const std::string& bytes : cases) {
     RawPeer peer(server.port());
     peer.Send(bytes);
     EXPECT_EQ(peer.Read(), std::nullopt);
   }
-  Greeted(server, 2);
+  HandshakeDone(server, 2);
   EXPECT_TRUE(server.receiver.events().messages.empty());
   EXPECT_EQ(server.receiver.events().refusals, 0);
 }
@@ -126,7 +126,7 @@ TEST(IncomingLinks, CloseOnWhatIsNoMessage) {
       cluster::EncodeRefusal(absl::InternalError("no")),
       HeaderOf(cluster::kMaxFrameBytes + 1)};
   for (const std::string& bytes : cases) {
-    const auto peer = Greeted(server, 2);
+    const auto peer = HandshakeDone(server, 2);
     peer->Send(Messages({Numbered(1)}) + bytes + Messages({Numbered(3)}));
     EXPECT_EQ(peer->Read(), std::nullopt);
   }
@@ -139,10 +139,10 @@ TEST(IncomingLinks, DropAMessageThatWasCut) {
   Lonely server;
   const std::string cut = Messages({Numbered(2, 1000)});
   for (const size_t size : {size_t{1}, size_t{8}, cut.size() - 1}) {
-    const auto peer = Greeted(server, 2);
+    const auto peer = HandshakeDone(server, 2);
     peer->Send(Messages({Numbered(1)}) + cut.substr(0, size));
   }
-  const auto last = Greeted(server, 2);
+  const auto last = HandshakeDone(server, 2);
   last->Send(Messages({Numbered(3)}));
   server.receiver.AwaitMessage(3);
   for (const auto& message : server.receiver.events().messages) {
@@ -152,11 +152,11 @@ TEST(IncomingLinks, DropAMessageThatWasCut) {
 
 TEST(IncomingLinks, CloseTheEarlierLinkOfAServer) {
   Lonely server;
-  const auto first = Greeted(server, 2);
+  const auto first = HandshakeDone(server, 2);
   first->Send(Messages({Numbered(1)}));
   server.receiver.AwaitMessage(1);
-  const auto other = Greeted(server, 3);
-  const auto second = Greeted(server, 2);
+  const auto other = HandshakeDone(server, 3);
+  const auto second = HandshakeDone(server, 2);
   EXPECT_EQ(first->Read(), std::nullopt);
   first->Send(Messages({Numbered(2)}));
   second->Send(Messages({Numbered(3)}));
@@ -173,7 +173,7 @@ TEST(IncomingLinks, CloseTheEarlierLinkOfAServer) {
 // Whoever only claims to be server 2 does not harm the link of server 2.
 TEST(IncomingLinks, ARefusedServerDoesNotCloseTheEarlierLink) {
   Lonely server;
-  const auto good = Greeted(server, 2);
+  const auto good = HandshakeDone(server, 2);
   RawPeer bad(server.port());
   bad.Send(cluster::EncodeHello(HelloOf(2, kOtherMap)));
   EXPECT_TRUE(bad.Read().has_value());
@@ -184,11 +184,11 @@ TEST(IncomingLinks, ARefusedServerDoesNotCloseTheEarlierLink) {
 
 TEST(IncomingLinks, DropWhatComesWhileTheLinkIsCut) {
   Lonely server;
-  const auto peer = Greeted(server, 2);
+  const auto peer = HandshakeDone(server, 2);
   peer->Send(Messages({Numbered(1)}));
   server.receiver.AwaitMessage(1);
   server.transport.SetFault(2, {.drop = true});
-  // A second greeting closes the link, so that its end is seen.
+  // A second handshake closes the link, so that its end is seen.
   peer->Send(Messages({Numbered(2)}) + cluster::EncodeHello(HelloOf(2)));
   EXPECT_EQ(peer->Read(), std::nullopt);
   RawPeer next(server.port());
@@ -196,11 +196,11 @@ TEST(IncomingLinks, DropWhatComesWhileTheLinkIsCut) {
   EXPECT_EQ(next.Read(), std::nullopt);
   const Events events = server.receiver.events();
   EXPECT_EQ(events.LastNumber(), 1u);
-  EXPECT_EQ(events.GreetingsOf(2), 1);
+  EXPECT_EQ(events.HandshakesOf(2), 1);
 }
 
 TEST(IncomingLinks, CloseOnSilence) {
-  Lonely server({.greeting = absl::Milliseconds(20)});
+  Lonely server({.handshake = absl::Milliseconds(20)});
   RawPeer silent(server.port());
   RawPeer slow(server.port());
   slow.Send(cluster::EncodeHello(HelloOf(2)).substr(0, 10));
@@ -209,8 +209,8 @@ TEST(IncomingLinks, CloseOnSilence) {
 }
 
 TEST(IncomingLinks, HaveALimitForStrangers) {
-  Lonely server({.greeting = kDeadline * 2, .strangers = 3});
-  const auto known = Greeted(server, 2);
+  Lonely server({.handshake = kDeadline * 2, .strangers = 3});
+  const auto known = HandshakeDone(server, 2);
   std::vector<std::unique_ptr<RawPeer>> strangers(5);
   for (std::unique_ptr<RawPeer>& stranger : strangers) {
     stranger = std::make_unique<RawPeer>(server.port());

@@ -22,13 +22,13 @@ struct Connector : TestServer {
     Start(MapOf({port(), other.port()}));
   }
 
-  // The next connection, with server 1's greeting read.
+  // The next connection, with server 1's handshake read.
   RawPeer Accept() {
     RawPeer peer = other.Accept();
     EXPECT_EQ(peer.Read(), cluster::Frame(HelloOf(1)));
     return peer;
   }
-  // Greets back, and waits for the first message, which has number 0.
+  // Handshakes back, and waits for the first message, which has number 0.
   void Link(RawPeer& peer) {
     peer.Send(cluster::EncodeHello(HelloOf(2)));
     do {
@@ -47,7 +47,7 @@ std::vector<uint64_t> NumbersOf(const cluster::Frame& frame) {
   return numbers;
 }
 
-TEST(OutgoingLink, SendsMessagesAfterBothHaveGreeted) {
+TEST(OutgoingLink, SendsMessagesAfterBothHaveHandshakeed) {
   Connector server;
   RawPeer peer = server.Accept();
   EXPECT_FALSE(server.transport.Send(2, {Numbered(1)}));  // Too early.
@@ -82,7 +82,7 @@ TEST(OutgoingLink, TellsWhetherItIsOpen) {
 }
 
 TEST(OutgoingLink, TriesAgainAfterAnything) {
-  Connector server({.greeting = absl::Milliseconds(200)});
+  Connector server({.handshake = absl::Milliseconds(200)});
   const std::vector<std::string> answers = {
       "",  // Silence.
       "HTTP/1.1 400 Bad Request\r\n\r\n",
@@ -105,10 +105,10 @@ TEST(OutgoingLink, TriesAgainAfterAnything) {
 
 // No further connection fits, so the system ignores the packets of server 1, as
 // if the network were cut.
-TEST(OutgoingLink, ReplacesAnAttemptWithoutAnswerWhenTheOtherServerGreets) {
+TEST(OutgoingLink, ReplacesAnAttemptWithoutAnswerWhenTheOtherServerHandshakes) {
   RawServer other(/*backlog=*/0);
   const RawPeer waits(other.port());
-  TestServer server(1, 0, {.greeting = 10 * kDeadline});
+  TestServer server(1, 0, {.handshake = 10 * kDeadline});
   server.Start(MapOf({server.port(), other.port()}));
   RawPeer peer(server.port());
   peer.Send(cluster::EncodeHello(HelloOf(2)));
@@ -131,9 +131,9 @@ struct PatientConnector : Connector {
   }
 };
 
-// The greetings cross each other: the other server has refused this one just
+// The handshakes cross each other: the other server has refused this one just
 // before it began to work.
-TEST(OutgoingLink, IsNotPatientWithAServerThatHasGreeted) {
+TEST(OutgoingLink, IsNotPatientWithAServerThatHasHandshakeed) {
   PatientConnector server;
   RawPeer attempt = server.Accept();
   RawPeer peer(server.port());
@@ -197,7 +197,7 @@ TEST(OutgoingLink, AsksAServerWithoutANumberAgainAndAgain) {
     EXPECT_TRUE(peer.Read().has_value());
     peer.Send(cluster::EncodeHello(HelloOf(7)));
     EXPECT_EQ(peer.Read(), std::nullopt);
-    EXPECT_EQ(server.receiver.events().GreetingsOf(7), i);
+    EXPECT_EQ(server.receiver.events().HandshakesOf(7), i);
   }
   EXPECT_FALSE(server.transport.Send(0, {Numbered(1)}));
   const Events events = server.receiver.events();

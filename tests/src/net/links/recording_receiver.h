@@ -57,15 +57,15 @@ class RecordingReceiver final : public cluster::Receiver {
   // What has happened so far.
   struct Events {
     std::vector<Received> messages;
-    std::map<cluster::ServerNumber, int> greetings;  // That were welcome.
+    std::map<cluster::ServerNumber, int> handshakes;  // That were welcome.
     std::map<cluster::ServerNumber, int> lost_links;
     std::set<cluster::ServerNumber> links;  // That are open.
     int refusals = 0;                       // Of this server.
     std::map<cluster::ServerNumber, cluster::Refusal> refused_by;
 
-    int GreetingsOf(cluster::ServerNumber server) const {
-      const auto it = greetings.find(server);
-      return it == greetings.end() ? 0 : it->second;
+    int HandshakesOf(cluster::ServerNumber server) const {
+      const auto it = handshakes.find(server);
+      return it == handshakes.end() ? 0 : it->second;
     }
     int LostLinksTo(cluster::ServerNumber server) const {
       const auto it = lost_links.find(server);
@@ -79,7 +79,7 @@ class RecordingReceiver final : public cluster::Receiver {
   explicit RecordingReceiver(cluster::ServerNumber self) : self_(self) {}
 
   cluster::Hello OwnHello() override { return HelloOf(self_); }
-  absl::StatusOr<uint64_t> Greet(const cluster::Hello& peer) override {
+  absl::StatusOr<uint64_t> Handshake(const cluster::Hello& peer) override {
     return Record([&]() -> absl::StatusOr<uint64_t> {
       absl::Status refusal = CopyForThread(refusal_);
       if (peer.map != kMap) {
@@ -89,7 +89,7 @@ class RecordingReceiver final : public cluster::Receiver {
         ++events_.refusals;
         return refusal;
       }
-      ++events_.greetings[peer.server];
+      ++events_.handshakes[peer.server];
       return ++links_;
     });
   }
@@ -125,7 +125,7 @@ class RecordingReceiver final : public cluster::Receiver {
   // before the transport starts.
   std::function<void(cluster::ServerNumber, bool open)> on_link;
 
-  // Greet answers this from now on. OK: as usual.
+  // Handshake answers this from now on. OK: as usual.
   void Refuse(absl::Status refusal) {
     const std::lock_guard<std::mutex> lock(mu_);
     refusal_ = std::move(refusal);

@@ -83,7 +83,7 @@ TEST(TcpTransport, LinksAnewWhenTheOtherServerHasRestarted) {
   EXPECT_GT(restarted.receiver.events().messages.front().number, unheard);
 }
 
-TEST(TcpTransport, GreetsAnewOnDemand) {
+TEST(TcpTransport, HandshakesAnewOnDemand) {
   Pair pair;
   uint64_t number = pair.one.SendUntilReceived(pair.two, 1);
   number = pair.two.SendUntilReceived(pair.one, number + 1);
@@ -91,7 +91,7 @@ TEST(TcpTransport, GreetsAnewOnDemand) {
   pair.one.transport.Reconnect();
   pair.one.receiver.Await([&](const Events& events) {
     // Once for each direction.
-    return events.GreetingsOf(2) >= before.GreetingsOf(2) + 2;
+    return events.HandshakesOf(2) >= before.HandshakesOf(2) + 2;
   });
   EXPECT_GT(pair.one.receiver.events().LostLinksTo(2), before.LostLinksTo(2));
   pair.two.SendUntilReceived(pair.one, number + 1);
@@ -117,7 +117,7 @@ TEST(TcpTransport, LinksANewServerAndKeepsTheOtherLinks) {
   pair.one.transport.Send(2, {Numbered(++number)});
   pair.two.receiver.AwaitMessage(number);
   const Events after = pair.one.receiver.events();
-  EXPECT_EQ(after.GreetingsOf(2), before.GreetingsOf(2));
+  EXPECT_EQ(after.HandshakesOf(2), before.HandshakesOf(2));
   EXPECT_EQ(after.LostLinksTo(2), before.LostLinksTo(2));
 }
 
@@ -256,7 +256,7 @@ TEST(TcpTransport, DropsWhatIsSentWhileTheLinkIsCut) {
     pair.one.transport.Send(2, {Numbered(number)});
   }
   const uint64_t last_cut = number - 1;
-  EXPECT_EQ(pair.two.receiver.events().GreetingsOf(1), 2)
+  EXPECT_EQ(pair.two.receiver.events().HandshakesOf(1), 2)
       << "the link was to stay open";
   pair.one.transport.SetFault(2, {});
   // Both servers learn that messages may be lost.
@@ -278,8 +278,8 @@ TEST(TcpTransport, OpensNoLinkWhileItIsCut) {
   two.Start(map);
   one.receiver.AwaitLostLinks(2, 2);
   two.receiver.AwaitLostLinks(1, 2);
-  EXPECT_TRUE(one.receiver.events().greetings.empty());
-  EXPECT_TRUE(two.receiver.events().greetings.empty());
+  EXPECT_TRUE(one.receiver.events().handshakes.empty());
+  EXPECT_TRUE(two.receiver.events().handshakes.empty());
   one.transport.SetFault(2, {});
   one.SendUntilReceived(two, 1);
   two.SendUntilReceived(one, 1);
@@ -427,7 +427,7 @@ TEST(TcpTransport, LooksUpNames) {
   one.SetServers({map.servers[1]});
   two.Start(map);
   receiver.Await(
-      [](const Events& events) { return events.GreetingsOf(2) >= 2; });
+      [](const Events& events) { return events.HandshakesOf(2) >= 2; });
   one.Stop();
 }
 

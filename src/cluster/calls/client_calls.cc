@@ -1,0 +1,195 @@
+#include "src/cluster/calls/client_calls.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "src/cluster/calls/command.h"
+#include "src/cluster/calls/eventual_command.h"
+
+namespace lissom::cluster {
+
+void ClientCalls::Begin(PartitionNumber partition, CallId id,
+                        const ClientCall& request) {
+  Call& call = calls_[id];
+  call.partition = partition;
+  call.command = request.command;
+  call.deadline = turn_.now + request.timeout;
+  absl::Status status = CheckSize(call.command);
+  if (status.ok()) {
+    status =
+        CheckEventual(call.command, static_cast<size_t>(turn_.map->copies));
+  }
+  if (!status.ok()) return Finish(calls_.find(id), std::move(status));
+  call.expiry = turn_.timers.At(call.deadline, [this, id] { Expire(id); });
+  if (call.command.kind == Command::Kind::kGet &&
+      call.command.database == Database::kStrong) {
+    AskOwners(id);
+  } else {
+    Forward(id);
+  }
+}
+
+void ClientCalls::AskOwners(CallId id) {
+  Call& call = calls_.at(id);
+  call.read = quorum_calls_.Ask(call.partition, Read{call.command.key, {}},
+                                [this, id](const QuorumAnswers& answers) {
+                                  return TakeRead(id, answers);
+                                });
+}
+
+bool ClientCalls::TakeRead(CallId id, const QuorumAnswers& answers) {
+  const StrongRecord* record = answers.Agreed();
+  if (turn_.options.left_out == Rule::kB3 && answers.HasMajority()) {
+    record = &answers.Highest();
+  }
+  if (record != nullptr) {
+    Finish(calls_.find(id), Reply{.value = record->value});
+    return true;
+  }
+  if (answers.HasAll()) {
+    Forward(id);
+    return true;
+  }
+  if (answers.HasMajority()) {  // Those that are missing may decide it.
+    constexpr absl::Duration kWaitForAll = absl::Milliseconds(10);
+    turn_.timers.At(turn_.now + kWaitForAll, [this, id] {
+      const auto it = calls_.find(id);
+      if (it == calls_.end() || it->second.away) return;
+      quorum_calls_.Cancel(it->second.read);
+      Forward(id);
+    });
+  }
+  return false;
+}
+
+Destination ClientCalls::FindServer(const Call& call) const {
+  return call.command.database == Database::kStrong
+             ? find_leader_(call.partition)
+             : find_coordinator_(call.partition, call.command, call.refusals);
+}
+
+void ClientCalls::Forward(CallId id) {
+  const auto it = calls_.find(id);
+  if (it == calls_.end()) return;
+  Call& call = it->second;
+  if (call.deadline <= turn_.now) return;  // Expire comes in this step.
+  forwarded_.erase(call.forwarded_as);
+  const Destination to = FindServer(call);
+  if (turn_.peers.IsSilent(to.server, turn_.now)) {
+    // No server can take the call now, so it is tried again soon. If it is
+    // never sent, it has certainly written nothing.
+    constexpr absl::Duration kRetry = absl::Milliseconds(25);
+    call.away = false;
+    for (const ServerNumber owner : turn_.partition(call.partition).owners()) {
+      TrySilentServer(owner, call);
+    }
+    turn_.timers.At(turn_.now + kRetry, [this, id] { Forward(id); });
+    return;
+  }
+  call.forwarded_as = turn_.NextCall();
+  call.away = true;
+  forwarded_[call.forwarded_as] = id;
+  call.leader = to.server;
+  // The leader gives up a little earlier, so that its answer is here in time:
+  // it knows whether something was written.
+  const absl::Duration timeout = (call.deadline - turn_.now) * 7 / 8;
+  turn_.Request(to.server, call.partition, call.forwarded_as,
+                ClientCall{.command = call.command,
+                           .timeout = timeout,
+                           .highest = to.highest,
+                           .take_over = to.instead_of != 0});
+  if (to.instead_of != 0) TrySilentServer(to.instead_of, call);
+  if (!MayRepeat(call)) return;
+  turn_.timers.At(turn_.now + 2 * Peers::kMinTimeout,
+                  [this, id, forwarded_as = call.forwarded_as] {
+                    const auto again = calls_.find(id);
+                    if (again != calls_.end() &&
+                        again->second.forwarded_as == forwarded_as) {
+                      Forward(id);
+                    }
+                  });
+}
+
+// The question changes nothing, whether it is answered or not.
+void ClientCalls::TrySilentServer(ServerNumber server, const Call& call) {
+  if (!turn_.peers.ShouldTry(server, turn_.now)) return;
+  turn_.Request(server, call.partition, turn_.NextCall(),
+                Read{.key = call.command.key, .ballot = {}});
+}
+
+// A read of the eventual database stays here, so nothing of it is lost.
+bool ClientCalls::MayRepeat(const Call& call) const {
+  return (call.command.kind == Command::Kind::kGet &&
+          call.command.database == Database::kStrong) ||
+         turn_.options.left_out == Rule::kS6;
+}
+
+void ClientCalls::LoseServer(ServerNumber server, CallId first) {
+  std::vector<CallId> lost;
+  for (const auto& [id, call] : calls_) {
+    if (call.away && call.leader == server && call.forwarded_as < first) {
+      lost.push_back(id);
+    }
+  }
+  for (const CallId& id : lost) {
+    const auto it = calls_.find(id);
+    if (MayRepeat(it->second)) {
+      Forward(id);
+    } else {
+      Finish(it, absl::UnknownError("it may have been written: the connection "
+                                    "to the server that has the call broke"));
+    }
+  }
+}
+
+ClientCalls::Calls::iterator ClientCalls::TakeForwarded(CallId forwarded_as) {
+  const auto it = forwarded_.find(forwarded_as);
+  if (it == forwarded_.end()) return calls_.end();
+  const CallId id = it->second;
+  forwarded_.erase(it);
+  return calls_.find(id);
+}
+
+void ClientCalls::TakeAnswer(CallId forwarded_as, const ClientAnswer& answer) {
+  const auto it = TakeForwarded(forwarded_as);
+  if (it != calls_.end()) Finish(it, answer.reply);
+}
+
+void ClientCalls::TakeRefusal(CallId forwarded_as) {
+  const auto it = TakeForwarded(forwarded_as);
+  if (it == calls_.end()) return;
+  Call& call = it->second;
+  call.away = false;
+  // The first refusals name the leader. More of them mean that servers disagree
+  // on who it is, and need time.
+  call.refusals = std::min(call.refusals + 1, 6);
+  if (call.refusals <= 2) return Forward(it->first);
+  const absl::Duration most = absl::Milliseconds(2 << call.refusals);
+  turn_.timers.At(turn_.now + most * turn_.random.Uniform(1000) / 1000,
+                  [this, id = it->first] { Forward(id); });
+}
+
+void ClientCalls::Expire(CallId id) {
+  const auto it = calls_.find(id);
+  if (it == calls_.end()) return;
+  const bool perhaps =
+      it->second.away && it->second.command.kind != Command::Kind::kGet;
+  Finish(it, perhaps ? absl::UnknownError("it may have been written: the "
+                                          "server that has the call is silent")
+                     : absl::UnavailableError(
+                           "nothing was written: too few of the key's servers "
+                           "answer"));
+}
+
+void ClientCalls::Finish(Calls::iterator it, absl::StatusOr<Reply> reply) {
+  quorum_calls_.Cancel(it->second.read);
+  turn_.timers.Cancel(it->second.expiry);
+  forwarded_.erase(it->second.forwarded_as);
+  turn_.Answer(0, it->second.partition, it->first,
+               ClientAnswer{std::move(reply)});
+  calls_.erase(it);
+}
+
+}  // namespace lissom::cluster

@@ -1,0 +1,54 @@
+// QuorumCalls asks the owners of strong keys.
+// Thread-compatible.
+#ifndef LISSOM_SRC_CLUSTER_CALLS_QUORUM_CALLS_H_
+#define LISSOM_SRC_CLUSTER_CALLS_QUORUM_CALLS_H_
+
+#include <vector>
+
+#include "src/cluster/calls/repeated_calls.h"
+#include "src/cluster/wire/message.h"
+
+namespace lissom::cluster {
+
+// What the owners of one partition have answered so far.
+class QuorumAnswers {
+ public:
+  explicit QuorumAnswers(const PartitionMap& partition)
+      : partition_(&partition) {}
+  // The map has changed, and with it the place of the partition.
+  void SetPartition(const PartitionMap& partition) { partition_ = &partition; }
+
+  const std::vector<ServerNumber>& servers() const {
+    return partition_->owners();
+  }
+  void Add(ServerNumber from, const StrongRecord& found);
+  void Clear();
+
+  bool HasMajority() const { return MajorityCounts(*partition_, answered_); }
+  bool HasAll() const { return answered_.size() == servers().size(); }
+  bool HasAnswerOf(ServerNumber server) const {
+    return answered_.Contains(server);
+  }
+  // The record with the highest stamp. Requires: somebody has answered.
+  const StrongRecord& Highest() const;
+  // A record that a majority holds under one stamp; null: there is none yet.
+  const StrongRecord* Agreed() const;
+
+ private:
+  struct Found {
+    ServerNumber from;
+    StrongRecord record;
+  };
+
+  const PartitionMap* partition_;
+  ServerSet answered_;
+  std::vector<Found> found_;
+};
+
+// Sends a Promise, Write or Read. The answers are Done, without a record, and
+// Found.
+using QuorumCalls = RepeatedCalls<QuorumAnswers>;
+
+}  // namespace lissom::cluster
+
+#endif  // LISSOM_SRC_CLUSTER_CALLS_QUORUM_CALLS_H_

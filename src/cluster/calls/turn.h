@@ -1,0 +1,143 @@
+// Turn is what the parts of a worker share while they work on one step: the
+// time, timers, random numbers, and the way out for messages.
+//
+// A message of the worker to its own server does not leave: the worker takes it
+// from `local` in the same turn. So the parts treat all servers alike.
+// Thread-compatible.
+#ifndef LISSOM_SRC_CLUSTER_CALLS_TURN_H_
+#define LISSOM_SRC_CLUSTER_CALLS_TURN_H_
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "src/cluster/calls/peers.h"
+#include "src/cluster/calls/timers.h"
+#include "src/cluster/calls/worker_options.h"
+#include "src/cluster/wire/body_size.h"
+#include "src/cluster/wire/message.h"
+#include "util/random.h"
+
+namespace lissom::cluster {
+
+// What a step has to say.
+struct Output {
+  std::vector<Outgoing> requests;  // May leave at once.
+  std::vector<Outgoing> answers;   // Only after Store::Commit was OK.
+  // What is so once Store::Commit was OK: this server has all records of these
+  // partitions; or it leaves, and the worker is empty.
+  CaughtUp caught_up = {};
+
+  // Another server has a map of this version, or a later one. This server
+  // should ask for it: messages wait for it.
+  struct NewerMap {
+    ServerNumber server = 0;
+    uint64_t version = 0;
+  };
+  std::optional<NewerMap> newer_map = std::nullopt;
+
+  // Why another server cannot be given some records. It asks again; the reason
+  // is for the log.
+  absl::Status unreadable = absl::OkStatus();
+};
+
+class Turn {
+ public:
+  Turn(WorkerOptions worker_options, uint64_t seed)
+      : options(std::move(worker_options)), map(options.map), random(seed) {}
+
+  const PartitionMap& partition(PartitionNumber number) const {
+    return map->partitions[number];
+  }
+  // Whether the partition has another epoch than in that earlier map.
+  bool HasChanged(PartitionNumber number, const Map& before) const {
+    return partition(number).epoch() != before.partitions[number].epoch();
+  }
+  // Whether a majority of the owners answers, as far as this worker knows.
+  bool MajorityAnswers(PartitionNumber number) const {
+    ServerSet answering;
+    for (const ServerNumber owner : partition(number).owners()) {
+      if (owner == options.self || !peers.IsSilent(owner, now)) {
+        answering.Insert(owner);
+      }
+    }
+    return MajorityCounts(partition(number), answering);
+  }
+  // Whether this server is to have no records at all. So it takes none for
+  // others either.
+  bool IsLeaving() const {
+    const Server* const self = map->Find(options.self);
+    return self == nullptr || self->state == Server::State::kLeaving;
+  }
+  CallId NextCall() { return {options.start, ++calls_}; }
+
+  // To an owner or to the leader. May leave before the turn is committed.
+  void Request(ServerNumber to, PartitionNumber partition, CallId call,
+               Body body) {
+    if (to != options.self) {
+      peers.Asked(to, now, BytesOf(body));
+      const auto* const write = std::get_if<MergeRequest>(&body);
+      if (write != nullptr && write->record != VersionedRecord() &&
+          !this->partition(partition).IsOwner(options.self)) {
+        foreign_writes[to].insert(partition);
+      }
+    }
+    Send(to, MessageOf(partition, call, now, std::move(body)),
+         &output->requests);
+  }
+  // To whom a call came from: a server, or a client (0).
+  void Answer(ServerNumber to, PartitionNumber partition, CallId call,
+              Body body) {
+    Send(to, MessageOf(partition, call, {}, std::move(body)), &output->answers);
+  }
+  // The answer of an owner, which repeats when the request left.
+  void AnswerAtOnce(const Event& request, Body body) {
+    const Message& message = request.message;
+    Send(request.from,
+         MessageOf(message.partition, message.call, message.sent,
+                   std::move(body)),
+         &output->answers);
+  }
+
+  const WorkerOptions options;
+  std::shared_ptr<const Map> map;  // The present one.
+  Random random;
+  Timers timers;
+  Peers peers;
+  Time now;
+  Output* output = nullptr;  // Of the present step.
+  std::deque<Event> local;
+  // To whom this server has sent records of partitions that it does not own,
+  // since their last link opened. If the link breaks, some of them may be lost,
+  // and no owner has noticed.
+  std::map<ServerNumber, std::set<PartitionNumber>> foreign_writes;
+
+ private:
+  Message MessageOf(PartitionNumber number, CallId call, Time sent, Body body) {
+    return {.partition = number,
+            .epoch = partition(number).epoch(),
+            .call = call,
+            .sent = sent,
+            .body = std::move(body)};
+  }
+  void Send(ServerNumber to, Message message, std::vector<Outgoing>* out) {
+    if (to == options.self) {
+      local.push_back({.from = to, .message = std::move(message)});
+    } else {
+      out->push_back({.to = to, .message = std::move(message)});
+    }
+  }
+
+  uint64_t calls_ = 0;
+};
+
+}  // namespace lissom::cluster
+
+#endif  // LISSOM_SRC_CLUSTER_CALLS_TURN_H_

@@ -1,0 +1,36 @@
+// What a worker is told when it begins.
+#ifndef LISSOM_SRC_CLUSTER_CALLS_WORKER_OPTIONS_H_
+#define LISSOM_SRC_CLUSTER_CALLS_WORKER_OPTIONS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+#include "absl/status/statusor.h"
+#include "src/cluster/map/map.h"
+#include "src/cluster/map/rules.h"
+
+namespace lissom::cluster {
+
+struct WorkerOptions {
+  ServerNumber self = 0;
+  std::shared_ptr<const Map> map;  // With which the worker begins.
+  uint64_t start = 0;  // From Numbers: no worker of this server ever had it.
+  // Whether there are links to the other servers. If not, they are about to
+  // open, and the worker is told.
+  bool has_links = true;
+  // The worker has the partitions p for which p % workers is `worker`.
+  size_t worker = 0;
+  size_t workers = 1;
+  // For the hashes by which servers compare their copies, and for contexts: a
+  // number that all servers of the cluster share, and clients do not know.
+  uint64_t hash_seed = 0;
+  // Numbers::Next. Only writes to the eventual database need it.
+  std::function<absl::StatusOr<uint64_t>()> next_number = nullptr;
+  LeftOutRule left_out = Rule::kNone;
+};
+
+}  // namespace lissom::cluster
+
+#endif  // LISSOM_SRC_CLUSTER_CALLS_WORKER_OPTIONS_H_

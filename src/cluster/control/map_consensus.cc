@@ -1,0 +1,285 @@
+#include "src/cluster/control/map_consensus.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "src/cluster/map/check_step.h"
+#include "src/cluster/map/map_bytes.h"
+#include "src/cluster/record/record_bytes.h"
+#include "src/cluster/record/strong_record.h"
+#include "util/check.h"
+#include "util/coding.h"
+#include "util/status_macros.h"
+
+namespace lissom::cluster {
+namespace {
+
+using Kind = MapMessage::Kind;
+
+// How long a proposer waits for a majority; a random time is added. The wait
+// doubles with each round, so that one of several proposers soon has enough
+// time for both of its steps.
+constexpr absl::Duration kFirstWait = absl::Milliseconds(100);
+constexpr absl::Duration kMaxWait = absl::Milliseconds(1600);
+
+// More rounds than there can be for one version. A ballot may exceed the known
+// ones by this much: after one with the maximum, nobody could propose.
+constexpr uint64_t kMaxNewRounds = uint64_t{1} << 32;
+
+}  // namespace
+
+MapConsensus::MapConsensus(ServerNumber self, uint64_t start,
+                           std::shared_ptr<const Map> map, uint64_t seed)
+    : self_(self), start_(start), map_(std::move(map)), random_(seed) {}
+
+std::string MapConsensus::Encode(const Vote& vote) {
+  std::string bytes;
+  AppendLengthPrefixed(&bytes, EncodeBallot(vote.promised));
+  AppendLengthPrefixed(&bytes, EncodeBallot(vote.accepted));
+  return bytes + vote.map;
+}
+
+absl::Status MapConsensus::Load(std::string_view stored) {
+  Decoder decoder(stored);
+  std::string_view promised;
+  std::string_view accepted;
+  if (!decoder.ReadLengthPrefixed(&promised) ||
+      !decoder.ReadLengthPrefixed(&accepted)) {
+    return Damaged("vote on a map", stored);
+  }
+  Vote vote;
+  LISSOM_ASSIGN_OR_RETURN(vote.promised, DecodeBallot(promised));
+  LISSOM_ASSIGN_OR_RETURN(vote.accepted, DecodeBallot(accepted));
+  vote.map = decoder.rest();
+  const bool has_accepted = vote.accepted != Ballot();
+  if (vote.accepted > vote.promised || has_accepted == vote.map.empty() ||
+      Encode(vote) != stored) {
+    return Damaged("vote on a map", stored);
+  }
+  // That version was decided later, and the map has replaced the vote.
+  if (vote.promised.epoch <= map_->version) return absl::OkStatus();
+  if (vote.promised.epoch != map_->version + 1 ||
+      (has_accepted && !IsNextMap(vote.map))) {
+    return Damaged("vote on the map after the stored one", stored);
+  }
+  highest_round_ = vote.promised.round;
+  vote_ = std::move(vote);
+  return absl::OkStatus();
+}
+
+bool MapConsensus::IsNextMap(std::string_view bytes) const {
+  const absl::StatusOr<Map> map = DecodeMap(bytes);
+  return map.ok() && CheckStep(*map_, *map).ok();
+}
+
+bool MapConsensus::IsPossible(const Ballot& ballot) const {
+  return ballot.epoch == map_->version + 1 &&
+         ballot.round <= highest_round_ + kMaxNewRounds &&
+         map_->Find(ballot.server) != nullptr;
+}
+
+// --- Messages ----------------------------------------------------------------
+
+void MapConsensus::Take(ServerNumber from, const MapMessage& message, Time now,
+                        Output* output) {
+  const bool is_request =
+      message.kind == Kind::kPrepare || message.kind == Kind::kAccept;
+  if (message.kind == Kind::kMap) return Learn(message.map, output);
+  if (message.kind == Kind::kAsk) {
+    if (message.version < map_->version) Send(from, OwnMap(), output);
+    return;
+  }
+  if (message.version <= map_->version) {  // It is decided.
+    if (is_request) Send(from, OwnMap(), output);
+    return;
+  }
+  Hear(from, message.version - 1, now, output);
+  if (message.version != map_->version + 1 || !IsPossible(message.ballot)) {
+    return;
+  }
+  highest_round_ = std::max(highest_round_, message.ballot.round);
+  if (is_request) {
+    AnswerProposer(from, message, output);
+  } else if (proposing()) {
+    TakeAnswer(from, message, now, output);
+  }
+}
+
+void MapConsensus::Learn(std::string_view bytes, Output* output) {
+  absl::StatusOr<Map> map = DecodeMap(bytes);
+  if (!map.ok() || map->cluster != map_->cluster ||
+      map->version <= map_->version) {
+    return;
+  }
+  map_ = std::make_shared<const Map>(*std::move(map));
+  output->map = map_;
+  vote_ = {};
+  highest_round_ = 0;
+  proposal_.reset();
+}
+
+void MapConsensus::Hear(ServerNumber from, uint64_t version, Time now,
+                        Output* output) {
+  if (version <= map_->version) return;
+  std::erase_if(asked_, [now](const auto& asked) {
+    return now - asked.second >= kAskPause;
+  });
+  if (!asked_.emplace(from, now).second) return;
+  Send(from, {.kind = Kind::kAsk, .version = map_->version}, output);
+}
+
+MapMessage MapConsensus::OwnMap() const {
+  return {
+      .kind = Kind::kMap, .version = map_->version, .map = EncodeMap(*map_)};
+}
+
+void MapConsensus::Send(ServerNumber to, MapMessage message, Output* output) {
+  if (to == self_) {
+    to_self_.push_back(std::move(message));
+  } else {
+    output->messages.push_back(
+        {.to = to, .message = {.call = {}, .body = std::move(message)}});
+  }
+}
+
+void MapConsensus::SendToVoters(const MapMessage& message, Output* output) {
+  for (const ServerNumber voter : map_->voters) Send(voter, message, output);
+}
+
+// --- The voter ---------------------------------------------------------------
+
+void MapConsensus::AnswerProposer(ServerNumber from, const MapMessage& request,
+                                  Output* output) {
+  if (!Contains(map_->voters, self_) || request.ballot.server != from) return;
+  MapMessage answer = {.version = request.version, .ballot = request.ballot};
+  if (request.ballot < vote_.promised) {
+    answer.kind = Kind::kRefused;
+    answer.ballot = vote_.promised;
+  } else if (request.kind == Kind::kPrepare) {
+    answer.kind = Kind::kPrepared;
+    answer.accepted = vote_.accepted;
+    answer.map = vote_.map;
+    SetVote({.promised = request.ballot,
+             .accepted = vote_.accepted,
+             .map = vote_.map},
+            output);
+  } else {
+    if (!IsNextMap(request.map)) return;
+    answer.kind = Kind::kAccepted;
+    SetVote({.promised = request.ballot,
+             .accepted = request.ballot,
+             .map = request.map},
+            output);
+  }
+  Send(from, std::move(answer), output);
+}
+
+void MapConsensus::SetVote(Vote vote, Output* output) {
+  if (vote == vote_) return;  // The request came twice.
+  vote_ = std::move(vote);
+  output->vote = Encode(vote_);
+}
+
+// --- The proposer ------------------------------------------------------------
+
+absl::Status MapConsensus::Propose(const Map& next, Time now, Output* output) {
+  LISSOM_DCHECK(!proposing());
+  LISSOM_RETURN_IF_ERROR(CheckStep(*map_, next));
+  proposal_ = {.map = EncodeMap(next), .wait = kFirstWait};
+  BeginRound(now, output);
+  return absl::OkStatus();
+}
+
+// What waits for this server itself are its own proposals, and its votes on
+// them.
+void MapConsensus::Withdraw() {
+  proposal_.reset();
+  to_self_.clear();
+}
+
+void MapConsensus::BeginRound(Time now, Output* output) {
+  const Ballot ballot = {.epoch = map_->version + 1,
+                         .round = ++highest_round_,
+                         .server = self_,
+                         .start = start_};
+  proposal_->round = {.ballot = ballot, .map = proposal_->map};
+  SetRetry(now);
+  SendToVoters(
+      {.kind = Kind::kPrepare, .version = ballot.epoch, .ballot = ballot},
+      output);
+}
+
+void MapConsensus::SetRetry(Time now) {
+  const absl::Duration wait = proposal_->wait;
+  const uint64_t micros = absl::ToInt64Microseconds(wait);
+  proposal_->retry = now + wait + absl::Microseconds(random_.Uniform(micros));
+}
+
+// Refusals and answers to earlier rounds count for nothing. If no majority
+// answers, another round begins.
+void MapConsensus::TakeAnswer(ServerNumber from, const MapMessage& answer,
+                              Time now, Output* output) {
+  Round& round = proposal_->round;
+  const Kind awaited = round.is_accepting ? Kind::kAccepted : Kind::kPrepared;
+  if (answer.kind != awaited || answer.ballot != round.ballot ||
+      !Contains(map_->voters, from) || !NoteAccepted(answer)) {
+    return;
+  }
+  round.answered.Insert(from);
+  if (round.answered.size() <= map_->voters.size() / 2) return;
+  if (round.is_accepting) return Decide(output);
+  round.is_accepting = true;
+  round.answered = {};
+  SetRetry(now);
+  SendToVoters({.kind = Kind::kAccept,
+                .version = answer.version,
+                .ballot = round.ballot,
+                .map = round.map},
+               output);
+}
+
+// False: what the voter has accepted cannot be true.
+bool MapConsensus::NoteAccepted(const MapMessage& answer) {
+  if (answer.accepted == Ballot()) return true;
+  if (!IsPossible(answer.accepted) || !IsNextMap(answer.map)) return false;
+  Round& round = proposal_->round;
+  if (answer.accepted > round.highest) {
+    round.highest = answer.accepted;
+    round.map = answer.map;
+  }
+  return true;
+}
+
+// Everybody gets the map, also who is gone with this step.
+void MapConsensus::Decide(Output* output) {
+  const std::shared_ptr<const Map> before = map_;
+  const std::string bytes = std::move(proposal_->round.map);
+  Learn(bytes, output);
+  const MapMessage decided = OwnMap();
+  for (const Server& server : map_->servers) {
+    const bool is_member = map_->Find(server.number) != nullptr ||
+                           before->Find(server.number) != nullptr;
+    if (is_member && server.number != self_) {
+      Send(server.number, decided, output);
+    }
+  }
+}
+
+// --- Time --------------------------------------------------------------------
+
+void MapConsensus::Tick(Time now, Output* output) {
+  for (const MapMessage& message : std::exchange(to_self_, {})) {
+    Take(self_, message, now, output);
+  }
+  if (!proposing() || now < proposal_->retry) return;
+  proposal_->wait = std::min(2 * proposal_->wait, kMaxWait);
+  BeginRound(now, output);
+}
+
+Time MapConsensus::NextTimer() const {
+  if (!to_self_.empty()) return -absl::InfiniteDuration();
+  return proposing() ? proposal_->retry : absl::InfiniteDuration();
+}
+
+}  // namespace lissom::cluster

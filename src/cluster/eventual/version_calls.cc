@@ -1,0 +1,418 @@
+#include "src/cluster/eventual/version_calls.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "src/cluster/calls/eventual_command.h"
+
+namespace lissom::cluster {
+
+// An owner makes new versions if one is awake. A fallback forgets its copy, so
+// it makes them under new actors, and these make the clock longer.
+Destination VersionCalls::FindCoordinator(PartitionNumber number,
+                                          const Command& command,
+                                          int refusals) const {
+  const PartitionMap& partition = turn_.partition(number);
+  Destination to;
+  to.server = turn_.options.self;
+  if (command.kind == Command::Kind::kGet ||
+      (refusals == 0 && partition.HasCopy(to.server))) {
+    return to;
+  }
+  ServerSet awake = Awake(partition.owners());
+  if (awake.empty() && !command.level.strict) {
+    awake = Awake(PreferenceList(*turn_.map, number));
+  }
+  ServerNumber silent = 0;  // One that may answer again.
+  for (const ServerNumber owner : partition.owners()) {
+    if (turn_.peers.IsSilent(owner, turn_.now) &&
+        (silent == 0 || turn_.peers.ShouldTry(owner, turn_.now))) {
+      silent = owner;
+    }
+  }
+  if (awake.empty()) {
+    to.server = silent;
+  } else {
+    to.server = awake.all()[static_cast<size_t>(refusals) % awake.size()];
+    to.instead_of = silent;
+  }
+  return to;
+}
+
+void VersionCalls::Submit(ServerNumber from, CallId name,
+                          PartitionNumber partition,
+                          const ClientCall& request) {
+  const CallId id = turn_.NextCall();
+  Call& call = calls_[id];
+  call.from = from;
+  call.name = name;
+  call.partition = partition;
+  call.command = request.command;
+  call.expiry =
+      turn_.timers.At(turn_.now + request.timeout, [this, id] { Expire(id); });
+  call.half_time = turn_.now + request.timeout / 2;
+  const size_t copies = turn_.partition(partition).replicas().size();
+  const bool reads = call.command.kind == Command::Kind::kGet;
+  if ((reads ? CopiesToRead(call) : CopiesToWrite(call)) > copies) {
+    return End(id,
+               ClientAnswer{absl::UnavailableError(absl::StrCat(
+                   "nothing was written: the cluster still grows, and keeps "
+                   "only ",
+                   copies, " of the copies that R or W asks for"))});
+  }
+  if (reads) return Read(id);
+  if (call.command.context.has_value()) {
+    absl::StatusOr<Context> seen = DecodeContext(
+        *call.command.context, ScopeOf(call.command, turn_.options.hash_seed));
+    if (!seen.ok()) return End(id, ClientAnswer{seen.status()});
+    call.seen = *std::move(seen);
+  }
+  BeginWrite(id);
+}
+
+void VersionCalls::Adopt(const Map& before) {
+  std::vector<CallId> changed;
+  for (const auto& [id, call] : calls_) {
+    if (turn_.HasChanged(call.partition, before)) changed.push_back(id);
+  }
+  for (const CallId& id : changed) {
+    const Call& call = calls_.at(id);
+    std::optional<Body> request = copies_.Withdraw(call.asked);
+    if (call.command.kind == Command::Kind::kGet) {
+      Read(id);
+    } else if (call.versions == 0) {
+      BeginWrite(id);
+    } else {
+      const ServerNumber self = turn_.options.self;
+      SendWritten(id, std::get<MergeRequest>(*std::move(request)).record,
+                  turn_.partition(call.partition).IsOwner(self));
+    }
+  }
+}
+
+// --- Reads -------------------------------------------------------------------
+
+void VersionCalls::Read(CallId id) {
+  const Call& call = calls_.at(id);
+  Ask(id, VersionedRecord(), CopyAnswers(turn_.partition(call.partition)),
+      CopiesToRead(call),
+      [this, id](const CopyAnswers& answers) { TakeRead(id, answers); });
+}
+
+void VersionCalls::TakeRead(CallId id, const CopyAnswers& answers) {
+  Call& call = calls_.at(id);
+  const VersionedRecord record = answers.MergeAll();
+  call.reply = ReplyToGet(call.command, record, turn_.options.hash_seed);
+  NoteFallbacks(&call, answers, CopiesToRead(call));
+  std::vector<ServerNumber> behind;  // Owners that lack some of it.
+  for (const CopyAnswers::Answer& answer : answers.all()) {
+    const bool has_all = answer.other.has_value() ? *answer.other == record
+                                                  : record == VersionedRecord();
+    if (!has_all && turn_.partition(call.partition).IsOwner(answer.from)) {
+      behind.push_back(answer.from);
+    }
+  }
+  if (behind.empty()) return End(id, ClientAnswer{std::move(call.reply)});
+  Repair(id, record, behind);
+}
+
+// The client waits for it. Otherwise its next read, which others answer, could
+// show less. If an owner has become silent, the read begins again without it.
+void VersionCalls::Repair(CallId id, const VersionedRecord& record,
+                          const std::vector<ServerNumber>& behind) {
+  Call& call = calls_.at(id);
+  call.asked = copies_.Ask(
+      call.partition, MergeRequest{.key = call.command.key, .record = record},
+      CopyAnswers(behind), [this, id](const CopyAnswers& answers) {
+        if (answers.size() < answers.servers().size()) return false;
+        End(id, ClientAnswer{std::move(calls_.at(id).reply)});
+        return true;
+      });
+  Time due = turn_.now;
+  for (const ServerNumber server : behind) {
+    due = std::max(due, turn_.peers.DueAt(server, turn_.now));
+  }
+  turn_.timers.At(due, [this, id, asked = call.asked] {
+    if (copies_.Find(asked) == nullptr) return;
+    copies_.Cancel(asked);
+    Read(id);
+  });
+}
+
+// --- Writes ------------------------------------------------------------------
+
+void VersionCalls::BeginWrite(CallId id) {
+  const Call& call = calls_.at(id);
+  if (MustReadFirst(call)) {
+    const size_t copies = turn_.partition(call.partition).replicas().size();
+    ReadFirst(id, std::max(std::min(CopiesToRead(call), copies),
+                           CopiesToWrite(call)));
+  } else {
+    Write(id, VersionedRecord());
+  }
+}
+
+// Two reasons. If too few servers seem to be awake, they are to answer before
+// anything is written: then the client knows what has happened. And if this
+// server does not know the client's own last write, that would stay beside the
+// new one.
+bool VersionCalls::MustReadFirst(const Call& call) {
+  if (call.seen.has_value() && call.seen->own.has_value() &&
+      !replica_.Knows(call.command.key, *call.seen->own)) {
+    return true;
+  }
+  const size_t count = CopiesToWrite(call);
+  const auto has_enough = [&](const std::vector<ServerNumber>& servers) {
+    return CountCopies(call.partition, Awake(servers)) >= count;
+  };
+  if (has_enough(turn_.partition(call.partition).owners())) return false;
+  return call.command.level.strict ||
+         !has_enough(PreferenceList(*turn_.map, call.partition));
+}
+
+void VersionCalls::ReadFirst(CallId id, size_t count) {
+  const Call& call = calls_.at(id);
+  Ask(id, VersionedRecord(), CopyAnswers(turn_.partition(call.partition)),
+      count, [this, id, count](const CopyAnswers& answers) {
+        Call& read = calls_.at(id);
+        NoteFallbacks(&read, answers, count);
+        VersionedRecord reported = answers.MergeAll();
+        if (read.command.kind == Command::Kind::kDelete &&
+            !KnowsOwnWrite(read, reported)) {
+          if (count < turn_.partition(read.partition).replicas().size()) {
+            return ReadFirst(id, count + 1);
+          }
+          return End(id, ClientAnswer{absl::UnavailableError(
+                             "nothing was written: the servers that answer do "
+                             "not have the value that the context names")});
+        }
+        Write(id, std::move(reported));
+      });
+}
+
+// A delete could not replace the client's own last write if nobody here knew
+// it. That value would come back.
+bool VersionCalls::KnowsOwnWrite(const Call& call,
+                                 const VersionedRecord& reported) {
+  if (!call.seen.has_value() || !call.seen->own.has_value()) return true;
+  return reported.clock.Covers(*call.seen->own) ||
+         replica_.Knows(call.command.key, *call.seen->own);
+}
+
+// Takes what other servers have reported, and makes a version.
+void VersionCalls::Write(CallId id, VersionedRecord reported) {
+  Call& call = calls_.at(id);
+  const bool sets = call.command.kind == Command::Kind::kSet;
+  Version version;
+  version.time_ms = call.command.time_ms;
+  if (sets) version.value = call.command.value;
+  absl::StatusOr<VersionReplica::Written> written =
+      replica_.Write(call.partition, {.key = call.command.key,
+                                      .seen = call.seen,
+                                      .reported = std::move(reported),
+                                      .version = std::move(version)});
+  if (!written.ok()) return EndFailedWrite(id, written.status());
+  ++call.versions;
+  if (!call.seen.has_value()) {
+    call.event = written->record.versions.front().event;
+  }
+  if (sets || written->replaces_value) call.reply.number = 1;
+  call.reply.context = EncodeContext(
+      written->context, ScopeOf(call.command, turn_.options.hash_seed));
+  SendWritten(id, std::move(written->record), /*has_copy=*/true);
+}
+
+void VersionCalls::SendWritten(CallId id, VersionedRecord record,
+                               bool has_copy) {
+  const Call& call = calls_.at(id);
+  CopyAnswers answers(turn_.partition(call.partition));
+  if (has_copy) {
+    answers.AddServer(turn_.options.self);
+    answers.Add(turn_.options.self, std::nullopt);
+  }
+  Ask(id, std::move(record), std::move(answers), CopiesToWrite(call),
+      [this, id](const CopyAnswers& now) { TakeWritten(id, now); });
+  copies_.Tell(call.asked);  // This server's copy may be enough.
+}
+
+void VersionCalls::TakeWritten(CallId id, const CopyAnswers& answers) {
+  Call& call = calls_.at(id);
+  NoteFallbacks(&call, answers, CopiesToWrite(call));
+  if (!call.seen.has_value() && call.versions == 1) {
+    VersionedRecord sent;
+    sent.versions.emplace_back().event = call.event;
+    for (const CopyAnswers::Answer& answer : answers.all()) {
+      if (!answer.other.has_value() || !HasOthers(*answer.other, sent)) {
+        continue;
+      }
+      if (EndReplaced(id, answers)) return;
+      return Write(id, answers.MergeAll());
+    }
+  }
+  End(id, ClientAnswer{std::move(call.reply)});
+}
+
+// A second version would destroy the write that has replaced the first one. If
+// there are other versions beside that write, they may be older ones, which
+// should be gone: then the client cannot be told that all is done.
+bool VersionCalls::EndReplaced(CallId id, const CopyAnswers& answers) {
+  Call& call = calls_.at(id);
+  VersionedRecord known = answers.MergeAll();
+  Merge(&known, replica_.CopyOf(call.command.key));
+  if (!known.HasReplaced(call.event)) return false;
+  if (known.versions.size() > 1) {
+    call.reply = Reply();
+    End(id, ClientAnswer{absl::UnknownError(
+                "it may have been written: another client has written the key "
+                "at the same time")});
+  } else {
+    // That write may have reached fewer owners than this call has to.
+    ++call.versions;
+    SendWritten(id, std::move(known), /*has_copy=*/false);
+  }
+  return true;
+}
+
+void VersionCalls::EndFailedWrite(CallId id, const absl::Status& status) {
+  if (calls_.at(id).versions > 0) {
+    End(id, ClientAnswer{absl::UnknownError(
+                "it may have been written, and other versions were not "
+                "replaced: the server's database has failed")});
+  } else if (absl::IsFailedPrecondition(status)) {
+    End(id, ClientAnswer{status});
+  } else {
+    End(id, Refused());  // Another server can do it.
+  }
+}
+
+// --- Both --------------------------------------------------------------------
+
+void VersionCalls::Ask(CallId id, VersionedRecord record, CopyAnswers answers,
+                       size_t count, Listener listener) {
+  Call& call = calls_.at(id);
+  call.asked = copies_.Ask(
+      call.partition,
+      MergeRequest{.key = call.command.key, .record = std::move(record)},
+      std::move(answers),
+      [this, id, count,
+       listener = std::move(listener)](const CopyAnswers& now) {
+        if (CountAnswers(calls_.at(id), now) < count) return false;
+        listener(now);
+        return true;
+      });
+  if (!call.command.level.strict) {
+    AskFallbacks(call.partition, call.asked, count);
+  }
+}
+
+// Asks as many other servers as are missing because owners are silent, and
+// looks again until the question is answered.
+void VersionCalls::AskFallbacks(PartitionNumber partition, CallId asked,
+                                size_t count) {
+  constexpr absl::Duration kInterval = absl::Milliseconds(25);
+  const CopyAnswers* const answers = copies_.Find(asked);
+  if (answers == nullptr) return;
+  ServerSet expected = answers->answered();
+  for (const ServerNumber server : answers->servers()) {
+    if (!turn_.peers.IsSilent(server, turn_.now)) expected.Insert(server);
+  }
+  if (CountCopies(partition, expected) < count) {
+    for (const ServerNumber server : PreferenceList(*turn_.map, partition)) {
+      if (CountCopies(partition, expected) >= count) break;
+      if (answers->Asks(server) || turn_.peers.IsSilent(server, turn_.now)) {
+        continue;
+      }
+      copies_.AlsoAsk(asked, server);
+      expected.Insert(server);
+    }
+  }
+  turn_.timers.At(turn_.now + kInterval, [this, partition, asked, count] {
+    if (copies_.Find(asked) == nullptr) return;
+    copies_.Tell(asked);  // More of the answers may count by now.
+    AskFallbacks(partition, asked, count);
+  });
+}
+
+// That a fallback has nothing does not mean that there is nothing: an owner
+// with a large value may only look silent. So this counts late, or when no
+// owner can be reached.
+size_t VersionCalls::CountAnswers(const Call& call,
+                                  const CopyAnswers& answers) const {
+  const PartitionMap& partition = turn_.partition(call.partition);
+  const bool may_come = std::any_of(
+      partition.owners().begin(), partition.owners().end(),
+      [&](ServerNumber owner) {
+        return !answers.HasAnswerOf(owner) && !turn_.peers.IsLost(owner);
+      });
+  const bool all_count = call.command.kind != Command::Kind::kGet ||
+                         !may_come || turn_.now >= call.half_time;
+  if (all_count) return CountCopies(call.partition, answers.answered());
+  ServerSet counted;
+  for (const CopyAnswers::Answer& answer : answers.all()) {
+    if (answer.other.has_value() || partition.IsOwner(answer.from)) {
+      counted.Insert(answer.from);
+    }
+  }
+  return CountCopies(call.partition, counted);
+}
+
+size_t VersionCalls::CountCopies(PartitionNumber number,
+                                 const ServerSet& servers) const {
+  const PartitionMap& partition = turn_.partition(number);
+  const auto fallbacks = std::count_if(
+      servers.all().begin(), servers.all().end(),
+      [&](ServerNumber server) { return !partition.IsOwner(server); });
+  return CountReplicas(partition, servers) + static_cast<size_t>(fallbacks);
+}
+
+void VersionCalls::NoteFallbacks(Call* call, const CopyAnswers& answers,
+                                 size_t count) {
+  if (CountReplicas(turn_.partition(call->partition), answers.answered()) <
+      count) {
+    call->reply.has_fallback = true;
+  }
+}
+
+void VersionCalls::Expire(CallId id) {
+  const auto it = calls_.find(id);
+  if (it == calls_.end()) return;
+  End(id, ClientAnswer{it->second.versions > 0
+                           ? absl::UnknownError(
+                                 "it may have been written: too few of the "
+                                 "key's servers have confirmed it")
+                           : absl::UnavailableError(
+                                 "nothing was written: too few of the key's "
+                                 "servers answer")});
+}
+
+void VersionCalls::End(CallId id, Body answer) {
+  const auto it = calls_.find(id);
+  turn_.timers.Cancel(it->second.expiry);
+  copies_.Cancel(it->second.asked);
+  turn_.Answer(it->second.from, it->second.partition, it->second.name,
+               std::move(answer));
+  calls_.erase(it);
+}
+
+size_t VersionCalls::CopiesToRead(const Call& call) const {
+  return CopiesOf(call.command.level.read,
+                  turn_.partition(call.partition).replicas().size());
+}
+
+size_t VersionCalls::CopiesToWrite(const Call& call) const {
+  return CopiesOf(call.command.level.write,
+                  turn_.partition(call.partition).replicas().size());
+}
+
+ServerSet VersionCalls::Awake(const std::vector<ServerNumber>& servers) const {
+  ServerSet awake;
+  for (const ServerNumber server : servers) {
+    if (!turn_.peers.IsSilent(server, turn_.now)) awake.Insert(server);
+  }
+  return awake;
+}
+
+}  // namespace lissom::cluster

@@ -1,0 +1,117 @@
+// VersionCalls coordinates calls on the eventual database, those of this
+// server's clients and those that other servers hand on:
+//
+//   GET        reads the copies of all owners. When R of them have answered, it
+//              merges what they know. Owners that lack some of it get it before
+//              the client does (read repair).
+//   SET, DEL   make a new version in this server's copy, and send the record to
+//              all owners. They are done when W copies have it.
+//
+// A SET or DEL without a context replaces what its write quorum knows: if
+// another copy had other versions, it makes one more version (see
+// new_version.h).
+//
+// While owners are silent, the next servers of the preference list stand in for
+// them (a sloppy quorum), unless the call is strict. An owner that is only slow
+// is waited for: a fallback does not know the key, and would say so.
+//
+// Calls on one key do not wait for each other: a new version is made within one
+// turn.
+// Thread-compatible.
+#ifndef LISSOM_SRC_CLUSTER_EVENTUAL_VERSION_CALLS_H_
+#define LISSOM_SRC_CLUSTER_EVENTUAL_VERSION_CALLS_H_
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "src/cluster/calls/client_calls.h"
+#include "src/cluster/calls/turn.h"
+#include "src/cluster/eventual/copy_calls.h"
+#include "src/cluster/eventual/version_replica.h"
+#include "src/cluster/record/context.h"
+#include "src/cluster/wire/message.h"
+
+namespace lissom::cluster {
+
+class VersionCalls {
+ public:
+  // All of them outlive it.
+  VersionCalls(VersionReplica& replica, CopyCalls& copies, Turn& turn)
+      : replica_(replica), copies_(copies), turn_(turn) {}
+
+  // See ClientCalls::FindCoordinator.
+  Destination FindCoordinator(PartitionNumber partition, const Command& command,
+                              int refusals) const;
+
+  // Answers `from` with a ClientAnswer, or with Refused if this server cannot
+  // use its own copy and has done nothing. Requires: CheckEventual was OK.
+  void Submit(ServerNumber from, CallId name, PartitionNumber partition,
+              const ClientCall& request);
+
+  // The map has changed. Calls on partitions with another epoch ask the present
+  // owners (rule S2).
+  void Adopt(const Map& before);
+
+ private:
+  struct Call {
+    ServerNumber from = 0;
+    CallId name;  // By which `from` knows it.
+    PartitionNumber partition = 0;
+    Command command;
+    Timers::Id expiry;
+    Time half_time = absl::ZeroDuration();  // Of its timeout.
+    std::optional<Context> seen;            // What command.context stands for.
+    CallId asked;                           // The question that is under way.
+    int versions = 0;                       // That were made for it.
+    EventId event;  // The last one, if there is no context.
+    Reply reply;
+  };
+  using Listener = std::function<void(const CopyAnswers&)>;
+
+  void Read(CallId id);
+  void TakeRead(CallId id, const CopyAnswers& answers);
+  void Repair(CallId id, const VersionedRecord& record,
+              const std::vector<ServerNumber>& behind);
+
+  void BeginWrite(CallId id);
+  bool MustReadFirst(const Call& call);
+  void ReadFirst(CallId id, size_t count);
+  void Write(CallId id, VersionedRecord reported);
+  // Sends the record with the new version, which this server has stored if
+  // `has_copy`.
+  void SendWritten(CallId id, VersionedRecord record, bool has_copy);
+  bool KnowsOwnWrite(const Call& call, const VersionedRecord& reported);
+  void TakeWritten(CallId id, const CopyAnswers& answers);
+  // Ends the call if somebody has replaced its version already.
+  bool EndReplaced(CallId id, const CopyAnswers& answers);
+  void EndFailedWrite(CallId id, const absl::Status& status);
+
+  // Sends `record` to the servers of `answers`, and to fallbacks if need be.
+  // `listener` is told once, when `count` copies have it.
+  void Ask(CallId id, VersionedRecord record, CopyAnswers answers, size_t count,
+           Listener listener);
+  void AskFallbacks(PartitionNumber partition, CallId asked, size_t count);
+  // How many of the answers count for the call.
+  size_t CountAnswers(const Call& call, const CopyAnswers& answers) const;
+  // How many copies these servers stand for: replicas, and fallbacks.
+  size_t CountCopies(PartitionNumber partition, const ServerSet& servers) const;
+  void NoteFallbacks(Call* call, const CopyAnswers& answers, size_t count);
+  void Expire(CallId id);
+  void End(CallId id, Body answer);
+
+  size_t CopiesToRead(const Call& call) const;
+  size_t CopiesToWrite(const Call& call) const;
+  ServerSet Awake(const std::vector<ServerNumber>& servers) const;
+
+  VersionReplica& replica_;
+  CopyCalls& copies_;
+  Turn& turn_;
+  std::map<CallId, Call> calls_;  // By ids of this worker.
+};
+
+}  // namespace lissom::cluster
+
+#endif  // LISSOM_SRC_CLUSTER_EVENTUAL_VERSION_CALLS_H_

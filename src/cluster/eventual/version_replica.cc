@@ -1,0 +1,84 @@
+#include "src/cluster/eventual/version_replica.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "util/status_macros.h"
+
+namespace lissom::cluster {
+namespace {
+
+bool ReplacesValue(const VersionedRecord& record,
+                   const VersionReplica::NewVersion& write) {
+  const std::vector<const Version*> versions =
+      NewestFirst(record, write.version.time_ms);
+  return std::any_of(
+      versions.begin(), versions.end(), [&write](const Version* version) {
+        return version->value.has_value() &&
+               (!write.seen.has_value() || version->event == write.seen->own ||
+                write.seen->clock.Covers(version->event));
+      });
+}
+
+}  // namespace
+
+// Without rule V1 it continues to count whatever it may have forgotten.
+VersionReplica::VersionReplica(Store& store, OnStored on_stored,
+                               const Turn& turn)
+    : store_(store),
+      on_stored_(std::move(on_stored)),
+      turn_(turn),
+      actors_{
+          .server = turn.options.self,
+          .start = turn.options.left_out == Rule::kV1 ? 0 : turn.options.start,
+          .next = turn.options.next_number} {}
+
+std::optional<Merged> VersionReplica::Take(PartitionNumber partition,
+                                           const MergeRequest& request) {
+  absl::StatusOr<StoredVersions> copy = store_.GetVersions(request.key);
+  if (!copy.ok()) return std::nullopt;
+  if (copy->record == request.record) return Merged();
+  if (request.record != VersionedRecord()) {
+    if (!MayStore(partition)) return std::nullopt;
+    Receive(&*copy, request.record, actors_.server);
+    if (!store_.PutVersions(request.key, *copy).ok()) return std::nullopt;
+    on_stored_(partition, request.key);
+  }
+  if (copy->record == request.record) return Merged();
+  return Merged{.other = std::move(copy->record)};
+}
+
+bool VersionReplica::Knows(std::string_view key, const EventId& event) {
+  return CopyOf(key).clock.Covers(event);
+}
+
+VersionedRecord VersionReplica::CopyOf(std::string_view key) {
+  absl::StatusOr<StoredVersions> copy = store_.GetVersions(key);
+  return copy.ok() ? std::move(copy->record) : VersionedRecord();
+}
+
+absl::StatusOr<VersionReplica::Written> VersionReplica::Write(
+    PartitionNumber partition, NewVersion write) {
+  if (!MayStore(partition)) {
+    return absl::UnavailableError("the server leaves the cluster");
+  }
+  LISSOM_ASSIGN_OR_RETURN(StoredVersions copy, store_.GetVersions(write.key));
+  Receive(&copy, write.reported, actors_.server);
+  if (turn_.options.left_out == Rule::kV1) copy.may_continue = true;
+  const bool replaces_value = ReplacesValue(copy.record, write);
+  absl::StatusOr<NewVersion> made =
+      write.seen.has_value()
+          ? MakeVersion(std::move(copy), *write.seen, std::move(write.version),
+                        actors_)
+          : MakePlainVersion(std::move(copy), std::move(write.version),
+                             actors_);
+  if (!made.ok()) return made.status();
+  LISSOM_RETURN_IF_ERROR(store_.PutVersions(write.key, made->copy));
+  on_stored_(partition, write.key);
+  return Written{.record = std::move(made->copy.record),
+                 .context = std::move(made->context),
+                 .replaces_value = replaces_value};
+}
+
+}  // namespace lissom::cluster

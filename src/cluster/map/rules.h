@@ -1,0 +1,54 @@
+// The rules that make the cluster safe. The code names each rule at the place
+// that ensures it, and docs/internals/cluster.md lists these places.
+#ifndef LISSOM_SRC_CLUSTER_MAP_RULES_H_
+#define LISSOM_SRC_CLUSTER_MAP_RULES_H_
+
+#include <cstdint>
+
+namespace lissom::cluster {
+
+enum class Rule : uint8_t {
+  kNone,
+  kS1,  // A server acts only under the map that it has stored.
+  kS2,  // Only answers under one epoch count together.
+  kS3,  // A replica that moves counts only when both of its servers have
+        // answered.
+  kS4,  // A server takes a replica over only when it has all of its records.
+  kS5,  // A lost replica does not count before it has got them from all others.
+  kS6,  // A write that was handed on is never handed to a second server.
+  kB1,  // A ballot is never tried twice.
+  kB2,  // An owner refuses a ballot below its promise.
+  kB3,  // A read answers only what a majority holds under one stamp.
+  kB4,  // A call that changes nothing asks a majority, too.
+  kB5,  // Only what a majority has is copied from owner to owner.
+  kB6,  // A refused write is written again only if that is certainly right.
+  kV1,  // No event of the eventual database stands for two writes
+        // (new_version.h).
+};
+
+// The rule that a test switches off, to see that the simulator finds the bug.
+// Only a build with LISSOM_CHECKS has these switches. In any other build it
+// equals no rule, and the compiler removes the code that breaks one.
+class LeftOutRule {
+ public:
+#ifdef LISSOM_CHECKS
+  static constexpr bool kIsPossible = true;
+
+  // NOLINTNEXTLINE(google-explicit-constructor): it stands for the rule.
+  constexpr LeftOutRule(Rule rule) : rule_(rule) {}
+  constexpr bool operator==(Rule rule) const { return rule == rule_; }
+
+ private:
+  Rule rule_;
+#else
+  static constexpr bool kIsPossible = false;
+
+  // NOLINTNEXTLINE(google-explicit-constructor): it stands for the rule.
+  constexpr LeftOutRule(Rule /*rule*/) {}
+  constexpr bool operator==(Rule rule) const { return rule == Rule::kNone; }
+#endif
+};
+
+}  // namespace lissom::cluster
+
+#endif  // LISSOM_SRC_CLUSTER_MAP_RULES_H_

@@ -1,0 +1,395 @@
+#include "src/cluster/node/worker_thread.h"
+
+#include <algorithm>
+#include <iterator>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "src/cluster/calls/command.h"
+#include "src/cluster/calls/eventual_command.h"
+#include "src/cluster/node/copy_of.h"
+#include "src/cluster/store/db_store.h"
+#include "src/cluster/wire/body_size.h"
+#include "util/background_thread.h"
+#include "util/error.h"
+#include "util/guarded.h"
+#include "util/status_macros.h"
+
+namespace lissom::cluster {
+namespace {
+
+// A turn takes this much at most, so that its first answer does not wait for
+// too many others.
+constexpr size_t kMaxTurnEvents = 256;
+constexpr size_t kMaxTurnBytes = size_t{8} << 20;
+// What may wait. Beyond it messages are lost and calls refused: the database
+// writes more slowly than they come.
+constexpr size_t kMaxInboxBytes = size_t{64} << 20;
+
+constexpr absl::Duration kRetryWait = absl::Seconds(1);
+
+size_t BytesOf(const Message& message) {
+  return sizeof(Event) + BytesOf(message.body);
+}
+
+absl::Status NoWritesError(const absl::Status& cause) {
+  return absl::UnavailableError(
+      absl::StrCat("the server's database takes no writes: ", cause.message()));
+}
+
+// What `done` throws must not keep other callers waiting.
+void Answer(const WorkerThread::Done& done, absl::StatusOr<Reply> reply) {
+  Quietly([&] { done(std::move(reply)); });
+}
+
+}  // namespace
+
+WorkerThread::WorkerThread(Parts parts, uint64_t seed)
+    : parts_(std::move(parts)),
+      seed_(seed),
+      map_(parts_.map),
+      thread_(StartBackgroundThread("lissom-worker", [this] { Run(); })) {}
+
+WorkerThread::~WorkerThread() { Stop(); }
+
+void WorkerThread::Stop() {
+  {
+    MutexLock lock(mu_);
+    stopped_ = true;
+    changed_.SignalAll();
+  }
+  if (thread_.joinable()) thread_.join();
+}
+
+void WorkerThread::Fail(const absl::Status& why) {
+  {
+    MutexLock lock(mu_);
+    if (!stopped_) ending_ = CopyOf(why);
+  }
+  Stop();
+}
+
+// --- What comes in -----------------------------------------------------------
+
+void WorkerThread::Call(PartitionNumber partition, Command command,
+                        absl::Duration timeout, Done done) {
+  Item item = {
+      .event = {.from = 0,
+                .message = {.partition = partition,
+                            .call = {},
+                            .body = ClientCall{.command = std::move(command),
+                                               .timeout = timeout}}},
+      .done = std::move(done)};
+  absl::Status refusal;
+  {
+    MutexLock lock(mu_);
+    item.event.message.call.number = ++calls_;
+    if (stopped_) {
+      refusal = CopyForThread(ending_);
+    } else if (!failure_.ok() && !CanReadHere(item.event.message)) {
+      refusal = NoWritesError(failure_);
+    } else if (!Add(&item)) {
+      refusal = absl::UnavailableError("the server has too much to do");
+    }
+  }
+  if (!refusal.ok()) item.done(std::move(refusal));
+}
+
+void WorkerThread::Receive(ServerNumber from, uint64_t link, Message message) {
+  Item item = {.event = {.from = from, .message = std::move(message)},
+               .done = nullptr};
+  const bool is_call =
+      std::holds_alternative<ClientCall>(item.event.message.body);
+  MutexLock lock(mu_);
+  if (stopped_ || link < first_link_) return;
+  // Without a worker only calls are answered: until then nobody else may take
+  // them.
+  if (!failure_.ok() && !is_call) return;
+  Add(&item);
+}
+
+void WorkerThread::Adopt(std::shared_ptr<const Map> map) {
+  MutexLock lock(mu_);
+  map_ = std::move(map);
+  map_is_new_ = true;
+  changed_.Signal();
+}
+
+void WorkerThread::LoseLink(ServerNumber server) {
+  MutexLock lock(mu_);
+  NewestLinks().Lose(server);
+  changed_.Signal();
+}
+
+void WorkerThread::GainLink(ServerNumber server) {
+  MutexLock lock(mu_);
+  NewestLinks().Gain(server);
+  changed_.Signal();
+}
+
+LinkChanges& WorkerThread::NewestLinks() {
+  if (!links_.empty()) return later_links_;
+  events_before_links_ = inbox_.size();
+  return links_;
+}
+
+bool WorkerThread::Add(Item* item) {
+  if (!inbox_.empty() &&
+      inbox_bytes_ + BytesOf(item->event.message) > kMaxInboxBytes) {
+    return false;
+  }
+  AddAnyway(item);
+  return true;
+}
+
+void WorkerThread::AddAnyway(Item* item) {
+  item->bytes = BytesOf(item->event.message);
+  item->arrived = parts_.clock.Monotonic();
+  inbox_.push_back(std::move(*item));
+  inbox_bytes_ += inbox_.back().bytes;
+  changed_.Signal();
+}
+
+// --- The thread --------------------------------------------------------------
+
+void WorkerThread::Run() {
+  while (true) {
+    const absl::Status status = Guarded([this] { return RunWorker(); });
+    EndWorker(status);
+    if (status.ok()) return;
+    Quietly([&] {
+      parts_.log.Log(LogLevel::kError,
+                     absl::StrCat("a worker could not write and starts again: ",
+                                  status.ToString()));
+    });
+    parts_.transport.Reconnect();
+    if (!AwaitDatabase()) return EndWorker(absl::OkStatus());
+  }
+}
+
+absl::Status WorkerThread::RunWorker() {
+  LISSOM_ASSIGN_OR_RETURN(const uint64_t start, parts_.numbers.Next());
+  DbStore store(parts_.db, parts_.sync);
+  Worker worker(store,
+                {.self = parts_.self,
+                 .map = TakeMap(),
+                 .start = start,
+                 .has_links = had_worker_,
+                 .worker = parts_.worker,
+                 .workers = parts_.workers,
+                 .hash_seed = parts_.hash_seed,
+                 .next_number = [this] { return parts_.numbers.Next(); }},
+                seed_ ^ start);
+  had_worker_ = true;
+  while (const std::optional<Work> work = TakeWork(worker.NextTimer())) {
+    if (work->new_map != nullptr) worker.Adopt(work->new_map);
+    const Time now = parts_.clock.Monotonic();
+    Output output;
+    worker.Step(now, work->events, work->links, &output);
+    Send(std::move(output.requests));
+    if (output.newer_map.has_value()) parts_.on_newer_map(*output.newer_map);
+    LISSOM_RETURN_IF_ERROR(store.Commit());
+    Send(std::move(output.answers));
+    LogUnreadable(output.unreadable);
+    Report(std::move(output.caught_up));
+  }
+  return absl::OkStatus();
+}
+
+void WorkerThread::Report(CaughtUp caught_up) {
+  if (caught_up.copies.empty() && caught_up.is_empty == is_empty_) return;
+  const bool is_empty = caught_up.is_empty;
+  parts_.on_caught_up(std::move(caught_up));
+  is_empty_ = is_empty;
+}
+
+void WorkerThread::LogUnreadable(const absl::Status& why) {
+  if (why.ok() || why.code() == logged_) return;  // Perhaps another record.
+  logged_ = why.code();
+  parts_.log.Log(LogLevel::kError,
+                 absl::StrCat("other servers cannot get copies of all keys: ",
+                              why.ToString()));
+}
+
+std::shared_ptr<const Map> WorkerThread::TakeMap() {
+  MutexLock lock(mu_);
+  map_is_new_ = false;
+  return map_;
+}
+
+std::optional<WorkerThread::Work> WorkerThread::TakeWork(Time timer) {
+  MutexLock lock(mu_);
+  while (!stopped_ && inbox_.empty() && links_.empty() && !map_is_new_) {
+    const absl::Duration left = timer - parts_.clock.Monotonic();
+    if (left <= absl::ZeroDuration()) break;
+    changed_.WaitFor(mu_, left);
+  }
+  if (stopped_) return std::nullopt;
+  Work work;
+  if (std::exchange(map_is_new_, false)) work.new_map = map_;
+  const Time now = parts_.clock.Monotonic();
+  size_t bytes = 0;
+  while (!inbox_.empty() && work.events.size() < kMaxTurnEvents &&
+         bytes < kMaxTurnBytes) {
+    Item& item = inbox_.front();
+    bytes += item.bytes;
+    // Who made the call has waited since it arrived.
+    if (auto* call = std::get_if<ClientCall>(&item.event.message.body)) {
+      call->timeout -= now - item.arrived;
+    }
+    if (item.done != nullptr) {
+      const Message& message = item.event.message;
+      // If there is no memory for the entry, `done` is still in the inbox.
+      Client& client = clients_[message.call.number];
+      client.done = std::move(item.done);
+      client.only_reads = std::get<ClientCall>(message.body).command.kind ==
+                          Command::Kind::kGet;
+    }
+    work.events.push_back(std::move(item.event));
+    inbox_.pop_front();
+    if (events_before_links_ > 0) --events_before_links_;
+  }
+  inbox_bytes_ -= bytes;
+  if (events_before_links_ == 0) {
+    work.links = std::exchange(links_, std::exchange(later_links_, {}));
+    events_before_links_ = inbox_.size();
+  }
+  return work;
+}
+
+void WorkerThread::Send(std::vector<Outgoing> messages) {
+  std::stable_sort(
+      messages.begin(), messages.end(),
+      [](const Outgoing& a, const Outgoing& b) { return a.to < b.to; });
+  for (auto it = messages.begin(); it != messages.end();) {
+    const ServerNumber to = it->to;
+    std::vector<Message> together;
+    for (; it != messages.end() && it->to == to; ++it) {
+      together.push_back(std::move(it->message));
+    }
+    if (to != 0) {
+      SendTo(to, std::move(together));
+      continue;
+    }
+    for (Message& message : together) AnswerClient(std::move(message));
+  }
+}
+
+void WorkerThread::SendTo(ServerNumber server, std::vector<Message> messages) {
+  std::vector<Event> if_unsent;
+  for (const Message& message : messages) {
+    std::optional<Event> event = Worker::EventOfUnsent(parts_.self, message);
+    if (event.has_value()) if_unsent.push_back(*std::move(event));
+  }
+  if (parts_.transport.Send(server, std::move(messages))) return;
+  MutexLock lock(mu_);
+  for (Event& event : if_unsent) {
+    Item item = {.event = std::move(event), .done = nullptr};
+    AddAnyway(&item);  // There are not more of them than calls.
+  }
+}
+
+void WorkerThread::AnswerClient(Message message) {
+  const auto client = clients_.extract(message.call.number);
+  if (client.empty()) return;
+  Answer(client.mapped().done,
+         std::move(std::get<ClientAnswer>(message.body).reply));
+}
+
+void WorkerThread::TakeInbox() {
+  taken_.swap(inbox_);
+  inbox_bytes_ = 0;
+  events_before_links_ = 0;
+}
+
+// Works without memory: that may be the cause.
+void WorkerThread::EndWorker(const absl::Status& cause) {
+  absl::Status wrote_nothing;
+  {
+    MutexLock lock(mu_);
+    failure_ = cause;
+    first_link_ = parts_.newest_link.load() + 1;
+    wrote_nothing = ending_;
+    TakeInbox();
+  }
+  if (!cause.ok()) {
+    wrote_nothing = Guarded([&] { return NoWritesError(cause); });
+  }
+  absl::Status unknown(absl::StatusCode::kUnknown, "");
+  Quietly([&] {
+    unknown = absl::UnknownError(
+        "the server that had the call ended it before it was done");
+  });
+  for (const Item& item : taken_) {
+    if (item.done != nullptr) Answer(item.done, CopyOf(wrote_nothing));
+  }
+  taken_.clear();
+  for (const auto& [number, client] : clients_) {
+    Answer(client.done, CopyOf(client.only_reads ? wrote_nothing : unknown));
+  }
+  clients_.clear();
+}
+
+bool WorkerThread::AwaitDatabase() {
+  while (true) {
+    const Time end = parts_.clock.Monotonic() + kRetryWait;
+    while (parts_.clock.Monotonic() < end) {
+      if (!TakeCalls(end)) return false;
+      for (const Item& call : taken_) ServeWithoutWorker(call);
+      taken_.clear();
+    }
+    if (!parts_.db.Put({.sync = true}, "scheck", "").ok()) continue;
+    MutexLock lock(mu_);
+    failure_ = absl::OkStatus();
+    return true;
+  }
+}
+
+bool WorkerThread::TakeCalls(Time end) {
+  MutexLock lock(mu_);
+  while (!stopped_ && inbox_.empty() && parts_.clock.Monotonic() < end) {
+    changed_.WaitFor(mu_, end - parts_.clock.Monotonic());
+  }
+  if (stopped_) return false;
+  TakeInbox();
+  return true;
+}
+
+void WorkerThread::ServeWithoutWorker(const Item& call) {
+  const Event& event = call.event;
+  if (call.done != nullptr) {
+    const Command& command = std::get<ClientCall>(event.message.body).command;
+    return Answer(call.done, Guarded([&] { return ReadHere(command); }));
+  }
+  Quietly([&] {
+    parts_.transport.Send(event.from,
+                          {Worker::RefusalWithoutWorker(event.message)});
+  });
+}
+
+// With one copy, what the database has is what a majority holds (rule B3).
+bool WorkerThread::CanReadHere(const Message& call) const {
+  const Command& command = std::get<ClientCall>(call.body).command;
+  const std::vector<Replica>& replicas =
+      map_->partitions[call.partition].replicas();
+  return command.kind == Command::Kind::kGet && command.level.read <= 1 &&
+         replicas.size() == 1 && replicas[0] == Replica{.server = parts_.self};
+}
+
+absl::StatusOr<Reply> WorkerThread::ReadHere(const Command& command) {
+  LISSOM_RETURN_IF_ERROR(CheckSize(command));
+  LISSOM_RETURN_IF_ERROR(
+      CheckEventual(command, static_cast<size_t>(parts_.map->copies)));
+  DbStore store(parts_.db);
+  if (command.database == Database::kEventual) {
+    LISSOM_ASSIGN_OR_RETURN(const StoredVersions copy,
+                            store.GetVersions(command.key));
+    return ReplyToGet(command, copy.record, parts_.hash_seed);
+  }
+  LISSOM_ASSIGN_OR_RETURN(StrongRecord record, store.Get(command.key));
+  return Reply{.value = std::move(record.value)};
+}
+
+}  // namespace lissom::cluster

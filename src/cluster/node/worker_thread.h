@@ -1,0 +1,187 @@
+// WorkerThread runs one worker of a server in a thread of its own.
+//
+//   wait    for messages, calls, or the worker's next timer
+//   step    requests to other servers leave at once
+//   commit  one batch for everything that the turn has written
+//   answer  other servers and clients
+//
+// When a commit fails, nobody knows what is on disk. The worker then begins
+// anew, as if the process had been started again: its calls end as "unknown",
+// and messages that were sent to the earlier worker are dropped. It tries once
+// a second whether the database takes writes again. Until then keys that have a
+// single copy, here, can still be read. Calls that other servers hand to it are
+// refused, so that another server takes them.
+//
+// Threads: thread-safe.
+#ifndef LISSOM_SRC_CLUSTER_NODE_WORKER_THREAD_H_
+#define LISSOM_SRC_CLUSTER_NODE_WORKER_THREAD_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <thread>
+#include <unordered_map>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "lissom/clock.h"
+#include "lissom/db.h"
+#include "lissom/logger.h"
+#include "src/cluster/node/transport.h"
+#include "src/cluster/store/numbers.h"
+#include "src/cluster/worker/link_changes.h"
+#include "src/cluster/worker/worker.h"
+#include "util/mutex.h"
+
+namespace lissom::cluster {
+
+class WorkerThread {
+ public:
+  using Done = std::function<void(absl::StatusOr<Reply>)>;
+
+  // What the workers of a server share. All of it outlives them.
+  struct Parts {
+    DB& db;
+    Numbers& numbers;
+    Clock& clock;
+    Logger& log;
+    Transport& transport;
+    // The number of the newest link (Receiver::Handshake).
+    const std::atomic<uint64_t>& newest_link;
+    std::shared_ptr<const Map> map;  // With which it begins.
+    ServerNumber self = 0;
+    bool sync = true;
+    // See WorkerOptions.
+    uint64_t hash_seed = 0;
+    size_t worker = 0;
+    size_t workers = 1;
+    // Output::sealed, when it says something new and that is durable, and
+    // Output::newer_map. Called by the worker's thread; they must not block.
+    std::function<void(CaughtUp)> on_caught_up;
+    std::function<void(Output::NewerMap)> on_newer_map;
+  };
+
+  // `seed` is for waits of random length. Throws what std::thread does.
+  WorkerThread(Parts parts, uint64_t seed);
+  ~WorkerThread();  // Stop.
+  WorkerThread(const WorkerThread&) = delete;
+  WorkerThread& operator=(const WorkerThread&) = delete;
+
+  // Calls `done` once, from the worker's thread or from this one. The errors
+  // are those of ClientAnswer, and kCancelled: it was stopped before the call
+  // began.
+  void Call(PartitionNumber partition, Command command, absl::Duration timeout,
+            Done done);
+
+  // A message that came on a link. It may be dropped.
+  void Receive(ServerNumber from, uint64_t link, Message message);
+  // The server has stored this map, and acts under it from now on.
+  void Adopt(std::shared_ptr<const Map> map);
+  // See Receiver.
+  void LoseLink(ServerNumber server);
+  void GainLink(ServerNumber server);
+
+  // Ends the thread and all calls. Later calls end with kCancelled.
+  void Stop();
+  // The same, but calls that wrote nothing end with `why`. No effect if it has
+  // stopped.
+  void Fail(const absl::Status& why);
+
+ private:
+  // What waits for the worker. `done` is null unless it is a client's call.
+  struct Item {
+    Event event;
+    Done done;
+    size_t bytes = 0;
+    Time arrived = absl::ZeroDuration();
+  };
+  // What a turn begins with.
+  struct Work {
+    std::vector<Event> events;
+    LinkChanges links;
+    std::shared_ptr<const Map> new_map;  // Null: it has not changed.
+  };
+  // A client's call that the worker has begun.
+  struct Client {
+    Done done;
+    bool only_reads = false;
+  };
+
+  void Run();
+  // Returns OK when it is stopped; else the error after which the worker has to
+  // begin anew.
+  absl::Status RunWorker();
+  // The present map, for a worker that begins.
+  std::shared_ptr<const Map> TakeMap();
+  // Waits for work until `timer`. nullopt: it is stopped.
+  std::optional<Work> TakeWork(Time timer);
+  void Report(CaughtUp caught_up);
+  void LogUnreadable(const absl::Status& why);
+  void Send(std::vector<Outgoing> messages);
+  void SendTo(ServerNumber server, std::vector<Message> messages);
+  void AnswerClient(Message message);
+
+  // There is no worker from now on.
+  void EndWorker(const absl::Status& cause);
+  // False: it is stopped.
+  bool AwaitDatabase();
+  // Waits until something is to be done, at the latest until `end`. Takes the
+  // inbox. False: it is stopped.
+  bool TakeCalls(Time end);
+  // What can be done with a call although the database refuses writes.
+  void ServeWithoutWorker(const Item& call);
+  absl::StatusOr<Reply> ReadHere(const Command& command);
+  bool CanReadHere(const Message& call) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
+  // Moves the inbox to taken_, which is empty.
+  void TakeInbox() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Where the next change of a link is noted.
+  LinkChanges& NewestLinks() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
+  // Adds to the inbox unless that is full.
+  bool Add(Item* item) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void AddAnyway(Item* item) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
+  const Parts parts_;
+  const uint64_t seed_;
+
+  // Used by the thread only.
+  bool had_worker_ = false;
+  absl::StatusCode logged_ = absl::StatusCode::kOk;  // By LogUnreadable.
+  bool is_empty_ = false;  // What on_caught_up was told last.
+  std::unordered_map<uint64_t, Client> clients_;
+  std::deque<Item> taken_;  // A member, because a new deque needs memory.
+
+  Mutex mu_;
+  CondVar changed_;
+  std::shared_ptr<const Map> map_ ABSL_GUARDED_BY(mu_);
+  bool map_is_new_ ABSL_GUARDED_BY(mu_) = false;  // For the worker.
+  std::deque<Item> inbox_ ABSL_GUARDED_BY(mu_);
+  size_t inbox_bytes_ ABSL_GUARDED_BY(mu_) = 0;
+  // The worker learns of changes when it has taken the events that came before
+  // them. Changes that come meanwhile wait in later_links_, so that they do not
+  // delay the first ones.
+  LinkChanges links_ ABSL_GUARDED_BY(mu_);
+  LinkChanges later_links_ ABSL_GUARDED_BY(mu_);
+  size_t events_before_links_ ABSL_GUARDED_BY(mu_) = 0;
+  uint64_t calls_ ABSL_GUARDED_BY(mu_) = 0;  // Ever made.
+  // What came on earlier links was sent to an earlier worker.
+  uint64_t first_link_ ABSL_GUARDED_BY(mu_) = 0;
+  absl::Status failure_ ABSL_GUARDED_BY(mu_);  // Not OK: there is no worker.
+  bool stopped_ ABSL_GUARDED_BY(mu_) = false;
+  // How calls that wrote nothing end when it is stopped.
+  absl::Status ending_ ABSL_GUARDED_BY(mu_) =
+      absl::CancelledError("the server has stopped");
+
+  std::thread thread_;  // Last: it uses all of the above.
+};
+
+}  // namespace lissom::cluster
+
+#endif  // LISSOM_SRC_CLUSTER_NODE_WORKER_THREAD_H_

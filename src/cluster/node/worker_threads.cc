@@ -1,0 +1,80 @@
+#include "src/cluster/node/worker_threads.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "src/cluster/map/hash_slot.h"
+#include "util/guarded.h"
+#include "util/random.h"
+
+namespace lissom::cluster {
+
+absl::Status WorkerThreads::Start(WorkerThread::Parts parts) {
+  first_map_ = parts.map;
+  on_caught_up_ = parts.on_caught_up;
+  {
+    MutexLock lock(mu_);
+    empty_.assign(parts.workers, false);
+  }
+  absl::Status status = Guarded([&] {
+    for (parts.worker = 0; parts.worker < parts.workers; ++parts.worker) {
+      parts.on_caught_up = [this, worker = parts.worker](CaughtUp caught_up) {
+        Report(worker, std::move(caught_up));
+      };
+      workers_.push_back(std::make_unique<WorkerThread>(parts, SystemSeed()));
+    }
+    return absl::OkStatus();
+  });
+  if (!status.ok()) workers_.clear();
+  return status;
+}
+
+void WorkerThreads::Report(size_t worker, CaughtUp caught_up) {
+  {
+    MutexLock lock(mu_);
+    empty_[worker] = caught_up.is_empty;
+    caught_up.is_empty = std::all_of(empty_.begin(), empty_.end(),
+                                     [](bool is_empty) { return is_empty; });
+  }
+  if (caught_up != CaughtUp()) on_caught_up_(std::move(caught_up));
+}
+
+void WorkerThreads::Call(Command command, absl::Duration timeout,
+                         WorkerThread::Done done) {
+  const PartitionNumber partition =
+      first_map_->PartitionOf(HashSlotOf(command.key));
+  WorkerOf(partition).Call(partition, std::move(command), timeout,
+                           std::move(done));
+}
+
+void WorkerThreads::Receive(ServerNumber from, uint64_t link, Message message) {
+  if (message.partition >= first_map_->partitions.size()) return;
+  WorkerThread& worker = WorkerOf(message.partition);
+  worker.Receive(from, link, std::move(message));
+}
+
+void WorkerThreads::Adopt(const std::shared_ptr<const Map>& map) {
+  for (const std::unique_ptr<WorkerThread>& worker : workers_)
+    worker->Adopt(map);
+}
+
+void WorkerThreads::LoseLink(ServerNumber server) {
+  for (const std::unique_ptr<WorkerThread>& worker : workers_)
+    worker->LoseLink(server);
+}
+
+void WorkerThreads::GainLink(ServerNumber server) {
+  for (const std::unique_ptr<WorkerThread>& worker : workers_)
+    worker->GainLink(server);
+}
+
+void WorkerThreads::Stop() {
+  for (const std::unique_ptr<WorkerThread>& worker : workers_) worker->Stop();
+}
+
+void WorkerThreads::Fail(const absl::Status& why) {
+  for (const std::unique_ptr<WorkerThread>& worker : workers_)
+    worker->Fail(why);
+}
+
+}  // namespace lissom::cluster

@@ -1,0 +1,59 @@
+// WorkerThreads are all workers of a server. They begin together, when the
+// server may work. Each has its partitions until the end, whoever owns them.
+//
+// Threads: Start is for one thread, and comes first. The rest is thread-safe,
+// also if there are no workers yet: then it has no effect, but Call and Receive
+// need them.
+#ifndef LISSOM_SRC_CLUSTER_NODE_WORKER_THREADS_H_
+#define LISSOM_SRC_CLUSTER_NODE_WORKER_THREADS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "src/cluster/map/map.h"
+#include "src/cluster/node/worker_thread.h"
+#include "src/cluster/wire/message.h"
+#include "util/mutex.h"
+
+namespace lissom::cluster {
+
+class WorkerThreads {
+ public:
+  // Begins as many as `parts.workers` says. `parts.on_caught_up` is called for
+  // the whole server: it is empty when all workers are. After an error there
+  // are none. kResourceExhausted, kInternal: the system gives no threads.
+  absl::Status Start(WorkerThread::Parts parts);
+  bool empty() const { return workers_.empty(); }
+
+  // See WorkerThread. A message that cannot be true is dropped.
+  void Call(Command command, absl::Duration timeout, WorkerThread::Done done);
+  void Receive(ServerNumber from, uint64_t link, Message message);
+
+  void Adopt(const std::shared_ptr<const Map>& map);
+  void LoseLink(ServerNumber server);
+  void GainLink(ServerNumber server);
+  void Stop();
+  void Fail(const absl::Status& why);
+
+ private:
+  void Report(size_t worker, CaughtUp caught_up);
+  WorkerThread& WorkerOf(PartitionNumber partition) {
+    return *workers_[partition % workers_.size()];
+  }
+
+  // With which they began. Later maps have the same partitions.
+  std::shared_ptr<const Map> first_map_;
+  std::function<void(CaughtUp)> on_caught_up_;
+  Mutex mu_;
+  std::vector<bool> empty_ ABSL_GUARDED_BY(mu_);  // By worker.
+  std::vector<std::unique_ptr<WorkerThread>> workers_;
+};
+
+}  // namespace lissom::cluster
+
+#endif  // LISSOM_SRC_CLUSTER_NODE_WORKER_THREADS_H_

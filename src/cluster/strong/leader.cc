@@ -1,0 +1,326 @@
+#include "src/cluster/strong/leader.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "src/cluster/calls/command.h"
+
+namespace lissom::cluster {
+namespace {
+
+absl::Status NothingWritten() {
+  return absl::UnavailableError(
+      "nothing was written: a majority of the key's servers does not answer");
+}
+
+absl::Status PerhapsWritten() {
+  return absl::UnknownError(
+      "it may have been written: another server took the partition over");
+}
+
+}  // namespace
+
+Leader::Leader(PartitionNumber partition, const Ballot& highest, Store& store,
+               QuorumCalls& calls, Turn& turn)
+    : partition_(partition),
+      store_(store),
+      calls_(calls),
+      turn_(turn),
+      highest_(highest) {}
+
+void Leader::Submit(ServerNumber from, CallId call, const ClientCall& request) {
+  Job job;
+  job.from = from;
+  job.call = call;
+  job.command = request.command;
+  job.deadline = turn_.now + request.timeout;
+  Add(std::move(job));
+}
+
+// It is a read whose answer goes to a call that does not exist. As it has no
+// writes of its own, GiveUp drops it: it never takes the partition back from
+// the next leader, which compares the copies itself.
+void Leader::ReadRepair(const std::string& key) {
+  constexpr absl::Duration kTimeout = absl::Seconds(10);
+  if (keys_.contains(key)) return;
+  Job job;
+  job.from = turn_.options.self;
+  job.call = turn_.NextCall();
+  job.command.key = key;
+  job.deadline = turn_.now + kTimeout;
+  job.settles = true;
+  Add(std::move(job));
+}
+
+void Leader::Add(Job job) {
+  const auto it = keys_.try_emplace(job.command.key).first;
+  job.expiry = turn_.timers.At(
+      job.deadline, [this, name = it->first, from = job.from, call = job.call] {
+        Expire(name, from, call);
+      });
+  it->second.jobs.push_back(std::move(job));
+  if (state_ == State::kIdle) {
+    TakeOverSoon();
+  } else if (state_ == State::kLeading && it->second.jobs.size() == 1) {
+    Begin(it);
+  }
+}
+
+// If the partition has a new epoch, the last leader may still have writes to
+// finish. It can do that only if nobody writes the same keys before (rule B6).
+// Usually it has none, and has said so.
+void Leader::TakeOverSoon() {
+  constexpr absl::Duration kTimeToFinish = absl::Milliseconds(20);
+  const bool was_other = highest_.server != 0 &&
+                         highest_.server != turn_.options.self &&
+                         highest_.epoch < turn_.partition(partition_).epoch() &&
+                         highest_ > finished_;
+  if (!was_other || turn_.peers.IsSilent(highest_.server, turn_.now)) {
+    return TakeOver();
+  }
+  if (std::exchange(waits_, true)) return;
+  turn_.timers.At(turn_.now + kTimeToFinish, [this] {
+    waits_ = false;
+    if (state_ == State::kIdle && !keys_.empty()) TakeOver();
+  });
+}
+
+void Leader::LastHasFinished(const Ballot& ballot) {
+  finished_ = std::max(finished_, ballot);
+  if (waits_ && state_ == State::kIdle && !keys_.empty()) TakeOver();
+}
+
+void Leader::Adopt() {
+  if (active()) GiveUp();
+  TellNextLeader();
+}
+
+void Leader::TellNextLeader() {
+  const PartitionMap& place = turn_.partition(partition_);
+  if (highest_.server != turn_.options.self || !keys_.empty() ||
+      place.HasCopy(turn_.options.self)) {
+    return;
+  }
+  turn_.Answer(place.owners().front(), partition_, CallId(),
+               Finished{highest_});
+}
+
+// Rule B1. The round is above all that it has seen, its own included, and the
+// start number makes the ballot new after a restart that forgot them.
+void Leader::TakeOver() {
+  ballot_ = {.epoch = turn_.partition(partition_).epoch(),
+             .round = highest_.round + 1,
+             .server = turn_.options.self,
+             .start = turn_.options.start};
+  if (turn_.options.left_out == Rule::kB1) {
+    ballot_.start = 0;
+    if (highest_.server == ballot_.server) ballot_.round = highest_.round;
+  }
+  highest_ = ballot_;
+  count_ = 0;
+  has_own_writes_ = true;
+  state_ = State::kAsking;
+  asked_ = calls_.Ask(partition_, Promise{ballot_},
+                      [this](const QuorumAnswers& answers) {
+                        if (!answers.HasMajority()) return false;
+                        Hold();
+                        return true;
+                      });
+}
+
+void Leader::Hold() {
+  state_ = State::kLeading;
+  losses_ = 0;
+  // Begin may end a call at once, and take its key away.
+  for (auto it = keys_.begin(); it != keys_.end();) Begin(it++);
+}
+
+void Leader::Learn(const Ballot& ballot) {
+  highest_ = std::max(highest_, ballot);
+  if (active() && highest_ > ballot_) GiveUp();
+}
+
+// Calls that have written nothing go back, to be handed to the new leader. The
+// others need a ballot once more, to see what became of their writes (B6). The
+// growing wait keeps two servers from taking the partition from each other for
+// ever.
+void Leader::GiveUp() {
+  const bool has_new_epoch =
+      ballot_.epoch < turn_.partition(partition_).epoch();
+  calls_.Cancel(asked_);
+  state_ = State::kIdle;
+  for (auto it = keys_.begin(); it != keys_.end();) {
+    Key& key = it->second;
+    calls_.Cancel(key.asked);
+    key.writing = false;
+    while (!key.jobs.empty() && key.jobs.back().own.empty()) {
+      Answer(key.jobs.back(), Refused{highest_});
+      key.jobs.pop_back();
+    }
+    // Nobody waits for it any more: it is no reason to take the partition back.
+    if (!key.jobs.empty() && key.jobs.front().deadline <= turn_.now) {
+      Answer(key.jobs.front(), ClientAnswer{PerhapsWritten()});
+      key.jobs.pop_front();
+    }
+    it = key.jobs.empty() ? keys_.erase(it) : std::next(it);
+  }
+  if (keys_.empty()) return;
+  if (has_new_epoch) return TakeOver();
+  losses_ = std::min(losses_ + 1, 6);
+  const absl::Duration most = absl::Milliseconds(5 << losses_);
+  const Time when = turn_.now + most * turn_.random.Uniform(1000) / 1000;
+  turn_.timers.At(when, [this] {
+    if (state_ == State::kIdle && !keys_.empty()) TakeOver();
+  });
+}
+
+// Nobody waits for this call any more. If its write is under way it has a
+// little longer, because the caller may just have been impatient. Then a
+// majority must be silent, and the leader gives its ballot up. It must not
+// merely forget the write: a late copy would look like a finished write under
+// the same ballot.
+void Leader::Expire(const std::string& name, ServerNumber from, CallId call) {
+  const auto it = keys_.find(name);
+  if (it == keys_.end()) return;
+  Key& key = it->second;
+  const auto job = std::find_if(
+      key.jobs.begin(), key.jobs.end(),
+      [&](const Job& each) { return each.from == from && each.call == call; });
+  const bool first = job == key.jobs.begin();
+  if (job == key.jobs.end()) return;
+  if (first && key.writing) {
+    constexpr absl::Duration kLonger = absl::Seconds(1);
+    const Time end = job->deadline + kLonger;
+    if (turn_.now >= end) return GiveUp();
+    job->expiry = turn_.timers.At(
+        end, [this, name, from, call] { Expire(name, from, call); });
+    return;
+  }
+  Answer(*job,
+         ClientAnswer{job->own.empty() ? NothingWritten() : PerhapsWritten()});
+  key.jobs.erase(job);
+  if (first) calls_.Cancel(key.asked);
+  if (key.jobs.empty()) {
+    keys_.erase(it);
+  } else if (first && state_ == State::kLeading) {
+    Begin(it);
+  }
+  if (keys_.empty() && state_ == State::kAsking) {
+    calls_.Cancel(asked_);
+    state_ = State::kIdle;
+  }
+}
+
+// While a majority is silent it asks before it writes. So a call that ends
+// without an answer from them has certainly written nothing.
+void Leader::Begin(Keys::iterator it) {
+  const Job& job = it->second.jobs.front();
+  if (job.own.empty() && turn_.MajorityAnswers(partition_)) {
+    if (IsBlind(job.command)) return Compute(it, StrongRecord());
+    const absl::StatusOr<StrongRecord> copy = store_.Get(it->first);
+    if (has_own_writes_ && copy.ok() && copy->stamp.ballot == ballot_) {
+      const bool writes = Apply(job.command, copy->value).writes;
+      if (writes || turn_.options.left_out == Rule::kB4) {
+        return Compute(it, *copy);
+      }
+    }
+  }
+  ReadMajority(it);
+}
+
+// Writes what the call makes of `present`. (It always makes something of it, as
+// long as rule B4 is kept.)
+void Leader::Compute(Keys::iterator it, const StrongRecord& present) {
+  Job& job = it->second.jobs.front();
+  Outcome outcome = Apply(job.command, present.value);
+  job.reply = std::move(outcome.reply);
+  if (!outcome.writes) return Finish(it);
+  job.value = std::move(outcome.value);
+  job.base = present.stamp;
+  WriteResult(it);
+}
+
+void Leader::ReadMajority(Keys::iterator it) {
+  it->second.asked = calls_.Ask(partition_, Read{it->first, ballot_},
+                                [this, it](const QuorumAnswers& answers) {
+                                  if (!answers.HasMajority()) return false;
+                                  TakeRead(it, answers);
+                                  return true;
+                                });
+}
+
+void Leader::TakeRead(Keys::iterator it, const QuorumAnswers& answers) {
+  Job& job = it->second.jobs.front();
+  const StrongRecord& highest = answers.Highest();
+  if (!job.own.empty() && turn_.options.left_out != Rule::kB6) {
+    if (MayWriteAgain(job, highest)) return WriteResult(it);
+    job.reply = PerhapsWritten();
+    return Finish(it);
+  }
+  const Outcome outcome = Apply(job.command, highest.value);
+  if (outcome.writes) return Compute(it, highest);
+  job.reply = outcome.reply;
+  // It changes nothing. What a majority holds is the answer; anything else must
+  // be written under a stamp of this ballot first, or it might vanish (B3).
+  const StrongRecord* const agreed = answers.Agreed();
+  if (agreed != nullptr && agreed->stamp == highest.stamp && !job.settles) {
+    return Finish(it);
+  }
+  WriteRecord(it, highest);
+}
+
+// Rule B6: whether the call's write may be repeated when `highest` is what a
+// majority has now. It is there already; or nothing has come since the record
+// that it was computed from. A write that was computed from nothing may come
+// last, too, if nothing has come since its first attempt, or if the key has its
+// value anyway: usually the next leader has settled the key.
+bool Leader::MayWriteAgain(const Job& job, const StrongRecord& highest) {
+  if (std::find(job.own.begin(), job.own.end(), highest.stamp) !=
+      job.own.end()) {
+    return true;
+  }
+  if (!IsBlind(job.command)) return highest.stamp == job.base;
+  return highest.stamp < job.own.front() || highest.value == job.value;
+}
+
+void Leader::WriteResult(Keys::iterator it) {
+  Job& job = it->second.jobs.front();
+  job.own.push_back({ballot_, count_ + 1});
+  WriteRecord(it, {.stamp = {}, .value = job.value});
+}
+
+void Leader::WriteRecord(Keys::iterator it, StrongRecord record) {
+  record.stamp = {ballot_, ++count_};
+  it->second.writing = true;
+  it->second.asked =
+      calls_.Ask(partition_, Write{it->first, std::move(record)},
+                 [this, it](const QuorumAnswers& answers) {
+                   if (!answers.HasMajority()) return false;
+                   if (!answers.HasAnswerOf(turn_.options.self)) {
+                     has_own_writes_ = false;
+                   }
+                   Finish(it);
+                   return true;
+                 });
+}
+
+void Leader::Finish(Keys::iterator it) {
+  Key& key = it->second;
+  key.writing = false;
+  Answer(key.jobs.front(), ClientAnswer{std::move(key.jobs.front().reply)});
+  key.jobs.pop_front();
+  if (key.jobs.empty()) {
+    keys_.erase(it);
+    TellNextLeader();
+  } else {
+    Begin(it);
+  }
+}
+
+void Leader::Answer(const Job& job, Body answer) {
+  turn_.timers.Cancel(job.expiry);
+  turn_.Answer(job.from, partition_, job.call, std::move(answer));
+}
+
+}  // namespace lissom::cluster

@@ -1,0 +1,138 @@
+// Leader is the part of the one server that writes the strong keys of a
+// partition: what Raft calls a leader, but without a lease. When it was
+// replaced and does not know it, a majority of the owners refuses its writes.
+//
+//            Submit                 a majority promised
+//   idle ------------> asking ---------------------------> holding
+//    ^                    |     a higher ballot appears       |
+//    +--------------------+-----------------------------------+
+//                           or a write outlives its caller by a second
+//
+// Calls on one key wait for each other; calls on different keys do not.
+//
+//   read (B4)    the present value: its own copy if that was written under this
+//                ballot and its server stored every later write, else the
+//                highest record of a majority
+//   write (B2)   to all owners, under the next stamp; done when a majority has
+//                stored it
+//   refused (B6) under a new ballot it reads the key again, and writes the
+//                value again only if no other write can have come between
+//
+// Invariant: while it holds a ballot, a key whose write is under way takes no
+//   other call. So a copy with a stamp of this ballot is that of a finished
+//   write; it is the last one while has_own_writes_ is true. (What Exchange
+//   copies keeps that: it is finished, and never replaces a higher stamp.)
+// Thread-compatible.
+#ifndef LISSOM_SRC_CLUSTER_STRONG_LEADER_H_
+#define LISSOM_SRC_CLUSTER_STRONG_LEADER_H_
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "src/cluster/calls/quorum_calls.h"
+#include "src/cluster/calls/turn.h"
+#include "src/cluster/store/store.h"
+#include "src/cluster/wire/message.h"
+
+namespace lissom::cluster {
+
+class Leader {
+ public:
+  // `highest` is the highest ballot of the partition that the worker knows.
+  Leader(PartitionNumber partition, const Ballot& highest, Store& store,
+         QuorumCalls& calls, Turn& turn);
+
+  // Whether it has a ballot, or asks for one.
+  bool active() const { return state_ != State::kIdle; }
+
+  // Answers `from` with a ClientAnswer, or with Refused if another server took
+  // its place before anything was written. Takes the partition if it is idle.
+  void Submit(ServerNumber from, CallId call, const ClientCall& request);
+
+  // Writes the present value of the key again, under its own stamp, so that all
+  // owners get it. (AntiEntropy asks for it.) Nobody is answered, and it ends
+  // when the ballot is lost. Nothing happens if there are calls on the key.
+  void ReadRepair(const std::string& key);
+
+  // Somebody has promised this ballot.
+  void Learn(const Ballot& ballot);
+
+  // The partition has another epoch, so ballots of the earlier one are worth
+  // nothing. Writes that are under way continue under a new ballot, even if
+  // this server is no owner any more (rule B6).
+  void Adopt();
+
+  // The leader of that ballot, whose copy has moved away, has no write under
+  // way any more.
+  void LastHasFinished(const Ballot& ballot);
+
+ private:
+  enum class State : uint8_t { kIdle, kAsking, kLeading };
+
+  struct Job {
+    ServerNumber from = 0;
+    CallId call;
+    Command command;
+    Time deadline;
+    Timers::Id expiry = {};
+    bool settles = false;  // It writes even if it changes nothing.
+    // From the first write on: what it writes and answers, the stamps under
+    // which it did, and the stamp that this was computed from.
+    std::optional<std::string> value;
+    absl::StatusOr<Reply> reply;
+    std::vector<Stamp> own;
+    Stamp base;
+  };
+  struct Key {
+    std::deque<Job> jobs;  // The first one is being worked on.
+    CallId asked;          // Its question to the owners.
+    bool writing = false;  // That question is a write.
+  };
+  using Keys = std::map<std::string, Key>;
+
+  void Add(Job job);
+  void TakeOverSoon();
+  void TakeOver();
+  void Hold();
+  void GiveUp();
+  void TellNextLeader();
+  void Expire(const std::string& name, ServerNumber from, CallId call);
+
+  // Steps of the first call of a key.
+  void Begin(Keys::iterator it);
+  void Compute(Keys::iterator it, const StrongRecord& present);
+  void ReadMajority(Keys::iterator it);
+  void TakeRead(Keys::iterator it, const QuorumAnswers& answers);
+  void WriteResult(Keys::iterator it);
+  void WriteRecord(Keys::iterator it, StrongRecord record);
+  void Finish(Keys::iterator it);
+
+  static bool MayWriteAgain(const Job& job, const StrongRecord& highest);
+  void Answer(const Job& job, Body answer);
+
+  const PartitionNumber partition_;
+  Store& store_;
+  QuorumCalls& calls_;
+  Turn& turn_;
+
+  State state_ = State::kIdle;
+  bool waits_ = false;  // TakeOver comes soon.
+  Ballot highest_;      // Known anywhere.
+  Ballot finished_;     // Its leader has no write under way.
+  Ballot ballot_;       // Its own, unless it is idle.
+  uint64_t count_ = 0;  // Writes under ballot_.
+  // Whether its own server has stored all finished writes under ballot_. The
+  // others are enough for a majority when its own store fails.
+  bool has_own_writes_ = true;
+  CallId asked_;    // For promises.
+  int losses_ = 0;  // Ballots lost in a row.
+  Keys keys_;       // Those with calls.
+};
+
+}  // namespace lissom::cluster
+
+#endif  // LISSOM_SRC_CLUSTER_STRONG_LEADER_H_

@@ -1,0 +1,83 @@
+#include "src/cluster/strong/strong_replica.h"
+
+#include <utility>
+
+#include "src/cluster/calls/listing.h"
+
+namespace lissom::cluster {
+
+Ballot StrongReplica::Promised(PartitionNumber partition) {
+  if (const auto it = promised_.find(partition); it != promised_.end()) {
+    return it->second;
+  }
+  const absl::StatusOr<Ballot> stored = store_.Promised(partition);
+  if (!stored.ok()) return Ballot();
+  promised_[partition] = *stored;
+  return *stored;
+}
+
+std::optional<StrongReplica::Answer> StrongReplica::Refusal(
+    PartitionNumber partition, const Ballot& ballot) {
+  const Ballot promised = Promised(partition);
+  // Not in the cache: the store failed, so the promise is not known.
+  if (!promised_.contains(partition)) return Answer(std::nullopt);
+  if (ballot < promised && turn_.options.left_out != Rule::kB2) {
+    return Answer(Refused{promised});
+  }
+  if (ballot > promised) {
+    store_.Promise(partition, ballot);
+    promised_[partition] = ballot;
+  }
+  return std::nullopt;
+}
+
+StrongReplica::Answer StrongReplica::Take(PartitionNumber partition,
+                                          const Promise& promise) {
+  if (auto refusal = Refusal(partition, promise.ballot)) return *refusal;
+  return Done();
+}
+
+StrongReplica::Answer StrongReplica::Take(PartitionNumber partition,
+                                          const Write& write) {
+  if (auto refusal = Refusal(partition, write.record.stamp.ballot)) {
+    return *refusal;
+  }
+  // A late copy of an older write of this ballot changes nothing.
+  if (!store_.Put(write.key, write.record).ok()) return std::nullopt;
+  return Done();
+}
+
+StrongReplica::Answer StrongReplica::Take(PartitionNumber partition,
+                                          const Read& read) {
+  absl::StatusOr<StrongRecord> present = store_.Get(read.key);
+  if (!present.ok()) return std::nullopt;
+  if (read.ballot != Ballot()) {
+    if (auto refusal = Refusal(partition, read.ballot)) return *refusal;
+  }
+  return Found{.record = *std::move(present), .promised = Promised(partition)};
+}
+
+StrongReplica::Answer StrongReplica::Take(PartitionNumber partition,
+                                          const Copy& copy) {
+  if (auto refusal = Refusal(partition, copy.ballot)) return *refusal;
+  for (const Write& each : copy.records) {
+    if (!store_.Put(each.key, each.record).ok()) return std::nullopt;
+  }
+  return Done();
+}
+
+// The sender may be a leader that was replaced. It changes nothing, so it need
+// not have a promise.
+StrongReplica::Answer StrongReplica::Take(PartitionNumber partition,
+                                          const List& list) {
+  const Ballot promised = Promised(partition);
+  if (list.highest < promised) return Refused{promised};
+  absl::StatusOr<Listed> listed = ListCopy(store_, *turn_.map, partition, list);
+  if (!listed.ok()) {
+    turn_.output->unreadable = listed.status();
+    return std::nullopt;
+  }
+  return *std::move(listed);
+}
+
+}  // namespace lissom::cluster

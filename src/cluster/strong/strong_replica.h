@@ -1,0 +1,45 @@
+// StrongReplica is the part of an owner: it stores what the leader of a ballot
+// sends, and keeps the promises of its server (rule B2). Thread-compatible.
+#ifndef LISSOM_SRC_CLUSTER_STRONG_STRONG_REPLICA_H_
+#define LISSOM_SRC_CLUSTER_STRONG_STRONG_REPLICA_H_
+
+#include <optional>
+
+#include "absl/container/flat_hash_map.h"
+#include "src/cluster/calls/turn.h"
+#include "src/cluster/store/store.h"
+#include "src/cluster/wire/message.h"
+
+namespace lissom::cluster {
+
+class StrongReplica {
+ public:
+  // Both outlive it.
+  StrongReplica(Store& store, const Turn& turn) : store_(store), turn_(turn) {}
+
+  // The answer to a request, which may leave after the turn was committed;
+  // nullopt: the store failed, and the request counts as lost.
+  using Answer = std::optional<Body>;
+  Answer Take(PartitionNumber partition, const Promise& promise);
+  Answer Take(PartitionNumber partition, const Write& write);
+  Answer Take(PartitionNumber partition, const Read& read);
+  Answer Take(PartitionNumber partition, const Copy& copy);
+  Answer Take(PartitionNumber partition, const List& list);
+
+  // The ballot promised last; zeros: none, or the store failed.
+  Ballot Promised(PartitionNumber partition);
+
+ private:
+  // Raises the promise if that is needed. An answer: the request is refused, or
+  // the store failed.
+  std::optional<Answer> Refusal(PartitionNumber partition,
+                                const Ballot& ballot);
+
+  Store& store_;
+  const Turn& turn_;
+  absl::flat_hash_map<PartitionNumber, Ballot> promised_;  // As in the store.
+};
+
+}  // namespace lissom::cluster
+
+#endif  // LISSOM_SRC_CLUSTER_STRONG_STRONG_REPLICA_H_

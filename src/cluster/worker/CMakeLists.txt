@@ -1,0 +1,19 @@
+# A worker and the five folders of its parts. They are one library, because each batch of
+# sources would compile the code for messages again.
+lissom_library(cluster_worker
+  SRCS
+    ../calls/client_calls.cc ../calls/command.cc ../calls/eventual_command.cc
+    ../calls/peers.cc ../calls/quorum_calls.cc
+    ../strong/leader.cc ../strong/strong_replica.cc
+    ../eventual/copy_calls.cc ../eventual/version_calls.cc ../eventual/version_replica.cc
+    message_check.cc worker.cc
+  COLD
+    ../calls/listing.cc
+    ../eventual/hinted_handoff.cc
+    ../rebalance/removal.cc ../rebalance/transfer.cc
+    ../repair/anti_entropy.cc ../repair/exchange.cc
+  DEPS lissom::cluster_wire lissom::cluster_store)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # With -O3 GCC 12 sees it in messages that are moved (std::variant's).
+  target_compile_options(lissom_cluster_worker PRIVATE -Wno-maybe-uninitialized)
+endif()

@@ -1,0 +1,27 @@
+// LinkChanges is what has happened to the links to other servers since the last
+// step of a worker.
+// Thread-compatible.
+#ifndef LISSOM_SRC_CLUSTER_WORKER_LINK_CHANGES_H_
+#define LISSOM_SRC_CLUSTER_WORKER_LINK_CHANGES_H_
+
+#include <set>
+
+#include "src/cluster/map/map.h"
+
+namespace lissom::cluster {
+
+struct LinkChanges {
+  std::set<ServerNumber> broken = {};  // What was sent on them may be lost.
+  std::set<ServerNumber> opened = {};  // And have not broken since.
+
+  void Lose(ServerNumber server) {
+    broken.insert(server);
+    opened.erase(server);
+  }
+  void Gain(ServerNumber server) { opened.insert(server); }
+  bool empty() const { return broken.empty() && opened.empty(); }
+};
+
+}  // namespace lissom::cluster
+
+#endif  // LISSOM_SRC_CLUSTER_WORKER_LINK_CHANGES_H_

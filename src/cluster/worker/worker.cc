@@ -1,0 +1,457 @@
+#include "src/cluster/worker/worker.h"
+
+#include <algorithm>
+#include <functional>
+#include <string>
+#include <type_traits>
+#include <utility>
+#include <variant>
+
+#include "absl/status/status.h"
+#include "src/cluster/worker/message_check.h"
+
+namespace lissom::cluster {
+namespace {
+
+constexpr Epoch kWithoutWorker = 0;  // No map has it.
+
+}  // namespace
+
+Worker::Worker(Store& store, WorkerOptions options, uint64_t seed)
+    : turn_(std::move(options), seed),
+      store_(store),
+      replica_(store, turn_),
+      quorum_calls_(turn_),
+      copy_calls_(turn_),
+      hinted_handoff_(store, copy_calls_, turn_),
+      removal_(store, hinted_handoff_, turn_),
+      version_replica_(store, std::bind_front(&Removal::Notice, &removal_),
+                       turn_),
+      version_calls_(version_replica_, copy_calls_, turn_),
+      client_calls_(
+          quorum_calls_, turn_,
+          [this](PartitionNumber partition) { return FindLeader(partition); },
+          [this](PartitionNumber partition, const Command& command,
+                 int refusals) {
+            return version_calls_.FindCoordinator(partition, command, refusals);
+          }),
+      anti_entropy_(
+          store, turn_,
+          [this](PartitionNumber partition) { return FindLeader(partition); },
+          [this](PartitionNumber partition, const std::string& key) {
+            if (FindLeader(partition).server != turn_.options.self) return;
+            LeaderOf(partition).ReadRepair(key);
+          }),
+      transfer_(store, version_replica_, turn_) {
+  if (!turn_.options.has_links) AwaitLinks(nullptr);
+  // The questions leave with the first step.
+  turn_.timers.At(absl::ZeroDuration(), [this] { transfer_.Adopt(nullptr); });
+}
+
+void Worker::AwaitLinks(const Map* before) {
+  for (const Server& server : turn_.map->servers) {
+    const bool is_new =
+        before == nullptr || before->Find(server.number) == nullptr;
+    if (is_new && server.number != turn_.options.self) {
+      turn_.peers.Await(server.number);
+    }
+  }
+}
+
+// What other servers sent before a link broke still counts, and calls of
+// clients are not to be handed to a server that has just been lost. So their
+// order is: messages of servers, links, clients.
+void Worker::Step(Time now, std::span<const Event> events,
+                  const LinkChanges& links, Output* output) {
+  turn_.now = now;
+  turn_.output = output;
+  const CallId first_call = turn_.NextCall();
+  TakeMap();
+  const auto take = [&](bool of_clients) {
+    for (const Event& event : events) {
+      if ((event.from == 0) != of_clients) continue;
+      Take(event);
+      TakeLocal();
+    }
+  };
+  take(/*of_clients=*/false);
+  TakeLinks(links, first_call);
+  take(/*of_clients=*/true);
+  while (turn_.timers.Next() <= now) {
+    turn_.timers.RunNext();
+    TakeLocal();
+  }
+  HoldAnswers();
+  output->caught_up.is_empty = turn_.IsLeaving() && IsEmpty();
+  turn_.output = nullptr;
+}
+
+bool Worker::IsEmpty() const {
+  const WorkerOptions& options = turn_.options;
+  for (size_t p = options.worker; p < turn_.map->partitions.size();
+       p += options.workers) {
+    if (turn_.map->partitions[p].IsOwner(options.self)) return false;
+  }
+  return removal_.idle() && hinted_handoff_.idle();
+}
+
+// Leaders come first: a call that has written nothing begins again, and finds
+// its new leader at once.
+void Worker::TakeMap() {
+  if (next_map_ == nullptr) return;
+  const std::shared_ptr<const Map> before =
+      std::exchange(turn_.map, std::exchange(next_map_, nullptr));
+  AwaitLinks(before.get());
+  for (const auto& [partition, leader] : leaders_) {
+    if (turn_.HasChanged(partition, *before)) leader->Adopt();
+  }
+  removal_.Adopt(*before);  // Before anything is written under the new map.
+  version_calls_.Adopt(*before);
+  quorum_calls_.Adopt(*before);
+  copy_calls_.Adopt(*before);
+  hinted_handoff_.Adopt();
+  anti_entropy_.Adopt(*before);
+  transfer_.Adopt(&*before);
+  TakeLocal();
+  early_bytes_ = 0;
+  for (EarlyEvent& early : std::exchange(early_events_, {})) {
+    if (auto* call = std::get_if<ClientCall>(&early.event.message.body)) {
+      call->timeout -= turn_.now - early.since;
+    }
+    Take(early.event);
+    TakeLocal();
+  }
+}
+
+// Calls from `first_call` on were handed on in this step. They have not left,
+// so they are not lost.
+void Worker::TakeLinks(const LinkChanges& links, CallId first_call) {
+  for (const ServerNumber server : links.broken) {
+    // It may have been comparing copies. (Further attempts to reach it fail in
+    // the same way.)
+    if (!turn_.peers.IsLost(server)) anti_entropy_.LinkChanged(server);
+    turn_.peers.Lost(server);
+  }
+  for (const ServerNumber server : links.opened) {
+    turn_.peers.Linked(server);
+    for (const PartitionNumber partition :
+         std::exchange(turn_.foreign_writes[server], {})) {
+      anti_entropy_.TellLeader(partition);
+    }
+    quorum_calls_.Linked(server);
+    copy_calls_.Linked(server);
+    anti_entropy_.LinkChanged(server);
+    transfer_.Linked(server);
+  }
+  for (const ServerNumber server : links.broken) {
+    client_calls_.LoseServer(server, first_call);
+    TakeLocal();
+  }
+}
+
+// A server hands calls on as soon as its own link is open. If one of the two
+// has just started, the link back opens a moment later. Answers with a value do
+// not wait: they may be large, and who asks for a value asks again.
+void Worker::HoldAnswers() {
+  constexpr absl::Duration kLongest = absl::Seconds(1);
+  const auto may_leave = [this](const Outgoing& answer) {
+    if (turn_.peers.HasLink(answer.to)) return true;
+    const auto* const reply = std::get_if<ClientAnswer>(&answer.message.body);
+    if (reply == nullptr) {
+      return !std::holds_alternative<Refused>(answer.message.body);
+    }
+    return reply->reply.ok() && reply->reply->value.has_value();
+  };
+  std::vector<Outgoing>& answers = turn_.output->answers;
+  for (HeldAnswer& held : std::exchange(held_answers_, {})) {
+    if (may_leave(held.answer)) {
+      answers.push_back(std::move(held.answer));
+    } else if (turn_.now - held.since <= kLongest) {
+      held_answers_.push_back(std::move(held));
+    }
+  }
+  const auto first_held =
+      std::stable_partition(answers.begin(), answers.end(), may_leave);
+  for (auto it = first_held; it != answers.end(); ++it) {
+    held_answers_.push_back({.since = turn_.now, .answer = std::move(*it)});
+  }
+  answers.erase(first_held, answers.end());
+}
+
+// If a call was never sent, no other server has run it. So it may be given to
+// another server, as if the first one had refused it (rule S6). Questions to
+// owners are repeated anyway.
+std::optional<Event> Worker::EventOfUnsent(ServerNumber self,
+                                           const Message& request) {
+  if (!std::holds_alternative<ClientCall>(request.body)) return std::nullopt;
+  return Event{.from = self,
+               .message = {.partition = request.partition,
+                           .epoch = request.epoch,
+                           .call = request.call,
+                           .body = Refused()}};
+}
+
+void Worker::TakeLocal() {
+  while (!turn_.local.empty()) {
+    const Event event = std::move(turn_.local.front());
+    turn_.local.pop_front();
+    Take(event);
+  }
+}
+
+void Worker::Take(const Event& event) {
+  const Message& message = event.message;
+  const bool from_elsewhere =
+      event.from != 0 && event.from != turn_.options.self;
+  if (from_elsewhere && message.epoch == kWithoutWorker) {
+    turn_.peers.DoesNothing(event.from);
+  } else if (from_elsewhere) {
+    turn_.peers.Heard(event.from, turn_.now);
+    if (std::holds_alternative<Done>(message.body) ||
+        std::holds_alternative<Found>(message.body) ||
+        std::holds_alternative<Merged>(message.body)) {
+      turn_.peers.Answered(event.from, turn_.now - message.sent);
+    }
+  }
+  if (message.partition >= turn_.map->partitions.size() ||
+      (event.from != 0 && !IsOfThisMap(event))) {
+    return;
+  }
+  if (from_elsewhere &&
+      !IsPossible(message, *turn_.map, Highest(message.partition).round)) {
+    return;
+  }
+  std::visit(
+      [&](const auto& body) {
+        using Type = std::decay_t<decltype(body)>;
+        if constexpr (std::is_same_v<Type, ClientCall>) {
+          if (body.timeout <= absl::ZeroDuration()) {
+            turn_.Answer(event.from, message.partition, message.call,
+                         ClientAnswer{absl::UnavailableError(
+                             "nothing was written: the server had no time for "
+                             "the call")});
+          } else if (event.from == 0) {
+            client_calls_.Begin(message.partition, message.call, body);
+          } else {
+            TakeForwardedCall(event, body);
+          }
+        } else if constexpr (std::is_same_v<Type, Done>) {
+          quorum_calls_.Take(event.from, message.call, StrongRecord());
+        } else if constexpr (std::is_same_v<Type, Found>) {
+          Learn(message.partition, body.promised);
+          quorum_calls_.Take(event.from, message.call, body.record);
+        } else if constexpr (std::is_same_v<Type, MergeRequest>) {
+          std::optional<Merged> merged =
+              version_replica_.Take(message.partition, body);
+          if (!merged.has_value()) return anti_entropy_.Want(message.partition);
+          turn_.AnswerAtOnce(event, *std::move(merged));
+        } else if constexpr (std::is_same_v<Type, Merged>) {
+          copy_calls_.Take(event.from, message.call, body.other);
+          anti_entropy_.Take(message.partition, message.call, body);
+        } else if constexpr (std::is_same_v<Type, Refused>) {
+          Learn(message.partition, body.promised);
+          client_calls_.TakeRefusal(message.call);
+          anti_entropy_.Take(message.partition, message.call, body);
+        } else if constexpr (std::is_same_v<Type, Finished>) {
+          if (turn_.partition(message.partition).HasCopy(turn_.options.self)) {
+            LeaderOf(message.partition).LastHasFinished(body.ballot);
+          }
+        } else if constexpr (std::is_same_v<Type, ClientAnswer>) {
+          client_calls_.TakeAnswer(message.call, body);
+        } else if constexpr (std::is_same_v<Type, Listed>) {
+          anti_entropy_.Take(message.partition, message.call, body);
+          transfer_.Take(message.partition, message.call, body);
+        } else if constexpr (std::is_same_v<Type, List>) {
+          TakeList(event, body);
+        } else if constexpr (!std::is_same_v<Type, Heartbeats> &&
+                             !std::is_same_v<Type, MapMessage> &&
+                             !std::is_same_v<Type, CaughtUp>) {
+          ServeOwner(event, body);
+        }
+      },
+      message.body);
+}
+
+Message Worker::RefusalWithoutWorker(const Message& call) {
+  return {.partition = call.partition,
+          .epoch = kWithoutWorker,
+          .call = call.call,
+          .body = Refused()};
+}
+
+bool Worker::IsOfThisMap(const Event& event) {
+  constexpr size_t kMaxEarlyBytes = size_t{8} << 20;
+  const Message& message = event.message;
+  const Epoch epoch = turn_.partition(message.partition).epoch();
+  if (message.epoch == epoch) return true;
+  if (message.epoch < epoch) {
+    const bool is_answer = std::holds_alternative<Done>(message.body) ||
+                           std::holds_alternative<Found>(message.body);
+    return std::holds_alternative<ClientCall>(message.body) ||
+           std::holds_alternative<ClientAnswer>(message.body) ||
+           std::holds_alternative<Refused>(message.body) ||
+           (is_answer && turn_.options.left_out == Rule::kS2);
+  }
+  turn_.output->newer_map = {.server = event.from, .version = message.epoch};
+  const size_t bytes = sizeof(EarlyEvent) + BytesOf(message.body);
+  if (early_bytes_ + bytes <= kMaxEarlyBytes) {
+    early_bytes_ += bytes;
+    early_events_.push_back({.since = turn_.now, .event = event});
+  } else if (std::holds_alternative<ClientCall>(message.body)) {
+    RefuseEarlyCalls(event);
+  }
+  return false;
+}
+
+// With the last call the earlier ones of the same server are refused, too:
+// after it they would be taken for late copies.
+void Worker::RefuseEarlyCalls(const Event& last) {
+  const auto refuse = [this](const Event& event) {
+    const Message& message = event.message;
+    turn_.Answer(event.from, message.partition, message.call,
+                 Refused{Highest(message.partition)});
+  };
+  if (!IsNewCall(last)) return;
+  std::erase_if(early_events_, [&](const EarlyEvent& early) {
+    const Message& message = early.event.message;
+    if (early.event.from != last.from ||
+        message.partition != last.message.partition ||
+        !std::holds_alternative<ClientCall>(message.body)) {
+      return false;
+    }
+    early_bytes_ -= sizeof(EarlyEvent) + BytesOf(message.body);
+    refuse(early.event);
+    return true;
+  });
+  refuse(last);
+}
+
+template <typename Request>
+void Worker::ServeOwner(const Event& event, const Request& request) {
+  const PartitionNumber partition = event.message.partition;
+  if (!turn_.partition(partition).IsOwner(turn_.options.self)) return;
+  StrongReplica::Answer answer = replica_.Take(partition, request);
+  // The store has failed, and may have missed a write.
+  if (!answer.has_value()) return anti_entropy_.Want(partition);
+  turn_.AnswerAtOnce(event, *std::move(answer));
+  Learn(partition, replica_.Promised(partition));
+}
+
+// Another owner that asks for hash slots has a reason why copies should be
+// compared, and the leader does that. If only the link between the sender and
+// the leader is broken, the sender must not replace the leader for this: the
+// clients of others would notice it.
+void Worker::TakeList(const Event& event, const List& list) {
+  const PartitionNumber partition = event.message.partition;
+  if (!turn_.partition(partition).HasCopy(event.from)) {
+    // It gets a copy, or has sent records as a fallback, and does not care who
+    // the leader is.
+    List any = list;
+    any.highest = Highest(partition);
+    removal_.Give(partition, event.from);
+    ServeOwner(event, any);
+    if (!turn_.partition(partition).IsOwner(event.from)) {
+      WantAsLeader(partition);
+    }
+    return;
+  }
+  if (list.instead_of != 0 &&
+      !turn_.peers.IsSilent(list.instead_of, turn_.now)) {
+    return turn_.AnswerAtOnce(event, Refused{Highest(partition)});
+  }
+  ServeOwner(event, list);
+  if (event.from == turn_.options.self) return;
+  Learn(partition, list.highest);
+  if (list.level == List::Level::kSlots) WantAsLeader(partition);
+}
+
+void Worker::WantAsLeader(PartitionNumber partition) {
+  if (FindLeader(partition).server == turn_.options.self) {
+    anti_entropy_.Want(partition);
+  }
+}
+
+// False: it is a late copy of a call that was taken or refused.
+bool Worker::IsNewCall(const Event& event) {
+  CallId& last = last_forwarded_[{event.from, event.message.partition}];
+  if (event.message.call <= last) return false;
+  last = event.message.call;
+  return true;
+}
+
+void Worker::TakeForwardedCall(const Event& event, const ClientCall& request) {
+  const PartitionNumber partition = event.message.partition;
+  const CallId call = event.message.call;
+  if (!IsNewCall(event)) return;
+  if (request.command.database == Database::kEventual) {
+    return version_calls_.Submit(event.from, call, partition, request);
+  }
+  // It may name a ballot of this server that was lost in a crash.
+  Learn(partition, request.highest);
+  if (ShouldLead(partition, request)) {
+    LeaderOf(partition).Submit(event.from, call, request);
+  } else {
+    turn_.Answer(event.from, partition, call, Refused{Highest(partition)});
+  }
+}
+
+// A server that still waits for records is never chosen: it could not compare
+// the copies, and no majority needs it.
+Destination Worker::FindLeader(PartitionNumber partition) {
+  const PartitionMap& place = turn_.partition(partition);
+  const std::vector<ServerNumber>& owners = place.owners();
+  const Ballot& highest = Highest(partition);
+  // There was no leader yet, or its copy has moved.
+  const ServerNumber leader =
+      place.HasCopy(highest.server) ? highest.server : owners.front();
+  if (!turn_.peers.IsSilent(leader, turn_.now)) {
+    return {.server = leader, .highest = highest};
+  }
+  for (const ServerNumber owner : owners) {
+    if (place.HasCopy(owner) && !turn_.peers.IsSilent(owner, turn_.now)) {
+      return {.server = owner, .highest = highest, .instead_of = leader};
+    }
+  }
+  return {.server = leader, .highest = highest};
+}
+
+// A call that was handed on is never handed on again: two servers could send it
+// back and forth. So this server takes it, or refuses it.
+bool Worker::ShouldLead(PartitionNumber partition, const ClientCall& request) {
+  if (!turn_.partition(partition).HasCopy(turn_.options.self)) return false;
+  const auto it = leaders_.find(partition);
+  if (it != leaders_.end() && it->second->active()) return true;
+  const ServerNumber leader = FindLeader(partition).server;
+  if (leader == turn_.options.self) return true;
+  return request.take_over && request.highest == Highest(partition) &&
+         turn_.peers.IsQuiet(leader, turn_.now);
+}
+
+Leader& Worker::LeaderOf(PartitionNumber partition) {
+  std::unique_ptr<Leader>& leader = leaders_[partition];
+  if (leader == nullptr) {
+    leader = std::make_unique<Leader>(partition, Highest(partition), store_,
+                                      quorum_calls_, turn_);
+  }
+  return *leader;
+}
+
+const Ballot& Worker::Highest(PartitionNumber partition) {
+  const auto [it, is_new] = highest_.try_emplace(partition);
+  if (is_new && turn_.partition(partition).IsOwner(turn_.options.self)) {
+    it->second = replica_.Promised(partition);
+  }
+  return it->second;
+}
+
+void Worker::Learn(PartitionNumber partition, const Ballot& ballot) {
+  if (ballot <= Highest(partition)) return;
+  highest_[partition] = ballot;
+  // It takes the partition over. Some owners may have refused the last write of
+  // the leader before, which the others have stored.
+  if (ballot.server == turn_.options.self) anti_entropy_.Want(partition);
+  const auto it = leaders_.find(partition);
+  if (it != leaders_.end()) it->second->Learn(ballot);
+}
+
+}  // namespace lissom::cluster

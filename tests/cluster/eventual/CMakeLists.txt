@@ -1,0 +1,1 @@
+lissom_test(hinted_handoff_test DEPS lissom::cluster_worker)

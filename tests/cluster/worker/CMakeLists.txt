@@ -1,0 +1,2 @@
+lissom_test(message_check_test DEPS lissom::cluster_worker)
+lissom_test(worker_test DEPS lissom::cluster_worker)
