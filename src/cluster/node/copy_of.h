@@ -1,5 +1,5 @@
-// CopyOf copies an error for another thread, also if there is no memory: who
-// waits for it must get an answer.
+// CopyOf copies an error for another thread, even if there is no memory,
+// because the waiting thread must get an answer.
 #ifndef LISSOM_SRC_CLUSTER_NODE_COPY_OF_H_
 #define LISSOM_SRC_CLUSTER_NODE_COPY_OF_H_
 

@@ -55,7 +55,7 @@ void MapUpdates::Hear(ServerNumber from, uint64_t version) {
   });
 }
 
-// Nothing is dropped: the workers say it only once.
+// No report is dropped, because the workers send each only once.
 void MapUpdates::NoteOwnCaughtUp(CaughtUp caught_up) {
   {
     MutexLock lock(mu_);
@@ -147,9 +147,9 @@ absl::Status MapUpdates::Run(
   return Finish();
 }
 
-// Rule S4. After the report other servers may delete their copies, so a power
-// cut must not take this one. While a server gets many copies, its calls wait
-// for each of these syncs.
+// Rule S4: after the report, other servers may delete their copies, so this
+// copy must survive a power cut. The syncs are spaced out, because the calls of
+// the server wait for each of them.
 absl::Status MapUpdates::TakeCaughtUp() {
   constexpr absl::Duration kBetweenSyncs = absl::Milliseconds(250);
   const Time now = parts_.clock.Monotonic();
@@ -176,9 +176,9 @@ void MapUpdates::RequestChanges() {
   }
 }
 
-// After an error everything in `output_` is done again. That changes nothing
-// where it was done. A message that needs more memory than there is gets lost,
-// as on a broken link, but no answer does.
+// After an error, all of `output_` is processed again, which is idempotent.
+// Without memory a message is lost, as on a broken link, but an answer is never
+// lost.
 absl::Status MapUpdates::Finish() {
   if (output_.vote.has_value() || output_.map != nullptr) {
     LISSOM_RETURN_IF_ERROR(

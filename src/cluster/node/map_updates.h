@@ -1,5 +1,5 @@
-// MapUpdates runs the MapKeeper of a server. It brings it what other threads
-// have for it, and stores and sends what it decides.
+// MapUpdates runs the MapKeeper of a server. It queues the input from other
+// threads for the keeper, and stores and sends what the keeper decides.
 //
 //   other threads --> waiting --> MapKeeper --> database --> new map --> others
 //                                     (control thread)
@@ -38,11 +38,11 @@ class MapUpdates {
  public:
   using Done = std::function<void(absl::Status)>;
 
-  // All of it outlives it.
+  // All parts outlive the MapUpdates.
   struct Parts {
     DB& db;
-    // Whether all that the workers have written is durable. If not, it is
-    // synced before this server says which copies it has.
+    // Whether all writes of the workers are durable. If not, the database is
+    // synced before this server reports which copies it has.
     bool workers_sync = true;
     Clock& clock;
     // The map is stored, and the server is to act under it. Called by Run,
@@ -64,7 +64,8 @@ class MapUpdates {
                      Transport& transport);
   bool has_begun() const { return keeper_.has_value(); }
 
-  // What MapKeeper gets. If too much waits, it is lost, and comes again.
+  // These queue input for MapKeeper. If the queue is full, the input is
+  // dropped; the other servers send it again.
   void Take(ServerNumber from, Body message);
   void Learn(std::string map);
   void Hear(ServerNumber from, uint64_t version);
@@ -78,40 +79,40 @@ class MapUpdates {
   // Ends the changes that were not decided in time. Call it before Run, and at
   // NextTimer also if Run cannot be called.
   void EndOverdue();
-  // Does what is to be done now. `down` and `unreachable` as for
-  // MapKeeper::Tick; nullopt: this server does not know yet who is down, and
-  // only takes what waits. An error is the database's; the next Run begins with
-  // what could not be stored.
+  // Does the work that is due. `down` and `unreachable` are as for
+  // MapKeeper::Tick. If `down` is nullopt, this server does not know yet which
+  // servers are down, and only processes the queue. Errors are those of the
+  // database; the next Run first retries what could not be stored.
   absl::Status Run(const std::optional<std::vector<ServerNumber>>& down,
                    const std::vector<ServerNumber>& unreachable = {});
   // Run should be called then, at the latest.
   absl::Duration NextTimer() const;
 
-  // Ends all changes that somebody waits for, and later ones, with `why`. No
-  // effect if it has stopped. Not while Run is running.
+  // Ends all pending and later changes with `why`. A second call has no effect.
+  // Requires: Run is not running.
   void Stop(const absl::Status& why);
 
  private:
   using Task =
       std::function<void(MapKeeper&, Time now, MapKeeper::Output* output)>;
 
-  // A change that somebody waits for.
+  // A change that a caller waits for.
   struct Wanted {
     MapChange change = {};
     Time deadline = absl::ZeroDuration();
     Done done = nullptr;
-    uint64_t request = 0;  // Its number at the keeper. 0: that has not got it.
+    uint64_t request = 0;  // The keeper's number for it. 0: not requested.
   };
-  using Changes = std::list<Wanted>;  // They move without memory.
+  using Changes = std::list<Wanted>;  // Splicing does not allocate.
 
-  // If too much waits, it is dropped.
+  // Drops the task if the queue is full.
   void Add(Task task);
   std::optional<Task> NextTask();
-  // Hands the new changes to the keeper.
+  // Passes the new changes to the keeper.
   void RequestChanges();
   // Tells the keeper what the workers have reported.
   absl::Status TakeCaughtUp();
-  // Does what the keeper has said.
+  // Stores, adopts and sends the output of the keeper.
   absl::Status Finish();
   // These two need no memory, and do not throw.
   Changes Remove(absl::FunctionRef<bool(const Wanted&)> is_removed);
@@ -126,15 +127,14 @@ class MapUpdates {
   // Used by the control thread.
   std::optional<MapKeeper> keeper_;
   Transport* transport_ = nullptr;
-  MapKeeper::Output output_;  // That could not be stored yet.
+  MapKeeper::Output output_;  // It stays here until it is stored.
   Time next_caught_up_ = -absl::InfiniteDuration();
 
   mutable Mutex mu_;
   std::deque<Task> tasks_ ABSL_GUARDED_BY(mu_);
-  std::vector<CaughtUp> caught_up_
-      ABSL_GUARDED_BY(mu_);  // That the workers report.
+  std::vector<CaughtUp> caught_up_ ABSL_GUARDED_BY(mu_);  // From the workers.
   Changes changes_ ABSL_GUARDED_BY(mu_);
-  absl::Status stopped_ ABSL_GUARDED_BY(mu_);  // Not OK: it has.
+  absl::Status stopped_ ABSL_GUARDED_BY(mu_);  // Not OK after Stop.
 };
 
 }  // namespace lissom::cluster

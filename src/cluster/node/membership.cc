@@ -40,7 +40,7 @@ absl::Status ImpossibleError(const std::string& who) {
       absl::StrCat(who, " sent a greeting that cannot be true"));
 }
 
-// In `map`, which is the newer one of two.
+// `map` is the newer of the two servers' maps.
 absl::Status CheckDirectory(const Map& map, ServerNumber server,
                             uint64_t directory) {
   const std::string who = absl::StrCat("server ", server);
@@ -224,8 +224,8 @@ std::shared_ptr<const Map> Membership::TakeLearned() {
   return std::exchange(learned_, nullptr);
 }
 
-// With nobody's word that there is a cluster, and everybody here, there is
-// none: server 1 creates it.
+// If all servers are present and none of them knows a cluster, then no cluster
+// exists, and server 1 creates it.
 void Membership::NoteHandshake(const Hello& hello, absl::Duration now) {
   handshakes_.resize(map_->servers.size());
   handshakes_[hello.server - 1] = {.directory = hello.directory, .when = now};

@@ -1,6 +1,5 @@
-// Membership decides which servers may talk to each other, by what they say
-// when they greet. It also finds out from that which map this server should
-// have.
+// Membership decides from their handshakes which servers may talk to each
+// other. The handshakes also tell it which map this server should have.
 //
 // Each server draws a random number when it creates its database, and the map
 // has the numbers of all. So a server that comes with another directory is
@@ -8,12 +7,12 @@
 // acknowledged.
 //
 //   list of servers --> map    server 1 creates the cluster when all others
-//                              have greeted it within the last seconds, and
-//                              nobody knows a cluster; the others learn of it
+//                              have sent it a handshake in the last seconds,
+//                              and none of them knows a cluster
 //   no map --> map             a server that joins is in the map now
 //   map --> newer map          of the same cluster
 //
-// What it has learned counts when the server has stored it, and Adopt says so.
+// A learned map takes effect when the server has stored it and calls Adopt.
 // Thread-compatible.
 #ifndef LISSOM_SRC_CLUSTER_NODE_MEMBERSHIP_H_
 #define LISSOM_SRC_CLUSTER_NODE_MEMBERSHIP_H_
@@ -34,12 +33,12 @@ namespace lissom::cluster {
 
 class Membership {
  public:
-  // How long ago the others may have greeted when the cluster is created.
+  // The max age of the others' handshakes when the cluster is created.
   static constexpr absl::Duration kPresent = absl::Seconds(5);
 
   struct Options {
     uint64_t directory = 0;  // Of this server.
-    // That it has stored. Null: it has none yet, because it joins a cluster.
+    // The stored map. Null: the server is joining a cluster and has none yet.
     std::shared_ptr<const Map> map = nullptr;
     // For a server that joins: Hello::joins and Hello::map.
     Server joining = {};
@@ -47,10 +46,10 @@ class Membership {
     // Its number in `map` if the cluster does not exist yet. Else the map knows
     // the directory.
     ServerNumber self = 0;
-    // It has just created a cluster of one server, in a new directory. Until
-    // then it must stop if a cluster has another server at this address. The
-    // servers of a cluster greet each other every second, so that is noticed
-    // soon. Later it has data of its own.
+    // Set if the server has just created a cluster of one, in a new directory.
+    // Until this time it must stop if another cluster has a server at this
+    // address. The servers of a cluster try a handshake every second, so such a
+    // conflict shows soon. Later the server has data of its own.
     absl::Duration alone_until = -absl::InfiniteDuration();
   };
   explicit Membership(const Options& options);
@@ -60,34 +59,35 @@ class Membership {
   // Whether the cluster exists, and this server is or was in it.
   bool created() const { return map_ != nullptr && map_->cluster != 0; }
 
-  // Without heartbeats.
+  // The result contains no heartbeats.
   Hello OwnHello() const;
   // How this server has answered the handshake of `server`, or the other way
   // round.
   void NoteAnswer(ServerNumber server, const absl::Status& answer);
-  // Why there is no cluster with another server, in the words of the one that
-  // refused the other last. Empty: nobody has. A server that joins also hears
-  // here why it has to wait.
+  // The message of the last refused handshake between this server and another
+  // one. Empty: there was none. For a joining server it also says why the
+  // server has to wait.
   const std::string& refusal() const { return refusal_; }
 
-  // Whether the server that says `hello` may send messages and get some. `now`
-  // never goes back. kFailedPrecondition: it may not, and why. kUnavailable:
-  // not yet; it is to greet again. kDataLoss: this server must stop. It has
-  // begun as a cluster of its own, in a new directory, where a cluster has one
-  // of its servers.
+  // Checks whether the sender of `hello` may exchange messages with this
+  // server. `now` never goes back. kFailedPrecondition: it may not.
+  // kUnavailable: not yet; it should repeat the handshake. kDataLoss: this
+  // server must stop, because it has started a cluster of its own, in a new
+  // directory, at the address of a server of another cluster.
   absl::Status Check(const Hello& hello, absl::Duration now);
-  // Whether a server that says `hello`, and wants to join the cluster, may ask
-  // for that. kFailedPrecondition: no, and why. Requires: created().
+  // Checks whether the sender of `hello` may ask to join the cluster.
+  // kFailedPrecondition: it may not. Requires: created().
   absl::Status CheckJoining(const Hello& hello) const;
 
   // Another server has this map.
   void Learn(std::string_view map);
   bool has_learned() const { return learned_ != nullptr; }
-  // Takes the newest map that this server should store. Null: it has that, or
-  // somebody has taken it.
+  // Takes the newest map that this server should store. Null: that map is
+  // stored already, or an earlier call has taken it.
   std::shared_ptr<const Map> TakeLearned();
-  // The server has stored this map, and acts under it from now on. An error: it
-  // is gone there, and must stop. See GoneError.
+  // The server has stored this map, and acts under it from now on. An error
+  // means that the map lists the server as gone, so it must stop. See
+  // GoneError.
   absl::Status Adopt(std::shared_ptr<const Map> map);
 
  private:
@@ -97,7 +97,7 @@ class Membership {
   };
 
   void SetMap(std::shared_ptr<const Map> map);
-  // Null: it is none.
+  // Returns null if the bytes are not a valid map.
   std::shared_ptr<const Map> Decode(std::string_view map) const;
   absl::Status Refusal(const Hello& hello, const Map& theirs,
                        absl::Duration now) const;

@@ -183,8 +183,8 @@ absl::Status Node::Control() {
   return Heartbeat();
 }
 
-// The database does this itself only if the cause may pass by itself. Each try
-// may write new files, so after failures they become rarer.
+// The database resumes automatically only after transient errors. Each attempt
+// may write new files, so the wait grows after each failure.
 absl::Status Node::ResumeWrites() {
   constexpr absl::Duration kMaxWait = absl::Minutes(1);
   const absl::Duration now = options_.clock->Monotonic();
@@ -198,8 +198,8 @@ absl::Status Node::ResumeWrites() {
   return status;
 }
 
-// Whoever is asked passes it on to the others, so it does not matter who it is.
-// But it may be down.
+// Any server of the cluster can forward the request to the others. The servers
+// are asked in turn, because one may be down.
 void Node::AskToJoin() {
   constexpr absl::Duration kTimeToAnswer = absl::Seconds(3);
   const absl::Duration now = options_.clock->Monotonic();
@@ -226,7 +226,8 @@ absl::Status Node::TakeLearnedMap() {
   return absl::OkStatus();
 }
 
-// The workers come last: what they send then finds links to the new servers.
+// The workers get the map last, so that their messages find links to the new
+// servers.
 void Node::Adopt(const std::shared_ptr<const Map>& map) {
   std::vector<Server> others;
   bool belongs = false;
@@ -324,10 +325,10 @@ absl::Status Node::UpdateMap() {
   return updates_.Run(down, unreachable);
 }
 
-// The synced write comes first, so that a disk which hangs silences the server.
-// It also makes the earlier writes of the workers durable. A server without
-// links, such as a server of one, has nobody to tell and writes nothing.
-// The pace is that of the system's clock, also in tests with another one.
+// The synced write comes first, so that a server with a hanging disk sends no
+// heartbeats. It also makes the earlier writes of the workers durable. A server
+// without links, such as the only server of a cluster, stores no heartbeat. The
+// system clock sets the pace, even in tests with another clock.
 absl::Status Node::Heartbeat() {
   const absl::Duration now = Clock::System()->Monotonic();
   if (now < next_heartbeat_) return absl::OkStatus();
@@ -350,8 +351,8 @@ absl::Status Node::Heartbeat() {
   return absl::OkStatus();
 }
 
-// No link opens again: Handshake refuses everybody. No effect if the node has
-// only stopped.
+// No link opens again, because Handshake refuses all servers. This has no
+// effect if the node has only stopped.
 void Node::GiveUp() {
   const absl::Status why = Guarded([this] { return failure(); });
   if (why.ok()) return;
@@ -411,7 +412,7 @@ absl::StatusOr<uint64_t> Node::Handshake(const Hello& peer) {
   return ++newest_link_;
 }
 
-// The refusal comes with the map. So the server learns when it has joined.
+// The refusal carries the map, from which the server learns that it has joined.
 absl::Status Node::PassOnJoin(const Hello& hello) {
   constexpr absl::Duration kTimeout = absl::Seconds(5);
   MapChange change = {.kind = MapChange::Kind::kJoin, .joining = *hello.joins};
@@ -432,7 +433,7 @@ absl::Status Node::PassOnJoin(const Hello& hello) {
                        " is up, or was some seconds ago, so the server that "
                        "is to replace it has to wait"));
     }
-    // It goes first, and then this one comes.
+    // The old server is removed first. The new one joins at a later handshake.
     change = {.kind = MapChange::Kind::kReplace, .server = before};
   }
   LISSOM_RETURN_IF_ERROR(Apply(*map, change).status());
@@ -493,7 +494,7 @@ void Node::GainLink(ServerNumber server) {
   workers_.GainLink(server);
 }
 
-// --- What clients and people want --------------------------------------------
+// --- Calls of clients and operators ------------------------------------------
 
 std::shared_ptr<const Map> Node::map() const {
   MutexLock lock(mu_);

@@ -5,23 +5,22 @@
 //                      |
 //                   database
 //
-// It works as soon as it is a server of a cluster. A server of one creates its
-// cluster at once; more of them create it when all have met; others join a
-// cluster that exists (Membership). When a server starts again, it first greets
-// the others: they know whether its directory is an old copy. If it is, the
-// server gives up (HeartbeatTable). It also does so when it has left the
-// cluster, or was replaced.
+// A node works as soon as it belongs to a cluster. A single server creates its
+// cluster at once; several servers create it when all have met; later servers
+// join it (Membership). A restarted server first makes handshakes with the
+// others, because they know whether its directory is an old copy. If it is, the
+// server fails (HeartbeatTable). It also fails when it has left the cluster, or
+// was replaced.
 //
-//   joins, or waits for the cluster --> greets the others --> ready --> failed
+//   joins, or waits for the cluster --> handshakes --> ready --> failed
 //
 // The map may change at any time (MapUpdates). The server stores the new one,
 // and then acts under it (rule S1).
 //
-// Threads: thread-safe. Its own: one for each worker, and a control thread.
-// That one changes the map when there is a reason, and once a second it sends a
-// heartbeat and, without `sync_every_write`, makes the writes of that second
-// durable. If the database refuses writes, it also tries once a second to go on
-// (DB::Resume).
+// Threads: thread-safe. A node has one thread for each worker, and a control
+// thread. The control thread changes the map when needed. Once a second it
+// sends a heartbeat and, without `sync_every_write`, makes the writes of that
+// second durable. If the database refuses writes, it calls DB::Resume.
 #ifndef LISSOM_SRC_CLUSTER_NODE_NODE_H_
 #define LISSOM_SRC_CLUSTER_NODE_NODE_H_
 
@@ -72,8 +71,8 @@ class Node final : public Receiver {
   // kInternal: the system gives no threads.
   absl::Status Start(Transport& transport);
 
-  // Ends all calls, and the threads. The transport should have stopped before,
-  // or what it still brings is dropped. No effect if it has stopped.
+  // Ends all calls and threads. The transport should have stopped before;
+  // messages that it still delivers are dropped. A second call has no effect.
   void Stop();
 
   // Calls `done` once, in this thread or another. It must not block or throw.
@@ -95,13 +94,13 @@ class Node final : public Receiver {
   void Change(MapChange change, absl::Duration timeout,
               std::function<void(absl::Status)> done);
 
-  // Waits until no copy is to move, and nobody is about to leave, in the newest
-  // map that this server knows. kUnavailable: not yet, and what is left.
-  // Others: those of AwaitReady.
+  // Waits until no copy has to move and no server is leaving, in the newest map
+  // that this server knows. kUnavailable: not yet; the message says what is
+  // left. Others: those of AwaitReady.
   absl::Status AwaitSettled(absl::Duration timeout);
 
-  // The map that it acts under. Null: it joins a cluster, and has none yet. If
-  // its `cluster` is 0, the cluster does not exist yet.
+  // The map that the server acts under. Null: it is joining a cluster and has
+  // none yet. If `cluster` is 0 in the map, the cluster does not exist yet.
   std::shared_ptr<const Map> map() const;
   ServerNumber self() const;  // 0: it joins a cluster, and has no number yet.
   size_t workers() const { return options_.workers; }
@@ -114,7 +113,8 @@ class Node final : public Receiver {
   absl::Status failure() const;
   // Membership::refusal.
   std::string refusal() const;
-  // The servers that nobody has heard for some seconds: HeartbeatTable::Down.
+  // The servers that no server has heard for some seconds:
+  // HeartbeatTable::Down.
   std::vector<ServerNumber> DownServers() const;
 
   // Receiver.
@@ -152,7 +152,7 @@ class Node final : public Receiver {
   void TakeHeartbeats(ServerNumber from, const Heartbeats& heartbeats);
   void SetLinked(ServerNumber server, bool linked);
 
-  // What a server that wants to join is answered. Never OK.
+  // Returns the answer to a server that wants to join. It is never OK.
   absl::Status PassOnJoin(const Hello& hello);
   absl::Status CheckChange(const MapChange& change) const;
 

@@ -18,11 +18,11 @@ namespace lissom::cluster {
 
 // How a server comes into a cluster that exists.
 struct JoinOptions {
-  // Its weight, rack and data centre. `number` is that of a server which it
-  // replaces, and whose data are lost or old; 0: it replaces none. The rest is
-  // ignored.
+  // The weight, rack and data centre of the server. `number` names the server
+  // that it replaces, whose data are lost or old; 0: it replaces none. The
+  // other fields are ignored.
   Server server = {};
-  // Servers of the cluster. It asks one after the other, again and again.
+  // Addresses of servers of the cluster. The node asks them in turn.
   std::vector<std::string> through = {};
   // EncodeMap of an earlier map of the cluster. Servers of another one refuse.
   // Empty: any cluster will do.
@@ -30,21 +30,21 @@ struct JoinOptions {
 };
 
 struct NodeOptions {
-  // Where the others reach this server. A server of one may have another
-  // address than at its last start.
+  // Where the others reach this server. The only server of a cluster may have
+  // another address than at its last start.
   std::string address;
-  // If the directory has no cluster yet, one of these must say which it gets:
-  // the map that the list of servers gives, with `address`, or how to join one.
-  // Later they are ignored.
+  // If the directory belongs to no cluster yet, one of these must be set: the
+  // map made from the list of servers, which contains `address`, or how to join
+  // a cluster. Later they are ignored.
   std::optional<Map> map = std::nullopt;
   std::optional<JoinOptions> join = std::nullopt;
   size_t workers = 0;  // 0: by the number of processors.
-  // False: a power cut may take the last second of all servers that it hits,
-  // and with it what the cluster has promised.
+  // If false, a power cut may lose the last second of writes on every server
+  // that it hits, including writes that the cluster has acknowledged.
   bool sync_every_write = true;
   // How often it sends a heartbeat. Tests do not wait a second for each.
   absl::Duration heartbeat_interval = absl::Seconds(1);
-  // How long a start waits for servers that do not greet.
+  // How long a starting server waits for the handshakes of the others.
   absl::Duration handshake_time = absl::Seconds(5);
   // Called once, by the control thread, when the node has failed. It must not
   // stop the node. May be null.

@@ -20,8 +20,8 @@ bool IsAlone(const Map& map) {
                        }) == 1;
 }
 
-// Nobody else has to find a server of one, so it may be anywhere. It is the
-// only voter, so it may decide the next map without a vote.
+// No other server has to find the only server of a cluster, so its address may
+// change. It is the only voter, so it may decide the next map without a vote.
 absl::StatusOr<StoredPlace> AtAddress(const StoredPlace& stored,
                                       const std::string& address) {
   const ServerNumber self = FindDirectory(*stored.map, stored.directory);
@@ -90,7 +90,8 @@ absl::StatusOr<StoredPlace> ChoosePlace(const StoredPlace& stored,
         "this directory belongs to no cluster yet: name the servers");
   }
   LISSOM_RETURN_IF_ERROR(CheckList(*place.map, options.address));
-  if (place.map->servers.size() == 1) {  // It waits for nobody.
+  if (place.map->servers.size() ==
+      1) {  // There is no other server to wait for.
     place.map = std::make_shared<const Map>(
         CreateCluster(*place.map, {place.directory}));
   }

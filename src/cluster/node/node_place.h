@@ -1,5 +1,5 @@
-// A node's place: its directory, and the map that has it. It begins with the
-// one that it has stored, or with the one that the options give it.
+// The place of a node is its directory number and the map that lists it. A node
+// starts with the stored place, or with the one that its options give.
 #ifndef LISSOM_SRC_CLUSTER_NODE_NODE_PLACE_H_
 #define LISSOM_SRC_CLUSTER_NODE_NODE_PLACE_H_
 
@@ -14,9 +14,9 @@
 
 namespace lissom::cluster {
 
-// The place that the node begins with. What differs from `stored` is to be
-// stored before. `random` is a new random number, for a new directory. The
-// errors are those of Node::Open.
+// Returns the place that the node starts with. The caller must first store what
+// differs from `stored`. `random` is a new random number, for a new directory.
+// The errors are those of Node::Open.
 absl::StatusOr<StoredPlace> ChoosePlace(const StoredPlace& stored,
                                         const NodeOptions& options,
                                         uint64_t random);
@@ -28,15 +28,15 @@ Map CreateCluster(const Map& list, const std::vector<uint64_t>& directories);
 // The number of the server at this address. 0: there is none.
 ServerNumber FindAddress(const Map& map, const std::string& address);
 
-// kFailedPrecondition: a server that wants to know whether it may come back as
-// a new one must not, because too many of its partitions' other servers are
-// down. `server` may be 0: then it is new.
+// Checks whether `server` may come back as a new server. kFailedPrecondition:
+// too many other servers of its partitions are down. `server` is 0 for a server
+// that was never in the cluster.
 absl::Status CheckMissing(const Map& map, ServerNumber server,
                           const std::vector<ServerNumber>& down);
 
-// Why `server` is to stop, which is gone in the map after `before`. kCancelled:
-// it has left, and all is well. kDataLoss: it was replaced, perhaps before it
-// had given all of its copies away.
+// Returns why `server` must stop; the map after `before` lists it as gone.
+// kCancelled: it has left in good order. kDataLoss: it was replaced, perhaps
+// before all of its copies had moved.
 absl::Status GoneError(const Map& before, ServerNumber server);
 
 }  // namespace lissom::cluster

@@ -33,7 +33,7 @@ absl::Status Standing::Handshake(const Hello& peer, absl::Duration now) {
   if (status.ok())
     status = heartbeats_->Handshake(peer.server, peer.heartbeats);
   status = NoteFailure(std::move(status));
-  // There may be a map to store, or all others have greeted now.
+  // There may be a map to store, or this was the last missing handshake.
   if (!is_ready_ || membership_.has_learned()) on_news_();
   // Until the workers run, messages would be lost, and their senders would
   // wait.
@@ -47,7 +47,7 @@ void Standing::TakeRefusal(ServerNumber server, const absl::Status& why,
   if (membership_.has_learned()) on_news_();
 }
 
-// What cannot be true is dropped.
+// Impossible heartbeats are dropped.
 bool Standing::TakeHeartbeats(ServerNumber from, const Heartbeats& heartbeats,
                               absl::Duration now) {
   NoteFailure(heartbeats_->Take(from, heartbeats, now)).IgnoreError();

@@ -1,8 +1,8 @@
-// Standing is what a server knows of itself and the others of its cluster:
-// which map it has, who may be linked, who is down, and whether it works itself
-// or must stop. It brings together Membership and HeartbeatTable.
+// Standing is what a server knows about itself and the other servers: its map,
+// which servers may have links, which are down, and whether it is ready or must
+// stop. It combines Membership and HeartbeatTable.
 //
-//   waits --all others have greeted, or the time is over--> ready --> failed
+//   waits --handshakes with all others, or a timeout--> ready --> failed
 //
 // It has no threads and no disk of its own. Node keeps it for its threads, and
 // the simulator for its loop.
@@ -68,23 +68,23 @@ class Standing {
   // The server has stored the map, and acts under it from now on.
   void Adopt(const std::shared_ptr<const Map>& map, absl::Duration now);
 
-  // Whether the server may begin to work. An old copy of a directory is found
-  // out when the others greet, so it waits for them, but not longer than
-  // `handshake_time`. From those that stay silent it learns that later.
+  // Whether the server may begin to work. Handshakes reveal an old copy of a
+  // directory, so the server waits for one with every other server, but at most
+  // for `handshake_time`. Servers that stay silent may reveal it later.
   bool MayBegin(absl::Duration now, absl::Duration handshake_time);
-  // It works from now on, unless it has failed.
+  // The server is ready from now on, unless it has failed.
   void Begin(absl::Duration now);
   bool ready() const { return is_ready_; }
-  // OK until it must stop for good: see Node::failure.
+  // OK until the server must stop permanently: see Node::failure.
   const absl::Status& failure() const { return failure_; }
   // Notes an error after which the server must not go on. Returns `status`.
   absl::Status NoteFailure(absl::Status status);
-  // The failure; or kUnavailable, and why it does not work yet.
+  // Returns the failure, or else kUnavailable with why the server is not ready.
   absl::Status NotReadyError() const;
 
   // The next heartbeat. Without receivers there is nothing to store.
   HeartbeatTable::Heartbeat NextHeartbeat(Random& random);
-  // These are empty until it works.
+  // These are empty until the server is ready.
   std::vector<ServerNumber> Down(absl::Duration now) const;
   std::vector<ServerNumber> Unreachable(absl::Duration now) const;
 

@@ -29,9 +29,9 @@ class Receiver {
   // What this server says first on each new link, and answers on an incoming
   // one.
   virtual Hello OwnHello() = 0;
-  // What the server at the other end said. Called for both directions before
-  // any message. An error closes the link; the other server gets its message.
-  // Returns the number that the link's messages are handed over with.
+  // Takes the Hello of the server at the other end. Called for both directions
+  // before any message. An error closes the link, and the other server gets the
+  // error's message. Returns the link number for Receive.
   virtual absl::StatusOr<uint64_t> Handshake(const Hello& peer) = 0;
   // `server` has refused an outgoing link, and said why: what its Handshake has
   // returned. `map` is Hello::map of that server.
@@ -54,20 +54,19 @@ class Transport {
  public:
   virtual ~Transport() = default;
 
-  // Never blocks. Messages are lost if there is no link, or if too much waits
-  // for it. False: that is so for all of them, and none will ever arrive.
-  // Thread-safe.
+  // Never blocks. Messages are lost if there is no link, or if its queue is
+  // full. Returns false if all of them are certainly lost. Thread-safe.
   virtual bool Send(ServerNumber to, std::vector<Message> messages) = 0;
-  // Closes all links and opens new ones, so that every server greets again.
-  // What was sent on the old ones is lost. Thread-safe; does not wait.
+  // Closes all links and opens new ones, so that all handshakes are repeated.
+  // What was sent on the old links is lost. Thread-safe; does not wait.
   virtual void Reconnect() = 0;
   // This server takes links from now on, so those that it or others have
   // refused are tried again at once. Thread-safe; does not wait.
   virtual void Hurry() {}
-  // From now on there are links to these servers and to no others. Links that
-  // are open stay open if the server keeps its number and its address.
-  // A server with the number 0 is one whose number is not known: it is greeted,
-  // and refuses. Thread-safe; does not wait.
+  // From now on there are links to these servers and to no others. Open links
+  // stay open if the server keeps its number and its address. The number 0
+  // stands for an unknown number: such a server gets a handshake, and refuses
+  // it. Thread-safe; does not wait.
   virtual void SetServers(std::vector<Server> servers) = 0;
 };
 

@@ -20,12 +20,12 @@
 namespace lissom::cluster {
 namespace {
 
-// A turn takes this much at most, so that its first answer does not wait for
-// too many others.
+// The limits of one turn. They keep its first answer from waiting for too many
+// others.
 constexpr size_t kMaxTurnEvents = 256;
 constexpr size_t kMaxTurnBytes = size_t{8} << 20;
-// What may wait. Beyond it messages are lost and calls refused: the database
-// writes more slowly than they come.
+// The limit of the inbox. Beyond it, messages are dropped and calls are
+// refused, because they arrive faster than the database writes.
 constexpr size_t kMaxInboxBytes = size_t{64} << 20;
 
 constexpr absl::Duration kRetryWait = absl::Seconds(1);
@@ -104,8 +104,8 @@ void WorkerThread::Receive(ServerNumber from, uint64_t link, Message message) {
       std::holds_alternative<ClientCall>(item.event.message.body);
   MutexLock lock(mu_);
   if (stopped_ || link < first_link_) return;
-  // Without a worker only calls are answered: until then nobody else may take
-  // them.
+  // Without a worker only calls are answered, because no other server may take
+  // a call before it is answered.
   if (!failure_.ok() && !is_call) return;
   Add(&item);
 }
@@ -235,7 +235,7 @@ std::optional<WorkerThread::Work> WorkerThread::TakeWork(Time timer) {
          bytes < kMaxTurnBytes) {
     Item& item = inbox_.front();
     bytes += item.bytes;
-    // Who made the call has waited since it arrived.
+    // The caller has been waiting since the call arrived.
     if (auto* call = std::get_if<ClientCall>(&item.event.message.body)) {
       call->timeout -= now - item.arrived;
     }
@@ -304,7 +304,7 @@ void WorkerThread::TakeInbox() {
   events_before_links_ = 0;
 }
 
-// Works without memory: that may be the cause.
+// This does not need memory, because a lack of memory may be the cause.
 void WorkerThread::EndWorker(const absl::Status& cause) {
   absl::Status wrote_nothing;
   {

@@ -5,12 +5,12 @@
 //   commit  one batch for everything that the turn has written
 //   answer  other servers and clients
 //
-// When a commit fails, nobody knows what is on disk. The worker then begins
-// anew, as if the process had been started again: its calls end as "unknown",
-// and messages that were sent to the earlier worker are dropped. It tries once
-// a second whether the database takes writes again. Until then keys that have a
-// single copy, here, can still be read. Calls that other servers hand to it are
-// refused, so that another server takes them.
+// After a failed commit the state on disk is unknown. The worker then restarts,
+// as if the process had restarted: its calls end as "unknown", and messages to
+// the earlier worker are dropped. The thread checks once a second whether the
+// database accepts writes again. Until then, keys whose only copy is on this
+// server can still be read. Calls that other servers forward to it are refused,
+// so that another server takes them.
 //
 // Threads: thread-safe.
 #ifndef LISSOM_SRC_CLUSTER_NODE_WORKER_THREAD_H_
@@ -53,15 +53,15 @@ class WorkerThread {
     Transport& transport;
     // The number of the newest link (Receiver::Handshake).
     const std::atomic<uint64_t>& newest_link;
-    std::shared_ptr<const Map> map;  // With which it begins.
+    std::shared_ptr<const Map> map;  // The first map.
     ServerNumber self = 0;
     bool sync = true;
     // See WorkerOptions.
     uint64_t hash_seed = 0;
     size_t worker = 0;
     size_t workers = 1;
-    // Output::sealed, when it says something new and that is durable, and
-    // Output::newer_map. Called by the worker's thread; they must not block.
+    // These report Output::caught_up, when it is new and durable, and
+    // Output::newer_map. The worker's thread calls them; they must not block.
     std::function<void(CaughtUp)> on_caught_up;
     std::function<void(Output::NewerMap)> on_newer_map;
   };
@@ -93,7 +93,7 @@ class WorkerThread {
   void Fail(const absl::Status& why);
 
  private:
-  // What waits for the worker. `done` is null unless it is a client's call.
+  // An entry of the inbox. `done` is null unless it is a client's call.
   struct Item {
     Event event;
     Done done;
@@ -113,8 +113,8 @@ class WorkerThread {
   };
 
   void Run();
-  // Returns OK when it is stopped; else the error after which the worker has to
-  // begin anew.
+  // Returns OK after Stop, or else the error after which the worker must
+  // restart.
   absl::Status RunWorker();
   // The present map, for a worker that begins.
   std::shared_ptr<const Map> TakeMap();
@@ -133,7 +133,7 @@ class WorkerThread {
   // Waits until something is to be done, at the latest until `end`. Takes the
   // inbox. False: it is stopped.
   bool TakeCalls(Time end);
-  // What can be done with a call although the database refuses writes.
+  // Serves a call as far as possible while the database refuses writes.
   void ServeWithoutWorker(const Item& call);
   absl::StatusOr<Reply> ReadHere(const Command& command);
   bool CanReadHere(const Message& call) const

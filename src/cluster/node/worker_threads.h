@@ -1,5 +1,6 @@
-// WorkerThreads are all workers of a server. They begin together, when the
-// server may work. Each has its partitions until the end, whoever owns them.
+// WorkerThreads holds all workers of a server. They start together, when the
+// server may work. The assignment of partitions to workers never changes,
+// whichever servers own the partitions.
 //
 // Threads: Start is for one thread, and comes first. The rest is thread-safe,
 // also if there are no workers yet: then it has no effect, but Call and Receive
@@ -24,13 +25,13 @@ namespace lissom::cluster {
 
 class WorkerThreads {
  public:
-  // Begins as many as `parts.workers` says. `parts.on_caught_up` is called for
-  // the whole server: it is empty when all workers are. After an error there
-  // are none. kResourceExhausted, kInternal: the system gives no threads.
+  // Starts `parts.workers` workers. `parts.on_caught_up` reports for the whole
+  // server, which is empty when all workers are. After an error there are no
+  // workers. kResourceExhausted, kInternal: a thread could not be started.
   absl::Status Start(WorkerThread::Parts parts);
   bool empty() const { return workers_.empty(); }
 
-  // See WorkerThread. A message that cannot be true is dropped.
+  // See WorkerThread. A message for a partition that does not exist is dropped.
   void Call(Command command, absl::Duration timeout, WorkerThread::Done done);
   void Receive(ServerNumber from, uint64_t link, Message message);
 
@@ -46,7 +47,7 @@ class WorkerThreads {
     return *workers_[partition % workers_.size()];
   }
 
-  // With which they began. Later maps have the same partitions.
+  // The map that the workers started with. Later maps have the same partitions.
   std::shared_ptr<const Map> first_map_;
   std::function<void(CaughtUp)> on_caught_up_;
   Mutex mu_;
