@@ -61,7 +61,7 @@ absl::StatusOr<Map> Join(const Map& map, const Server& joining) {
   return next;
 }
 
-// Why the copies that there are now need this server. Empty: they do not.
+// Returns why the existing copies need this server, or "" if they do not.
 std::string WhyNeeded(const Map& map, const Server& server) {
   if (!server.KeepsData()) return "";
   size_t copies = 0;
@@ -155,7 +155,8 @@ absl::StatusOr<Map> Replace(const Map& map, ServerNumber number) {
     if (!HasMajority(partition)) return TooFewCopies(number, partition);
   }
   if (Contains(map.voters, number)) {
-    // Nobody knows here who is down. The next plan exchanges those voters.
+    // It is not known here which servers are down. If a new voter is down, the
+    // next plan exchanges it.
     next.voters = NextVoters(next, [](ServerNumber) { return false; });
   }
   return next;

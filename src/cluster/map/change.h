@@ -1,5 +1,5 @@
-// MapChange is what somebody wants of the map: a server that joins, or a person
-// who removes one. The copies move later, as plan.h says.
+// MapChange is a request to change the map, for example from a server that
+// joins or from an operator who removes one. The copies move later; see plan.h.
 #ifndef LISSOM_SRC_CLUSTER_MAP_CHANGE_H_
 #define LISSOM_SRC_CLUSTER_MAP_CHANGE_H_
 
@@ -14,12 +14,12 @@ struct MapChange {
   enum class Kind : uint8_t {
     // Adds `joining`, whose number and state are ignored.
     kJoin,
-    // `server` gives its copies to others. Then it is gone.
+    // `server` moves its copies to other servers. Then it is gone.
     kLeave,
-    // `server` is lost with its data. It is gone at once, and others get its
-    // copies from those that are left.
+    // `server` is lost with its data. It is gone at once, and its copies are
+    // rebuilt on other servers from the remaining ones.
     kReplace,
-    // `server` gets another share of the data.
+    // `server` gets a different share of the data.
     kSetWeight,
   };
 
@@ -29,16 +29,18 @@ struct MapChange {
   Server joining = {};
 };
 
-// The next map, with `change`. The same map, with the same version, if there is
-// nothing to change: the server has joined, or is gone already.
-// kNotFound: there was never such a server. kInvalidArgument: no server can be
-// like this. kFailedPrecondition: it cannot be done now, and why. So it is if
-// - another server of the cluster has the address of the one that joins, or the
+// Returns the next map, with `change` applied. Returns the same map, with the
+// same version, if there is nothing to change: the server has already joined,
+// or is already gone.
+// kNotFound: there was never such a server.
+// kInvalidArgument: the settings of the server are invalid.
+// kFailedPrecondition: the change is not possible now, because
+// - another server of the cluster has the address of the joining server, or the
 //   map has kMaxServers,
-// - the directory of the one that joins was that of a server that is gone,
-// - too few servers would be left for the copies that there are now. But a lost
-//   server can be replaced even then: its copies wait for the next one that
-//   joins, which may have the same address,
+// - the directory of the joining server belonged to a server that is gone,
+// - too few servers would be left for the current number of copies (a lost
+//   server can be replaced even then: its copies wait for the next server that
+//   joins, which may have the same address), or
 // - a partition would lose so many copies that no majority is left.
 absl::StatusOr<Map> Apply(const Map& map, const MapChange& change);
 

@@ -39,7 +39,7 @@ absl::Status CheckVoters(const Map& from, const Map& to) {
   return absl::OkStatus();
 }
 
-// `map` is the new one.
+// `map` is the new map.
 bool MayFollow(const Replica& from, const Replica& to, const Map& map) {
   if (to.server == 0) {
     return from.server == 0 || map.Find(from.server) == nullptr;
@@ -75,10 +75,11 @@ bool MayFollow(const PartitionMap& from, const PartitionMap& to,
 
 }  // namespace
 
-// With an even number of replicas, the last one was a learner until now. The
-// others may not know yet that it counts, and acknowledge writes without it. So
-// a majority of the others is needed. It also has each write that was
-// acknowledged since: that takes one more than half of all replicas.
+// With an even number of replicas, the last one was a learner until recently.
+// The others may not know yet that it counts, and may acknowledge writes
+// without it. So a majority of the others is needed. That majority also has
+// every write that was acknowledged since, because such a write needs more than
+// half of all replicas.
 bool HasMajority(const PartitionMap& partition) {
   const std::vector<Replica>& replicas = partition.replicas();
   const size_t others = (replicas.size() - 1) | 1;

@@ -8,7 +8,8 @@
 namespace lissom::cluster {
 namespace {
 
-constexpr int kFractionBits = 32;  // Of shares, which are replicas.
+// Shares are numbers of replicas in fixed point, with this many fraction bits.
+constexpr int kFractionBits = 32;
 
 }  // namespace
 
@@ -21,7 +22,8 @@ Domains::Domains(const std::vector<Server>& servers, size_t copies,
   Domain& cluster = domains_[kCluster];
   cluster.min = cluster.max = std::min(copies, cluster.servers);
   cluster.quota = cluster.max * partitions;
-  // Each domain comes after its parent, which divides what it has.
+  // A parent comes before its parts, so its numbers are known when they are
+  // divided among the parts.
   for (Domain& domain : domains_) SpreadReplicas(&domain);
   for (const Domain& domain : domains_) DivideQuota(domain);
   without_server_ = (copies - cluster.max) * partitions;
@@ -49,11 +51,11 @@ void Domains::AddServers(const std::vector<Server>& servers) {
   }
 }
 
-// With three replicas and two racks, one rack has one of them, and the other
-// two.
+// Sets `min` and `max` of the domain's parts. For example, with three replicas
+// and two racks, one rack has one replica and the other has two.
 void Domains::SpreadReplicas(Domain* domain) {
   if (domain->parts.empty()) return;
-  size_t level = 0;  // As many replicas as a part has, if it has the servers.
+  size_t level = 0;  // Replicas per part, if the part has enough servers.
   for (size_t replicas = 0; replicas < domain->max;) {
     ++level;
     replicas = 0;
@@ -69,7 +71,7 @@ void Domains::SpreadReplicas(Domain* domain) {
   }
 }
 
-// The replicas that a domain gets if there are `rate` for each unit of weight.
+// Returns the domain's share at `rate` replicas for each unit of weight.
 uint64_t Domains::ShareAt(uint64_t rate, const Domain& domain) const {
   uint64_t share = domain.weight * rate;
   for (const size_t part : domain.parts) share += ShareAt(rate, domains_[part]);
@@ -78,7 +80,7 @@ uint64_t Domains::ShareAt(uint64_t rate, const Domain& domain) const {
 }
 
 void Domains::DivideQuota(const Domain& domain) {
-  // The highest rate at which the parts do not get more than there is.
+  // Find the highest rate at which the shares of the parts fit into the quota.
   uint64_t rate = 0;
   for (uint64_t step = uint64_t{partitions_} << (kFractionBits - 1); step > 0;
        step /= 2) {
@@ -88,9 +90,10 @@ void Domains::DivideQuota(const Domain& domain) {
     }
     if (shares <= uint64_t{domain.quota} << kFractionBits) rate += step;
   }
-  // The fractions make some whole replicas, which go to those that would be the
-  // first to have half a replica more at a higher rate. By the largest fraction
-  // alone, a server that joins would make others win replicas.
+  // The fractions add up to some whole replicas. These go to the parts that
+  // would be the first to reach another half replica if the rate rose. If they
+  // went to the largest fractions, a joining server could make other servers
+  // gain replicas.
   size_t left = domain.quota;
   std::vector<std::pair<double, size_t>> order;
   for (const size_t i : domain.parts) {
@@ -115,8 +118,9 @@ OwnerGroup::OwnerGroup(const Domains& domains) : domains_(domains) {
   }
 }
 
-// A replica that a domain must get anyway is counted in the domains around it
-// from the beginning. So these functions go up only as long as there are more.
+// A replica that a domain must get anyway is counted in the enclosing domains
+// from the start. So these functions go up to the parent only for replicas
+// beyond a domain's `min`.
 bool OwnerGroup::HasRoom(size_t domain) const {
   for (; domain != 0; domain = domains_[domain].parent) {
     if (replicas_[domain] == domains_[domain].max) return false;

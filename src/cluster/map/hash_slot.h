@@ -1,6 +1,6 @@
-// HashSlot is the number from 0 to 16383 that a key hashes to. It is the one
-// that Redis Cluster computes, so every cluster-aware Redis client finds the
-// right server by itself.
+// HashSlot is the number from 0 to 16383 that a key hashes to. Redis Cluster
+// computes the same number, so every cluster-aware Redis client finds the right
+// server.
 #ifndef LISSOM_SRC_CLUSTER_MAP_HASH_SLOT_H_
 #define LISSOM_SRC_CLUSTER_MAP_HASH_SLOT_H_
 
@@ -12,8 +12,9 @@ namespace lissom::cluster {
 using HashSlot = uint16_t;
 inline constexpr uint32_t kHashSlotCount = 16384;
 
-// CRC16 (XMODEM) of `key`, modulo 16384. If the key has a {tag}, which is not
-// empty, then of the first tag alone: keys with one tag lie together.
+// Returns the CRC16 (XMODEM) of `key`, modulo 16384. If the first {tag} of the
+// key is not empty, only that tag is hashed, so keys with the same tag are
+// stored together.
 HashSlot HashSlotOf(std::string_view key);
 
 }  // namespace lissom::cluster

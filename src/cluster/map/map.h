@@ -1,11 +1,10 @@
-// Map says which server owns which part of the keys. Every server has all of
-// it. Reads and writes look into it, and never wait for those who change it.
+// Map says which server owns which part of the keys. Every server has the whole
+// map. Reads and writes consult it, and never wait for a change of the map.
 //
-//   key --HashSlotOf--> hash slot --top bits--> partition --> replicas: N
-//   copies
+//   key --HashSlotOf--> hash slot --top bits--> partition --> N replicas
 //
 // The servers decide together which map comes next (control/map_consensus.h).
-// Each one has the version after that of the last one.
+// The version grows by one with each map.
 //
 // Threads: immutable once it is made; share it freely.
 #ifndef LISSOM_SRC_CLUSTER_MAP_MAP_H_
@@ -29,17 +28,17 @@ using Epoch = uint64_t;
 bool Contains(const std::vector<ServerNumber>& servers, ServerNumber server);
 
 struct Server {
-  // kLeaving: it gives its copies to others, and then it is gone. kGone: it is
-  // no server of the cluster any more. It stays in the map, so that its number
-  // is never used again.
+  // kLeaving: the server moves its copies to others, and then it is gone.
+  // kGone: it no longer belongs to the cluster. It stays in the map, so that
+  // its number is never used again.
   enum class State : uint8_t { kMember, kLeaving, kGone };
   static constexpr uint32_t kUsualWeight = 100;
   static constexpr uint32_t kMaxWeight = 1000 * kUsualWeight;
 
   ServerNumber number = 0;
   std::string address;  // HOST:PORT, where the other servers reach it.
-  // A random number that it drew when it created its database. 0: the cluster
-  // does not exist yet.
+  // A random number that the server chose when it created its database. 0: the
+  // cluster does not exist yet.
   uint64_t directory = 0;
   State state = State::kMember;
   // Its share of the data is in proportion to this. 0: it keeps none.
@@ -53,14 +52,14 @@ struct Server {
 
 // One copy of a partition.
 struct Replica {
-  ServerNumber server = 0;  // Has it. 0: nobody, because its server is lost.
-  // Gets it, and will have it in the place of `server`. 0: nobody does.
+  ServerNumber server = 0;  // The server with the copy. 0: it is lost.
+  // The server that is receiving the copy and will replace `server`. 0: none.
   ServerNumber next = 0;
 
   bool operator==(const Replica&) const = default;
 };
 
-// Whether a server has the replica's copy, and the copy does not move.
+// Whether a server has the replica's copy, and the copy is not moving.
 inline bool IsWhole(const Replica& replica) {
   return replica.server != 0 && replica.next == 0;
 }
@@ -70,23 +69,23 @@ class PartitionMap {
   PartitionMap() = default;
   PartitionMap(Epoch epoch, std::vector<Replica> replicas,
                std::vector<ServerNumber> learners = {});
-  // With a replica for each of these servers.
+  // Returns a partition with one replica on each of `servers`.
   static PartitionMap Of(Epoch epoch, const std::vector<ServerNumber>& servers);
 
   // The version of the map that last changed this partition.
   Epoch epoch() const { return epoch_; }
   const std::vector<Replica>& replicas() const { return replicas_; }
-  // Servers that get further copies, which do not count yet. They are to become
-  // replicas, because the cluster has fewer copies than it should have.
+  // Servers that receive additional copies, which do not count yet. They will
+  // become replicas, because the cluster has fewer copies than it should have.
   const std::vector<ServerNumber>& learners() const { return learners_; }
 
-  // The servers that get every write: first those that have copies, in the
-  // order of the replicas, then those that get some.
+  // The servers that get every write: first those that have a copy, in the
+  // order of the replicas, then those that are receiving one.
   const std::vector<ServerNumber>& owners() const { return owners_; }
   bool IsOwner(ServerNumber server) const;
   // Whether a replica has its copy at this server.
   bool HasCopy(ServerNumber server) const;
-  // Whether somebody gets a copy, or should.
+  // Whether a server is receiving a copy, or a lost copy needs a server.
   bool IsChanging() const;
 
   bool operator==(const PartitionMap&) const = default;
@@ -110,8 +109,8 @@ struct Map {
     return static_cast<PartitionNumber>(slot * partitions.size() /
                                         kHashSlotCount);
   }
-  // The first hash slot of a partition. It has those up to the next one's
-  // first.
+  // Returns the first hash slot of a partition. The partition ends where the
+  // next one begins.
   uint32_t FirstSlotOf(PartitionNumber partition) const {
     return static_cast<uint32_t>(size_t{partition} * kHashSlotCount /
                                  partitions.size());
@@ -124,17 +123,17 @@ struct Map {
 
 inline constexpr size_t kMaxServers = 1000;
 
-// How many voters so many servers have. There are never two: both would be
-// needed for each decision.
+// Returns the number of voters in a cluster of `servers` servers. It is never
+// two: both would be needed for each decision.
 size_t VoterCount(size_t servers);
 
-// The owners of `partition`, then those of the partitions that follow it on the
-// ring, each server once. When owners do not answer, the next servers stand in
-// for them, but not those that leave the cluster.
+// Returns the owners of `partition`, then those of the partitions that follow
+// it on the ring, each server once. When owners do not answer, the next servers
+// in the list are their fallbacks. A leaving server is never a fallback.
 std::vector<ServerNumber> PreferenceList(const Map& map,
                                          PartitionNumber partition);
 
-// Servers that have answered a request: a few, each counted once.
+// A small set of servers, such as those that have answered a request.
 class ServerSet {
  public:
   bool Contains(ServerNumber server) const;
@@ -147,11 +146,11 @@ class ServerSet {
   std::vector<ServerNumber> servers_;
 };
 
-// Whether replica number `replica` of `partition` has answered, when the
-// servers in `answered` have. All callers ask here what an answer is worth.
+// Whether replica number `replica` of `partition` has answered, given that the
+// servers in `answered` have. All code that counts answers uses this function.
 //
 // Rule S3: while a replica moves, both of its servers must have answered.
-// Rule S5: a lost replica never answers, whoever is getting the copy.
+// Rule S5: a lost replica never counts, even if a server is rebuilding it.
 bool Counts(const PartitionMap& partition, const ServerSet& answered,
             size_t replica);
 // How many replicas have answered, and whether they are a majority.
@@ -164,15 +163,16 @@ struct FixedMapOptions {
   int partitions = 1024;
 };
 
-// The first map of a cluster that is created with these servers, placed evenly.
-// The same options give the same map everywhere. The cluster does not exist
-// yet. One server has one copy of each key, whatever N is.
-// kInvalidArgument: N is not one of its values or exceeds the number of
-// servers, there are two servers, an address comes twice or is empty, or the
-// number of partitions is not a power of two from 64 to 16384.
+// Returns the first map of a cluster of these servers, with the replicas placed
+// evenly. The same options give the same map everywhere. In this map the
+// cluster does not exist yet. A single server has one copy of each key,
+// whatever N is.
+// kInvalidArgument: N is not an allowed value or exceeds the number of servers,
+// there are exactly two servers, an address is repeated or empty, or the number
+// of partitions is not a power of two from 64 to 16384.
 absl::StatusOr<Map> FixedMap(const FixedMapOptions& options);
 
-// kInvalidArgument: there can be no such map, and why.
+// kInvalidArgument: the map is invalid; the message says why.
 absl::Status CheckMap(const Map& map);
 
 }  // namespace lissom::cluster

@@ -146,7 +146,7 @@ absl::StatusOr<Map> DecodeMap(std::string_view bytes) {
   Decoder decoder(bytes);
   Map map;
   if (!ReadMap(&decoder, &map) ||
-      EncodeMap(map) != bytes) {  // A number was in a longer form.
+      EncodeMap(map) != bytes) {  // A varint was longer than necessary.
     return absl::DataLossError(absl::StrCat("not a map: ", Escape(bytes)));
   }
   if (const absl::Status status = CheckMap(map); !status.ok()) {

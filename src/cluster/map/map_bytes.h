@@ -1,4 +1,4 @@
-// A Map as bytes, for the disk. record/FORMAT.md draws them.
+// Encodes and decodes a Map for the disk. record/FORMAT.md shows the bytes.
 #ifndef LISSOM_SRC_CLUSTER_MAP_MAP_BYTES_H_
 #define LISSOM_SRC_CLUSTER_MAP_MAP_BYTES_H_
 
@@ -11,7 +11,7 @@
 namespace lissom::cluster {
 
 std::string EncodeMap(const Map& map);
-// kDataLoss: not what EncodeMap makes of a map that passes CheckMap.
+// kDataLoss: `bytes` is not the encoding of a map that passes CheckMap.
 absl::StatusOr<Map> DecodeMap(std::string_view bytes);
 
 }  // namespace lissom::cluster

@@ -14,9 +14,9 @@
 namespace lissom::cluster {
 namespace {
 
-// Gives replicas of servers that have too many to servers that have too few. It
-// never moves a replica twice. So a few may be left that nobody can take,
-// because those who need them own these partitions already.
+// Moves replicas from servers that have too many to servers that have too few.
+// It never moves a replica twice. So a few surplus replicas may remain, because
+// the servers that need more already own those partitions.
 class ReplicaMover {
  public:
   ReplicaMover(const Domains& domains, size_t servers, Placement* owners)
@@ -46,11 +46,12 @@ class ReplicaMover {
   }
 
  private:
-  // Of a domain: how many replicas its servers need.
+  // How many replicas the servers of a domain need.
   struct Need {
     uint64_t replicas = 0;
     uint64_t taken = 0;
-    // Who has the lowest takes the next replica. 0: it needs no more.
+    // The domain with the lowest turn takes the next replica. 0: the domain
+    // needs no more.
     uint64_t turn = 0;
   };
 
@@ -59,11 +60,11 @@ class ReplicaMover {
            static_cast<int64_t>(domains_.QuotaOf(server));
   }
 
-  // Each domain gets its replicas evenly over the partitions. Random draws vary
-  // that, so that a server has many partners, who share its load when it fails.
-  // But a domain that must be in almost every partition could not make up for
-  // those that it missed. So the more replicas it needs, the smaller is the
-  // draw.
+  // Spreads the replicas of each domain evenly over the partitions. A random
+  // offset varies the order, so that a server shares partitions with many
+  // others, which divide its load when it fails. But a domain that must be in
+  // almost every partition could not make up for partitions that it missed. So
+  // the more replicas a domain needs, the smaller its offset is.
   void SetTurn(size_t domain) {
     Need& need = needs_[domain];
     need.turn = 0;
@@ -75,8 +76,8 @@ class ReplicaMover {
     need.turn = need.turn / need.replicas + random_.Uniform(1000);  // No ties.
   }
 
-  // Leaves only servers that may own the partition together. Of those that are
-  // too close to each other, the one with the smallest surplus stays.
+  // Keeps only servers that may own the partition together. If a domain has too
+  // many owners, those with the smallest surplus stay.
   void RemoveMisplaced() {
     std::vector<ServerNumber> sorted;
     for (std::vector<ServerNumber>& partition : owners_) {
@@ -110,8 +111,8 @@ class ReplicaMover {
     }
   }
 
-  // One replica of each partition at a time: if some partitions got only new
-  // owners, these would have no other partners.
+  // Moves one replica of each partition per pass. If some partitions got only
+  // new owners, those servers would share partitions only with each other.
   void GiveSurplus() {
     for (bool has_moved = true; has_moved;) {
       has_moved = false;
@@ -122,9 +123,9 @@ class ReplicaMover {
     }
   }
 
-  // Gives the replica whose owner has the largest surplus; among equals the
-  // next one from `first` on, so that the first owners do not give more than
-  // others.
+  // Moves the replica whose owner has the largest surplus. A tie goes to the
+  // next replica from index `first` on, so that first owners do not lose more
+  // replicas than others.
   bool GiveOne(std::vector<ServerNumber>* partition, size_t first) {
     ServerNumber* replica = nullptr;
     ServerNumber taker = 0;
@@ -145,8 +146,9 @@ class ReplicaMover {
     return replica != nullptr;
   }
 
-  // Whose turn it is in the domain: first of its parts, then in that part. 0:
-  // nobody who needs replicas may join the group.
+  // Returns the server of the domain that takes the next replica: it picks the
+  // part with the lowest turn, and repeats that within the part. 0: no server
+  // that needs replicas may join the group.
   ServerNumber FindTaker(size_t domain) const {
     const std::vector<size_t>& parts = domains_[domain].parts;
     if (parts.empty()) return domains_[domain].server;
@@ -182,8 +184,9 @@ class ReplicaMover {
     ++counts_[owner];
   }
 
-  // Partitions in an order that scatters neighbours, since the first ones give
-  // and take more than the last ones. Their number is a power of two.
+  // Returns partition `i` of an order that scatters neighbours, because the
+  // first partitions in the order change more than the last ones. The number of
+  // partitions is a power of two.
   std::vector<ServerNumber>& Shuffled(size_t i) {
     return owners_[i * 0x9e3779b1 % owners_.size()];
   }
@@ -203,15 +206,16 @@ class ReplicaMover {
   Random random_;
 };
 
-// Places that servers have in partitions: their replicas, or the first ones.
-// They move along paths: a server with too many gives one to another server,
-// which gives one of its own to the next, up to somebody who has too few.
+// Places balances the places that servers have in partitions. A place is a
+// replica, or the position of first owner. Places move along paths: a server
+// with too many gives one to another server, which gives one of its own to the
+// next, until the path reaches a server with too few.
 class Places {
  public:
   virtual ~Places() = default;
 
-  // Moves places until nobody has too many, or there is no path. Of all paths
-  // it takes one that changes few partitions.
+  // Moves places until no server has too many, or there is no path. It prefers
+  // paths that change few partitions.
   void Balance() {
     size_t missing = 0;
     for (ServerNumber server = 0; server < partitions_.size(); ++server) {
@@ -232,18 +236,19 @@ class Places {
   void Add(ServerNumber server, size_t partition) {
     partitions_[server].push_back(partition);
   }
-  // Whether the search knows a path to it already.
+  // Whether the search has already found a path to the server.
   bool IsReached(ServerNumber server) const {
     return steps_[server].has_value();
   }
 
   // How many places the server should have.
   virtual size_t QuotaOf(ServerNumber server) const = 0;
-  // Whether it had the place in the beginning. To give it back costs nothing.
+  // Whether the server had the place at the start. Giving it back is free.
   virtual bool HadPlace(size_t partition, ServerNumber server) const = 0;
-  // Who may get the place of `from` among `owners`, which the partition will
-  // have then, and is not reached yet. With `only_former` only those who had
-  // the place in the beginning.
+  // Appends to `takers` the servers that are not reached yet and may get the
+  // place of `from`. `owners` are the partition's owners at that point of the
+  // path. With `only_former`, it considers only servers that had the place at
+  // the start.
   virtual void FindTakers(size_t partition,
                           const std::vector<ServerNumber>& owners,
                           ServerNumber from, bool only_former,
@@ -256,7 +261,7 @@ class Places {
  private:
   struct Step {
     ServerNumber from = 0;
-    size_t partition = SIZE_MAX;  // This: the path begins here.
+    size_t partition = SIZE_MAX;  // SIZE_MAX: the path begins here.
   };
 
   size_t CountOf(ServerNumber server) const {
@@ -267,8 +272,8 @@ class Places {
   bool MoveOne(ServerNumber start) {
     steps_.assign(partitions_.size(), std::nullopt);
     steps_[start].emplace();
-    // Whose places are to be tried: first where that changes no more partitions
-    // than before, and then the others.
+    // The servers whose places are still to be tried. Moves that change no
+    // additional partition (`free`) are tried before the others.
     std::deque<ServerNumber> free = {start};
     std::deque<ServerNumber> others = {start};
     std::vector<ServerNumber> takers;
@@ -324,7 +329,7 @@ class Places {
   std::vector<std::optional<Step>> steps_;       // [server]: how to get there.
 };
 
-// All replicas, with those that ReplicaMover has left where they were.
+// Balances all replicas, including those that ReplicaMover could not move.
 class Replicas final : public Places {
  public:
   Replicas(const Domains& domains, const Placement& before, size_t servers,
@@ -365,7 +370,8 @@ class Replicas final : public Places {
     const std::vector<ServerNumber>& before = before_[partition];
     const auto replica = std::find(owners.begin(), owners.end(), from);
     *replica = to;
-    // Who comes back gets its old replica. The owner there is a new one, too.
+    // A former owner returns to its old position. The server that it displaces
+    // there is a new owner, so it may take any position.
     const auto old = std::find(before.begin(), before.end(), to);
     if (old != before.end()) {
       std::iter_swap(replica, owners.begin() + (old - before.begin()));
@@ -377,8 +383,9 @@ class Replicas final : public Places {
   OwnerGroup group_;  // Empty between the functions.
 };
 
-// The first owners. It is always possible that each server is the first one of
-// its share: if each owner had an equal part of each first place, it would be.
+// Balances the first owners. Each server can always be first in its share of
+// the partitions: splitting each first place equally among the owners would
+// achieve that, so a solution in whole numbers exists too.
 class FirstOwners final : public Places {
  public:
   FirstOwners(const Placement& before, size_t servers, Placement* owners)
@@ -390,8 +397,8 @@ class FirstOwners final : public Places {
   }
 
   void Spread() {
-    // First nobody gets more than its share rounded up, then nobody less than
-    // its share rounded down.
+    // First limit each server to its share rounded up. Then give each server at
+    // least its share rounded down.
     rounding_ = owners_.front().size() - 1;
     Balance();
     rounding_ = 0;

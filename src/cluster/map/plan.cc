@@ -13,8 +13,8 @@
 namespace lissom::cluster {
 namespace {
 
-// Who should have the copies. A copy that is under way counts as if it had
-// arrived. So the answer stays the same until all of them have.
+// Returns the servers that should have the copies. A moving copy counts as if
+// it had arrived, so the result stays the same until all copies have arrived.
 Placement PlaceCopies(const Map& map) {
   Placement present;
   present.reserve(map.partitions.size());
@@ -30,8 +30,9 @@ Placement PlaceCopies(const Map& map) {
   return Place(map.servers, present);
 }
 
-// How many replicas a partition should have that these servers are to own. An
-// even number survives no more failures than one less.
+// Returns how many replicas a partition with these owners should have. The
+// result is never a positive even number: that survives no more failures than
+// one replica fewer.
 size_t CountWantedReplicas(const std::vector<ServerNumber>& owners) {
   const auto nobody = std::count(owners.begin(), owners.end(), 0u);
   const size_t servers = owners.size() - static_cast<size_t>(nobody);
@@ -69,10 +70,10 @@ class Planner {
   }
 
  private:
-  // A partition while it changes.
+  // The next state of a partition, while it is being planned.
   struct Draft {
     const PartitionNumber number;
-    const std::vector<ServerNumber>& wanted;  // As owners.
+    const std::vector<ServerNumber>& wanted;  // The owners that it should have.
     std::vector<Replica> replicas;
     std::vector<ServerNumber> learners;
   };
@@ -89,8 +90,8 @@ class Planner {
                        });
   }
 
-  // The copies that are being made. Those that wait for a server that is down
-  // do not keep others from moving.
+  // Counts the copies in progress. Copies that wait for a server that is down
+  // are not counted, so they do not block other moves.
   size_t CountMoves() const {
     size_t count = 0;
     for (PartitionNumber p = 0; p < map_.partitions.size(); ++p) {
@@ -122,8 +123,8 @@ class Planner {
         map_.version + 1, std::move(draft.replicas), std::move(draft.learners));
   }
 
-  // Copies that are complete take over. Others are given up if their server is
-  // silent, or should not own the partition any more.
+  // Ends each move whose new copy is complete. Cancels a move if the receiving
+  // server is silent, or should no longer own the partition.
   bool EndMoves(Draft* draft) const {
     bool has_ended = false;
     for (Replica& replica : draft->replicas) {
@@ -141,9 +142,9 @@ class Planner {
     return has_ended;
   }
 
-  // Makes a learner a replica. From an odd number of replicas that needs a
-  // second learner, which follows soon after: with an even number, fewer
-  // servers may fail.
+  // Makes a learner a replica. If the number of replicas is odd, a second
+  // learner must be ready to follow soon after, because an even number of
+  // replicas is less tolerant of failures.
   bool Grow(Draft* draft) const {
     const size_t replicas = draft->replicas.size();
     if (replicas >= CountWantedReplicas(draft->wanted) ||
@@ -181,8 +182,8 @@ class Planner {
     ChooseLearners(takers, draft);
   }
 
-  // Who should have a copy and has none, or only as a learner. Learners come
-  // first, because they have some of the data already.
+  // Returns the servers that should have a copy and have none, or have one only
+  // as a learner. Learners come first, because they already have some data.
   std::vector<ServerNumber> FindTakers(const Draft& draft) const {
     std::vector<ServerNumber> takers;
     for (const ServerNumber learner : draft.learners) {
@@ -197,7 +198,8 @@ class Planner {
     return takers;
   }
 
-  // 0: none of them can get a copy now.
+  // Removes and returns the first taker that is up. 0: no taker can receive a
+  // copy now.
   ServerNumber TakeFirst(std::vector<ServerNumber>* takers) {
     const auto taker =
         std::find_if(takers->begin(), takers->end(),
@@ -239,9 +241,10 @@ class Planner {
     next_.partitions = std::move(ordered);
   }
 
-  // Those that leave are gone when they have no records and no vote. Who votes
-  // on this map must live until the others know it: a server that is gone does
-  // not start again, and may be the only one that has stored it.
+  // Marks a leaving server as gone once it has no records and no vote. A voter
+  // on this map must keep running until the other servers know the map: it may
+  // be the only server that has stored it, and a server that is gone does not
+  // start again.
   void RemoveServers() {
     for (Server& server : next_.servers) {
       if (server.state == Server::State::kLeaving &&

@@ -11,24 +11,23 @@ enum class Rule : uint8_t {
   kNone,
   kS1,  // A server acts only under the map that it has stored.
   kS2,  // Only answers under one epoch count together.
-  kS3,  // A replica that moves counts only when both of its servers have
-        // answered.
+  kS3,  // A moving replica counts only when both its servers have answered.
   kS4,  // A server takes a replica over only when it has all of its records.
-  kS5,  // A lost replica does not count before it has got them from all others.
-  kS6,  // A write that was handed on is never handed to a second server.
+  kS5,  // A lost replica counts only once it is rebuilt from all others.
+  kS6,  // A forwarded write is never forwarded to a second server.
   kB1,  // A ballot is never tried twice.
   kB2,  // An owner refuses a ballot below its promise.
-  kB3,  // A read answers only what a majority holds under one stamp.
+  kB3,  // A read returns only what a majority has under one stamp.
   kB4,  // A call that changes nothing asks a majority, too.
   kB5,  // Only what a majority has is copied from owner to owner.
-  kB6,  // A refused write is written again only if that is certainly right.
-  kV1,  // No event of the eventual database stands for two writes
-        // (new_version.h).
+  kB6,  // A refused write is retried only if that is certainly safe.
+  kV1,  // No two eventual writes share an event (new_version.h).
 };
 
-// The rule that a test switches off, to see that the simulator finds the bug.
-// Only a build with LISSOM_CHECKS has these switches. In any other build it
-// equals no rule, and the compiler removes the code that breaks one.
+// The rule that a test switches off, to check that the simulator finds the bug.
+// Only a build with LISSOM_CHECKS has these switches. In any other build a
+// LeftOutRule equals only kNone, so the compiler removes the code that breaks a
+// rule.
 class LeftOutRule {
  public:
 #ifdef LISSOM_CHECKS

@@ -11,8 +11,9 @@ namespace {
 
 using IsDown = std::function<bool(ServerNumber)>;
 
-// Chooses one after the other: who stays in the cluster, is up, and is far from
-// those that were chosen. Among equals a present voter stays.
+// Chooses the voters one by one. It prefers a server that stays in the cluster,
+// then one that is up, then one in a data centre and rack with few chosen
+// voters. In a tie, a current voter stays.
 std::vector<ServerNumber> BestVoters(const Map& map, const IsDown& is_down) {
   std::vector<const Server*> servers;
   size_t members = 0;

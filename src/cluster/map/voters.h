@@ -1,4 +1,4 @@
-// Which servers should decide the next map.
+// Chooses the voters: the servers that decide the next map.
 #ifndef LISSOM_SRC_CLUSTER_MAP_VOTERS_H_
 #define LISSOM_SRC_CLUSTER_MAP_VOTERS_H_
 
@@ -9,10 +9,10 @@
 
 namespace lissom::cluster {
 
-// The voters of the next map: VoterCount members that are up, in different data
-// centres and racks if there are enough of them. From map to map one voter is
-// exchanged, or two are added or removed, those that are gone first. So the
-// result may be on its way there; it has no server that is gone.
+// Returns the voters of the next map. The goal is VoterCount members that are
+// up, in different data centres and racks if there are enough of them. One step
+// exchanges one voter, or adds or removes two, so the goal may take several
+// maps. Voters that are gone are removed first, and the result contains none.
 std::vector<ServerNumber> NextVoters(
     const Map& map, const std::function<bool(ServerNumber)>& is_down);
 
