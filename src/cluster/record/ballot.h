@@ -1,9 +1,9 @@
 // Ballot and Stamp order the writes of strong keys.
 //
-// A server that wants to write the strong keys of a partition draws a ballot
-// and has a majority of the owners promise it. Its writes then carry stamps:
-// the ballot and a count. Of two records of a key the one with the higher stamp
-// is the later one. (Paxos calls a ballot a proposal number.)
+// A server that wants to write the strong keys of a partition chooses a ballot
+// and asks a majority of the owners to promise it. Its writes then carry
+// stamps: the ballot and a count. Of two records of a key the one with the
+// higher stamp is the later one. (Paxos calls a ballot a proposal number.)
 #ifndef LISSOM_SRC_CLUSTER_RECORD_BALLOT_H_
 #define LISSOM_SRC_CLUSTER_RECORD_BALLOT_H_
 
@@ -13,12 +13,13 @@
 
 namespace lissom::cluster {
 
-// Compared field by field, in this order. All zero: below every other.
+// Ballots are compared field by field, in this order. The ballot with all
+// fields zero is the lowest.
 struct Ballot {
-  uint64_t epoch = 0;   // Of the partition.
+  uint64_t epoch = 0;   // The partition's epoch.
   uint64_t round = 0;   // Above all rounds that the server has seen.
-  uint32_t server = 0;  // Who drew it.
-  uint64_t start = 0;   // Of the worker: new after each restart.
+  uint32_t server = 0;  // The server that chose the ballot.
+  uint64_t start = 0;   // The worker's start number; a restart changes it.
 
   // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 mistakes <=> for it.
   auto operator<=>(const Ballot&) const = default;
@@ -26,13 +27,14 @@ struct Ballot {
 
 struct Stamp {
   Ballot ballot;
-  uint64_t count = 0;  // Of the writes under this ballot, from 1.
+  uint64_t count = 0;  // Counts the writes under this ballot, from 1.
 
   // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 mistakes <=> for it.
   auto operator<=>(const Stamp&) const = default;
 };
 
-// "1.7.n2.1766000000000000", and with "/3" for the third write.
+// A ballot prints as "1.7.n2.1766000000000000". The stamp of its third write
+// adds "/3".
 std::string ToString(const Ballot& ballot);
 std::string ToString(const Stamp& stamp);
 

@@ -35,7 +35,7 @@ std::string ToText(std::string_view bytes) {
   return text;
 }
 
-// Of text that ToText has not made: any bytes.
+// Returns arbitrary bytes for a text that ToText has not made.
 std::string ToBytes(std::string_view text) {
   std::string bytes;
   for (size_t at = 0; at < text.size(); at += kBlockDigits) {
@@ -51,7 +51,7 @@ std::string ToBytes(std::string_view text) {
   return bytes;
 }
 
-// Does not look at the hash.
+// Does not check the hash.
 bool ReadContext(std::string_view bytes, Context* context) {
   Decoder decoder(bytes);
   if (!context->clock.ReadFrom(&decoder)) return false;

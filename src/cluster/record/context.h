@@ -3,9 +3,9 @@
 // exactly the versions that the client has seen.
 //
 // The text has only letters and digits, so that it can be pasted anywhere. It
-// ends with a hash over the key, the clock and a secret of the cluster. This
-// finds mistakes. It does not stop somebody who can break XXH3: who may write
-// the key could delete its versions anyway.
+// ends with a hash over the key, the clock and a secret of the cluster. The
+// hash detects mistakes. It does not stop an attacker who can break XXH3, but a
+// client that may write the key could delete its versions anyway.
 #ifndef LISSOM_SRC_CLUSTER_RECORD_CONTEXT_H_
 #define LISSOM_SRC_CLUSTER_RECORD_CONTEXT_H_
 
@@ -29,10 +29,10 @@ struct Context {
   bool operator==(const Context&) const = default;
 };
 
-// Where a context is valid.
+// The key and the cluster for which a context is valid.
 struct ContextScope {
   std::string_view key;
-  uint64_t secret = 0;  // Of the cluster. Clients never see it.
+  uint64_t secret = 0;  // The cluster's secret. Clients never see it.
 };
 
 std::string EncodeContext(const Context& context, const ContextScope& scope);

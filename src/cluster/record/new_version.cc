@@ -35,7 +35,8 @@ absl::StatusOr<EventId> NextEvent(const StoredVersions& copy,
   }
   LISSOM_ASSIGN_OR_RETURN(const uint64_t number, actors.next());
   const EventId first = {.actor = {actors.server, number}, .count = 1};
-  // An old directory with a wrong clock. The version would vanish at once.
+  // The actor was used before if the server has an old directory and a wrong
+  // time. The new version would then count as replaced at once.
   if (copy.record.clock.Covers(first)) {
     return absl::InternalError("this server has had its new birth before");
   }
@@ -47,14 +48,16 @@ absl::StatusOr<EventId> NextEvent(const StoredVersions& copy,
 absl::StatusOr<NewVersion> MakeVersion(StoredVersions copy, const Context& seen,
                                        Version version, const Actors& actors) {
   VersionedRecord& record = copy.record;
-  // A record that knows these events and has no versions replaces them all.
+  // Merging a record with this clock and no versions removes all versions that
+  // the clock covers.
   Receive(&copy, {.clock = seen.clock}, actors.server);
   std::erase_if(record.versions,
                 [&seen](const Version& old) { return old.event == seen.own; });
   LISSOM_RETURN_IF_ERROR(CheckRoom(record.versions, version));
   LISSOM_ASSIGN_OR_RETURN(version.event, NextEvent(copy, actors));
   record.clock.Join(VectorClock(version.event));
-  // False if the numbers of actors have gone back: then this is not the newest.
+  // This is false if actor numbers have gone backwards, so that the event's
+  // actor is not the server's newest.
   copy.may_continue = record.clock.LastEventOf(actors.server) == version.event;
   Context context = {.clock = record.clock};
   if (!record.versions.empty()) {

@@ -2,24 +2,23 @@
 // database, at one server: an owner of the key, or a fallback.
 //
 // Rule V1: a server continues to count under its newest actor only if it
-// certainly knows all of its events there. This is so if its worker has drawn
-// the actor since it began, and if StoredVersions::may_continue is true.
-// Otherwise the server draws a new actor. Without the rule, after a power cut,
-// or when a fallback gets a record back that it has handed over, one event
-// could stand for two values. All copies would then keep one of them and lose
-// the other.
+// certainly knows all of its events there. This is so if its worker has created
+// the actor since the worker started, and if StoredVersions::may_continue is
+// true. Otherwise the server creates a new actor. Without the rule, after a
+// power cut, or when a fallback receives a record again after its hinted
+// handoff, one event could stand for two values. All copies would then keep one
+// of them and lose the other.
 //
 // Plain commands: a SET or DEL without a context replaces what its write quorum
 // knows. The server that coordinates the call does this:
 //
-//   1. It calls MakePlainVersion, which replaces what its own copy has, and
-//   sends the
-//      record to the owners.
-//   2. Each owner takes it with Receive. If the owner's own record is then
-//      another one, its answer contains it.
-//   3. When enough owners have answered, the server looks whether HasOthers is
-//      true for any of these records. If so, it takes them with Receive, calls
-//      MakePlainVersion once more and sends the result. Versions that turn up
+//   1. It calls MakePlainVersion, which replaces the versions of its own copy,
+//      and sends the record to the owners.
+//   2. Each owner merges it with Receive. If the owner's record then differs
+//      from the one that was sent, the owner returns its record in the answer.
+//   3. When enough owners have answered, the server checks whether HasOthers is
+//      true for any of these records. If so, it merges them with Receive, calls
+//      MakePlainVersion once more and sends the result. Versions that appear
 //      after that stay: their writes are concurrent with this one.
 #ifndef LISSOM_SRC_CLUSTER_RECORD_NEW_VERSION_H_
 #define LISSOM_SRC_CLUSTER_RECORD_NEW_VERSION_H_
@@ -34,16 +33,16 @@
 
 namespace lissom::cluster {
 
-// No put leaves more than this. Merges may.
+// A put never takes a record beyond these limits, but a merge may.
 inline constexpr size_t kMaxVersions = 64;
-inline constexpr size_t kMaxVersionsBytes = size_t{32} << 20;  // Of all values.
+inline constexpr size_t kMaxVersionsBytes = size_t{32} << 20;  // All values.
 
-// Where a worker gets its actors from.
+// The source of new actors for a worker.
 struct Actors {
   uint32_t server = 0;
-  // The worker's start number. All actors that it has drawn are higher.
+  // The worker's start number. All actors that it has created are higher.
   uint64_t start = 0;
-  // A number that the server has never had: Numbers::Next.
+  // Returns a number that the server has never used (see Numbers::Next).
   std::function<absl::StatusOr<uint64_t>()> next;
 };
 
@@ -55,11 +54,11 @@ struct NewVersion {
 // Returns `copy` with `version` in place of the versions that `seen` covers.
 // Sets the event of `version`.
 // kFailedPrecondition: more than kMaxVersions or kMaxVersionsBytes would be
-// left. Any other error: there was no new actor.
+// left. Any other error: a new actor could not be created.
 absl::StatusOr<NewVersion> MakeVersion(StoredVersions copy, const Context& seen,
                                        Version version, const Actors& actors);
 
-// Puts `version` in place of all that `copy` has.
+// Replaces all versions of `copy` with `version`.
 absl::StatusOr<NewVersion> MakePlainVersion(StoredVersions copy,
                                             Version version,
                                             const Actors& actors);

@@ -57,7 +57,7 @@ void AppendFlags(std::string* to, bool has_value,
 bool ReadFlags(Decoder* decoder, bool* has_value,
                std::optional<uint64_t>* expiry_ms) {
   uint8_t flags = 0;
-  // Absent, and with an expiry: there is no such.
+  // An absent value with an expiry is invalid.
   if (!decoder->ReadByte(&flags) || flags > kExpiryFlag) return false;
   *has_value = flags != kAbsentFlag;
   expiry_ms->reset();

@@ -1,7 +1,7 @@
 // StrongRecord is what an owner stores for a key of the strong database: a
-// value, or that there is none, and the stamp of the write that said so.
-// FORMAT.md draws the bytes. Equal records have equal bytes, so that servers
-// can compare records by their hashes.
+// value, or a tombstone, and the stamp of the write that made it. FORMAT.md
+// shows the bytes. Equal records have equal bytes, so that servers can compare
+// records by their hashes.
 #ifndef LISSOM_SRC_CLUSTER_RECORD_STRONG_RECORD_H_
 #define LISSOM_SRC_CLUSTER_RECORD_STRONG_RECORD_H_
 
@@ -18,7 +18,7 @@ namespace lissom::cluster {
 struct StrongRecord {
   Stamp stamp;  // All zero: the key was never written.
   std::optional<std::string> value = std::nullopt;  // nullopt: absent.
-  // When the value ends, in milliseconds since 1970.
+  // When the value expires, in milliseconds since 1970.
   std::optional<uint64_t> expiry_ms = std::nullopt;
 
   bool operator==(const StrongRecord&) const = default;
@@ -26,10 +26,12 @@ struct StrongRecord {
 
 // Requires: an absent record has no expiry.
 std::string EncodeStrongRecord(const StrongRecord& record);
-// kUnimplemented: a newer version wrote it. kDataLoss: not a record.
+// kUnimplemented: a newer release wrote the record.
+// kDataLoss: the bytes are not a record.
 absl::StatusOr<StrongRecord> DecodeStrongRecord(std::string_view bytes);
 
-// A ballot alone: what an owner has promised.
+// These encode and decode a single ballot, which an owner stores as its
+// promise.
 std::string EncodeBallot(const Ballot& ballot);
 absl::StatusOr<Ballot> DecodeBallot(std::string_view bytes);  // kDataLoss.
 

@@ -9,8 +9,8 @@
 namespace lissom::cluster {
 
 bool VectorClock::Covers(const EventId& event) const {
-  // The first that is not before `event`. If it is of the same actor, it is
-  // `event` or a later one.
+  // Find the first event that is not before `event`. If it has the same actor,
+  // it is `event` or a later one.
   const auto it =
       std::lower_bound(last_events_.begin(), last_events_.end(), event);
   return it != last_events_.end() && it->actor == event.actor;
@@ -45,7 +45,7 @@ void VectorClock::AppendTo(std::string* to) const {
 }
 
 bool VectorClock::ReadFrom(Decoder* decoder) {
-  uint64_t count = 0;  // Reserves nothing for it: it may be wrong.
+  uint64_t count = 0;  // It may be corrupt, so no memory is reserved for it.
   if (!ReadNumber(decoder, &count)) return false;
   last_events_.clear();
   for (; count > 0; --count) {

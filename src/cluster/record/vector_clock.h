@@ -1,13 +1,13 @@
 // VectorClock says which writes of a key a record or a client knows of.
 //
 // A write of the eventual database is an event. Each server counts its events
-// of a key from 1 on, under a actor. When it may have forgotten some of them it
-// begins a new actor (rule V1 in new_version.h). So no event ever stands for
-// two writes.
+// of a key from 1 on, under an actor. When it may have forgotten some of them,
+// it creates a new actor (rule V1 in new_version.h). So no event ever stands
+// for two writes.
 //
-// Who knows an event knows all earlier ones of the same actor, too. So a clock
-// needs only the last one of each actor. (Papers call such a clock a version
-// vector, and an event a dot.)
+// A record or client that knows an event knows all earlier ones of the same
+// actor, too. So a clock needs only the last one of each actor. (Papers call
+// such a clock a version vector, and an event a dot.)
 //
 // Thread-compatible.
 #ifndef LISSOM_SRC_CLUSTER_RECORD_VECTOR_CLOCK_H_
@@ -25,7 +25,7 @@ namespace lissom::cluster {
 
 struct Actor {
   uint32_t server = 0;
-  uint64_t number = 0;  // The server never has it twice; later ones are higher.
+  uint64_t number = 0;  // Unique for the server; later ones are higher.
 
   // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 mistakes <=> for it.
   auto operator<=>(const Actor&) const = default;
@@ -45,19 +45,21 @@ class VectorClock {
   // Covers `event`, and with it all earlier ones of its actor.
   explicit VectorClock(const EventId& event) : last_events_{event} {}
 
-  // Whether it knows of `event`.
+  // Whether the clock knows of `event`.
   bool Covers(const EventId& event) const;
-  // From now on it covers what `other` covers, too.
+  // Extends the clock so that it also covers what `other` covers.
   void Join(const VectorClock& other);
 
-  // One for each actor, in their order.
+  // Returns the last event of each actor, sorted by actor.
   const std::vector<EventId>& last_events() const { return last_events_; }
-  // The last event under the server's newest actor; nullopt: it has none.
+  // Returns the last event of the server's newest actor, or nullopt if the
+  // clock has no event of that server.
   std::optional<EventId> LastEventOf(uint32_t server) const;
 
   bool operator==(const VectorClock&) const = default;
 
-  // Its bytes, as FORMAT.md draws them. False: there is no clock at the front.
+  // These write and read the clock's bytes, as FORMAT.md shows them. ReadFrom
+  // returns false if the input does not begin with a clock.
   void AppendTo(std::string* to) const;
   bool ReadFrom(Decoder* decoder);
 

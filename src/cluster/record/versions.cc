@@ -37,7 +37,7 @@ bool ReadVersion(Decoder* decoder, Version* version) {
 }
 
 bool ReadRecord(Decoder* decoder, VersionedRecord* record) {
-  uint64_t count = 0;  // Reserves nothing for it: it may be wrong.
+  uint64_t count = 0;  // It may be corrupt, so no memory is reserved for it.
   if (!record->clock.ReadFrom(decoder) || !ReadNumber(decoder, &count)) {
     return false;
   }
@@ -103,7 +103,7 @@ void Merge(VersionedRecord* into, const VersionedRecord& other) {
 void Receive(StoredVersions* copy, const VersionedRecord& sent, uint32_t self) {
   const std::optional<EventId> last = copy->record.clock.LastEventOf(self);
   Merge(&copy->record, sent);
-  // Others knew more of this server's own events than the server did.
+  // The sender knew more of this server's own events than the server did.
   if (copy->record.clock.LastEventOf(self) != last) copy->may_continue = false;
 }
 

@@ -30,10 +30,11 @@ namespace lissom::cluster {
 
 struct Version {
   EventId event = {};  // The write that made it.
-  // When, since 1970, by the clock of the server that the client has called.
+  // The time of the write since 1970, by the clock of the server that the
+  // client has called.
   uint64_t time_ms = 0;
   std::optional<std::string> value = std::nullopt;  // nullopt: a tombstone.
-  // When the value ends, in milliseconds since 1970. A tombstone has none.
+  // When the value expires, in milliseconds since 1970. A tombstone has none.
   std::optional<uint64_t> expiry_ms = std::nullopt;
 
   // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 mistakes <=> for it.
@@ -44,7 +45,7 @@ struct VersionedRecord {
   VectorClock clock = {};
   std::vector<Version> versions = {};
 
-  // Null: it has no version of that event.
+  // Returns null if the record has no version of that event.
   const Version* Find(const EventId& event) const;
   // Whether a later write has replaced the version of that event.
   bool HasReplaced(const EventId& event) const {
@@ -54,16 +55,17 @@ struct VersionedRecord {
   bool operator==(const VersionedRecord&) const = default;
 };
 
-// The versions that have not expired at `now_ms`, by their times, newest first.
-// Tombstones are among them. They point into `record`.
+// Returns the versions that have not expired at `now_ms`, including tombstones,
+// sorted by time, newest first. The results point into `record`.
 std::vector<const Version*> NewestFirst(const VersionedRecord& record,
                                         uint64_t now_ms);
 
-// Puts what `other` knows into `into`. The order in which servers merge their
-// records does not matter, nor how often: they all end up with the same one.
+// Merges `other` into `into`. The order in which servers merge their records
+// does not matter, nor how often: they all end up with the same one.
 void Merge(VersionedRecord* into, const VersionedRecord& other);
 
-// A server's own copy of a record. Without a record it is as made here.
+// A server's own copy of a record. The default value means that the server has
+// no record.
 struct StoredVersions {
   VersionedRecord record = {};
   // Rule V1: the copy was never missing since the server's last write, and
@@ -77,10 +79,11 @@ struct StoredVersions {
 // Merges a record that another server has sent into the copy of server `self`.
 void Receive(StoredVersions* copy, const VersionedRecord& sent, uint32_t self);
 
-// FORMAT.md draws the bytes. Equal records have equal bytes but for the first
-// one, which is may_continue.
+// FORMAT.md shows the bytes. Equal records have equal bytes except for the
+// first one, which is may_continue.
 std::string EncodeVersions(const StoredVersions& copy);
-// kUnimplemented: a newer version wrote it. kDataLoss: not a record.
+// kUnimplemented: a newer release wrote the record.
+// kDataLoss: the bytes are not a record.
 absl::StatusOr<StoredVersions> DecodeVersions(std::string_view bytes);
 
 }  // namespace lissom::cluster

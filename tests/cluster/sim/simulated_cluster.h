@@ -3,7 +3,7 @@
 // cuts and changes of the map. Messages take time, and may be lost and doubled.
 //
 // With Options::voters the servers decide which map comes next, as real ones
-// do. They also send heartbeats, and greet each other before there is a link:
+// do. They also send heartbeats, and exchange a handshake before a link opens:
 // see SimulatedControl. Without voters an InstantPlanner decides the maps. Each
 // server learns of a new one at some other time, and acts under its own map
 // until then.

@@ -1,6 +1,6 @@
 // Simulation runs a cluster and its clients for a while, in virtual time and
 // from one seed. While faults happen, the clients read and write a few keys.
-// Then all faults end, and everything must settle: each call is answered, the
+// Then all faults end, and the cluster must recover: each call is answered, the
 // owners of each key store the same again, each server answers again, and what
 // all clients have seen of each key is linearizable. Clients of the eventual
 // database have promises of their own, which VersionHistory checks.
