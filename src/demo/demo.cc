@@ -1,11 +1,12 @@
-// lissom_demo holds the library to its promises on real input: the machine's
-// own Debian package index, some 60,000 records of 800 bytes.
+// lissom_demo checks the library's guarantees on real input: the machine's own
+// Debian package index, some 60,000 records of 800 bytes.
 //
-//   load it, close, open, read every record back, scan it both ways, read a
-//   snapshot while another thread overwrites everything, and kill a loading
-//   process with -9 five times: nothing may differ, nothing may be lost.
+// It loads the index, reopens the database, reads every record back, scans in
+// both directions, reads a snapshot while another thread overwrites everything,
+// and kills a loading process with -9 five times. Nothing may differ or be
+// lost.
 //
-// The exit code is 0 only if all of it held. `./dev demo` runs it.
+// The exit code is 0 only if all checks passed. `./dev demo` runs it.
 #include <algorithm>
 #include <atomic>
 #include <charconv>
@@ -82,7 +83,7 @@ struct Stored {
   uint64_t total_bytes = 0;
 };
 
-// A database that has come to rest: its files, and what it says of itself.
+// The files and metrics of a database that has finished its background work.
 struct Settled {
   Stored stored;
   Metrics metrics;  // Since it was opened.
@@ -167,7 +168,7 @@ class Demo {
     return order;
   }
 
-  // `progress` becomes a line on the screen and a row of the table.
+  // Prints `progress` as a line, and adds it to the closing table as a row.
   void Done(std::string name, Progress& progress, const std::string& noun) {
     progress.Finish(noun);
     steps_.push_back({std::move(name), progress.done(), progress.seconds()});
@@ -178,7 +179,7 @@ class Demo {
     return absl::OkStatus();
   }
 
-  // Flushed, nothing left to do in the background, closed.
+  // Flushes the database, waits for its background work, and closes it.
   absl::StatusOr<Settled> Settle() {
     LISSOM_RETURN_IF_ERROR(db_->Flush());
     LISSOM_RETURN_IF_ERROR(db_->WaitForIdle());
@@ -218,7 +219,7 @@ class Demo {
     return absl::OkStatus();
   }
 
-  // A key that is not there is a loss here, not an answer.
+  // Reports a missing key as data loss.
   absl::Status Get(const Snapshot* snapshot, std::string_view key,
                    PinnedValue* value) {
     ReadOptions options;
@@ -229,8 +230,8 @@ class Demo {
         absl::StrCat("'", Escape(key), "' was written, and is not there"));
   }
 
-  // Compares the entry that `it` stands on with the record of `rank` in the
-  // order of keys.
+  // Compares the current entry of `it` with the record at position `rank` in
+  // key order.
   absl::Status CompareEntry(Iterator& it, size_t rank) {
     if (rank >= sorted_.size()) {
       return absl::DataLossError(absl::StrCat(
@@ -280,7 +281,7 @@ class Demo {
     Progress progress("scan backward", sorted_.size());
     const std::unique_ptr<Iterator> it = db_->NewIterator();
     for (it->SeekToLast(); it->Valid(); it->Prev()) {
-      // Past the first key the rank wraps round, and is none.
+      // Past the first key the rank wraps around and is out of range.
       const size_t rank = sorted_.size() - 1 - progress.done();
       LISSOM_RETURN_IF_ERROR(CompareEntry(*it, rank));
       progress.Add();
@@ -329,7 +330,7 @@ class Demo {
     const std::unique_ptr<const Snapshot> snapshot = db_->GetSnapshot();
     const std::vector<size_t> order = ShuffledOrder();
     std::atomic<bool> writing = true;
-    absl::Status written;  // The thread's until it is joined.
+    absl::Status written;  // Belongs to the thread until it is joined.
     Progress progress("overwrite, snapshot read", order.size());
     std::thread writer([&] {
       written = OverwriteAll(progress, order);
@@ -433,7 +434,7 @@ class Demo {
     std::fputs(table.ToString().c_str(), stdout);
   }
 
-  // How often writers waited for what, and how long in all.
+  // Reports how often and how long writers stalled, for each cause.
   void ReportStalls(Table& table) const {
     bool waited = false;
     for (size_t i = 0; i < kStallCauses; ++i) {
@@ -477,7 +478,7 @@ class Demo {
   const std::vector<size_t> sorted_;  // Records in the order of their keys.
   std::unique_ptr<DB> db_;
   std::vector<Step> steps_;
-  uint64_t checksum_ = 0;  // Of what a scan showed, in any order.
+  uint64_t checksum_ = 0;  // Of the scanned entries; ignores their order.
   Settled loaded_;
   Settled overwritten_;
   KillResult kills_;
@@ -489,7 +490,7 @@ bool ParseNumber(std::string_view text, uint64_t* number) {
   return parsed.ec == std::errc() && parsed.ptr == end;
 }
 
-// False if `argument` is none of ours.
+// Returns false if `argument` is not a known flag.
 bool ParseFlag(std::string_view argument, Flags* flags) {
   if (argument == "--child-load") return flags->child_load = true;
   const size_t equals = argument.find('=');

@@ -41,7 +41,8 @@ std::string ValueOf(const PackageIndex& index, uint64_t i) {
   return absl::StrCat(i, "\n", ToAbsl(stanza));
 }
 
-// The number in a value, once the value is known to be that write's, whole.
+// Returns the write number in `value`, after checking that `value` is exactly
+// what that write has put.
 absl::StatusOr<uint64_t> WriteNumberOf(const PackageIndex& index,
                                        const std::string& value) {
   uint64_t i = 0;
@@ -67,7 +68,7 @@ class Child {
     if (pipe(pipe_ends.data()) != 0) return SystemError("pipe");
     const auto [read_end, write_end] = pipe_ends;
     fcntl(read_end, F_SETFD, FD_CLOEXEC);
-    // The child can be only as far ahead of us as the pipe holds numbers.
+    // The pipe's capacity limits how far the child can get ahead of the parent.
     fcntl(write_end, F_SETPIPE_SZ, 4096);
     LISSOM_ASSIGN_OR_RETURN(
         ChildProcess process,
@@ -89,7 +90,7 @@ class Child {
     if (acks_ >= 0) close(acks_);
   }
 
-  // Reads the next acknowledgement; false at the end of the child's life.
+  // Reads the next acknowledgement. Returns false if the child has ended.
   bool ReadAck(uint64_t* number) {
     char* const to = reinterpret_cast<char*>(number);
     size_t have = 0;
@@ -102,7 +103,7 @@ class Child {
     return true;
   }
 
-  // True if it was our signal that ended it.
+  // Returns true if our signal ended the child.
   bool Kill() {
     process_.Signal(SIGKILL);
     return process_.Await() == 128 + SIGKILL;
@@ -125,7 +126,7 @@ absl::StatusOr<uint64_t> LoadAndKill(const KillOptions& options, uint64_t first,
   uint64_t number = 0;
   while (next - first < kill_after && child.ReadAck(&number)) next = number + 1;
   const bool was_alive = child.Kill();
-  // What was acknowledged before the kill still stands in the pipe.
+  // The pipe still has acknowledgements that were sent before the kill.
   while (child.ReadAck(&number)) next = number + 1;
   if (!was_alive) {
     return absl::InternalError(
@@ -147,7 +148,7 @@ absl::StatusOr<Found> LookForLosses(DB& db, const PackageIndex& index,
   Found found{.next = next};
   std::string value;
   for (uint64_t j = 0; j < count; ++j) {
-    // Writes j, j + count, j + 2 count, ...: how many were acknowledged?
+    // Counts the acknowledged writes among j, j + count, j + 2 count, ...
     const uint64_t writes = next > j ? (next - 1 - j) / count + 1 : 0;
     const absl::Status status =
         db.Get(ReadOptions(), index.records()[j].key, &value);

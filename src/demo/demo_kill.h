@@ -1,5 +1,5 @@
-// The demo's hardest part: a process that loads a database is killed with -9
-// in the midst of it, and nothing that it had acknowledged may be missing.
+// This part of the demo kills a process with -9 while it loads a database. No
+// write that it had acknowledged may be missing afterwards.
 //
 // The child is this program again. It writes the number of each record to a
 // pipe after Put has returned OK; the parent reads a random count of numbers,
@@ -18,7 +18,7 @@ namespace lissom::tools {
 
 struct KillOptions {
   std::string program;  // argv[0]: what the child runs.
-  std::string input;    // The index, as the child shall read it; may be empty.
+  std::string input;    // The index file for the child; may be empty.
   std::string directory;
   uint64_t kills = 5;
   uint64_t seed = 0;
@@ -27,17 +27,17 @@ struct KillOptions {
 struct KillResult {
   uint64_t acknowledged = 0;
   uint64_t lost = 0;       // Acknowledged, and gone after the kill.
-  uint64_t in_flight = 0;  // Written, the kill came before the acknowledgement.
-  double recovery_seconds = 0;  // All opens after a kill together.
+  uint64_t in_flight = 0;  // Written, but not acknowledged before the kill.
+  double recovery_seconds = 0;  // Summed over all opens after a kill.
 };
 
 // Kills `kills` loads of one database and looks for every record after each.
-// An error: something beside a loss went wrong, or a value differs.
+// Lost writes are counted. A wrong value or any other failure is an error.
 absl::StatusOr<KillResult> RunKills(const PackageIndex& index,
                                     const KillOptions& options);
 
-// The child: puts record `first` and all that follow, round and round, and
-// writes each one's number to `ack_descriptor`. Returns on an error only.
+// Runs in the child. Puts the records in an endless cycle, starting at `first`,
+// and writes each number to `ack_descriptor`. Returns only on an error.
 absl::Status LoadUntilKilled(const PackageIndex& index,
                              const std::string& directory, uint64_t first,
                              int ack_descriptor);

@@ -5,8 +5,8 @@
 //   Version: 1:1.2.13          empty line. The record's key is the package's
 //   Description: ...           name, its value the whole stanza.
 //
-// Immutable once parsed, so thread-safe. Owns the text; records are views of
-// it, so an index is moved by pointer only.
+// It is immutable once parsed, and so thread-safe. It owns the text. Records
+// are views of that text, so an index is passed only by pointer.
 #ifndef LISSOM_SRC_DEMO_PACKAGE_INDEX_H_
 #define LISSOM_SRC_DEMO_PACKAGE_INDEX_H_
 
@@ -27,7 +27,7 @@ class PackageIndex {
     std::string_view value;
   };
 
-  // Reads a file of stanzas. An empty path: what apt-cache prints.
+  // Reads a file of stanzas, or the output of apt-cache if `path` is empty.
   // kInvalidArgument: it cannot be read, or has no stanza with a name.
   static absl::StatusOr<std::unique_ptr<const PackageIndex>> Read(
       const std::string& path);
@@ -39,8 +39,8 @@ class PackageIndex {
   PackageIndex(const PackageIndex&) = delete;
   PackageIndex& operator=(const PackageIndex&) = delete;
 
-  // One record a name, in the order of the text. Of several stanzas with one
-  // name the last stands, as it would in a database.
+  // One record for each name, in the order of the text. If several stanzas have
+  // the same name, the last one wins, as it would in a database.
   const std::vector<Record>& records() const { return records_; }
 
   // Indexes into records(), in the order of their keys.

@@ -27,14 +27,14 @@ namespace {
 
 using Tcp = asio::ip::tcp;
 
-// The kernel keeps so many connections that were not accepted yet.
+// The max number of connections that the kernel queues until they are accepted.
 constexpr int kBacklog = 511;
 constexpr size_t kReadBytes = size_t{64} << 10;
 constexpr auto kAcceptRetry = std::chrono::milliseconds(100);
-// How long a client that was sent its last answer has to close its side.
+// After its last answer, a client has this long to close its side.
 constexpr auto kFarewell = std::chrono::seconds(1);
 
-// After so much silence the system asks whether the client's machine is there.
+// After this much idle time the kernel sends TCP keepalive probes.
 constexpr int kSilentSeconds = 300;
 
 constexpr std::string_view kTooManyClients =
@@ -53,8 +53,8 @@ absl::Status CannotListenError(const Tcp::endpoint& endpoint,
       absl::StrCat("cannot listen on ", TextOf(endpoint), ": ", why.message()));
 }
 
-// Gives the memory back, so that an idle client takes little. `*text = {}`
-// would keep it.
+// Releases the string's memory, so that an idle client uses little. `*text =
+// {}` would keep the capacity.
 void Free(std::string* text) { std::string().swap(*text); }
 
 // A connection.
@@ -76,7 +76,7 @@ struct Client {
   bool is_waiting = false;  // For bytes.
   bool is_sending = false;
   bool has_ended = false;   // It sends nothing more.
-  bool is_leaving = false;  // It has got everything. What it sends is dropped.
+  bool is_leaving = false;  // All answers are sent. Further input is dropped.
   bool is_closed = false;
   bool has_results = false;  // Used by TakeFinishedCalls.
 };
@@ -84,7 +84,7 @@ using ClientPointer = std::shared_ptr<Client>;
 
 }  // namespace
 
-// All members but `finished_` belong to the thread, once it runs.
+// Once the thread runs, only it uses the members, except for `finished_`.
 class ClientPort::Impl {
  public:
   Impl()
@@ -182,7 +182,7 @@ void ClientPort::Impl::Stop() {
   if (thread_.joinable()) thread_.join();
   std::error_code ignored;
   acceptor_.close(ignored);
-  // Handlers that will not run any more keep the clients themselves.
+  // Pending handlers never run now, but they still own their clients.
   for (const auto& [id, client] : clients_) client->socket.close(ignored);
   clients_.clear();
 }
@@ -195,13 +195,13 @@ void ClientPort::Impl::Accept() {
         if (error == asio::error::operation_aborted) return;
         if (error) return AcceptLater(error);
         accept_has_failed_ = false;
-        // If it throws, the client is disconnected, and others can come.
+        // If Welcome throws, only this client is disconnected.
         Quietly([&] { Welcome(std::move(socket)); });
         Accept();
       });
 }
 
-// The system is out of file descriptors or memory.
+// Called when the system is out of file descriptors or memory.
 void ClientPort::Impl::AcceptLater(const std::error_code& error) {
   if (!std::exchange(accept_has_failed_, true)) {
     options_.log->Log(
@@ -227,7 +227,7 @@ void ClientPort::Impl::Welcome(Tcp::socket socket) {
   setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_KEEPIDLE, &kSilentSeconds,
              sizeof(kSilentSeconds));
   const Tcp::endpoint remote = socket.remote_endpoint(error);
-  if (error) return;  // It has gone already.
+  if (error) return;  // The client has already disconnected.
   const Tcp::endpoint local = socket.local_endpoint(error);
   Session& session = commands_->sessions().Open(
       TextOf(remote), TextOf(local), options_.facts.clock->Monotonic());
@@ -267,7 +267,7 @@ void ClientPort::Impl::Serve(const ClientPointer& client, const Step& step) {
   if (!status.ok()) Close(client.get());
 }
 
-// An idle client has no buffer: its bytes are read when they are there.
+// An idle client has no buffer: the socket is read only when it is readable.
 void ClientPort::Impl::WaitForBytes(const ClientPointer& client) {
   if (client->is_waiting || client->has_ended) return;
   const bool has_room =
@@ -339,7 +339,7 @@ void ClientPort::Impl::ReadCommands(Client* client, std::string_view arrived) {
   if (conversation.ended()) Free(&client->unread);
 }
 
-// What becomes ready while answers are being sent leaves together, after them.
+// Answers that become ready during a send are sent together after it.
 void ClientPort::Impl::Send(const ClientPointer& client) {
   if (client->is_sending) return;
   client->sending = client->conversation.TakeOutput();

@@ -3,14 +3,14 @@
 //
 //   client <--TCP--> ClientPort --Call--> cluster
 //
-// Answers that are ready at the same time leave together. A client that sends
-// what is not Redis's protocol gets the error and is disconnected.
+// Answers that are ready at the same time are sent together. A client that
+// violates Redis's protocol gets an error and is disconnected.
 //
-// When there are max_clients, a new one is told so and disconnected. When the
-// system gives no file descriptors, new ones wait until it does.
+// If max_clients are connected, a new client gets an error and is disconnected.
+// If the system is out of file descriptors, new clients wait until one is free.
 //
-// Threads: one of its own serves all clients. The functions are for its owner,
-// one call at a time.
+// Threads: it has one thread, which serves all clients. Only the owner may call
+// its functions, one call at a time.
 #ifndef LISSOM_SRC_SERVER_CLIENT_PORT_H_
 #define LISSOM_SRC_SERVER_CLIENT_PORT_H_
 
@@ -27,7 +27,7 @@
 
 namespace lissom::server {
 
-// Makes a call to the cluster: the contract of cluster::Node::Call.
+// Makes a call to the cluster, with the contract of cluster::Node::Call.
 using CallCluster = std::function<void(
     cluster::Command command, absl::Duration timeout,
     std::function<void(absl::StatusOr<cluster::Reply>)> done)>;
@@ -41,9 +41,10 @@ struct ClientPortOptions {
 
 class ClientPort {
  public:
-  // Takes the address; port 0: any that is free. Clients cannot connect yet: a
-  // database may take long to open, and they had better go to another server.
-  // kUnavailable: the address is taken, or is not of this machine.
+  // Binds the address. Port 0 means any free port. Clients cannot connect yet,
+  // because a database may take long to open and they should try another server
+  // meanwhile.
+  // kUnavailable: the address is in use, or does not belong to this machine.
   // kInvalidArgument: it is not an IP address.
   static absl::StatusOr<std::unique_ptr<ClientPort>> Bind(
       const std::string& address, uint16_t port);
@@ -53,9 +54,9 @@ class ClientPort {
 
   uint16_t port() const;
 
-  // Serves clients from now on. Call it once. kUnavailable: another program
-  // took the address at the same time. kResourceExhausted, kInternal: the
-  // system gives no thread.
+  // Starts to serve clients. Call it once. kUnavailable: another program took
+  // the address at the same time. kResourceExhausted, kInternal: the thread
+  // could not be created.
   absl::Status Serve(ClientPortOptions options);
 
   // Disconnects all clients and ends the thread. Results of calls that are

@@ -1,5 +1,5 @@
-// What a command of a Redis client is to the server: a row of the command table
-// and a function.
+// The server implements each Redis command as a row of the command table and a
+// function.
 //
 // To add a command: write its function into the file of its subject
 // (key_commands.cc, connection_commands.cc, ...), declare it in
@@ -24,15 +24,15 @@
 
 namespace lissom::server {
 
-// Begins what would hold up other clients, and does not block. It calls `take`
-// once with the reply, in this thread or another: after about `timeout` at the
-// latest, unless the command names another time.
+// A LateReply starts work that would delay other clients, and does not block.
+// It calls `take` once with the reply, in this thread or another. That happens
+// within about `timeout`, unless the command specifies its own timeout.
 using TakeReply = std::function<void(std::string reply)>;
 using LateReply =
     std::function<void(absl::Duration timeout, const TakeReply& take)>;
 
-// How a command is answered: by `calls` or `late` if there are some, else by
-// `reply`.
+// A command is answered by `calls` or `late` if one of them is set, and
+// otherwise by `reply`.
 struct Answer {
   std::string reply;
   std::optional<KeyCalls> calls;
@@ -42,8 +42,8 @@ struct Answer {
 
 struct CommandInfo;
 
-// What the function of a command gets. `arguments` begin with the name, and
-// there are as many as the table wants.
+// The input of a command's function. `arguments` begin with the command's name,
+// and their number matches the arity in the table.
 struct Invocation {
   const CommandInfo& info;
   std::vector<std::string>& arguments;
@@ -55,34 +55,35 @@ struct Invocation {
 };
 
 struct CommandInfo {
-  std::string_view name;  // "get"; of a subcommand "client|id".
-  // As Redis counts: with the name. -2: at least two.
+  std::string_view name;  // "get", or "client|id" for a subcommand.
+  // Includes the name, as in Redis. -2 means at least two.
   int arity = 0;
   void (*run)(Invocation&) = nullptr;
-  std::string_view group = {};    // As redis-cli's help has them.
+  std::string_view group = {};    // As in redis-cli's help.
   std::string_view syntax = {};   // Of the arguments.
   std::string_view summary = {};  // One sentence without a full stop.
   std::string_view answer = {};   // What it answers, if HELP is to say it.
-  std::string_view flags = {};    // Of Redis, separated by blanks.
+  std::string_view flags = {};    // Redis's flags, separated by spaces.
   int first_key = 0;
   int last_key = 0;  // -1: all arguments from the first key on are keys.
-  // Then the first argument names one, and `run` is for calls without any.
+  // If true, the first argument names a subcommand, and `run` handles calls
+  // without arguments.
   bool has_subcommands = false;
   // The only database that has the command; nullopt: both have it.
   std::optional<cluster::Database> only_in = std::nullopt;
 };
 
-// Sorted by name. A subcommand stands behind its command.
+// Sorted by name. A subcommand follows its command.
 std::span<const CommandInfo> AllCommands();
 
-// `name` is in lower case. Null: there is none.
+// `name` is in lower case. Returns null if there is no such command.
 const CommandInfo* FindCommand(std::string_view name);
 
 // The subcommands of the command `name`.
 std::vector<const CommandInfo*> SubcommandsOf(std::string_view name);
 
-// The error if `what`, a command or a form of it, is only in `database` and the
-// client has selected the other one.
+// Returns the error text for `what`, a command or a form of it, that exists
+// only in `database` while the client has selected the other database.
 std::string WrongDatabaseError(std::string_view what,
                                cluster::Database database);
 

@@ -27,8 +27,8 @@ std::vector<const CommandInfo*> MainCommands() {
   return commands;
 }
 
-// What the arguments from the third on name; null: no command. All commands if
-// there are none.
+// Returns the commands named by the third and later arguments, with null for an
+// unknown name. Returns all commands if no names are given.
 std::vector<const CommandInfo*> NamedCommands(
     const std::vector<std::string>& arguments) {
   if (arguments.size() <= 2) return MainCommands();
@@ -39,7 +39,8 @@ std::vector<const CommandInfo*> NamedCommands(
   return commands;
 }
 
-// The six elements that all versions of Redis since 2.8 have begun with.
+// Writes the six elements that begin a command's description in all versions of
+// Redis since 2.8.
 void WriteInfo(const CommandInfo& command, resp::Writer& reply) {
   const std::vector<std::string> flags =
       absl::StrSplit(ToAbsl(command.flags), ' ', absl::SkipEmpty());
@@ -50,7 +51,7 @@ void WriteInfo(const CommandInfo& command, resp::Writer& reply) {
   for (const std::string& flag : flags) reply.Simple(flag);
   reply.Integer(command.first_key);
   reply.Integer(command.last_key);
-  reply.Integer(command.first_key == 0 ? 0 : 1);  // From one key to the next.
+  reply.Integer(command.first_key == 0 ? 0 : 1);  // The step between keys.
 }
 
 void WriteInfos(const std::vector<const CommandInfo*>& commands,
@@ -87,7 +88,7 @@ void RunCommandCount(Invocation& call) {
 }
 
 // Redis repeats a command that is named twice. Here each is described once,
-// because the answer could be fifty times as long as the question.
+// because otherwise the reply could be fifty times as long as the request.
 void RunCommandDocs(Invocation& call) {
   std::vector<const CommandInfo*> commands = NamedCommands(call.arguments);
   std::set<const CommandInfo*> seen = {nullptr};

@@ -1,4 +1,4 @@
-// The functions of all commands; command_table.cc says which is whose.
+// The functions of all commands. command_table.cc maps commands to them.
 #ifndef LISSOM_SRC_SERVER_COMMAND_FUNCTIONS_H_
 #define LISSOM_SRC_SERVER_COMMAND_FUNCTIONS_H_
 

@@ -12,12 +12,12 @@ namespace {
 
 using cluster::Database;
 
-// Of LISSOM SET and LISSOM DEL.
+// Describes the reply of LISSOM SET and LISSOM DEL.
 constexpr std::string_view kContextAnswer =
     "[\"context\", text, \"stand-in\", 1 or 0], where 1 means that another "
     "server has taken the write for an owner that was not reached";
 
-// Of changes of the map.
+// Describes the reply of the commands that change the map.
 constexpr std::string_view kChangeAnswer =
     "a sentence that says how many copies will be made";
 

@@ -12,7 +12,7 @@
 namespace lissom::server {
 namespace {
 
-// What an error repeats of a name, and of all arguments.
+// An error quotes at most this much of a name, and of all arguments together.
 constexpr size_t kMaxRepeatedBytes = 128;
 
 std::string UnknownCommand(const std::vector<std::string>& arguments) {
@@ -33,8 +33,8 @@ std::string UnknownSubcommand(const std::vector<std::string>& arguments) {
                       absl::AsciiStrToUpper(arguments[0]), " HELP.");
 }
 
-// A web page can make a browser send an HTTP request to this port, and text of
-// its own in it, which would be run as inline commands.
+// A web page can make a browser send an HTTP request to this port. The page's
+// text in that request would be run as inline commands.
 bool IsHttp(const std::string& name) {
   return absl::EqualsIgnoreCase(name, "POST") ||
          absl::EqualsIgnoreCase(name, "Host:");
@@ -45,10 +45,10 @@ bool ArityFits(int arity, size_t count) {
   return arity < 0 ? count >= wanted : count == wanted;
 }
 
-// The command of `arguments`. Null: there is none, and `error` says so.
+// Returns the command that `arguments` name, or sets `error` and returns null.
 const CommandInfo* Find(const std::vector<std::string>& arguments,
                         std::string* error) {
-  // A longer name is none, and not worth a copy.
+  // No command has a longer name, so the rest need not be copied.
   const std::string name =
       absl::AsciiStrToLower(arguments[0].substr(0, kMaxRepeatedBytes));
   const CommandInfo* const command =
@@ -65,7 +65,7 @@ const CommandInfo* Find(const std::vector<std::string>& arguments,
   return subcommand;
 }
 
-// As people type it: "LISSOM GET".
+// Returns the name as users type it: "LISSOM GET".
 std::string TypedName(const CommandInfo& command) {
   return absl::StrReplaceAll(absl::AsciiStrToUpper(ToAbsl(command.name)),
                              {{"|", " "}});
@@ -86,7 +86,7 @@ std::string WrongDatabaseError(std::string_view what,
 Answer Commands::Run(std::vector<std::string> arguments, Session& session) {
   Answer answer;
   if (IsHttp(arguments[0])) {
-    answer.close = true;  // Without a word, as Redis does it.
+    answer.close = true;  // Without a reply, as in Redis.
     return answer;
   }
   resp::Writer reply(&answer.reply);

@@ -1,7 +1,7 @@
-// Commands runs what clients ask for: it finds the command, checks how many
-// arguments it has, and calls its function. Errors have the words of Redis 7.0.
+// Commands runs the commands of clients: it finds the command, checks the
+// number of arguments, and calls its function. Error texts match Redis 7.0.
 //
-// Threads: thread-compatible. The thread that serves the clients has it.
+// Threads: thread-compatible. The thread that serves the clients uses it.
 #ifndef LISSOM_SRC_SERVER_COMMANDS_H_
 #define LISSOM_SRC_SERVER_COMMANDS_H_
 

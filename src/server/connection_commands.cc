@@ -19,7 +19,7 @@ namespace {
 constexpr std::string_view kBadName =
     "ERR Client names cannot contain spaces, newlines or special characters.";
 
-// A name takes memory until its client leaves.
+// Names are limited because they take memory until the client disconnects.
 constexpr size_t kMaxNameBytes = 1024;
 constexpr std::string_view kLongName =
     "ERR Client names cannot have more than 1024 bytes.";
@@ -62,7 +62,7 @@ void RunClientList(Invocation& call) {
   call.reply.String(lines);
 }
 
-// Client libraries tell their names. Nothing shows them.
+// Client libraries report their names here. The server does not show them.
 void RunClientSetInfo(Invocation& call) {
   const std::string& attribute = call.arguments[2];
   if (!absl::EqualsIgnoreCase(attribute, "lib-name") &&
@@ -109,7 +109,7 @@ void RunHello(Invocation& call) {
     const std::string& name = call.arguments[i + 1];
     if (name.size() > kMaxNameBytes) return call.reply.Error(kLongName);
     if (!IsName(name)) return call.reply.Error(kBadName);
-    call.session.name = name;  // As in Redis, also if the next option is wrong.
+    call.session.name = name;  // As in Redis, even if a later option is wrong.
   }
 
   call.reply.Array(14);

@@ -6,10 +6,10 @@
 namespace lissom::server {
 namespace {
 
-// What a call takes beside its key and its value.
+// The memory that a call needs in addition to its key and its value.
 constexpr size_t kCallBytes = 1024;
-// A read counts with this until its answer is there. How large that will be is
-// not known, and most values are smaller.
+// A read is charged this much until its answer arrives. The real size is not
+// known before then, and most values are smaller.
 constexpr size_t kGetBytes = size_t{16} << 10;
 
 size_t BytesOf(const cluster::Command& command) {

@@ -7,17 +7,17 @@
 //   bytes <--TakeOutput-- answers <-------Finish---------+
 //
 // Answers leave in the order of the commands, in whatever order the results
-// come. Calls on different keys run at the same time. A call on a key waits
-// until the earlier calls of this client on that key are finished, so that
-// "SET a 1", "GET a" gives 1 although nobody waited in between.
+// arrive. Calls on different keys run at the same time. A call on a key waits
+// until this client's earlier calls on that key are finished, so "SET a 1",
+// "GET a" returns 1 even if the client pipelines them.
 //
-// After a command with a late reply the client's next one has to wait until it
-// is answered: it may ask about what the first one changes.
+// After a command with a late reply, the client's next command waits for that
+// reply, because it may ask about what the first command changes.
 //
-// Memory: a client that sends without waiting for answers, or without reading
-// them, is not read from while its calls and answers take kMaxBytes. Beyond
-// that there can be one command, and the values of the reads that were accepted
-// before: up to 64 reads of up to 32 MiB.
+// Memory: a client may send without waiting for answers, or without reading
+// them. Its input is not read while its calls and answers take kMaxBytes. The
+// limit can be exceeded by one command, and by the values of reads that were
+// accepted earlier: up to 64 reads of up to 32 MiB.
 // Threads: thread-compatible.
 #ifndef LISSOM_SRC_SERVER_CONVERSATION_H_
 #define LISSOM_SRC_SERVER_CONVERSATION_H_
@@ -50,17 +50,17 @@ class Conversation {
   struct CallId {
     uint64_t command = 0;  // Counted from 0.
     uint64_t key_hash = 0;
-    size_t bytes = 0;  // What it is counted with while it is under way.
-    // By the monotonic clock. It may then have waited for earlier calls.
+    size_t bytes = 0;  // The memory charged while the call is under way.
+    // Monotonic time. The call may have waited for earlier calls since then.
     absl::Duration began = absl::ZeroDuration();
   };
   using BeginCall = std::function<void(const CallId&, cluster::Command)>;
   using BeginLate = std::function<void(const CallId&, const LateReply&)>;
-  // Of a call of either function: what the cluster replies, or the late reply.
+  // The cluster's reply for BeginCall, or the late reply for BeginLate.
   using Result = std::variant<absl::StatusOr<cluster::Reply>, std::string>;
 
-  // Both functions must not call Finish before they have returned. `commands`
-  // and `session` outlive the conversation.
+  // Neither function may call Finish before it has returned. `commands` and
+  // `session` outlive the conversation.
   Conversation(Commands& commands, Session& session, BeginCall begin_call,
                BeginLate begin_late)
       : commands_(commands),
@@ -69,13 +69,14 @@ class Conversation {
         begin_late_(std::move(begin_late)) {}
 
   // Takes bytes off the front of `input` and runs the commands in them. It
-  // leaves the rest if there is enough to do, or if the client has said its
-  // last command: call it again after Finish and Sent.
+  // leaves the rest if it cannot take more commands now, or if the client has
+  // sent its last command. Call it again after Finish and Sent.
   void Read(std::string_view* input);
-  // The result of a call.
+  // Delivers the result of a call.
   void Finish(const CallId& id, Result result);
 
-  // Answers that are to be sent now. They count until Sent is called.
+  // Returns the answers to send now. They count against kMaxBytes until Sent is
+  // called.
   std::string TakeOutput();
   void Sent() { bytes_ -= std::exchange(sending_, 0); }
 
@@ -102,7 +103,7 @@ class Conversation {
   void Run(resp::Request request);
   uint64_t LastCommand() const { return first_entry_ + entries_.size() - 1; }
   void BeginNextCall(KeyCalls* calls);
-  // False: the command has more calls under way.
+  // Returns false if the command has more calls under way.
   bool TakeResult(const CallId& id, Result result, Answer* answer);
   void BeginWaitingCall(uint64_t key_hash);
   void Complete(Entry* entry);
@@ -116,12 +117,12 @@ class Conversation {
 
   std::deque<Entry> entries_;
   uint64_t first_entry_ = 0;  // The number of the command in entries_.front().
-  // By the hash of a key that has a call under way: the calls that wait for it.
-  // Keys with equal hashes wait for each other, which does no harm.
+  // Maps the hash of each key that has a call under way to the calls that wait
+  // for it. Keys with equal hashes wait for each other, which does no harm.
   absl::flat_hash_map<uint64_t, std::list<WaitingCall>> busy_keys_;
 
   std::string output_;
-  size_t sending_ = 0;  // What TakeOutput returned last.
+  size_t sending_ = 0;  // The size of what TakeOutput returned last.
   size_t bytes_ = 0;    // Of calls, answers, output_ and sending_.
   bool ended_ = false;
   bool awaits_late_reply_ = false;  // For the last entry.

@@ -1,5 +1,5 @@
-// FinishedCalls brings the results of calls from the threads that have them to
-// the thread that serves the clients.
+// FinishedCalls passes the results of calls from the threads that produce them
+// to the thread that serves the clients.
 //
 // Threads: thread-safe. It may outlive that thread: results are dropped then.
 #ifndef LISSOM_SRC_SERVER_FINISHED_CALLS_H_

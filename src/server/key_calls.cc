@@ -33,8 +33,8 @@ std::string TextOf(const absl::Status& status) {
   }
 }
 
-// Names stand before the values, so that people can read the reply, and
-// programs can make a map of it.
+// Each value follows its name, so that people can read the reply and programs
+// can turn it into a map.
 void WriteVersions(const cluster::Reply& reply, resp::Writer& out) {
   out.Array(4);
   out.String("context");

@@ -31,8 +31,8 @@ class KeyCalls {
     kContext,   // The new context, and whether a fallback took the write.
   };
 
-  // Makes the call of `command` for each of `keys`, which takes the place of
-  // the command's own key. Requires: there is a key.
+  // Calls `command` once for each of `keys`, which replaces the command's own
+  // key. Requires: `keys` is not empty.
   KeyCalls(cluster::Command command, std::vector<std::string> keys, Form form)
       : command_(std::move(command)), keys_(std::move(keys)), form_(form) {}
 
@@ -41,13 +41,13 @@ class KeyCalls {
   // Requires: has_next().
   cluster::Command Next();
 
-  // The result of one of the calls.
+  // Records the result of one of the calls.
   void Take(absl::StatusOr<cluster::Reply> reply);
   bool complete() const { return finished_ == keys_.size(); }
 
-  // If a call has failed, this is an error that says whether the command has
-  // written nothing ("TRYAGAIN", "ERR") or may have written something
-  // ("UNKNOWN"). Requires: complete().
+  // Writes the reply. If a call has failed, the reply is an error that says
+  // whether the command has written nothing ("TRYAGAIN", "ERR") or may have
+  // written something ("UNKNOWN"). Requires: complete().
   void Write(resp::Writer& out) const;
 
  private:
@@ -60,9 +60,9 @@ class KeyCalls {
   size_t next_ = 0;
   size_t finished_ = 0;
 
-  cluster::Reply last_;  // Not with kPresence: the values may be large.
+  cluster::Reply last_;  // Not kept for kPresence: values may be large.
   int64_t sum_ = 0;
-  absl::Status failure_;  // The first one, but kUnknown before all others.
+  absl::Status failure_;  // The first one, but kUnknown takes precedence.
   size_t failed_ = 0;     // Calls that certainly did nothing.
   size_t unknown_ = 0;    // Calls that may have written.
 };

@@ -56,7 +56,7 @@ void CallForKeys(Invocation& call, Command command, Form form) {
   call.answer.calls.emplace(std::move(command), std::move(keys), form);
 }
 
-// Of "SET key value ...".
+// Handles commands of the form "SET key value ...".
 void CallSet(Invocation& call, Command::Condition condition, Form form) {
   Command command = NewCommand(call, Command::Kind::kSet);
   command.condition = condition;
@@ -64,8 +64,8 @@ void CallSet(Invocation& call, Command::Condition condition, Form form) {
   CallForKeys(call, std::move(command), form);
 }
 
-// Of LISSOM SET and LISSOM DEL: "[CONTEXT context]" may stand behind what the
-// arity demands.
+// Handles LISSOM SET and LISSOM DEL, where "[CONTEXT context]" may follow the
+// required arguments.
 void CallWithContext(Invocation& call, Command command) {
   std::vector<std::string>& arguments = call.arguments;
   const auto required = static_cast<size_t>(-call.info.arity);

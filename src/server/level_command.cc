@@ -20,7 +20,7 @@ namespace {
 
 using cluster::Level;
 
-// The value `text` of R or W, which `name` is.
+// Parses `text` as the value of the option `name`, which is R or W.
 absl::StatusOr<int> ParseCount(const std::string& name, const std::string& text,
                                int copies) {
   const std::string word = absl::AsciiStrToUpper(text);
@@ -40,8 +40,8 @@ absl::StatusOr<int> ParseCount(const std::string& name, const std::string& text,
                    copies, ", the number of copies"));
 }
 
-// What is not named has its default, because nothing else could take STRICT
-// back.
+// Options that are not given return to their defaults. Otherwise there would be
+// no way to turn STRICT off.
 absl::StatusOr<Level> ParseLevel(const std::vector<std::string>& arguments,
                                  int copies) {
   std::optional<int> read;
@@ -71,7 +71,7 @@ std::string TextOf(int count) {
   return count == Level::kAll ? "ALL" : absl::StrCat(count);
 }
 
-// The arguments that set `level`.
+// Writes the arguments that would set `level`.
 void WriteLevel(const Level& level, resp::Writer& reply) {
   reply.Array(level.strict ? 5 : 4);
   reply.String("R");

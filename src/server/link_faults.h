@@ -1,5 +1,5 @@
 // LinkFaults makes links between servers fail on purpose. The command DEBUG
-// LINK uses it, so that tests can cut a network without rights over it.
+// LINK uses it, so that tests can cut the network without special privileges.
 #ifndef LISSOM_SRC_SERVER_LINK_FAULTS_H_
 #define LISSOM_SRC_SERVER_LINK_FAULTS_H_
 
@@ -8,8 +8,8 @@
 
 namespace lissom::server {
 
-// All calls are about what this server and `server`, another one of the map,
-// send to each other. They return at once. Thread-safe.
+// Each call affects the messages in both directions between this server and
+// `server`, another server of the map. Calls return at once. Thread-safe.
 class LinkFaults {
  public:
   virtual ~LinkFaults() = default;

@@ -23,7 +23,7 @@
 namespace lissom::server {
 namespace {
 
-// Those of `lissom`.
+// The exit codes are the same as those of `lissom`.
 enum ExitCode : int {
   kExitOk = 0,     // Also kCancelled: the server has left its cluster.
   kExitUsage = 2,  // kInvalidArgument: the command itself is wrong.
@@ -38,7 +38,7 @@ ExitCode ExitCodeOf(const absl::Status& status) {
   return absl::IsDataLoss(status) ? kExitDamage : kExitError;
 }
 
-// Lines with the time in UTC, as the database's own log has them.
+// Starts each line with the time in UTC, like the database's own log.
 class StderrLog final : public Logger {
  public:
   void Log(LogLevel level, std::string_view line) override {
@@ -51,8 +51,8 @@ class StderrLog final : public Logger {
   }
 };
 
-// The signals that end the server wait for sigwait, in this thread and in all
-// that it starts.
+// Blocks the signals that end the server, in this thread and in all threads
+// that it starts, so that sigwait receives them.
 sigset_t HoldEndSignals() {
   sigset_t signals;
   sigemptyset(&signals);
@@ -75,7 +75,7 @@ void RaiseFileLimit() {
   rlimit limit = {};
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
   limit.rlim_cur = limit.rlim_max;
-  static_cast<void>(setrlimit(RLIMIT_NOFILE, &limit));  // Else there are fewer.
+  static_cast<void>(setrlimit(RLIMIT_NOFILE, &limit));  // Best effort.
 }
 
 absl::Status Serve(LissomdOptions options) {

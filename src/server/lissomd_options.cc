@@ -146,7 +146,8 @@ absl::Status UsageError(std::string_view option, std::string_view problem) {
 
 constexpr char kNoValue[] = "its value is missing";
 
-// CLI11's complaint, in our words where it speaks of how it works inside.
+// Turns an error of CLI11 into a status. Messages that mention CLI11's
+// internals are reworded.
 absl::Status Refused(tools::Arguments app, const std::string& message) {
   std::vector<std::string> extra = app.Unexpected();
   std::erase(extra, "--");
@@ -162,9 +163,9 @@ absl::Status Refused(tools::Arguments app, const std::string& message) {
   return absl::InvalidArgumentError(message);
 }
 
-// CLI11 takes whatever follows for a value: of a forgotten one, the next
-// option. An empty value comes from a variable of the shell that is not set.
-// Without this check, an empty list of servers would create a cluster of one.
+// If a value is forgotten, CLI11 takes the next option as the value. An empty
+// value comes from an unset shell variable. Without this check, an empty list
+// of servers would create a cluster of one.
 absl::Status CheckValues(tools::Arguments app) {
   for (const tools::ArgumentInfo& option : app.List()) {
     for (const std::string& value : option.values) {
@@ -241,14 +242,14 @@ absl::StatusOr<NumericAddress> ParseClientAddress(std::string_view option,
   return address;
 }
 
-// Where other servers reach the server that has this address for clients. Port
-// 0 stays: both ports can be any.
+// Returns the address that other servers use for the server whose client
+// address is `clients`. Port 0 stays 0, so that both ports are any free ones.
 std::string ServerAddress(NumericAddress clients) {
   if (clients.port != 0) clients.port += kServerPortOffset;
   return clients.ToString();
 }
 
-// The address for clients of a server of the cluster.
+// Parses the client address of a server of the cluster.
 absl::StatusOr<NumericAddress> ParseServer(std::string_view option,
                                            std::string_view text,
                                            const Flags& flags) {
@@ -259,7 +260,7 @@ absl::StatusOr<NumericAddress> ParseServer(std::string_view option,
   return UsageError(option, "others must know the port: it cannot be 0");
 }
 
-// The addresses for clients in the list, each once.
+// Returns the client addresses in --servers. Each may appear only once.
 absl::StatusOr<std::vector<NumericAddress>> ParseList(const Flags& flags) {
   constexpr char kOption[] = "--servers";
   std::vector<NumericAddress> servers;
@@ -276,7 +277,7 @@ absl::StatusOr<std::vector<NumericAddress>> ParseList(const Flags& flags) {
   return servers;
 }
 
-// Of a list of servers, the addresses where they meet.
+// Returns the server-to-server addresses of the servers in --servers.
 absl::StatusOr<std::vector<std::string>> ParseServers(
     const Flags& flags, const NumericAddress& self) {
   std::vector<std::string> servers;
@@ -301,7 +302,7 @@ absl::StatusOr<std::vector<std::string>> ParseServers(
                                           self.ToString()));
 }
 
-// Where the server that --join names meets others.
+// Returns the server-to-server address of the server that --join names.
 absl::StatusOr<std::string> ParseJoin(const Flags& flags,
                                       const NumericAddress& self) {
   if (flags.join.empty()) return "";
@@ -315,7 +316,7 @@ absl::StatusOr<std::string> ParseJoin(const Flags& flags,
       "in the cluster");
 }
 
-// What the map says of this server.
+// Parses the options that describe this server in the map.
 absl::Status ParseShare(const Flags& flags, MemberOptions* member) {
   member->rack = flags.rack;
   member->data_center = flags.data_center;

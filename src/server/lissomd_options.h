@@ -26,7 +26,7 @@ struct CommandLine {
   LissomdOptions options;
 };
 
-// `arguments` are those behind the name of the program.
+// `arguments` do not include the name of the program.
 // kInvalidArgument: they are wrong. The message names the option.
 absl::StatusOr<CommandLine> ParseCommandLine(
     std::vector<std::string> arguments);

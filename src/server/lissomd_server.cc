@@ -24,8 +24,8 @@ size_t MaxClients() {
   return std::clamp<uint64_t>(half - std::min(half, reserve), 8, 10'000);
 }
 
-// The messages of Member name the addresses where servers meet each other.
-// People have typed those for clients.
+// Member's messages name server-to-server addresses, but users have typed
+// client addresses.
 absl::Status WithPorts(const absl::Status& status,
                        const NumericAddress& clients) {
   std::string host = clients.ToString();
@@ -76,7 +76,7 @@ LissomdServer::~LissomdServer() {
 absl::StatusOr<std::unique_ptr<LissomdServer>> LissomdServer::Open(
     LissomdOptions options, std::shared_ptr<Logger> log) {
   options.member.log = log;
-  // Both addresses come first: if one is taken, no database is created.
+  // Bind both addresses first, so that no database is created if one is in use.
   LISSOM_ASSIGN_OR_RETURN(
       std::unique_ptr<ClientPort> port,
       ClientPort::Bind(options.clients.host, options.clients.port));
@@ -137,7 +137,7 @@ absl::Status LissomdServer::Close() {
 
 std::string LissomdServer::DescribeJson() const {
   ClusterStatus status = StatusOf(*member_);
-  // With port 0 it does not follow from the address for servers.
+  // With port 0, the client address cannot be derived from the server address.
   status.own_clients = clients_.ToString();
   return ToJson(status);
 }

@@ -3,7 +3,7 @@
 //
 //   client <--Redis's protocol--> ClientPort --Call--> Member <--> others
 //
-// Threads: for its owner.
+// Threads: only the owner may call it.
 #ifndef LISSOM_SRC_SERVER_LISSOMD_SERVER_H_
 #define LISSOM_SRC_SERVER_LISSOMD_SERVER_H_
 
@@ -23,26 +23,27 @@ namespace lissom::server {
 
 class LissomdServer final {
  public:
-  // Serves clients from now on. Their calls fail until the cluster exists.
-  // Errors: those of Member::Open, ClientPort::Listen and ClientPort::Serve.
+  // Starts to serve clients. Their calls fail until the cluster exists.
+  // Errors: those of Member::Open, ClientPort::Bind and ClientPort::Serve.
   static absl::StatusOr<std::unique_ptr<LissomdServer>> Open(
       LissomdOptions options, std::shared_ptr<Logger> log);
   ~LissomdServer();  // Close.
   LissomdServer(const LissomdServer&) = delete;
   LissomdServer& operator=(const LissomdServer&) = delete;
 
-  // Member::failure. It is told to `member.on_failure` of the options.
+  // Returns Member::failure. The options' `member.on_failure` is called when
+  // the member fails.
   absl::Status failure() const { return member_->failure(); }
 
   // Disconnects the clients and closes the database, whose status it returns.
   absl::Status Close();
 
-  // What an operator is told when it has started: where clients connect, which
-  // server of the cluster it is, and whether it waits for others.
+  // Returns the startup message for the operator: where clients connect, which
+  // server of the cluster this is, and whether it waits for others.
   std::string Banner() const;
 
  private:
-  // DEBUG LINK, by the faults that the transport can play.
+  // Implements DEBUG LINK with the transport's fault injection.
   class Faults final : public LinkFaults {
    public:
     explicit Faults(Member& member) : member_(member) {}
@@ -61,7 +62,7 @@ class LissomdServer final {
                      std::shared_ptr<Logger> log);
   std::string DescribeJson() const;  // LISSOM STATUS.
 
-  // Each uses those above it.
+  // Each of these fields uses the ones above it.
   const std::unique_ptr<Member> member_;
   Faults faults_;
   SettledWaits settled_waits_;

@@ -1,5 +1,5 @@
-// Commands about the map of the cluster: who keeps which keys, and changes of
-// that by people. The changes are answered later, when they are decided.
+// These commands show which servers keep which keys, and let operators change
+// the cluster's map. A change is answered later, when it has been decided.
 #include <cstddef>
 #include <cstdint>
 #include <limits>
@@ -27,8 +27,7 @@ using cluster::MapChange;
 using cluster::Server;
 using cluster::ServerNumber;
 
-// A client may repeat what got TRYAGAIN: a change that is made twice is the
-// same as one.
+// A client may retry after TRYAGAIN, because changes are idempotent.
 std::string ErrorText(const absl::Status& status) {
   const bool is_final = absl::IsNotFound(status) ||
                         absl::IsInvalidArgument(status) ||
@@ -36,7 +35,7 @@ std::string ErrorText(const absl::Status& status) {
   return absl::StrCat(is_final ? "ERR " : "TRYAGAIN ", status.message());
 }
 
-// The reply that says `text`, or why not.
+// Encodes `text`, or its error, as a reply.
 std::string ReplyOf(const absl::StatusOr<std::string>& text) {
   std::string reply;
   resp::Writer writer(&reply);
@@ -59,8 +58,8 @@ bool IsGone(const cluster::Map* map, ServerNumber server) {
          map->Find(server) == nullptr;
 }
 
-// What has become of the server, in `map`, which has the change. `was_gone`: it
-// was no server of the cluster before.
+// Describes the server's state in `map`, which includes the change. `was_gone`
+// means that the server did not belong to the cluster before the change.
 std::string ResultText(const MapChange& change, const cluster::Map& map,
                        bool was_gone) {
   const Server& server = map.servers[change.server - 1];
@@ -84,7 +83,7 @@ std::string ResultText(const MapChange& change, const cluster::Map& map,
 
 void BeginChange(Invocation& call, MapChange change) {
   const bool was_gone = IsGone(call.server.map().get(), change.server);
-  // The answer may come when the client's port is gone, and the facts with it.
+  // The answer may arrive after the ClientPort and its ServerFacts are gone.
   call.answer.late = [make = call.server.change, map = call.server.map,
                       change = std::move(change),
                       was_gone](absl::Duration timeout, const TakeReply& take) {
@@ -97,8 +96,8 @@ void BeginChange(Invocation& call, MapChange change) {
   };
 }
 
-// The server that the third argument names. nullopt: that is no number, and the
-// client has been told so.
+// Returns the server that the third argument names. If the argument is not a
+// number, writes an error reply and returns nullopt.
 std::optional<ServerNumber> ParseServer(Invocation& call) {
   const std::string& text = call.arguments[2];
   const std::optional<int64_t> number = resp::ParseInteger(text);
@@ -169,7 +168,7 @@ void RunLissomStatus(Invocation& call) {
 }
 
 void RunLissomWait(Invocation& call) {
-  // A client that has gone is not noticed before.
+  // The wait is limited because a disconnected client is not noticed during it.
   constexpr int64_t kMaxMillis = 3'600'000;
   std::optional<absl::Duration> wanted;
   if (call.arguments.size() > 3) return call.reply.Error("ERR syntax error");

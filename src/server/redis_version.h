@@ -1,5 +1,5 @@
-// The version of Redis whose commands and words this server has. Clients decide
-// by it what they may send.
+// The version of Redis whose commands and messages this server follows. Clients
+// use it to decide what they may send.
 #ifndef LISSOM_SRC_SERVER_REDIS_VERSION_H_
 #define LISSOM_SRC_SERVER_REDIS_VERSION_H_
 

@@ -39,8 +39,9 @@ std::vector<cluster::ServerNumber> PresentServers(const ServerFacts& server) {
 
 using Settings = std::vector<std::pair<std::string, std::string>>;
 
-// What clients ask for, as it is here. Every write is logged, as with Redis's
-// appendonly, and there are no snapshots.
+// Returns the Redis settings that clients ask for, with this server's values.
+// Every write is logged, as with Redis's appendonly, and there are no
+// snapshots.
 Settings SettingsOf(const ServerFacts& server) {
   return {{"appendfsync", server.sync_every_write ? "always" : "everysec"},
           {"appendonly", "yes"},
@@ -58,8 +59,8 @@ Settings SettingsOf(const ServerFacts& server) {
           {"timeout", "0"}};
 }
 
-// Looks for an argument from the third on, which may have * and ?, that means
-// `name`. Returns the name as the client wrote it; nullopt: there is none.
+// Looks for a match of `name` among the third and later arguments, which may
+// contain * and ?. Returns the name as the client wrote it, or nullopt.
 std::optional<std::string> WantedAs(const std::string& name,
                                     const std::vector<std::string>& arguments) {
   for (size_t i = 2; i < arguments.size(); ++i) {

@@ -31,8 +31,8 @@ struct ServerFacts {
   absl::Duration since;  // When the server started, by the monotonic clock.
 
   size_t workers = 0;
-  // What Member says of the cluster now, under the same names. The map is null
-  // while the server joins a cluster.
+  // These return the current results of Member's functions of the same names.
+  // The map is null while the server joins a cluster.
   std::function<std::shared_ptr<const cluster::Map>()> map = [] {
     return nullptr;
   };
@@ -43,7 +43,7 @@ struct ServerFacts {
     return std::vector<cluster::ServerNumber>();
   };
   std::function<std::string()> status;  // As JSON: ClusterStatus.
-  // The contracts of cluster::Node::Change, and of SettledWaits::Add.
+  // These have the contracts of cluster::Node::Change and SettledWaits::Add.
   std::function<void(cluster::MapChange, absl::Duration timeout,
                      std::function<void(absl::Status)>)>
       change;

@@ -18,7 +18,7 @@ inline constexpr int kDatabases = 2;
 struct Session {
   uint64_t id = 0;            // From 1; never used again.
   std::string address;        // HOST:PORT of the client.
-  std::string local_address;  // HOST:PORT that it has called.
+  std::string local_address;  // HOST:PORT that the client connected to.
   absl::Duration since;       // By the monotonic clock.
   std::string name;           // CLIENT SETNAME.
   cluster::Database database = cluster::Database::kStrong;  // SELECT.
@@ -41,7 +41,7 @@ class Sessions {
   void Close(uint64_t id) { sessions_.erase(id); }
 
   const std::map<uint64_t, Session>& all() const { return sessions_; }
-  uint64_t opened() const { return opened_; }  // Ever.
+  uint64_t opened() const { return opened_; }  // Since the start.
 
  private:
   std::map<uint64_t, Session> sessions_;

@@ -46,8 +46,8 @@ size_t SettledWaits::AwaitWork() {
   return stopped_ ? 0 : waits_.size();
 }
 
-// Who has come since then has to wait for the next look. A change that was made
-// for that client before may not have been seen yet.
+// Waits that were added after the check began must wait for the next check.
+// This check may have missed a change that their clients made just before.
 std::vector<SettledWaits::Wait> SettledWaits::TakeAnswered(
     size_t count, const absl::Status& status) {
   const absl::Duration now = clock_->Monotonic();

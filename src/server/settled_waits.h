@@ -1,8 +1,8 @@
-// SettledWaits answers clients that wait until no data are to move in the
-// cluster. One thread waits for all of them, so the one that serves clients
-// does not have to.
+// SettledWaits answers clients that wait until the cluster has no more data to
+// move. One thread waits for all of them, so that the thread that serves
+// clients does not block.
 //
-// Threads: thread-safe, but its destructor is for the owner.
+// Threads: thread-safe, but only the owner may destroy it.
 #ifndef LISSOM_SRC_SERVER_SETTLED_WAITS_H_
 #define LISSOM_SRC_SERVER_SETTLED_WAITS_H_
 
@@ -28,18 +28,18 @@ class SettledWaits {
 
   SettledWaits(Await await, std::shared_ptr<Clock> clock)
       : await_(std::move(await)), clock_(std::move(clock)) {}
-  // Who still waits gets no answer. May take as long as kLook.
+  // Pending waits get no answer. May take as long as kLook.
   ~SettledWaits();
   SettledWaits(const SettledWaits&) = delete;
   SettledWaits& operator=(const SettledWaits&) = delete;
 
-  // Calls `done` once, in another thread, with what AwaitSettled returns after
-  // `timeout`, or up to kLook later. It must not block.
+  // Calls `done` once, in another thread, with the result of AwaitSettled for
+  // `timeout`. The call may be up to kLook late. `done` must not block.
   void Add(absl::Duration timeout, Done done);
 
  private:
-  // The thread asks again after this time, because somebody may have come who
-  // wants an answer sooner.
+  // The thread checks again after this time, because a wait with an earlier
+  // deadline may have been added.
   static constexpr absl::Duration kLook = absl::Milliseconds(100);
 
   struct Wait {
@@ -48,9 +48,9 @@ class SettledWaits {
   };
 
   void Run();
-  // Returns how many wait. 0: the thread must end.
+  // Returns the number of pending waits, or 0 if the thread must end.
   size_t AwaitWork();
-  // Takes those of the first `count` that get `status` as their answer.
+  // Removes and returns those of the first `count` waits that `status` answers.
   std::vector<Wait> TakeAnswered(size_t count, const absl::Status& status);
 
   const Await await_;

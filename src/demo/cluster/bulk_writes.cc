@@ -39,8 +39,8 @@ CutAnswers SetOnBothSides(std::span<const NumericAddress> servers,
   const auto set = [&](const NumericAddress& server, const std::string& value) {
     const auto client = RedisClient::Connect(server, database);
     if (!client.ok()) return Answers(names.size(), client.status());
-    // A server notices that others are silent when they do not answer it. Reads
-    // make it ask them, and change nothing.
+    // A server notices that others are unreachable only when they do not answer
+    // it. These reads make it contact them, and change no data.
     (*client)->AskAll(
         names.size(),
         [&](size_t i) {

@@ -1,5 +1,4 @@
-// Writes of many keys at the same time, and what the clients are told about
-// them.
+// These functions write many keys concurrently and collect the answers.
 #ifndef LISSOM_SRC_DEMO_CLUSTER_BULK_WRITES_H_
 #define LISSOM_SRC_DEMO_CLUSTER_BULK_WRITES_H_
 
@@ -20,7 +19,7 @@ using Answers = std::vector<absl::Status>;  // One for each key.
 // How many of the answers have this code.
 uint64_t Count(const Answers& answers, absl::StatusCode code);
 
-// `count` names: the prefix and a number from 0 on.
+// Returns `count` names, each the prefix followed by a number, starting at 0.
 std::vector<std::string> NumberedNames(const std::string& prefix, size_t count);
 
 // Sets all keys to `value`.
@@ -31,9 +30,8 @@ struct CutAnswers {
   Answers left;
   Answers right;
 };
-// While the network is cut between the first and the last of `servers`, a
-// client of each of them sets all keys, both at the same time: to "left" and to
-// "right".
+// Sets all keys to "left" through the first of `servers` and, at the same time,
+// to "right" through the last. The network is cut between these two.
 CutAnswers SetOnBothSides(std::span<const NumericAddress> servers,
                           const std::vector<std::string>& names,
                           RedisClient::Database database);

@@ -1,8 +1,8 @@
-// CheckedCluster is a cluster on this machine, with all keys that the clients
-// of the demonstration have written. So it can tell at any time whether
-// something is missing.
+// CheckedCluster is a cluster on this machine, together with a list of all keys
+// that the demonstration's clients have written. It can therefore check at any
+// time whether data are missing.
 //
-// The parts of the demonstration work on it, one after the other.
+// The parts of the demonstration use it one after the other.
 //
 // Threads: as LocalCluster.
 #ifndef LISSOM_SRC_DEMO_CLUSTER_CHECKED_CLUSTER_H_
@@ -37,31 +37,33 @@ class CheckedCluster {
   LocalCluster& servers() { return servers_; }
   const LocalCluster& servers() const { return servers_; }
 
-  // Keys that clients have written, and how many of their writes were
+  // Records keys that clients have written, and how many of their writes were
   // acknowledged.
   void AddKeys(std::vector<KnownKey> keys, uint64_t acknowledged);
   void AddKeys(std::vector<VersionedKey> keys, uint64_t acknowledged);
   uint64_t acknowledged() const { return acknowledged_; }
 
-  // Clients that write without a pause through all servers. `name` is that of
-  // their keys.
+  // Starts clients that write continuously through all servers. Their keys
+  // contain `name`.
   CheckedWriters StartWriters(const std::string& name) const;
-  // Prints what they have done since the last report.
+  // Prints what the writers have done since the last report.
   void ReportWrites(const std::string& label, CheckedWriters& writers);
-  // Ends them, and adds their keys. kDataLoss: one is wrong at some server.
+  // Stops the writers and adds their keys. kDataLoss: a server returns a wrong
+  // value for one of the keys.
   absl::Status EndWriters(CheckedWriters& writers);
-  // Of any client, in all reports.
+  // The longest pause of any client in all reports.
   absl::Duration longest_pause() const { return longest_pause_; }
 
-  // Compares all keys, each of them through one server, and those of the
-  // eventual database through all. kDataLoss: one is wrong.
+  // Checks all keys: each strong key through one server, and each eventual key
+  // through all servers. kDataLoss: a key has a wrong value.
   absl::Status ReadOnce();
-  // Compares `keys` through every server.
+  // Checks `keys` through every server.
   absl::Status ReadEverywhere(std::span<KnownKey> keys);
 
   absl::StatusOr<StoredCopies> CompareCopies() const;
-  // Waits until all keys have kCopies equal copies. Looks into the directories
-  // only: reads by clients could repair the keys. Nobody may write meanwhile.
+  // Waits until all keys have kCopies equal copies. It reads the directories
+  // directly, because reads by clients could repair the keys.
+  // Requires: no client writes meanwhile.
   absl::StatusOr<StoredCopies> AwaitEqualCopies(const std::string& label) const;
 
  private:

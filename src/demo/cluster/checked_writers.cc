@@ -27,7 +27,7 @@ struct Increments {
 };
 using Counters = std::array<Increments, kCounters>;
 
-// `name` is that of the CheckedWriters.
+// `name` is the name of the CheckedWriters.
 std::string CounterName(const std::string& name, size_t i) {
   return absl::StrCat(name, ":counter:", i);
 }
@@ -57,7 +57,7 @@ class CheckedWriters::Writer {
 
   void RequestStop() { thread_.request_stop(); }
 
-  // Ends it, and adds what it knows.
+  // Waits for the thread to end, and adds the writer's keys and counters.
   void Finish(std::vector<KnownKey>* keys, Counters* counters) {
     thread_.join();
     std::move(used_keys_.begin(), used_keys_.end(), std::back_inserter(*keys));
@@ -71,7 +71,7 @@ class CheckedWriters::Writer {
   // Adds to `sum` what has happened since the last call.
   void MoveTally(Tally* sum) {
     MutexLock lock(mu_);
-    NotePause();  // It may have lasted until now.
+    NotePause();  // A pause may still be going on.
     sum->acknowledged += tally_.acknowledged;
     sum->refused += tally_.refused;
     sum->unknown += tally_.unknown;
@@ -117,7 +117,7 @@ class CheckedWriters::Writer {
       const std::vector<NumericAddress>& servers = all_.servers_;
       auto client =
           RedisClient::Connect(servers[next_server_++ % servers.size()]);
-      if (!client.ok()) return client.status();  // The next one may be there.
+      if (!client.ok()) return client.status();  // The next server may be up.
       client_ = *std::move(client);
     }
     absl::Status status = client_->Ask(command).status();
@@ -150,7 +150,7 @@ class CheckedWriters::Writer {
   Tally tally_ ABSL_GUARDED_BY(mu_);
   absl::Duration last_success_ ABSL_GUARDED_BY(mu_) = clock_->Monotonic();
 
-  // The thread's until it has ended.
+  // Only the writer's thread uses these until it has ended.
   Random random_;
   size_t next_server_;
   std::unique_ptr<RedisClient> client_;

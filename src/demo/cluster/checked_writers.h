@@ -1,17 +1,18 @@
-// CheckedWriters are clients that write without a pause, and know afterwards
-// which values must be there.
+// CheckedWriters are clients that write continuously and remember which values
+// the cluster must have afterwards.
 //
-// Each has a thread and a connection. It sets keys of its own, and increments
-// counters that all share. From time to time, and after each failure, it goes
-// on through another server.
+// Each writer has a thread and a connection. It sets its own keys, and
+// increments counters that all writers share. It switches to another server
+// from time to time, and after each failure.
 //
-// If a write fails, the next one is to the same partition, until one succeeds.
-// So a writer pauses for as long as the partition that suffers longest.
+// If a write fails, the writer stays with that partition until a write
+// succeeds. So its pause is as long as the longest outage of a partition.
 //
-// A key whose write has an unknown fate is not written again: that write could
-// still happen, even after later ones. A new key takes its place.
+// A key is not written again after a write with an unknown outcome, because
+// that write could still take effect, even after later ones. A new key replaces
+// it.
 //
-// Threads: for its owner.
+// Threads: only the owner may call it.
 #ifndef LISSOM_SRC_DEMO_CLUSTER_CHECKED_WRITERS_H_
 #define LISSOM_SRC_DEMO_CLUSTER_CHECKED_WRITERS_H_
 
@@ -33,19 +34,19 @@ class CheckedWriters {
     uint64_t acknowledged = 0;
     uint64_t refused = 0;  // Failed, and certainly nothing was written.
     uint64_t unknown = 0;  // Failed, and perhaps it was written.
-    // Of any writer, from one acknowledged write to the next.
+    // The longest time between two acknowledged writes of one writer.
     absl::Duration longest_pause;
   };
 
-  // They begin at once. Their keys contain `name`, so that those of other
-  // CheckedWriters are different ones.
+  // The writers start at once. Their keys contain `name`, so that they differ
+  // from the keys of other CheckedWriters.
   CheckedWriters(std::string name, std::vector<NumericAddress> servers,
                  size_t writers);
-  ~CheckedWriters();  // Ends them.
+  ~CheckedWriters();  // Stops the writers.
   CheckedWriters(const CheckedWriters&) = delete;
   CheckedWriters& operator=(const CheckedWriters&) = delete;
 
-  // What has happened since the last call.
+  // Returns what has happened since the last call.
   Tally TakeTally();
 
   // Ends the writers. Returns all keys that they have used, and the counters.

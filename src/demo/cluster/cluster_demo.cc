@@ -1,11 +1,11 @@
 // lissom_cluster_demo shows what a cluster on this machine does when servers
 // die, when the network is cut, and when servers join and leave: it loses
-// nothing, and each server gets what it should have.
+// nothing, and each server gets the data that it should have.
 //
-// It is a story of steps (RunSteps). Everything that was acknowledged becomes a
-// KnownKey, and is read back: what was written during a step through every
-// server, and all keys through one server each. Keys of the eventual database
-// are VersionedKeys.
+// It runs a sequence of steps (RunSteps). Every acknowledged write is recorded
+// in a KnownKey, or in a VersionedKey for the eventual database, and is read
+// back. The keys written during a step are read through every server, and all
+// keys are read through one server each.
 //
 // The exit code is 0 only if nothing was missing and nothing took too long.
 // `./dev cluster` runs it.

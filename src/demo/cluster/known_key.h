@@ -22,20 +22,20 @@ struct KnownKey {
   using Value = std::optional<std::string>;  // nullopt: the key is not there.
 
   std::string name;
-  // The first one is that of the last acknowledged write. The others are those
-  // of writes with an unknown fate, each of which may still happen.
+  // The first value comes from the last acknowledged write. The others come
+  // from writes with an unknown outcome, which may still take effect.
   std::vector<Value> values = {std::nullopt};
 
-  // A write of `value` has ended with `status`, which is RedisClient's.
+  // Records a write of `value` for which RedisClient returned `status`.
   void TakeWrite(std::string value, const absl::Status& status);
 
-  // False: no write can have left what a reader got.
+  // Records a read. Returns false if no write can explain `value`.
   bool TakeRead(const Value& value);
 };
 
-// Reads `keys` through `server` and compares. Adds each to `progress`.
-// kDataLoss: some do not have a value that they may have; the message says how
-// many, and describes the first. Others: the server did not answer.
+// Reads `keys` through `server`, checks them, and counts each in `progress`.
+// kDataLoss: some keys have an impossible value; the message says how many, and
+// describes the first. Other errors: the server did not answer.
 absl::Status Compare(const NumericAddress& server, std::span<KnownKey> keys,
                      Progress& progress);
 

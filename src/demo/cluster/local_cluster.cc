@@ -86,7 +86,8 @@ absl::Status LocalCluster::Create() {
   return AwaitReady();
 }
 
-// Each run leaves a log beside its databases. Any others are not removed.
+// Each run leaves a log beside its databases. A database without such a log is
+// not ours, and is not removed.
 absl::Status LocalCluster::RemoveOldDatabase(size_t number) const {
   const std::string path = directory(number);
   const std::string log = path + ".log";
@@ -101,8 +102,8 @@ absl::Status LocalCluster::RemoveOldDatabase(size_t number) const {
   return absl::OkStatus();
 }
 
-// Asks nobody before our own server says that it has the port: another program
-// may have it.
+// Does not connect until our server reports that it listens on the port,
+// because another program may be using that port.
 absl::Status LocalCluster::Launch(size_t number) {
   Server& server = servers_.at(number);
   std::vector<std::string> command = {
@@ -158,7 +159,7 @@ void LocalCluster::Kill(size_t number) {
   servers_.at(number).process.reset();  // ~ChildProcess kills it.
 }
 
-// Tells it to both ends of each link between the two sides.
+// Sends `action` to both ends of each link between the two sides.
 absl::Status LocalCluster::SetLinks(size_t left,
                                     const std::string& action) const {
   for (const auto& [from, server] : servers_) {

@@ -5,8 +5,8 @@
 // `directory`/server-n, its log `directory`/server-n.log. The numbers are those
 // that the cluster itself gives, from 1 on; none is used twice.
 //
-// Threads: for the thread that creates it. That one must outlive the servers
-// (ChildProcess).
+// Threads: only the thread that creates it may use it. That thread must outlive
+// the servers (see ChildProcess).
 #ifndef LISSOM_SRC_DEMO_CLUSTER_LOCAL_CLUSTER_H_
 #define LISSOM_SRC_DEMO_CLUSTER_LOCAL_CLUSTER_H_
 
@@ -29,27 +29,27 @@ class LocalCluster {
     std::string lissomd;  // The program.
     std::string directory;
     NumericAddress first;  // Where server 1 listens.
-    size_t servers = 5;    // That create the cluster.
+    size_t servers = 5;    // How many create the cluster.
   };
 
   explicit LocalCluster(Options options);
 
-  // Creates the cluster anew: the databases of an earlier one are removed. It
-  // answers calls when this returns. An error: a server does not start, for
-  // example because its port or its database is in use, and why.
+  // Creates a new cluster and removes the databases of an earlier one. The
+  // cluster answers calls when this returns. Fails with the reason if a server
+  // does not start, for example because its port or its database is in use.
   absl::Status Create();
 
-  // Kill is the one with -9. Start returns when all servers are linked again,
-  // so all of them must run.
+  // Kill sends SIGKILL. Start returns when all servers are linked again, so all
+  // other servers must be running.
   void Kill(size_t number);
   absl::Status Start(size_t number);
 
-  // Starts one more server, which joins the cluster. Returns its number when it
-  // answers calls. Most of its data are still to come then. All servers must
-  // run. Errors: those of Create.
+  // Starts one more server, which joins the cluster. Returns its number as soon
+  // as it answers calls, which is before it has most of its data. All servers
+  // must be running. Errors: those of Create.
   absl::StatusOr<size_t> Add();
-  // Says that the server does not belong to the cluster any more. Kills it if
-  // it runs.
+  // Forgets a server that no longer belongs to the cluster, and kills it if it
+  // is running.
   void Remove(size_t number) { servers_.erase(number); }
 
   // Cuts the network between the first `left` servers and the others, and heals
@@ -57,12 +57,12 @@ class LocalCluster {
   absl::Status Cut(size_t left) const { return SetLinks(left, "DROP"); }
   absl::Status Heal(size_t left) const { return SetLinks(left, "CLEAR"); }
 
-  // Waits until the server ends. An error: it does not, or has failed.
+  // Waits until the server exits. Fails if it does not, or exits with an error.
   absl::Status AwaitEnd(size_t number);
-  // Ends all servers as their operator does. An error: one of them failed.
+  // Stops all servers as an operator would. Fails if one of them has failed.
   absl::Status End();
 
-  // Of the servers that belong to the cluster, in the order of their numbers.
+  // These describe the cluster's current servers, ordered by number.
   std::vector<size_t> numbers() const;
   std::vector<NumericAddress> addresses() const;
   std::vector<std::string> directories() const;
@@ -75,7 +75,7 @@ class LocalCluster {
  private:
   struct Server {
     NumericAddress address;
-    std::vector<std::string> cluster;  // Options that say which one is its own.
+    std::vector<std::string> cluster;  // The options that name its cluster.
     std::optional<ChildProcess> process = std::nullopt;
   };
 

@@ -1,5 +1,5 @@
-// What a change of the cluster has moved: copies of partitions, from the maps
-// that a server has stored before and after it.
+// These functions count the copies of partitions that a change of the cluster
+// has moved. They compare the maps that a server stored before and after it.
 #ifndef LISSOM_SRC_DEMO_CLUSTER_MOVED_COPIES_H_
 #define LISSOM_SRC_DEMO_CLUSTER_MOVED_COPIES_H_
 
@@ -12,16 +12,16 @@
 
 namespace lissom::tools {
 
-// The map in the directory of a server, which may run. Errors: those of
-// DB::OpenReadOnly; kNotFound: it has none.
+// Reads the map from the directory of a server, which may be running. Errors:
+// those of DB::OpenReadOnly; kNotFound: the directory has no map.
 absl::StatusOr<std::shared_ptr<const cluster::Map>> ReadMap(
     const std::string& directory);
 
 // How many partitions the server has a copy of.
 uint64_t CountCopies(const cluster::Map& map, cluster::ServerNumber server);
 
-// How many copies are at a server that had none of the partition before. Those
-// that have moved twice count once.
+// Counts the copies that are on a server which had no copy of that partition
+// before. A copy that has moved twice counts once.
 uint64_t CountMovedCopies(const cluster::Map& before,
                           const cluster::Map& after);
 

@@ -49,8 +49,8 @@ void PrintRefusal(const std::vector<KnownKey>& keys, size_t writer,
   }
 }
 
-// An answer is unknown where a server that was cut off still leads the key's
-// partition: it has stored the write itself when nobody else answers.
+// The outcome is unknown if a server that was cut off still leads the key's
+// partition: it has stored the write locally, but no other server answers.
 void PrintAnswers(const std::vector<KnownKey>& keys, const CutAnswers& answers,
                   uint64_t by_both) {
   const auto& [left, right] = answers;
@@ -89,8 +89,8 @@ absl::StatusOr<std::vector<KnownKey>> TakeStrong(
 
 // --- The eventual database ---------------------------------------------------
 
-// A write fails if a server hands it to the other side before it has noticed
-// the cut. Clients can repeat it: a SET has the same effect twice.
+// A write fails if a server forwards it to the other side before it has noticed
+// the cut. Clients can retry it, because SET is idempotent.
 absl::Status RepeatFailed(const NumericAddress& server,
                           const std::vector<std::string>& names,
                           const std::string& value, Answers& answers) {

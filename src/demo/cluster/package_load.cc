@@ -20,14 +20,14 @@
 namespace lissom::tools {
 namespace {
 
-// Brings the packages to the servers, a part of them to each.
+// Sends the packages to the servers. Each server gets one part of them.
 class Pipes {
  public:
   Pipes(const PackageIndex& index, const std::string& directory,
         std::vector<NumericAddress> servers)
       : index_(index), directory_(directory), servers_(std::move(servers)) {}
 
-  // All at the same time.
+  // Sends all parts at the same time.
   absl::Status Run() const {
     std::vector<ChildProcess> pipes;
     for (size_t i = 0; i < servers_.size(); ++i) {
@@ -57,8 +57,8 @@ class Pipes {
     return absl::OkStatus();
   }
 
-  // On a busy machine a server may seem dead for a moment, and some calls end
-  // as "unknown". They set the same values again.
+  // On a busy machine a server may seem dead for a moment, so some calls end as
+  // "unknown". Repeating them is safe, because they set the same values.
   absl::Status Repeat(size_t part) const {
     constexpr int kTries = 3;
     std::string output;

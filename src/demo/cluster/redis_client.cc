@@ -38,8 +38,8 @@ RedisClient::Reply ReplyOf(const redisReply& reply) {
                                      : absl::UnavailableError(text);
 }
 
-// Sends the commands that wait, and reads a reply. Returns why the connection
-// broke; nullptr: it did not.
+// Sends the queued commands and reads one reply. Returns why the connection
+// broke, or nullptr if it did not.
 //
 // hiredis sends with write(), which raises SIGPIPE if the server was killed.
 // This thread blocks that signal meanwhile, and discards it.
@@ -76,7 +76,8 @@ absl::StatusOr<std::unique_ptr<RedisClient>> RedisClient::Connect(
     return absl::UnavailableError(absl::StrCat(
         "cannot connect to ", server.ToString(), ": ", context->errstr));
   }
-  // Not for the servers that are started later: then it would stay open there.
+  // Servers that are started later must not inherit the socket and keep it
+  // open.
   fcntl(context->fd, F_SETFD, FD_CLOEXEC);
   if (database == Database::kStrong) return client;
   const Reply selected =
@@ -113,7 +114,7 @@ RedisClient::Reply RedisClient::Ask(const Command& command) {
 void RedisClient::AskAll(size_t count,
                          absl::FunctionRef<Command(size_t)> command,
                          absl::FunctionRef<void(size_t, const Reply&)> take) {
-  // So few that neither side ever waits for room to send.
+  // This is small enough that neither side ever blocks on a full send buffer.
   constexpr size_t kUnderWay = 256;
   size_t sent = 0;
   for (size_t i = 0; i < count; ++i) {

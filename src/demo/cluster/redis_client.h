@@ -1,7 +1,7 @@
 // RedisClient is a connection to a server that speaks Redis's protocol (RESP2).
 // hiredis does the work.
 //
-// Its errors say what a write has done:
+// The error code says whether a failed write took effect:
 //
 //   kUnavailable   certainly nothing: the server says so, or cannot be reached
 //   kUnknown       perhaps it was written: the server says so, or the
@@ -30,7 +30,7 @@ namespace lissom::tools {
 class RedisClient {
  public:
   using Command = std::vector<std::string>;  // The name first.
-  // nullopt: null. An array is its elements, each in a line.
+  // nullopt is a null reply. An array is returned with one element per line.
   using Reply = absl::StatusOr<std::optional<std::string>>;
 
   enum class Database : uint8_t { kStrong, kEventual };  // 0 and 1.
@@ -41,22 +41,22 @@ class RedisClient {
   RedisClient(const RedisClient&) = delete;
   RedisClient& operator=(const RedisClient&) = delete;
 
-  // A command as it is sent.
+  // Returns the bytes that are sent for `command`.
   static std::string Encode(const Command& command);
 
   // An answer that takes longer than 10 seconds breaks the connection. Then all
   // further calls fail.
   Reply Ask(const Command& command);
 
-  // Makes the calls 0 to `count` - 1, many at the same time, and hands on the
-  // replies in order. Requires: the commands are short.
+  // Pipelines the commands 0 to `count` - 1, and passes the replies to `take`
+  // in order. Requires: the commands are short.
   void AskAll(size_t count, absl::FunctionRef<Command(size_t)> command,
               absl::FunctionRef<void(size_t, const Reply&)> take);
 
  private:
   explicit RedisClient(redisContext* context) : context_(context) {}
   void Queue(const Command& command);  // Receive sends it.
-  // The reply to the first command that has none.
+  // Returns the reply to the oldest unanswered command.
   Reply Receive();
   void Break(const char* why);
 

@@ -25,7 +25,7 @@
 namespace lissom::tools {
 namespace {
 
-// Gives the newest server a command, again and again until it succeeds.
+// Sends a command to the newest server, and retries until it succeeds.
 absl::Status Do(const RedisClient::Command& command, CheckedCluster& cluster) {
   LISSOM_ASSIGN_OR_RETURN(
       const std::unique_ptr<RedisClient> client,
@@ -49,7 +49,8 @@ absl::Status Do(const RedisClient::Command& command, CheckedCluster& cluster) {
 }
 
 absl::Status AwaitSettled(CheckedCluster& cluster) {
-  return Do({"LISSOM", "WAIT", "200"}, cluster);  // Then it says what is left.
+  // On timeout it says what is left.
+  return Do({"LISSOM", "WAIT", "200"}, cluster);
 }
 
 void PrintShares(std::span<const uint64_t> records) {
@@ -65,13 +66,13 @@ void PrintShares(std::span<const uint64_t> records) {
                          " % of an equal share"));
 }
 
-// Of the newest server.
+// Reads the map of the newest server.
 absl::StatusOr<std::shared_ptr<const cluster::Map>> ReadMap(
     const CheckedCluster& cluster) {
   return tools::ReadMap(cluster.servers().directories().back());
 }
 
-// Ends the writers, and looks at everything that the change may have broken.
+// Stops the writers, and checks everything that the change may have broken.
 absl::Status CheckAll(CheckedWriters& writers, CheckedCluster& cluster) {
   LISSOM_RETURN_IF_ERROR(cluster.EndWriters(writers));
   LISSOM_ASSIGN_OR_RETURN(const StoredCopies copies,
@@ -84,8 +85,8 @@ absl::Status CheckAll(CheckedWriters& writers, CheckedCluster& cluster) {
   return absl::OkStatus();
 }
 
-// Clients write while `change` runs. It returns when the cluster has settled,
-// and prints what it has done. `name` is that of the clients' keys.
+// Clients write while `change` runs. `change` returns when the cluster has
+// settled, and prints what it has done. The clients' keys contain `name`.
 absl::Status ChangeUnderWrites(const std::string& name, CheckedCluster& cluster,
                                absl::FunctionRef<absl::Status()> change) {
   CheckedWriters writers = cluster.StartWriters(name);

@@ -1,8 +1,9 @@
-// A part of the demonstration: servers come and go for good, while clients
-// write without a pause.
+// In this part of the demonstration servers join and leave permanently, while
+// clients write continuously.
 //
 // After each change all keys must have their copies, and nothing may be
-// missing. The newest server is asked for the changes, so it must stay.
+// missing. The commands for the changes go to the newest server, so that server
+// must stay in the cluster.
 #ifndef LISSOM_SRC_DEMO_CLUSTER_SERVER_CHANGES_H_
 #define LISSOM_SRC_DEMO_CLUSTER_SERVER_CHANGES_H_
 
@@ -20,7 +21,7 @@ absl::Status JoinServer(CheckedCluster& cluster);
 // again.
 absl::Status ReplaceServer(size_t number, CheckedCluster& cluster);
 
-// The server gives its data to the others, and ends by itself.
+// The server transfers its data to the others, and then exits.
 absl::Status LeaveCluster(size_t number, CheckedCluster& cluster);
 
 }  // namespace lissom::tools

@@ -20,14 +20,14 @@
 namespace lissom::tools {
 namespace {
 
-// Lets the writers go on, and shows that they do.
+// Waits for `time` while the writers run, and shows their progress.
 void Pass(const std::string& label, absl::Duration time) {
   Progress progress(label, 0);
   progress.SetText([] { return std::string("clients write"); });
   WaitUntil("", time, [&] {
     progress.MoveTo(0);
     return false;
-  }).IgnoreError();  // That the time is over.
+  }).IgnoreError();  // The timeout is expected.
 }
 
 // Returns how many writes were acknowledged.

@@ -14,8 +14,8 @@ namespace lissom::tools {
 // started again. Then all keys are read.
 absl::Status KillEachServer(absl::Duration time, CheckedCluster& cluster);
 
-// A server is away while so many keys are written. It must get what it has
-// missed.
+// One server is down while `keys` keys are written. Afterwards it must receive
+// the writes that it has missed.
 absl::Status MissWrites(size_t keys, CheckedCluster& cluster);
 
 }  // namespace lissom::tools

@@ -13,7 +13,7 @@
 namespace lissom::tools {
 namespace {
 
-// Those of each server, in the order of their keys.
+// One iterator for each server, over its records in key order.
 using Records = std::vector<std::unique_ptr<Iterator>>;
 
 Records ReadRecords(std::span<const std::unique_ptr<DB>> databases) {
@@ -28,7 +28,7 @@ Records ReadRecords(std::span<const std::unique_ptr<DB>> databases) {
   return all;
 }
 
-// nullopt: all servers are at their end.
+// Returns nullopt if all iterators are at their end.
 std::optional<std::string> FirstKey(const Records& all) {
   const Iterator* first = nullptr;
   for (const std::unique_ptr<Iterator>& records : all) {
@@ -41,14 +41,13 @@ std::optional<std::string> FirstKey(const Records& all) {
   return std::string(first->key());
 }
 
-// What servers with the same record have in common: all but the first byte
-// (src/cluster/record/FORMAT.md).
+// Returns the part of a record that is equal in all its copies: all but the
+// first byte (src/cluster/record/FORMAT.md).
 std::string_view SharedBytes(std::string_view record) {
   return record.substr(std::min<size_t>(1, record.size()));
 }
 
-// Adds the copies of `key`, and moves the servers that have one to their next
-// keys.
+// Counts the copies of `key`, and advances the iterators that are at `key`.
 void TakeKey(const std::string& key, size_t copies, Records& all,
              StoredCopies* result) {
   std::optional<std::string> record;
@@ -57,7 +56,7 @@ void TakeKey(const std::string& key, size_t copies, Records& all,
   for (size_t i = 0; i < all.size(); ++i) {
     Iterator& records = *all[i];
     if (!records.Valid() || records.key() != key) continue;
-    if (!records.PrepareValue().ok()) continue;  // Its status() says it again.
+    if (!records.PrepareValue().ok()) continue;  // status() keeps the error.
     const std::string_view shared = SharedBytes(records.value());
     if (!record.has_value()) record = std::string(shared);
     equal = equal && shared == *record;

@@ -1,6 +1,6 @@
-// CompareCopies tells whether the servers of a cluster have stored the same. It
-// looks into their directories, as `lissom scan DIRECTORY --prefix d` does. So
-// the servers may run meanwhile, and do not notice it.
+// CompareCopies checks whether the servers of a cluster have stored the same
+// data. It reads their directories, as `lissom scan DIRECTORY --prefix d` does.
+// The servers may be running meanwhile, and do not notice it.
 #ifndef LISSOM_SRC_DEMO_CLUSTER_STORED_COPIES_H_
 #define LISSOM_SRC_DEMO_CLUSTER_STORED_COPIES_H_
 
@@ -15,8 +15,8 @@
 namespace lissom::tools {
 
 struct StoredCopies {
-  uint64_t keys = 0;     // That any server has stored, each counted once.
-  uint64_t unequal = 0;  // Those that do not have `copies` equal copies.
+  uint64_t keys = 0;     // Distinct keys on all servers together.
+  uint64_t unequal = 0;  // Keys that do not have `copies` equal copies.
   std::vector<uint64_t> records = {};  // How many each directory has.
 };
 

@@ -59,7 +59,7 @@ void VersionedKey::TakeWrite(std::string value, const absl::Status& status) {
   if (status.ok()) versions.push_back(std::move(value));
 }
 
-// "context", its text, "versions", the values: each in a line.
+// The lines of `reply` are "context", the context, "versions", and the values.
 void VersionedKey::TakeRead(const std::string& reply) {
   const std::vector<std::string> lines =
       absl::StrSplit(reply, '\n', absl::SkipEmpty());

@@ -6,7 +6,7 @@
 //   LISSOM GET k                          context C
 //   LISSOM SET k both CONTEXT C -> OK     both, and no longer left and right
 //
-// It may have others, too: those of writes with an unknown fate.
+// It may also have versions from writes with an unknown outcome.
 #ifndef LISSOM_SRC_DEMO_CLUSTER_VERSIONED_KEY_H_
 #define LISSOM_SRC_DEMO_CLUSTER_VERSIONED_KEY_H_
 
@@ -28,11 +28,11 @@ struct VersionedKey {
   std::vector<std::string> found = {};
   std::string context = {};
 
-  // A SET by a client that knew no other version has ended with `status`.
+  // Records a SET that ended with `status`. Its client knew no other version.
   void TakeWrite(std::string value, const absl::Status& status);
-  // `reply` is RedisClient's, to LISSOM GET.
+  // Records the reply that RedisClient returned for LISSOM GET.
   void TakeRead(const std::string& reply);
-  // `value` was written with the context.
+  // Records that `value` was written with the context of the last read.
   void TakeReplacement(std::string value);
 
   // Whether the last read has shown all versions, and none that was replaced.
@@ -41,9 +41,9 @@ struct VersionedKey {
 
 bool HasSiblings(const VersionedKey& key);  // In the last read.
 
-// Reads all keys through each of the servers until all are right there.
-// kDataLoss: one was still wrong after 30 seconds; the message describes it.
-// Others: the server cannot be reached.
+// Reads all keys through each server until that server returns them correctly.
+// kDataLoss: a key was still wrong after 30 seconds; the message describes it.
+// Other errors: a server cannot be reached.
 absl::Status AwaitVersions(std::span<const NumericAddress> servers,
                            std::span<VersionedKey> keys);
 

@@ -1,4 +1,4 @@
-// Waiting for what happens in another process.
+// WaitUntil polls for something that happens in another process.
 #ifndef LISSOM_SRC_DEMO_CLUSTER_WAIT_UNTIL_H_
 #define LISSOM_SRC_DEMO_CLUSTER_WAIT_UNTIL_H_
 
@@ -11,8 +11,8 @@
 
 namespace lissom::tools {
 
-// Calls `done` every few milliseconds until it returns true or an error, which
-// is then the result. kDeadlineExceeded: `timeout` was over before. `what`
+// Calls `done` every few milliseconds until it returns true or an error.
+// Returns that error, or kDeadlineExceeded if `timeout` passes first. `what`
 // completes the sentence "waited in vain until ...".
 absl::Status WaitUntil(const std::string& what, absl::Duration timeout,
                        absl::FunctionRef<absl::StatusOr<bool>()> done);
