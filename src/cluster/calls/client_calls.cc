@@ -52,7 +52,7 @@ bool ClientCalls::TakeRead(CallId id, const QuorumAnswers& answers) {
     Forward(id);
     return true;
   }
-  if (answers.HasMajority()) {  // Those that are missing may decide it.
+  if (answers.HasMajority()) {  // The missing answers may decide it.
     constexpr absl::Duration kWaitForAll = absl::Milliseconds(10);
     turn_.timers.At(turn_.now + kWaitForAll, [this, id] {
       const auto it = calls_.find(id);
@@ -74,7 +74,7 @@ void ClientCalls::Forward(CallId id) {
   const auto it = calls_.find(id);
   if (it == calls_.end()) return;
   Call& call = it->second;
-  if (call.deadline <= turn_.now) return;  // Expire comes in this step.
+  if (call.deadline <= turn_.now) return;  // Expire runs in this step.
   forwarded_.erase(call.forwarded_as);
   const Destination to = FindServer(call);
   if (turn_.peers.IsSilent(to.server, turn_.now)) {
@@ -92,8 +92,8 @@ void ClientCalls::Forward(CallId id) {
   call.away = true;
   forwarded_[call.forwarded_as] = id;
   call.leader = to.server;
-  // The leader gives up a little earlier, so that its answer is here in time:
-  // it knows whether something was written.
+  // The leader times out a little earlier, so that its answer arrives in time.
+  // Only the leader knows whether something was written.
   const absl::Duration timeout = (call.deadline - turn_.now) * 7 / 8;
   turn_.Request(to.server, call.partition, call.forwarded_as,
                 ClientCall{.command = call.command,
@@ -112,14 +112,15 @@ void ClientCalls::Forward(CallId id) {
                   });
 }
 
-// The question changes nothing, whether it is answered or not.
+// This probe is a read, so it changes nothing, whether it is answered or not.
 void ClientCalls::TrySilentServer(ServerNumber server, const Call& call) {
   if (!turn_.peers.ShouldTry(server, turn_.now)) return;
   turn_.Request(server, call.partition, turn_.NextCall(),
                 Read{.key = call.command.key, .ballot = {}});
 }
 
-// A read of the eventual database stays here, so nothing of it is lost.
+// This server coordinates reads of the eventual database itself, so they cannot
+// be lost on a link.
 bool ClientCalls::MayRepeat(const Call& call) const {
   return (call.command.kind == Command::Kind::kGet &&
           call.command.database == Database::kStrong) ||
@@ -162,8 +163,8 @@ void ClientCalls::TakeRefusal(CallId forwarded_as) {
   if (it == calls_.end()) return;
   Call& call = it->second;
   call.away = false;
-  // The first refusals name the leader. More of them mean that servers disagree
-  // on who it is, and need time.
+  // The first refusals name the leader. Further refusals mean that the servers
+  // disagree about the leader and need time.
   call.refusals = std::min(call.refusals + 1, 6);
   if (call.refusals <= 2) return Forward(it->first);
   const absl::Duration most = absl::Milliseconds(2 << call.refusals);

@@ -1,16 +1,18 @@
-// ClientCalls are the calls of the clients of this server, until they are
-// answered. Any server takes any call:
+// ClientCalls tracks the calls of this server's clients until they are
+// answered. Any server accepts any call:
 //
-//   GET        asks all owners; what a majority holds under one stamp is the
-//              answer (rule B3). If they do not agree, the leader settles it.
-//   the rest   goes to the leader, wherever that is.
+//   GET        asks all owners. A record that a majority has under one stamp is
+//              the answer (rule B3). If they disagree, the leader does a read
+//              repair.
+//   the rest   is forwarded to the leader.
 //
 // A call on the eventual database goes to its coordinator: VersionCalls of this
 // server, or of another one.
 //
-// Rule S6: a write that was handed to one server is never handed to a second
-// one, unless the first said that it did nothing. Otherwise it could happen
-// twice. If no answer comes, nobody knows, and the client is told so.
+// Rule S6: a write that was forwarded to one server is never forwarded to a
+// second one, unless the first said that it did nothing. Otherwise the write
+// could happen twice. If no answer comes, the client is told that the outcome
+// is unknown.
 // Thread-compatible.
 #ifndef LISSOM_SRC_CLUSTER_CALLS_CLIENT_CALLS_H_
 #define LISSOM_SRC_CLUSTER_CALLS_CLIENT_CALLS_H_
@@ -27,7 +29,7 @@ namespace lissom::cluster {
 // Where a call is to go.
 struct Destination {
   ServerNumber server = 0;
-  Ballot highest;  // Of the partition, as far as this server knows.
+  Ballot highest;  // The partition's highest ballot that this server knows.
   // The leader of that ballot, if `server` is to replace it because it is
   // silent.
   ServerNumber instead_of = 0;
@@ -36,8 +38,8 @@ struct Destination {
 class ClientCalls {
  public:
   using FindLeader = std::function<Destination(PartitionNumber)>;
-  // Who is to have a call on the eventual database that other servers have
-  // refused so many times.
+  // Chooses the coordinator of a call on the eventual database that other
+  // servers have refused `refusals` times.
   using FindCoordinator =
       std::function<Destination(PartitionNumber, const Command&, int refusals)>;
 
@@ -48,16 +50,17 @@ class ClientCalls {
         find_leader_(std::move(find_leader)),
         find_coordinator_(std::move(find_coordinator)) {}
 
-  // Answers the client's `id`, at the latest when its timeout ends.
-  // kInvalidArgument in the answer: of CheckSize or CheckEventual, or the
-  // context is wrong.
+  // Answers the client's call `id`, at the latest when it times out. The answer
+  // is kInvalidArgument if CheckSize or CheckEventual fails, or if the context
+  // is wrong.
   void Begin(PartitionNumber partition, CallId id, const ClientCall& request);
 
-  // What the server says that a call was handed to. Other ids are ignored.
+  // These take the response to a forwarded call. Unknown ids are ignored.
   void TakeAnswer(CallId forwarded_as, const ClientAnswer& answer);
   void TakeRefusal(CallId forwarded_as);
 
-  // No answer will come from `server` to what it was handed before `first`.
+  // `server` will not answer the calls that were forwarded to it before
+  // `first`.
   void LoseServer(ServerNumber server, CallId first);
 
  private:
@@ -66,10 +69,10 @@ class ClientCalls {
     Command command;
     Time deadline;
     Timers::Id expiry;
-    CallId read;              // The question to all owners.
-    CallId forwarded_as;      // To the leader: a new id each time.
-    ServerNumber leader = 0;  // Whom it was handed to.
-    bool away = false;        // Forwarded on, and not refused since.
+    CallId read;              // The read request to all owners.
+    CallId forwarded_as;      // A new id each time it is forwarded.
+    ServerNumber leader = 0;  // The server that it was forwarded to.
+    bool away = false;        // It was forwarded and not refused since.
     int refusals = 0;
   };
   using Calls = std::map<CallId, Call>;  // By the client's id.
@@ -80,11 +83,11 @@ class ClientCalls {
   Destination FindServer(const Call& call) const;
   void TrySilentServer(ServerNumber server, const Call& call);
   void Expire(CallId id);
-  // Whether a call that is away may be handed to another server.
+  // Whether a forwarded call may be sent to another server as well.
   bool MayRepeat(const Call& call) const;
   void Finish(Calls::iterator it, absl::StatusOr<Reply> reply);
-  // Takes the entry of forwarded_ away. calls_.end(): nobody waits for that
-  // answer.
+  // Removes the entry from forwarded_ and returns its call, or calls_.end() if
+  // no call waits for that answer.
   Calls::iterator TakeForwarded(CallId forwarded_as);
 
   QuorumCalls& quorum_calls_;

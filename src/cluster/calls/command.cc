@@ -11,8 +11,8 @@
 namespace lissom::cluster {
 namespace {
 
-// Redis takes only what it would print itself: no spaces, plus or zeros before
-// the number.
+// Redis accepts only what it would print itself: no spaces, plus sign or
+// leading zeros.
 std::optional<int64_t> ParseInteger(const std::string& text) {
   int64_t number = 0;
   const char* const end = text.data() + text.size();

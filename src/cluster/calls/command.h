@@ -22,11 +22,12 @@ struct Outcome {
 // context is over that of a value.
 absl::Status CheckSize(const Command& command);
 
-// A SET without a condition: it does not depend on the present value.
+// Whether it is a SET without a condition, which does not depend on the current
+// value.
 bool IsBlind(const Command& command);
 
-// As Redis does it; nullopt: the key is absent.
-// kFailedPrecondition in the reply: INCR found no integer, or the largest.
+// Applies the command as Redis does. `present` is nullopt if the key is absent.
+// The reply is kFailedPrecondition if INCR finds no integer or would overflow.
 Outcome Apply(const Command& command,
               const std::optional<std::string>& present);
 

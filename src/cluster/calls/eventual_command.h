@@ -13,19 +13,20 @@
 
 namespace lissom::cluster {
 
-// kInvalidArgument: the eventual database cannot do this, or a key does not
-// have as many copies as the command wants. OK: the rest, and what is not for
-// the eventual database.
+// kInvalidArgument: the eventual database does not support the command, or the
+// command wants more copies than a key has. Commands for the strong database
+// always pass.
 absl::Status CheckEventual(const Command& command, size_t copies);
 
-// How many copies `wanted` stands for: a field of a Level that was checked.
+// Returns the number of copies that `wanted` means. Requires: `wanted` is a
+// field of a Level that passed CheckEventual.
 size_t CopiesOf(int wanted, size_t copies);
 
 // Where contexts of the command's key are valid. `hash_seed` is that of
 // WorkerOptions.
 ContextScope ScopeOf(const Command& command, uint64_t hash_seed);
 
-// The reply to a kGet when this is the record of its key.
+// Returns the reply to a kGet whose key has `record`.
 Reply ReplyToGet(const Command& command, const VersionedRecord& record,
                  uint64_t hash_seed);
 

@@ -82,8 +82,8 @@ class SlotReader {
     return true;
   }
 
-  // Errors: the record cannot be read. Whoever gets the copy must not believe
-  // that there is none.
+  // Fails if the record cannot be read. The server that receives the copy must
+  // not conclude that the record does not exist.
   absl::Status AddRecord(const Store::Entry& entry) {
     std::string key(KeyOfRecord(entry.stored_key));
     if (KeyOfVersions(entry.stored_key).has_value()) {
@@ -111,7 +111,7 @@ class SlotReader {
     }
     const absl::StatusOr<StrongRecord> record =
         DecodeStrongRecord(entry.record);
-    if (!record.ok()) return;  // As good as none.
+    if (!record.ok()) return;  // It counts as missing.
     listed_.stamps.push_back(
         {.key = std::move(key), .record = {.stamp = record->stamp}});
   }

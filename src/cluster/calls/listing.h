@@ -13,16 +13,16 @@
 
 namespace lissom::cluster {
 
-// A worker that compares copies must not keep its clients waiting: in one go it
-// reads this much of the database,
+// Anti-entropy must not keep a worker's clients waiting, so the worker reads
+// the database in pieces of this size.
 inline constexpr size_t kPieceBytes = size_t{256} << 10;
-// and reads the next piece after this time. All workers of a server together
-// then read 64 MiB a second.
+// Returns the pause between two pieces. With it, all workers of a server
+// together read 64 MiB a second.
 absl::Duration WaitAfterPiece(const WorkerOptions& options);
 
-// Shows only what was committed. Reads about kPieceBytes, and lists keys of
-// about 64 KiB; Listed::next says where to go on. Errors: the database cannot
-// be read.
+// Lists only committed records. One call reads about kPieceBytes and lists
+// about 64 KiB of keys at most; Listed::next says where to continue. Fails if
+// the database cannot be read.
 absl::StatusOr<Listed> ListCopy(Store& store, const Map& map,
                                 PartitionNumber partition, const List& list);
 

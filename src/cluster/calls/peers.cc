@@ -57,8 +57,8 @@ bool Peers::HasLink(ServerNumber server) const {
   return it == peers_.end() || !(it->second.lost || it->second.awaited);
 }
 
-// Usually the server has ended, so it counts as quiet, too, until it is heard.
-// Further attempts to open the link fail in the same way and say nothing new.
+// Usually the server has stopped, so it also counts as quiet until a message
+// arrives from it. Further failures to open the link change nothing.
 void Peers::Lost(ServerNumber server) {
   Peer& peer = peers_[server];
   if (std::exchange(peer.lost, true)) return;
@@ -70,7 +70,7 @@ void Peers::Linked(ServerNumber server) {
   peer.lost = false;
   peer.awaited = false;
   peer.was_linked = true;
-  // Nothing is under way any more: that was lost with the old link.
+  // No request is in flight: all were lost with the old link.
   peer.asked = absl::InfiniteDuration();
   peer.arrival = -absl::InfiniteDuration();
 }

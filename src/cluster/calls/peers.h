@@ -16,46 +16,46 @@ namespace lissom::cluster {
 
 class Peers {
  public:
-  // A server is silent when it has left a request without an answer for this
-  // long, or for four usual round trips if that is longer. The limit doubles,
-  // up to 16 times, when a silent server is heard again: otherwise two servers
-  // could take a partition from each other for ever. It halves after every ten
-  // seconds without such a mistake.
+  // A server is silent when it has not answered a request for this long, or for
+  // four typical round trips if that is longer. The timeout doubles, up to
+  // kMaxTimeout, when a silent server answers after all. Otherwise two servers
+  // could keep taking a partition from each other. The timeout halves after
+  // every ten seconds without such a mistake.
   static constexpr absl::Duration kMinTimeout = absl::Milliseconds(250);
   static constexpr absl::Duration kMaxTimeout = absl::Seconds(4);
 
-  // A large request takes time to arrive, and so does what is sent behind it.
-  // The server has that time before it counts as late.
+  // Records a request. A large request takes time to arrive and delays those
+  // behind it. That time does not count towards the server's timeout.
   void Asked(ServerNumber server, Time now, size_t bytes = 0);
-  // When everything that the server was sent has arrived, on a slow link.
-  // Earlier there is no reason to send it again.
+  // Returns when everything sent to the server will have arrived on a slow
+  // link. There is no reason to resend a request before then.
   Time Arrival(ServerNumber server, Time now) const;
-  // When the answer to what is sent now should be here. If it is not, another
+  // Returns when the answer to a request sent now is due. After that, another
   // server may be asked as well.
   Time DueAt(ServerNumber server, Time now) const;
   void Heard(ServerNumber server, Time now);
-  // The server has said that it cannot do anything. It counts as silent until
-  // it is heard.
+  // The server has said that it cannot serve requests. It counts as silent
+  // until its next message.
   void DoesNothing(ServerNumber server);
-  // There will be a first link to the server. It is not silent, but it gets no
-  // answers yet. No effect if there has been a link.
+  // The first link to the server is about to open. The server is not silent,
+  // but it gets no answers yet. No effect if there has been a link.
   void Await(ServerNumber server);
   bool HasLink(ServerNumber server) const;
-  // The link to the server broke, or opened. In between the server counts as
-  // silent, even if it is heard: links go one way, and it cannot be asked.
+  // The link to the server broke, or opened. In between, the server counts as
+  // silent even if its messages arrive: links go one way, so it cannot be
+  // asked.
   void Lost(ServerNumber server);
   void Linked(ServerNumber server);
   bool IsLost(ServerNumber server) const;
-  // An owner answers at once, so that the time is that of the link.
+  // Records a round trip. An owner answers at once, so this measures the link.
   void Answered(ServerNumber server, absl::Duration round_trip);
 
   bool IsSilent(ServerNumber server, Time now) const;
-  // Whether a silent server should be asked something, to see if it answers
-  // again. Otherwise a server that owns no partition with it might never
-  // notice.
+  // Whether a silent server should be probed to see if it answers again.
+  // Otherwise a server that shares no partition with it might never notice.
   bool ShouldTry(ServerNumber server, Time now) const;
-  // Whether nothing came from `server` for as long as its timeout lasts. That
-  // may be because nobody asked.
+  // Whether nothing has come from `server` for the length of its timeout. The
+  // reason may be that it was not asked anything.
   bool IsQuiet(ServerNumber server, Time now) const;
 
  private:
@@ -64,8 +64,8 @@ class Peers {
     Time asked = absl::InfiniteDuration();  // First request without an answer.
     Time last_asked = -absl::InfiniteDuration();
     Time arrival = -absl::InfiniteDuration();
-    absl::Duration round_trip;                  // The usual one; zero: unknown.
-    absl::Duration timeout = kMinTimeout;       // Apart from round trips.
+    absl::Duration round_trip;                  // Typical; zero: unknown.
+    absl::Duration timeout = kMinTimeout;       // Ignores round trips.
     Time adjusted = -absl::InfiniteDuration();  // When timeout last changed.
     bool lost = false;
     bool awaited = false;

@@ -15,7 +15,7 @@ class QuorumAnswers {
  public:
   explicit QuorumAnswers(const PartitionMap& partition)
       : partition_(&partition) {}
-  // The map has changed, and with it the place of the partition.
+  // Points to the partition's entry in a new map.
   void SetPartition(const PartitionMap& partition) { partition_ = &partition; }
 
   const std::vector<ServerNumber>& servers() const {
@@ -29,9 +29,10 @@ class QuorumAnswers {
   bool HasAnswerOf(ServerNumber server) const {
     return answered_.Contains(server);
   }
-  // The record with the highest stamp. Requires: somebody has answered.
+  // Returns the record with the highest stamp. Requires: an owner has answered.
   const StrongRecord& Highest() const;
-  // A record that a majority holds under one stamp; null: there is none yet.
+  // Returns a record that a majority has under one stamp; null if there is none
+  // yet.
   const StrongRecord* Agreed() const;
 
  private:

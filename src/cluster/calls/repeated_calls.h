@@ -1,13 +1,13 @@
-// RepeatedCalls asks some servers the same question, and asks those again that
-// stay silent, until its listener has heard enough or the call is cancelled. So
-// the question must change nothing when it comes twice.
+// RepeatedCalls sends one request to several servers. It resends the request to
+// those that do not answer, until the listener has enough answers or the call
+// is cancelled. So the request must be idempotent.
 //
 // `Answers` says whom to ask, and gathers what they answer: QuorumAnswers for
 // strong records, CopyAnswers for records with versions.
 //
-// Invariant: if the worker's own server is asked, its answer is the first to
-//   count. It is there in the turn of the question, and others answer in a
-//   later turn. So when they complete a majority, it is durable.
+// Invariant: if the worker's own server is asked, its answer counts first. That
+//   answer comes in the same turn as the request, and the others come in later
+//   turns. So it is durable by the time the others complete a majority.
 // Thread-compatible.
 #ifndef LISSOM_SRC_CLUSTER_CALLS_REPEATED_CALLS_H_
 #define LISSOM_SRC_CLUSTER_CALLS_REPEATED_CALLS_H_
@@ -27,7 +27,7 @@ namespace lissom::cluster {
 template <typename Answers>
 class RepeatedCalls {
  public:
-  // Told after each answer. True: it has what it needs, and the call ends.
+  // Is called after each answer. It returns true to end the call.
   using Listener = std::function<bool(const Answers&)>;
 
   explicit RepeatedCalls(Turn& turn) : turn_(turn) {}
@@ -48,22 +48,22 @@ class RepeatedCalls {
                   .answers = std::move(answers)});
   }
   void Cancel(const CallId& id) { calls_.erase(id); }
-  // Ends the call and returns its question; nullopt: it had ended.
+  // Ends the call and returns its request; nullopt if it had already ended.
   std::optional<Body> Withdraw(const CallId& id) {
     auto call = calls_.extract(id);
     if (call.empty()) return std::nullopt;
     return std::move(call.mapped().request);
   }
 
-  // The map has changed. Questions about a partition that has another epoch now
-  // go to its present owners, and earlier answers do not count (rule S2).
+  // Handles a new map. If a partition's epoch has changed, its requests go to
+  // its current owners, and earlier answers do not count (rule S2).
   void Adopt(const Map& before);
 
-  // There is a new link to `server`. What it was asked before is lost, so it is
-  // asked again at once.
+  // Handles a new link to `server`. Earlier requests to it are lost, so they
+  // are resent at once.
   void Linked(ServerNumber server);
 
-  // What is answered so far. Null: the call has ended.
+  // Returns the answers so far; null if the call has ended.
   const Answers* Find(CallId id) const {
     const auto it = calls_.find(id);
     return it == calls_.end() ? nullptr : &it->second.answers;
@@ -92,7 +92,7 @@ class RepeatedCalls {
     Body request;
     Listener listener;
     Answers answers;
-    // Until it asks the silent ones again.
+    // The delay before the request is resent.
     absl::Duration wait = absl::Milliseconds(100);
     Timers::Id timer = {};
   };
@@ -104,7 +104,8 @@ class RepeatedCalls {
     AskSilentOnes(id);
     return id;
   }
-  // Takes the call out meanwhile: the listener may begin and cancel others.
+  // Removes the call from calls_ while the listener runs, because the listener
+  // may begin and cancel other calls.
   void Tell(typename Calls::iterator it) {
     auto call = calls_.extract(it);
     if (!call.mapped().listener(call.mapped().answers)) {
@@ -123,8 +124,9 @@ void RepeatedCalls<Answers>::AskSilentOnes(CallId id) {
   const auto it = calls_.find(id);
   if (it == calls_.end()) return;
   Call& call = it->second;
-  // Its own store has failed and may work now. The others must answer again:
-  // this server's answer would complete their majority before it is durable.
+  // If this server has not answered, its store has failed and may work now. The
+  // others must then answer again. Otherwise this server's answer would
+  // complete their majority before it is durable.
   const std::vector<ServerNumber>& servers = call.answers.servers();
   const ServerNumber self = turn_.options.self;
   if (std::find(servers.begin(), servers.end(), self) != servers.end() &&

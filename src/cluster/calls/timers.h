@@ -12,12 +12,12 @@
 
 namespace lissom::cluster {
 
-// Steady, from an arbitrary start, and handed into each step of a worker.
+// Monotonic time since an arbitrary start. Each step of a worker is given it.
 using Time = absl::Duration;
 
 class Timers {
  public:
-  // Names a task for ever.
+  // Identifies a task, and is never reused.
   struct Id {
     Time when = absl::ZeroDuration();
     uint64_t number = 0;
@@ -32,8 +32,8 @@ class Timers {
     tasks_.emplace(id, std::move(task));
     return id;
   }
-  // No effect if the task has run. Whoever does not cancel a task that is not
-  // needed any more pays for its memory until it is due.
+  // No effect if the task has run. A task that is not cancelled uses memory
+  // until it is due.
   void Cancel(const Id& id) { tasks_.erase(id); }
 
   // When the next task is due; infinite: there is none.

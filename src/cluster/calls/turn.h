@@ -1,7 +1,7 @@
-// Turn is what the parts of a worker share while they work on one step: the
-// time, timers, random numbers, and the way out for messages.
+// Turn is what the parts of a worker share during one step: the time, timers,
+// random numbers, and the queues of outgoing messages.
 //
-// A message of the worker to its own server does not leave: the worker takes it
+// A message from the worker to its own server is not sent: the worker takes it
 // from `local` in the same turn. So the parts treat all servers alike.
 // Thread-compatible.
 #ifndef LISSOM_SRC_CLUSTER_CALLS_TURN_H_
@@ -27,12 +27,12 @@
 
 namespace lissom::cluster {
 
-// What a step has to say.
+// The results of a step.
 struct Output {
-  std::vector<Outgoing> requests;  // May leave at once.
+  std::vector<Outgoing> requests;  // May be sent at once.
   std::vector<Outgoing> answers;   // Only after Store::Commit was OK.
-  // What is so once Store::Commit was OK: this server has all records of these
-  // partitions; or it leaves, and the worker is empty.
+  // This is true once Store::Commit has succeeded: this server has all records
+  // of these partitions, or it is leaving and the worker is empty.
   CaughtUp caught_up = {};
 
   // Another server has a map of this version, or a later one. This server
@@ -43,8 +43,8 @@ struct Output {
   };
   std::optional<NewerMap> newer_map = std::nullopt;
 
-  // Why another server cannot be given some records. It asks again; the reason
-  // is for the log.
+  // Why records that another server asked for could not be read. That server
+  // will ask again; the status is only for the log.
   absl::Status unreadable = absl::OkStatus();
 };
 
@@ -70,15 +70,16 @@ class Turn {
     }
     return MajorityCounts(partition(number), answering);
   }
-  // Whether this server is to have no records at all. So it takes none for
-  // others either.
+  // Whether this server must give up all its records. If so, it does not act as
+  // a fallback either.
   bool IsLeaving() const {
     const Server* const self = map->Find(options.self);
     return self == nullptr || self->state == Server::State::kLeaving;
   }
   CallId NextCall() { return {options.start, ++calls_}; }
 
-  // To an owner or to the leader. May leave before the turn is committed.
+  // Sends a request to an owner or to the leader. It may be sent before the
+  // turn is committed.
   void Request(ServerNumber to, PartitionNumber partition, CallId call,
                Body body) {
     if (to != options.self) {
@@ -92,12 +93,12 @@ class Turn {
     Send(to, MessageOf(partition, call, now, std::move(body)),
          &output->requests);
   }
-  // To whom a call came from: a server, or a client (0).
+  // Answers the sender of a call: a server, or a client (0).
   void Answer(ServerNumber to, PartitionNumber partition, CallId call,
               Body body) {
     Send(to, MessageOf(partition, call, {}, std::move(body)), &output->answers);
   }
-  // The answer of an owner, which repeats when the request left.
+  // Sends an owner's answer, which echoes the time when the request was sent.
   void AnswerAtOnce(const Event& request, Body body) {
     const Message& message = request.message;
     Send(request.from,
@@ -114,9 +115,9 @@ class Turn {
   Time now;
   Output* output = nullptr;  // Of the present step.
   std::deque<Event> local;
-  // To whom this server has sent records of partitions that it does not own,
-  // since their last link opened. If the link breaks, some of them may be lost,
-  // and no owner has noticed.
+  // For each server, the partitions whose records this server has sent to it
+  // without owning them, since the link last opened. If the link breaks, some
+  // of those records may be lost without any owner noticing.
   std::map<ServerNumber, std::set<PartitionNumber>> foreign_writes;
 
  private:

@@ -1,4 +1,4 @@
-// What a worker is told when it begins.
+// The options that a worker starts with.
 #ifndef LISSOM_SRC_CLUSTER_CALLS_WORKER_OPTIONS_H_
 #define LISSOM_SRC_CLUSTER_CALLS_WORKER_OPTIONS_H_
 
@@ -15,16 +15,16 @@ namespace lissom::cluster {
 
 struct WorkerOptions {
   ServerNumber self = 0;
-  std::shared_ptr<const Map> map;  // With which the worker begins.
-  uint64_t start = 0;  // From Numbers: no worker of this server ever had it.
+  std::shared_ptr<const Map> map;  // The initial map.
+  uint64_t start = 0;  // From Numbers; unique among this server's workers.
   // Whether there are links to the other servers. If not, they are about to
   // open, and the worker is told.
   bool has_links = true;
   // The worker has the partitions p for which p % workers is `worker`.
   size_t worker = 0;
   size_t workers = 1;
-  // For the hashes by which servers compare their copies, and for contexts: a
-  // number that all servers of the cluster share, and clients do not know.
+  // Seeds the hashes of anti-entropy and of contexts. All servers of the
+  // cluster share it, and clients do not know it.
   uint64_t hash_seed = 0;
   // Numbers::Next. Only writes to the eventual database need it.
   std::function<absl::StatusOr<uint64_t>()> next_number = nullptr;

@@ -38,9 +38,9 @@ void Leader::Submit(ServerNumber from, CallId call, const ClientCall& request) {
   Add(std::move(job));
 }
 
-// It is a read whose answer goes to a call that does not exist. As it has no
-// writes of its own, GiveUp drops it: it never takes the partition back from
-// the next leader, which compares the copies itself.
+// A read repair is a read whose answer goes to a call that does not exist. It
+// has no writes of its own, so GiveUp drops it. It therefore never takes the
+// partition back from the next leader, which runs anti-entropy itself.
 void Leader::ReadRepair(const std::string& key) {
   constexpr absl::Duration kTimeout = absl::Seconds(10);
   if (keys_.contains(key)) return;
@@ -67,9 +67,9 @@ void Leader::Add(Job job) {
   }
 }
 
-// If the partition has a new epoch, the last leader may still have writes to
-// finish. It can do that only if nobody writes the same keys before (rule B6).
-// Usually it has none, and has said so.
+// If the partition has a new epoch, the previous leader may still have writes
+// to finish. It can finish them only if no other server writes the same keys
+// first (rule B6). Usually it has none and has said so.
 void Leader::TakeOverSoon() {
   constexpr absl::Duration kTimeToFinish = absl::Milliseconds(20);
   const bool was_other = highest_.server != 0 &&
@@ -106,8 +106,9 @@ void Leader::TellNextLeader() {
                Finished{highest_});
 }
 
-// Rule B1. The round is above all that it has seen, its own included, and the
-// start number makes the ballot new after a restart that forgot them.
+// Rule B1. The round is above every round that this server has seen, including
+// its own. The start number keeps the ballot unique after a restart that forgot
+// those rounds.
 void Leader::TakeOver() {
   ballot_ = {.epoch = turn_.partition(partition_).epoch(),
              .round = highest_.round + 1,
@@ -132,7 +133,7 @@ void Leader::TakeOver() {
 void Leader::Hold() {
   state_ = State::kLeading;
   losses_ = 0;
-  // Begin may end a call at once, and take its key away.
+  // Begin may finish a call at once and erase its key.
   for (auto it = keys_.begin(); it != keys_.end();) Begin(it++);
 }
 
@@ -141,10 +142,10 @@ void Leader::Learn(const Ballot& ballot) {
   if (active() && highest_ > ballot_) GiveUp();
 }
 
-// Calls that have written nothing go back, to be handed to the new leader. The
-// others need a ballot once more, to see what became of their writes (B6). The
-// growing wait keeps two servers from taking the partition from each other for
-// ever.
+// Calls that have written nothing are refused, so that their senders forward
+// them to the new leader. The others need a new ballot to find out what became
+// of their writes (B6). The growing backoff keeps two servers from taking the
+// partition from each other endlessly.
 void Leader::GiveUp() {
   const bool has_new_epoch =
       ballot_.epoch < turn_.partition(partition_).epoch();
@@ -158,7 +159,7 @@ void Leader::GiveUp() {
       Answer(key.jobs.back(), Refused{highest_});
       key.jobs.pop_back();
     }
-    // Nobody waits for it any more: it is no reason to take the partition back.
+    // A call that has timed out is no reason to take the partition back.
     if (!key.jobs.empty() && key.jobs.front().deadline <= turn_.now) {
       Answer(key.jobs.front(), ClientAnswer{PerhapsWritten()});
       key.jobs.pop_front();
@@ -175,11 +176,11 @@ void Leader::GiveUp() {
   });
 }
 
-// Nobody waits for this call any more. If its write is under way it has a
-// little longer, because the caller may just have been impatient. Then a
-// majority must be silent, and the leader gives its ballot up. It must not
-// merely forget the write: a late copy would look like a finished write under
-// the same ballot.
+// The call has timed out. If its write is in flight, it gets a little longer,
+// because the caller's timeout may just have been short. After that a majority
+// must be silent, and the leader gives up its ballot. It must not merely forget
+// the write: a late copy would look like a finished write under the same
+// ballot.
 void Leader::Expire(const std::string& name, ServerNumber from, CallId call) {
   const auto it = keys_.find(name);
   if (it == keys_.end()) return;
@@ -212,8 +213,8 @@ void Leader::Expire(const std::string& name, ServerNumber from, CallId call) {
   }
 }
 
-// While a majority is silent it asks before it writes. So a call that ends
-// without an answer from them has certainly written nothing.
+// While a majority is silent, the leader reads before it writes. So a call that
+// ends without an answer from the majority has certainly written nothing.
 void Leader::Begin(Keys::iterator it) {
   const Job& job = it->second.jobs.front();
   if (job.own.empty() && turn_.MajorityAnswers(partition_)) {
@@ -229,8 +230,8 @@ void Leader::Begin(Keys::iterator it) {
   ReadMajority(it);
 }
 
-// Writes what the call makes of `present`. (It always makes something of it, as
-// long as rule B4 is kept.)
+// Applies the call to `present` and writes the result. (There is always a
+// result to write, as long as rule B4 is kept.)
 void Leader::Compute(Keys::iterator it, const StrongRecord& present) {
   Job& job = it->second.jobs.front();
   Outcome outcome = Apply(job.command, present.value);
@@ -261,8 +262,9 @@ void Leader::TakeRead(Keys::iterator it, const QuorumAnswers& answers) {
   const Outcome outcome = Apply(job.command, highest.value);
   if (outcome.writes) return Compute(it, highest);
   job.reply = outcome.reply;
-  // It changes nothing. What a majority holds is the answer; anything else must
-  // be written under a stamp of this ballot first, or it might vanish (B3).
+  // The call changes nothing. A record that a majority has is the answer. Any
+  // other record must first be written under a stamp of this ballot, or it
+  // might vanish (B3).
   const StrongRecord* const agreed = answers.Agreed();
   if (agreed != nullptr && agreed->stamp == highest.stamp && !job.settles) {
     return Finish(it);
@@ -270,11 +272,11 @@ void Leader::TakeRead(Keys::iterator it, const QuorumAnswers& answers) {
   WriteRecord(it, highest);
 }
 
-// Rule B6: whether the call's write may be repeated when `highest` is what a
-// majority has now. It is there already; or nothing has come since the record
-// that it was computed from. A write that was computed from nothing may come
-// last, too, if nothing has come since its first attempt, or if the key has its
-// value anyway: usually the next leader has settled the key.
+// Rule B6: whether the call's write may be repeated, given the `highest` record
+// of a majority. It may if `highest` is that write, or is still the record that
+// the write was computed from. A blind write may also be repeated if nothing
+// was written since its first attempt, or if the key has its value anyway,
+// usually after a read repair by the next leader.
 bool Leader::MayWriteAgain(const Job& job, const StrongRecord& highest) {
   if (std::find(job.own.begin(), job.own.end(), highest.stamp) !=
       job.own.end()) {

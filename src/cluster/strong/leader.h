@@ -1,9 +1,9 @@
-// Leader is the part of the one server that writes the strong keys of a
-// partition: what Raft calls a leader, but without a lease. When it was
-// replaced and does not know it, a majority of the owners refuses its writes.
+// Leader runs on the one server that writes the strong keys of a partition. It
+// is like Raft's leader, but has no lease. If it was replaced and does not know
+// it, a majority of the owners refuses its writes.
 //
 //            Submit                 a majority promised
-//   idle ------------> asking ---------------------------> holding
+//   idle ------------> asking ---------------------------> leading
 //    ^                    |     a higher ballot appears       |
 //    +--------------------+-----------------------------------+
 //                           or a write outlives its caller by a second
@@ -18,10 +18,10 @@
 //   refused (B6) under a new ballot it reads the key again, and writes the
 //                value again only if no other write can have come between
 //
-// Invariant: while it holds a ballot, a key whose write is under way takes no
-//   other call. So a copy with a stamp of this ballot is that of a finished
-//   write; it is the last one while has_own_writes_ is true. (What Exchange
-//   copies keeps that: it is finished, and never replaces a higher stamp.)
+// Invariant: while it has a ballot, a key with a write in flight takes no other
+//   call. So a copy with a stamp of this ballot comes from a finished write,
+//   which is the latest one while has_own_writes_ is true. (Exchange preserves
+//   this: it copies only finished writes, and never replaces a higher stamp.)
 // Thread-compatible.
 #ifndef LISSOM_SRC_CLUSTER_STRONG_LEADER_H_
 #define LISSOM_SRC_CLUSTER_STRONG_LEADER_H_
@@ -49,25 +49,26 @@ class Leader {
   // Whether it has a ballot, or asks for one.
   bool active() const { return state_ != State::kIdle; }
 
-  // Answers `from` with a ClientAnswer, or with Refused if another server took
-  // its place before anything was written. Takes the partition if it is idle.
+  // Answers `from` with a ClientAnswer, or with Refused if another server
+  // became leader before anything was written. An idle Leader takes the
+  // partition over.
   void Submit(ServerNumber from, CallId call, const ClientCall& request);
 
-  // Writes the present value of the key again, under its own stamp, so that all
-  // owners get it. (AntiEntropy asks for it.) Nobody is answered, and it ends
-  // when the ballot is lost. Nothing happens if there are calls on the key.
+  // Writes the current value of the key again under a new stamp, so that all
+  // owners get it. AntiEntropy calls this. It sends no answer, and stops if the
+  // ballot is lost. No effect if there are calls on the key.
   void ReadRepair(const std::string& key);
 
-  // Somebody has promised this ballot.
+  // Reports that some server has promised this ballot.
   void Learn(const Ballot& ballot);
 
-  // The partition has another epoch, so ballots of the earlier one are worth
-  // nothing. Writes that are under way continue under a new ballot, even if
-  // this server is no owner any more (rule B6).
+  // Handles a new epoch of the partition, which invalidates earlier ballots.
+  // Writes in flight continue under a new ballot, even if this server is no
+  // longer an owner (rule B6).
   void Adopt();
 
-  // The leader of that ballot, whose copy has moved away, has no write under
-  // way any more.
+  // Reports that the leader of `ballot`, whose copy has moved away, has no more
+  // writes in flight.
   void LastHasFinished(const Ballot& ballot);
 
  private:
@@ -80,8 +81,9 @@ class Leader {
     Time deadline;
     Timers::Id expiry = {};
     bool settles = false;  // It writes even if it changes nothing.
-    // From the first write on: what it writes and answers, the stamps under
-    // which it did, and the stamp that this was computed from.
+    // These are set from the first write on: the value, the reply, the stamps
+    // of all attempts, and the stamp of the record that the value was computed
+    // from.
     std::optional<std::string> value;
     absl::StatusOr<Reply> reply;
     std::vector<Stamp> own;
@@ -89,8 +91,8 @@ class Leader {
   };
   struct Key {
     std::deque<Job> jobs;  // The first one is being worked on.
-    CallId asked;          // Its question to the owners.
-    bool writing = false;  // That question is a write.
+    CallId asked;          // Its request to the owners.
+    bool writing = false;  // That request is a write.
   };
   using Keys = std::map<std::string, Key>;
 
@@ -120,17 +122,17 @@ class Leader {
   Turn& turn_;
 
   State state_ = State::kIdle;
-  bool waits_ = false;  // TakeOver comes soon.
-  Ballot highest_;      // Known anywhere.
+  bool waits_ = false;  // A TakeOver is scheduled.
+  Ballot highest_;      // The highest ballot that it knows of.
   Ballot finished_;     // Its leader has no write under way.
   Ballot ballot_;       // Its own, unless it is idle.
   uint64_t count_ = 0;  // Writes under ballot_.
   // Whether its own server has stored all finished writes under ballot_. The
   // others are enough for a majority when its own store fails.
   bool has_own_writes_ = true;
-  CallId asked_;    // For promises.
+  CallId asked_;    // The request for promises.
   int losses_ = 0;  // Ballots lost in a row.
-  Keys keys_;       // Those with calls.
+  Keys keys_;       // The keys that have calls.
 };
 
 }  // namespace lissom::cluster

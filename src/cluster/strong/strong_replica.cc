@@ -66,8 +66,8 @@ StrongReplica::Answer StrongReplica::Take(PartitionNumber partition,
   return Done();
 }
 
-// The sender may be a leader that was replaced. It changes nothing, so it need
-// not have a promise.
+// The sender may be a leader that was replaced. A List changes nothing, so the
+// sender needs no promise.
 StrongReplica::Answer StrongReplica::Take(PartitionNumber partition,
                                           const List& list) {
   const Ballot promised = Promised(partition);

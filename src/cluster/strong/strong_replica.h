@@ -1,4 +1,4 @@
-// StrongReplica is the part of an owner: it stores what the leader of a ballot
+// StrongReplica runs on each owner. It stores what the leader of a ballot
 // sends, and keeps the promises of its server (rule B2). Thread-compatible.
 #ifndef LISSOM_SRC_CLUSTER_STRONG_STRONG_REPLICA_H_
 #define LISSOM_SRC_CLUSTER_STRONG_STRONG_REPLICA_H_
@@ -17,7 +17,7 @@ class StrongReplica {
   // Both outlive it.
   StrongReplica(Store& store, const Turn& turn) : store_(store), turn_(turn) {}
 
-  // The answer to a request, which may leave after the turn was committed;
+  // The answer to a request. It may be sent once the turn is committed.
   // nullopt: the store failed, and the request counts as lost.
   using Answer = std::optional<Body>;
   Answer Take(PartitionNumber partition, const Promise& promise);
@@ -30,8 +30,8 @@ class StrongReplica {
   Ballot Promised(PartitionNumber partition);
 
  private:
-  // Raises the promise if that is needed. An answer: the request is refused, or
-  // the store failed.
+  // Raises the promise if needed. Returns an Answer only if the request is
+  // refused or the store failed.
   std::optional<Answer> Refusal(PartitionNumber partition,
                                 const Ballot& ballot);
 

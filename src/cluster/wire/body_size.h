@@ -1,4 +1,4 @@
-// How much of a message is keys, values and texts.
+// Counts the bytes of keys, values and texts in a message.
 #ifndef LISSOM_SRC_CLUSTER_WIRE_BODY_SIZE_H_
 #define LISSOM_SRC_CLUSTER_WIRE_BODY_SIZE_H_
 

@@ -20,8 +20,8 @@ using google::protobuf::Arena;
 
 constexpr size_t kHeaderBytes = 8;
 constexpr size_t kFullFrameBytes = size_t{1} << 20;
-// A message takes over 8 bytes, so no full frame has as many. In memory it
-// takes much more, which is why a frame of tiny ones is refused.
+// A message takes over 8 bytes, so no full frame has this many. A decoded
+// message takes much more memory, so a frame with more messages is refused.
 constexpr size_t kMaxFrameMessages = kFullFrameBytes / 8;
 constexpr size_t kMaxRefusalBytes = 1000;
 // Of an address, a rack or a data centre.
@@ -74,7 +74,8 @@ absl::Status Parse(std::string_view bytes, Proto* to) {
   return absl::OkStatus();
 }
 
-// Protobuf would first take memory for all of them.
+// Parses the messages one at a time. Protobuf would allocate memory for all of
+// them before their number could be checked.
 absl::StatusOr<Frame> DecodeMessages(std::string_view list) {
   Decoder decoder(list);
   std::vector<Message> messages;
@@ -117,7 +118,8 @@ absl::StatusOr<Frame> DecodeHello(std::string_view bytes) {
   proto::AnyHello any;
   LISSOM_RETURN_IF_ERROR(Parse(bytes, &any));
   if (any.protocol() != Hello::kProtocol) {
-    // The rest may mean anything, and the server is refused by this number.
+    // The other fields may mean anything. The protocol number is enough to
+    // refuse the server.
     return Hello{.protocol = any.protocol(), .server = any.server()};
   }
   proto::Hello from;

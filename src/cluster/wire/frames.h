@@ -8,7 +8,8 @@
 // The first frame of each side is a handshake: a Hello or a refusal. All others
 // carry messages.
 //
-// Decoding trusts nothing: whoever can connect can send a frame.
+// Decoding validates everything, because any peer that can connect can send a
+// frame.
 #ifndef LISSOM_SRC_CLUSTER_WIRE_FRAMES_H_
 #define LISSOM_SRC_CLUSTER_WIRE_FRAMES_H_
 
@@ -27,13 +28,13 @@
 
 namespace lissom::cluster {
 
-// Of a body.
+// The max size of a frame's body.
 inline constexpr size_t kMaxFrameBytes = size_t{256} << 20;
-// A stranger may send a handshake, so it must be small. It has the map, which
-// takes 10 KiB in most clusters, and less than this in the largest ones.
+// An unknown peer may send a handshake, so it must be small. It contains the
+// map, which takes 10 KiB in most clusters and less than this in the largest.
 inline constexpr size_t kMaxHandshakeBytes = size_t{1} << 20;
 
-// Why a server does not want the link. Not OK.
+// Says why a server refuses the link. `status` is never OK.
 struct Refusal {
   absl::Status status;
   std::string map = {};  // See Hello.
@@ -44,11 +45,11 @@ struct Refusal {
 using Frame = std::variant<Hello, Refusal, std::vector<Message>>;
 
 std::string EncodeHello(const Hello& hello);
-// Of the status it sends the code and the first 1,000 bytes of the message.
+// Encodes the status code and the first 1,000 bytes of its message.
 std::string EncodeRefusal(const absl::Status& why, std::string_view map = {});
 // Takes messages from the front of `rest` until the frame has about 1 MiB, and
-// moves the keys and values out of them. Durations are rounded to nanoseconds,
-// and one of more than 292 years becomes that. Requires: `rest` is not empty.
+// moves the keys and values out of them. Durations are rounded to nanoseconds
+// and capped at 292 years. Requires: `rest` is not empty.
 std::string EncodeMessages(std::span<Message>* rest);
 
 // FrameReader makes frames of bytes that come in pieces. Its memory grows with
@@ -59,17 +60,17 @@ class FrameReader {
  public:
   void Add(std::string_view bytes);
 
-  // Takes the next frame; nullopt: it has not arrived completely. After an
-  // error the reader is of no use. kDataLoss: the body is longer than
-  // `max_body_bytes`, which the header shows already; the checksum is wrong; or
-  // the content is not what a server sends, and how. kUnimplemented: a newer
-  // version has written one of the records.
+  // Returns the next frame; nullopt if it has not arrived completely. After an
+  // error the reader is unusable. kDataLoss: the header announces more than
+  // `max_body_bytes`, the checksum is wrong, or no server would send this
+  // content or encode it this way. kUnimplemented: a newer version has written
+  // one of the records.
   absl::StatusOr<std::optional<Frame>> Next(
       size_t max_body_bytes = kMaxFrameBytes);
 
  private:
   std::string buffer_;
-  size_t begin_ = 0;  // What lies before it was taken.
+  size_t begin_ = 0;  // The bytes before this offset are consumed.
 };
 
 }  // namespace lissom::cluster

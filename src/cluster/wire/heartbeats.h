@@ -8,12 +8,12 @@
 
 namespace lissom::cluster {
 
-// Each server numbers its heartbeats. These are numbers of them, by server,
-// from server 1 on. 0: none. A list that is too short has no more of them: the
-// sender does not know the latest servers yet.
+// Each server numbers its heartbeats. The lists have one such number per
+// server, starting with server 1; 0 means none. A list is shorter if the sender
+// does not know the newest servers yet, and the missing entries mean none.
 struct Heartbeats {
-  std::vector<uint64_t> newest;  // That the sender knows of, from anybody.
-  std::vector<uint64_t> heard;   // That it has heard from the server itself.
+  std::vector<uint64_t> newest;  // The newest known from any source.
+  std::vector<uint64_t> heard;   // The newest heard from the server itself.
   uint64_t map = 0;              // The version of the map that the sender has.
 
   bool operator==(const Heartbeats&) const = default;

@@ -16,8 +16,8 @@ namespace lissom::cluster {
 struct Hello {
   static constexpr uint32_t kProtocol = 6;
 
-  // Each version speaks one. Of a server that speaks another one, only this and
-  // `server` are known.
+  // Each version speaks one protocol. If the sender speaks another one, only
+  // this field and `server` are decoded.
   uint32_t protocol = kProtocol;
   ServerNumber server = 0;  // 0: it has no number yet.
   uint64_t directory = 0;   // A random number of its database.

@@ -1,5 +1,5 @@
-// What servers tell each other about the map. These messages are about no
-// partition, and no worker gets them.
+// The messages that servers exchange about the map. They belong to no
+// partition, and workers do not get them.
 #ifndef LISSOM_SRC_CLUSTER_WIRE_MAP_MESSAGES_H_
 #define LISSOM_SRC_CLUSTER_WIRE_MAP_MESSAGES_H_
 
@@ -31,12 +31,13 @@ struct MapMessage {
   };
 
   Kind kind = Kind::kAsk;
-  // Of the map that is to be decided. kAsk: of the one that the sender has.
-  // kMap: of `map`.
+  // The version of the map to be decided. kAsk: the version that the sender
+  // has. kMap: the version of `map`.
   uint64_t version = 0;
-  // The proposal. kRefused: the one that was promised. Its epoch is `version`.
+  // The ballot of the proposal; in kRefused, the promised ballot. Its epoch is
+  // `version`.
   Ballot ballot = {};
-  Ballot accepted = {};  // kPrepared: that of `map`. Zeros: there is none.
+  Ballot accepted = {};  // kPrepared: the ballot of `map`; zeros if none.
   std::string map = {};  // EncodeMap. kMap, kPrepared, kAccept.
 
   bool operator==(const MapMessage&) const = default;
@@ -47,7 +48,7 @@ struct MapMessage {
 struct CaughtUp {
   struct Copy {
     PartitionNumber partition = 0;
-    Epoch epoch = 0;  // Under which it got them.
+    Epoch epoch = 0;  // The epoch under which the sender got the records.
 
     bool operator==(const Copy&) const = default;
   };

@@ -1,7 +1,6 @@
-// What servers, and the workers inside them, say to each other. Each message is
-// about one partition. A request is answered with its CallId; any message may
-// be lost, and a request that changes nothing when it comes twice is sent
-// again.
+// The messages between servers, and between the workers inside them. Each
+// message is about one partition. An answer carries the CallId of its request.
+// Any message may be lost, and idempotent requests are resent.
 //
 //   to an owner   Promise, Write, Copy     answered by  Done, Refused
 //                 Read                                  Found, Refused
@@ -38,8 +37,8 @@
 
 namespace lissom::cluster {
 
-// Names a request of a server for ever: a worker never has the start number of
-// an earlier one.
+// Identifies a request of a server. It is never reused, because a worker never
+// has the start number of an earlier one.
 struct CallId {
   uint64_t start = 0;   // Of the worker that asks.
   uint64_t number = 0;  // Increasing.
@@ -137,7 +136,7 @@ struct MergeRequest {
   bool operator==(const MergeRequest&) const = default;
 };
 
-// Finished writes, which the receiver may lack.
+// Carries finished writes that the receiver may lack.
 struct Copy {
   Ballot ballot;
   std::vector<Write> records;
@@ -159,20 +158,20 @@ struct List {
   // Where to begin, in the order of stored keys: Listed::next.
   std::optional<std::string> from = std::nullopt;
   Ballot highest = {};  // The highest one that the sender knows.
-  // The leader that the sender finds silent, and whose part it takes in this
-  // comparison; 0: the sender is the leader.
+  // The silent leader that the sender substitutes for in this anti-entropy
+  // exchange; 0: the sender is the leader.
   ServerNumber instead_of = 0;
 
   bool operator==(const List&) const = default;
 };
 
-// From a client, or handed on by the server that a client has called.
+// A call that comes from a client, or is forwarded by the client's server.
 struct ClientCall {
   Command command;
-  absl::Duration timeout;  // Until nobody waits for the answer any more.
-  // When a server hands it on: the highest ballot that it knows, and whether it
-  // has found the leader of that ballot silent and asks the receiver to take
-  // its place.
+  absl::Duration timeout;  // How long the caller still waits for the answer.
+  // A server that forwards the call sets these: the highest ballot that it
+  // knows, and whether it has found the leader of that ballot silent and asks
+  // the receiver to take over.
   Ballot highest = {};
   bool take_over = false;
 
@@ -180,8 +179,8 @@ struct ClientCall {
 };
 
 struct Merged {
-  // The receiver's record, if it is now another one than the record that was
-  // sent.
+  // The receiver's record after the merge, if it differs from the record that
+  // was sent.
   std::optional<VersionedRecord> other = std::nullopt;
 
   bool operator==(const Merged&) const = default;
@@ -191,8 +190,8 @@ struct Done {
 };
 struct Found {
   StrongRecord record;  // With a stamp of zeros if there is none.
-  // What the owner has promised. So a leader that did not notice its
-  // replacement learns of it from any read, before it tries to write.
+  // The ballot that the owner has promised. A leader that was replaced without
+  // noticing learns of that from any read, before it tries to write.
   Ballot promised;
 
   bool operator==(const Found&) const = default;
@@ -203,7 +202,7 @@ struct PartHash {
 
   bool operator==(const PartHash&) const = default;
 };
-// Of a record of the eventual database.
+// Describes a record of the eventual database.
 struct ListedVersions {
   std::string key;
   uint64_t hash = 0;  // Of the record.
@@ -214,8 +213,8 @@ struct ListedVersions {
 struct Listed {
   // False: the owner still computes the hashes of its hash slots.
   bool known = true;
-  std::vector<PartHash> hashes =
-      {};  // Of the hash slots or buckets with records.
+  // The hashes of the hash slots or buckets that have records.
+  std::vector<PartHash> hashes = {};
   // kKeys: strong records without their values. kRecords: complete ones.
   std::vector<Write> stamps = {};
   std::vector<ListedVersions> versions = {};  // kKeys.
@@ -225,16 +224,15 @@ struct Listed {
 
   bool operator==(const Listed&) const = default;
 };
-// The receiver did nothing. The server of this ballot is the leader that it
-// knows.
+// The receiver of the request did nothing. The server of `promised` is the
+// leader, as far as the receiver knows.
 struct Refused {
   Ballot promised;
 
   bool operator==(const Refused&) const = default;
 };
-// The sender held the partition under this ballot until its copy moved away.
-// Now none of its writes is under way, and the next leader need not wait for
-// them.
+// The sender led the partition under this ballot until its copy moved away. It
+// has no more writes in flight, so the next leader need not wait for them.
 struct Finished {
   Ballot ballot;
 
@@ -270,8 +268,8 @@ struct Message {
   PartitionNumber partition = 0;
   Epoch epoch = 0;  // Of the partition, in the sender's map.
   CallId call;
-  // When the request left, by the clock of its sender. The answers of owners
-  // repeat it, which tells how long a round trip takes.
+  // When the request was sent, by the clock of its sender. Owners echo it in
+  // their answers, so the sender can measure the round trip.
   absl::Duration sent = absl::ZeroDuration();
   Body body;
 

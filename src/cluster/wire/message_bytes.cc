@@ -339,7 +339,7 @@ absl::StatusOr<Body> Decode(proto::MergeRequest* from) {
 absl::StatusOr<Body> Decode(proto::ClientCall* from) {
   ClientCall call;
   Command& command = call.command;
-  // Protobuf takes an unknown value for an unknown field.
+  // Protobuf treats an unknown enum value as an unknown field.
   command.kind = DecodeKind(from->kind());
   command.condition = DecodeCondition(from->condition());
   LISSOM_RETURN_IF_ERROR(DecodeKey(from->mutable_key(), &command.key));

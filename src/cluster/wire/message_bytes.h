@@ -1,4 +1,5 @@
-// A message as bytes, and what decoders of frames have in common.
+// Encodes and decodes a message. Also has the helpers that frame decoders
+// share.
 #ifndef LISSOM_SRC_CLUSTER_WIRE_MESSAGE_BYTES_H_
 #define LISSOM_SRC_CLUSTER_WIRE_MESSAGE_BYTES_H_
 
@@ -15,7 +16,7 @@ namespace lissom::cluster {
 
 // Moves the keys and values out of `message`.
 void EncodeMessage(Message& message, proto::Message* to);
-// Moves them out of `from`. Errors: those of FrameReader::Next.
+// Moves the keys and values out of `from`. Errors: see FrameReader::Next.
 absl::StatusOr<Message> DecodeMessage(proto::Message* from);
 
 void EncodeHeartbeats(const Heartbeats& heartbeats, proto::Heartbeats* to);
@@ -27,11 +28,11 @@ void EncodeError(const absl::Status& status, Proto* to) {
   to->set_code(static_cast<int>(status.code()));
   to->set_text(std::string(status.message()));
 }
-// `error` gets what was sent. The result says whether that can be.
+// Stores the status that was sent in `error`. Fails if it is not a valid error.
 absl::Status DecodeError(int code, const std::string& text,
                          absl::Status* error);
 
-// kDataLoss: it is more than `max`.
+// kDataLoss: `size` is more than `max`.
 absl::Status CheckLimit(absl::string_view what, size_t size, size_t max);
 
 // kDataLoss: something in `from` is unknown.

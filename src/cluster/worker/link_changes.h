@@ -12,7 +12,7 @@ namespace lissom::cluster {
 
 struct LinkChanges {
   std::set<ServerNumber> broken = {};  // What was sent on them may be lost.
-  std::set<ServerNumber> opened = {};  // And have not broken since.
+  std::set<ServerNumber> opened = {};  // They have not broken since.
 
   void Lose(ServerNumber server) {
     broken.insert(server);

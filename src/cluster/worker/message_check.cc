@@ -36,7 +36,8 @@ class Checker {
     return IsHere(request.key) && IsByMembers(request.record);
   }
   bool operator()(const Copy& copy) const {
-    // Later writes under the ballot must not be below what it stores.
+    // Later writes under the ballot must not have lower stamps than these
+    // records.
     const auto is_older = [&](const Write& each) {
       return each.record.stamp.ballot <= copy.ballot;
     };
@@ -83,7 +84,7 @@ class Checker {
   }
   bool operator()(const Done&) const { return true; }
   bool operator()(const ClientAnswer&) const { return true; }
-  // Not for a worker.
+  // Workers never get these.
   bool operator()(const Heartbeats&) const { return false; }
   bool operator()(const MapMessage&) const { return false; }
   bool operator()(const CaughtUp&) const { return false; }
@@ -92,7 +93,7 @@ class Checker {
   bool IsHere(std::string_view key) const {
     return map_.PartitionOf(HashSlotOf(key)) == number_;
   }
-  // Whether all writes that it knows of are by servers of the map.
+  // Whether all writes in the record's clock are by servers of the map.
   bool IsByMembers(const VersionedRecord& record) const {
     const std::vector<EventId>& events = record.clock.last_events();
     return std::all_of(
@@ -112,12 +113,14 @@ class Checker {
           return IsHere(each.key) && IsDrawn(each.record.stamp.ballot);
         });
   }
-  // Of a hash slot of the partition, which has `per_slot` parts.
+  // Whether `part` is in one of the partition's hash slots, each of which has
+  // `per_slot` parts.
   bool IsPart(uint32_t part, uint32_t per_slot) const {
     return part >= map_.FirstSlotOf(number_) * per_slot &&
            part < map_.FirstSlotOf(number_ + 1) * per_slot;
   }
-  // Under this epoch or an earlier one. Who drew it may be no owner now.
+  // Whether a server can have made the ballot in this epoch or an earlier one.
+  // That server may no longer be an owner.
   bool IsDrawn(const Ballot& ballot) const {
     return ballot.epoch != 0 && ballot.epoch <= partition_.epoch() &&
            ballot.round <= max_round_ && ballot.server != 0 &&

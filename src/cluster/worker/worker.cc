@@ -13,7 +13,7 @@
 namespace lissom::cluster {
 namespace {
 
-constexpr Epoch kWithoutWorker = 0;  // No map has it.
+constexpr Epoch kWithoutWorker = 0;  // No map has this epoch.
 
 }  // namespace
 
@@ -44,7 +44,7 @@ Worker::Worker(Store& store, WorkerOptions options, uint64_t seed)
           }),
       transfer_(store, version_replica_, turn_) {
   if (!turn_.options.has_links) AwaitLinks(nullptr);
-  // The questions leave with the first step.
+  // The requests are sent in the first step.
   turn_.timers.At(absl::ZeroDuration(), [this] { transfer_.Adopt(nullptr); });
 }
 
@@ -58,9 +58,9 @@ void Worker::AwaitLinks(const Map* before) {
   }
 }
 
-// What other servers sent before a link broke still counts, and calls of
-// clients are not to be handed to a server that has just been lost. So their
-// order is: messages of servers, links, clients.
+// A step handles messages from servers first, then link changes, then calls
+// from clients. What a server sent before its link broke still counts, and
+// calls must not be forwarded to a server that has just been lost.
 void Worker::Step(Time now, std::span<const Event> events,
                   const LinkChanges& links, Output* output) {
   turn_.now = now;
@@ -95,8 +95,8 @@ bool Worker::IsEmpty() const {
   return removal_.idle() && hinted_handoff_.idle();
 }
 
-// Leaders come first: a call that has written nothing begins again, and finds
-// its new leader at once.
+// Leaders adopt the map first, so that a call that has written nothing starts
+// again and finds its new leader at once.
 void Worker::TakeMap() {
   if (next_map_ == nullptr) return;
   const std::shared_ptr<const Map> before =
@@ -123,12 +123,12 @@ void Worker::TakeMap() {
   }
 }
 
-// Calls from `first_call` on were handed on in this step. They have not left,
-// so they are not lost.
+// Calls from `first_call` on were forwarded in this step. They have not been
+// sent yet, so they are not lost.
 void Worker::TakeLinks(const LinkChanges& links, CallId first_call) {
   for (const ServerNumber server : links.broken) {
-    // It may have been comparing copies. (Further attempts to reach it fail in
-    // the same way.)
+    // The server may have been running anti-entropy. (Further attempts to reach
+    // it report the link as broken again.)
     if (!turn_.peers.IsLost(server)) anti_entropy_.LinkChanged(server);
     turn_.peers.Lost(server);
   }
@@ -149,9 +149,9 @@ void Worker::TakeLinks(const LinkChanges& links, CallId first_call) {
   }
 }
 
-// A server hands calls on as soon as its own link is open. If one of the two
-// has just started, the link back opens a moment later. Answers with a value do
-// not wait: they may be large, and who asks for a value asks again.
+// A server forwards calls as soon as its own link is open. If one of the two
+// servers has just started, the link back opens a moment later. Answers with a
+// value do not wait for it: they may be large, and reads are retried.
 void Worker::HoldAnswers() {
   constexpr absl::Duration kLongest = absl::Seconds(1);
   const auto may_leave = [this](const Outgoing& answer) {
@@ -178,9 +178,9 @@ void Worker::HoldAnswers() {
   answers.erase(first_held, answers.end());
 }
 
-// If a call was never sent, no other server has run it. So it may be given to
-// another server, as if the first one had refused it (rule S6). Questions to
-// owners are repeated anyway.
+// If a call was never sent, no other server has run it. So it may be forwarded
+// to another server, as if the first one had refused it (rule S6). Requests to
+// owners are resent anyway.
 std::optional<Event> Worker::EventOfUnsent(ServerNumber self,
                                            const Message& request) {
   if (!std::holds_alternative<ClientCall>(request.body)) return std::nullopt;
@@ -303,8 +303,8 @@ bool Worker::IsOfThisMap(const Event& event) {
   return false;
 }
 
-// With the last call the earlier ones of the same server are refused, too:
-// after it they would be taken for late copies.
+// Refuses `last` and the earlier waiting calls of the same server. Once `last`
+// is handled, they would be mistaken for late duplicates.
 void Worker::RefuseEarlyCalls(const Event& last) {
   const auto refuse = [this](const Event& event) {
     const Message& message = event.message;
@@ -337,15 +337,15 @@ void Worker::ServeOwner(const Event& event, const Request& request) {
   Learn(partition, replica_.Promised(partition));
 }
 
-// Another owner that asks for hash slots has a reason why copies should be
-// compared, and the leader does that. If only the link between the sender and
-// the leader is broken, the sender must not replace the leader for this: the
-// clients of others would notice it.
+// Another owner that asks for hash slots has a reason to want anti-entropy,
+// which the leader runs. If only the link between the sender and the leader is
+// broken, the sender must not replace the leader for this: the clients of other
+// servers would notice it.
 void Worker::TakeList(const Event& event, const List& list) {
   const PartitionNumber partition = event.message.partition;
   if (!turn_.partition(partition).HasCopy(event.from)) {
-    // It gets a copy, or has sent records as a fallback, and does not care who
-    // the leader is.
+    // The sender is receiving a copy, or has sent records as a fallback. It
+    // does not care which server is the leader.
     List any = list;
     any.highest = Highest(partition);
     removal_.Give(partition, event.from);
@@ -371,7 +371,7 @@ void Worker::WantAsLeader(PartitionNumber partition) {
   }
 }
 
-// False: it is a late copy of a call that was taken or refused.
+// Returns false for a late duplicate of a call that was accepted or refused.
 bool Worker::IsNewCall(const Event& event) {
   CallId& last = last_forwarded_[{event.from, event.message.partition}];
   if (event.message.call <= last) return false;
@@ -386,7 +386,7 @@ void Worker::TakeForwardedCall(const Event& event, const ClientCall& request) {
   if (request.command.database == Database::kEventual) {
     return version_calls_.Submit(event.from, call, partition, request);
   }
-  // It may name a ballot of this server that was lost in a crash.
+  // The request may name a ballot of this server that was lost in a crash.
   Learn(partition, request.highest);
   if (ShouldLead(partition, request)) {
     LeaderOf(partition).Submit(event.from, call, request);
@@ -395,13 +395,13 @@ void Worker::TakeForwardedCall(const Event& event, const ClientCall& request) {
   }
 }
 
-// A server that still waits for records is never chosen: it could not compare
-// the copies, and no majority needs it.
+// A server that still waits for records is never chosen: it could not run
+// anti-entropy, and no majority needs it.
 Destination Worker::FindLeader(PartitionNumber partition) {
   const PartitionMap& place = turn_.partition(partition);
   const std::vector<ServerNumber>& owners = place.owners();
   const Ballot& highest = Highest(partition);
-  // There was no leader yet, or its copy has moved.
+  // The first owner leads if there was no leader yet, or its copy has moved.
   const ServerNumber leader =
       place.HasCopy(highest.server) ? highest.server : owners.front();
   if (!turn_.peers.IsSilent(leader, turn_.now)) {
@@ -415,8 +415,8 @@ Destination Worker::FindLeader(PartitionNumber partition) {
   return {.server = leader, .highest = highest};
 }
 
-// A call that was handed on is never handed on again: two servers could send it
-// back and forth. So this server takes it, or refuses it.
+// A forwarded call is never forwarded again, because two servers could send it
+// back and forth. So this server either runs it or refuses it.
 bool Worker::ShouldLead(PartitionNumber partition, const ClientCall& request) {
   if (!turn_.partition(partition).HasCopy(turn_.options.self)) return false;
   const auto it = leaders_.find(partition);
@@ -447,8 +447,8 @@ const Ballot& Worker::Highest(PartitionNumber partition) {
 void Worker::Learn(PartitionNumber partition, const Ballot& ballot) {
   if (ballot <= Highest(partition)) return;
   highest_[partition] = ballot;
-  // It takes the partition over. Some owners may have refused the last write of
-  // the leader before, which the others have stored.
+  // This server is taking the partition over. Some owners may have refused the
+  // previous leader's last write, while the others have stored it.
   if (ballot.server == turn_.options.self) anti_entropy_.Want(partition);
   const auto it = leaders_.find(partition);
   if (it != leaders_.end()) it->second->Learn(ballot);

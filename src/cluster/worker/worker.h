@@ -1,9 +1,9 @@
-// Worker is everything that a server does for some of its partitions: it owns
-// them as a replica, may be their leader, and takes the calls of clients on
-// them. On the eventual database it may also stand in for owners.
+// Worker does all the work of a server for some of its partitions. It stores
+// their replicas, may be their leader, and serves the calls of clients on them.
+// On the eventual database it may also be a fallback for owners.
 //
-// It is a machine without threads, time or randomness of its own. The server
-// calls it from a thread, the simulator from a loop, both like this:
+// It is a state machine without threads, a clock or randomness of its own. The
+// server calls it from a thread, and the simulator from a loop, like this:
 //
 //   worker.Step(now, events, links, &output);
 //   send(output.requests);
@@ -13,7 +13,7 @@
 //     ...  // Begin again with a new Store and a new Worker.
 //   }
 //
-// Requests may leave before the commit, because a restart begins with a new
+// Requests may be sent before the commit, because a restart begins with a new
 // start number, and so with new ballots.
 //
 // The transport keeps the order of the messages from one worker to another. It
@@ -22,11 +22,10 @@
 // nor after a failed commit. The later worker would not know which calls the
 // earlier one has taken, and would do them again.
 //
-// Rules S1 and S2: it neither acts on a message of an earlier epoch nor counts
-// it, except for calls of clients and their results, which are right under any
-// map. Messages of a later epoch wait until this server has the map. It drops
-// messages that cannot be true. A client's call must come to the partition of
-// its key.
+// Rules S1 and S2: the worker ignores messages of an earlier epoch, except for
+// calls of clients and their results, which are valid under any map. Messages
+// of a later epoch wait until this server has the map. Implausible messages are
+// dropped. A client's call must be addressed to the partition of its key.
 // Threads: thread-compatible.
 #ifndef LISSOM_SRC_CLUSTER_WORKER_WORKER_H_
 #define LISSOM_SRC_CLUSTER_WORKER_WORKER_H_
@@ -70,8 +69,9 @@ class Worker {
   // Takes what has happened since the last step, and runs the timers that are
   // due. `now` never goes back. Adds to `output`.
   //
-  // When a link breaks, what was sent on it in earlier steps may be lost. So a
-  // call does not have to wait until the other server is silent for long.
+  // When a link breaks, what was sent on it in earlier steps may be lost.
+  // `links` reports this, so a call need not wait for the other server to time
+  // out.
   void Step(Time now, std::span<const Event> events, const LinkChanges& links,
             Output* output);
 
@@ -79,17 +79,18 @@ class Worker {
   // which should come soon (rule S1).
   void Adopt(std::shared_ptr<const Map> map) { next_map_ = std::move(map); }
 
-  // The event for a later step of server `self` if `request` could not leave.
-  // nullopt: none is needed.
+  // Returns the event to pass to a later step of server `self` if `request`
+  // could not be sent; nullopt if none is needed.
   static std::optional<Event> EventOfUnsent(ServerNumber self,
                                             const Message& request);
 
-  // What a server answers that has no worker at the moment, because its
-  // database refuses writes: it did nothing with this call. Until it is heard
-  // again, who gets the answer treats it as silent, and asks others instead.
+  // Returns the answer of a server that currently has no worker because its
+  // database refuses writes. The answer says that the call was not run. Its
+  // receiver asks other servers, and treats this one as silent until its next
+  // message.
   static Message RefusalWithoutWorker(const Message& call);
 
-  // Step again then, with no events if there are none.
+  // Returns when Step must be called again, even if there are no events.
   Time NextTimer() const { return turn_.timers.Next(); }
 
  private:
@@ -98,11 +99,12 @@ class Worker {
   bool IsEmpty() const;
   void TakeMap();
   void Take(const Event& event);
-  // Whether the worker may take the message now. It keeps it if the server does
-  // not have its map yet.
+  // Whether the worker may handle the message now. If the server does not have
+  // the message's map yet, the message is kept for later.
   bool IsOfThisMap(const Event& event);
   void TakeLocal();
-  // To the servers that `before` has not. Null: to all.
+  // Expects links to the servers that are not in `before`; to all if it is
+  // null.
   void AwaitLinks(const Map* before);
   void TakeLinks(const LinkChanges& links, CallId first_call);
   // Lets answers to servers without a link wait for one.
@@ -115,7 +117,7 @@ class Worker {
   void RefuseEarlyCalls(const Event& last);
   void TakeForwardedCall(const Event& event, const ClientCall& request);
 
-  // Who is to have the calls on a partition.
+  // Returns the server that should get the calls on a partition.
   Destination FindLeader(PartitionNumber partition);
   bool ShouldLead(PartitionNumber partition, const ClientCall& request);
   Leader& LeaderOf(PartitionNumber partition);
@@ -134,14 +136,15 @@ class Worker {
   VersionReplica version_replica_;
   VersionCalls version_calls_;
   ClientCalls client_calls_;
-  // In order, so that the simulator can repeat what they do.
+  // The map is ordered, so that the simulator's runs are repeatable.
   absl::btree_map<PartitionNumber, std::unique_ptr<Leader>> leaders_;
   absl::flat_hash_map<PartitionNumber, Ballot> highest_;
   AntiEntropy anti_entropy_;
   Transfer transfer_;
-  // The last call on each partition that each server handed on. An older one is
-  // a copy. Only calls on one partition can be compared: the sender may have
-  // more workers than this server, and their call ids have no common order.
+  // The last call that each server forwarded on each partition. An older call
+  // is a duplicate. Only calls on one partition can be compared: the sender may
+  // have more workers than this server, and their call ids have no common
+  // order.
   absl::flat_hash_map<std::pair<ServerNumber, PartitionNumber>, CallId>
       last_forwarded_;
   std::shared_ptr<const Map> next_map_;  // Null: there is none.
