@@ -1,5 +1,5 @@
-// CopyCalls send a record of the eventual database to several servers, which
-// merge it into their copies. An empty record only reads these.
+// CopyCalls sends a record of the eventual database to several servers, which
+// merge it into their copies. Sending an empty record only reads the copies.
 // Thread-compatible.
 #ifndef LISSOM_SRC_CLUSTER_EVENTUAL_COPY_CALLS_H_
 #define LISSOM_SRC_CLUSTER_EVENTUAL_COPY_CALLS_H_
@@ -28,7 +28,7 @@ class CopyAnswers {
   explicit CopyAnswers(std::vector<ServerNumber> servers)
       : servers_(std::move(servers)) {}
 
-  // The servers of a partition that has not changed are the same.
+  // Does nothing: a partition that has not changed has the same servers.
   void SetPartition(const PartitionMap&) {}
 
   const std::vector<ServerNumber>& servers() const { return servers_; }
@@ -44,7 +44,7 @@ class CopyAnswers {
   const std::vector<Answer>& all() const { return all_; }
   const ServerSet& answered() const { return answered_; }
 
-  // What they know together, apart from the record that was sent.
+  // Returns the merge of all answers. The record that was sent is not added.
   VersionedRecord MergeAll() const;
 
  private:

@@ -7,7 +7,8 @@
 namespace lissom::cluster {
 namespace {
 
-// When so much is under way, no more is sent. One record may be larger.
+// No more records are sent while this many bytes are in flight. A single record
+// may be larger.
 constexpr size_t kMaxBytes = size_t{1} << 20;
 
 }  // namespace
@@ -40,7 +41,7 @@ void HintedHandoff::BeginRounds() {
   while (running_ < kMaxRunning && bytes_ < kMaxBytes && !due_.empty()) {
     const auto it = rounds_.find(due_.front());
     due_.pop_front();
-    // This server has owned it meanwhile, or does now.
+    // This server owns the partition now, or has owned it in the meantime.
     if (it == rounds_.end() || it->second.asked.has_value()) continue;
     if (!CanBegin(it->first)) {
       BeginLater(it->first);
@@ -53,8 +54,9 @@ void HintedHandoff::BeginRounds() {
   }
 }
 
-// Records whose owners are silent would only hold up the others. The questions
-// change nothing, whether they are answered or not.
+// A round whose owners are silent would only delay the other rounds. The
+// requests only probe the silent owners: they change no data, whether they are
+// answered or not.
 bool HintedHandoff::CanBegin(PartitionNumber partition) {
   for (const ServerNumber owner : turn_.partition(partition).owners()) {
     if (turn_.peers.IsSilent(owner, turn_.now) &&
@@ -84,7 +86,7 @@ void HintedHandoff::Adopt() {
 void HintedHandoff::GoOn(Rounds::iterator it) {
   it->second.asked.reset();
   bytes_ -= std::exchange(it->second.bytes, 0);
-  if (bytes_ >= kMaxBytes) {  // Others send large records. It waits for them.
+  if (bytes_ >= kMaxBytes) {  // Wait for other rounds to send large records.
     it->second.changed = turn_.now;
     return End(it);
   }
@@ -106,7 +108,7 @@ absl::StatusOr<bool> HintedHandoff::SendNext(Rounds::iterator it) {
   MergeRequest request = {.key = *key, .record = std::move(copy.record)};
   round.bytes = BodySize()(request);
   bytes_ += round.bytes;
-  // The listener is not told before this function ends.
+  // The listener is not called before this function returns.
   const CallId asked = calls_.Ask(
       partition, std::move(request),
       [this, it, clock](const CopyAnswers& answers) {
@@ -131,8 +133,8 @@ absl::StatusOr<bool> HintedHandoff::SendNext(Rounds::iterator it) {
   return true;
 }
 
-// A write may have come since the record was sent. Records with one clock are
-// equal.
+// Deletes the record unless a write has changed it since it was sent. Comparing
+// the clocks is enough: records with equal clocks are equal.
 void HintedHandoff::Delete(Rounds::iterator it, const VectorClock& sent) {
   const std::string& key = *it->second.key;
   const absl::StatusOr<StoredVersions> copy = store_.GetVersions(key);

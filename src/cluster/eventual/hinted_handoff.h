@@ -1,14 +1,14 @@
-// HintedHandoff brings foreign records to their owners: records of the eventual
-// database in partitions that this server does not own. It has taken them as a
-// fallback. (Others call this hinted handoff.)
+// HintedHandoff sends foreign records to their owners. A foreign record is a
+// record of the eventual database in a partition that this server does not own.
+// The server has accepted it as a fallback.
 //
-//   A second after a foreign record was stored, the records of its partition go
-//   to all owners, one after the other. When a majority of the owners has
-//   stored one, it is deleted here. If the owners do not answer, or the record
-//   has changed meanwhile, there is another round.
+// One second after a foreign record was stored, a round begins: it sends the
+// records of that partition to all owners, one record at a time. When a
+// majority of the owners has stored a record, this server deletes it. If the
+// owners do not answer, or the record has changed meanwhile, another round
+// follows.
 //
-// Removal looks for foreign records after a start, and after a change of the
-// map.
+// Removal looks for foreign records after a start and after a map change.
 // Thread-compatible.
 #ifndef LISSOM_SRC_CLUSTER_EVENTUAL_HINTED_HANDOFF_H_
 #define LISSOM_SRC_CLUSTER_EVENTUAL_HINTED_HANDOFF_H_
@@ -28,26 +28,26 @@ namespace lissom::cluster {
 
 class HintedHandoff {
  public:
-  // All of them outlive it.
+  // The arguments must outlive this object.
   HintedHandoff(Store& store, CopyCalls& calls, Turn& turn)
       : store_(store), calls_(calls), turn_(turn) {}
 
-  // The store may have foreign records of the partition. Nothing happens if
-  // this server owns it.
+  // Notes that the store may have foreign records of the partition. Does
+  // nothing if this server owns the partition.
   void Notice(PartitionNumber partition);
   // The map has changed. This server may own some of the partitions now.
   void Adopt();
-  // Whether there are no foreign records that it knows of.
+  // Whether no foreign records are known.
   bool idle() const { return rounds_.empty(); }
 
  private:
   struct Round {
-    std::optional<std::string> key = std::nullopt;  // The one that was sent.
-    size_t bytes = 0;                               // Of its record.
-    std::optional<CallId> asked = std::nullopt;     // While it is under way.
+    std::optional<std::string> key = std::nullopt;  // The last key sent.
+    size_t bytes = 0;                               // The size of its record.
+    std::optional<CallId> asked = std::nullopt;     // Set while in flight.
     Time begin = absl::ZeroDuration();
-    // When a record was last stored, or could not be handed over. If that was
-    // not before the begin, there is another round.
+    // When a record was last stored, or could not be handed off. If this is not
+    // before `begin`, another round follows.
     Time changed = absl::ZeroDuration();
   };
   using Rounds = std::map<PartitionNumber, Round>;
@@ -59,17 +59,18 @@ class HintedHandoff {
   bool CanBegin(PartitionNumber partition);
   // Sends the next record, or ends the round.
   void GoOn(Rounds::iterator it);
-  absl::StatusOr<bool> SendNext(Rounds::iterator it);  // False: there is none.
+  // Returns false if no record is left.
+  absl::StatusOr<bool> SendNext(Rounds::iterator it);
   void Delete(Rounds::iterator it, const VectorClock& sent);
   void End(Rounds::iterator it);
 
   Store& store_;
   CopyCalls& calls_;
   Turn& turn_;
-  Rounds rounds_;  // Of the partitions that have foreign records.
+  Rounds rounds_;  // One for each partition that has foreign records.
   std::deque<PartitionNumber> due_;
   size_t running_ = 0;  // Rounds that have begun.
-  size_t bytes_ = 0;    // Of the records that are under way.
+  size_t bytes_ = 0;    // The size of the records in flight.
 };
 
 }  // namespace lissom::cluster

@@ -10,8 +10,8 @@
 
 namespace lissom::cluster {
 
-// An owner makes new versions if one is awake. A fallback forgets its copy, so
-// it makes them under new actors, and these make the clock longer.
+// Prefers an owner that is not silent. A fallback deletes its copy later, so it
+// must make versions under new actors, and each actor makes the clock longer.
 Destination VersionCalls::FindCoordinator(PartitionNumber number,
                                           const Command& command,
                                           int refusals) const {
@@ -26,7 +26,7 @@ Destination VersionCalls::FindCoordinator(PartitionNumber number,
   if (awake.empty() && !command.level.strict) {
     awake = Awake(PreferenceList(*turn_.map, number));
   }
-  ServerNumber silent = 0;  // One that may answer again.
+  ServerNumber silent = 0;  // A silent owner that may answer again.
   for (const ServerNumber owner : partition.owners()) {
     if (turn_.peers.IsSilent(owner, turn_.now) &&
         (silent == 0 || turn_.peers.ShouldTry(owner, turn_.now))) {
@@ -107,7 +107,7 @@ void VersionCalls::TakeRead(CallId id, const CopyAnswers& answers) {
   const VersionedRecord record = answers.MergeAll();
   call.reply = ReplyToGet(call.command, record, turn_.options.hash_seed);
   NoteFallbacks(&call, answers, CopiesToRead(call));
-  std::vector<ServerNumber> behind;  // Owners that lack some of it.
+  std::vector<ServerNumber> behind;  // Owners that lack a part of `record`.
   for (const CopyAnswers::Answer& answer : answers.all()) {
     const bool has_all = answer.other.has_value() ? *answer.other == record
                                                   : record == VersionedRecord();
@@ -119,8 +119,9 @@ void VersionCalls::TakeRead(CallId id, const CopyAnswers& answers) {
   Repair(id, record, behind);
 }
 
-// The client waits for it. Otherwise its next read, which others answer, could
-// show less. If an owner has become silent, the read begins again without it.
+// The client waits for the read repair. Otherwise its next read, which other
+// servers may answer, could return older data. If an owner has become silent,
+// the read begins again without that owner.
 void VersionCalls::Repair(CallId id, const VersionedRecord& record,
                           const std::vector<ServerNumber>& behind) {
   Call& call = calls_.at(id);
@@ -155,10 +156,10 @@ void VersionCalls::BeginWrite(CallId id) {
   }
 }
 
-// Two reasons. If too few servers seem to be awake, they are to answer before
-// anything is written: then the client knows what has happened. And if this
-// server does not know the client's own last write, that would stay beside the
-// new one.
+// A write reads first in two cases. If too many servers are silent, enough must
+// answer before anything is written, so that a failure has a known outcome for
+// the client. And if this server lacks the client's own last write, that write
+// would remain as a sibling of the new version.
 bool VersionCalls::MustReadFirst(const Call& call) {
   if (call.seen.has_value() && call.seen->own.has_value() &&
       !replica_.Knows(call.command.key, *call.seen->own)) {
@@ -193,8 +194,8 @@ void VersionCalls::ReadFirst(CallId id, size_t count) {
       });
 }
 
-// A delete could not replace the client's own last write if nobody here knew
-// it. That value would come back.
+// A delete can replace the client's own last write only if this server or one
+// that has answered knows that write. Otherwise the value would come back.
 bool VersionCalls::KnowsOwnWrite(const Call& call,
                                  const VersionedRecord& reported) {
   if (!call.seen.has_value() || !call.seen->own.has_value()) return true;
@@ -202,7 +203,7 @@ bool VersionCalls::KnowsOwnWrite(const Call& call,
          replica_.Knows(call.command.key, *call.seen->own);
 }
 
-// Takes what other servers have reported, and makes a version.
+// Merges what other servers have reported, and makes a version.
 void VersionCalls::Write(CallId id, VersionedRecord reported) {
   Call& call = calls_.at(id);
   const bool sets = call.command.kind == Command::Kind::kSet;
@@ -255,9 +256,10 @@ void VersionCalls::TakeWritten(CallId id, const CopyAnswers& answers) {
   End(id, ClientAnswer{std::move(call.reply)});
 }
 
-// A second version would destroy the write that has replaced the first one. If
-// there are other versions beside that write, they may be older ones, which
-// should be gone: then the client cannot be told that all is done.
+// A second version would destroy the write that has replaced the first version.
+// If that write has siblings, they may be older versions that this call should
+// have replaced. In that case the client cannot be told that the call
+// succeeded.
 bool VersionCalls::EndReplaced(CallId id, const CopyAnswers& answers) {
   Call& call = calls_.at(id);
   VersionedRecord known = answers.MergeAll();
@@ -269,7 +271,7 @@ bool VersionCalls::EndReplaced(CallId id, const CopyAnswers& answers) {
                 "it may have been written: another client has written the key "
                 "at the same time")});
   } else {
-    // That write may have reached fewer owners than this call has to.
+    // That write may have reached fewer owners than this call requires.
     ++call.versions;
     SendWritten(id, std::move(known), /*has_copy=*/false);
   }
@@ -308,8 +310,8 @@ void VersionCalls::Ask(CallId id, VersionedRecord record, CopyAnswers answers,
   }
 }
 
-// Asks as many other servers as are missing because owners are silent, and
-// looks again until the question is answered.
+// Asks one fallback for each copy that is missing because owners are silent.
+// Checks again periodically until the request has enough answers.
 void VersionCalls::AskFallbacks(PartitionNumber partition, CallId asked,
                                 size_t count) {
   constexpr absl::Duration kInterval = absl::Milliseconds(25);
@@ -336,9 +338,9 @@ void VersionCalls::AskFallbacks(PartitionNumber partition, CallId asked,
   });
 }
 
-// That a fallback has nothing does not mean that there is nothing: an owner
-// with a large value may only look silent. So this counts late, or when no
-// owner can be reached.
+// An empty answer from a fallback does not prove that the key is missing: an
+// owner that sends a large value may only look silent. So a read counts such an
+// answer only after half of its timeout, or when no more owners can answer.
 size_t VersionCalls::CountAnswers(const Call& call,
                                   const CopyAnswers& answers) const {
   const PartitionMap& partition = turn_.partition(call.partition);

@@ -1,19 +1,19 @@
-// VersionCalls coordinates calls on the eventual database, those of this
-// server's clients and those that other servers hand on:
+// VersionCalls coordinates calls on the eventual database, both from this
+// server's clients and forwarded by other servers:
 //
-//   GET        reads the copies of all owners. When R of them have answered, it
-//              merges what they know. Owners that lack some of it get it before
-//              the client does (read repair).
+//   GET        reads the copies of all owners and merges the answers when R
+//              have arrived. It updates stale owners before it answers the
+//              client (read repair).
 //   SET, DEL   make a new version in this server's copy, and send the record to
 //              all owners. They are done when W copies have it.
 //
-// A SET or DEL without a context replaces what its write quorum knows: if
-// another copy had other versions, it makes one more version (see
-// new_version.h).
+// A SET or DEL without a context replaces all versions that its write quorum
+// knows. If another copy had other versions, the call makes one more version
+// (see new_version.h).
 //
-// While owners are silent, the next servers of the preference list stand in for
-// them (a sloppy quorum), unless the call is strict. An owner that is only slow
-// is waited for: a fallback does not know the key, and would say so.
+// While owners are silent, the next servers of the preference list act as
+// fallbacks (a sloppy quorum), unless the call is strict. A call waits for an
+// owner that is only slow, because a fallback would report the key as missing.
 //
 // Calls on one key do not wait for each other: a new version is made within one
 // turn.
@@ -38,7 +38,7 @@ namespace lissom::cluster {
 
 class VersionCalls {
  public:
-  // All of them outlive it.
+  // The arguments must outlive this object.
   VersionCalls(VersionReplica& replica, CopyCalls& copies, Turn& turn)
       : replica_(replica), copies_(copies), turn_(turn) {}
 
@@ -51,22 +51,22 @@ class VersionCalls {
   void Submit(ServerNumber from, CallId name, PartitionNumber partition,
               const ClientCall& request);
 
-  // The map has changed. Calls on partitions with another epoch ask the present
-  // owners (rule S2).
+  // The map has changed. Calls on partitions whose epoch has changed ask the
+  // current owners (rule S2).
   void Adopt(const Map& before);
 
  private:
   struct Call {
     ServerNumber from = 0;
-    CallId name;  // By which `from` knows it.
+    CallId name;  // The id by which `from` knows the call.
     PartitionNumber partition = 0;
     Command command;
     Timers::Id expiry;
-    Time half_time = absl::ZeroDuration();  // Of its timeout.
-    std::optional<Context> seen;            // What command.context stands for.
-    CallId asked;                           // The question that is under way.
-    int versions = 0;                       // That were made for it.
-    EventId event;  // The last one, if there is no context.
+    Time half_time = absl::ZeroDuration();  // Half of the timeout is over.
+    std::optional<Context> seen;            // The decoded command.context.
+    CallId asked;                           // The request in flight.
+    int versions = 0;                       // How many the call has made.
+    EventId event;  // Of the last version made, if there is no context.
     Reply reply;
   };
   using Listener = std::function<void(const CopyAnswers&)>;
@@ -80,23 +80,24 @@ class VersionCalls {
   bool MustReadFirst(const Call& call);
   void ReadFirst(CallId id, size_t count);
   void Write(CallId id, VersionedRecord reported);
-  // Sends the record with the new version, which this server has stored if
-  // `has_copy`.
+  // Sends the record with the new version. `has_copy` says whether this server
+  // has already stored it.
   void SendWritten(CallId id, VersionedRecord record, bool has_copy);
   bool KnowsOwnWrite(const Call& call, const VersionedRecord& reported);
   void TakeWritten(CallId id, const CopyAnswers& answers);
-  // Ends the call if somebody has replaced its version already.
+  // Finishes the call and returns true if another write has already replaced
+  // the call's version.
   bool EndReplaced(CallId id, const CopyAnswers& answers);
   void EndFailedWrite(CallId id, const absl::Status& status);
 
-  // Sends `record` to the servers of `answers`, and to fallbacks if need be.
-  // `listener` is told once, when `count` copies have it.
+  // Sends `record` to the servers of `answers`, and to fallbacks if necessary.
+  // Calls `listener` once, when `count` copies have the record.
   void Ask(CallId id, VersionedRecord record, CopyAnswers answers, size_t count,
            Listener listener);
   void AskFallbacks(PartitionNumber partition, CallId asked, size_t count);
   // How many of the answers count for the call.
   size_t CountAnswers(const Call& call, const CopyAnswers& answers) const;
-  // How many copies these servers stand for: replicas, and fallbacks.
+  // How many copies these servers count as, in replicas plus fallbacks.
   size_t CountCopies(PartitionNumber partition, const ServerSet& servers) const;
   void NoteFallbacks(Call* call, const CopyAnswers& answers, size_t count);
   void Expire(CallId id);
@@ -109,7 +110,7 @@ class VersionCalls {
   VersionReplica& replica_;
   CopyCalls& copies_;
   Turn& turn_;
-  std::map<CallId, Call> calls_;  // By ids of this worker.
+  std::map<CallId, Call> calls_;  // The ids are this worker's own.
 };
 
 }  // namespace lissom::cluster

@@ -10,7 +10,7 @@ namespace lissom::cluster {
 namespace {
 
 bool ReplacesValue(const VersionedRecord& record,
-                   const VersionReplica::NewVersion& write) {
+                   const VersionReplica::WriteArgs& write) {
   const std::vector<const Version*> versions =
       NewestFirst(record, write.version.time_ms);
   return std::any_of(
@@ -23,7 +23,8 @@ bool ReplacesValue(const VersionedRecord& record,
 
 }  // namespace
 
-// Without rule V1 it continues to count whatever it may have forgotten.
+// If rule V1 is left out, the server keeps counting under the same actor, even
+// if it has forgotten earlier versions.
 VersionReplica::VersionReplica(Store& store, OnStored on_stored,
                                const Turn& turn)
     : store_(store),
@@ -59,7 +60,7 @@ VersionedRecord VersionReplica::CopyOf(std::string_view key) {
 }
 
 absl::StatusOr<VersionReplica::Written> VersionReplica::Write(
-    PartitionNumber partition, NewVersion write) {
+    PartitionNumber partition, WriteArgs write) {
   if (!MayStore(partition)) {
     return absl::UnavailableError("the server leaves the cluster");
   }

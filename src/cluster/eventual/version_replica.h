@@ -22,39 +22,40 @@ namespace lissom::cluster {
 
 class VersionReplica {
  public:
-  // Is told the key of each record that was stored.
+  // Is called with the key of each record that was stored.
   using OnStored = std::function<void(PartitionNumber, std::string_view key)>;
 
-  // `store` and `turn` outlive it.
+  // `store` and `turn` must outlive this object.
   VersionReplica(Store& store, OnStored on_stored, const Turn& turn);
 
-  // The answer, which may leave after the turn was committed; nullopt: the
-  // store failed, or this server leaves the cluster and does not own the
-  // partition. The request counts as lost then.
+  // Merges the request into the copy and returns the answer, which may be sent
+  // only after the turn is committed. Returns nullopt if the store failed, or
+  // if this server is leaving the cluster and does not own the partition. The
+  // request then counts as lost.
   std::optional<Merged> Take(PartitionNumber partition,
                              const MergeRequest& request);
 
-  // Whether the copy takes that write into account. False: or the store failed.
+  // Whether the copy's clock covers `event`. Also false if the store failed.
   bool Knows(std::string_view key, const EventId& event);
-  // The copy; without versions: or the store failed.
+  // Returns the copy, or an empty record if the store failed.
   VersionedRecord CopyOf(std::string_view key);
 
-  struct NewVersion {
+  struct WriteArgs {
     std::string_view key;
-    // What the writer has seen; nullopt: all that the copy has.
+    // What the writer has seen. nullopt means everything in the copy.
     const std::optional<Context>& seen;
-    VersionedRecord reported;  // By other servers. The copy takes it first.
+    VersionedRecord reported;  // From other servers. It is merged first.
     Version version;
   };
   struct Written {
     VersionedRecord record;       // To be sent to the owners.
     Context context;              // See NewVersion.
-    bool replaces_value = false;  // Not only tombstones and expired values.
+    bool replaces_value = false;  // Tombstones and expired values do not count.
   };
-  // Errors: those of MakeVersion, and of the store. kUnavailable: or this
-  // server leaves, and does not own the partition. The copy has not changed
-  // then.
-  absl::StatusOr<Written> Write(PartitionNumber partition, NewVersion write);
+  // Errors: those of MakeVersion and of the store, and kUnavailable if this
+  // server is leaving and does not own the partition. After an error the copy
+  // is unchanged.
+  absl::StatusOr<Written> Write(PartitionNumber partition, WriteArgs write);
 
  private:
   bool MayStore(PartitionNumber partition) const {

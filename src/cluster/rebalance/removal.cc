@@ -42,7 +42,7 @@ void Removal::Adopt(const Map& before) {
       continue;
     }
     Job job = {.partition = number};
-    // The next owner has taken its place only after it had read everything.
+    // The next owner took over the replica only after it had read everything.
     if (!given.empty() && turn_.partition(number).HasCopy(given.mapped().to)) {
       job.given = std::move(given.mapped());
     }
@@ -76,7 +76,7 @@ void Removal::Notice(PartitionNumber partition, std::string_view key) {
       jobs_.begin(), jobs_.end(),
       [partition](const Job& each) { return each.partition == partition; });
   if (job == jobs_.end()) return hinted_handoff_.Notice(partition);
-  if (job->given.has_value()) job->given->Add(key);  // It is handed over later.
+  if (job->given.has_value()) job->given->Add(key);  // It is handed off later.
 }
 
 void Removal::Add(Job job) {

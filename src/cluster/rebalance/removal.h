@@ -1,10 +1,10 @@
-// Removal deletes the records of partitions that this server does not own any
-// more. Strong records go at once: their new owner has got them (rule S4). Of
-// the eventual database, it deletes those that the new owner has read here and
-// that have not changed since. The others are foreign records, which
-// HintedHandoff brings to the owners.
+// Removal deletes the records of partitions that this server no longer owns. It
+// deletes strong records at once, because their new owner has them (rule S4).
+// It deletes a record of the eventual database only if the new owner has read
+// it from this server and it has not changed since. The remaining records are
+// foreign records, which HintedHandoff sends to the owners.
 //
-// After a start it looks for such partitions in the store.
+// After a start, Removal searches the store for such partitions.
 // Thread-compatible.
 #ifndef LISSOM_SRC_CLUSTER_REBALANCE_REMOVAL_H_
 #define LISSOM_SRC_CLUSTER_REBALANCE_REMOVAL_H_
@@ -25,33 +25,34 @@ namespace lissom::cluster {
 
 class Removal {
  public:
-  // All of them outlive it. Cost: a seek in the store for each partition of the
-  // worker that this server does not own.
+  // The arguments must outlive this object. Cost: a seek in the store for each
+  // partition of the worker that this server does not own.
   Removal(Store& store, HintedHandoff& hinted_handoff, Turn& turn);
 
   // The map has changed.
   void Adopt(const Map& before);
-  // `to` reads this server's copy of the partition, and gets it if it is the
-  // next server of the replica.
+  // Notes that `to` is reading this server's copy of the partition. Does
+  // nothing unless this server's replica is moving to `to`.
   void Give(PartitionNumber partition, ServerNumber to);
   bool idle() const { return jobs_.empty(); }
   // A record of the eventual database was stored.
   void Notice(PartitionNumber partition, std::string_view key);
 
  private:
-  // What has changed since the next owner has begun to read the partition.
+  // The keys that have changed since the next owner began to read the
+  // partition.
   struct Given {
     ServerNumber to = 0;
     absl::flat_hash_set<std::string> changed = {};
     size_t bytes = 0;
-    bool is_full = false;  // More has changed. So all records are handed over.
+    bool is_full = false;  // Too many changes: all records are handed off.
 
     void Add(std::string_view key);
   };
   struct Job {
     PartitionNumber partition = 0;
     std::optional<Given> given = std::nullopt;
-    std::string next = {};  // Stored key from which it goes on.
+    std::string next = {};  // The stored key at which the job continues.
 
     bool MayDelete(std::string_view stored_key) const;
   };
@@ -59,7 +60,7 @@ class Removal {
   void Add(Job job);
   void RemoveLater(absl::Duration wait);
   void RemoveMore();
-  // False: this was the last piece.
+  // Returns false after the last piece.
   absl::StatusOr<bool> RemovePiece(Job* job);
 
   Store& store_;

@@ -8,11 +8,11 @@
 
 namespace lissom::cluster {
 
-// Rule S5. A lost replica has no copy that could be read. With an even number
-// of replicas, the last one was a learner until now. A learner need not read
-// that one, too: what the others do not have was written under this epoch, by a
-// majority of these replicas. So a failure of that server does not stop the
-// growth.
+// Rule S5. A lost replica has no copy that could be read. If the number of
+// replicas is even, the last one was a learner until now, and a new learner
+// need not read it. Any record that the other replicas lack was written under
+// this epoch, by a majority of these replicas. So a failure of the last
+// replica's server does not stop the cluster from growing.
 std::vector<ServerNumber> Transfer::SourcesOf(PartitionNumber number) const {
   const ServerNumber self = turn_.options.self;
   const PartitionMap& partition = turn_.partition(number);
@@ -54,7 +54,7 @@ void Transfer::Add(PartitionNumber number) {
   waiting_.push_back(number);
 }
 
-// Jobs whose source is silent wait, so that they do not hold up the others.
+// Jobs whose source is silent wait, so that they do not delay the others.
 void Transfer::BeginJobs() {
   constexpr size_t kMaxRunning = 4;
   constexpr absl::Duration kInterval = absl::Seconds(1);
@@ -79,7 +79,7 @@ void Transfer::BeginJobs() {
   });
 }
 
-// A question shows whether a silent server answers again.
+// Probes a silent source with a request, to learn whether it answers again.
 bool Transfer::CanBegin(Jobs::iterator it) {
   const auto& [partition, job] = *it;
   if (job.sources.empty()) return false;
@@ -104,10 +104,10 @@ void Transfer::Begin(Jobs::iterator it) {
   Ask(it);
 }
 
-// --- Questions and answers ---------------------------------------------------
+// --- Requests and answers ----------------------------------------------------
 
-// The same question keeps its id: on a slow link the answer to the first one
-// may come after the second one was sent.
+// A repeated request keeps its id: on a slow link, the answer to the first
+// attempt may arrive after the second attempt was sent.
 void Transfer::Ask(Jobs::iterator it) {
   auto& [partition, job] = *it;
   if (!job.asked.has_value()) {
@@ -171,8 +171,9 @@ void Transfer::Take(PartitionNumber partition, const CallId& call,
   }
 }
 
-// If hashes are not known, the servers still compute them after a start. To
-// wait costs less than to read everything again, unless there is nothing here.
+// Hashes are unknown while a server is still computing them after a start.
+// Waiting for them costs less than reading everything again, unless this server
+// has no records of the partition.
 void Transfer::ReadDifferent(Jobs::iterator it, const Listed& listed) {
   constexpr absl::Duration kWait = absl::Seconds(1);
   auto& [partition, job] = *it;
@@ -200,7 +201,7 @@ void Transfer::ReadDifferent(Jobs::iterator it, const Listed& listed) {
   Ask(it);
 }
 
-// False: the store has failed.
+// Returns false if the store has failed.
 bool Transfer::StoreRecords(PartitionNumber partition, const Listed& listed) {
   return std::all_of(listed.stamps.begin(), listed.stamps.end(),
                      [&](const Write& each) {
@@ -217,7 +218,7 @@ void Transfer::TakeRecords(Jobs::iterator it, const Listed& listed) {
   List& question = it->second.question;
   const std::optional<std::string>& next = listed.next;
   if (!StoreRecords(it->first, listed) ||
-      (next.has_value() && question.from >= next)) {  // It would never end.
+      (next.has_value() && question.from >= next)) {  // No progress.
     return AskLater(it, kWaitAfterError);
   }
   if (!next.has_value()) return EndSource(it, PauseAfter(it->second));
@@ -227,9 +228,9 @@ void Transfer::TakeRecords(Jobs::iterator it, const Listed& listed) {
   AskLater(it, PauseAfter(it->second));
 }
 
-// On a busy machine an answer takes long, and so does the pause after it. That
-// leaves the processors to the clients: without it their slowest calls take
-// three times as long while copies move.
+// The pause grows with the time that the answer took, so it is long on a busy
+// machine. That leaves the processors to the clients: without the pause, their
+// slowest calls take three times as long while copies move.
 absl::Duration Transfer::PauseAfter(const Job& job) const {
   constexpr int kTimes = 50;
   constexpr absl::Duration kLongest = absl::Milliseconds(100);

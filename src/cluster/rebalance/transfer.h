@@ -1,23 +1,22 @@
-// Transfer gets the copies that are to belong to this server:
+// Transfer fetches the copies that the map assigns to this server:
 //
-// - The copy of a replica that moves comes from its present server, just as it
-// is
-//   there (S4).
-// - The copy of a lost replica, or a further copy, comes from the servers of
-// all
-//   other replicas (S5). Of a strong record, the one with the highest stamp
-//   stays.
+// - The copy of a moving replica comes unchanged from the replica's current
+//   server (rule S4).
+// - The copy of a lost replica, or an additional copy, comes from the servers
+//   of all other replicas (rule S5). For a strong key, the record with the
+//   highest stamp wins.
 //
-// For each partition it asks a server for the hashes of its hash slots, and
-// then reads those that differ, one piece after the other. When it has all
-// records, it says so in Output::sealed.
+// For each partition, Transfer asks a source server for the hashes of its hash
+// slots, and then reads the hash slots that differ, one piece at a time. When
+// it has all records, it reports that in Output::caught_up.
 //
-// Writes that clients make meanwhile come to this server anyway. Those before
-// were refused by the other server from the moment at which it has answered:
-// the questions have the epoch of the move (S1).
+// No write is missed. Writes under the epoch of the move reach this server
+// directly. The requests carry that epoch, so a source that has answered one
+// refuses writes under older epochs (rule S1).
 //
-// After a restart of the worker everything begins again. That costs little,
-// since most hashes are equal then. Thread-compatible.
+// After a restart of the worker, every transfer begins again. That costs
+// little, since most hashes are equal by then.
+// Thread-compatible.
 #ifndef LISSOM_SRC_CLUSTER_REBALANCE_TRANSFER_H_
 #define LISSOM_SRC_CLUSTER_REBALANCE_TRANSFER_H_
 
@@ -37,16 +36,16 @@ namespace lissom::cluster {
 
 class Transfer {
  public:
-  // All of them outlive it. Adopt comes next.
+  // The arguments must outlive this object. Call Adopt next.
   Transfer(Store& store, VersionReplica& replica, Turn& turn)
       : store_(store), replica_(replica), turn_(turn) {}
 
-  // The worker begins, or the map has changed since `before`.
+  // Call when the worker starts (null), or the map has changed since `before`.
   void Adopt(const Map* before);
-  // There is a new link to the server. Questions may have been lost, and so may
-  // writes to the copies that this server still gets.
+  // There is a new link to the server. Requests may have been lost, and so may
+  // writes to the copies that this server is still receiving.
   void Linked(ServerNumber server);
-  // An answer to one of its questions. Others are ignored.
+  // Takes an answer to one of its requests. Ignores other answers.
   void Take(PartitionNumber partition, const CallId& call,
             const Listed& listed);
 
@@ -55,12 +54,12 @@ class Transfer {
 
   struct Job {
     std::vector<ServerNumber> sources;  // To be read; the last one is next.
-    // The question that is under way, and its answer is still to come.
+    // The request in flight, and its id while the answer is outstanding.
     List question = {};
     std::optional<CallId> asked = std::nullopt;
-    absl::Duration timeout = kTimeout;  // With that answer.
-    Time since = absl::ZeroDuration();  // Of the question.
-    Time ready = absl::ZeroDuration();  // It does not begin before.
+    absl::Duration timeout = kTimeout;  // For that answer.
+    Time since = absl::ZeroDuration();  // When the request was sent.
+    Time ready = absl::ZeroDuration();  // The earliest time to begin.
   };
   using Jobs = std::map<PartitionNumber, Job>;
 
@@ -86,7 +85,7 @@ class Transfer {
   Jobs jobs_;
   std::deque<PartitionNumber> waiting_;  // Jobs that have not begun.
   size_t running_ = 0;
-  bool is_timed_ = false;  // BeginJobs comes again.
+  bool is_timed_ = false;  // There is a timer for BeginJobs.
 };
 
 }  // namespace lissom::cluster

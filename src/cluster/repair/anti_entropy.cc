@@ -17,8 +17,8 @@ AntiEntropy::AntiEntropy(Store& store, Turn& turn,
   FindPartitions();
 }
 
-// The hashes are those of all records of the worker. So they are known when
-// this server becomes the owner of a further partition.
+// The store hashes all records of the worker, whether this server owns them or
+// not. So the hashes are already known when it gets another partition.
 void AntiEntropy::FindPartitions() {
   const WorkerOptions& options = turn_.options;
   partitions_.clear();
@@ -36,7 +36,7 @@ void AntiEntropy::FindPartitions() {
   turn_.timers.At(absl::ZeroDuration(), [this] { HashMore(); });
 }
 
-// Messages about the partitions that have changed are lost for a moment.
+// Just after a partition has changed, messages about it are lost.
 void AntiEntropy::Adopt(const Map& before) {
   FindPartitions();
   for (auto& [partition, round] : rounds_) {
@@ -68,9 +68,10 @@ void AntiEntropy::HashMore() {
   BeginWanted();
 }
 
-// --- When --------------------------------------------------------------------
+// --- Scheduling --------------------------------------------------------------
 
-// One after the other, so that all have had their turn in about an hour.
+// Schedules the partitions one after the other, so that each has an exchange
+// about once an hour.
 void AntiEntropy::CompareNextInTurn() {
   // A server that has just joined may get partitions soon.
   const absl::Duration usual = partitions_.empty()
@@ -86,8 +87,8 @@ void AntiEntropy::CompareNextInTurn() {
                   });
 }
 
-// After a random wait: other workers and servers have the same occasion, and
-// often several links open together.
+// Waits for a random time first: other workers and servers see the same event,
+// and several links often open together.
 void AntiEntropy::LinkChanged(ServerNumber server) {
   changed_.push_back(server);
   if (changed_.size() > 1) return;  // The timer is set.
@@ -124,7 +125,7 @@ void AntiEntropy::WantNow(PartitionNumber partition, absl::Duration wait) {
 void AntiEntropy::WantLater(PartitionNumber partition, absl::Duration wait) {
   constexpr absl::Duration kMaxWait = absl::Seconds(8);
   Timers::Id& later = later_[partition];
-  turn_.timers.Cancel(later);  // Otherwise each occasion would add a timer.
+  turn_.timers.Cancel(later);  // Otherwise each call would add a timer.
   later = turn_.timers.At(
       turn_.now + wait, [this, partition, next = std::min(2 * wait, kMaxWait)] {
         WantNow(partition, next);
@@ -143,16 +144,16 @@ void AntiEntropy::BeginWanted() {
 
 // --- One partition -----------------------------------------------------------
 
-// False: it is to be tried again.
+// Returns false if the caller must try again later.
 bool AntiEntropy::Begin(PartitionNumber partition, absl::Duration wait) {
-  if (!IsMine(partition)) return true;  // It was, and is not any more.
+  if (!IsMine(partition)) return true;  // This server no longer owns it.
   const Destination to = find_leader_(partition);
   if (to.server != turn_.options.self) {
     Tell(to.server, partition, to.highest);
     return true;
   }
   if (to.instead_of != 0 && wait == kFirstWait) {
-    // The leader is silent, perhaps because it was not asked for long.
+    // The leader may only seem silent because it has had no recent request.
     Tell(to.instead_of, partition, to.highest);
     return false;
   }
@@ -182,7 +183,8 @@ AntiEntropy::Round& AntiEntropy::RoundOf(PartitionNumber partition) {
   return round;
 }
 
-// The question itself says it; nobody waits for the answer.
+// The List request alone makes `server` want an exchange. Its answer is
+// ignored.
 void AntiEntropy::Tell(ServerNumber server, PartitionNumber partition,
                        const Ballot& highest) {
   turn_.Request(server, partition, turn_.NextCall(), List{.highest = highest});

@@ -1,17 +1,20 @@
 // AntiEntropy makes the copies of a worker's partitions equal again after an
-// owner has missed writes. It decides when to compare; Exchange does the work.
+// owner has missed writes. It decides when to run an Exchange, which does the
+// work.
 //
-// The leader of a partition compares its own copy with those of the others:
-// copies that are equal to the same one are equal to each other. If there were
-// never strong writes, and so no leader, the first owner that is not silent
-// does it. This happens soon after a link to an owner has opened or broken,
-// after another server has become the leader, and about once an hour; and soon
-// again until nothing differs. First the server has to know the hashes of its
-// own hash slots, which it computes after a start.
+// The leader of a partition runs the exchange between its own copy and all
+// others: copies that equal the leader's also equal each other. A partition
+// that has never had a strong write has no leader, so its first owner that is
+// not silent runs the exchange.
 //
-// The leader may not know that there is a reason: only the link between two
-// others was broken, it has just taken the partition over, or it has no records
-// there. So all owners tell it on these occasions.
+// An exchange runs soon after a link to an owner has opened or broken, after
+// the leader has changed, and about once an hour. It repeats until nothing
+// differs. No exchange begins until the server has computed the hashes of its
+// own hash slots, which it does after a start.
+//
+// The leader may not know that an exchange is needed: the broken link may be
+// between two other owners, or the leader may be new, or have no records in the
+// partition. So every owner notifies the leader of these events.
 // Thread-compatible.
 #ifndef LISSOM_SRC_CLUSTER_REPAIR_ANTI_ENTROPY_H_
 #define LISSOM_SRC_CLUSTER_REPAIR_ANTI_ENTROPY_H_
@@ -33,7 +36,7 @@ namespace lissom::cluster {
 
 class AntiEntropy {
  public:
-  // Settles a key, if this server is still the leader.
+  // Runs read repair on a key, if this server is still the leader.
   using ReadRepair =
       std::function<void(PartitionNumber, const std::string& key)>;
 
@@ -45,19 +48,20 @@ class AntiEntropy {
   void Adopt(const Map& before);
   // The link to the server opened, or broke.
   void LinkChanged(ServerNumber server);
-  // This server has missed something, or another owner wants the partition
-  // compared. Usually there are more such reasons a moment later.
+  // Schedules an exchange, because this server has missed something or another
+  // owner has asked for one. It waits first, since more such calls usually
+  // follow.
   void Want(PartitionNumber partition) {
     if (IsMine(partition)) WantLater(partition, kFirstWait);
   }
 
-  // The same, for a partition that this server does not own.
+  // Asks the leader for an exchange on a partition this server does not own.
   void TellLeader(PartitionNumber partition) {
     const Destination to = find_leader_(partition);
     Tell(to.server, partition, to.highest);
   }
 
-  // An answer to a question of a comparison. Others are ignored.
+  // Takes an answer to a request of an exchange. Ignores other answers.
   template <typename Answer>
   void Take(PartitionNumber partition, const CallId& call,
             const Answer& answer) {
@@ -66,7 +70,7 @@ class AntiEntropy {
   }
 
  private:
-  // Until the next comparison if one is needed. The wait doubles each time.
+  // The first wait before an exchange that is needed. It doubles each time.
   static constexpr absl::Duration kFirstWait = absl::Seconds(1);
 
   struct Round {
@@ -93,14 +97,15 @@ class AntiEntropy {
   Turn& turn_;
   const ClientCalls::FindLeader find_leader_;
   const ReadRepair read_repair_;
-  std::vector<PartitionNumber>
-      partitions_;  // Of the worker, with other owners.
+  // The worker's partitions that this server owns together with others.
+  std::vector<PartitionNumber> partitions_;
   bool keeps_hashes_ = false;
-  size_t next_in_turn_ = 0;            // Index of partitions_.
-  std::vector<ServerNumber> changed_;  // Links, since WantChanged.
-  // Those to compare as soon as possible, and how long to wait after that.
+  size_t next_in_turn_ = 0;            // An index into partitions_.
+  std::vector<ServerNumber> changed_;  // Links changed since WantChanged.
+  // The partitions that need an exchange as soon as possible, each with the
+  // wait before a retry.
   std::map<PartitionNumber, absl::Duration> wanted_;
-  std::map<PartitionNumber, Timers::Id> later_;  // When to compare again.
+  std::map<PartitionNumber, Timers::Id> later_;  // Timers of later exchanges.
   std::map<PartitionNumber, Round> rounds_;
   size_t running_ = 0;
 };

@@ -10,17 +10,17 @@
 namespace lissom::cluster {
 namespace {
 
-// The hash slots whose buckets are compared at once.
+// The max number of hash slots whose buckets are compared at once.
 constexpr size_t kMaxSlots = 16;
-// What may be sent before the owners have answered another question. So they
-// set the pace. A key that is settled counts as much as kReadRepairBytes.
+// The max bytes sent before the owners must answer another request, so that the
+// owners set the pace. One read repair counts as kReadRepairBytes.
 constexpr size_t kMaxRepairBytes = size_t{512} << 10;
 constexpr size_t kReadRepairBytes = size_t{1} << 10;
 
-// For the next answer.
+// How long to wait for the next answer.
 constexpr absl::Duration kTimeout = absl::Seconds(5);
 
-// The parts that `a` has, and `b` has not or with another hash.
+// Adds to `parts` each part of `a` that is missing or has another hash in `b`.
 void AddDifferent(const std::map<uint32_t, uint64_t>& a,
                   const std::map<uint32_t, uint64_t>& b,
                   std::set<uint32_t>* parts) {
@@ -70,7 +70,7 @@ void Exchange::AddSides() {
     if (owner == 0 || owner == self || turn_.peers.IsLost(owner)) continue;
     if (turn_.peers.IsSilent(owner, turn_.now)) {
       // The owner may only seem silent because this worker has not asked it
-      // anything lately. If it answers now, the next comparison includes it.
+      // anything lately. If it answers now, the next exchange includes it.
       turn_.Request(owner, partition_, turn_.NextCall(),
                     List{.highest = HighestBallot()});
       again_ = true;
@@ -82,7 +82,7 @@ void Exchange::AddSides() {
   has_majority_ = MajorityCounts(partition, servers);
 }
 
-// Ends the comparison when no answer comes any more.
+// Ends the exchange if no answer arrives for kTimeout.
 void Exchange::Watch() {
   turn_.timers.At(heard_ + kTimeout, [this, round = round_] {
     if (round != round_) return;
@@ -113,7 +113,7 @@ void Exchange::Take(const CallId& call, const Refused&) {
   End();
 }
 
-// --- Questions and answers ---------------------------------------------------
+// --- Requests and answers ----------------------------------------------------
 
 void Exchange::Ask(List question) {
   question_ = std::move(question);
@@ -124,7 +124,7 @@ void Exchange::Ask(List question) {
     side.hashes.clear();
     side.marks.clear();
     side.next.reset();
-    // HashSlots that are equal have equal buckets.
+    // Equal hash slots have equal buckets.
     if (question_.level == List::Level::kBuckets && !side.differs) continue;
     side.asked = turn_.NextCall();
     Send(side);
@@ -162,7 +162,7 @@ void Exchange::Take(const CallId& call, const Listed& listed) {
       side->next.has_value() ? side->next : question_.from;
   Add(listed, &*side);
   if (side->next.has_value() && from.has_value() && *side->next <= *from) {
-    return End();  // It would never come to an end.
+    return End();  // The listing makes no progress.
   }
   // The hashes of the pieces add up to those of the buckets.
   if (question_.level == List::Level::kBuckets && side->next.has_value()) {
@@ -228,8 +228,8 @@ void Exchange::AskForBuckets() {
 
 // --- Repairs -----------------------------------------------------------------
 
-// Each owner has listed its keys up to another one. Only up to the first of
-// these are they all known.
+// Each owner's listing may end at a different key. The keys of all owners are
+// known only up to the lowest of these ends.
 void Exchange::RepairKeys() {
   std::optional<std::string> end;
   std::set<std::string_view> stored_keys;
@@ -282,7 +282,7 @@ size_t Exchange::RepairStrong(std::string_view stored_key) {
   if (have.size() == sides_.size()) return 0;
   const std::string key(KeyOfRecord(stored_key));
   const absl::StatusOr<StrongRecord> own = store_.Get(key);
-  // It was written since the question, and that write goes to all owners.
+  // The key was written after the request, and that write goes to all owners.
   if (own.ok() && own->stamp != stamp_of(sides_.front())) return 0;
   again_ = true;
   if (!has_majority_) return 0;
@@ -299,9 +299,9 @@ size_t Exchange::RepairStrong(std::string_view stored_key) {
   return key.size() + (own->value.has_value() ? own->value->size() : 0);
 }
 
-// Of several owners with the same other record only one is asked: usually this
-// server is the one that has missed something, and is equal to all then. If
-// not, the next comparison finds the others.
+// If several owners have the same differing record, only one of them is asked.
+// Usually this server is the one that has missed a write, and one merge makes
+// it equal to all. Otherwise the next exchange finds the other owners.
 size_t Exchange::RepairVersions(std::string_view stored_key) {
   const std::string key(KeyOfRecord(stored_key));
   const uint64_t own = sides_.front().MarkOf(stored_key).hash;
@@ -311,7 +311,7 @@ size_t Exchange::RepairVersions(std::string_view stored_key) {
     const Mark mark = side.MarkOf(stored_key);
     const bool has_none = mark.hash == 0 && own != 0;
     if (!seen.insert(mark.hash).second && !has_none) continue;
-    bytes += SendVersions(side.server, key) + mark.size;  // Of the answer.
+    bytes += SendVersions(side.server, key) + mark.size;  // Plus the answer.
   }
   return bytes;
 }
@@ -327,7 +327,8 @@ size_t Exchange::SendVersions(ServerNumber to, const std::string& key) {
   return BodySize()(request);
 }
 
-// This server gets the record like any other owner, so that rule V1 holds.
+// This server sends the record to itself as a normal MergeRequest, so that rule
+// V1 holds.
 void Exchange::Take(const CallId& call, const Merged& merged) {
   const auto it = merges_.find(call);
   if (it == merges_.end()) return;
@@ -341,7 +342,7 @@ void Exchange::Take(const CallId& call, const Merged& merged) {
 
 void Exchange::SendCopies() {
   for (auto& [server, copy] : std::exchange(copies_, {})) {
-    // Nobody may remember a ballot, because all copies have moved.
+    // If all copies have moved, it is possible that no owner knows a ballot.
     copy.ballot = HighestBallot();
     for (const Write& each : copy.records) {
       copy.ballot = std::max(copy.ballot, each.record.stamp.ballot);

@@ -17,7 +17,7 @@ absl::StatusOr<std::optional<std::string>> DbStore::Read(
 absl::Status DbStore::Scan(std::string_view begin, std::string_view end,
                            SlotHashes::Visitor visitor) {
   ReadOptions options;
-  options.fill_cache = false;  // Clients need the room more.
+  options.fill_cache = false;  // Keep the cache for the clients' reads.
   options.iterate_upper_bound = end;
   const std::unique_ptr<Iterator> it = db_.NewIterator(options);
   for (it->Seek(begin); it->Valid() && it->PrepareValue().ok(); it->Next()) {

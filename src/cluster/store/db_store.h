@@ -16,8 +16,8 @@ namespace lissom::cluster {
 
 class DbStore : public Store {
  public:
-  // Without `sync` a power cut may take what was committed since the last
-  // DB::SyncWal, and with it the promises of the cluster.
+  // Without `sync`, a power cut may lose what was committed since the last
+  // DB::SyncWal, which breaks the guarantees of the cluster.
   explicit DbStore(DB& db, bool sync = true) : db_(db), sync_(sync) {}
 
  protected:

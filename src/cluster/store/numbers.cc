@@ -11,7 +11,7 @@ namespace lissom::cluster {
 namespace {
 
 constexpr char kKey[] = "snumbers";
-// Far above all clocks, and far below the number after which 0 comes again.
+// Far above any clock value, and far below the point where uint64_t wraps.
 constexpr uint64_t kMaxEnd = uint64_t{1} << 62;
 
 std::string Encode(uint64_t end) {

@@ -1,11 +1,11 @@
-// Numbers is a server's one source of numbers that never repeat, whatever
-// happens to the process, the machine or its clock. A worker draws its start
+// Numbers is a server's only source of numbers that never repeat, whatever
+// happens to the process, the machine or its clock. A worker gets its start
 // number here.
 //
-// When the process starts, the counter goes on from the larger of the wall
+// When the process starts, the counter continues from the larger of the wall
 // clock in microseconds and the first number that was not reserved on disk. So
-// a database that lost its last reservation to a disk without syncs still gets
-// new numbers, as long as the clock is right.
+// even if a disk that ignores syncs has lost the last reservation, the numbers
+// are new, as long as the clock is right.
 //
 // Threads: thread-safe.
 #ifndef LISSOM_SRC_CLUSTER_STORE_NUMBERS_H_
@@ -23,7 +23,7 @@ namespace lissom::cluster {
 
 class Numbers {
  public:
-  // How many are reserved by one write.
+  // How many numbers one write reserves.
   static constexpr uint64_t kReserved = 1'000'000;
 
   // `wall_micros` is the time since 1970. kDataLoss: the stored number is
@@ -32,8 +32,8 @@ class Numbers {
                                                        uint64_t wall_micros);
 
   // Cost: a synced write for every millionth number. Reserves again when half
-  // are left, so that a worker gets one even while the disk is full. An error:
-  // none are left and the database refuses to write.
+  // are left, so that a worker gets a number even while the disk is full. Fails
+  // if no numbers are left and the database refuses to write.
   absl::StatusOr<uint64_t> Next();
 
  private:
@@ -41,9 +41,9 @@ class Numbers {
   absl::Status Reserve() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   DB& db_;
-  Mutex mu_;  // Held over a write: few numbers are drawn.
+  Mutex mu_;  // Held during a write, which is fine: Next is rarely called.
   uint64_t next_ ABSL_GUARDED_BY(mu_);
-  uint64_t end_ ABSL_GUARDED_BY(mu_);  // The first that is not reserved.
+  uint64_t end_ ABSL_GUARDED_BY(mu_);  // The first unreserved number.
 };
 
 }  // namespace lissom::cluster

@@ -41,8 +41,7 @@ absl::Status SlotHashes::Count(size_t max_bytes, Visit visit) {
   return absl::OkStatus();
 }
 
-// Other workers have the hash slots between, and they may be most of the
-// database.
+// Skips the hash slots of other workers, which may be most of the database.
 std::string SlotHashes::PrefixOfNextKept(HashSlot after) const {
   uint32_t slot = after + 1;
   while (slot < kHashSlotCount && !keeps_(static_cast<HashSlot>(slot))) ++slot;

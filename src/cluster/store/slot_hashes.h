@@ -1,10 +1,10 @@
 // SlotHashes keeps a hash for each hash slot of a worker: the XOR of the hashes
-// of its records, of both databases. If two servers have the same hash, they
-// have the same records in that hash slot. (It is the level of a Merkle tree
-// that is kept.)
+// of its records in both databases. If two servers have the same hash, they
+// have the same records in that hash slot. This is the only level of the Merkle
+// tree that is kept in memory.
 //
-// After a start it counts the stored records, a piece at a time and in the
-// order of their keys, while writes go on:
+// After a start it counts the stored records, which means that it adds them to
+// the hashes. It does so a piece at a time, in key order, while writes go on:
 //
 //     counted                        |  not counted yet
 //     a write changes the hash       |  a write does not: it will be counted
@@ -35,37 +35,37 @@
 
 namespace lissom::cluster {
 
-// The records of a hash slot are divided by the hashes of their keys.
+// The records of a hash slot are divided into buckets by their keys' hashes.
 inline constexpr uint32_t kBucketsPerSlot = 256;
 
 struct RecordHash {
   uint8_t bucket = 0;  // Of the key alone.
   uint64_t hash = 0;   // Of the key and the record.
 };
-// `record` is as it is stored. Its local byte does not count.
+// `record` is the stored form. Its local byte is not hashed.
 RecordHash HashRecord(uint64_t seed, std::string_view stored_key,
                       std::string_view record);
 
 class SlotHashes {
  public:
-  // Gets a stored entry. False: it wants no more.
+  // Is called with a stored entry. Returns false to stop the scan.
   using Visitor =
       absl::FunctionRef<bool(std::string_view key, std::string_view value)>;
-  // Shows what is stored and committed, in order, from the key `begin` on.
+  // Calls `visitor` for the committed entries, in order, from the key `begin`.
   using Visit =
       absl::FunctionRef<absl::Status(std::string_view begin, Visitor visitor)>;
 
-  // Knows no hash.
+  // An object made this way knows no hashes.
   SlotHashes() = default;
-  // `keeps`: whether the worker has this hash slot, and its server owns it. The
-  // others are ignored.
+  // `keeps` returns whether the worker has a hash slot, and its server owns it.
+  // Other hash slots are ignored.
   SlotHashes(uint64_t seed, std::function<bool(HashSlot)> keeps)
       : seed_(seed), keeps_(std::move(keeps)) {}
 
   uint64_t seed() const { return seed_; }
 
   // Counts about `max_bytes` more of the stored records. Errors: those of
-  // `visit`. It may be called again then.
+  // `visit`. Count may be called again after an error.
   absl::Status Count(size_t max_bytes, Visit visit);
   // Whether the hashes of all hash slots that it keeps are known.
   bool complete() const { return next_ == kEnd; }
@@ -74,15 +74,16 @@ class SlotHashes {
   // before it (0: there was none) and after it.
   void Change(std::string_view stored_key, uint64_t change);
 
-  // 0: the hash slot has no records. nullopt: its hash is not known yet.
+  // Returns 0 if the hash slot has no records, nullopt if its hash is not known
+  // yet.
   std::optional<uint64_t> Of(HashSlot slot) const;
 
   struct SlotHash {
     HashSlot slot = 0;
     uint64_t hash = 0;
   };
-  // Of the hash slots from `first` on and before `end` that have records.
-  // nullopt: some of these hashes are not known yet.
+  // Returns the hashes of the hash slots in [first, end) that have records, or
+  // nullopt if some of these hashes are not known yet.
   std::optional<std::vector<SlotHash>> Between(uint32_t first,
                                                uint32_t end) const;
 

@@ -79,7 +79,7 @@ absl::StatusOr<std::optional<std::string>> Store::DeleteRecords(
         judge) {
   std::vector<Run> runs;
   std::optional<std::string> stopped;
-  bool goes_on = false;  // The last run.
+  bool goes_on = false;  // Whether the last run is still open.
   LISSOM_RETURN_IF_ERROR(Scan(
       begin, end, [&](std::string_view stored_key, std::string_view record) {
         const std::optional<std::string>* const changed =
@@ -139,7 +139,7 @@ absl::StatusOr<std::optional<std::string>> Store::NextKey(
   std::string begin = SlotPrefix(slots.first);
   if (after.has_value()) {
     begin = VersionsKey(*after);
-    begin.push_back('\0');  // The first key behind it.
+    begin.push_back('\0');  // The first key after it.
   }
   std::optional<std::string> next;
   LISSOM_RETURN_IF_ERROR(Scan(begin, SlotPrefix(slots.end),

@@ -1,11 +1,11 @@
 // Store is what a worker keeps on disk: the records of both databases, and
-// promised ballots. What a turn writes is gathered, seen by later reads of the
-// turn, and written as one atomic, durable batch by Commit.
+// promised ballots. The writes of a turn are buffered, and later reads of that
+// turn see them. Commit writes them as one atomic, durable batch.
 //
-// It can also tell what a server has without sending it all: the hashes of
-// hash slots and of records.
+// Store also provides hashes of hash slots and of records, so that servers can
+// find differences without sending the data.
 //
-// Threads: thread-compatible; each worker has its own over the common database.
+// Threads: thread-compatible; each worker has its own over the shared database.
 #ifndef LISSOM_SRC_CLUSTER_STORE_STORE_H_
 #define LISSOM_SRC_CLUSTER_STORE_STORE_H_
 
@@ -33,20 +33,20 @@ class Store {
  public:
   // By stored key. nullopt: the key is deleted.
   using Changes = std::map<std::string, std::optional<std::string>>;
-  // Ranges of stored keys: from the first one on, before the second one.
+  // Ranges [begin, end) of stored keys, as a map from begin to end.
   using Ranges = std::map<std::string, std::string>;
 
   virtual ~Store() = default;
 
-  // A stamp of zeros if there is no record. Errors: those of the database, and
-  // those of DecodeStrongRecord.
+  // Returns a record with a zero stamp if the key has none. Errors: those of
+  // the database and of DecodeStrongRecord.
   absl::StatusOr<StrongRecord> Get(std::string_view key);
   // Stores the record, unless there is one with the same stamp or a higher one.
-  // Errors: those of Get, and then it has stored nothing.
+  // Errors: those of Get. After an error nothing is stored.
   absl::Status Put(std::string_view key, const StrongRecord& record);
 
-  // The same for the eventual database, but a copy replaces any other one.
-  // StoredVersions() if there is none.
+  // The same for the eventual database, but PutVersions always replaces the
+  // stored copy. GetVersions returns StoredVersions() if there is no copy.
   absl::StatusOr<StoredVersions> GetVersions(std::string_view key);
   absl::Status PutVersions(std::string_view key, const StoredVersions& copy);
   absl::Status DeleteVersions(std::string_view key);
@@ -55,14 +55,14 @@ class Store {
     uint32_t first = 0;
     uint32_t end = 0;  // The first hash slot that is not in it.
   };
-  // The next committed key of the eventual database, in the order of hash slots
-  // and keys. `after` is the last one that is known; nullopt: none is. Returns
-  // nullopt at the end of `replicas`.
+  // Returns the next committed key of the eventual database after `after`, in
+  // the order of hash slots and keys, or the first key if `after` is nullopt.
+  // Returns nullopt at the end of `slots`.
   absl::StatusOr<std::optional<std::string>> NextKey(
       const SlotRange& slots, const std::optional<std::string>& after);
 
-  // Shows all committed records, by their stored keys, from `begin` on and
-  // before `end`, until `visitor` returns false.
+  // Calls `visitor` for each committed record with a stored key in [begin,
+  // end), until it returns false.
   absl::Status VisitRecords(std::string_view begin, std::string_view end,
                             SlotHashes::Visitor visitor) {
     return Scan(begin, end, visitor);
@@ -70,17 +70,17 @@ class Store {
   // Whether no record of these hash slots is committed.
   absl::StatusOr<bool> IsEmpty(const SlotRange& slots);
   enum class Fate { kDelete, kKeep, kStop };
-  // Shows the same records as VisitRecords, and deletes those for which `judge`
-  // returns kDelete. Neighbours are deleted with one change, however many they
-  // are. Returns the stored key of the record at which kStop ended it; nullopt:
-  // it came to `end`. After an error nothing is deleted.
+  // Visits the same records as VisitRecords, and deletes those for which
+  // `judge` returns kDelete. One change deletes any number of adjacent records.
+  // Returns the stored key for which `judge` returned kStop, or nullopt if the
+  // scan reached `end`. After an error nothing is deleted.
   absl::StatusOr<std::optional<std::string>> DeleteRecords(
       std::string_view begin, std::string_view end,
       absl::FunctionRef<Fate(std::string_view stored_key,
                              std::string_view record)>
           judge);
 
-  // The ballot that this server has promised for a partition; zeros: none.
+  // Returns the ballot that this server has promised for a partition, or zeros.
   absl::StatusOr<Ballot> Promised(PartitionNumber partition);
   void Promise(PartitionNumber partition, const Ballot& ballot);
 
@@ -103,8 +103,8 @@ class Store {
     std::string_view record;
     RecordHash hash;
   };
-  // Shows the committed records of a hash slot, of both databases, in the order
-  // of their stored keys, from `from` on, until `visitor` returns false.
+  // Calls `visitor` for the committed records of a hash slot in both databases,
+  // in the order of their stored keys, from `from` on, until it returns false.
   absl::Status Visit(HashSlot slot, std::string_view from,
                      absl::FunctionRef<bool(const Entry&)> visitor);
 
@@ -112,10 +112,10 @@ class Store {
   // nullopt: there is no such key.
   virtual absl::StatusOr<std::optional<std::string>> Read(
       const std::string& key) = 0;
-  // Shows what is committed, in order, from the key `begin` on and before
-  // `end`. What is behind `end` costs nothing. That matters when a server has
-  // deleted many partitions: a search for the next record would read through
-  // the tombstones of all that follow.
+  // Calls `visitor` for the committed entries in [begin, end), in order.
+  // Entries after `end` must cost nothing. Otherwise, once a server has deleted
+  // many partitions, a search for the next record would read the tombstones of
+  // all following partitions.
   virtual absl::Status Scan(std::string_view begin, std::string_view end,
                             SlotHashes::Visitor visitor) = 0;
   // Deletes the keys in `deleted`, and then makes the changes. Atomic and
@@ -123,15 +123,15 @@ class Store {
   virtual absl::Status Write(const Ranges& deleted, const Changes& changes) = 0;
 
  private:
-  // Neighbouring records.
+  // Adjacent records.
   struct Run {
-    // By stored key, with the hashes of the records.
+    // The stored key and the hash of each record.
     std::vector<std::pair<std::string, uint64_t>> records;
-    std::string end;  // No other record is before this stored key.
+    std::string end;  // No other record lies between the run and this key.
   };
 
-  // Returns what the key has become since the last Commit; nullptr: it has not
-  // changed.
+  // Returns the key's new value, or nullptr if the key has not changed since
+  // the last Commit.
   const std::optional<std::string>* Changed(const std::string& key) const;
   absl::StatusOr<std::optional<std::string>> Find(const std::string& key);
   void DeleteRun(const Run& run);
@@ -143,10 +143,10 @@ class Store {
   absl::Status ReplaceRecord(const std::string& stored_key,
                              std::optional<std::string> record);
 
-  // Since the last Commit. Changes come after range deletes.
+  // The writes since the last Commit. changes_ is applied after deleted_.
   Ranges deleted_;
   Changes changes_;
-  // For hashes_, by stored key. A key may be there more than once.
+  // What Commit applies to hashes_, by stored key. A key may occur repeatedly.
   std::vector<std::pair<std::string, uint64_t>> hash_changes_;
   SlotHashes hashes_;
 };

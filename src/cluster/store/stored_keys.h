@@ -17,15 +17,15 @@ std::string RecordKey(std::string_view key);    // Of the strong database.
 std::string VersionsKey(std::string_view key);  // Of the eventual one.
 std::string BallotKey(PartitionNumber partition);
 
-// What the keys of all records of a hash slot begin with. Of kHashSlotCount: a
-// key after those of all records.
+// Returns the prefix of the stored keys of all records in a hash slot. For
+// kHashSlotCount it returns a key after those of all records.
 std::string SlotPrefix(uint32_t slot);
-// nullopt: it is not the key of a record.
+// Returns nullopt if `stored_key` is not the key of a record.
 std::optional<HashSlot> SlotOfRecord(std::string_view stored_key);
-// The user's key. Requires: it is the key of a record.
+// Returns the user's key. Requires: `stored_key` is the key of a record.
 std::string_view KeyOfRecord(std::string_view stored_key);
-// The same of a record of the eventual database; nullopt: it is another stored
-// key.
+// Returns the user's key of a record of the eventual database, or nullopt for
+// any other stored key.
 std::optional<std::string_view> KeyOfVersions(std::string_view stored_key);
 
 }  // namespace lissom::cluster

@@ -1,5 +1,5 @@
-// What a server has stored of itself and its cluster. It acts under the map
-// that is stored here, and under no other one (rule S1).
+// What a server stores about itself and its cluster. The server acts only under
+// the map that is stored here (rule S1).
 //
 //   new directory --list of servers--> map of a cluster that does not exist yet
 //              \                                     |
@@ -20,23 +20,24 @@
 namespace lissom::cluster {
 
 struct StoredPlace {
-  // A random number of the directory, by which the map knows the server. 0: no
-  // server has used the directory yet.
+  // A random number that identifies the directory. The map recognizes the
+  // server by it. 0 if no server has used the directory yet.
   uint64_t directory = 0;
   std::shared_ptr<const Map> map = nullptr;        // Null: it has none yet.
   std::optional<std::string> vote = std::nullopt;  // See MapConsensus::Load.
-  // Why the server must not start with this directory again. OK: it may.
+  // Why the server must not start with this directory again. OK if it may.
   absl::Status failure = absl::OkStatus();
 };
 
 // kDataLoss: something is damaged.
 absl::StatusOr<StoredPlace> ReadPlace(DB& db);
 
-// Stores what `place` has, in one durable batch. The rest stays as it is.
+// Stores the fields of `place` that are set, in one durable batch. The other
+// stored fields stay as they are.
 absl::Status StorePlace(DB& db, const StoredPlace& place);
 
-// The number of the server that has this directory. 0: the map does not know
-// it.
+// Returns the number of the server that has this directory, or 0 if the map has
+// no such server.
 ServerNumber FindDirectory(const Map& map, uint64_t directory);
 
 }  // namespace lissom::cluster
