@@ -26,8 +26,8 @@ absl::Status OldDirectoryError(ServerNumber self, ServerNumber peer,
       "cluster"));
 }
 
-// What a list of Heartbeats says of `server`. The sender may know fewer servers
-// than this one, or more.
+// Returns the entry of `server` in a list of Heartbeats, or 0 if there is none.
+// The sender may know fewer or more servers than this one.
 uint64_t NumberOf(const std::vector<uint64_t>& numbers, ServerNumber server) {
   return server <= numbers.size() ? numbers[server - 1] : 0;
 }
@@ -56,7 +56,7 @@ std::vector<ServerNumber> HeartbeatTable::Others() const {
   return others;
 }
 
-// For each server three varints.
+// Writes three varints for each server.
 std::string HeartbeatTable::Encode(size_t servers) const {
   std::string bytes;
   for (size_t i = 0; i < servers; ++i) {
@@ -76,7 +76,7 @@ absl::Status HeartbeatTable::Load(std::string_view stored) {
   };
   while (servers < rows_.size() && read(rows_[servers])) ++servers;
   const Heartbeats known = Known();
-  // It has at least the servers that were there when this one joined.
+  // A valid table has at least the servers that existed when this one joined.
   if (servers >= self_ && IsPossible(known.newest) && IsPossible(known.heard) &&
       Encode(servers) == stored) {
     return absl::OkStatus();
@@ -101,9 +101,10 @@ bool HeartbeatTable::IsPossible(const std::vector<uint64_t>& numbers) const {
                      [](uint64_t number) { return number <= kMaxHeartbeat; });
 }
 
-// What `from` has heard from this server itself is compared with what was sent
-// to it. That is exact: an old copy may have passed the newest heartbeat that
-// others know of, because servers without a better memory have heard it.
+// Compares the last heartbeat that `from` received directly from this server
+// with the last one that this server sent to it. That check is exact. Checking
+// `newest` alone is not: an old copy may have counted past that number by
+// sending heartbeats to servers that did not remember a newer one.
 absl::Status HeartbeatTable::Check(ServerNumber from,
                                    const Heartbeats& heartbeats) const {
   if (!IsOther(from) || !IsPossible(heartbeats.newest) ||
@@ -122,7 +123,8 @@ absl::Status HeartbeatTable::Check(ServerNumber from,
   return absl::OkStatus();
 }
 
-// Only compares: the heartbeats are not stored yet where they come from.
+// Checks the heartbeats but does not record them, because the sender may not
+// have stored them yet.
 absl::Status HeartbeatTable::Handshake(ServerNumber from,
                                        const Heartbeats& heartbeats) {
   LISSOM_RETURN_IF_ERROR(Check(from, heartbeats));

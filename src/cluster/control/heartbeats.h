@@ -3,23 +3,24 @@
 // old copy of its directory.
 //
 // Each server numbers its heartbeats. Once a second it sends the next one to
-// three random servers, together with the newest ones that it knows of the
-// others. So every server hears of every other one within seconds, even if the
-// link between the two is broken.
+// three random servers, together with the newest heartbeats that it knows of
+// the others. So every server hears of every other one within seconds, even if
+// the link between the two is broken.
 //
-// A heartbeat is stored, with those who get it, before it is sent. So nobody
-// remembers more of a server than its own directory does:
+// A server stores each heartbeat and its receivers before it sends it. So no
+// other server knows a newer heartbeat than the sender's directory does, unless
+// that directory is an old copy:
 //
-//   server 3   sends heartbeat 50 to server 1       its directory is copied
+//   server 3   sends heartbeat 50 to server 1   its directory is copied
 //              sends heartbeat 90 to server 1
-//              starts with the copy            told[1] is 50
-//   server 1   greets server 3                 heard[3] is 90: the copy is old
+//              restarts with the copy           told[1] is 50
+//   server 1   sends a handshake to server 3    heard[3] is 90: the copy is old
 //
-// The same happens if a disk has lost synced writes. An old copy cannot catch
-// up: it sends heartbeats to a server only after the two have greeted each
-// other, and it counts none while nobody hears them.
+// The same happens if a disk has lost synced writes. An old copy cannot escape
+// this check by counting up: it sends heartbeats to a server only after their
+// handshake, and its number does not grow while it has no receivers.
 //
-// Thread-compatible. Time and random numbers are handed in.
+// Thread-compatible. The caller supplies the time and the random numbers.
 #ifndef LISSOM_SRC_CLUSTER_CONTROL_HEARTBEATS_H_
 #define LISSOM_SRC_CLUSTER_CONTROL_HEARTBEATS_H_
 
@@ -39,38 +40,41 @@ namespace lissom::cluster {
 
 class HeartbeatTable {
  public:
-  // A server is down when nobody has heard a new heartbeat of it for this long.
+  // A server is down when no new heartbeat of it has arrived for this long,
+  // directly or through other servers.
   static constexpr absl::Duration kSilence = absl::Seconds(5);
   static constexpr size_t kReceivers = 3;
-  // A server reaches it after 136 years, so a higher number is a mistake. It
-  // must not spread: the server with that number would have to stop.
+  // A server reaches this number after 136 years, so a higher one is an error.
+  // It must not spread: the server that it is attributed to would have to stop.
   static constexpr uint64_t kMaxHeartbeat = uint64_t{1} << 32;
 
   // For server `self` of `map`, with a new directory. A server that has no
   // number yet has no table.
   HeartbeatTable(ServerNumber self, const Map& map, absl::Duration now);
 
-  // Takes over what was stored last, maybe before the latest servers joined.
-  // kDataLoss: it is damaged.
+  // Loads the table that was stored last, which may lack the newest servers.
+  // kDataLoss: `stored` is damaged.
   absl::Status Load(std::string_view stored);
 
-  // There is a new map. Servers that have joined are not down yet. Those that
-  // are gone are not waited for, get no heartbeats, and are not called down.
+  // Applies a new map. Servers that have just joined do not count as down yet.
+  // Servers that are gone are not waited for, get no heartbeats, and are not
+  // reported as down.
   void SetServers(const Map& map, absl::Duration now);
 
-  // What this server says when it greets another one. Its own newest heartbeat
-  // may not be stored yet.
+  // Returns the heartbeats that this server sends in a handshake. Its own
+  // newest heartbeat may not be stored yet.
   Heartbeats Known() const;
-  // What another server says when it greets. There may be a link if the result
-  // is OK. kDataLoss: the directory of this server is an old copy, or has lost
-  // writes. The message has the numbers, and says what to do.
-  // kFailedPrecondition: what it says cannot be true.
+  // Checks the heartbeats in another server's handshake. The link may be used
+  // only if the result is OK.
+  // kDataLoss: the directory of this server is an old copy, or has lost writes.
+  // The message gives the numbers, and says what to do.
+  // kFailedPrecondition: the sender or its heartbeats are invalid.
   absl::Status Handshake(ServerNumber from, const Heartbeats& heartbeats);
-  // Whether all others have greeted since the start.
+  // Whether every other server has sent a handshake since this one started.
   bool HasMetAll() const;
 
-  // Whether there is a link to the server, over which it can hear heartbeats.
-  // No effect if it is not one of the others.
+  // Records whether there is a link over which `server` can receive heartbeats.
+  // Has no effect if `server` is this server or unknown.
   void SetLinked(ServerNumber server, bool linked, absl::Duration now);
 
   struct Heartbeat {
@@ -78,31 +82,31 @@ class HeartbeatTable {
     std::string stored;  // To be durable before `heartbeats` is sent.
     Heartbeats heartbeats;
   };
-  // The next heartbeat; call it once a second. If there are no receivers, there
-  // is nothing to store.
+  // Returns the next heartbeat; call it once a second. If there are no
+  // receivers, there is nothing to store.
   Heartbeat Next(Random& random);
-  // A heartbeat of another server. The errors are those of Handshake.
+  // Records a heartbeat of another server. The errors are those of Handshake.
   absl::Status Take(ServerNumber from, const Heartbeats& heartbeats,
                     absl::Duration now);
 
   std::vector<ServerNumber> Down(absl::Duration now) const;
-  // Those that are down, and those to which there was no link for as long. Even
-  // if they can be heard, nothing that is sent to them arrives.
+  // Returns the servers that are down, and those that have had no link to this
+  // server for kSilence. Their heartbeats may still arrive through other
+  // servers, but this server cannot send them anything.
   std::vector<ServerNumber> Unreachable(absl::Duration now) const;
-  // There can be heartbeats and links from `now` on: what was before does not
-  // count.
+  // Restarts the timeouts of Down and Unreachable. Call it when heartbeats and
+  // links become possible: the time before `now` does not count.
   void BeginToListen(absl::Duration now);
 
  private:
   struct Row {
     uint64_t newest = 0;
     uint64_t heard = 0;
-    uint64_t told =
-        0;  // The last heartbeat of this server that was sent to it.
+    uint64_t told = 0;  // The last heartbeat that this server sent to it.
     absl::Duration risen = absl::ZeroDuration();  // When `newest` last rose.
     bool met = false;
     bool linked = false;
-    // When there was a link last, or could have been. Unless there is one.
+    // While there is no link: when the last one broke, or one became possible.
     absl::Duration parted = absl::ZeroDuration();
     bool gone = false;
   };
@@ -114,7 +118,7 @@ class HeartbeatTable {
   }
   // The others, without those that are gone.
   std::vector<ServerNumber> Others() const;
-  std::string Encode(size_t servers) const;  // The first ones.
+  std::string Encode(size_t servers) const;  // Only the first `servers` rows.
   bool IsPossible(const std::vector<uint64_t>& numbers) const;
   absl::Status Check(ServerNumber from, const Heartbeats& heartbeats) const;
   std::vector<ServerNumber> ChooseReceivers(Random& random) const;

@@ -23,8 +23,9 @@ using Kind = MapMessage::Kind;
 constexpr absl::Duration kFirstWait = absl::Milliseconds(100);
 constexpr absl::Duration kMaxWait = absl::Milliseconds(1600);
 
-// More rounds than there can be for one version. A ballot may exceed the known
-// ones by this much: after one with the maximum, nobody could propose.
+// This is more rounds than one version can ever need. A ballot may exceed the
+// known ones by at most this much. Otherwise an invalid ballot with the maximum
+// round would block all further proposals.
 constexpr uint64_t kMaxNewRounds = uint64_t{1} << 32;
 
 }  // namespace
@@ -57,7 +58,7 @@ absl::Status MapConsensus::Load(std::string_view stored) {
       Encode(vote) != stored) {
     return Damaged("vote on a map", stored);
   }
-  // That version was decided later, and the map has replaced the vote.
+  // The vote is obsolete: its version has been decided since.
   if (vote.promised.epoch <= map_->version) return absl::OkStatus();
   if (vote.promised.epoch != map_->version + 1 ||
       (has_accepted && !IsNextMap(vote.map))) {
@@ -90,7 +91,7 @@ void MapConsensus::Take(ServerNumber from, const MapMessage& message, Time now,
     if (message.version < map_->version) Send(from, OwnMap(), output);
     return;
   }
-  if (message.version <= map_->version) {  // It is decided.
+  if (message.version <= map_->version) {  // That version is already decided.
     if (is_request) Send(from, OwnMap(), output);
     return;
   }
@@ -191,8 +192,8 @@ absl::Status MapConsensus::Propose(const Map& next, Time now, Output* output) {
   return absl::OkStatus();
 }
 
-// What waits for this server itself are its own proposals, and its votes on
-// them.
+// `to_self_` contains only this server's own proposals and its votes on them,
+// so it can be cleared.
 void MapConsensus::Withdraw() {
   proposal_.reset();
   to_self_.clear();
@@ -216,8 +217,8 @@ void MapConsensus::SetRetry(Time now) {
   proposal_->retry = now + wait + absl::Microseconds(random_.Uniform(micros));
 }
 
-// Refusals and answers to earlier rounds count for nothing. If no majority
-// answers, another round begins.
+// Refusals and answers to earlier rounds are ignored. If no majority answers,
+// another round begins.
 void MapConsensus::TakeAnswer(ServerNumber from, const MapMessage& answer,
                               Time now, Output* output) {
   Round& round = proposal_->round;
@@ -239,7 +240,7 @@ void MapConsensus::TakeAnswer(ServerNumber from, const MapMessage& answer,
                output);
 }
 
-// False: what the voter has accepted cannot be true.
+// Returns false if the ballot or map that the voter has accepted is invalid.
 bool MapConsensus::NoteAccepted(const MapMessage& answer) {
   if (answer.accepted == Ballot()) return true;
   if (!IsPossible(answer.accepted) || !IsNextMap(answer.map)) return false;
@@ -251,7 +252,7 @@ bool MapConsensus::NoteAccepted(const MapMessage& answer) {
   return true;
 }
 
-// Everybody gets the map, also who is gone with this step.
+// Sends the decided map to all servers, including those that this map removes.
 void MapConsensus::Decide(Output* output) {
   const std::shared_ptr<const Map> before = map_;
   const std::string bytes = std::move(proposal_->round.map);

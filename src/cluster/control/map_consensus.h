@@ -1,19 +1,19 @@
 // MapConsensus decides the next map: one Paxos decision among the voters of the
-// present map, whose value is the whole map. This is the part of one server,
+// current map, whose value is the whole map. Each server has one instance,
 // which may vote, propose, or only learn.
 //
 //   proposer --kPrepare--> voters --kPrepared, with what they accepted-->
 //            --kAccept---> voters --kAccepted--> a majority: it is decided
 //
-// A voter accepts a map only if CheckStep allows it. So the chain of maps is
-// the same for all servers, whoever proposes, and each step of it is a right
-// one. Who knows a decision forgets its vote for that version, and answers with
-// the map.
+// A voter accepts a map only if CheckStep allows it. So all servers see the
+// same chain of maps, no matter which server proposes, and each step of the
+// chain is valid. A server that knows a decision forgets its vote for that
+// version, and answers with the map.
 //
-// It is a machine without threads, time or a disk of its own, like Worker. The
-// caller makes each Output durable, then sends its messages, and only then
-// calls again. So a proposer that votes itself needs no rule of its own: it
-// puts its messages to itself aside, and takes them in the next Tick, when the
+// Like Worker, it is a state machine with no threads, clock or disk of its own.
+// The caller makes each Output durable, then sends its messages, and only then
+// calls again. So a proposer that is also a voter needs no special rule: it
+// queues its messages to itself and handles them in the next Tick, when the
 // vote is durable.
 // Thread-compatible.
 #ifndef LISSOM_SRC_CLUSTER_CONTROL_MAP_CONSENSUS_H_
@@ -43,18 +43,18 @@ class MapConsensus {
   // A server is asked for its map at most once in this time.
   static constexpr absl::Duration kAskPause = absl::Milliseconds(100);
 
-  // `start` is a number of Numbers: no earlier process of this server had it,
-  // so no proposal comes twice. `map` is the newest one that this server has
-  // stored.
+  // `start` comes from Numbers: no earlier process of this server had the same
+  // value, so no ballot is used twice. `map` is the newest map that this server
+  // has stored.
   MapConsensus(ServerNumber self, uint64_t start,
                std::shared_ptr<const Map> map, uint64_t seed);
-  // Takes over the vote that was stored last. kDataLoss: it is damaged, or
-  // newer than the stored map.
+  // Loads the vote that was stored last. kDataLoss: the vote is damaged, or too
+  // new for the stored map.
   absl::Status Load(std::string_view vote);
 
   struct Output {
-    // What is to be durable before the messages leave: the vote, and the map if
-    // it is a new one. The server acts under that from then on.
+    // The vote and the new map, if set, must be durable before the messages are
+    // sent. The server acts under the new map from then on.
     std::optional<std::string> vote = std::nullopt;
     std::shared_ptr<const Map> map = nullptr;
     std::vector<Outgoing> messages = {};
@@ -67,22 +67,23 @@ class MapConsensus {
   // then map() changes. Requires: proposing() is false.
   // kInvalidArgument: CheckStep does not allow it, so no voter would accept it.
   absl::Status Propose(const Map& next, Time now, Output* output);
-  // Ends that early. The map may still be decided: if a voter has accepted it,
-  // the next proposer takes it over.
+  // Stops proposing. The map may still be decided: if a voter has accepted it,
+  // the next proposer adopts it.
   void Withdraw();
   bool proposing() const { return proposal_.has_value(); }
 
-  // A message of another server. What cannot be true is dropped.
+  // Handles a message from another server. Invalid messages are dropped.
   void Take(ServerNumber from, const MapMessage& message, Time now,
             Output* output);
-  // A map that came with a handshake. It is taken if it is newer, and of this
+  // Adopts a map that came with a handshake, if it is newer and belongs to this
   // cluster.
   void Learn(std::string_view map, Output* output);
-  // Another server has this version. If it is newer, this one asks for it.
+  // Notes that `from` has this version of the map, and asks for it if it is
+  // newer.
   void Hear(ServerNumber from, uint64_t version, Time now, Output* output);
 
-  // Takes the messages to itself, and proposes again if there was no majority
-  // in time. Call it at NextTimer(), or later.
+  // Handles the messages that this server sent to itself, and proposes again if
+  // no majority answered in time. Call it at NextTimer(), or later.
   void Tick(Time now, Output* output);
   Time NextTimer() const;
 
@@ -90,22 +91,23 @@ class MapConsensus {
   struct Vote {
     Ballot promised;
     Ballot accepted;  // Zeros: nothing.
-    std::string map;  // That was accepted.
+    std::string map;  // The map that was accepted.
 
     bool operator==(const Vote&) const = default;
   };
   // One attempt of a proposer, under a ballot of its own.
   struct Round {
     Ballot ballot;
-    // What the voters are to accept. If one of them has accepted a map before,
-    // it is the one with the highest ballot: it may be decided already.
+    // The map that the voters are asked to accept. If voters have already
+    // accepted maps, it is the one with the highest ballot, because that map
+    // may already be decided.
     std::string map;
     Ballot highest = {};
     bool is_accepting = false;  // A majority has promised.
     ServerSet answered = {};
   };
   struct Proposal {
-    std::string map;  // That the caller wants.
+    std::string map;  // The map that the caller wants.
     absl::Duration wait;
     Time retry = absl::ZeroDuration();
     Round round = {};
@@ -139,11 +141,12 @@ class MapConsensus {
 
   // These are about the version after map_'s.
   Vote vote_;
-  uint64_t highest_round_ = 0;  // Of all ballots that it has seen.
+  uint64_t highest_round_ = 0;  // Of all ballots that this server has seen.
   std::optional<Proposal> proposal_;
 
   std::vector<MapMessage> to_self_;
-  std::map<ServerNumber, Time> asked_;  // Who, and when: in the last kAskPause.
+  // The servers that were asked for their map in the last kAskPause, and when.
+  std::map<ServerNumber, Time> asked_;
 };
 
 }  // namespace lissom::cluster

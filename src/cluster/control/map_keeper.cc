@@ -10,14 +10,14 @@
 namespace lissom::cluster {
 namespace {
 
-// How often finished copies are reported, and how often the planner looks at
-// the cluster if it hears nothing.
+// How often finished copies are reported, and how often the planner runs if
+// nothing happens.
 constexpr absl::Duration kInterval = absl::Seconds(1);
-// How long it gathers news before it plans. Each map goes to all servers, so
-// there should not be one for each report.
+// How long the planner collects reports before it plans. Each map goes to all
+// servers, so there should not be a new map for each report.
 constexpr absl::Duration kPlanPause = absl::Milliseconds(100);
 
-// Whether `server` gets a copy.
+// Whether `server` is receiving a copy of the partition.
 bool IsFilling(const PartitionMap& partition, ServerNumber server) {
   const std::vector<Replica>& replicas = partition.replicas();
   return Contains(partition.learners(), server) ||
@@ -108,8 +108,8 @@ uint64_t MapKeeper::Request(MapChange change) {
   return last_request_;
 }
 
-// Only what the first request wants is proposed. If that was a plan, it comes
-// again.
+// Only the first request is ever proposed. If the withdrawn proposal was a plan
+// instead, the planner proposes it again.
 void MapKeeper::Withdraw(uint64_t request) {
   if (!requests_.empty() && requests_.front().number == request) {
     consensus_.Withdraw();
@@ -120,7 +120,7 @@ void MapKeeper::Withdraw(uint64_t request) {
   has_news_ = true;
 }
 
-// Proposes what the first request wants, until the map has it.
+// Proposes the change of the first request until the map contains it.
 void MapKeeper::ServeRequests(Time now, Output* output) {
   while (!requests_.empty() && !consensus_.proposing()) {
     const absl::StatusOr<Map> next = Apply(*map(), requests_.front().change);

@@ -1,18 +1,21 @@
-// MapKeeper is a server's part in everything that changes the map: it votes,
-// gathers the reports of servers that get copies, and proposes what somebody
-// asks for or what the plan of the cluster wants next.
+// MapKeeper does a server's part in changing the map. It votes, collects the
+// reports of servers that receive copies, and proposes requested changes and
+// the next step of the plan (map/plan.h).
 //
-// Of the voters, the first one that is up makes the plans. Two planners at once
-// do no harm: each version is decided once, and the other plans again.
+// The first voter that is up is the planner. Two planners at once do no harm:
+// each version is decided only once, and the planner that loses plans again.
 //
-// Like MapConsensus it is a machine without threads, time or a disk of its own.
-// The server calls it from a thread, the simulator from a loop, both like this:
+// Like MapConsensus, it is a state machine with no threads, clock or disk of
+// its own. The server calls it from a thread and the simulator from a loop,
+// both like this:
 //
-//   keeper.Tick(now, down, &output);       // Or Take, Learn, Request,
-//   NoteOwnCaughtUp. store output.vote and output.map in one durable batch, if
-//   there are any; act under output.map, if there is one; then send
-//   output.messages, and tell who waits for output.answers. If that cannot be
-//   stored, nothing leaves, and it is tried again before the next call.
+//   1. Call Tick, Take, Learn, Request or NoteOwnCaughtUp.
+//   2. Store output.vote and output.map, if set, in one durable batch.
+//   3. Act under output.map, if it is set.
+//   4. Send output.messages, and deliver output.answers to those waiting.
+//
+// If step 2 fails, send nothing, and retry it before the next call.
+//
 // Thread-compatible.
 #ifndef LISSOM_SRC_CLUSTER_CONTROL_MAP_KEEPER_H_
 #define LISSOM_SRC_CLUSTER_CONTROL_MAP_KEEPER_H_
@@ -38,7 +41,7 @@ namespace lissom::cluster {
 
 class MapKeeper {
  public:
-  // A move to a server is given up when it was down for this long.
+  // A move to a server is cancelled when the server has been down this long.
   static constexpr absl::Duration kSilence = absl::Seconds(10);
 
   struct Options {
@@ -54,8 +57,8 @@ class MapKeeper {
 
   struct Answer {
     uint64_t request = 0;
-    // OK: the map has it now, or there was nothing to change. Others: those of
-    // Apply.
+    // OK: the map now contains the change, or there was nothing to change. The
+    // errors are those of Apply.
     absl::Status result;
   };
   struct Output : MapConsensus::Output {
@@ -65,31 +68,35 @@ class MapKeeper {
   // The newest decided map that this server knows.
   const std::shared_ptr<const Map>& map() const { return consensus_.map(); }
 
-  // A MapMessage or CaughtUp of another server. Others are ignored.
+  // Handles a MapMessage or CaughtUp from another server. Other messages are
+  // ignored.
   void Take(ServerNumber from, const Body& message, Time now, Output* output);
   // See MapConsensus.
   void Learn(std::string_view map, Output* output);
-  // Another server has this version. If it is newer, this one asks for it.
+  // Notes that `from` has this version of the map, and asks for it if it is
+  // newer.
   void Hear(ServerNumber from, uint64_t version, Time now, Output* output) {
     consensus_.Hear(from, version, now, output);
   }
-  // This server has all records of these partitions, or leaves and is empty.
-  // (Its workers say so.) It tells the voters until the map has changed.
+  // Records a report of this server's workers: it has all records of these
+  // partitions, or it is leaving and has no records left. The report is sent to
+  // the voters repeatedly until the map has changed.
   void NoteOwnCaughtUp(const CaughtUp& caught_up);
 
-  // Somebody wants this change, and waits for the Answer. Returns the number of
-  // the request, which is not 0.
+  // Queues a change, whose result comes later as an Answer. Returns the number
+  // of the request, which is not 0.
   uint64_t Request(MapChange change);
-  // Nobody waits for it any more, so it is not proposed again. The change may
-  // still come: see MapConsensus::Withdraw. Needs no memory.
+  // Cancels a request, so that it is not proposed again. The change may still
+  // happen: see MapConsensus::Withdraw. Does not allocate memory.
   void Withdraw(uint64_t request);
 
-  // Goes on with what is to be done. `down` are the servers that nobody has
-  // heard for some seconds, or that cannot be reached. Call it at NextTimer(),
-  // and soon after Request and NoteOwnCaughtUp.
-  // `unreachable` are those that this server cannot send anything to, and
-  // nothing is to move there. Servers may differ on these, so they do not
-  // decide who plans: two planners would undo each other's maps.
+  // Does the work that is due. Call it at NextTimer(), and soon after Request
+  // and NoteOwnCaughtUp.
+  // `down` are the servers that have sent no heartbeat for some seconds, or
+  // that cannot be reached. `unreachable` are those that this server cannot
+  // send anything to; no copy moves to them. Servers may disagree about
+  // `unreachable`, so it does not affect the choice of the planner: two
+  // planners would undo each other's maps.
   void Tick(Time now, const std::vector<ServerNumber>& down, Output* output,
             const std::vector<ServerNumber>& unreachable = {});
   Time NextTimer() const;
@@ -110,19 +117,19 @@ class MapKeeper {
 
   const Options options_;
   MapConsensus consensus_;
-  // Tick has something new to look at.
+  // Whether something has changed that Tick must handle.
   bool has_news_ = false;
 
-  // Who has all records of which partition, and the epoch under which it got
-  // them. Those of this server are its own reports.
+  // Which server has all records of which partition, and the epoch under which
+  // it got them. The entries of this server are its own reports.
   std::map<std::pair<PartitionNumber, ServerNumber>, Epoch> caught_up_;
-  std::set<ServerNumber> empty_;  // Those that leave and have no records.
+  std::set<ServerNumber> empty_;  // Leaving servers that have no records.
   Time next_report_ = -absl::InfiniteDuration();
 
   std::deque<Waiting> requests_;
   uint64_t last_request_ = 0;
 
-  std::map<ServerNumber, Time> down_since_;  // Or unreachable.
+  std::map<ServerNumber, Time> down_since_;  // Includes unreachable servers.
   Time next_plan_ = -absl::InfiniteDuration();
 };
 
