@@ -1,5 +1,5 @@
-// One server of a cluster that keeps its keys together. Run it in several
-// terminals, each with a directory of its own and another number from 1 to 9:
+// This program is one server of a cluster with shared keys. Run it in several
+// terminals, each with its own directory and its own number from 1 to 9:
 //
 //   cluster_node DIRECTORY NUMBER
 //
@@ -20,8 +20,8 @@
 
 namespace {
 
-// Adds one to the number that `key` has, and returns it. Other servers may do
-// the same at the same time: if one was faster, PutIf returns false.
+// Increments the number stored at `key`, and returns the result. Other servers
+// may do the same concurrently: if one was faster, PutIf returns false.
 absl::StatusOr<int> CountUp(lissom::Cluster& cluster, const std::string& key) {
   while (true) {
     const absl::StatusOr<std::string> old = cluster.Get(key);
@@ -55,7 +55,7 @@ void Obey(lissom::Cluster& cluster, const std::string& line) {
 
 absl::Status Run(const std::string& path, int number) {
   lissom::ClusterOptions options;
-  // A server that is alone takes any port.
+  // A server that runs alone uses any free port.
   options.address = "127.0.0.1:" + std::to_string(number ? 17100 + number : 0);
   if (number > 1) options.join = "127.0.0.1:17101";
   auto cluster = lissom::Cluster::Open(options, path);

@@ -16,16 +16,16 @@
 // -DLISSOM_CLUSTER=ON; link lissom::cluster.
 //
 // Servers can be added, removed and replaced while the cluster works. The data
-// then move by themselves, and reads and writes go on:
+// then move automatically, and reads and writes continue:
 // - To add a server, start it with the address of any other one in
 //   ClusterOptions::join.
-// - To remove a server, call Leave at any of them. It gives its data to the
-//   others. When they have all, its calls return kCancelled, and it can be
-//   closed.
+// - To remove a server, call Leave at any server. The leaving server transfers
+//   its data to the others. When that is complete, its calls return kCancelled,
+//   and it can be closed.
 // - If a server is lost with its data, call Replace at any other one. New
 //   copies are made from those that are left. A new server may join before or
 //   after that. If it is to have the same address, it joins after it.
-// WaitUntilSettled waits until nothing is to move any more, and all servers are
+// WaitUntilSettled waits until no data are left to move, and all servers are
 // up. Until then a further failure may make some keys unavailable. DescribeJson
 // shows the servers, their numbers, and what is left to do.
 //
@@ -41,20 +41,20 @@
 // as a cluster of its own. So when a cluster has grown from one server, name
 // another one in the first server's `join`.
 //
-// What is promised of Get, Put, Delete and PutIf:
+// Get, Put, Delete and PutIf give these guarantees:
 // - Each call seems to happen at one moment between its begin and its end, as
 //   if there were a single copy of the key (linearizability). This is so even
 //   if servers crash or pause, clocks are wrong, and the network fails.
-// - An acknowledged write is not lost as long as the disks of most servers that
-//   keep the key are intact.
-// - A key can be read and written as long as most servers that keep it work and
-//   reach each other.
+// - An acknowledged write is not lost as long as a majority of the servers that
+//   keep the key have intact disks.
+// - A key can be read and written as long as a majority of the servers that
+//   keep it work and reach each other.
 // - A call that fails says whether it certainly wrote nothing.
 // Without ClusterOptions::sync_every_write, the first two are not promised
 // after a power cut.
 //
 // GetVersions, PutVersion and DeleteVersions use a second database, the
-// eventual one. Its keys are apart: Get does not find what PutVersion has put.
+// eventual one. It has its own keys: Get does not find what PutVersion has put.
 // With r and w of 1 in CallOptions, one server is enough to use it, even if all
 // others are down or cut off. So two programs may change a key without knowing
 // of each other. Then the database keeps both values, which are called
@@ -113,31 +113,31 @@ struct ClusterOptions {
   // directory, and without `join`, this server alone.
   std::vector<std::string> servers = {};
 
-  // Joins the cluster that has a server at this address. If it does not answer,
-  // this server tries again and again. Without effect if the directory belongs
-  // to a cluster.
+  // Joins the cluster that has a server at this address. If that server does
+  // not answer, this one keeps retrying. Ignored if the directory already
+  // belongs to a cluster.
   std::string join = {};
 
   // The number of a server that is to come back as a new one, without data,
   // because it was replaced or has left, or its directory is an old copy. 0:
-  // none. If `path` is the directory of that server, it gets another name, such
-  // as PATH.old-1, which the log says. Then the server joins its cluster with a
-  // new directory, and gets a new number. So later starts with the same options
-  // use the new directory.
+  // none. If `path` is the directory of that server, it is renamed, for example
+  // to PATH.old-1, and the new name is logged. Then the server joins its
+  // cluster with a new directory, and gets a new number. So later starts with
+  // the same options use the new directory.
   // The directory stays as it is if no other server answers, or if the cluster
   // needs its data: then Open fails, and says why.
   int rejoin = 0;
 
-  // The server's share of the data: one with the weight 2 keeps twice as many
-  // as one with 1. From 0 to 1000, with up to two decimals. 0: it keeps none,
-  // and passes all calls on. The first server cannot begin with 0.
-  // This and the next two are for a server that joins, and for the first one of
-  // a cluster that begins with one. Later starts ignore them; SetWeight changes
+  // The server's share of the data: a server with weight 2 keeps twice as much
+  // as one with weight 1. From 0 to 1000, with up to two decimals. 0: it keeps
+  // no data, and forwards all calls. The first server cannot begin with 0.
+  // This option and the next two apply to a server that joins, and to a server
+  // that creates a cluster alone. Later starts ignore them; SetWeight changes
   // the weight.
   double weight = 1;
 
-  // Names of the place where the server stands. The copies of a key are in
-  // different data centres, and in different racks, if there are enough.
+  // The location of the server. The copies of a key are placed in different
+  // data centres, and in different racks, if there are enough.
   std::string rack = {};
   std::string data_center = {};
 
@@ -155,9 +155,9 @@ struct ClusterOptions {
   // new directory, 1024.
   std::optional<int> partitions = std::nullopt;
 
-  // Acknowledge a write only when it survives a power cut. If this is off,
-  // writes are faster, but a power cut may take the last second of each server
-  // that it hits. That suits a cache.
+  // Acknowledge a write only when it would survive a power cut. If this is off,
+  // writes are faster, but each server that loses power may lose its last
+  // second of writes. That suits a cache.
   bool sync_every_write = true;
 
   // Allow addresses that other machines can reach. Nothing is encrypted yet,
@@ -186,9 +186,9 @@ struct CallOptions {
   int w = kQuorum;
 
   // For the eventual database: only servers that keep the key may answer. If
-  // this is off, and one of them does not answer in time, another server of the
-  // cluster stands in for it. The fallback takes writes, and passes them on
-  // when that server answers again. Until then reads may miss them.
+  // this is off, and one of them does not answer in time, another server acts
+  // as its fallback. The fallback accepts writes, and delivers them when that
+  // server answers again (hinted handoff). Until then reads may miss them.
   // If all calls on a key are strict, and r + w is more than the number of
   // copies, GetVersions finds every acknowledged write, or what replaced it.
   bool strict = false;
@@ -198,7 +198,7 @@ struct CallOptions {
   absl::Duration timeout = absl::Seconds(2);
 };
 
-// What a key has in the eventual database.
+// The values of a key in the eventual database.
 struct Versions {
   // The newest first, by the clocks of the servers that were called. More than
   // one: siblings. None: there is no such key.
@@ -299,8 +299,8 @@ class LISSOM_EXPORT Cluster final {
   // if one of them is down. The first start takes until all servers have met:
   // then the cluster is created. Calls wait, too, but not longer than their
   // timeout.
-  // kUnavailable: not yet, and why. Wait again.
-  // kDataLoss, kCancelled: never, as for the calls above.
+  // kUnavailable: not ready yet; the message says why. Wait again.
+  // kDataLoss, kCancelled: it will never be ready; see the calls above.
   absl::Status WaitUntilReady(absl::Duration timeout);
 
   // The addresses of the servers that this one is not connected to, in the
@@ -325,7 +325,7 @@ class LISSOM_EXPORT Cluster final {
   //   data_center, rack, weight
   //   state                 "member", "leaving" or "gone"
   // and, if it is not gone:
-  //   down                  whether nobody has heard it for some seconds
+  //   down                  whether no server has heard it for some seconds
   //   connected             whether this server can send to it
   //   partitions            how many it keeps
   //   partitions_to_come    of how many it has a copy that does not count yet:
@@ -336,25 +336,26 @@ class LISSOM_EXPORT Cluster final {
 
   // Waits until all data are where they belong, no server is leaving, and all
   // are up. Then one more server may fail or be stopped, if there are enough.
-  // kUnavailable: not yet, and what is left. The message names the servers that
+  // kUnavailable: not settled yet. The message says what is left, which servers
   // are down, and what to do about them. Wait again.
-  // kDataLoss, kCancelled: never, as for the calls on keys.
+  // kDataLoss, kCancelled: waiting will not help; see the calls on keys.
   absl::Status WaitUntilSettled(absl::Duration timeout);
 
   // Leave, Replace and SetWeight change the cluster, through any of its
   // servers. They return when the change is decided, after 2 seconds at most.
-  // The data move later: see WaitUntilSettled. OK if it was so already, too.
+  // The data move later: see WaitUntilSettled. They also return OK if the
+  // change was already made.
   // kNotFound: the cluster has never had a server with this number.
   // kFailedPrecondition: it cannot be done now. The message says why, and what
   // to do instead.
   // kUnavailable: the servers have not agreed in time. The change may still
-  // come, and the same call can be made again.
+  // take effect, and the same call can be made again.
   // kDataLoss, kCancelled: as for the calls on keys. But the change may still
-  // come.
+  // take effect.
 
-  // Moves the data of a server to the others. Then it is no server of the
-  // cluster any more. Refused if the server is down, or if there would be too
-  // few servers for the copies.
+  // Moves the data of a server to the others, and then removes it from the
+  // cluster. Refused if the server is down, or if there would be too few
+  // servers for the copies.
   absl::Status Leave(int server);
 
   // Removes a server that is lost with its data. Others make new copies from
@@ -365,7 +366,7 @@ class LISSOM_EXPORT Cluster final {
   absl::Status Replace(int server);
 
   // Gives a server another share of the data: see ClusterOptions::weight.
-  // kInvalidArgument: that is no weight.
+  // kInvalidArgument: `weight` is not a valid weight.
   absl::Status SetWeight(int server, double weight);
 
  private:

@@ -26,13 +26,13 @@
 namespace lissom {
 namespace {
 
-// Handshakes other servers, and judges by the maps that come with their
-// refusals.
+// Asker starts handshakes with other servers, and derives the answer from the
+// maps that come with their refusals.
 class Asker final : public cluster::Receiver, public Logger {
  public:
   explicit Asker(const ReplaceQuestion& question) : question_(question) {}
 
-  // nullopt: nobody has answered in time.
+  // Returns nullopt if no server has answered in time.
   std::optional<absl::Status> Await(absl::Duration timeout) {
     const std::shared_ptr<Clock> clock = Clock::System();
     const absl::Duration end = clock->Monotonic() + timeout;
@@ -45,8 +45,9 @@ class Asker final : public cluster::Receiver, public Logger {
     return CopyForThread(*answer_);
   }
 
-  // It wants to join with the directory that the cluster knows. That changes
-  // nothing: the server has joined already, or its directory is refused.
+  // Asks to join with the directory that the cluster already knows. That
+  // changes nothing: the server has joined already, or its directory is
+  // refused.
   cluster::Hello OwnHello() override {
     cluster::Server self = question_.known.servers[question_.server - 1];
     self.number = 0;
@@ -58,9 +59,10 @@ class Asker final : public cluster::Receiver, public Logger {
   void TakeRefusal(cluster::ServerNumber /*server*/, const absl::Status& why,
                    const std::string& map) override {
     const absl::StatusOr<cluster::Map> newest = cluster::DecodeMap(map);
-    if (!newest.ok() || newest->cluster == 0) return;  // It knows no cluster.
+    if (!newest.ok() || newest->cluster == 0) return;  // Not in a cluster.
     absl::Status answer = Judge(*newest);
-    // It knows who is down, too. A server that is gone is not needed any more.
+    // The other server also knows which servers are down, so its refusal
+    // counts. But a server that is gone is no longer needed.
     if (answer.ok() && newest->Find(question_.server) != nullptr &&
         absl::IsFailedPrecondition(why)) {
       answer = CopyForThread(why);
@@ -70,7 +72,7 @@ class Asker final : public cluster::Receiver, public Logger {
     answered_.SignalAll();
   }
 
-  // Whoever has no number gets no link.
+  // The asker has no server number, so it accepts no links.
   absl::StatusOr<uint64_t> Handshake(const cluster::Hello& /*peer*/) override {
     return absl::UnavailableError("this server only asks");
   }
@@ -79,7 +81,7 @@ class Asker final : public cluster::Receiver, public Logger {
   void LoseLink(cluster::ServerNumber) override {}
   void GainLink(cluster::ServerNumber) override {}
 
-  // What the links say. The answer is enough.
+  // Drops the log lines of the links: the caller needs only the answer.
   void Log(LogLevel, std::string_view) override {}
 
  private:

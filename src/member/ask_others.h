@@ -1,5 +1,5 @@
 // Before a server gives up its data to come back as a new one, it asks the
-// others whether the cluster can do without them. The question changes nothing.
+// others whether the cluster still needs that data. Asking changes nothing.
 #ifndef LISSOM_SRC_MEMBER_ASK_OTHERS_H_
 #define LISSOM_SRC_MEMBER_ASK_OTHERS_H_
 
@@ -13,15 +13,16 @@
 namespace lissom {
 
 struct ReplaceQuestion {
-  cluster::ServerNumber server = 0;       // Is to be replaced.
-  cluster::Map known = {};                // A map that has it. It may be old.
+  cluster::ServerNumber server = 0;       // The server to replace.
+  cluster::Map known = {};                // Lists it. May be outdated.
   std::vector<std::string> through = {};  // Where other servers may be.
 };
 
-// OK: a new server can take the place of `question.server`, or that is gone.
-// The first server that answers decides, by the newest map that it knows.
-// kFailedPrecondition: it cannot, and why. kUnavailable: nobody has answered
-// within `timeout`.
+// Returns OK if a new server can replace `question.server`, or if that server
+// is already gone. The first server that answers decides, using the newest map
+// that it knows.
+// kFailedPrecondition: the server cannot be replaced; the message says why.
+// kUnavailable: no server has answered within `timeout`.
 absl::Status AskOthers(const ReplaceQuestion& question,
                        absl::Duration timeout = absl::Seconds(5));
 

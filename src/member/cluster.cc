@@ -1,5 +1,5 @@
-// The facade over Member: calls wait for their answers, no exception gets out,
-// and a forked child is refused.
+// Cluster is a facade over Member: calls block until they are answered, no
+// exception escapes, and calls from a forked child are refused.
 #include "lissom/cluster.h"
 
 #include <utility>
@@ -32,11 +32,11 @@ using cluster::Server;
 static_assert(CallOptions::kQuorum == Level::kQuorum);
 static_assert(CallOptions::kAll == Level::kAll);
 
-// The answer to a call, which comes in another thread.
+// PendingReply waits for the answer to a call, which another thread delivers.
 class PendingReply {
  public:
   void Set(absl::StatusOr<Reply> reply) {
-    // Somebody waits for it, also if there is no memory for a copy.
+    // The caller is waiting, so set the reply even if copying it fails.
     Quietly([&] {
       if (!reply.ok()) reply = CopyForThread(reply.status());
     });
@@ -99,7 +99,8 @@ class Cluster::Impl {
   bool inherited() const { return opened_.inherited(); }
   Member& member() { return *member_; }
 
-  // The result of `body`, if the cluster is open and nothing is thrown.
+  // Returns the result of `body`, or an error if the cluster is not open or
+  // `body` throws.
   template <typename Body>
   auto Run(Body body) -> decltype(body()) {
     if (opened_.open()) return Guarded(body);
@@ -129,7 +130,7 @@ class Cluster::Impl {
     return Call(std::move(command), options.timeout);
   }
 
-  // Of PutVersion and DeleteVersions. Returns the new context.
+  // Implements PutVersion and DeleteVersions. Returns the new context.
   absl::StatusOr<std::string> Replace(Command command,
                                       std::optional<std::string_view> context,
                                       const CallOptions& options) {
@@ -290,7 +291,7 @@ std::vector<std::string> Cluster::MissingServers() const {
   Quietly([&] {
     const Member& member = impl_->member();
     const std::vector<cluster::ServerNumber> numbers = member.MissingLinks();
-    // Later, so it has all of them.
+    // Read the servers after the numbers, so that the list contains them all.
     const std::vector<Server> servers = member.servers();
     for (const cluster::ServerNumber number : numbers) {
       missing.push_back(servers[number - 1].address);

@@ -17,14 +17,15 @@ using cluster::Server;
 using cluster::ServerNumber;
 using Json = nlohmann::ordered_json;
 
-// How many partitions a server has a copy of, and how many it gets one of.
+// Counts the partitions that a server has a copy of, and those that it is about
+// to get a copy of.
 struct Share {
   size_t has = 0;
   size_t gets = 0;
 };
 
 std::vector<Share> SharesOf(const cluster::Map& map) {
-  std::vector<Share> shares(map.servers.size() + 1);  // By number; 0: nobody.
+  std::vector<Share> shares(map.servers.size() + 1);  // By number; 0: none.
   for (const cluster::PartitionMap& partition : map.partitions) {
     for (const cluster::Replica& replica : partition.replicas()) {
       ++shares[replica.server].has;
@@ -49,7 +50,8 @@ const char* NameOf(Server::State state) {
   return "";
 }
 
-// Where Redis clients connect, if the server is a lissomd. Empty: it is none.
+// Returns the address for Redis clients, assuming that the server is a lissomd.
+// Returns "" if it cannot be one.
 std::string ClientsOf(const ClusterStatus& status, const Server& server) {
   if (server.number == status.self && !status.own_clients.empty()) {
     return status.own_clients;
@@ -93,7 +95,7 @@ ClusterStatus StatusOf(Member& member) {
   const absl::Status ready = member.AwaitReady(absl::ZeroDuration());
   absl::string_view problem = ready.message();
   absl::ConsumePrefix(&problem, "nothing was written: ");  // For calls.
-  // The map comes last: it has all servers that the lists name.
+  // Read the map last, so that it contains all servers that the lists name.
   ClusterStatus status = {.self = member.self(),
                           .problem = std::string(problem),
                           .to_do = ready.ok() ? WhatIsLeft(member) : "",

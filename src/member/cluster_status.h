@@ -14,7 +14,7 @@
 
 namespace lissom {
 
-// The servers of lissomd meet each other on the port for clients plus this.
+// lissomd listens for other servers on its client port plus this offset.
 inline constexpr uint16_t kServerPortOffset = 10'000;
 
 struct ClusterStatus {
@@ -22,8 +22,8 @@ struct ClusterStatus {
   cluster::ServerNumber self = 0;
   // Why calls cannot succeed. Empty: they can.
   std::string problem = {};
-  // Why one more server must not fail or be stopped now, if calls can succeed.
-  // Empty: one may.
+  // Why it is not yet safe to lose or stop one more server. Empty if it is
+  // safe, or if there is a `problem`.
   std::string to_do = {};
   std::vector<cluster::ServerNumber> down = {};
   std::vector<cluster::ServerNumber> not_connected = {};
@@ -34,7 +34,7 @@ struct ClusterStatus {
 
 ClusterStatus StatusOf(Member& member);
 
-// Text that is not UTF-8, in the name of a rack, is replaced.
+// Bytes that are not valid UTF-8, as in the name of a rack, are replaced.
 std::string ToJson(const ClusterStatus& status);
 
 }  // namespace lissom

@@ -1,9 +1,9 @@
 // DirectoryLog is the LOG in the directory of a database, where the database
 // and the cluster layer write together.
 //
-// The file is created with the first line. That is one of the database, which
-// holds the lock of the directory by then. So a server that cannot start does
-// not put the LOG of a running one aside.
+// The file is created when the first line is logged. That line comes from the
+// database, which has locked the directory by then. So a server that cannot
+// start does not rename the LOG of a running one.
 //
 // Threads: thread-safe.
 #ifndef LISSOM_SRC_MEMBER_DIRECTORY_LOG_H_

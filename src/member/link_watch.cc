@@ -28,8 +28,8 @@ absl::StatusOr<uint64_t> LinkWatch::Handshake(const cluster::Hello& peer) {
   return link;
 }
 
-// The node is told first: whoever sees a change here can rely on the node's
-// knowing it, too.
+// Tell the node first, so that a thread that sees a change here can rely on the
+// node having seen it, too.
 void LinkWatch::LoseLink(cluster::ServerNumber server) {
   node_.LoseLink(server);
   Change(server, [](Peer& peer) { peer.linked = false; });

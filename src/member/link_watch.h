@@ -1,5 +1,5 @@
-// LinkWatch stands between the transport and the node, and remembers to which
-// servers this one has no link, for people who ask.
+// LinkWatch passes the transport's calls to the node, and records to which
+// servers this one has no link, for status reports.
 //
 //   transport --what it receives--> LinkWatch --the same--> node
 //
@@ -30,9 +30,9 @@ class LinkWatch final : public cluster::Receiver {
   LinkWatch(cluster::Receiver& node, Clock& clock)
       : node_(node), clock_(clock) {}
 
-  // The servers of `map` without a link to `self`, in order. While the cluster
-  // is being created there are no links yet: then these are the servers that do
-  // not greet. None if `map` is null.
+  // Returns the servers of `map` that have no link to `self`, in order. While
+  // the cluster is being created there are no links yet, so it returns the
+  // servers that are not attempting a handshake. Returns none if `map` is null.
   std::vector<cluster::ServerNumber> Missing(const cluster::Map* map,
                                              cluster::ServerNumber self) const;
 
@@ -53,7 +53,7 @@ class LinkWatch final : public cluster::Receiver {
  private:
   struct Peer {
     bool linked = false;
-    // When it last greeted and was told to come again.
+    // When its handshake was last answered with "try again later".
     absl::Duration waited = -absl::InfiniteDuration();
   };
 
@@ -63,7 +63,7 @@ class LinkWatch final : public cluster::Receiver {
   cluster::Receiver& node_;
   Clock& clock_;
   mutable Mutex mu_;
-  // Those that were heard of. There are no more than kMaxServers.
+  // The servers seen so far, at most kMaxServers.
   std::map<cluster::ServerNumber, Peer> peers_ ABSL_GUARDED_BY(mu_);
 };
 

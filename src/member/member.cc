@@ -16,8 +16,8 @@
 namespace lissom {
 namespace {
 
-// Before a new database is created, it must be clear that there can be such a
-// cluster: a refused start leaves no files behind.
+// Checks that the options describe a possible cluster before it creates a new
+// database, so that a refused start leaves no files behind.
 absl::StatusOr<std::unique_ptr<DB>> OpenDatabase(const MemberOptions& options,
                                                  bool rejoins) {
   Options db = options.db;
@@ -67,7 +67,7 @@ absl::StatusOr<std::unique_ptr<Member>> Member::Open(MemberOptions options) {
   return member;
 }
 
-// The address comes first: if it is taken, no database is created.
+// Listen first, so that no database is created if the address is in use.
 absl::Status Member::OpenAll() {
   LISSOM_RETURN_IF_ERROR(transport_.Listen(options_.address));
   LISSOM_ASSIGN_OR_RETURN(NumericAddress own,
@@ -144,7 +144,7 @@ absl::Status Member::CheckChange(const cluster::MapChange& change) const {
                      " is the only one of the cluster, and cannot be removed: "
                      "let another server join first"));
   }
-  // It could not give its data to the others.
+  // A server that is down cannot transfer its data to the others.
   if (change.kind == Kind::kLeave &&
       cluster::Contains(DownServers(), change.server)) {
     return absl::FailedPreconditionError(DownText(change.server));
@@ -152,7 +152,8 @@ absl::Status Member::CheckChange(const cluster::MapChange& change) const {
   return absl::OkStatus();
 }
 
-// A server that was killed a moment ago is not connected, and not down yet.
+// A server that was just killed is disconnected, but does not count as down
+// yet.
 std::string Member::DescribeAbsent() const {
   const std::vector<cluster::ServerNumber> down = DownServers();
   std::vector<std::string> texts;
@@ -168,7 +169,7 @@ std::string Member::DescribeAbsent() const {
 }
 
 absl::Status Member::AwaitSettled(absl::Duration timeout) {
-  // Nobody tells when a server is heard again.
+  // Poll, because there is no notification when a server is heard again.
   constexpr absl::Duration kLook = absl::Milliseconds(100);
   const absl::Duration end = options_.clock->Monotonic() + timeout;
   while (true) {

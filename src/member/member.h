@@ -6,10 +6,10 @@
 //                   database
 //
 // Members with the same list of servers create the cluster when all of them
-// have met. A server of one is a cluster at once. Others join a cluster that
-// exists.
+// have met. A single server forms a cluster at once. Other servers join an
+// existing cluster.
 //
-// Threads: thread-safe, but Close is for the owner.
+// Threads: thread-safe, but only the owner may call Close.
 #ifndef LISSOM_SRC_MEMBER_MEMBER_H_
 #define LISSOM_SRC_MEMBER_MEMBER_H_
 
@@ -40,17 +40,18 @@ class Member final {
  public:
   using Done = cluster::Node::Done;
 
-  // Does not wait for the other servers; calls do, for their timeout. Only a
+  // Does not wait for the other servers; calls do, up to their timeout. Only a
   // server that comes back as a new one (MemberOptions::rejoin) asks the others
   // first, for 5 seconds at most. kUnavailable: none has answered.
-  // kInvalidArgument: the options are impossible, or the directory has other
-  // files. kFailedPrecondition: the directory contradicts the options (it is of
-  // another server or cluster), is in use, or the address is taken.
-  // kDataLoss: the database is damaged, or the server has failed with it before
-  // (see failure). kCancelled: the server has left its cluster. Others: those
-  // of DB::Open.
+  // kInvalidArgument: the options are invalid, or the directory has other
+  // files.
+  // kFailedPrecondition: the directory belongs to another server or cluster
+  // than the options say, or the directory or the address is in use.
+  // kDataLoss: the database is damaged, or the server has failed with this
+  // directory before (see failure()).
+  // kCancelled: the server has left its cluster. Others: those of DB::Open.
   static absl::StatusOr<std::unique_ptr<Member>> Open(MemberOptions options);
-  ~Member();  // Close, and a failure is logged.
+  ~Member();  // Calls Close, and logs a failure.
   Member(const Member&) = delete;
   Member& operator=(const Member&) = delete;
 
@@ -59,19 +60,19 @@ class Member final {
   // and a later Close returns the same status.
   absl::Status Close();
 
-  // The contract of cluster::Node::Call: calls `done` once, in this thread or
-  // another; it must not block.
+  // As cluster::Node::Call: calls `done` once, in this thread or another.
+  // `done` must not block.
   void Call(cluster::Command command, absl::Duration timeout, Done done) {
     node_->Call(std::move(command), timeout, std::move(done));
   }
 
-  // Node::Change. kFailedPrecondition, too: the server that is to leave is
-  // down, or the only one of the cluster.
+  // As Node::Change. Also fails with kFailedPrecondition if the server that is
+  // to leave is down, or is the only one of the cluster.
   void Change(cluster::MapChange change, absl::Duration timeout,
               std::function<void(absl::Status)> done);
-  // Waits until one more server may fail, or be stopped: Node::AwaitSettled,
-  // and all servers work. kUnavailable: not yet, and what is left, with the
-  // servers that are down.
+  // Waits until it is safe to lose or stop one more server: Node::AwaitSettled
+  // succeeds, and all servers work. kUnavailable: not yet; the message says
+  // what is left and which servers are down.
   absl::Status AwaitSettled(absl::Duration timeout);
 
   // The present map, with the addresses of all servers. Null: this server joins
@@ -83,24 +84,25 @@ class Member final {
     const std::shared_ptr<const cluster::Map> now = map();
     return now == nullptr ? std::vector<cluster::Server>() : now->servers;
   }
-  // Without those that are gone.
+  // Does not count the servers that are gone.
   size_t CountServers() const;
-  // How many servers keep each key, as soon as there are so many. The maximum
-  // that any cluster can have if there is no map yet.
+  // How many servers keep each key once the cluster is large enough. If there
+  // is no map yet, returns the maximum that any cluster can have.
   int copies() const {
     const std::shared_ptr<const cluster::Map> now = map();
     return now == nullptr ? 7 : now->copies;
   }
   size_t workers() const { return node_->workers(); }
 
-  // Whether the cluster exists and this server has greeted the others, so that
-  // calls can succeed.
+  // Whether the cluster exists and this server has completed its handshakes
+  // with the others, so that calls can succeed.
   bool ready() const { return node_->ready(); }
-  // OK until the server has failed. Then it answers nobody any more, and its
-  // owner should close it. kDataLoss: others remember more of it than its
-  // directory does, which is an old copy, or has lost writes, or is new; or it
-  // was replaced. kCancelled: it has left the cluster, and may be switched off.
-  // The message says what to do.
+  // Returns OK until the server has failed. Then the server no longer answers,
+  // and its owner should close it. The message says what to do.
+  // kDataLoss: the server was replaced, or other servers remember a later state
+  // of it than its directory has. The directory is then an old copy, has lost
+  // writes, or is new.
+  // kCancelled: the server has left the cluster, and may be switched off.
   absl::Status failure() const { return node_->failure(); }
   // Node::refusal.
   std::string refusal() const { return node_->refusal(); }
@@ -112,12 +114,12 @@ class Member final {
   std::vector<cluster::ServerNumber> MissingLinks() const {
     return watch_->Missing(node_->map().get(), node_->self());
   }
-  // The servers that nobody has heard for some seconds: Node::DownServers.
+  // The servers that no server has heard for some seconds: Node::DownServers.
   std::vector<cluster::ServerNumber> DownServers() const {
     return node_->DownServers();
   }
-  // For tests of a cluster: what goes wrong between this server and `server`
-  // from now on. A LinkFault without values: nothing.
+  // For tests: injects `fault` between this server and `server` from now on. A
+  // default LinkFault removes the fault.
   void SetFault(cluster::ServerNumber server, const links::LinkFault& fault) {
     transport_.SetFault(server, fault);
   }
@@ -127,13 +129,13 @@ class Member final {
   absl::Status OpenAll();
   absl::Status OpenNode(std::optional<cluster::JoinOptions> rejoins);
   absl::Status CheckChange(const cluster::MapChange& change) const;
-  // Which servers do not work, and what to do. Empty: all do.
+  // Says which servers do not work, and what to do. Empty if all work.
   std::string DescribeAbsent() const;
 
   MemberOptions options_;
   bool closed_ = false;
 
-  // Each uses those above it. Close ends them from the last to the first.
+  // Each field uses those above it. Close stops them in reverse order.
   std::unique_ptr<DB> db_;
   links::TcpTransport transport_;
   std::unique_ptr<cluster::Node> node_;

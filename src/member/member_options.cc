@@ -30,7 +30,7 @@ absl::Status CheckOwnAddress(const NumericAddress& own,
   return absl::OkStatus();
 }
 
-// Writes the address in its usual form.
+// Also rewrites `server` in canonical form.
 absl::Status CheckServer(const NumericAddress& own, std::string* server) {
   LISSOM_ASSIGN_OR_RETURN(const NumericAddress address,
                           NumericAddress::Parse(*server));
@@ -59,7 +59,8 @@ absl::Status CheckJoin(const NumericAddress& own, MemberOptions* options) {
       "it is to join"));
 }
 
-// The list of servers says nothing about them but their addresses.
+// Checks weight, rack and data centre. Servers that create a cluster together
+// cannot set them, because their list carries only addresses.
 absl::Status CheckShare(const MemberOptions& options) {
   constexpr size_t kMaxTextBytes = 255;
   if (options.weight > cluster::Server::kMaxWeight) {
@@ -119,7 +120,7 @@ absl::StatusOr<MemberOptions> CheckOptions(MemberOptions options) {
                      "one, ",
                      options.address, ": add it, on all servers"));
   }
-  // The rest is what a new cluster would be refused for.
+  // Run the remaining checks as if a new cluster were being created.
   LISSOM_RETURN_IF_ERROR(FindPlace(options, nullptr).status());
   return options;
 }

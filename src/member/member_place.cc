@@ -17,7 +17,7 @@ namespace {
 
 using Addresses = std::vector<std::string>;
 
-// With those that are gone, or without.
+// `with_gone` says whether to include the servers that are gone.
 Addresses AddressesOf(const cluster::Map& map, bool with_gone) {
   Addresses addresses;
   for (const cluster::Server& server : map.servers) {
@@ -28,8 +28,8 @@ Addresses AddressesOf(const cluster::Map& map, bool with_gone) {
   return addresses;
 }
 
-// Whoever starts a server need not change the list when others join or leave. A
-// server of one may be anywhere.
+// Operators need not change the list when other servers join or leave. The only
+// server of a cluster may have any address.
 bool IsListOf(const cluster::Map& map, const Addresses& list) {
   const Addresses present = AddressesOf(map, /*with_gone=*/false);
   if (list == present || (list.size() == 1 && present.size() == 1)) return true;
@@ -63,8 +63,8 @@ void SetShare(const MemberOptions& options, cluster::Server* server) {
   server->data_center = options.data_center;
 }
 
-// The map of a new cluster. Until it exists, `stored` has what an earlier start
-// was given.
+// Returns the map of a new cluster. Until the cluster exists, `stored` reflects
+// the options of an earlier start.
 absl::StatusOr<cluster::Map> FirstMap(const MemberOptions& options,
                                       const cluster::Map* stored) {
   cluster::FixedMapOptions wanted = {.addresses = options.servers};

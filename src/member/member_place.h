@@ -1,5 +1,5 @@
-// A member's place: which cluster it creates or joins, if its directory does
-// not belong to one yet.
+// MemberPlace says which cluster a member creates or joins, if its directory
+// does not belong to one yet.
 #ifndef LISSOM_SRC_MEMBER_MEMBER_PLACE_H_
 #define LISSOM_SRC_MEMBER_MEMBER_PLACE_H_
 
@@ -14,21 +14,22 @@
 
 namespace lissom {
 
-// For the fields of cluster::NodeOptions with these names.
+// The values for the fields of cluster::NodeOptions with the same names.
 struct MemberPlace {
   std::optional<cluster::Map> map = std::nullopt;
   std::optional<cluster::JoinOptions> join = std::nullopt;
 };
 
-// `stored` is the map in the directory; null: it has none. If that is the map
-// of a cluster that exists, the result is empty. kInvalidArgument: there can be
-// no such cluster. kFailedPrecondition: the options contradict the cluster that
-// exists, and how. Requires: CheckOptions has returned the options.
+// `stored` is the map in the directory, or null if there is none. If it is the
+// map of an existing cluster, the result is empty.
+// kInvalidArgument: the options describe an impossible cluster.
+// kFailedPrecondition: they contradict the existing one; the message says how.
+// Requires: CheckOptions has returned the options.
 absl::StatusOr<MemberPlace> FindPlace(const MemberOptions& options,
                                       const cluster::Map* stored);
 
-// The map in `db`; null: it has none. kFailedPrecondition: the database has
-// something else in it. kDataLoss: it is damaged.
+// Returns the map in `db`, or null if there is none. kFailedPrecondition: the
+// database does not belong to a cluster. kDataLoss: it is damaged.
 absl::StatusOr<std::shared_ptr<const cluster::Map>> ReadMap(DB& db);
 
 }  // namespace lissom

@@ -45,7 +45,7 @@ Host HostOf(const in6_addr& address) {
           .any = IN6_IS_ADDR_UNSPECIFIED(&address) != 0};
 }
 
-// nullopt: `text` is no address.
+// Returns nullopt if `text` is not an address.
 std::optional<Host> ParseHost(std::string_view text) {
   if (text.starts_with('[') && text.ends_with(']')) {
     in6_addr address = {};

@@ -16,15 +16,15 @@
 namespace lissom {
 
 struct NumericAddress {
-  std::string host;       // Without brackets, in its usual form.
+  std::string host;       // Without brackets, in canonical form.
   uint16_t port = 0;      // 0: any that is free.
   bool loopback = false;  // Only this machine can reach it.
 
-  // kInvalidArgument: it is not such an address, or it stands for all addresses
-  // of a machine (0.0.0.0), to which nobody can connect.
+  // kInvalidArgument: `text` is not such an address, or it is the wildcard
+  // address (0.0.0.0), to which other servers cannot connect.
   static absl::StatusOr<NumericAddress> Parse(std::string_view text);
 
-  // What Parse reads. Equal addresses have equal texts.
+  // Returns the form that Parse reads. Equal addresses give equal strings.
   std::string ToString() const;
 };
 

@@ -24,7 +24,8 @@ using cluster::ServerNumber;
 
 // --- Names -------------------------------------------------------------------
 
-// What comes after a slash would be inside the directory, not beside it.
+// Strips trailing slashes. A suffix after a slash would name a path inside the
+// directory, not beside it.
 std::string WithoutSlashes(std::string path) {
   while (path.size() > 1 && path.ends_with('/')) path.pop_back();
   return path;
@@ -36,8 +37,8 @@ std::string ParentOf(const std::string& path) {
   return slash == 0 ? "/" : path.substr(0, slash);
 }
 
-// Where symbolic links lead. There may be nothing: after a crash the old
-// directory has its new name, and the new one does not exist yet.
+// Returns the path that symbolic links lead to. It may not exist: after a crash
+// the old directory may be renamed, and the new one not created yet.
 std::string FollowLinks(FileSystem& files, const std::string& path) {
   constexpr int kMaxLinks = 40;  // The system's limit.
   std::string end = path;
@@ -49,7 +50,8 @@ std::string FollowLinks(FileSystem& files, const std::string& path) {
     end = WithoutSlashes(
         (std::filesystem::path(end).parent_path() / target).string());
   }
-  // The links are the machine's, and `files` may have paths of its own.
+  // The links were read from the real file system, but `files` may be another
+  // one with paths of its own.
   const absl::StatusOr<FileInfo> before = files.GetFileInfo(path);
   const absl::StatusOr<FileInfo> behind = files.GetFileInfo(end);
   const bool is_same =
@@ -61,7 +63,7 @@ std::string NameOfOld(const std::string& directory, int number) {
   return absl::StrCat(directory, ".old-", number);
 }
 
-// The numbers of the directories that earlier starts have put aside, the
+// Returns the numbers of the directories that earlier starts have renamed, the
 // highest first. Some may have been deleted.
 absl::StatusOr<std::vector<int>> FindOld(FileSystem& files,
                                          const std::string& directory) {
@@ -83,14 +85,14 @@ absl::StatusOr<std::vector<int>> FindOld(FileSystem& files,
 
 // --- Directories -------------------------------------------------------------
 
-// Null: there is no database. `open` is DB::Open, which makes sure that nobody
-// else uses the directory, or DB::OpenReadOnly.
+// Returns null if there is no database. `open` is either DB::Open, which makes
+// sure that the directory is not in use, or DB::OpenReadOnly.
 absl::StatusOr<std::unique_ptr<DB>> OpenExisting(const MemberOptions& options,
                                                  const std::string& directory,
                                                  decltype(&DB::Open) open) {
   Options db = options.db;
   db.create_if_missing = false;
-  db.info_log = nullptr;  // That of the new directory.
+  db.info_log = nullptr;  // That log belongs to the new directory.
   absl::StatusOr<std::unique_ptr<DB>> opened = open(db, directory);
   const std::optional<ErrorDetail> detail = DetailOf(opened.status());
   if (detail.has_value() && detail->kind == ErrorKind::kNoDatabase) {
@@ -110,7 +112,8 @@ bool IsOfWantedServer(const cluster::StoredPlace& place,
              WantedServer(options);
 }
 
-// How a new server takes the place of the one that had the directory.
+// Returns the options with which a new server replaces the one that had the
+// directory.
 absl::StatusOr<cluster::JoinOptions> JoinInPlaceOf(
     const cluster::Map& map, const MemberOptions& options) {
   const ServerNumber number = WantedServer(options);
@@ -139,8 +142,8 @@ absl::StatusOr<cluster::JoinOptions> JoinInPlaceOf(
       "this one back: name one that it is to join");
 }
 
-// The directory is new. An earlier start may have put the old one aside, and
-// not have joined yet.
+// Handles a new directory. An earlier start may have renamed the old directory
+// and stopped before it joined the cluster.
 absl::StatusOr<std::optional<Rejoin>> GoOn(const MemberOptions& options,
                                            const std::string& directory,
                                            const std::vector<int>& old) {
@@ -187,7 +190,7 @@ absl::StatusOr<std::optional<Rejoin>> PutDirectoryAside(
       FollowLinks(*files, WithoutSlashes(options.directory));
   LISSOM_ASSIGN_OR_RETURN(const std::vector<int> old,
                           FindOld(*files, directory));
-  // It stays open, and so locked, while the others are asked.
+  // The database stays open, and so locked, while the others are asked.
   LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<DB> db,
                           OpenExisting(options, directory, DB::Open));
   cluster::StoredPlace place;

@@ -1,13 +1,13 @@
-// Rejoin brings a server back whose data its cluster cannot use any more: they
-// are old, or the server was replaced, or it has left. It comes back as a new
-// server, with a new directory. Nothing of the old one is deleted or merged:
+// Rejoin brings back a server whose data its cluster can no longer use: the
+// data are old, or the server was replaced or has left. It comes back as a new
+// server, with a new directory. No old data are deleted or merged:
 //
 //   DIRECTORY, of server 3   --> DIRECTORY.old-1
 //   a new directory          --> DIRECTORY, which becomes that of server 4
 //
-// The option has the number of the server that is to come back, and a directory
-// says whose it is. So the option can stay at later starts: it has no effect on
-// the directory of server 4.
+// The option names the number of the server that is to come back, and each
+// directory records which server it belongs to. So the option can stay at later
+// starts: it has no effect on the directory of server 4.
 #ifndef LISSOM_SRC_MEMBER_REJOIN_H_
 #define LISSOM_SRC_MEMBER_REJOIN_H_
 
@@ -25,19 +25,20 @@ namespace lissom {
 
 struct Rejoin {
   cluster::JoinOptions join;  // How the new server joins.
-  // Where it has its data: where the symbolic link leads, if the option names
-  // one. So the new directory is on the same disk as the old one.
+  // The directory of the new server. If the option names a symbolic link, this
+  // is its target, so the new directory is on the same disk as the old one.
   std::string directory;
-  std::string old_directory;  // The new name.
+  std::string old_directory;  // The new name of the old directory.
 };
 
-// Gives the directory of server `options.rejoin` its other name, if `ask`
-// allows it. nullopt: the directory is that of another server, and good.
-// kFailedPrecondition: the directory has no server of a cluster, is in use, or
-// cannot be renamed; nobody is known who could take the server back; or the
-// others need its data. kUnavailable: no other server answers. Others: those of
-// DB::Open and of the file system. After an error the directory has its name,
-// or the next start goes on.
+// Renames the directory of server `options.rejoin`, if `ask` allows it. Returns
+// nullopt if the directory belongs to another server and can be used as it is.
+// kFailedPrecondition: the directory belongs to no server of a cluster, is in
+// use, or cannot be renamed; no server is known that could take this one back;
+// or the others need its data.
+// kUnavailable: no other server answers.
+// Others: those of DB::Open and of the file system. After an error either the
+// directory still has its name, or the next start continues the rejoin.
 absl::StatusOr<std::optional<Rejoin>> PutDirectoryAside(
     const MemberOptions& options,
     const std::function<absl::Status(const ReplaceQuestion&)>& ask =

@@ -15,11 +15,11 @@
 
 namespace lissom {
 
-// Both functions return hundredths. kInvalidArgument: it is no such number.
+// Both functions return hundredths. kInvalidArgument: the weight is not valid.
 inline absl::StatusOr<uint32_t> ToHundredths(double weight) {
   const double exact = weight * cluster::Server::kUsualWeight;
   const double rounded = std::round(exact);
-  // A double is not exactly 0.07. It is off by less than this.
+  // A double cannot represent 0.07 exactly. The error is less than this.
   constexpr double kInexact = 1e-6;
   if (rounded >= 0 && rounded <= cluster::Server::kMaxWeight &&
       std::abs(exact - rounded) < kInexact) {

@@ -37,7 +37,7 @@ class IncomingLinks::Link final : public Connection {
     Read();
   }
 
-  ServerNumber server() const { return server_; }  // 0: it has not greeted.
+  ServerNumber server() const { return server_; }  // 0 before the handshake.
 
  private:
   absl::Status Take(cluster::Frame frame) override {
@@ -85,14 +85,14 @@ class IncomingLinks::Link final : public Connection {
     return absl::OkStatus();
   }
 
-  // After a refusal the connection may end.
+  // Closes the connection once a refusal has been sent.
   absl::Status Written() override { return refusal_; }
 
   void Closed(const absl::Status& why) override {
     late_.Clear();
     links_.Remove(*this);
-    // The network is the business of the one who connects, and while a cluster
-    // is created its servers refuse each other for a moment.
+    // Do not log these: the connecting server reports network errors, and while
+    // a cluster is created its servers briefly refuse each other.
     if (absl::IsAborted(why) || absl::IsUnavailable(why)) return;
     links_.parts_.log.Tell(server_, absl::StrCat("closed a connection from ",
                                                  from_, ": ", why.message()));
@@ -101,8 +101,8 @@ class IncomingLinks::Link final : public Connection {
   IncomingLinks& links_;
   const std::string from_;
   ServerNumber server_ = 0;
-  uint64_t number_ = 0;   // Receiver::Handshake gave it.
-  absl::Status refusal_;  // What this server has against the other one.
+  uint64_t number_ = 0;   // From Receiver::Handshake.
+  absl::Status refusal_;  // Why this server refuses the other one.
   DelayLine<std::vector<Message>> late_;
 };
 
@@ -153,7 +153,7 @@ std::vector<ServerNumber> IncomingLinks::servers() const {
 void IncomingLinks::Close(ServerNumber server, const absl::Status& why) {
   const auto it = servers_.find(server);
   if (it == servers_.end()) return;
-  const std::shared_ptr<Link> link = it->second;  // Remove takes it away.
+  const std::shared_ptr<Link> link = it->second;  // Remove erases it.
   link->Close(why);
 }
 

@@ -1,8 +1,8 @@
-// IncomingLinks takes what other servers send to this one. Whoever connects is
-// a stranger until it has greeted. Of each server one link is open: its next
-// one closes it first.
+// IncomingLinks receives what other servers send to this one. A connection is
+// called a stranger until its handshake has succeeded. Each server has at most
+// one open link: a new link first closes the previous one.
 //
-// In the loop.
+// Threads: used only in the loop's thread.
 #ifndef LISSOM_SRC_NET_LINKS_INCOMING_LINKS_H_
 #define LISSOM_SRC_NET_LINKS_INCOMING_LINKS_H_
 
@@ -22,19 +22,19 @@ namespace lissom::links {
 
 class IncomingLinks {
  public:
-  // `greeted` is called when a server has a new link.
+  // `handshake_done` is called when a server has a new link.
   IncomingLinks(const LinkParts& parts,
                 std::function<void(cluster::ServerNumber)> handshake_done);
   IncomingLinks(const IncomingLinks&) = delete;
   IncomingLinks& operator=(const IncomingLinks&) = delete;
 
-  // What Port has accepted.
+  // Adds a connection that Port has accepted, or logs the error.
   void Add(absl::StatusOr<std::shared_ptr<Socket>> socket);
   // The servers that have a link.
   std::vector<cluster::ServerNumber> servers() const;
   void Close(cluster::ServerNumber server, const absl::Status& why);
   void CloseAll(const absl::Status& why);
-  // Closes everything. For the time after Loop::Stop.
+  // Closes everything. Call it after Loop::Stop.
   void Abandon();
 
  private:

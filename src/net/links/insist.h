@@ -1,5 +1,5 @@
-// Insist is for small steps without which a server would lose its links for
-// ever: to wait for the next connection, or for the next attempt.
+// Insist retries small steps whose failure would cost a server its links
+// permanently, such as waiting for the next connection or the next attempt.
 #ifndef LISSOM_SRC_NET_LINKS_INSIST_H_
 #define LISSOM_SRC_NET_LINKS_INSIST_H_
 
@@ -10,8 +10,8 @@
 
 namespace lissom::links {
 
-// Runs `body` again and again until it throws nothing. It may need a few bytes
-// of memory only: others free as much soon.
+// Repeats `body` until it does not throw. `body` must need only a few bytes of
+// memory, which other threads are likely to free soon.
 template <typename Body>
 void Insist(const Body& body) noexcept {
   const auto try_once = [&] {

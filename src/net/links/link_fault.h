@@ -1,5 +1,5 @@
-// LinkFault is what somebody has asked to go wrong between this server and
-// another, so that a cut or slow network can be tried on one machine.
+// LinkFault is a fault injected between this server and another, so that a
+// partitioned or slow network can be tested on one machine.
 #ifndef LISSOM_SRC_NET_LINKS_LINK_FAULT_H_
 #define LISSOM_SRC_NET_LINKS_LINK_FAULT_H_
 
@@ -15,16 +15,16 @@ namespace lissom::links {
 
 struct LinkFault {
   // Messages are dropped in both directions, and no new link can be opened.
-  // Links that are open stay so, as they do when a cable is pulled. When this
-  // ends, new ones take their place.
+  // Open links stay open, as they do when a cable is pulled. When the fault
+  // ends, new links replace them.
   bool drop = false;
-  // Messages are late by this, in both directions. They take memory meanwhile,
-  // without a limit.
+  // Messages are delayed by this time, in both directions. There is no limit to
+  // the memory that delayed messages use.
   absl::Duration delay = absl::ZeroDuration();
 };
 
-// DelayLine hands things on after a time, in the order in which they came.
-// In the loop.
+// DelayLine forwards items after a delay, in the order in which they came.
+// Threads: used only in the loop's thread.
 template <typename Thing>
 class DelayLine {
  public:
@@ -33,7 +33,7 @@ class DelayLine {
         forward_(std::move(forward)),
         timer_(loop, [this] { ForwardNext(); }) {}
 
-  // Without a delay, and if none waits, at once.
+  // Forwards `thing` at once if there is no delay and no other item waits.
   void Add(Thing thing, absl::Duration delay) {
     if (delay <= absl::ZeroDuration() && things_.empty()) {
       return forward_(std::move(thing));

@@ -16,17 +16,18 @@
 namespace lissom::links {
 
 struct LinkLimits {
-  // For connecting, and until both servers have greeted.
+  // The timeout for connecting and completing the handshake.
   absl::Duration handshake = absl::Seconds(5);
-  // What may wait to be sent to one server. Further messages are dropped.
+  // Max bytes queued for one server. Further messages are dropped.
   size_t waiting_bytes = size_t{64} << 20;
-  // Connections that have not greeted, or were refused. A further one closes
-  // the oldest. Each takes up to cluster::kMaxHandshakeBytes for what it has
-  // sent, 64 MiB in all, and as much as the map for the refusal.
+  // Max number of connections that have not completed the handshake, or were
+  // refused. One more closes the oldest. Each uses up to
+  // cluster::kMaxHandshakeBytes for its input (64 MiB in all), plus the size of
+  // the map for a refusal.
   size_t strangers = 64;
 };
 
-// All of it outlives the links, and is used in the loop.
+// All these objects outlive the links, and are used in the loop's thread.
 struct LinkParts {
   Loop& loop;
   Clock& clock;

@@ -33,12 +33,11 @@ namespace {
 using asio::ip::tcp;
 
 constexpr size_t kInputBytes = size_t{64} << 10;
-// After the system could not accept a connection, as when there are no file
-// descriptors left.
+// The pause after a failed accept, as when there are no file descriptors left.
 constexpr absl::Duration kAcceptPause = absl::Milliseconds(100);
 // A connection whose other end does not answer at all is closed after this
-// time. Linux also closes one whose other end takes nothing for so long, as
-// when its process is stopped.
+// time. Linux also closes a connection whose other end reads nothing for this
+// long, as when its process is stopped.
 constexpr int kSilenceSeconds = 5;
 
 absl::Status Aborted(absl::string_view what, const std::error_code& error) {
@@ -49,8 +48,8 @@ absl::Status Aborted(absl::string_view what, const std::error_code& error) {
 }
 
 void SetOption(int descriptor, int level, int name, int value) {
-  // Without its options a connection is slower, or noticed later when it is
-  // dead. That is no reason to do without it.
+  // Ignore errors: without its options a connection still works. It is only
+  // slower, or its failure is noticed later.
   static_cast<void>(setsockopt(descriptor, level, name, &value, sizeof value));
 }
 
@@ -163,7 +162,7 @@ struct Timer::Impl {
   asio::steady_timer timer;
   const std::function<void()> task;
   bool waits = false;
-  uint64_t start = 0;  // Counts them. The system may be late to cancel one.
+  uint64_t start = 0;  // Counts the starts: cancelling may be too late.
 };
 
 Timer::Timer(Loop& loop, std::function<void()> task)
@@ -199,8 +198,8 @@ struct Socket {
   explicit Socket(asio::io_context& io) : socket(io) {}
 
   tcp::socket socket;
-  // While it connects. To destroy it cancels it and takes no memory, which
-  // cancel() does.
+  // Set while connecting. Destroying it cancels the lookup without allocating
+  // memory, unlike cancel().
   std::optional<tcp::resolver> resolver;
 };
 
@@ -213,8 +212,8 @@ struct Port::Impl : std::enable_shared_from_this<Port::Impl> {
   Timer pause;
   Accepted accepted;
 
-  // Not async_accept: Asio takes memory when that ends, and without any it does
-  // not tell the end to anybody.
+  // Avoid async_accept: Asio allocates memory when it completes, and never
+  // calls the handler if that fails.
   void AcceptNext() {
     Insist([this] {
       acceptor.async_wait(tcp::acceptor::wait_read,
@@ -311,7 +310,7 @@ void Connection::Abandon() {
 
 void Connection::Close(const absl::Status& why) {
   if (closed_) return;
-  // Closed may drop the last reference but this.
+  // Closed may drop all other references to this connection.
   const std::shared_ptr<Connection> self = shared_from_this();
   Abandon();
   Closed(why);
@@ -323,7 +322,7 @@ std::string Connection::peer() const {
   return error ? "an unknown address" : endpoint.address().to_string();
 }
 
-// Runs a part of the connection's work.
+// Runs `body` unless the connection is closed. Closes it if `body` fails.
 template <typename Body>
 void Connection::Step(Body body) {
   if (closed_) return;
@@ -357,7 +356,7 @@ void Connection::Connect(const std::string& address) {
   };
   Step([&]() -> absl::Status {
     LISSOM_ASSIGN_OR_RETURN(const HostAndPort parts, Split(address));
-    // Asio asks for names in a thread of its own, for which Stop has to wait.
+    // Asio resolves names in a thread of its own, for which Stop has to wait.
     tcp::resolver& resolver =
         socket_->resolver.emplace(socket_->socket.get_executor());
     std::error_code is_name;
@@ -422,7 +421,7 @@ void Connection::StartWriting() {
   WriteRest();
 }
 
-// Not async_write: if it cannot go on without memory, it tells nobody.
+// Avoid async_write: it never calls the handler if it runs out of memory.
 void Connection::WriteRest() {
   const auto wrote = [this, self = shared_from_this()](
                          const std::error_code& error, size_t size) {

@@ -1,10 +1,10 @@
-// Loop is the thread in which the links of a server work. With it come the
-// parts that need the system: timers, the port for other servers, connections.
-// They are made of Asio, which only loop.cc sees.
+// Loop is the thread in which the links of a server run. This file also has the
+// parts that need the operating system: timers, the listening port, and
+// connections. They are built on Asio, which only loop.cc includes.
 //
-// Threads: what is said to be in the loop happens in the loop's thread, one
-// thing at a time, and never after Stop has returned. Unless a comment says
-// more, a function may be called in the loop, and before and after its time.
+// Threads: "in the loop" means in the loop's thread, one task at a time, and
+// never after Stop has returned. Unless its comment says otherwise, a function
+// may be called in the loop, before Start, and after Stop.
 #ifndef LISSOM_SRC_NET_LINKS_LOOP_H_
 #define LISSOM_SRC_NET_LINKS_LOOP_H_
 
@@ -26,14 +26,14 @@ class Loop {
  public:
   // `log` outlives the loop.
   explicit Loop(Logger& log);
-  ~Loop();  // Stop. Timers, ports and connections are destroyed before.
+  ~Loop();  // Calls Stop. Destroy timers, ports and connections first.
   Loop(const Loop&) = delete;
   Loop& operator=(const Loop&) = delete;
 
-  // Begins the thread, once. kResourceExhausted, kInternal: the system gives
-  // none.
+  // Starts the thread. Call it once. kResourceExhausted, kInternal: no thread
+  // could be started.
   absl::Status Start();
-  // Ends the thread. Not in the loop.
+  // Stops the thread. Do not call it in the loop.
   void Stop();
   // Runs `task` in the loop, unless it stops before. Thread-safe.
   void Post(std::function<void()> task);
@@ -51,11 +51,11 @@ class Timer {
  public:
   // `task` runs in the loop when the time is over.
   Timer(Loop& loop, std::function<void()> task);
-  ~Timer();  // Cancel.
+  ~Timer();  // Calls Cancel.
   Timer(const Timer&) = delete;
   Timer& operator=(const Timer&) = delete;
 
-  // Runs the task after `wait`, and not at an earlier time that was set. Does
+  // Runs the task after `wait`, replacing any time that was set before. Does
   // not fail: without memory it blocks until there is some.
   void Start(absl::Duration wait);
   void Cancel();
@@ -74,10 +74,9 @@ class Port {
  public:
   using Accepted = std::function<void(absl::StatusOr<std::shared_ptr<Socket>>)>;
 
-  // `address` is HOST:PORT; port 0 stands for any that is free. May wait for a
-  // name server. kInvalidArgument: this is no address of this machine.
-  // kFailedPrecondition: the system refuses it, as when another program has the
-  // port.
+  // `address` is HOST:PORT; port 0 means any free port. May wait for a name
+  // server. kInvalidArgument: it is not an address of this machine.
+  // kFailedPrecondition: the system refuses it, as when the port is in use.
   static absl::StatusOr<std::unique_ptr<Port>> Open(Loop& loop,
                                                     const std::string& address);
   ~Port();
@@ -85,8 +84,8 @@ class Port {
   Port& operator=(const Port&) = delete;
 
   uint16_t number() const;
-  // Calls `accepted` in the loop for each connection. An error is the system's,
-  // or there was no memory; more connections may come after it.
+  // Calls `accepted` in the loop for each connection. It gets an error if the
+  // system call failed or memory ran out; more connections may follow.
   void Accept(Accepted accepted);
 
  private:
@@ -97,22 +96,23 @@ class Port {
   const std::shared_ptr<Impl> impl_;
 };
 
-// Connection carries frames over TCP. What happens to it is told to the class
-// that is derived from it, in the loop. If one of these functions returns an
+// Connection carries frames over TCP. It reports events to the derived class
+// through virtual functions, in the loop. If one of these functions returns an
 // error or throws, the connection is closed.
 //
-// The other side may be anybody until AllowLargeFrames is called.
+// The peer is untrusted, and its frames must be small, until AllowLargeFrames
+// is called.
 //
-// A shared_ptr must own it. It lives until the system has let go of it.
+// A shared_ptr must own it. It lives until its pending I/O has ended.
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
   virtual ~Connection();
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
-  // Calls Closed, once, before it returns. Nothing is told after that.
+  // Calls Closed, once, before it returns. No events are reported after that.
   void Close(const absl::Status& why);
-  // Closes it and tells nothing. For the time after Loop::Stop.
+  // Closes the connection without calling Closed. Call it after Loop::Stop.
   void Abandon();
   bool closed() const { return closed_; }
 
@@ -138,9 +138,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   virtual absl::Status Connected() { return absl::OkStatus(); }
   virtual absl::Status Take(cluster::Frame frame) = 0;
   virtual absl::Status Written() { return absl::OkStatus(); }
-  // kAborted: the network or the system has closed it, or the deadline. Any
-  // other error: a function of this class has returned it, or what has arrived
-  // is no frame.
+  // kAborted: the network or the system closed the connection, or the deadline
+  // passed. Any other error: a function of this class returned it, or the input
+  // is not a valid frame.
   virtual void Closed(const absl::Status& why) = 0;
 
  private:
@@ -153,7 +153,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   const std::shared_ptr<Socket> socket_;
   Timer deadline_;
-  absl::Status deadline_error_;  // Why it is closed then.
+  absl::Status deadline_error_;  // The error for a missed deadline.
   cluster::FrameReader reader_;
   size_t max_frame_bytes_ = cluster::kMaxHandshakeBytes;
   std::string input_;

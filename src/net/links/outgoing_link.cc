@@ -28,7 +28,7 @@ class OutgoingLink::Attempt final : public Connection {
   }
   void Send(std::string frames) { Write(std::move(frames)); }
   bool connected() const { return connected_; }
-  // Whether a server is there: it has sent a frame.
+  // Whether the peer has sent a frame, which shows that it is a server.
   bool answered() const { return answered_; }
 
  private:
@@ -86,7 +86,7 @@ class OutgoingLink::Attempt final : public Connection {
 
   absl::Status Written() override {
     if (link_.linked_) link_.SendWaiting();
-    return refusal_;  // It has been sent, so the connection may end.
+    return refusal_;  // A refusal has been sent by now, so close.
   }
 
   void Closed(const absl::Status& why) override { link_.Lose(why); }
@@ -94,7 +94,7 @@ class OutgoingLink::Attempt final : public Connection {
   OutgoingLink& link_;
   bool connected_ = false;
   bool answered_ = false;
-  absl::Status refusal_;  // What this server has against the other one.
+  absl::Status refusal_;  // Why this server refuses the other one.
 };
 
 OutgoingLink::OutgoingLink(const LinkParts& parts, cluster::Server server)
@@ -134,7 +134,7 @@ void OutgoingLink::Linked() {
   parts_.receiver.GainLink(server_.number);
 }
 
-// Up to WaitAndConnect nothing may fail.
+// Nothing may fail before WaitAndConnect has scheduled the next attempt.
 void OutgoingLink::Lose(const absl::Status& why) {
   const bool answered = attempt_ == nullptr || attempt_->answered();
   queue_->Close();
@@ -152,8 +152,9 @@ void OutgoingLink::Lose(const absl::Status& why) {
                                Name(), ": ", trouble));
 }
 
-// What is wrong with the address. Only that of a server to join was typed for
-// this start, perhaps with the port for clients.
+// Describes what is wrong with the address. Only the address of a server to
+// join was typed for this start, so only it may have the client port by
+// mistake.
 std::string OutgoingLink::NoAnswer(const absl::Status& why) const {
   std::string text(absl::IsDataLoss(why) ? "no lissom server listens there"
                                          : why.message());
@@ -175,8 +176,8 @@ void OutgoingLink::TellLost() {
   if (server_.number != 0) parts_.receiver.LoseLink(server_.number);
 }
 
-// The wait is random, so that servers which lost each other at the same moment
-// do not try at the same moments.
+// The wait is random, so that servers which lost their link at the same moment
+// do not retry in step.
 void OutgoingLink::WaitAndConnect() {
   const int64_t longest = absl::ToInt64Microseconds(wait_);
   const auto part = random_.Uniform(static_cast<uint64_t>(longest) / 2);
@@ -191,8 +192,8 @@ void OutgoingLink::StopWaiting() {
   if (retry_.waits()) Connect();
 }
 
-// If the first packets of an attempt were lost, the system sends the next ones
-// after seconds.
+// If the first packets of an attempt were lost, TCP takes seconds to resend
+// them, so a new attempt is faster.
 void OutgoingLink::Hurry() {
   if (attempt_ != nullptr && !attempt_->connected()) Reconnect();
   StopWaiting();
@@ -214,8 +215,8 @@ void OutgoingLink::Abandon() {
   if (attempt_ != nullptr) attempt_->Abandon();
 }
 
-// In any thread. The queue is open, so the link is still there, but it may have
-// ended when the loop comes to this.
+// May be called in any thread. The queue is open, so the link still exists, but
+// it may be gone by the time the loop runs the task.
 void OutgoingLink::Wake() {
   parts_.loop.Post([weak = weak_from_this()] {
     if (const auto link = weak.lock()) link->SendWaiting();

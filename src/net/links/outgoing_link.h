@@ -1,12 +1,12 @@
-// OutgoingLink carries what this server sends to one other. It connects again
-// and again until it is linked, and does so anew when the link breaks.
+// OutgoingLink carries what this server sends to one other server. It retries
+// until it is linked, and reconnects when the link breaks.
 //
 //   connecting --Hello, Hello--> linked --broken--> waiting --> connecting
 //        \______________ refused, no answer ___________/
 //
-// If the number of the other server is 0, this one wants to join its cluster.
-// Then the link only greets, again and again, and is never linked. The receiver
-// learns what the other server answers.
+// If the number of the other server is 0, this server wants to join its
+// cluster. Then the link only repeats the handshake, and is never linked. The
+// receiver gets the other server's answers.
 //
 // Threads: in the loop.
 #ifndef LISSOM_SRC_NET_LINKS_OUTGOING_LINK_H_
@@ -29,7 +29,7 @@ namespace lissom::links {
 // A shared_ptr must own it.
 class OutgoingLink final : public std::enable_shared_from_this<OutgoingLink> {
  public:
-  // Between two attempts. The wait doubles from the first to the second.
+  // The wait between two attempts doubles from the min up to the max.
   static constexpr absl::Duration kMinWait = absl::Milliseconds(50);
   static constexpr absl::Duration kMaxWait = absl::Seconds(1);
   static constexpr absl::Duration kMaxWaitToJoin = absl::Milliseconds(200);
@@ -39,22 +39,23 @@ class OutgoingLink final : public std::enable_shared_from_this<OutgoingLink> {
   OutgoingLink& operator=(const OutgoingLink&) = delete;
 
   const std::string& address() const { return server_.address; }
-  // What it takes messages from. It is closed while the servers are not linked,
-  // and it may live longer than the link.
+  // The queue of messages to send. It is closed while the servers are not
+  // linked, and it may outlive the link.
   const std::shared_ptr<SendQueue>& queue() const { return queue_; }
 
   void Connect();
-  // If it waits for the next attempt, it connects at once; and it does not wait
-  // long after an attempt that is under way.
+  // Connects at once if the link is waiting for its next attempt. If an attempt
+  // is under way, shortens the wait after it.
   void StopWaiting();
-  // The same, and an attempt that has no answer yet is replaced: the other
-  // server has shown that it can be reached.
+  // Like StopWaiting, but also restarts an attempt that has not connected yet.
+  // Call it when the other server has shown that it can be reached.
   void Hurry();
-  // Breaks the link, if there is one, and greets anew.
+  // Closes the connection, if there is one, so that a new handshake follows.
   void Reconnect();
-  // Closes everything, and loses the link if there is one. Then destroy it.
+  // Closes everything, and calls LoseLink if the link was open. Destroy the
+  // object afterwards.
   void End();
-  // Closes everything and tells nothing. For the time after Loop::Stop.
+  // Closes everything without telling the receiver. Call it after Loop::Stop.
   void Abandon();
 
  private:
@@ -73,7 +74,7 @@ class OutgoingLink final : public std::enable_shared_from_this<OutgoingLink> {
   const cluster::Server server_;
   Random random_;
   const std::shared_ptr<SendQueue> queue_;
-  std::shared_ptr<Attempt> attempt_;  // Null: it waits for the next one.
+  std::shared_ptr<Attempt> attempt_;  // Null between attempts.
   bool linked_ = false;
   absl::Duration wait_ = kMinWait;
   Timer retry_;

@@ -1,7 +1,6 @@
-// RefusalLog tells operators why servers are not linked. Servers try again all
-// the time, so each cause is told once, until the servers were linked or an
-// hour has passed. Strangers cannot fill the log, either: there is a limit to
-// the lines of an hour.
+// RefusalLog logs why servers are not linked. Servers retry constantly, so each
+// cause is logged only once, until the servers have been linked or an hour has
+// passed. The lines per hour are limited, so unknown peers cannot fill the log.
 //
 // Thread-compatible.
 #ifndef LISSOM_SRC_NET_LINKS_REFUSAL_LOG_H_
@@ -23,13 +22,13 @@ class RefusalLog {
  public:
   static constexpr size_t kMaxLines = 100;
 
-  // Both outlive it.
+  // `log` and `clock` outlive it.
   RefusalLog(Logger& log, Clock& clock) : log_(log), clock_(clock) {}
 
-  // `server` is 0 if nobody knows who it is. Bytes of `line` that are no text
-  // are escaped.
+  // `server` is 0 if the peer is unknown. Unprintable bytes of `line` are
+  // escaped.
   void Tell(cluster::ServerNumber server, const std::string& line);
-  // The servers are linked: if they are separated again, that is news.
+  // Call this when `server` is linked, so that its next failure is logged.
   void Forget(cluster::ServerNumber server);
 
  private:

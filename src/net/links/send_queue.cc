@@ -8,8 +8,8 @@
 namespace lissom::links {
 namespace {
 
-// Frames are joined up to this size: much more than a message of usual size,
-// and too little to be worth less copying.
+// Frames are joined up to this size. It is much more than a usual message, but
+// small enough that the copying does not matter.
 constexpr size_t kJoinedBytes = size_t{64} << 10;
 
 }  // namespace
@@ -48,7 +48,7 @@ bool SendQueue::Add(std::vector<cluster::Message> messages) {
 bool SendQueue::AddFrame(std::string frame, uint64_t opening) {
   MutexLock lock(mu_);
   if (!open_ || opening_ != opening) return false;
-  // One frame may be larger than the queue. Otherwise it could never leave.
+  // A single frame may exceed the limit. Otherwise it could never be sent.
   if (bytes_ > 0 && bytes_ + frame.size() > max_bytes_) return false;
   bytes_ += frame.size();
   if (!frames_.empty() &&

@@ -22,32 +22,33 @@ namespace lissom::links {
 
 class SendQueue {
  public:
-  // No more than `max_bytes` ever wait, or one larger frame. `wake` is called
-  // when frames have come and Take has found none before, or was not called
-  // yet. It must not call the queue.
+  // The queue holds at most `max_bytes`, or a single larger frame. `wake` is
+  // called when frames arrive and the last Take found none, or Take was not
+  // called yet. `wake` must not call the queue.
   SendQueue(size_t max_bytes, std::function<void()> wake)
       : max_bytes_(max_bytes), wake_(std::move(wake)) {}
 
   void Open();
   void Close();
 
-  // Adds the messages. Those that come while the queue is closed, or find it
-  // full, are dropped, and so are the ones behind them. False: all were.
+  // Adds the messages. If the queue is closed or full, a message is dropped
+  // together with all that follow it. Returns false if all were dropped.
   bool Add(std::vector<cluster::Message> messages);
 
-  // Takes the first frames. Empty: there are none, and `wake` tells when there
-  // are.
+  // Takes the first frames. Returns "" if there are none; then `wake` is called
+  // when the next ones arrive.
   std::string Take();
 
  private:
-  // False: it was dropped.
+  // Returns false if the frame was dropped.
   bool AddFrame(std::string frame, uint64_t opening);
 
   const size_t max_bytes_;
   const std::function<void()> wake_;
   Mutex mu_;
   bool open_ ABSL_GUARDED_BY(mu_) = false;
-  // Counts the times that it was opened: frames of one are not for the next.
+  // Counts the calls of Open, so that a frame for one connection is not sent on
+  // the next.
   uint64_t opening_ ABSL_GUARDED_BY(mu_) = 0;
   bool taker_waits_ ABSL_GUARDED_BY(mu_) = true;
   // Not a deque: that takes memory while it is empty, and Close must not fail.

@@ -66,7 +66,8 @@ bool TcpTransport::Send(ServerNumber to,
   return some_left;
 }
 
-// Callers rely on it, and it takes a few bytes only.
+// Callers rely on the step being done. Retrying is safe because it needs only a
+// few bytes of memory.
 template <typename Step>
 void TcpTransport::Ensure(Step step) {
   Insist([&] { loop_.Post([step] { Insist(step); }); });
@@ -85,8 +86,8 @@ void TcpTransport::Hurry() {
   });
 }
 
-// The loop does the rest, also if it is the loop that calls this: then it may
-// be in the midst of a link that is to end.
+// The change is posted to the loop even if the caller runs in the loop, because
+// the caller may be inside a link that is to be closed.
 void TcpTransport::SetServers(std::vector<cluster::Server> servers) {
   {
     MutexLock lock(mu_);
@@ -101,7 +102,7 @@ void TcpTransport::TakeServers() {
     MutexLock lock(mu_);
     servers.swap(new_servers_);
   }
-  if (!servers.has_value()) return;  // They were taken with an earlier call's.
+  if (!servers.has_value()) return;  // An earlier task has taken them.
   Insist([&] {
     Servers by_number;
     for (const cluster::Server& server : *servers) {
@@ -153,7 +154,7 @@ void TcpTransport::SetFault(ServerNumber server, const LinkFault& fault) {
   loop_.Post([this, server, fault] {
     const LinkFault earlier = std::exchange(faults_[server], fault);
     if (!earlier.drop || fault.drop) return;
-    // Messages were lost, which a link never does while it is open.
+    // Messages were dropped. An open link must never lose any, so reconnect.
     incoming_->Close(server, absl::AbortedError("the network was cut"));
     const auto link = outgoing_.find(server);
     if (link != outgoing_.end()) link->second->Reconnect();

@@ -6,15 +6,16 @@
 //            <--Hello or refusal--            one of the IncomingLinks of 2
 //   server 2 --Hello, messages--> server 1    and the other way round
 //
-// The servers may change at any time. A table of the queues of all links is
-// under a mutex of its own, which is held only to look into the table, or to
-// exchange it. So Send never waits for the loop.
+// The set of servers may change at any time. The table of all send queues has
+// its own mutex, which is held only to look up a queue or to swap the table. So
+// Send never waits for the loop.
 //
-// Nothing is encrypted, and whoever knows the cluster's numbers may greet: it
-// is for private networks.
+// Nothing is encrypted, and any peer that knows the cluster's numbers can
+// complete the handshake. Use it only in private networks.
 //
-// Threads: thread-safe, but Listen, Start and Stop are for one thread. Its own
-// one does all the work but the encoding. The Receiver is called by it only.
+// Threads: thread-safe, but one thread must call Listen, Start and Stop. The
+// transport's own thread does all work except encoding, and is the only one
+// that calls the Receiver.
 #ifndef LISSOM_SRC_NET_LINKS_TCP_TRANSPORT_H_
 #define LISSOM_SRC_NET_LINKS_TCP_TRANSPORT_H_
 
@@ -51,7 +52,7 @@ struct TcpTransportOptions {
 class TcpTransport final : public cluster::Transport {
  public:
   explicit TcpTransport(TcpTransportOptions options);
-  ~TcpTransport() override;  // Stop.
+  ~TcpTransport() override;  // Calls Stop.
   TcpTransport(const TcpTransport&) = delete;
   TcpTransport& operator=(const TcpTransport&) = delete;
 
@@ -60,14 +61,14 @@ class TcpTransport final : public cluster::Transport {
   absl::Status Listen(const std::string& address);
   uint16_t port() const;  // 0: it does not listen.
 
-  // Begins to take connections, and to connect to the servers that SetServers
-  // names, before or after this. Call it once, after Listen. `receiver`
-  // outlives Stop. kResourceExhausted, kInternal: the system gives no thread.
+  // Begins to accept connections, and to connect to the servers that SetServers
+  // names, before or after this call. Call it once, after Listen. `receiver`
+  // outlives Stop. kResourceExhausted, kInternal: no thread could be started.
   absl::Status Start(cluster::Receiver& receiver);
 
-  // Closes all links. `receiver` is not called any more when it returns. Not
-  // from the receiver's functions. If the name of a server is being looked up,
-  // the destructor waits for the answer.
+  // Closes all links. After it returns, `receiver` is no longer called. Do not
+  // call it from the receiver's functions. If the name of a server is being
+  // looked up, the destructor waits for the answer.
   void Stop();
 
   // Transport. No link is open before Start and after Stop.
@@ -79,8 +80,8 @@ class TcpTransport final : public cluster::Transport {
   // first of them counts. LoseLink is called once for an open link that ends.
   void SetServers(std::vector<cluster::Server> servers) override;
 
-  // For tests of a cluster: what goes wrong between this server and `server`
-  // from now on. A LinkFault without values: nothing.
+  // For tests: injects `fault` between this server and `server` from now on. A
+  // default LinkFault removes the fault.
   void SetFault(cluster::ServerNumber server, const LinkFault& fault);
 
  private:
@@ -98,20 +99,20 @@ class TcpTransport final : public cluster::Transport {
   void Ensure(Step step);
 
   const TcpTransportOptions options_;
-  Loop loop_;  // Before all that works in it.
+  Loop loop_;  // Declared before everything that runs in it.
   RefusalLog log_;
   std::map<cluster::ServerNumber, LinkFault> faults_;  // In the loop.
   std::unique_ptr<Port> port_;
 
-  // In the loop. Start sets the first two before it begins.
+  // Used in the loop. Start sets the first two before it starts the loop.
   std::optional<LinkParts> parts_;
   std::optional<IncomingLinks> incoming_;
   std::map<cluster::ServerNumber, std::shared_ptr<OutgoingLink>> outgoing_;
 
-  Mutex mu_;  // Held for moments only.
-  // Of the last SetServers, until the loop takes them.
+  Mutex mu_;  // Held only briefly.
+  // The argument of the last SetServers, until the loop takes it.
   std::optional<std::vector<cluster::Server>> new_servers_ ABSL_GUARDED_BY(mu_);
-  // Those of outgoing_.
+  // The queues of outgoing_.
   std::map<cluster::ServerNumber, std::shared_ptr<SendQueue>> queues_
       ABSL_GUARDED_BY(mu_);
 };

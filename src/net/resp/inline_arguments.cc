@@ -74,7 +74,7 @@ class LineSplitter {
     return false;
   }
 
-  // What stands behind a backslash.
+  // Decodes the escape sequence that follows a backslash.
   char TakeEscaped() {
     if (rest_.size() >= 3 && rest_[0] == 'x') {
       const int high = HexDigit(rest_[1]);
@@ -101,7 +101,7 @@ class LineSplitter {
     }
   }
 
-  // -1: it is none.
+  // Returns -1 if `character` is not a hex digit.
   static int HexDigit(char character) {
     if (character >= '0' && character <= '9') return character - '0';
     if (character >= 'a' && character <= 'f') return character - 'a' + 10;

@@ -13,9 +13,9 @@ namespace lissom::resp {
 // keep blanks together, and a closing quote must be followed by a blank or by
 // the end of the line:
 //
-//   set handshake "good\tmorning \x21"    \n \r \t \b \a \xNN; \ before another
+//   set greeting "good\tmorning \x21"    \n \r \t \b \a \xNN; \ before another
 //                                        character stands for that character
-//   set handshake 'it\'s "early"'         only \' has a meaning
+//   set greeting 'it\'s "early"'         only \' has a meaning
 //
 // nullopt: a quote is not closed, or is followed by something else.
 std::optional<std::vector<std::string>> SplitInlineArguments(

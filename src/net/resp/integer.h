@@ -10,9 +10,8 @@
 
 namespace lissom::resp {
 
-// The number that `text` is; nullopt: it is none, or does not fit. Only the
-// form in which Redis prints a number is one: "+5", "05", "-0" and " 5" are
-// none.
+// Returns the number in `text`, or nullopt if it is malformed or does not fit.
+// Accepts only the form that Redis prints, so not "+5", "05", "-0" or " 5".
 inline std::optional<int64_t> ParseInteger(std::string_view text) {
   const std::string_view digits = text.substr(text.starts_with('-') ? 1 : 0);
   if (digits.starts_with('0') && text != "0") return std::nullopt;

@@ -11,7 +11,7 @@ namespace lissom::resp {
 namespace {
 
 constexpr size_t kLineEndBytes = 2;
-// As many arguments most commands have at most.
+// Most commands have at most this many arguments.
 constexpr size_t kUsualArguments = 4;
 
 Request ProtocolError(std::string_view what) {
@@ -58,7 +58,7 @@ std::optional<Request> Reader::ReadLine(std::string_view* input) {
   return Request{.arguments = std::move(*arguments)};
 }
 
-// Like Redis, this takes any byte behind a carriage return for the line feed.
+// Like Redis, this accepts any byte after a carriage return as the line feed.
 bool Reader::TakeHeader(std::string_view* input) {
   if (!line_.ends_with('\r')) {
     const size_t end = input->find('\r');
@@ -85,7 +85,7 @@ std::optional<Request> Reader::ReadCount(std::string_view* input) {
   if (!count.has_value() || *count > static_cast<int64_t>(kMaxArguments)) {
     return ProtocolError("invalid multibulk length");
   }
-  if (*count <= 0) return std::nullopt;  // Redis passes over it, too.
+  if (*count <= 0) return std::nullopt;  // Redis ignores it, too.
   arguments_left_ = static_cast<size_t>(*count);
   arguments_.reserve(std::min(arguments_left_, kUsualArguments));
   return std::nullopt;
@@ -99,7 +99,7 @@ std::optional<Request> Reader::ReadLength(std::string_view* input) {
   if (!complete) return std::nullopt;
   const std::string line = std::exchange(line_, {});
   if (!line.starts_with('$')) {
-    // Of an empty line Redis names the carriage return.
+    // For an empty line, Redis reports the carriage return.
     const char got = line.empty() ? '\r' : line.front();
     return ProtocolError(
         absl::StrCat("expected '$', got '", std::string(1, got), "'"));

@@ -5,8 +5,8 @@
 //   GET a\r\n                         one line, as a person types it
 //
 // A command that is too large is read to its end without being kept, so that
-// the client gets an error and can go on. After a protocol error nobody knows
-// where the next command begins: the connection has to be closed.
+// the client gets an error and can continue. After a protocol error the start
+// of the next command is unknown, so the connection has to be closed.
 //
 // Memory: in proportion to what has arrived of the present command; a length
 // that is only announced costs nothing. Time: linear in the bytes, in whatever
@@ -35,11 +35,11 @@ struct Request {
 
 class Reader {
  public:
-  // Of a line: a typed command, or the announcement of a length.
+  // Max size of a line: an inline command, or a header with a length.
   static constexpr size_t kMaxLineBytes = size_t{64} << 10;
   static constexpr size_t kMaxArguments = std::numeric_limits<int32_t>::max();
   static constexpr size_t kMaxArgumentBytes = size_t{16} << 20;
-  // Of all arguments, each with the memory that an empty one takes.
+  // Max size of all arguments together, including the overhead of each string.
   static constexpr size_t kMaxRequestBytes = size_t{32} << 20;
   // A longer argument is not read to its end: it is a protocol error.
   static constexpr size_t kMaxSkippedBytes = size_t{512} << 20;
@@ -50,7 +50,8 @@ class Reader {
   std::optional<Request> Read(std::string_view* input);
 
  private:
-  // Each takes bytes and returns what they complete, if they do.
+  // Each consumes bytes from `input`, and returns a request if they complete
+  // it.
   std::optional<Request> ReadLine(std::string_view* input);
   std::optional<Request> ReadCount(std::string_view* input);
   std::optional<Request> ReadLength(std::string_view* input);
@@ -62,15 +63,15 @@ class Reader {
   bool HeaderIsTooLong() const {
     return line_.size() > kMaxLineBytes + (line_.ends_with('\r') ? 1 : 0);
   }
-  // A new argument of `bytes` bytes, of which `arrived` are here.
+  // Begins an argument of `bytes` bytes; `arrived` bytes are available now.
   void BeginArgument(size_t bytes, size_t arrived);
   void Refuse(std::string error);
   Request Finish();
 
   std::string line_;
   size_t arguments_left_ = 0;  // 0: the next byte begins a command.
-  // Of the present argument, with the line end behind it. 0: its length comes
-  // next.
+  // The unread bytes of the current argument, including its line end. 0: its
+  // length comes next.
   size_t bytes_left_ = 0;
   size_t request_bytes_ = 0;
   std::vector<std::string> arguments_;
