@@ -18,7 +18,7 @@ class VerbsFormatter final : public CLI::Formatter {
     label("SUBCOMMAND", "VERB");
     label("Positionals", "Arguments");
   }
-  // Required arguments are those without brackets in the line of usage.
+  // The usage line already marks required arguments: they have no brackets.
   std::string make_option_opts(const CLI::Option* option) const override {
     return option->get_positional() ? ""
                                     : CLI::Formatter::make_option_opts(option);
@@ -106,7 +106,7 @@ Argument Arguments::AddOptionCallback(
        take = std::move(take)](const std::string& value) {
         const absl::Status status = take(value);
         if (status.ok()) return;
-        // This is how CLI11 is told. Parse catches it.
+        // CLI11 expects an exception here. Parse catches it.
         throw CLI::ValidationError(name, std::string(status.message()));
       },
       std::string(help)));
@@ -184,7 +184,7 @@ Arguments ArgumentParser::AddVerb(std::string_view name,
                                   std::function<void()> chosen) {
   CLI::App* const verb =
       app_->add_subcommand(std::string(name), std::string(description));
-  verb->footer("");  // It would have that of the program.
+  verb->footer("");  // Do not inherit the program's footer.
   verb->callback(std::move(chosen));
   return Arguments(verb);
 }
@@ -212,7 +212,7 @@ std::optional<Arguments> ArgumentParser::GivenVerb() const {
 
 ArgumentParser::Result ArgumentParser::Parse(std::vector<std::string> words) {
   for (const Arguments verb : verbs()) RefuseValuesOfFlags(*verb.app_);
-  std::reverse(words.begin(), words.end());  // As CLI11 wants them.
+  std::reverse(words.begin(), words.end());  // CLI11 expects this order.
   try {
     app_->parse(words);
   } catch (const CLI::CallForVersion& version) {

@@ -1,5 +1,5 @@
-// The command line arguments of our programs: a program declares them, and gets
-// their values, its --help and the complaints about wrong calls.
+// ArgumentParser parses the command line of our programs. A program declares
+// its arguments, and gets their values, the text of --help and error messages.
 //
 //   std::string directory;
 //   ArgumentParser parser("count", "Counts the files of a directory.");
@@ -55,7 +55,7 @@ class Argument {
   CLI::Option* option_;
 };
 
-// What was declared of an argument, and what it was given.
+// The declaration of an argument, and the values that it was given.
 struct ArgumentInfo {
   std::string name;        // "--format", or "DIR" if it is positional.
   std::string all_names;   // "-f,--format", "DIR,--db".
@@ -81,8 +81,8 @@ class Arguments {
                      std::string_view help);
   Argument AddOption(std::string_view names, double& value,
                      std::string_view help);
-  // `take` gets the value. Its error refuses the call with "NAME: message",
-  // where NAME is the last of `names`.
+  // `take` gets the value. If it returns an error, the call is refused with
+  // "NAME: message", where NAME is the last of `names`.
   Argument AddOptionCallback(
       std::string_view names,
       std::function<absl::Status(const std::string&)> take,
@@ -100,7 +100,8 @@ class Arguments {
   std::string footer() const;
   std::vector<ArgumentInfo> List() const;  // In the order of declaration.
   bool Has(const std::string& name) const;
-  bool NeedsValue(const std::string& name) const;  // False if there is none.
+  // Returns false if no argument has this name.
+  bool NeedsValue(const std::string& name) const;
 
   // After Parse: the words of the call that no argument took.
   std::vector<std::string> Unexpected() const;
@@ -118,7 +119,7 @@ class ArgumentParser {
     enum class Kind {
       kAccepted,  // The variables have their values.
       kAnswered,  // `text` is what --help or --version prints.
-      kRefused,   // `text` is CLI11's complaint.
+      kRefused,   // `text` is CLI11's error message.
     };
     Kind kind = Kind::kAccepted;
     std::string text = {};
@@ -147,7 +148,7 @@ class ArgumentParser {
   // After Parse: the verb that it has read, even if it refused the call.
   std::optional<Arguments> GivenVerb() const;
 
-  // `words` are those behind the program's name.
+  // `words` are the arguments after the program's name.
   Result Parse(std::vector<std::string> words);
 
  private:

@@ -20,7 +20,7 @@
 namespace lissom::tools {
 namespace {
 
-constexpr int kCannotRun = 127;  // As shells say it.
+constexpr int kCannotRun = 127;  // The exit code that shells use.
 
 // The next three functions run in the child, so they neither allocate nor lock.
 
@@ -39,7 +39,7 @@ void Redirect(const std::string& path, int flags, int descriptor) {
                          pid_t parent, int pipe) {
   constexpr int kAppend = O_WRONLY | O_CREAT | O_APPEND;
   prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (getppid() != parent) _exit(kCannotRun);  // It ended before that call.
+  if (getppid() != parent) _exit(kCannotRun);  // The parent ended before prctl.
   if (!options.input.empty()) Redirect(options.input, O_RDONLY, STDIN_FILENO);
   if (!options.output.empty()) {
     Redirect(options.output, kAppend, STDOUT_FILENO);
@@ -110,7 +110,7 @@ bool ChildProcess::Reap(int options) {
   if (ended < 0 && errno == EINTR) return false;
   if (ended == 0) return true;
   pid_ = -1;
-  if (ended < 0) status = W_EXITCODE(kCannotRun, 0);  // Its end is not known.
+  if (ended < 0) status = W_EXITCODE(kCannotRun, 0);  // The status is unknown.
   exit_code_ = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
   cpu_seconds_ = CpuSecondsOf(usage);
   return true;

@@ -1,7 +1,7 @@
 // ChildProcess is a program that this one has started.
 //
-// It does not outlive the object, nor the thread that started it: the system
-// kills it then. So nothing is left behind after a Ctrl-C or a crash.
+// The system kills the child when the object is destroyed or the thread that
+// started it ends. So no process is left after a Ctrl-C or a crash.
 //
 // Thread-compatible.
 #ifndef LISSOM_SRC_TOOLS_CHILD_PROCESS_H_
@@ -32,7 +32,7 @@ class ChildProcess {
   struct Options {
     std::vector<std::string> command;  // The program, and its arguments.
     std::string input = {};            // A file that is its stdin.
-    // A file, to whose end it writes stdout and stderr.
+    // The child appends its stdout and stderr to this file.
     std::string output = {};
     std::string errors = {};  // The same for stderr alone.
     std::vector<Descriptor> descriptors = {};
@@ -40,24 +40,25 @@ class ChildProcess {
     std::vector<int> piped = {};
   };
 
-  // An error: the system gives no process. If it cannot run the program, the
-  // exit code is 127.
+  // Returns an error if the system cannot create a process. If the program
+  // cannot be run, the exit code is 127.
   static absl::StatusOr<ChildProcess> Start(const Options& options);
   ChildProcess(ChildProcess&& other) noexcept;
   ChildProcess& operator=(ChildProcess&&) = delete;
   ~ChildProcess();  // Kills it with -9 if it runs.
 
-  pid_t pid() const { return pid_; }  // -1: its end has been seen.
+  pid_t pid() const { return pid_; }  // -1 once the child is reaped.
 
   // No effect if it has ended.
   void Signal(int signal) const;
 
-  // Its exit code, or 128 + the signal that ended it. nullopt: it runs.
+  // Returns the exit code, or 128 + the signal that ended the child. Returns
+  // nullopt while it runs.
   std::optional<int> ExitCode();
   // The same, but waits for its end. It calls `interrupted` whenever a signal
   // to this process interrupts the wait.
   int Await(const std::function<void()>& interrupted = nullptr);
-  // The processor time of its whole life. 0 until its end has been seen.
+  // Returns the child's total CPU time, or 0 until it is reaped.
   double cpu_seconds() const { return cpu_seconds_; }
 
   // What was written to the file `output` since its start.

@@ -34,8 +34,8 @@ void PrintFact(const std::string& label, const std::string& text,
 //   progress.Finish("records");   // load   63,666 records in 0.52 s, ...
 class Progress {
  public:
-  // `total`: 0 if it is not known; then nothing appears without a text. `to`:
-  // stdout or stderr, where it appears.
+  // `total` is 0 if it is unknown. Then nothing is shown unless SetText is
+  // called. `to` is stdout or stderr.
   Progress(std::string label, uint64_t total, std::FILE* to = stdout);
   ~Progress();  // Clears an unfinished bar, so that an error stands alone.
   Progress(const Progress&) = delete;

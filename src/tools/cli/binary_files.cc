@@ -39,7 +39,7 @@ constexpr Binary kBinaries[] = {
      "this is an SQLite database: export a table as CSV"},
 };
 
-// Are the two the same as far as both go?
+// Returns true if the two match up to the end of the shorter one.
 bool AgreesWith(std::string_view head, std::string_view magic) {
   for (size_t i = 0; i < std::min(head.size(), magic.size()); ++i) {
     if (magic[i] == '?' ? head[i] == '\n' : head[i] != magic[i]) return false;

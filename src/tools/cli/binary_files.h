@@ -7,8 +7,8 @@
 
 namespace lissom::tools {
 
-// What the file that begins with `head` is, and how to load its content. Null:
-// it is none of these.
+// Says what kind of file begins with `head`, and how to load its content.
+// Returns null if it is none of these kinds.
 const char* DescribeBinaryFile(std::string_view head);
 
 // Is `head` too short to tell? Never true if it contains a newline.

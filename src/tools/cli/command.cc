@@ -46,7 +46,7 @@ constexpr char kExamples[] =
     "\n"
     "'lissom VERB --help' describes one verb.";
 
-// Below the help of each verb, too.
+// This is also shown below the help of each verb.
 constexpr char kExitCodes[] =
     "Exit codes: 0 done; 1 no such key; 2 the command is wrong; 3 an error\n"
     "(I/O, locked, no database, a broken record); 4 the database is damaged.\n"
@@ -57,7 +57,7 @@ class NoLog final : public Logger {
   void Log(LogLevel, std::string_view) override {}
 };
 
-// Of "none", "zstd" or "zstd:LEVEL"; nullopt: of none of them.
+// Parses "none", "zstd" or "zstd:LEVEL". Returns nullopt for any other text.
 std::optional<Compression> CompressionOf(std::string_view text) {
   if (text == "none") return Compression::None();
   if (text == "zstd") return Compression::Zstd(1);
@@ -74,13 +74,13 @@ std::optional<Compression> CompressionOf(std::string_view text) {
   return Compression::Zstd(level);
 }
 
-// As many open files as the system lets us have: who reads beside a writer
-// keeps every table open, for the writer may remove it.
+// Raises the limit on open files to the system's maximum. A reader keeps every
+// table open, because a concurrent writer may remove it.
 void RaiseFileLimit() {
   rlimit limit = {};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
   limit.rlim_cur = limit.rlim_max;
-  (void)::setrlimit(RLIMIT_NOFILE, &limit);  // Else there are fewer.
+  (void)::setrlimit(RLIMIT_NOFILE, &limit);  // On failure the old limit stays.
 }
 
 // An argument as messages show it.
@@ -89,16 +89,16 @@ std::string Named(std::string_view argument) {
   return ToReadable(argument, kMaxBytes);
 }
 
-// A message of one line: CLI11's may have several.
+// Joins the lines of a message, because CLI11's may have several.
 std::string OneLine(const std::string& text) {
   std::string line = text.substr(0, text.find_last_not_of('\n') + 1);
   std::replace(line.begin(), line.end(), '\n', ' ');
   return line;
 }
 
-// CLI11 takes the first argument for DIR before it has seen a later --db.
-// Behind the verb, --db is seen first: move it there. The verb is the first
-// argument that is neither a flag nor --db's value.
+// Moves --db to directly after the verb. Otherwise CLI11 would take the first
+// argument for DIR before it sees a later --db. The verb is the first argument
+// that is neither a flag nor the value of --db.
 std::vector<std::string> DbFirst(int argc, char** argv) {
   std::vector<std::string> moved;
   std::vector<std::string> others;
@@ -129,7 +129,7 @@ absl::Status CheckParent(std::string_view directory) {
   }
   const std::filesystem::path parent =
       std::filesystem::path(directory).parent_path();
-  std::error_code ignored;  // Then it is none.
+  std::error_code ignored;  // An error counts as "no directory".
   if (parent.empty() || std::filesystem::is_directory(parent, ignored)) {
     return absl::OkStatus();
   }
@@ -137,9 +137,9 @@ absl::Status CheckParent(std::string_view directory) {
       absl::StrCat(parent.string(), ": there is no such directory"));
 }
 
-// CLI11 takes whatever follows for a value: of "--from=" the next argument, of
-// a forgotten value the next flag. The first is given its empty value, the
-// second refused.
+// CLI11 takes the next argument for an option's value, even after "--from=" or
+// if the user forgot the value and a flag follows. This function gives
+// "--from=" its empty value, and refuses a forgotten value.
 absl::Status GiveValues(Arguments verb, std::vector<std::string>& arguments) {
   const auto takes_value = [verb](const std::string& name) {
     return name.starts_with('-') &&
@@ -247,7 +247,7 @@ Cli::Cli()
   parser_.AddVersion(kVersion);
   parser_.arguments().SetFooter(kExamples);
   parser_.arguments().AddFlagCallback(
-      "--man-page", [] {},  // Parse answers it.
+      "--man-page", [] {},  // Parse handles this flag.
       "Print the manual page; read it with 'man -l -'.");
 }
 
@@ -313,7 +313,7 @@ Argument Cli::AddFamily(Arguments verb, const std::string& name,
       help);
 }
 
-// CLI11 would speak of subcommands.
+// Checks the verb here, because CLI11's message would call it a subcommand.
 absl::Status Cli::CheckVerb(const std::vector<std::string>& arguments) const {
   for (const std::string& argument : arguments) {
     if (parser_.FindVerb(argument).has_value() || argument == "--help" ||
@@ -357,7 +357,7 @@ absl::Status Cli::Parse(int argc, char** argv, bool* done) {
   return absl::OkStatus();
 }
 
-// CLI11's complaint in our words, where it speaks of how it works inside.
+// Rewords those error messages of CLI11 that refer to its internals.
 absl::Status Cli::Refused(const std::string& complaint) {
   std::vector<std::string> extra;
   bool takes_key = false;
@@ -424,9 +424,10 @@ int Cli::Main(int argc, char** argv) {
 }
 
 int Cli::Guarded(int argc, char** argv) {
-  // A reader that goes away is an EPIPE, for Output to see.
+  // If the reader of a pipe exits, a write fails with EPIPE, and Output sees
+  // it.
   std::signal(SIGPIPE, SIG_IGN);
-  // So is a file that may not grow: the verb is to clean up behind itself.
+  // The file size limit also makes a write fail, so that the verb can clean up.
   std::signal(SIGXFSZ, SIG_IGN);
   RaiseFileLimit();
   backslash_ = std::any_of(argv, argv + argc, [](const char* argument) {
@@ -435,7 +436,7 @@ int Cli::Guarded(int argc, char** argv) {
   bool done = false;
   absl::Status status = Parse(argc, argv, &done);
   if (status.ok() && !done) status = RunVerb();
-  // What was found before an error is shown, too.
+  // Output from before an error is shown, too.
   const absl::Status flushed = out_.Flush();
   if (status.ok()) status = flushed;
   if (status.ok()) return kExitOk;
@@ -530,7 +531,7 @@ absl::StatusOr<ColumnFamily> Cli::FamilyNamed(DB& db, const std::string& name,
   return db.CreateColumnFamily(FamilyOptions(name), name);
 }
 
-// Before the database is opened: a wrong name changes nothing.
+// Runs before the database is opened, so that a wrong name changes nothing.
 absl::Status Cli::CheckFamily() const {
   if (stored_.empty() || stored_.contains(family_)) return absl::OkStatus();
   const bool may_be_escaped = !escapes_ && absl::StrContains(family_, "\\");
@@ -570,7 +571,7 @@ absl::StatusOr<std::unique_ptr<DB>> Cli::OpenToWrite(const ToWrite& how) const {
     LISSOM_RETURN_IF_ERROR(CheckNotOfServer(**db, directory_));
   }
   if (db.ok() || how.create) return db;
-  // The library names its option, which is none of ours.
+  // The message names an option of the library that this program does not have.
   return WithMessage(
       db.status(),
       absl::StrReplaceAll(db.status().message(),

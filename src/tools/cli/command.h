@@ -19,16 +19,16 @@
 //     verb.AddOption("--from", flags->from, "First key to count.");
 //   }
 //
-// and one line in the table of main.cc. The database directory is the verb's
-// first argument (or --db DIR, anywhere), is in cli.directory() and is opened
-// by the verb: OpenToRead unless it writes. A transcript of the verb goes to
-// tests/testdata/cli/, a row to docs/cli.md.
+// Then add one line to the table in main.cc. The database directory is the
+// verb's first argument (or --db DIR, anywhere), and cli.directory() returns
+// it. The verb opens it, with OpenToRead unless it writes. Add a transcript of
+// the verb to tests/testdata/cli/, and a row to docs/cli.md.
 //
 // Results go to out(), which is stdout, and nothing else does: bars, warnings
 // and errors are for stderr. The status that a verb returns becomes the exit
 // code, and its message a line on stderr "lissom: VERB: message".
 //
-// Thread-compatible; one to a process.
+// Thread-compatible. A process has one Cli.
 #ifndef LISSOM_SRC_TOOLS_CLI_COMMAND_H_
 #define LISSOM_SRC_TOOLS_CLI_COMMAND_H_
 
@@ -60,10 +60,10 @@ enum ExitCode : int {
 };
 ExitCode ExitCodeOf(const absl::Status& status);
 
-// What people are told of an error: a bare kNotFound is "no such key".
+// Returns the message for the user. A bare kNotFound becomes "no such key".
 std::string MessageOf(const absl::Status& status);
 
-// Is there no database where one should be opened?
+// Returns true if the error says that the database does not exist.
 bool IsNoDatabase(const absl::Status& status);
 
 // An error in how the program was called: exit code 2.
@@ -78,8 +78,9 @@ struct VerbInfo {
   std::string name = {};
   std::string what = {};    // One sentence.
   std::string footer = {};  // Below the flags in its --help.
-  // DIR as first argument, --db and --comparator. False, for a verb of files:
-  // it adds its own arguments, and cli.directory() is empty.
+  // The verb takes DIR as its first argument, --db and --comparator. A verb
+  // that works on files sets this to false and adds its own arguments. Then
+  // cli.directory() is empty.
   bool database = true;
   bool family = false;   // --family; also --escapes, for its name.
   bool hex = false;      // --hex: keys and values are shown and given in hex.
@@ -106,7 +107,7 @@ class Cli {
   Argument AddFamily(Arguments verb, const std::string& name,
                      const std::string& help);
 
-  // Parses the arguments, runs the verb; the exit code.
+  // Parses the arguments, runs the verb, and returns the exit code.
   int Main(int argc, char** argv);
 
   // --- For verbs, while they run.
@@ -116,9 +117,9 @@ class Cli {
   bool json() const { return json_; }
   Output& out() { return out_; }
 
-  // What the database is opened with: --comparator, --compression,
-  // --bloom-bits. Column families that exist have the order of keys and the
-  // merge operator that the database names, if these are stock ones.
+  // Returns the options for opening the database, from --comparator,
+  // --compression and --bloom-bits. Existing column families get the comparator
+  // and the merge operator that the database names, if these are built in.
   Options DbOptions() const;
 
   // The column family that the verb works on: --family, or the default one.
@@ -139,45 +140,50 @@ class Cli {
     return FamilyOptions(family).comparator;
   }
   // If the family is created later, it gets the comparator of this name, unless
-  // --comparator names another. kInvalidArgument: that is none of lissom's own.
+  // --comparator names another. kInvalidArgument: the comparator is not built
+  // in.
   absl::Status SetOrderIfNew(const std::string& family,
                              const std::string& comparator);
 
-  // The database at directory(). To read: beside a writer that may be at work,
-  // and nothing is written. To write: it is locked. Only `create` creates.
+  // These open the database at directory(). OpenToRead writes nothing, and
+  // allows a concurrent writer. OpenToWrite locks the database, and creates it
+  // only with `create`.
   absl::StatusOr<std::unique_ptr<DB>> OpenToRead() const;
-  // Without `log` nothing is written to LOG: what the database's own process
-  // has told there stays.
+  // If `log` is false, nothing is written to LOG, so the messages of the
+  // database's own process are kept.
   struct ToWrite {
     bool create = false;
     bool log = true;
     bool new_family = false;  // family() need not exist.
     std::shared_ptr<RateLimiter> rate_limiter = nullptr;
-    // Of family(). Null: the one that it has data of, if it is lissom's own.
+    // The merge operator of family(). If null, the stored one is used, provided
+    // that it is built in.
     std::shared_ptr<const MergeOperator> merge_operator = nullptr;
   };
   absl::StatusOr<std::unique_ptr<DB>> OpenToWrite(const ToWrite& how) const;
-  // The name of the merge operator that a column family has data of. Empty:
-  // there is none, or the database cannot be read.
+  // Returns the name of the merge operator that a column family's data needs.
+  // It is empty if there is none, or if the database cannot be read.
   std::string StoredMergeOperator(const std::string& family) const;
 
-  // A key or value of the command line as bytes: --hex and --escapes applied.
-  // `what` names it in messages: "KEY", "--from". A UsageError.
+  // Converts a key or value of the command line to bytes, according to --hex
+  // and --escapes. `what` names it in messages: "KEY", "--from". Errors are
+  // UsageErrors.
   absl::StatusOr<std::string> ParseBytes(std::string_view what,
                                          std::string_view argument) const;
 
-  // Bytes as a person is to see them: escaped, or in hex with --hex.
+  // Formats bytes for the user: escaped, or in hex with --hex.
   std::string Show(std::string_view bytes) const;
 
-  // `status`, whose message the user has seen already: it will be the exit code
-  // and nothing else.
+  // Returns `status`, and notes that the user has already seen its message. It
+  // then only sets the exit code.
   absl::Status Shown(const absl::Status& status);
 
   // A line on stderr, "lissom: VERB: message".
   void Warn(std::string_view message) const;
 
  private:
-  int Guarded(int argc, char** argv);  // Main, but for bad_alloc.
+  // Main without the handling of bad_alloc.
+  int Guarded(int argc, char** argv);
   absl::Status Parse(int argc, char** argv, bool* done);
   absl::Status CheckVerb(const std::vector<std::string>& arguments) const;
   absl::Status Refused(const std::string& complaint);
@@ -185,7 +191,8 @@ class Cli {
   void ReadStored();
   absl::Status ReadFamilyName();  // Applies --escapes to it.
   ColumnFamilyOptions FamilyOptions(const std::string& name) const;
-  // What the user can do about `status`, to go behind its message; or nothing.
+  // Returns what the user can do about `status`, to be appended to its message.
+  // The result may be empty.
   std::string Advice(const absl::Status& status,
                      std::string_view message) const;
 
@@ -194,7 +201,7 @@ class Cli {
   std::function<absl::Status()> run_;
   std::string verb_;
   bool shown_ = false;
-  bool backslash_ = false;  // There is one among the arguments.
+  bool backslash_ = false;  // An argument contains a backslash.
   std::string directory_;
   std::string family_ = "default";
   bool one_family_ = false;

@@ -51,9 +51,9 @@ class WrittenBytes final : public RateLimiter {
   std::atomic<uint64_t> count_{0};
 };
 
-// About how many bytes CompactRange will write: each level's tables go to the
-// next one that has some, and are merged with those there. The most that it can
-// be, because what is deleted or overwritten is not written again.
+// Estimates how many bytes CompactRange will write. Each level's tables are
+// merged into the next level that has tables. This is an upper bound, because
+// deleted and overwritten entries are not written again.
 uint64_t BytesToWrite(const Metrics& metrics, bool rewrite) {
   const auto bytes = [&metrics](size_t n) { return metrics.levels[n].bytes; };
   size_t deepest = metrics.levels.size() - 1;
@@ -132,7 +132,8 @@ absl::Status Compact(Cli& cli, const CompactFlags& flags) {
   LISSOM_RETURN_IF_ERROR(Watched(
       static_cast<uint64_t>(total), *written, stop, [&]() -> absl::Status {
         {
-          const Signals signals;  // What was finished before one stays.
+          // After a signal, finished compactions are kept.
+          const Signals signals;
           CompactRangeOptions options;
           options.stop = stop.get_token();
           options.rewrite_last_level = flags.rewrite;

@@ -54,8 +54,7 @@ absl::Status DumpTo(Cli& cli, DB& db, const std::vector<WalkOptions>& walks,
       const Metrics metrics,
       walks.size() == 1 ? db.GetMetrics(walks[0].family) : db.GetMetrics());
   const uint64_t estimate = std::min(metrics.estimated_keys, walks[0].limit);
-  // Next to the records on a terminal, or behind a pager, a bar would only be
-  // in the way.
+  // A progress bar would disturb records that go to a terminal or a pager.
   const bool bar = &out != &cli.out() || IsFile(STDOUT_FILENO);
   Progress progress("dump", bar ? estimate : 0, stderr);
   std::string text;

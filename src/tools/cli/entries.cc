@@ -103,7 +103,7 @@ absl::Status Put(Cli& cli, const PutFlags& flags) {
   LISSOM_ASSIGN_OR_RETURN(const ColumnFamily family,
                           cli.FamilyIn(*db, flags.create));
   LISSOM_RETURN_IF_ERROR(db->Put(WriteOptions(), family, key, value));
-  return db->Close();  // And with it the entry is durable.
+  return db->Close();  // Close makes the entry durable.
 }
 
 struct DeleteFlags {
@@ -131,8 +131,9 @@ absl::Status DeleteWithin(DB& db, const ColumnFamily& family,
       std::max(begin.size(), end->size()) < WriteBatch::kMaxKeyBytes) {
     return db.DeleteRange(WriteOptions(), family, begin, *end);
   }
-  // No key comes after a prefix of 0xFF, and in the reverse order the bounds of
-  // a prefix are as long as a key can be. So the keys that exist are used.
+  // A prefix of 0xFF has no upper bound, and in the reverse order the bounds of
+  // a prefix have the maximum length of a key. So use the first and the last
+  // existing key as bounds.
   const std::unique_ptr<Iterator> it = db.NewIterator(bounds, family);
   it->SeekToFirst();
   if (!it->Valid()) return it->status();
@@ -153,7 +154,7 @@ absl::Status Delete(Cli& cli, const DeleteFlags& flags) {
     return UsageError("give either KEY, or --prefix, or --from and --to");
   }
   if (flags.key) return DeleteKey(cli, *flags.key);
-  // In a script that is more often a variable without a value than a wish.
+  // In a script, an empty prefix usually comes from an unset variable.
   if (range.prefix &&
       cli.ParseBytes("--prefix", *range.prefix).value_or("-").empty()) {
     return UsageError("--prefix: it is empty, so it would delete all keys");

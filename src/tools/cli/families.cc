@@ -82,7 +82,7 @@ absl::Status DropFamily(Cli& cli, bool force) {
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db,
                           cli.OpenToWrite({.log = false}));
   LISSOM_ASSIGN_OR_RETURN(const ColumnFamily family, cli.FamilyIn(*db));
-  const bool may_be_dropped = family.id() != 0;  // The DB says why not.
+  const bool may_be_dropped = family.id() != 0;  // The DB reports the error.
   if (may_be_dropped && !force) {
     LISSOM_RETURN_IF_ERROR(CheckIsEmpty(*db, family));
   }

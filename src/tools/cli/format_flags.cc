@@ -55,11 +55,11 @@ absl::Status CheckFits(const RecordFormat& format, Direction direction) {
   return absl::OkStatus();
 }
 
-// Empty: the ending does not tell.
+// Returns the format that the file's extension implies, or an empty string.
 std::string FormatOfFile(const std::string& file, Direction direction) {
   const std::string lower = absl::AsciiStrToLower(file);
   std::string_view name = lower;
-  // Such a file is then refused for its content, with better advice.
+  // A compressed file is refused later for its content, with better advice.
   for (const std::string_view packed : {".gz", ".zst", ".xz", ".bz2", ".zip"}) {
     if (direction == Direction::kLoad && name.ends_with(packed))
       name.remove_suffix(packed.size());

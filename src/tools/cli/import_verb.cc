@@ -27,7 +27,7 @@ struct ImportFlags {
   std::vector<std::string> operators;
 };
 
-// Of "NAME" or "FAMILY=NAME". Both parts may contain '=' themselves.
+// Parses "NAME" or "FAMILY=NAME". Both parts may contain '=' themselves.
 absl::Status AddSourceOperator(const std::string& text,
                                ImportRequest* request) {
   if (auto found = FindSourceOperator(text)) {

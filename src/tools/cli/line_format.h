@@ -16,7 +16,7 @@
 
 namespace lissom::tools {
 
-// A format with one record to a line, or none.
+// Reads a format in which each line has at most one record.
 class LineFormatReader : public RecordReader {
  public:
   LineFormatReader(RecordFormat format, LineReader& lines, LineLimits limits)
@@ -25,13 +25,14 @@ class LineFormatReader : public RecordReader {
   absl::StatusOr<bool> Next(Record* record) final;
 
  protected:
-  // False: a line that is no record, and may be there. The line is not empty.
+  // Returns false for a valid line that is not a record. `line` is not empty.
   virtual absl::StatusOr<bool> Parse(std::string_view line, Record* record) = 0;
-  // May the records end here? Asked again after an error, it says yes.
+  // Returns an error if the input must not end here. A second call after an
+  // error returns OK.
   virtual absl::Status End() { return absl::OkStatus(); }
 
   const LineReader& lines() const { return lines_; }
-  // Was the first line empty, and passed over?
+  // Returns true if the first line was empty and was skipped.
   bool begins_empty() const { return begins_empty_; }
 
  private:
@@ -43,7 +44,7 @@ class LineFormatReader : public RecordReader {
   bool begins_empty_ = false;
 };
 
-// `widest`: the most bytes of a line that a byte of the record may take.
+// `widest` is the maximum number of bytes that encode one byte of a record.
 inline LineLimits LimitsOf(const RecordFormat& format, size_t widest) {
   return {.bytes =
               (format.max_key_bytes + format.max_value_bytes) * widest + 256};

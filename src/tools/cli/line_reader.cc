@@ -28,7 +28,7 @@ std::string Quoted(std::string_view text) {
   constexpr size_t kMaxBytes = 48;
   const bool cut = text.size() > kMaxBytes;
   if (cut) {
-    size_t end = kMaxBytes;  // Not within a character.
+    size_t end = kMaxBytes;  // Do not cut within a character.
     while (end > kMaxBytes - 4 && (text[end] & 0xC0) == 0x80) --end;
     text = text.substr(0, end);
   }
@@ -119,7 +119,8 @@ absl::StatusOr<LineReader::Found> LineReader::Next(const LineLimits& limits) {
     const size_t newline = buffer_.find('\n', at_);
     const size_t end = std::min(newline, buffer_.size());
     const bool ends = newline != std::string::npos;
-    // Two more: carriage returns may be part of the line's end.
+    // Allow two more bytes, because the line's end may have two carriage
+    // returns.
     const bool too_long = line_.size() + (end - at_) > limits.bytes + 2;
     if (!too_long) line_.append(buffer_, at_, end - at_);
     at_ = ends ? end + 1 : end;

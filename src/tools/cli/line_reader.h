@@ -34,16 +34,16 @@ class Doubt {
   std::string text_;
 };
 
-// Text for a message: in quotes, and cut when it is long. Letters of any
-// alphabet and backslashes stand as they are; what could be a terminal's
-// control is \xNN.
+// Quotes text for a message, and cuts it if it is long. Letters of any alphabet
+// and backslashes are unchanged. Bytes that could control a terminal become
+// \xNN.
 std::string Quoted(std::string_view text);
 
 struct LineLimits {
   size_t bytes;  // A longer line is kTooLong.
-  // A line that has more than probe_bytes is shown to `plausible`, if there is
-  // one. Where that is false no more is read of the line, which ends there: its
-  // beginning is an error already.
+  // If a line is longer than probe_bytes, its beginning is passed to
+  // `plausible`, if that is set. If it returns false, the line is cut off
+  // there, because its beginning is already an error.
   size_t probe_bytes = size_t{1} << 16;
   bool (*plausible)(std::string_view start) = nullptr;
 };
@@ -52,7 +52,7 @@ class LineReader {
  public:
   enum class Found {
     kLine,
-    kTooLong,  // The rest of the line is passed over by the next call.
+    kTooLong,  // The next call skips the rest of the line.
     kEnd,
   };
 
@@ -86,7 +86,8 @@ class LineReader {
   void Report(std::vector<std::string>* messages) const;
 
  private:
-  // False: at the end. An error of the text is one of line number `line`.
+  // Returns false at the end of the input. An error in the text is reported for
+  // line number `line`.
   absl::StatusOr<bool> Fill(uint64_t line);
   absl::Status PassOverRest();
   void EndLine(bool newline);
@@ -94,10 +95,10 @@ class LineReader {
   const std::string name_;
   TextSource source_;
   std::string buffer_;
-  size_t at_ = 0;  // Of buffer_: what was not returned yet.
+  size_t at_ = 0;  // The first byte of buffer_ that was not returned yet.
   std::string line_;
   std::string_view line_end_;
-  bool rest_follows_ = false;  // Of a line that was not read to its end.
+  bool rest_follows_ = false;  // The last line was not read to its end.
   uint64_t number_ = 0;
   Doubt no_utf8_;
   Doubt marks_;

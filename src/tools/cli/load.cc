@@ -40,9 +40,9 @@ struct LoadFlags {
   std::optional<uint64_t> batch = std::nullopt;
 };
 
-// Counter shows on a terminal how many records were read, where the length of
-// the input is not known: of a pipe. Records may come a second apart, so it
-// looks at the clock for each.
+// Counter shows on a terminal how many records were read. It is used if the
+// length of the input is unknown, as for a pipe. Records may come a second
+// apart, so it checks the clock for each.
 class Counter {
  public:
   void Disable() { terminal_ = false; }
@@ -78,8 +78,8 @@ class Loader {
         target_(cli, flags.create) {}
 
   absl::Status Run() {
-    // With --create not before there is something to write: input that is
-    // broken from the start leaves no empty database.
+    // With --create, the database is opened only when there is something to
+    // write. So input that is broken from the start leaves no empty database.
     if (!flags_.create) LISSOM_RETURN_IF_ERROR(target_.Open());
     const uint64_t total = TotalBytes(flags_.files);
     Progress progress("load", total, stderr);
@@ -125,7 +125,8 @@ class Loader {
   }
 
  private:
-  // An empty pipe is more often a command that failed than a wish.
+  // Creates nothing, because an empty pipe usually means that the command which
+  // feeds it has failed.
   absl::Status OpenWithoutRecords() {
     if (flags_.create &&
         (!cli_.CheckFamily().ok() ||
@@ -138,7 +139,8 @@ class Loader {
     return absl::OkStatus();
   }
 
-  // Zero, and with it no bar, if a pipe is among them.
+  // Returns the total size of the files. If one is a pipe, it returns 0, which
+  // turns the progress bar off.
   static uint64_t TotalBytes(const std::vector<std::string>& files) {
     uint64_t total = 0;
     for (const std::string& file : files) {
@@ -158,7 +160,7 @@ class Loader {
     if (fd < 0) {
       const int error = errno;
       LISSOM_RETURN_IF_ERROR(
-          CheckSignals());  // What waits for a pipe's writer.
+          CheckSignals());  // A signal may interrupt the open of a named pipe.
       return Stopped(absl::InternalError(absl::StrCat(
           "cannot open ", file, ": ", std::generic_category().message(error))));
     }
@@ -213,7 +215,7 @@ class Loader {
       LISSOM_RETURN_IF_ERROR(CheckSignals());
       if (more.ok() && !*more) return absl::OkStatus();
       if (more.ok() && record.comparator.has_value()) {
-        // This is no entry, so --skip neither counts it nor passes over it.
+        // This record is not an entry, so --skip neither counts nor skips it.
         LISSOM_RETURN_IF_ERROR(Add(record));
         continue;
       }
@@ -241,7 +243,7 @@ class Loader {
   }
 
   absl::Status WriteBatchOut() {
-    // A batch that had no memory for its only record has none.
+    // Validate first: a batch is empty if it had no memory for its only record.
     const absl::Status complete = target_.batch().Validate();
     if (!complete.ok()) return Stopped(complete);
     if (!target_.has_families()) return absl::OkStatus();
@@ -255,7 +257,8 @@ class Loader {
     return absl::OkStatus();
   }
 
-  // A broken record is passed over if that is wanted; another error is not.
+  // Skips a broken record if the user asked for that. Any other error stops the
+  // load.
   absl::Status Broken(const absl::Status& status) {
     if (!flags_.skip_bad || !absl::IsInvalidArgument(status)) {
       return Stopped(status);
@@ -282,7 +285,8 @@ class Loader {
                                         read_and_written_, "' goes on there")));
   }
 
-  static constexpr uint64_t kWarnings = 10;  // More would hide all else.
+  // More warnings would hide the other messages.
+  static constexpr uint64_t kWarnings = 10;
 
   Cli& cli_;
   const LoadFlags& flags_;
@@ -315,7 +319,7 @@ absl::Status Load(Cli& cli, LoadFlags& flags) {
   Loader loader(cli, flags);
   const absl::Status status = loader.Run();
   loader.ReportReplacements();
-  // The exit code of a signal comes without a message.
+  // Main prints no message for a signal, so print it here.
   if (absl::IsCancelled(status)) cli.Warn(MessageOf(status));
   LISSOM_RETURN_IF_ERROR(status);
   if (cli.json()) {

@@ -27,8 +27,8 @@ class LoadTarget {
   // With `create`, the database and the families are created if need be.
   LoadTarget(Cli& cli, bool create) : cli_(cli), create_(create) {}
 
-  // Adds an entry to the batch, or takes note of a family that is announced. A
-  // record without a family is for that of the command line.
+  // Adds an entry to the batch, or notes a family that the record announces. A
+  // record without a family goes to the family of the command line.
   absl::Status Add(const Record& record);
   const WriteBatch& batch() const { return batch_; }
   bool has_families() const { return !families_.empty(); }
@@ -40,7 +40,7 @@ class LoadTarget {
   absl::Status Write();
   absl::Status Close();  // Requires: Open has succeeded.
 
-  // Of all batches that were written.
+  // Returns the total over all batches that were written.
   const Replacements& replacements() const { return replacements_; }
 
  private:

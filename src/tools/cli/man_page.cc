@@ -7,7 +7,7 @@
 namespace lissom::tools {
 namespace {
 
-// Text that man(7) shows as it is. Line ends stay.
+// Escapes text so that man(7) shows it unchanged. Line ends are kept.
 std::string Plain(std::string_view text) {
   std::string plain = absl::StrReplaceAll(
       ToAbsl(text), {{"\\", "\\e"}, {"-", "\\-"}, {"'", "\\(aq"}});

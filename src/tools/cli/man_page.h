@@ -10,8 +10,8 @@
 
 namespace lissom::tools {
 
-// In the language of man(7). `version`: "lissom 0.1.0". `exit_codes`: what all
-// verbs have in common.
+// Returns the page in the format of man(7). `version` is like "lissom 0.1.0".
+// `exit_codes` describes the exit codes, which all verbs share.
 std::string ManPage(const ArgumentParser& parser, std::string_view version,
                     std::string_view exit_codes);
 

@@ -25,8 +25,9 @@ struct MergeFlags {
   bool number = false;
 };
 
-// The operator that --operator names, or that the database has data of. Null:
-// the database has data of one that is not lissom's own. Open will refuse it.
+// Returns the operator that --operator names, or else the one that the
+// database's data needs. Returns null if that one is not built in; Open will
+// then refuse the database.
 absl::StatusOr<std::shared_ptr<const MergeOperator>> OperatorOf(
     const Cli& cli, const MergeFlags& flags) {
   if (flags.merge_operator.has_value()) {
@@ -74,7 +75,7 @@ absl::Status Merge(Cli& cli, const MergeFlags& flags) {
         CheckMerge(*db, family, *merge_operator, key, operand));
   }
   LISSOM_RETURN_IF_ERROR(db->Merge(WriteOptions(), family, key, operand));
-  return db->Close();  // And with it the merge is durable.
+  return db->Close();  // Close makes the merge durable.
 }
 
 }  // namespace
@@ -89,7 +90,8 @@ absl::StatusOr<std::string> NumberOperand(const std::string& text) {
     return UsageError(
         absl::StrCat("OPERAND: '", ToReadable(text, 64), "' is not a number"));
   }
-  if (negative && number > uint64_t{1} << 63) {  // It would add.
+  // It would wrap around to a positive number.
+  if (negative && number > uint64_t{1} << 63) {
     return UsageError(absl::StrCat("OPERAND: ", ToReadable(text, 64),
                                    " is below the smallest counter, -2^63"));
   }

@@ -15,16 +15,17 @@ namespace lissom::tools {
 
 void AddMerge(Cli& cli);
 
-// A decimal number as MergeOperator::UInt64Add takes it. The sum wraps around,
-// so a negative number subtracts. A UsageError: the text is none.
+// Encodes a decimal number as an operand of MergeOperator::UInt64Add. The sum
+// wraps around, so a negative number subtracts. UsageError: `text` is not a
+// number.
 absl::StatusOr<std::string> NumberOperand(const std::string& text);
 // A value of that operator as a decimal number. From 2^63 on it is negative.
 // kFailedPrecondition: it does not have eight bytes.
 absl::StatusOr<std::string> NumberText(std::string_view value);
 
-// An error if the operator cannot merge the operand into the value that the key
-// has now. A database takes any operand, and then the key could not be read any
-// more.
+// Returns an error if the operator cannot merge the operand into the key's
+// current value. The database itself accepts any operand, and a bad one would
+// make the key unreadable.
 absl::Status CheckMerge(DB& db, const ColumnFamily& family,
                         const MergeOperator& merge_operator,
                         std::string_view key, std::string_view operand);

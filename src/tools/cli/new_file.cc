@@ -35,9 +35,10 @@ std::string ParentOf(const std::string& path) {
   return slash == 0 ? "/" : path.substr(0, slash);
 }
 
-// `path`, or what the links at its end lead to, be it there or not.
+// Follows the symbolic links at the end of `path`. The result need not exist.
 std::string LinksFollowed(std::string path) {
-  constexpr int kMostLinks = 40;  // As the system's; then its ELOOP is due.
+  // The system's limit. Beyond it, the system reports ELOOP.
+  constexpr int kMostLinks = 40;
   for (int i = 0; i < kMostLinks; ++i) {
     char buffer[PATH_MAX];
     const ssize_t length =
@@ -58,7 +59,8 @@ int Rename(const std::string& from, const std::string& to) {
   return std::rename(from.c_str(), to.c_str()) == 0 ? 0 : errno;
 }
 
-// A new file beside `target`: *temporary and its descriptor, or -1 and errno.
+// Creates a file in the directory of `target`, and sets *temporary to its name.
+// Returns its descriptor, or -1 with errno set.
 int OpenBeside(const std::string& target, mode_t mode, std::string* temporary) {
   constexpr int kAttempts = 100;
   int fd = -1;
@@ -72,9 +74,9 @@ int OpenBeside(const std::string& target, mode_t mode, std::string* temporary) {
   return fd;
 }
 
-// Gives the file the owner and the mode of the one that it will replace. Where
-// the owner may not be given away it is ours, as any new file's; then what the
-// other group was allowed is nothing that ours was.
+// Gives the file the owner and the mode of the one that it will replace. If the
+// owner cannot be changed, the file stays ours. If its group then differs, it
+// gets no group permissions, because they were meant for the old group.
 bool TakeOver(int fd, const struct stat& old) {
   mode_t mode = old.st_mode & 0777;
   struct stat made = {};
@@ -98,7 +100,7 @@ int RenameToNew(const std::string& from, const std::string& to, Naming best) {
   }
   if (best != Naming::kCheck) {
     if (::link(from.c_str(), to.c_str()) == 0) {
-      ::unlink(from.c_str());  // What counts is done.
+      ::unlink(from.c_str());  // A failure is harmless: `to` exists.
       return 0;
     }
     if (!IsUnsupported(errno)) return errno;
@@ -147,7 +149,8 @@ absl::StatusOr<std::unique_ptr<NewFile>> NewFile::Create(
   Names names = {.given = path,
                  .target = direct ? path : LinksFollowed(path),
                  .temporary = ""};
-  // Nobody reads what replaces a private file before it is as private.
+  // The old file may be private, so its replacement is private until it gets
+  // the old file's mode.
   const int fd =
       direct ? ::open(path.c_str(), O_WRONLY | O_CLOEXEC)
              : OpenBeside(names.target, exists ? 0600 : 0666, &names.temporary);

@@ -1,9 +1,8 @@
-// NewFile is an output file that appears whole or not at all: it is written
-// under another name in the same directory and renamed by Commit; until then
-// the destructor removes it. What is not a regular file (a device, a named
-// pipe) is written directly; a symbolic link stays, and what it names is the
-// file. A file that replaces one has its mode, and its owner if that is
-// allowed.
+// NewFile is an output file that appears complete or not at all. It is written
+// under another name in the same directory, and Commit renames it. Without a
+// Commit the destructor removes it. A device or a named pipe is written
+// directly. A symbolic link is kept, and its target is written. A file that
+// replaces another gets its mode, and its owner if that is allowed.
 //
 // Thread-compatible.
 #ifndef LISSOM_SRC_TOOLS_CLI_NEW_FILE_H_
@@ -19,8 +18,8 @@ namespace lissom::tools {
 
 class NewFile {
  public:
-  // kAlreadyExists: it does, and `replace` is false. kInternal: the system's
-  // reason. kInvalidArgument: `path` is empty.
+  // kAlreadyExists: the file exists, and `replace` is false. kInternal: a
+  // system call failed. kInvalidArgument: `path` is empty.
   static absl::StatusOr<std::unique_ptr<NewFile>> Create(
       const std::string& path, bool replace);
   ~NewFile();
@@ -29,9 +28,9 @@ class NewFile {
 
   int fd() const { return fd_; }
 
-  // Makes the bytes durable, gives the file its name, and makes that durable.
-  // kAlreadyExists: somebody else was faster. After an error the file is not
-  // there, unless the message says so.
+  // Syncs the file, gives it its name, and makes the name durable.
+  // kAlreadyExists: another process has created the file meanwhile. After an
+  // error the file is not there, unless the message says so.
   absl::Status Commit();
 
  private:
@@ -48,24 +47,24 @@ class NewFile {
   bool committed_ = false;
 };
 
-// True if a file at `path`, symbolic links followed, would stand in
-// `directory` itself.
+// Returns true if a file at `path` would be directly in `directory`. Symbolic
+// links are followed.
 bool WouldBeIn(const std::string& directory, const std::string& path);
 
-// How a file gets a name that nobody else may have, from the best way to the
-// one that any file system knows.
+// The ways to rename a file without replacing another, from the best one to the
+// one that every file system supports.
 enum class Naming {
   kRename,  // Atomic: RENAME_NOREPLACE.
-  kLink,    // Atomic, but for two names at a time.
-  kCheck,   // Whoever makes the file between check and rename loses it.
+  kLink,    // Atomic, but the file briefly has two names.
+  kCheck,   // A file created between the check and the rename is lost.
 };
 
-// Renames, in the way `best` or, if the file system lacks that, in the next.
-// Zero or an errno; EEXIST: `to` does, and is untouched.
+// Renames with the method `best`, or with the next one that the file system
+// supports. Returns zero or an errno. EEXIST: `to` exists, and is unchanged.
 int RenameToNew(const std::string& from, const std::string& to,
                 Naming best = Naming::kRename);
 
-// Makes the name `path` durable. kInternal: the system's reason.
+// Makes the name `path` durable. kInternal: a system call failed.
 absl::Status SyncName(const std::string& path);
 
 }  // namespace lissom::tools

@@ -30,7 +30,7 @@ void Output::Write(std::string_view bytes) {
   buffer_ += bytes;
 }
 
-// A reader that does not read is not to be waited for any longer.
+// After a signal, stops waiting for a reader that does not read.
 void Output::CheckSignals() {
   if (Signals::Caught() == 0) return;
   status_ = absl::CancelledError("stopped by a signal");
@@ -41,7 +41,7 @@ void Output::Drain(std::string_view bytes) {
     const ssize_t count = ::write(fd_, bytes.data(), bytes.size());
     if (count >= 0) {
       bytes.remove_prefix(static_cast<size_t>(count));
-      // A signal may have cut it short, instead of an EINTR.
+      // A signal may cause a short write instead of EINTR.
       if (!bytes.empty()) CheckSignals();
     } else if (errno == EPIPE) {
       reader_gone_ = true;

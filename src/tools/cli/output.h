@@ -1,7 +1,7 @@
-// Output is where a verb writes its result: a file descriptor behind a buffer,
-// whose first failure is kept and ends the program with its exit code. A reader
-// of a pipe that went away (`lissom scan DIR | head`) is no failure: the rest
-// is not written, and nobody complains.
+// Output is a buffered file descriptor to which a verb writes its result. It
+// keeps the first failure, which determines the program's exit code. It is not
+// a failure if the reader of a pipe exits (`lissom scan DIR
+// head`): the rest is dropped without a message.
 //
 // A loop that may be long stops when good() turns false:
 //
@@ -29,9 +29,9 @@ class Output {
   void Write(std::string_view bytes);
   bool good() const { return status_.ok() && !reader_gone_; }
 
-  // Writes what is in the buffer. The first failure of all: kInternal, or
-  // kResourceExhausted on a full disk, kCancelled after a signal (signals.h).
-  // OK if only the reader went away.
+  // Writes the buffer. Returns the first failure so far: kInternal,
+  // kResourceExhausted on a full disk, or kCancelled after a signal
+  // (signals.h). Returns OK if only the reader has exited.
   absl::Status Flush();
 
  private:

@@ -22,9 +22,9 @@ struct RangeFlags {
 void AddRange(Arguments verb, RangeFlags& flags);
 void AddLimit(Arguments verb, RangeFlags& flags);
 
-// The bounds as bytes, in the fields iterate_lower_bound and
-// iterate_upper_bound. Of several flags all hold. A UsageError: --from comes
-// after --to in the order of the keys.
+// Returns the bounds in iterate_lower_bound and iterate_upper_bound. If several
+// flags are given, all of them apply. UsageError: --from comes after --to in
+// the order of the keys.
 absl::StatusOr<ReadOptions> BoundsOf(const Cli& cli, const RangeFlags& flags);
 
 }  // namespace lissom::tools

@@ -1,6 +1,6 @@
-// ReadMeter is the machine's file system for a verb that reads a database whole
-// and shows how far it is: it counts the bytes read of tables, and refuses
-// whatever would change a file.
+// ReadMeter wraps the machine's file system for a verb that reads a whole
+// database and shows its progress. It counts the bytes read from tables, and
+// refuses any call that would change a file.
 //
 // Thread-safe if `on_read` is.
 #ifndef LISSOM_SRC_TOOLS_CLI_READ_METER_H_

@@ -53,7 +53,7 @@ constexpr std::string_view kLdbArrow = " ==> ";
 constexpr std::string_view kLdbColon = " : ";
 constexpr std::string_view kLdbTrailer = "Keys in range: ";
 
-// Is there a TAB where a key must have ended?
+// A line is plausible only if it has a TAB within the maximum length of a key.
 LineLimits TsvLimits(const RecordFormat& format) {
   LineLimits limits = LimitsOf(format, 4);
   limits.probe_bytes = format.max_key_bytes * 4;
@@ -135,8 +135,8 @@ class TsvReader final : public LineFormatReader {
     return absl::OkStatus();
   }
 
-  // Is there an escape that AppendEscaped does not write? Requires: all are
-  // escapes.
+  // Returns true if `text` has an escape that AppendEscaped does not write.
+  // Requires: each backslash begins a valid escape.
   static bool HasForeignEscape(std::string_view text) {
     size_t at = text.find('\\');
     for (; at != std::string_view::npos; at = text.find('\\', at + 2)) {
@@ -170,7 +170,7 @@ class TsvWriter final : public RecordWriter {
   }
 };
 
-// Keys and values as they are, where they can be read back so.
+// Writes keys and values unchanged, provided that they can be read back.
 class PlainTsvWriter final : public RecordWriter {
  public:
   absl::Status Add(std::string_view key, std::string_view value,
@@ -197,7 +197,7 @@ class LinesReader final : public LineFormatReader {
   }
 
   void Report(std::vector<std::string>* messages) const override {
-    // Earlier versions wrote the empty key so, and it comes first.
+    // Earlier versions wrote the empty key as an empty first line.
     if (begins_empty()) {
       messages->push_back(absl::StrCat(
           lines().name(),
@@ -240,7 +240,7 @@ class LinesWriter final : public RecordWriter {
           "' has a value, for which lines have no room: use another format, "
           "or scan --keys"));
     }
-    // What would not be read back as it is.
+    // Refuse entries that would not be read back unchanged.
     if (key.empty()) {
       return absl::InvalidArgumentError(
           "there is an empty key, and load passes over empty lines: use "
@@ -297,7 +297,7 @@ class LdbReader final : public LineFormatReader {
     LISSOM_ASSIGN_OR_RETURN(record->key, FromHex(line.substr(0, at)));
     LISSOM_ASSIGN_OR_RETURN(record->value,
                             FromHex(line.substr(at + separator.size())));
-    // Older scans have the other; no scan has the count at the end.
+    // Only older scans use the colon, and a scan has no count at its end.
     may_be_dump_ = separator == kLdbArrow;
     return true;
   }
@@ -311,7 +311,7 @@ class LdbReader final : public LineFormatReader {
         "from 'ldb scan', which has no such line, give --no-count"));
   }
 
-  // A dump that lost lines on its way is noticed here.
+  // Checks the count at the end, which reveals a dump that has lost lines.
   absl::StatusOr<bool> Trailer(std::string_view line) {
     const std::string_view text = line.substr(kLdbTrailer.size());
     uint64_t said = 0;
@@ -355,7 +355,7 @@ TextOptions TextOptionsFor(const RecordFormat& format, std::string encoding) {
   const bool lines = format.name == "lines";
   const bool tsv = format.name == "tsv";
   return {.encoding = std::move(encoding),
-          // Dumps of these have keys and values as they are.
+          // Dumps in these formats have unescaped keys and values.
           .any_bytes = lines || (tsv && format.tsv_text != TsvText::kEscaped),
           .quotes = format.name == "csv" ||
                     (tsv && format.tsv_text == TsvText::kQuoted),

@@ -1,6 +1,6 @@
-// Records as `load` reads them and `dump` writes them. A format is a pair of
-// classes, and what the one writes the other reads back, byte for byte; where a
-// format cannot hold an entry its writer says so.
+// The record formats that `load` reads and `dump` writes. Each has a writer and
+// a reader, which reads back the writer's output byte for byte. The writer
+// returns an error for an entry that its format cannot represent.
 //
 //   tsv      key TAB value, a line; both with the escapes of text.h, or as
 //            spreadsheets write them, or without any signs (TsvText)
@@ -16,8 +16,8 @@
 //            `ldb dump --hex` of RocksDB writes them (`ldb scan --hex` has
 //            no such end, and older ones have ':' instead of '==>')
 //
-// All are text as text_source.h reads it, and empty lines between records are
-// passed over.
+// All formats are read through text_source.h. Empty lines between records are
+// skipped.
 //
 // Thread-compatible.
 #ifndef LISSOM_SRC_TOOLS_CLI_RECORD_H_
@@ -43,11 +43,11 @@ struct Record {
   std::string value;
   // The next two are set only with RecordFormat::all_families.
   std::string family;
-  // If there is one, this is no entry: it announces the family and its order.
+  // If set, the record is not an entry. It announces the family and its order.
   std::optional<std::string> comparator;
 };
 
-// How keys and values stand in tsv.
+// How keys and values are written in tsv.
 enum class TsvText {
   kEscaped,  // With the escapes of text.h; a quote is a quote.
   kQuoted,   // As in csv: "he said ""hi""".
@@ -58,15 +58,16 @@ struct RecordFormat {
   std::string name = {};                              // "tsv" and so on.
   std::vector<std::string> key_fields = {"Package"};  // Of deb822.
   bool hex = false;  // jsonl, written: hex members only.
-  // Larger ones are broken records.
+  // A record with a larger key or value counts as broken.
   size_t max_key_bytes = WriteBatch::kMaxKeyBytes;
   size_t max_value_bytes = WriteBatch::kMaxValueBytes;
   TsvText tsv_text = TsvText::kEscaped;
 
-  // Of csv. A column is given by its name or, if none has that name, by its
-  // number, from 1; when it is written the name is that in the header. If no
-  // column has the name `key_column`, it may be a list with commas: the texts
-  // of these columns are joined by '/'. In jsonl it names members of an object.
+  // These options are for csv. A column is given by its name or, if none has
+  // that name, by its number, from 1. A writer puts the name into the header.
+  // If no column has the name `key_column`, it may be a list with commas: the
+  // texts of these columns are joined by '/'. In jsonl it names members of an
+  // object.
   std::optional<char> delimiter = std::nullopt;  // None: as in the header.
   std::string key_column = {};                   // Empty: the first one.
   std::string value_column = {};  // Empty: the other one, or all as JSON.
@@ -90,9 +91,9 @@ class RecordReader {
   RecordReader(const RecordReader&) = delete;
   RecordReader& operator=(const RecordReader&) = delete;
 
-  // True: *record is the next one; false: there is none. kInvalidArgument: a
-  // broken record, "FILE:LINE: what is wrong"; the next call goes on behind it.
-  // Any other error: the file cannot be read.
+  // Reads the next record into *record, or returns false at the end.
+  // kInvalidArgument: the record is broken ("FILE:LINE: what is wrong"), and
+  // the next call continues after it. Any other error: the file cannot be read.
   virtual absl::StatusOr<bool> Next(Record* record) = 0;
 
   // Appends a message about each thing that was read in one way and could have

@@ -1,7 +1,6 @@
 // Records in rows and columns: csv, and tsv with quotes. A spreadsheet's file
-// says neither which column is the key nor how its fields are delimited, so the
-// reader takes what the header shows, and refuses a header that shows two
-// things.
+// says neither which column is the key nor how its fields are delimited. So the
+// reader infers both from the header, and refuses an ambiguous header.
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
@@ -38,7 +37,7 @@ class Glance {
 
   void Add(std::string_view text);
 
-  // Those that stand outside of quotes.
+  // Returns the delimiters that were seen outside of quotes.
   const std::string& delimiters() const { return delimiters_; }
   bool open() const { return open_; }  // It ends within quotes.
 
@@ -46,7 +45,7 @@ class Glance {
   const std::optional<char> delimiter_;
   std::string delimiters_;
   bool open_ = false;
-  bool begins_ = true;  // A field: only there a quote is more than text.
+  bool begins_ = true;  // A field begins here. Only then does a quote open it.
 };
 
 void Glance::Add(std::string_view text) {
@@ -64,8 +63,8 @@ void Glance::Add(std::string_view text) {
 
 // Which columns make a record.
 struct Columns {
-  std::vector<std::string> names;  // Of all; empty: it has none.
-  size_t named = 0;                // Their number up to the last with a name.
+  std::vector<std::string> names;  // Empty if the columns have no names.
+  size_t named = 0;  // The number of columns up to the last one with a name.
   std::vector<size_t> key = {0};
   // None: the value is an object of all columns but those of the key.
   std::optional<size_t> value;
@@ -122,7 +121,7 @@ class RowReader final : public RecordReader {
   bool has_header() const { return format_.header_line != 0; }
   const Row& row() const { return *row_; }
 
-  // Blanks in an empty line do not show.
+  // A line that has only blanks counts as empty.
   bool IsEmptyRow() const {
     return row().empty() ||
            (row().size() == 1 && !row()[0].quoted &&
@@ -133,7 +132,7 @@ class RowReader final : public RecordReader {
     return BadRecord(lines_, first_line_, ToStd(message));
   }
 
-  // For Report: about the first row.
+  // Adds a message about the first row, for Report.
   void Say(std::string_view message) {
     messages_.push_back(
         absl::StrCat(lines_.name(), ":", first_line_, ": ", ToAbsl(message)));
@@ -212,8 +211,8 @@ void RowReader::SayWhatTheHeaderIs(std::string_view text) {
       "file without a header"));
 }
 
-// Reads all lines of the first row that is not empty. Its delimiter is not yet
-// known, but a quote that has no end goes on in the next line with any.
+// Reads all lines of the first row that is not empty. The delimiter is not
+// known yet, but with any delimiter an open quote continues in the next line.
 absl::StatusOr<bool> RowReader::ReadFirstRow(std::string* text,
                                              Glance* glance) {
   const uint64_t wanted = format_.header_line.value_or(0);
@@ -413,7 +412,7 @@ absl::StatusOr<bool> RowReader::ReadRow() {
     if (row().size() == 0) first_line_ = lines_.number();
     if (found == LineReader::Found::kTooLong ||
         row().bytes() + lines_.line().size() > max_row_bytes_) {
-      row_.emplace(*delimiter_);  // Its memory goes, too.
+      row_.emplace(*delimiter_);  // This also frees the row's memory.
       return Bad(absl::StrCat("the row is longer than ", max_row_bytes_,
                               " bytes, or a quote in it has no end"));
     }
@@ -578,7 +577,7 @@ class RowWriter final : public RecordWriter {
     }
   }
 
-  // `quote`: even if it needs none.
+  // With `quote`, the field is quoted even if it need not be.
   void AppendField(std::string_view field, bool quote,
                    std::string* text) const {
     const char signs[] = {delimiter_, '"', '\n', '\r'};

@@ -12,7 +12,7 @@
 namespace lissom::tools {
 namespace {
 
-// What stands between stanzas; blanks in it do not show.
+// Returns true for a line that separates stanzas. It may contain blanks.
 bool IsBlank(std::string_view line) {
   return line.find_first_not_of(" \t\r") == std::string_view::npos;
 }
@@ -51,7 +51,7 @@ class KeyOfStanza {
             "the stanza has ", texts_[i].has_value() ? "an empty" : "no",
             " field '", fields_[i], "'"));
       }
-      // Or other fields could make the same key.
+      // With a '/' here, different fields could make the same key.
       if (i + 1 < fields_.size() && absl::StrContains(*texts_[i], '/')) {
         return absl::InvalidArgumentError(
             absl::StrCat("field '", fields_[i],
@@ -138,11 +138,11 @@ class StanzaReader final : public RecordReader {
   }
 
  private:
-  // *first stays 0 at the end of the input. An error: the first thing wrong
-  // with the stanza, which is passed over.
+  // *first stays 0 at the end of the input. If the stanza is broken, it is
+  // skipped, and its first error is returned.
   //
-  // A dump may hold a value with carriage returns. It differs from a file of
-  // Windows in the empty line behind the stanza, which has none.
+  // A value in a dump may contain carriage returns. Unlike a file from Windows,
+  // a dump has no carriage return in the empty line after the stanza.
   absl::Status ReadStanza(Record* record, KeyOfStanza* key, uint64_t* first) {
     record->value.clear();
     absl::Status bad;
@@ -165,7 +165,8 @@ class StanzaReader final : public RecordReader {
       if (is_end) continue;  // Several empty lines.
       if (*first == 0) *first = lines_.number();
       if (bad.ok()) bad = AddLine(found, record, key);
-      // A stanza that is too long is not to fill the memory either.
+      // Free the value, so that a stanza that is too long does not fill the
+      // memory.
       if (!bad.ok()) std::string().swap(record->value);
     }
   }

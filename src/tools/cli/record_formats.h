@@ -1,5 +1,5 @@
-// The formats that have sources of their own; for record.cc, which has the
-// others and makes them all.
+// Declares the formats that have their own source files. record.cc has the
+// other formats, and creates the readers and writers of all.
 #ifndef LISSOM_SRC_TOOLS_CLI_RECORD_FORMATS_H_
 #define LISSOM_SRC_TOOLS_CLI_RECORD_FORMATS_H_
 
@@ -19,7 +19,8 @@ absl::Status BadRecord(const LineReader& lines, uint64_t line,
 // it looks like a byte-order mark.
 bool MayBegin(std::string_view text);
 
-// OK, or which of the two is over its limit, and by how much.
+// Returns an error that says which of the two is over its limit, and by how
+// much, or OK.
 absl::Status CheckSizes(const RecordFormat& format, size_t key_bytes,
                         size_t value_bytes);
 

@@ -39,7 +39,7 @@ absl::Status Invalid(std::string_view message) {
   return absl::InvalidArgumentError(ToAbsl(message));
 }
 
-// What is done with the parts of a line is up to the derived class.
+// Parses one line. The derived class handles its parts.
 class LineParser : public nlohmann::json_sax<Json> {
  public:
   absl::Status Parse(std::string_view line);
@@ -84,8 +84,8 @@ bool LineParser::parse_error(std::size_t position, const std::string&,
                            " of the line is not allowed there"));
 }
 
-// What a record may be: one flat object of strings. Anything else ends the
-// reading where it begins, so a line takes no more memory than its strings do.
+// Parses a record, which must be one flat object of strings. It stops at the
+// start of anything else, so a line takes no more memory than its strings do.
 class RecordParser final : public LineParser {
  public:
   explicit RecordParser(bool all_families) : all_families_(all_families) {}
@@ -153,7 +153,8 @@ bool RecordParser::key(string_t& name) {
   return Fail(absl::StrCat("'", name, "' twice in the object"));
 }
 
-// The bytes of member `name` or of `name`_hex, of which there must be one.
+// Returns the bytes of the member `name` or `name`_hex. Exactly one of them
+// must exist.
 absl::StatusOr<std::string> RecordParser::Take(std::string_view name) {
   const std::string hex_name = std::string(name) + "_hex";
   const auto plain = members_.find(std::string(name));
@@ -216,7 +217,7 @@ class KeyParser final : public LineParser {
     wanted_.reset();
     return true;
   }
-  // A value begins that is not going to be part of the key.
+  // Called at the start of a value that cannot be part of the key.
   bool NoKey() {
     if (depth_ == 0) return Fail("the line is not a JSON object");
     if (!wanted_.has_value()) return true;
@@ -324,7 +325,7 @@ class JsonReader final : public LineFormatReader {
     const absl::Status parsed = parser.Parse(line);
     const bool is_end = parser.Has("records");
     const bool announces = parser.Has("comparator");
-    if (!is_end && !announces) ++count_;  // A broken record, too.
+    if (!is_end && !announces) ++count_;  // Broken records count, too.
     LISSOM_RETURN_IF_ERROR(parsed);
     if ((is_end && parser.size() > 1) || (announces && parser.size() > 2)) {
       return Invalid(

@@ -24,9 +24,9 @@ namespace lissom::tools {
 struct Replacements {
   uint64_t count = 0;
   std::string example = {};  // The key of one of them.
-  // Records of which it is not known, because their lookups failed.
+  // The number of records whose lookups failed.
   uint64_t unknown = 0;
-  absl::Status error = {};  // Of the first of these.
+  absl::Status error = {};  // The error of the first failed lookup.
 
   void Add(const Replacements& other);
 };

@@ -1,6 +1,6 @@
-// Row takes a row of a text with delimiters apart, as spreadsheets write it
-// (RFC 4180): a field that begins with a quote ends with one, has any bytes in
-// between, and each quote of its text is doubled. Elsewhere a quote is text.
+// Row splits a row of delimited text into fields, as spreadsheets write them
+// (RFC 4180). A field that begins with a quote ends with one, and may contain
+// any bytes; a quote inside it is doubled. Elsewhere a quote is ordinary text.
 //
 //   Row row(',');
 //   LISSOM_RETURN_IF_ERROR(row.AddLine("1,\"two"));    // row.open()
@@ -30,8 +30,8 @@ class Row {
   explicit Row(char delimiter) : delimiter_(delimiter) {}
 
   void Clear();
-  // Takes the next line of the row, without its end. kInvalidArgument: it is
-  // not written as above; what is wrong. Then Clear() comes next.
+  // Takes the next line of the row, without its end. kInvalidArgument: the line
+  // breaks the rules above. The caller must then call Clear().
   absl::Status AddLine(std::string_view line);
   // The end of a line within quotes. Requires: open().
   void AddLineEnd(std::string_view line_end);
@@ -40,7 +40,7 @@ class Row {
   bool open() const { return open_; }
   size_t size() const { return size_; }
   size_t bytes() const { return bytes_; }  // Of the text that was added.
-  // Field `i`; an empty one behind the last one.
+  // Returns field `i`, or an empty field if `i` is past the last one.
   const Field& operator[](size_t i) const;
   // True if there is nothing but delimiters.
   bool empty() const;

@@ -42,12 +42,13 @@ constexpr char kNotes[] =
 
 constexpr size_t kMaxLineBytes = size_t{1} << 30;
 
-// A line, its end taken off; nullopt: there is none.
+// A source of lines without their ends. Next returns nullopt after the last.
 class LineSource {
  public:
   virtual ~LineSource() = default;
   virtual absl::StatusOr<std::optional<std::string>> Next() = 0;
-  // "stdin:3: ", or nothing where the line is in sight.
+  // Returns a prefix for messages, such as "stdin:3: ". It is empty if the user
+  // can see the line.
   virtual std::string Where() const = 0;
 };
 
@@ -134,7 +135,7 @@ class Session {
 
   struct Command {
     const char* name;
-    const char* words;  // That follow it.
+    const char* words;  // The words that follow the name.
     const char* what;
     size_t min_words;
     size_t max_words;
@@ -198,7 +199,8 @@ class Session {
     return cli_.ParseBytes(command, word);
   }
 
-  // Once, and only if the user has not shown that they know of the others.
+  // Mentions the other families once, unless the user has shown that they know
+  // of them.
   void MentionOtherFamilies() {
     if (std::exchange(knows_families_, true)) return;
     NameOtherFamilies(cli_, db_, "'family NAME' chooses another");
@@ -346,9 +348,8 @@ class Session {
   bool has_quit_ = false;
 };
 
-// Executes lines until there are none, or they cannot be read or answered.
-// *last becomes the error of the last command that failed, which was shown
-// already.
+// Executes lines until the input ends, or reading or writing fails. Sets *last
+// to the error of the last command that failed, which was already shown.
 absl::Status Converse(Cli& cli, Session& session, LineSource& lines,
                       absl::Status* last) {
   while (!session.has_quit() && cli.out().good()) {
@@ -358,7 +359,8 @@ absl::Status Converse(Cli& cli, Session& session, LineSource& lines,
     absl::Status status = session.Execute(*line);
     LISSOM_RETURN_IF_ERROR(cli.out().Flush());
     if (status.ok()) continue;
-    if (Signals::Caught() != 0) return status;  // The database is closed.
+    // A signal during a checkpoint has closed the database.
+    if (Signals::Caught() != 0) return status;
     cli.Warn(lines.Where() + MessageOf(status));
     *last = status;
   }
@@ -392,7 +394,7 @@ absl::Status Shell(Cli& cli, const ShellFlags& flags) {
   const absl::Status status = Converse(cli, session, *lines, &last);
   LISSOM_RETURN_IF_ERROR(db->Close());
   LISSOM_RETURN_IF_ERROR(status);
-  // Who sat at a terminal has seen and, for all we know, mended it.
+  // A user at a terminal has seen the error, and may have corrected it.
   return terminal ? absl::OkStatus() : cli.Shown(last);
 }
 

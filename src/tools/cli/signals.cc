@@ -20,8 +20,8 @@ Signals::Signals() {
   action.sa_handler = [](int signal) { caught = signal; };
   for (size_t i = 0; i < std::size(kSignals); ++i) {
     ::sigaction(kSignals[i], nullptr, &before[i]);
-    // What is ignored (nohup) stays so. Without SA_RESTART: a read that waits
-    // for a pipe ends.
+    // An ignored signal (nohup) stays ignored. SA_RESTART is not set, so a
+    // signal interrupts a read that waits for a pipe.
     if (before[i].sa_handler != SIG_IGN) {
       ::sigaction(kSignals[i], &action, nullptr);
     }

@@ -1,12 +1,12 @@
-// Signals lets a verb clean up behind itself: while one exists, SIGINT, SIGTERM
-// and SIGHUP do not end the process but are remembered, and the verb's loop is
-// to look and to stop.
+// Signals lets a verb clean up before it exits. While a Signals exists, SIGINT,
+// SIGTERM and SIGHUP do not end the process but are recorded. The verb's loop
+// must check for them and stop.
 //
 //   Signals signals;
 //   while (...) LISSOM_RETURN_IF_ERROR(signals.Check());
 //
-// The exit code is then 128 and the signal's number, as a shell would say it.
-// One at a time.
+// The exit code is then 128 plus the signal's number, as in a shell. Only one
+// Signals may exist at a time.
 #ifndef LISSOM_SRC_TOOLS_CLI_SIGNALS_H_
 #define LISSOM_SRC_TOOLS_CLI_SIGNALS_H_
 
@@ -17,17 +17,17 @@ namespace lissom::tools {
 class Signals {
  public:
   Signals();
-  ~Signals();  // The signals do again what they did.
+  ~Signals();  // Restores the previous handlers.
   Signals(const Signals&) = delete;
   Signals& operator=(const Signals&) = delete;
 
   // kCancelled once a signal has come.
   absl::Status Check() const;
 
-  // The kCancelled that says which one came.
+  // Returns a kCancelled that names the signal.
   static absl::Status Stopped();
 
-  // The signal that came, of any Signals of the process; 0: none.
+  // Returns the signal that any Signals of the process has caught, or 0.
   static int Caught();
 };
 

@@ -17,7 +17,8 @@
 namespace lissom::tools {
 namespace {
 
-// With --family of that family, else of the whole database.
+// Returns the metrics of the family that --family names, or else of the whole
+// database.
 absl::StatusOr<Metrics> MetricsOf(const Cli& cli, DB& db) {
   if (!cli.one_family()) return db.GetMetrics();
   LISSOM_ASSIGN_OR_RETURN(const ColumnFamily family, cli.FamilyIn(db));
@@ -44,8 +45,8 @@ absl::Status Stats(Cli& cli) {
   return absl::OkStatus();
 }
 
-// What of the database is still needed. If it cannot be read, the estimates of
-// the metrics: the tree is to be shown all the same.
+// Measures the live data. If it cannot be read, returns the estimates from the
+// metrics, so that the tree can still be shown.
 LiveData LiveDataOf(const Cli& cli, DB& db, const ColumnFamily& family,
                     const Metrics& metrics) {
   const auto measure = [&]() -> absl::StatusOr<LiveData> {
@@ -84,7 +85,8 @@ std::string LevelsTable(const Metrics& metrics) {
   for (size_t level = 0; level < metrics.levels.size(); ++level) {
     const LevelMetrics& m = metrics.levels[level];
     raw_bytes += m.raw_bytes;
-    if (m.tables == 0 && m.target_bytes <= 1) continue;  // 1: of nothing.
+    // A target of 1 means none.
+    if (m.tables == 0 && m.target_bytes <= 1) continue;
     table.AddRow({absl::StrCat(level), WithCommas(m.tables), BytesText(m.bytes),
                   BytesText(m.raw_bytes),
                   m.target_bytes <= 1 ? "" : BytesText(m.target_bytes),
@@ -108,7 +110,7 @@ absl::Status Shape(Cli& cli) {
   }
   LISSOM_ASSIGN_OR_RETURN(std::string picture,
                           db->GetProperty(family, "lissom.shape"));
-  // Its last line has the estimates of the metrics.
+  // Remove the picture's last line, which has the estimates from the metrics.
   picture.resize(picture.rfind('\n', picture.size() - 2) + 1);
   cli.out().Write(picture);
   cli.out().Write(Summary(metrics, live));

@@ -30,7 +30,7 @@ Json ToJson(const StallMetrics& m, StallCause cause) {
   };
 }
 
-// What is one number.
+// Returns the metrics that are single numbers.
 Json Numbers(const Metrics& m) {
   return {
       {"keys_written", m.keys_written},

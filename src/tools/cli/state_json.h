@@ -15,9 +15,9 @@
 
 namespace lissom::tools {
 
-// The names of lissom/metrics.h, in its order. A ratio that the struct computes
-// is a member, too ("write_amplification"); levels and stalls are arrays of
-// objects, latencies objects, in nanoseconds.
+// The members have the names and the order of lissom/metrics.h. A ratio that
+// the struct computes is a member, too ("write_amplification"). Levels and
+// stalls are arrays of objects. Latencies are objects, in nanoseconds.
 std::string MetricsJson(const Metrics& metrics);
 
 std::string ShapeJson(const Metrics& metrics, const LiveData& live);

@@ -21,7 +21,7 @@ int DigitOf(char c) {
   return -1;
 }
 
-// The byte that two digits at `at` name; -1: there are none.
+// Returns the byte that the two hex digits at `at` encode, or -1.
 int ByteAt(std::string_view text, size_t at) {
   if (at + 2 > text.size()) return -1;
   const int high = DigitOf(text[at]);
@@ -30,7 +30,7 @@ int ByteAt(std::string_view text, size_t at) {
 }
 
 absl::Status BadEscape(std::string_view text, size_t at) {
-  // As it was given: with one backslash.
+  // Show the escape as it was typed, with one backslash.
   const std::string shown = ToEscaped(text.substr(at + 1, 3));
   return absl::InvalidArgumentError(absl::StrCat(
       "'\\", shown,

@@ -16,11 +16,12 @@ namespace lissom::tools {
 // characters, and characters that are invisible or turn the direction of
 // writing. So the result is one line without tabs, and safe for a terminal.
 std::string ToReadable(std::string_view bytes);
-// The same of the first `max_bytes` at most, which never cut a character, and
-// "…" behind them if that was not all.
+// Like ToReadable, but for at most `max_bytes`. It never cuts a character, and
+// appends "…" if bytes were left out.
 std::string ToReadable(std::string_view bytes, size_t max_bytes);
 
-// The same with all that is not ASCII as \xNN: as files have it.
+// Like ToReadable, but all bytes outside ASCII become \xNN. Files use this
+// form.
 std::string ToEscaped(std::string_view bytes);
 void AppendEscaped(std::string_view bytes, std::string* to);
 
@@ -28,8 +29,8 @@ void AppendEscaped(std::string_view bytes, std::string* to);
 // kInvalidArgument: another character, or none, after a backslash.
 absl::StatusOr<std::string> FromEscaped(std::string_view text);
 
-// "0x" and two capital digits a byte; nothing but "0x" for no bytes. (As ldb
-// writes it.) The bare digits: without the "0x".
+// Returns "0x" and two capital digits for each byte, as ldb does. No bytes give
+// just "0x". ToBareHex leaves out the "0x".
 std::string ToHex(std::string_view bytes);
 void AppendHex(std::string_view bytes, std::string* to);
 std::string ToBareHex(std::string_view bytes);

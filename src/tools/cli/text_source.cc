@@ -24,7 +24,7 @@ using std::string_view_literals::operator""sv;
 constexpr size_t kBufferBytes = size_t{1} << 16;
 constexpr char kBytes[] = "bytes";
 
-// To UTF-8; null: there is none.
+// Returns a converter to UTF-8, or null if there is none.
 iconv_t OpenIconv(const std::string& encoding) {
   const iconv_t converter = ::iconv_open("UTF-8", encoding.c_str());
   return reinterpret_cast<intptr_t>(converter) == -1 ? nullptr : converter;
@@ -38,7 +38,8 @@ struct WideEncoding {
   bool big_endian;
 };
 
-// The marks of UTF-32 come first: one of UTF-16 is the beginning of one.
+// UTF-32 comes first, because its little-endian mark begins with that of
+// UTF-16.
 constexpr std::array<WideEncoding, 4> kWideEncodings = {{
     {"UTF-32LE", "\xFF\xFE\0\0"sv, 4, false},
     {"UTF-32BE", "\0\0\xFE\xFF"sv, 4, true},
@@ -110,7 +111,7 @@ bool IsUndecided(std::string_view head) {
 
 bool IsEncoding(const std::string& name) {
   if (name == kBytes) return true;
-  if (name.empty()) return false;  // To iconv it is that of the locale.
+  if (name.empty()) return false;  // iconv would use the locale's encoding.
   const iconv_t converter = OpenIconv(name);
   if (converter == nullptr) return false;
   ::iconv_close(converter);
@@ -189,7 +190,8 @@ absl::Status TextSource::Detect() {
 }
 
 absl::Status TextSource::Convert(std::string* text) {
-  text->resize(raw_.size() * 4 + 16);  // Where that is too little: E2BIG.
+  // If that is too small, iconv reports E2BIG.
+  text->resize(raw_.size() * 4 + 16);
   char* in = raw_.data();
   size_t in_left = raw_.size();
   char* out = text->data();
@@ -200,7 +202,7 @@ absl::Status TextSource::Convert(std::string* text) {
   const int error = result == static_cast<size_t>(-1) ? errno : 0;
   text->resize(text->size() - out_left);
   raw_.erase(0, raw_.size() - in_left);
-  // An error is told when all text before it was returned.
+  // An error is reported only after all text before it was returned.
   if (error == 0 || error == E2BIG || !text->empty()) return absl::OkStatus();
   if (error == EINVAL && !at_end_) return Fill();  // Half a character.
   return absl::FailedPreconditionError(
@@ -235,7 +237,7 @@ bool TextSource::ReturnsEndLines(std::string_view text) const {
   return returns > (at_end_ ? 0 : 1);
 }
 
-// Takes the mark off, and sees how the lines end.
+// Removes the byte-order mark, and detects how the lines end.
 void TextSource::LookAtBeginning(std::string* text) {
   if (keeps_bytes()) return;
   if (text->starts_with(kUtf8Mark)) text->erase(0, kUtf8Mark.size());

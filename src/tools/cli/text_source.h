@@ -2,9 +2,9 @@
 // a byte-order mark off, and turns UTF-16, UTF-32 and any encoding that the
 // user names into UTF-8. All formats of `load` read through it.
 //
-// Text without a mark and without a name passes as it is, byte for byte, since
-// keys and values may be any bytes. A file whose lines end with carriage
-// returns alone gets newlines for them. Compressed files and the others of
+// If the text has no mark and the user names no encoding, it passes unchanged,
+// because keys and values may be any bytes. If lines end with carriage returns
+// alone, these become newlines. Compressed files and the others of
 // binary_files.h are refused.
 //
 // Thread-compatible.
@@ -50,10 +50,10 @@ class TextSource {
   TextSource(const TextSource&) = delete;
   TextSource& operator=(const TextSource&) = delete;
 
-  // Replaces *text with the next piece of the text; with nothing at the end.
+  // Replaces *text with the next piece of the text, which is empty at the end.
   // kInternal: reading failed. kCancelled: a signal came while it waited
-  // (signals.h). kFailedPrecondition: the bytes behind the text that was
-  // returned so far are no text; the message lacks the file and line.
+  // (signals.h). kFailedPrecondition: the bytes after the text returned so far
+  // are not text; the message lacks the file and line.
   absl::Status Read(std::string* text);
 
   uint64_t bytes_read() const { return bytes_read_; }
@@ -82,7 +82,7 @@ class TextSource {
   bool begun_ = false;  // The first text was returned.
   bool guessed_ = false;
   bool returns_end_lines_ = false;
-  std::string encoding_;         // That converter_ reads.
+  std::string encoding_;         // The input encoding of converter_.
   iconv_t converter_ = nullptr;  // Null: the text is the raw bytes.
 };
 

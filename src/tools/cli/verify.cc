@@ -13,7 +13,7 @@
 namespace lissom::tools {
 namespace {
 
-// A Progress that several threads may move, once there is one.
+// A Progress that several threads may advance. It appears once Begin is called.
 class SharedProgress {
  public:
   void Begin(uint64_t total) {
@@ -34,7 +34,7 @@ class SharedProgress {
   std::optional<Progress> progress_ ABSL_GUARDED_BY(mu_);
 };
 
-// Opens, and reads everything; *metrics are of that opening.
+// Opens the database, reads all of it, and sets *metrics to its metrics.
 absl::Status VerifyOnce(const Cli& cli, Metrics* metrics) {
   auto progress = std::make_shared<SharedProgress>();
   Options options = cli.DbOptions();

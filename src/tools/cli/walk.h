@@ -18,10 +18,11 @@ struct WalkOptions {
   ReadOptions read = {};  // With the bounds.
   uint64_t limit = std::numeric_limits<uint64_t>::max();
   bool reverse = false;     // From the last key to the first.
-  bool needs_value = true;  // Without: the values given are empty.
+  bool needs_value = true;  // If false, `visit` gets empty values.
 };
 
-// Calls `visit` for each entry until it returns an error, or false in *more.
+// Calls `visit` for each entry, until it returns an error or sets *more to
+// false.
 absl::Status Walk(DB& db, const WalkOptions& options,
                   absl::FunctionRef<absl::Status(
                       std::string_view key, std::string_view value, bool* more)>

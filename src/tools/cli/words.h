@@ -10,10 +10,9 @@
 
 namespace lissom::tools {
 
-// Splits at blanks. Within "double quotes" blanks are part of the word, and ""
-// is an empty one; the escapes of text.h, and \" and "\ " besides, hold inside
-// of them and outside. kInvalidArgument: a quote without its end, or a bad
-// escape.
+// Splits the line at blanks. Within "double quotes" blanks are part of the
+// word, and "" is an empty word. The escapes of text.h, \" and "\ " work inside
+// and outside of quotes. kInvalidArgument: an unclosed quote, or a bad escape.
 absl::StatusOr<std::vector<std::string>> SplitWords(std::string_view line);
 
 }  // namespace lissom::tools

@@ -17,8 +17,9 @@ namespace {
 
 constexpr int kAttempts = 5;
 
-// What a writer at work changes: the files that there are, and the manifest.
-// What cannot be told is told by nobody: then nothing changed.
+// Describes what an active writer changes: the names of the files, and the
+// sizes of the manifests. What cannot be read is left out, so it counts as
+// unchanged.
 std::string Traces(FileSystem& files, const std::string& directory) {
   absl::StatusOr<std::vector<std::string>> names =
       files.ListDirectory(directory);

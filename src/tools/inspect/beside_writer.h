@@ -1,5 +1,5 @@
-// To read the files of a database beside a process that writes it: what is
-// listed may be gone when it is opened.
+// Helpers for reading the files of a database while another process writes it.
+// A file that was listed may be gone when it is opened.
 #ifndef LISSOM_SRC_TOOLS_INSPECT_BESIDE_WRITER_H_
 #define LISSOM_SRC_TOOLS_INSPECT_BESIDE_WRITER_H_
 
@@ -11,15 +11,15 @@
 
 namespace lissom::tools {
 
-// Does `attempt`, and again, five times at most, if it failed with kDataLoss
-// or kUnavailable while the files of `directory` changed: then it may be the
-// writer's haste. The status of the last attempt; kUnavailable: even the last
-// one missed a file, and the files change all the time.
+// Runs `attempt` up to five times. It retries after kDataLoss or kUnavailable
+// if the files of `directory` changed meanwhile, because the writer may have
+// caused the error. Returns the status of the last attempt. kUnavailable: even
+// the last attempt missed a file, and the files keep changing.
 absl::Status RetryBesideWriter(FileSystem& files, const std::string& directory,
                                const std::function<absl::Status()>& attempt);
 
-// Does `attempt`, which opens a database to read, until it is not kUnavailable
-// (the writer removed a table: open again), five times at most.
+// Runs `attempt`, which opens a database to read, up to five times. It retries
+// after kUnavailable, which means that the writer has removed a table.
 absl::Status RetryUnavailable(const std::function<absl::Status()>& attempt);
 
 }  // namespace lissom::tools

@@ -2,9 +2,9 @@
 // which may be anything, become text.
 //
 // A dump writes lines as it reads, so it takes no more memory than the largest
-// record or block. Nothing that it reads is believed; what is wrong is shown in
-// its place, and the status that the dump returns is that of the first flaw:
-// kDataLoss naming file and offset. It never writes to what it looks at.
+// record or block. It trusts nothing that it reads, and shows each flaw where
+// it occurs. It returns the status of the first flaw: a kDataLoss that names
+// the file and the offset. It never changes the files that it reads.
 #ifndef LISSOM_SRC_TOOLS_INSPECT_DUMP_H_
 #define LISSOM_SRC_TOOLS_INSPECT_DUMP_H_
 
@@ -22,8 +22,8 @@
 
 namespace lissom::tools {
 
-// Takes lines, which have no newline at their end, as long as somebody wants
-// them: `write` says false when nobody does any more, and the dump ends.
+// LineSink receives lines without their newlines. When `write` returns false,
+// no more lines are wanted, and the dump ends.
 class LineSink {
  public:
   explicit LineSink(std::function<bool(std::string_view line)> write)

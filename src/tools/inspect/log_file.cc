@@ -14,7 +14,8 @@
 namespace lissom::tools {
 namespace {
 
-// The number that the header names, believed or not: opening verifies it.
+// The position of the log's number in the header. The number is read unchecked,
+// because opening the log verifies it.
 constexpr size_t kNumberAt = 16;
 constexpr size_t kNumberEnd = kNumberAt + sizeof(uint64_t);
 

@@ -1,5 +1,5 @@
-// Opens a log, WAL or manifest, under whatever name it has. A writer may be at
-// work: what is read is the log as it was at one moment.
+// Opens a log (a WAL or a manifest) under any name. A writer may be active, so
+// the log is read as it was at one moment.
 #ifndef LISSOM_SRC_TOOLS_INSPECT_LOG_FILE_H_
 #define LISSOM_SRC_TOOLS_INSPECT_LOG_FILE_H_
 
@@ -19,19 +19,21 @@ struct OpenedLog {
   uint64_t size = 0;  // Of the file, in bytes.
 };
 
-// A name of ours says the number that the file must have; under any other name
-// the file's own counts. Errors as LogReader::Open's; kInvalidArgument: there
-// is no file, or it is a database's file of another kind.
+// If the file is named like a database's log, it must have the number in its
+// name. Otherwise the number in its header is used. Returns the errors of
+// LogReader::Open. kInvalidArgument: there is no file, or it is a database's
+// file of another kind.
 absl::StatusOr<OpenedLog> OpenLog(FileSystem& files, const std::string& path,
                                   LogKind kind);
 
-// The same of a file that `files` has frozen, be it gone since, and that must
-// have `number`.
+// Like OpenLog, for a file that `files` has frozen. The file may have been
+// removed since. It must have `number`.
 absl::StatusOr<OpenedLog> OpenFrozenLog(BesideWriterFiles& files,
                                         const std::string& path, LogKind kind,
                                         uint64_t number);
 
-// `files` for those who keep them, for as long as the caller does.
+// Returns a shared_ptr that does not own `files`. `files` must outlive its
+// users.
 std::shared_ptr<FileSystem> Borrowed(FileSystem& files);
 
 }  // namespace lissom::tools

@@ -310,7 +310,7 @@ class ManifestDump {
     sink_(std::move(line).Finish());
   }
 
-  // As ReadManifest judges it.
+  // Shows how the manifest ends, by the same rules as ReadManifest.
   absl::Status ShowEnd() {
     const LogReader::End& end = reader_->end();
     std::optional<SyncMark> mark = reader_->mark();

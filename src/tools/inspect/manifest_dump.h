@@ -15,10 +15,10 @@ struct ManifestDumpOptions {
   DumpStyle style = {};
 };
 
-// `path`: a manifest under any name, or a database's directory: the manifest
-// that CURRENT names. kDataLoss: damage, or edits that cannot follow one
-// another; everything up to there was shown. An edit at the end that was cut
-// short, as a power cut leaves it, never took effect and is OK.
+// `path` is a manifest under any name, or a database's directory, which means
+// the manifest that CURRENT names. kDataLoss: there is damage, or an edit
+// contradicts the earlier ones; everything up to there was shown. A last edit
+// that a power cut has truncated never took effect, and is OK.
 // kInvalidArgument: no such file. kUnimplemented: a newer format.
 absl::Status DumpManifest(FileSystem& files, const std::string& path,
                           const ManifestDumpOptions& options, LineSink& sink);

@@ -190,8 +190,8 @@ class TableDump {
     }
   }
 
-  // Notes what is wrong with an index block unless it is one of the flaws that
-  // are told where the block stands.
+  // Notes an error of an index block, unless the block itself has a flaw. Such
+  // a flaw is reported in the block's own line.
   void NoteUnless(const BlockHandle& handle, const absl::Status& status) {
     if (layout_->Read(handle).flaw.ok()) Note(status);
   }
@@ -284,7 +284,7 @@ class TableDump {
     return absl::OkStatus();
   }
 
-  // Those that overlap the keys from --from to --to.
+  // Shows the range deletes that overlap the keys from --from to --to.
   void ShowRangeDeletes(const RangeDeletes& set, bool& has_heading) const {
     const KeyOrder order = layout_->order();
     std::vector<RangeDelete> ranges;

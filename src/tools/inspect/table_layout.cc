@@ -16,8 +16,9 @@ namespace {
 constexpr IoContext kTableIo = {.kind = IoContext::Kind::kTable};
 constexpr size_t kIdInFooter = 24;
 
-// An order that nobody here knows, under its name: bytes stand for it, so that
-// a reader opens the table. No heads: it must not look between the keys.
+// Replaces an unknown comparator, so that a reader can open the table. It has
+// that comparator's name but compares bytes. HasHeads stays false, because the
+// reader must not rely on the order of the keys.
 class NamedOrder final : public Comparator {
  public:
   explicit NamedOrder(std::string name) : name_(std::move(name)) {}

@@ -1,8 +1,9 @@
-// TableLayout reads the frame of a table file: the footer, the properties, the
-// top index, and any block that an index names, each with its checksum looked
-// at. Unlike a TableReader it goes on where a block is damaged.
+// TableLayout reads the structure of a table file: the footer, the properties,
+// the top index, and any block that an index names. It verifies each checksum.
+// Unlike a TableReader it continues after a damaged block.
 //
-// Nothing in the file is believed: a block is read only if it lies within it.
+// It trusts nothing in the file, and reads a block only if it lies within the
+// file.
 // Thread-compatible.
 #ifndef LISSOM_SRC_TOOLS_INSPECT_TABLE_LAYOUT_H_
 #define LISSOM_SRC_TOOLS_INSPECT_TABLE_LAYOUT_H_
@@ -24,8 +25,9 @@ namespace lissom::tools {
 
 class TableLayout {
  public:
-  // Reads footer and properties. kDataLoss: not a table, or these are damaged;
-  // kUnimplemented: newer; kInvalidArgument: there is no file.
+  // Reads the footer and the properties. kDataLoss: the file is not a table, or
+  // these are damaged. kUnimplemented: a newer format. kInvalidArgument: there
+  // is no file.
   static absl::StatusOr<TableLayout> Open(FileSystem& files,
                                           const std::string& path);
 
@@ -33,12 +35,12 @@ class TableLayout {
   const Footer& footer() const { return footer_; }
   const TableProperties& properties() const { return properties_; }
 
-  // The order that the properties name; an order of that name which compares
-  // bytes if it is not a stock one: good for walking only.
+  // Returns the order that the properties name. If it is not built in, the
+  // result has its name but compares bytes, and is good only for iteration.
   const KeyOrder& order() const { return order_; }
   bool order_is_known() const { return order_is_known_; }
 
-  // What stands at a handle. The error is in `flaw`.
+  // The block at a handle. An error is in `flaw`.
   struct Block {
     std::string bytes;  // As stored, without the trailer; empty with a flaw.
     uint8_t codec = 0;

@@ -111,7 +111,7 @@ class LogDump {
     absl::Status status = batch.status();
     if (status.ok()) status = ShowChanges(record.ordinal, *batch);
     if (status.ok()) return;
-    // The checksum holds, so it was written so: never a tear.
+    // The checksum matches, so the record was written this way and is not torn.
     status = CorruptionError(path_, at, ToStd(status.message()));
     ShowFlaw(at, status);
     flaw_.Note(status);
@@ -194,7 +194,7 @@ class LogDump {
     sink_(text);
   }
 
-  // What stands behind the last record, and what that means.
+  // Shows what follows the last record, and what that means.
   absl::Status ShowEnd() {
     const End& end = reader_->end();
     if (end.kind == End::Kind::kClean || end.kind == End::Kind::kZeros) {
@@ -309,15 +309,15 @@ bool IsMissing(const absl::Status& status) {
   return detail.has_value() && detail->kind == ErrorKind::kMissingFile;
 }
 
-// The logs of a database at one moment, and what an open would make of them.
-// All that it does is read.
+// The logs of a database at one moment, and what opening the database would
+// recover from them. This class only reads.
 class LogsTogether {
  public:
   LogsTogether(FileSystem& files, std::string directory)
       : files_(Borrowed(files)), directory_(std::move(directory)) {}
 
-  // The manifest's or the replay's error is an error here, too; then the
-  // logs can be shown none the less.
+  // Also returns an error of the manifest or of the replay. The logs can still
+  // be shown then.
   absl::Status Read() {
     frozen_.Forget();
     replay_ = LogReplayResult{};
@@ -374,7 +374,8 @@ class LogsTogether {
   }
 
  private:
-  // The newest first, as BesideWriterFiles wants it. An error: a log is gone.
+  // Freezes the newest log first, as BesideWriterFiles requires. Returns an
+  // error if a log is gone.
   absl::Status FreezeLogs() {
     LISSOM_ASSIGN_OR_RETURN(logs_, LogsIn(*files_, directory_));
     unfrozen_.clear();
@@ -384,7 +385,7 @@ class LogsTogether {
                                         LogIoContext(LogKind::kWal))
                                 .status();
       if (IsMissing(status)) return status;
-      // Whatever it is, it is for those who open it to say.
+      // Any other error is reported later, when the log is opened.
       if (!status.ok()) unfrozen_.insert(logs_[i]);
     }
     return absl::OkStatus();
@@ -422,13 +423,14 @@ absl::Status DumpDirectory(FileSystem& files, const std::string& directory,
       flaw.Note(log.status());
       continue;
     }
-    // What is wrong behind the header is shown in its place.
+    // Flaws after the header are shown where they occur.
     flaw.Note(
         LogDump(WalFileName(directory, number), *std::move(log), options, sink)
             .Run());
   }
-  // What they are together counts: a log alone may be torn where a later one
-  // proves damage, and the remains of a crash may not be a log at all.
+  // The result for all logs together decides. One log may look only torn while
+  // a later one proves damage, and a file left by a crash may not be a log at
+  // all.
   absl::Status together = logs.Show(options, sink);
   if (together.ok() || flaw.status().ok()) return together;
   return flaw.status();

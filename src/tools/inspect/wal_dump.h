@@ -1,6 +1,7 @@
-// DumpWal shows what stands in a log, or in all logs of a database: each record
-// with its place, sequences and sync mark, its changes if asked, and how the
-// log ends: whether the engine takes that for a torn tail or for damage.
+// DumpWal shows the contents of a log, or of all logs of a database: each
+// record with its offset, sequences and sync mark, and on request its changes.
+// It also shows how the log ends, and whether the engine takes that for a torn
+// tail or for damage.
 #ifndef LISSOM_SRC_TOOLS_INSPECT_WAL_DUMP_H_
 #define LISSOM_SRC_TOOLS_INSPECT_WAL_DUMP_H_
 
@@ -18,12 +19,13 @@ struct WalDumpOptions {
   bool values = false;  // and, with this, its value. Implies keys.
 };
 
-// `path`: a log under any name (under a log's name it must have that number),
-// or a database's directory: its logs in order, and then what an open of the
-// database would make of them together. A torn tail, which a power cut leaves,
-// is OK. kDataLoss: damage; everything that reads back was shown.
-// kInvalidArgument: no such file, or not one that may be a log.
-// kUnimplemented: a newer format. kUnavailable: a writer is always faster.
+// `path` is a log under any name, or a database's directory. A file that is
+// named like a log must have the number in its name. For a directory it shows
+// the logs in order, and then what opening the database would recover from
+// them. A torn tail, which a power cut leaves, is OK. kDataLoss: damage;
+// everything readable was shown. kInvalidArgument: no such file, or it cannot
+// be a log. kUnimplemented: a newer format. kUnavailable: a writer changed the
+// files during every attempt.
 absl::Status DumpWal(FileSystem& files, const std::string& path,
                      const WalDumpOptions& options, LineSink& sink);
 

@@ -1,4 +1,4 @@
-// The figures of a report: tiles, a row a level, write amplification.
+// The figures of a report: tiles, a row for each level, write amplification.
 #include <algorithm>
 #include <array>
 #include <string>

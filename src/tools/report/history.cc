@@ -17,8 +17,8 @@ using Json = nlohmann::json;
 
 constexpr uint64_t kMaxLogBytes = uint64_t{64} << 20;
 constexpr size_t kWindowBytes = size_t{1} << 20;
-constexpr size_t kMaxLineBytes = 16384;  // InfoLog cuts them long before.
-// Numbers that are plotted are doubles: beyond this they have no place.
+constexpr size_t kMaxLineBytes = 16384;  // InfoLog's own limit is much lower.
+// Plotted numbers are doubles, which are not exact above this.
 constexpr uint64_t kMaxNumber = uint64_t{1} << 53;
 
 uint64_t AsNumber(const Json& value) {
@@ -111,13 +111,13 @@ bool AddEvent(const Json& event, int64_t at, Session* session) {
   return true;
 }
 
-// The file's last bytes in windows; `take` gets each line.
+// Reads the file from offset `from` in chunks, and calls `take` for each line.
 template <typename Take>
 absl::Status ForEachLine(const RandomAccessFile& file, uint64_t from,
                          uint64_t size, Take take) {
   const IoContext context = {.kind = IoContext::Kind::kInfoLog};
   std::string pending;
-  bool skipping = from > 0;  // The line that the front cuts.
+  bool skipping = from > 0;  // Skip the first line, which may be partial.
   const auto buffer = std::make_unique<char[]>(kWindowBytes);
   for (uint64_t at = from; at < size;) {
     const size_t want =
@@ -169,7 +169,8 @@ bool AddLine(std::string_view line, Session* session) {
   if (!event.is_object()) return false;
   const auto at = static_cast<int64_t>(NumberOf(event, "time_micros"));
   if (at <= 0) return false;
-  // A wall clock may be set back: time stands still until it has caught up.
+  // The wall clock may be set back. Then keep the latest time until the clock
+  // reaches it again.
   const int64_t time = std::max(at, session->end);
   if (!AddEvent(event, time, session)) return false;
   if (session->begin == 0) session->begin = time;

@@ -1,9 +1,9 @@
 // History is what the LOG of a database tells of its past: flushes and
 // compactions, stalls, and the lines of metrics (db/metrics/metrics_line.h).
 //
-// A database begins a new LOG whenever it is opened and keeps the one before as
-// LOG.old, so there are two sessions at most. Nothing in a LOG is believed:
-// what is no event is skipped, and a number that makes no sense is 0.
+// A database begins a new LOG whenever it is opened and keeps the previous one
+// as LOG.old, so there are two sessions at most. A LOG is not trusted: a line
+// that is not an event is skipped, and an invalid number becomes 0.
 #ifndef LISSOM_SRC_TOOLS_REPORT_HISTORY_H_
 #define LISSOM_SRC_TOOLS_REPORT_HISTORY_H_
 
@@ -26,8 +26,8 @@ namespace lissom::tools {
 // A flush (to level 0) or a compaction that is done.
 struct TablesWritten {
   int64_t end = 0;
-  int64_t micros = 0;  // That it took.
-  int level = 0;       // To which.
+  int64_t micros = 0;  // The duration.
+  int level = 0;       // The output level.
   uint64_t bytes = 0;
 };
 
@@ -58,9 +58,9 @@ struct BackgroundFailure {
   std::string status = {};
 };
 
-// From an open to a close, or to now. In the order of the lines.
+// The events from an open to a close, or to now, in the order of their lines.
 struct Session {
-  int64_t begin = 0;  // Of the first and the last event.
+  int64_t begin = 0;  // The times of the first and the last event.
   int64_t end = 0;
   std::vector<TablesWritten> written = {};
   std::vector<StallChange> stalls = {};
@@ -74,11 +74,11 @@ struct History {
   bool cut = false;               // The front of a LOG was left out.
 };
 
-// Takes one line of a LOG. False: no event that we know.
+// Adds one line of a LOG to the session. Returns false if it is no known event.
 bool AddLine(std::string_view line, Session* session);
 
-// Reads LOG.old and LOG of the directory, the last 64 MiB of each. A file that
-// is not there has no session. Errors of reading as they are.
+// Reads LOG.old and LOG of the directory, the last 64 MiB of each. A missing
+// file gives no session. Read errors are returned unchanged.
 absl::StatusOr<History> ReadHistory(FileSystem& files,
                                     const std::string& directory);
 

@@ -1,5 +1,5 @@
-// What happened over time. The sessions of a LOG stand one behind the other, as
-// wide as they were long: what lay between them is left out.
+// The section that shows what happened over time. The sessions are drawn side
+// by side, each as wide as it was long. The time between them is left out.
 #include <algorithm>
 #include <array>
 #include <functional>
@@ -20,13 +20,13 @@ constexpr size_t kBuckets = 96;    // Of the chart of writes.
 constexpr size_t kCells = 400;     // Of the strip of stalls.
 constexpr double kMaxSteps = 160;  // Of a line.
 
-// Time, without what lay between sessions, as a place between 0 and 1.
+// Maps a time to a position between 0 and 1, without the time between sessions.
 class TimeAxis {
  public:
   explicit TimeAxis(const History& history) {
     for (const Session& session : history.sessions) {
       starts_.push_back(total_);
-      // A moment alone has some width, too.
+      // Even a very short session gets some width.
       total_ += std::max<double>(
           1e6, static_cast<double>(session.end - session.begin));
     }
@@ -69,7 +69,7 @@ struct Chart {
   std::string title;
   std::string note;
   std::vector<Line> lines;
-  double most = 0;  // Of the scale; 0: what the lines need.
+  double most = 0;  // The top of the scale. 0: it fits the lines.
   std::function<std::string(double)> text = Decimal;
 };
 
@@ -130,7 +130,7 @@ class Past {
     for (size_t i = 0; i < points.size(); ++i) {
       const double width = static_cast<double>(points[i].at - before.at);
       if (width * kMaxSteps < axis_.micros() && i + 1 != points.size()) {
-        continue;  // Too narrow to be seen: part of the next one.
+        continue;  // It is too narrow to see, so it joins the next step.
       }
       steps_.push_back(
           {.session = session, .before = before, .after = points[i]});
@@ -143,7 +143,7 @@ class Past {
                         "</h3><span class=\"soft\">", note, "</span></div>\n");
   }
 
-  // Dashes where a session begins behind another.
+  // Draws dashes between sessions.
   std::string Sessions(double height) const {
     std::string html;
     for (size_t s = 1; s < history_.sessions.size(); ++s) {
@@ -180,7 +180,7 @@ class Past {
     return buckets;
   }
 
-  // A job's bytes, over the time that it took.
+  // Spreads a job's bytes over the time that it took.
   void Spread(size_t session, const TablesWritten& job,
               std::vector<Bucket>* buckets) const {
     const double n = kBuckets;
@@ -443,7 +443,7 @@ class Past {
                        });
   }
 
-  // Level during a step, and straight up or down between two.
+  // The path is horizontal during a step, and vertical between two steps.
   std::string PathOf(const Line& line, double most) const {
     std::string path;
     const Step* previous = nullptr;
@@ -468,7 +468,7 @@ class Past {
     return Number(axis_.PlaceOf(history_, step.session, at) * kWidth);
   }
 
-  // What a step's values are, for who points at it.
+  // Returns the tooltips that show each step's values.
   std::string Hits(const Chart& chart) const {
     std::string html;
     for (const Step& step : steps_) {

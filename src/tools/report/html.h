@@ -19,7 +19,7 @@ namespace lissom::tools {
 std::string KeyText(std::string_view key, size_t max_bytes = 24);
 std::string HexText(std::string_view key, size_t max_bytes = 24);
 
-// `length`, or less, so that the first bytes of UTF-8 text end with a whole
+// Returns `length`, reduced if needed so that it does not cut a UTF-8
 // character.
 size_t WholeCharacters(std::string_view text, size_t length);
 

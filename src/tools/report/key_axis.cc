@@ -8,7 +8,7 @@
 namespace lissom::tools {
 namespace {
 
-// Of the width, for stretches between tables that no table covers.
+// The share of the width for ranges of keys that no table covers.
 constexpr double kForGaps = 0.04;
 
 }  // namespace
@@ -34,7 +34,7 @@ KeyAxis::KeyAxis(std::span<const VersionEdit::NewTable> tables, bool reverse)
   for (const VersionEdit::NewTable& table : tables) {
     size_t i = IndexOf(table.table.smallest.user_key);
     size_t j = IndexOf(table.table.largest.user_key);
-    if (i > j) std::swap(i, j);  // Of another order than we think.
+    if (i > j) std::swap(i, j);  // The order may not be the assumed one.
     const double bytes = static_cast<double>(table.table.size) + 1;
     total += bytes;
     if (i == j) {

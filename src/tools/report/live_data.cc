@@ -44,8 +44,8 @@ absl::StatusOr<Sample> ReadFrom(DB& db, const ColumnFamily& family,
   return sample;
 }
 
-// Keys in their order, each once, with about as many bytes of tables between
-// them. The last one is the last key of all tables.
+// Returns distinct keys in order, with about equal bytes of tables between
+// neighbours. The last one is the last key of all tables.
 std::vector<std::string> Starts(std::span<const NewTable> tables,
                                 const Comparator& order, size_t count) {
   std::vector<const TableMetadata*> sorted;
@@ -127,8 +127,8 @@ class Sampler {
   }
 
  private:
-  // `sample` has the live keys of the range `read`. Adds those that lie behind
-  // it and before `end`, as if they were as many for each byte of a file.
+  // `sample` has the live keys of the range `read`. Adds an estimate for those
+  // between that range and `end`, assuming as many keys per byte of file.
   absl::Status Extrapolate(const KeyRange& read, std::string_view end,
                            Sample* sample) {
     const KeyRange ranges[] = {read, {read.begin, end}};
@@ -188,7 +188,7 @@ absl::StatusOr<LiveData> MeasureLiveData(DB& db, const ColumnFamily& family,
         Sampler(db, family, file_share).Estimate(starts, options, max_bytes));
   }
   live.keys = sum.keys;
-  // Compressed as the average is.
+  // Assume the average compression ratio.
   live.bytes = std::min(live.file_bytes, Scaled(sum.bytes, file_share));
   return live;
 }

@@ -20,8 +20,8 @@
 namespace lissom::tools {
 
 struct LiveData {
-  uint64_t keys = 0;        // Those that are only in logs included.
-  uint64_t bytes = 0;       // Of the tables' files.
+  uint64_t keys = 0;        // Includes keys that are only in logs.
+  uint64_t bytes = 0;       // The live part of file_bytes.
   uint64_t file_bytes = 0;  // Of all tables.
   bool exact = true;        // False: estimated from samples.
 
@@ -30,7 +30,7 @@ struct LiveData {
 };
 
 struct LiveDataLimits {
-  uint64_t file_bytes = uint64_t{64} << 20;  // To be read, about.
+  uint64_t file_bytes = uint64_t{64} << 20;  // About how much to read.
   size_t samples = 64;
   absl::Duration time = absl::Seconds(2);
 };

@@ -77,7 +77,7 @@ absl::Status CheckParent(FileSystem& files, const std::string& path) {
       absl::StrCat(path, ": there is no directory ", parent));
 }
 
-// May there be a report at `path`?
+// Returns an error if a report must not be written to `path`.
 absl::Status CheckTarget(FileSystem& files, const std::string& path,
                          bool force) {
   LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(path));

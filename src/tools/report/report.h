@@ -1,9 +1,9 @@
 // A report is one HTML page that draws a database: its tree of tables over the
 // space of keys, and what its LOG tells of writes, stalls, cache and filters.
 //
-// The page needs nothing but itself: styles and pictures (SVG) are in it, there
-// is no script, and nothing is loaded. Its size is bounded, however large the
-// tree: from some hundred tables a level on, a bar stands for several.
+// The page is self-contained: it includes its styles and pictures (SVG), has no
+// script, and loads nothing. Its size is bounded: if a level has more than a
+// few hundred tables, one bar shows several.
 #ifndef LISSOM_SRC_TOOLS_REPORT_REPORT_H_
 #define LISSOM_SRC_TOOLS_REPORT_REPORT_H_
 
@@ -25,7 +25,7 @@
 
 namespace lissom::tools {
 
-// What a page begins with: so that a report is never mistaken.
+// Every page begins with this, so that a report can be told from other files.
 inline constexpr std::string_view kReportMark =
     "<!DOCTYPE html>\n<!-- lissom report -->\n";
 
@@ -38,8 +38,8 @@ struct ReportData {
   uint64_t log_files = 0;  // Of the WAL: what is not in tables yet.
   uint64_t log_bytes = 0;
   History history = {};
-  // What the database says when it is opened to be read; nullopt: it was not,
-  // because an order of its keys is not known here.
+  // What opening the database to read has shown. It is nullopt if the database
+  // was not opened, because one of its comparators is unknown.
   struct Inside {
     absl::Status status = {};  // Of opening and reading.
     Metrics metrics = {};
@@ -47,7 +47,7 @@ struct ReportData {
     std::optional<LiveData> live = std::nullopt;
   };
   std::optional<Inside> inside = std::nullopt;
-  // The other column families. They are not drawn, but the verdict is of all.
+  // The other column families. They are not drawn, but the verdict covers them.
   struct Other {
     std::string name = {};
     bool has_operands = false;
@@ -81,9 +81,9 @@ void LookInside(const Options& options, ReportData* data);
 // The page.
 std::string RenderReport(const ReportData& data);
 
-// Writes `page` to `path` in one step: under another name, which is renamed
-// when it is whole. A file that is there is replaced if it is a report, or with
-// `force`; else kAlreadyExists, and it is untouched, as it is on every error.
+// Writes `page` under a temporary name, and then renames it to `path`. An
+// existing file is replaced if it is a report, or with `force`. Otherwise the
+// result is kAlreadyExists. After any error the existing file is unchanged.
 absl::Status WriteReport(const std::string& path, std::string_view page,
                          bool force);
 

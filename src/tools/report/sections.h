@@ -23,11 +23,11 @@ std::string VerdictSection(const ReportData& data);
 
 // The figures at the top.
 std::string Tiles(const ReportData& data);
-// The tree: a bar a table, coloured by age, tombstones, size or codec.
+// The tree: a bar for each table, coloured by age, tombstones, size or codec.
 std::string TreeSection(const ReportData& data);
-// A row a level.
+// A row for each level.
 std::string LevelsSection(const ReportData& data);
-// Bytes of tables written to each level for a byte of users.
+// The bytes of tables written to each level, per byte that users wrote.
 std::string WriteAmplificationSection(const ReportData& data);
 // What happened over time: writes, stalls, cache, filters, space.
 std::string HistorySection(const ReportData& data);

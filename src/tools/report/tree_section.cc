@@ -22,10 +22,10 @@ namespace {
 
 using NewTable = VersionEdit::NewTable;
 
-// More tables of a level than this share bars: the page stays small.
+// If a level has more tables than this, they share bars to keep the page small.
 constexpr size_t kMaxBars = 500;
-constexpr double kLeastWidth = 1.4;  // Of a bar: to be seen at all.
-constexpr double kOutlined = 6;      // From here on bars are set apart.
+constexpr double kLeastWidth = 1.4;  // A narrower bar would be invisible.
+constexpr double kOutlined = 6;      // Bars this wide get an outline.
 
 constexpr int kAges = 6;  // The last: unknown.
 constexpr int kTombs = 5;
@@ -77,8 +77,8 @@ int TombstoneClass(double share) {
 constexpr std::array<const char*, kTombs> kTombNames = {
     "none", "below 1 %", "1 to 10 %", "10 to 30 %", "30 % and more"};
 
-// Five ages from the youngest table to the oldest, evenly by their logarithms:
-// so it shows what is newer, be it by minutes or by years.
+// Five classes of age from the youngest table to the oldest, on a logarithmic
+// scale. So differences of minutes and of years are both visible.
 class AgeScale {
  public:
   AgeScale(const std::vector<NewTable>& tables, absl::Time now)
@@ -261,7 +261,7 @@ class Tree {
     return bars;
   }
 
-  // Bars that overlap stand in lanes of their own.
+  // Puts overlapping bars into separate lanes.
   static std::vector<size_t> Lanes(const std::vector<Bar>& bars,
                                    size_t* count) {
     std::vector<size_t> lanes;
@@ -319,7 +319,7 @@ class Tree {
     rows_ += "</svg></div>\n";
   }
 
-  // One row for all of them between two that have tables.
+  // Draws one row for a run of empty levels.
   void DrawEmptyLevels(int before) {
     if (empty_levels_ == 0) return;
     const std::string name =

@@ -41,7 +41,8 @@ std::vector<Part> PartsOf(const ReportData& data) {
     if (other.inside.has_value())
       parts.push_back({*other.inside, where(other.name)});
   }
-  // If no other was reached, an error may be one of opening the database.
+  // If no other family was reached, an error may come from opening the
+  // database.
   if (data.inside.has_value()) {
     parts.push_back({*data.inside, parts.empty() ? "" : where(data.family)});
   }
@@ -93,7 +94,7 @@ void AddBacklog(const ReportData& data, const Part& part,
   const uint64_t level0 = metrics.levels[0].tables;
   const auto slow =
       static_cast<uint64_t>(Options().level0_slowdown_writes_trigger);
-  constexpr uint64_t kWorthIt = 4;  // One part in so many.
+  constexpr uint64_t kWorthIt = 4;  // The threshold is 1/4 of the table bytes.
   if (level0 < slow &&
       behind < std::max(kSmallBytes, metrics.table_bytes / kWorthIt)) {
     return;
