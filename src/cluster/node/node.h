@@ -18,13 +18,12 @@
 // and then acts under it (rule S1).
 //
 // Threads: thread-safe. A node has one thread for each worker, and a control
-// thread. The control thread changes the map when needed. Once a second it
-// sends a heartbeat and, without `sync_every_write`, makes the writes of that
-// second durable. If the database refuses writes, it calls DB::Resume.
+// thread that drives the Controller. That changes the map when needed. Once a
+// second it sends a heartbeat and, without `sync_every_write`, makes the writes
+// of that second durable. If the database refuses writes, it calls DB::Resume.
 #ifndef LISSOM_SRC_CLUSTER_NODE_NODE_H_
 #define LISSOM_SRC_CLUSTER_NODE_NODE_H_
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -41,18 +40,16 @@
 #include "lissom/logger.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map.h"
-#include "src/cluster/node/map_updates.h"
+#include "src/cluster/node/controller.h"
 #include "src/cluster/node/node_options.h"
-#include "src/cluster/node/standing.h"
 #include "src/cluster/node/transport.h"
 #include "src/cluster/node/worker_threads.h"
 #include "src/cluster/store/numbers.h"
 #include "util/mutex.h"
-#include "util/random.h"
 
 namespace lissom::cluster {
 
-class Node final : public Receiver {
+class Node final : public Receiver, private Controller::Workers {
  public:
   using Done = WorkerThread::Done;
 
@@ -105,7 +102,7 @@ class Node final : public Receiver {
   ServerNumber self() const;  // 0: it joins a cluster, and has no number yet.
   size_t workers() const { return options_.workers; }
   // Whether calls can succeed.
-  bool ready() const { return ready_.load(std::memory_order_acquire); }
+  bool ready() const { return controller_.ready(); }
   // OK until the node has failed. Then it does nothing any more, and calls end
   // with this error. kDataLoss: its data are old or lost
   // (HeartbeatTable::Handshake, Membership::Check), or it was replaced.
@@ -129,60 +126,39 @@ class Node final : public Receiver {
 
  private:
   Node(NodeOptions options, DB& db);
-  absl::Status OpenPlace();
 
   // The control thread.
   void RunControl();
   // Waits until something is to be done. False: the node has stopped or failed.
   bool AwaitWork(absl::Duration wait);
-  absl::Status Control();
-  absl::Duration NextWait() const;
-  absl::Status ResumeWrites();
-  void AskToJoin();
-  absl::Status TakeLearnedMap();
-  // The map is stored.
-  void Adopt(const std::shared_ptr<const Map>& map);
-  absl::Status StartWorkersWhenMet();
-  absl::Status StartWorkers();
-  absl::Status UpdateMap();
-  absl::Status Heartbeat();
-  void GiveUp();
 
-  void Wake() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void TakeHeartbeats(ServerNumber from, const Heartbeats& heartbeats);
-  void SetLinked(ServerNumber server, bool linked);
+  // Controller::Workers.
+  absl::Status StartWorkers(const std::shared_ptr<const Map>& map,
+                            ServerNumber self) override;
+  void AdoptMap(const std::shared_ptr<const Map>& map) override;
+  void FailWorkers(const absl::Status& why) override;
 
-  // Returns the answer to a server that wants to join. It is never OK.
-  absl::Status PassOnJoin(const Hello& hello);
-  absl::Status CheckChange(const MapChange& change) const;
+  // Signal tells waiting clients that the controller's state has changed. Wake
+  // also makes the control thread take a step.
+  void Signal();
+  void Wake();
+  // A client counts the signals, then reads the controller's state, and then
+  // waits for a later signal, so it misses no change. nullopt: the node has
+  // stopped. AwaitSignal may return early.
+  std::optional<uint64_t> CountSignals() const;
+  void AwaitSignal(uint64_t seen, absl::Duration timeout);
 
   const NodeOptions options_;
-  const absl::Duration opened_;  // When, by the monotonic clock.
   DB& db_;
   std::unique_ptr<Numbers> numbers_;
   Transport* transport_ = nullptr;
-  std::atomic<uint64_t> newest_link_{0};
-  MapUpdates updates_;
+  Controller controller_;
+  WorkerThreads workers_;  // Other threads use them only after ready().
 
-  // Used by Open and Start, then by the control thread.
-  Random random_{SystemSeed()};
-  std::optional<std::string> vote_;  // As it was stored when the node began.
-  absl::Duration next_heartbeat_ =
-      absl::ZeroDuration();  // By the system's clock.
-  absl::Duration next_ask_ = -absl::InfiniteDuration();
-  size_t asked_ = 0;  // How many servers it has asked to let it join.
-  absl::Duration next_resume_ = -absl::InfiniteDuration();
-  absl::Duration resume_wait_ = absl::ZeroDuration();
-
-  // Standing::ready, for all threads. Release after the workers have begun;
-  // acquire before they are used.
-  std::atomic<bool> ready_{false};
-  WorkerThreads workers_;
-
+  // Never call the controller under mu_: it calls Wake under its own lock.
   mutable Mutex mu_;
   CondVar changed_;
-  std::optional<Standing> standing_ ABSL_GUARDED_BY(mu_);  // Since OpenPlace.
-  bool join_is_asked_ ABSL_GUARDED_BY(mu_) = false;        // See PassOnJoin.
+  uint64_t signals_ ABSL_GUARDED_BY(mu_) = 0;
   bool woken_ ABSL_GUARDED_BY(mu_) = false;
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
   std::thread control_;

@@ -4,8 +4,7 @@
 //
 //   waits --handshakes with all others, or a timeout--> ready --> failed
 //
-// It has no threads and no disk of its own. Node keeps it for its threads, and
-// the simulator for its loop.
+// It has no threads and no disk of its own. Controller owns it.
 // Thread-compatible.
 #ifndef LISSOM_SRC_CLUSTER_NODE_STANDING_H_
 #define LISSOM_SRC_CLUSTER_NODE_STANDING_H_

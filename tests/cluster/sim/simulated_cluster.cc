@@ -33,13 +33,6 @@ Map FirstMap(size_t servers, size_t copies) {
   return map;
 }
 
-// Whether it is about no partition, so that no worker gets it.
-bool IsForControl(const Message& message) {
-  return std::holds_alternative<Heartbeats>(message.body) ||
-         std::holds_alternative<MapMessage>(message.body) ||
-         std::holds_alternative<CaughtUp>(message.body);
-}
-
 // Of a record: all but the byte that belongs to one server.
 std::string_view SharedBytes(std::string_view record) {
   return record.substr(1);
@@ -81,7 +74,7 @@ void SimulatedCluster::AddServer() {
                 if (!options_.voters) {
                   return planner_.NoteCaughtUp(number, caught_up);
                 }
-                controls_[number - 1]->updates().NoteOwnCaughtUp(caught_up);
+                controls_[number - 1]->controller().NoteOwnCaughtUp(caught_up);
               },
           .on_reconnect = [this, number] { Reconnect(number); },
           .on_newer_map =
@@ -89,8 +82,8 @@ void SimulatedCluster::AddServer() {
                 if (!options_.voters) {
                   return TellMap(number, absl::Milliseconds(10));
                 }
-                controls_[number - 1]->updates().Hear(newer.server,
-                                                      newer.version);
+                controls_[number - 1]->controller().NoteNewerMap(newer.server,
+                                                                 newer.version);
               }},
       [this, number](const Outgoing& out) { return Send(number, out); }));
   controls_.push_back(nullptr);
@@ -135,7 +128,7 @@ absl::Status SimulatedCluster::Request(const MapChange& change) {
   for (size_t i = 0; i < controls_.size(); ++i) {
     SimulatedControl* control = controls_[(first + i) % size()].get();
     if (control == nullptr || !control->is_ready()) continue;
-    control->updates().Change(change, kTimeout, [](const absl::Status&) {});
+    control->controller().Change(change, kTimeout, [](const absl::Status&) {});
     return absl::OkStatus();
   }
   return absl::UnavailableError("no server works");
@@ -409,7 +402,7 @@ void SimulatedCluster::Deliver(ServerNumber from, const Outgoing& outgoing,
   if (receiver == 0) return;
   world_.After(latency, [this, from, outgoing, receiver] {
     if (ReceiverOf(outgoing) != receiver) return;
-    if (IsForControl(outgoing.message)) {
+    if (Controller::IsControlMessage(outgoing.message.body)) {
       controls_[outgoing.to - 1]->Receive(from, outgoing.message);
     } else {
       server(outgoing.to).Receive({.from = from, .message = outgoing.message});
@@ -419,7 +412,7 @@ void SimulatedCluster::Deliver(ServerNumber from, const Outgoing& outgoing,
 
 uint64_t SimulatedCluster::ReceiverOf(const Outgoing& outgoing) const {
   const SimulatedServer& server = *servers_[outgoing.to - 1];
-  return IsForControl(outgoing.message)
+  return Controller::IsControlMessage(outgoing.message.body)
              ? server.process()
              : server.StartOf(outgoing.message.partition);
 }
@@ -463,7 +456,7 @@ void SimulatedCluster::TellLink(const Link& link, bool is_open) {
   }
   SimulatedControl* control = controls_[from - 1].get();
   if (control != nullptr && control->is_ready()) {
-    control->standing().SetLinked(to, is_open, world_.now());
+    control->controller().SetLinked(to, is_open);
   }
 }
 
@@ -497,12 +490,11 @@ bool SimulatedCluster::CanOpen(const Link& link) const {
 // map of the other one.
 bool SimulatedCluster::Handshake(const Link& link) {
   if (!options_.voters) return true;
-  Standing& sender = controls_[link.first - 1]->standing();
-  Standing& receiver = controls_[link.second - 1]->standing();
-  const absl::Status refusal =
-      receiver.Handshake(sender.OwnHello(), world_.now());
+  Controller& sender = controls_[link.first - 1]->controller();
+  Controller& receiver = controls_[link.second - 1]->controller();
+  const absl::Status refusal = receiver.Handshake(sender.OwnHello()).status();
   const Hello answer = receiver.OwnHello();
-  if (refusal.ok()) return sender.Handshake(answer, world_.now()).ok();
+  if (refusal.ok()) return sender.Handshake(answer).ok();
   sender.TakeRefusal(link.second, refusal, answer.map);
   return false;
 }
@@ -581,7 +573,7 @@ SimulatedCluster::OldDirectory SimulatedCluster::CopyDirectory(
   OldDirectory old = {.server = number,
                       .files = server(number).CopyFiles(),
                       .heartbeat = controls_[number - 1]
-                                       ->standing()
+                                       ->controller()
                                        .OwnHello()
                                        .heartbeats.newest[number - 1]};
   for (const Server& other : server(number).map().servers) {
@@ -602,7 +594,7 @@ bool SimulatedCluster::MustBeRefused(const OldDirectory& old) const {
         const SimulatedControl* const control = controls_[other - 1].get();
         return member != nullptr && member->state == Server::State::kMember &&
                control != nullptr && control->is_ready() &&
-               control->standing()
+               control->controller()
                        .OwnHello()
                        .heartbeats.newest[old.server - 1] > old.heartbeat &&
                servers_[other - 1]->paused_until() <= world_.now() &&

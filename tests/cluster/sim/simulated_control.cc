@@ -1,19 +1,22 @@
 #include "tests/cluster/sim/simulated_control.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
-#include <variant>
 
-#include "src/cluster/map/map_bytes.h"
+#include "tests/support/test_env.h"
 #include "util/status_macros.h"
 
 namespace lissom::cluster {
 namespace {
 
-// How long a start waits for servers that do not greet, as in NodeOptions.
-constexpr absl::Duration kHandshakeTime = absl::Seconds(5);
-constexpr absl::Duration kHeartbeatInterval = absl::Seconds(1);
+NodeOptions SimulatedNodeOptions(const World& world, const StoredPlace& place) {
+  NodeOptions options;
+  options.clock = world.clock;
+  options.log = std::make_shared<NullLogger>();
+  // A new directory is no old copy, so its server waits for no handshake.
+  if (place.directory == 0) options.handshake_time = absl::ZeroDuration();
+  return options;
+}
 
 }  // namespace
 
@@ -30,44 +33,34 @@ absl::StatusOr<std::unique_ptr<SimulatedControl>> SimulatedControl::Start(
   return control;
 }
 
-// The directory of a server has the server's number, also in the map.
 SimulatedControl::SimulatedControl(Parts parts, const StoredPlace& place)
     : parts_(std::move(parts)),
-      self_(parts_.server.number()),
-      standing_({.directory = self_, .map = place.map},
-                [this] { RunAt(now()); }),
-      updates_({.db = parts_.server.db(),
-                .clock = *parts_.world.clock,
-                .adopt = [this](const auto& map) { Adopt(map); },
-                .wake = [this] { RunAt(now()); }}),
-      handshake_time_(place.directory == 0 ? absl::ZeroDuration()
-                                           : kHandshakeTime),
-      next_heartbeat_(now()) {}
+      options_(SimulatedNodeOptions(parts_.world, place)),
+      controller_(
+          {.options = options_,
+           .db = parts_.server.db(),
+           .workers = *this,
+           .heartbeat_clock = parts_.world.clock,
+           .seed = parts_.world.random.Next(),
+           .wake = [this] { RunAt(now()); },
+           .on_map = parts_.on_map,
+           .defer_heartbeat =
+               [this](std::function<absl::Status()> task) {
+                 DeferHeartbeat(std::move(task));
+               },
+           .left_out = parts_.waits_for_catch_up ? Rule::kNone : Rule::kS4}) {}
 
+// The directory of a server has the server's number, also in the map.
 absl::Status SimulatedControl::Begin(const StoredPlace& place) {
-  DB& db = parts_.server.db();
+  SimulatedServer& server = parts_.server;
   if (place.directory == 0) {
-    LISSOM_RETURN_IF_ERROR(StorePlace(db, {.directory = self_}));
+    LISSOM_RETURN_IF_ERROR(
+        StorePlace(server.db(), {.directory = server.number()}));
   }
-  LISSOM_RETURN_IF_ERROR(standing_.LoadHeartbeats(db, now()));
-  LISSOM_ASSIGN_OR_RETURN(const uint64_t start, parts_.server.numbers().Next());
-  LISSOM_RETURN_IF_ERROR(updates_.Begin(
-      {.self = self_,
-       .start = start,
-       .seed = parts_.world.random.Next(),
-       .left_out = parts_.waits_for_catch_up ? Rule::kNone : Rule::kS4},
-      place.map, place.vote, *this));
+  LISSOM_RETURN_IF_ERROR(controller_.OpenAt(
+      {.directory = server.number(), .map = place.map}, place.vote));
   RunAt(now());
-  return BeginWorkersWhenMet();
-}
-
-absl::Status SimulatedControl::BeginWorkersWhenMet() {
-  if (is_ready() || !standing_.MayBegin(now(), handshake_time_)) {
-    return absl::OkStatus();
-  }
-  LISSOM_RETURN_IF_ERROR(parts_.server.BeginWorkers());
-  standing_.Begin(now());
-  return absl::OkStatus();
+  return controller_.Start(*this, server.numbers());
 }
 
 // --- The control thread ------------------------------------------------------
@@ -87,22 +80,29 @@ void SimulatedControl::RunAt(Time when) {
 
 void SimulatedControl::Run() {
   next_run_ = absl::InfiniteDuration();
-  if (!standing_.failure().ok()) return GiveUp();
-  updates_.EndOverdue();
-  const std::shared_ptr<const Map> learned = standing_.TakeLearned();
-  if (learned != nullptr) updates_.Learn(EncodeMap(*learned));
-  absl::Status status = BeginWorkersWhenMet();
-  if (status.ok()) status = UpdateMap();
+  if (controller_.has_failed()) return GiveUp();
+  const absl::Status status = controller_.Step();
   if (!status.ok()) return parts_.world.Fail(status.ToString());
-  Heartbeat();
-  RunAt(is_ready() ? std::min(next_heartbeat_, updates_.NextTimer())
-                   : next_heartbeat_);
+  RunAt(now() + controller_.NextWait());
 }
 
-absl::Status SimulatedControl::UpdateMap() {
-  if (!is_ready()) return updates_.Run(std::nullopt);
-  return updates_.Run(standing_.Down(now()), standing_.Unreachable(now()));
+// Before the heartbeat is stored, handshakes may happen, and the process may
+// end.
+void SimulatedControl::DeferHeartbeat(
+    std::function<absl::Status()> store_and_send) {
+  parts_.server.After(DrawTime(), [this, task = std::move(store_and_send)] {
+    const absl::Status status = task();
+    if (!status.ok()) parts_.world.Fail(status.ToString());
+  });
 }
+
+void SimulatedControl::GiveUp() {
+  const absl::Status status = controller_.GiveUp();
+  if (!status.ok()) return parts_.world.Fail(status.ToString());
+  parts_.on_failure(controller_.failure());
+}
+
+// --- Messages ----------------------------------------------------------------
 
 bool SimulatedControl::Send(ServerNumber to, std::vector<Message> messages) {
   bool is_linked = true;
@@ -112,55 +112,9 @@ bool SimulatedControl::Send(ServerNumber to, std::vector<Message> messages) {
   return is_linked;
 }
 
-// A server that was replaced must not delete what may exist nowhere else.
-void SimulatedControl::Adopt(const std::shared_ptr<const Map>& map) {
-  standing_.Adopt(map, now());
-  parts_.on_map(map);
-  if (map->Find(self_) != nullptr) parts_.server.Adopt(map);
-}
-
-// Others may greet before the heartbeat is stored, and the process may end
-// then.
-void SimulatedControl::Heartbeat() {
-  if (now() < next_heartbeat_) return;
-  next_heartbeat_ = now() + kHeartbeatInterval;
-  HeartbeatTable::Heartbeat heartbeat =
-      standing_.NextHeartbeat(parts_.world.random);
-  if (heartbeat.receivers.empty()) return;
-  parts_.server.After(DrawTime(), [this, heartbeat = std::move(heartbeat)] {
-    SendHeartbeat(heartbeat);
-  });
-}
-
-void SimulatedControl::SendHeartbeat(
-    const HeartbeatTable::Heartbeat& heartbeat) {
-  const absl::Status status = parts_.server.db().Put(
-      {.sync = true}, Standing::kHeartbeatsKey, heartbeat.stored);
-  if (!status.ok()) return parts_.world.Fail(status.ToString());
-  for (const ServerNumber receiver : heartbeat.receivers) {
-    Message message;
-    message.body = heartbeat.heartbeats;
-    Send(receiver, {std::move(message)});
-  }
-}
-
-void SimulatedControl::GiveUp() {
-  const absl::Status status =
-      StorePlace(parts_.server.db(), {.failure = standing_.failure()});
-  if (!status.ok()) return parts_.world.Fail(status.ToString());
-  parts_.on_failure(standing_.failure());
-}
-
-// --- What the others say -----------------------------------------------------
-
 void SimulatedControl::Receive(ServerNumber from, const Message& message) {
   parts_.server.After({}, [this, from, body = message.body] {
-    if (!is_ready()) return;
-    const Heartbeats* const heartbeats = std::get_if<Heartbeats>(&body);
-    if (heartbeats == nullptr) return updates_.Take(from, body);
-    if (standing_.TakeHeartbeats(from, *heartbeats, now())) {
-      updates_.Hear(from, heartbeats->map);
-    }
+    if (is_ready()) controller_.Receive(from, body);
   });
 }
 

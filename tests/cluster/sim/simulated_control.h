@@ -1,9 +1,5 @@
-// SimulatedControl does in the loop of the simulator what the control thread of
-// a real server does: it greets the others, sends heartbeats, and decides with
-// them on the next map. Standing and MapUpdates are the real ones. Only what
-// Node does with them is written again here, without threads.
-//
-//   starts --all others have greeted, or the time is over--> ready --> failed
+// SimulatedControl drives the real Controller of a server in the loop of the
+// simulator, as Node does in its control thread.
 //
 // It ends with the process of its server, at any event.
 #ifndef LISSOM_TESTS_CLUSTER_SIM_SIMULATED_CONTROL_H_
@@ -11,15 +7,13 @@
 
 #include <functional>
 #include <memory>
-#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "src/cluster/control/heartbeats.h"
-#include "src/cluster/node/map_updates.h"
-#include "src/cluster/node/standing.h"
+#include "src/cluster/node/controller.h"
+#include "src/cluster/node/node_options.h"
 #include "src/cluster/node/transport.h"
 #include "src/cluster/store/stored_map.h"
 #include "src/cluster/wire/message.h"
@@ -28,7 +22,7 @@
 
 namespace lissom::cluster {
 
-class SimulatedControl final : private Transport {
+class SimulatedControl final : private Transport, private Controller::Workers {
  public:
   // All of it outlives the control part.
   struct Parts {
@@ -48,12 +42,9 @@ class SimulatedControl final : private Transport {
   static absl::StatusOr<std::unique_ptr<SimulatedControl>> Start(Parts parts);
 
   // Whether the server has workers, and may have links.
-  bool is_ready() const { return standing_.ready(); }
-  // What links to other servers tell, and ask.
-  Standing& standing() { return standing_; }
-  const Standing& standing() const { return standing_; }
-  // For what the workers report, and for changes of the map.
-  MapUpdates& updates() { return updates_; }
+  bool is_ready() const { return controller_.ready(); }
+  Controller& controller() { return controller_; }
+  const Controller& controller() const { return controller_; }
 
   void Receive(ServerNumber from, const Message& message);
 
@@ -61,30 +52,32 @@ class SimulatedControl final : private Transport {
   SimulatedControl(Parts parts, const StoredPlace& place);
   absl::Status Begin(const StoredPlace& place);
 
-  // Transport. MapUpdates only sends.
+  // Transport. SimulatedCluster opens and closes the links.
   bool Send(ServerNumber to, std::vector<Message> messages) override;
   void Reconnect() override {}
   void SetServers(std::vector<Server>) override {}
+
+  // Controller::Workers. After a failure the workers end with the process.
+  absl::Status StartWorkers(const std::shared_ptr<const Map>&,
+                            ServerNumber) override {
+    return parts_.server.BeginWorkers();
+  }
+  void AdoptMap(const std::shared_ptr<const Map>& map) override {
+    parts_.server.Adopt(map);
+  }
+  void FailWorkers(const absl::Status&) override {}
 
   Time now() const { return parts_.world.now(); }
   // About as long as a write takes.
   absl::Duration DrawTime();
   void RunAt(Time when);
   void Run();
-  absl::Status BeginWorkersWhenMet();
-  absl::Status UpdateMap();
-  void Adopt(const std::shared_ptr<const Map>& map);
-  void Heartbeat();
-  void SendHeartbeat(const HeartbeatTable::Heartbeat& heartbeat);
+  void DeferHeartbeat(std::function<absl::Status()> store_and_send);
   void GiveUp();
 
   const Parts parts_;
-  const ServerNumber self_;
-  Standing standing_;
-  MapUpdates updates_;
-  // A new directory is no old copy, so its server waits for nobody.
-  const absl::Duration handshake_time_;
-  Time next_heartbeat_;
+  const NodeOptions options_;
+  Controller controller_;
   Time next_run_ = absl::InfiniteDuration();
 };
 

@@ -1,0 +1,434 @@
+#include "src/cluster/node/controller.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "lissom/logger.h"
+#include "src/cluster/map/map_bytes.h"
+#include "src/cluster/node/node_place.h"
+#include "src/cluster/store/stored_map.h"
+#include "util/error.h"
+#include "util/guarded.h"
+#include "util/status_macros.h"
+#include "util/strings.h"
+
+namespace lissom::cluster {
+namespace {
+
+std::vector<Server> OthersOf(const Map& map, ServerNumber self) {
+  std::vector<Server> others;
+  for (const Server& server : map.servers) {
+    if (server.number != self && server.state != Server::State::kGone) {
+      others.push_back(server);
+    }
+  }
+  return others;
+}
+
+}  // namespace
+
+Controller::Controller(Parts parts)
+    : parts_(std::move(parts)),
+      options_(parts_.options),
+      db_(parts_.db),
+      opened_(options_.clock->Monotonic()),
+      updates_({.db = db_,
+                .workers_sync = options_.sync_every_write,
+                .clock = *options_.clock,
+                .adopt = [this](const auto& map) { Adopt(map); },
+                .wake = parts_.wake}),
+      random_(parts_.seed) {}
+
+// --- Open and Start ----------------------------------------------------------
+
+absl::Status Controller::Open() {
+  constexpr absl::Duration kTimeToMeet = absl::Minutes(1);
+  LISSOM_ASSIGN_OR_RETURN(const StoredPlace stored, ReadPlace(db_));
+  LISSOM_ASSIGN_OR_RETURN(const StoredPlace place,
+                          ChoosePlace(stored, options_, random_.Next()));
+  if (place.directory != stored.directory || place.map != stored.map) {
+    LISSOM_RETURN_IF_ERROR(StorePlace(db_, place));
+  }
+  Membership::Options membership = {.directory = place.directory,
+                                    .map = place.map};
+  if (place.map == nullptr) {
+    membership.joining = options_.join->server;
+    membership.joining.address = options_.address;
+    membership.old_map = options_.join->map;
+  } else {
+    membership.self = FindAddress(*place.map, options_.address);
+    const bool was_created = stored.map != nullptr && stored.map->cluster != 0;
+    if (!was_created && place.map->cluster != 0) {
+      membership.alone_until = opened_ + kTimeToMeet;
+    }
+  }
+  return OpenAt(membership, stored.vote);
+}
+
+absl::Status Controller::OpenAt(const Membership::Options& membership,
+                                std::optional<std::string> vote) {
+  vote_ = std::move(vote);
+  MutexLock lock(mu_);
+  standing_.emplace(membership, [this] {
+    mu_.AssertHeld();
+    if (!standing_->failure().ok()) ready_.store(false);
+    parts_.wake();
+  });
+  return standing_->LoadHeartbeats(db_, opened_);
+}
+
+absl::Status Controller::Start(Transport& transport, Numbers& numbers) {
+  transport_ = &transport;
+  numbers_ = &numbers;
+  const std::shared_ptr<const Map> map = this->map();
+  if (map != nullptr) transport_->SetServers(OthersOf(*map, self()));
+  return StartWorkersWhenMet();
+}
+
+// --- Step --------------------------------------------------------------------
+
+absl::Status Controller::Step() {
+  updates_.EndOverdue();  // The rest may fail for as long as the disk is full.
+  LISSOM_RETURN_IF_ERROR(ResumeWrites());
+  AskToJoin();
+  LISSOM_RETURN_IF_ERROR(TakeLearnedMap());
+  LISSOM_RETURN_IF_ERROR(StartWorkersWhenMet());
+  LISSOM_RETURN_IF_ERROR(UpdateMap());
+  return Heartbeat();
+}
+
+absl::Duration Controller::NextWait() const {
+  const absl::Duration until_heartbeat =
+      next_heartbeat_ - parts_.heartbeat_clock->Monotonic();
+  if (!ready()) return until_heartbeat;  // Until then UpdateMap runs no timers.
+  return std::min(until_heartbeat,
+                  updates_.NextTimer() - options_.clock->Monotonic());
+}
+
+// The database resumes automatically only after transient errors. Each attempt
+// may write new files, so the wait grows after each failure.
+absl::Status Controller::ResumeWrites() {
+  constexpr absl::Duration kMaxWait = absl::Minutes(1);
+  const absl::Duration now = options_.clock->Monotonic();
+  if (now < next_resume_) return absl::OkStatus();
+  absl::Status status = db_.Resume();
+  resume_wait_ =
+      status.ok()
+          ? absl::ZeroDuration()
+          : std::clamp(2 * resume_wait_, options_.heartbeat_interval, kMaxWait);
+  next_resume_ = now + resume_wait_;
+  return status;
+}
+
+// Any server of the cluster can forward the request to the others. The servers
+// are asked in turn, because one may be down.
+void Controller::AskToJoin() {
+  constexpr absl::Duration kTimeToAnswer = absl::Seconds(3);
+  const absl::Duration now = options_.clock->Monotonic();
+  if (map() != nullptr || now < next_ask_) return;
+  next_ask_ = now + kTimeToAnswer;
+  const std::vector<std::string>& through = options_.join->through;
+  transport_->SetServers(
+      {{.number = 0, .address = through[asked_++ % through.size()]}});
+}
+
+absl::Status Controller::TakeLearnedMap() {
+  std::shared_ptr<const Map> learned;
+  {
+    MutexLock lock(mu_);
+    learned = standing_->TakeLearned();
+  }
+  if (learned == nullptr) return absl::OkStatus();
+  if (updates_.has_begun()) {
+    updates_.Learn(EncodeMap(*learned));
+    return absl::OkStatus();
+  }
+  LISSOM_RETURN_IF_ERROR(StorePlace(db_, {.map = learned}));
+  Adopt(learned);
+  return absl::OkStatus();
+}
+
+// The workers get the map last, so that their messages find links to the new
+// servers.
+void Controller::Adopt(const std::shared_ptr<const Map>& map) {
+  std::vector<Server> others;
+  bool belongs = false;
+  {
+    MutexLock lock(mu_);
+    standing_->Adopt(map, options_.clock->Monotonic());
+    const ServerNumber self = standing_->self();
+    others = OthersOf(*map, self);
+    belongs = map->Find(self) != nullptr;
+  }
+  parts_.on_map(map);
+  transport_->SetServers(std::move(others));
+  // A server that was replaced must not delete what may exist nowhere else.
+  if (belongs) parts_.workers.AdoptMap(map);
+}
+
+absl::Status Controller::StartWorkersWhenMet() {
+  if (has_workers_) return absl::OkStatus();
+  {
+    MutexLock lock(mu_);
+    if (!standing_->MayBegin(options_.clock->Monotonic(),
+                             options_.handshake_time)) {
+      return absl::OkStatus();
+    }
+  }
+  return StartWorkers();
+}
+
+absl::Status Controller::StartWorkers() {
+  const std::shared_ptr<const Map> map = this->map();
+  const ServerNumber self = this->self();
+  LISSOM_RETURN_IF_ERROR(parts_.workers.StartWorkers(map, self));
+  has_workers_ = true;
+  {
+    MutexLock lock(mu_);
+    standing_->Begin(options_.clock->Monotonic());
+    if (!standing_->ready()) return absl::OkStatus();
+    ready_.store(true, std::memory_order_release);
+  }
+  if (parts_.on_ready != nullptr) parts_.on_ready();
+  transport_->Hurry();
+  Quietly([&] {
+    options_.log->Log(
+        LogLevel::kInfo,
+        absl::StrCat("server ", self, " is ready, in a cluster of ",
+                     OthersOf(*map, self).size() + 1));
+  });
+  return absl::OkStatus();
+}
+
+// A server that does not work yet has no links. So it only takes the maps that
+// others have.
+absl::Status Controller::UpdateMap() {
+  std::shared_ptr<const Map> map;
+  ServerNumber self = 0;
+  std::optional<std::vector<ServerNumber>> down;
+  std::vector<ServerNumber> unreachable;
+  {
+    MutexLock lock(mu_);
+    if (!standing_->membership().created()) return absl::OkStatus();
+    map = standing_->map();
+    self = standing_->self();
+    if (standing_->ready()) {
+      const absl::Duration now = options_.clock->Monotonic();
+      down = standing_->Down(now);
+      unreachable = standing_->Unreachable(now);
+    }
+  }
+  if (!updates_.has_begun()) {
+    LISSOM_ASSIGN_OR_RETURN(const uint64_t start, numbers_->Next());
+    absl::Status status = updates_.Begin({.self = self,
+                                          .start = start,
+                                          .seed = random_.Next(),
+                                          .left_out = parts_.left_out},
+                                         std::move(map), vote_, *transport_);
+    MutexLock lock(mu_);
+    LISSOM_RETURN_IF_ERROR(standing_->NoteFailure(std::move(status)));
+  }
+  return updates_.Run(down, unreachable);
+}
+
+// A server without links, such as the only server of a cluster, stores no
+// heartbeat.
+absl::Status Controller::Heartbeat() {
+  const absl::Duration now = parts_.heartbeat_clock->Monotonic();
+  if (now < next_heartbeat_) return absl::OkStatus();
+  next_heartbeat_ = now + options_.heartbeat_interval;
+  HeartbeatTable::Heartbeat heartbeat;
+  {
+    MutexLock lock(mu_);
+    heartbeat = standing_->NextHeartbeat(random_);
+  }
+  if (heartbeat.receivers.empty()) {
+    return options_.sync_every_write ? absl::OkStatus() : db_.SyncWal();
+  }
+  if (parts_.defer_heartbeat == nullptr) return StoreAndSend(heartbeat);
+  parts_.defer_heartbeat([this, heartbeat] { return StoreAndSend(heartbeat); });
+  return absl::OkStatus();
+}
+
+// The synced write comes first, so that a server with a hanging disk sends no
+// heartbeats. It also makes the earlier writes of the workers durable.
+absl::Status Controller::StoreAndSend(
+    const HeartbeatTable::Heartbeat& heartbeat) {
+  LISSOM_RETURN_IF_ERROR(
+      db_.Put({.sync = true}, Standing::kHeartbeatsKey, heartbeat.stored));
+  for (const ServerNumber receiver : heartbeat.receivers) {
+    Message message;
+    message.body = heartbeat.heartbeats;
+    transport_->Send(receiver, {std::move(message)});
+  }
+  return absl::OkStatus();
+}
+
+// No link opens again, because Handshake refuses all servers.
+absl::Status Controller::GiveUp() {
+  const absl::Status why = Guarded([this] { return failure(); });
+  if (why.ok()) return absl::OkStatus();
+  transport_->Reconnect();
+  parts_.workers.FailWorkers(why);
+  updates_.Stop(why);
+  Quietly([&] {
+    options_.log->Log(
+        absl::IsCancelled(why) ? LogLevel::kInfo : LogLevel::kError,
+        ToStd(why.message()));
+    if (options_.on_failure != nullptr) options_.on_failure();
+  });
+  // The reason is stored, because the server could be started again while the
+  // others are down and cannot refuse it.
+  return StorePlace(db_, {.failure = why});
+}
+
+// --- The state ---------------------------------------------------------------
+
+std::shared_ptr<const Map> Controller::map() const {
+  MutexLock lock(mu_);
+  return standing_->map();
+}
+
+ServerNumber Controller::self() const {
+  MutexLock lock(mu_);
+  return standing_->self();
+}
+
+bool Controller::has_failed() const {
+  MutexLock lock(mu_);
+  return !standing_->failure().ok();
+}
+
+absl::Status Controller::failure() const {
+  MutexLock lock(mu_);
+  return CopyForThread(standing_->failure());
+}
+
+absl::Status Controller::NotReadyError() const {
+  MutexLock lock(mu_);
+  return standing_->NotReadyError();
+}
+
+std::string Controller::refusal() const {
+  MutexLock lock(mu_);
+  return standing_->membership().refusal();
+}
+
+std::vector<ServerNumber> Controller::DownServers() const {
+  MutexLock lock(mu_);
+  return standing_->Down(options_.clock->Monotonic());
+}
+
+// --- From other servers ------------------------------------------------------
+
+Hello Controller::OwnHello() const {
+  MutexLock lock(mu_);
+  return standing_->OwnHello();
+}
+
+absl::StatusOr<uint64_t> Controller::Handshake(const Hello& peer) {
+  if (peer.joins.has_value()) return PassOnJoin(peer);
+  MutexLock lock(mu_);
+  LISSOM_RETURN_IF_ERROR(
+      standing_->Handshake(peer, options_.clock->Monotonic()));
+  return ++newest_link_;
+}
+
+// The refusal carries the map, from which the server learns that it has joined.
+absl::Status Controller::PassOnJoin(const Hello& hello) {
+  constexpr absl::Duration kTimeout = absl::Seconds(5);
+  MapChange change = {.kind = MapChange::Kind::kJoin, .joining = *hello.joins};
+  std::shared_ptr<const Map> map;
+  {
+    MutexLock lock(mu_);
+    if (!standing_->ready()) return standing_->NotReadyError();
+    LISSOM_RETURN_IF_ERROR(standing_->membership().CheckJoining(hello));
+    map = standing_->map();
+  }
+  LISSOM_RETURN_IF_ERROR(
+      CheckMissing(*map, FindDirectory(*map, hello.directory), DownServers()));
+  const ServerNumber before = change.joining.number;
+  if (map->Find(before) != nullptr) {
+    if (!Contains(DownServers(), before)) {
+      return absl::UnavailableError(
+          absl::StrCat("server ", before,
+                       " is up, or was some seconds ago, so the server that "
+                       "is to replace it has to wait"));
+    }
+    // The old server is removed first. The new one joins at a later handshake.
+    change = {.kind = MapChange::Kind::kReplace, .server = before};
+  }
+  LISSOM_RETURN_IF_ERROR(Apply(*map, change).status());
+  bool is_asked = false;
+  {
+    MutexLock lock(mu_);
+    is_asked = std::exchange(join_is_asked_, true);
+  }
+  if (!is_asked) {
+    updates_.Change(std::move(change), kTimeout, [this](const absl::Status&) {
+      MutexLock lock(mu_);
+      join_is_asked_ = false;
+    });
+  }
+  return absl::UnavailableError("the cluster decides whether the server joins");
+}
+
+void Controller::TakeRefusal(ServerNumber server, const absl::Status& why,
+                             const std::string& map) {
+  MutexLock lock(mu_);
+  standing_->TakeRefusal(server, why, map);
+}
+
+bool Controller::IsControlMessage(const Body& body) {
+  return std::holds_alternative<Heartbeats>(body) ||
+         std::holds_alternative<MapMessage>(body) ||
+         std::holds_alternative<CaughtUp>(body);
+}
+
+void Controller::Receive(ServerNumber from, Body body) {
+  if (const Heartbeats* const heartbeats = std::get_if<Heartbeats>(&body)) {
+    TakeHeartbeats(from, *heartbeats);
+  } else {
+    updates_.Take(from, std::move(body));
+  }
+}
+
+void Controller::TakeHeartbeats(ServerNumber from,
+                                const Heartbeats& heartbeats) {
+  {
+    MutexLock lock(mu_);
+    if (!standing_->TakeHeartbeats(from, heartbeats,
+                                   options_.clock->Monotonic()))
+      return;
+  }
+  updates_.Hear(from, heartbeats.map);
+}
+
+void Controller::SetLinked(ServerNumber server, bool linked) {
+  MutexLock lock(mu_);
+  standing_->SetLinked(server, linked, options_.clock->Monotonic());
+}
+
+// --- From workers and operators ----------------------------------------------
+
+void Controller::NoteOwnCaughtUp(CaughtUp caught_up) {
+  updates_.NoteOwnCaughtUp(std::move(caught_up));
+}
+
+void Controller::NoteNewerMap(ServerNumber server, uint64_t version) {
+  updates_.Hear(server, version);
+}
+
+absl::Status Controller::CheckChange(const MapChange& change) const {
+  MutexLock lock(mu_);
+  return standing_->CheckChange(change, options_.clock->Monotonic());
+}
+
+void Controller::Change(MapChange change, absl::Duration timeout,
+                        MapUpdates::Done done) {
+  updates_.Change(std::move(change), timeout, std::move(done));
+}
+
+}  // namespace lissom::cluster
