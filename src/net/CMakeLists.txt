@@ -9,6 +9,8 @@ add_library(lissom::asio ALIAS lissom_asio)
 target_compile_definitions(lissom_asio INTERFACE ASIO_STANDALONE ASIO_NO_DEPRECATED
   asio=lissom_asio)
 
+pkg_check_modules(openssl REQUIRED IMPORTED_TARGET GLOBAL openssl)
+
 foreach(folder links resp)
   add_subdirectory(${folder})
 endforeach()

@@ -6,6 +6,9 @@
 
 namespace lissom::server {
 
+// access.cc
+void RunAuth(Invocation& call);
+
 // key_commands.cc
 void RunDel(Invocation& call);
 void RunExists(Invocation& call);

@@ -22,6 +22,13 @@ constexpr std::string_view kChangeAnswer =
     "a sentence that says how many copies will be made";
 
 constexpr CommandInfo kCommands[] = {
+    {.name = "auth",
+     .arity = -2,
+     .run = RunAuth,
+     .group = "connection",
+     .syntax = "[username] password",
+     .summary = "Says which user the client is; without a name, default",
+     .flags = "noscript loading stale fast no_auth allow_busy"},
     {.name = "client",
      .arity = -2,
      .group = "connection",
@@ -184,7 +191,7 @@ constexpr CommandInfo kCommands[] = {
      .arity = -1,
      .run = RunHello,
      .group = "connection",
-     .syntax = "[2 [SETNAME name]]",
+     .syntax = "[2 [AUTH username password] [SETNAME name]]",
      .summary = "Greets the server and chooses the protocol",
      .flags = "noscript loading stale fast no_auth allow_busy"},
     {.name = "incr",

@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "src/server/access.h"
 #include "util/strings.h"
 
 namespace lissom::server {
@@ -97,6 +98,8 @@ Answer Commands::Run(std::vector<std::string> arguments, Session& session) {
   } else if (!ArityFits(command->arity, arguments.size())) {
     reply.Error(absl::StrCat("ERR wrong number of arguments for '",
                              ToAbsl(command->name), "' command"));
+  } else if (error = CheckAccess(*command, facts_, session); !error.empty()) {
+    reply.Error(error);
   } else if (command->only_in.value_or(session.database) != session.database) {
     reply.Error(WrongDatabaseError(TypedName(*command), *command->only_in));
   } else {

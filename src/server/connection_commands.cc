@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "src/net/resp/integer.h"
+#include "src/server/access.h"
 #include "src/server/command_functions.h"
 #include "src/server/redis_version.h"
 #include "util/strings.h"
@@ -33,10 +34,12 @@ bool IsName(std::string_view text) {
 std::string LineOf(const Session& session, const ServerFacts& server) {
   const int64_t age =
       absl::ToInt64Seconds(server.clock->Monotonic() - session.since);
-  return absl::StrCat("id=", session.id, " addr=", session.address,
-                      " laddr=", session.local_address, " name=", session.name,
-                      " age=", age, " db=", static_cast<int>(session.database),
-                      " resp=2\n");
+  return absl::StrCat(
+      "id=", session.id, " addr=", session.address,
+      " laddr=", session.local_address, " name=", session.name, " age=", age,
+      " db=", static_cast<int>(session.database),
+      session.user == nullptr ? "" : " user=" + session.user->name(),
+      " resp=2\n");
 }
 
 }  // namespace
@@ -98,8 +101,12 @@ void RunHello(Invocation& call) {
   }
   for (size_t i = 2; i < call.arguments.size(); i += 2) {
     const std::string& option = call.arguments[i];
-    if (absl::EqualsIgnoreCase(option, "AUTH")) {
-      return call.reply.Error("ERR HELLO with AUTH is not built yet");
+    if (absl::EqualsIgnoreCase(option, "AUTH") &&
+        i + 2 < call.arguments.size()) {
+      if (!Authenticate(call, call.arguments[i + 1], call.arguments[i + 2]))
+        return;
+      ++i;
+      continue;
     }
     if (!absl::EqualsIgnoreCase(option, "SETNAME") ||
         i + 1 == call.arguments.size()) {
@@ -110,6 +117,10 @@ void RunHello(Invocation& call) {
     if (name.size() > kMaxNameBytes) return call.reply.Error(kLongName);
     if (!IsName(name)) return call.reply.Error(kBadName);
     call.session.name = name;  // As in Redis, even if a later option is wrong.
+  }
+  if (NeedsPassword(call.server, call.session)) {
+    return call.reply.Error(
+        "NOAUTH HELLO needs AUTH, before it or as its option");
   }
 
   call.reply.Array(14);
@@ -146,6 +157,7 @@ void RunReset(Invocation& call) {
   call.session.name.clear();
   call.session.database = cluster::Database::kStrong;
   call.session.level = {};
+  call.session.user = nullptr;
   call.reply.Simple("RESET");
 }
 

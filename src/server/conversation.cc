@@ -1,5 +1,6 @@
 #include "src/server/conversation.h"
 
+#include "src/server/access.h"
 #include "util/check.h"
 #include "util/hash.h"
 
@@ -11,6 +12,9 @@ constexpr size_t kCallBytes = 1024;
 // A read is charged this much until its answer arrives. The real size is not
 // known before then, and most values are smaller.
 constexpr size_t kGetBytes = size_t{16} << 10;
+
+// Of one command of a client that has not authenticated.
+constexpr size_t kMaxStrangerBytes = size_t{16} << 10;
 
 size_t BytesOf(const cluster::Command& command) {
   return command.key.size() + command.value.size() +
@@ -28,10 +32,27 @@ void Conversation::Read(std::string_view* input) {
       BeginNextCall(&*entries_.back().answer.calls);
       continue;
     }
-    std::optional<resp::Request> request = reader_.Read(input);
+    std::optional<resp::Request> request = ReadRequest(input);
     if (!request.has_value()) return;
     Run(std::move(*request));
   }
+}
+
+// A client that has not given a password cannot make the server keep much.
+std::optional<resp::Request> Conversation::ReadRequest(
+    std::string_view* input) {
+  if (!NeedsPassword(commands_.facts(), session_)) return reader_.Read(input);
+  std::string_view allowed =
+      input->substr(0, kMaxStrangerBytes - stranger_bytes_);
+  const size_t before = allowed.size();
+  std::optional<resp::Request> request = reader_.Read(&allowed);
+  input->remove_prefix(before - allowed.size());
+  stranger_bytes_ = request.has_value() ? 0 : stranger_bytes_ + before;
+  if (stranger_bytes_ < kMaxStrangerBytes) return request;
+  return resp::Request{.kind = resp::Request::Kind::kProtocolError,
+                       .error =
+                           "Protocol error: this command is too large for a "
+                           "client that has not authenticated"};
 }
 
 void Conversation::Run(resp::Request request) {

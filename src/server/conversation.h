@@ -100,6 +100,7 @@ class Conversation {
     cluster::Command command;
   };
 
+  std::optional<resp::Request> ReadRequest(std::string_view* input);
   void Run(resp::Request request);
   uint64_t LastCommand() const { return first_entry_ + entries_.size() - 1; }
   void BeginNextCall(KeyCalls* calls);
@@ -114,6 +115,7 @@ class Conversation {
   const BeginCall begin_call_;
   const BeginLate begin_late_;
   resp::Reader reader_;
+  size_t stranger_bytes_ = 0;  // Of its present command, before AUTH.
 
   std::deque<Entry> entries_;
   uint64_t first_entry_ = 0;  // The number of the command in entries_.front().

@@ -53,9 +53,10 @@ class StderrLog final : public Logger {
 
 // Blocks the signals that end the server, in this thread and in all threads
 // that it starts, so that sigwait receives them.
-sigset_t HoldEndSignals() {
+sigset_t HoldSignals() {
   sigset_t signals;
   sigemptyset(&signals);
+  sigaddset(&signals, SIGHUP);
   sigaddset(&signals, SIGINT);
   sigaddset(&signals, SIGTERM);
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
@@ -79,7 +80,7 @@ void RaiseFileLimit() {
 }
 
 absl::Status Serve(LissomdOptions options) {
-  const sigset_t end_signals = HoldEndSignals();
+  const sigset_t signals = HoldSignals();
   IgnoreWriteSignals();
   RaiseFileLimit();
   const auto log = std::make_shared<StderrLog>();
@@ -90,7 +91,7 @@ absl::Status Serve(LissomdOptions options) {
   log->Log(LogLevel::kInfo,
            absl::StrCat("lissomd " LISSOM_VERSION " ", server->Banner()));
   int signal = 0;
-  sigwait(&end_signals, &signal);
+  while (sigwait(&signals, &signal) == 0 && signal == SIGHUP) server->Reload();
   absl::Status failure = server->failure();
   if (failure.ok()) {
     log->Log(LogLevel::kInfo, absl::StrCat("ends after signal ", signal));
@@ -110,6 +111,10 @@ absl::Status Run(int argc, char** argv) {
   LISSOM_ASSIGN_OR_RETURN(CommandLine line,
                           ParseCommandLine({argv + 1, argv + argc}));
   if (!line.text.empty()) return Print(line.text);
+  if (line.task != nullptr) {
+    LISSOM_ASSIGN_OR_RETURN(const std::string text, line.task());
+    return Print(text);
+  }
   return Serve(std::move(line.options));
 }
 

@@ -1,7 +1,11 @@
 #include "src/server/lissomd_options.h"
 
+#include <unistd.h>
+
+#include <algorithm>
 #include <charconv>
 #include <cstdint>
+#include <cstdio>
 #include <limits>
 #include <optional>
 #include <set>
@@ -10,12 +14,14 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "absl/strings/match.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "src/member/cluster_status.h"
 #include "src/member/weight.h"
-#include "src/tools/arguments.h"
+#include "src/server/lissomd_flags.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -24,183 +30,6 @@ namespace {
 
 constexpr uint16_t kMaxClientPort =
     std::numeric_limits<uint16_t>::max() - kServerPortOffset;
-
-constexpr char kFooter[] =
-    "A cluster begins with one server, or with three and more that all get "
-    "the\n"
-    "same --servers. Later servers enter it with --join. Each has its own "
-    "--dir\n"
-    "and --listen. Give the same options at every start: if the disk of a "
-    "server\n"
-    "is not mounted, the others then refuse its empty directory.\n"
-    "The commands LISSOM LEAVE and LISSOM REPLACE remove a server, and LISSOM\n"
-    "STATUS shows all.\n"
-    "\n"
-    "Servers meet each other on the port for clients + 10000.\n"
-    "SIGINT and SIGTERM end the server.\n"
-    "\n"
-    "Exit codes: 0 success, or the server has left the cluster; 2 the command "
-    "is\n"
-    "wrong; 3 an error (I/O, or the address or the directory is in use); 4 "
-    "the\n"
-    "database is damaged, an old copy, or missing, or the server was "
-    "replaced.\n";
-
-// The values as they were typed.
-struct Flags {
-  std::string directory;
-  std::string listen = "127.0.0.1:6379";
-  std::string servers;
-  std::string copies;
-  std::string partitions;
-  std::string join;
-  std::string rejoin;
-  std::string weight;
-  std::string rack;
-  std::string data_center;
-  std::string sync = "always";
-  std::string timeout = "2000";
-  bool debug = false;
-  bool trusted_network = false;
-};
-
-void AddFlags(tools::Arguments app, Flags& flags) {
-  app.AddOption(
-         "--dir", flags.directory,
-         "The directory of the database. It is created if it is missing.")
-      .Required()
-      .ValueName("DIR");
-  app.AddOption("--listen", flags.listen,
-                "Where clients connect. Port 0: any that is free, for a server "
-                "that is alone.")
-      .ValueName("ADDRESS:PORT")
-      .ShowDefault();
-  app.AddOption("--servers", flags.servers,
-                "Creates a cluster of these servers: where clients connect to "
-                "each of them, with this one. (default: the list from the "
-                "first start in this directory; in a new directory, this "
-                "server alone)")
-      .ValueName("A,B,C");
-  app.AddOption("--copies", flags.copies,
-                "How many servers keep each key, as soon as there are so "
-                "many: 1, 3, 5 or 7. Fixed when the cluster is created. "
-                "(default: 3)")
-      .ValueName("N");
-  app.AddOption("--partitions", flags.partitions,
-                "Into how many parts the keys are divided: a power of two from "
-                "64 to 16384. Fixed when the cluster is created. (default: "
-                "1024)")
-      .ValueName("N");
-  app.AddOption("--join", flags.join,
-                "Joins a cluster that exists: where clients connect to any of "
-                "its servers. Without effect when the directory belongs to a "
-                "cluster.")
-      .ValueName("ADDRESS:PORT");
-  app.AddOption("--rejoin", flags.rejoin,
-                "Brings server N back as a new one, without data: it was "
-                "replaced, has left, or has an old copy of its directory. "
-                "That gets another name, such as DIR.old-1. Without effect "
-                "when the directory is that of another server, so the option "
-                "can stay at later starts.")
-      .ValueName("N");
-  app.AddOption("--weight", flags.weight,
-                "The server's share of the data: 2 is twice the usual one. "
-                "0: it keeps none, and passes calls on. Up to 1000, with up "
-                "to two decimals. For a server that joins, and for the first "
-                "one, which cannot have 0; later use LISSOM WEIGHT. (default: "
-                "1)")
-      .ValueName("W");
-  app.AddOption("--rack", flags.rack,
-                "The rack of a server that joins, or of the first one. The "
-                "copies of a key are in different racks if there are enough.")
-      .ValueName("NAME");
-  app.AddOption("--dc", flags.data_center,
-                "Its data centre. The copies of a key are in different ones "
-                "if there are enough.")
-      .ValueName("NAME");
-  app.AddOption("--sync", flags.sync,
-                "When writes are made safe from a power cut: always (before "
-                "they are acknowledged) or second (once a second).")
-      .ValueName("WHEN")
-      .ShowDefault();
-  app.AddOption("--timeout", flags.timeout,
-                "After how many milliseconds a command fails if other servers "
-                "do not answer.")
-      .ValueName("MS")
-      .ShowDefault();
-  app.AddFlag("--enable-debug", flags.debug,
-              "Allow the command DEBUG, which makes links between servers "
-              "fail.");
-  app.AddFlag("--trusted-network", flags.trusted_network,
-              "Allow addresses that other machines can reach. Nothing is "
-              "encrypted, and everybody there can read and write everything.");
-  app.SetFooter(kFooter);
-}
-
-absl::Status UsageError(std::string_view option, std::string_view problem) {
-  return absl::InvalidArgumentError(
-      absl::StrCat(ToAbsl(option), ": ", ToAbsl(problem)));
-}
-
-// --- From arguments to flags -------------------------------------------------
-
-constexpr char kNoValue[] = "its value is missing";
-
-// Turns an error of CLI11 into a status. Messages that mention CLI11's
-// internals are reworded.
-absl::Status Refused(tools::Arguments app, const std::string& message) {
-  std::vector<std::string> extra = app.Unexpected();
-  std::erase(extra, "--");
-  if (!extra.empty()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("unexpected argument \"", Escape(extra.front()), "\""));
-  }
-  const std::string option = message.substr(0, message.find_first_of(": "));
-  if (absl::EndsWith(message, " missing")) return UsageError(option, kNoValue);
-  if (absl::StrContains(message, "At Most 1 required")) {
-    return UsageError(option, "it can be given once");
-  }
-  return absl::InvalidArgumentError(message);
-}
-
-// If a value is forgotten, CLI11 takes the next option as the value. An empty
-// value comes from an unset shell variable. Without this check, an empty list
-// of servers would create a cluster of one.
-absl::Status CheckValues(tools::Arguments app) {
-  for (const tools::ArgumentInfo& option : app.List()) {
-    for (const std::string& value : option.values) {
-      if (value.empty() || value.starts_with("--")) {
-        return UsageError(option.name, kNoValue);
-      }
-    }
-  }
-  return absl::OkStatus();
-}
-
-// Returns what --help or --version prints.
-absl::StatusOr<std::string> ParseFlags(std::vector<std::string> arguments,
-                                       Flags& flags) {
-  // For the value of "--dir=", CLI11 would take the next argument.
-  for (const std::string& argument : arguments) {
-    if (argument.starts_with("--") &&
-        argument.find('=') == argument.size() - 1) {
-      return UsageError(argument.substr(0, argument.size() - 1), kNoValue);
-    }
-  }
-  tools::ArgumentParser parser(
-      "lissomd", "A server that keeps keys and values for Redis clients.");
-  const tools::Arguments app = parser.arguments();
-  AddFlags(app, flags);
-  parser.AddVersion("lissomd " LISSOM_VERSION);
-  using Kind = tools::ArgumentParser::Result::Kind;
-  const auto result = parser.Parse(std::move(arguments));
-  if (result.kind == Kind::kAnswered) return result.text;
-  if (result.kind == Kind::kRefused) return Refused(app, result.text);
-  LISSOM_RETURN_IF_ERROR(CheckValues(app));
-  return "";
-}
-
-// --- From flags to options ---------------------------------------------------
 
 absl::StatusOr<int> ParseNumber(std::string_view option,
                                 std::string_view text) {
@@ -329,8 +158,116 @@ absl::Status ParseShare(const Flags& flags, MemberOptions* member) {
   return absl::OkStatus();
 }
 
+// "512MiB", "4 GB", "1.5G". A letter alone is a power of two.
+absl::StatusOr<uint64_t> ParseSize(std::string_view option,
+                                   std::string_view text) {
+  const size_t digits =
+      std::min(text.find_first_not_of("0123456789."), text.size());
+  const std::string unit = absl::AsciiStrToLower(
+      absl::StripAsciiWhitespace(ToAbsl(text.substr(digits))));
+  double factor = unit.empty() || unit == "b" ? 1 : 0;
+  double binary = 1;
+  double decimal = 1;
+  for (const std::string letter : {"k", "m", "g", "t"}) {
+    binary *= 1024;
+    decimal *= 1000;
+    if (unit == letter || unit == letter + "i" || unit == letter + "ib")
+      factor = binary;
+    if (unit == letter + "b") factor = decimal;
+  }
+  double number = 0;
+  if (absl::SimpleAtod(ToAbsl(text.substr(0, digits)), &number) &&
+      number * factor >= (4 << 20) && number * factor < 0x1p62) {
+    return static_cast<uint64_t>(number * factor);
+  }
+  return UsageError(
+      option, absl::StrCat(
+                  "\"", Escape(text),
+                  "\" is not a size of at least 4MiB, such as 512MiB or 20GB"));
+}
+
+absl::Status ParseLimits(const Flags& flags, Options* db) {
+  if (!flags.memory.empty()) {
+    LISSOM_ASSIGN_OR_RETURN(db->memory_budget,
+                            ParseSize("--memory", flags.memory));
+  }
+  if (!flags.max_disk.empty()) {
+    LISSOM_ASSIGN_OR_RETURN(db->max_space_bytes,
+                            ParseSize("--max-disk", flags.max_disk));
+  }
+  return absl::OkStatus();
+}
+
+// These two leave the value as it is if `text` is empty.
+absl::Status ParsePercent(std::string_view option, const std::string& text,
+                          int* percent) {
+  if (text.empty() || absl::SimpleAtoi(absl::StripSuffix(text, "%"), percent)) {
+    return absl::OkStatus();
+  }
+  return UsageError(
+      option,
+      absl::StrCat("\"", Escape(text), "\" is not a whole number of percent"));
+}
+
+absl::Status ParseTime(std::string_view option, const std::string& text,
+                       absl::Duration* time) {
+  if (text.empty() || absl::ParseDuration(text, time)) return absl::OkStatus();
+  return UsageError(option,
+                    absl::StrCat("\"", Escape(text),
+                                 "\" is not a time such as 30s, 10m or 1h30m"));
+}
+
+absl::StatusOr<ScalingOptions> ParseScaling(const Flags& flags) {
+  ScalingOptions scaling;
+  for (const absl::Status& status :
+       {ParsePercent("--scale-up-load", flags.scale_up_load, &scaling.up_load),
+        ParsePercent("--scale-up-disk", flags.scale_up_disk, &scaling.up_disk),
+        ParsePercent("--scale-down-load", flags.scale_down_load,
+                     &scaling.down_load),
+        ParseTime("--scale-up-after", flags.scale_up_after, &scaling.up_after),
+        ParseTime("--scale-down-after", flags.scale_down_after,
+                  &scaling.down_after),
+        ParseTime("--replace-after", flags.replace_after,
+                  &scaling.replace_after)}) {
+    LISSOM_RETURN_IF_ERROR(status);
+  }
+  return scaling;
+}
+
+// Prints the line of a user, whose password is the first line of the input.
+absl::StatusOr<std::string> MakeUser(const std::string& user) {
+  if (isatty(STDIN_FILENO) != 0) {
+    return UsageError(
+        "--make-user",
+        "the terminal would show the password. Pass it through a pipe: "
+        "read -rs P; echo \"$P\" | lissomd --make-user ...");
+  }
+  std::string password;
+  for (int c = 0; password.size() <= Users::kMaxPasswordBytes + 1 &&
+                  (c = std::fgetc(stdin)) != EOF && c != '\n';) {
+    password += static_cast<char>(c);
+  }
+  if (password.ends_with('\r')) password.pop_back();
+  if (password.starts_with("\xEF\xBB\xBF")) password.erase(0, 3);
+  return MakeUserLine(user, password);
+}
+
+// What the flags want in place of a server. Null: they want a server.
+CommandLine::Task TaskOf(const Flags& flags) {
+  if (!flags.make_user.empty()) {
+    return [user = flags.make_user] { return MakeUser(user); };
+  }
+  return nullptr;
+}
+
 absl::StatusOr<LissomdOptions> OptionsOf(const Flags& flags) {
+  if (flags.directory.empty()) {
+    return absl::InvalidArgumentError("--dir is required");
+  }
   LissomdOptions options;
+  if (!flags.users.empty()) {
+    LISSOM_ASSIGN_OR_RETURN(options.users, Users::Load(flags.users));
+  }
   LISSOM_ASSIGN_OR_RETURN(
       options.clients,
       ParseClientAddress("--listen", flags.listen, flags.trusted_network));
@@ -359,6 +296,9 @@ absl::StatusOr<LissomdOptions> OptionsOf(const Flags& flags) {
   }
   member.sync_every_write = flags.sync == "always";
   member.trusted_network = flags.trusted_network;
+  LISSOM_RETURN_IF_ERROR(ParseLimits(flags, &member.db));
+  member.spare = flags.spare;
+  LISSOM_ASSIGN_OR_RETURN(member.scaling, ParseScaling(flags));
   LISSOM_ASSIGN_OR_RETURN(member, CheckOptions(member));
   return options;
 }
@@ -371,6 +311,8 @@ absl::StatusOr<CommandLine> ParseCommandLine(
   CommandLine line;
   LISSOM_ASSIGN_OR_RETURN(line.text, ParseFlags(std::move(arguments), flags));
   if (!line.text.empty()) return line;
+  line.task = TaskOf(flags);
+  if (line.task != nullptr) return line;
   LISSOM_ASSIGN_OR_RETURN(line.options, OptionsOf(flags));
   return line;
 }

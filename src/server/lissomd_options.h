@@ -2,6 +2,8 @@
 #ifndef LISSOM_SRC_SERVER_LISSOMD_OPTIONS_H_
 #define LISSOM_SRC_SERVER_LISSOMD_OPTIONS_H_
 
+#include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -9,6 +11,7 @@
 #include "absl/time/time.h"
 #include "src/member/member_options.h"
 #include "src/member/numeric_address.h"
+#include "src/server/users.h"
 
 namespace lissom::server {
 
@@ -17,12 +20,17 @@ struct LissomdOptions {
   NumericAddress clients;
   absl::Duration timeout = absl::Seconds(2);  // Of each call.
   bool debug = false;                         // DEBUG is allowed.
+  std::shared_ptr<Users> users;               // Null: clients need no password.
 };
 
 struct CommandLine {
+  using Task = std::function<absl::StatusOr<std::string>()>;
+
   // What --help or --version prints. If it is not empty, there is no server to
   // run.
   std::string text;
+  // Not null: it runs in place of a server, and returns what is to be printed.
+  Task task;
   LissomdOptions options;
 };
 

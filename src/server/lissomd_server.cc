@@ -67,7 +67,9 @@ LissomdServer::LissomdServer(std::unique_ptr<Member> member,
           },
           options.member.clock),
       port_(std::move(port)),
-      clients_(options.clients) {}
+      clients_(options.clients),
+      users_(options.users),
+      log_(options.member.log) {}
 
 LissomdServer::~LissomdServer() {
   port_->Stop();  // ~Member does the rest.
@@ -119,7 +121,8 @@ absl::Status LissomdServer::Serve(const LissomdOptions& options,
                       settled_waits_.Add(timeout, std::move(done));
                     },
                 .debug = options.debug,
-                .faults = &faults_},
+                .faults = &faults_,
+                .users = users_},
       .call =
           [&member](cluster::Command command, absl::Duration timeout,
                     Member::Done done) {
@@ -133,6 +136,16 @@ absl::Status LissomdServer::Serve(const LissomdOptions& options,
 absl::Status LissomdServer::Close() {
   port_->Stop();
   return member_->Close();
+}
+
+void LissomdServer::Reload() {
+  const auto report = [this](const char* what, const absl::Status& status) {
+    log_->Log(status.ok() ? LogLevel::kInfo : LogLevel::kError,
+              status.ok() ? absl::StrCat("has read the ", what, " again")
+                          : absl::StrCat("keeps the old ", what, ": ",
+                                         status.message()));
+  };
+  if (users_ != nullptr) report("users", users_->Reload());
 }
 
 std::string LissomdServer::DescribeJson() const {

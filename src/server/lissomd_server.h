@@ -38,6 +38,10 @@ class LissomdServer final {
   // Disconnects the clients and closes the database, whose status it returns.
   absl::Status Close();
 
+  // Reads the files of users and certificates again, and logs the result. What
+  // cannot be read stays as it was.
+  void Reload();
+
   // Returns the startup message for the operator: where clients connect, which
   // server of the cluster this is, and whether it waits for others.
   std::string Banner() const;
@@ -68,6 +72,8 @@ class LissomdServer final {
   SettledWaits settled_waits_;
   const std::unique_ptr<ClientPort> port_;
   const NumericAddress clients_;
+  const std::shared_ptr<Users> users_;  // May be null.
+  const std::shared_ptr<Logger> log_;
 };
 
 }  // namespace lissom::server

@@ -15,6 +15,7 @@
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map.h"
 #include "src/server/link_faults.h"
+#include "src/server/users.h"
 
 namespace lissom::server {
 
@@ -52,6 +53,7 @@ struct ServerFacts {
 
   bool debug = false;            // DEBUG is allowed.
   LinkFaults* faults = nullptr;  // Null: there are no links to disturb.
+  std::shared_ptr<Users> users = nullptr;  // Null: clients need no password.
 };
 
 }  // namespace lissom::server

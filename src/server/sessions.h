@@ -4,10 +4,12 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
 
 #include "absl/time/time.h"
 #include "src/cluster/wire/message.h"
+#include "src/server/users.h"
 
 namespace lissom::server {
 
@@ -23,6 +25,8 @@ struct Session {
   std::string name;           // CLIENT SETNAME.
   cluster::Database database = cluster::Database::kStrong;  // SELECT.
   cluster::Level level = {};                                // LISSOM LEVEL.
+  std::shared_ptr<const User> user = nullptr;               // AUTH.
+  int wrong_passwords = 0;
 };
 
 // Threads: thread-compatible.

@@ -225,8 +225,9 @@ TEST_F(CommandsTest, HelloSpeaksVersionTwoOnly) {
   EXPECT_EQ(Ask("hello 2 setname me"), handshake);
   EXPECT_EQ(Ask("client getname"), "$2\r\nme\r\n");
   EXPECT_EQ(Ask("hello 3"), "-NOPROTO unsupported protocol version\r\n");
-  EXPECT_EQ(Ask("hello 2 auth me secret"),
-            "-ERR HELLO with AUTH is not built yet\r\n");
+  EXPECT_EQ(
+      Ask("hello 2 auth me secret"),
+      "-WRONGPASS invalid username-password pair or user is disabled.\r\n");
 }
 
 TEST_F(CommandsTest, ClientDescribesConnections) {

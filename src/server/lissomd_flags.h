@@ -1,0 +1,58 @@
+// The flags of lissomd, from its command line and its configuration file.
+// lissomd_options.h says what they mean for the server.
+#ifndef LISSOM_SRC_SERVER_LISSOMD_FLAGS_H_
+#define LISSOM_SRC_SERVER_LISSOMD_FLAGS_H_
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+
+namespace lissom::server {
+
+// The values as they were typed.
+struct Flags {
+  std::string directory;
+  std::string listen = "127.0.0.1:6379";
+  std::string servers;
+  std::string copies;
+  std::string partitions;
+  std::string join;
+  std::string rejoin;
+  std::string weight;
+  std::string rack;
+  std::string data_center;
+  std::string sync = "always";
+  std::string timeout = "2000";
+  bool debug = false;
+  bool trusted_network = false;
+  std::string config;
+  std::string memory;
+  std::string max_disk;
+
+  std::string users;
+  std::string make_user;
+
+  bool spare = false;
+  std::string scale_up_load;
+  std::string scale_up_after;
+  std::string scale_up_disk;
+  std::string scale_down_load;
+  std::string scale_down_after;
+  std::string replace_after;
+};
+
+// Sets `flags`, and returns what --help or --version prints. `arguments` do not
+// include the name of the program. They override the file that --config names.
+// kInvalidArgument: they are wrong. The message names the option or the line.
+absl::StatusOr<std::string> ParseFlags(std::vector<std::string> arguments,
+                                       Flags& flags);
+
+// kInvalidArgument, with a message that begins with the option.
+absl::Status UsageError(std::string_view option, std::string_view problem);
+
+}  // namespace lissom::server
+
+#endif  // LISSOM_SRC_SERVER_LISSOMD_FLAGS_H_
