@@ -100,6 +100,28 @@
 
 namespace lissom {
 
+// When the cluster uses its spare servers (ClusterOptions::spare). Give all
+// servers the same values. Load is the percentage of the time in which a
+// server's workers are busy, without the work for its busiest partition.
+struct ScalingOptions {
+  // A spare is taken in when the average load has been above `up_load` for
+  // `up_after`, or when a disk is `up_disk` percent full.
+  int up_load = 70;
+  absl::Duration up_after = absl::Minutes(10);
+  int up_disk = 80;
+
+  // A spare is released when the load of the others would have been below
+  // `down_load` for `down_after` without it, and their disks have room. The
+  // load is at least 10 less than `up_load`, and the time is at least
+  // `up_after`.
+  int down_load = 50;
+  absl::Duration down_after = absl::Hours(1);
+
+  // A spare replaces a server that has been down for so long, as Replace does.
+  // At least 5 seconds. By default that never happens.
+  absl::Duration replace_after = absl::InfiniteDuration();
+};
+
 struct ClusterOptions {
   // Where the other servers reach this one: a numeric IP address and a port. A
   // cluster of one server may use another address each time it starts, and port
@@ -169,6 +191,12 @@ struct ClusterOptions {
   // missing, whatever create_if_missing says. The comparator must be the
   // default. The messages of the cluster go to info_log, too.
   Options db = {};
+
+  // Joins as a spare: it keeps no data until the cluster needs it, and then has
+  // `weight`. SetWeight makes it an ordinary server. Call Leave before you
+  // remove its machine.
+  bool spare = false;
+  ScalingOptions scaling = {};
 };
 
 struct CallOptions {

@@ -77,7 +77,9 @@ absl::StatusOr<MemberOptions> MemberOptionsOf(const ClusterOptions& options,
                           .sync_every_write = options.sync_every_write,
                           .trusted_network = options.trusted_network,
                           .db = options.db,
-                          .log = options.db.info_log};
+                          .log = options.db.info_log,
+                          .spare = options.spare,
+                          .scaling = options.scaling};
   Options& db = member.db;
   if (db.clock != nullptr) member.clock = db.clock;
   if (db.file_system == nullptr) db.file_system = FileSystem::Posix();

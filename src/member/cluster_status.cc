@@ -78,6 +78,7 @@ Json Describe(const ClusterStatus& status, const Server& server,
       {"weight", static_cast<double>(server.weight) / Server::kUsualWeight},
       {"state", NameOf(server.state)}};
   if (server.state == Server::State::kGone) return json;
+  if (server.IsSpare()) json["spare"] = true;
   json["down"] = Has(status.down, server.number);
   json["connected"] = !Has(status.not_connected, server.number);
   json["partitions"] = share.has;
@@ -100,7 +101,9 @@ ClusterStatus StatusOf(Member& member) {
                           .problem = std::string(problem),
                           .to_do = ready.ok() ? WhatIsLeft(member) : "",
                           .down = member.DownServers(),
-                          .not_connected = member.MissingLinks()};
+                          .not_connected = member.MissingLinks(),
+                          .reports = member.Reports(),
+                          .servers_wanted = member.servers_wanted()};
   status.map = member.map();
   return status;
 }
@@ -117,6 +120,8 @@ std::string ToJson(const ClusterStatus& status) {
   json["copies"] = map.copies;
   json["partitions"] = map.partitions.size();
   json["open_moves"] = map.partitions.empty() ? 0 : CountOpenMoves(map);
+  if (status.servers_wanted != 0)
+    json["servers_wanted"] = status.servers_wanted;
   const std::vector<Share> shares = SharesOf(map);
   json["servers"] = Json::array();
   for (const Server& server : map.servers) {

@@ -4,18 +4,28 @@
 #ifndef LISSOM_SRC_MEMBER_CLUSTER_STATUS_H_
 #define LISSOM_SRC_MEMBER_CLUSTER_STATUS_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "src/cluster/map/map.h"
+#include "src/cluster/wire/server_report.h"
 #include "src/member/member.h"
 
 namespace lissom {
 
 // lissomd listens for other servers on its client port plus this offset.
 inline constexpr uint16_t kServerPortOffset = 10'000;
+
+// Something that an operator should look at.
+struct Alarm {
+  std::string name;                  // Of its kind, for programs: "disk_full".
+  cluster::ServerNumber server = 0;  // 0: it is about the whole cluster.
+  std::string text;                  // What is wrong.
+  std::string advice;                // What to do about it.
+};
 
 struct ClusterStatus {
   std::shared_ptr<const cluster::Map> map = nullptr;  // Null: it has none yet.
@@ -30,6 +40,10 @@ struct ClusterStatus {
   // Where Redis clients connect to this server. Empty: it follows from the
   // address for servers, as for the others.
   std::string own_clients = {};
+  // By server, from server 1 on. The list may be too short.
+  std::vector<cluster::ServerReport> reports = {};
+  std::vector<Alarm> alarms = {};
+  size_t servers_wanted = 0;  // See Scaler. 0: not known yet.
 };
 
 ClusterStatus StatusOf(Member& member);

@@ -101,16 +101,20 @@ absl::Status Member::OpenNode(std::optional<cluster::JoinOptions> rejoins) {
   if (!place.join.has_value()) {
     LISSOM_ASSIGN_OR_RETURN(place, FindPlace(options_, stored.get()));
   }
+  if (options_.spare && place.join.has_value()) place.join->server.weight = 0;
   LISSOM_ASSIGN_OR_RETURN(
-      node_, cluster::Node::Open({.address = options_.address,
-                                  .map = std::move(place.map),
-                                  .join = std::move(place.join),
-                                  .workers = options_.workers,
-                                  .sync_every_write = options_.sync_every_write,
-                                  .on_failure = options_.on_failure,
-                                  .clock = options_.clock,
-                                  .log = options_.log},
-                                 *db_));
+      node_,
+      cluster::Node::Open({.address = options_.address,
+                           .map = std::move(place.map),
+                           .join = std::move(place.join),
+                           .workers = options_.workers,
+                           .sync_every_write = options_.sync_every_write,
+                           .on_failure = options_.on_failure,
+                           .clock = options_.clock,
+                           .log = options_.log,
+                           .spare_weight = options_.spare ? options_.weight : 0,
+                           .scaling = options_.scaling},
+                          *db_));
   watch_.emplace(*node_, *options_.clock);
   return absl::OkStatus();
 }

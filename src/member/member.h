@@ -118,6 +118,11 @@ class Member final {
   std::vector<cluster::ServerNumber> DownServers() const {
     return node_->DownServers();
   }
+  // See Node.
+  std::vector<cluster::ServerReport> Reports() const {
+    return node_->Reports();
+  }
+  size_t servers_wanted() const { return node_->servers_wanted(); }
   // For tests: injects `fault` between this server and `server` from now on. A
   // default LinkFault removes the fault.
   void SetFault(cluster::ServerNumber server, const links::LinkFault& fault) {

@@ -6,6 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "lissom/comparator.h"
+#include "src/cluster/control/scaler.h"
 #include "src/member/member_place.h"
 #include "src/member/numeric_address.h"
 #include "util/status_macros.h"
@@ -83,6 +84,18 @@ absl::Status CheckShare(const MemberOptions& options) {
       "join");
 }
 
+absl::Status CheckSpare(const MemberOptions& options) {
+  if (options.spare && options.join.empty()) {
+    return absl::InvalidArgumentError(
+        "a spare joins a cluster: name one of its servers");
+  }
+  if (options.spare && options.weight == 0) {
+    return absl::InvalidArgumentError(
+        "a spare cannot have the weight 0: it would never get data");
+  }
+  return cluster::CheckScaling(options.scaling);
+}
+
 }  // namespace
 
 absl::StatusOr<MemberOptions> CheckOptions(MemberOptions options) {
@@ -109,6 +122,7 @@ absl::StatusOr<MemberOptions> CheckOptions(MemberOptions options) {
   }
   LISSOM_RETURN_IF_ERROR(CheckJoin(own, &options));
   LISSOM_RETURN_IF_ERROR(CheckShare(options));
+  LISSOM_RETURN_IF_ERROR(CheckSpare(options));
   if (options.servers.empty()) return options;
   for (std::string& server : options.servers) {
     LISSOM_RETURN_IF_ERROR(CheckServer(own, &server));

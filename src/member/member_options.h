@@ -12,6 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "lissom/clock.h"
+#include "lissom/cluster.h"
 #include "lissom/logger.h"
 #include "lissom/options.h"
 #include "src/cluster/map/map.h"
@@ -76,6 +77,10 @@ struct MemberOptions {
   Options db;  // Ignores create_if_missing. Needs the default comparator.
   std::shared_ptr<Clock> clock = Clock::System();
   std::shared_ptr<Logger> log;  // Not null.
+
+  // The server joins without a weight, and has `weight` when it is needed.
+  bool spare = false;
+  ScalingOptions scaling = {};
 };
 
 // Returns the options with all addresses in canonical form, so that equal

@@ -28,13 +28,13 @@ const StrongRecord& QuorumAnswers::Highest() const {
 
 const StrongRecord* QuorumAnswers::Agreed() const {
   for (const Found& candidate : found_) {
-    ServerSet leaders;
+    ServerSet agreeing;
     for (const Found& other : found_) {
       if (other.record.stamp == candidate.record.stamp) {
-        leaders.Insert(other.from);
+        agreeing.Insert(other.from);
       }
     }
-    if (MajorityCounts(*partition_, leaders)) return &candidate.record;
+    if (MajorityCounts(*partition_, agreeing)) return &candidate.record;
   }
   return nullptr;
 }

@@ -1,3 +1,3 @@
 lissom_library(cluster_control
-  COLD heartbeats.cc map_consensus.cc map_keeper.cc
+  COLD heartbeats.cc map_consensus.cc map_keeper.cc scaler.cc
   DEPS lissom::cluster_map lissom::cluster_wire lissom::util)

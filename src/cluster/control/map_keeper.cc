@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "src/cluster/map/plan.h"
+#include "src/cluster/map/voters.h"
 #include "util/check.h"
 
 namespace lissom::cluster {
@@ -146,19 +147,11 @@ void MapKeeper::NoteDown(Time now, const std::vector<ServerNumber>& down) {
   down_since_ = std::move(since);
 }
 
-bool MapKeeper::IsPlanner(const std::vector<ServerNumber>& down) const {
-  const std::vector<ServerNumber>& voters = map()->voters;
-  const auto first = std::find_if(
-      voters.begin(), voters.end(),
-      [&down](ServerNumber voter) { return !Contains(down, voter); });
-  return first != voters.end() && *first == options_.self;
-}
-
 void MapKeeper::Plan(Time now, const std::vector<ServerNumber>& down,
                      Output* output) {
   if (now < next_plan_ || consensus_.proposing()) return;
   next_plan_ = now + kInterval;
-  if (!IsPlanner(down)) return;
+  if (FindPlanner(*map(), down) != options_.self) return;
   const std::optional<Map> next = NextMap(
       *map(),
       {.is_down =

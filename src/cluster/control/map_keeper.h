@@ -112,7 +112,6 @@ class MapKeeper {
   void SendCaughtUp(Time now, Output* output);
   void ServeRequests(Time now, Output* output);
   void NoteDown(Time now, const std::vector<ServerNumber>& down);
-  bool IsPlanner(const std::vector<ServerNumber>& down) const;
   void Plan(Time now, const std::vector<ServerNumber>& down, Output* output);
 
   const Options options_;

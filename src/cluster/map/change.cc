@@ -112,6 +112,31 @@ absl::StatusOr<Map> SetWeight(const Map& map, ServerNumber number,
   }
   Map next = map;
   next.servers[number - 1].weight = weight;
+  next.servers[number - 1].spare_weight = 0;
+  return next;
+}
+
+// A server that has data keeps them, and does not become a spare.
+absl::StatusOr<Map> MakeSpare(const Map& map, ServerNumber number,
+                              uint32_t weight) {
+  LISSOM_RETURN_IF_ERROR(CheckWeight(weight));
+  const Server& server = map.servers[number - 1];
+  if (server.state != Server::State::kMember || server.weight != 0) return map;
+  Map next = map;
+  next.servers[number - 1].spare_weight = weight;
+  return next;
+}
+
+absl::StatusOr<Map> UseSpare(const Map& map, ServerNumber number,
+                             bool is_needed) {
+  const Server& server = map.servers[number - 1];
+  if (!server.IsSpare()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("server ", number, " is no spare"));
+  }
+  LISSOM_ASSIGN_OR_RETURN(
+      Map next, SetWeight(map, number, is_needed ? server.spare_weight : 0));
+  next.servers[number - 1].spare_weight = server.spare_weight;
   return next;
 }
 
@@ -162,6 +187,22 @@ absl::StatusOr<Map> Replace(const Map& map, ServerNumber number) {
   return next;
 }
 
+// The successor stays a spare only if the lost server was one.
+absl::StatusOr<Map> ReplaceBy(const Map& map, ServerNumber number,
+                              ServerNumber successor) {
+  const Server* const lost = map.Find(number);
+  if (lost == nullptr || successor == 0) return Replace(map, number);
+  const Server* const spare = map.Find(successor);
+  if (spare == nullptr || spare == lost || !spare->IsIdleSpare()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("server ", successor, " is no idle spare"));
+  }
+  LISSOM_ASSIGN_OR_RETURN(Map next, Replace(map, number));
+  next.servers[successor - 1].weight = lost->weight;
+  next.servers[successor - 1].spare_weight = lost->spare_weight;
+  return next;
+}
+
 absl::StatusOr<Map> Change(const Map& map, const MapChange& change) {
   switch (change.kind) {
     case MapChange::Kind::kJoin:
@@ -169,9 +210,15 @@ absl::StatusOr<Map> Change(const Map& map, const MapChange& change) {
     case MapChange::Kind::kLeave:
       return Leave(map, change.server);
     case MapChange::Kind::kReplace:
-      return Replace(map, change.server);
+      return ReplaceBy(map, change.server, change.successor);
     case MapChange::Kind::kSetWeight:
       return SetWeight(map, change.server, change.weight);
+    case MapChange::Kind::kMakeSpare:
+      return MakeSpare(map, change.server, change.weight);
+    case MapChange::Kind::kTakeIn:
+    case MapChange::Kind::kRelease:
+      return UseSpare(map, change.server,
+                      change.kind == MapChange::Kind::kTakeIn);
   }
   return absl::InvalidArgumentError("there is no such change");
 }
@@ -186,6 +233,9 @@ absl::StatusOr<Map> Apply(const Map& map, const MapChange& change) {
   }
   LISSOM_ASSIGN_OR_RETURN(Map next, Change(map, change));
   if (next == map) return next;
+  if (change.only_after != 0 && change.only_after != map.version) {
+    return absl::FailedPreconditionError("the map has changed meanwhile");
+  }
   ++next.version;
   LISSOM_RETURN_IF_ERROR(CheckStep(map, next));
   return next;

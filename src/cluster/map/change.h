@@ -17,16 +17,26 @@ struct MapChange {
     // `server` moves its copies to other servers. Then it is gone.
     kLeave,
     // `server` is lost with its data. It is gone at once, and its copies are
-    // rebuilt on other servers from the remaining ones.
+    // rebuilt on other servers from the remaining ones. If there is a
+    // `successor`, that idle spare gets its weight.
     kReplace,
-    // `server` gets a different share of the data.
+    // `server` gets a different share of the data, and is no spare any more.
     kSetWeight,
+    // `server`, which has no weight, becomes a spare that can have `weight`.
+    kMakeSpare,
+    // The spare `server` gets its weight, or gives it up.
+    kTakeIn,
+    kRelease,
   };
 
   Kind kind = Kind::kJoin;
   ServerNumber server = 0;
   uint32_t weight = Server::kUsualWeight;
   Server joining = {};
+  ServerNumber successor = 0;
+  // Not 0: the change is refused unless the map has this version. So two
+  // planners cannot both act on the same facts.
+  uint64_t only_after = 0;
 };
 
 // Returns the next map, with `change` applied. Returns the same map, with the

@@ -18,6 +18,7 @@ absl::Status CheckServers(const Map& from, const Map& to) {
     const Server& server = to.servers[i];
     Server expected = from.servers[i];
     expected.weight = server.weight;
+    expected.spare_weight = server.spare_weight;
     expected.state = std::max(expected.state, server.state);
     if (server != expected) {
       return absl::InvalidArgumentError(
@@ -97,6 +98,9 @@ absl::Status CheckStep(const Map& from, const Map& to) {
     return absl::InvalidArgumentError(absl::StrCat(
         "version ", to.version, " does not belong after version ", from.version,
         ": the cluster, the number of copies or that of partitions differs"));
+  }
+  if (to.level < from.level) {
+    return absl::InvalidArgumentError("the feature level cannot fall");
   }
   LISSOM_RETURN_IF_ERROR(CheckServers(from, to));
   LISSOM_RETURN_IF_ERROR(CheckVoters(from, to));

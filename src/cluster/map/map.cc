@@ -72,7 +72,8 @@ absl::Status CheckServers(const Map& map) {
   std::set<std::string> addresses;
   for (size_t i = 0; i < map.servers.size(); ++i) {
     const Server& server = map.servers[i];
-    if (server.number != i + 1 || server.weight > Server::kMaxWeight ||
+    if (server.number != i + 1 ||
+        std::max(server.weight, server.spare_weight) > Server::kMaxWeight ||
         (server.directory == 0) != (map.cluster == 0)) {
       return absl::InvalidArgumentError(
           absl::StrCat("server ", i + 1, " cannot be true"));
@@ -85,6 +86,20 @@ absl::Status CheckServers(const Map& map) {
   }
   if (addresses.empty()) {
     return absl::InvalidArgumentError("there are no servers");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckLevel(const Map& map) {
+  bool needs_second = !map.swept.empty() || !map.backup.empty();
+  for (const Server& server : map.servers) {
+    needs_second = needs_second || server.spare_weight != 0;
+  }
+  if (map.level < (needs_second ? kSecondLevel : kFirstLevel) ||
+      map.level > kMaxLevel ||
+      (!map.swept.empty() && map.swept.size() != map.partitions.size())) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the map does not fit its level, ", map.level));
   }
   return absl::OkStatus();
 }
@@ -259,6 +274,7 @@ size_t VoterCount(size_t servers) {
 absl::Status CheckMap(const Map& map) {
   LISSOM_RETURN_IF_ERROR(CheckShape(map.copies, map.partitions.size()));
   LISSOM_RETURN_IF_ERROR(CheckServers(map));
+  LISSOM_RETURN_IF_ERROR(CheckLevel(map));
   LISSOM_RETURN_IF_ERROR(CheckVoters(map));
   for (const PartitionMap& partition : map.partitions) {
     LISSOM_RETURN_IF_ERROR(CheckPartition(map, partition));

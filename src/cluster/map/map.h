@@ -25,6 +25,14 @@ using ServerNumber = uint32_t;  // From 1; never used again. 0: no server.
 using PartitionNumber = uint32_t;
 using Epoch = uint64_t;
 
+// The feature level says which bytes the servers of a cluster may store and
+// send. At the first level they are those of release 0.2.0. The level rises
+// when all servers understand the next one, and never falls.
+using FeatureLevel = uint32_t;
+inline constexpr FeatureLevel kFirstLevel = 1;
+inline constexpr FeatureLevel kSecondLevel = 2;
+inline constexpr FeatureLevel kMaxLevel = kSecondLevel;
+
 bool Contains(const std::vector<ServerNumber>& servers, ServerNumber server);
 
 struct Server {
@@ -45,8 +53,13 @@ struct Server {
   uint32_t weight = kUsualWeight;
   std::string rack = {};
   std::string data_center = {};
+  // Not 0: it is a spare, and has this weight while the cluster needs it. From
+  // the second level on.
+  uint32_t spare_weight = 0;
 
   bool KeepsData() const { return state == State::kMember && weight > 0; }
+  bool IsSpare() const { return state == State::kMember && spare_weight > 0; }
+  bool IsIdleSpare() const { return IsSpare() && weight == 0; }
   bool operator==(const Server&) const = default;
 };
 
@@ -104,6 +117,17 @@ struct Map {
   std::vector<Server> servers;           // By number, from 1 on.
   std::vector<ServerNumber> voters;      // They decide the next map.
   std::vector<PartitionMap> partitions;  // A power of two, 64 to 16384.
+  FeatureLevel level = kFirstLevel;
+
+  // The first level has none of the fields below.
+
+  // By partition, the epoch of its last sweep; 0: none. Empty: there was no
+  // sweep. A copy from an earlier epoch may have keys that were deleted.
+  std::vector<Epoch> swept = {};
+  // The name of the backup that is being made. Empty: none. Meanwhile no
+  // server joins, no sweep removes records, and no server deletes records that
+  // it has moved or handed off.
+  std::string backup = {};
 
   PartitionNumber PartitionOf(HashSlot slot) const {
     return static_cast<PartitionNumber>(slot * partitions.size() /

@@ -1,5 +1,6 @@
 #include "src/cluster/map/map_bytes.h"
 
+#include <algorithm>
 #include <bit>
 #include <cstdint>
 #include <utility>
@@ -122,7 +123,66 @@ bool ReadMap(Decoder* decoder, Map* map) {
   }
   map->copies = static_cast<int>(copies);
   return ReadServers(decoder, map) && ReadNumbers(decoder, &map->voters) &&
-         ReadPartitions(decoder, map) && decoder->empty();
+         ReadPartitions(decoder, map) &&
+         (decoder->empty() || decoder->ReadVarint32(&map->level));
+}
+
+// --- What follows from the second level on -----------------------------------
+
+// A field is a tag and its value. They are in the order of their tags, and
+// missing if they have nothing to say. A tag is never used again.
+enum class Tag : uint8_t { kSpares = 1, kSwept = 2, kBackup = 3 };
+
+void AppendTag(std::string* bytes, Tag tag) {
+  AppendVarint64(bytes, static_cast<uint64_t>(tag));
+}
+
+void AppendFields(std::string* bytes, const Map& map) {
+  if (std::any_of(map.servers.begin(), map.servers.end(),
+                  [](const Server& each) { return each.spare_weight != 0; })) {
+    AppendTag(bytes, Tag::kSpares);
+    for (const Server& server : map.servers) {
+      AppendVarint64(bytes, server.spare_weight);
+    }
+  }
+  if (!map.swept.empty()) {
+    AppendTag(bytes, Tag::kSwept);
+    for (const Epoch epoch : map.swept) AppendVarint64(bytes, epoch);
+  }
+  if (!map.backup.empty()) {
+    AppendTag(bytes, Tag::kBackup);
+    AppendLengthPrefixed(bytes, map.backup);
+  }
+}
+
+bool ReadField(Decoder* decoder, Tag tag, Map* map) {
+  switch (tag) {
+    case Tag::kSpares:
+      for (Server& server : map->servers) {
+        if (!decoder->ReadVarint32(&server.spare_weight)) return false;
+      }
+      return true;
+    case Tag::kSwept:
+      map->swept.resize(map->partitions.size());
+      for (Epoch& epoch : map->swept) {
+        if (!decoder->ReadVarint64(&epoch)) return false;
+      }
+      return true;
+    case Tag::kBackup:
+      return ReadText(decoder, &map->backup);
+  }
+  return false;
+}
+
+bool ReadFields(Decoder* decoder, Map* map) {
+  while (!decoder->empty()) {
+    uint32_t tag = 0;
+    if (!decoder->ReadVarint32(&tag) || tag > UINT8_MAX ||
+        !ReadField(decoder, static_cast<Tag>(tag), map)) {
+      return false;
+    }
+  }
+  return true;
 }
 
 }  // namespace
@@ -139,13 +199,24 @@ std::string EncodeMap(const Map& map) {
   for (const PartitionMap& partition : map.partitions) {
     AppendPartition(&bytes, partition);
   }
+  if (map.level != kFirstLevel) {
+    AppendVarint64(&bytes, map.level);
+    AppendFields(&bytes, map);
+  }
   return bytes;
 }
 
 absl::StatusOr<Map> DecodeMap(std::string_view bytes) {
   Decoder decoder(bytes);
   Map map;
-  if (!ReadMap(&decoder, &map) ||
+  const bool has_level = ReadMap(&decoder, &map);
+  if (has_level && map.level > kMaxLevel) {
+    return absl::UnimplementedError(absl::StrCat(
+        "the map was written by a later version of lissom: it has feature "
+        "level ",
+        map.level, ", and this version knows the levels up to ", kMaxLevel));
+  }
+  if (!has_level || !ReadFields(&decoder, &map) ||
       EncodeMap(map) != bytes) {  // A varint was longer than necessary.
     return absl::DataLossError(absl::StrCat("not a map: ", Escape(bytes)));
   }

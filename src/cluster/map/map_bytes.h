@@ -12,6 +12,7 @@ namespace lissom::cluster {
 
 std::string EncodeMap(const Map& map);
 // kDataLoss: `bytes` is not the encoding of a map that passes CheckMap.
+// kUnimplemented: the map has a feature level above kMaxLevel.
 absl::StatusOr<Map> DecodeMap(std::string_view bytes);
 
 }  // namespace lissom::cluster

@@ -72,4 +72,12 @@ std::vector<ServerNumber> NextVoters(const Map& map, const IsDown& is_down) {
   return voters;
 }
 
+ServerNumber FindPlanner(const Map& map,
+                         const std::vector<ServerNumber>& down) {
+  for (const ServerNumber voter : map.voters) {
+    if (!Contains(down, voter)) return voter;
+  }
+  return 0;
+}
+
 }  // namespace lissom::cluster

@@ -16,6 +16,10 @@ namespace lissom::cluster {
 std::vector<ServerNumber> NextVoters(
     const Map& map, const std::function<bool(ServerNumber)>& is_down);
 
+// The server that plans the next map: the first voter that is not down. 0: all
+// are down.
+ServerNumber FindPlanner(const Map& map, const std::vector<ServerNumber>& down);
+
 }  // namespace lissom::cluster
 
 #endif  // LISSOM_SRC_CLUSTER_MAP_VOTERS_H_

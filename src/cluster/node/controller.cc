@@ -96,6 +96,7 @@ absl::Status Controller::Step() {
   LISSOM_RETURN_IF_ERROR(TakeLearnedMap());
   LISSOM_RETURN_IF_ERROR(StartWorkersWhenMet());
   LISSOM_RETURN_IF_ERROR(UpdateMap());
+  Scale();
   return Heartbeat();
 }
 
@@ -233,6 +234,13 @@ absl::Status Controller::UpdateMap() {
   return updates_.Run(down, unreachable);
 }
 
+void Controller::Scale() {
+  if (!ready() || parts_.heartbeat_clock->Monotonic() < next_heartbeat_) return;
+  const std::shared_ptr<const Map> now = map();
+  autoscaling_.Step({.map = *now, .reports = Reports(), .down = DownServers()},
+                    self());
+}
+
 // A server without links, such as the only server of a cluster, stores no
 // heartbeat.
 absl::Status Controller::Heartbeat() {
@@ -320,6 +328,8 @@ std::vector<ServerNumber> Controller::DownServers() const {
   MutexLock lock(mu_);
   return standing_->Down(options_.clock->Monotonic());
 }
+
+std::vector<ServerReport> Controller::Reports() const { return {}; }
 
 // --- From other servers ------------------------------------------------------
 

@@ -33,6 +33,7 @@
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map.h"
 #include "src/cluster/map/rules.h"
+#include "src/cluster/node/autoscaling.h"
 #include "src/cluster/node/map_updates.h"
 #include "src/cluster/node/membership.h"
 #include "src/cluster/node/node_options.h"
@@ -121,6 +122,8 @@ class Controller {
   absl::Status NotReadyError() const;  // See Standing.
   std::string refusal() const;
   std::vector<ServerNumber> DownServers() const;
+  std::vector<ServerReport> Reports() const;
+  size_t servers_wanted() const { return autoscaling_.servers_wanted(); }
   // The number that Handshake has returned last.
   const std::atomic<uint64_t>& newest_link() const { return newest_link_; }
 
@@ -151,6 +154,7 @@ class Controller {
   absl::Status TakeLearnedMap();
   absl::Status StartWorkersWhenMet();
   absl::Status UpdateMap();
+  void Scale();
   absl::Status Heartbeat();
 
   // Requires: the map is stored.
@@ -166,6 +170,7 @@ class Controller {
   DB& db_;
   const absl::Duration opened_;  // When, by the monotonic clock.
   MapUpdates updates_;
+  Autoscaling autoscaling_{options_, updates_};
   std::atomic<uint64_t> newest_link_{0};
 
   // Only the functions for the driver use these.

@@ -113,6 +113,11 @@ class Node final : public Receiver, private Controller::Workers {
   // The servers that no server has heard for some seconds:
   // HeartbeatTable::Down.
   std::vector<ServerNumber> DownServers() const;
+  // The newest report of each server, from server 1 on. The list may be too
+  // short.
+  std::vector<ServerReport> Reports() const { return controller_.Reports(); }
+  // See Scaler.
+  size_t servers_wanted() const { return controller_.servers_wanted(); }
 
   // Receiver.
   Hello OwnHello() override;

@@ -3,6 +3,7 @@
 #define LISSOM_SRC_CLUSTER_NODE_NODE_OPTIONS_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -11,6 +12,7 @@
 
 #include "absl/time/time.h"
 #include "lissom/clock.h"
+#include "lissom/cluster.h"
 #include "lissom/logger.h"
 #include "src/cluster/map/map.h"
 
@@ -51,6 +53,10 @@ struct NodeOptions {
   std::function<void()> on_failure = nullptr;
   std::shared_ptr<Clock> clock = Clock::System();
   std::shared_ptr<Logger> log;  // Not null.
+
+  // Not 0: the server is a spare, which has this weight when it is needed.
+  uint32_t spare_weight = 0;
+  ScalingOptions scaling = {};  // CheckScaling accepts them.
 };
 
 }  // namespace lissom::cluster

@@ -38,7 +38,7 @@ absl::StatusOr<EventId> NextEvent(const StoredVersions& copy,
   // The actor was used before if the server has an old directory and a wrong
   // time. The new version would then count as replaced at once.
   if (copy.record.clock.Covers(first)) {
-    return absl::InternalError("this server has had its new birth before");
+    return absl::InternalError("this server has used its new actor before");
   }
   return first;
 }

@@ -49,7 +49,7 @@ void Leader::ReadRepair(const std::string& key) {
   job.call = turn_.NextCall();
   job.command.key = key;
   job.deadline = turn_.now + kTimeout;
-  job.settles = true;
+  job.repairs = true;
   Add(std::move(job));
 }
 
@@ -125,12 +125,12 @@ void Leader::TakeOver() {
   asked_ = calls_.Ask(partition_, Promise{ballot_},
                       [this](const QuorumAnswers& answers) {
                         if (!answers.HasMajority()) return false;
-                        Hold();
+                        Lead();
                         return true;
                       });
 }
 
-void Leader::Hold() {
+void Leader::Lead() {
   state_ = State::kLeading;
   losses_ = 0;
   // Begin may finish a call at once and erase its key.
@@ -266,7 +266,7 @@ void Leader::TakeRead(Keys::iterator it, const QuorumAnswers& answers) {
   // other record must first be written under a stamp of this ballot, or it
   // might vanish (B3).
   const StrongRecord* const agreed = answers.Agreed();
-  if (agreed != nullptr && agreed->stamp == highest.stamp && !job.settles) {
+  if (agreed != nullptr && agreed->stamp == highest.stamp && !job.repairs) {
     return Finish(it);
   }
   WriteRecord(it, highest);

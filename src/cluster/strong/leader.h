@@ -80,7 +80,7 @@ class Leader {
     Command command;
     Time deadline;
     Timers::Id expiry = {};
-    bool settles = false;  // It writes even if it changes nothing.
+    bool repairs = false;  // It writes even if it changes nothing.
     // These are set from the first write on: the value, the reply, the stamps
     // of all attempts, and the stamp of the record that the value was computed
     // from.
@@ -99,7 +99,7 @@ class Leader {
   void Add(Job job);
   void TakeOverSoon();
   void TakeOver();
-  void Hold();
+  void Lead();
   void GiveUp();
   void TellNextLeader();
   void Expire(const std::string& name, ServerNumber from, CallId call);

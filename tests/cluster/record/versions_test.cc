@@ -169,8 +169,8 @@ TEST(VersionsBytes, HaveOneValidForm) {
   const std::string versions = "0201010100010201010001";
   EXPECT_TRUE(decode(actors + versions).ok());
   const std::pair<const char*, std::string> damaged[] = {
-      {"births in another order", "0202010101010100"},
-      {"a birth twice", "0201010101010200"},
+      {"actors in another order", "0202010101010100"},
+      {"an actor twice", "0201010101010200"},
       {"an event with the count 0", "0101010000"},
       {"a longer form of 1", "010101810000"},
       {"versions in another order", actors + "0202010100010101010001"},
@@ -178,7 +178,7 @@ TEST(VersionsBytes, HaveOneValidForm) {
       {"a version that the clock does not cover", actors + "010101020001"},
       {"a tombstone with an expiry", actors + "01010101000300"},
       {"bytes after the end", actors + versions + "00"},
-      {"more births than bytes", "ffffffffffffffffff01"},
+      {"more actors than bytes", "ffffffffffffffffff01"},
       {"more versions than bytes", actors + "ffffffffffffffffff01"},
   };
   for (const auto& [what, hex] : damaged) {

@@ -1,0 +1,274 @@
+#include "src/cluster/control/scaler.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "src/cluster/map/plan.h"
+
+namespace lissom::cluster {
+namespace {
+
+// How far a cluster stays below the limits for a further server when it
+// releases one, in percent. Load and disk use vary a little by themselves.
+constexpr int kScalingMargin = 10;
+// A server counts as down after 5 seconds, so a restart takes at least these.
+constexpr absl::Duration kMinReplaceAfter = absl::Seconds(5);
+
+ServerReport ReportOf(const Scaler::View& view, const Server& server) {
+  const bool is_there = server.number <= view.reports.size() &&
+                        !Contains(view.down, server.number);
+  return is_there ? view.reports[server.number - 1] : ServerReport();
+}
+
+// The average over the servers that keep data and have reported. The busiest
+// partition of each is left out: a further server would not share its load.
+double SharedLoad(const Scaler::View& view) {
+  double load = 0;
+  double weight = 0;
+  for (const Server& server : view.map.servers) {
+    const ServerReport report = ReportOf(view, server);
+    if (!server.KeepsData() || !report.is_known) continue;
+    load += server.weight * (report.load_percent / 100.0) *
+            (100 - report.hottest_percent);
+    weight += server.weight;
+  }
+  return weight == 0 ? 0 : load / weight;
+}
+
+// The spare that is released next. Null: none has data. It is the newest one,
+// because orchestrators remove their newest machine first.
+const Server* NewestBusySpare(const Map& map) {
+  const Server* newest = nullptr;
+  for (const Server& server : map.servers) {
+    if (server.KeepsData() && server.IsSpare()) newest = &server;
+  }
+  return newest;
+}
+
+uint64_t WeightIn(const Map& map, const std::string& data_center) {
+  uint64_t weight = 0;
+  for (const Server& server : map.servers) {
+    if (server.KeepsData() && server.data_center == data_center) {
+      weight += server.weight;
+    }
+  }
+  return weight;
+}
+
+// The idle spare that is to get data. Null: none can. It stands as near to the
+// lost server as possible, or else in the data centre with the least weight.
+const Server* ChooseSpare(const Scaler::View& view, const Server* lost,
+                          int max_disk) {
+  const auto rank = [&](const Server& server) {
+    const bool is_near =
+        lost != nullptr && server.data_center == lost->data_center;
+    return std::tuple(!is_near, !(is_near && server.rack == lost->rack),
+                      WeightIn(view.map, server.data_center));
+  };
+  const Server* best = nullptr;
+  for (const Server& server : view.map.servers) {
+    const ServerReport report = ReportOf(view, server);
+    if (server.IsIdleSpare() && report.is_known && !report.refuses_writes &&
+        report.disk_percent < max_disk &&
+        (best == nullptr || rank(server) < rank(*best))) {
+      best = &server;
+    }
+  }
+  return best;
+}
+
+bool LacksReplicas(const Map& map) {
+  for (const PartitionMap& partition : map.partitions) {
+    for (const Replica& replica : partition.replicas()) {
+      if (replica.server == 0) return true;
+    }
+  }
+  return false;
+}
+
+}  // namespace
+
+absl::Status CheckScaling(const ScalingOptions& options) {
+  for (const int percent : {options.up_load, options.up_disk}) {
+    if (percent > kScalingMargin && percent <= 100) continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the load and the disk use at which a spare is taken in are from ",
+        kScalingMargin + 1, " to 100 percent, not ", percent));
+  }
+  if (options.down_load < 0 ||
+      options.down_load > options.up_load - kScalingMargin) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "a spare would come and go again and again: it is taken in above a "
+        "load of ",
+        options.up_load, " percent, so the load below which it is released is ",
+        "from 0 to ", options.up_load - kScalingMargin, ", not ",
+        options.down_load));
+  }
+  if (options.up_after < absl::Seconds(1)) {
+    return absl::InvalidArgumentError(
+        "the time after which a spare is taken in is at least 1s");
+  }
+  if (options.down_after < options.up_after) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "a spare would come and go again and again: it is taken in after ",
+        absl::FormatDuration(options.up_after),
+        ", so it cannot be released after only ",
+        absl::FormatDuration(options.down_after)));
+  }
+  if (options.replace_after < kMinReplaceAfter) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "each restart would replace a server: the time after which one is "
+        "replaced is at least ",
+        absl::FormatDuration(kMinReplaceAfter)));
+  }
+  return absl::OkStatus();
+}
+
+void Scaler::Streak::Note(bool is_true, absl::Duration now) {
+  if (!is_true) {
+    since_.reset();
+  } else if (!since_.has_value()) {
+    since_ = now;
+  }
+}
+
+std::optional<Scaler::Decision> Scaler::Decide(const View& view,
+                                               absl::Duration now) {
+  NoteMap(view.map);
+  NoteFacts(view, now);
+  const Server* const lost = FindLost(view, now);
+  const bool wants_more =
+      (lost != nullptr && lost->KeepsData()) || !WhyGrow(view, now).empty();
+  servers_wanted_ = servers_in_use_ + (wants_more ? 1 : 0);
+  if (view.map.level < kSecondLevel) return std::nullopt;
+  std::optional<Decision> decision = Choose(view, now);
+  if (!decision.has_value()) return std::nullopt;
+  decision->change.only_after = view.map.version;
+  if (!Apply(view.map, decision->change).ok()) return std::nullopt;
+  return decision;
+}
+
+// This takes milliseconds in a large cluster, so it is done once for a map.
+void Scaler::NoteMap(const Map& map) {
+  if (std::exchange(map_version_, map.version) == map.version) return;
+  is_settled_ = CountOpenMoves(map) == 0;
+  std::vector<bool> has_data(map.servers.size() + 1);
+  for (const PartitionMap& partition : map.partitions) {
+    for (const ServerNumber owner : partition.owners()) has_data[owner] = true;
+  }
+  servers_in_use_ = 0;
+  for (const Server& server : map.servers) {
+    if (has_data[server.number] ||
+        (server.state == Server::State::kMember && !server.IsIdleSpare())) {
+      ++servers_in_use_;
+    }
+  }
+}
+
+void Scaler::NoteFacts(const View& view, absl::Duration now) {
+  std::map<ServerNumber, absl::Duration> since;
+  for (const ServerNumber server : view.down) {
+    const auto before = down_since_.find(server);
+    since[server] = before == down_since_.end() ? now : before->second;
+  }
+  down_since_ = std::move(since);
+
+  if (!is_settled_) last_move_ = now;
+  high_load_.Note(is_settled_ && SharedLoad(view) > options_.up_load, now);
+  low_load_.Note(is_settled_ && MayRelease(view), now);
+}
+
+// Whether the others would be well below the limits without the newest spare.
+bool Scaler::MayRelease(const View& view) const {
+  const Server* const spare = NewestBusySpare(view.map);
+  if (spare == nullptr) return false;
+  double others = 0;
+  for (const Server& server : view.map.servers) {
+    if (server.KeepsData() && &server != spare) others += server.weight;
+  }
+  if (others == 0) return false;
+  const double growth = spare->weight / others;
+  for (const Server& server : view.map.servers) {
+    if (!server.KeepsData()) continue;
+    const ServerReport report = ReportOf(view, server);
+    const double disk = report.disk_percent + report.data_percent * growth;
+    if (!report.is_known || report.refuses_writes ||
+        (&server != spare && disk > options_.up_disk - kScalingMargin)) {
+      return false;
+    }
+  }
+  return SharedLoad(view) * (1 + growth) < options_.down_load;
+}
+
+// A router has no data, and is never replaced. An idle spare is, because a
+// server that stays down prevents sweeps.
+const Server* Scaler::FindLost(const View& view, absl::Duration now) const {
+  for (const auto& [number, since] : down_since_) {
+    const Server* const server = view.map.Find(number);
+    if (server != nullptr && now - since >= options_.replace_after &&
+        (server->KeepsData() || server->IsIdleSpare())) {
+      return server;
+    }
+  }
+  return nullptr;
+}
+
+std::string Scaler::WhyGrow(const View& view, absl::Duration now) const {
+  if (high_load_.HasLasted(options_.up_after, now)) {
+    return absl::StrCat("the load has been above ", options_.up_load, " % for ",
+                        absl::FormatDuration(options_.up_after), ", and is ",
+                        static_cast<int>(SharedLoad(view)), " %");
+  }
+  // After a move, compactions take a while to give the space back.
+  if (now - last_move_ < options_.up_after) return "";
+  for (const Server& server : view.map.servers) {
+    const int disk = ReportOf(view, server).disk_percent;
+    if (server.KeepsData() && disk >= options_.up_disk) {
+      return absl::StrCat("the disk of server ", server.number, " is ", disk,
+                          " % full");
+    }
+  }
+  return "";
+}
+
+std::optional<Scaler::Decision> Scaler::Choose(const View& view,
+                                               absl::Duration now) const {
+  using Kind = MapChange::Kind;
+  const Server* const lost = FindLost(view, now);
+  const Server* const spare = ChooseSpare(view, lost, options_.up_disk);
+  if (lost != nullptr && !LacksReplicas(view.map)) {
+    const std::string why =
+        absl::StrCat(": it has been down for ",
+                     absl::FormatDuration(options_.replace_after));
+    if (lost->IsIdleSpare()) {
+      return Decision{
+          {.kind = Kind::kReplace, .server = lost->number},
+          absl::StrCat("spare server ", lost->number, " is removed", why)};
+    }
+    if (spare != nullptr) {
+      return Decision{{.kind = Kind::kReplace,
+                       .server = lost->number,
+                       .successor = spare->number},
+                      absl::StrCat("spare server ", spare->number,
+                                   " replaces server ", lost->number, why)};
+    }
+  }
+  if (const std::string why = WhyGrow(view, now); !why.empty()) {
+    if (spare == nullptr) return std::nullopt;
+    return Decision{
+        {.kind = Kind::kTakeIn, .server = spare->number},
+        absl::StrCat("spare server ", spare->number, " is taken in: ", why)};
+  }
+  if (!low_load_.HasLasted(options_.down_after, now)) return std::nullopt;
+  const ServerNumber newest = NewestBusySpare(view.map)->number;
+  return Decision{
+      {.kind = Kind::kRelease, .server = newest},
+      absl::StrCat("spare server ", newest,
+                   " is released: without it the load would have been below ",
+                   options_.down_load, " % for ",
+                   absl::FormatDuration(options_.down_after))};
+}
+
+}  // namespace lissom::cluster

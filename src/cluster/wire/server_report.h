@@ -1,0 +1,35 @@
+// ServerReport is what a server says about its own state. It travels with the
+// server's heartbeat, so each server has a report of every other one that is a
+// few seconds old at most. Reports are sent from feature level 2 on.
+#ifndef LISSOM_SRC_CLUSTER_WIRE_SERVER_REPORT_H_
+#define LISSOM_SRC_CLUSTER_WIRE_SERVER_REPORT_H_
+
+#include <cstdint>
+
+namespace lissom::cluster {
+
+struct ServerReport {
+  bool is_known = false;  // False: no report has arrived. All else is 0 then.
+
+  // How much of the last few seconds its workers were busy, on average.
+  uint8_t load_percent = 0;
+  // The part of that work which was for its busiest partition.
+  uint8_t hottest_percent = 0;
+
+  // How much of its disk is used, and how much of the disk its database takes.
+  uint8_t disk_percent = 0;
+  uint8_t data_percent = 0;
+
+  bool refuses_writes = false;  // Its database does.
+  bool is_disk_full = false;    // That is the reason.
+
+  // Partitions whose replicas may differ, and which anti-entropy has to visit.
+  uint32_t partitions_to_repair = 0;
+  uint32_t damaged_records = 0;  // That wait for their repair.
+
+  bool operator==(const ServerReport&) const = default;
+};
+
+}  // namespace lissom::cluster
+
+#endif  // LISSOM_SRC_CLUSTER_WIRE_SERVER_REPORT_H_
