@@ -1,0 +1,8 @@
+# The tasks of an operator, with real servers and the commands of the manual (lib.sh).
+function(lissom_task_test name)
+  add_test(NAME cluster/tasks/${name}
+    COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/${name}.sh $<TARGET_FILE:lissomd>)
+  set_tests_properties(cluster/tasks/${name} PROPERTIES LABELS threads TIMEOUT 300)
+endfunction()
+
+lissom_task_test(spares)
