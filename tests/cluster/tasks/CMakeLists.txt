@@ -6,3 +6,4 @@ function(lissom_task_test name)
 endfunction()
 
 lissom_task_test(spares)
+lissom_task_test(users)

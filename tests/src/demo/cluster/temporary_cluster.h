@@ -13,25 +13,9 @@
 #include "src/demo/cluster/local_cluster.h"
 #include "src/member/numeric_address.h"
 #include "tests/src/server/test_client.h"
+#include "tests/support/temporary_directory.h"
 
 namespace lissom::tools {
-
-// A directory that ends with this object.
-class TemporaryDirectory {
- public:
-  explicit TemporaryDirectory(const std::string& name)
-      : path_(absl::StrCat(testing::TempDir(), "/", name, "_", getpid())) {
-    std::filesystem::create_directories(path_);
-  }
-  ~TemporaryDirectory() { std::filesystem::remove_all(path_); }
-  TemporaryDirectory(const TemporaryDirectory&) = delete;
-  TemporaryDirectory& operator=(const TemporaryDirectory&) = delete;
-
-  const std::string& path() const { return path_; }
-
- private:
-  const std::string path_;
-};
 
 // A server that is alone, at an address of this test.
 inline LocalCluster::Options OneServer(const TemporaryDirectory& directory,

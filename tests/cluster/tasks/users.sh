@@ -1,0 +1,22 @@
+#!/usr/bin/env bash
+# A user is made, logs in with redis-cli, and is replaced while the server runs.
+# shellcheck source=tests/cluster/tasks/lib.sh
+source "$(dirname -- "$0")/lib.sh"
+
+PASSWORD='purple urchins'
+from_manual operating.md users
+printf 'users = users\nmemory = 64MiB\n' >lissomd.conf
+start 1 --config lissomd.conf
+await_ready 1
+as_app() { REDISCLI_AUTH=$PASSWORD redis-cli -p 7101 --user app "$@"; }
+expect NOAUTH redis-cli -p 7101 GET otter
+await prints OK as_app SET otter fed
+expect NOPERM as_app LISSOM LEAVE 1
+
+lissomd --make-user app:read <<<"$PASSWORD" >users
+kill -HUP "${pid_of[1]}"
+await grep -q 'has read the users again' server1.log
+expect NOPERM as_app SET otter hungry
+await prints fed as_app GET otter
+stop 1
+! grep -q "$PASSWORD" server1.log users || fail "the password was written down"

@@ -1,0 +1,197 @@
+// What an operator can get wrong. Each mistake gets an error that names it, and
+// changes nothing. What clients and other servers can send is in
+// bad_input_test.cc.
+#include <cstdint>
+#include <cstdlib>
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "src/server/lissomd_options.h"
+#include "src/server/lissomd_server.h"
+#include "src/server/users.h"
+#include "tests/src/net/links/recording_receiver.h"
+#include "tests/src/server/test_client.h"
+#include "tests/support/temporary_directory.h"
+
+namespace lissom::server::operator_input_test {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::Not;
+using Arguments = std::vector<std::string>;
+
+constexpr char kPassword[] = "4-purple-urchins";
+
+// A directory for files, and a server that is alone. One row uses it.
+class Scene {
+ public:
+  const TemporaryDirectory& files() const { return files_; }
+  std::string directory() const { return files_.path() + "/db"; }
+
+  // Runs lissomd with `arguments` alone. Returns its error. Empty: it runs, or
+  // has done its task.
+  std::string Run(Arguments arguments) {
+    absl::StatusOr<CommandLine> line = ParseCommandLine(std::move(arguments));
+    if (!line.ok()) return std::string(line.status().message());
+    if (line->task != nullptr) {
+      return std::string(line->task().status().message());
+    }
+    auto server = LissomdServer::Open(line->options, log_);
+    if (server.ok()) server_ = *std::move(server);
+    return std::string(server.status().message());
+  }
+  // The same with --dir and --listen.
+  std::string Start(Arguments arguments) {
+    arguments.push_back("--dir=" + directory());
+    arguments.push_back("--listen=" + OwnAddress() + ":0");
+    return Run(std::move(arguments));
+  }
+  // With the users reader and admin, who both have kPassword.
+  void StartWithUsers() {
+    const std::string users =
+        *MakeUserLine("reader:read", kPassword) +
+        *MakeUserLine("admin:read,write,admin", kPassword);
+    ASSERT_EQ(Start({"--users", files_.Write("users", users)}), "");
+  }
+
+  LissomdServer& server() { return *server_; }
+  uint16_t port() const {
+    const std::string banner = server_->Banner();
+    const size_t colon = banner.find(':', banner.find("listens on "));
+    return static_cast<uint16_t>(std::atoi(banner.c_str() + colon + 1));
+  }
+  // The first line of the answer. All calls use one connection.
+  std::string Ask(const std::string& line) {
+    if (!client_.has_value()) client_.emplace(OwnAddress(), port());
+    return client_->Ask(line);
+  }
+  // For commands that need the cluster, which may take a while to answer.
+  std::string AskUntilAnswered(const std::string& line) {
+    std::string answer = Ask(line);
+    for (int i = 0; i < 100 && answer.starts_with("-TRYAGAIN"); ++i)
+      answer = Ask(line);
+    return answer;
+  }
+  std::string LogIn(const std::string& user) {
+    return Ask(absl::StrCat("AUTH ", user, " ", kPassword));
+  }
+  std::string log() const { return absl::StrJoin(log_->lines(), "\n"); }
+
+  // A command line that was refused has created no database.
+  bool HasLeftNothing() const {
+    return server_ != nullptr || !std::filesystem::exists(directory());
+  }
+
+ private:
+  const TemporaryDirectory files_{"operator_input_test"};
+  const std::shared_ptr<links::RecordingLogger> log_ =
+      std::make_shared<links::RecordingLogger>();
+  std::unique_ptr<LissomdServer> server_;
+  std::optional<TestClient> client_;
+};
+
+struct Row {
+  std::string mistake;
+  std::string error;                       // A part of it.
+  std::function<std::string(Scene&)> run;  // Returns the error.
+};
+
+auto WithFlags(const Arguments& arguments) {
+  return [arguments](Scene& scene) { return scene.Start(arguments); };
+}
+
+auto WithFile(const std::string& option, const std::string& bytes) {
+  return [option, bytes](Scene& scene) {
+    return scene.Start({option, scene.files().Write("file", bytes)});
+  };
+}
+
+void Check(const std::vector<Row>& rows) {
+  for (const Row& row : rows) {
+    SCOPED_TRACE(row.mistake);
+    Scene scene;
+    const std::string error = row.run(scene);
+    EXPECT_THAT(error, HasSubstr(row.error));
+    EXPECT_THAT(error + scene.log(), Not(HasSubstr(kPassword)));
+    EXPECT_TRUE(scene.HasLeftNothing());
+  }
+}
+
+TEST(OperatorInput, Configuration) {
+  Check({
+      {"a missing file", "cannot read /no/such.conf: No such file",
+       WithFlags({"--config=/no/such.conf"})},
+      {"a directory", "Is a directory", WithFlags({"--config=/"})},
+      {"a file without an end", "is larger than 1.0 MiB",
+       WithFlags({"--config=/dev/zero"})},
+      {"UTF-16", "Save it as UTF-8",
+       WithFile("--config", std::string("\xFF\xFE#\0", 4))},
+      {"an unknown option", "line 2: there is no option \"port\"",
+       WithFile("--config", "# Redis\nport 6379")},
+      {"an option twice", "line 2: an earlier line has the same option",
+       WithFile("--config", "rack a\nrack b")},
+      {"a size without a unit", "--memory: \"512\" is not a size",
+       WithFlags({"--memory=512"})},
+  });
+}
+
+TEST(OperatorInput, Users) {
+  Check({
+      {"a password in the file", "line 1: a line has a name, rights, and",
+       WithFile("--users", absl::StrCat("app read ", kPassword))},
+      {"no user", "has no user", WithFile("--users", "# None yet.\n")},
+      {"no password", "-NOAUTH",
+       [](Scene& scene) {
+         scene.StartWithUsers();
+         return scene.Ask("LISSOM STATUS");
+       }},
+      {"a wrong password", "-WRONGPASS",
+       [](Scene& scene) {
+         scene.StartWithUsers();
+         return scene.Ask(absl::StrCat("AUTH admin ", kPassword, "!"));
+       }},
+      {"a command without the right", "-NOPERM",
+       [](Scene& scene) {
+         scene.StartWithUsers();
+         EXPECT_EQ(scene.LogIn("reader"), "+OK\r\n");
+         std::string error = scene.Ask("SET k v");
+         EXPECT_EQ(scene.AskUntilAnswered("EXISTS k"), ":0\r\n");
+         return error;
+       }},
+      {"a reload of a damaged file", "keeps the old users",
+       [](Scene& scene) {
+         scene.StartWithUsers();
+         scene.files().Write("users", kPassword);
+         scene.server().Reload();
+         EXPECT_EQ(scene.LogIn("admin"), "+OK\r\n");
+         return scene.log();
+       }},
+  });
+}
+
+TEST(OperatorInput, Spares) {
+  Check({
+      {"loads that are too near", "would come and go again and again",
+       WithFlags({"--scale-up-load=55"})},
+      {"a release that is too early", "would come and go again and again",
+       WithFlags({"--scale-down-after=1m"})},
+      {"a replacement that is too early", "each restart would replace",
+       WithFlags({"--replace-after=1s"})},
+      {"a time without a unit", "--replace-after: \"600\" is not a time",
+       WithFlags({"--replace-after=600"})},
+      {"a spare without a cluster", "a spare joins a cluster",
+       WithFlags({"--spare"})},
+  });
+}
+
+}  // namespace
+}  // namespace lissom::server::operator_input_test
