@@ -122,6 +122,24 @@ struct ScalingOptions {
   absl::Duration replace_after = absl::InfiniteDuration();
 };
 
+// Encrypts the links between servers, and admits only servers that have a
+// certificate from a trusted authority. That authority should sign for nothing
+// but this cluster, because the names in a certificate are not checked.
+struct TlsOptions {
+  // A directory with three PEM files: the trusted authorities (ca.crt), the
+  // certificate of this server (tls.crt), and its key (tls.key).
+  // `lissomd --make-certificates` makes them. Empty: no TLS.
+  std::string directory = {};
+
+  // Also link to servers without TLS, and accept them. This is for the time in
+  // which a running cluster changes to TLS, and gives no protection.
+  bool allow_plain_links = false;
+
+  bool enabled() const { return !directory.empty(); }
+  // Whether every link is encrypted and authenticated.
+  bool required() const { return enabled() && !allow_plain_links; }
+};
+
 struct ClusterOptions {
   // Where the other servers reach this one: a numeric IP address and a port. A
   // cluster of one server may use another address each time it starts, and port
@@ -197,6 +215,8 @@ struct ClusterOptions {
   // remove its machine.
   bool spare = false;
   ScalingOptions scaling = {};
+
+  TlsOptions tls = {};
 };
 
 struct CallOptions {
@@ -396,6 +416,12 @@ class LISSOM_EXPORT Cluster final {
   // Gives a server another share of the data: see ClusterOptions::weight.
   // kInvalidArgument: `weight` is not a valid weight.
   absl::Status SetWeight(int server, double weight);
+
+  // Reads the files of ClusterOptions::tls again. New links use them. If an
+  // authority was removed, all links are opened anew.
+  // kInvalidArgument: the files are wrong, and the old ones stay in use.
+  // kFailedPrecondition: this server has no TLS.
+  absl::Status ReloadCertificates();
 
  private:
   class Impl;

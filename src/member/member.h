@@ -33,6 +33,7 @@
 #include "src/member/member_options.h"
 #include "src/net/links/link_fault.h"
 #include "src/net/links/tcp_transport.h"
+#include "src/net/tls/tls_context.h"
 
 namespace lissom {
 
@@ -129,6 +130,11 @@ class Member final {
     transport_.SetFault(server, fault);
   }
 
+  // Null: the server has no TLS.
+  const std::shared_ptr<net::TlsContext>& tls() const { return tls_; }
+  // As Cluster::ReloadCertificates.
+  absl::Status ReloadCertificates();
+
  private:
   explicit Member(MemberOptions options);
   absl::Status OpenAll();
@@ -141,6 +147,7 @@ class Member final {
   bool closed_ = false;
 
   // Each field uses those above it. Close stops them in reverse order.
+  std::shared_ptr<net::TlsContext> tls_;
   std::unique_ptr<DB> db_;
   links::TcpTransport transport_;
   std::unique_ptr<cluster::Node> node_;

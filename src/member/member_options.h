@@ -81,6 +81,8 @@ struct MemberOptions {
   // The server joins without a weight, and has `weight` when it is needed.
   bool spare = false;
   ScalingOptions scaling = {};
+
+  TlsOptions tls = {};
 };
 
 // Returns the options with all addresses in canonical form, so that equal

@@ -41,7 +41,8 @@ struct ClientPortOptions {
 
 class ClientPort {
  public:
-  // Binds the address. Port 0 means any free port. Clients cannot connect yet,
+  // Binds the address: an IP address without brackets, which may be 0.0.0.0 or
+  // ::, or "localhost". Port 0 means any free port. Clients cannot connect yet,
   // because a database may take long to open and they should try another server
   // meanwhile.
   // kUnavailable: the address is in use, or does not belong to this machine.
@@ -58,6 +59,10 @@ class ClientPort {
   // the address at the same time. kResourceExhausted, kInternal: the thread
   // could not be created.
   absl::Status Serve(ClientPortOptions options);
+
+  // Stops accepting clients and reading their commands. Returns when all
+  // commands that were begun are answered, or after `limit`. Stop follows.
+  void Drain(absl::Duration limit);
 
   // Disconnects all clients and ends the thread. Results of calls that are
   // under way may come later, even when this object is gone, and are dropped.

@@ -34,6 +34,11 @@ struct Flags {
 
   std::string users;
   std::string make_user;
+  std::string tls_dir;
+  bool allow_plain_links = false;
+  bool allow_plain_clients = false;
+  std::string make_certificates;
+  std::string names;
 
   bool spare = false;
   std::string scale_up_load;

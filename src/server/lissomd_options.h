@@ -21,6 +21,8 @@ struct LissomdOptions {
   absl::Duration timeout = absl::Seconds(2);  // Of each call.
   bool debug = false;                         // DEBUG is allowed.
   std::shared_ptr<Users> users;               // Null: clients need no password.
+  // With member.tls: clients may also connect without TLS.
+  bool allow_plain_clients = false;
 };
 
 struct CommandLine {
