@@ -1,6 +1,7 @@
 # One server of a cluster with its sockets: what a program opens.
 lissom_library(member
-  COLD ask_others.cc cluster.cc cluster_status.cc directory_log.cc link_watch.cc member.cc
+  COLD alarms.cc
+    ask_others.cc cluster.cc cluster_status.cc directory_log.cc link_watch.cc member.cc
     member_options.cc member_place.cc numeric_address.cc rejoin.cc
   DEPS lissom::cluster_node lissom::links)
 find_package(nlohmann_json REQUIRED)

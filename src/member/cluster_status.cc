@@ -8,6 +8,7 @@
 #include "absl/strings/strip.h"
 #include "nlohmann/json.hpp"
 #include "src/cluster/map/plan.h"
+#include "src/member/alarms.h"
 #include "src/member/numeric_address.h"
 
 namespace lissom {
@@ -105,6 +106,7 @@ ClusterStatus StatusOf(Member& member) {
                           .reports = member.Reports(),
                           .servers_wanted = member.servers_wanted()};
   status.map = member.map();
+  status.alarms = FindAlarms(status);
   return status;
 }
 

@@ -21,10 +21,10 @@ inline constexpr uint16_t kServerPortOffset = 10'000;
 
 // Something that an operator should look at.
 struct Alarm {
-  std::string name;                  // Of its kind, for programs: "disk_full".
+  std::string name = {};             // Of its kind, for programs: "disk_full".
   cluster::ServerNumber server = 0;  // 0: it is about the whole cluster.
-  std::string text;                  // What is wrong.
-  std::string advice;                // What to do about it.
+  std::string text = {};             // What is wrong.
+  std::string advice = {};           // What to do about it.
 };
 
 struct ClusterStatus {
@@ -44,6 +44,11 @@ struct ClusterStatus {
   std::vector<cluster::ServerReport> reports = {};
   std::vector<Alarm> alarms = {};
   size_t servers_wanted = 0;  // See Scaler. 0: not known yet.
+
+  cluster::ServerReport ReportOf(cluster::ServerNumber server) const {
+    return server <= reports.size() ? reports[server - 1]
+                                    : cluster::ServerReport();
+  }
 };
 
 ClusterStatus StatusOf(Member& member);

@@ -98,6 +98,8 @@ class Member final {
   // Whether the cluster exists and this server has completed its handshakes
   // with the others, so that calls can succeed.
   bool ready() const { return node_->ready(); }
+  // Node::caught_up.
+  bool caught_up() const { return node_->caught_up(); }
   // Returns OK until the server has failed. Then the server no longer answers,
   // and its owner should close it. The message says what to do.
   // kDataLoss: the server was replaced, or other servers remember a later state

@@ -123,6 +123,7 @@ class Controller {
   std::string refusal() const;
   std::vector<ServerNumber> DownServers() const;
   std::vector<ServerReport> Reports() const;
+  bool caught_up() const { return ready(); }
   size_t servers_wanted() const { return autoscaling_.servers_wanted(); }
   // The number that Handshake has returned last.
   const std::atomic<uint64_t>& newest_link() const { return newest_link_; }

@@ -103,6 +103,9 @@ class Node final : public Receiver, private Controller::Workers {
   size_t workers() const { return options_.workers; }
   // Whether calls can succeed.
   bool ready() const { return controller_.ready(); }
+  // Whether it is ready, and has got the writes that it missed before its start
+  // from all servers that answer. Later faults of links do not make it false.
+  bool caught_up() const { return controller_.caught_up(); }
   // OK until the node has failed. Then it does nothing any more, and calls end
   // with this error. kDataLoss: its data are old or lost
   // (HeartbeatTable::Handshake, Membership::Check), or it was replaced.

@@ -23,9 +23,14 @@ struct ServerReport {
   bool refuses_writes = false;  // Its database does.
   bool is_disk_full = false;    // That is the reason.
 
-  // Partitions whose replicas may differ, and which anti-entropy has to visit.
+  // Partitions of which it may lack writes that other servers have.
   uint32_t partitions_to_repair = 0;
   uint32_t damaged_records = 0;  // That wait for their repair.
+
+  uint32_t unreadable_slots = 0;  // Hash slots that its disk cannot read whole.
+  uint32_t silent_servers = 0;    // That do not answer its requests.
+  // How many reads of eventual keys have met siblings since it started.
+  uint64_t conflicts = 0;
 
   bool operator==(const ServerReport&) const = default;
 };

@@ -1,0 +1,255 @@
+#include "src/member/alarms.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "src/cluster/map/majority.h"
+
+namespace lissom {
+namespace {
+
+using cluster::Contains;
+using cluster::ServerNumber;
+using cluster::ServerReport;
+using Alarms = std::vector<Alarm>;
+
+constexpr int kNearlyFullPercent = 90;
+
+// The servers that are neither gone nor down, with their reports.
+std::vector<std::pair<ServerNumber, ServerReport>> LiveReports(
+    const ClusterStatus& status) {
+  std::vector<std::pair<ServerNumber, ServerReport>> reports;
+  for (const cluster::Server& server : status.map->servers) {
+    if (server.state == cluster::Server::State::kGone ||
+        Contains(status.down, server.number)) {
+      continue;
+    }
+    reports.emplace_back(server.number, status.ReportOf(server.number));
+  }
+  return reports;
+}
+
+// The servers that count for no majority now.
+std::vector<ServerNumber> NotWorking(const ClusterStatus& status) {
+  std::vector<ServerNumber> servers = status.down;
+  for (const auto& [server, report] : LiveReports(status)) {
+    if (report.refuses_writes) servers.push_back(server);
+  }
+  return servers;
+}
+
+// --- One function for each kind of alarm -------------------------------------
+
+void AddNoMajority(const ClusterStatus& status, Alarms* alarms) {
+  const std::vector<cluster::PartitionNumber> partitions =
+      cluster::FindWithoutMajority(*status.map, NotWorking(status));
+  if (partitions.empty()) return;
+  alarms->push_back(
+      {.name = "no_majority",
+       .text = cluster::DescribeWithoutMajority(partitions),
+       .advice = cluster::FindWithoutMajority(*status.map, status.down).empty()
+                     ? "make the servers accept writes again"
+                     : absl::StrCat("start the servers that are down. ",
+                                    cluster::kRestoreAdvice)});
+}
+
+void AddNoVoters(const ClusterStatus& status, Alarms* alarms) {
+  const std::vector<ServerNumber> absent = NotWorking(status);
+  const std::vector<ServerNumber>& voters = status.map->voters;
+  const auto working = static_cast<size_t>(std::count_if(
+      voters.begin(), voters.end(),
+      [&](ServerNumber voter) { return !Contains(absent, voter); }));
+  if (voters.empty() || working > voters.size() / 2) return;
+  alarms->push_back(
+      {.name = "no_voter_majority",
+       .text = absl::StrCat("no majority of the voters (",
+                            absl::StrJoin(voters, ", "),
+                            ") works, so no server can join or be replaced"),
+       .advice =
+           absl::StrCat("bring the voters back. ", cluster::kRestoreAdvice)});
+}
+
+// REPLACE cannot remove a server that a partition without a majority waits for.
+void AddDown(const ClusterStatus& status, Alarms* alarms) {
+  if (status.down.empty()) return;
+  cluster::ServerSet needed;
+  for (const cluster::PartitionNumber partition :
+       cluster::FindWithoutMajority(*status.map, status.down)) {
+    for (const ServerNumber owner : status.map->partitions[partition].owners())
+      needed.Insert(owner);
+  }
+  for (const ServerNumber server : status.down) {
+    alarms->push_back(
+        {.name = "server_down",
+         .server = server,
+         .text = absl::StrCat("server ", server, " is down"),
+         .advice =
+             needed.Contains(server)
+                 ? "start it, because partitions without a majority need it"
+                 : absl::StrCat("start it, or use LISSOM REPLACE ", server)});
+  }
+}
+
+void AddNoLink(const ClusterStatus& status, Alarms* alarms) {
+  for (const ServerNumber server : status.not_connected) {
+    if (Contains(status.down, server)) continue;
+    alarms->push_back(
+        {.name = "no_link",
+         .server = server,
+         .text = absl::StrCat("server ", server, " is not connected"),
+         .advice = absl::StrCat("check that it runs, and that server ",
+                                status.self, " can reach its address")});
+  }
+}
+
+void AddRefusedWrites(const ClusterStatus& status, Alarms* alarms) {
+  for (const auto& [server, report] : LiveReports(status)) {
+    if (!report.refuses_writes) continue;
+    if (report.is_disk_full) {
+      alarms->push_back(
+          {.name = "disk_full",
+           .server = server,
+           .text = absl::StrCat("the disk of server ", server, " is full"),
+           .advice = "free some space there, or raise its --max-disk"});
+    } else {
+      alarms->push_back(
+          {.name = "writes_refused",
+           .server = server,
+           .text = absl::StrCat("the database of server ", server,
+                                " refuses writes"),
+           .advice = "its log names the cause; remove that, or replace it"});
+    }
+  }
+}
+
+void AddDamage(const ClusterStatus& status, Alarms* alarms) {
+  for (const auto& [server, report] : LiveReports(status)) {
+    if (report.unreadable_slots != 0) {
+      alarms->push_back(
+          {.name = "unreadable_data",
+           .server = server,
+           .text = absl::StrCat("server ", server, " cannot read all of ",
+                                report.unreadable_slots, " hash slots"),
+           .advice = absl::StrCat("check its disk. If other servers have "
+                                  "copies, start it with --rejoin ",
+                                  server)});
+    }
+    if (report.damaged_records != 0) {
+      alarms->push_back(
+          {.name = "damaged_records",
+           .server = server,
+           .text = absl::StrCat("server ", server, " has ",
+                                report.damaged_records, " damaged records"),
+           .advice = "a majority of the other copies repairs them; without "
+                     "one, SET the keys again"});
+    }
+  }
+}
+
+void AddLostReplicas(const ClusterStatus& status, Alarms* alarms) {
+  size_t lost = 0;
+  for (const cluster::PartitionMap& partition : status.map->partitions) {
+    for (const cluster::Replica& replica : partition.replicas()) {
+      if (replica.server == 0) ++lost;
+    }
+  }
+  if (lost == 0) return;
+  alarms->push_back(
+      {.name = "lost_replicas",
+       .text = absl::StrCat(lost, " copies of partitions are lost"),
+       .advice = "the cluster makes them again if it has a server for each "
+                 "copy; let one join if it has not"});
+}
+
+void AddNearlyFull(const ClusterStatus& status, Alarms* alarms) {
+  for (const auto& [server, report] : LiveReports(status)) {
+    if (report.is_disk_full || report.disk_percent < kNearlyFullPercent)
+      continue;
+    alarms->push_back(
+        {.name = "disk_nearly_full",
+         .server = server,
+         .text = absl::StrCat("the disk of server ", server, " is ",
+                              int{report.disk_percent}, " % full"),
+         .advice = "free some space there, or let another server join"});
+  }
+}
+
+void AddNoSpare(const ClusterStatus& status, Alarms* alarms) {
+  const std::vector<cluster::Server>& servers = status.map->servers;
+  const auto machines = static_cast<size_t>(
+      std::count_if(servers.begin(), servers.end(), [&](const auto& server) {
+        return server.state != cluster::Server::State::kGone &&
+               !(server.IsIdleSpare() && Contains(status.down, server.number));
+      }));
+  if (status.servers_wanted <= machines) return;
+  alarms->push_back({.name = "no_spare",
+                     .text = "the cluster wants a spare, and has none",
+                     .advice = "start a server with --join and --spare"});
+}
+
+using AddAlarms = void (*)(const ClusterStatus&, Alarms*);
+constexpr AddAlarms kAlarmKinds[] = {
+    AddNoMajority,     //
+    AddNoVoters,       //
+    AddDown,           //
+    AddNoLink,         //
+    AddRefusedWrites,  //
+    AddDamage,         //
+    AddLostReplicas,   //
+    AddNearlyFull,     //
+    AddNoSpare,        //
+};
+
+// --- Servers that catch up ---------------------------------------------------
+
+void DescribeHealing(const ClusterStatus& status,
+                     std::vector<std::string>* texts) {
+  for (const auto& [server, report] : LiveReports(status)) {
+    if (!report.is_known) {
+      if (status.map->level < cluster::kSecondLevel) continue;
+      texts->push_back(
+          absl::StrCat("server ", server, " has not reported its state yet"));
+    } else if (report.partitions_to_repair != 0) {
+      texts->push_back(absl::StrCat("server ", server, " may lack writes in ",
+                                    report.partitions_to_repair,
+                                    " partitions, and catches up"));
+    } else if (report.silent_servers != 0) {
+      texts->push_back(absl::StrCat("server ", server, " gets no answers from ",
+                                    report.silent_servers, " of the others"));
+    }
+  }
+}
+
+}  // namespace
+
+std::vector<Alarm> FindAlarms(const ClusterStatus& status) {
+  Alarms alarms;
+  if (status.map == nullptr) return alarms;
+  for (const AddAlarms add : kAlarmKinds) add(status, &alarms);
+  return alarms;
+}
+
+// While a server does not work, the others cannot finish their checks. Their
+// reports would only repeat the cause.
+std::string DescribeUnhealthy(const ClusterStatus& status) {
+  Alarms alarms;
+  for (const AddAlarms add :
+       {AddNoMajority, AddDown, AddNoLink, AddRefusedWrites, AddDamage}) {
+    add(status, &alarms);
+  }
+  std::vector<std::string> texts;
+  for (const Alarm& alarm : alarms) {
+    // A server that was just killed is disconnected, but is not down yet.
+    texts.push_back(alarm.name == "no_link"
+                        ? alarm.text
+                        : absl::StrCat(alarm.text, ": ", alarm.advice));
+  }
+  if (texts.empty()) DescribeHealing(status, &texts);
+  return absl::StrJoin(texts, "; ");
+}
+
+}  // namespace lissom
