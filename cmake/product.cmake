@@ -81,7 +81,8 @@ endif()
 
 if(LISSOM_CLUSTER)
   lissom_addition(cluster PARTS cluster_map cluster_record cluster_store cluster_wire cluster_proto
-    cluster_control cluster_frames cluster_worker cluster_node links member)
+    cluster_control cluster_frames cluster_worker cluster_backup cluster_node cluster_restore
+    links member)
   target_link_libraries(lissom_cluster
     PRIVATE absl::strings absl::flat_hash_map PkgConfig::protobuf Threads::Threads)
 endif()

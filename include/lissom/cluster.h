@@ -217,6 +217,23 @@ struct ClusterOptions {
   ScalingOptions scaling = {};
 
   TlsOptions tls = {};
+
+  // Where this server writes its parts of backups. The directory above it must
+  // exist. Servers may share one. Empty: PATH.backups, beside its own
+  // directory.
+  std::string backup_directory = {};
+};
+
+struct RestoreOptions {
+  // The parts of one backup, or directories that contain them. Or else the
+  // directories that are left of a cluster, whose servers have stopped.
+  std::vector<std::string> sources = {};
+  // Needed if the new cluster has several servers: any word that is the same
+  // for all of them, and that no earlier restore had.
+  std::string id = {};
+  // Go on even if acknowledged writes may be missing, and deleted keys may come
+  // back, because a part or a directory is missing or old.
+  bool accept_loss = false;
 };
 
 struct CallOptions {
@@ -272,6 +289,21 @@ class LISSOM_EXPORT Cluster final {
   // Others: those of DB::Open.
   static absl::StatusOr<std::unique_ptr<Cluster>> Open(
       const ClusterOptions& options, const std::string& path);
+
+  // Writes the directory `path` for one server of a new cluster, which has the
+  // keys of `restore.sources`. Then start the server with Open and the same
+  // options. Each server in ClusterOptions::servers needs its own call, with
+  // equal sources, and takes only its share. Unset numbers of copies and
+  // partitions stay as they were. Servers and contexts of the old cluster are
+  // refused by the new one. Returns a report for the operator.
+  // The sources are not changed, and after an error neither is `path`.
+  // kFailedPrecondition: acknowledged writes may be missing, and the message
+  // says which; or `path` is not empty; or a server is running in a source.
+  // kInvalidArgument: the sources do not belong together, or options are wrong.
+  // kDataLoss: a source is incomplete or damaged.
+  static absl::StatusOr<std::string> Restore(const ClusterOptions& options,
+                                             const std::string& path,
+                                             const RestoreOptions& restore);
 
   ~Cluster();  // Calls Close(). If that fails, it logs the error.
   Cluster(const Cluster&) = delete;
@@ -416,6 +448,18 @@ class LISSOM_EXPORT Cluster final {
   // Gives a server another share of the data: see ClusterOptions::weight.
   // kInvalidArgument: `weight` is not a valid weight.
   absl::Status SetWeight(int server, double weight);
+
+  // Has each server write its part of a backup to NAME/server-N in its
+  // ClusterOptions::backup_directory. Together the parts have every write that
+  // was acknowledged before this call. Reads and writes go on meanwhile.
+  // kInvalidArgument: `name` is not up to 64 letters, digits, '-', '_' and '.'.
+  // kFailedPrecondition: no part was written, because a server is down, the
+  // name exists, another backup is being made, or the feature level is too low.
+  // kAborted: a part is missing. The message names its server.
+  // kUnavailable: the servers have not agreed to begin; try again.
+  // kDataLoss, kCancelled: as for the calls on keys.
+  absl::Status Backup(const std::string& name,
+                      absl::Duration timeout = absl::Hours(1));
 
   // Reads the files of ClusterOptions::tls again. New links use them. If an
   // authority was removed, all links are opened anew.

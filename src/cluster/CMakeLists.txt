@@ -1,4 +1,4 @@
 # The cluster layer; README.md describes its folders.
-foreach(folder map record wire store worker control node)
+foreach(folder map record wire store worker control backup node restore)
   add_subdirectory(${folder})
 endforeach()

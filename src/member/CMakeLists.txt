@@ -2,8 +2,8 @@
 lissom_library(member
   COLD alarms.cc
     ask_others.cc cluster.cc cluster_status.cc directory_log.cc link_watch.cc member.cc
-    member_options.cc member_place.cc numeric_address.cc rejoin.cc
-  DEPS lissom::cluster_node lissom::links)
+    member_options.cc member_place.cc numeric_address.cc rejoin.cc restore_member.cc
+  DEPS lissom::cluster_node lissom::cluster_restore lissom::links)
 find_package(nlohmann_json REQUIRED)
 target_link_libraries(lissom_member PRIVATE nlohmann_json::nlohmann_json)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")

@@ -13,6 +13,7 @@
 #include "src/member/cluster_status.h"
 #include "src/member/directory_log.h"
 #include "src/member/member.h"
+#include "src/member/restore_member.h"
 #include "src/member/weight.h"
 #include "util/error.h"
 #include "util/fork.h"
@@ -80,6 +81,7 @@ absl::StatusOr<MemberOptions> MemberOptionsOf(const ClusterOptions& options,
                           .log = options.db.info_log,
                           .spare = options.spare,
                           .scaling = options.scaling};
+  member.backup_directory = options.backup_directory;
   Options& db = member.db;
   if (db.clock != nullptr) member.clock = db.clock;
   if (db.file_system == nullptr) db.file_system = FileSystem::Posix();
@@ -312,6 +314,28 @@ std::string Cluster::DescribeJson() const {
 
 absl::Status Cluster::WaitUntilSettled(absl::Duration timeout) {
   return impl_->Run([&] { return impl_->member().AwaitSettled(timeout); });
+}
+
+absl::Status Cluster::Backup(const std::string& name, absl::Duration timeout) {
+  return impl_->Run([&]() -> absl::Status {
+    LISSOM_RETURN_IF_ERROR(impl_->member().AwaitReady(CallOptions().timeout));
+    PendingReply pending;
+    impl_->member().Backup(name, timeout, [&pending](absl::Status status) {
+      if (status.ok()) return pending.Set(Reply());
+      pending.Set(std::move(status));
+    });
+    return pending.Wait().status();
+  });
+}
+
+absl::StatusOr<std::string> Cluster::Restore(const ClusterOptions& options,
+                                             const std::string& path,
+                                             const RestoreOptions& restore) {
+  return Guarded([&]() -> absl::StatusOr<std::string> {
+    LISSOM_ASSIGN_OR_RETURN(MemberOptions member,
+                            MemberOptionsOf(options, path));
+    return RestoreMember(std::move(member), restore);
+  });
 }
 
 absl::Status Cluster::Leave(int server) {

@@ -6,7 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "lissom/file_system.h"
 #include "lissom/status.h"
+#include "src/cluster/backup/backup_part.h"
 #include "src/member/member_place.h"
 #include "src/member/numeric_address.h"
 #include "src/member/rejoin.h"
@@ -69,6 +71,13 @@ absl::StatusOr<std::unique_ptr<Member>> Member::Open(MemberOptions options) {
 
 // Listen first, so that no database is created if the address is in use.
 absl::Status Member::OpenAll() {
+  std::shared_ptr<FileSystem>& files = options_.db.file_system;
+  if (files == nullptr) files = FileSystem::Posix();
+  LISSOM_RETURN_IF_ERROR(cluster::CheckIsNoPart(*files, options_.directory));
+  if (options_.backup_directory.empty()) {
+    options_.backup_directory =
+        cluster::DefaultBackupDirectory(options_.directory);
+  }
   LISSOM_RETURN_IF_ERROR(transport_.Listen(options_.address));
   LISSOM_ASSIGN_OR_RETURN(NumericAddress own,
                           NumericAddress::Parse(options_.address));
@@ -113,7 +122,9 @@ absl::Status Member::OpenNode(std::optional<cluster::JoinOptions> rejoins) {
                            .clock = options_.clock,
                            .log = options_.log,
                            .spare_weight = options_.spare ? options_.weight : 0,
-                           .scaling = options_.scaling},
+                           .scaling = options_.scaling,
+                           .backup_directory = options_.backup_directory,
+                           .file_system = options_.db.file_system},
                           *db_));
   watch_.emplace(*node_, *options_.clock);
   return absl::OkStatus();

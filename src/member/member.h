@@ -71,6 +71,11 @@ class Member final {
   // to leave is down, or is the only one of the cluster.
   void Change(cluster::MapChange change, absl::Duration timeout,
               std::function<void(absl::Status)> done);
+  // As Node::Backup.
+  void Backup(const std::string& name, absl::Duration timeout,
+              std::function<void(absl::Status)> done) {
+    node_->Backup(name, timeout, std::move(done));
+  }
   // Waits until it is safe to lose or stop one more server: Node::AwaitSettled
   // succeeds, and all servers work. kUnavailable: not yet; the message says
   // what is left and which servers are down.

@@ -83,6 +83,9 @@ struct MemberOptions {
   ScalingOptions scaling = {};
 
   TlsOptions tls = {};
+
+  // Where it writes its parts of backups. Empty: DefaultBackupDirectory.
+  std::string backup_directory = {};
 };
 
 // Returns the options with all addresses in canonical form, so that equal

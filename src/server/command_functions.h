@@ -24,6 +24,7 @@ void RunSetNx(Invocation& call);
 void RunLissomLevel(Invocation& call);
 
 // map_commands.cc
+void RunLissomBackup(Invocation& call);
 void RunLissomLeave(Invocation& call);
 void RunLissomOwners(Invocation& call);
 void RunLissomReplace(Invocation& call);

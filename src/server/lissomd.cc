@@ -112,6 +112,8 @@ absl::Status Run(int argc, char** argv) {
                           ParseCommandLine({argv + 1, argv + argc}));
   if (!line.text.empty()) return Print(line.text);
   if (line.task != nullptr) {
+    IgnoreWriteSignals();
+    RaiseFileLimit();
     LISSOM_ASSIGN_OR_RETURN(const std::string text, line.task());
     return Print(text);
   }

@@ -129,6 +129,25 @@ void AddSecurityFlags(tools::Arguments app, Flags& flags) {
       .ValueName("NAME:RIGHTS");
 }
 
+void AddBackupFlags(tools::Arguments app, Flags& flags) {
+  app.AddOption("--backup-dir", flags.backup_directory,
+                "Where LISSOM BACKUP writes this server's part. (default: "
+                "DIR.backups, beside --dir)")
+      .ValueName("DIR");
+  app.AddOption(
+         "--restore", flags.restore,
+         "Writes --dir for a server of a new cluster, and ends. It reads all "
+         "parts of a backup, or the directories that are left of a cluster.")
+      .ValueName("DIR");
+  app.AddOption("--restore-id", flags.restore_id,
+                "With --restore and --servers: a word that is the same for all "
+                "servers, and new for each restore.")
+      .ValueName("WORD");
+  app.AddFlag(
+      "--accept-loss", flags.accept_loss,
+      "With --restore: go on even if acknowledged writes may be missing.");
+}
+
 void AddScalingFlags(tools::Arguments app, Flags& flags) {
   app.AddFlag("--spare", flags.spare,
               "With --join: keep no data until the cluster needs this server.");
@@ -210,6 +229,7 @@ absl::StatusOr<std::string> ParseFlags(std::vector<std::string> arguments,
   const tools::Arguments app = parser.arguments();
   AddFlags(app, flags);
   AddSecurityFlags(app, flags);
+  AddBackupFlags(app, flags);
   AddScalingFlags(app, flags);
   app.SetFooter(kFooter);
   LISSOM_RETURN_IF_ERROR(AddConfiguration(app, &arguments));

@@ -34,6 +34,11 @@ struct Flags {
 
   std::string users;
   std::string make_user;
+
+  std::string backup_directory;
+  std::vector<std::string> restore;
+  std::string restore_id;
+  bool accept_loss = false;
   std::string tls_dir;
   bool allow_plain_links = false;
   bool allow_plain_clients = false;

@@ -20,6 +20,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "src/member/cluster_status.h"
+#include "src/member/restore_member.h"
 #include "src/member/weight.h"
 #include "src/server/lissomd_flags.h"
 #include "util/status_macros.h"
@@ -260,6 +261,22 @@ CommandLine::Task TaskOf(const Flags& flags) {
   return nullptr;
 }
 
+// Null: the flags want no restore.
+absl::StatusOr<CommandLine::Task> RestoreTaskOf(const Flags& flags,
+                                                const MemberOptions& member) {
+  if (flags.restore.empty()) {
+    if (!flags.accept_loss && flags.restore_id.empty())
+      return CommandLine::Task();
+    return UsageError(flags.accept_loss ? "--accept-loss" : "--restore-id",
+                      "it needs --restore");
+  }
+  const RestoreOptions restore = {.sources = flags.restore,
+                                  .id = flags.restore_id,
+                                  .accept_loss = flags.accept_loss};
+  return CommandLine::Task(
+      [member, restore] { return RestoreMember(member, restore); });
+}
+
 absl::StatusOr<LissomdOptions> OptionsOf(const Flags& flags) {
   if (flags.directory.empty()) {
     return absl::InvalidArgumentError("--dir is required");
@@ -278,6 +295,7 @@ absl::StatusOr<LissomdOptions> OptionsOf(const Flags& flags) {
 
   MemberOptions& member = options.member;
   member.directory = flags.directory;
+  member.backup_directory = flags.backup_directory;
   member.address = ServerAddress(options.clients);
   LISSOM_ASSIGN_OR_RETURN(member.servers, ParseServers(flags, options.clients));
   LISSOM_ASSIGN_OR_RETURN(member.copies,
@@ -314,6 +332,7 @@ absl::StatusOr<CommandLine> ParseCommandLine(
   line.task = TaskOf(flags);
   if (line.task != nullptr) return line;
   LISSOM_ASSIGN_OR_RETURN(line.options, OptionsOf(flags));
+  LISSOM_ASSIGN_OR_RETURN(line.task, RestoreTaskOf(flags, line.options.member));
   return line;
 }
 

@@ -120,6 +120,11 @@ absl::Status LissomdServer::Serve(const LissomdOptions& options,
                     [this](absl::Duration timeout, auto done) {
                       settled_waits_.Add(timeout, std::move(done));
                     },
+                .backup =
+                    [&member](const std::string& name, absl::Duration timeout,
+                              auto done) {
+                      member.Backup(name, timeout, std::move(done));
+                    },
                 .debug = options.debug,
                 .faults = &faults_,
                 .users = users_},

@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "src/cluster/map/backup_pause.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/hash_slot.h"
 #include "src/cluster/map/plan.h"
@@ -29,7 +30,7 @@ using cluster::ServerNumber;
 
 // A client may retry after TRYAGAIN, because changes are idempotent.
 std::string ErrorText(const absl::Status& status) {
-  const bool is_final = absl::IsNotFound(status) ||
+  const bool is_final = absl::IsNotFound(status) || absl::IsAborted(status) ||
                         absl::IsInvalidArgument(status) ||
                         absl::IsFailedPrecondition(status);
   return absl::StrCat(is_final ? "ERR " : "TRYAGAIN ", status.message());
@@ -125,6 +126,28 @@ void WriteNumbers(const std::vector<ServerNumber>& numbers,
 }
 
 }  // namespace
+
+void RunLissomBackup(Invocation& call) {
+  constexpr int64_t kMaxMillis = 86'400'000;
+  if (call.arguments.size() > 4) return call.reply.Error("ERR syntax error");
+  absl::Duration limit = absl::Hours(1);
+  if (call.arguments.size() == 4) {
+    const std::optional<int64_t> millis = resp::ParseInteger(call.arguments[3]);
+    if (!millis.has_value() || *millis < 1 || *millis > kMaxMillis) {
+      return call.reply.Error(absl::StrCat(
+          "ERR the time is a number of milliseconds from 1 to ", kMaxMillis));
+    }
+    limit = absl::Milliseconds(*millis);
+  }
+  const absl::Status valid = cluster::CheckBackupName(call.arguments[2]);
+  if (!valid.ok()) return call.reply.Error(ErrorText(valid));
+  call.answer.late = [backup = call.server.backup, name = call.arguments[2],
+                      limit](absl::Duration, const TakeReply& take) {
+    backup(name, limit, [take](const absl::Status& status) {
+      take(ReplyOf(status.ok() ? absl::StatusOr<std::string>("OK") : status));
+    });
+  };
+}
 
 void RunLissomLeave(Invocation& call) {
   ChangeServer(call, MapChange::Kind::kLeave);

@@ -50,6 +50,10 @@ struct ServerFacts {
       change;
   std::function<void(absl::Duration timeout, std::function<void(absl::Status)>)>
       await_settled;
+  // cluster::Node::Backup.
+  std::function<void(const std::string& name, absl::Duration timeout,
+                     std::function<void(absl::Status)>)>
+      backup = nullptr;
 
   bool debug = false;            // DEBUG is allowed.
   LinkFaults* faults = nullptr;  // Null: there are no links to disturb.

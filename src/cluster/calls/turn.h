@@ -70,6 +70,10 @@ class Turn {
     }
     return MajorityCounts(partition(number), answering);
   }
+  // Rule P1: while a backup is being made, the server deletes no records.
+  bool IsPausedForBackup() const {
+    return !map->backup.empty() && options.left_out != Rule::kP1;
+  }
   // Whether this server must give up all its records. If so, it does not act as
   // a fallback either.
   bool IsLeaving() const {

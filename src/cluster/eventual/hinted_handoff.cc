@@ -58,6 +58,7 @@ void HintedHandoff::BeginRounds() {
 // requests only probe the silent owners: they change no data, whether they are
 // answered or not.
 bool HintedHandoff::CanBegin(PartitionNumber partition) {
+  if (turn_.IsPausedForBackup()) return false;
   for (const ServerNumber owner : turn_.partition(partition).owners()) {
     if (turn_.peers.IsSilent(owner, turn_.now) &&
         turn_.peers.ShouldTry(owner, turn_.now)) {
@@ -138,7 +139,7 @@ absl::StatusOr<bool> HintedHandoff::SendNext(Rounds::iterator it) {
 void HintedHandoff::Delete(Rounds::iterator it, const VectorClock& sent) {
   const std::string& key = *it->second.key;
   const absl::StatusOr<StoredVersions> copy = store_.GetVersions(key);
-  if (!copy.ok() || copy->record.clock != sent ||
+  if (turn_.IsPausedForBackup() || !copy.ok() || copy->record.clock != sent ||
       !store_.DeleteVersions(key).ok()) {
     it->second.changed = turn_.now;
   }

@@ -1,4 +1,4 @@
 lissom_library(cluster_map
   SRCS majority.cc map.cc hash_slot.cc
-  COLD change.cc check_step.cc domains.cc map_bytes.cc placement.cc plan.cc voters.cc
+  COLD backup_pause.cc change.cc check_step.cc domains.cc map_bytes.cc placement.cc plan.cc voters.cc
   DEPS lissom::util)

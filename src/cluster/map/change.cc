@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "src/cluster/map/backup_pause.h"
 #include "src/cluster/map/check_step.h"
 #include "src/cluster/map/voters.h"
 #include "util/status_macros.h"
@@ -46,6 +47,10 @@ absl::StatusOr<Map> Join(const Map& map, const Server& joining) {
         "this directory was that of server ", known->number,
         ", which is no server of the cluster any more, and its data are old. "
         "Join with a new directory"));
+  }
+  if (!map.backup.empty()) {
+    return absl::UnavailableError(absl::StrCat(
+        "servers can join again when the backup ", map.backup, " is made"));
   }
   LISSOM_RETURN_IF_ERROR(CheckWeight(joining.weight));
   LISSOM_RETURN_IF_ERROR(CheckAddress(map, joining.address));
@@ -215,6 +220,10 @@ absl::StatusOr<Map> Change(const Map& map, const MapChange& change) {
       return SetWeight(map, change.server, change.weight);
     case MapChange::Kind::kMakeSpare:
       return MakeSpare(map, change.server, change.weight);
+    case MapChange::Kind::kBeginBackup:
+      return BeginBackup(map, change.backup, change.backup_id);
+    case MapChange::Kind::kEndBackup:
+      return EndBackup(map, change.backup_id);
     case MapChange::Kind::kTakeIn:
     case MapChange::Kind::kRelease:
       return UseSpare(map, change.server,
@@ -226,7 +235,7 @@ absl::StatusOr<Map> Change(const Map& map, const MapChange& change) {
 }  // namespace
 
 absl::StatusOr<Map> Apply(const Map& map, const MapChange& change) {
-  if (change.kind != MapChange::Kind::kJoin &&
+  if (change.kind != MapChange::Kind::kJoin && change.backup_id == 0 &&
       (change.server == 0 || change.server > map.servers.size())) {
     return absl::NotFoundError(
         absl::StrCat("the cluster has never had a server ", change.server));

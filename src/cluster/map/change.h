@@ -4,6 +4,7 @@
 #define LISSOM_SRC_CLUSTER_MAP_CHANGE_H_
 
 #include <cstdint>
+#include <string>
 
 #include "absl/status/statusor.h"
 #include "src/cluster/map/map.h"
@@ -27,6 +28,9 @@ struct MapChange {
     // The spare `server` gets its weight, or gives it up.
     kTakeIn,
     kRelease,
+    // The pause for the backup `backup_id` begins or ends: see backup_pause.h.
+    kBeginBackup,
+    kEndBackup,
   };
 
   Kind kind = Kind::kJoin;
@@ -37,6 +41,8 @@ struct MapChange {
   // Not 0: the change is refused unless the map has this version. So two
   // planners cannot both act on the same facts.
   uint64_t only_after = 0;
+  std::string backup = {};  // Its name.
+  uint64_t backup_id = 0;
 };
 
 // Returns the next map, with `change` applied. Returns the same map, with the
@@ -52,6 +58,7 @@ struct MapChange {
 //   server can be replaced even then: its copies wait for the next server that
 //   joins, which may have the same address), or
 // - a partition would lose so many copies that no majority is left.
+// kUnavailable: a server wants to join while a backup is being made.
 absl::StatusOr<Map> Apply(const Map& map, const MapChange& change);
 
 }  // namespace lissom::cluster

@@ -128,6 +128,7 @@ struct Map {
   // server joins, no sweep removes records, and no server deletes records that
   // it has moved or handed off.
   std::string backup = {};
+  uint64_t backup_id = 0;  // A random number of that backup. 0: none.
 
   PartitionNumber PartitionOf(HashSlot slot) const {
     return static_cast<PartitionNumber>(slot * partitions.size() /

@@ -152,6 +152,7 @@ void AppendFields(std::string* bytes, const Map& map) {
   if (!map.backup.empty()) {
     AppendTag(bytes, Tag::kBackup);
     AppendLengthPrefixed(bytes, map.backup);
+    AppendVarint64(bytes, map.backup_id);
   }
 }
 
@@ -169,7 +170,8 @@ bool ReadField(Decoder* decoder, Tag tag, Map* map) {
       }
       return true;
     case Tag::kBackup:
-      return ReadText(decoder, &map->backup);
+      return ReadText(decoder, &map->backup) &&
+             decoder->ReadVarint64(&map->backup_id);
   }
   return false;
 }

@@ -62,7 +62,7 @@ class Planner {
     }
     OrderOwners();
     next_.voters = NextVoters(map_, reports_.is_down);
-    RemoveServers();
+    if (map_.backup.empty()) RemoveServers();  // A backup needs their parts.
     if (next_ == map_) return std::nullopt;
     ++next_.version;
     LISSOM_DCHECK(CheckStep(map_, next_).ok());

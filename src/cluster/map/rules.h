@@ -22,6 +22,7 @@ enum class Rule : uint8_t {
   kB5,  // Only what a majority has is copied from owner to owner.
   kB6,  // A refused write is retried only if that is certainly safe.
   kV1,  // No two eventual writes share an event (new_version.h).
+  kP1,  // During a backup no server deletes records that it has passed on.
 };
 
 // The rule that a test switches off, to check that the simulator finds the bug.

@@ -91,6 +91,7 @@ absl::Status Controller::Start(Transport& transport, Numbers& numbers) {
 
 absl::Status Controller::Step() {
   updates_.EndOverdue();  // The rest may fail for as long as the disk is full.
+  if (ready()) backups_.Step(self(), *transport_, random_);
   LISSOM_RETURN_IF_ERROR(ResumeWrites());
   AskToJoin();
   LISSOM_RETURN_IF_ERROR(TakeLearnedMap());
@@ -105,7 +106,8 @@ absl::Duration Controller::NextWait() const {
       next_heartbeat_ - parts_.heartbeat_clock->Monotonic();
   if (!ready()) return until_heartbeat;  // Until then UpdateMap runs no timers.
   return std::min(until_heartbeat,
-                  updates_.NextTimer() - options_.clock->Monotonic());
+                  std::min(updates_.NextTimer(), backups_.NextTimer()) -
+                      options_.clock->Monotonic());
 }
 
 // The database resumes automatically only after transient errors. Each attempt
@@ -167,6 +169,7 @@ void Controller::Adopt(const std::shared_ptr<const Map>& map) {
   transport_->SetServers(std::move(others));
   // A server that was replaced must not delete what may exist nowhere else.
   if (belongs) parts_.workers.AdoptMap(map);
+  if (belongs) backups_.Adopt(map);
 }
 
 absl::Status Controller::StartWorkersWhenMet() {
@@ -186,6 +189,7 @@ absl::Status Controller::StartWorkers() {
   const ServerNumber self = this->self();
   LISSOM_RETURN_IF_ERROR(parts_.workers.StartWorkers(map, self));
   has_workers_ = true;
+  backups_.Adopt(map);
   {
     MutexLock lock(mu_);
     standing_->Begin(options_.clock->Monotonic());
@@ -280,7 +284,7 @@ absl::Status Controller::GiveUp() {
   if (why.ok()) return absl::OkStatus();
   transport_->Reconnect();
   parts_.workers.FailWorkers(why);
-  updates_.Stop(why);
+  Stop(why);
   Quietly([&] {
     options_.log->Log(
         absl::IsCancelled(why) ? LogLevel::kInfo : LogLevel::kError,
@@ -393,6 +397,7 @@ void Controller::TakeRefusal(ServerNumber server, const absl::Status& why,
 
 bool Controller::IsControlMessage(const Body& body) {
   return std::holds_alternative<Heartbeats>(body) ||
+         std::holds_alternative<BackupMessage>(body) ||
          std::holds_alternative<MapMessage>(body) ||
          std::holds_alternative<CaughtUp>(body);
 }
@@ -400,6 +405,8 @@ bool Controller::IsControlMessage(const Body& body) {
 void Controller::Receive(ServerNumber from, Body body) {
   if (const Heartbeats* const heartbeats = std::get_if<Heartbeats>(&body)) {
     TakeHeartbeats(from, *heartbeats);
+  } else if (auto* const backup = std::get_if<BackupMessage>(&body)) {
+    backups_.Take(from, std::move(*backup));
   } else {
     updates_.Take(from, std::move(body));
   }
@@ -429,6 +436,11 @@ void Controller::NoteOwnCaughtUp(CaughtUp caught_up) {
 
 void Controller::NoteNewerMap(ServerNumber server, uint64_t version) {
   updates_.Hear(server, version);
+}
+
+void Controller::Backup(const std::string& name, absl::Duration timeout,
+                        MapUpdates::Done done) {
+  backups_.Begin(name, timeout, DownServers(), std::move(done));
 }
 
 absl::Status Controller::CheckChange(const MapChange& change) const {

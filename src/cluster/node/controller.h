@@ -34,6 +34,7 @@
 #include "src/cluster/map/map.h"
 #include "src/cluster/map/rules.h"
 #include "src/cluster/node/autoscaling.h"
+#include "src/cluster/node/backups.h"
 #include "src/cluster/node/map_updates.h"
 #include "src/cluster/node/membership.h"
 #include "src/cluster/node/node_options.h"
@@ -76,6 +77,7 @@ class Controller {
     // Asks the driver to call Step soon, or GiveUp after a failure. Any thread
     // may call it, also under mu_, so it must not call the controller.
     std::function<void()> wake;
+    RunInBackground run_in_background = nullptr;  // For the files of backups.
     // The server acts under a new map. Called before the transport and the
     // workers get that map.
     std::function<void(const std::shared_ptr<const Map>&)> on_map;
@@ -109,8 +111,11 @@ class Controller {
   // Ends the work of a server that has failed; otherwise it has no effect. An
   // error means that the reason of the failure could not be stored.
   absl::Status GiveUp();
-  // Ends all pending and later changes of the map with `why`.
-  void Stop(const absl::Status& why) { updates_.Stop(why); }
+  // Ends all pending and later changes of the map and backups with `why`.
+  void Stop(const absl::Status& why) {
+    updates_.Stop(why);
+    backups_.Stop(why);
+  }
 
   // --- The state; see Node ---------------------------------------------------
 
@@ -147,6 +152,9 @@ class Controller {
   absl::Status CheckChange(const MapChange& change) const;
   // Does not call CheckChange.
   void Change(MapChange change, absl::Duration timeout, MapUpdates::Done done);
+  // See Node::Backup. Requires: ready() has been true.
+  void Backup(const std::string& name, absl::Duration timeout,
+              MapUpdates::Done done);
 
  private:
   // The parts of Step.
@@ -172,6 +180,11 @@ class Controller {
   const absl::Duration opened_;  // When, by the monotonic clock.
   MapUpdates updates_;
   Autoscaling autoscaling_{options_, updates_};
+  Backups backups_{{.options = options_,
+                    .db = db_,
+                    .updates = updates_,
+                    .run = parts_.run_in_background,
+                    .wake = parts_.wake}};
   std::atomic<uint64_t> newest_link_{0};
 
   // Only the functions for the driver use these.

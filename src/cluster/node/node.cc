@@ -48,10 +48,17 @@ Node::Node(NodeOptions options, DB& db)
                    .heartbeat_clock = Clock::System(),
                    .seed = SystemSeed(),
                    .wake = [this] { Wake(); },
+                   .run_in_background =
+                       [this](std::function<void()> task) {
+                         RunBackupTask(std::move(task));
+                       },
                    .on_map = [this](const auto&) { Signal(); },
                    .on_ready = [this] { Signal(); }}) {}
 
-Node::~Node() { Stop(); }
+Node::~Node() {
+  Stop();
+  if (backup_.joinable()) backup_.join();
+}
 
 // --- Open, Start, Stop -------------------------------------------------------
 
@@ -117,6 +124,11 @@ bool Node::AwaitWork(absl::Duration wait) {
     if (stopped_) return false;
   }
   return !controller_.has_failed();
+}
+
+void Node::RunBackupTask(std::function<void()> task) {
+  if (backup_.joinable()) backup_.join();  // It has done its work.
+  backup_ = StartBackgroundThread("lissom-backup", std::move(task));
 }
 
 absl::Status Node::StartWorkers(const std::shared_ptr<const Map>& map,
@@ -254,6 +266,12 @@ void Node::Change(MapChange change, absl::Duration timeout,
       Guarded([&] { return controller_.CheckChange(change); });
   if (!refusal.ok()) return done(std::move(refusal));
   controller_.Change(std::move(change), timeout, std::move(done));
+}
+
+void Node::Backup(const std::string& name, absl::Duration timeout,
+                  std::function<void(absl::Status)> done) {
+  if (!ready()) return done(controller_.NotReadyError());
+  controller_.Backup(name, timeout, std::move(done));
 }
 
 absl::Status Node::AwaitSettled(absl::Duration timeout) {

@@ -91,6 +91,11 @@ class Node final : public Receiver, private Controller::Workers {
   void Change(MapChange change, absl::Duration timeout,
               std::function<void(absl::Status)> done);
 
+  // Has all servers write their parts of the backup `name`. Calls `done` once,
+  // as Change does. The errors are those of Cluster::Backup.
+  void Backup(const std::string& name, absl::Duration timeout,
+              std::function<void(absl::Status)> done);
+
   // Waits until no copy has to move and no server is leaving, in the newest map
   // that this server knows. kUnavailable: not yet; the message says what is
   // left. Others: those of AwaitReady.
@@ -140,6 +145,9 @@ class Node final : public Receiver, private Controller::Workers {
   // Waits until something is to be done. False: the node has stopped or failed.
   bool AwaitWork(absl::Duration wait);
 
+  // Controller::Parts::run_in_background.
+  void RunBackupTask(std::function<void()> task);
+
   // Controller::Workers.
   absl::Status StartWorkers(const std::shared_ptr<const Map>& map,
                             ServerNumber self) override;
@@ -170,6 +178,8 @@ class Node final : public Receiver, private Controller::Workers {
   bool woken_ ABSL_GUARDED_BY(mu_) = false;
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
   std::thread control_;
+  // Stop does not wait for it, because closing the database ends it sooner.
+  std::thread backup_;
 };
 
 }  // namespace lissom::cluster

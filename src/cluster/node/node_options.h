@@ -13,6 +13,7 @@
 #include "absl/time/time.h"
 #include "lissom/clock.h"
 #include "lissom/cluster.h"
+#include "lissom/file_system.h"
 #include "lissom/logger.h"
 #include "src/cluster/map/map.h"
 
@@ -57,6 +58,10 @@ struct NodeOptions {
   // Not 0: the server is a spare, which has this weight when it is needed.
   uint32_t spare_weight = 0;
   ScalingOptions scaling = {};  // CheckScaling accepts them.
+
+  // Where it writes its parts of backups, in the file system of its database.
+  std::string backup_directory = {};
+  std::shared_ptr<FileSystem> file_system = FileSystem::Posix();
 };
 
 }  // namespace lissom::cluster

@@ -96,6 +96,7 @@ void Removal::RemoveLater(absl::Duration wait) {
 void Removal::RemoveMore() {
   constexpr absl::Duration kWaitAfterError = absl::Seconds(1);
   if (jobs_.empty()) return;
+  if (turn_.IsPausedForBackup()) return RemoveLater(kWaitAfterError);
   const absl::StatusOr<bool> more = RemovePiece(&jobs_.front());
   if (more.ok() && !*more) {
     hinted_handoff_.Notice(jobs_.front().partition);

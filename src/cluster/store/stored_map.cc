@@ -91,6 +91,10 @@ absl::Status StorePlace(DB& db, const StoredPlace& place) {
   return db.Write({.sync = true}, batch);
 }
 
+absl::Status ForgetFailure(DB& db) {
+  return db.Delete({.sync = true}, kFailureKey);
+}
+
 ServerNumber FindDirectory(const Map& map, uint64_t directory) {
   const auto found = std::find_if(
       map.servers.begin(), map.servers.end(),

@@ -36,6 +36,9 @@ absl::StatusOr<StoredPlace> ReadPlace(DB& db);
 // stored fields stay as they are.
 absl::Status StorePlace(DB& db, const StoredPlace& place);
 
+// Removes the stored failure, durably.
+absl::Status ForgetFailure(DB& db);
+
 // Returns the number of the server that has this directory, or 0 if the map has
 // no such server.
 ServerNumber FindDirectory(const Map& map, uint64_t directory);

@@ -48,6 +48,9 @@ struct BodySize {
                              : answer.reply.status().message().size();
   }
   size_t operator()(const Heartbeats&) const { return 0; }
+  size_t operator()(const BackupMessage& message) const {
+    return message.parts.size() * sizeof(ServerNumber) + message.error.size();
+  }
   size_t operator()(const MapMessage& message) const {
     return message.map.size();
   }

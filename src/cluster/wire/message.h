@@ -32,6 +32,7 @@
 #include "src/cluster/record/ballot.h"
 #include "src/cluster/record/strong_record.h"
 #include "src/cluster/record/versions.h"
+#include "src/cluster/wire/backup_message.h"
 #include "src/cluster/wire/heartbeats.h"
 #include "src/cluster/wire/map_messages.h"
 
@@ -252,7 +253,7 @@ struct ClientAnswer {
 struct Body
     : std::variant<Promise, Write, Read, Copy, List, MergeRequest, ClientCall,
                    Done, Found, Listed, Merged, Refused, Finished, ClientAnswer,
-                   Heartbeats, MapMessage, CaughtUp> {
+                   Heartbeats, MapMessage, CaughtUp, BackupMessage> {
   using variant::variant;
   Body() = default;
   Body(const Body& other);

@@ -165,6 +165,14 @@ struct BodyEncoder {
   void operator()(Heartbeats& heartbeats) const {
     EncodeHeartbeats(heartbeats, to->mutable_heartbeats());
   }
+  void operator()(BackupMessage& message) const {
+    proto::BackupMessage* const body = to->mutable_backup_message();
+    body->set_id(message.id);
+    body->set_step(static_cast<proto::BackupMessage::Step>(message.step));
+    body->set_kind(static_cast<proto::BackupMessage::Kind>(message.kind));
+    body->mutable_parts()->Add(message.parts.begin(), message.parts.end());
+    body->set_error(std::move(message.error));
+  }
   void operator()(MapMessage& message) const {
     proto::MapMessage* const body = to->mutable_map_message();
     body->set_kind(static_cast<proto::MapMessage::Kind>(message.kind));
@@ -444,6 +452,20 @@ absl::StatusOr<Body> Decode(proto::Heartbeats* from) {
   return DecodeHeartbeats(*from);
 }
 
+absl::StatusOr<Body> Decode(proto::BackupMessage* from) {
+  BackupMessage message;
+  message.id = from->id();
+  message.step = static_cast<BackupMessage::Step>(from->step());
+  message.kind = static_cast<BackupMessage::Kind>(from->kind());
+  message.parts.assign(from->parts().begin(), from->parts().end());
+  message.error = std::move(*from->mutable_error());
+  LISSOM_RETURN_IF_ERROR(
+      CheckLimit("list of parts", message.parts.size(), kMaxServers));
+  LISSOM_RETURN_IF_ERROR(
+      CheckLimit("text", message.error.size(), kMaxKeyBytes));
+  return message;
+}
+
 absl::StatusOr<Body> Decode(proto::MapMessage* from) {
   MapMessage message;
   message.kind = static_cast<MapMessage::Kind>(from->kind());
@@ -507,6 +529,8 @@ absl::StatusOr<Body> DecodeBody(proto::Message* from) {
       return DecodeChecked(from->mutable_listed());
     case proto::Message::kHeartbeats:
       return DecodeChecked(from->mutable_heartbeats());
+    case proto::Message::kBackupMessage:
+      return DecodeChecked(from->mutable_backup_message());
     case proto::Message::kMapMessage:
       return DecodeChecked(from->mutable_map_message());
     case proto::Message::kCaughtUp:

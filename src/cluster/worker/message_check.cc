@@ -86,6 +86,7 @@ class Checker {
   bool operator()(const ClientAnswer&) const { return true; }
   // Workers never get these.
   bool operator()(const Heartbeats&) const { return false; }
+  bool operator()(const BackupMessage&) const { return false; }
   bool operator()(const MapMessage&) const { return false; }
   bool operator()(const CaughtUp&) const { return false; }
 

@@ -264,6 +264,7 @@ void Worker::Take(const Event& event) {
         } else if constexpr (std::is_same_v<Type, List>) {
           TakeList(event, body);
         } else if constexpr (!std::is_same_v<Type, Heartbeats> &&
+                             !std::is_same_v<Type, BackupMessage> &&
                              !std::is_same_v<Type, MapMessage> &&
                              !std::is_same_v<Type, CaughtUp>) {
           ServeOwner(event, body);

@@ -111,6 +111,10 @@ class SimulatedCluster {
   void Kill(ServerNumber number, bool power_cut);
   // See there for more of them: pauses, and failures of the disk.
   SimulatedServer& server(ServerNumber number) { return *servers_[number - 1]; }
+  // Null: the server is down, or there are no voters.
+  SimulatedControl* control_of(ServerNumber number) {
+    return controls_[number - 1].get();
+  }
   // What `from` sends to `to` is lost until `end`.
   void Cut(ServerNumber from, ServerNumber to, Time end);
   void EndCuts();

@@ -9,8 +9,11 @@
 namespace lissom::cluster {
 namespace {
 
-NodeOptions SimulatedNodeOptions(const World& world, const StoredPlace& place) {
+NodeOptions SimulatedNodeOptions(const World& world, const StoredPlace& place,
+                                 const SimulatedServer& server) {
   NodeOptions options;
+  options.backup_directory = "/backups";
+  options.file_system = server.files();
   options.clock = world.clock;
   options.log = std::make_shared<NullLogger>();
   // A new directory is no old copy, so its server waits for no handshake.
@@ -35,7 +38,7 @@ absl::StatusOr<std::unique_ptr<SimulatedControl>> SimulatedControl::Start(
 
 SimulatedControl::SimulatedControl(Parts parts, const StoredPlace& place)
     : parts_(std::move(parts)),
-      options_(SimulatedNodeOptions(parts_.world, place)),
+      options_(SimulatedNodeOptions(parts_.world, place, parts_.server)),
       controller_(
           {.options = options_,
            .db = parts_.server.db(),
@@ -43,6 +46,12 @@ SimulatedControl::SimulatedControl(Parts parts, const StoredPlace& place)
            .heartbeat_clock = parts_.world.clock,
            .seed = parts_.world.random.Next(),
            .wake = [this] { RunAt(now()); },
+           .run_in_background =
+               [this](std::function<void()> task) {
+                 // So the parts of a backup are from different moments.
+                 parts_.server.After(parts_.world.Delay({}, absl::Seconds(4)),
+                                     std::move(task));
+               },
            .on_map = parts_.on_map,
            .defer_heartbeat =
                [this](std::function<absl::Status()> task) {

@@ -67,6 +67,7 @@ class SimulatedServer {
   // These are for SimulatedControl. Require: is_up().
   ServerNumber number() const { return options_.number; }
   DB& db() { return *db_; }
+  const std::shared_ptr<MemoryFileSystem>& files() const { return files_; }
   Numbers& numbers() { return *numbers_; }
   absl::Status BeginWorkers();
   // Runs `task` then, unless the process has ended; later, if it is paused.

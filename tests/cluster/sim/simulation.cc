@@ -530,6 +530,8 @@ std::string ToString(Rule rule) {
       return "B5";
     case Rule::kB6:
       return "B6";
+    case Rule::kP1:
+      return "P1";
     case Rule::kV1:
       return "V1";
   }

@@ -132,6 +132,12 @@ std::vector<Message> AllMessages() {
       about_map(MapMessage::Kind::kAccept),
       about_map(MapMessage::Kind::kAccepted),
       about_map(MapMessage::Kind::kRefused),
+      Of(BackupMessage()),
+      Of(BackupMessage{.id = ~uint64_t{0},
+                       .step = BackupMessage::Step::kWrite,
+                       .kind = BackupMessage::Kind::kFailed,
+                       .parts = {1, 300},
+                       .error = "no space"}),
       Of(CaughtUp()),
       Of(CaughtUp{.copies = {{65535, 1}, {0, ~uint64_t{0}}},
                   .is_empty = true})};

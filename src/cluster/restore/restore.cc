@@ -1,0 +1,179 @@
+#include "src/cluster/restore/restore.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "lissom/db.h"
+#include "lissom/file_system.h"
+#include "lissom/write_batch.h"
+#include "src/cluster/map/map_bytes.h"
+#include "src/cluster/node/node_place.h"
+#include "src/cluster/record/strong_record.h"
+#include "src/cluster/restore/merge_sources.h"
+#include "src/cluster/store/stored_keys.h"
+#include "src/cluster/store/stored_map.h"
+#include "util/guarded.h"
+#include "util/hash.h"
+#include "util/random.h"
+#include "util/status_macros.h"
+
+namespace lissom::cluster {
+namespace {
+
+constexpr char kLostAndFound[] = "lost+found";  // A new file system has it.
+
+// Returns whether the directory exists.
+absl::StatusOr<bool> CheckTargetIsEmpty(FileSystem& files,
+                                        const std::string& directory) {
+  LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(directory));
+  if (info.type == FileInfo::Type::kAbsent) return false;
+  if (info.type == FileInfo::Type::kDirectory) {
+    LISSOM_ASSIGN_OR_RETURN(std::vector<std::string> names,
+                            files.ListDirectory(directory));
+    std::erase(names, kLostAndFound);
+    if (names.empty()) return true;
+  }
+  return absl::FailedPreconditionError(absl::StrCat(
+      directory,
+      " is not an empty directory, and a restore overwrites nothing: name a "
+      "new one"));
+}
+
+// Errors are ignored: no server starts with what is left.
+void ClearTarget(const RestoreTarget& target, bool has_existed) {
+  FileSystem& files = *target.db.file_system;
+  const absl::StatusOr<std::vector<std::string>> names =
+      files.ListDirectory(target.directory);
+  if (!names.ok()) return;
+  for (const std::string& name : *names) {
+    if (name == kLostAndFound) continue;
+    files.RemoveFile(absl::StrCat(target.directory, "/", name), {})
+        .IgnoreError();
+  }
+  if (!has_existed) files.RemoveDirectory(target.directory).IgnoreError();
+}
+
+Map CreateRestoredCluster(const RestorePlan& plan,
+                          const RestoreTarget& target) {
+  const uint64_t word = target.id.empty() ? SystemSeed() : Hash64(target.id);
+  const uint64_t seed = Hash64(
+      absl::StrCat(word, " ", plan.Fingerprint(), " ", EncodeMap(target.map)));
+  std::vector<uint64_t> directories;
+  directories.reserve(target.map.servers.size());
+  for (const Server& server : target.map.servers) {
+    directories.push_back(
+        std::max(Hash64(absl::StrCat(server.number), seed), uint64_t{1}));
+  }
+  return CreateCluster(target.map, directories);
+}
+
+absl::Status WriteRestoredRecords(const RestorePlan& plan, const Map& map,
+                                  ServerNumber self, DB& db,
+                                  MergeCounts* counts) {
+  constexpr size_t kBatchBytes = size_t{1} << 20;
+  WriteBatch batch;
+  size_t bytes = 0;
+  const auto write = [&] {
+    absl::Status status = db.Write({.disable_wal = true}, batch);
+    batch.Clear();
+    bytes = 0;
+    return status;
+  };
+  const auto put = [&](std::string_view key, std::string_view value) {
+    batch.Put(key, value);
+    bytes += key.size() + value.size();
+    return bytes < kBatchBytes ? absl::OkStatus() : write();
+  };
+  std::vector<PartitionNumber> own;
+  for (PartitionNumber p = 0; p < map.partitions.size(); ++p) {
+    if (map.partitions[p].IsOwner(self)) own.push_back(p);
+  }
+  // All keys come in their order, so that compactions need not rewrite them.
+  for (const PartitionNumber p : own) {
+    LISSOM_RETURN_IF_ERROR(
+        put(BallotKey(p), EncodeBallot(RestoredBallot(map.partitions[p]))));
+  }
+  for (const PartitionNumber p : own) {
+    LISSOM_RETURN_IF_ERROR(MergeSources(plan, map, p, put, counts));
+  }
+  LISSOM_RETURN_IF_ERROR(write());
+  return db.Flush();
+}
+
+absl::Status FillTarget(const RestorePlan& plan, const Map& map,
+                        ServerNumber self, DB& db, MergeCounts* counts) {
+  LISSOM_RETURN_IF_ERROR(StorePlace(
+      db, {.directory = map.servers[self - 1].directory,
+           .failure = absl::DataLossError(
+               "a restore into this directory did not finish. Empty the "
+               "directory, and restore again")}));
+  LISSOM_RETURN_IF_ERROR(WriteRestoredRecords(plan, map, self, db, counts));
+  LISSOM_RETURN_IF_ERROR(
+      StorePlace(db, {.map = std::make_shared<const Map>(map)}));
+  LISSOM_RETURN_IF_ERROR(ForgetFailure(db));
+  return db.Close();
+}
+
+std::string RestoreReport(const RestorePlan& plan, const Map& map,
+                          const RestoreTarget& target,
+                          const MergeCounts& counts) {
+  std::string report;
+  for (const std::string& risk : plan.risks()) {
+    absl::StrAppend(&report, risk, "\n");
+  }
+  if (counts.ignored != 0) {
+    absl::StrAppend(&report,
+                    "Stale records that were ignored: ", counts.ignored, ".\n");
+  }
+  absl::StrAppend(&report, "Restored ", counts.strong, " strong and ",
+                  counts.eventual, " eventual keys into ", target.directory,
+                  ", as server ", target.self, " of ", map.servers.size(),
+                  " of a new cluster.\n");
+  if (map.servers.size() == 1) return report;
+  // The cluster's id itself is the secret of the contexts.
+  const auto check = static_cast<uint32_t>(Hash64("restore", map.cluster));
+  return absl::StrCat(
+      report, "The restores of all servers must print this number: ", check,
+      ".\n");
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> Restore(const RestorePlan& plan,
+                                    const RestoreTarget& target) {
+  if (target.map.servers.size() > 1 && target.id.empty()) {
+    return absl::InvalidArgumentError(
+        "a restore for several servers needs --restore-id: a word that is the "
+        "same for all of them, and that no earlier restore had");
+  }
+  LISSOM_ASSIGN_OR_RETURN(
+      const bool has_existed,
+      CheckTargetIsEmpty(*target.db.file_system, target.directory));
+  if (!plan.risks().empty() && !target.accept_loss) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "nothing was restored, because acknowledged writes may be missing. ",
+        absl::StrJoin(plan.risks(), " "), " To go on, add --accept-loss"));
+  }
+  const Map map = CreateRestoredCluster(plan, target);
+  Options options = target.db;
+  options.create_if_missing = true;
+  options.error_if_exists = true;
+  LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<DB> db,
+                          DB::Open(options, target.directory));
+  MergeCounts counts;
+  const absl::Status status =
+      Guarded([&] { return FillTarget(plan, map, target.self, *db, &counts); });
+  if (status.ok()) return RestoreReport(plan, map, target, counts);
+  db.reset();
+  ClearTarget(target, has_existed);
+  return status;
+}
+
+}  // namespace lissom::cluster

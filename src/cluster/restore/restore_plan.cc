@@ -1,0 +1,246 @@
+#include "src/cluster/restore/restore_plan.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "src/cluster/map/check_step.h"
+#include "util/hash.h"
+#include "util/status_macros.h"
+
+namespace lissom::cluster {
+namespace {
+
+Epoch LastSweepIn(const Map& map, PartitionNumber partition) {
+  return map.swept.empty() ? 0 : map.swept[partition];
+}
+
+// "3 of 64 partitions (5, 17, 60)".
+std::string PartitionsText(std::vector<PartitionNumber> partitions,
+                           const Map& map) {
+  constexpr size_t kMaxShown = 16;
+  const size_t count = partitions.size();
+  if (count == map.partitions.size()) return "all partitions";
+  partitions.resize(std::min(count, kMaxShown));
+  return absl::StrCat(count, " of ", map.partitions.size(), " partitions (",
+                      absl::StrJoin(partitions, ", "),
+                      count > kMaxShown ? ", ...)" : ")");
+}
+
+absl::Status CheckSourcesFit(const RestoreSource& a, const RestoreSource& b) {
+  const std::string both = absl::StrCat(a.path, " and ", b.path);
+  if (a.map->cluster != b.map->cluster ||
+      a.map->partitions.size() != b.map->partitions.size()) {
+    return absl::InvalidArgumentError(both + " belong to different clusters");
+  }
+  if (a.label.has_value() != b.label.has_value()) {
+    return absl::InvalidArgumentError(
+        both +
+        " cannot be restored together: only one of them is a part of a backup");
+  }
+  if (a.label.has_value() && b.label.has_value() &&
+      a.label->id != b.label->id) {
+    return absl::InvalidArgumentError(
+        both + " are parts of different backups: " + a.label->name + " and " +
+        (a.label->name == b.label->name ? "another " : "") + b.label->name);
+  }
+  if (a.directory != b.directory) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      both, " are both of server ", a.server, ": name each server once"));
+}
+
+bool IsOlderThanRemembered(const RestoreSource& source,
+                           const std::vector<RestoreSource>& all) {
+  if (!source.heartbeats.has_value()) return false;
+  HeartbeatTable own = *source.heartbeats;
+  return std::any_of(all.begin(), all.end(), [&](const RestoreSource& other) {
+    return other.heartbeats.has_value() &&
+           absl::IsDataLoss(
+               own.Handshake(other.server, other.heartbeats->Known()));
+  });
+}
+
+}  // namespace
+
+absl::StatusOr<RestorePlan> RestorePlan::Make(
+    std::vector<RestoreSource> sources) {
+  if (sources.empty()) {
+    return absl::InvalidArgumentError("name the directories to restore");
+  }
+  for (size_t second = 1; second < sources.size(); ++second) {
+    for (size_t first = 0; first < second; ++first) {
+      LISSOM_RETURN_IF_ERROR(CheckSourcesFit(sources[first], sources[second]));
+    }
+  }
+  return RestorePlan(std::move(sources));
+}
+
+RestorePlan::RestorePlan(std::vector<RestoreSource> sources)
+    : sources_(std::move(sources)),
+      map_(sources_.front().map),
+      states_(sources_.size(), State::kCurrent) {
+  for (const RestoreSource& source : sources_) {
+    if (source.map->version > map_->version) map_ = source.map;
+  }
+  if (!IsBackup()) FindStaleSources();
+  FindMissingServers();
+  FindCopiesBeforeSweeps();
+  if (!risks_.empty()) FindWeakPartitions();
+}
+
+RestorePlan::Use RestorePlan::UseOf(size_t source,
+                                    PartitionNumber partition) const {
+  const RestoreSource& of = sources_[source];
+  if (states_[source] == State::kIgnored ||
+      LastSweepIn(*of.map, partition) < LastSweepIn(*map_, partition)) {
+    return Use::kNothing;
+  }
+  // A server that is gone owns nothing, but may be the last resort.
+  const bool has_moved_away = map_->Find(of.server) != nullptr &&
+                              !map_->partitions[partition].IsOwner(of.server);
+  return has_moved_away && !has_all_servers_ && !IsBackup()
+             ? Use::kEventualRecords
+             : Use::kAllRecords;
+}
+
+uint64_t RestorePlan::Fingerprint() const {
+  uint64_t sum = 0;
+  for (const RestoreSource& source : sources_) {
+    sum += Hash64(absl::StrCat(source.directory, " ", source.sequence, " ",
+                               source.map->version, " ",
+                               source.label.has_value()));
+  }
+  return sum;
+}
+
+void RestorePlan::FindStaleSources() {
+  const auto is_stale = [this](const RestoreSource& source) {
+    const Server* const server = map_->Find(source.server);
+    return source.has_failed || server == nullptr ||
+           server->directory != source.directory;
+  };
+  const bool has_others =
+      !std::all_of(sources_.begin(), sources_.end(), is_stale);
+  for (size_t i = 0; i < sources_.size(); ++i) {
+    const RestoreSource& source = sources_[i];
+    if (is_stale(source)) {
+      states_[i] = has_others ? State::kIgnored : State::kOld;
+      risks_.push_back(absl::StrCat(
+          source.path, has_others ? " is ignored" : " is stale", ": server ",
+          source.server,
+          " has left, was replaced or had to stop, so its records could bring "
+          "deleted keys back."));
+    } else if (IsOlderThanRemembered(source, sources_)) {
+      states_[i] = State::kOld;
+      risks_.push_back(absl::StrCat(
+          source.path, " is an old copy: other servers have heard server ",
+          source.server, " later."));
+    }
+  }
+}
+
+void RestorePlan::FindMissingServers() {
+  std::vector<ServerNumber> missing;
+  const std::optional<PartLabel>& label = sources_.front().label;
+  if (label.has_value()) {
+    missing = label->parts;
+  } else {
+    for (const Server& server : map_->servers) {
+      if (server.state != Server::State::kGone)
+        missing.push_back(server.number);
+    }
+  }
+  for (size_t i = 0; i < sources_.size(); ++i) {
+    if (states_[i] != State::kIgnored) std::erase(missing, sources_[i].server);
+  }
+  has_all_servers_ = missing.empty();
+  if (has_all_servers_) return;
+  const bool is_one = missing.size() == 1;
+  risks_.push_back(absl::StrCat(
+      label.has_value() ? "The part" : "The data",
+      label.has_value() && !is_one ? "s" : "",
+      is_one ? " of server " : " of the servers ", absl::StrJoin(missing, ", "),
+      label.has_value() && is_one ? " is" : " are", " missing."));
+}
+
+void RestorePlan::FindCopiesBeforeSweeps() {
+  for (size_t i = 0; i < sources_.size(); ++i) {
+    if (states_[i] == State::kIgnored) continue;
+    std::vector<PartitionNumber> ignored;
+    for (PartitionNumber p = 0; p < map_->partitions.size(); ++p) {
+      if (UseOf(i, p) == Use::kNothing) ignored.push_back(p);
+    }
+    if (ignored.empty()) continue;
+    risks_.push_back(absl::StrCat(
+        sources_[i].path, " is ignored for ", PartitionsText(ignored, *map_),
+        ": it is older than their last sweep, and could bring deleted keys "
+        "back."));
+  }
+}
+
+// The cluster may have had later maps. But it could not acknowledge a strong
+// write or move the partition without a majority of these replicas. A moving
+// replica needs both of its servers (rule S3), and two learners could have
+// outvoted the replicas that are here.
+bool RestorePlan::HasEnoughCopies(PartitionNumber partition) const {
+  ServerSet present;
+  ServerSet with_copy;
+  for (size_t i = 0; i < sources_.size(); ++i) {
+    if (states_[i] != State::kCurrent || UseOf(i, partition) == Use::kNothing) {
+      continue;
+    }
+    const RestoreSource& source = sources_[i];
+    present.Insert(source.server);
+    if (source.map->partitions[partition].HasCopy(source.server)) {
+      with_copy.Insert(source.server);
+    }
+  }
+  const PartitionMap& newest = map_->partitions[partition];
+  std::vector<Replica> replicas = newest.replicas();
+  for (size_t i = 0; i < replicas.size(); ++i) {
+    if (!Counts(newest, present, i) ||
+        !with_copy.Contains(replicas[i].server)) {
+      replicas[i].server = 0;
+    }
+  }
+  const std::vector<ServerNumber>& learners = newest.learners();
+  return std::count_if(learners.begin(), learners.end(),
+                       [&](ServerNumber learner) {
+                         return !present.Contains(learner);
+                       }) < 2 &&
+         HasMajority(PartitionMap(newest.epoch(), std::move(replicas)));
+}
+
+void RestorePlan::FindWeakPartitions() {
+  std::vector<PartitionNumber> weak;
+  std::vector<PartitionNumber> lost;
+  for (PartitionNumber p = 0; p < map_->partitions.size(); ++p) {
+    if (HasEnoughCopies(p)) continue;
+    bool has_copy = false;
+    for (size_t i = 0; i < sources_.size(); ++i) {
+      const RestoreSource& source = sources_[i];
+      has_copy = has_copy || (UseOf(i, p) == Use::kAllRecords &&
+                              source.map->partitions[p].HasCopy(source.server));
+    }
+    (has_copy ? weak : lost).push_back(p);
+  }
+  if (!lost.empty()) {
+    risks_.push_back(absl::StrCat("There is no whole copy of ",
+                                  PartitionsText(lost, *map_),
+                                  ": their keys are lost."));
+  }
+  if (!weak.empty()) {
+    risks_.push_back(absl::StrCat(
+        "There are too few copies of ", PartitionsText(weak, *map_),
+        ": their keys may have older values, and deleted ones may come back."));
+  }
+  if (lost.empty() && weak.empty()) {
+    risks_.emplace_back(
+        "Every partition has a majority of its copies. Only writes to the "
+        "eventual database may be missing, if fewer owners had them.");
+  }
+}
+
+}  // namespace lissom::cluster

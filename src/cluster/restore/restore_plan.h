@@ -1,0 +1,77 @@
+// RestorePlan decides which records of which sources a restore takes, and says
+// what may be lost. It looks only at the sources' maps, labels and heartbeats.
+//
+// All parts of one backup have every acknowledged write (BackupCoordinator),
+// and so do the last directories of all servers. Anything less is a risk:
+//
+// - A partition has its strong writes if a majority of its replicas is there.
+//   Otherwise the newest records may be missing, also tombstones.
+// - An eventual write may have been acknowledged by a single server.
+//
+// These records are ignored, because their tombstones may be gone:
+//
+// - those of a source that does not know the last sweep of their partition,
+// - those of a server that was replaced or had to stop, unless all sources are
+//   such, and
+// - if a server is missing, the strong records that a server had not yet
+// deleted
+//   after their replica moved away.
+//
+// Immutable.
+#ifndef LISSOM_SRC_CLUSTER_RESTORE_RESTORE_PLAN_H_
+#define LISSOM_SRC_CLUSTER_RESTORE_RESTORE_PLAN_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "src/cluster/map/map.h"
+#include "src/cluster/restore/restore_source.h"
+
+namespace lissom::cluster {
+
+class RestorePlan {
+ public:
+  // kInvalidArgument: there is no source, two are of the same server, or they
+  // do not belong to one cluster, or to one backup.
+  static absl::StatusOr<RestorePlan> Make(std::vector<RestoreSource> sources);
+
+  const std::vector<RestoreSource>& sources() const { return sources_; }
+  const Map& map() const { return *map_; }  // The newest one of the sources.
+
+  enum class Use : uint8_t { kNothing, kEventualRecords, kAllRecords };
+  Use UseOf(size_t source, PartitionNumber partition) const;
+
+  // Sentences that say what is missing or ignored, and what follows from that.
+  // Empty: the sources have every acknowledged write.
+  const std::vector<std::string>& risks() const { return risks_; }
+  // It is equal for equal sources, whatever their paths and their order are.
+  uint64_t Fingerprint() const;
+
+ private:
+  // kOld: other servers remember a later state of the directory.
+  enum class State : uint8_t { kCurrent, kOld, kIgnored };
+
+  explicit RestorePlan(std::vector<RestoreSource> sources);
+
+  bool IsBackup() const { return sources_.front().label.has_value(); }
+  void FindStaleSources();
+  void FindMissingServers();
+  void FindCopiesBeforeSweeps();
+  void FindWeakPartitions();
+  bool HasEnoughCopies(PartitionNumber partition) const;
+
+  std::vector<RestoreSource> sources_;
+  std::shared_ptr<const Map> map_;
+  std::vector<State> states_;  // By source.
+  bool has_all_servers_ = true;
+  std::vector<std::string> risks_;
+};
+
+}  // namespace lissom::cluster
+
+#endif  // LISSOM_SRC_CLUSTER_RESTORE_RESTORE_PLAN_H_

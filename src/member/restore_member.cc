@@ -1,0 +1,50 @@
+#include "src/member/restore_member.h"
+
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "lissom/file_system.h"
+#include "src/cluster/node/node_place.h"
+#include "src/cluster/restore/restore.h"
+#include "src/cluster/restore/restore_plan.h"
+#include "src/cluster/restore/restore_source.h"
+#include "src/member/member_place.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+
+absl::StatusOr<std::string> RestoreMember(MemberOptions options,
+                                          const RestoreOptions& restore) {
+  if (!options.join.empty() || options.rejoin != 0) {
+    return absl::InvalidArgumentError(
+        "a restore creates a new cluster, so its server cannot join one");
+  }
+  LISSOM_ASSIGN_OR_RETURN(options, CheckOptions(std::move(options)));
+  if (options.db.file_system == nullptr) {
+    options.db.file_system = FileSystem::Posix();
+  }
+  LISSOM_ASSIGN_OR_RETURN(
+      std::vector<cluster::RestoreSource> sources,
+      cluster::OpenSources(options.db.file_system, restore.sources));
+  LISSOM_ASSIGN_OR_RETURN(const cluster::RestorePlan plan,
+                          cluster::RestorePlan::Make(std::move(sources)));
+  options.copies = options.copies.value_or(plan.map().copies);
+  options.partitions = options.partitions.value_or(
+      static_cast<int>(plan.map().partitions.size()));
+  LISSOM_ASSIGN_OR_RETURN(const MemberPlace place, FindPlace(options, nullptr));
+  const cluster::Map map = place.map.value_or(cluster::Map());
+  const cluster::ServerNumber self = cluster::FindAddress(map, options.address);
+  if (self == 0) {
+    return absl::InvalidArgumentError(
+        "the list of servers does not have the address of this one");
+  }
+  return cluster::Restore(plan, {.directory = options.directory,
+                                 .db = options.db,
+                                 .map = map,
+                                 .self = self,
+                                 .id = restore.id,
+                                 .accept_loss = restore.accept_loss});
+}
+
+}  // namespace lissom
