@@ -48,7 +48,14 @@ bool ClientCalls::TakeRead(CallId id, const QuorumAnswers& answers) {
     Finish(calls_.find(id), Reply{.value = record->value});
     return true;
   }
-  if (answers.HasAll()) {
+  const auto may_answer = [&](ServerNumber owner) {
+    return !answers.HasAnswerOf(owner) &&
+           !turn_.IsSilent(owner, calls_.at(id).partition);
+  };
+  const std::vector<ServerNumber>& owners = answers.servers();
+  if (answers.HasAll() ||
+      (answers.HasMajority() &&
+       std::none_of(owners.begin(), owners.end(), may_answer))) {
     Forward(id);
     return true;
   }
@@ -74,10 +81,12 @@ void ClientCalls::Forward(CallId id) {
   const auto it = calls_.find(id);
   if (it == calls_.end()) return;
   Call& call = it->second;
+  if (waiting_.erase({call.partition, id}) != 0)
+    turn_.timers.Cancel(call.retry);
   if (call.deadline <= turn_.now) return;  // Expire runs in this step.
   forwarded_.erase(call.forwarded_as);
   const Destination to = FindServer(call);
-  if (turn_.peers.IsSilent(to.server, turn_.now)) {
+  if (turn_.IsSilent(to.server, call.partition)) {
     // No server can take the call now, so it is tried again soon. If it is
     // never sent, it has certainly written nothing.
     constexpr absl::Duration kRetry = absl::Milliseconds(25);
@@ -85,13 +94,16 @@ void ClientCalls::Forward(CallId id) {
     for (const ServerNumber owner : turn_.partition(call.partition).owners()) {
       TrySilentServer(owner, call);
     }
-    turn_.timers.At(turn_.now + kRetry, [this, id] { Forward(id); });
+    waiting_.emplace(call.partition, id);
+    call.retry =
+        turn_.timers.At(turn_.now + kRetry, [this, id] { Forward(id); });
     return;
   }
   call.forwarded_as = turn_.NextCall();
   call.away = true;
   forwarded_[call.forwarded_as] = id;
   call.leader = to.server;
+  call.relay_to = to.relay_to;
   // The leader times out a little earlier, so that its answer arrives in time.
   // Only the leader knows whether something was written.
   const absl::Duration timeout = (call.deadline - turn_.now) * 7 / 8;
@@ -99,7 +111,8 @@ void ClientCalls::Forward(CallId id) {
                 ClientCall{.command = call.command,
                            .timeout = timeout,
                            .highest = to.highest,
-                           .take_over = to.instead_of != 0});
+                           .take_over = to.instead_of != 0,
+                           .relay_to = to.relay_to});
   if (to.instead_of != 0) TrySilentServer(to.instead_of, call);
   if (!MayRepeat(call)) return;
   turn_.timers.At(turn_.now + 2 * Peers::kMinTimeout,
@@ -112,9 +125,17 @@ void ClientCalls::Forward(CallId id) {
                   });
 }
 
-// This probe is a read, so it changes nothing, whether it is answered or not.
+void ClientCalls::Resume(PartitionNumber partition) {
+  const std::vector<std::pair<PartitionNumber, CallId>> waiting(
+      waiting_.lower_bound({partition, CallId()}),
+      waiting_.lower_bound({partition + 1, CallId()}));
+  for (const auto& each : waiting) Forward(each.second);
+}
+
+// The request changes nothing, whether it is answered or not.
 void ClientCalls::TrySilentServer(ServerNumber server, const Call& call) {
-  if (!turn_.peers.ShouldTry(server, turn_.now)) return;
+  if (!turn_.ShouldTry(server, call.partition)) return;
+  if (turn_.HasProbes()) return turn_.Ping(server, call.partition);
   turn_.Request(server, call.partition, turn_.NextCall(),
                 Read{.key = call.command.key, .ballot = {}});
 }
@@ -158,6 +179,11 @@ void ClientCalls::TakeAnswer(CallId forwarded_as, const ClientAnswer& answer) {
   if (it != calls_.end()) Finish(it, answer.reply);
 }
 
+ServerNumber ClientCalls::RelayedTo(CallId forwarded_as) const {
+  const auto it = forwarded_.find(forwarded_as);
+  return it == forwarded_.end() ? 0 : calls_.at(it->second).relay_to;
+}
+
 void ClientCalls::TakeRefusal(CallId forwarded_as) {
   const auto it = TakeForwarded(forwarded_as);
   if (it == calls_.end()) return;
@@ -188,6 +214,7 @@ void ClientCalls::Finish(Calls::iterator it, absl::StatusOr<Reply> reply) {
   quorum_calls_.Cancel(it->second.read);
   turn_.timers.Cancel(it->second.expiry);
   forwarded_.erase(it->second.forwarded_as);
+  waiting_.erase({it->second.partition, it->first});
   turn_.Answer(0, it->second.partition, it->first,
                ClientAnswer{std::move(reply)});
   calls_.erase(it);

@@ -19,6 +19,8 @@
 
 #include <functional>
 #include <map>
+#include <set>
+#include <utility>
 
 #include "src/cluster/calls/quorum_calls.h"
 #include "src/cluster/calls/turn.h"
@@ -33,6 +35,7 @@ struct Destination {
   // The leader of that ballot, if `server` is to replace it because it is
   // silent.
   ServerNumber instead_of = 0;
+  ServerNumber relay_to = 0;  // The leader, if `server` is only a relay.
 };
 
 class ClientCalls {
@@ -57,7 +60,14 @@ class ClientCalls {
 
   // These take the response to a forwarded call. Unknown ids are ignored.
   void TakeAnswer(CallId forwarded_as, const ClientAnswer& answer);
+  // Returns the leader if the call was sent through a relay, and otherwise 0.
+  ServerNumber RelayedTo(CallId forwarded_as) const;
   void TakeRefusal(CallId forwarded_as);
+
+  // There is news about the partition's servers, so the calls that wait for one
+  // look again.
+  void Resume(PartitionNumber partition);
+  bool idle() const { return calls_.empty(); }
 
   // `server` will not answer the calls that were forwarded to it before
   // `first`.
@@ -73,7 +83,9 @@ class ClientCalls {
     CallId forwarded_as;      // A new id each time it is forwarded.
     ServerNumber leader = 0;  // The server that it was forwarded to.
     bool away = false;        // It was forwarded and not refused since.
+    ServerNumber relay_to = 0;
     int refusals = 0;
+    Timers::Id retry;  // Set while it is in waiting_.
   };
   using Calls = std::map<CallId, Call>;  // By the client's id.
 
@@ -96,6 +108,8 @@ class ClientCalls {
   const FindCoordinator find_coordinator_;
   Calls calls_;
   std::map<CallId, CallId> forwarded_;  // From forwarded_as to the client's id.
+  // The calls that no server can take at present.
+  std::set<std::pair<PartitionNumber, CallId>> waiting_;
 };
 
 }  // namespace lissom::cluster

@@ -31,13 +31,12 @@ Time Peers::DueAt(ServerNumber server, Time now) const {
 void Peers::Heard(ServerNumber server, Time now) {
   constexpr absl::Duration kGoodTime = absl::Seconds(10);
   Peer& peer = peers_[server];
-  const bool mistaken = !peer.lost && IsLate(peer, now);
-  if (mistaken) {
-    peer.timeout = std::min(2 * peer.timeout, kMaxTimeout);
+  const absl::Duration waited = now - peer.asked;
+  if (!peer.lost && waited > kMinTimeout && waited <= kRaisedTimeout) {
+    peer.timeout = kRaisedTimeout;
     peer.adjusted = now;
-  } else if (peer.timeout > kMinTimeout && now - peer.adjusted > kGoodTime) {
-    peer.timeout /= 2;
-    peer.adjusted = now;
+  } else if (now - peer.adjusted > kGoodTime) {
+    peer.timeout = kMinTimeout;
   }
   peer.heard = now;
   peer.asked = absl::InfiniteDuration();
@@ -73,6 +72,7 @@ void Peers::Linked(ServerNumber server) {
   // No request is in flight: all were lost with the old link.
   peer.asked = absl::InfiniteDuration();
   peer.arrival = -absl::InfiniteDuration();
+  peer.parts.clear();
 }
 
 bool Peers::IsLost(ServerNumber server) const {
@@ -81,13 +81,26 @@ bool Peers::IsLost(ServerNumber server) const {
 }
 
 void Peers::Answered(ServerNumber server, absl::Duration round_trip) {
-  absl::Duration& usual = peers_[server].round_trip;
+  Peer& peer = peers_[server];
+  peer.last_round_trip = round_trip;
+  peer.measured = std::max(peer.measured, peer.heard);
+  absl::Duration& usual = peer.round_trip;
   usual = usual == absl::ZeroDuration() ? round_trip
                                         : usual + (round_trip - usual) / 8;
 }
 
+bool Peers::BeginsToMeasure(ServerNumber server, Time now) {
+  Peer& peer = peers_[server];
+  if (now - peer.measured <= kMinTimeout) return false;
+  peer.measured = now;
+  return true;
+}
+
+// On a slow link every round trip is long. A pause makes the typical one long
+// too, but the first answer after it is quick again.
 absl::Duration Peers::TimeoutWith(const Peer& peer) {
-  return std::min(std::max(peer.timeout, 4 * peer.round_trip), kMaxTimeout);
+  const absl::Duration trip = std::min(peer.round_trip, peer.last_round_trip);
+  return std::min(std::max(peer.timeout, 4 * trip), kMaxTimeout);
 }
 
 bool Peers::IsSilent(ServerNumber server, Time now) const {
@@ -103,6 +116,65 @@ bool Peers::ShouldTry(ServerNumber server, Time now) const {
 bool Peers::IsQuiet(ServerNumber server, Time now) const {
   const auto it = peers_.find(server);
   return it == peers_.end() || now - it->second.heard > TimeoutWith(it->second);
+}
+
+// --- One partition -----------------------------------------------------------
+
+const Peers::Part* Peers::FindPart(ServerNumber server,
+                                   PartitionNumber partition) const {
+  const auto peer = peers_.find(server);
+  if (peer == peers_.end()) return nullptr;
+  const auto part = peer->second.parts.find(partition);
+  return part == peer->second.parts.end() ? nullptr : &part->second;
+}
+
+void Peers::AskedAbout(ServerNumber server, PartitionNumber partition,
+                       Time now) {
+  Peer& peer = peers_[server];
+  Part& part = peer.parts[partition];
+  part.asked = std::min(part.asked, std::max(now, peer.arrival));
+  part.last_asked = now;
+}
+
+void Peers::HeardAbout(ServerNumber server, PartitionNumber partition,
+                       Time now) {
+  Peer& peer = peers_[server];
+  const auto it = peer.parts.find(partition);
+  if (it == peer.parts.end()) return;
+  it->second.heard = now;
+  it->second.asked = absl::InfiniteDuration();
+}
+
+void Peers::SetRetires(ServerNumber server, PartitionNumber partition,
+                       bool retires) {
+  peers_[server].parts[partition].retires = retires;
+}
+
+bool Peers::IsSilent(ServerNumber server, PartitionNumber partition,
+                     Time now) const {
+  if (IsSilent(server, now)) return true;
+  const Part* const part = FindPart(server, partition);
+  return part != nullptr &&
+         (part->retires || now - part->asked > TimeoutWith(peers_.at(server)));
+}
+
+bool Peers::ShouldTry(ServerNumber server, PartitionNumber partition,
+                      Time now) const {
+  const Part* const part = FindPart(server, partition);
+  return part == nullptr ? ShouldTry(server, now)
+                         : now - part->last_asked > kMinTimeout;
+}
+
+bool Peers::IsAsked(ServerNumber server, PartitionNumber partition) const {
+  const Part* const part = FindPart(server, partition);
+  return part != nullptr && part->asked != absl::InfiniteDuration();
+}
+
+bool Peers::WasJustHeard(ServerNumber server, PartitionNumber partition,
+                         Time now) const {
+  const Part* const part = FindPart(server, partition);
+  return part != nullptr &&
+         now - part->heard <= TimeoutWith(peers_.at(server)) / 3;
 }
 
 }  // namespace lissom::cluster

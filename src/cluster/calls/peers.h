@@ -16,12 +16,13 @@ namespace lissom::cluster {
 
 class Peers {
  public:
-  // A server is silent when it has not answered a request for this long, or for
-  // four typical round trips if that is longer. The timeout doubles, up to
-  // kMaxTimeout, when a silent server answers after all. Otherwise two servers
-  // could keep taking a partition from each other. The timeout halves after
-  // every ten seconds without such a mistake.
+  // A server is silent when it has not answered a request for kMinTimeout, or
+  // for four round trips if that is longer, up to kMaxTimeout. So two servers
+  // do not keep taking a partition from each other over slow links. An answer
+  // that is only a little late raises the minimum for ten seconds. A long pause
+  // changes nothing, because the next one must be noticed as quickly.
   static constexpr absl::Duration kMinTimeout = absl::Milliseconds(250);
+  static constexpr absl::Duration kRaisedTimeout = absl::Milliseconds(400);
   static constexpr absl::Duration kMaxTimeout = absl::Seconds(4);
 
   // Records a request. A large request takes time to arrive and delays those
@@ -49,6 +50,9 @@ class Peers {
   bool IsLost(ServerNumber server) const;
   // Records a round trip. An owner answers at once, so this measures the link.
   void Answered(ServerNumber server, absl::Duration round_trip);
+  // Returns true if the round trip should be measured with a request of its
+  // own, because there was none for a while. The caller must then send one.
+  bool BeginsToMeasure(ServerNumber server, Time now);
 
   bool IsSilent(ServerNumber server, Time now) const;
   // Whether a silent server should be probed to see if it answers again.
@@ -58,20 +62,46 @@ class Peers {
   // reason may be that it was not asked anything.
   bool IsQuiet(ServerNumber server, Time now) const;
 
+  // The other server may have more workers than this one, and only one of them
+  // may hang. These functions are about the worker that has `partition`.
+  void AskedAbout(ServerNumber server, PartitionNumber partition, Time now);
+  void HeardAbout(ServerNumber server, PartitionNumber partition, Time now);
+  // A worker that retires counts as silent, until it says otherwise or a new
+  // link opens.
+  void SetRetires(ServerNumber server, PartitionNumber partition, bool retires);
+  bool IsSilent(ServerNumber server, PartitionNumber partition, Time now) const;
+  bool ShouldTry(ServerNumber server, PartitionNumber partition,
+                 Time now) const;
+  // Whether it owes an answer.
+  bool IsAsked(ServerNumber server, PartitionNumber partition) const;
+  // Whether it was heard well within the time after which it would be silent.
+  bool WasJustHeard(ServerNumber server, PartitionNumber partition,
+                    Time now) const;
+
  private:
+  struct Part {
+    Time heard = -absl::InfiniteDuration();
+    Time asked = absl::InfiniteDuration();  // First request without an answer.
+    Time last_asked = -absl::InfiniteDuration();
+    bool retires = false;
+  };
   struct Peer {
     Time heard = -absl::InfiniteDuration();
     Time asked = absl::InfiniteDuration();  // First request without an answer.
     Time last_asked = -absl::InfiniteDuration();
     Time arrival = -absl::InfiniteDuration();
-    absl::Duration round_trip;                  // Typical; zero: unknown.
+    absl::Duration round_trip;  // Typical; zero: unknown.
+    absl::Duration last_round_trip;
+    Time measured = -absl::InfiniteDuration();
     absl::Duration timeout = kMinTimeout;       // Ignores round trips.
     Time adjusted = -absl::InfiniteDuration();  // When timeout last changed.
     bool lost = false;
     bool awaited = false;
     bool was_linked = false;
+    absl::flat_hash_map<PartitionNumber, Part> parts;  // Those asked about.
   };
 
+  const Part* FindPart(ServerNumber server, PartitionNumber partition) const;
   static absl::Duration TimeoutWith(const Peer& peer);
   static bool IsLate(const Peer& peer, Time now) {
     return now - peer.asked > TimeoutWith(peer);

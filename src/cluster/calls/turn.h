@@ -46,6 +46,10 @@ struct Output {
   // Why records that another server asked for could not be read. That server
   // will ask again; the status is only for the log.
   absl::Status unreadable = absl::OkStatus();
+
+  // After Worker::Retire: once the answers are sent, the server may stop
+  // without harm to any call.
+  bool has_retired = false;
 };
 
 class Turn {
@@ -60,11 +64,20 @@ class Turn {
   bool HasChanged(PartitionNumber number, const Map& before) const {
     return partition(number).epoch() != before.partitions[number].epoch();
   }
+  // Whether the cluster's level has probes and relays.
+  bool HasProbes() const { return map->level >= kSecondLevel; }
+  // As in Peers, for the worker of `server` that has the partition.
+  bool IsSilent(ServerNumber server, PartitionNumber number) const {
+    return peers.IsSilent(server, number, now);
+  }
+  bool ShouldTry(ServerNumber server, PartitionNumber number) const {
+    return peers.ShouldTry(server, number, now);
+  }
   // Whether a majority of the owners answers, as far as this worker knows.
   bool MajorityAnswers(PartitionNumber number) const {
     ServerSet answering;
     for (const ServerNumber owner : partition(number).owners()) {
-      if (owner == options.self || !peers.IsSilent(owner, now)) {
+      if (owner == options.self || !IsSilent(owner, number)) {
         answering.Insert(owner);
       }
     }
@@ -88,6 +101,8 @@ class Turn {
                Body body) {
     if (to != options.self) {
       peers.Asked(to, now, BytesOf(body));
+      // Only probes can clear a worker that is suspected by mistake.
+      if (HasProbes() && IsForCalls(body)) peers.AskedAbout(to, partition, now);
       const auto* const write = std::get_if<MergeRequest>(&body);
       if (write != nullptr && write->record != VersionedRecord() &&
           !this->partition(partition).IsOwner(options.self)) {
@@ -96,6 +111,10 @@ class Turn {
     }
     Send(to, MessageOf(partition, call, now, std::move(body)),
          &output->requests);
+  }
+  // Asks for a sign of life. Requires: HasProbes().
+  void Ping(ServerNumber to, PartitionNumber partition) {
+    Request(to, partition, NextCall(), Probe{.retires = retires});
   }
   // Answers the sender of a call: a server, or a client (0).
   void Answer(ServerNumber to, PartitionNumber partition, CallId call,
@@ -118,6 +137,7 @@ class Turn {
   Peers peers;
   Time now;
   Output* output = nullptr;  // Of the present step.
+  bool retires = false;      // The server is about to stop.
   std::deque<Event> local;
   // For each server, the partitions whose records this server has sent to it
   // without owning them, since the link last opened. If the link breaks, some
@@ -125,6 +145,13 @@ class Turn {
   std::map<ServerNumber, std::set<PartitionNumber>> foreign_writes;
 
  private:
+  static bool IsForCalls(const Body& request) {
+    return std::holds_alternative<Write>(request) ||
+           std::holds_alternative<Read>(request) ||
+           std::holds_alternative<MergeRequest>(request) ||
+           std::holds_alternative<ClientCall>(request) ||
+           std::holds_alternative<Probe>(request);
+  }
   Message MessageOf(PartitionNumber number, CallId call, Time sent, Body body) {
     return {.partition = number,
             .epoch = partition(number).epoch(),

@@ -22,14 +22,14 @@ Destination VersionCalls::FindCoordinator(PartitionNumber number,
       (refusals == 0 && partition.HasCopy(to.server))) {
     return to;
   }
-  ServerSet awake = Awake(partition.owners());
+  ServerSet awake = Awake(number, partition.owners());
   if (awake.empty() && !command.level.strict) {
-    awake = Awake(PreferenceList(*turn_.map, number));
+    awake = Awake(number, PreferenceList(*turn_.map, number));
   }
   ServerNumber silent = 0;  // A silent owner that may answer again.
   for (const ServerNumber owner : partition.owners()) {
-    if (turn_.peers.IsSilent(owner, turn_.now) &&
-        (silent == 0 || turn_.peers.ShouldTry(owner, turn_.now))) {
+    if (turn_.IsSilent(owner, number) &&
+        (silent == 0 || turn_.ShouldTry(owner, number))) {
       silent = owner;
     }
   }
@@ -83,7 +83,7 @@ void VersionCalls::Adopt(const Map& before) {
     std::optional<Body> request = copies_.Withdraw(call.asked);
     if (call.command.kind == Command::Kind::kGet) {
       Read(id);
-    } else if (call.versions == 0) {
+    } else if (!call.has_written) {
       BeginWrite(id);
     } else {
       const ServerNumber self = turn_.options.self;
@@ -151,15 +151,24 @@ void VersionCalls::BeginWrite(CallId id) {
     const size_t copies = turn_.partition(call.partition).replicas().size();
     ReadFirst(id, std::max(std::min(CopiesToRead(call), copies),
                            CopiesToWrite(call)));
+  } else if (!call.seen.has_value() && !IsOwnCopyEnough(call)) {
+    ReadFirst(id, CopiesToWrite(call));
   } else {
     Write(id, VersionedRecord());
   }
 }
 
-// A write reads first in two cases. If too many servers are silent, enough must
-// answer before anything is written, so that a failure has a known outcome for
-// the client. And if this server lacks the client's own last write, that write
-// would remain as a sibling of the new version.
+bool VersionCalls::IsOwnCopyEnough(const Call& call) const {
+  ServerSet own;
+  own.Insert(turn_.options.self);
+  return CountReplicas(turn_.partition(call.partition), own) >=
+         CopiesToWrite(call);
+}
+
+// Any write reads first in two cases. If too many servers are silent, enough
+// must answer before anything is written, so that a failure has a known outcome
+// for the client. And if this server lacks the client's own last write, that
+// write would remain as a sibling of the new version.
 bool VersionCalls::MustReadFirst(const Call& call) {
   if (call.seen.has_value() && call.seen->own.has_value() &&
       !replica_.Knows(call.command.key, *call.seen->own)) {
@@ -167,7 +176,7 @@ bool VersionCalls::MustReadFirst(const Call& call) {
   }
   const size_t count = CopiesToWrite(call);
   const auto has_enough = [&](const std::vector<ServerNumber>& servers) {
-    return CountCopies(call.partition, Awake(servers)) >= count;
+    return CountCopies(call.partition, Awake(call.partition, servers)) >= count;
   };
   if (has_enough(turn_.partition(call.partition).owners())) return false;
   return call.command.level.strict ||
@@ -216,10 +225,7 @@ void VersionCalls::Write(CallId id, VersionedRecord reported) {
                                       .reported = std::move(reported),
                                       .version = std::move(version)});
   if (!written.ok()) return EndFailedWrite(id, written.status());
-  ++call.versions;
-  if (!call.seen.has_value()) {
-    call.event = written->record.versions.front().event;
-  }
+  call.has_written = true;
   if (sets || written->replaces_value) call.reply.number = 1;
   call.reply.context = EncodeContext(
       written->context, ScopeOf(call.command, turn_.options.hash_seed));
@@ -242,48 +248,11 @@ void VersionCalls::SendWritten(CallId id, VersionedRecord record,
 void VersionCalls::TakeWritten(CallId id, const CopyAnswers& answers) {
   Call& call = calls_.at(id);
   NoteFallbacks(&call, answers, CopiesToWrite(call));
-  if (!call.seen.has_value() && call.versions == 1) {
-    VersionedRecord sent;
-    sent.versions.emplace_back().event = call.event;
-    for (const CopyAnswers::Answer& answer : answers.all()) {
-      if (!answer.other.has_value() || !HasOthers(*answer.other, sent)) {
-        continue;
-      }
-      if (EndReplaced(id, answers)) return;
-      return Write(id, answers.MergeAll());
-    }
-  }
   End(id, ClientAnswer{std::move(call.reply)});
 }
 
-// A second version would destroy the write that has replaced the first version.
-// If that write has siblings, they may be older versions that this call should
-// have replaced. In that case the client cannot be told that the call
-// succeeded.
-bool VersionCalls::EndReplaced(CallId id, const CopyAnswers& answers) {
-  Call& call = calls_.at(id);
-  VersionedRecord known = answers.MergeAll();
-  Merge(&known, replica_.CopyOf(call.command.key));
-  if (!known.HasReplaced(call.event)) return false;
-  if (known.versions.size() > 1) {
-    call.reply = Reply();
-    End(id, ClientAnswer{absl::UnknownError(
-                "it may have been written: another client has written the key "
-                "at the same time")});
-  } else {
-    // That write may have reached fewer owners than this call requires.
-    ++call.versions;
-    SendWritten(id, std::move(known), /*has_copy=*/false);
-  }
-  return true;
-}
-
 void VersionCalls::EndFailedWrite(CallId id, const absl::Status& status) {
-  if (calls_.at(id).versions > 0) {
-    End(id, ClientAnswer{absl::UnknownError(
-                "it may have been written, and other versions were not "
-                "replaced: the server's database has failed")});
-  } else if (absl::IsFailedPrecondition(status)) {
+  if (absl::IsFailedPrecondition(status)) {
     End(id, ClientAnswer{status});
   } else {
     End(id, Refused());  // Another server can do it.
@@ -319,12 +288,12 @@ void VersionCalls::AskFallbacks(PartitionNumber partition, CallId asked,
   if (answers == nullptr) return;
   ServerSet expected = answers->answered();
   for (const ServerNumber server : answers->servers()) {
-    if (!turn_.peers.IsSilent(server, turn_.now)) expected.Insert(server);
+    if (!turn_.IsSilent(server, partition)) expected.Insert(server);
   }
   if (CountCopies(partition, expected) < count) {
     for (const ServerNumber server : PreferenceList(*turn_.map, partition)) {
       if (CountCopies(partition, expected) >= count) break;
-      if (answers->Asks(server) || turn_.peers.IsSilent(server, turn_.now)) {
+      if (answers->Asks(server) || turn_.IsSilent(server, partition)) {
         continue;
       }
       copies_.AlsoAsk(asked, server);
@@ -381,7 +350,7 @@ void VersionCalls::NoteFallbacks(Call* call, const CopyAnswers& answers,
 void VersionCalls::Expire(CallId id) {
   const auto it = calls_.find(id);
   if (it == calls_.end()) return;
-  End(id, ClientAnswer{it->second.versions > 0
+  End(id, ClientAnswer{it->second.has_written
                            ? absl::UnknownError(
                                  "it may have been written: too few of the "
                                  "key's servers have confirmed it")
@@ -409,10 +378,11 @@ size_t VersionCalls::CopiesToWrite(const Call& call) const {
                   turn_.partition(call.partition).replicas().size());
 }
 
-ServerSet VersionCalls::Awake(const std::vector<ServerNumber>& servers) const {
+ServerSet VersionCalls::Awake(PartitionNumber partition,
+                              const std::vector<ServerNumber>& servers) const {
   ServerSet awake;
   for (const ServerNumber server : servers) {
-    if (!turn_.peers.IsSilent(server, turn_.now)) awake.Insert(server);
+    if (!turn_.IsSilent(server, partition)) awake.Insert(server);
   }
   return awake;
 }

@@ -8,8 +8,7 @@
 //              all owners. They are done when W copies have it.
 //
 // A SET or DEL without a context replaces all versions that its write quorum
-// knows. If another copy had other versions, the call makes one more version
-// (see new_version.h).
+// knows, so it reads that many copies first (see new_version.h).
 //
 // While owners are silent, the next servers of the preference list act as
 // fallbacks (a sloppy quorum), unless the call is strict. A call waits for an
@@ -55,6 +54,8 @@ class VersionCalls {
   // current owners (rule S2).
   void Adopt(const Map& before);
 
+  bool idle() const { return calls_.empty(); }
+
  private:
   struct Call {
     ServerNumber from = 0;
@@ -65,8 +66,7 @@ class VersionCalls {
     Time half_time = absl::ZeroDuration();  // Half of the timeout is over.
     std::optional<Context> seen;            // The decoded command.context.
     CallId asked;                           // The request in flight.
-    int versions = 0;                       // How many the call has made.
-    EventId event;  // Of the last version made, if there is no context.
+    bool has_written = false;               // It has made its version.
     Reply reply;
   };
   using Listener = std::function<void(const CopyAnswers&)>;
@@ -77,6 +77,7 @@ class VersionCalls {
               const std::vector<ServerNumber>& behind);
 
   void BeginWrite(CallId id);
+  bool IsOwnCopyEnough(const Call& call) const;
   bool MustReadFirst(const Call& call);
   void ReadFirst(CallId id, size_t count);
   void Write(CallId id, VersionedRecord reported);
@@ -85,9 +86,6 @@ class VersionCalls {
   void SendWritten(CallId id, VersionedRecord record, bool has_copy);
   bool KnowsOwnWrite(const Call& call, const VersionedRecord& reported);
   void TakeWritten(CallId id, const CopyAnswers& answers);
-  // Finishes the call and returns true if another write has already replaced
-  // the call's version.
-  bool EndReplaced(CallId id, const CopyAnswers& answers);
   void EndFailedWrite(CallId id, const absl::Status& status);
 
   // Sends `record` to the servers of `answers`, and to fallbacks if necessary.
@@ -105,7 +103,8 @@ class VersionCalls {
 
   size_t CopiesToRead(const Call& call) const;
   size_t CopiesToWrite(const Call& call) const;
-  ServerSet Awake(const std::vector<ServerNumber>& servers) const;
+  ServerSet Awake(PartitionNumber partition,
+                  const std::vector<ServerNumber>& servers) const;
 
   VersionReplica& replica_;
   CopyCalls& copies_;

@@ -15,6 +15,7 @@ enum class Rule : uint8_t {
   kS4,  // A server takes a replica over only when it has all of its records.
   kS5,  // A lost replica counts only once it is rebuilt from all others.
   kS6,  // A forwarded write is never forwarded to a second server.
+  kS7,  // A relay never says "nothing was done" of a write that it has sent.
   kB1,  // A ballot is never tried twice.
   kB2,  // An owner refuses a ballot below its promise.
   kB3,  // A read returns only what a majority has under one stamp.

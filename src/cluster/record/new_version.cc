@@ -76,11 +76,4 @@ absl::StatusOr<NewVersion> MakePlainVersion(StoredVersions copy,
   return MakeVersion(std::move(copy), all, std::move(version), actors);
 }
 
-bool HasOthers(const VersionedRecord& own, const VersionedRecord& sent) {
-  return std::any_of(own.versions.begin(), own.versions.end(),
-                     [&sent](const Version& version) {
-                       return sent.Find(version.event) == nullptr;
-                     });
-}
-
 }  // namespace lissom::cluster

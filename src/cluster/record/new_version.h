@@ -10,16 +10,10 @@
 // of them and lose the other.
 //
 // Plain commands: a SET or DEL without a context replaces what its write quorum
-// knows. The server that coordinates the call does this:
-//
-//   1. It calls MakePlainVersion, which replaces the versions of its own copy,
-//      and sends the record to the owners.
-//   2. Each owner merges it with Receive. If the owner's record then differs
-//      from the one that was sent, the owner returns its record in the answer.
-//   3. When enough owners have answered, the server checks whether HasOthers is
-//      true for any of these records. If so, it merges them with Receive, calls
-//      MakePlainVersion once more and sends the result. Versions that appear
-//      after that stay: their writes are concurrent with this one.
+// knows. The server that coordinates the call reads that many copies, merges
+// them with Receive, calls MakePlainVersion, and sends the record to the
+// owners. Versions that appear meanwhile stay: their writes are concurrent with
+// this one.
 #ifndef LISSOM_SRC_CLUSTER_RECORD_NEW_VERSION_H_
 #define LISSOM_SRC_CLUSTER_RECORD_NEW_VERSION_H_
 
@@ -62,9 +56,6 @@ absl::StatusOr<NewVersion> MakeVersion(StoredVersions copy, const Context& seen,
 absl::StatusOr<NewVersion> MakePlainVersion(StoredVersions copy,
                                             Version version,
                                             const Actors& actors);
-
-// Whether an owner that has received `sent` has versions that are not in it.
-bool HasOthers(const VersionedRecord& own, const VersionedRecord& sent);
 
 }  // namespace lissom::cluster
 

@@ -47,10 +47,6 @@ struct VersionedRecord {
 
   // Returns null if the record has no version of that event.
   const Version* Find(const EventId& event) const;
-  // Whether a later write has replaced the version of that event.
-  bool HasReplaced(const EventId& event) const {
-    return clock.Covers(event) && Find(event) == nullptr;
-  }
 
   bool operator==(const VersionedRecord&) const = default;
 };

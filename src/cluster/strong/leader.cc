@@ -72,10 +72,11 @@ void Leader::Add(Job job) {
 // first (rule B6). Usually it has none and has said so.
 void Leader::TakeOverSoon() {
   constexpr absl::Duration kTimeToFinish = absl::Milliseconds(20);
-  const bool was_other = highest_.server != 0 &&
-                         highest_.server != turn_.options.self &&
-                         highest_.epoch < turn_.partition(partition_).epoch() &&
-                         highest_ > finished_;
+  const PartitionMap& place = turn_.partition(partition_);
+  const bool was_other =
+      highest_.server != 0 && highest_.server != turn_.options.self &&
+      (highest_.epoch < place.epoch() || !place.HasCopy(highest_.server)) &&
+      highest_ > finished_;
   if (!was_other || turn_.peers.IsSilent(highest_.server, turn_.now)) {
     return TakeOver();
   }

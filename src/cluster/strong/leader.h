@@ -48,6 +48,7 @@ class Leader {
 
   // Whether it has a ballot, or asks for one.
   bool active() const { return state_ != State::kIdle; }
+  bool has_calls() const { return !keys_.empty(); }
 
   // Answers `from` with a ClientAnswer, or with Refused if another server
   // became leader before anything was written. An idle Leader takes the

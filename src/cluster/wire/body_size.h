@@ -43,6 +43,8 @@ struct BodySize {
   }
   size_t operator()(const Refused&) const { return 0; }
   size_t operator()(const Finished&) const { return 0; }
+  size_t operator()(const Probe&) const { return 0; }
+  size_t operator()(const Probed&) const { return 0; }
   size_t operator()(const ClientAnswer& answer) const {
     return answer.reply.ok() ? SizeOf(*answer.reply)
                              : answer.reply.status().message().size();

@@ -7,6 +7,7 @@
 //                 List                                  Listed, Refused
 //   to a leader   ClientCall                            ClientAnswer, Refused
 //                 Finished                              nothing
+//   to any server Probe (second level)                  Probed
 //
 // On the eventual database, where any server may get them:
 //
@@ -175,6 +176,9 @@ struct ClientCall {
   // the receiver to take over.
   Ballot highest = {};
   bool take_over = false;
+  // Not 0: the receiver is only to relay the call to this leader. From the
+  // second level on.
+  ServerNumber relay_to = 0;
 
   bool operator==(const ClientCall&) const = default;
 };
@@ -239,6 +243,24 @@ struct Finished {
 
   bool operator==(const Finished&) const = default;
 };
+// Asks for a sign of life from the worker that has the partition. From the
+// second level on.
+struct Probe {
+  ServerNumber about = 0;  // Not 0: does the receiver hear this leader?
+  bool retires = false;    // The sender is about to stop, and wants no calls.
+
+  bool operator==(const Probe&) const = default;
+};
+struct Probed {
+  enum class Contact : uint8_t { kUnsure, kHeard, kSilent };
+
+  ServerNumber about = 0;  // As in the Probe.
+  Contact contact = Contact::kUnsure;
+  Ballot highest = {};   // The highest one that the sender knows.
+  bool retires = false;  // As in a Probe.
+
+  bool operator==(const Probed&) const = default;
+};
 // kUnknown: the value may have been written. Any other error: certainly not.
 // kUnavailable: it may work if it is tried again.
 struct ClientAnswer {
@@ -250,10 +272,10 @@ struct ClientAnswer {
 // One of the messages above. It is used like the variant that it is. Its
 // members are defined in message.cc, because each of them has code for every
 // alternative, which each source would otherwise compile again.
-struct Body
-    : std::variant<Promise, Write, Read, Copy, List, MergeRequest, ClientCall,
-                   Done, Found, Listed, Merged, Refused, Finished, ClientAnswer,
-                   Heartbeats, MapMessage, CaughtUp, BackupMessage> {
+struct Body : std::variant<Promise, Write, Read, Copy, List, MergeRequest,
+                           ClientCall, Done, Found, Listed, Merged, Refused,
+                           Finished, Probe, Probed, ClientAnswer, Heartbeats,
+                           MapMessage, CaughtUp, BackupMessage> {
   using variant::variant;
   Body() = default;
   Body(const Body& other);

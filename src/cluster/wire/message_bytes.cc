@@ -114,6 +114,7 @@ struct BodyEncoder {
     body->set_timeout(absl::ToInt64Nanoseconds(call.timeout));
     body->set_highest(EncodeBallot(call.highest));
     body->set_take_over(call.take_over);
+    if (call.relay_to != 0) body->set_relay_to(call.relay_to);
     body->set_expected(std::move(call.command.expected));
     if (call.command.database == Database::kEventual) {
       EncodeEventual(call.command, body->mutable_eventual());
@@ -154,6 +155,18 @@ struct BodyEncoder {
   }
   void operator()(Finished& finished) const {
     to->mutable_finished()->set_ballot(EncodeBallot(finished.ballot));
+  }
+  void operator()(Probe& probe) const {
+    proto::Probe* const body = to->mutable_probe();
+    body->set_about(probe.about);
+    body->set_retires(probe.retires);
+  }
+  void operator()(Probed& probed) const {
+    proto::Probed* const body = to->mutable_probed();
+    body->set_about(probed.about);
+    body->set_contact(static_cast<proto::Probed::Contact>(probed.contact));
+    body->set_highest(EncodeBallot(probed.highest));
+    body->set_retires(probed.retires);
   }
   void operator()(ClientAnswer& answer) const {
     proto::ClientAnswer* const body = to->mutable_client_answer();
@@ -355,6 +368,7 @@ absl::StatusOr<Body> Decode(proto::ClientCall* from) {
   call.timeout = absl::Nanoseconds(from->timeout());
   LISSOM_ASSIGN_OR_RETURN(call.highest, DecodeBallot(from->highest()));
   call.take_over = from->take_over();
+  call.relay_to = from->relay_to();
   LISSOM_RETURN_IF_ERROR(
       DecodeValue(from->mutable_expected(), &command.expected));
   if (from->has_eventual()) {
@@ -416,6 +430,18 @@ absl::StatusOr<Body> Decode(proto::Finished* from) {
   Finished finished;
   LISSOM_ASSIGN_OR_RETURN(finished.ballot, DecodeBallot(from->ballot()));
   return finished;
+}
+
+absl::StatusOr<Body> Decode(proto::Probe* from) {
+  return Probe{.about = from->about(), .retires = from->retires()};
+}
+
+absl::StatusOr<Body> Decode(proto::Probed* from) {
+  Probed probed = {.about = from->about(),
+                   .contact = static_cast<Probed::Contact>(from->contact()),
+                   .retires = from->retires()};
+  LISSOM_ASSIGN_OR_RETURN(probed.highest, DecodeBallot(from->highest()));
+  return probed;
 }
 
 absl::StatusOr<Reply> DecodeReply(proto::Reply* from) {
@@ -519,6 +545,10 @@ absl::StatusOr<Body> DecodeBody(proto::Message* from) {
       return DecodeChecked(from->mutable_refused());
     case proto::Message::kFinished:
       return DecodeChecked(from->mutable_finished());
+    case proto::Message::kProbe:
+      return DecodeChecked(from->mutable_probe());
+    case proto::Message::kProbed:
+      return DecodeChecked(from->mutable_probed());
     case proto::Message::kClientAnswer:
       return DecodeChecked(from->mutable_client_answer());
     case proto::Message::kCopy:

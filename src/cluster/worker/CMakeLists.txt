@@ -3,6 +3,7 @@
 lissom_library(cluster_worker
   SRCS
     ../calls/client_calls.cc ../calls/command.cc ../calls/eventual_command.cc
+    ../calls/leader_routes.cc ../calls/relay.cc ../strong/succession.cc
     ../calls/peers.cc ../calls/quorum_calls.cc
     ../strong/leader.cc ../strong/strong_replica.cc
     ../eventual/copy_calls.cc ../eventual/version_calls.cc ../eventual/version_replica.cc

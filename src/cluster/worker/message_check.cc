@@ -54,6 +54,7 @@ class Checker {
   }
   bool operator()(const ClientCall& call) const {
     return IsHere(call.command.key) && IsNoneOrDrawn(call.highest) &&
+           (call.relay_to == 0 || map_.level >= kSecondLevel) &&
            CheckEventual(call.command, static_cast<size_t>(map_.copies)).ok();
   }
   bool operator()(const Found& found) const {
@@ -81,6 +82,10 @@ class Checker {
   }
   bool operator()(const Finished& finished) const {
     return IsDrawn(finished.ballot);
+  }
+  bool operator()(const Probe&) const { return map_.level >= kSecondLevel; }
+  bool operator()(const Probed& probed) const {
+    return map_.level >= kSecondLevel && IsNoneOrDrawn(probed.highest);
   }
   bool operator()(const Done&) const { return true; }
   bool operator()(const ClientAnswer&) const { return true; }

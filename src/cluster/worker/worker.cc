@@ -15,6 +15,15 @@ namespace {
 
 constexpr Epoch kWithoutWorker = 0;  // No map has this epoch.
 
+bool IsRequestToOwner(const Body& body) {
+  return std::holds_alternative<Promise>(body) ||
+         std::holds_alternative<Write>(body) ||
+         std::holds_alternative<Read>(body) ||
+         std::holds_alternative<Copy>(body) ||
+         std::holds_alternative<List>(body) ||
+         std::holds_alternative<MergeRequest>(body);
+}
+
 }  // namespace
 
 Worker::Worker(Store& store, WorkerOptions options, uint64_t seed)
@@ -30,7 +39,7 @@ Worker::Worker(Store& store, WorkerOptions options, uint64_t seed)
       version_calls_(version_replica_, copy_calls_, turn_),
       client_calls_(
           quorum_calls_, turn_,
-          [this](PartitionNumber partition) { return FindLeader(partition); },
+          [this](PartitionNumber partition) { return RouteCall(partition); },
           [this](PartitionNumber partition, const Command& command,
                  int refusals) {
             return version_calls_.FindCoordinator(partition, command, refusals);
@@ -39,8 +48,7 @@ Worker::Worker(Store& store, WorkerOptions options, uint64_t seed)
           store, turn_,
           [this](PartitionNumber partition) { return FindLeader(partition); },
           [this](PartitionNumber partition, const std::string& key) {
-            if (FindLeader(partition).server != turn_.options.self) return;
-            LeaderOf(partition).ReadRepair(key);
+            ReadRepair(partition, key);
           }),
       transfer_(store, version_replica_, turn_) {
   if (!turn_.options.has_links) AwaitLinks(nullptr);
@@ -81,17 +89,32 @@ void Worker::Step(Time now, std::span<const Event> events,
     turn_.timers.RunNext();
     TakeLocal();
   }
+  const bool has_calls = turn_.retires && HasCalls();
+  succession_.EndStep(has_calls);
+  output->has_retired = succession_.has_retired() && !has_calls;
   HoldAnswers();
   output->caught_up.is_empty = turn_.IsLeaving() && IsEmpty();
   turn_.output = nullptr;
 }
 
+bool Worker::IsAboutToLeave() const {
+  const std::vector<PartitionMap>& all = turn_.map->partitions;
+  return turn_.IsLeaving() &&
+         std::none_of(all.begin(), all.end(), [this](const PartitionMap& each) {
+           return each.IsOwner(turn_.options.self);
+         });
+}
+
+bool Worker::HasCalls() const {
+  return !client_calls_.idle() || !version_calls_.idle() || !relay_.idle() ||
+         std::any_of(leaders_.begin(), leaders_.end(),
+                     [](const auto& each) { return each.second->has_calls(); });
+}
+
+// The others close their links to a server that is gone, so it must have
+// answered its calls by then.
 bool Worker::IsEmpty() const {
-  const WorkerOptions& options = turn_.options;
-  for (size_t p = options.worker; p < turn_.map->partitions.size();
-       p += options.workers) {
-    if (turn_.map->partitions[p].IsOwner(options.self)) return false;
-  }
+  if (!IsAboutToLeave() || HasCalls() || !succession_.idle()) return false;
   return removal_.idle() && hinted_handoff_.idle();
 }
 
@@ -105,6 +128,7 @@ void Worker::TakeMap() {
   for (const auto& [partition, leader] : leaders_) {
     if (turn_.HasChanged(partition, *before)) leader->Adopt();
   }
+  succession_.Adopt(*before);
   removal_.Adopt(*before);  // Before anything is written under the new map.
   version_calls_.Adopt(*before);
   quorum_calls_.Adopt(*before);
@@ -145,6 +169,7 @@ void Worker::TakeLinks(const LinkChanges& links, CallId first_call) {
   }
   for (const ServerNumber server : links.broken) {
     client_calls_.LoseServer(server, first_call);
+    relay_.LoseServer(server, first_call);
     TakeLocal();
   }
 }
@@ -207,7 +232,9 @@ void Worker::Take(const Event& event) {
     turn_.peers.DoesNothing(event.from);
   } else if (from_elsewhere) {
     turn_.peers.Heard(event.from, turn_.now);
-    if (std::holds_alternative<Done>(message.body) ||
+    turn_.peers.HeardAbout(event.from, message.partition, turn_.now);
+    if (std::holds_alternative<Probed>(message.body) ||
+        std::holds_alternative<Done>(message.body) ||
         std::holds_alternative<Found>(message.body) ||
         std::holds_alternative<Merged>(message.body)) {
       turn_.peers.Answered(event.from, turn_.now - message.sent);
@@ -231,7 +258,7 @@ void Worker::Take(const Event& event) {
                              "nothing was written: the server had no time for "
                              "the call")});
           } else if (event.from == 0) {
-            client_calls_.Begin(message.partition, message.call, body);
+            TakeClientCall(message, body);
           } else {
             TakeForwardedCall(event, body);
           }
@@ -250,7 +277,9 @@ void Worker::Take(const Event& event) {
           anti_entropy_.Take(message.partition, message.call, body);
         } else if constexpr (std::is_same_v<Type, Refused>) {
           Learn(message.partition, body.promised);
+          routes_.ForgetRelay(client_calls_.RelayedTo(message.call));
           client_calls_.TakeRefusal(message.call);
+          relay_.PassBack(message.call, message.body);
           anti_entropy_.Take(message.partition, message.call, body);
         } else if constexpr (std::is_same_v<Type, Finished>) {
           if (turn_.partition(message.partition).HasCopy(turn_.options.self)) {
@@ -258,6 +287,11 @@ void Worker::Take(const Event& event) {
           }
         } else if constexpr (std::is_same_v<Type, ClientAnswer>) {
           client_calls_.TakeAnswer(message.call, body);
+          relay_.PassBack(message.call, message.body);
+        } else if constexpr (std::is_same_v<Type, Probe>) {
+          TakeProbe(event, body);
+        } else if constexpr (std::is_same_v<Type, Probed>) {
+          TakeProbed(event, body);
         } else if constexpr (std::is_same_v<Type, Listed>) {
           anti_entropy_.Take(message.partition, message.call, body);
           transfer_.Take(message.partition, message.call, body);
@@ -286,9 +320,16 @@ bool Worker::IsOfThisMap(const Event& event) {
   const Epoch epoch = turn_.partition(message.partition).epoch();
   if (message.epoch == epoch) return true;
   if (message.epoch < epoch) {
+    // Without an answer the sender would take this server for silent. The epoch
+    // of the answer also makes it fetch the map.
+    if (turn_.HasProbes() && IsRequestToOwner(message.body)) {
+      turn_.Answer(event.from, message.partition, message.call, Refused());
+    }
     const bool is_answer = std::holds_alternative<Done>(message.body) ||
                            std::holds_alternative<Found>(message.body);
     return std::holds_alternative<ClientCall>(message.body) ||
+           std::holds_alternative<Probe>(message.body) ||
+           std::holds_alternative<Probed>(message.body) ||
            std::holds_alternative<ClientAnswer>(message.body) ||
            std::holds_alternative<Refused>(message.body) ||
            (is_answer && turn_.options.left_out == Rule::kS2);
@@ -380,15 +421,69 @@ bool Worker::IsNewCall(const Event& event) {
   return true;
 }
 
+void Worker::TakeClientCall(const Message& message, const ClientCall& request) {
+  if (!IsAboutToLeave()) {
+    return client_calls_.Begin(message.partition, message.call, request);
+  }
+  turn_.Answer(0, message.partition, message.call,
+               ClientAnswer{absl::UnavailableError(
+                   "nothing was written: this server is leaving the cluster; "
+                   "use another one")});
+}
+
+void Worker::TakeProbe(const Event& event, const Probe& probe) {
+  const PartitionNumber partition = event.message.partition;
+  turn_.peers.SetRetires(event.from, partition, probe.retires);
+  succession_.PassOn(partition);
+  turn_.AnswerAtOnce(event,
+                     Probed{.about = probe.about,
+                            .contact = routes_.Witness(partition, probe.about),
+                            .highest = Highest(partition),
+                            .retires = turn_.retires});
+}
+
+void Worker::TakeProbed(const Event& event, const Probed& probed) {
+  const PartitionNumber partition = event.message.partition;
+  turn_.peers.SetRetires(event.from, partition, probed.retires);
+  Learn(partition, probed.highest);
+  routes_.Take(partition, event.from, probed);
+  succession_.TakeAnswer(partition, event.from, event.message.call);
+  client_calls_.Resume(partition);
+}
+
+// A leader whose copy has moved may still have writes to finish. It is asked to
+// name its successor, and the next exchange repairs the key.
+void Worker::ReadRepair(PartitionNumber partition, const std::string& key) {
+  if (FindLeader(partition).server != turn_.options.self ||
+      !succession_.MayLead(partition)) {
+    return;
+  }
+  const ServerNumber leader = succession_.LeaderOf(partition);
+  if (leader == turn_.options.self || turn_.IsSilent(leader, partition)) {
+    LeaderOf(partition).ReadRepair(key);
+  } else if (!turn_.peers.IsAsked(leader, partition) && turn_.HasProbes()) {
+    turn_.Ping(leader, partition);
+  }
+}
+
 void Worker::TakeForwardedCall(const Event& event, const ClientCall& request) {
   const PartitionNumber partition = event.message.partition;
   const CallId call = event.message.call;
   if (!IsNewCall(event)) return;
-  if (request.command.database == Database::kEventual) {
+  const bool is_eventual = request.command.database == Database::kEventual;
+  if ((is_eventual || request.relay_to != 0) &&
+      event.from != turn_.options.self && (turn_.retires || IsAboutToLeave())) {
+    return turn_.Answer(event.from, partition, call, Refused());
+  }
+  if (request.relay_to != 0) {
+    return relay_.Forward(event.from, call, partition, request);
+  }
+  if (is_eventual) {
     return version_calls_.Submit(event.from, call, partition, request);
   }
   // The request may name a ballot of this server that was lost in a crash.
   Learn(partition, request.highest);
+  succession_.PassOn(partition);
   if (ShouldLead(partition, request)) {
     LeaderOf(partition).Submit(event.from, call, request);
   } else {
@@ -416,12 +511,24 @@ Destination Worker::FindLeader(PartitionNumber partition) {
   return {.server = leader, .highest = highest};
 }
 
-// A forwarded call is never forwarded again, because two servers could send it
-// back and forth. So this server either runs it or refuses it.
+Destination Worker::RouteCall(PartitionNumber partition) {
+  if (!turn_.HasProbes()) return FindLeader(partition);
+  return routes_.Find(partition, succession_.LeaderOf(partition),
+                      Highest(partition));
+}
+
+// This server either runs a forwarded call or refuses it. If it looked for the
+// leader itself, two servers could send the call back and forth.
 bool Worker::ShouldLead(PartitionNumber partition, const ClientCall& request) {
-  if (!turn_.partition(partition).HasCopy(turn_.options.self)) return false;
+  if (!succession_.MayLead(partition)) return false;
   const auto it = leaders_.find(partition);
   if (it != leaders_.end() && it->second->active()) return true;
+  if (turn_.HasProbes()) {
+    const ServerNumber leader = succession_.LeaderOf(partition);
+    return leader == turn_.options.self ||
+           (request.take_over && request.highest == Highest(partition) &&
+            routes_.Witness(partition, leader) == Probed::Contact::kSilent);
+  }
   const ServerNumber leader = FindLeader(partition).server;
   if (leader == turn_.options.self) return true;
   return request.take_over && request.highest == Highest(partition) &&
@@ -435,6 +542,11 @@ Leader& Worker::LeaderOf(PartitionNumber partition) {
                                       quorum_calls_, turn_);
   }
   return *leader;
+}
+
+bool Worker::IsBusy(PartitionNumber partition) const {
+  const auto it = leaders_.find(partition);
+  return it != leaders_.end() && it->second->has_calls();
 }
 
 const Ballot& Worker::Highest(PartitionNumber partition) {

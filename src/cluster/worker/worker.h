@@ -35,13 +35,16 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
 #include "src/cluster/calls/client_calls.h"
+#include "src/cluster/calls/leader_routes.h"
 #include "src/cluster/calls/quorum_calls.h"
+#include "src/cluster/calls/relay.h"
 #include "src/cluster/calls/turn.h"
 #include "src/cluster/calls/worker_options.h"
 #include "src/cluster/eventual/copy_calls.h"
@@ -54,6 +57,7 @@
 #include "src/cluster/store/store.h"
 #include "src/cluster/strong/leader.h"
 #include "src/cluster/strong/strong_replica.h"
+#include "src/cluster/strong/succession.h"
 #include "src/cluster/wire/message.h"
 #include "src/cluster/worker/link_changes.h"
 
@@ -79,6 +83,10 @@ class Worker {
   // which should come soon (rule S1).
   void Adopt(std::shared_ptr<const Map> map) { next_map_ = std::move(map); }
 
+  // The server is about to stop. From the next step on the worker passes its
+  // leads on and takes no new calls of other servers: see Output::has_retired.
+  void Retire() { succession_.Retire(); }
+
   // Returns the event to pass to a later step of server `self` if `request`
   // could not be sent; nullopt if none is needed.
   static std::optional<Event> EventOfUnsent(ServerNumber self,
@@ -94,9 +102,13 @@ class Worker {
   Time NextTimer() const { return turn_.timers.Next(); }
 
  private:
-  // Whether this server owns none of the worker's partitions, and has no
-  // records of them.
+  // Whether this server is about to leave, and the worker has neither records
+  // nor calls.
   bool IsEmpty() const;
+  // Whether this server is leaving and owns nothing, so that it may be gone at
+  // any moment.
+  bool IsAboutToLeave() const;
+  bool HasCalls() const;
   void TakeMap();
   void Take(const Event& event);
   // Whether the worker may handle the message now. If the server does not have
@@ -116,11 +128,19 @@ class Worker {
   bool IsNewCall(const Event& event);
   void RefuseEarlyCalls(const Event& last);
   void TakeForwardedCall(const Event& event, const ClientCall& request);
+  void TakeClientCall(const Message& message, const ClientCall& request);
+  void TakeProbe(const Event& event, const Probe& probe);
+  void TakeProbed(const Event& event, const Probed& probed);
+  void ReadRepair(PartitionNumber partition, const std::string& key);
 
-  // Returns the server that should get the calls on a partition.
+  // Returns the owner that leads the partition, or that substitutes for a
+  // silent leader.
   Destination FindLeader(PartitionNumber partition);
+  // Returns the server that should get the calls on a partition.
+  Destination RouteCall(PartitionNumber partition);
   bool ShouldLead(PartitionNumber partition, const ClientCall& request);
   Leader& LeaderOf(PartitionNumber partition);
+  bool IsBusy(PartitionNumber partition) const;  // Its Leader has calls.
 
   // The highest ballot known, whose server is the leader as far as we know.
   const Ballot& Highest(PartitionNumber partition);
@@ -136,6 +156,13 @@ class Worker {
   VersionReplica version_replica_;
   VersionCalls version_calls_;
   ClientCalls client_calls_;
+  LeaderRoutes routes_{turn_};
+  Relay relay_{turn_};
+  Succession succession_{
+      turn_,
+      {.highest = [this](PartitionNumber p) { return Highest(p); },
+       .learn = [this](PartitionNumber p, const Ballot& b) { Learn(p, b); },
+       .is_busy = [this](PartitionNumber p) { return IsBusy(p); }}};
   // The map is ordered, so that the simulator's runs are repeatable.
   absl::btree_map<PartitionNumber, std::unique_ptr<Leader>> leaders_;
   absl::flat_hash_map<PartitionNumber, Ballot> highest_;

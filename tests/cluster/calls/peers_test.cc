@@ -107,6 +107,28 @@ TEST(Peers, TimeoutGrowsWithMistakesAndShrinksInGoodTimes) {
   EXPECT_TRUE(peers.IsSilent(2, At(10'751)));
 }
 
+TEST(Peers, LongPausesDoNotRaiseTheTimeout) {
+  Peers peers;
+  for (int64_t begin = 0; begin < 30'000; begin += 5500) {
+    peers.Asked(2, At(begin));
+    EXPECT_TRUE(peers.IsSilent(2, At(begin + 251)));
+    peers.Heard(2, At(begin + 4000));
+    for (int i = 0; i < 20; ++i) peers.Answered(2, absl::Seconds(4));
+    peers.Answered(2, absl::Milliseconds(1));
+  }
+}
+
+TEST(Peers, OneWorkerOfAServerMayHang) {
+  Peers peers;
+  peers.AskedAbout(2, /*partition=*/7, At(0));
+  peers.Heard(2, At(300));
+  peers.HeardAbout(2, 8, At(300));
+  EXPECT_TRUE(peers.IsSilent(2, 7, At(300)));
+  EXPECT_FALSE(peers.IsSilent(2, 8, At(300)));
+  peers.HeardAbout(2, 7, At(400));
+  EXPECT_FALSE(peers.IsSilent(2, 7, At(400)));
+}
+
 TEST(Peers, SlowLinksGetFourRoundTrips) {
   Peers peers;
   peers.Answered(2, absl::Milliseconds(400));

@@ -1,5 +1,5 @@
 // Does a SET without a context replace what was there, and nothing else? A
-// random search over the real MakePlainVersion and HasOthers.
+// random search over the real MakePlainVersion.
 //
 // There are one key and three owners. A SET goes through any of them and is
 // acknowledged when two have stored it. Messages are lost, and some arrive
@@ -26,8 +26,8 @@ namespace {
 
 enum class Rule {
   kNone,
-  kOwnCopy,      // A SET replaces what the server's own copy has.
-  kSecondEvent,  // If owners report other versions, it replaces them as well.
+  kOwnCopy,    // A SET replaces what the server's own copy has.
+  kReadFirst,  // It also replaces what another owner has.
 };
 
 class Model {
@@ -72,30 +72,26 @@ class Model {
   }
 
   Routine<bool> Set(size_t self, uint64_t set) {
-    for (int round = 1; round <= 2; ++round) {
-      const VersionedRecord record = Write(self, set);
-      int stored = 1;
-      std::vector<VersionedRecord> reports;
-      const size_t first = (self + 1 + random_.Uniform(2)) % 3;
-      const std::array<size_t, 2> others = {first, 3 - self - first};
-      for (const size_t owner : others) {
-        co_await Pause();
-        if (random_.Uniform(100) < 35) {
-          if (random_.OneIn(2)) late_.push_back({owner, record});
-          continue;
-        }
-        ++stored;
-        Receive(&copies_[owner], record, NumberOf(owner));
-        if (HasOthers(copies_[owner].record, record)) {
-          reports.push_back(copies_[owner].record);
-        }
-      }
-      if (stored < 2) co_return false;
-      if (reports.empty() || left_out_ == Rule::kSecondEvent) break;
-      for (const VersionedRecord& report : reports) {
-        Receive(&copies_[self], report, NumberOf(self));
-      }
+    if (left_out_ != Rule::kReadFirst) {
+      const VersionedRecord read =
+          copies_[(self + 1 + random_.Uniform(2)) % 3].record;
+      co_await Pause();
+      Receive(&copies_[self], read, NumberOf(self));
     }
+    const VersionedRecord record = Write(self, set);
+    int stored = 1;
+    const size_t first = (self + 1 + random_.Uniform(2)) % 3;
+    const std::array<size_t, 2> others = {first, 3 - self - first};
+    for (const size_t owner : others) {
+      co_await Pause();
+      if (random_.Uniform(100) < 35) {
+        if (random_.OneIn(2)) late_.push_back({owner, record});
+        continue;
+      }
+      ++stored;
+      Receive(&copies_[owner], record, NumberOf(owner));
+    }
+    if (stored < 2) co_return false;
     acknowledged_ = std::max(acknowledged_, set);
     co_return true;
   }
@@ -161,7 +157,7 @@ TEST(PlainSetsModel, EachSetReplacesWhatWasThere) {
 }
 
 TEST(PlainSetsModel, WithoutARuleOldVersionsStay) {
-  for (const Rule rule : {Rule::kOwnCopy, Rule::kSecondEvent}) {
+  for (const Rule rule : {Rule::kOwnCopy, Rule::kReadFirst}) {
     EXPECT_TRUE(FindWrongSeed<Model>(1, 1'000, rule).has_value());
   }
 }

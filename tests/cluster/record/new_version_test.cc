@@ -156,13 +156,9 @@ TEST(PlainCommand, ReplacesWhatItsOwnersReport) {
   Server server(1);
   Server behind(2);
   server.PutPlain("old");
-  behind.PutPlain("new");
-  server.Take(behind);
-  EXPECT_TRUE(HasOthers(server.copy.record, behind.copy.record));
   behind.Take(server);
   behind.PutPlain("new");
   server.Take(behind);
-  EXPECT_FALSE(HasOthers(server.copy.record, behind.copy.record));
   EXPECT_EQ(server.Values(), Values{"new"});
 }
 

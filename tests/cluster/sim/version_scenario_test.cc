@@ -123,12 +123,13 @@ TEST_F(VersionScenarioTest, DeleteByALaggard) {
 // answers.
 TEST_F(VersionScenarioTest, ALaterWriteOutlivesASetThatIsUnderWay) {
   const ServerNumber first = owners_[0];
-  for (const ServerNumber other : {owners_[1], owners_[2]}) {
-    cluster_.Cut(other, first, cluster_.world().now() + kLong);
-  }
   bool answered = false;
   cluster_.Call(first, Set("early"),
                 [&answered](const absl::StatusOr<Reply>&) { answered = true; });
+  while (cluster_.server(first).Records().empty()) Wait(absl::Microseconds(20));
+  for (const ServerNumber other : {owners_[1], owners_[2]}) {
+    cluster_.Cut(other, first, cluster_.world().now() + kLong);
+  }
   Wait(absl::Milliseconds(10));
   const Reply seen = Read(owners_[1], /*copies=*/2);
   EXPECT_THAT(seen.values, ElementsAre("early"));
