@@ -310,9 +310,11 @@ class LISSOM_EXPORT Cluster final {
   Cluster& operator=(const Cluster&) = delete;
 
   // Stops this server. It stays a member of its cluster, and the others go on
-  // without it. Calls in other threads end with kCancelled, but writes that had
-  // begun end with kUnknown. All later calls return kCancelled; only Close can
-  // be called again, and returns the first result. Errors: those of DB::Close.
+  // without it. It first finishes the calls under way and passes the lead of
+  // its partitions on. Calls that need more than 3 seconds end with kCancelled,
+  // or with kUnknown if they had begun to write. All later calls return
+  // kCancelled; only Close can be called again, and returns the first result.
+  // Errors: those of DB::Close.
   absl::Status Close();
 
   // The calls on keys return these errors:

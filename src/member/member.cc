@@ -202,7 +202,9 @@ absl::Status Member::AwaitSettled(absl::Duration timeout) {
 }
 
 absl::Status Member::Close() {
+  constexpr absl::Duration kTimeToFinish = absl::Seconds(3);
   closed_ = true;
+  if (node_ != nullptr) node_->Retire(kTimeToFinish);
   transport_.Stop();
   if (node_ != nullptr) node_->Stop();
   return db_ == nullptr ? absl::OkStatus() : db_->Close();

@@ -56,9 +56,10 @@ class Member final {
   Member(const Member&) = delete;
   Member& operator=(const Member&) = delete;
 
-  // Ends all calls and links, then closes the database and returns its status.
-  // The server stays a member of its cluster. Later calls end with kCancelled,
-  // and a later Close returns the same status.
+  // Finishes the calls under way and passes its leads on, for 3 seconds at
+  // most. Then it ends all calls and links, closes the database and returns its
+  // status. The server stays a member of its cluster. Later calls end with
+  // kCancelled, and a later Close returns the same status.
   absl::Status Close();
 
   // As cluster::Node::Call: calls `done` once, in this thread or another.

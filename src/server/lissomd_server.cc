@@ -139,6 +139,8 @@ absl::Status LissomdServer::Serve(const LissomdOptions& options,
 }
 
 absl::Status LissomdServer::Close() {
+  constexpr absl::Duration kTimeToAnswer = absl::Seconds(5);
+  port_->Drain(kTimeToAnswer);
   port_->Stop();
   return member_->Close();
 }

@@ -35,7 +35,8 @@ class LissomdServer final {
   // the member fails.
   absl::Status failure() const { return member_->failure(); }
 
-  // Disconnects the clients and closes the database, whose status it returns.
+  // Answers the commands that it has read, for 5 seconds at most. Then it
+  // disconnects the clients and returns Member::Close.
   absl::Status Close();
 
   // Reads the files of users and certificates again, and logs the result. What

@@ -82,6 +82,20 @@ absl::Status Node::Start(Transport& transport) {
   });
 }
 
+void Node::Retire(absl::Duration limit) {
+  constexpr absl::Duration kTimeToSend = absl::Milliseconds(50);
+  if (!ready() || !CountSignals().has_value()) return;
+  workers_.Retire(limit);
+  // At the first level the others do not confirm the last messages.
+  const std::shared_ptr<const Map> last = map();
+  if (last->level >= kSecondLevel || last->servers.size() == 1) return;
+  const std::shared_ptr<Clock> clock = Clock::System();
+  const absl::Duration end = clock->Monotonic() + kTimeToSend;
+  MutexLock lock(mu_);
+  while (clock->Monotonic() < end)
+    changed_.WaitFor(mu_, end - clock->Monotonic());
+}
+
 void Node::Stop() {
   {
     MutexLock lock(mu_);

@@ -68,6 +68,11 @@ class Node final : public Receiver, private Controller::Workers {
   // kInternal: the system gives no threads.
   absl::Status Start(Transport& transport);
 
+  // Prepares for Stop while the transport still works. New calls end with
+  // kCancelled. Returns when the calls under way are answered and other servers
+  // have taken this one's leads, or after about `limit` of real time.
+  void Retire(absl::Duration limit);
+
   // Ends all calls and threads. The transport should have stopped before;
   // messages that it still delivers are dropped. A second call has no effect.
   void Stop();

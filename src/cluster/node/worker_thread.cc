@@ -71,6 +71,29 @@ void WorkerThread::Fail(const absl::Status& why) {
   Stop();
 }
 
+void WorkerThread::Retire() {
+  MutexLock lock(mu_);
+  retires_ = true;
+  changed_.Signal();
+}
+
+void WorkerThread::AwaitRetired(absl::Duration end) {
+  const std::shared_ptr<Clock> clock = Clock::System();
+  MutexLock lock(mu_);
+  while (!has_retired_ && !stopped_ && failure_.ok() &&
+         clock->Monotonic() < end) {
+    retired_.WaitFor(mu_, end - clock->Monotonic());
+  }
+}
+
+void WorkerThread::NoteRetired() {
+  MutexLock lock(mu_);
+  has_retired_ =
+      std::none_of(inbox_.begin(), inbox_.end(),
+                   [](const Item& item) { return item.done != nullptr; });
+  retired_.SignalAll();
+}
+
 // --- What comes in -----------------------------------------------------------
 
 void WorkerThread::Call(PartitionNumber partition, Command command,
@@ -86,7 +109,7 @@ void WorkerThread::Call(PartitionNumber partition, Command command,
   {
     MutexLock lock(mu_);
     item.event.message.call.number = ++calls_;
-    if (stopped_) {
+    if (stopped_ || retires_) {
       refusal = CopyForThread(ending_);
     } else if (!failure_.ok() && !CanReadHere(item.event.message)) {
       refusal = NoWritesError(failure_);
@@ -185,6 +208,7 @@ absl::Status WorkerThread::RunWorker() {
   had_worker_ = true;
   while (const std::optional<Work> work = TakeWork(worker.NextTimer())) {
     if (work->new_map != nullptr) worker.Adopt(work->new_map);
+    if (work->retires) worker.Retire();
     const Time now = parts_.clock.Monotonic();
     Output output;
     worker.Step(now, work->events, work->links, &output);
@@ -194,6 +218,7 @@ absl::Status WorkerThread::RunWorker() {
     Send(std::move(output.answers));
     LogUnreadable(output.unreadable);
     Report(std::move(output.caught_up));
+    if (output.has_retired) NoteRetired();
   }
   return absl::OkStatus();
 }
@@ -221,13 +246,15 @@ std::shared_ptr<const Map> WorkerThread::TakeMap() {
 
 std::optional<WorkerThread::Work> WorkerThread::TakeWork(Time timer) {
   MutexLock lock(mu_);
-  while (!stopped_ && inbox_.empty() && links_.empty() && !map_is_new_) {
+  while (!stopped_ && inbox_.empty() && links_.empty() && !map_is_new_ &&
+         worker_retires_ == retires_) {
     const absl::Duration left = timer - parts_.clock.Monotonic();
     if (left <= absl::ZeroDuration()) break;
     changed_.WaitFor(mu_, left);
   }
   if (stopped_) return std::nullopt;
   Work work;
+  work.retires = worker_retires_ = retires_;
   if (std::exchange(map_is_new_, false)) work.new_map = map_;
   const Time now = parts_.clock.Monotonic();
   size_t bytes = 0;
@@ -310,6 +337,7 @@ void WorkerThread::EndWorker(const absl::Status& cause) {
   {
     MutexLock lock(mu_);
     failure_ = cause;
+    retired_.SignalAll();
     first_link_ = parts_.newest_link.load() + 1;
     wrote_nothing = ending_;
     TakeInbox();

@@ -86,6 +86,13 @@ class WorkerThread {
   void LoseLink(ServerNumber server);
   void GainLink(ServerNumber server);
 
+  // Later calls end with kCancelled. The worker finishes the others, and passes
+  // its leads on.
+  void Retire();
+  // Waits until that is done, but not beyond `end` on the system's monotonic
+  // clock.
+  void AwaitRetired(absl::Duration end);
+
   // Ends the thread and all calls. Later calls end with kCancelled.
   void Stop();
   // The same, but calls that wrote nothing end with `why`. No effect if it has
@@ -105,6 +112,7 @@ class WorkerThread {
     std::vector<Event> events;
     LinkChanges links;
     std::shared_ptr<const Map> new_map;  // Null: it has not changed.
+    bool retires = false;
   };
   // A client's call that the worker has begun.
   struct Client {
@@ -121,6 +129,7 @@ class WorkerThread {
   // Waits for work until `timer`. nullopt: it is stopped.
   std::optional<Work> TakeWork(Time timer);
   void Report(CaughtUp caught_up);
+  void NoteRetired();
   void LogUnreadable(const absl::Status& why);
   void Send(std::vector<Outgoing> messages);
   void SendTo(ServerNumber server, std::vector<Message> messages);
@@ -174,6 +183,10 @@ class WorkerThread {
   // What came on earlier links was sent to an earlier worker.
   uint64_t first_link_ ABSL_GUARDED_BY(mu_) = 0;
   absl::Status failure_ ABSL_GUARDED_BY(mu_);  // Not OK: there is no worker.
+  bool retires_ ABSL_GUARDED_BY(mu_) = false;
+  bool worker_retires_ ABSL_GUARDED_BY(mu_) = false;  // The worker knows it.
+  bool has_retired_ ABSL_GUARDED_BY(mu_) = false;
+  CondVar retired_;
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
   // How calls that wrote nothing end when it is stopped.
   absl::Status ending_ ABSL_GUARDED_BY(mu_) =

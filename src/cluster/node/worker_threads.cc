@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "lissom/clock.h"
 #include "src/cluster/map/hash_slot.h"
 #include "util/guarded.h"
 #include "util/random.h"
@@ -66,6 +67,14 @@ void WorkerThreads::LoseLink(ServerNumber server) {
 void WorkerThreads::GainLink(ServerNumber server) {
   for (const std::unique_ptr<WorkerThread>& worker : workers_)
     worker->GainLink(server);
+}
+
+void WorkerThreads::Retire(absl::Duration limit) {
+  const absl::Duration end = Clock::System()->Monotonic() + limit;
+  for (const std::unique_ptr<WorkerThread>& worker : workers_) worker->Retire();
+  for (const std::unique_ptr<WorkerThread>& worker : workers_) {
+    worker->AwaitRetired(end);
+  }
 }
 
 void WorkerThreads::Stop() {

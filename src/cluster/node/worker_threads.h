@@ -38,6 +38,8 @@ class WorkerThreads {
   void Adopt(const std::shared_ptr<const Map>& map);
   void LoseLink(ServerNumber server);
   void GainLink(ServerNumber server);
+  // Retires all workers, and waits for them for at most `limit`.
+  void Retire(absl::Duration limit);
   void Stop();
   void Fail(const absl::Status& why);
 

@@ -6,4 +6,5 @@ function(lissom_task_test name)
 endfunction()
 
 lissom_task_test(spares)
+lissom_task_test(stop)
 lissom_task_test(users)
