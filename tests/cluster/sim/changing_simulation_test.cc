@@ -37,15 +37,14 @@ TEST_P(ChangingSimulation, NothingIsLostWhileCopiesMove) {
                          .servers = grows ? 1 : 3 + i % 3,
                          .changes = true,
                          .voters = GetParam().voters,
-                         .database = GetParam().database})
+                         .database = GetParam().database,
+                         .level = i % 5 == 0 ? kFirstLevel : kMaxLevel})
                 .maps;
   }
   EXPECT_GT(maps, 5 * Scaled(60, /*least=*/20));
 }
 
-// Very seldom another server takes a partition over before its last leader has
-// finished a write.
-TEST_P(ChangingSimulation, WithoutFaultsAlmostEveryCallIsAnswered) {
+TEST_P(ChangingSimulation, WithoutFaultsEveryCallIsAnswered) {
   const uint64_t seed = TestSeed();
   uint64_t failed = 0;
   for (uint64_t i = 0; i < Scaled(10, /*least=*/4) && !HasFailure(); ++i) {
@@ -58,7 +57,7 @@ TEST_P(ChangingSimulation, WithoutFaultsAlmostEveryCallIsAnswered) {
     EXPECT_GT(result.answered, 1000u);
     failed += result.refused + result.unknown;
   }
-  EXPECT_LE(failed, 3u);
+  EXPECT_EQ(failed, 0u);
 }
 
 // Always the same seeds: this asks whether the simulator does it at all. It

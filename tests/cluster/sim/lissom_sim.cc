@@ -7,6 +7,8 @@
 //   lissom_sim --database=eventual          # with siblings, R and W
 //   lissom_sim --changes                    # servers join and leave meanwhile
 //   lissom_sim --changes --voters           # and vote on the maps themselves
+//   lissom_sim --changes --calm             # without faults no call may fail
+//   lissom_sim --lasting=link               # calls go on while one fault lasts
 //
 // Status 0: all was right. 1: something was not; it is printed, with the
 // command that repeats it. 2: bad flags.
@@ -30,6 +32,9 @@ struct Flags {
   uint64_t clients = 4;
   bool changes = false;
   bool voters = false;
+  bool calm = false;
+  std::string lasting = "nothing";
+  uint64_t level = kMaxLevel;
   std::string database = "strong";
   std::string without = "nothing";
 };
@@ -47,10 +52,15 @@ bench::FlagTable TableOf(Flags& f) {
            "of the map: servers join, leave and are replaced"},
           {"voters", &f.voters, 0, 1,
            "the servers decide on the maps, and send heartbeats"},
+          {"calm", &f.calm, 0, 1, "no faults, so that every call must succeed"},
+          {"lasting", &f.lasting, 1, 0, "the only fault, which never ends",
+           "nothing|link|pauses|worker|death"},
+          {"level", &f.level, kFirstLevel, kMaxLevel,
+           "of features, in the first map"},
           {"database", &f.database, 1, 0,
            "that clients use; without V1 the eventual one", "strong|eventual"},
           {"without", &f.without, 1, 0, "a rule that is left out",
-           "nothing|S1|S2|S3|S4|S5|S6|B1|B2|B3|B4|B5|B6|V1"},
+           "nothing|S1|S2|S3|S4|S5|S6|S7|B1|B2|B3|B4|B5|B6|V1"},
       }};
 }
 
@@ -66,10 +76,13 @@ int Run(const Flags& flags) {
         .servers = flags.servers,
         .clients = flags.clients,
         .length = absl::Seconds(flags.seconds),
+        .faults = !flags.calm && flags.lasting == "nothing",
         .changes = flags.changes,
         .voters = flags.voters,
         .database = eventual ? Database::kEventual : Database::kStrong,
-        .left_out = left_out};
+        .left_out = left_out,
+        .level = static_cast<FeatureLevel>(flags.level),
+        .lasting = LastingFaultOf(flags.lasting)};
     const SimulationResult result = Simulation(options).Run();
     sum.answered += result.answered;
     sum.refused += result.refused;
@@ -108,6 +121,9 @@ int Main(int argc, char** argv) {
   if (flags.servers == 2) bad = "two servers cannot form a cluster";
   if (flags.voters && flags.without == "S1") {
     bad = "real voters always keep rule S1";
+  }
+  if (flags.lasting != "nothing" && (flags.servers < 3 || flags.changes)) {
+    bad = "a lasting fault needs three servers, and a map that does not change";
   }
   if (!bad.empty()) {
     std::fprintf(stderr, "lissom_sim: %s\n", bad.c_str());

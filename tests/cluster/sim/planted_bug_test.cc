@@ -52,10 +52,10 @@ INSTANTIATE_TEST_SUITE_P(
                     Bug{.rule = Rule::kS3, .changes = true, .clients = 7},
                     Bug{.rule = Rule::kS4, .changes = true},
                     Bug{.rule = Rule::kS5, .changes = true, .clients = 7},
-                    Bug{.rule = Rule::kS6}, Bug{.rule = Rule::kB1},
-                    Bug{.rule = Rule::kB2}, Bug{.rule = Rule::kB3},
-                    Bug{.rule = Rule::kB4}, Bug{.rule = Rule::kB6},
-                    Bug{.rule = Rule::kV1}),
+                    Bug{.rule = Rule::kS6}, Bug{.rule = Rule::kS7},
+                    Bug{.rule = Rule::kB1}, Bug{.rule = Rule::kB2},
+                    Bug{.rule = Rule::kB3}, Bug{.rule = Rule::kB4},
+                    Bug{.rule = Rule::kB6}, Bug{.rule = Rule::kV1}),
     [](const auto& info) { return ToString(info.param.rule); });
 
 }  // namespace

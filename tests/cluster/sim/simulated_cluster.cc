@@ -19,7 +19,7 @@ namespace {
 std::string AddressOf(size_t number) { return absl::StrCat("server", number); }
 
 // Of a cluster that exists.
-Map FirstMap(size_t servers, size_t copies) {
+Map FirstMap(size_t servers, size_t copies, FeatureLevel level) {
   FixedMapOptions options;
   options.partitions = 64;
   while (servers > 1 && copies > servers) copies -= 2;
@@ -29,6 +29,7 @@ Map FirstMap(size_t servers, size_t copies) {
   }
   Map map = *FixedMap(options);
   map.cluster = 1;
+  map.level = level;
   for (Server& server : map.servers) server.directory = server.number;
   return map;
 }
@@ -44,7 +45,7 @@ SimulatedCluster::SimulatedCluster(const Options& options)
     : options_(options),
       world_(options.seed),
       map_(std::make_shared<const Map>(
-          FirstMap(options.servers, options.copies))),
+          FirstMap(options.servers, options.copies, options.level))),
       maps_({{map_->version, map_}}),
       planner_({.world = world_,
                 .map = map_,

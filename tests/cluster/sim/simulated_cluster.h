@@ -51,6 +51,7 @@ class SimulatedCluster {
     bool voters = false;                        // See above.
     bool late_maps = true;  // Without voters: some servers learn late of a map.
     Rule left_out = Rule::kNone;
+    FeatureLevel level = kFirstLevel;  // Of the first map.
   };
 
   explicit SimulatedCluster(const Options& options);

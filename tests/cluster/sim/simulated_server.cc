@@ -175,6 +175,21 @@ std::optional<uint64_t> SimulatedServer::HashOf(HashSlot slot) const {
                                  : worker.store->hashes().Of(slot);
 }
 
+void SimulatedServer::Retire() {
+  for (size_t index = 0; index < workers_.size(); ++index) {
+    if (workers_[index].worker == nullptr) continue;
+    workers_[index].worker->Retire();
+    workers_[index].has_map = true;  // It needs another turn.
+    WakeAt(index, world_.now());
+  }
+}
+
+bool SimulatedServer::has_retired() const {
+  return std::all_of(
+      workers_.begin(), workers_.end(),
+      [](const WorkerOfServer& each) { return each.has_retired; });
+}
+
 void SimulatedServer::Kill(bool power_cut) {
   // The image comes first: the database writes when it is destroyed.
   std::shared_ptr<MemoryFileSystem> image =
@@ -242,6 +257,7 @@ void SimulatedServer::ChangeLinks(Change change) {
 
 void SimulatedServer::WakeAt(size_t index, Time when) {
   WorkerOfServer& worker = workers_[index];
+  when = std::max(when, worker.hangs_until);
   if (worker.in_turn || when >= worker.next_wake) return;
   worker.next_wake = when;
   After(std::max(absl::ZeroDuration(), when - world_.now()),
@@ -299,6 +315,7 @@ void SimulatedServer::EndTurn(size_t index, const Output& output) {
     if (answer.to == 0) worker.clients.erase(answer.message.call);
     send_(answer);
   }
+  worker.has_retired = output.has_retired;
   worker.is_empty = output.caught_up.is_empty;
   CaughtUp caught_up = output.caught_up;
   caught_up.is_empty =

@@ -88,6 +88,13 @@ class SimulatedServer {
   // when no answer has left yet. Zero: no longer wanted.
   void PauseBeforeCommit(absl::Duration time) { pause_before_commit_ = time; }
   void PauseAfterCommit(absl::Duration time) { pause_after_commit_ = time; }
+  // Only the worker that has the partition begins no turn until then.
+  void HangWorkerUntil(PartitionNumber partition, Time end) {
+    workers_[partition % workers_.size()].hangs_until = end;
+  }
+  // See Worker::Retire. Requires: is_up().
+  void Retire();
+  bool has_retired() const;
   Time paused_until() const { return paused_until_; }
   // After a failed write a worker begins again a little later; its clients are
   // told that nobody knows.
@@ -125,6 +132,8 @@ class SimulatedServer {
     bool in_turn = false;
     bool is_empty = false;  // See CaughtUp.
     bool has_map = false;   // That it does not act under yet.
+    bool has_retired = false;
+    Time hangs_until = absl::ZeroDuration();
     Time next_wake = absl::InfiniteDuration();
   };
 

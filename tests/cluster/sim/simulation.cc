@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
 namespace lissom::cluster {
@@ -18,6 +19,11 @@ constexpr size_t kMaxCalls = 200;
 // With voters some faults take so long that the others call a server down, give
 // up its moves, and begin to work without its handshake.
 constexpr absl::Duration kLongOutage = absl::Seconds(30);
+
+// Kinds of faults that are drawn less often than the others.
+constexpr int kOneLinkFault = -1;
+constexpr int kPausesFault = -2;
+constexpr int kStopFault = -3;
 
 Command CommandOf(const Call& call, const std::string& key) {
   using Condition = Command::Condition;
@@ -60,14 +66,16 @@ std::optional<int64_t> AnswerOf(Call::Kind kind, const Reply& reply) {
 
 Simulation::Simulation(const SimulationOptions& options)
     : options_(options),
-      timeout_(absl::Milliseconds(125 << options.seed % 5)),
+      timeout_(
+          absl::Milliseconds(options.faults ? 125 << options.seed % 5 : 2000)),
       cluster_({.seed = options.seed,
                 .servers = options.servers,
                 .copies = options.seed / 4 % 2 == 0 ? 3u : 5u,
                 .timeout = timeout_,
                 .voters = options.voters,
                 .late_maps = options.faults,
-                .left_out = options.left_out}),
+                .left_out = options.left_out,
+                .level = options.level}),
       random_(cluster_.world().random),
       // Two partitions with two keys each. A server with two workers has one of
       // these partitions in each worker.
@@ -78,6 +86,10 @@ SimulationResult Simulation::Run() {
   if (options_.faults) {
     DrawNetwork();
     DisturbLater();
+  }
+  if (options_.lasting != LastingFault::Kind::kNone) {
+    lasting_.emplace(cluster_, options_.lasting, options_.database,
+                     options_.length);
   }
   if (options_.changes) ChangeMapLater();
   for (size_t i = 0; i < options_.clients; ++i) CallLater();
@@ -96,6 +108,7 @@ SimulationResult Simulation::Run() {
     if (!world.error.empty()) break;
     world.Fail((this->*check)());
   }
+  if (lasting_.has_value()) result_.checked_calls = lasting_->checked_calls();
   result_.maps = cluster_.map().version;
   result_.error = FindWrongHistory();
   result_.wrong_history = !result_.error.empty();
@@ -122,6 +135,9 @@ void Simulation::DrawNetwork() {
       if (random_.OneIn(2)) fault_kinds_.push_back(kind);
     }
   }
+  for (const int kind : {kOneLinkFault, kPausesFault, kStopFault}) {
+    if (random_.OneIn(4)) fault_kinds_.push_back(kind);
+  }
   between_faults_ = absl::Milliseconds(200 << random_.Uniform(5));
   restores_directories_ = options_.voters && options_.changes &&
                           options_.database == Database::kStrong &&
@@ -146,6 +162,12 @@ void Simulation::Disturb() {
   const Time end =
       world.now() + DrawOutage(absl::Milliseconds(5), absl::Seconds(4));
   switch (fault_kinds_[random_.Uniform(fault_kinds_.size())]) {
+    case kOneLinkFault:
+      return CutOneLink(number);
+    case kPausesFault:
+      return PauseAgainAndAgain(number, 3);
+    case kStopFault:
+      return StopForAWhile(number);
     case 0:
       return random_.OneIn(2) ? KillForAWhile(number) : KillNearCommit(number);
     case 1:
@@ -187,17 +209,16 @@ int Simulation::CountMembers() const {
 
 // Many changes are refused, because too few servers would be left. Of the
 // eventual database a write that one copy has may be lost with its server, so
-// there no server is replaced. Without faults no server ends, which would break
-// the connections of its clients.
+// there no server is replaced. Without faults none is replaced either.
 void Simulation::ChangeMap() {
   constexpr int kMostServers = 7;
   MapChange change = {.server = DrawServer()};
-  switch (options_.faults ? random_.Uniform(4) : 2 + random_.Uniform(2)) {
+  switch (random_.Uniform(4)) {
     case 0:
       change.kind = MapChange::Kind::kLeave;
       break;
     case 1:
-      if (options_.database == Database::kEventual) return;
+      if (options_.database == Database::kEventual || !options_.faults) return;
       if (restores_directories_) return UseOldDirectory(change.server);
       change.kind = MapChange::Kind::kReplace;
       break;
@@ -284,6 +305,41 @@ void Simulation::CutForAWhile(ServerNumber number, Time end) {
     // Some networks say so.
     if (peer != number && random_.OneIn(4)) cluster_.BreakLink(number, peer);
   }
+}
+
+// It lasts long enough for other faults to meet the relays.
+void Simulation::CutOneLink(ServerNumber number) {
+  const ServerNumber peer = number % cluster_.size() + 1;
+  if (peer == number) return;
+  const Time end = cluster_.world().now() +
+                   cluster_.world().Delay(absl::Seconds(2), absl::Seconds(8));
+  cluster_.Cut(number, peer, end);
+  cluster_.Cut(peer, number, end);
+  if (random_.OneIn(2)) cluster_.BreakLink(number, peer);
+}
+
+void Simulation::PauseAgainAndAgain(ServerNumber number, int times) {
+  if (calm_ || times == 0 || cluster_.restored() != 0) return;
+  World& world = cluster_.world();
+  const absl::Duration pause =
+      world.Delay(absl::Milliseconds(200), absl::Seconds(1));
+  cluster_.server(number).PauseUntil(world.now() + pause);
+  world.After(2 * pause,
+              [this, number, times] { PauseAgainAndAgain(number, times - 1); });
+}
+
+// As after SIGTERM, but the server may be killed before it has finished.
+void Simulation::StopForAWhile(ServerNumber number) {
+  if (!cluster_.is_up(number)) return;
+  SimulatedServer& server = cluster_.server(number);
+  server.Retire();
+  World& world = cluster_.world();
+  world.After(world.Delay({}, absl::Milliseconds(500)),
+              [this, number, process = server.process()] {
+                if (cluster_.server(number).process() != process) return;
+                cluster_.Kill(number, /*power_cut=*/false);
+                cluster_.Start(number);
+              });
 }
 
 void Simulation::EndFaults() {
@@ -396,6 +452,15 @@ void Simulation::EndCall(const std::string& key, Call call,
 }
 
 void Simulation::Count(const absl::Status& status) {
+  // A server that is about to be gone sends its clients to the others.
+  if (absl::IsUnavailable(status) &&
+      absl::StrContains(status.message(), "is leaving the cluster"))
+    return;
+  if (!status.ok() && !options_.faults && !lasting_.has_value() &&
+      options_.level >= kSecondLevel) {
+    cluster_.world().Fail(
+        absl::StrCat("a call has failed without a fault: ", status.ToString()));
+  }
   if (status.ok()) {
     ++result_.answered;
   } else if (absl::IsUnknown(status)) {
@@ -499,7 +564,8 @@ std::string CommandOf(const SimulationOptions& options) {
       " --servers=", options.servers, " --clients=", options.clients,
       options.changes ? " --changes" : "", options.voters ? " --voters" : "",
       options.database == Database::kEventual ? " --database=eventual" : "",
-      " --without=", ToString(options.left_out));
+      options.faults ? "" : " --calm", " --lasting=", ToString(options.lasting),
+      " --level=", options.level, " --without=", ToString(options.left_out));
 }
 
 std::string ToString(Rule rule) {
@@ -518,6 +584,8 @@ std::string ToString(Rule rule) {
       return "S5";
     case Rule::kS6:
       return "S6";
+    case Rule::kS7:
+      return "S7";
     case Rule::kB1:
       return "B1";
     case Rule::kB2:
@@ -540,8 +608,8 @@ std::string ToString(Rule rule) {
 
 Rule RuleOf(const std::string& name) {
   for (const Rule rule : {Rule::kS1, Rule::kS2, Rule::kS3, Rule::kS4, Rule::kS5,
-                          Rule::kS6, Rule::kB1, Rule::kB2, Rule::kB3, Rule::kB4,
-                          Rule::kB5, Rule::kB6, Rule::kV1}) {
+                          Rule::kS6, Rule::kS7, Rule::kB1, Rule::kB2, Rule::kB3,
+                          Rule::kB4, Rule::kB5, Rule::kB6, Rule::kV1}) {
     if (ToString(rule) == name) return rule;
   }
   return Rule::kNone;

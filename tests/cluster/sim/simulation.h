@@ -11,6 +11,9 @@
 // wanted, the map changes, and copies move meanwhile. Then, with voters,
 // servers are also started with old copies of their directories, which the
 // others must refuse.
+//
+// Progress is checked too. Without faults every call must succeed, also while
+// the map changes. LastingFault says what must hold while one fault lasts.
 #ifndef LISSOM_TESTS_CLUSTER_SIM_SIMULATION_H_
 #define LISSOM_TESTS_CLUSTER_SIM_SIMULATION_H_
 
@@ -24,6 +27,7 @@
 #include "absl/time/time.h"
 #include "src/cluster/calls/worker_options.h"
 #include "tests/cluster/sim/history.h"
+#include "tests/cluster/sim/lasting_fault.h"
 #include "tests/cluster/sim/simulated_cluster.h"
 #include "tests/cluster/sim/version_clients.h"
 
@@ -40,6 +44,8 @@ struct SimulationOptions {
   bool voters = false;                    // See SimulatedCluster.
   Database database = Database::kStrong;  // That the clients use.
   Rule left_out = Rule::kNone;
+  FeatureLevel level = kMaxLevel;                          // Of the first map.
+  LastingFault::Kind lasting = LastingFault::Kind::kNone;  // Requires: !faults.
 };
 
 struct SimulationResult {
@@ -53,6 +59,7 @@ struct SimulationResult {
   uint64_t kills = 0;
   uint64_t maps = 0;                 // That followed each other.
   uint64_t refused_directories = 0;  // Old copies.
+  uint64_t checked_calls = 0;        // By LastingFault.
 };
 
 class Simulation {
@@ -78,6 +85,9 @@ class Simulation {
   void KillForAWhile(ServerNumber number);
   void KillNearCommit(ServerNumber number);
   void CutForAWhile(ServerNumber number, Time end);
+  void CutOneLink(ServerNumber number);
+  void PauseAgainAndAgain(ServerNumber number, int times);
+  void StopForAWhile(ServerNumber number);
   void EndFaults();
 
   void CallLater();
@@ -113,6 +123,7 @@ class Simulation {
   // What a client has seen last of each key. A SET that expects it often
   // succeeds.
   std::map<std::string, int64_t> last_seen_;
+  std::optional<LastingFault> lasting_;
   uint64_t moments_ = 0;
   SimulationResult result_;
 };

@@ -28,7 +28,9 @@ TEST(Simulation, WhateverFailsAnswersHaveAnOrder) {
   uint64_t failed = 0;
   for (uint64_t i = 0; i < Scaled(100, /*least=*/30) && !HasFailure(); ++i) {
     const SimulationResult result =
-        RunAndCheck({.seed = seed + i, .servers = i % 4 == 3 ? 5u : 3u});
+        RunAndCheck({.seed = seed + i,
+                     .servers = i % 4 == 3 ? 5u : 3u,
+                     .level = i % 3 == 0 ? kFirstLevel : kMaxLevel});
     answered += result.answered;
     failed += result.refused + result.unknown;
   }
@@ -37,9 +39,7 @@ TEST(Simulation, WhateverFailsAnswersHaveAnOrder) {
   EXPECT_GT(answered, failed);
 }
 
-// If clients write a key within the same round trip, one of them is seldom told
-// that its value may have been written.
-TEST(EventualSimulation, WithoutFaultsAlmostEveryCallIsAnswered) {
+TEST(EventualSimulation, WithoutFaultsEveryCallIsAnswered) {
   const uint64_t seed = TestSeed();
   uint64_t unknown = 0;
   for (uint64_t i = 0; i < Scaled(10, /*least=*/4) && !HasFailure(); ++i) {
@@ -52,7 +52,7 @@ TEST(EventualSimulation, WithoutFaultsAlmostEveryCallIsAnswered) {
     EXPECT_EQ(result.refused, 0u);
     unknown += result.unknown;
   }
-  EXPECT_LE(unknown, 3u);
+  EXPECT_EQ(unknown, 0u);
 }
 
 TEST(EventualSimulation, WhateverFailsNoVersionIsLostOrComesBack) {
