@@ -484,7 +484,7 @@ void Worker::TakeForwardedCall(const Event& event, const ClientCall& request) {
   // The request may name a ballot of this server that was lost in a crash.
   Learn(partition, request.highest);
   succession_.PassOn(partition);
-  if (ShouldLead(partition, request)) {
+  if (ShouldLead(event.from, partition, request)) {
     LeaderOf(partition).Submit(event.from, call, request);
   } else {
     turn_.Answer(event.from, partition, call, Refused{Highest(partition)});
@@ -519,14 +519,19 @@ Destination Worker::RouteCall(PartitionNumber partition) {
 
 // This server either runs a forwarded call or refuses it. If it looked for the
 // leader itself, two servers could send the call back and forth.
-bool Worker::ShouldLead(PartitionNumber partition, const ClientCall& request) {
+bool Worker::ShouldLead(ServerNumber from, PartitionNumber partition,
+                        const ClientCall& request) {
   if (!succession_.MayLead(partition)) return false;
   const auto it = leaders_.find(partition);
   if (it != leaders_.end() && it->second->active()) return true;
   if (turn_.HasProbes()) {
     const ServerNumber leader = succession_.LeaderOf(partition);
+    // A leader forwards calls only if its database refuses writes.
+    const bool is_wanted =
+        from == leader ||
+        (request.take_over && request.highest == Highest(partition));
     return leader == turn_.options.self ||
-           (request.take_over && request.highest == Highest(partition) &&
+           (is_wanted &&
             routes_.Witness(partition, leader) == Probed::Contact::kSilent);
   }
   const ServerNumber leader = FindLeader(partition).server;

@@ -138,7 +138,8 @@ class Worker {
   Destination FindLeader(PartitionNumber partition);
   // Returns the server that should get the calls on a partition.
   Destination RouteCall(PartitionNumber partition);
-  bool ShouldLead(PartitionNumber partition, const ClientCall& request);
+  bool ShouldLead(ServerNumber from, PartitionNumber partition,
+                  const ClientCall& request);
   Leader& LeaderOf(PartitionNumber partition);
   bool IsBusy(PartitionNumber partition) const;  // Its Leader has calls.
 
