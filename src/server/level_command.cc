@@ -27,16 +27,16 @@ absl::StatusOr<int> ParseCount(const std::string& name, const std::string& text,
   if (word == "ONE") return 1;
   if (word == "QUORUM") return Level::kQuorum;
   if (word == "ALL") return Level::kAll;
-  if (word == "LOCAL_QUORUM" || word == "EACH_QUORUM") {
-    return absl::UnimplementedError(
-        absl::StrCat("LISSOM LEVEL with ", word, " is not built yet"));
-  }
+  if (word == "LOCAL_QUORUM") return Level::kLocalQuorum;
+  if (word == "EACH_QUORUM") return Level::kEachQuorum;
   const std::optional<int64_t> number = resp::ParseInteger(text);
   if (number.has_value() && *number >= 1 && *number <= copies) {
     return static_cast<int>(*number);
   }
   return absl::InvalidArgumentError(
-      absl::StrCat(name, " must be ONE, QUORUM, ALL or a number from 1 to ",
+      absl::StrCat(name,
+                   " must be ONE, QUORUM, LOCAL_QUORUM, EACH_QUORUM, ALL or a "
+                   "number from 1 to ",
                    copies, ", the number of copies"));
 }
 
@@ -68,6 +68,8 @@ absl::StatusOr<Level> ParseLevel(const std::vector<std::string>& arguments,
 
 std::string TextOf(int count) {
   if (count == Level::kQuorum) return "QUORUM";
+  if (count == Level::kLocalQuorum) return "LOCAL_QUORUM";
+  if (count == Level::kEachQuorum) return "EACH_QUORUM";
   return count == Level::kAll ? "ALL" : absl::StrCat(count);
 }
 

@@ -20,7 +20,8 @@ absl::Status CheckEventual(const Command& command, size_t copies) {
   const Level& level = command.level;
   for (const auto& [name, wanted] :
        {std::pair("R", level.read), std::pair("W", level.write)}) {
-    if (wanted >= Level::kAll && wanted <= static_cast<int>(copies)) continue;
+    if (wanted >= Level::kEachQuorum && wanted <= static_cast<int>(copies))
+      continue;
     return absl::InvalidArgumentError(
         absl::StrCat(name, " must be from 1 to ", copies, ", not ", wanted));
   }

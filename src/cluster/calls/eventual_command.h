@@ -19,7 +19,7 @@ namespace lissom::cluster {
 absl::Status CheckEventual(const Command& command, size_t copies);
 
 // Returns the number of copies that `wanted` means. Requires: `wanted` is a
-// field of a Level that passed CheckEventual.
+// field of a Level that passed CheckEventual, and is not about data centres.
 size_t CopiesOf(int wanted, size_t copies);
 
 // Where contexts of the command's key are valid. `hash_seed` is that of

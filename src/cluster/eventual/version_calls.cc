@@ -18,13 +18,16 @@ Destination VersionCalls::FindCoordinator(PartitionNumber number,
   const PartitionMap& partition = turn_.partition(number);
   Destination to;
   to.server = turn_.options.self;
-  if (command.kind == Command::Kind::kGet ||
+  if (command.kind == Command::Kind::kGet || !IsAllowed(command.level) ||
       (refusals == 0 && partition.HasCopy(to.server))) {
     return to;
   }
   ServerSet awake = Awake(number, partition.owners());
   if (awake.empty() && !command.level.strict) {
     awake = Awake(number, PreferenceList(*turn_.map, number));
+  }
+  if (command.level.write == Level::kLocalQuorum) {
+    awake = Nearest(awake, refusals);
   }
   ServerNumber silent = 0;  // A silent owner that may answer again.
   for (const ServerNumber owner : partition.owners()) {
@@ -54,9 +57,19 @@ void VersionCalls::Submit(ServerNumber from, CallId name,
   call.expiry =
       turn_.timers.At(turn_.now + request.timeout, [this, id] { Expire(id); });
   call.half_time = turn_.now + request.timeout / 2;
+  if (!IsAllowed(call.command.level)) {
+    return End(id, ClientAnswer{absl::UnavailableError(
+                       "nothing was written: LOCAL_QUORUM and EACH_QUORUM need "
+                       "feature level 2, which the cluster has not reached")});
+  }
+  // The caller has just joined, and its data centre is not known here yet.
+  if (call.command.level.write == Level::kLocalQuorum ||
+      call.command.level.read == Level::kLocalQuorum) {
+    if (from > turn_.map->servers.size()) return End(id, Refused());
+  }
   const size_t copies = turn_.partition(partition).replicas().size();
   const bool reads = call.command.kind == Command::Kind::kGet;
-  if ((reads ? CopiesToRead(call) : CopiesToWrite(call)) > copies) {
+  if ((reads ? ReadQuorum(call) : WriteQuorum(call)).copies > copies) {
     return End(id,
                ClientAnswer{absl::UnavailableError(absl::StrCat(
                    "nothing was written: the cluster still grows, and keeps "
@@ -98,7 +111,7 @@ void VersionCalls::Adopt(const Map& before) {
 void VersionCalls::Read(CallId id) {
   const Call& call = calls_.at(id);
   Ask(id, VersionedRecord(), CopyAnswers(turn_.partition(call.partition)),
-      CopiesToRead(call),
+      ReadQuorum(call),
       [this, id](const CopyAnswers& answers) { TakeRead(id, answers); });
 }
 
@@ -106,7 +119,7 @@ void VersionCalls::TakeRead(CallId id, const CopyAnswers& answers) {
   Call& call = calls_.at(id);
   const VersionedRecord record = answers.MergeAll();
   call.reply = ReplyToGet(call.command, record, turn_.options.hash_seed);
-  NoteFallbacks(&call, answers, CopiesToRead(call));
+  NoteFallbacks(&call, answers, ReadQuorum(call));
   std::vector<ServerNumber> behind;  // Owners that lack a part of `record`.
   for (const CopyAnswers::Answer& answer : answers.all()) {
     const bool has_all = answer.other.has_value() ? *answer.other == record
@@ -148,11 +161,12 @@ void VersionCalls::Repair(CallId id, const VersionedRecord& record,
 void VersionCalls::BeginWrite(CallId id) {
   const Call& call = calls_.at(id);
   if (MustReadFirst(call)) {
-    const size_t copies = turn_.partition(call.partition).replicas().size();
-    ReadFirst(id, std::max(std::min(CopiesToRead(call), copies),
-                           CopiesToWrite(call)));
+    Quorum to_read = ReadQuorum(call);
+    to_read.copies = std::min(
+        to_read.copies, turn_.partition(call.partition).replicas().size());
+    ReadFirst(id, BothOf(to_read, WriteQuorum(call)));
   } else if (!call.seen.has_value() && !IsOwnCopyEnough(call)) {
-    ReadFirst(id, CopiesToWrite(call));
+    ReadFirst(id, WriteQuorum(call));
   } else {
     Write(id, VersionedRecord());
   }
@@ -161,8 +175,8 @@ void VersionCalls::BeginWrite(CallId id) {
 bool VersionCalls::IsOwnCopyEnough(const Call& call) const {
   ServerSet own;
   own.Insert(turn_.options.self);
-  return CountReplicas(turn_.partition(call.partition), own) >=
-         CopiesToWrite(call);
+  return turn_.partition(call.partition).IsOwner(turn_.options.self) &&
+         Missing(call.partition, own, WriteQuorum(call)) == 0;
 }
 
 // Any write reads first in two cases. If too many servers are silent, enough
@@ -174,26 +188,27 @@ bool VersionCalls::MustReadFirst(const Call& call) {
       !replica_.Knows(call.command.key, *call.seen->own)) {
     return true;
   }
-  const size_t count = CopiesToWrite(call);
+  const Quorum quorum = WriteQuorum(call);
   const auto has_enough = [&](const std::vector<ServerNumber>& servers) {
-    return CountCopies(call.partition, Awake(call.partition, servers)) >= count;
+    return Missing(call.partition, Awake(call.partition, servers), quorum) == 0;
   };
   if (has_enough(turn_.partition(call.partition).owners())) return false;
   return call.command.level.strict ||
          !has_enough(PreferenceList(*turn_.map, call.partition));
 }
 
-void VersionCalls::ReadFirst(CallId id, size_t count) {
+void VersionCalls::ReadFirst(CallId id, const Quorum& quorum) {
   const Call& call = calls_.at(id);
   Ask(id, VersionedRecord(), CopyAnswers(turn_.partition(call.partition)),
-      count, [this, id, count](const CopyAnswers& answers) {
+      quorum, [this, id, quorum](const CopyAnswers& answers) {
         Call& read = calls_.at(id);
-        NoteFallbacks(&read, answers, count);
+        NoteFallbacks(&read, answers, quorum);
         VersionedRecord reported = answers.MergeAll();
         if (read.command.kind == Command::Kind::kDelete &&
             !KnowsOwnWrite(read, reported)) {
-          if (count < turn_.partition(read.partition).replicas().size()) {
-            return ReadFirst(id, count + 1);
+          if (quorum.copies <
+              turn_.partition(read.partition).replicas().size()) {
+            return ReadFirst(id, BothOf(quorum, {.copies = quorum.copies + 1}));
           }
           return End(id, ClientAnswer{absl::UnavailableError(
                              "nothing was written: the servers that answer do "
@@ -240,14 +255,14 @@ void VersionCalls::SendWritten(CallId id, VersionedRecord record,
     answers.AddServer(turn_.options.self);
     answers.Add(turn_.options.self, std::nullopt);
   }
-  Ask(id, std::move(record), std::move(answers), CopiesToWrite(call),
+  Ask(id, std::move(record), std::move(answers), WriteQuorum(call),
       [this, id](const CopyAnswers& now) { TakeWritten(id, now); });
   copies_.Tell(call.asked);  // This server's copy may be enough.
 }
 
 void VersionCalls::TakeWritten(CallId id, const CopyAnswers& answers) {
   Call& call = calls_.at(id);
-  NoteFallbacks(&call, answers, CopiesToWrite(call));
+  NoteFallbacks(&call, answers, WriteQuorum(call));
   End(id, ClientAnswer{std::move(call.reply)});
 }
 
@@ -262,27 +277,27 @@ void VersionCalls::EndFailedWrite(CallId id, const absl::Status& status) {
 // --- Both --------------------------------------------------------------------
 
 void VersionCalls::Ask(CallId id, VersionedRecord record, CopyAnswers answers,
-                       size_t count, Listener listener) {
+                       const Quorum& quorum, Listener listener) {
   Call& call = calls_.at(id);
   call.asked = copies_.Ask(
       call.partition,
       MergeRequest{.key = call.command.key, .record = std::move(record)},
       std::move(answers),
-      [this, id, count,
+      [this, id, quorum,
        listener = std::move(listener)](const CopyAnswers& now) {
-        if (CountAnswers(calls_.at(id), now) < count) return false;
+        if (!HasQuorum(calls_.at(id), now, quorum)) return false;
         listener(now);
         return true;
       });
   if (!call.command.level.strict) {
-    AskFallbacks(call.partition, call.asked, count);
+    AskFallbacks(call.partition, call.asked, quorum);
   }
 }
 
 // Asks one fallback for each copy that is missing because owners are silent.
 // Checks again periodically until the request has enough answers.
 void VersionCalls::AskFallbacks(PartitionNumber partition, CallId asked,
-                                size_t count) {
+                                const Quorum& quorum) {
   constexpr absl::Duration kInterval = absl::Milliseconds(25);
   const CopyAnswers* const answers = copies_.Find(asked);
   if (answers == nullptr) return;
@@ -290,28 +305,31 @@ void VersionCalls::AskFallbacks(PartitionNumber partition, CallId asked,
   for (const ServerNumber server : answers->servers()) {
     if (!turn_.IsSilent(server, partition)) expected.Insert(server);
   }
-  if (CountCopies(partition, expected) < count) {
+  if (size_t missing = Missing(partition, expected, quorum); missing > 0) {
     for (const ServerNumber server : PreferenceList(*turn_.map, partition)) {
-      if (CountCopies(partition, expected) >= count) break;
+      if (missing == 0) break;
       if (answers->Asks(server) || turn_.IsSilent(server, partition)) {
         continue;
       }
-      copies_.AlsoAsk(asked, server);
       expected.Insert(server);
+      const size_t before =
+          std::exchange(missing, Missing(partition, expected, quorum));
+      // It does not help if it is in the wrong data centre.
+      if (missing < before) copies_.AlsoAsk(asked, server);
     }
   }
-  turn_.timers.At(turn_.now + kInterval, [this, partition, asked, count] {
+  turn_.timers.At(turn_.now + kInterval, [this, partition, asked, quorum] {
     if (copies_.Find(asked) == nullptr) return;
     copies_.Tell(asked);  // More of the answers may count by now.
-    AskFallbacks(partition, asked, count);
+    AskFallbacks(partition, asked, quorum);
   });
 }
 
 // An empty answer from a fallback does not prove that the key is missing: an
 // owner that sends a large value may only look silent. So a read counts such an
 // answer only after half of its timeout, or when no more owners can answer.
-size_t VersionCalls::CountAnswers(const Call& call,
-                                  const CopyAnswers& answers) const {
+bool VersionCalls::HasQuorum(const Call& call, const CopyAnswers& answers,
+                             const Quorum& quorum) const {
   const PartitionMap& partition = turn_.partition(call.partition);
   const bool may_come = std::any_of(
       partition.owners().begin(), partition.owners().end(),
@@ -320,29 +338,30 @@ size_t VersionCalls::CountAnswers(const Call& call,
       });
   const bool all_count = call.command.kind != Command::Kind::kGet ||
                          !may_come || turn_.now >= call.half_time;
-  if (all_count) return CountCopies(call.partition, answers.answered());
+  if (all_count)
+    return Missing(call.partition, answers.answered(), quorum) == 0;
   ServerSet counted;
   for (const CopyAnswers::Answer& answer : answers.all()) {
     if (answer.other.has_value() || partition.IsOwner(answer.from)) {
       counted.Insert(answer.from);
     }
   }
-  return CountCopies(call.partition, counted);
+  return Missing(call.partition, counted, quorum) == 0;
 }
 
-size_t VersionCalls::CountCopies(PartitionNumber number,
-                                 const ServerSet& servers) const {
-  const PartitionMap& partition = turn_.partition(number);
-  const auto fallbacks = std::count_if(
-      servers.all().begin(), servers.all().end(),
-      [&](ServerNumber server) { return !partition.IsOwner(server); });
-  return CountReplicas(partition, servers) + static_cast<size_t>(fallbacks);
+size_t VersionCalls::Missing(PartitionNumber partition,
+                             const ServerSet& servers,
+                             const Quorum& quorum) const {
+  return CountMissing(quorum, *turn_.map, turn_.partition(partition), servers);
 }
 
 void VersionCalls::NoteFallbacks(Call* call, const CopyAnswers& answers,
-                                 size_t count) {
-  if (CountReplicas(turn_.partition(call->partition), answers.answered()) <
-      count) {
+                                 const Quorum& quorum) {
+  ServerSet owners;
+  for (const ServerNumber server : answers.answered().all()) {
+    if (turn_.partition(call->partition).IsOwner(server)) owners.Insert(server);
+  }
+  if (Missing(call->partition, owners, quorum) > 0) {
     call->reply.has_fallback = true;
   }
 }
@@ -368,14 +387,30 @@ void VersionCalls::End(CallId id, Body answer) {
   calls_.erase(it);
 }
 
-size_t VersionCalls::CopiesToRead(const Call& call) const {
-  return CopiesOf(call.command.level.read,
-                  turn_.partition(call.partition).replicas().size());
+Quorum VersionCalls::ReadQuorum(const Call& call) const {
+  return QuorumOf(call.command.level.read, turn_.partition(call.partition),
+                  call.from);
 }
 
-size_t VersionCalls::CopiesToWrite(const Call& call) const {
-  return CopiesOf(call.command.level.write,
-                  turn_.partition(call.partition).replicas().size());
+Quorum VersionCalls::WriteQuorum(const Call& call) const {
+  return QuorumOf(call.command.level.write, turn_.partition(call.partition),
+                  call.from);
+}
+
+// A server of the first level would drop the call without an answer.
+bool VersionCalls::IsAllowed(const Level& level) const {
+  return turn_.map->level >= kSecondLevel ||
+         std::min(level.read, level.write) >= Level::kAll;
+}
+
+// Returns those in this server's data centre, unless all of them have refused.
+// The others may be cut off without being known as silent yet.
+ServerSet VersionCalls::Nearest(const ServerSet& servers, int refusals) const {
+  ServerSet local;
+  for (const ServerNumber server : servers.all()) {
+    if (AreLocal(*turn_.map, turn_.options.self, server)) local.Insert(server);
+  }
+  return static_cast<size_t>(refusals) < local.size() ? local : servers;
 }
 
 ServerSet VersionCalls::Awake(PartitionNumber partition,

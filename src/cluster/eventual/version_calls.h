@@ -29,6 +29,7 @@
 #include "src/cluster/calls/client_calls.h"
 #include "src/cluster/calls/turn.h"
 #include "src/cluster/eventual/copy_calls.h"
+#include "src/cluster/eventual/quorum.h"
 #include "src/cluster/eventual/version_replica.h"
 #include "src/cluster/record/context.h"
 #include "src/cluster/wire/message.h"
@@ -79,7 +80,7 @@ class VersionCalls {
   void BeginWrite(CallId id);
   bool IsOwnCopyEnough(const Call& call) const;
   bool MustReadFirst(const Call& call);
-  void ReadFirst(CallId id, size_t count);
+  void ReadFirst(CallId id, const Quorum& quorum);
   void Write(CallId id, VersionedRecord reported);
   // Sends the record with the new version. `has_copy` says whether this server
   // has already stored it.
@@ -89,20 +90,27 @@ class VersionCalls {
   void EndFailedWrite(CallId id, const absl::Status& status);
 
   // Sends `record` to the servers of `answers`, and to fallbacks if necessary.
-  // Calls `listener` once, when `count` copies have the record.
-  void Ask(CallId id, VersionedRecord record, CopyAnswers answers, size_t count,
-           Listener listener);
-  void AskFallbacks(PartitionNumber partition, CallId asked, size_t count);
-  // How many of the answers count for the call.
-  size_t CountAnswers(const Call& call, const CopyAnswers& answers) const;
-  // How many copies these servers count as, in replicas plus fallbacks.
-  size_t CountCopies(PartitionNumber partition, const ServerSet& servers) const;
-  void NoteFallbacks(Call* call, const CopyAnswers& answers, size_t count);
+  // Calls `listener` once, when a quorum has the record.
+  void Ask(CallId id, VersionedRecord record, CopyAnswers answers,
+           const Quorum& quorum, Listener listener);
+  void AskFallbacks(PartitionNumber partition, CallId asked,
+                    const Quorum& quorum);
+  // Whether those of the answers that count for the call are a quorum.
+  bool HasQuorum(const Call& call, const CopyAnswers& answers,
+                 const Quorum& quorum) const;
+  // See CountMissing.
+  size_t Missing(PartitionNumber partition, const ServerSet& servers,
+                 const Quorum& quorum) const;
+  void NoteFallbacks(Call* call, const CopyAnswers& answers,
+                     const Quorum& quorum);
   void Expire(CallId id);
   void End(CallId id, Body answer);
 
-  size_t CopiesToRead(const Call& call) const;
-  size_t CopiesToWrite(const Call& call) const;
+  Quorum ReadQuorum(const Call& call) const;
+  Quorum WriteQuorum(const Call& call) const;
+  // Whether the feature level of the cluster allows the call's R and W.
+  bool IsAllowed(const Level& level) const;
+  ServerSet Nearest(const ServerSet& servers, int refusals) const;
   ServerSet Awake(PartitionNumber partition,
                   const std::vector<ServerNumber>& servers) const;
 

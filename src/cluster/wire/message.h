@@ -60,6 +60,9 @@ enum class Database : uint8_t { kStrong, kEventual };
 struct Level {
   static constexpr int kQuorum = 0;  // A majority.
   static constexpr int kAll = -1;
+  // See eventual/quorum.h. These two need the second feature level.
+  static constexpr int kLocalQuorum = -2;
+  static constexpr int kEachQuorum = -3;
 
   int read = kQuorum;  // R: 1 to N, or one of the above.
   int write = kQuorum;

@@ -6,6 +6,7 @@ lissom_library(cluster_worker
     ../calls/leader_routes.cc ../calls/relay.cc ../strong/succession.cc
     ../calls/peers.cc ../calls/quorum_calls.cc
     ../strong/leader.cc ../strong/strong_replica.cc
+    ../eventual/quorum.cc
     ../eventual/copy_calls.cc ../eventual/version_calls.cc ../eventual/version_replica.cc
     message_check.cc worker.cc
   COLD

@@ -25,11 +25,12 @@ TEST(EventualCommand, LevelsStandForNumbersOfCopies) {
 
 TEST(EventualCommand, ALevelMustBePossible) {
   Command command = OfEventual(Command::Kind::kSet);
-  for (const int wanted : {Level::kAll, Level::kQuorum, 1, 3}) {
+  for (const int wanted : {Level::kEachQuorum, Level::kLocalQuorum, Level::kAll,
+                           Level::kQuorum, 1, 3}) {
     command.level = {.read = wanted, .write = wanted};
     EXPECT_TRUE(CheckEventual(command, 3).ok()) << wanted;
   }
-  for (const int wanted : {-2, 4}) {
+  for (const int wanted : {-4, 4}) {
     command.level = {.read = wanted};
     EXPECT_TRUE(absl::IsInvalidArgument(CheckEventual(command, 3)));
     command.level = {.write = wanted};

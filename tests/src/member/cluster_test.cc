@@ -250,7 +250,7 @@ TEST(EventualCluster, SiblingsHaveALimit) {
 
 // The cluster has `copies` of each key.
 void ExpectRangeOfLevels(Cluster& cluster, int copies) {
-  for (const int wrong : {-2, copies + 1}) {
+  for (const int wrong : {-4, copies + 1}) {
     for (const CallOptions& options :
          {CallOptions{.r = wrong}, CallOptions{.w = wrong}}) {
       EXPECT_TRUE(

@@ -370,9 +370,9 @@ TEST_F(BadInput, GetsAnErrorAndChangesNothing) {
        [&] {
          return Ask(1, {"select 1", "lissom level w 4"});
        }},
-      {"a level that is not built", "not built yet",
+      {"a level that does not exist", "LOCAL_QUORUM, EACH_QUORUM, ALL or",
        [&] {
-         return Ask(1, {"select 1", "lissom level r local_quorum"});
+         return Ask(1, {"select 1", "lissom level r local_one"});
        }},
       {"an option of SET that is not built", "not built yet",
        [&] { return Ask(1, {"set otter crab ex 10"}); }},

@@ -157,7 +157,8 @@ TEST_F(CommandsTest, SaysWhatIsWrong) {
       " needs an eventual database: SELECT 1. DB 0 has one version of each key "
       "and always uses majorities";
   const std::string count =
-      " must be ONE, QUORUM, ALL or a number from 1 to 3, the number of copies";
+      " must be ONE, QUORUM, LOCAL_QUORUM, EACH_QUORUM, ALL or a number from 1 "
+      "to 3, the number of copies";
   const std::string no_server =
       " is not the number of a server: LISSOM STATUS shows these";
   const std::string weight =
@@ -186,10 +187,7 @@ TEST_F(CommandsTest, SaysWhatIsWrong) {
       {1, "lissom level r 0", "R" + count},
       {1, "lissom level w 4", "W" + count},
       {1, "lissom level w many", "W" + count},
-      {1, "lissom level r local_quorum",
-       "LISSOM LEVEL with LOCAL_QUORUM is not built yet"},
-      {1, "lissom level w each_quorum",
-       "LISSOM LEVEL with EACH_QUORUM is not built yet"},
+      {1, "lissom level r local_one", "R" + count},
       {1, "lissom level r", "syntax error"},
       {1, "lissom level r 1 r 2", "syntax error"},
       {1, "lissom level strict strict", "syntax error"},
