@@ -208,6 +208,20 @@ absl::StatusOr<Map> ReplaceBy(const Map& map, ServerNumber number,
   return next;
 }
 
+absl::StatusOr<Map> Relocate(const Map& map, ServerNumber number,
+                             const Location& location) {
+  if (map.level < kSecondLevel) {
+    return absl::FailedPreconditionError(
+        "a new address, rack or data centre needs feature level 2");
+  }
+  if (map.Find(number) == nullptr) return map;
+  Map next = map;
+  SetAddress(number, location.address, &next.servers);
+  next.servers[number - 1].rack = location.rack;
+  next.servers[number - 1].data_center = location.data_center;
+  return next;
+}
+
 absl::StatusOr<Map> Change(const Map& map, const MapChange& change) {
   switch (change.kind) {
     case MapChange::Kind::kJoin:
@@ -218,6 +232,8 @@ absl::StatusOr<Map> Change(const Map& map, const MapChange& change) {
       return ReplaceBy(map, change.server, change.successor);
     case MapChange::Kind::kSetWeight:
       return SetWeight(map, change.server, change.weight);
+    case MapChange::Kind::kRelocate:
+      return Relocate(map, change.server, change.location);
     case MapChange::Kind::kMakeSpare:
       return MakeSpare(map, change.server, change.weight);
     case MapChange::Kind::kBeginBackup:
@@ -248,6 +264,18 @@ absl::StatusOr<Map> Apply(const Map& map, const MapChange& change) {
   ++next.version;
   LISSOM_RETURN_IF_ERROR(CheckStep(map, next));
   return next;
+}
+
+void SetAddress(ServerNumber server, const std::string& address,
+                std::vector<Server>* servers) {
+  Server& moved = (*servers)[server - 1];
+  if (moved.state == Server::State::kGone || moved.address == address) return;
+  for (Server& other : *servers) {
+    if (other.state != Server::State::kGone && other.address == address) {
+      return other.address.swap(moved.address);
+    }
+  }
+  moved.address = address;
 }
 
 }  // namespace lissom::cluster

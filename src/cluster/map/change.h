@@ -5,11 +5,21 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "src/cluster/map/map.h"
 
 namespace lissom::cluster {
+
+// The fields of Server that say where it is.
+struct Location {
+  std::string address = {};
+  std::string rack = {};
+  std::string data_center = {};
+
+  bool operator==(const Location&) const = default;
+};
 
 struct MapChange {
   enum class Kind : uint8_t {
@@ -31,6 +41,9 @@ struct MapChange {
     // The pause for the backup `backup_id` begins or ends: see backup_pause.h.
     kBeginBackup,
     kEndBackup,
+    // `server` is at `location` from now on; see SetAddress. It needs the
+    // second level.
+    kRelocate,
   };
 
   Kind kind = Kind::kJoin;
@@ -43,6 +56,7 @@ struct MapChange {
   uint64_t only_after = 0;
   std::string backup = {};  // Its name.
   uint64_t backup_id = 0;
+  Location location = {};
 };
 
 // Returns the next map, with `change` applied. Returns the same map, with the
@@ -60,6 +74,12 @@ struct MapChange {
 // - a partition would lose so many copies that no majority is left.
 // kUnavailable: a server wants to join while a backup is being made.
 absl::StatusOr<Map> Apply(const Map& map, const MapChange& change);
+
+// Gives `server` the address. If another server has it, that one has moved too.
+// It gets the old address of `server` until it tells its new one, so addresses
+// stay unique. Does nothing if `server` is gone.
+void SetAddress(ServerNumber server, const std::string& address,
+                std::vector<Server>* servers);
 
 }  // namespace lissom::cluster
 

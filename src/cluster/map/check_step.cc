@@ -20,6 +20,11 @@ absl::Status CheckServers(const Map& from, const Map& to) {
     Server expected = from.servers[i];
     expected.weight = server.weight;
     expected.spare_weight = server.spare_weight;
+    if (from.level >= kSecondLevel && expected.state != Server::State::kGone) {
+      expected.address = server.address;
+      expected.rack = server.rack;
+      expected.data_center = server.data_center;
+    }
     expected.state = std::max(expected.state, server.state);
     if (server != expected) {
       return absl::InvalidArgumentError(

@@ -25,9 +25,9 @@ namespace lissom::cluster {
 // The replicas of an otherwise unchanged partition may be reordered if their
 // number is odd. If it is even, the last replica must remain the newest one.
 //
-// A server keeps its address, directory, rack and data centre. A server that is
-// gone does not come back. At most two voters may change: one is exchanged for
-// another, or two are added or removed.
+// A server keeps its directory, and at the first level its address, rack and
+// data centre. A server that is gone does not come back. At most two voters may
+// change: one is exchanged for another, or two are added or removed.
 //
 // kInvalidArgument: `to` must not follow `from`, or does not pass CheckMap; the
 // message says why. Whether a server is caught up is not checked: only the

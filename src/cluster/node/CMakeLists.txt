@@ -1,6 +1,7 @@
 lissom_library(cluster_node
   SRCS worker_thread.cc worker_threads.cc
-  COLD autoscaling.cc backups.cc controller.cc map_updates.cc membership.cc node.cc node_place.cc standing.cc
+  COLD address_book.cc relocation.cc
+    autoscaling.cc backups.cc controller.cc map_updates.cc membership.cc node.cc node_place.cc standing.cc
   DEPS lissom::cluster_backup lissom::cluster_control lissom::cluster_worker lissom::cluster_store lissom::db)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # With -O3 GCC 12 sees it in optional texts that are moved.

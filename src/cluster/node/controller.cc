@@ -71,31 +71,36 @@ absl::Status Controller::OpenAt(const Membership::Options& membership,
                                 std::optional<std::string> vote) {
   vote_ = std::move(vote);
   MutexLock lock(mu_);
-  standing_.emplace(membership, [this] {
-    mu_.AssertHeld();
-    if (!standing_->failure().ok()) ready_.store(false);
-    parts_.wake();
-  });
+  standing_.emplace(
+      membership,
+      [this] {
+        mu_.AssertHeld();
+        if (!standing_->failure().ok()) ready_.store(false);
+        parts_.wake();
+      },
+      AddressBook::Options{.address = options_.address,
+                           .contacts = options_.contacts});
   return standing_->LoadHeartbeats(db_, opened_);
 }
 
 absl::Status Controller::Start(Transport& transport, Numbers& numbers) {
   transport_ = &transport;
   numbers_ = &numbers;
-  const std::shared_ptr<const Map> map = this->map();
-  if (map != nullptr) transport_->SetServers(OthersOf(*map, self()));
+  if (map() != nullptr) SetLinks();
   return StartWorkersWhenMet();
 }
 
 // --- Step --------------------------------------------------------------------
 
 absl::Status Controller::Step() {
+  FollowAddresses();
   updates_.EndOverdue();  // The rest may fail for as long as the disk is full.
   if (ready()) backups_.Step(self(), *transport_, random_);
   LISSOM_RETURN_IF_ERROR(ResumeWrites());
   AskToJoin();
   LISSOM_RETURN_IF_ERROR(TakeLearnedMap());
   LISSOM_RETURN_IF_ERROR(StartWorkersWhenMet());
+  if (ready()) relocation_.Step(*map(), self());
   LISSOM_RETURN_IF_ERROR(UpdateMap());
   Scale();
   return Heartbeat();
@@ -137,6 +142,27 @@ void Controller::AskToJoin() {
       {{.number = 0, .address = through[asked_++ % through.size()]}});
 }
 
+void Controller::FollowAddresses() {
+  {
+    MutexLock lock(mu_);
+    standing_->addresses().Step(options_.clock->Monotonic());
+    if (standing_->addresses().changes() == address_changes_) return;
+  }
+  SetLinks();
+}
+
+void Controller::SetLinks() {
+  std::vector<Server> links;
+  uint64_t changes = 0;
+  {
+    MutexLock lock(mu_);
+    links = standing_->addresses().Links();
+    changes = standing_->addresses().changes();
+  }
+  transport_->SetServers(std::move(links));
+  address_changes_ = changes;
+}
+
 absl::Status Controller::TakeLearnedMap() {
   std::shared_ptr<const Map> learned;
   {
@@ -156,17 +182,14 @@ absl::Status Controller::TakeLearnedMap() {
 // The workers get the map last, so that their messages find links to the new
 // servers.
 void Controller::Adopt(const std::shared_ptr<const Map>& map) {
-  std::vector<Server> others;
   bool belongs = false;
   {
     MutexLock lock(mu_);
     standing_->Adopt(map, options_.clock->Monotonic());
-    const ServerNumber self = standing_->self();
-    others = OthersOf(*map, self);
-    belongs = map->Find(self) != nullptr;
+    belongs = map->Find(standing_->self()) != nullptr;
   }
   parts_.on_map(map);
-  transport_->SetServers(std::move(others));
+  SetLinks();
   // A server that was replaced must not delete what may exist nowhere else.
   if (belongs) parts_.workers.AdoptMap(map);
   if (belongs) backups_.Adopt(map);

@@ -38,6 +38,7 @@
 #include "src/cluster/node/map_updates.h"
 #include "src/cluster/node/membership.h"
 #include "src/cluster/node/node_options.h"
+#include "src/cluster/node/relocation.h"
 #include "src/cluster/node/standing.h"
 #include "src/cluster/node/transport.h"
 #include "src/cluster/store/numbers.h"
@@ -160,6 +161,7 @@ class Controller {
   // The parts of Step.
   absl::Status ResumeWrites();
   void AskToJoin();
+  void FollowAddresses();
   absl::Status TakeLearnedMap();
   absl::Status StartWorkersWhenMet();
   absl::Status UpdateMap();
@@ -168,6 +170,7 @@ class Controller {
 
   // Requires: the map is stored.
   void Adopt(const std::shared_ptr<const Map>& map);
+  void SetLinks();  // Tells the transport the servers. Requires: a map.
   absl::Status StartWorkers();
   absl::Status StoreAndSend(const HeartbeatTable::Heartbeat& heartbeat);
   void TakeHeartbeats(ServerNumber from, const Heartbeats& heartbeats);
@@ -185,6 +188,7 @@ class Controller {
                     .updates = updates_,
                     .run = parts_.run_in_background,
                     .wake = parts_.wake}};
+  Relocation relocation_{options_, updates_};
   std::atomic<uint64_t> newest_link_{0};
 
   // Only the functions for the driver use these.
@@ -193,6 +197,7 @@ class Controller {
   Random random_;
   std::optional<std::string> vote_;  // As it was stored at Open.
   bool has_workers_ = false;
+  uint64_t address_changes_ = 0;  // Those that the transport knows.
   // By Parts::heartbeat_clock.
   absl::Duration next_heartbeat_ = absl::ZeroDuration();
   absl::Duration next_ask_ = -absl::InfiniteDuration();

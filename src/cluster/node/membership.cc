@@ -15,8 +15,8 @@ namespace {
 
 bool Exists(const Map& map) { return map.cluster != 0; }
 
-// The first servers of a cluster are those of the list that has created it, and
-// they keep their addresses.
+// The first servers of a cluster are those of the list that has created it.
+// They keep their addresses until all of them know the cluster.
 bool IsCreatedWith(const Map& map, const Map& list) {
   return map.copies == list.copies &&
          map.partitions.size() == list.partitions.size() &&
@@ -32,7 +32,8 @@ bool IsCreatedWith(const Map& map, const Map& list) {
 bool HaveSameList(const Map& a, const Map& b) {
   if (Exists(a)) return IsCreatedWith(a, b);
   if (Exists(b)) return IsCreatedWith(b, a);
-  return a == b;
+  // Each server knows only its own weight, rack and data centre.
+  return IsCreatedWith(a, b) && IsCreatedWith(b, a);
 }
 
 absl::Status ImpossibleError(const std::string& who) {
@@ -127,7 +128,9 @@ absl::Status Membership::Check(const Hello& hello, absl::Duration now) {
         "this server joins a cluster, and has no number yet");
   }
   if (!created()) {
-    if (!Exists(*theirs)) NoteHandshake(hello, now);
+    if (!Exists(*theirs)) {
+      LISSOM_RETURN_IF_ERROR(NoteHandshake(hello, *theirs, now));
+    }
     return absl::UnavailableError(
         absl::StrCat("server ", self_, " does not know the cluster yet"));
   }
@@ -226,17 +229,27 @@ std::shared_ptr<const Map> Membership::TakeLearned() {
 
 // If all servers are present and none of them knows a cluster, then no cluster
 // exists, and server 1 creates it.
-void Membership::NoteHandshake(const Hello& hello, absl::Duration now) {
+absl::Status Membership::NoteHandshake(const Hello& hello, const Map& theirs,
+                                       absl::Duration now) {
   handshakes_.resize(map_->servers.size());
-  handshakes_[hello.server - 1] = {.directory = hello.directory, .when = now};
-  if (self_ != 1 || learned_ != nullptr) return;
-  handshakes_[0] = {.directory = directory_, .when = now};
+  handshakes_[hello.server - 1] = {.directory = hello.directory,
+                                   .when = now,
+                                   .server = theirs.servers[hello.server - 1]};
+  if (self_ != 1 || learned_ != nullptr) return absl::OkStatus();
+  handshakes_[0] = {
+      .directory = directory_, .when = now, .server = map_->servers[0]};
   std::vector<uint64_t> directories;
+  std::vector<Server> founders;
   for (const LastHandshake& handshake : handshakes_) {
-    if (now - handshake.when > kPresent) return;
+    if (now - handshake.when > kPresent) return absl::OkStatus();
     directories.push_back(handshake.directory);
+    founders.push_back(handshake.server);
   }
-  learned_ = std::make_shared<const Map>(CreateCluster(*map_, directories));
+  Map list = *map_;
+  list.servers = std::move(founders);
+  LISSOM_ASSIGN_OR_RETURN(list, PlaceOnFounders(std::move(list)));
+  learned_ = std::make_shared<const Map>(CreateCluster(list, directories));
+  return absl::OkStatus();
 }
 
 }  // namespace lissom::cluster

@@ -94,6 +94,7 @@ class Membership {
   struct LastHandshake {
     uint64_t directory = 0;
     absl::Duration when = -absl::InfiniteDuration();
+    Server server = {};  // As its own map describes it.
   };
 
   void SetMap(std::shared_ptr<const Map> map);
@@ -104,7 +105,8 @@ class Membership {
   bool IsNewer(const Map& map) const;
   bool ShouldHave(const Map& map) const;
   void Learn(const std::shared_ptr<const Map>& map);
-  void NoteHandshake(const Hello& hello, absl::Duration now);
+  absl::Status NoteHandshake(const Hello& hello, const Map& theirs,
+                             absl::Duration now);
 
   const uint64_t directory_;
   const absl::Duration alone_until_;

@@ -33,8 +33,8 @@ struct JoinOptions {
 };
 
 struct NodeOptions {
-  // Where the others reach this server. The only server of a cluster may have
-  // another address than at its last start.
+  // Where the others reach this server. It may differ from that of the last
+  // start if the server is alone, or the cluster has the second feature level.
   std::string address;
   // If the directory belongs to no cluster yet, one of these must be set: the
   // map made from the list of servers, which contains `address`, or how to join
@@ -62,6 +62,13 @@ struct NodeOptions {
   // Where it writes its parts of backups, in the file system of its database.
   std::string backup_directory = {};
   std::shared_ptr<FileSystem> file_system = FileSystem::Posix();
+
+  // Addresses at which other servers may be, if they are not where the map
+  // says.
+  std::vector<std::string> contacts = {};
+  // Those that are not empty replace what the map says of this server.
+  std::string rack = {};
+  std::string data_center = {};
 };
 
 }  // namespace lissom::cluster

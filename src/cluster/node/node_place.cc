@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "src/cluster/map/check_step.h"
+#include "src/cluster/map/placement.h"
 #include "util/status_macros.h"
 
 namespace lissom::cluster {
@@ -20,8 +21,8 @@ bool IsAlone(const Map& map) {
                        }) == 1;
 }
 
-// No other server has to find the only server of a cluster, so its address may
-// change. It is the only voter, so it may decide the next map without a vote.
+// The only server of a cluster is the only voter, so it may put a new address
+// into the map without a vote. For other servers see AddressBook.
 absl::StatusOr<StoredPlace> AtAddress(const StoredPlace& stored,
                                       const std::string& address) {
   const ServerNumber self = FindDirectory(*stored.map, stored.directory);
@@ -33,10 +34,12 @@ absl::StatusOr<StoredPlace> AtAddress(const StoredPlace& stored,
   if (server.state == Server::State::kGone) return GoneError(*stored.map, self);
   if (server.address == address) return stored;
   if (!IsAlone(*stored.map)) {
+    if (stored.map->level >= kSecondLevel) return stored;
     return absl::FailedPreconditionError(absl::StrCat(
         "this directory belongs to server ", self,
         " of a cluster, which is at ", server.address, ", and not at ", address,
-        ": start it at the address that it had"));
+        ": start it at the address that it had. A new address needs feature "
+        "level 2"));
   }
   auto next = std::make_shared<Map>(*stored.map);
   ++next->version;
@@ -106,6 +109,26 @@ Map CreateCluster(const Map& list, const std::vector<uint64_t>& directories) {
     map.servers[i].directory = directories[i];
   }
   return map;
+}
+
+absl::StatusOr<Map> PlaceOnFounders(Map list) {
+  const size_t copies = list.partitions[0].replicas().size();
+  const auto keepers = static_cast<size_t>(
+      std::count_if(list.servers.begin(), list.servers.end(),
+                    [](const Server& server) { return server.KeepsData(); }));
+  if (keepers < copies) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the cluster cannot be created: ", copies,
+        " copies need as many servers with a weight above 0, and there are ",
+        keepers));
+  }
+  const Placement placement = Place(
+      list.servers,
+      Placement(list.partitions.size(), std::vector<ServerNumber>(copies)));
+  for (size_t i = 0; i < placement.size(); ++i) {
+    list.partitions[i] = PartitionMap::Of(list.version, placement[i]);
+  }
+  return list;
 }
 
 ServerNumber FindAddress(const Map& map, const std::string& address) {

@@ -25,6 +25,11 @@ absl::StatusOr<StoredPlace> ChoosePlace(const StoredPlace& stored,
 // their directories, in the order of their numbers.
 Map CreateCluster(const Map& list, const std::vector<uint64_t>& directories);
 
+// Returns the map of a list of servers with the replicas placed by the weights,
+// racks and data centres that these servers have in it.
+// kFailedPrecondition: too few of them have a weight.
+absl::StatusOr<Map> PlaceOnFounders(Map list);
+
 // The number of the server at this address. 0: there is none.
 ServerNumber FindAddress(const Map& map, const std::string& address);
 

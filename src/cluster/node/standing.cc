@@ -20,6 +20,7 @@ absl::Status Standing::LoadHeartbeats(DB& db, absl::Duration now) {
 
 Hello Standing::OwnHello() const {
   Hello hello = membership_.OwnHello();
+  addresses_.AddOwnAddress(&hello);
   if (!heartbeats_.has_value()) return hello;
   hello.heartbeats = heartbeats_->Known();
   hello.heartbeats.map = map()->version;
@@ -32,6 +33,9 @@ absl::Status Standing::Handshake(const Hello& peer, absl::Duration now) {
   // Only a member is believed.
   if (status.ok())
     status = heartbeats_->Handshake(peer.server, peer.heartbeats);
+  const uint64_t changes = addresses_.changes();
+  if (status.ok()) status = addresses_.Take(peer, *heartbeats_, now);
+  if (addresses_.changes() != changes) on_news_();
   status = NoteFailure(std::move(status));
   // There may be a map to store, or this was the last missing handshake.
   if (!is_ready_ || membership_.has_learned()) on_news_();
@@ -43,6 +47,7 @@ absl::Status Standing::Handshake(const Hello& peer, absl::Duration now) {
 void Standing::TakeRefusal(ServerNumber server, const absl::Status& why,
                            const std::string& map) {
   membership_.NoteAnswer(server, why);
+  addresses_.TakeRefusal(why);
   membership_.Learn(map);
   if (membership_.has_learned()) on_news_();
 }
@@ -64,17 +69,20 @@ void Standing::Adopt(const std::shared_ptr<const Map>& map,
   absl::Status status = membership_.Adopt(map);
   if (!heartbeats_.has_value()) heartbeats_.emplace(self(), *map, now);
   heartbeats_->SetServers(*map, now);
+  addresses_.SetMap(map, self());
   NoteFailure(std::move(status)).IgnoreError();
 }
 
 bool Standing::MayBegin(absl::Duration now, absl::Duration handshake_time) {
   if (!membership_.created() || !failure_.ok()) return false;
+  if (addresses_.is_waiting()) return addresses_.MayBegin(now, handshake_time);
   handshake_end_ = std::min(handshake_end_, now + handshake_time);
   return heartbeats_->HasMetAll() || now >= handshake_end_;
 }
 
 void Standing::Begin(absl::Duration now) {
   heartbeats_->BeginToListen(now);
+  addresses_.Begin();
   is_ready_ = failure_.ok();
 }
 
@@ -91,7 +99,9 @@ absl::Status Standing::NoteFailure(absl::Status status) {
 absl::Status Standing::NotReadyError() const {
   if (!failure_.ok()) return CopyForThread(failure_);
   std::string why = membership_.refusal();
-  if (membership_.created()) {
+  if (addresses_.is_waiting()) {
+    why = addresses_.WhyWaiting();
+  } else if (membership_.created()) {
     why = absl::StrCat("server ", self(),
                        " has just started, and greets the others first");
   } else if (map() == nullptr) {

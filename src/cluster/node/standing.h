@@ -1,6 +1,6 @@
 // Standing is what a server knows about itself and the other servers: its map,
 // which servers may have links, which are down, and whether it is ready or must
-// stop. It combines Membership and HeartbeatTable.
+// stop. It combines Membership, HeartbeatTable and AddressBook.
 //
 //   waits --handshakes with all others, or a timeout--> ready --> failed
 //
@@ -22,6 +22,7 @@
 #include "src/cluster/control/heartbeats.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map.h"
+#include "src/cluster/node/address_book.h"
 #include "src/cluster/node/membership.h"
 #include "src/cluster/wire/hello.h"
 #include "util/random.h"
@@ -35,14 +36,20 @@ class Standing {
 
   // The functions below call `on_news` when the server has something to do: a
   // map to store, a handshake to count, or a failure.
-  Standing(const Membership::Options& options, std::function<void()> on_news)
-      : membership_(options), on_news_(std::move(on_news)) {}
+  Standing(const Membership::Options& options, std::function<void()> on_news,
+           AddressBook::Options addresses = {})
+      : membership_(options),
+        addresses_(std::move(addresses)),
+        on_news_(std::move(on_news)) {
+    if (map() != nullptr) addresses_.SetMap(map(), self());
+  }
 
   // Reads the heartbeats that the server has stored. Call it first. kDataLoss:
   // they are damaged. Others: those of the database.
   absl::Status LoadHeartbeats(DB& db, absl::Duration now);
 
   const Membership& membership() const { return membership_; }
+  AddressBook& addresses() { return addresses_; }
   const std::shared_ptr<const Map>& map() const { return membership_.map(); }
   ServerNumber self() const { return membership_.self(); }
 
@@ -93,6 +100,7 @@ class Standing {
 
  private:
   Membership membership_;
+  AddressBook addresses_;
   std::optional<HeartbeatTable> heartbeats_;  // None without a number.
   const std::function<void()> on_news_;
   absl::Duration handshake_end_ = absl::InfiniteDuration();

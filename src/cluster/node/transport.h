@@ -48,6 +48,10 @@ class Receiver {
   // is not, the server can still be heard: its own link to this one may be
   // open.
   virtual void GainLink(ServerNumber server) = 0;
+  // Says why there is no outgoing link to `server`, for an operator. The number
+  // may be 0: see Transport::SetServers.
+  virtual void FailToLink(ServerNumber /*server*/, const std::string& /*why*/) {
+  }
 };
 
 class Transport {

@@ -130,6 +130,13 @@ absl::StatusOr<Frame> DecodeHello(std::string_view bytes) {
                  .directory = from.directory(),
                  .map = std::move(*from.mutable_map()),
                  .heartbeats = DecodeHeartbeats(from.heartbeats())};
+  LISSOM_RETURN_IF_ERROR(CheckLimit("server's address", from.address().size(),
+                                    kMaxServerTextBytes));
+  if (!from.address().empty()) {
+    hello.address = from.address();
+    hello.is_waiting = from.is_waiting();
+    if (from.has_wanted()) hello.wanted = from.wanted();
+  }
   if (from.has_joins()) {
     LISSOM_ASSIGN_OR_RETURN(hello.joins, DecodeServer(from.joins()));
   }
@@ -179,6 +186,11 @@ std::string EncodeHello(const Hello& hello) {
   to->set_directory(hello.directory);
   to->set_map(hello.map);
   EncodeHeartbeats(hello.heartbeats, to->mutable_heartbeats());
+  if (!hello.address.empty()) {
+    to->set_address(hello.address);
+    if (hello.is_waiting) to->set_is_waiting(true);
+    if (hello.wanted.has_value()) to->set_wanted(*hello.wanted);
+  }
   if (hello.joins.has_value()) EncodeServer(*hello.joins, to->mutable_joins());
   return Encode(frame);
 }

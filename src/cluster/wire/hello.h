@@ -29,6 +29,15 @@ struct Hello {
   // it replaces; 0: it replaces none. `map` may be an old one, or empty.
   std::optional<Server> joins = std::nullopt;
 
+  // Where the sender can be reached; see AddressBook. Empty at the first level,
+  // and then the next two fields are not sent either.
+  std::string address = {};
+  // The sender has moved, and waits for the others to accept its address.
+  bool is_waiting = false;
+  // The server that the sender expects at the other end; 0: any. The transport
+  // sets it when it opens a link, but not in an answer.
+  std::optional<ServerNumber> wanted = std::nullopt;
+
   bool operator==(const Hello&) const = default;
 };
 

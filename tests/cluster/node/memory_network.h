@@ -197,7 +197,8 @@ class MemoryNetwork {
   void Handshake(Place place, Receiver& sender, const Server& server,
                  Receiver& receiver) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     const Place to = PlaceOf(server.address);
-    const Hello hello = sender.OwnHello();
+    Hello hello = sender.OwnHello();
+    hello.wanted = server.number;
     const absl::StatusOr<uint64_t> link = receiver.Handshake(hello);
     const Hello answer = receiver.OwnHello();
     if (!link.ok()) {
