@@ -141,9 +141,11 @@ struct TlsOptions {
 };
 
 struct ClusterOptions {
-  // Where the other servers reach this one: a numeric IP address and a port. A
-  // cluster of one server may use another address each time it starts, and port
-  // 0 for any that is free.
+  // Where this server listens for the others: a numeric IP address or
+  // localhost, and a port. With `advertise` it may be 0.0.0.0 or [::]. A
+  // cluster of one server may use port 0 for any that is free. From feature
+  // level 2 on, a server may have another address at each start; if all have
+  // moved, give them the new addresses in `servers` or `join`.
   std::string address = "127.0.0.1:16379";
 
   // Creates a cluster of these servers: the addresses of all, this one
@@ -171,13 +173,12 @@ struct ClusterOptions {
   // The server's share of the data: a server with weight 2 keeps twice as much
   // as one with weight 1. From 0 to 1000, with up to two decimals. 0: it keeps
   // no data, and forwards all calls. The first server cannot begin with 0.
-  // This option and the next two apply to a server that joins, and to a server
-  // that creates a cluster alone. Later starts ignore them; SetWeight changes
-  // the weight.
+  // Only the first start counts; later, SetWeight changes the weight.
   double weight = 1;
 
   // The location of the server. The copies of a key are placed in different
-  // data centres, and in different racks, if there are enough.
+  // data centres, and in different racks, if there are enough. A later start
+  // with other values moves the copies; an empty one keeps the old value.
   std::string rack = {};
   std::string data_center = {};
 
@@ -200,8 +201,8 @@ struct ClusterOptions {
   // second of writes. That suits a cache.
   bool sync_every_write = true;
 
-  // Allow addresses that other machines can reach. Nothing is encrypted yet,
-  // and there are no passwords: every program that can connect to the port can
+  // Allow addresses that other machines can reach, although `tls` is off or
+  // allows plain links. Then every program that can connect to the port can
   // read and write all keys. Use this only in a network where that is allowed.
   bool trusted_network = false;
 
@@ -222,6 +223,11 @@ struct ClusterOptions {
   // exist. Servers may share one. Empty: PATH.backups, beside its own
   // directory.
   std::string backup_directory = {};
+
+  // Where the other servers reach this one, if that is not `address`: an IP
+  // address or a DNS name, and a port. `servers` and `join` may have names,
+  // too. A name is resolved at each attempt to connect.
+  std::string advertise = {};
 };
 
 struct RestoreOptions {
@@ -240,6 +246,11 @@ struct CallOptions {
   // Values for r and w: more than half of the copies of a key, or all of them.
   static constexpr int kQuorum = 0;
   static constexpr int kAll = -1;
+  // More than half of the copies in this server's data centre, or of all copies
+  // if it has none. And more than half in each data centre that has a copy.
+  // Calls with these return kUnavailable below feature level 2.
+  static constexpr int kLocalQuorum = -2;
+  static constexpr int kEachQuorum = -3;
 
   // For the eventual database: how many copies must answer a read (r), and how
   // many must have stored a write (w). One of the above, or a number from 1 to
@@ -403,12 +414,13 @@ class LISSOM_EXPORT Cluster final {
   // Each server has:
   //   number                for Leave, Replace and SetWeight
   //   address_for_clients   where Redis clients connect, if it runs lissomd
-  //   address_for_servers   ClusterOptions::address
+  //   address_for_servers   ClusterOptions::advertise, or else address
   //   data_center, rack, weight
   //   state                 "member", "leaving" or "gone"
   // and, if it is not gone:
   //   down                  whether no server has heard it for some seconds
   //   connected             whether this server can send to it
+  //   link_problem          why it cannot, if that is known
   //   partitions            how many it keeps
   //   partitions_to_come    of how many it has a copy that does not count yet:
   //                         because it is being made, or because there are

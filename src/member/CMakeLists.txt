@@ -2,7 +2,7 @@
 lissom_library(member
   COLD alarms.cc
     ask_others.cc cluster.cc cluster_status.cc directory_log.cc link_watch.cc member.cc
-    member_options.cc member_place.cc numeric_address.cc rejoin.cc restore_member.cc
+    host_address.cc member_options.cc member_place.cc numeric_address.cc rejoin.cc restore_member.cc
   DEPS lissom::cluster_node lissom::cluster_restore lissom::links)
 find_package(nlohmann_json REQUIRED)
 target_link_libraries(lissom_member PRIVATE nlohmann_json::nlohmann_json)

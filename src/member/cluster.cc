@@ -32,6 +32,8 @@ using cluster::Server;
 
 static_assert(CallOptions::kQuorum == Level::kQuorum);
 static_assert(CallOptions::kAll == Level::kAll);
+static_assert(CallOptions::kLocalQuorum == Level::kLocalQuorum);
+static_assert(CallOptions::kEachQuorum == Level::kEachQuorum);
 
 // PendingReply waits for the answer to a call, which another thread delivers.
 class PendingReply {
@@ -82,6 +84,7 @@ absl::StatusOr<MemberOptions> MemberOptionsOf(const ClusterOptions& options,
                           .spare = options.spare,
                           .scaling = options.scaling};
   member.backup_directory = options.backup_directory;
+  member.advertise = options.advertise;
   Options& db = member.db;
   if (db.clock != nullptr) member.clock = db.clock;
   if (db.file_system == nullptr) db.file_system = FileSystem::Posix();

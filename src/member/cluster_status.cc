@@ -9,7 +9,7 @@
 #include "nlohmann/json.hpp"
 #include "src/cluster/map/plan.h"
 #include "src/member/alarms.h"
-#include "src/member/numeric_address.h"
+#include "src/member/host_address.h"
 
 namespace lissom {
 namespace {
@@ -57,8 +57,7 @@ std::string ClientsOf(const ClusterStatus& status, const Server& server) {
   if (server.number == status.self && !status.own_clients.empty()) {
     return status.own_clients;
   }
-  absl::StatusOr<NumericAddress> address =
-      NumericAddress::Parse(server.address);
+  absl::StatusOr<HostAddress> address = HostAddress::Parse(server.address);
   if (!address.ok() || address->port <= kServerPortOffset) return "";
   address->port -= kServerPortOffset;
   return address->ToString();
@@ -82,6 +81,9 @@ Json Describe(const ClusterStatus& status, const Server& server,
   if (server.IsSpare()) json["spare"] = true;
   json["down"] = Has(status.down, server.number);
   json["connected"] = !Has(status.not_connected, server.number);
+  if (status.link_problems.contains(server.number)) {
+    json["link_problem"] = status.link_problems.at(server.number);
+  }
   json["partitions"] = share.has;
   json["partitions_to_come"] = share.gets;
   return json;
@@ -105,6 +107,10 @@ ClusterStatus StatusOf(Member& member) {
                           .not_connected = member.MissingLinks(),
                           .reports = member.Reports(),
                           .servers_wanted = member.servers_wanted()};
+  status.link_problems = member.LinkProblems();
+  if (status.self == 0 && status.link_problems.contains(0)) {
+    status.problem += "; " + status.link_problems.at(0);
+  }
   status.map = member.map();
   status.alarms = FindAlarms(status);
   return status;

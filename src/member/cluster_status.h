@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -49,6 +50,8 @@ struct ClusterStatus {
     return server <= reports.size() ? reports[server - 1]
                                     : cluster::ServerReport();
   }
+  // Why there is no link to a server, such as a name that does not resolve.
+  std::map<cluster::ServerNumber, std::string> link_problems = {};
 };
 
 ClusterStatus StatusOf(Member& member);

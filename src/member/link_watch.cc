@@ -1,6 +1,7 @@
 #include "src/member/link_watch.h"
 
 #include "src/cluster/node/membership.h"
+#include "util/strings.h"
 
 namespace lissom {
 
@@ -38,6 +39,20 @@ void LinkWatch::LoseLink(cluster::ServerNumber server) {
 void LinkWatch::GainLink(cluster::ServerNumber server) {
   node_.GainLink(server);
   Change(server, [](Peer& peer) { peer = {.linked = true}; });
+}
+
+void LinkWatch::FailToLink(cluster::ServerNumber server,
+                           const std::string& why) {
+  Change(server, [&](Peer& peer) { peer.problem = PrintableText(why); });
+}
+
+std::map<cluster::ServerNumber, std::string> LinkWatch::Problems() const {
+  std::map<cluster::ServerNumber, std::string> problems;
+  MutexLock lock(mu_);
+  for (const auto& [server, peer] : peers_) {
+    if (!peer.problem.empty()) problems.emplace(server, peer.problem);
+  }
+  return problems;
 }
 
 void LinkWatch::Change(cluster::ServerNumber server,

@@ -35,6 +35,9 @@ class LinkWatch final : public cluster::Receiver {
   // servers that are not attempting a handshake. Returns none if `map` is null.
   std::vector<cluster::ServerNumber> Missing(const cluster::Map* map,
                                              cluster::ServerNumber self) const;
+  // Returns why the last attempt to link has failed, for each server without a
+  // link. The number 0 stands for the server that this one asks to join.
+  std::map<cluster::ServerNumber, std::string> Problems() const;
 
   // Receiver.
   cluster::Hello OwnHello() override { return node_.OwnHello(); }
@@ -42,6 +45,7 @@ class LinkWatch final : public cluster::Receiver {
   void TakeRefusal(cluster::ServerNumber server, const absl::Status& why,
                    const std::string& map) override {
     node_.TakeRefusal(server, why, map);
+    FailToLink(server, "");  // It can be reached.
   }
   void Receive(cluster::ServerNumber from, uint64_t link,
                std::vector<cluster::Message> messages) override {
@@ -49,12 +53,15 @@ class LinkWatch final : public cluster::Receiver {
   }
   void LoseLink(cluster::ServerNumber server) override;
   void GainLink(cluster::ServerNumber server) override;
+  void FailToLink(cluster::ServerNumber server,
+                  const std::string& why) override;
 
  private:
   struct Peer {
     bool linked = false;
     // When its handshake was last answered with "try again later".
     absl::Duration waited = -absl::InfiniteDuration();
+    std::string problem = {};
   };
 
   void Change(cluster::ServerNumber server,

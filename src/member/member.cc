@@ -9,6 +9,7 @@
 #include "lissom/file_system.h"
 #include "lissom/status.h"
 #include "src/cluster/backup/backup_part.h"
+#include "src/cluster/node/relocation.h"
 #include "src/member/member_place.h"
 #include "src/member/numeric_address.h"
 #include "src/member/rejoin.h"
@@ -80,7 +81,7 @@ absl::Status Member::OpenAll() {
   }
   LISSOM_RETURN_IF_ERROR(transport_.Listen(options_.address));
   LISSOM_ASSIGN_OR_RETURN(NumericAddress own,
-                          NumericAddress::Parse(options_.address));
+                          NumericAddress::ParseToListen(options_.address));
   own.port = transport_.port();  // The options may have 0.
   options_.address = own.ToString();
 
@@ -111,21 +112,24 @@ absl::Status Member::OpenNode(std::optional<cluster::JoinOptions> rejoins) {
     LISSOM_ASSIGN_OR_RETURN(place, FindPlace(options_, stored.get()));
   }
   if (options_.spare && place.join.has_value()) place.join->server.weight = 0;
-  LISSOM_ASSIGN_OR_RETURN(
-      node_,
-      cluster::Node::Open({.address = options_.address,
-                           .map = std::move(place.map),
-                           .join = std::move(place.join),
-                           .workers = options_.workers,
-                           .sync_every_write = options_.sync_every_write,
-                           .on_failure = options_.on_failure,
-                           .clock = options_.clock,
-                           .log = options_.log,
-                           .spare_weight = options_.spare ? options_.weight : 0,
-                           .scaling = options_.scaling,
-                           .backup_directory = options_.backup_directory,
-                           .file_system = options_.db.file_system},
-                          *db_));
+  cluster::NodeOptions node = {
+      .address = options_.advertised(),
+      .map = std::move(place.map),
+      .join = std::move(place.join),
+      .workers = options_.workers,
+      .sync_every_write = options_.sync_every_write,
+      .on_failure = options_.on_failure,
+      .clock = options_.clock,
+      .log = options_.log,
+      .spare_weight = options_.spare ? options_.weight : 0,
+      .scaling = options_.scaling,
+      .backup_directory = options_.backup_directory,
+      .file_system = options_.db.file_system};
+  node.contacts = options_.servers;
+  if (!options_.join.empty()) node.contacts.push_back(options_.join);
+  node.rack = options_.rack;
+  node.data_center = options_.data_center;
+  LISSOM_ASSIGN_OR_RETURN(node_, cluster::Node::Open(std::move(node), *db_));
   watch_.emplace(*node_, *options_.clock);
   return absl::OkStatus();
 }
@@ -179,6 +183,13 @@ std::string Member::DescribeAbsent() const {
   for (const cluster::ServerNumber server : MissingLinks()) {
     if (cluster::Contains(down, server)) continue;
     texts.push_back(absl::StrCat("server ", server, " is not connected"));
+  }
+  const cluster::Location location = {.address = options_.advertised(),
+                                      .rack = options_.rack,
+                                      .data_center = options_.data_center};
+  if (cluster::FindRelocation(*map(), self(), location).has_value()) {
+    texts.push_back(absl::StrCat("the new location of server ", self(),
+                                 " is not in the map yet"));
   }
   return absl::StrJoin(texts, "; ");
 }

@@ -15,6 +15,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -119,9 +120,12 @@ class Member final {
   absl::Status AwaitReady(absl::Duration timeout) {
     return node_->AwaitReady(timeout);
   }
-  // LinkWatch::Missing.
+  // LinkWatch::Missing and LinkWatch::Problems.
   std::vector<cluster::ServerNumber> MissingLinks() const {
     return watch_->Missing(node_->map().get(), node_->self());
+  }
+  std::map<cluster::ServerNumber, std::string> LinkProblems() const {
+    return watch_->Problems();
   }
   // The servers that no server has heard for some seconds: Node::DownServers.
   std::vector<cluster::ServerNumber> DownServers() const {

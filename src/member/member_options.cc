@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "lissom/comparator.h"
 #include "src/cluster/control/scaler.h"
+#include "src/member/host_address.h"
 #include "src/member/member_place.h"
 #include "src/member/numeric_address.h"
 #include "util/status_macros.h"
@@ -14,38 +15,53 @@
 namespace lissom {
 namespace {
 
-absl::Status CheckOwnAddress(const NumericAddress& own,
-                             const MemberOptions& options) {
-  if (!own.loopback && !options.trusted_network) {
+// Returns where the others reach this server, and rewrites its addresses in
+// canonical form.
+absl::StatusOr<HostAddress> CheckOwnAddress(MemberOptions* options) {
+  LISSOM_ASSIGN_OR_RETURN(const NumericAddress listen,
+                          NumericAddress::ParseToListen(options->address));
+  LISSOM_ASSIGN_OR_RETURN(HostAddress own,
+                          HostAddress::Parse(options->advertised()));
+  const bool is_exposed =
+      !listen.loopback || own.reach == HostAddress::Reach::kOthers;
+  if (is_exposed && !options->trusted_network && !options->tls.required()) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "other machines can reach ", own.ToString(),
-        ", and could read and write everything. Use an address such as "
-        "127.0.0.1, or allow it with trusted_network"));
+        "other machines can reach ",
+        listen.loopback ? own.ToString() : listen.ToString(),
+        ", and could read and write everything. Require TLS, use an address "
+        "such as 127.0.0.1, or allow it with trusted_network"));
   }
-  const bool has_others = options.servers.size() > 1 || !options.join.empty() ||
-                          options.rejoin != 0;
-  if (own.port == 0 && has_others) {
+  const bool must_be_found = options->servers.size() > 1 ||
+                             !options->join.empty() || options->rejoin != 0 ||
+                             !options->advertise.empty();
+  const bool has_port = listen.port != 0 && own.port != 0;
+  if (!has_port && must_be_found) {
     return absl::InvalidArgumentError(
         "the other servers must know the port of this one: it cannot be 0");
   }
-  return absl::OkStatus();
+  options->address = listen.ToString();
+  const bool differs = has_port && own.ToString() != options->address;
+  options->advertise = differs ? own.ToString() : "";
+  return own;
 }
 
 // Also rewrites `server` in canonical form.
-absl::Status CheckServer(const NumericAddress& own, std::string* server) {
-  LISSOM_ASSIGN_OR_RETURN(const NumericAddress address,
-                          NumericAddress::Parse(*server));
+absl::Status CheckServer(const HostAddress& own, std::string* server) {
+  using Reach = HostAddress::Reach;
+  LISSOM_ASSIGN_OR_RETURN(const HostAddress address,
+                          HostAddress::Parse(*server));
   *server = address.ToString();
-  if (address.loopback != own.loopback) {
-    const NumericAddress& local = own.loopback ? own : address;
-    return absl::InvalidArgumentError(absl::StrCat(
-        "only servers on the same machine can reach ", local.ToString(),
-        ", but another server of the cluster is on another machine"));
+  if (address.reach == own.reach || address.reach == Reach::kUnknown ||
+      own.reach == Reach::kUnknown) {
+    return absl::OkStatus();
   }
-  return absl::OkStatus();
+  const HostAddress& local = own.reach == Reach::kThisMachine ? own : address;
+  return absl::InvalidArgumentError(absl::StrCat(
+      "only servers on the same machine can reach ", local.ToString(),
+      ", but another server of the cluster is on another machine"));
 }
 
-absl::Status CheckJoin(const NumericAddress& own, MemberOptions* options) {
+absl::Status CheckJoin(const HostAddress& own, MemberOptions* options) {
   if (options->join.empty()) return absl::OkStatus();
   if (!options->servers.empty()) {
     return absl::InvalidArgumentError(
@@ -53,15 +69,14 @@ absl::Status CheckJoin(const NumericAddress& own, MemberOptions* options) {
         "it cannot do both");
   }
   LISSOM_RETURN_IF_ERROR(CheckServer(own, &options->join));
-  if (options->join != options->address) return absl::OkStatus();
+  if (options->join != options->advertised()) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(
-      options->address,
+      options->join,
       " is the address of this server: name another server of the cluster that "
       "it is to join"));
 }
 
-// Checks weight, rack and data centre. Servers that create a cluster together
-// cannot set them, because their list carries only addresses.
+// Checks weight, rack and data centre.
 absl::Status CheckShare(const MemberOptions& options) {
   constexpr size_t kMaxTextBytes = 255;
   if (options.weight > cluster::Server::kMaxWeight) {
@@ -75,13 +90,7 @@ absl::Status CheckShare(const MemberOptions& options) {
         absl::StrCat("the names of racks and data centres have at most ",
                      kMaxTextBytes, " bytes"));
   }
-  const bool is_usual = options.weight == cluster::Server::kUsualWeight &&
-                        options.rack.empty() && options.data_center.empty();
-  if (is_usual || options.servers.size() <= 1) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      "servers that create a cluster together have no weight, rack or data "
-      "centre of their own: create it with one server, and let the others "
-      "join");
+  return absl::OkStatus();
 }
 
 absl::Status CheckSpare(const MemberOptions& options) {
@@ -99,10 +108,7 @@ absl::Status CheckSpare(const MemberOptions& options) {
 }  // namespace
 
 absl::StatusOr<MemberOptions> CheckOptions(MemberOptions options) {
-  LISSOM_ASSIGN_OR_RETURN(const NumericAddress own,
-                          NumericAddress::Parse(options.address));
-  options.address = own.ToString();
-  LISSOM_RETURN_IF_ERROR(CheckOwnAddress(own, options));
+  LISSOM_ASSIGN_OR_RETURN(const HostAddress own, CheckOwnAddress(&options));
   if (options.workers > MemberOptions::kMaxWorkers) {
     return absl::InvalidArgumentError(
         absl::StrCat("a server has at most ", MemberOptions::kMaxWorkers,
@@ -128,11 +134,11 @@ absl::StatusOr<MemberOptions> CheckOptions(MemberOptions options) {
     LISSOM_RETURN_IF_ERROR(CheckServer(own, &server));
   }
   if (std::find(options.servers.begin(), options.servers.end(),
-                options.address) == options.servers.end()) {
+                options.advertised()) == options.servers.end()) {
     return absl::InvalidArgumentError(
         absl::StrCat("the list of servers does not have the address of this "
                      "one, ",
-                     options.address, ": add it, on all servers"));
+                     options.advertised(), ": add it, on all servers"));
   }
   // Run the remaining checks as if a new cluster were being created.
   LISSOM_RETURN_IF_ERROR(FindPlace(options, nullptr).status());

@@ -25,15 +25,16 @@ struct MemberOptions {
   // The directory of the database, which is created if it is missing. Its
   // parent directory must exist.
   std::string directory;
-  // Where the other servers reach this one: a numeric IP address and a port
-  // (numeric_address.h). The only server of a cluster may use another address
-  // each time it starts, and port 0 for any free port.
+  // Where this server listens for the others: see
+  // NumericAddress::ParseToListen. A wildcard needs `advertise`. The only
+  // server of a cluster may use port 0 for any free port.
   std::string address = "127.0.0.1:16379";
   // Creates a cluster of these servers, including this one. Each of them needs
   // the same list in the same order. Empty: use the list stored in the
   // directory; if the directory is new and `join` is empty, too, this server is
   // a cluster of its own. Once the cluster exists, the list may name either its
-  // first servers or its current ones.
+  // first servers or its current ones, from the second feature level on also at
+  // new addresses.
   std::vector<std::string> servers;
   // How many servers keep each key once the cluster is large enough (1, 3, 5 or
   // 7), and into how many partitions the keys are divided (a power of two, 64
@@ -52,11 +53,12 @@ struct MemberOptions {
   // old server. The option has no effect on the directory of any other server,
   // including the new server that this one becomes. See rejoin.h.
   int rejoin = 0;
-  // These apply to a server that joins, and to the first server of a cluster. A
+  // The weight counts only at the first start. A
   // server gets data in proportion to its weight, given in hundredths; with 0
   // it gets none. Copies of a key are in different data centres, and racks, if
   // there are enough. The first server must have a weight above 0. A server
-  // that rejoins keeps its old value for each option left at its default.
+  // that restarts or rejoins keeps its old value for each option left at its
+  // default.
   uint32_t weight = cluster::Server::kUsualWeight;
   std::string rack = {};
   std::string data_center = {};
@@ -66,8 +68,8 @@ struct MemberOptions {
   // If false, each server that loses power may lose its last second of writes,
   // which breaks the guarantees of the cluster.
   bool sync_every_write = true;
-  // Allows addresses that other machines can reach. Nothing is encrypted, and
-  // every program that can connect to the port can read and write all keys.
+  // Allows addresses that other machines can reach, although TLS is not
+  // required. Every program that can connect can then read and write all keys.
   bool trusted_network = false;
 
   // Called once, by a thread of the server, when Member::failure() is not OK
@@ -86,6 +88,12 @@ struct MemberOptions {
 
   // Where it writes its parts of backups. Empty: DefaultBackupDirectory.
   std::string backup_directory = {};
+
+  // Where the other servers reach this one (HostAddress). Empty: at `address`.
+  std::string advertise = {};
+  const std::string& advertised() const {
+    return advertise.empty() ? address : advertise;
+  }
 };
 
 // Returns the options with all addresses in canonical form, so that equal

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "lissom/iterator.h"
+#include "src/cluster/node/node_place.h"
 #include "src/cluster/store/stored_map.h"
 #include "util/status_macros.h"
 
@@ -29,13 +30,15 @@ Addresses AddressesOf(const cluster::Map& map, bool with_gone) {
 }
 
 // Operators need not change the list when other servers join or leave. The only
-// server of a cluster may have any address.
+// server of a cluster may have any address, and from the second level on all
+// may have moved.
 bool IsListOf(const cluster::Map& map, const Addresses& list) {
   const Addresses present = AddressesOf(map, /*with_gone=*/false);
   if (list == present || (list.size() == 1 && present.size() == 1)) return true;
   const Addresses all = AddressesOf(map, /*with_gone=*/true);
   return list.size() > 1 && list.size() <= all.size() &&
-         std::equal(list.begin(), list.end(), all.begin());
+         (map.level >= cluster::kSecondLevel ||
+          std::equal(list.begin(), list.end(), all.begin()));
 }
 
 absl::Status CheckAgreement(const MemberOptions& options,
@@ -44,7 +47,10 @@ absl::Status CheckAgreement(const MemberOptions& options,
     return absl::FailedPreconditionError(absl::StrCat(
         "this directory belongs to a cluster of the servers ",
         absl::StrJoin(AddressesOf(map, /*with_gone=*/false), ","),
-        ", and the list now is ", absl::StrJoin(options.servers, ",")));
+        ", and the list now is ", absl::StrJoin(options.servers, ","),
+        map.level < cluster::kSecondLevel
+            ? ". New addresses need feature level 2"
+            : ""));
   }
   const auto partitions = static_cast<int>(map.partitions.size());
   const int given_copies = options.copies.value_or(map.copies);
@@ -70,7 +76,7 @@ absl::StatusOr<cluster::Map> FirstMap(const MemberOptions& options,
   cluster::FixedMapOptions wanted = {.addresses = options.servers};
   if (wanted.addresses.empty()) {
     wanted.addresses = stored == nullptr
-                           ? Addresses{options.address}
+                           ? Addresses{options.advertised()}
                            : AddressesOf(*stored, /*with_gone=*/false);
   }
   // For another list of servers the stored number may be impossible.
@@ -81,7 +87,12 @@ absl::StatusOr<cluster::Map> FirstMap(const MemberOptions& options,
   wanted.copies = options.copies.value_or(wanted.copies);
   wanted.partitions = options.partitions.value_or(wanted.partitions);
   LISSOM_ASSIGN_OR_RETURN(cluster::Map map, cluster::FixedMap(wanted));
-  if (map.servers.size() > 1) return map;
+  if (map.servers.size() > 1) {  // Server 1 collects the shares of all.
+    const cluster::ServerNumber self =
+        cluster::FindAddress(map, options.advertised());
+    if (self != 0) SetShare(options, &map.servers[self - 1]);
+    return map;
+  }
   if (options.weight == 0) {
     return absl::InvalidArgumentError(
         "the first server of a cluster keeps all data, so its weight cannot be "

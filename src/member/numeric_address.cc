@@ -11,6 +11,7 @@
 #include <system_error>
 
 #include "absl/status/status.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "util/strings.h"
 
@@ -20,16 +21,13 @@ namespace {
 struct Host {
   std::string text;
   bool loopback = false;
-  bool any = false;  // It stands for all addresses of the machine.
 };
 
 Host HostOf(const in_addr& address) {
   std::array<char, INET_ADDRSTRLEN> text;
   inet_ntop(AF_INET, &address, text.data(), text.size());
   const uint32_t bits = ntohl(address.s_addr);
-  return {.text = text.data(),
-          .loopback = bits >> 24 == IN_LOOPBACKNET,
-          .any = bits == INADDR_ANY};
+  return {.text = text.data(), .loopback = bits >> 24 == IN_LOOPBACKNET};
 }
 
 Host HostOf(const in6_addr& address) {
@@ -40,9 +38,7 @@ Host HostOf(const in6_addr& address) {
   }
   std::array<char, INET6_ADDRSTRLEN> text;
   inet_ntop(AF_INET6, &address, text.data(), text.size());
-  return {.text = text.data(),
-          .loopback = IN6_IS_ADDR_LOOPBACK(&address) != 0,
-          .any = IN6_IS_ADDR_UNSPECIFIED(&address) != 0};
+  return {.text = text.data(), .loopback = IN6_IS_ADDR_LOOPBACK(&address) != 0};
 }
 
 // Returns nullopt if `text` is not an address.
@@ -68,9 +64,7 @@ std::optional<uint16_t> ParsePort(std::string_view text) {
   return port;
 }
 
-}  // namespace
-
-absl::StatusOr<NumericAddress> NumericAddress::Parse(std::string_view text) {
+absl::StatusOr<NumericAddress> ParseAnyNumeric(std::string_view text) {
   const size_t colon = std::min(text.rfind(':'), text.size());
   const std::optional<Host> host = ParseHost(text.substr(0, colon));
   const std::optional<uint16_t> port =
@@ -83,14 +77,28 @@ absl::StatusOr<NumericAddress> NumericAddress::Parse(std::string_view text) {
                      "\" is not a numeric IP address with a port, such as "
                      "127.0.0.1:6379 or [::1]:6379"));
   }
-  if (host->any) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(host->text,
-                     " stands for all addresses of a machine, and nobody can "
-                     "connect to it: name the one that others use"));
-  }
   return NumericAddress{
       .host = host->text, .port = *port, .loopback = host->loopback};
+}
+
+}  // namespace
+
+absl::StatusOr<NumericAddress> NumericAddress::Parse(std::string_view text) {
+  absl::StatusOr<NumericAddress> address = ParseAnyNumeric(text);
+  if (!address.ok() || !address->IsWildcard()) return address;
+  return absl::InvalidArgumentError(absl::StrCat(
+      address->host,
+      " stands for all addresses of a machine, and other servers cannot "
+      "connect to it: advertise the name or address that they use"));
+}
+
+absl::StatusOr<NumericAddress> NumericAddress::ParseToListen(
+    std::string_view text) {
+  if (!absl::StartsWithIgnoreCase(ToAbsl(text), "localhost:")) {
+    return ParseAnyNumeric(text);
+  }
+  return ParseAnyNumeric(
+      absl::StrCat("127.0.0.1", ToAbsl(text.substr(text.find(':')))));
 }
 
 std::string NumericAddress::ToString() const {

@@ -2,8 +2,8 @@
 //
 //   127.0.0.1:6379    [::1]:6379
 //
-// Names are not looked up. A server that waits for a name server at its start
-// cannot start without it, and a name may mean another machine tomorrow.
+// A server listens on such an address, so that it can start without a name
+// server. Others may reach it by a name: see HostAddress.
 #ifndef LISSOM_SRC_MEMBER_NUMERIC_ADDRESS_H_
 #define LISSOM_SRC_MEMBER_NUMERIC_ADDRESS_H_
 
@@ -23,6 +23,10 @@ struct NumericAddress {
   // kInvalidArgument: `text` is not such an address, or it is the wildcard
   // address (0.0.0.0), to which other servers cannot connect.
   static absl::StatusOr<NumericAddress> Parse(std::string_view text);
+  // Also takes the wildcard addresses, and localhost for 127.0.0.1.
+  static absl::StatusOr<NumericAddress> ParseToListen(std::string_view text);
+
+  bool IsWildcard() const { return host == "0.0.0.0" || host == "::"; }
 
   // Returns the form that Parse reads. Equal addresses give equal strings.
   std::string ToString() const;

@@ -132,7 +132,7 @@ absl::StatusOr<cluster::JoinOptions> JoinInPlaceOf(
   }
   for (const Server& server : map.servers) {
     if (server.number != number && server.state != Server::State::kGone &&
-        server.address != options.address) {
+        server.address != options.advertised()) {
       join.through.push_back(server.address);
     }
   }

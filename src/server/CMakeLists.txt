@@ -9,7 +9,7 @@ target_link_libraries(lissom_server PUBLIC Threads::Threads)
 
 # The program lissomd. All but its main function is a library, for the tests.
 lissom_library(lissomd_parts
-  COLD configuration.cc lissomd_flags.cc lissomd_options.cc lissomd_server.cc
+  COLD configuration.cc lissomd_addresses.cc lissomd_flags.cc lissomd_options.cc lissomd_server.cc
   DEPS lissom::member lissom::server)
 target_link_libraries(lissom_lissomd_parts PRIVATE lissom::arguments)
 add_executable(lissomd)

@@ -40,10 +40,16 @@ void AddFlags(tools::Arguments app, Flags& flags) {
          "The directory of the database. It is created if it is missing.")
       .ValueName("DIR");
   app.AddOption("--listen", flags.listen,
-                "Where clients connect. Port 0: any that is free, for a server "
-                "that is alone.")
+                "Where clients connect: an IP address or localhost, or with "
+                "--advertise 0.0.0.0 or [::]. Port 0: any that is free, for a "
+                "server that is alone.")
       .ValueName("ADDRESS:PORT")
       .ShowDefault();
+  app.AddOption("--advertise", flags.advertise,
+                "The name or address by which others reach this server, and "
+                "its port for clients. --servers and --join take names, too. "
+                "(default: --listen)")
+      .ValueName("NAME:PORT");
   app.AddOption("--servers", flags.servers,
                 "Creates a cluster of these servers: where clients connect to "
                 "each of them, with this one. (default: the list from the "
@@ -72,15 +78,16 @@ void AddFlags(tools::Arguments app, Flags& flags) {
                 "when the directory is that of another server, so the option "
                 "can stay at later starts.")
       .ValueName("N");
-  app.AddOption("--weight", flags.weight,
-                "The server's share of the data: 2 is twice the usual one. "
-                "0: it keeps none, and passes calls on. Up to 1000, with up "
-                "to two decimals. For a server that joins, and for the first "
-                "one, which cannot have 0; later use LISSOM WEIGHT. (default: "
-                "1)")
+  app.AddOption(
+         "--weight", flags.weight,
+         "The server's share of the data: 2 is twice the usual one. "
+         "0: it keeps none, and passes calls on. Up to 1000, with up "
+         "to two decimals. It counts at the first start, and a server that "
+         "begins alone cannot have 0; later use LISSOM WEIGHT. (default: "
+         "1)")
       .ValueName("W");
   app.AddOption("--rack", flags.rack,
-                "The rack of a server that joins, or of the first one. The "
+                "The rack of the server, which may change at a restart. The "
                 "copies of a key are in different racks if there are enough.")
       .ValueName("NAME");
   app.AddOption("--dc", flags.data_center,
@@ -101,8 +108,8 @@ void AddFlags(tools::Arguments app, Flags& flags) {
               "Allow the command DEBUG, which makes links between servers "
               "fail.");
   app.AddFlag("--trusted-network", flags.trusted_network,
-              "Allow addresses that other machines can reach. Nothing is "
-              "encrypted, and everybody there can read and write everything.");
+              "Allow addresses that other machines can reach, even without TLS "
+              "and users. Everybody there can then read and write everything.");
   app.AddOption("--config", flags.config,
                 "A file with further options, one on each line and without "
                 "the dashes: \"sync = second\". The command line overrides it.")

@@ -16,6 +16,7 @@ namespace lissom::server {
 struct Flags {
   std::string directory;
   std::string listen = "127.0.0.1:6379";
+  std::string advertise;
   std::string servers;
   std::string copies;
   std::string partitions;

@@ -8,7 +8,6 @@
 #include <cstdio>
 #include <limits>
 #include <optional>
-#include <set>
 #include <string_view>
 #include <system_error>
 #include <utility>
@@ -17,20 +16,16 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "src/member/cluster_status.h"
 #include "src/member/restore_member.h"
 #include "src/member/weight.h"
+#include "src/server/lissomd_addresses.h"
 #include "src/server/lissomd_flags.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
 namespace lissom::server {
 namespace {
-
-constexpr uint16_t kMaxClientPort =
-    std::numeric_limits<uint16_t>::max() - kServerPortOffset;
 
 absl::StatusOr<int> ParseNumber(std::string_view option,
                                 std::string_view text) {
@@ -47,103 +42,6 @@ absl::StatusOr<std::optional<int>> ParseOptional(std::string_view option,
                                                  std::string_view text) {
   if (text.empty()) return std::nullopt;
   return ParseNumber(option, text);
-}
-
-absl::StatusOr<NumericAddress> ParseClientAddress(std::string_view option,
-                                                  std::string_view text,
-                                                  bool trusted_network) {
-  absl::StatusOr<NumericAddress> address = NumericAddress::Parse(text);
-  if (!address.ok()) {
-    return UsageError(option, ToStd(address.status().message()));
-  }
-  if (address->port > kMaxClientPort) {
-    return UsageError(
-        option,
-        absl::StrCat("servers meet each other on the port for clients + ",
-                     kServerPortOffset, ", so that port is at most ",
-                     kMaxClientPort, ", not ", address->port));
-  }
-  if (!address->loopback && !trusted_network) {
-    return UsageError(
-        option, absl::StrCat("other machines can reach ", address->ToString(),
-                             ", and could read and write everything. If that "
-                             "is what you want, add --trusted-network"));
-  }
-  return address;
-}
-
-// Returns the address that other servers use for the server whose client
-// address is `clients`. Port 0 stays 0, so that both ports are any free ones.
-std::string ServerAddress(NumericAddress clients) {
-  if (clients.port != 0) clients.port += kServerPortOffset;
-  return clients.ToString();
-}
-
-// Parses the client address of a server of the cluster.
-absl::StatusOr<NumericAddress> ParseServer(std::string_view option,
-                                           std::string_view text,
-                                           const Flags& flags) {
-  LISSOM_ASSIGN_OR_RETURN(
-      NumericAddress server,
-      ParseClientAddress(option, text, flags.trusted_network));
-  if (server.port != 0) return server;
-  return UsageError(option, "others must know the port: it cannot be 0");
-}
-
-// Returns the client addresses in --servers. Each may appear only once.
-absl::StatusOr<std::vector<NumericAddress>> ParseList(const Flags& flags) {
-  constexpr char kOption[] = "--servers";
-  std::vector<NumericAddress> servers;
-  std::set<std::string> seen;
-  for (const std::string& text :
-       std::vector<std::string>(absl::StrSplit(flags.servers, ','))) {
-    LISSOM_ASSIGN_OR_RETURN(servers.emplace_back(),
-                            ParseServer(kOption, text, flags));
-    const std::string address = servers.back().ToString();
-    if (!seen.insert(address).second) {
-      return UsageError(kOption, address + " is there twice");
-    }
-  }
-  return servers;
-}
-
-// Returns the server-to-server addresses of the servers in --servers.
-absl::StatusOr<std::vector<std::string>> ParseServers(
-    const Flags& flags, const NumericAddress& self) {
-  std::vector<std::string> servers;
-  if (flags.servers.empty()) return servers;
-  constexpr char kOption[] = "--servers";
-  LISSOM_ASSIGN_OR_RETURN(const std::vector<NumericAddress> list,
-                          ParseList(flags));
-  std::set<std::string> for_clients;
-  for (const NumericAddress& server : list) {
-    for_clients.insert(server.ToString());
-    servers.push_back(ServerAddress(server));
-  }
-  for (const std::string& server : servers) {
-    if (!for_clients.contains(server)) continue;
-    return UsageError(
-        kOption, absl::StrCat("one server would meet the others at ", server,
-                              ", where another one has its clients"));
-  }
-  if (for_clients.contains(self.ToString())) return servers;
-  return UsageError(kOption, absl::StrCat("the list does not have this server, "
-                                          "which listens on ",
-                                          self.ToString()));
-}
-
-// Returns the server-to-server address of the server that --join names.
-absl::StatusOr<std::string> ParseJoin(const Flags& flags,
-                                      const NumericAddress& self) {
-  if (flags.join.empty()) return "";
-  constexpr char kOption[] = "--join";
-  LISSOM_ASSIGN_OR_RETURN(const NumericAddress server,
-                          ParseServer(kOption, flags.join, flags));
-  if (server.ToString() != self.ToString()) return ServerAddress(server);
-  return UsageError(
-      kOption,
-      "this server listens there itself: name another one that is "
-      "in the cluster");
 }
 
 // Parses the options that describe this server in the map.
@@ -285,9 +183,7 @@ absl::StatusOr<LissomdOptions> OptionsOf(const Flags& flags) {
   if (!flags.users.empty()) {
     LISSOM_ASSIGN_OR_RETURN(options.users, Users::Load(flags.users));
   }
-  LISSOM_ASSIGN_OR_RETURN(
-      options.clients,
-      ParseClientAddress("--listen", flags.listen, flags.trusted_network));
+  LISSOM_RETURN_IF_ERROR(ParseAddresses(flags, &options));
   LISSOM_ASSIGN_OR_RETURN(const int timeout,
                           ParseNumber("--timeout", flags.timeout));
   options.timeout = absl::Milliseconds(timeout);
@@ -296,13 +192,10 @@ absl::StatusOr<LissomdOptions> OptionsOf(const Flags& flags) {
   MemberOptions& member = options.member;
   member.directory = flags.directory;
   member.backup_directory = flags.backup_directory;
-  member.address = ServerAddress(options.clients);
-  LISSOM_ASSIGN_OR_RETURN(member.servers, ParseServers(flags, options.clients));
   LISSOM_ASSIGN_OR_RETURN(member.copies,
                           ParseOptional("--copies", flags.copies));
   LISSOM_ASSIGN_OR_RETURN(member.partitions,
                           ParseOptional("--partitions", flags.partitions));
-  LISSOM_ASSIGN_OR_RETURN(member.join, ParseJoin(flags, options.clients));
   LISSOM_ASSIGN_OR_RETURN(const std::optional<int> rejoin,
                           ParseOptional("--rejoin", flags.rejoin));
   member.rejoin = rejoin.value_or(0);

@@ -68,6 +68,7 @@ LissomdServer::LissomdServer(std::unique_ptr<Member> member,
           options.member.clock),
       port_(std::move(port)),
       clients_(options.clients),
+      is_advertised_(!options.member.advertise.empty()),
       users_(options.users),
       log_(options.member.log) {}
 
@@ -158,7 +159,7 @@ void LissomdServer::Reload() {
 std::string LissomdServer::DescribeJson() const {
   ClusterStatus status = StatusOf(*member_);
   // With port 0, the client address cannot be derived from the server address.
-  status.own_clients = clients_.ToString();
+  if (!is_advertised_) status.own_clients = clients_.ToString();
   return ToJson(status);
 }
 

@@ -73,6 +73,7 @@ class LissomdServer final {
   SettledWaits settled_waits_;
   const std::unique_ptr<ClientPort> port_;
   const NumericAddress clients_;
+  const bool is_advertised_;  // Clients use another address than clients_.
   const std::shared_ptr<Users> users_;  // May be null.
   const std::shared_ptr<Logger> log_;
 };

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "gmock/gmock.h"
@@ -39,15 +40,15 @@ void ExpectRefusals(const MemberOptions& good, const std::vector<Row>& rows) {
 
 TEST(MemberOptions, ImpossibleOnesAreRefusedByName) {
   const std::vector<Row> rows = {
-      {"\"localhost:7000\" is not a numeric IP address",
-       [](auto& o) { o.address = "localhost:7000"; }},
+      {"\"otter:7000\" is not a numeric IP address",
+       [](auto& o) { o.address = "otter:7000"; }},
       {"0.0.0.0 stands for all addresses",
        [](auto& o) { o.address = "0.0.0.0:7000"; }},
       {"other machines can reach 10.0.0.1:7000",
        [](auto& o) { o.address = "10.0.0.1:7000"; }},
       {"the port of this one: it cannot be 0",
        [](auto& o) { o.address = "127.0.0.2:0"; }},
-      {"\"\" is not a numeric IP address",
+      {"\"\" is not an IP address or a name",
        [](auto& o) { o.servers.emplace_back(); }},
       {"only servers on the same machine can reach 127.0.0.2:7000",
        [](auto& o) { o.servers[2] = "10.0.0.3:7000"; }},
@@ -67,7 +68,12 @@ TEST(MemberOptions, ImpossibleOnesAreRefusedByName) {
       {"a power of two from 64 to 16384, not 100",
        [](auto& o) { o.partitions = 100; }},
       {"it cannot do both", [](auto& o) { o.join = o.servers[0]; }},
-      {"have no weight, rack or data centre", [](auto& o) { o.rack = "r"; }},
+      {"other machines can reach 0.0.0.0:7000",
+       [](auto& o) { o.advertise = std::exchange(o.address, "0.0.0.0:7000"); }},
+      {"other machines can reach 10.0.0.1:7000",
+       [](auto& o) { o.advertise = "10.0.0.1:7000"; }},
+      {"does not have the address of this one, otter:7000",
+       [](auto& o) { o.advertise = "Otter:7000"; }},
       {"the weight of a server is at most 1000",
        [](auto& o) { o.weight = cluster::Server::kMaxWeight + 1; }},
       {"have at most 255 bytes",
@@ -100,7 +106,7 @@ TEST(MemberOptions, AServerJoinsThroughAnotherOneThatItCanReach) {
          o.trusted_network = true;
          o.address = "10.0.0.2:7000";
        }},
-      {"is not a numeric IP address", [](auto& o) { o.join = "otter:1"; }},
+      {"is not an IP address or a name", [](auto& o) { o.join = "ott er:1"; }},
       {"the port of this one: it cannot be 0",
        [](auto& o) { o.address = "127.0.0.2:0"; }},
       {"has a number from 1 on, not -1", [](auto& o) { o.rejoin = -1; }},
@@ -126,6 +132,20 @@ TEST(MemberOptions, ATrustedNetworkMayHaveOtherMachines) {
   EXPECT_TRUE(CheckOptions(options).ok());
   options.servers = {"10.0.0.1:7000", "10.0.0.2:7000", "10.0.0.3:7000"};
   EXPECT_TRUE(CheckOptions(options).ok());
+}
+
+TEST(MemberOptions, ServersMayHaveNames) {
+  MemberOptions options = GoodOptions();
+  options.address = "LocalHost:7000";
+  options.servers = {"Otter:7000", "localhost:7000", "127.0.0.3:7000"};
+  for (int times = 0; times < 2; ++times) {  // lissomd checks them twice.
+    const absl::StatusOr<MemberOptions> checked = CheckOptions(options);
+    ASSERT_TRUE(checked.ok()) << checked.status();
+    options = *checked;
+    EXPECT_EQ(options.address, "127.0.0.1:7000");
+    EXPECT_EQ(options.advertised(), "localhost:7000");
+    EXPECT_EQ(options.servers[0], "otter:7000");
+  }
 }
 
 TEST(MemberOptions, AServerOfOneMayHaveAnyPort) {

@@ -67,7 +67,7 @@ TEST(Member, ATakenAddressLeavesNoDatabaseBehind) {
 }
 
 TEST(Member, RefusesImpossibleOptions) {
-  Directory directory("localhost:0");
+  Directory directory("otter:0");
   absl::Status status = Member::Open(directory.options).status();
   EXPECT_TRUE(absl::IsInvalidArgument(status)) << status;
   // Without a list, only the directory tells whether there is a cluster.

@@ -73,6 +73,20 @@ TEST(LissomdOptions, AServerCanJoinACluster) {
   EXPECT_EQ(member.data_center, "north");
 }
 
+TEST(LissomdOptions, ServersMayHaveNames) {
+  const absl::StatusOr<CommandLine> line = ParseCommandLine(
+      {"--dir=D", "--listen=[::]:6379", "--advertise=DB-2.test:7002",
+       "--servers=db-1.test:7001,db-2.test:7002,10.0.0.3:7003", "--dc=north",
+       "--weight=2", "--trusted-network"});
+  ASSERT_TRUE(line.ok()) << line.status();
+  EXPECT_EQ(line->options.clients.host, "::");
+  const MemberOptions& member = line->options.member;
+  EXPECT_EQ(member.address, "[::]:16379");
+  EXPECT_EQ(member.advertised(), "db-2.test:17002");
+  EXPECT_THAT(member.servers, ElementsAre("db-1.test:17001", "db-2.test:17002",
+                                          "10.0.0.3:17003"));
+}
+
 TEST(LissomdOptions, WeightsHaveTwoDecimals) {
   const std::vector<std::pair<std::string, uint32_t>> right = {
       {"0", 0},
@@ -141,7 +155,7 @@ TEST(LissomdOptions, WrongOnesAreRefusedByName) {
       {{"--partitions=99999999999"}, "--partitions: \"99999999999\" is not"},
       {{"--timeout=0"}, "--timeout: \"0\" is not a whole number"},
       {{"--sync=never"}, "--sync: \"never\" is neither always nor second"},
-      {{"--listen=localhost:1"}, "--listen: \"localhost:1\" is not a numeric"},
+      {{"--listen=otter:1"}, "--listen: \"otter:1\" is not a numeric"},
       {{"--listen=0.0.0.0:1"}, "--listen: 0.0.0.0 stands for all addresses"},
       {{"--listen=127.0.0.1:55536"},
        "--listen: servers meet each other on the port for clients + 10000, so "
@@ -153,7 +167,7 @@ TEST(LissomdOptions, WrongOnesAreRefusedByName) {
        "127.0.0.1:6379"},
       {{"--servers=127.0.0.1:6379,127.0.0.1:6379"},
        "--servers: 127.0.0.1:6379 is there twice"},
-      {{"--servers=127.0.0.1:6379,,"}, "--servers: \"\" is not a numeric"},
+      {{"--servers=127.0.0.1:6379,,"}, "--servers: \"\" is not an IP address"},
       {{"--servers=127.0.0.1:0"}, "--servers: others must know the port"},
       {{"--servers=127.0.0.1:60000"}, "--servers: servers meet each other on"},
       {{"--servers=127.0.0.1:6379,127.0.0.1:7"}, "two servers cannot form a"},
@@ -163,7 +177,7 @@ TEST(LissomdOptions, WrongOnesAreRefusedByName) {
        "the number of copies must be 1, 3, 5 or 7, not 2"},
       {{"--listen=127.0.0.1:7001", "--servers=" + three, "--partitions=65"},
        "the number of partitions must be a power of two"},
-      {{"--join=there:1"}, "--join: \"there:1\" is not a numeric"},
+      {{"--join=there"}, "--join: \"there\" is not an IP address or a name"},
       {{"--join=127.0.0.1:0"}, "--join: others must know the port"},
       {{"--join=10.0.0.1:1"}, "--join: other machines can reach 10.0.0.1:1"},
       {{"--join=127.0.0.1:6379"}, "--join: this server listens there itself"},
@@ -173,8 +187,6 @@ TEST(LissomdOptions, WrongOnesAreRefusedByName) {
        "a server joins a cluster, or creates one"},
       {{"--rejoin"}, "--rejoin: its value is missing"},
       {{"--rejoin=0"}, "--rejoin: \"0\" is not a whole number from 1"},
-      {{"--listen=127.0.0.1:7001", "--servers=" + three, "--weight=2"},
-       "servers that create a cluster together have no weight"},
       {{"--weight", "--rejoin"}, "--weight: its value is missing"},
       {{"--port=1"}, "unexpected argument \"--port=1\""},
       {{"more"}, "unexpected argument \"more\""},
