@@ -32,9 +32,16 @@ absl::StatusOr<std::string> RestoreMember(MemberOptions options,
   options.copies = options.copies.value_or(plan.map().copies);
   options.partitions = options.partitions.value_or(
       static_cast<int>(plan.map().partitions.size()));
+  // All servers must compute the same map, and none knows the share of another.
+  // Racks and data centres get into the map when the servers run.
+  if (options.servers.size() > 1) {
+    options.weight = cluster::Server::kUsualWeight;
+    options.rack = options.data_center = "";
+  }
   LISSOM_ASSIGN_OR_RETURN(const MemberPlace place, FindPlace(options, nullptr));
   const cluster::Map map = place.map.value_or(cluster::Map());
-  const cluster::ServerNumber self = cluster::FindAddress(map, options.address);
+  const cluster::ServerNumber self =
+      cluster::FindAddress(map, options.advertised());
   if (self == 0) {
     return absl::InvalidArgumentError(
         "the list of servers does not have the address of this one");
