@@ -9,8 +9,8 @@ endif()
 
 lissom_library(cluster_demo
   COLD bulk_writes.cc checked_cluster.cc checked_writers.cc known_key.cc local_cluster.cc
-    moved_copies.cc network_cuts.cc package_load.cc redis_client.cc server_changes.cc
-    server_failures.cc stored_copies.cc versioned_key.cc wait_until.cc
+    moved_copies.cc network_cuts.cc package_load.cc redis_client.cc restored_backup.cc
+    server_changes.cc server_failures.cc stored_copies.cc versioned_key.cc wait_until.cc
   DEPS lissom::child_process lissom::cluster_store lissom::db lissom::member lissom::package_index
     lissom::terminal lissom::util absl::status absl::statusor absl::strings absl::str_format
     absl::time)

@@ -48,9 +48,9 @@ absl::Status CheckedCluster::EndWriters(CheckedWriters& writers) {
   return absl::OkStatus();
 }
 
-absl::Status CheckedCluster::ReadOnce() {
+absl::Status CheckedCluster::ReadOnceAt(
+    const std::vector<NumericAddress>& addresses) {
   Progress progress("read all back", keys_.size());
-  const std::vector<NumericAddress> addresses = servers_.addresses();
   const size_t part = keys_.size() / addresses.size() + 1;
   for (size_t i = 0; i < addresses.size(); ++i) {
     const size_t begin = std::min(i * part, keys_.size());

@@ -56,7 +56,9 @@ class CheckedCluster {
 
   // Checks all keys: each strong key through one server, and each eventual key
   // through all servers. kDataLoss: a key has a wrong value.
-  absl::Status ReadOnce();
+  absl::Status ReadOnce() { return ReadOnceAt(servers_.addresses()); }
+  // The same for another cluster that should have the same keys.
+  absl::Status ReadOnceAt(const std::vector<NumericAddress>& addresses);
   // Checks `keys` through every server.
   absl::Status ReadEverywhere(std::span<KnownKey> keys);
 

@@ -21,6 +21,7 @@
 #include "src/demo/cluster/checked_cluster.h"
 #include "src/demo/cluster/network_cuts.h"
 #include "src/demo/cluster/package_load.h"
+#include "src/demo/cluster/restored_backup.h"
 #include "src/demo/cluster/server_changes.h"
 #include "src/demo/cluster/server_failures.h"
 #include "src/demo/package_index.h"
@@ -112,7 +113,9 @@ absl::Status RunSteps(const PackageIndex& index, const Flags& flags,
   LISSOM_RETURN_IF_ERROR(JoinServer(cluster));
   LISSOM_RETURN_IF_ERROR(ReplaceServer(1, cluster));
   LISSOM_RETURN_IF_ERROR(LeaveCluster(2, cluster));
+  LISSOM_RETURN_IF_ERROR(ScaleByLoad(cluster));
   LISSOM_RETURN_IF_ERROR(cluster.ReadOnce());
+  LISSOM_RETURN_IF_ERROR(BackUpAndRestore(cluster));
   LISSOM_RETURN_IF_ERROR(EndServers(flags, cluster));
   return CheckPauses(flags, cluster);
 }
@@ -125,7 +128,8 @@ absl::Status Run(const Flags& flags) {
   CheckedCluster cluster({.lissomd = flags.lissomd,
                           .directory = flags.directory,
                           .first = first,
-                          .servers = 5});
+                          .servers = 5,
+                          .flags = QuickScalingFlags()});
   LISSOM_RETURN_IF_ERROR(RunSteps(*index, flags, cluster));
   std::printf("%s acknowledged writes, missing: 0\n",
               WithCommas(cluster.acknowledged()).c_str());

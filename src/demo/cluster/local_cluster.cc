@@ -79,6 +79,7 @@ absl::Status LocalCluster::Create() {
   }
   for (const size_t number : numbers()) {
     LISSOM_RETURN_IF_ERROR(RemoveOldDatabase(number));
+    if (!options_.backup.empty()) LISSOM_RETURN_IF_ERROR(Restore(number));
   }
   for (const size_t number : numbers()) {
     LISSOM_RETURN_IF_ERROR(Launch(number));
@@ -98,18 +99,40 @@ absl::Status LocalCluster::RemoveOldDatabase(size_t number) const {
         absl::StrCat(path, " is not from an earlier run: use another --dir"));
   }
   LISSOM_RETURN_IF_ERROR(DB::Destroy(lissom::Options(), path));
-  std::filesystem::remove(log, error);
+  if (std::filesystem::remove(log, error)) {
+    std::filesystem::remove_all(path + ".backups", error);
+  }
   return absl::OkStatus();
+}
+
+std::vector<std::string> LocalCluster::CommandOf(size_t number) const {
+  const Server& server = servers_.at(number);
+  std::vector<std::string> command = {
+      options_.lissomd,  "--enable-debug", "--dir",
+      directory(number), "--listen",       server.address.ToString()};
+  command.insert(command.end(), server.cluster.begin(), server.cluster.end());
+  command.insert(command.end(), options_.flags.begin(), options_.flags.end());
+  return command;
+}
+
+absl::Status LocalCluster::Restore(size_t number) const {
+  std::vector<std::string> command = CommandOf(number);
+  command.insert(command.end(), {"--restore-id", "demo", "--restore"});
+  command.insert(command.end(), options_.backup.begin(), options_.backup.end());
+  LISSOM_ASSIGN_OR_RETURN(
+      ChildProcess process,
+      ChildProcess::Start(
+          {.command = command, .output = directory(number) + ".log"}));
+  if (process.Await() == 0) return absl::OkStatus();
+  return absl::InternalError(
+      absl::StrCat("server ", number, " was not restored: ", process.Output()));
 }
 
 // Does not connect until our server reports that it listens on the port,
 // because another program may be using that port.
 absl::Status LocalCluster::Launch(size_t number) {
   Server& server = servers_.at(number);
-  std::vector<std::string> command = {
-      options_.lissomd,  "--enable-debug", "--dir",
-      directory(number), "--listen",       server.address.ToString()};
-  command.insert(command.end(), server.cluster.begin(), server.cluster.end());
+  const std::vector<std::string> command = CommandOf(number);
   LISSOM_ASSIGN_OR_RETURN(
       ChildProcess started,
       ChildProcess::Start(
@@ -132,8 +155,10 @@ absl::Status LocalCluster::Start(size_t number) {
   return AwaitReady();
 }
 
-absl::StatusOr<size_t> LocalCluster::Add() {
-  AddServer({"--join", addresses().front().ToString()});
+absl::StatusOr<size_t> LocalCluster::Add(bool is_spare) {
+  std::vector<std::string> flags = {"--join", addresses().front().ToString()};
+  if (is_spare) flags.emplace_back("--spare");
+  AddServer(std::move(flags));
   LISSOM_RETURN_IF_ERROR(RemoveOldDatabase(newest_));
   LISSOM_RETURN_IF_ERROR(Start(newest_));
   return newest_;

@@ -28,8 +28,11 @@ class LocalCluster {
   struct Options {
     std::string lissomd;  // The program.
     std::string directory;
-    NumericAddress first;  // Where server 1 listens.
-    size_t servers = 5;    // How many create the cluster.
+    NumericAddress first;                 // Where server 1 listens.
+    size_t servers = 5;                   // How many create the cluster.
+    std::vector<std::string> flags = {};  // That all servers get.
+    // The directories of a backup from which Create restores the cluster.
+    std::vector<std::string> backup = {};
   };
 
   explicit LocalCluster(Options options);
@@ -47,7 +50,7 @@ class LocalCluster {
   // Starts one more server, which joins the cluster. Returns its number as soon
   // as it answers calls, which is before it has most of its data. All servers
   // must be running. Errors: those of Create.
-  absl::StatusOr<size_t> Add();
+  absl::StatusOr<size_t> Add(bool is_spare = false);
   // Forgets a server that no longer belongs to the cluster, and kills it if it
   // is running.
   void Remove(size_t number) { servers_.erase(number); }
@@ -71,6 +74,7 @@ class LocalCluster {
     return servers_.at(number).address;
   }
   std::string directory(size_t number) const;
+  const Options& options() const { return options_; }
 
  private:
   struct Server {
@@ -81,6 +85,8 @@ class LocalCluster {
 
   void AddServer(std::vector<std::string> cluster);
   absl::Status RemoveOldDatabase(size_t number) const;
+  std::vector<std::string> CommandOf(size_t number) const;
+  absl::Status Restore(size_t number) const;
   absl::Status Launch(size_t number);
   absl::Status AwaitReady() const;  // All servers.
   absl::Status SetLinks(size_t left, const std::string& action) const;

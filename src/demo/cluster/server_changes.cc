@@ -14,6 +14,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "src/cluster/map/map.h"
+#include "src/cluster/map/plan.h"
+#include "src/demo/cluster/bulk_writes.h"
 #include "src/demo/cluster/checked_writers.h"
 #include "src/demo/cluster/moved_copies.h"
 #include "src/demo/cluster/redis_client.h"
@@ -25,32 +27,9 @@
 namespace lissom::tools {
 namespace {
 
-// Sends a command to the newest server, and retries until it succeeds.
-absl::Status Do(const RedisClient::Command& command, CheckedCluster& cluster) {
-  LISSOM_ASSIGN_OR_RETURN(
-      const std::unique_ptr<RedisClient> client,
-      RedisClient::Connect(cluster.servers().addresses().back()));
-  const std::string text = absl::StrJoin(command, " ");
-  std::string refusal;
-  Progress progress(text, 0);
-  progress.SetText([&refusal] { return refusal; });
-  const auto ask = [&]() -> absl::StatusOr<bool> {
-    const RedisClient::Reply reply = client->Ask(command);
-    if (reply.ok()) return true;
-    if (!absl::IsUnavailable(reply.status())) return reply.status();
-    refusal = std::string(reply.status().message());
-    progress.MoveTo(0);
-    return false;
-  };
-  absl::Status status = WaitUntil(text + " succeeds", absl::Minutes(2), ask);
-  if (!absl::IsDeadlineExceeded(status)) return status;
-  return absl::DeadlineExceededError(
-      absl::StrCat(status.message(), ": ", refusal));
-}
-
 absl::Status AwaitSettled(CheckedCluster& cluster) {
   // On timeout it says what is left.
-  return Do({"LISSOM", "WAIT", "200"}, cluster);
+  return Administer({"LISSOM", "WAIT", "200"}, cluster);
 }
 
 void PrintShares(std::span<const uint64_t> records) {
@@ -101,7 +80,54 @@ absl::Status ChangeUnderWrites(const std::string& name, CheckedCluster& cluster,
   return CheckAll(writers, cluster);
 }
 
+// Waits until the spare has a weight, or has none, and the data have moved.
+// Calls `meanwhile` again and again. Returns how many copies the spare has
+// then.
+absl::StatusOr<uint64_t> AwaitSpare(size_t spare, bool is_used,
+                                    CheckedCluster& cluster,
+                                    absl::FunctionRef<void()> meanwhile) {
+  LISSOM_ASSIGN_OR_RETURN(
+      const std::unique_ptr<RedisClient> client,
+      RedisClient::Connect(cluster.servers().address(spare)));
+  uint64_t copies = 0;
+  LISSOM_RETURN_IF_ERROR(WaitUntil(
+      is_used ? "the spare is taken in" : "the spare is released",
+      absl::Minutes(2), [&]() -> absl::StatusOr<bool> {
+        meanwhile();
+        if (!client->Ask({"LISSOM", "WAIT", is_used ? "1" : "200"}).ok())
+          return false;
+        LISSOM_ASSIGN_OR_RETURN(const auto map, ReadMap(cluster));
+        copies = CountCopies(*map, spare);
+        return map->servers[spare - 1].KeepsData() == is_used &&
+               cluster::CountOpenMoves(*map) == 0;
+      }));
+  return copies;
+}
+
 }  // namespace
+
+absl::Status Administer(const RedisClient::Command& command,
+                        CheckedCluster& cluster) {
+  LISSOM_ASSIGN_OR_RETURN(
+      const std::unique_ptr<RedisClient> client,
+      RedisClient::Connect(cluster.servers().addresses().back()));
+  const std::string text = absl::StrJoin(command, " ");
+  std::string refusal;
+  Progress progress(text, 0);
+  progress.SetText([&refusal] { return refusal; });
+  const auto ask = [&]() -> absl::StatusOr<bool> {
+    const RedisClient::Reply reply = client->Ask(command);
+    if (reply.ok()) return true;
+    if (!absl::IsUnavailable(reply.status())) return reply.status();
+    refusal = std::string(reply.status().message());
+    progress.MoveTo(0);
+    return false;
+  };
+  absl::Status status = WaitUntil(text + " succeeds", absl::Minutes(2), ask);
+  if (!absl::IsDeadlineExceeded(status)) return status;
+  return absl::DeadlineExceededError(
+      absl::StrCat(status.message(), ": ", refusal));
+}
 
 absl::Status JoinServer(CheckedCluster& cluster) {
   return ChangeUnderWrites("join", cluster, [&]() -> absl::Status {
@@ -125,7 +151,7 @@ absl::Status ReplaceServer(size_t number, CheckedCluster& cluster) {
     cluster.servers().Kill(number);
     const Progress progress("a server is lost", 0);
     LISSOM_RETURN_IF_ERROR(
-        Do({"LISSOM", "REPLACE", absl::StrCat(number)}, cluster));
+        Administer({"LISSOM", "REPLACE", absl::StrCat(number)}, cluster));
     const double replaced = progress.seconds();
     cluster.servers().Remove(number);
     LISSOM_RETURN_IF_ERROR(AwaitSettled(cluster));
@@ -142,7 +168,7 @@ absl::Status LeaveCluster(size_t number, CheckedCluster& cluster) {
   return ChangeUnderWrites("leave", cluster, [&]() -> absl::Status {
     const Progress progress("a server leaves", 0);
     LISSOM_RETURN_IF_ERROR(
-        Do({"LISSOM", "LEAVE", absl::StrCat(number)}, cluster));
+        Administer({"LISSOM", "LEAVE", absl::StrCat(number)}, cluster));
     LISSOM_RETURN_IF_ERROR(AwaitSettled(cluster));
     LISSOM_RETURN_IF_ERROR(cluster.servers().AwaitEnd(number));
     const double ended = progress.seconds();
@@ -158,6 +184,43 @@ absl::Status LeaveCluster(size_t number, CheckedCluster& cluster) {
     return absl::InternalError(
         absl::StrCat(directory, " should have no records"));
   });
+}
+
+// The disk of this machine may be nearly full, which is not the point here.
+std::vector<std::string> QuickScalingFlags() {
+  return {"--scale-up-load=15", "--scale-up-after=2s", "--scale-down-load=5",
+          "--scale-down-after=2s", "--scale-up-disk=100"};
+}
+
+absl::Status ScaleByLoad(CheckedCluster& cluster) {
+  CheckedWriters writers = cluster.StartWriters("spare");
+  LISSOM_ASSIGN_OR_RETURN(
+      const std::unique_ptr<RedisClient> client,
+      RedisClient::Connect(cluster.servers().addresses().back()));
+  const std::vector<std::string> names = NumberedNames("load:", 200);
+  {
+    const Progress progress("the load rises", 0);
+    LISSOM_ASSIGN_OR_RETURN(const size_t spare,
+                            cluster.servers().Add(/*is_spare=*/true));
+    LISSOM_ASSIGN_OR_RETURN(const uint64_t copies,
+                            AwaitSpare(spare, /*is_used=*/true, cluster, [&] {
+                              SetAll(*client, names, "more");
+                            }));
+    PrintFact("the load rises",
+              absl::StrCat("spare server ", spare, " is taken in; after ",
+                           HumanSeconds(progress.seconds()), " it has ", copies,
+                           " copies of partitions"));
+  }
+  cluster.ReportWrites("  meanwhile", writers);
+  LISSOM_RETURN_IF_ERROR(cluster.EndWriters(writers));
+  const Progress progress("the load falls", 0);
+  LISSOM_ASSIGN_OR_RETURN(const uint64_t copies,
+                          AwaitSpare(cluster.servers().numbers().back(),
+                                     /*is_used=*/false, cluster, [] {}));
+  PrintFact("the load falls", absl::StrCat("the spare is released; after ",
+                                           HumanSeconds(progress.seconds()),
+                                           " it has ", copies, " copies"));
+  return absl::OkStatus();
 }
 
 }  // namespace lissom::tools

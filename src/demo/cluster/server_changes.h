@@ -8,11 +8,18 @@
 #define LISSOM_SRC_DEMO_CLUSTER_SERVER_CHANGES_H_
 
 #include <cstddef>
+#include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "src/demo/cluster/checked_cluster.h"
+#include "src/demo/cluster/redis_client.h"
 
 namespace lissom::tools {
+
+// Sends a command to the newest server, and retries until it succeeds.
+absl::Status Administer(const RedisClient::Command& command,
+                        CheckedCluster& cluster);
 
 // A new server joins, and gets its share of the data.
 absl::Status JoinServer(CheckedCluster& cluster);
@@ -23,6 +30,12 @@ absl::Status ReplaceServer(size_t number, CheckedCluster& cluster);
 
 // The server transfers its data to the others, and then exits.
 absl::Status LeaveCluster(size_t number, CheckedCluster& cluster);
+
+// The flags with which servers react to load within seconds.
+std::vector<std::string> QuickScalingFlags();
+// A spare joins. It gets data while the load is high, and gives them back when
+// the clients have stopped. Requires: all servers have QuickScalingFlags.
+absl::Status ScaleByLoad(CheckedCluster& cluster);
 
 }  // namespace lissom::tools
 
