@@ -1,3 +1,4 @@
+lissom_test(backup_pause_test DEPS lissom::cluster_map)
 lissom_test(change_test DEPS lissom::cluster_map)
 lissom_test(check_step_test DEPS lissom::cluster_map)
 lissom_test(map_bytes_test DEPS lissom::cluster_map)

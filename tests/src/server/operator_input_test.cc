@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -15,6 +16,7 @@
 #include "absl/strings/str_join.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "src/cluster/backup/backup_part.h"
 #include "src/server/lissomd_options.h"
 #include "src/server/lissomd_server.h"
 #include "src/server/users.h"
@@ -175,6 +177,89 @@ TEST(OperatorInput, Users) {
          EXPECT_EQ(scene.LogIn("admin"), "+OK\r\n");
          return scene.log();
        }},
+  });
+}
+
+// Starts a server that has made the backups a and b. Returns their directory.
+std::string StartWithBackups(Scene& scene) {
+  EXPECT_EQ(scene.Start({"--partitions=64"}), "");
+  for (const std::string name : {"a", "b"}) {
+    std::string answer = scene.AskUntilAnswered("LISSOM BACKUP " + name);
+    while (answer.find("feature level") != std::string::npos) {
+      answer = scene.AskUntilAnswered("LISSOM BACKUP " + name);
+    }
+    EXPECT_EQ(answer, "+OK\r\n");
+  }
+  return scene.directory() + ".backups";
+}
+
+TEST(OperatorInput, BackupsAndRestores) {
+  namespace fs = std::filesystem;
+  Scene old;
+  const std::string backups = StartWithBackups(old);
+  const std::string part = backups + "/a/server-1";
+  const auto ask = [&](const std::string& line) {
+    return [&old, line](Scene&) { return old.AskUntilAnswered(line); };
+  };
+  // Restores a copy of the part, after `change`.
+  const auto with_copy =
+      [&](const std::string& name,
+          const std::function<void(const fs::path&)>& change) {
+        return [&part, name, change](Scene& scene) {
+          const fs::path copy = fs::path(scene.files().path()) / name;
+          fs::copy(part, copy);
+          change(copy);
+          return scene.Start({"--restore", copy.string()});
+        };
+      };
+  Check({
+      {"a path as a name", "is not the name of a backup",
+       ask("LISSOM BACKUP ../a")},
+      {"a name that exists", "a backup is never overwritten",
+       ask("LISSOM BACKUP a")},
+      {"a wrong time", "a number of milliseconds", ask("LISSOM BACKUP c soon")},
+      {"a part as a server's directory", "no server starts with one",
+       [&](Scene& scene) {
+         return scene.Run({"--dir", part, "--listen=" + OwnAddress() + ":0"});
+       }},
+      {"a missing directory", "/no/such/part cannot be restored",
+       WithFlags({"--restore", "/no/such/part"})},
+      {"a foreign part", "parts of different backups: a and b",
+       WithFlags({"--restore", part, backups + "/b"})},
+      {"a part twice", "are both of server 1",
+       WithFlags({"--restore", part, backups + "/a"})},
+      {"a missing part", "The part of server 2 is missing",
+       with_copy("part",
+                 [](const fs::path& copy) {
+                   cluster::PartLabel label =
+                       cluster::ReadLabel(*FileSystem::Posix(), copy)
+                           ->value_or(cluster::PartLabel());
+                   label.parts.push_back(2);
+                   std::ofstream(copy / "BACKUP")
+                       << cluster::EncodeLabel(label);
+                 })},
+      {"an incomplete part", "is an incomplete part",
+       with_copy("server-1.unfinished", [](const fs::path&) {})},
+      {"a damaged label", "its file BACKUP is damaged",
+       with_copy(
+           "part",
+           [](const fs::path& copy) { fs::resize_file(copy / "BACKUP", 20); })},
+      {"a damaged part", "part is damaged",
+       with_copy("part",
+                 [](const fs::path& copy) { fs::remove(copy / "CURRENT"); })},
+      {"a running server", "Stop that server first",
+       WithFlags({"--restore", old.directory()})},
+      {"a target that is not empty", "is not an empty directory",
+       [&](Scene& scene) {
+         return scene.Run({"--dir", backups, "--restore", part});
+       }},
+      {"a restore that joins", "cannot join one",
+       [&](Scene& scene) {
+         return scene.Run({"--dir", scene.directory(),
+                           "--join=" + OwnAddress() + ":1", "--restore", part});
+       }},
+      {"a flag without --restore", "--accept-loss: it needs --restore",
+       WithFlags({"--accept-loss"})},
   });
 }
 

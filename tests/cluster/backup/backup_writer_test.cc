@@ -1,0 +1,144 @@
+// Also tests backup_part.h.
+#include "src/cluster/backup/backup_writer.h"
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "lissom/testing/memory_file_system.h"
+#include "src/cluster/backup/backup_part.h"
+#include "src/cluster/map/backup_pause.h"
+#include "src/cluster/store/stored_map.h"
+#include "tests/cluster/map/created_map.h"
+#include "tests/support/test_env.h"
+
+namespace lissom::cluster::backup_writer_test {
+namespace {
+
+using ::testing::HasSubstr;
+using Kind = BackupMessage::Kind;
+using Step = BackupMessage::Step;
+
+constexpr char kPart[] = "/backups/monday/server-2";
+
+class BackupWriterTest : public testing::Test {
+ protected:
+  BackupWriterTest() {
+    options_.create_if_missing = true;
+    options_.file_system = files_;
+    db_ = *DB::Open(options_, "/db");
+    map_.level = kSecondLevel;
+    Store(*BeginBackup(map_, "monday", 7));
+    Restart();
+  }
+
+  void Store(Map map) {
+    map_ = std::move(map);
+    EXPECT_TRUE(StorePlace(*db_, {.map = std::make_shared<Map>(map_)}).ok());
+  }
+  void Restart() {
+    writer_.emplace(
+        BackupWriter::Parts{.db = *db_,
+                            .files = files_,
+                            .directory = "/backups",
+                            .log = std::make_shared<NullLogger>(),
+                            .run = [this](std::function<void()> task) {
+                              task_ = std::move(task);
+                            }});
+  }
+  BackupMessage Ask(Step step) {
+    const BackupMessage request = {
+        .id = map_.backup_id, .step = step, .parts = {1, 2, 3}};
+    return writer_->Answer(request, map_, 2).value_or(request);
+  }
+  // Returns the error of the step.
+  std::string Do(Step step) {
+    EXPECT_TRUE(Ask(step).kind == Kind::kWorking);
+    EXPECT_TRUE(Ask(step).kind == Kind::kWorking);
+    task_();
+    const BackupMessage answer = Ask(step);
+    EXPECT_EQ(answer.kind == Kind::kDone, answer.error.empty());
+    return answer.error;
+  }
+
+  const std::shared_ptr<MemoryFileSystem> files_ =
+      std::make_shared<MemoryFileSystem>();
+  Options options_;
+  std::unique_ptr<DB> db_;
+  Map map_ = CreatedMap(3);
+  std::function<void()> task_;
+  std::optional<BackupWriter> writer_;
+};
+
+TEST_F(BackupWriterTest, APartHasItsNameOnlyWhenItIsWhole) {
+  ASSERT_EQ(Do(Step::kPause), "");
+  ASSERT_EQ(Do(Step::kWrite), "");
+  ASSERT_TRUE(db_->Close().ok());
+  const PartLabel label = {.name = "monday",
+                           .id = 7,
+                           .cluster = 77,
+                           .server = 2,
+                           .parts = {1, 2, 3}};
+  CrashReplayer replayer(*files_);
+  for (size_t n = 0; n <= files_->operation_count(); ++n) {
+    replayer.AdvanceTo(n);
+    const auto image = replayer.Image(CrashPolicy::Torn(n));
+    if (image->GetFileInfo(kPart)->type == FileInfo::Type::kAbsent) {
+      EXPECT_LT(n, files_->operation_count());
+      continue;
+    }
+    EXPECT_TRUE(*ReadLabel(*image, kPart) == label) << n;
+    options_.file_system = image;
+    EXPECT_TRUE(DB::OpenReadOnly(options_, kPart).ok()) << n;
+  }
+  EXPECT_FALSE(CheckIsNoPart(*files_, kPart).ok());
+  EXPECT_FALSE(CheckIsNoPart(*files_, "/b/server-2.unfinished/").ok());
+  EXPECT_TRUE(CheckIsNoPart(*files_, "/db").ok());
+}
+
+TEST_F(BackupWriterTest, KeepsItsPartAfterARestartButOverwritesNoOther) {
+  ASSERT_EQ(Do(Step::kPause), "");
+  ASSERT_EQ(Do(Step::kWrite), "");
+  Restart();
+  EXPECT_EQ(Do(Step::kWrite), "");
+  Store(*BeginBackup(EndBackup(map_, 7), "monday", 8));
+  EXPECT_THAT(Do(Step::kPause), HasSubstr("never overwritten"));
+  EXPECT_THAT(Do(Step::kWrite), HasSubstr("never overwritten"));
+}
+
+TEST_F(BackupWriterTest, APartAfterThePauseDoesNotCount) {
+  ASSERT_EQ(Do(Step::kPause), "");
+  Ask(Step::kWrite);
+  Store(EndBackup(map_, 7));
+  EXPECT_FALSE(writer_->Answer({.id = 7}, map_, 2).has_value());
+  Store(*BeginBackup(map_, "tuesday", 8));
+  EXPECT_THAT(Ask(Step::kPause).error, HasSubstr("still busy"));
+  task_();
+  EXPECT_TRUE(files_->GetFileInfo(kPart)->type == FileInfo::Type::kAbsent);
+}
+
+TEST(BackupPart, EveryChangeOfALabelIsNoticed) {
+  const std::string text = EncodeLabel(
+      {.name = "monday", .id = 7, .cluster = 77, .server = 2, .parts = {1, 2}});
+  EXPECT_THAT(text, testing::StartsWith("backup monday\nid 7\ncluster 77\n"
+                                        "server 2\nparts 1 2\ncomplete "));
+  for (size_t i = 0; i < text.size(); ++i) {
+    std::string changed = text;
+    changed[i] = static_cast<char>(changed[i] ^ 1);
+    EXPECT_FALSE(DecodeLabel(changed).has_value()) << changed;
+    EXPECT_FALSE(DecodeLabel(text.substr(0, i)).has_value()) << i;
+  }
+}
+
+TEST(BackupPart, TheDefaultDirectoryIsBesideTheServers) {
+  EXPECT_EQ(DefaultBackupDirectory("/var/db//"), "/var/db.backups");
+  EXPECT_EQ(DefaultBackupDirectory("db"), "db.backups");
+  EXPECT_EQ(DefaultBackupDirectory("/var/db/."), "/var/db.backups");
+}
+
+}  // namespace
+}  // namespace lissom::cluster::backup_writer_test
