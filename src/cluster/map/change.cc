@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/cluster/map/backup_pause.h"
 #include "src/cluster/map/check_step.h"
+#include "src/cluster/map/majority.h"
 #include "src/cluster/map/voters.h"
 #include "util/status_macros.h"
 
@@ -157,10 +158,12 @@ PartitionMap Without(const PartitionMap& partition, ServerNumber server,
   return {epoch, std::move(replicas), std::move(learners)};
 }
 
-absl::Status TooFewCopies(ServerNumber server, const PartitionMap& left) {
+// `needed` are the partitions that would have no majority without the server.
+absl::Status TooFewCopies(const Map& map, ServerNumber server,
+                          const std::vector<PartitionNumber>& needed) {
   const std::string instead =
       absl::StrCat("start server ", server, " again with its directory");
-  if (left.replicas().size() <= 2) {
+  if (map.partitions[needed.front()].replicas().size() <= 2) {
     return absl::FailedPreconditionError(absl::StrCat(
         "server ", server,
         " cannot be replaced: it may have the only copy of some data. To get "
@@ -168,22 +171,47 @@ absl::Status TooFewCopies(ServerNumber server, const PartitionMap& left) {
         instead));
   }
   return absl::FailedPreconditionError(absl::StrCat(
-      "server ", server,
-      " cannot be replaced now: some of its data would have too few copies "
-      "left, because others are missing, too. Wait until those are complete "
-      "(LISSOM WAIT), or ",
-      instead));
+      "server ", server, " cannot be replaced: without it ",
+      DescribeWithoutMajority(needed),
+      ", because other copies are missing, too. ",
+      map.level >= kSecondLevel ? "Its other partitions get new copies. " : "",
+      "If you can, ", instead, ". ", kRestoreAdvice));
+}
+
+// Declares the server's copies lost wherever a majority is left, so that those
+// partitions are repaired. The server stays in the map for the `needed` ones.
+// If it comes back, it helps to repair them and then leaves.
+absl::StatusOr<Map> ReplacePartly(const Map& map, ServerNumber number,
+                                  const std::vector<PartitionNumber>& needed) {
+  Map next = map;
+  for (PartitionNumber p = 0; p < map.partitions.size(); ++p) {
+    const PartitionMap& partition = map.partitions[p];
+    if (!std::binary_search(needed.begin(), needed.end(), p)) {
+      if (!partition.IsOwner(number)) continue;
+      next.partitions[p] = Without(partition, number, map.version + 1);
+    } else if (partition.replicas().size() <= 2) {
+      return TooFewCopies(map, number, {p});
+    }
+  }
+  if (map.level < kSecondLevel || next == map) {
+    return TooFewCopies(map, number, needed);
+  }
+  next.servers[number - 1].state = Server::State::kLeaving;
+  return next;
 }
 
 absl::StatusOr<Map> Replace(const Map& map, ServerNumber number) {
   if (map.Find(number) == nullptr) return map;
   Map next = map;
   next.servers[number - 1].state = Server::State::kGone;
-  for (PartitionMap& partition : next.partitions) {
+  std::vector<PartitionNumber> needed;
+  for (PartitionNumber p = 0; p < next.partitions.size(); ++p) {
+    PartitionMap& partition = next.partitions[p];
     if (!partition.IsOwner(number)) continue;
     partition = Without(partition, number, map.version + 1);
-    if (!HasMajority(partition)) return TooFewCopies(number, partition);
+    if (!HasMajority(partition)) needed.push_back(p);
   }
+  if (!needed.empty()) return ReplacePartly(map, number, needed);
   if (Contains(map.voters, number)) {
     // It is not known here which servers are down. If a new voter is down, the
     // next plan exchanges it.

@@ -49,7 +49,9 @@ absl::Status CheckVoters(const Map& from, const Map& to) {
 // `map` is the new map.
 bool MayFollow(const Replica& from, const Replica& to, const Map& map) {
   if (to.server == 0) {
-    return from.server == 0 || map.Find(from.server) == nullptr;
+    const Server* const lost = map.Find(from.server);
+    return lost == nullptr || (map.level >= kSecondLevel &&
+                               lost->state == Server::State::kLeaving);
   }
   if (to.server == from.server) {
     return to.next == from.next || to.next == 0 || from.next == 0;

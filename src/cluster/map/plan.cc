@@ -98,8 +98,16 @@ class Planner {
       const auto is_getting = [&](ServerNumber server) {
         return IsUp(server) && !reports_.is_caught_up(p, server);
       };
-      for (const Replica& replica : map_.partitions[p].replicas()) {
-        const bool has_source = replica.server == 0 || IsUp(replica.server);
+      const std::vector<Replica>& replicas = map_.partitions[p].replicas();
+      const auto is_down = [this](const Replica& replica) {
+        return replica.server != 0 && !IsUp(replica.server);
+      };
+      for (const Replica& replica : replicas) {
+        // A lost copy is made from all others (rule S5).
+        const bool has_source =
+            replica.server == 0
+                ? std::none_of(replicas.begin(), replicas.end(), is_down)
+                : IsUp(replica.server);
         if (replica.next != 0 && has_source && is_getting(replica.next))
           ++count;
       }

@@ -99,7 +99,7 @@ TEST(Change, AMajorityOfTheCopiesMustBeLeft) {
   EXPECT_THAT(Refusal(WithPartitions(map, "3"), Replacing(3)),
               HasSubstr("the only copy"));
   EXPECT_THAT(Refusal(WithPartitions(map, "1 3 0>4"), Replacing(3)),
-              HasSubstr("LISSOM WAIT"));
+              HasSubstr("have no majority"));
   // Server 1 may lack what server 3 has acknowledged alone.
   EXPECT_THAT(Refusal(WithPartitions(map, "3 1 +4"), Replacing(3)),
               HasSubstr("the only copy"));
