@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -19,14 +20,31 @@ constexpr size_t kMaxListedBytes = size_t{64} << 10;
 // About what a stamp or a hash takes in a message.
 constexpr size_t kStampBytes = 24;
 
+std::set<uint32_t> DamagedSlots(const Store& store, const Map& map,
+                                PartitionNumber partition) {
+  std::set<uint32_t> slots;
+  const auto add = [&](HashSlot slot) {
+    if (map.PartitionOf(slot) == partition) slots.insert(slot);
+  };
+  for (const HashSlot slot : store.hashes().unreadable()) add(slot);
+  for (const std::string& key : store.damaged())
+    add(SlotOfRecord(key).value_or(0));
+  return slots;
+}
+
 Listed ListSlots(const Store& store, const Map& map,
                  PartitionNumber partition) {
   const auto hashes = store.hashes().Between(map.FirstSlotOf(partition),
                                              map.FirstSlotOf(partition + 1));
   if (!hashes.has_value()) return {.known = false};
   Listed listed;
+  const std::set<uint32_t> damaged = DamagedSlots(store, map, partition);
   for (const auto& [slot, hash] : *hashes) {
-    listed.hashes.push_back({.part = slot, .hash = hash});
+    if (!damaged.contains(slot))
+      listed.hashes.push_back({.part = slot, .hash = hash});
+  }
+  for (const uint32_t slot : damaged) {
+    listed.hashes.push_back({.part = slot, .hash = kDamagedHash});
   }
   return listed;
 }
@@ -34,7 +52,8 @@ Listed ListSlots(const Store& store, const Map& map,
 // Reads one hash slot after the other until the answer is full.
 class SlotReader {
  public:
-  SlotReader(Store& store, const List& list) : store_(store), list_(list) {}
+  SlotReader(Store& store, const List& list, Epoch epoch)
+      : store_(store), list_(list), epoch_(epoch) {}
 
   absl::StatusOr<Listed> Read() {
     const uint32_t per_slot =
@@ -57,9 +76,31 @@ class SlotReader {
   absl::Status ReadSlot(HashSlot slot) {
     const std::string_view from =
         list_.from.has_value() ? std::string_view(*list_.from) : "";
-    return store_.Visit(slot, from, [&](const Store::Entry& entry) {
-      return Add(slot, entry);
-    });
+    absl::Status status = store_.Visit(
+        slot, from,
+        [&](const Store::Entry& entry) { return Add(slot, entry); });
+    if (!IsUnreadable(status) || list_.level == List::Level::kRecords) {
+      return status;
+    }
+    // The rest counts as missing, so that anti-entropy goes on.
+    if (list_.level != List::Level::kKeys) return absl::OkStatus();
+    for (const std::string& key : store_.damaged()) {
+      if (SlotOfRecord(key) == slot && !KeyOfVersions(key).has_value()) {
+        AddDamaged(std::string(KeyOfRecord(key)));
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  // Only a new write may replace a damaged strong record. No other owner has
+  // this stamp, and none has a higher one. So the leader does a read repair
+  // (rule B5).
+  void AddDamaged(std::string key) {
+    const Stamp stamp = {
+        .ballot = std::max(list_.highest, Ballot{.epoch = epoch_, .server = 1}),
+        .count = UINT64_MAX};
+    listed_.stamps.push_back(
+        {.key = std::move(key), .record = {.stamp = stamp}});
   }
 
   // False: the answer is full.
@@ -111,6 +152,7 @@ class SlotReader {
     }
     const absl::StatusOr<StrongRecord> record =
         DecodeStrongRecord(entry.record);
+    if (absl::IsDataLoss(record.status())) return AddDamaged(std::move(key));
     if (!record.ok()) return;  // It counts as missing.
     listed_.stamps.push_back(
         {.key = std::move(key), .record = {.stamp = record->stamp}});
@@ -118,6 +160,7 @@ class SlotReader {
 
   Store& store_;
   const List& list_;
+  const Epoch epoch_;
   Listed listed_;
   std::map<uint32_t, uint64_t> buckets_;
   absl::Status unreadable_;
@@ -137,7 +180,7 @@ absl::StatusOr<Listed> ListCopy(Store& store, const Map& map,
   if (list.level == List::Level::kSlots) {
     return ListSlots(store, map, partition);
   }
-  return SlotReader(store, list).Read();
+  return SlotReader(store, list, map.partitions[partition].epoch()).Read();
 }
 
 }  // namespace lissom::cluster

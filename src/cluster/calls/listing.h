@@ -3,6 +3,7 @@
 #define LISSOM_SRC_CLUSTER_CALLS_LISTING_H_
 
 #include <cstddef>
+#include <cstdint>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -20,9 +21,14 @@ inline constexpr size_t kPieceBytes = size_t{256} << 10;
 // together read 64 MiB a second.
 absl::Duration WaitAfterPiece(const WorkerOptions& options);
 
+// What an owner lists for a hash slot with damaged or unreadable records. Such
+// a hash slot never counts as equal to another one.
+inline constexpr uint64_t kDamagedHash = UINT64_MAX;
+
 // Lists only committed records. One call reads about kPieceBytes and lists
 // about 64 KiB of keys at most; Listed::next says where to continue. Fails if
-// the database cannot be read.
+// the database cannot be read; but for buckets and keys, what is unreadable
+// because of damage counts as missing.
 absl::StatusOr<Listed> ListCopy(Store& store, const Map& map,
                                 PartitionNumber partition, const List& list);
 

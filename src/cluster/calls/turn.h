@@ -50,6 +50,8 @@ struct Output {
   // After Worker::Retire: once the answers are sent, the server may stop
   // without harm to any call.
   bool has_retired = false;
+
+  uint64_t conflicts = 0;  // Reads of eventual keys that have met siblings.
 };
 
 class Turn {

@@ -118,6 +118,7 @@ void VersionCalls::Read(CallId id) {
 void VersionCalls::TakeRead(CallId id, const CopyAnswers& answers) {
   Call& call = calls_.at(id);
   const VersionedRecord record = answers.MergeAll();
+  if (record.versions.size() > 1) ++turn_.output->conflicts;
   call.reply = ReplyToGet(call.command, record, turn_.options.hash_seed);
   NoteFallbacks(&call, answers, ReadQuorum(call));
   std::vector<ServerNumber> behind;  // Owners that lack a part of `record`.

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "src/cluster/store/stored_keys.h"
 #include "util/status_macros.h"
 
 namespace lissom::cluster {
@@ -63,6 +64,12 @@ absl::StatusOr<VersionReplica::Written> VersionReplica::Write(
     PartitionNumber partition, WriteArgs write) {
   if (!MayStore(partition)) {
     return absl::UnavailableError("the server leaves the cluster");
+  }
+  // No other copy could repair a damaged record, so the write replaces it.
+  if (!store_.damaged().empty() &&
+      turn_.partition(partition).owners().size() == 1 &&
+      store_.damaged().contains(VersionsKey(write.key))) {
+    store_.ReplaceDamaged(VersionsKey(write.key), EncodeVersions({}));
   }
   LISSOM_ASSIGN_OR_RETURN(StoredVersions copy, store_.GetVersions(write.key));
   Receive(&copy, write.reported, actors_.server);

@@ -56,7 +56,8 @@ bool AntiEntropy::IsMine(PartitionNumber partition) const {
 
 void AntiEntropy::HashMore() {
   constexpr absl::Duration kWaitAfterError = absl::Seconds(1);
-  const bool ok = store_.HashMore(kPieceBytes).ok();
+  const absl::Status status = store_.HashMore(kPieceBytes);
+  const bool ok = status.ok() || IsUnreadable(status);  // That part is skipped.
   if (!store_.hashes().complete()) {
     turn_.timers.At(
         turn_.now + (ok ? WaitAfterPiece(turn_.options) : kWaitAfterError),
@@ -125,6 +126,8 @@ void AntiEntropy::WantNow(PartitionNumber partition, absl::Duration wait) {
 void AntiEntropy::WantLater(PartitionNumber partition, absl::Duration wait) {
   constexpr absl::Duration kMaxWait = absl::Seconds(8);
   Timers::Id& later = later_[partition];
+  // Frequent calls must not delay the exchange again and again.
+  if (later.when > turn_.now && later.when <= turn_.now + wait) return;
   turn_.timers.Cancel(later);  // Otherwise each call would add a timer.
   later = turn_.timers.At(
       turn_.now + wait, [this, partition, next = std::min(2 * wait, kMaxWait)] {

@@ -26,7 +26,9 @@ void AddDifferent(const std::map<uint32_t, uint64_t>& a,
                   std::set<uint32_t>* parts) {
   for (const auto& [part, hash] : a) {
     const auto it = b.find(part);
-    if (it == b.end() || it->second != hash) parts->insert(part);
+    if (it == b.end() || it->second != hash || hash == kDamagedHash) {
+      parts->insert(part);
+    }
   }
 }
 

@@ -1,8 +1,10 @@
 #include "src/cluster/store/slot_hashes.h"
 
+#include <cerrno>
+
+#include "lissom/status.h"
 #include "src/cluster/store/stored_keys.h"
 #include "util/hash.h"
-#include "util/status_macros.h"
 
 namespace lissom::cluster {
 
@@ -12,6 +14,20 @@ RecordHash HashRecord(uint64_t seed, std::string_view stored_key,
   if (!record.empty()) record.remove_prefix(1);
   return {.bucket = static_cast<uint8_t>(of_key >> 56),
           .hash = Hash64(record, of_key)};
+}
+
+bool IsUnreadable(const absl::Status& error) {
+  return absl::IsDataLoss(error) ||
+         DetailOf(error).value_or(ErrorDetail()).error_number == EIO;
+}
+
+void SlotHashes::NoteUnreadable(HashSlot slot) {
+  if (keeps_ != nullptr && keeps_(slot)) unreadable_.insert(slot);
+}
+
+void SlotHashes::Correct(HashSlot slot, uint64_t hash) {
+  hashes_[slot] = hash;
+  unreadable_.erase(slot);
 }
 
 absl::Status SlotHashes::Count(size_t max_bytes, Visit visit) {
@@ -35,7 +51,15 @@ absl::Status SlotHashes::Count(size_t max_bytes, Visit visit) {
       more = false;
       return true;
     };
-    LISSOM_RETURN_IF_ERROR(visit(begin, take));
+    absl::Status status = visit(begin, take);
+    if (IsUnreadable(status)) {
+      // The damage is somewhere after next_, so each call skips one hash slot.
+      const HashSlot slot = SlotOfRecord(next_ + '\0').value_or(0);
+      NoteUnreadable(slot);
+      next_ = PrefixOfNextKept(slot);
+      if (next_ >= SlotPrefix(kHashSlotCount)) next_ = kEnd;
+    }
+    if (!status.ok()) return status;
     if (!more) next_ = kEnd;
   }
   return absl::OkStatus();

@@ -23,6 +23,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -46,6 +47,10 @@ struct RecordHash {
 RecordHash HashRecord(uint64_t seed, std::string_view stored_key,
                       std::string_view record);
 
+// Whether a read has failed because of a damaged file or a bad sector, so that
+// it will probably fail again.
+bool IsUnreadable(const absl::Status& error);
+
 class SlotHashes {
  public:
   // Is called with a stored entry. Returns false to stop the scan.
@@ -65,7 +70,8 @@ class SlotHashes {
   uint64_t seed() const { return seed_; }
 
   // Counts about `max_bytes` more of the stored records. Errors: those of
-  // `visit`. Count may be called again after an error.
+  // `visit`. Count may be called again after an error. If the error shows
+  // damage, that call continues behind the hash slot, which is unreadable.
   absl::Status Count(size_t max_bytes, Visit visit);
   // Whether the hashes of all hash slots that it keeps are known.
   bool complete() const { return next_ == kEnd; }
@@ -73,6 +79,12 @@ class SlotHashes {
   // A write was committed. `change` is the XOR of the hashes of the record
   // before it (0: there was none) and after it.
   void Change(std::string_view stored_key, uint64_t change);
+
+  // The hash slots whose hashes are wrong, because records could not be read.
+  const std::set<HashSlot>& unreadable() const { return unreadable_; }
+  void NoteUnreadable(HashSlot slot);
+  // The hash slot could be read again, and has this hash. Requires: complete().
+  void Correct(HashSlot slot, uint64_t hash);
 
   // Returns 0 if the hash slot has no records, nullopt if its hash is not known
   // yet.
@@ -95,6 +107,7 @@ class SlotHashes {
   uint64_t seed_ = 0;
   std::function<bool(HashSlot)> keeps_;
   absl::btree_map<HashSlot, uint64_t> hashes_;
+  std::set<HashSlot> unreadable_;
   std::string next_ = "d";  // Records with lower stored keys were counted.
 };
 

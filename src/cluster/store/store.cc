@@ -25,10 +25,48 @@ absl::StatusOr<std::optional<std::string>> Store::Find(const std::string& key) {
 }
 
 absl::StatusOr<StrongRecord> Store::Get(std::string_view key) {
-  LISSOM_ASSIGN_OR_RETURN(const std::optional<std::string> bytes,
-                          Find(RecordKey(key)));
-  if (!bytes.has_value()) return StrongRecord();
-  return DecodeStrongRecord(*bytes);
+  const absl::StatusOr<std::optional<std::string>> bytes = Find(RecordKey(key));
+  absl::StatusOr<StrongRecord> record = StrongRecord();
+  if (!bytes.ok()) {
+    record = bytes.status();
+  } else if (bytes->has_value()) {
+    record = DecodeStrongRecord(**bytes);
+  }
+  NoteRead(key, /*is_strong=*/true, record.status());
+  return record;
+}
+
+void Store::NoteRead(std::string_view key, bool is_strong,
+                     const absl::Status& read) {
+  constexpr size_t kMaxDamaged = 1000;
+  if (read.ok() && damaged_.empty()) return;
+  std::string stored_key = is_strong ? RecordKey(key) : VersionsKey(key);
+  if (!absl::IsDataLoss(read)) {
+    if (read.ok()) damaged_.erase(stored_key);
+  } else if (damaged_.size() < kMaxDamaged) {
+    damaged_.insert(std::move(stored_key));
+  }
+}
+
+// The hash of the old record is unknown if the database cannot read it, and may
+// differ from the one that was counted. So the hash slot is counted again.
+void Store::ReplaceDamaged(const std::string& stored_key, std::string record) {
+  hashes_.NoteUnreadable(SlotOfRecord(stored_key).value_or(0));
+  Replace(stored_key, std::nullopt, std::move(record));
+  damaged_.erase(stored_key);  // Last: `stored_key` may be that entry.
+}
+
+void Store::Recount(HashSlot slot) {
+  const bool has_changes = std::any_of(
+      hash_changes_.begin(), hash_changes_.end(),
+      [slot](const auto& each) { return SlotOfRecord(each.first) == slot; });
+  if (has_changes || !hashes_.complete()) return;
+  uint64_t hash = 0;
+  const absl::Status status = Visit(slot, "", [&hash](const Entry& entry) {
+    hash ^= entry.hash.hash;
+    return true;
+  });
+  if (status.ok()) hashes_.Correct(slot, hash);
 }
 
 absl::Status Store::Put(std::string_view key, const StrongRecord& record) {
@@ -57,10 +95,16 @@ void Store::Replace(const std::string& stored_key,
 }
 
 absl::StatusOr<StoredVersions> Store::GetVersions(std::string_view key) {
-  LISSOM_ASSIGN_OR_RETURN(const std::optional<std::string> bytes,
-                          Find(VersionsKey(key)));
-  if (!bytes.has_value()) return StoredVersions();
-  return DecodeVersions(*bytes);
+  const absl::StatusOr<std::optional<std::string>> bytes =
+      Find(VersionsKey(key));
+  absl::StatusOr<StoredVersions> copy = StoredVersions();
+  if (!bytes.ok()) {
+    copy = bytes.status();
+  } else if (bytes->has_value()) {
+    copy = DecodeVersions(**bytes);
+  }
+  NoteRead(key, /*is_strong=*/false, copy.status());
+  return copy;
 }
 
 absl::Status Store::PutVersions(std::string_view key,
@@ -194,13 +238,15 @@ absl::Status Store::Visit(HashSlot slot, std::string_view from,
                           absl::FunctionRef<bool(const Entry&)> visitor) {
   const std::string first = SlotPrefix(slot);
   const std::string_view begin = std::max(from, std::string_view(first));
-  return Scan(
-      begin, SlotPrefix(uint32_t{slot} + 1),
-      [&](std::string_view key, std::string_view record) {
-        return visitor({.stored_key = key,
-                        .record = record,
-                        .hash = HashRecord(hashes_.seed(), key, record)});
-      });
+  absl::Status status =
+      Scan(begin, SlotPrefix(uint32_t{slot} + 1),
+           [&](std::string_view key, std::string_view record) {
+             return visitor({.stored_key = key,
+                             .record = record,
+                             .hash = HashRecord(hashes_.seed(), key, record)});
+           });
+  if (IsUnreadable(status)) hashes_.NoteUnreadable(slot);
+  return status;
 }
 
 }  // namespace lissom::cluster

@@ -14,6 +14,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -50,6 +51,16 @@ class Store {
   absl::StatusOr<StoredVersions> GetVersions(std::string_view key);
   absl::Status PutVersions(std::string_view key, const StoredVersions& copy);
   absl::Status DeleteVersions(std::string_view key);
+
+  // The stored keys of records whose reads have failed with kDataLoss, and that
+  // were not replaced since. It keeps a limited number, and only in memory.
+  const std::set<std::string>& damaged() const { return damaged_; }
+  // Stores `record`, which is encoded, in place of a damaged one. Requires:
+  // `stored_key` is in damaged().
+  void ReplaceDamaged(const std::string& stored_key, std::string record);
+  // Reads an unreadable hash slot again. If that succeeds, its hash is right
+  // again.
+  void Recount(HashSlot slot);
 
   struct SlotRange {
     uint32_t first = 0;
@@ -134,6 +145,8 @@ class Store {
   // the last Commit.
   const std::optional<std::string>* Changed(const std::string& key) const;
   absl::StatusOr<std::optional<std::string>> Find(const std::string& key);
+  // Updates damaged_ with the result of reading and decoding a record.
+  void NoteRead(std::string_view key, bool is_strong, const absl::Status& read);
   void DeleteRun(const Run& run);
   void AddRange(const std::string& begin, std::string end);
   // `before` is the present record. nullopt: there is none.
@@ -149,6 +162,7 @@ class Store {
   // What Commit applies to hashes_, by stored key. A key may occur repeatedly.
   std::vector<std::pair<std::string, uint64_t>> hash_changes_;
   SlotHashes hashes_;
+  std::set<std::string> damaged_;
 };
 
 }  // namespace lissom::cluster

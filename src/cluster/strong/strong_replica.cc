@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "src/cluster/calls/listing.h"
+#include "src/cluster/store/stored_keys.h"
 
 namespace lissom::cluster {
 
@@ -43,8 +44,29 @@ StrongReplica::Answer StrongReplica::Take(PartitionNumber partition,
     return *refusal;
   }
   // A late copy of an older write of this ballot changes nothing.
-  if (!store_.Put(write.key, write.record).ok()) return std::nullopt;
+  const absl::Status status = store_.Put(write.key, write.record);
+  const bool is_newest = NoteStamp(partition, write.record.stamp);
+  if (status.ok()) return Done();
+  // Rule D1. This worker has stored no later write, and a write that was sent
+  // to an earlier worker came before this one. So the stamp is higher than that
+  // of the damaged record. A copy that is still moving may have any stamps.
+  if (!IsDamaged(write.key) || !is_newest ||
+      !turn_.partition(partition).HasCopy(turn_.options.self)) {
+    return std::nullopt;
+  }
+  store_.ReplaceDamaged(RecordKey(write.key), EncodeStrongRecord(write.record));
   return Done();
+}
+
+bool StrongReplica::NoteStamp(PartitionNumber partition, const Stamp& stamp) {
+  Stamp& newest = newest_[partition];
+  if (stamp <= newest) return false;
+  newest = stamp;
+  return true;
+}
+
+bool StrongReplica::IsDamaged(const std::string& key) {
+  return !store_.Get(key).ok() && store_.damaged().contains(RecordKey(key));
 }
 
 StrongReplica::Answer StrongReplica::Take(PartitionNumber partition,
@@ -60,9 +82,14 @@ StrongReplica::Answer StrongReplica::Take(PartitionNumber partition,
 StrongReplica::Answer StrongReplica::Take(PartitionNumber partition,
                                           const Copy& copy) {
   if (auto refusal = Refusal(partition, copy.ballot)) return *refusal;
+  bool has_all = true;
   for (const Write& each : copy.records) {
-    if (!store_.Put(each.key, each.record).ok()) return std::nullopt;
+    NoteStamp(partition, each.record.stamp);
+    if (store_.Put(each.key, each.record).ok()) continue;
+    has_all = false;
+    if (!IsDamaged(each.key)) break;
   }
+  if (!has_all) return std::nullopt;
   return Done();
 }
 

@@ -4,6 +4,7 @@
 #define LISSOM_SRC_CLUSTER_STRONG_STRONG_REPLICA_H_
 
 #include <optional>
+#include <string>
 
 #include "absl/container/flat_hash_map.h"
 #include "src/cluster/calls/turn.h"
@@ -34,10 +35,15 @@ class StrongReplica {
   // refused or the store failed.
   std::optional<Answer> Refusal(PartitionNumber partition,
                                 const Ballot& ballot);
+  // Returns whether the stamp is higher than all that were noted before.
+  bool NoteStamp(PartitionNumber partition, const Stamp& stamp);
+  // Reads the record, so that the store remembers it if it is damaged.
+  bool IsDamaged(const std::string& key);
 
   Store& store_;
   const Turn& turn_;
   absl::flat_hash_map<PartitionNumber, Ballot> promised_;  // As in the store.
+  absl::flat_hash_map<PartitionNumber, Stamp> newest_;     // Of Write and Copy.
 };
 
 }  // namespace lissom::cluster

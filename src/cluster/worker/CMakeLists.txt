@@ -13,6 +13,7 @@ lissom_library(cluster_worker
     ../calls/listing.cc
     ../eventual/hinted_handoff.cc
     ../rebalance/removal.cc ../rebalance/transfer.cc
+    ../repair/damage_repair.cc ../repair/replica_check.cc forwarder.cc
     ../repair/anti_entropy.cc ../repair/exchange.cc
   DEPS lissom::cluster_wire lissom::cluster_store)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")

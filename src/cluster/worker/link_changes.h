@@ -19,6 +19,11 @@ struct LinkChanges {
     opened.erase(server);
   }
   void Gain(ServerNumber server) { opened.insert(server); }
+  // Adds changes that came after these.
+  void Add(const LinkChanges& later) {
+    for (const ServerNumber server : later.broken) Lose(server);
+    for (const ServerNumber server : later.opened) Gain(server);
+  }
   bool empty() const { return broken.empty() && opened.empty(); }
 };
 

@@ -84,17 +84,34 @@ void Worker::Step(Time now, std::span<const Event> events,
   };
   take(/*of_clients=*/false);
   TakeLinks(links, first_call);
+  if (std::exchange(doubts_, next_doubts_) != next_doubts_) {
+    replica_check_.Begin();
+  } else if (!links.opened.empty()) {
+    replica_check_.Retry();
+  }
   take(/*of_clients=*/true);
   while (turn_.timers.Next() <= now) {
     turn_.timers.RunNext();
     TakeLocal();
   }
+  damage_repair_.Notice();
   const bool has_calls = turn_.retires && HasCalls();
   succession_.EndStep(has_calls);
   output->has_retired = succession_.has_retired() && !has_calls;
   HoldAnswers();
   output->caught_up.is_empty = turn_.IsLeaving() && IsEmpty();
   turn_.output = nullptr;
+}
+
+WorkerHealth Worker::health() const {
+  return {.doubts = doubts_,
+          .partitions = replica_check_.partitions(),
+          .open_partitions = replica_check_.open_partitions() +
+                             (hinted_handoff_.idle() ? 0 : 1),
+          .is_behind = replica_check_.is_behind(),
+          .silent_servers = replica_check_.silent_servers(),
+          .damaged_records = store_.damaged().size(),
+          .unreadable_slots = store_.hashes().unreadable().size()};
 }
 
 bool Worker::IsAboutToLeave() const {
@@ -136,6 +153,7 @@ void Worker::TakeMap() {
   hinted_handoff_.Adopt();
   anti_entropy_.Adopt(*before);
   transfer_.Adopt(&*before);
+  replica_check_.Adopt();
   TakeLocal();
   early_bytes_ = 0;
   for (EarlyEvent& early : std::exchange(early_events_, {})) {
@@ -281,6 +299,7 @@ void Worker::Take(const Event& event) {
           client_calls_.TakeRefusal(message.call);
           relay_.PassBack(message.call, message.body);
           anti_entropy_.Take(message.partition, message.call, body);
+          replica_check_.Take(message.call, body);
         } else if constexpr (std::is_same_v<Type, Finished>) {
           if (turn_.partition(message.partition).HasCopy(turn_.options.self)) {
             LeaderOf(message.partition).LastHasFinished(body.ballot);
@@ -295,6 +314,7 @@ void Worker::Take(const Event& event) {
         } else if constexpr (std::is_same_v<Type, Listed>) {
           anti_entropy_.Take(message.partition, message.call, body);
           transfer_.Take(message.partition, message.call, body);
+          replica_check_.Take(message.call, body);
         } else if constexpr (std::is_same_v<Type, List>) {
           TakeList(event, body);
         } else if constexpr (!std::is_same_v<Type, Heartbeats> &&
@@ -404,7 +424,10 @@ void Worker::TakeList(const Event& event, const List& list) {
   ServeOwner(event, list);
   if (event.from == turn_.options.self) return;
   Learn(partition, list.highest);
-  if (list.level == List::Level::kSlots) WantAsLeader(partition);
+  // A ReplicaCheck names a hash slot, and only compares.
+  if (list.level == List::Level::kSlots && list.parts.empty()) {
+    WantAsLeader(partition);
+  }
 }
 
 void Worker::WantAsLeader(PartitionNumber partition) {

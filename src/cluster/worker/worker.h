@@ -54,12 +54,15 @@
 #include "src/cluster/rebalance/removal.h"
 #include "src/cluster/rebalance/transfer.h"
 #include "src/cluster/repair/anti_entropy.h"
+#include "src/cluster/repair/damage_repair.h"
+#include "src/cluster/repair/replica_check.h"
 #include "src/cluster/store/store.h"
 #include "src/cluster/strong/leader.h"
 #include "src/cluster/strong/strong_replica.h"
 #include "src/cluster/strong/succession.h"
 #include "src/cluster/wire/message.h"
 #include "src/cluster/worker/link_changes.h"
+#include "src/cluster/worker/worker_health.h"
 
 namespace lissom::cluster {
 
@@ -97,6 +100,12 @@ class Worker {
   // receiver asks other servers, and treats this one as silent until its next
   // message.
   static Message RefusalWithoutWorker(const Message& call);
+
+  // `doubts` counts the events after which the server may lack writes, from 1
+  // on. If it has risen, the next step begins a ReplicaCheck.
+  void CheckReplicas(uint64_t doubts) { next_doubts_ = doubts; }
+  // It is true when the last step is committed.
+  WorkerHealth health() const;
 
   // Returns when Step must be called again, even if there are no events.
   Time NextTimer() const { return turn_.timers.Next(); }
@@ -169,6 +178,15 @@ class Worker {
   absl::flat_hash_map<PartitionNumber, Ballot> highest_;
   AntiEntropy anti_entropy_;
   Transfer transfer_;
+  DamageRepair damage_repair_{
+      store_, copy_calls_, turn_,
+      [this](PartitionNumber partition) { anti_entropy_.Want(partition); }};
+  ReplicaCheck replica_check_{
+      store_, turn_,
+      [this](PartitionNumber partition) { return Highest(partition); },
+      [this](PartitionNumber partition) { anti_entropy_.Want(partition); }};
+  uint64_t doubts_ = 0;  // At the begin of that check.
+  uint64_t next_doubts_ = 0;
   // The last call that each server forwarded on each partition. An older call
   // is a duplicate. Only calls on one partition can be compared: the sender may
   // have more workers than this server, and their call ids have no common
