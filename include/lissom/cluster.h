@@ -410,7 +410,10 @@ class LISSOM_EXPORT Cluster final {
   //   copies       ClusterOptions::copies
   //   partitions   ClusterOptions::partitions
   //   open_moves   how many copies of partitions are not where they belong
-  //   servers      all that the cluster has had, in order
+  //   level        the feature level
+  //   voters       the servers that decide changes of the cluster
+  //   alarms       each has a `name`, a `server` (0: none), a `text` and
+  //   `advice` servers      all that the cluster has had, in order
   // Each server has:
   //   number                for Leave, Replace and SetWeight
   //   address_for_clients   where Redis clients connect, if it runs lissomd
@@ -425,11 +428,17 @@ class LISSOM_EXPORT Cluster final {
   //   partitions_to_come    of how many it has a copy that does not count yet:
   //                         because it is being made, or because there are
   //                         only two servers
+  //   report                if there is a recent one: load_percent,
+  //                         hottest_percent, disk_percent, data_percent,
+  //                         refuses_writes, disk_full, partitions_to_repair,
+  //                         damaged_records, unreadable_slots, silent_servers
+  //                         and conflicts
   // "{}": the cluster is closed.
   std::string DescribeJson() const;
 
   // Waits until all data are where they belong, no server is leaving, and all
-  // are up. Then one more server may fail or be stopped, if there are enough.
+  // work and have the writes that they missed. Then one more server may fail or
+  // be stopped, if there are enough.
   // kUnavailable: not settled yet. The message says what is left, which servers
   // are down, and what to do about them. Wait again.
   // kDataLoss, kCancelled: waiting will not help; see the calls on keys.

@@ -1,6 +1,6 @@
 # One server of a cluster with its sockets: what a program opens.
 lissom_library(member
-  COLD alarms.cc
+  COLD alarms.cc disk_use.cc status_text.cc
     ask_others.cc cluster.cc cluster_status.cc directory_log.cc link_watch.cc member.cc
     host_address.cc member_options.cc member_place.cc numeric_address.cc rejoin.cc restore_member.cc
   DEPS lissom::cluster_node lissom::cluster_restore lissom::links)

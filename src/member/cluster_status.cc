@@ -67,6 +67,20 @@ bool Has(const std::vector<ServerNumber>& servers, ServerNumber server) {
   return std::find(servers.begin(), servers.end(), server) != servers.end();
 }
 
+Json DescribeReport(const cluster::ServerReport& report) {
+  return {{"load_percent", report.load_percent},
+          {"hottest_percent", report.hottest_percent},
+          {"disk_percent", report.disk_percent},
+          {"data_percent", report.data_percent},
+          {"refuses_writes", report.refuses_writes},
+          {"disk_full", report.is_disk_full},
+          {"partitions_to_repair", report.partitions_to_repair},
+          {"damaged_records", report.damaged_records},
+          {"unreadable_slots", report.unreadable_slots},
+          {"silent_servers", report.silent_servers},
+          {"conflicts", report.conflicts}};
+}
+
 Json Describe(const ClusterStatus& status, const Server& server,
               const Share& share) {
   Json json = {
@@ -86,6 +100,8 @@ Json Describe(const ClusterStatus& status, const Server& server,
   }
   json["partitions"] = share.has;
   json["partitions_to_come"] = share.gets;
+  const cluster::ServerReport report = status.ReportOf(server.number);
+  if (report.is_known) json["report"] = DescribeReport(report);
   return json;
 }
 
@@ -130,6 +146,17 @@ std::string ToJson(const ClusterStatus& status) {
   json["open_moves"] = map.partitions.empty() ? 0 : CountOpenMoves(map);
   if (status.servers_wanted != 0)
     json["servers_wanted"] = status.servers_wanted;
+  if (status.map != nullptr) {
+    json["level"] = map.level;
+    json["voters"] = map.voters;
+    json["alarms"] = Json::array();
+  }
+  for (const Alarm& alarm : status.alarms) {
+    json["alarms"].push_back(Json{{"name", alarm.name},
+                                  {"server", alarm.server},
+                                  {"text", alarm.text},
+                                  {"advice", alarm.advice}});
+  }
   const std::vector<Share> shares = SharesOf(map);
   json["servers"] = Json::array();
   for (const Server& server : map.servers) {

@@ -5,11 +5,12 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "lissom/file_system.h"
 #include "lissom/status.h"
 #include "src/cluster/backup/backup_part.h"
 #include "src/cluster/node/relocation.h"
+#include "src/member/alarms.h"
+#include "src/member/disk_use.h"
 #include "src/member/member_place.h"
 #include "src/member/numeric_address.h"
 #include "src/member/rejoin.h"
@@ -123,6 +124,8 @@ absl::Status Member::OpenNode(std::optional<cluster::JoinOptions> rejoins) {
       .log = options_.log,
       .spare_weight = options_.spare ? options_.weight : 0,
       .scaling = options_.scaling,
+      .measure_disk =
+          [this] { return MeasureDisk(*db_, options_.db, options_.directory); },
       .backup_directory = options_.backup_directory,
       .file_system = options_.db.file_system};
   node.contacts = options_.servers;
@@ -168,30 +171,25 @@ absl::Status Member::CheckChange(const cluster::MapChange& change) const {
       cluster::Contains(DownServers(), change.server)) {
     return absl::FailedPreconditionError(DownText(change.server));
   }
+  const std::vector<cluster::ServerReport> reports = Reports();
+  if (change.kind == Kind::kLeave && change.server <= reports.size() &&
+      reports[change.server - 1].refuses_writes) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "server ", change.server, " cannot leave while its database refuses ",
+        "writes: remove the cause, or use LISSOM REPLACE ", change.server));
+  }
   return absl::OkStatus();
 }
 
-// A server that was just killed is disconnected, but does not count as down
-// yet.
+// The links are read before the reports. A link opens after its handshake,
+// which makes the earlier reports of that server unknown.
 std::string Member::DescribeAbsent() const {
-  const std::vector<cluster::ServerNumber> down = DownServers();
-  std::vector<std::string> texts;
-  texts.reserve(down.size());
-  for (const cluster::ServerNumber server : down) {
-    texts.push_back(DownText(server));
-  }
-  for (const cluster::ServerNumber server : MissingLinks()) {
-    if (cluster::Contains(down, server)) continue;
-    texts.push_back(absl::StrCat("server ", server, " is not connected"));
-  }
-  const cluster::Location location = {.address = options_.advertised(),
-                                      .rack = options_.rack,
-                                      .data_center = options_.data_center};
-  if (cluster::FindRelocation(*map(), self(), location).has_value()) {
-    texts.push_back(absl::StrCat("the new location of server ", self(),
-                                 " is not in the map yet"));
-  }
-  return absl::StrJoin(texts, "; ");
+  ClusterStatus status = {.self = self(),
+                          .down = DownServers(),
+                          .not_connected = MissingLinks(),
+                          .reports = Reports()};
+  status.map = map();
+  return DescribeUnhealthy(status);
 }
 
 absl::Status Member::AwaitSettled(absl::Duration timeout) {

@@ -79,8 +79,8 @@ class Member final {
     node_->Backup(name, timeout, std::move(done));
   }
   // Waits until it is safe to lose or stop one more server: Node::AwaitSettled
-  // succeeds, and all servers work. kUnavailable: not yet; the message says
-  // what is left and which servers are down.
+  // succeeds, and all servers work and have the writes that they missed.
+  // kUnavailable: not yet; the message says what is left and why.
   absl::Status AwaitSettled(absl::Duration timeout);
 
   // The present map, with the addresses of all servers. Null: this server joins
@@ -152,7 +152,7 @@ class Member final {
   absl::Status OpenAll();
   absl::Status OpenNode(std::optional<cluster::JoinOptions> rejoins);
   absl::Status CheckChange(const cluster::MapChange& change) const;
-  // Says which servers do not work, and what to do. Empty if all work.
+  // DescribeUnhealthy.
   std::string DescribeAbsent() const;
 
   MemberOptions options_;

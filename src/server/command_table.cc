@@ -316,11 +316,11 @@ constexpr CommandInfo kCommands[] = {
      .last_key = 2,
      .only_in = Database::kEventual},
     {.name = "lissom|status",
-     .arity = 2,
+     .arity = -2,
      .run = RunLissomStatus,
      .group = "cluster",
      .summary = "The servers, what they keep, and whether the cluster answers "
-                "calls, as JSON",
+                "calls: as JSON, or with TEXT as lines",
      .flags = "loading stale"},
     {.name = "lissom|wait",
      .arity = -2,

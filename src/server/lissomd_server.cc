@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "src/member/cluster_status.h"
+#include "src/member/status_text.h"
 #include "src/net/links/link_fault.h"
 #include "src/net/links/link_parts.h"
 #include "util/file_limit.h"
@@ -126,6 +127,7 @@ absl::Status LissomdServer::Serve(const LissomdOptions& options,
                               auto done) {
                       member.Backup(name, timeout, std::move(done));
                     },
+                .status_lines = [&member] { return ToLines(StatusOf(member)); },
                 .debug = options.debug,
                 .faults = &faults_,
                 .users = users_},

@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "src/cluster/map/backup_pause.h"
 #include "src/cluster/map/change.h"
@@ -187,7 +188,16 @@ void RunLissomReplace(Invocation& call) {
 }
 
 void RunLissomStatus(Invocation& call) {
-  call.reply.String(call.server.status());
+  if (call.arguments.size() == 2)
+    return call.reply.String(call.server.status());
+  if (call.arguments.size() > 3 ||
+      !absl::EqualsIgnoreCase(call.arguments[2], "text")) {
+    return call.reply.Error("ERR syntax error: use LISSOM STATUS [TEXT]");
+  }
+  // redis-cli shows simple strings without quotes.
+  const std::vector<std::string> lines = call.server.status_lines();
+  call.reply.Array(lines.size());
+  for (const std::string& line : lines) call.reply.Simple(line);
 }
 
 void RunLissomWait(Invocation& call) {

@@ -55,6 +55,8 @@ struct ServerFacts {
                      std::function<void(absl::Status)>)>
       backup = nullptr;
 
+  std::function<std::vector<std::string>()> status_lines = nullptr;  // ToLines.
+
   bool debug = false;            // DEBUG is allowed.
   LinkFaults* faults = nullptr;  // Null: there are no links to disturb.
   std::shared_ptr<Users> users = nullptr;  // Null: clients need no password.

@@ -1,3 +1,4 @@
 lissom_library(cluster_control
   COLD heartbeats.cc map_consensus.cc map_keeper.cc scaler.cc
+    report_table.cc
   DEPS lissom::cluster_map lissom::cluster_wire lissom::util)

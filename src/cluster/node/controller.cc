@@ -92,7 +92,14 @@ absl::Status Controller::Start(Transport& transport, Numbers& numbers) {
 
 // --- Step --------------------------------------------------------------------
 
+// A server that can store nothing still tells the others why.
 absl::Status Controller::Step() {
+  absl::Status status = StepInOrder();
+  if (!status.ok()) Heartbeat().IgnoreError();  // It has the same cause.
+  return status;
+}
+
+absl::Status Controller::StepInOrder() {
   FollowAddresses();
   updates_.EndOverdue();  // The rest may fail for as long as the disk is full.
   if (ready()) backups_.Step(self(), *transport_, random_);
@@ -272,14 +279,22 @@ void Controller::Scale() {
 // heartbeat.
 absl::Status Controller::Heartbeat() {
   const absl::Duration now = parts_.heartbeat_clock->Monotonic();
-  if (now < next_heartbeat_) return absl::OkStatus();
+  if (now < next_heartbeat_) return heartbeat_write_;
+  // The process was paused, and the others may have dropped messages to it.
+  if (now - next_heartbeat_ > absl::Seconds(1)) vitals_.Doubt();
   next_heartbeat_ = now + options_.heartbeat_interval;
+  vitals_.Sample(options_.clock->Monotonic(), options_.measure_disk == nullptr
+                                                  ? DiskUse()
+                                                  : options_.measure_disk());
+  vitals_.HasCaughtUp();  // It stays true, even if a new check begins.
+  heartbeat_write_ = absl::OkStatus();
   HeartbeatTable::Heartbeat heartbeat;
   {
     MutexLock lock(mu_);
     heartbeat = standing_->NextHeartbeat(random_);
   }
   if (heartbeat.receivers.empty()) {
+    vitals_.NoteWrite(absl::OkStatus());
     return options_.sync_every_write ? absl::OkStatus() : db_.SyncWal();
   }
   if (parts_.defer_heartbeat == nullptr) return StoreAndSend(heartbeat);
@@ -288,17 +303,36 @@ absl::Status Controller::Heartbeat() {
 }
 
 // The synced write comes first, so that a server with a hanging disk sends no
-// heartbeats. It also makes the earlier writes of the workers durable.
+// heartbeats. It also makes the earlier writes of the workers durable. If it
+// fails, the server sends only its report: no other server may learn a number
+// that the directory does not have.
 absl::Status Controller::StoreAndSend(
     const HeartbeatTable::Heartbeat& heartbeat) {
-  LISSOM_RETURN_IF_ERROR(
-      db_.Put({.sync = true}, Standing::kHeartbeatsKey, heartbeat.stored));
+  heartbeat_write_ =
+      db_.Put({.sync = true}, Standing::kHeartbeatsKey, heartbeat.stored);
+  vitals_.NoteWrite(heartbeat_write_);
+  if (IsDiskFull(heartbeat_write_)) {
+    parts_.workers.InterruptWorkers(heartbeat_write_);
+  }
+  Heartbeats sent = heartbeat.heartbeats;
+  {
+    MutexLock lock(mu_);
+    const Map& map = *standing_->map();
+    const ServerNumber self = standing_->self();
+    if (!heartbeat_write_.ok()) sent.newest[self - 1] = 0;
+    if (map.level >= kSecondLevel) {
+      sent.reports = reports_.Next(self, OwnReport(map), sent.newest[self - 1],
+                                   options_.clock->Monotonic());
+    } else if (!heartbeat_write_.ok()) {
+      return heartbeat_write_;
+    }
+  }
   for (const ServerNumber receiver : heartbeat.receivers) {
     Message message;
-    message.body = heartbeat.heartbeats;
+    message.body = sent;
     transport_->Send(receiver, {std::move(message)});
   }
-  return absl::OkStatus();
+  return heartbeat_write_;
 }
 
 // No link opens again, because Handshake refuses all servers.
@@ -356,7 +390,37 @@ std::vector<ServerNumber> Controller::DownServers() const {
   return standing_->Down(options_.clock->Monotonic());
 }
 
-std::vector<ServerReport> Controller::Reports() const { return {}; }
+std::vector<ServerNumber> Controller::UnheardServers() const {
+  MutexLock lock(mu_);
+  const absl::Duration now = options_.clock->Monotonic();
+  std::vector<ServerNumber> unheard;
+  for (const ServerNumber server : standing_->Down(now)) {
+    if (!reports_.Of(server, now).refuses_writes) unheard.push_back(server);
+  }
+  return unheard;
+}
+
+// A server that is alone has nothing to check, also before its first turn.
+ServerReport Controller::OwnReport(const Map& map) const {
+  ServerReport report = vitals_.Report();
+  if (map.servers.size() == 1) report.partitions_to_repair = 0;
+  return report;
+}
+
+std::vector<ServerReport> Controller::Reports() const {
+  MutexLock lock(mu_);
+  std::vector<ServerReport> reports;
+  if (standing_->map() == nullptr) return reports;
+  const Map& map = *standing_->map();
+  const absl::Duration now = options_.clock->Monotonic();
+  for (const Server& server : map.servers) {
+    reports.resize(server.number);
+    reports.back() = server.number == standing_->self()
+                         ? OwnReport(map)
+                         : reports_.Of(server.number, now);
+  }
+  return reports;
+}
 
 // --- From other servers ------------------------------------------------------
 
@@ -370,6 +434,11 @@ absl::StatusOr<uint64_t> Controller::Handshake(const Hello& peer) {
   MutexLock lock(mu_);
   LISSOM_RETURN_IF_ERROR(
       standing_->Handshake(peer, options_.clock->Monotonic()));
+  // Messages were lost while there was no link.
+  vitals_.Doubt();
+  const std::vector<uint64_t>& newest = peer.heartbeats.newest;
+  reports_.NoteHandshake(
+      peer.server, peer.server <= newest.size() ? newest[peer.server - 1] : 0);
   return ++newest_link_;
 }
 
@@ -439,6 +508,8 @@ void Controller::TakeHeartbeats(ServerNumber from,
                                 const Heartbeats& heartbeats) {
   {
     MutexLock lock(mu_);
+    reports_.Take(heartbeats.reports, *standing_->map(),
+                  options_.clock->Monotonic());
     if (!standing_->TakeHeartbeats(from, heartbeats,
                                    options_.clock->Monotonic()))
       return;

@@ -7,8 +7,8 @@
 //
 //   Open --> Start --> Step, Step, ... --has_failed()--> GiveUp
 //
-// To add periodic work, write a private function and call it in Step. If it
-// must run more often than heartbeats, add its timer to NextWait.
+// To add periodic work, write a private function and call it in StepInOrder. If
+// it must run more often than heartbeats, add its timer to NextWait.
 //
 // Threads: the functions for the driver must not run concurrently. The others
 // are thread-safe after Open.
@@ -30,6 +30,7 @@
 #include "lissom/clock.h"
 #include "lissom/db.h"
 #include "src/cluster/control/heartbeats.h"
+#include "src/cluster/control/report_table.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map.h"
 #include "src/cluster/map/rules.h"
@@ -41,6 +42,7 @@
 #include "src/cluster/node/relocation.h"
 #include "src/cluster/node/standing.h"
 #include "src/cluster/node/transport.h"
+#include "src/cluster/node/vitals.h"
 #include "src/cluster/store/numbers.h"
 #include "src/cluster/wire/hello.h"
 #include "src/cluster/wire/message.h"
@@ -64,6 +66,9 @@ class Controller {
     // the workers have started.
     virtual void AdoptMap(const std::shared_ptr<const Map>& map) = 0;
     virtual void FailWorkers(const absl::Status& why) = 0;
+    // The disk is full. Workers that go on would fail at their next write, and
+    // leave its outcome unknown.
+    virtual void InterruptWorkers(const absl::Status& /*why*/) {}
   };
 
   // All parts outlive the controller.
@@ -127,9 +132,13 @@ class Controller {
   absl::Status failure() const;
   absl::Status NotReadyError() const;  // See Standing.
   std::string refusal() const;
+  // The servers that store no heartbeats, and so can take part in nothing.
   std::vector<ServerNumber> DownServers() const;
+  // The same without those that report that their databases refuse writes.
+  std::vector<ServerNumber> UnheardServers() const;
+  Vitals& vitals() { return vitals_; }
   std::vector<ServerReport> Reports() const;
-  bool caught_up() const { return ready(); }
+  bool caught_up() const { return ready() && vitals_.HasCaughtUp(); }
   size_t servers_wanted() const { return autoscaling_.servers_wanted(); }
   // The number that Handshake has returned last.
   const std::atomic<uint64_t>& newest_link() const { return newest_link_; }
@@ -159,6 +168,7 @@ class Controller {
 
  private:
   // The parts of Step.
+  absl::Status StepInOrder();
   absl::Status ResumeWrites();
   void AskToJoin();
   void FollowAddresses();
@@ -173,6 +183,7 @@ class Controller {
   void SetLinks();  // Tells the transport the servers. Requires: a map.
   absl::Status StartWorkers();
   absl::Status StoreAndSend(const HeartbeatTable::Heartbeat& heartbeat);
+  ServerReport OwnReport(const Map& map) const;
   void TakeHeartbeats(ServerNumber from, const Heartbeats& heartbeats);
   // Returns the answer to a server that wants to join. It is never OK.
   absl::Status PassOnJoin(const Hello& hello);
@@ -190,6 +201,7 @@ class Controller {
                     .wake = parts_.wake}};
   Relocation relocation_{options_, updates_};
   std::atomic<uint64_t> newest_link_{0};
+  Vitals vitals_;
 
   // Only the functions for the driver use these.
   Transport* transport_ = nullptr;
@@ -200,6 +212,7 @@ class Controller {
   uint64_t address_changes_ = 0;  // Those that the transport knows.
   // By Parts::heartbeat_clock.
   absl::Duration next_heartbeat_ = absl::ZeroDuration();
+  absl::Status heartbeat_write_;  // The result of the last one.
   absl::Duration next_ask_ = -absl::InfiniteDuration();
   size_t asked_ = 0;  // How many servers it has asked to let it join.
   absl::Duration next_resume_ = -absl::InfiniteDuration();
@@ -211,7 +224,8 @@ class Controller {
 
   mutable Mutex mu_;  // Taken before Node::mu_.
   std::optional<Standing> standing_ ABSL_GUARDED_BY(mu_);  // Set by Open.
-  bool join_is_asked_ ABSL_GUARDED_BY(mu_) = false;        // See PassOnJoin.
+  ReportTable reports_ ABSL_GUARDED_BY(mu_);
+  bool join_is_asked_ ABSL_GUARDED_BY(mu_) = false;  // See PassOnJoin.
 };
 
 }  // namespace lissom::cluster

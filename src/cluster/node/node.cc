@@ -166,7 +166,8 @@ absl::Status Node::StartWorkers(const std::shared_ptr<const Map>& map,
        .on_newer_map =
            [this](const Output::NewerMap& newer) {
              controller_.NoteNewerMap(newer.server, newer.version);
-           }});
+           },
+       .vitals = &controller_.vitals()});
 }
 
 void Node::AdoptMap(const std::shared_ptr<const Map>& map) {
@@ -250,7 +251,7 @@ absl::Status Node::failure() const { return controller_.failure(); }
 std::string Node::refusal() const { return controller_.refusal(); }
 
 std::vector<ServerNumber> Node::DownServers() const {
-  return controller_.DownServers();
+  return controller_.UnheardServers();
 }
 
 absl::Status Node::AwaitReady(absl::Duration timeout) {

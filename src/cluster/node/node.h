@@ -124,7 +124,7 @@ class Node final : public Receiver, private Controller::Workers {
   // Membership::refusal.
   std::string refusal() const;
   // The servers that no server has heard for some seconds:
-  // HeartbeatTable::Down.
+  // Controller::UnheardServers.
   std::vector<ServerNumber> DownServers() const;
   // The newest report of each server, from server 1 on. The list may be too
   // short.
@@ -158,6 +158,9 @@ class Node final : public Receiver, private Controller::Workers {
                             ServerNumber self) override;
   void AdoptMap(const std::shared_ptr<const Map>& map) override;
   void FailWorkers(const absl::Status& why) override;
+  void InterruptWorkers(const absl::Status& why) override {
+    workers_.Interrupt(why);
+  }
 
   // Signal tells waiting clients that the controller's state has changed. Wake
   // also makes the control thread take a step.

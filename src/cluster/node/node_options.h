@@ -32,6 +32,12 @@ struct JoinOptions {
   std::string map = {};
 };
 
+// See ServerReport.
+struct DiskUse {
+  uint8_t disk_percent = 0;
+  uint8_t data_percent = 0;
+};
+
 struct NodeOptions {
   // Where the others reach this server. It may differ from that of the last
   // start if the server is alone, or the cluster has the second feature level.
@@ -58,6 +64,8 @@ struct NodeOptions {
   // Not 0: the server is a spare, which has this weight when it is needed.
   uint32_t spare_weight = 0;
   ScalingOptions scaling = {};  // CheckScaling accepts them.
+  // The control thread calls it for each heartbeat. May be null.
+  std::function<DiskUse()> measure_disk = nullptr;
 
   // Where it writes its parts of backups, in the file system of its database.
   std::string backup_directory = {};

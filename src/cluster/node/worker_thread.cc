@@ -49,6 +49,8 @@ void Answer(const WorkerThread::Done& done, absl::StatusOr<Reply> reply) {
 WorkerThread::WorkerThread(Parts parts, uint64_t seed)
     : parts_(std::move(parts)),
       seed_(seed),
+      gauge_(parts_.vitals == nullptr ? nullptr
+                                      : &parts_.vitals->GaugeOf(parts_.worker)),
       map_(parts_.map),
       thread_(StartBackgroundThread("lissom-worker", [this] { Run(); })) {}
 
@@ -94,6 +96,13 @@ void WorkerThread::NoteRetired() {
   retired_.SignalAll();
 }
 
+void WorkerThread::Interrupt(const absl::Status& why) {
+  MutexLock lock(mu_);
+  if (!failure_.ok()) return;
+  interruption_ = CopyForThread(why);
+  changed_.Signal();
+}
+
 // --- What comes in -----------------------------------------------------------
 
 void WorkerThread::Call(PartitionNumber partition, Command command,
@@ -111,7 +120,8 @@ void WorkerThread::Call(PartitionNumber partition, Command command,
     item.event.message.call.number = ++calls_;
     if (stopped_ || retires_) {
       refusal = CopyForThread(ending_);
-    } else if (!failure_.ok() && !CanReadHere(item.event.message)) {
+    } else if (!failure_.ok() && !CanReadHere(item.event.message) &&
+               !HasOtherCopy(partition)) {
       refusal = NoWritesError(failure_);
     } else if (!Add(&item)) {
       refusal = absl::UnavailableError("the server has too much to do");
@@ -123,14 +133,16 @@ void WorkerThread::Call(PartitionNumber partition, Command command,
 void WorkerThread::Receive(ServerNumber from, uint64_t link, Message message) {
   Item item = {.event = {.from = from, .message = std::move(message)},
                .done = nullptr};
-  const bool is_call =
-      std::holds_alternative<ClientCall>(item.event.message.body);
+  const Body& body = item.event.message.body;
+  const bool is_call = std::holds_alternative<ClientCall>(body) ||
+                       std::holds_alternative<ClientAnswer>(body) ||
+                       std::holds_alternative<Refused>(body);
   MutexLock lock(mu_);
   if (stopped_ || link < first_link_) return;
-  // Without a worker only calls are answered, because no other server may take
-  // a call before it is answered.
+  // Without a worker only calls and their results matter. No other server may
+  // take a call before it is answered.
   if (!failure_.ok() && !is_call) return;
-  Add(&item);
+  if (!Add(&item) && parts_.vitals != nullptr) parts_.vitals->Doubt();
 }
 
 void WorkerThread::Adopt(std::shared_ptr<const Map> map) {
@@ -183,12 +195,13 @@ void WorkerThread::Run() {
     EndWorker(status);
     if (status.ok()) return;
     Quietly([&] {
+      if (gauge_ != nullptr) gauge_->NoteFailure(IsDiskFull(status));
       parts_.log.Log(LogLevel::kError,
                      absl::StrCat("a worker could not write and starts again: ",
                                   status.ToString()));
     });
     parts_.transport.Reconnect();
-    if (!AwaitDatabase()) return EndWorker(absl::OkStatus());
+    if (!ForwardCalls(status)) return EndWorker(absl::OkStatus());
   }
 }
 
@@ -206,7 +219,9 @@ absl::Status WorkerThread::RunWorker() {
                  .next_number = [this] { return parts_.numbers.Next(); }},
                 seed_ ^ start);
   had_worker_ = true;
-  while (const std::optional<Work> work = TakeWork(worker.NextTimer())) {
+  for (std::optional<Work> work = std::exchange(left_, {}); work.has_value();
+       work = TakeWork(worker.NextTimer())) {
+    if (gauge_ != nullptr) worker.CheckReplicas(parts_.vitals->doubts());
     if (work->new_map != nullptr) worker.Adopt(work->new_map);
     if (work->retires) worker.Retire();
     const Time now = parts_.clock.Monotonic();
@@ -219,8 +234,12 @@ absl::Status WorkerThread::RunWorker() {
     LogUnreadable(output.unreadable);
     Report(std::move(output.caught_up));
     if (output.has_retired) NoteRetired();
+    if (gauge_ == nullptr) continue;
+    gauge_->NoteTurn(work->events, parts_.clock.Monotonic() - now,
+                     worker.health(), output.conflicts);
   }
-  return absl::OkStatus();
+  MutexLock lock(mu_);
+  return stopped_ ? absl::OkStatus() : std::move(interruption_);
 }
 
 void WorkerThread::Report(CaughtUp caught_up) {
@@ -247,12 +266,12 @@ std::shared_ptr<const Map> WorkerThread::TakeMap() {
 std::optional<WorkerThread::Work> WorkerThread::TakeWork(Time timer) {
   MutexLock lock(mu_);
   while (!stopped_ && inbox_.empty() && links_.empty() && !map_is_new_ &&
-         worker_retires_ == retires_) {
+         worker_retires_ == retires_ && interruption_.ok()) {
     const absl::Duration left = timer - parts_.clock.Monotonic();
     if (left <= absl::ZeroDuration()) break;
     changed_.WaitFor(mu_, left);
   }
-  if (stopped_) return std::nullopt;
+  if (stopped_ || !interruption_.ok()) return std::nullopt;
   Work work;
   work.retires = worker_retires_ = retires_;
   if (std::exchange(map_is_new_, false)) work.new_map = map_;
@@ -337,6 +356,7 @@ void WorkerThread::EndWorker(const absl::Status& cause) {
   {
     MutexLock lock(mu_);
     failure_ = cause;
+    interruption_ = absl::OkStatus();
     retired_.SignalAll();
     first_link_ = parts_.newest_link.load() + 1;
     wrote_nothing = ending_;
@@ -358,17 +378,91 @@ void WorkerThread::EndWorker(const absl::Status& cause) {
     Answer(client.done, CopyOf(client.only_reads ? wrote_nothing : unknown));
   }
   clients_.clear();
+  left_.events.clear();
 }
 
-bool WorkerThread::AwaitDatabase() {
+// A server that has started with a full disk gets no number. If memory runs
+// out, the calls in flight are lost.
+bool WorkerThread::ForwardCalls(const absl::Status& cause) {
+  std::optional<bool> goes_on;
+  const absl::Status status = Guarded([&] {
+    std::shared_ptr<const Map> map = TakeMap();
+    if (map->servers.size() == 1) return absl::OkStatus();
+    const absl::StatusOr<uint64_t> start = parts_.numbers.Next();
+    if (!start.ok()) return absl::OkStatus();
+    Forwarder forwarder(parts_.self, std::move(map), *start);
+    goes_on = RunForwarder(forwarder);
+    return absl::OkStatus();
+  });
+  if (goes_on.has_value()) return *goes_on;
+  if (!status.ok()) {
+    EndWorker(cause);
+    parts_.transport.Reconnect();
+  }
+  return AwaitDatabase(cause);
+}
+
+bool WorkerThread::RunForwarder(Forwarder& forwarder) {
+  Time next_try = parts_.clock.Monotonic() + kRetryWait;
+  while (!forwarder.done()) {
+    std::optional<Work> work =
+        TakeWork(std::min(forwarder.NextTimer(), next_try));
+    if (!work.has_value()) return false;
+    if (work->new_map != nullptr) forwarder.Adopt(work->new_map);
+    left_.links.Add(work->links);
+    ServeOwnReads(&work->events);
+    const Time now = parts_.clock.Monotonic();
+    Output output;
+    forwarder.Step(now, work->events, work->links, &output);
+    Send(std::move(output.requests));
+    Send(std::move(output.answers));
+    if (now < next_try) continue;
+    const bool accepts = AcceptsWrites();
+    if (accepts) forwarder.Close(parts_.clock.Monotonic());
+    next_try = accepts ? absl::InfiniteDuration()
+                       : parts_.clock.Monotonic() + kRetryWait;
+  }
+  left_.events = forwarder.CallsLeft(parts_.clock.Monotonic());
+  MutexLock lock(mu_);
+  failure_ = absl::OkStatus();
+  return true;
+}
+
+void WorkerThread::ServeOwnReads(std::vector<Event>* events) {
+  std::erase_if(*events, [this](const Event& event) {
+    {
+      MutexLock lock(mu_);
+      if (event.from != 0 || !CanReadHere(event.message)) return false;
+    }
+    const Command& command = std::get<ClientCall>(event.message.body).command;
+    AnswerClient(
+        {.call = event.message.call, .body = ClientAnswer{ReadHere(command)}});
+    return true;
+  });
+}
+
+// The probe needs some room. Otherwise a nearly full disk would restart the
+// worker every second, and each restart breaks all links of the server.
+bool WorkerThread::AcceptsWrites() {
+  constexpr size_t kRoomBytes = size_t{64} << 10;
+  const auto probe = [this] {
+    WriteBatch batch;
+    batch.Put("scheck", std::string(kRoomBytes, '\0'));
+    batch.Put("scheck", "");
+    return parts_.db.Write({.sync = true}, batch);
+  };
+  return Guarded(probe).ok();
+}
+
+bool WorkerThread::AwaitDatabase(const absl::Status& cause) {
   while (true) {
     const Time end = parts_.clock.Monotonic() + kRetryWait;
     while (parts_.clock.Monotonic() < end) {
       if (!TakeCalls(end)) return false;
-      for (const Item& call : taken_) ServeWithoutWorker(call);
+      for (const Item& call : taken_) ServeWithoutWorker(call, cause);
       taken_.clear();
     }
-    if (!parts_.db.Put({.sync = true}, "scheck", "").ok()) continue;
+    if (!AcceptsWrites()) continue;
     MutexLock lock(mu_);
     failure_ = absl::OkStatus();
     return true;
@@ -385,12 +479,21 @@ bool WorkerThread::TakeCalls(Time end) {
   return true;
 }
 
-void WorkerThread::ServeWithoutWorker(const Item& call) {
+void WorkerThread::ServeWithoutWorker(const Item& call,
+                                      const absl::Status& cause) {
   const Event& event = call.event;
   if (call.done != nullptr) {
     const Command& command = std::get<ClientCall>(event.message.body).command;
-    return Answer(call.done, Guarded([&] { return ReadHere(command); }));
+    return Answer(call.done, Guarded([&]() -> absl::StatusOr<Reply> {
+                    {
+                      MutexLock lock(mu_);
+                      if (!CanReadHere(event.message))
+                        return NoWritesError(cause);
+                    }
+                    return ReadHere(command);
+                  }));
   }
+  if (!std::holds_alternative<ClientCall>(event.message.body)) return;
   Quietly([&] {
     parts_.transport.Send(event.from,
                           {Worker::RefusalWithoutWorker(event.message)});
@@ -404,6 +507,11 @@ bool WorkerThread::CanReadHere(const Message& call) const {
       map_->partitions[call.partition].replicas();
   return command.kind == Command::Kind::kGet && command.level.read <= 1 &&
          replicas.size() == 1 && replicas[0] == Replica{.server = parts_.self};
+}
+
+bool WorkerThread::HasOtherCopy(PartitionNumber partition) const {
+  const std::vector<Replica>& replicas = map_->partitions[partition].replicas();
+  return replicas.size() > 1 || replicas[0].server != parts_.self;
 }
 
 absl::StatusOr<Reply> WorkerThread::ReadHere(const Command& command) {

@@ -8,9 +8,10 @@
 // After a failed commit the state on disk is unknown. The worker then restarts,
 // as if the process had restarted: its calls end as "unknown", and messages to
 // the earlier worker are dropped. The thread checks once a second whether the
-// database accepts writes again. Until then, keys whose only copy is on this
-// server can still be read. Calls that other servers forward to it are refused,
-// so that another server takes them.
+// database accepts writes again. Until then a Forwarder passes the calls of
+// clients to other owners, and keys whose only copy is on this server can still
+// be read. Calls that other servers forward to it are refused, so that another
+// server takes them.
 //
 // Threads: thread-safe.
 #ifndef LISSOM_SRC_CLUSTER_NODE_WORKER_THREAD_H_
@@ -33,7 +34,9 @@
 #include "lissom/db.h"
 #include "lissom/logger.h"
 #include "src/cluster/node/transport.h"
+#include "src/cluster/node/vitals.h"
 #include "src/cluster/store/numbers.h"
+#include "src/cluster/worker/forwarder.h"
 #include "src/cluster/worker/link_changes.h"
 #include "src/cluster/worker/worker.h"
 #include "util/mutex.h"
@@ -64,6 +67,7 @@ class WorkerThread {
     // Output::newer_map. The worker's thread calls them; they must not block.
     std::function<void(CaughtUp)> on_caught_up;
     std::function<void(Output::NewerMap)> on_newer_map;
+    Vitals* vitals = nullptr;  // Null: nothing is measured or checked.
   };
 
   // `seed` is for waits of random length. Throws what std::thread does.
@@ -92,6 +96,10 @@ class WorkerThread {
   // Waits until that is done, but not beyond `end` on the system's monotonic
   // clock.
   void AwaitRetired(absl::Duration end);
+
+  // Restarts the worker as if its write had failed with `why`. No effect if
+  // there is no worker.
+  void Interrupt(const absl::Status& why);
 
   // Ends the thread and all calls. Later calls end with kCancelled.
   void Stop();
@@ -126,7 +134,7 @@ class WorkerThread {
   absl::Status RunWorker();
   // The present map, for a worker that begins.
   std::shared_ptr<const Map> TakeMap();
-  // Waits for work until `timer`. nullopt: it is stopped.
+  // Waits for work until `timer`. nullopt: it is stopped or interrupted.
   std::optional<Work> TakeWork(Time timer);
   void Report(CaughtUp caught_up);
   void NoteRetired();
@@ -137,15 +145,23 @@ class WorkerThread {
 
   // There is no worker from now on.
   void EndWorker(const absl::Status& cause);
-  // False: it is stopped.
-  bool AwaitDatabase();
+  // These two serve calls until the database accepts writes. False: it is
+  // stopped. The second is for a server that cannot forward.
+  bool ForwardCalls(const absl::Status& cause);
+  bool AwaitDatabase(const absl::Status& cause);
+  bool RunForwarder(Forwarder& forwarder);
+  // Answers the reads that need no other server, and removes them.
+  void ServeOwnReads(std::vector<Event>* events);
+  bool AcceptsWrites();
   // Waits until something is to be done, at the latest until `end`. Takes the
   // inbox. False: it is stopped.
   bool TakeCalls(Time end);
   // Serves a call as far as possible while the database refuses writes.
-  void ServeWithoutWorker(const Item& call);
+  void ServeWithoutWorker(const Item& call, const absl::Status& cause);
   absl::StatusOr<Reply> ReadHere(const Command& command);
   bool CanReadHere(const Message& call) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool HasOtherCopy(PartitionNumber partition) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   // Moves the inbox to taken_, which is empty.
@@ -159,9 +175,11 @@ class WorkerThread {
 
   const Parts parts_;
   const uint64_t seed_;
+  Vitals::Gauge* const gauge_;  // Null without Parts::vitals.
 
   // Used by the thread only.
   bool had_worker_ = false;
+  Work left_;  // What a forwarder has left for the next worker.
   absl::StatusCode logged_ = absl::StatusCode::kOk;  // By LogUnreadable.
   bool is_empty_ = false;  // What on_caught_up was told last.
   std::unordered_map<uint64_t, Client> clients_;
@@ -187,6 +205,7 @@ class WorkerThread {
   bool worker_retires_ ABSL_GUARDED_BY(mu_) = false;  // The worker knows it.
   bool has_retired_ ABSL_GUARDED_BY(mu_) = false;
   CondVar retired_;
+  absl::Status interruption_ ABSL_GUARDED_BY(mu_);
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
   // How calls that wrote nothing end when it is stopped.
   absl::Status ending_ ABSL_GUARDED_BY(mu_) =

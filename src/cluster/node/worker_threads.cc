@@ -77,6 +77,11 @@ void WorkerThreads::Retire(absl::Duration limit) {
   }
 }
 
+void WorkerThreads::Interrupt(const absl::Status& why) {
+  for (const std::unique_ptr<WorkerThread>& worker : workers_)
+    worker->Interrupt(why);
+}
+
 void WorkerThreads::Stop() {
   for (const std::unique_ptr<WorkerThread>& worker : workers_) worker->Stop();
 }

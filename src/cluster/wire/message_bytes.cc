@@ -72,6 +72,23 @@ void EncodeMergeRequest(MergeRequest& request, proto::MergeRequest* to) {
   to->set_record(EncodeVersions({.record = std::move(request.record)}));
 }
 
+void EncodeReport(const GossipedReport& from, proto::Report* to) {
+  to->set_server(from.server);
+  to->set_heartbeat(from.heartbeat);
+  to->set_unstored(from.unstored);
+  to->set_load_percent(from.report.load_percent);
+  to->set_hottest_percent(from.report.hottest_percent);
+  to->set_disk_percent(from.report.disk_percent);
+  to->set_data_percent(from.report.data_percent);
+  to->set_refuses_writes(from.report.refuses_writes);
+  to->set_is_disk_full(from.report.is_disk_full);
+  to->set_partitions_to_repair(from.report.partitions_to_repair);
+  to->set_damaged_records(from.report.damaged_records);
+  to->set_unreadable_slots(from.report.unreadable_slots);
+  to->set_silent_servers(from.report.silent_servers);
+  to->set_conflicts(from.report.conflicts);
+}
+
 // Puts each kind of body into its field.
 struct BodyEncoder {
   proto::Message* to;
@@ -177,6 +194,9 @@ struct BodyEncoder {
   }
   void operator()(Heartbeats& heartbeats) const {
     EncodeHeartbeats(heartbeats, to->mutable_heartbeats());
+    for (const GossipedReport& each : heartbeats.reports) {
+      EncodeReport(each, to->mutable_heartbeats()->add_reports());
+    }
   }
   void operator()(BackupMessage& message) const {
     proto::BackupMessage* const body = to->mutable_backup_message();
@@ -474,8 +494,34 @@ absl::StatusOr<Body> Decode(proto::ClientAnswer* from) {
   return ClientAnswer{.reply = std::move(reply)};
 }
 
+ServerReport DecodeReport(const proto::Report& from) {
+  const auto percent = [](uint32_t number) {
+    return static_cast<uint8_t>(number < 100 ? number : 100);
+  };
+  return {.is_known = true,
+          .load_percent = percent(from.load_percent()),
+          .hottest_percent = percent(from.hottest_percent()),
+          .disk_percent = percent(from.disk_percent()),
+          .data_percent = percent(from.data_percent()),
+          .refuses_writes = from.refuses_writes(),
+          .is_disk_full = from.is_disk_full(),
+          .partitions_to_repair = from.partitions_to_repair(),
+          .damaged_records = from.damaged_records(),
+          .unreadable_slots = from.unreadable_slots(),
+          .silent_servers = from.silent_servers(),
+          .conflicts = from.conflicts()};
+}
+
 absl::StatusOr<Body> Decode(proto::Heartbeats* from) {
-  return DecodeHeartbeats(*from);
+  Heartbeats heartbeats = DecodeHeartbeats(*from);
+  for (const proto::Report& each : from->reports()) {
+    LISSOM_RETURN_IF_ERROR(CheckFields(each));
+    heartbeats.reports.push_back({.server = each.server(),
+                                  .heartbeat = each.heartbeat(),
+                                  .unstored = each.unstored(),
+                                  .report = DecodeReport(each)});
+  }
+  return heartbeats;
 }
 
 absl::StatusOr<Body> Decode(proto::BackupMessage* from) {

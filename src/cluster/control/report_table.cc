@@ -1,0 +1,64 @@
+#include "src/cluster/control/report_table.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "src/cluster/control/heartbeats.h"
+
+namespace lissom::cluster {
+
+// After a restart the server's own row has the numbers that the others know, so
+// it counts on from those even if it can store nothing.
+std::vector<GossipedReport> ReportTable::Next(ServerNumber self,
+                                              const ServerReport& own,
+                                              uint64_t stored,
+                                              absl::Duration now) {
+  Row& row = rows_[self];
+  row.newest = {.server = self,
+                .heartbeat = stored != 0 ? stored : row.newest.heartbeat,
+                .unstored = stored != 0 ? 0 : row.newest.unstored + 1,
+                .report = own};
+  row.arrived = now;
+  std::vector<GossipedReport> reports;
+  for (const auto& [server, each] : rows_) {
+    if (now - each.arrived <= HeartbeatTable::kSilence) {
+      reports.push_back(each.newest);
+    }
+  }
+  return reports;
+}
+
+void ReportTable::Take(const std::vector<GossipedReport>& reports,
+                       const Map& map, absl::Duration now) {
+  for (const GossipedReport& each : reports) {
+    if (map.Find(each.server) == nullptr ||
+        std::max(each.heartbeat, each.unstored) >
+            HeartbeatTable::kMaxHeartbeat) {
+      continue;
+    }
+    Row& row = rows_[each.server];
+    if (std::pair(each.heartbeat, each.unstored) <=
+        std::pair(row.newest.heartbeat, row.newest.unstored)) {
+      continue;
+    }
+    if (row.newest.server != 0 &&
+        now - row.arrived > HeartbeatTable::kSilence) {
+      row.outdated = std::max(row.outdated, each.heartbeat);
+    }
+    row.newest = each;
+    row.arrived = now;
+  }
+}
+
+ServerReport ReportTable::Of(ServerNumber server, absl::Duration now) const {
+  const auto it = rows_.find(server);
+  if (it == rows_.end()) return {};
+  const Row& row = it->second;
+  const bool counts =
+      row.newest.heartbeat > row.outdated || row.newest.report.refuses_writes;
+  return counts && now - row.arrived <= HeartbeatTable::kSilence
+             ? row.newest.report
+             : ServerReport();
+}
+
+}  // namespace lissom::cluster
