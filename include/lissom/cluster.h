@@ -228,6 +228,11 @@ struct ClusterOptions {
   // address or a DNS name, and a port. `servers` and `join` may have names,
   // too. A name is resolved at each attempt to connect.
   std::string advertise = {};
+
+  // Keeps the feature level of the cluster from rising, so that its servers can
+  // go back to the previous release. Newer features stay off meanwhile. A
+  // cluster that is created with this option begins at level 1.
+  bool keep_level = false;
 };
 
 struct RestoreOptions {

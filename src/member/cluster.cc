@@ -85,6 +85,7 @@ absl::StatusOr<MemberOptions> MemberOptionsOf(const ClusterOptions& options,
                           .scaling = options.scaling};
   member.backup_directory = options.backup_directory;
   member.advertise = options.advertise;
+  member.keep_level = options.keep_level;
   Options& db = member.db;
   if (db.clock != nullptr) member.clock = db.clock;
   if (db.file_system == nullptr) db.file_system = FileSystem::Posix();

@@ -127,6 +127,7 @@ ClusterStatus StatusOf(Member& member) {
   if (status.self == 0 && status.link_problems.contains(0)) {
     status.problem += "; " + status.link_problems.at(0);
   }
+  status.level_held_back_by = member.LevelHeldBackBy();
   status.map = member.map();
   status.alarms = FindAlarms(status);
   return status;

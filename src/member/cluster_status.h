@@ -45,6 +45,8 @@ struct ClusterStatus {
   std::vector<cluster::ServerReport> reports = {};
   std::vector<Alarm> alarms = {};
   size_t servers_wanted = 0;  // See Scaler. 0: not known yet.
+  // The servers that keep the feature level from rising.
+  std::vector<cluster::ServerNumber> level_held_back_by = {};
 
   cluster::ServerReport ReportOf(cluster::ServerNumber server) const {
     return server <= reports.size() ? reports[server - 1]

@@ -57,7 +57,7 @@ std::map<cluster::ServerNumber, std::string> LinkWatch::Problems() const {
 
 void LinkWatch::Change(cluster::ServerNumber server,
                        absl::FunctionRef<void(Peer&)> change) {
-  if (server > cluster::kMaxServers) return;
+  if (server > cluster::kMaxServerNumber) return;
   MutexLock lock(mu_);
   change(peers_[server]);
 }

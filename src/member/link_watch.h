@@ -70,7 +70,7 @@ class LinkWatch final : public cluster::Receiver {
   cluster::Receiver& node_;
   Clock& clock_;
   mutable Mutex mu_;
-  // The servers seen so far, at most kMaxServers.
+  // The servers seen so far, at most kMaxServerNumber.
   std::map<cluster::ServerNumber, Peer> peers_ ABSL_GUARDED_BY(mu_);
 };
 

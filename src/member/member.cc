@@ -130,6 +130,7 @@ absl::Status Member::OpenNode(std::optional<cluster::JoinOptions> rejoins) {
       .file_system = options_.db.file_system};
   node.contacts = options_.servers;
   if (!options_.join.empty()) node.contacts.push_back(options_.join);
+  node.keep_level = options_.keep_level;
   node.rack = options_.rack;
   node.data_center = options_.data_center;
   LISSOM_ASSIGN_OR_RETURN(node_, cluster::Node::Open(std::move(node), *db_));

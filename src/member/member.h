@@ -136,6 +136,9 @@ class Member final {
     return node_->Reports();
   }
   size_t servers_wanted() const { return node_->servers_wanted(); }
+  std::vector<cluster::ServerNumber> LevelHeldBackBy() const {
+    return node_->LevelHeldBackBy();
+  }
   // For tests: injects `fault` between this server and `server` from now on. A
   // default LinkFault removes the fault.
   void SetFault(cluster::ServerNumber server, const links::LinkFault& fault) {

@@ -94,6 +94,8 @@ struct MemberOptions {
   const std::string& advertised() const {
     return advertise.empty() ? address : advertise;
   }
+
+  bool keep_level = false;  // See ClusterOptions.
 };
 
 // Returns the options with all addresses in canonical form, so that equal

@@ -110,6 +110,9 @@ void AddFlags(tools::Arguments app, Flags& flags) {
   app.AddFlag("--trusted-network", flags.trusted_network,
               "Allow addresses that other machines can reach, even without TLS "
               "and users. Everybody there can then read and write everything.");
+  app.AddFlag("--keep-level", flags.keep_level,
+              "Keep the feature level of the cluster from rising, so that its "
+              "servers can go back to the previous release.");
   app.AddOption("--config", flags.config,
                 "A file with further options, one on each line and without "
                 "the dashes: \"sync = second\". The command line overrides it.")

@@ -53,6 +53,8 @@ struct Flags {
   std::string scale_down_load;
   std::string scale_down_after;
   std::string replace_after;
+
+  bool keep_level = false;
 };
 
 // Sets `flags`, and returns what --help or --version prints. `arguments` do not

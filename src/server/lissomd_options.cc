@@ -209,6 +209,7 @@ absl::StatusOr<LissomdOptions> OptionsOf(const Flags& flags) {
   member.trusted_network = flags.trusted_network;
   LISSOM_RETURN_IF_ERROR(ParseLimits(flags, &member.db));
   member.spare = flags.spare;
+  member.keep_level = flags.keep_level;
   LISSOM_ASSIGN_OR_RETURN(member.scaling, ParseScaling(flags));
   LISSOM_ASSIGN_OR_RETURN(member, CheckOptions(member));
   return options;

@@ -37,6 +37,37 @@ absl::Status CheckAddress(const Map& map, const std::string& address) {
   return absl::OkStatus();
 }
 
+// A server that is gone stays in the map, and a handshake must have room for
+// the map and for the heartbeats of each server.
+absl::Status CheckRoom(const Map& map) {
+  constexpr size_t kBytesBesideTexts = 32;
+  constexpr size_t kMaxBytes = size_t{400} << 10;
+  if (map.servers.size() < kMaxServers) return absl::OkStatus();
+  if (map.level == kFirstLevel) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("the cluster has had ", kMaxServers,
+                     " servers, counting those that are gone, and cannot have "
+                     "more at feature level 1"));
+  }
+  size_t present = 0;
+  size_t bytes = 0;
+  for (const Server& server : map.servers) {
+    if (server.state != Server::State::kGone) ++present;
+    bytes += kBytesBesideTexts + server.address.size() + server.rack.size() +
+             server.data_center.size();
+  }
+  if (present >= kMaxServers) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the cluster has ", kMaxServers, " servers, and cannot have more"));
+  }
+  if (map.servers.size() < kMaxServerNumber && bytes < kMaxBytes) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the map is full of the ", map.servers.size(),
+      " servers that the cluster has had. Restore a backup as a new cluster"));
+}
+
 absl::StatusOr<Map> Join(const Map& map, const Server& joining) {
   const auto known = std::find_if(
       map.servers.begin(), map.servers.end(), [&](const Server& server) {
@@ -55,11 +86,7 @@ absl::StatusOr<Map> Join(const Map& map, const Server& joining) {
   }
   LISSOM_RETURN_IF_ERROR(CheckWeight(joining.weight));
   LISSOM_RETURN_IF_ERROR(CheckAddress(map, joining.address));
-  if (map.servers.size() == kMaxServers) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "the cluster has had ", kMaxServers,
-        " servers, counting those that are gone, and cannot have more"));
-  }
+  LISSOM_RETURN_IF_ERROR(CheckRoom(map));
   Map next = map;
   next.servers.push_back(joining);
   next.servers.back().number = static_cast<ServerNumber>(next.servers.size());
@@ -250,9 +277,32 @@ absl::StatusOr<Map> Relocate(const Map& map, ServerNumber number,
   return next;
 }
 
+// The new epochs keep the answers of servers that do not know the new level yet
+// from counting together with those of servers that do (rule S2).
+absl::StatusOr<Map> RaiseLevel(const Map& map, const MapChange& change) {
+  if (change.level <= map.level) return map;
+  if (change.server != map.servers.size()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("server ", map.servers.size(),
+                     " has not accepted feature level ", change.level));
+  }
+  Map next = map;
+  next.level = change.level;
+  for (PartitionMap& partition : next.partitions) {
+    partition = PartitionMap(map.version + 1, partition.replicas(),
+                             partition.learners());
+  }
+  return next;
+}
+
 absl::StatusOr<Map> Change(const Map& map, const MapChange& change) {
   switch (change.kind) {
+    case MapChange::Kind::kRaiseLevel:
+      return RaiseLevel(map, change);
     case MapChange::Kind::kJoin:
+      // The level may have risen since the handshake of the server.
+      LISSOM_RETURN_IF_ERROR(
+          CheckKnowsLevel(map, "the server that wants to join", change.level));
       return Join(map, change.joining);
     case MapChange::Kind::kLeave:
       return Leave(map, change.server);
@@ -277,6 +327,16 @@ absl::StatusOr<Map> Change(const Map& map, const MapChange& change) {
 }
 
 }  // namespace
+
+absl::Status CheckKnowsLevel(const Map& map, const std::string& who,
+                             FeatureLevel max_level) {
+  if (max_level >= map.level) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the map of the cluster was written by a later version of lissom: it has "
+      "feature level ",
+      map.level, ", and ", who, " knows the levels up to ", max_level,
+      ". Upgrade that server"));
+}
 
 absl::StatusOr<Map> Apply(const Map& map, const MapChange& change) {
   if (change.kind != MapChange::Kind::kJoin && change.backup_id == 0 &&

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "src/cluster/map/map.h"
 
@@ -44,6 +45,9 @@ struct MapChange {
     // `server` is at `location` from now on; see SetAddress. It needs the
     // second level.
     kRelocate,
+    // The map gets `level`, and all partitions a new epoch. The servers up to
+    // `server` have accepted that level.
+    kRaiseLevel,
   };
 
   Kind kind = Kind::kJoin;
@@ -57,6 +61,8 @@ struct MapChange {
   std::string backup = {};  // Its name.
   uint64_t backup_id = 0;
   Location location = {};
+  // kRaiseLevel: the new level. kJoin: the highest one that the server knows.
+  FeatureLevel level = kMaxLevel;
 };
 
 // Returns the next map, with `change` applied. Returns the same map, with the
@@ -66,7 +72,8 @@ struct MapChange {
 // kInvalidArgument: the settings of the server are invalid.
 // kFailedPrecondition: the change is not possible now, because
 // - another server of the cluster has the address of the joining server, or the
-//   map has kMaxServers,
+//   map is full, or has a level that the joining server does not know,
+// - a server has joined that has not accepted the new level,
 // - the directory of the joining server belonged to a server that is gone,
 // - too few servers would be left for the current number of copies (a lost
 //   server can be replaced even then: its copies wait for the next server that
@@ -80,6 +87,11 @@ absl::StatusOr<Map> Apply(const Map& map, const MapChange& change);
 // stay unique. Does nothing if `server` is gone.
 void SetAddress(ServerNumber server, const std::string& address,
                 std::vector<Server>* servers);
+
+// kFailedPrecondition: a server that knows the levels up to `max_level` cannot
+// work under `map`. The message calls it `who`.
+absl::Status CheckKnowsLevel(const Map& map, const std::string& who,
+                             FeatureLevel max_level);
 
 }  // namespace lissom::cluster
 

@@ -110,6 +110,10 @@ absl::Status CheckStep(const Map& from, const Map& to) {
   if (to.level < from.level) {
     return absl::InvalidArgumentError("the feature level cannot fall");
   }
+  for (const PartitionMap& partition : to.partitions) {
+    if (to.level == from.level || partition.epoch() == to.version) continue;
+    return absl::InvalidArgumentError("a new feature level needs new epochs");
+  }
   LISSOM_RETURN_IF_ERROR(CheckServers(from, to));
   LISSOM_RETURN_IF_ERROR(CheckVoters(from, to));
   LISSOM_RETURN_IF_ERROR(CheckBackupPause(from, to));

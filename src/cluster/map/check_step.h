@@ -28,6 +28,7 @@ namespace lissom::cluster {
 // A server keeps its directory, and at the first level its address, rack and
 // data centre. A server that is gone does not come back. At most two voters may
 // change: one is exchanged for another, or two are added or removed.
+// The feature level never falls, and rises only together with all epochs.
 //
 // kInvalidArgument: `to` must not follow `from`, or does not pass CheckMap; the
 // message says why. Whether a server is caught up is not checked: only the

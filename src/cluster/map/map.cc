@@ -87,6 +87,11 @@ absl::Status CheckServers(const Map& map) {
   if (addresses.empty()) {
     return absl::InvalidArgumentError("there are no servers");
   }
+  const size_t counted =
+      map.level == kFirstLevel ? map.servers.size() : addresses.size();
+  if (counted > kMaxServers || map.servers.size() > kMaxServerNumber) {
+    return absl::InvalidArgumentError("there are too many servers");
+  }
   return absl::OkStatus();
 }
 

@@ -146,10 +146,13 @@ struct Map {
   bool operator==(const Map&) const = default;
 };
 
+// At the first level the servers that are gone count, too. From the second
+// level on they only use up numbers.
 inline constexpr size_t kMaxServers = 1000;
+inline constexpr ServerNumber kMaxServerNumber = 10'000;
 
-// Returns the number of voters in a cluster of `servers` servers. It is never
-// two: both would be needed for each decision.
+// Returns the min number of voters in a cluster of `servers` servers; see
+// voters.h. It is never two: both would be needed for each decision.
 size_t VoterCount(size_t servers);
 
 // Returns the owners of `partition`, then those of the partitions that follow

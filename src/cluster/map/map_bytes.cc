@@ -48,7 +48,7 @@ bool ReadServer(Decoder* decoder, Server* server) {
 // Servers are numbered from 1 without a gap.
 bool ReadServers(Decoder* decoder, Map* map) {
   uint32_t count = 0;
-  if (!decoder->ReadVarint32(&count) || count > kMaxServers) return false;
+  if (!decoder->ReadVarint32(&count) || count > kMaxServerNumber) return false;
   for (ServerNumber number = 1; number <= count; ++number) {
     Server& server = map->servers.emplace_back();
     server.number = number;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <numeric>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -11,26 +12,46 @@ namespace {
 
 using IsDown = std::function<bool(ServerNumber)>;
 
+// Servers of release 0.2.0 would plan more voters away again, so the first
+// level keeps their number.
+size_t CountWantedVoters(const Map& map) {
+  size_t members = 0;
+  size_t spares = 0;
+  for (const Server& server : map.servers) {
+    if (server.state == Server::State::kMember) ++members;
+    if (server.IsIdleSpare()) ++spares;
+  }
+  if (map.level == kFirstLevel || members == 0) return VoterCount(members);
+  const auto odd_up_to = [](size_t max) {
+    return max == 0 ? 1 : (max - 1) | 1;
+  };
+  size_t copies =
+      std::min(static_cast<size_t>(map.copies), odd_up_to(members - spares));
+  for (const PartitionMap& partition : map.partitions) {
+    copies = std::max(copies, partition.replicas().size() | 1);
+  }
+  return std::max(VoterCount(members - spares),
+                  std::min(copies, odd_up_to(members)));
+}
+
 // Chooses the voters one by one. It prefers a server that stays in the cluster,
-// then one that is up, then one in a data centre and rack with few chosen
-// voters. In a tie, a current voter stays.
+// then one that is up, then one that is no idle spare, then one in a data
+// centre and rack with few chosen voters. In a tie, a current voter stays.
 std::vector<ServerNumber> BestVoters(const Map& map, const IsDown& is_down) {
   std::vector<const Server*> servers;
-  size_t members = 0;
   for (const Server& server : map.servers) {
     if (server.state != Server::State::kGone) servers.push_back(&server);
-    if (server.state == Server::State::kMember) ++members;
   }
   std::map<std::string, size_t> centers;
   std::map<std::pair<std::string, std::string>, size_t> racks;
   const auto rank = [&](const Server* server) {
     return std::tuple(server->state, is_down(server->number),
-                      centers[server->data_center],
+                      server->IsIdleSpare(), centers[server->data_center],
                       racks[{server->data_center, server->rack}],
                       !Contains(map.voters, server->number), server->number);
   };
   std::vector<ServerNumber> best;
-  const size_t count = std::min(VoterCount(members), servers.size());
+  const size_t count = std::min(CountWantedVoters(map), servers.size());
   while (best.size() < count) {
     const auto next = std::min_element(
         servers.begin(), servers.end(),
@@ -70,6 +91,13 @@ std::vector<ServerNumber> NextVoters(const Map& map, const IsDown& is_down) {
     voters.insert(voters.end(), joining.begin(), joining.begin() + 2);
   }
   return voters;
+}
+
+Map StartAtLevel(Map first, FeatureLevel level) {
+  first.level = level;
+  first.voters.resize(CountWantedVoters(first));
+  std::iota(first.voters.begin(), first.voters.end(), ServerNumber{1});
+  return first;
 }
 
 ServerNumber FindPlanner(const Map& map,

@@ -64,12 +64,14 @@ absl::Status Controller::Open() {
       membership.alone_until = opened_ + kTimeToMeet;
     }
   }
+  membership.keep_level = options_.keep_level;
   return OpenAt(membership, stored.vote);
 }
 
 absl::Status Controller::OpenAt(const Membership::Options& membership,
                                 std::optional<std::string> vote) {
   vote_ = std::move(vote);
+  LISSOM_RETURN_IF_ERROR(level_rise_.Load());
   MutexLock lock(mu_);
   standing_.emplace(
       membership,
@@ -109,6 +111,7 @@ absl::Status Controller::StepInOrder() {
   LISSOM_RETURN_IF_ERROR(StartWorkersWhenMet());
   if (ready()) relocation_.Step(*map(), self());
   LISSOM_RETURN_IF_ERROR(UpdateMap());
+  LISSOM_RETURN_IF_ERROR(RaiseLevel());
   Scale();
   return Heartbeat();
 }
@@ -118,7 +121,8 @@ absl::Duration Controller::NextWait() const {
       next_heartbeat_ - parts_.heartbeat_clock->Monotonic();
   if (!ready()) return until_heartbeat;  // Until then UpdateMap runs no timers.
   return std::min(until_heartbeat,
-                  std::min(updates_.NextTimer(), backups_.NextTimer()) -
+                  std::min({updates_.NextTimer(), backups_.NextTimer(),
+                            level_rise_.NextTimer()}) -
                       options_.clock->Monotonic());
 }
 
@@ -266,6 +270,11 @@ absl::Status Controller::UpdateMap() {
     LISSOM_RETURN_IF_ERROR(standing_->NoteFailure(std::move(status)));
   }
   return updates_.Run(down, unreachable);
+}
+
+absl::Status Controller::RaiseLevel() {
+  if (!ready()) return absl::OkStatus();
+  return level_rise_.Step(*map(), self(), DownServers(), *transport_);
 }
 
 void Controller::Scale() {
@@ -422,6 +431,11 @@ std::vector<ServerReport> Controller::Reports() const {
   return reports;
 }
 
+std::vector<ServerNumber> Controller::LevelHeldBackBy() const {
+  if (!ready()) return {};
+  return level_rise_.HeldBackBy(*map(), self());
+}
+
 // --- From other servers ------------------------------------------------------
 
 Hello Controller::OwnHello() const {
@@ -439,6 +453,7 @@ absl::StatusOr<uint64_t> Controller::Handshake(const Hello& peer) {
   const std::vector<uint64_t>& newest = peer.heartbeats.newest;
   reports_.NoteHandshake(
       peer.server, peer.server <= newest.size() ? newest[peer.server - 1] : 0);
+  level_rise_.NoteOffer(peer.server, peer.levels.offered);
   return ++newest_link_;
 }
 
@@ -446,6 +461,7 @@ absl::StatusOr<uint64_t> Controller::Handshake(const Hello& peer) {
 absl::Status Controller::PassOnJoin(const Hello& hello) {
   constexpr absl::Duration kTimeout = absl::Seconds(5);
   MapChange change = {.kind = MapChange::Kind::kJoin, .joining = *hello.joins};
+  change.level = hello.levels.max;
   std::shared_ptr<const Map> map;
   {
     MutexLock lock(mu_);
@@ -500,6 +516,8 @@ void Controller::Receive(ServerNumber from, Body body) {
   } else if (auto* const backup = std::get_if<BackupMessage>(&body)) {
     backups_.Take(from, std::move(*backup));
   } else {
+    // An acceptance also asks for a newer map. Take wakes the driver.
+    level_rise_.TakeAcceptance(from, body);
     updates_.Take(from, std::move(body));
   }
 }
@@ -518,6 +536,7 @@ void Controller::TakeHeartbeats(ServerNumber from,
 }
 
 void Controller::SetLinked(ServerNumber server, bool linked) {
+  if (!linked) level_rise_.ForgetOffer(server);
   MutexLock lock(mu_);
   standing_->SetLinked(server, linked, options_.clock->Monotonic());
 }

@@ -36,6 +36,7 @@
 #include "src/cluster/map/rules.h"
 #include "src/cluster/node/autoscaling.h"
 #include "src/cluster/node/backups.h"
+#include "src/cluster/node/level_rise.h"
 #include "src/cluster/node/map_updates.h"
 #include "src/cluster/node/membership.h"
 #include "src/cluster/node/node_options.h"
@@ -140,6 +141,7 @@ class Controller {
   std::vector<ServerReport> Reports() const;
   bool caught_up() const { return ready() && vitals_.HasCaughtUp(); }
   size_t servers_wanted() const { return autoscaling_.servers_wanted(); }
+  std::vector<ServerNumber> LevelHeldBackBy() const;
   // The number that Handshake has returned last.
   const std::atomic<uint64_t>& newest_link() const { return newest_link_; }
 
@@ -175,6 +177,7 @@ class Controller {
   absl::Status TakeLearnedMap();
   absl::Status StartWorkersWhenMet();
   absl::Status UpdateMap();
+  absl::Status RaiseLevel();
   void Scale();
   absl::Status Heartbeat();
 
@@ -200,6 +203,7 @@ class Controller {
                     .run = parts_.run_in_background,
                     .wake = parts_.wake}};
   Relocation relocation_{options_, updates_};
+  LevelRise level_rise_{options_, db_, updates_};
   std::atomic<uint64_t> newest_link_{0};
   Vitals vitals_;
 

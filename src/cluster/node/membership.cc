@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "src/cluster/map/change.h"
 #include "src/cluster/map/map_bytes.h"
 #include "src/cluster/node/node_place.h"
 #include "src/cluster/store/stored_map.h"
@@ -41,6 +42,21 @@ absl::Status ImpossibleError(const std::string& who) {
       absl::StrCat(who, " sent a greeting that cannot be true"));
 }
 
+// Whether this version can work with the sender of `hello`. `has_map` says that
+// its map could be decoded.
+absl::Status CheckNotLater(const Hello& hello, bool has_map,
+                           const std::string& who) {
+  if (hello.levels.min <= kMaxLevel &&
+      (has_map || !absl::IsUnimplemented(DecodeMap(hello.map).status()))) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the handshake of ", who,
+      " was written by a later version of lissom, and needs a feature level "
+      "above ",
+      kMaxLevel, ". Upgrade the server that refuses it"));
+}
+
 // `map` is the newer of the two servers' maps.
 absl::Status CheckDirectory(const Map& map, ServerNumber server,
                             uint64_t directory) {
@@ -59,6 +75,7 @@ absl::Status CheckDirectory(const Map& map, ServerNumber server,
 
 Membership::Membership(const Options& options)
     : directory_(options.directory),
+      keep_level_(options.keep_level),
       alone_until_(options.alone_until),
       joining_(options.joining),
       old_map_(options.old_map),
@@ -83,8 +100,14 @@ absl::Status Membership::Adopt(std::shared_ptr<const Map> map) {
   return GoneError(was_there ? *before : *map_, self_);
 }
 
+LevelRange Membership::OwnLevels() const {
+  if (!keep_level_) return {};
+  return {.offered = map_ == nullptr ? kFirstLevel : map_->level};
+}
+
 Hello Membership::OwnHello() const {
   Hello hello = {.server = self_, .directory = directory_, .map = map_bytes_};
+  hello.levels = OwnLevels();
   if (map_ != nullptr) return hello;
   hello.map = old_map_;
   hello.joins = joining_;
@@ -117,6 +140,7 @@ absl::Status Membership::Check(const Hello& hello, absl::Duration now) {
         " of the protocol, and server ", self_, " version ", Hello::kProtocol));
   }
   const std::shared_ptr<const Map> theirs = Decode(hello.map);
+  LISSOM_RETURN_IF_ERROR(CheckNotLater(hello, theirs != nullptr, who));
   if (theirs == nullptr || hello.server == 0 ||
       hello.server > theirs->servers.size() || hello.directory == 0) {
     return ImpossibleError(who);
@@ -172,7 +196,9 @@ absl::Status Membership::Refusal(const Hello& hello, const Map& theirs,
   if (!Exists(newest)) return absl::OkStatus();
   LISSOM_RETURN_IF_ERROR(CheckDirectory(newest, hello.server, hello.directory));
   LISSOM_RETURN_IF_ERROR(CheckDirectory(newest, self_, directory_));
-  if (newest.Find(hello.server) != nullptr) return absl::OkStatus();
+  if (newest.Find(hello.server) != nullptr) {
+    return CheckKnowsLevel(newest, who, hello.levels.max);
+  }
   return absl::FailedPreconditionError(
       absl::StrCat(who,
                    " is no server of the cluster any more: it has left, or was "
@@ -186,6 +212,9 @@ absl::Status Membership::CheckJoining(const Hello& hello) const {
       joining.number > map_->servers.size()) {
     return ImpossibleError("a server that wants to join");
   }
+  const std::string who = "the server that wants to join";
+  LISSOM_RETURN_IF_ERROR(CheckNotLater(hello, hello.map.empty(), who));
+  LISSOM_RETURN_IF_ERROR(CheckKnowsLevel(*map_, who, hello.levels.max));
   if (hello.map.empty()) return absl::OkStatus();
   const std::shared_ptr<const Map> theirs = Decode(hello.map);
   if (theirs != nullptr && theirs->cluster == map_->cluster) {
@@ -228,27 +257,33 @@ std::shared_ptr<const Map> Membership::TakeLearned() {
 }
 
 // If all servers are present and none of them knows a cluster, then no cluster
-// exists, and server 1 creates it.
+// exists, and server 1 creates it, at the level that all of them offer.
 absl::Status Membership::NoteHandshake(const Hello& hello, const Map& theirs,
                                        absl::Duration now) {
   handshakes_.resize(map_->servers.size());
   handshakes_[hello.server - 1] = {.directory = hello.directory,
                                    .when = now,
-                                   .server = theirs.servers[hello.server - 1]};
+                                   .server = theirs.servers[hello.server - 1],
+                                   .offered = hello.levels.offered};
   if (self_ != 1 || learned_ != nullptr) return absl::OkStatus();
-  handshakes_[0] = {
-      .directory = directory_, .when = now, .server = map_->servers[0]};
+  handshakes_[0] = {.directory = directory_,
+                    .when = now,
+                    .server = map_->servers[0],
+                    .offered = OwnLevels().offered};
   std::vector<uint64_t> directories;
   std::vector<Server> founders;
+  FeatureLevel level = kMaxLevel;
   for (const LastHandshake& handshake : handshakes_) {
     if (now - handshake.when > kPresent) return absl::OkStatus();
     directories.push_back(handshake.directory);
+    level = std::min(level, std::max(handshake.offered, kFirstLevel));
     founders.push_back(handshake.server);
   }
   Map list = *map_;
   list.servers = std::move(founders);
   LISSOM_ASSIGN_OR_RETURN(list, PlaceOnFounders(std::move(list)));
-  learned_ = std::make_shared<const Map>(CreateCluster(list, directories));
+  learned_ =
+      std::make_shared<const Map>(CreateCluster(list, directories, level));
   return absl::OkStatus();
 }
 

@@ -51,6 +51,7 @@ class Membership {
     // address. The servers of a cluster try a handshake every second, so such a
     // conflict shows soon. Later the server has data of its own.
     absl::Duration alone_until = -absl::InfiniteDuration();
+    bool keep_level = false;  // It offers no higher level than its map has.
   };
   explicit Membership(const Options& options);
 
@@ -95,9 +96,11 @@ class Membership {
     uint64_t directory = 0;
     absl::Duration when = -absl::InfiniteDuration();
     Server server = {};  // As its own map describes it.
+    FeatureLevel offered = kFirstLevel;
   };
 
   void SetMap(std::shared_ptr<const Map> map);
+  LevelRange OwnLevels() const;
   // Returns null if the bytes are not a valid map.
   std::shared_ptr<const Map> Decode(std::string_view map) const;
   absl::Status Refusal(const Hello& hello, const Map& theirs,
@@ -109,6 +112,7 @@ class Membership {
                              absl::Duration now);
 
   const uint64_t directory_;
+  const bool keep_level_;
   const absl::Duration alone_until_;
   const Server joining_;
   const std::string old_map_;

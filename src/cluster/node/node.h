@@ -129,6 +129,10 @@ class Node final : public Receiver, private Controller::Workers {
   // The newest report of each server, from server 1 on. The list may be too
   // short.
   std::vector<ServerReport> Reports() const { return controller_.Reports(); }
+  // See LevelRise::HeldBackBy.
+  std::vector<ServerNumber> LevelHeldBackBy() const {
+    return controller_.LevelHeldBackBy();
+  }
   // See Scaler.
   size_t servers_wanted() const { return controller_.servers_wanted(); }
 

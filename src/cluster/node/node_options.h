@@ -77,6 +77,7 @@ struct NodeOptions {
   // Those that are not empty replace what the map says of this server.
   std::string rack = {};
   std::string data_center = {};
+  bool keep_level = false;  // See ClusterOptions.
 };
 
 }  // namespace lissom::cluster

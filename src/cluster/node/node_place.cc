@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "src/cluster/map/check_step.h"
 #include "src/cluster/map/placement.h"
+#include "src/cluster/map/voters.h"
 #include "util/status_macros.h"
 
 namespace lissom::cluster {
@@ -96,14 +97,17 @@ absl::StatusOr<StoredPlace> ChoosePlace(const StoredPlace& stored,
   if (place.map->servers.size() ==
       1) {  // There is no other server to wait for.
     place.map = std::make_shared<const Map>(
-        CreateCluster(*place.map, {place.directory}));
+        CreateCluster(*place.map, {place.directory},
+                      options.keep_level ? kFirstLevel : kMaxLevel));
+    place.accepted = place.map->level;
   }
   return place;
 }
 
 // The first directory is as random as a new number.
-Map CreateCluster(const Map& list, const std::vector<uint64_t>& directories) {
-  Map map = list;
+Map CreateCluster(const Map& list, const std::vector<uint64_t>& directories,
+                  FeatureLevel level) {
+  Map map = StartAtLevel(list, level);
   map.cluster = directories[0];
   for (size_t i = 0; i < directories.size(); ++i) {
     map.servers[i].directory = directories[i];

@@ -23,7 +23,8 @@ absl::StatusOr<StoredPlace> ChoosePlace(const StoredPlace& stored,
 
 // The first map of a cluster that exists: that of the list of servers, with
 // their directories, in the order of their numbers.
-Map CreateCluster(const Map& list, const std::vector<uint64_t>& directories);
+Map CreateCluster(const Map& list, const std::vector<uint64_t>& directories,
+                  FeatureLevel level = kMaxLevel);
 
 // Returns the map of a list of servers with the replicas placed by the weights,
 // racks and data centres that these servers have in it.

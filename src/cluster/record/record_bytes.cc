@@ -23,8 +23,9 @@ absl::StatusOr<uint8_t> ReadHead(Decoder* decoder, RecordKind kind,
     return Damaged("record", bytes);
   }
   if (local > max_local || found != static_cast<uint8_t>(kind)) {
-    return absl::UnimplementedError(absl::StrCat(
-        "a newer version has written this record: ", Escape(bytes)));
+    return absl::UnimplementedError(
+        absl::StrCat("this record was written by a later version of lissom: ",
+                     Escape(bytes)));
   }
   return local;
 }

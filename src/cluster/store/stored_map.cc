@@ -27,21 +27,38 @@ absl::StatusOr<std::optional<std::string>> Read(DB& db, const char* key) {
   return std::optional<std::string>(std::move(value));
 }
 
-std::string EncodeDirectory(uint64_t directory) {
+// Release 0.2.0 reads the directory's number first. If that is no varint, it
+// prints the bytes and ends without a change. So they say what is wrong.
+constexpr std::string_view kLevelMark = "written by a later version of lissom ";
+
+std::string EncodeDirectory(uint64_t directory, FeatureLevel accepted) {
   std::string bytes;
+  if (accepted != kFirstLevel) {
+    bytes = kLevelMark;
+    AppendVarint64(&bytes, accepted);
+  }
   AppendVarint64(&bytes, directory);
   return bytes;
 }
 
-absl::StatusOr<uint64_t> DecodeDirectory(std::string_view bytes) {
-  Decoder decoder(bytes);
-  uint64_t directory = 0;
-  if (!decoder.ReadVarint64(&directory) || directory == 0 ||
-      EncodeDirectory(directory) != bytes) {
+absl::Status DecodeDirectory(std::string_view bytes, StoredPlace* place) {
+  const bool is_marked = bytes.starts_with(kLevelMark);
+  Decoder decoder(bytes.substr(is_marked ? kLevelMark.size() : 0));
+  if (is_marked && decoder.ReadVarint32(&place->accepted) &&
+      place->accepted > kMaxLevel) {
+    return absl::UnimplementedError(absl::StrCat(
+        "this directory was written by a later version of lissom: it has "
+        "feature level ",
+        place->accepted, ", and this version knows the levels up to ",
+        kMaxLevel));
+  }
+  if (!decoder.ReadVarint64(&place->directory) || place->directory == 0 ||
+      place->accepted < kFirstLevel ||
+      EncodeDirectory(place->directory, place->accepted) != bytes) {
     return absl::DataLossError(
         absl::StrCat("not the number of a directory: ", Escape(bytes)));
   }
-  return directory;
+  return absl::OkStatus();
 }
 
 std::string EncodeFailure(const absl::Status& failure) {
@@ -67,7 +84,7 @@ absl::StatusOr<StoredPlace> ReadPlace(DB& db) {
   StoredPlace place;
   LISSOM_ASSIGN_OR_RETURN(const auto directory, Read(db, kDirectoryKey));
   if (directory.has_value()) {
-    LISSOM_ASSIGN_OR_RETURN(place.directory, DecodeDirectory(*directory));
+    LISSOM_RETURN_IF_ERROR(DecodeDirectory(*directory, &place));
   }
   LISSOM_ASSIGN_OR_RETURN(const auto map, Read(db, kMapKey));
   if (map.has_value()) {
@@ -83,7 +100,7 @@ absl::StatusOr<StoredPlace> ReadPlace(DB& db) {
 absl::Status StorePlace(DB& db, const StoredPlace& place) {
   WriteBatch batch;
   if (place.directory != 0) {
-    batch.Put(kDirectoryKey, EncodeDirectory(place.directory));
+    batch.Put(kDirectoryKey, EncodeDirectory(place.directory, place.accepted));
   }
   if (place.map != nullptr) batch.Put(kMapKey, EncodeMap(*place.map));
   if (place.vote.has_value()) batch.Put(kVoteKey, *place.vote);

@@ -27,9 +27,13 @@ struct StoredPlace {
   std::optional<std::string> vote = std::nullopt;  // See MapConsensus::Load.
   // Why the server must not start with this directory again. OK if it may.
   absl::Status failure = absl::OkStatus();
+  // The highest feature level that the server has accepted. It is stored with
+  // `directory`, in a way that versions which do not know it refuse.
+  FeatureLevel accepted = kFirstLevel;
 };
 
-// kDataLoss: something is damaged.
+// kDataLoss: something is damaged. kUnimplemented: it was written by a later
+// version.
 absl::StatusOr<StoredPlace> ReadPlace(DB& db);
 
 // Stores the fields of `place` that are set, in one durable batch. The other

@@ -33,6 +33,24 @@ uint32_t Checksum(std::string_view body) {
   return static_cast<uint32_t>(Hash64(body));
 }
 
+// Release 0.2.0 refuses a handshake with a new field, but never reads the
+// version of the map in its heartbeats. So the levels are in the three highest
+// bytes of that number: max, min, offered. Release 0.2.0 sends zeros there.
+constexpr int kLevelsShift = 40;
+constexpr uint64_t kVersionMask = (uint64_t{1} << kLevelsShift) - 1;
+
+uint64_t PackLevels(const LevelRange& levels) {
+  if (levels == kOnlyFirstLevel) return 0;
+  return uint64_t{levels.max << 16 | levels.min << 8 | levels.offered}
+         << kLevelsShift;
+}
+
+LevelRange UnpackLevels(uint64_t packed) {
+  const auto bytes = static_cast<FeatureLevel>(packed >> kLevelsShift);
+  if (bytes == 0) return kOnlyFirstLevel;
+  return {.min = bytes >> 8 & 255, .max = bytes >> 16, .offered = bytes & 255};
+}
+
 // --- Encoding ----------------------------------------------------------------
 
 void EncodeServer(const Server& server, proto::Server* to) {
@@ -137,6 +155,8 @@ absl::StatusOr<Frame> DecodeHello(std::string_view bytes) {
     hello.is_waiting = from.is_waiting();
     if (from.has_wanted()) hello.wanted = from.wanted();
   }
+  hello.levels = UnpackLevels(hello.heartbeats.map);
+  hello.heartbeats.map &= kVersionMask;
   if (from.has_joins()) {
     LISSOM_ASSIGN_OR_RETURN(hello.joins, DecodeServer(from.joins()));
   }
@@ -191,6 +211,8 @@ std::string EncodeHello(const Hello& hello) {
     if (hello.is_waiting) to->set_is_waiting(true);
     if (hello.wanted.has_value()) to->set_wanted(*hello.wanted);
   }
+  to->mutable_heartbeats()->set_map((hello.heartbeats.map & kVersionMask) |
+                                    PackLevels(hello.levels));
   if (hello.joins.has_value()) EncodeServer(*hello.joins, to->mutable_joins());
   return Encode(frame);
 }

@@ -13,6 +13,19 @@
 
 namespace lissom::cluster {
 
+// The feature levels of a server.
+struct LevelRange {
+  // Those at which its version can work.
+  FeatureLevel min = kFirstLevel;
+  FeatureLevel max = kMaxLevel;
+  FeatureLevel offered = kMaxLevel;  // Its cluster may rise to this one.
+
+  bool operator==(const LevelRange&) const = default;
+};
+// Those of release 0.2.0, whose handshake names none.
+inline constexpr LevelRange kOnlyFirstLevel = {kFirstLevel, kFirstLevel,
+                                               kFirstLevel};
+
 struct Hello {
   static constexpr uint32_t kProtocol = 6;
 
@@ -28,6 +41,7 @@ struct Hello {
   // The server wants to join the cluster. `number` is that of the server that
   // it replaces; 0: it replaces none. `map` may be an old one, or empty.
   std::optional<Server> joins = std::nullopt;
+  LevelRange levels = {};
 
   // Where the sender can be reached; see AddressBook. Empty at the first level,
   // and then the next two fields are not sent either.

@@ -39,6 +39,7 @@ struct MapMessage {
   Ballot ballot = {};
   Ballot accepted = {};  // kPrepared: the ballot of `map`; zeros if none.
   std::string map = {};  // EncodeMap. kMap, kPrepared, kAccept.
+  // In a kAsk it may have the level that the sender has accepted (LevelRise).
 
   bool operator==(const MapMessage&) const = default;
 };

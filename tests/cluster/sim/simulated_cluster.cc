@@ -10,7 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "src/cluster/map/check_step.h"
 #include "src/cluster/map/plan.h"
+#include "src/cluster/map/voters.h"
 #include "src/cluster/store/stored_keys.h"
+#include "src/cluster/wire/first_level.h"
 #include "util/strings.h"
 
 namespace lissom::cluster {
@@ -29,9 +31,8 @@ Map FirstMap(size_t servers, size_t copies, FeatureLevel level) {
   }
   Map map = *FixedMap(options);
   map.cluster = 1;
-  map.level = level;
   for (Server& server : map.servers) server.directory = server.number;
-  return map;
+  return StartAtLevel(std::move(map), level);
 }
 
 // Of a record: all but the byte that belongs to one server.
@@ -111,6 +112,7 @@ void SimulatedCluster::StartControl(ServerNumber number) {
            .send = [this,
                     number](const Outgoing& out) { return Send(number, out); },
            .waits_for_catch_up = options_.left_out != Rule::kS4,
+           .keep_level = keep_level_.contains(number),
            .on_map = [this, number](const auto& map) { NoteMap(number, map); },
            .on_failure =
                [this, number](const absl::Status& why) {
@@ -379,6 +381,10 @@ bool SimulatedCluster::Send(ServerNumber from, const Outgoing& outgoing) {
             std::get<ClientAnswer>(outgoing.message.body).reply);
     return true;
   }
+  if (map_->level == kFirstLevel) {
+    const absl::Status status = CheckFirstLevel(outgoing.message);
+    if (!status.ok()) world_.Fail(status.ToString());
+  }
   const Link link(from, outgoing.to);
   if (closed_links_.contains(link)) return false;
   if (IsCut(link) || world_.random.Uniform(1000) < network_.lost) {
@@ -557,6 +563,11 @@ void SimulatedCluster::Kill(ServerNumber number, bool power_cut) {
     world_.After(world_.Delay(network_.latency, network_.spread),
                  [this, other, number] { BreakLink(other, number); });
   }
+}
+
+void SimulatedCluster::KeepLevel(ServerNumber number, bool keep) {
+  keep_level_.erase(number);
+  if (keep) keep_level_.insert(number);
 }
 
 void SimulatedCluster::Cut(ServerNumber from, ServerNumber to, Time end) {

@@ -51,7 +51,10 @@ class SimulatedCluster {
     bool voters = false;                        // See above.
     bool late_maps = true;  // Without voters: some servers learn late of a map.
     Rule left_out = Rule::kNone;
-    FeatureLevel level = kFirstLevel;  // Of the first map.
+    // Of the first map. While it is the first level, each message is checked
+    // against release 0.2.0. Only with voters does the level rise.
+    FeatureLevel level = kMaxLevel;
+    std::set<ServerNumber> keep_level = {};  // See KeepLevel.
   };
 
   explicit SimulatedCluster(const Options& options);
@@ -110,6 +113,8 @@ class SimulatedCluster {
   // killed again.
   void Start(ServerNumber number);
   void Kill(ServerNumber number, bool power_cut);
+  // Sets NodeOptions::keep_level for the next starts of a server.
+  void KeepLevel(ServerNumber number, bool keep);
   // See there for more of them: pauses, and failures of the disk.
   SimulatedServer& server(ServerNumber number) { return *servers_[number - 1]; }
   // Null: the server is down, or there are no voters.
@@ -187,6 +192,7 @@ class SimulatedCluster {
   void EndCall(CallId id, const absl::StatusOr<Reply>& reply);
 
   const Options options_;
+  std::set<ServerNumber> keep_level_ = options_.keep_level;
   World world_;
   Network network_;
   std::shared_ptr<const Map> map_;  // The last one that was decided.

@@ -10,10 +10,12 @@ namespace lissom::cluster {
 namespace {
 
 NodeOptions SimulatedNodeOptions(const World& world, const StoredPlace& place,
-                                 const SimulatedServer& server) {
+                                 const SimulatedServer& server,
+                                 bool keep_level) {
   NodeOptions options;
   options.backup_directory = "/backups";
   options.file_system = server.files();
+  options.keep_level = keep_level;
   options.clock = world.clock;
   options.log = std::make_shared<NullLogger>();
   // A new directory is no old copy, so its server waits for no handshake.
@@ -38,7 +40,8 @@ absl::StatusOr<std::unique_ptr<SimulatedControl>> SimulatedControl::Start(
 
 SimulatedControl::SimulatedControl(Parts parts, const StoredPlace& place)
     : parts_(std::move(parts)),
-      options_(SimulatedNodeOptions(parts_.world, place, parts_.server)),
+      options_(SimulatedNodeOptions(parts_.world, place, parts_.server,
+                                    parts_.keep_level)),
       controller_(
           {.options = options_,
            .db = parts_.server.db(),
@@ -66,8 +69,10 @@ absl::Status SimulatedControl::Begin(const StoredPlace& place) {
     LISSOM_RETURN_IF_ERROR(
         StorePlace(server.db(), {.directory = server.number()}));
   }
-  LISSOM_RETURN_IF_ERROR(controller_.OpenAt(
-      {.directory = server.number(), .map = place.map}, place.vote));
+  LISSOM_RETURN_IF_ERROR(controller_.OpenAt({.directory = server.number(),
+                                             .map = place.map,
+                                             .keep_level = parts_.keep_level},
+                                            place.vote));
   RunAt(now());
   return controller_.Start(*this, server.numbers());
 }

@@ -92,7 +92,7 @@ std::vector<BadMessage> BadMessages() {
                   .versions = {{.event = {{1, 1}, 1}, .value = long_value}}}});
   return {
       {"not a record", [](auto* m) { SetMergeRequest(m, ""); }},
-      {"a newer version has written this record",
+      {"written by a later version",
        [=](auto* m) { SetMergeRequest(m, record); }},
       {"a value of", [=](auto* m) { SetMergeRequest(m, long_version); }},
       {"a key of",
@@ -114,8 +114,7 @@ std::vector<BadMessage> BadMessages() {
        [=](auto* m) { m->mutable_promise()->set_ballot(ballot + "x"); }},
       {"not a record", [](auto* m) { SetWrite(m, "k", ""); }},
       {"not a record", [=](auto* m) { SetWrite(m, "k", record + "x"); }},
-      {"a newer version has written this record",
-       [](auto* m) { SetWrite(m, "k", "\1\1"); }},
+      {"written by a later version", [](auto* m) { SetWrite(m, "k", "\1\1"); }},
       {"a key of 65537 bytes", [=](auto* m) { SetWrite(m, long_key, record); }},
       {"a value of 16777217 bytes",
        [=](auto* m) { SetWrite(m, "k", long_record); }},
