@@ -82,9 +82,9 @@ endif()
 if(LISSOM_CLUSTER)
   lissom_addition(cluster PARTS cluster_map cluster_record cluster_store cluster_wire cluster_proto
     cluster_control cluster_frames cluster_worker cluster_backup cluster_node cluster_restore
-    links member)
+    tls sockets links member)
   target_link_libraries(lissom_cluster
-    PRIVATE absl::strings absl::flat_hash_map PkgConfig::protobuf Threads::Threads)
+    PRIVATE absl::strings absl::flat_hash_map PkgConfig::protobuf PkgConfig::openssl Threads::Threads)
 endif()
 
 if(NOT LISSOM_INSTALL)
@@ -142,7 +142,7 @@ lissom_package(lissom_testing EXPORT lissomTestingTargets
 set(not_installed PATTERN "cluster.h" EXCLUDE)
 if(LISSOM_CLUSTER)
   lissom_package(lissom_cluster EXPORT lissomClusterTargets
-    DESCRIPTION "${PROJECT_DESCRIPTION} (cluster)" REQUIRES lissom PRIVATE protobuf-lite)
+    DESCRIPTION "${PROJECT_DESCRIPTION} (cluster)" REQUIRES lissom PRIVATE protobuf-lite openssl)
   set(not_installed "")
 endif()
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/lissom

@@ -16,9 +16,9 @@
 #include "src/cluster/map/map_bytes.h"
 #include "src/cluster/node/transport.h"
 #include "src/net/links/link_parts.h"
-#include "src/net/links/loop.h"
 #include "src/net/links/outgoing_link.h"
-#include "src/net/links/refusal_log.h"
+#include "src/net/sockets/loop.h"
+#include "src/net/sockets/refusal_log.h"
 #include "util/error.h"
 #include "util/mutex.h"
 #include "util/status_macros.h"
@@ -108,14 +108,18 @@ absl::Status AskOthers(const ReplaceQuestion& question,
   Asker asker(question);
   const std::shared_ptr<Clock> clock = Clock::System();
   const std::map<cluster::ServerNumber, links::LinkFault> no_faults;
-  links::Loop loop(asker);
-  links::RefusalLog log(asker, *clock);
-  const links::LinkParts parts = {.loop = loop,
-                                  .clock = *clock,
-                                  .log = log,
-                                  .receiver = asker,
-                                  .faults = no_faults,
-                                  .limits = {}};
+  LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<net::TlsContext> tls,
+                          net::TlsContext::Load(question.tls.directory));
+  net::Loop loop(asker, "lissom-links");
+  net::RefusalLog log(asker, *clock);
+  const links::LinkParts parts = {
+      .loop = loop,
+      .clock = *clock,
+      .log = log,
+      .receiver = asker,
+      .faults = no_faults,
+      .limits = {},
+      .tls = {.context = tls, .allow_plain = question.tls.allow_plain_links}};
   std::vector<std::shared_ptr<links::OutgoingLink>> links;
   for (const std::string& address : question.through) {
     links.push_back(std::make_shared<links::OutgoingLink>(

@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "lissom/cluster.h"
 #include "src/cluster/map/map.h"
 
 namespace lissom {
@@ -16,6 +17,7 @@ struct ReplaceQuestion {
   cluster::ServerNumber server = 0;       // The server to replace.
   cluster::Map known = {};                // Lists it. May be outdated.
   std::vector<std::string> through = {};  // Where other servers may be.
+  TlsOptions tls = {};
 };
 
 // Returns OK if a new server can replace `question.server`, or if that server

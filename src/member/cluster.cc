@@ -86,6 +86,7 @@ absl::StatusOr<MemberOptions> MemberOptionsOf(const ClusterOptions& options,
   member.backup_directory = options.backup_directory;
   member.advertise = options.advertise;
   member.keep_level = options.keep_level;
+  member.tls = options.tls;
   Options& db = member.db;
   if (db.clock != nullptr) member.clock = db.clock;
   if (db.file_system == nullptr) db.file_system = FileSystem::Posix();
@@ -340,6 +341,10 @@ absl::StatusOr<std::string> Cluster::Restore(const ClusterOptions& options,
                             MemberOptionsOf(options, path));
     return RestoreMember(std::move(member), restore);
   });
+}
+
+absl::Status Cluster::ReloadCertificates() {
+  return impl_->Run([&] { return impl_->member().ReloadCertificates(); });
 }
 
 absl::Status Cluster::Leave(int server) {

@@ -73,6 +73,7 @@ absl::StatusOr<std::unique_ptr<Member>> Member::Open(MemberOptions options) {
 
 // Listen first, so that no database is created if the address is in use.
 absl::Status Member::OpenAll() {
+  LISSOM_ASSIGN_OR_RETURN(tls_, net::TlsContext::Load(options_.tls.directory));
   std::shared_ptr<FileSystem>& files = options_.db.file_system;
   if (files == nullptr) files = FileSystem::Posix();
   LISSOM_RETURN_IF_ERROR(cluster::CheckIsNoPart(*files, options_.directory));
@@ -102,7 +103,9 @@ absl::Status Member::OpenAll() {
   }
   LISSOM_RETURN_IF_ERROR(OpenNode(std::move(join)));
   LISSOM_RETURN_IF_ERROR(node_->Start(transport_));
-  return transport_.Start(*watch_);
+  return transport_.Start(
+      *watch_,
+      {.context = tls_, .allow_plain = options_.tls.allow_plain_links});
 }
 
 absl::Status Member::OpenNode(std::optional<cluster::JoinOptions> rejoins) {
@@ -209,6 +212,16 @@ absl::Status Member::AwaitSettled(absl::Duration timeout) {
     }
     PauseFor(std::min(left, kLook));
   }
+}
+
+absl::Status Member::ReloadCertificates() {
+  if (tls_ == nullptr) {
+    return absl::FailedPreconditionError("this server has no TLS");
+  }
+  LISSOM_ASSIGN_OR_RETURN(const bool distrusts, tls_->Reload());
+  // Open links may rely on the authority that was removed.
+  if (distrusts) transport_.Reconnect();
+  return absl::OkStatus();
 }
 
 absl::Status Member::Close() {

@@ -206,7 +206,8 @@ absl::StatusOr<std::optional<Rejoin>> PutDirectoryAside(
                           JoinInPlaceOf(*place.map, options));
   const absl::Status answer = ask({.server = WantedServer(options),
                                    .known = *place.map,
-                                   .through = join.through});
+                                   .through = join.through,
+                                   .tls = options.tls});
   if (!answer.ok()) {
     return absl::Status(
         answer.code(),

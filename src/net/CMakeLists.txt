@@ -11,6 +11,6 @@ target_compile_definitions(lissom_asio INTERFACE ASIO_STANDALONE ASIO_NO_DEPRECA
 
 pkg_check_modules(openssl REQUIRED IMPORTED_TARGET GLOBAL openssl)
 
-foreach(folder links resp)
+foreach(folder tls sockets links resp)
   add_subdirectory(${folder})
 endforeach()

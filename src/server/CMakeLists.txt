@@ -1,15 +1,15 @@
-# What clients talk to. No header of ours shows Asio.
+# What clients talk to.
 lissom_library(server
-  SRCS access.cc client_port.cc command_table.cc commands.cc conversation.cc key_calls.cc key_commands.cc
+  SRCS access.cc client_port.cc client_stream.cc command_table.cc commands.cc conversation.cc key_calls.cc key_commands.cc
   COLD command_commands.cc connection_commands.cc level_command.cc map_commands.cc
     server_commands.cc settings_file.cc settled_waits.cc users.cc
-  DEPS lissom::cluster_worker lissom::resp lissom::util absl::flat_hash_map absl::strings)
-target_link_libraries(lissom_server PRIVATE lissom::asio PkgConfig::openssl)
+  DEPS lissom::cluster_worker lissom::resp lissom::sockets lissom::util absl::flat_hash_map absl::strings)
+target_link_libraries(lissom_server PRIVATE PkgConfig::openssl)
 target_link_libraries(lissom_server PUBLIC Threads::Threads)
 
 # The program lissomd. All but its main function is a library, for the tests.
 lissom_library(lissomd_parts
-  COLD configuration.cc lissomd_addresses.cc lissomd_flags.cc lissomd_options.cc lissomd_server.cc
+  COLD configuration.cc lissomd_addresses.cc lissomd_flags.cc lissomd_options.cc lissomd_server.cc tls_flags.cc
   DEPS lissom::member lissom::server)
 target_link_libraries(lissom_lissomd_parts PRIVATE lissom::arguments)
 add_executable(lissomd)

@@ -23,6 +23,7 @@
 #include "absl/time/time.h"
 #include "lissom/logger.h"
 #include "src/cluster/wire/message.h"
+#include "src/net/tls/tls_context.h"
 #include "src/server/server_facts.h"
 
 namespace lissom::server {
@@ -37,6 +38,9 @@ struct ClientPortOptions {
   CallCluster call;
   absl::Duration timeout = absl::Seconds(2);  // Of each call and late reply.
   std::shared_ptr<Logger> log;                // Not null.
+  std::shared_ptr<const net::TlsContext> tls = nullptr;  // Null: no TLS.
+  bool allow_plain = false;  // With `tls`: also serves clients without it.
+  absl::Duration tls_timeout = absl::Seconds(10);  // For the handshake.
 };
 
 class ClientPort {

@@ -137,6 +137,23 @@ void AddSecurityFlags(tools::Arguments app, Flags& flags) {
                 "file of users, and ends. The rights are read, write, script "
                 "and admin: app:read,write.")
       .ValueName("NAME:RIGHTS");
+  app.AddOption(
+         "--tls-dir", flags.tls_dir,
+         "Use TLS for clients and between servers, with the files ca.crt, "
+         "tls.crt and tls.key in this directory. SIGHUP reads them again.")
+      .ValueName("DIR");
+  app.AddFlag("--allow-plain-links", flags.allow_plain_links,
+              "With --tls-dir: also work with servers that have no TLS yet.");
+  app.AddFlag("--allow-plain-clients", flags.allow_plain_clients,
+              "With --tls-dir: also serve clients without TLS.");
+  app.AddOption("--make-certificates", flags.make_certificates,
+                "Makes a directory for --tls-dir in DIR for each of --names, "
+                "and ends. It uses the authority in DIR, or creates one.")
+      .ValueName("DIR");
+  app.AddOption("--names", flags.names,
+                "The servers that need a certificate. A plus joins several "
+                "names of one server: db1+10.0.0.1,db2+10.0.0.2.")
+      .ValueName("A,B,C");
 }
 
 void AddBackupFlags(tools::Arguments app, Flags& flags) {

@@ -21,6 +21,7 @@
 #include "src/member/weight.h"
 #include "src/server/lissomd_addresses.h"
 #include "src/server/lissomd_flags.h"
+#include "src/server/tls_flags.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -156,6 +157,9 @@ CommandLine::Task TaskOf(const Flags& flags) {
   if (!flags.make_user.empty()) {
     return [user = flags.make_user] { return MakeUser(user); };
   }
+  if (!flags.make_certificates.empty()) {
+    return [flags] { return RunMakeCertificates(flags); };
+  }
   return nullptr;
 }
 
@@ -180,6 +184,7 @@ absl::StatusOr<LissomdOptions> OptionsOf(const Flags& flags) {
     return absl::InvalidArgumentError("--dir is required");
   }
   LissomdOptions options;
+  LISSOM_RETURN_IF_ERROR(ParseTls(flags, &options));
   if (!flags.users.empty()) {
     LISSOM_ASSIGN_OR_RETURN(options.users, Users::Load(flags.users));
   }

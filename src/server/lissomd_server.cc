@@ -138,6 +138,8 @@ absl::Status LissomdServer::Serve(const LissomdOptions& options,
           },
       .timeout = options.timeout,
       .log = std::move(log)};
+  serving.tls = member.tls();
+  serving.allow_plain = options.allow_plain_clients;
   return port_->Serve(std::move(serving));
 }
 
@@ -156,6 +158,9 @@ void LissomdServer::Reload() {
                                          status.message()));
   };
   if (users_ != nullptr) report("users", users_->Reload());
+  if (member_->tls() != nullptr) {
+    report("certificates", member_->ReloadCertificates());
+  }
 }
 
 std::string LissomdServer::DescribeJson() const {

@@ -42,7 +42,7 @@ class Receiver {
   virtual void Receive(ServerNumber from, uint64_t link,
                        std::vector<Message> messages) = 0;
   // The outgoing link to `server` broke, or could not be opened: what was sent
-  // on it may be lost.
+  // on it may be lost. If it throws, it is called again.
   virtual void LoseLink(ServerNumber server) = 0;
   // The outgoing link to `server` is open from now on, until LoseLink. While it
   // is not, the server can still be heard: its own link to this one may be

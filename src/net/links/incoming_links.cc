@@ -1,6 +1,7 @@
 #include "src/net/links/incoming_links.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
@@ -10,6 +11,7 @@
 #include "src/cluster/wire/frames.h"
 #include "src/cluster/wire/hello.h"
 #include "src/cluster/wire/message.h"
+#include "src/net/links/connection.h"
 #include "src/net/links/link_fault.h"
 #include "util/guarded.h"
 
@@ -21,19 +23,21 @@ using cluster::ServerNumber;
 
 class IncomingLinks::Link final : public Connection {
  public:
-  Link(IncomingLinks& links, std::shared_ptr<Socket> socket)
-      : Connection(links.parts_.loop, std::move(socket)),
+  Link(IncomingLinks& links, std::string from)
+      : Connection(links.parts_, Kind::kAccepted),
         links_(links),
-        from_(peer()),
+        from_(std::move(from)),
         late_(links.parts_.loop, links.parts_.clock,
               [this](std::vector<Message> messages) {
                 links_.parts_.receiver.Receive(server_, number_,
                                                std::move(messages));
               }) {}
 
-  void Start() {
+  void Start(std::unique_ptr<net::Socket> socket) {
+    Accept(std::move(socket));
     SetDeadline(links_.parts_.limits.handshake,
-                absl::AbortedError("it did not greet"));
+                absl::DeadlineExceededError(
+                    "it did not complete its handshake in time"));
     Read();
   }
 
@@ -58,8 +62,8 @@ class IncomingLinks::Link final : public Connection {
           absl::StrCat("it refuses this server: ", refusal->status.message()));
     }
     return absl::DataLossError(server_ == 0
-                                   ? "it sent something before its greeting"
-                                   : "it greeted twice");
+                                   ? "it sent something before its handshake"
+                                   : "it sent a second handshake");
   }
 
   absl::Status Handshake(const Hello& hello) {
@@ -73,7 +77,7 @@ class IncomingLinks::Link final : public Connection {
     }
     if (!number.ok()) {
       refusal_ = number.status();
-      Write(cluster::EncodeRefusal(refusal_, receiver.OwnHello().map));
+      Send(cluster::EncodeRefusal(refusal_, receiver.OwnHello().map));
       return absl::OkStatus();
     }
     number_ = *number;
@@ -81,12 +85,12 @@ class IncomingLinks::Link final : public Connection {
     ClearDeadline();
     AllowLargeFrames();
     links_.Open(server_, std::static_pointer_cast<Link>(shared_from_this()));
-    Write(cluster::EncodeHello(receiver.OwnHello()));
+    Send(cluster::EncodeHello(receiver.OwnHello()));
     return absl::OkStatus();
   }
 
   // Closes the connection once a refusal has been sent.
-  absl::Status Written() override { return refusal_; }
+  absl::Status Sent() override { return refusal_; }
 
   void Closed(const absl::Status& why) override {
     late_.Clear();
@@ -110,21 +114,24 @@ IncomingLinks::IncomingLinks(const LinkParts& parts,
                              std::function<void(ServerNumber)> handshake_done)
     : parts_(parts), handshake_done_(std::move(handshake_done)) {}
 
-void IncomingLinks::Add(absl::StatusOr<std::shared_ptr<Socket>> socket) {
+void IncomingLinks::Add(absl::StatusOr<std::unique_ptr<net::Socket>> socket) {
   if (!socket.ok()) {
     return parts_.log.Tell(0, absl::StrCat("cannot accept connections: ",
                                            socket.status().message()));
   }
-  const auto link = std::make_shared<Link>(*this, *std::move(socket));
+  const std::optional<net::SocketAddress> peer = (*socket)->peer();
+  if (!peer.has_value()) return;  // It has already disconnected.
+  const auto link = std::make_shared<Link>(*this, peer->host());
   strangers_.push_back(link);
   const absl::Status started = Guarded([&] {
-    link->Start();
+    link->Start(*std::move(socket));
     return absl::OkStatus();
   });
   if (!started.ok()) return link->Close(started);
   if (strangers_.size() <= parts_.limits.strangers) return;
   const std::shared_ptr<Link> oldest = strangers_.front();
-  oldest->Close(absl::AbortedError("too many connections have not greeted"));
+  oldest->Close(absl::AbortedError(
+      "too many connections have not completed a handshake"));
 }
 
 // The earlier link is closed before the new one brings its first message.

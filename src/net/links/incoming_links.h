@@ -16,7 +16,7 @@
 #include "absl/status/statusor.h"
 #include "src/cluster/map/map.h"
 #include "src/net/links/link_parts.h"
-#include "src/net/links/loop.h"
+#include "src/net/sockets/socket.h"
 
 namespace lissom::links {
 
@@ -29,7 +29,7 @@ class IncomingLinks {
   IncomingLinks& operator=(const IncomingLinks&) = delete;
 
   // Adds a connection that Port has accepted, or logs the error.
-  void Add(absl::StatusOr<std::shared_ptr<Socket>> socket);
+  void Add(absl::StatusOr<std::unique_ptr<net::Socket>> socket);
   // The servers that have a link.
   std::vector<cluster::ServerNumber> servers() const;
   void Close(cluster::ServerNumber server, const absl::Status& why);

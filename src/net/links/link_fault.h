@@ -9,7 +9,7 @@
 
 #include "absl/time/time.h"
 #include "lissom/clock.h"
-#include "src/net/links/loop.h"
+#include "src/net/sockets/loop.h"
 
 namespace lissom::links {
 
@@ -28,7 +28,7 @@ struct LinkFault {
 template <typename Thing>
 class DelayLine {
  public:
-  DelayLine(Loop& loop, Clock& clock, std::function<void(Thing)> forward)
+  DelayLine(net::Loop& loop, Clock& clock, std::function<void(Thing)> forward)
       : clock_(clock),
         forward_(std::move(forward)),
         timer_(loop, [this] { ForwardNext(); }) {}
@@ -58,7 +58,7 @@ class DelayLine {
   Clock& clock_;
   const std::function<void(Thing)> forward_;
   std::deque<std::pair<absl::Duration, Thing>> things_;
-  Timer timer_;
+  net::Timer timer_;
 };
 
 }  // namespace lissom::links

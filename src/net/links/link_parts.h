@@ -4,14 +4,17 @@
 
 #include <cstddef>
 #include <map>
+#include <memory>
 
 #include "absl/time/time.h"
 #include "lissom/clock.h"
 #include "src/cluster/map/map.h"
 #include "src/cluster/node/transport.h"
 #include "src/net/links/link_fault.h"
-#include "src/net/links/loop.h"
-#include "src/net/links/refusal_log.h"
+#include "src/net/sockets/address.h"
+#include "src/net/sockets/loop.h"
+#include "src/net/sockets/refusal_log.h"
+#include "src/net/tls/tls_context.h"
 
 namespace lissom::links {
 
@@ -27,14 +30,21 @@ struct LinkLimits {
   size_t strangers = 64;
 };
 
+struct LinkTls {
+  std::shared_ptr<const net::TlsContext> context = nullptr;  // Null: no TLS.
+  bool allow_plain = false;  // TlsOptions::allow_plain_links.
+};
+
 // All these objects outlive the links, and are used in the loop's thread.
 struct LinkParts {
-  Loop& loop;
+  net::Loop& loop;
   Clock& clock;
-  RefusalLog& log;
+  net::RefusalLog& log;
   cluster::Receiver& receiver;
   const std::map<cluster::ServerNumber, LinkFault>& faults;
   LinkLimits limits;
+  LinkTls tls = {};
+  net::Resolver resolver = net::Resolve;
 
   LinkFault FaultOf(cluster::ServerNumber server) const {
     const auto it = faults.find(server);

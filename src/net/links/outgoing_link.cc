@@ -2,12 +2,15 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <utility>
 #include <variant>
 
 #include "absl/strings/str_cat.h"
 #include "src/cluster/wire/frames.h"
 #include "src/cluster/wire/hello.h"
+#include "src/net/links/connection.h"
+#include "src/net/sockets/insist.h"
 #include "util/guarded.h"
 
 namespace lissom::links {
@@ -17,16 +20,34 @@ using cluster::Hello;
 // One connection, from the first packet to its end.
 class OutgoingLink::Attempt final : public Connection {
  public:
-  explicit Attempt(OutgoingLink& link)
-      : Connection(link.parts_.loop), link_(link) {}
+  Attempt(OutgoingLink& link, bool plain)
+      : Connection(link.parts_,
+                   plain ? Kind::kConnectsPlain : Kind::kConnectsWithTls),
+        link_(link),
+        plain_(plain) {}
 
   void Start() {
     const absl::Duration time = link_.parts_.limits.handshake;
     SetDeadline(time, absl::AbortedError(absl::StrCat(
                           "no answer within ", absl::FormatDuration(time))));
-    Connect(link_.address());
+    ConnectIfResolved();
   }
-  void Send(std::string frames) { Write(std::move(frames)); }
+  void ConnectIfResolved() {
+    if (resolved_) return;
+    Step([this]() -> absl::Status {
+      std::optional<net::Resolved> found = link_.lookup_.Take();
+      if (!found.has_value()) return absl::OkStatus();
+      resolved_ = true;
+      if (!found->ok()) return found->status();
+      Connect(**std::move(found));
+      return absl::OkStatus();
+    });
+  }
+  using Connection::Send;
+  // Whether it has offered TLS to a peer that has not answered in kind.
+  bool found_no_tls() const {
+    return connected_ && !plain_ && !peer_speaks_tls();
+  }
   bool connected() const { return connected_; }
   // Whether the peer has sent a frame, which shows that it is a server.
   bool answered() const { return answered_; }
@@ -34,7 +55,8 @@ class OutgoingLink::Attempt final : public Connection {
  private:
   absl::Status Connected() override {
     connected_ = true;
-    Write(cluster::EncodeHello(link_.parts_.receiver.OwnHello()));
+    Read();
+    Send(cluster::EncodeHello(link_.parts_.receiver.OwnHello()));
     return absl::OkStatus();
   }
 
@@ -46,7 +68,8 @@ class OutgoingLink::Attempt final : public Connection {
       if (const auto* refusal = std::get_if<cluster::Refusal>(&frame)) {
         link_.parts_.receiver.TakeRefusal(link_.server_.number, refusal->status,
                                           refusal->map);
-        if (link_.server_.number == 0 && refusal->map.empty()) {
+        if (link_.server_.number == 0 && refusal->map.empty() &&
+            !absl::IsUnauthenticated(refusal->status)) {
           return absl::FailedPreconditionError(
               "it is joining a cluster, too. If it waits for this server, let "
               "one of the two join a server that is in the cluster. A cluster "
@@ -57,18 +80,19 @@ class OutgoingLink::Attempt final : public Connection {
                                          refusal->status.message()));
       }
     }
-    return absl::DataLossError("it sent what nobody has asked for");
+    return absl::DataLossError("it sent a frame out of turn");
   }
 
   absl::Status Handshake(const Hello& hello) {
     refusal_ = Check(hello);
     if (!refusal_.ok()) {
-      Write(cluster::EncodeRefusal(refusal_,
-                                   link_.parts_.receiver.OwnHello().map));
+      Send(cluster::EncodeRefusal(refusal_,
+                                  link_.parts_.receiver.OwnHello().map));
       return absl::OkStatus();
     }
     // Unavailable: it is not worth a line in the log.
-    if (link_.server_.number == 0) return absl::UnavailableError("greeted");
+    if (link_.server_.number == 0)
+      return absl::UnavailableError("the handshake is over");
     ClearDeadline();
     link_.Linked();
     return absl::OkStatus();
@@ -84,7 +108,7 @@ class OutgoingLink::Attempt final : public Connection {
     return link_.parts_.receiver.Handshake(hello).status();
   }
 
-  absl::Status Written() override {
+  absl::Status Sent() override {
     if (link_.linked_) link_.SendWaiting();
     return refusal_;  // A refusal has been sent by now, so close.
   }
@@ -92,6 +116,8 @@ class OutgoingLink::Attempt final : public Connection {
   void Closed(const absl::Status& why) override { link_.Lose(why); }
 
   OutgoingLink& link_;
+  const bool plain_;
+  bool resolved_ = false;
   bool connected_ = false;
   bool answered_ = false;
   absl::Status refusal_;  // Why this server refuses the other one.
@@ -103,6 +129,10 @@ OutgoingLink::OutgoingLink(const LinkParts& parts, cluster::Server server)
       random_(SystemSeed()),
       queue_(std::make_shared<SendQueue>(parts.limits.waiting_bytes,
                                          [this] { Wake(); })),
+      lookup_(parts.loop, parts.resolver, server_.address,
+              [this] {
+                if (const auto attempt = attempt_) attempt->ConnectIfResolved();
+              }),
       retry_(parts.loop, [this] { Connect(); }),
       late_(parts.loop, parts.clock,
             [this](std::string frames) { attempt_->Send(std::move(frames)); }) {
@@ -116,7 +146,9 @@ void OutgoingLink::Connect() {
   }
   std::shared_ptr<Attempt> attempt;  // attempt_ is reset if it fails at once.
   const absl::Status status = Guarded([&] {
-    attempt = std::make_shared<Attempt>(*this);
+    attempt =
+        std::make_shared<Attempt>(*this, std::exchange(next_is_plain_, false) ||
+                                             parts_.tls.context == nullptr);
     attempt_ = attempt;
     attempt->Start();
     return absl::OkStatus();
@@ -137,14 +169,16 @@ void OutgoingLink::Linked() {
 // Nothing may fail before WaitAndConnect has scheduled the next attempt.
 void OutgoingLink::Lose(const absl::Status& why) {
   const bool answered = attempt_ == nullptr || attempt_->answered();
+  next_is_plain_ =
+      parts_.tls.allow_plain && attempt_ != nullptr && attempt_->found_no_tls();
   queue_->Close();
   late_.Clear();
   attempt_ = nullptr;
   const bool was_linked = std::exchange(linked_, false);
-  WaitAndConnect();
+  next_is_plain_ ? retry_.Start(absl::ZeroDuration()) : WaitAndConnect();
   TellLost();
   // While a cluster is created its servers refuse each other for a moment.
-  if (absl::IsUnavailable(why)) return;
+  if (absl::IsUnavailable(why) || next_is_plain_) return;
   const std::string trouble =
       answered ? std::string(why.message()) : NoAnswer(why);
   parts_.log.Tell(server_.number,
@@ -158,7 +192,8 @@ void OutgoingLink::Lose(const absl::Status& why) {
 std::string OutgoingLink::NoAnswer(const absl::Status& why) const {
   std::string text(absl::IsDataLoss(why) ? "no lissom server listens there"
                                          : why.message());
-  if (server_.number == 0) {
+  if (server_.number == 0 && !absl::IsUnauthenticated(why) &&
+      !absl::IsNotFound(why)) {
     text +=
         ". Is this its port for other servers? With lissomd, that is the port "
         "for clients + 10000";
@@ -171,9 +206,11 @@ std::string OutgoingLink::Name() const {
   return absl::StrCat("server ", server_.number, " at ", address());
 }
 
-// Nothing is sent to a server without a number, so nothing is lost.
+// Nothing is sent to a server without a number, so nothing is lost. A receiver
+// that missed the news would wait for lost messages.
 void OutgoingLink::TellLost() {
-  if (server_.number != 0) parts_.receiver.LoseLink(server_.number);
+  if (server_.number == 0) return;
+  net::Insist([this] { parts_.receiver.LoseLink(server_.number); });
 }
 
 // The wait is random, so that servers which lost their link at the same moment
@@ -202,7 +239,7 @@ void OutgoingLink::Hurry() {
 void OutgoingLink::Reconnect() {
   if (attempt_ == nullptr) return;
   // Unavailable: it is not worth a line in the log.
-  attempt_->Close(absl::UnavailableError("this server greets anew"));
+  attempt_->Close(absl::UnavailableError("this server repeats its handshakes"));
 }
 
 void OutgoingLink::End() {
@@ -230,7 +267,7 @@ void OutgoingLink::SendWaiting() {
     const LinkFault fault = parts_.FaultOf(server_.number);
     if (fault.drop) continue;
     late_.Add(std::move(frames), fault.delay);
-    if (fault.delay == absl::ZeroDuration()) return;  // Written calls again.
+    if (fault.delay == absl::ZeroDuration()) return;  // Sent calls again.
   }
 }
 

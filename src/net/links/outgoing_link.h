@@ -8,6 +8,9 @@
 // cluster. Then the link only repeats the handshake, and is never linked. The
 // receiver gets the other server's answers.
 //
+// Each attempt resolves the address anew. If plain links are allowed beside
+// TLS, an attempt that gets no answer in TLS is followed by one in plain text.
+//
 // Threads: in the loop.
 #ifndef LISSOM_SRC_NET_LINKS_OUTGOING_LINK_H_
 #define LISSOM_SRC_NET_LINKS_OUTGOING_LINK_H_
@@ -20,8 +23,9 @@
 #include "src/cluster/map/map.h"
 #include "src/net/links/link_fault.h"
 #include "src/net/links/link_parts.h"
-#include "src/net/links/loop.h"
 #include "src/net/links/send_queue.h"
+#include "src/net/sockets/lookup.h"
+#include "src/net/sockets/loop.h"
 #include "util/random.h"
 
 namespace lissom::links {
@@ -76,8 +80,10 @@ class OutgoingLink final : public std::enable_shared_from_this<OutgoingLink> {
   const std::shared_ptr<SendQueue> queue_;
   std::shared_ptr<Attempt> attempt_;  // Null between attempts.
   bool linked_ = false;
+  bool next_is_plain_ = false;
+  net::Lookup lookup_;
   absl::Duration wait_ = kMinWait;
-  Timer retry_;
+  net::Timer retry_;
   DelayLine<std::string> late_;
 };
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "src/net/links/insist.h"
+#include "src/net/sockets/insist.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 
@@ -12,13 +12,13 @@ using cluster::ServerNumber;
 
 TcpTransport::TcpTransport(TcpTransportOptions options)
     : options_(std::move(options)),
-      loop_(*options_.log),
+      loop_(*options_.log, "lissom-links"),
       log_(*options_.log, *options_.clock) {}
 
 TcpTransport::~TcpTransport() { Stop(); }
 
 absl::Status TcpTransport::Listen(const std::string& address) {
-  LISSOM_ASSIGN_OR_RETURN(port_, Port::Open(loop_, address));
+  LISSOM_ASSIGN_OR_RETURN(port_, net::Port::Open(loop_, address));
   return absl::OkStatus();
 }
 
@@ -26,13 +26,15 @@ uint16_t TcpTransport::port() const {
   return port_ == nullptr ? 0 : port_->number();
 }
 
-absl::Status TcpTransport::Start(cluster::Receiver& receiver) {
+absl::Status TcpTransport::Start(cluster::Receiver& receiver, LinkTls tls) {
   parts_.emplace(LinkParts{.loop = loop_,
                            .clock = *options_.clock,
                            .log = log_,
                            .receiver = receiver,
                            .faults = faults_,
-                           .limits = options_.limits});
+                           .limits = options_.limits,
+                           .tls = std::move(tls),
+                           .resolver = options_.resolver});
   incoming_.emplace(*parts_, [this](ServerNumber server) {
     const auto link = outgoing_.find(server);
     if (link != outgoing_.end()) link->second->Hurry();
@@ -70,13 +72,14 @@ bool TcpTransport::Send(ServerNumber to,
 // few bytes of memory.
 template <typename Step>
 void TcpTransport::Ensure(Step step) {
-  Insist([&] { loop_.Post([step] { Insist(step); }); });
+  net::Insist([&] { loop_.Post([step] { net::Insist(step); }); });
 }
 
 void TcpTransport::Reconnect() {
   Ensure([this] {
     for (const auto& [server, link] : outgoing_) link->Reconnect();
-    incoming_->CloseAll(absl::UnavailableError("this server greets anew"));
+    incoming_->CloseAll(
+        absl::UnavailableError("this server repeats its handshakes"));
   });
 }
 
@@ -103,7 +106,7 @@ void TcpTransport::TakeServers() {
     servers.swap(new_servers_);
   }
   if (!servers.has_value()) return;  // An earlier task has taken them.
-  Insist([&] {
+  net::Insist([&] {
     Servers by_number;
     for (const cluster::Server& server : *servers) {
       by_number.emplace(server.number, server);

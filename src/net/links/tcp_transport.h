@@ -10,8 +10,8 @@
 // its own mutex, which is held only to look up a queue or to swap the table. So
 // Send never waits for the loop.
 //
-// Nothing is encrypted, and any peer that knows the cluster's numbers can
-// complete the handshake. Use it only in private networks.
+// Without TLS, any peer that knows the cluster's numbers can complete the
+// handshake.
 //
 // Threads: thread-safe, but one thread must call Listen, Start and Stop. The
 // transport's own thread does all work except encoding, and is the only one
@@ -35,10 +35,11 @@
 #include "src/net/links/incoming_links.h"
 #include "src/net/links/link_fault.h"
 #include "src/net/links/link_parts.h"
-#include "src/net/links/loop.h"
 #include "src/net/links/outgoing_link.h"
-#include "src/net/links/refusal_log.h"
 #include "src/net/links/send_queue.h"
+#include "src/net/sockets/loop.h"
+#include "src/net/sockets/port.h"
+#include "src/net/sockets/refusal_log.h"
 #include "util/mutex.h"
 
 namespace lissom::links {
@@ -47,6 +48,7 @@ struct TcpTransportOptions {
   std::shared_ptr<Logger> log;  // Not null.
   std::shared_ptr<Clock> clock = Clock::System();
   LinkLimits limits = {};
+  net::Resolver resolver = net::Resolve;
 };
 
 class TcpTransport final : public cluster::Transport {
@@ -64,11 +66,10 @@ class TcpTransport final : public cluster::Transport {
   // Begins to accept connections, and to connect to the servers that SetServers
   // names, before or after this call. Call it once, after Listen. `receiver`
   // outlives Stop. kResourceExhausted, kInternal: no thread could be started.
-  absl::Status Start(cluster::Receiver& receiver);
+  absl::Status Start(cluster::Receiver& receiver, LinkTls tls = {});
 
   // Closes all links. After it returns, `receiver` is no longer called. Do not
-  // call it from the receiver's functions. If the name of a server is being
-  // looked up, the destructor waits for the answer.
+  // call it from the receiver's functions. It does not wait for name servers.
   void Stop();
 
   // Transport. No link is open before Start and after Stop.
@@ -99,10 +100,10 @@ class TcpTransport final : public cluster::Transport {
   void Ensure(Step step);
 
   const TcpTransportOptions options_;
-  Loop loop_;  // Declared before everything that runs in it.
-  RefusalLog log_;
+  net::Loop loop_;  // Declared before everything that runs in it.
+  net::RefusalLog log_;
   std::map<cluster::ServerNumber, LinkFault> faults_;  // In the loop.
-  std::unique_ptr<Port> port_;
+  std::unique_ptr<net::Port> port_;
 
   // Used in the loop. Start sets the first two before it starts the loop.
   std::optional<LinkParts> parts_;

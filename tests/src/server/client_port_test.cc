@@ -66,8 +66,7 @@ TEST_F(ClientPortTest, SaysWhyItCannotListen) {
   EXPECT_THAT(std::string(taken.message()),
               HasSubstr(absl::StrCat("cannot listen on ", OwnAddress(), ":",
                                      port_->port(), ": Address already")));
-  EXPECT_TRUE(
-      absl::IsInvalidArgument(ClientPort::Bind("localhost", 0).status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(ClientPort::Bind("otter", 0).status()));
 }
 
 // They go on to another server, and do not wait for a database that opens.

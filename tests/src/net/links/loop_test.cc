@@ -1,6 +1,6 @@
 // What must go on when memory runs out in the loop. What connections do is in
 // the tests of the links.
-#include "src/net/links/loop.h"
+#include "src/net/sockets/loop.h"
 
 #include <chrono>
 #include <functional>
@@ -12,11 +12,17 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "src/net/sockets/port.h"
 #include "tests/src/net/links/failing_allocations.h"
 #include "tests/src/net/links/raw_peer.h"
 
 namespace lissom::links::loop_test {
 namespace {
+
+using net::Loop;
+using net::Port;
+using net::Socket;
+using net::Timer;
 
 class NullLogger final : public Logger {
  public:
@@ -42,7 +48,7 @@ class LoopTest : public testing::Test {
   }
 
   NullLogger log_;
-  Loop loop_{log_};
+  Loop loop_{log_, "test"};
 };
 
 // Many timers: Asio keeps the memory of a few for the next ones.
@@ -75,7 +81,7 @@ TEST_F(LoopTest, APortAcceptsWhateverAllocationFails) {
       Port::Open(loop_, absl::StrCat(TestHost(), ":0")).value();
   std::promise<void>* accepted = nullptr;
   bool failed = true;
-  const auto take = [&](const absl::StatusOr<std::shared_ptr<Socket>>& socket) {
+  const auto take = [&](const absl::StatusOr<std::unique_ptr<Socket>>& socket) {
     if (!socket.ok() || accepted == nullptr) return;
     failed = std::exchange(t_allocations_left, -1) < 0;
     std::exchange(accepted, nullptr)->set_value();

@@ -1,4 +1,4 @@
-#include "src/net/links/refusal_log.h"
+#include "src/net/sockets/refusal_log.h"
 
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
@@ -9,6 +9,7 @@
 namespace lissom::links::refusal_log_test {
 namespace {
 
+using net::RefusalLog;
 using ::testing::ElementsAre;
 
 TEST(RefusalLog, TellsEachCauseOnce) {

@@ -1,10 +1,10 @@
-#include "src/net/links/refusal_log.h"
+#include "src/net/sockets/refusal_log.h"
 
 #include "util/strings.h"
 
-namespace lissom::links {
+namespace lissom::net {
 
-void RefusalLog::Tell(cluster::ServerNumber server, const std::string& line) {
+void RefusalLog::Tell(uint32_t server, const std::string& line) {
   const absl::Duration now = clock_.Monotonic();
   if (now - hour_ >= absl::Hours(1)) {
     told_.clear();
@@ -15,11 +15,11 @@ void RefusalLog::Tell(cluster::ServerNumber server, const std::string& line) {
   log_.Log(LogLevel::kWarning, PrintableText(line));
   if (++lines_ < kMaxLines) return;
   log_.Log(LogLevel::kWarning,
-           "further troubles with links are not logged for an hour");
+           "further troubles with connections are not logged for an hour");
 }
 
-void RefusalLog::Forget(cluster::ServerNumber server) {
+void RefusalLog::Forget(uint32_t server) {
   std::erase_if(told_, [&](const auto& line) { return line.first == server; });
 }
 
-}  // namespace lissom::links
+}  // namespace lissom::net

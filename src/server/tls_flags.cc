@@ -1,0 +1,45 @@
+#include "src/server/tls_flags.h"
+
+#include <vector>
+
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "lissom/clock.h"
+#include "src/net/tls/certificates.h"
+#include "util/status_macros.h"
+
+namespace lissom::server {
+
+absl::Status ParseTls(const Flags& flags, LissomdOptions* options) {
+  if (!flags.names.empty()) {
+    return UsageError("--names", "it needs --make-certificates");
+  }
+  if (flags.tls_dir.empty() &&
+      (flags.allow_plain_links || flags.allow_plain_clients)) {
+    return UsageError(flags.allow_plain_links ? "--allow-plain-links"
+                                              : "--allow-plain-clients",
+                      "it needs --tls-dir");
+  }
+  options->member.tls = {.directory = flags.tls_dir,
+                         .allow_plain_links = flags.allow_plain_links};
+  options->allow_plain_clients = flags.allow_plain_clients;
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> RunMakeCertificates(const Flags& flags) {
+  if (flags.names.empty()) {
+    return UsageError("--make-certificates",
+                      "name the servers, as in --names db1,db2,db3");
+  }
+  net::CertificateOrder order = {.directory = flags.make_certificates,
+                                 .now = Clock::System()->Now()};
+  for (const absl::string_view server : absl::StrSplit(flags.names, ',')) {
+    const std::vector<std::string> names = absl::StrSplit(server, '+');
+    order.servers.push_back(names);
+  }
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> paths,
+                          net::MakeCertificates(order));
+  return absl::StrJoin(paths, "\n") + "\n";
+}
+
+}  // namespace lissom::server
