@@ -441,6 +441,12 @@ class LISSOM_EXPORT Cluster final {
   // "{}": the cluster is closed.
   std::string DescribeJson() const;
 
+  // For programs with an HTTP server: the status page of lissomd, and its
+  // metrics in the text format of Prometheus, without those of Redis clients.
+  // Empty: the cluster is closed.
+  std::string DescribeHtml() const;
+  std::string DescribeMetrics() const;
+
   // Waits until all data are where they belong, no server is leaving, and all
   // work and have the writes that they missed. Then one more server may fail or
   // be stopped, if there are enough.

@@ -13,7 +13,9 @@
 #include "src/member/cluster_status.h"
 #include "src/member/directory_log.h"
 #include "src/member/member.h"
+#include "src/member/member_metrics.h"
 #include "src/member/restore_member.h"
+#include "src/member/status_page.h"
 #include "src/member/weight.h"
 #include "util/error.h"
 #include "util/fork.h"
@@ -107,6 +109,7 @@ class Cluster::Impl {
 
   bool inherited() const { return opened_.inherited(); }
   Member& member() { return *member_; }
+  Clock& clock() { return *clock_; }
 
   // Returns the result of `body`, or an error if the cluster is not open or
   // `body` throws.
@@ -315,6 +318,24 @@ std::string Cluster::DescribeJson() const {
         return ToJson(StatusOf(impl_->member()));
       })
       .value_or("{}");
+}
+
+std::string Cluster::DescribeHtml() const {
+  return impl_
+      ->Run([&]() -> absl::StatusOr<std::string> {
+        return StatusPage(StatusOf(impl_->member()), impl_->clock().Now());
+      })
+      .value_or("");
+}
+
+std::string Cluster::DescribeMetrics() const {
+  return impl_
+      ->Run([&]() -> absl::StatusOr<std::string> {
+        PrometheusText text;
+        WriteMemberMetrics(impl_->member(), text);
+        return text.text();
+      })
+      .value_or("");
 }
 
 absl::Status Cluster::WaitUntilSettled(absl::Duration timeout) {

@@ -100,6 +100,7 @@ class Member final {
     const std::shared_ptr<const cluster::Map> now = map();
     return now == nullptr ? 7 : now->copies;
   }
+  Metrics EngineMetrics() const { return db_->GetMetrics(); }
   size_t workers() const { return node_->workers(); }
 
   // Whether the cluster exists and this server has completed its handshakes

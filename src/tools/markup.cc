@@ -4,32 +4,6 @@
 
 namespace lissom::tools {
 
-std::string EscapeMarkup(std::string_view text) {
-  std::string result;
-  for (const char c : text) {
-    switch (c) {
-      case '&':
-        result += "&amp;";
-        break;
-      case '<':
-        result += "&lt;";
-        break;
-      case '>':
-        result += "&gt;";
-        break;
-      case '"':
-        result += "&quot;";
-        break;
-      case '\'':
-        result += "&#39;";
-        break;
-      default:
-        result += c;
-    }
-  }
-  return result;
-}
-
 std::string SvgNumber(double value, int max_decimals) {
   std::string text = absl::StrFormat("%.*f", max_decimals, value);
   while (text.back() == '0') text.pop_back();

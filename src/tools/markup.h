@@ -8,10 +8,11 @@
 #include <string>
 #include <string_view>
 
+#include "util/escape_markup.h"
+
 namespace lissom::tools {
 
-// Text as HTML and SVG show it, in elements and in quoted attributes.
-std::string EscapeMarkup(std::string_view text);
+using lissom::EscapeMarkup;
 
 // A coordinate, rounded to `max_decimals` and without zeros at its end: "1.5",
 // "12". Requires: `max_decimals` is at least 1.

@@ -327,11 +327,14 @@ TEST(Cluster, ChangesThatCannotBeAreRefused) {
   }
   EXPECT_TRUE(cluster->SetWeight(1, 0.07).ok());
   EXPECT_THAT(cluster->DescribeJson(), HasSubstr("\"weight\": 0.07"));
+  EXPECT_THAT(cluster->DescribeHtml(), HasSubstr("Weight>0.07<"));
+  EXPECT_THAT(cluster->DescribeMetrics(), HasSubstr("\nlissom_ready 1\n"));
 
   EXPECT_TRUE(cluster->Close().ok());
   EXPECT_TRUE(absl::IsCancelled(cluster->SetWeight(1, 1)));
   EXPECT_TRUE(absl::IsCancelled(cluster->WaitUntilSettled(kDeadline)));
   EXPECT_EQ(cluster->DescribeJson(), "{}");
+  EXPECT_EQ(cluster->DescribeHtml() + cluster->DescribeMetrics(), "");
 }
 
 TEST(Cluster, GrowsFromOneServerAndOutlivesIt) {
