@@ -1,16 +1,24 @@
 # What clients talk to.
 lissom_library(server
   SRCS access.cc client_port.cc client_stream.cc command_table.cc commands.cc conversation.cc key_calls.cc key_commands.cc
+    command_stats.cc
   COLD command_commands.cc connection_commands.cc level_command.cc map_commands.cc
-    server_commands.cc settings_file.cc settled_waits.cc users.cc
+    server_commands.cc settings_file.cc settled_waits.cc usage_info.cc users.cc
   DEPS lissom::cluster_worker lissom::resp lissom::sockets lissom::util absl::flat_hash_map absl::strings)
 target_link_libraries(lissom_server PRIVATE PkgConfig::openssl)
 target_link_libraries(lissom_server PUBLIC Threads::Threads)
 
+# HTTP. Only http_exchange.cc includes cpp-httplib.
+pkg_check_modules(httplib REQUIRED IMPORTED_TARGET cpp-httplib)
+lissom_library(http COLD http_exchange.cc http_port.cc http_routes.cc
+  DEPS lissom::server lissom::sockets)
+target_link_libraries(lissom_http PRIVATE PkgConfig::httplib)
+
 # The program lissomd. All but its main function is a library, for the tests.
 lissom_library(lissomd_parts
   COLD configuration.cc lissomd_addresses.cc lissomd_flags.cc lissomd_options.cc lissomd_server.cc tls_flags.cc
-  DEPS lissom::member lissom::server)
+    monitor.cc process.cc server_metrics.cc
+  DEPS lissom::http lissom::member lissom::server)
 target_link_libraries(lissom_lissomd_parts PRIVATE lissom::arguments)
 add_executable(lissomd)
 lissom_cold_sources(lissomd lissomd.cc)

@@ -31,6 +31,8 @@ using TakeReply = std::function<void(std::string reply)>;
 using LateReply =
     std::function<void(absl::Duration timeout, const TakeReply& take)>;
 
+struct CommandInfo;
+
 // A command is answered by `calls` or `late` if one of them is set, and
 // otherwise by `reply`.
 struct Answer {
@@ -38,9 +40,9 @@ struct Answer {
   std::optional<KeyCalls> calls;
   LateReply late;
   bool close = false;  // Close the connection when the answer has been sent.
+  const CommandInfo* command = nullptr;  // Null: there is no such command.
+  bool has_run = false;                  // False: it was refused.
 };
-
-struct CommandInfo;
 
 // The input of a command's function. `arguments` begin with the command's name,
 // and their number matches the arity in the table.

@@ -93,6 +93,7 @@ Answer Commands::Run(std::vector<std::string> arguments, Session& session) {
   resp::Writer reply(&answer.reply);
   std::string error;
   const CommandInfo* const command = Find(arguments, &error);
+  answer.command = command;
   if (command == nullptr) {
     reply.Error(error);
   } else if (!ArityFits(command->arity, arguments.size())) {
@@ -110,6 +111,7 @@ Answer Commands::Run(std::vector<std::string> arguments, Session& session) {
                        .server = facts_,
                        .reply = reply,
                        .answer = answer};
+    answer.has_run = true;
     command->run(call);
   }
   return answer;

@@ -17,7 +17,8 @@ namespace lissom::server {
 
 class Commands {
  public:
-  explicit Commands(ServerFacts facts) : facts_(std::move(facts)) {}
+  explicit Commands(ServerFacts facts)
+      : facts_(std::move(facts)), sessions_(facts_.stats.get()) {}
 
   // `arguments` begin with the name of the command, in any case.
   Answer Run(std::vector<std::string> arguments, Session& session);

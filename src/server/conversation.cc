@@ -58,6 +58,7 @@ std::optional<resp::Request> Conversation::ReadRequest(
 void Conversation::Run(resp::Request request) {
   Entry& entry = entries_.emplace_back();
   bytes_ += sizeof(Entry);
+  entry.began = commands_.facts().clock->Monotonic();
   if (request.kind == resp::Request::Kind::kCommand) {
     entry.answer = commands_.Run(std::move(request.arguments), session_);
   } else {
@@ -125,7 +126,15 @@ void Conversation::BeginWaitingCall(uint64_t key_hash) {
 
 void Conversation::Complete(Entry* entry) {
   entry->complete = true;
-  bytes_ += entry->answer.reply.size();
+  const Answer& answer = entry->answer;
+  bytes_ += answer.reply.size();
+  const ServerFacts& server = commands_.facts();
+  if (answer.has_run) {
+    server.stats->CountCall(*answer.command, answer.reply,
+                            server.clock->Monotonic() - entry->began);
+  } else {
+    server.stats->CountRejection(answer.command, answer.reply);
+  }
 }
 
 void Conversation::MoveAnswersToOutput() {

@@ -94,6 +94,7 @@ class Conversation {
   struct Entry {
     Answer answer;
     bool complete = false;
+    absl::Duration began = absl::ZeroDuration();  // Monotonic time.
   };
   struct WaitingCall {
     CallId id;

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <cstdlib>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -16,6 +17,7 @@
 #include "lissom/logger.h"
 #include "src/server/lissomd_options.h"
 #include "src/server/lissomd_server.h"
+#include "src/server/process.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -79,6 +81,15 @@ void RaiseFileLimit() {
   static_cast<void>(setrlimit(RLIMIT_NOFILE, &limit));  // Best effort.
 }
 
+// Tells systemd the state of the server, if it has asked for that.
+void Notify(std::string_view state, Logger& log) {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing changes the environment.
+  const char* const address = std::getenv("NOTIFY_SOCKET");
+  const absl::Status status =
+      NotifyServiceManager(address == nullptr ? "" : address, state);
+  if (!status.ok()) log.Log(LogLevel::kWarning, ToStd(status.message()));
+}
+
 absl::Status Serve(LissomdOptions options) {
   const sigset_t signals = HoldSignals();
   IgnoreWriteSignals();
@@ -90,8 +101,12 @@ absl::Status Serve(LissomdOptions options) {
                           LissomdServer::Open(std::move(options), log));
   log->Log(LogLevel::kInfo,
            absl::StrCat("lissomd " LISSOM_VERSION " ", server->Banner()));
+  // The server may not be ready yet. That can depend on other servers, which
+  // are perhaps started only after this one.
+  Notify("READY=1", *log);
   int signal = 0;
   while (sigwait(&signals, &signal) == 0 && signal == SIGHUP) server->Reload();
+  Notify("STOPPING=1", *log);
   absl::Status failure = server->failure();
   if (failure.ok()) {
     log->Log(LogLevel::kInfo, absl::StrCat("ends after signal ", signal));

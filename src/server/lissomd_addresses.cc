@@ -157,6 +157,24 @@ absl::Status ParseAddresses(const Flags& flags, LissomdOptions* options) {
   return absl::OkStatus();
 }
 
+absl::Status ParseHttpAddress(const Flags& flags, LissomdOptions* options) {
+  if (flags.http.empty()) return absl::OkStatus();
+  constexpr char kOption[] = "--http";
+  const absl::StatusOr<NumericAddress> http =
+      NumericAddress::ParseToListen(flags.http);
+  if (!http.ok()) return UsageError(kOption, ToStd(http.status().message()));
+  const int clients = options->clients.port;
+  if (clients != 0 &&
+      (http->port == clients || http->port == clients + kServerPortOffset)) {
+    return UsageError(
+        kOption, absl::StrCat("the port ", http->port, " is that for ",
+                              http->port == clients ? "clients" : "servers"));
+  }
+  options->http = *http;
+  if (http->loopback) return absl::OkStatus();
+  return CheckExposure(kOption, http->ToString(), flags);
+}
+
 absl::Status CheckExposure(std::string_view option, const std::string& address,
                            const Flags& flags) {
   std::vector<std::string> steps;

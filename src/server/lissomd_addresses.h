@@ -16,6 +16,9 @@ namespace lissom::server {
 // kInvalidArgument: they are wrong. The message names the option.
 absl::Status ParseAddresses(const Flags& flags, LissomdOptions* options);
 
+// The same for --http. Call it after ParseAddresses.
+absl::Status ParseHttpAddress(const Flags& flags, LissomdOptions* options);
+
 // Checks whether `option` may have `address`, which other machines can reach.
 // That needs both users and TLS without exceptions, or --trusted-network.
 // kInvalidArgument: it may not. The message says what is missing.

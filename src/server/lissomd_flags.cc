@@ -125,6 +125,10 @@ void AddFlags(tools::Arguments app, Flags& flags) {
                 "Refuse writes while the database takes more space than this, "
                 "such as 500GB. (default: no limit)")
       .ValueName("SIZE");
+  app.AddOption("--http", flags.http,
+                "Where to serve the status page, /metrics, /live and /ready, "
+                "with the TLS and the users of clients. (default: nowhere)")
+      .ValueName("ADDRESS:PORT");
 }
 
 void AddSecurityFlags(tools::Arguments app, Flags& flags) {

@@ -32,6 +32,7 @@ struct Flags {
   std::string config;
   std::string memory;
   std::string max_disk;
+  std::string http;
 
   std::string users;
   std::string make_user;

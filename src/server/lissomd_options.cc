@@ -189,6 +189,7 @@ absl::StatusOr<LissomdOptions> OptionsOf(const Flags& flags) {
     LISSOM_ASSIGN_OR_RETURN(options.users, Users::Load(flags.users));
   }
   LISSOM_RETURN_IF_ERROR(ParseAddresses(flags, &options));
+  LISSOM_RETURN_IF_ERROR(ParseHttpAddress(flags, &options));
   LISSOM_ASSIGN_OR_RETURN(const int timeout,
                           ParseNumber("--timeout", flags.timeout));
   options.timeout = absl::Milliseconds(timeout);

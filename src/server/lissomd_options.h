@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@ struct LissomdOptions {
   std::shared_ptr<Users> users;               // Null: clients need no password.
   // With member.tls: clients may also connect without TLS.
   bool allow_plain_clients = false;
+  std::optional<NumericAddress> http = std::nullopt;  // Unset: no HTTP.
 };
 
 struct CommandLine {

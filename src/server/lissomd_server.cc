@@ -10,6 +10,7 @@
 #include "src/member/status_text.h"
 #include "src/net/links/link_fault.h"
 #include "src/net/links/link_parts.h"
+#include "src/server/process.h"
 #include "util/file_limit.h"
 #include "util/status_macros.h"
 
@@ -80,15 +81,20 @@ LissomdServer::~LissomdServer() {
 absl::StatusOr<std::unique_ptr<LissomdServer>> LissomdServer::Open(
     LissomdOptions options, std::shared_ptr<Logger> log) {
   options.member.log = log;
-  // Bind both addresses first, so that no database is created if one is in use.
+  // Bind all addresses first, so that no database is created if one is in use.
   LISSOM_ASSIGN_OR_RETURN(
       std::unique_ptr<ClientPort> port,
       ClientPort::Bind(options.clients.host, options.clients.port));
   options.clients.port = port->port();
+  std::unique_ptr<Monitor> monitor;
+  if (options.http.has_value()) {
+    LISSOM_ASSIGN_OR_RETURN(monitor, Monitor::Bind(options));
+  }
   absl::StatusOr<std::unique_ptr<Member>> member = Member::Open(options.member);
   if (!member.ok()) return WithPorts(member.status(), options.clients);
   std::unique_ptr<LissomdServer> server(
       new LissomdServer(*std::move(member), std::move(port), options));
+  server->monitor_ = std::move(monitor);
   LISSOM_RETURN_IF_ERROR(server->Serve(options, std::move(log)));
   return server;
 }
@@ -130,7 +136,11 @@ absl::Status LissomdServer::Serve(const LissomdOptions& options,
                 .status_lines = [&member] { return ToLines(StatusOf(member)); },
                 .debug = options.debug,
                 .faults = &faults_,
-                .users = users_},
+                .users = users_,
+                .engine = [&member] { return member.EngineMetrics(); },
+                .resident_bytes = ResidentBytes,
+                .max_memory = options.member.db.memory_budget.value_or(0),
+                .max_disk = options.member.db.max_space_bytes},
       .call =
           [&member](cluster::Command command, absl::Duration timeout,
                     Member::Done done) {
@@ -140,11 +150,15 @@ absl::Status LissomdServer::Serve(const LissomdOptions& options,
       .log = std::move(log)};
   serving.tls = member.tls();
   serving.allow_plain = options.allow_plain_clients;
-  return port_->Serve(std::move(serving));
+  const std::shared_ptr<const CommandStats> stats = serving.facts.stats;
+  LISSOM_RETURN_IF_ERROR(port_->Serve(std::move(serving)));
+  if (monitor_ == nullptr) return absl::OkStatus();
+  return monitor_->Serve(options, member, stats);
 }
 
 absl::Status LissomdServer::Close() {
   constexpr absl::Duration kTimeToAnswer = absl::Seconds(5);
+  monitor_.reset();  // From now on /ready fails.
   port_->Drain(kTimeToAnswer);
   port_->Stop();
   return member_->Close();

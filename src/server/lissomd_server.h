@@ -17,6 +17,7 @@
 #include "src/server/client_port.h"
 #include "src/server/link_faults.h"
 #include "src/server/lissomd_options.h"
+#include "src/server/monitor.h"
 #include "src/server/settled_waits.h"
 
 namespace lissom::server {
@@ -76,6 +77,7 @@ class LissomdServer final {
   const bool is_advertised_;  // Clients use another address than clients_.
   const std::shared_ptr<Users> users_;  // May be null.
   const std::shared_ptr<Logger> log_;
+  std::unique_ptr<Monitor> monitor_;  // Null: there is no HTTP.
 };
 
 }  // namespace lissom::server

@@ -19,6 +19,7 @@
 #include "src/net/resp/reader.h"
 #include "src/server/command_functions.h"
 #include "src/server/redis_version.h"
+#include "src/server/usage_info.h"
 #include "util/strings.h"
 
 namespace lissom::server {
@@ -50,7 +51,7 @@ Settings SettingsOf(const ServerFacts& server) {
           {"databases", absl::StrCat(kDatabases)},
           {"dir", server.directory},
           {"maxclients", absl::StrCat(server.max_clients)},
-          {"maxmemory", "0"},
+          {"maxmemory", absl::StrCat(server.max_memory)},
           {"maxmemory-policy", "noeviction"},
           {"port", absl::StrCat(server.port)},
           {"proto-max-bulk-len", absl::StrCat(resp::Reader::kMaxArgumentBytes)},
@@ -116,7 +117,12 @@ struct Section {
 };
 constexpr Section kSections[] = {{"server", ServerSection},
                                  {"clients", ClientsSection},
+                                 {"memory", MemorySection},
+                                 {"persistence", PersistenceSection},
+                                 {"stats", StatsSection},
                                  {"replication", ReplicationSection},
+                                 {"commandstats", CommandStatsSection},
+                                 {"errorstats", ErrorStatsSection},
                                  {"cluster", ClusterSection}};
 
 bool IsWantedSection(std::string_view name,

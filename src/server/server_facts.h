@@ -12,8 +12,10 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "lissom/clock.h"
+#include "lissom/metrics.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map.h"
+#include "src/server/command_stats.h"
 #include "src/server/link_faults.h"
 #include "src/server/users.h"
 
@@ -60,6 +62,12 @@ struct ServerFacts {
   bool debug = false;            // DEBUG is allowed.
   LinkFaults* faults = nullptr;  // Null: there are no links to disturb.
   std::shared_ptr<Users> users = nullptr;  // Null: clients need no password.
+
+  std::shared_ptr<CommandStats> stats = std::make_shared<CommandStats>();
+  std::function<Metrics()> engine = [] { return Metrics(); };
+  std::function<uint64_t()> resident_bytes = [] { return uint64_t{0}; };
+  uint64_t max_memory = 0;  // The budget of the database. 0: none.
+  uint64_t max_disk = 0;    // 0: no limit.
 };
 
 }  // namespace lissom::server

@@ -9,6 +9,7 @@
 
 #include "absl/time/time.h"
 #include "src/cluster/wire/message.h"
+#include "src/server/command_stats.h"
 #include "src/server/users.h"
 
 namespace lissom::server {
@@ -32,22 +33,30 @@ struct Session {
 // Threads: thread-compatible.
 class Sessions {
  public:
+  // `stats` may be null. It is told how many clients there are.
+  explicit Sessions(CommandStats* stats = nullptr) : stats_(stats) {}
+
   // The result lives until Close is called with its id.
   Session& Open(std::string address, std::string local_address,
                 absl::Duration now) {
     const uint64_t id = ++opened_;
+    if (stats_ != nullptr) stats_->SetClients(sessions_.size() + 1);
     return sessions_[id] = {.id = id,
                             .address = std::move(address),
                             .local_address = std::move(local_address),
                             .since = now,
                             .name = {}};
   }
-  void Close(uint64_t id) { sessions_.erase(id); }
+  void Close(uint64_t id) {
+    sessions_.erase(id);
+    if (stats_ != nullptr) stats_->SetClients(sessions_.size());
+  }
 
   const std::map<uint64_t, Session>& all() const { return sessions_; }
   uint64_t opened() const { return opened_; }  // Since the start.
 
  private:
+  CommandStats* const stats_;
   std::map<uint64_t, Session> sessions_;
   uint64_t opened_ = 0;
 };

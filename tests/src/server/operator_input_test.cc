@@ -263,6 +263,27 @@ TEST(OperatorInput, BackupsAndRestores) {
   });
 }
 
+TEST(OperatorInput, Http) {
+  Check({
+      {"a port without an address", "--http: ", WithFlags({"--http=8379"})},
+      {"all addresses without TLS", "--http: other machines can reach",
+       WithFlags({"--http=0.0.0.0:8379"})},
+      {"the port for servers", "--http: the port 17379 is that for servers",
+       [](Scene& scene) {
+         return scene.Run({"--dir=" + scene.directory(),
+                           "--listen=" + OwnAddress() + ":7379",
+                           "--http=" + OwnAddress() + ":17379"});
+       }},
+      {"a port that is in use", "cannot listen on",
+       [](Scene& scene) {
+         Scene other;
+         EXPECT_EQ(other.Start({}), "");
+         return scene.Start(
+             {absl::StrCat("--http=", OwnAddress(), ":", other.port())});
+       }},
+  });
+}
+
 TEST(OperatorInput, Spares) {
   Check({
       {"loads that are too near", "would come and go again and again",

@@ -1,0 +1,56 @@
+#include "src/server/monitor.h"
+
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "src/member/cluster_status.h"
+#include "src/member/member_metrics.h"
+#include "src/member/status_page.h"
+#include "src/server/http_routes.h"
+#include "src/server/server_metrics.h"
+#include "util/status_macros.h"
+
+namespace lissom::server {
+
+absl::StatusOr<std::unique_ptr<Monitor>> Monitor::Bind(
+    const LissomdOptions& options) {
+  LISSOM_ASSIGN_OR_RETURN(
+      std::unique_ptr<HttpPort> port,
+      HttpPort::Bind(options.http.value().ToString(), options.member.log));
+  return std::unique_ptr<Monitor>(new Monitor(std::move(port)));
+}
+
+absl::Status Monitor::Serve(const LissomdOptions& options, Member& member,
+                            const std::shared_ptr<const CommandStats>& stats) {
+  const auto routes = std::make_shared<HttpRoutes>(
+      HttpRoutes::Deps{.is_live = [&member] { return member.failure().ok(); },
+                       .is_ready = [&member] { return member.caught_up(); },
+                       .metrics =
+                           [&member, stats] {
+                             PrometheusText text;
+                             WriteMemberMetrics(member, text);
+                             WriteServerMetrics(stats->Read(), text);
+                             return text.text();
+                           },
+                       .page =
+                           [&member, clock = options.member.clock] {
+                             return StatusPage(StatusOf(member), clock->Now());
+                           },
+                       .users = options.users,
+                       .clock = options.member.clock});
+  LISSOM_RETURN_IF_ERROR(port_->Serve(
+      {.handler =
+           [routes](const HttpRequest& in) { return routes->Answer(in); },
+       .tls = member.tls(),
+       .allow_plain = options.allow_plain_clients}));
+  NumericAddress address = options.http.value();
+  address.port = port_->port();
+  options.member.log->Log(
+      LogLevel::kInfo,
+      absl::StrCat("the status page is at ",
+                   member.tls() == nullptr ? "http://" : "https://",
+                   address.ToString(), "/"));
+  return absl::OkStatus();
+}
+
+}  // namespace lissom::server

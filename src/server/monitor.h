@@ -1,0 +1,41 @@
+// Monitor serves the probes, the metrics and the status page of a lissomd.
+//
+//   HttpPort --> HttpRoutes --> Member, CommandStats
+//
+// Threads: only the owner may call it.
+#ifndef LISSOM_SRC_SERVER_MONITOR_H_
+#define LISSOM_SRC_SERVER_MONITOR_H_
+
+#include <memory>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "src/member/member.h"
+#include "src/server/command_stats.h"
+#include "src/server/http_port.h"
+#include "src/server/lissomd_options.h"
+
+namespace lissom::server {
+
+class Monitor {
+ public:
+  // Requires: `options.http` is set, and `options.member.log` is not null.
+  // Errors: those of HttpPort::Bind.
+  static absl::StatusOr<std::unique_ptr<Monitor>> Bind(
+      const LissomdOptions& options);
+
+  // Call it once, with the same options. `member` must outlive this object.
+  // Errors: those of HttpPort::Serve.
+  absl::Status Serve(const LissomdOptions& options, Member& member,
+                     const std::shared_ptr<const CommandStats>& stats);
+
+ private:
+  explicit Monitor(std::unique_ptr<HttpPort> port) : port_(std::move(port)) {}
+
+  const std::unique_ptr<HttpPort> port_;
+};
+
+}  // namespace lissom::server
+
+#endif  // LISSOM_SRC_SERVER_MONITOR_H_

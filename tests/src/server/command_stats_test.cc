@@ -1,0 +1,108 @@
+// What a conversation counts, as INFO and the metrics show it.
+#include "src/server/command_stats.h"
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "src/server/conversation.h"
+#include "src/server/server_metrics.h"
+#include "util/manual_clock.h"
+
+namespace lissom::server::command_stats_test {
+namespace {
+
+using ::testing::HasSubstr;
+
+class CommandStatsTest : public testing::Test {
+ protected:
+  ServerFacts Facts() const {
+    ServerFacts facts;
+    facts.clock = clock_;
+    facts.max_memory = uint64_t{3} << 29;
+    facts.resident_bytes = [] { return uint64_t{512}; };
+    facts.engine = [] {
+      Metrics engine;
+      engine.memtable_bytes = 1024;
+      engine.block_cache_usage = 2048;
+      engine.table_bytes = 7;
+      engine.wal_file_bytes = 2;
+      engine.writes_refused = true;
+      return engine;
+    };
+    return facts;
+  }
+  std::string Ask(const std::string& line) {
+    const std::string bytes = line + "\r\n";
+    std::string_view input = bytes;
+    conversation_.Read(&input);
+    std::string output = conversation_.TakeOutput();
+    conversation_.Sent();
+    return output;
+  }
+  void Call(const std::string& line, absl::Duration time,
+            absl::StatusOr<cluster::Reply> reply) {
+    Ask(line);
+    clock_->Advance(time);
+    conversation_.Finish(call_, std::move(reply));
+  }
+
+  const std::shared_ptr<ManualClock> clock_ = std::make_shared<ManualClock>();
+  Commands commands_{Facts()};
+  Conversation::CallId call_;
+  Conversation conversation_{
+      commands_, commands_.sessions().Open("a:1", "b:1", absl::ZeroDuration()),
+      [this](const Conversation::CallId& id, const cluster::Command&) {
+        call_ = id;
+      },
+      nullptr};
+};
+
+TEST_F(CommandStatsTest, CountsCallsErrorsAndTimes) {
+  Call("GET a", absl::Milliseconds(1), cluster::Reply());
+  Call("GET a", absl::Seconds(3), absl::UnavailableError("no majority"));
+  Ask("GET");
+  Ask("SWIM");
+  Ask("CLIENT ID");
+  const std::string info = Ask("INFO stats commandstats errorstats");
+  EXPECT_THAT(info, HasSubstr("\ntotal_commands_processed:3\r\n"
+                              "total_error_replies:3\r\n"));
+  EXPECT_THAT(info, HasSubstr("\ncmdstat_get:calls=2,usec=3001000,usec_per_call"
+                              "=1500500.00,rejected_calls=1,failed_calls=1\r"));
+  EXPECT_THAT(info, HasSubstr("\ncmdstat_client|id:calls=1,"));
+  EXPECT_THAT(info, HasSubstr("# Errorstats\r\nerrorstat_ERR:count=2\r\n"
+                              "errorstat_TRYAGAIN:count=1\r\n\r\n"));
+
+  const uint64_t other = commands_.sessions().Open("c:1", "b:1", {}).id;
+  EXPECT_EQ(commands_.facts().stats->Read().clients, 2u);
+  commands_.sessions().Close(other);
+  PrometheusText text;
+  WriteServerMetrics(commands_.facts().stats->Read(), text);
+  for (const std::string line :
+       {"lissom_clients 1", "lissom_commands_total{command=\"get\"} 2",
+        "lissom_errors_total{kind=\"UNKNOWN\"} 0",
+        "lissom_command_seconds_bucket{le=\"0.0005\"} 0",
+        "lissom_command_seconds_bucket{le=\"0.001\"} 1",
+        "lissom_command_seconds_bucket{le=\"2.5\"} 1",
+        "lissom_command_seconds_bucket{le=\"+Inf\"} 2",
+        "lissom_command_seconds_sum 3.001000"}) {
+    EXPECT_THAT(text.text(), HasSubstr("\n" + line + "\n"));
+  }
+}
+
+TEST_F(CommandStatsTest, InfoShowsMemoryAndDisk) {
+  EXPECT_THAT(Ask("INFO memory"),
+              HasSubstr("\nused_memory:3072\r\nused_memory_human:3.00K\r\n"
+                        "used_memory_rss:512\r\nused_memory_rss_human:512B\r\n"
+                        "maxmemory:1610612736\r\nmaxmemory_human:1.50G\r\n"));
+  EXPECT_THAT(Ask("CONFIG GET maxmemory"), HasSubstr("\n1610612736\r"));
+  const std::string disk = Ask("INFO persistence");
+  EXPECT_THAT(disk, HasSubstr("\naof_last_write_status:err\r"));
+  EXPECT_THAT(disk, HasSubstr("\nlissom_used_disk:9\r"));
+}
+
+}  // namespace
+}  // namespace lissom::server::command_stats_test
