@@ -30,25 +30,22 @@ cluster::DiskUse DiskUseOf(const DiskBytes& bytes) {
           .data_percent = PercentOfBytes(bytes.data, size)};
 }
 
-// A FileSystem does not tell its size, so one of the user's counts as having
-// nothing but the database.
+// A FileSystem does not tell its size, so the system is asked. If that does
+// not know the directory, the disk counts as having nothing but the database.
 cluster::DiskUse MeasureDisk(const DB& db, const Options& options,
                              const std::string& directory) {
   const Metrics metrics = db.GetMetrics();
   const uint64_t data = metrics.table_bytes + metrics.wal_file_bytes;
   DiskBytes bytes = {
       .data = data, .limit = options.max_space_bytes, .used = data};
-  if (options.file_system != nullptr) {
-    bytes.free = options.file_system->FreeBytes(directory);
-    return DiskUseOf(bytes);
-  }
+  bytes.free = (options.file_system != nullptr ? options.file_system
+                                               : FileSystem::Posix())
+                   ->FreeBytes(directory);
+  if (!bytes.free.has_value()) return DiskUseOf(bytes);
   std::error_code error;
   const std::filesystem::space_info space =
       std::filesystem::space(directory, error);
-  if (!error && space.capacity != 0) {
-    bytes.used = space.capacity - space.free;
-    bytes.free = space.available;
-  }
+  if (!error) bytes.used = space.capacity - space.free;
   return DiskUseOf(bytes);
 }
 

@@ -51,6 +51,12 @@ void Forwarder::Begin(const Message& message, const ClientCall& request) {
   if (status.ok()) {
     status = CheckEventual(call.command, static_cast<size_t>(map_->copies));
   }
+  const Level& level = call.command.level;
+  if (status.ok() && map_->level < kSecondLevel &&
+      std::min(level.read, level.write) < Level::kAll) {
+    status = absl::UnavailableError(
+        "nothing was written: this quorum needs feature level 2");
+  }
   if (!status.ok()) return Finish(it, std::move(status));
   call.expiry =
       timers_.At(call.deadline, [this, id = message.call] { GiveUp(id); });

@@ -105,6 +105,18 @@ TEST(Change, AMajorityOfTheCopiesMustBeLeft) {
               HasSubstr("the only copy"));
 }
 
+TEST(Change, ReplacingRepairsThePartitionsThatKeepAMajority) {
+  Map map = WithPartitions(CreatedMap(5), "1 2 3");
+  map.partitions[7] = WithPartitions(map, "1 3 0>4").partitions[7];
+  EXPECT_THAT(Refusal(map, Replacing(3)), HasSubstr("1 partition (7) has no"));
+  map.level = kSecondLevel;
+  const Map next = Apply(map, Replacing(3)).value();
+  EXPECT_EQ(ToText(next.partitions[0]), "1 2 0");
+  EXPECT_EQ(next.partitions[7], map.partitions[7]);
+  EXPECT_EQ(next.servers[2].state, Server::State::kLeaving);
+  EXPECT_THAT(Refusal(next, Replacing(3)), HasSubstr("lissomd --restore"));
+}
+
 TEST(Change, AServerGetsAnotherWeight) {
   Map map = CreatedMap(4);
   EXPECT_EQ(Apply(map, Weighing(4, 250))->servers[3].weight, 250u);

@@ -7,6 +7,7 @@ foreach(test changing_simulation failover history long_simulation planted_bug sc
   lissom_test(${test}_test DEPS lissom::cluster_simulation COMPUTES)
 endforeach()
 lissom_test(backup_scenario_test DEPS lissom::cluster_restore lissom::cluster_simulation COMPUTES)
+lissom_test(health_scenario_test DEPS lissom::cluster_simulation COMPUTES)
 # A program for long runs. ctest does not run it.
 add_executable(lissom_sim lissom_sim.cc ${PROJECT_SOURCE_DIR}/benchmarks/bench/flag_parser.cc)
 target_link_libraries(lissom_sim PRIVATE lissom::cluster_simulation lissom_flags)

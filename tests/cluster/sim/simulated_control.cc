@@ -73,6 +73,7 @@ absl::Status SimulatedControl::Begin(const StoredPlace& place) {
                                              .map = place.map,
                                              .keep_level = parts_.keep_level},
                                             place.vote));
+  server.SetVitals(&controller_.vitals());
   RunAt(now());
   return controller_.Start(*this, server.numbers());
 }
@@ -96,8 +97,14 @@ void SimulatedControl::Run() {
   next_run_ = absl::InfiniteDuration();
   if (controller_.has_failed()) return GiveUp();
   const absl::Status status = controller_.Step();
-  if (!status.ok()) return parts_.world.Fail(status.ToString());
-  RunAt(now() + controller_.NextWait());
+  ExpectStored(status);
+  RunAt(now() +
+        (status.ok() ? controller_.NextWait() : options_.heartbeat_interval));
+}
+
+void SimulatedControl::ExpectStored(const absl::Status& status) {
+  if (status.ok() || parts_.server.had_full_disk()) return;
+  parts_.world.Fail(status.ToString());
 }
 
 // Before the heartbeat is stored, handshakes may happen, and the process may
@@ -105,14 +112,12 @@ void SimulatedControl::Run() {
 void SimulatedControl::DeferHeartbeat(
     std::function<absl::Status()> store_and_send) {
   parts_.server.After(DrawTime(), [this, task = std::move(store_and_send)] {
-    const absl::Status status = task();
-    if (!status.ok()) parts_.world.Fail(status.ToString());
+    ExpectStored(task());
   });
 }
 
 void SimulatedControl::GiveUp() {
-  const absl::Status status = controller_.GiveUp();
-  if (!status.ok()) return parts_.world.Fail(status.ToString());
+  ExpectStored(controller_.GiveUp());
   parts_.on_failure(controller_.failure());
 }
 

@@ -67,12 +67,16 @@ class SimulatedControl final : private Transport, private Controller::Workers {
     parts_.server.Adopt(map);
   }
   void FailWorkers(const absl::Status&) override {}
+  void InterruptWorkers(const absl::Status&) override {
+    parts_.server.InterruptWorkers();
+  }
 
   Time now() const { return parts_.world.now(); }
   // About as long as a write takes.
   absl::Duration DrawTime();
   void RunAt(Time when);
   void Run();
+  void ExpectStored(const absl::Status& status);
   void DeferHeartbeat(std::function<absl::Status()> store_and_send);
   void GiveUp();
 

@@ -1,6 +1,7 @@
 #include "tests/cluster/sim/simulated_server.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <optional>
 #include <utility>
 
@@ -12,8 +13,7 @@
 namespace lissom::cluster {
 namespace {
 
-lissom::Options SmallDatabase(World& world,
-                              std::shared_ptr<MemoryFileSystem> files) {
+lissom::Options SmallDatabase(World& world, std::shared_ptr<FileSystem> files) {
   lissom::Options options;
   options.create_if_missing = true;
   options.file_system = std::move(files);
@@ -70,7 +70,11 @@ absl::Status SimulatedServer::Start(absl::Duration wall_clock,
 
 absl::Status SimulatedServer::OpenAll(absl::Duration wall_clock,
                                       const Map& given) {
-  LISSOM_ASSIGN_OR_RETURN(db_, DB::Open(SmallDatabase(world_, files_), "/db"));
+  faulty_files_ = std::make_shared<FaultInjectionFileSystem>(files_);
+  had_full_disk_ = false;
+  vitals_ = nullptr;
+  LISSOM_ASSIGN_OR_RETURN(
+      db_, DB::Open(SmallDatabase(world_, faulty_files_), "/db"));
   LISSOM_RETURN_IF_ERROR(FaultyStore(*db_, world_, disk_).ReplayLog());
   LISSOM_ASSIGN_OR_RETURN(
       numbers_,
@@ -108,6 +112,8 @@ void SimulatedServer::Adopt(std::shared_ptr<const Map> map) {
   }
   map_ = std::move(map);
   for (size_t index = 0; index < workers_.size(); ++index) {
+    if (workers_[index].forwarder != nullptr)
+      workers_[index].forwarder->Adopt(map_);
     if (workers_[index].worker == nullptr) continue;
     workers_[index].worker->Adopt(WithoutRule(map_, options_.left_out));
     workers_[index].has_map = true;
@@ -118,6 +124,7 @@ void SimulatedServer::Adopt(std::shared_ptr<const Map> map) {
 absl::Status SimulatedServer::BeginWorker(size_t index, bool has_links) {
   WorkerOfServer& worker = workers_[index];
   LISSOM_ASSIGN_OR_RETURN(worker.start, numbers_->Next());
+  if (vitals_ != nullptr) vitals_->GaugeOf(index);
   worker.store = std::make_unique<FaultyStore>(*db_, world_, disk_);
   worker.worker = std::make_unique<Worker>(
       *worker.store,
@@ -147,10 +154,87 @@ void SimulatedServer::EndWorker(size_t index) {
                            absl::UnknownError("the disk has failed")}}});
   }
   options_.on_reconnect();
+  if (vitals_ != nullptr) vitals_->GaugeOf(index).NoteFailure(had_full_disk_);
+  if (had_full_disk_) return BeginForwarder(index);
   After(world_.Delay({}, absl::Seconds(1)), [this, index] {
     const absl::Status status = BeginWorker(index, /*has_links=*/true);
     if (!status.ok()) world_.Fail(status.ToString());
   });
+}
+
+void SimulatedServer::FillDisk() {
+  had_full_disk_ = true;
+  faulty_files_->Arm({.op = FileOp::kAppend,
+                      .kind = IoContext::Kind::kWal,
+                      .sticky = true,
+                      .error_number = ENOSPC});
+}
+
+void SimulatedServer::FreeDisk() {
+  if (is_up()) faulty_files_->DisarmAll();
+}
+
+void SimulatedServer::InterruptWorkers() {
+  for (size_t index = 0; index < workers_.size(); ++index) {
+    if (workers_[index].worker == nullptr) continue;
+    workers_[index].is_interrupted = true;
+    workers_[index].has_map = true;  // It needs another turn.
+    WakeAt(index, world_.now());
+  }
+}
+
+void SimulatedServer::BeginForwarder(size_t index) {
+  const absl::StatusOr<uint64_t> start = numbers_->Next();
+  if (!start.ok()) return world_.Fail(start.status().ToString());
+  workers_[index].start = *start;
+  workers_[index].forwarder =
+      std::make_unique<Forwarder>(options_.number, map_, *start);
+  AwaitRoom(index);
+}
+
+void SimulatedServer::AwaitRoom(size_t index) {
+  After(absl::Seconds(1), [this, index] {
+    if (!db_->Put({.sync = true}, "scheck", "").ok()) return AwaitRoom(index);
+    workers_[index].forwarder->Close(world_.now());
+    WakeAt(index, world_.now());
+  });
+}
+
+void SimulatedServer::ForwardTurn(size_t index) {
+  WorkerOfServer& worker = workers_[index];
+  worker.forwarder_links.Add(worker.links);
+  Output output;
+  worker.forwarder->Step(world_.now(), std::exchange(worker.inbox, {}),
+                         std::exchange(worker.links, {}), &output);
+  SendRequests(index, output);
+  SendAnswers(index, output);
+  if (!worker.forwarder->done()) {
+    return WakeAt(index, worker.inbox.empty() ? worker.forwarder->NextTimer()
+                                              : world_.now());
+  }
+  for (Event& call : worker.forwarder->CallsLeft(world_.now())) {
+    worker.inbox.push_back(std::move(call));
+  }
+  worker.links = std::exchange(worker.forwarder_links, {});
+  worker.forwarder.reset();
+  const absl::Status status = BeginWorker(index, /*has_links=*/true);
+  if (!status.ok()) world_.Fail(status.ToString());
+}
+
+void SimulatedServer::SendRequests(size_t index, const Output& output) {
+  for (const Outgoing& request : output.requests) {
+    if (send_(request)) continue;
+    std::optional<Event> event =
+        Worker::EventOfUnsent(options_.number, request.message);
+    if (event.has_value()) workers_[index].inbox.push_back(*std::move(event));
+  }
+}
+
+void SimulatedServer::SendAnswers(size_t index, const Output& output) {
+  for (const Outgoing& answer : output.answers) {
+    if (answer.to == 0) workers_[index].clients.erase(answer.message.call);
+    send_(answer);
+  }
 }
 
 uint64_t SimulatedServer::StartOf(PartitionNumber partition) const {
@@ -223,7 +307,7 @@ void SimulatedServer::Receive(Event event) {
   const size_t index = message.partition % workers_.size();
   WorkerOfServer& worker = workers_[index];
   if (event.from == 0) {
-    if (worker.worker == nullptr) {
+    if (worker.worker == nullptr && worker.forwarder == nullptr) {
       send_({.to = 0,
              .message = {.partition = message.partition,
                          .epoch = message.epoch,
@@ -251,7 +335,7 @@ void SimulatedServer::ChangeLinks(Change change) {
   if (!is_up()) return;
   for (size_t index = 0; index < workers_.size(); ++index) {
     change(workers_[index].links);
-    if (workers_[index].worker != nullptr) WakeAt(index, world_.now());
+    if (workers_[index].start != 0) WakeAt(index, world_.now());
   }
 }
 
@@ -268,19 +352,17 @@ void SimulatedServer::WakeAt(size_t index, Time when) {
 
 void SimulatedServer::BeginTurn(size_t index) {
   WorkerOfServer& worker = workers_[index];
-  worker.in_turn = true;
   worker.next_wake = absl::InfiniteDuration();
+  if (worker.is_interrupted) return EndWorker(index);
+  if (worker.forwarder != nullptr) return ForwardTurn(index);
+  worker.in_turn = true;
+  if (vitals_ != nullptr) worker.worker->CheckReplicas(vitals_->doubts());
   worker.has_map = false;
   const std::vector<Event> events = std::exchange(worker.inbox, {});
   Output output;
   worker.worker->Step(world_.now(), events, std::exchange(worker.links, {}),
                       &output);
-  for (const Outgoing& request : output.requests) {
-    if (send_(request)) continue;
-    std::optional<Event> event =
-        Worker::EventOfUnsent(options_.number, request.message);
-    if (event.has_value()) worker.inbox.push_back(*std::move(event));
-  }
+  SendRequests(index, output);
   if (output.newer_map.has_value()) options_.on_newer_map(*output.newer_map);
   output.requests.clear();
   After(world_.Delay(options_.sync_time / 4, options_.sync_time),
@@ -299,7 +381,9 @@ void SimulatedServer::Commit(size_t index, Output output) {
     });
   }
   const absl::Status status = workers_[index].store->Commit();
-  if (absl::IsAborted(status)) return EndWorker(index);
+  if (absl::IsAborted(status) || (!status.ok() && had_full_disk_)) {
+    return EndWorker(index);
+  }
   if (!status.ok()) return world_.Fail(status.ToString());
   PauseUntil(world_.now() +
              std::exchange(pause_after_commit_, absl::ZeroDuration()));
@@ -311,9 +395,10 @@ void SimulatedServer::Commit(size_t index, Output output) {
 
 void SimulatedServer::EndTurn(size_t index, const Output& output) {
   WorkerOfServer& worker = workers_[index];
-  for (const Outgoing& answer : output.answers) {
-    if (answer.to == 0) worker.clients.erase(answer.message.call);
-    send_(answer);
+  SendAnswers(index, output);
+  if (vitals_ != nullptr) {
+    vitals_->GaugeOf(index).NoteTurn({}, options_.sync_time / 2,
+                                     worker.worker->health(), output.conflicts);
   }
   worker.has_retired = output.has_retired;
   worker.is_empty = output.caught_up.is_empty;

@@ -20,9 +20,12 @@
 
 #include "absl/status/status.h"
 #include "lissom/db.h"
+#include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "src/cluster/calls/timers.h"
+#include "src/cluster/node/vitals.h"
 #include "src/cluster/store/numbers.h"
+#include "src/cluster/worker/forwarder.h"
 #include "src/cluster/worker/link_changes.h"
 #include "src/cluster/worker/worker.h"
 #include "tests/cluster/sim/faulty_store.h"
@@ -100,6 +103,16 @@ class SimulatedServer {
   // told that nobody knows.
   DiskFaults& disk() { return disk_; }
 
+  // The database can append nothing to its log, until FreeDisk or the next
+  // start. Requires: is_up(), and it has a control part.
+  void FillDisk();
+  void FreeDisk();
+  // Whether writes of this process may fail because of that.
+  bool had_full_disk() const { return had_full_disk_; }
+  void InterruptWorkers();  // See Controller::Workers.
+  // The workers of this process report to `vitals` and check their replicas.
+  void SetVitals(Vitals* vitals) { vitals_ = vitals; }
+
   bool is_up() const { return db_ != nullptr; }
   // The start number of the worker that has a partition; 0: it is down. A
   // message to an earlier worker is lost.
@@ -124,7 +137,10 @@ class SimulatedServer {
  private:
   struct WorkerOfServer {
     std::unique_ptr<FaultyStore> store;
-    std::unique_ptr<Worker> worker;  // Null after a failed commit.
+    std::unique_ptr<Worker> worker;        // Null after a failed commit.
+    std::unique_ptr<Forwarder> forwarder;  // In its place on a full disk.
+    LinkChanges forwarder_links;           // All that the forwarder has seen.
+    bool is_interrupted = false;
     uint64_t start = 0;
     std::map<CallId, PartitionNumber> clients;  // Calls that are not answered.
     std::vector<Event> inbox;
@@ -146,11 +162,19 @@ class SimulatedServer {
   void EndTurn(size_t index, const Output& output);
   absl::Status BeginWorker(size_t index, bool has_links);
   void EndWorker(size_t index);
+  void BeginForwarder(size_t index);
+  void ForwardTurn(size_t index);
+  void AwaitRoom(size_t index);
+  void SendRequests(size_t index, const Output& output);
+  void SendAnswers(size_t index, const Output& output);
 
   World& world_;
   const Options options_;
   const Send send_;
   std::shared_ptr<MemoryFileSystem> files_;
+  std::shared_ptr<FaultInjectionFileSystem> faulty_files_;  // Over files_.
+  bool had_full_disk_ = false;
+  Vitals* vitals_ = nullptr;
   std::unique_ptr<DB> db_;
   std::unique_ptr<Numbers> numbers_;
   std::shared_ptr<const Map> map_;  // The newest one that it has adopted.

@@ -24,6 +24,7 @@ constexpr absl::Duration kLongOutage = absl::Seconds(30);
 constexpr int kOneLinkFault = -1;
 constexpr int kPausesFault = -2;
 constexpr int kStopFault = -3;
+constexpr int kFullDiskFault = -4;  // Only with voters.
 
 Command CommandOf(const Call& call, const std::string& key) {
   using Condition = Command::Condition;
@@ -138,6 +139,8 @@ void Simulation::DrawNetwork() {
   for (const int kind : {kOneLinkFault, kPausesFault, kStopFault}) {
     if (random_.OneIn(4)) fault_kinds_.push_back(kind);
   }
+  if (options_.voters && random_.OneIn(4))
+    fault_kinds_.push_back(kFullDiskFault);
   between_faults_ = absl::Milliseconds(200 << random_.Uniform(5));
   restores_directories_ = options_.voters && options_.changes &&
                           options_.database == Database::kStrong &&
@@ -162,6 +165,8 @@ void Simulation::Disturb() {
   const Time end =
       world.now() + DrawOutage(absl::Milliseconds(5), absl::Seconds(4));
   switch (fault_kinds_[random_.Uniform(fault_kinds_.size())]) {
+    case kFullDiskFault:
+      return FillDiskUntil(number, end);
     case kOneLinkFault:
       return CutOneLink(number);
     case kPausesFault:
@@ -342,6 +347,15 @@ void Simulation::StopForAWhile(ServerNumber number) {
               });
 }
 
+void Simulation::FillDiskUntil(ServerNumber number, Time end) {
+  const SimulatedControl* const control = cluster_.control_of(number);
+  if (control == nullptr || !control->is_ready()) return;
+  cluster_.server(number).FillDisk();
+  World& world = cluster_.world();
+  world.After(end - world.now(),
+              [this, number] { cluster_.server(number).FreeDisk(); });
+}
+
 void Simulation::EndFaults() {
   calm_ = true;
   cluster_.network() = Network();
@@ -350,6 +364,7 @@ void Simulation::EndFaults() {
     SimulatedServer& server = cluster_.server(number);
     server.PauseBeforeCommit(absl::ZeroDuration());
     server.PauseAfterCommit(absl::ZeroDuration());
+    server.FreeDisk();
     server.disk().fail_next_write = false;
     server.disk().reads_fail_until = absl::ZeroDuration();
     if (cluster_.map().Find(number) != nullptr) cluster_.Start(number);

@@ -19,11 +19,15 @@ class MapStore final : public Store {
   explicit MapStore(Disk& disk) : disk_(disk) {}
 
   void FailReads(bool fail) { fail_reads_ = fail; }
+  // Scans fail at this stored key from now on, as at a damaged block. So do
+  // reads of it, until it is written again. Empty: nothing is damaged.
+  void DamageBlockOf(const std::string& key) { bad_scan_ = bad_read_ = key; }
 
  protected:
   absl::StatusOr<std::optional<std::string>> Read(
       const std::string& key) override {
     if (fail_reads_) return absl::UnknownError("this disk cannot be read");
+    if (key == bad_read_) return absl::DataLossError("a damaged block");
     const auto it = disk_.find(key);
     if (it == disk_.end()) return std::nullopt;
     return std::optional<std::string>(it->second);
@@ -32,8 +36,9 @@ class MapStore final : public Store {
                     SlotHashes::Visitor visitor) override {
     if (fail_reads_) return absl::UnknownError("this disk cannot be read");
     for (auto it = disk_.lower_bound(std::string(begin));
-         it != disk_.end() && it->first < end && visitor(it->first, it->second);
-         ++it) {
+         it != disk_.end() && it->first < end; ++it) {
+      if (it->first == bad_scan_) return absl::DataLossError("a damaged block");
+      if (!visitor(it->first, it->second)) break;
     }
     return absl::OkStatus();
   }
@@ -42,6 +47,7 @@ class MapStore final : public Store {
       disk_.erase(disk_.lower_bound(begin), disk_.lower_bound(end));
     }
     for (const auto& [key, value] : changes) {
+      if (key == bad_read_) bad_read_.clear();
       if (value.has_value()) {
         disk_[key] = *value;
       } else {
@@ -54,6 +60,8 @@ class MapStore final : public Store {
  private:
   Disk& disk_;
   bool fail_reads_ = false;
+  std::string bad_scan_;
+  std::string bad_read_;
 };
 
 }  // namespace lissom::cluster

@@ -284,6 +284,16 @@ TEST(OperatorInput, Http) {
   });
 }
 
+TEST(OperatorInput, Status) {
+  Check({
+      {"an unknown format", "use LISSOM STATUS [TEXT]",
+       [](Scene& scene) {
+         EXPECT_EQ(scene.Start({}), "");
+         return scene.Ask("LISSOM STATUS YAML");
+       }},
+  });
+}
+
 TEST(OperatorInput, Spares) {
   Check({
       {"loads that are too near", "would come and go again and again",

@@ -1,0 +1,115 @@
+#include "src/cluster/repair/damage_repair.h"
+
+#include <string>
+
+#include "gtest/gtest.h"
+#include "src/cluster/store/stored_keys.h"
+#include "tests/cluster/worker/several_workers.h"
+
+namespace lissom::cluster::damage_repair_test {
+namespace {
+
+class DamageTest : public SeveralWorkers {
+ protected:
+  std::string StoredKey() const {
+    return database_ == Database::kStrong ? RecordKey("k0") : VersionsKey("k0");
+  }
+  // Leaves the local byte and the kind.
+  void Truncate(ServerNumber number) {
+    servers_[number].disk.at(StoredKey()).resize(2);
+  }
+  WorkerHealth HealthOf(ServerNumber number) {
+    return servers_[number].worker->health();
+  }
+};
+
+TEST_F(DamageTest, TheOthersRepairARecordOfAnyOwner) {
+  for (const Database database : {Database::kStrong, Database::kEventual}) {
+    database_ = database;
+    SetAll("k", 1, "v");
+    for (const ServerNumber number : {1, 2, 3}) {
+      Stop(number);
+      Truncate(number);
+      Start(number);
+      Run(absl::Seconds(20));
+      ASSERT_TRUE(AllEqual()) << number;
+      EXPECT_EQ(HealthOf(number).damaged_records, 0u);
+      EXPECT_EQ(HealthOf(number).unreadable_slots, 0u);
+    }
+  }
+  EXPECT_EQ(RecordOf(1, "k0").value, "v");
+}
+
+// Server 3 has missed the last write, so its copy alone must repair nothing.
+TEST_F(DamageTest, ARecordWaitsForAMajorityOfTheOthers) {
+  for (const Database database : {Database::kStrong, Database::kEventual}) {
+    database_ = database;
+    SetAll("k", 1, "old");
+    Stop(3);
+    SetAll("k", 1, "new");
+    Stop(2);
+    Truncate(1);
+    Start(3);
+    Call(Kind::kGet, "k0");
+    Run(absl::Seconds(20));
+    EXPECT_EQ(++answered_, calls_) << "the read was answered";
+    EXPECT_EQ(HealthOf(1).damaged_records, 1u);
+    Start(2);
+    Run(absl::Seconds(20));
+    EXPECT_TRUE(AllEqual());
+    EXPECT_TRUE(servers_[1].disk.at(StoredKey()).ends_with("new"));
+  }
+}
+
+TEST_F(DamageTest, AWriteReplacesARecordButItsLateCopyDoesNot) {
+  SetAll("k", 1, "old");
+  const Write late = {.key = "k0", .record = RecordOf(1, "k0")};
+  const ServerNumber leader = late.record.stamp.ballot.server;
+  const ServerNumber other = leader % 3 + 1;
+  SetAll("k", 1, "new");
+  Truncate(other);
+  servers_[other].inbox.push_back(
+      {.from = leader,
+       .message = {.partition = map_->PartitionOf(HashSlotOf("k0")),
+                   .epoch = 1,
+                   .call = {1, 1},
+                   .body = late}});
+  Run(absl::Milliseconds(10));
+  EXPECT_EQ(servers_[other].disk.at(StoredKey()).size(), 2u);
+  Call(Kind::kSet, "k0", "newer");
+  Run(absl::Milliseconds(10));
+  EXPECT_EQ(RecordOf(other, "k0").value, "newer");
+}
+
+TEST_F(DamageTest, ARecordOfALaterVersionIsNeverReplaced) {
+  for (const Database database : {Database::kStrong, Database::kEventual}) {
+    database_ = database;
+    SetAll("k", 1, "v");
+    const std::string later("\0\x7f?", 3);
+    Stop(3);
+    servers_[3].disk.at(StoredKey()) = later;
+    Start(3);
+    SetAll("k", 1, "w");
+    Run(absl::Seconds(20));
+    EXPECT_EQ(servers_[3].disk.at(StoredKey()), later);
+  }
+}
+
+TEST_F(DamageTest, AnUnreadableBlockDoesNotStopAntiEntropy) {
+  SetAll("k", 1, "v");
+  Stop(3);
+  SetAll("missed", 200, "v");
+  Start(3);
+  servers_[3].store->DamageBlockOf(StoredKey());
+  Run(absl::Minutes(2));
+  EXPECT_TRUE(AllEqual());
+  EXPECT_EQ(servers_[3].store->Get("k0")->value, "v");
+  EXPECT_GT(HealthOf(3).unreadable_slots, 0u);
+
+  servers_[3].store->DamageBlockOf("");
+  Run(absl::Seconds(5));
+  EXPECT_EQ(HealthOf(3).unreadable_slots, 0u);
+}
+
+}  // namespace
+}  // namespace lissom::cluster::damage_repair_test
