@@ -149,6 +149,9 @@ std::string ToJson(const ClusterStatus& status) {
     json["servers_wanted"] = status.servers_wanted;
   if (status.map != nullptr) {
     json["level"] = map.level;
+    if (!status.level_held_back_by.empty()) {
+      json["level_held_back_by"] = status.level_held_back_by;
+    }
     json["voters"] = map.voters;
     json["alarms"] = Json::array();
   }
