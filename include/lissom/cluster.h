@@ -233,6 +233,11 @@ struct ClusterOptions {
   // go back to the previous release. Newer features stay off meanwhile. A
   // cluster that is created with this option begins at level 1.
   bool keep_level = false;
+
+  // So often the cluster sweeps the partitions in which at least 5 % of the
+  // records are those of deleted keys: see Sweep. At least a second; infinite:
+  // never. Give all servers the same value.
+  absl::Duration sweep_interval = absl::Hours(1);
 };
 
 struct RestoreOptions {
@@ -386,8 +391,8 @@ class LISSOM_EXPORT Cluster final {
   absl::StatusOr<std::string> PutVersion(
       std::string_view key, std::string_view value,
       std::optional<std::string_view> context, const CallOptions& options = {});
-  // OK if there was no such key, too. A deleted key goes on taking a little
-  // space on disk.
+  // OK if there was no such key, too. A deleted key takes a little space on
+  // disk until the next sweep.
   absl::StatusOr<std::string> DeleteVersions(
       std::string_view key, std::optional<std::string_view> context,
       const CallOptions& options = {});
@@ -454,6 +459,16 @@ class LISSOM_EXPORT Cluster final {
   // are down, and what to do about them. Wait again.
   // kDataLoss, kCancelled: waiting will not help; see the calls on keys.
   absl::Status WaitUntilSettled(absl::Duration timeout);
+
+  // Removes the records of deleted keys, and the unused entries of vector
+  // clocks, from all servers. Returns when that is done and, where a partition
+  // has lost a tenth of its records, their space is free. Reads and writes go
+  // on. A delete that has not reached all copies yet stays for a later sweep.
+  // kUnavailable: the message names the server, move or backup that prevents
+  // it; or the sweep has not ended within `timeout`, and may go on.
+  // kFailedPrecondition: the cluster still has feature level 1.
+  // kDataLoss, kCancelled: as for the calls on keys.
+  absl::Status Sweep(absl::Duration timeout = absl::Hours(1));
 
   // Leave, Replace and SetWeight change the cluster, through any of its
   // servers. They return when the change is decided, after 2 seconds at most.

@@ -191,6 +191,18 @@ void AddNoSpare(const ClusterStatus& status, Alarms* alarms) {
                      .advice = "start a server with --join and --spare"});
 }
 
+void AddNoSweeps(const ClusterStatus& status, Alarms* alarms) {
+  for (const ServerNumber server : status.sweep_blockers) {
+    alarms->push_back(
+        {.name = "no_sweeps",
+         .server = server,
+         .text = absl::StrCat("server ", server,
+                              " has prevented sweeps for a day, so deleted "
+                              "keys keep their space"),
+         .advice = "repair or replace it; LISSOM SWEEP names the cause"});
+  }
+}
+
 using AddAlarms = void (*)(const ClusterStatus&, Alarms*);
 constexpr AddAlarms kAlarmKinds[] = {
     AddNoMajority,     //
@@ -202,6 +214,7 @@ constexpr AddAlarms kAlarmKinds[] = {
     AddLostReplicas,   //
     AddNearlyFull,     //
     AddNoSpare,        //
+    AddNoSweeps,       //
 };
 
 // --- Servers that catch up ---------------------------------------------------

@@ -85,6 +85,7 @@ absl::StatusOr<MemberOptions> MemberOptionsOf(const ClusterOptions& options,
                           .log = options.db.info_log,
                           .spare = options.spare,
                           .scaling = options.scaling};
+  member.sweep_interval = options.sweep_interval;
   member.backup_directory = options.backup_directory;
   member.advertise = options.advertise;
   member.keep_level = options.keep_level;
@@ -169,6 +170,17 @@ class Cluster::Impl {
                       if (status.ok()) return pending.Set(Reply());
                       pending.Set(std::move(status));
                     });
+    return pending.Wait().status();
+  }
+
+  absl::Status Sweep(absl::Duration timeout) {
+    const absl::Duration end = clock_->Monotonic() + timeout;
+    LISSOM_RETURN_IF_ERROR(member_->AwaitReady(timeout));
+    PendingReply pending;
+    member_->Sweep(end - clock_->Monotonic(), [&pending](absl::Status status) {
+      if (status.ok()) return pending.Set(Reply());
+      pending.Set(std::move(status));
+    });
     return pending.Wait().status();
   }
 
@@ -366,6 +378,10 @@ absl::StatusOr<std::string> Cluster::Restore(const ClusterOptions& options,
 
 absl::Status Cluster::ReloadCertificates() {
   return impl_->Run([&] { return impl_->member().ReloadCertificates(); });
+}
+
+absl::Status Cluster::Sweep(absl::Duration timeout) {
+  return impl_->Run([&] { return impl_->Sweep(timeout); });
 }
 
 absl::Status Cluster::Leave(int server) {

@@ -128,6 +128,7 @@ ClusterStatus StatusOf(Member& member) {
     status.problem += "; " + status.link_problems.at(0);
   }
   status.level_held_back_by = member.LevelHeldBackBy();
+  status.sweep_blockers = member.SweepBlockers();
   status.map = member.map();
   status.alarms = FindAlarms(status);
   return status;

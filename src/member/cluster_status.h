@@ -47,6 +47,8 @@ struct ClusterStatus {
   size_t servers_wanted = 0;  // See Scaler. 0: not known yet.
   // The servers that keep the feature level from rising.
   std::vector<cluster::ServerNumber> level_held_back_by = {};
+  // The servers that have prevented sweeps for a day.
+  std::vector<cluster::ServerNumber> sweep_blockers = {};
 
   cluster::ServerReport ReportOf(cluster::ServerNumber server) const {
     return server <= reports.size() ? reports[server - 1]

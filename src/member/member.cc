@@ -136,6 +136,7 @@ absl::Status Member::OpenNode(std::optional<cluster::JoinOptions> rejoins) {
   node.keep_level = options_.keep_level;
   node.rack = options_.rack;
   node.data_center = options_.data_center;
+  node.sweep_interval = options_.sweep_interval;
   LISSOM_ASSIGN_OR_RETURN(node_, cluster::Node::Open(std::move(node), *db_));
   watch_.emplace(*node_, *options_.clock);
   return absl::OkStatus();

@@ -78,6 +78,13 @@ class Member final {
               std::function<void(absl::Status)> done) {
     node_->Backup(name, timeout, std::move(done));
   }
+  // See Node.
+  void Sweep(absl::Duration timeout, std::function<void(absl::Status)> done) {
+    node_->Sweep(timeout, std::move(done));
+  }
+  std::vector<cluster::ServerNumber> SweepBlockers() const {
+    return node_->SweepBlockers();
+  }
   // Waits until it is safe to lose or stop one more server: Node::AwaitSettled
   // succeeds, and all servers work and have the writes that they missed.
   // kUnavailable: not yet; the message says what is left and why.

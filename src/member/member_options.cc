@@ -102,6 +102,10 @@ absl::Status CheckSpare(const MemberOptions& options) {
     return absl::InvalidArgumentError(
         "a spare cannot have the weight 0: it would never get data");
   }
+  if (options.sweep_interval < absl::Seconds(1)) {
+    return absl::InvalidArgumentError(
+        "the time between sweeps must be at least a second");
+  }
   return cluster::CheckScaling(options.scaling);
 }
 

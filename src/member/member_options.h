@@ -95,7 +95,8 @@ struct MemberOptions {
     return advertise.empty() ? address : advertise;
   }
 
-  bool keep_level = false;  // See ClusterOptions.
+  bool keep_level = false;                         // See ClusterOptions.
+  absl::Duration sweep_interval = absl::Hours(1);  // See ClusterOptions.
 };
 
 // Returns the options with all addresses in canonical form, so that equal

@@ -29,6 +29,7 @@ void RunLissomLeave(Invocation& call);
 void RunLissomOwners(Invocation& call);
 void RunLissomReplace(Invocation& call);
 void RunLissomStatus(Invocation& call);
+void RunLissomSweep(Invocation& call);
 void RunLissomWait(Invocation& call);
 void RunLissomWeight(Invocation& call);
 

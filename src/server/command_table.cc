@@ -322,6 +322,15 @@ constexpr CommandInfo kCommands[] = {
      .summary = "The servers, what they keep, and whether the cluster answers "
                 "calls: as JSON, or with TEXT as lines",
      .flags = "loading stale"},
+    {.name = "lissom|sweep",
+     .arity = -2,
+     .run = RunLissomSweep,
+     .group = "cluster",
+     .syntax = "[milliseconds]",
+     .summary = "Removes the records of deleted keys from all servers, and "
+                "waits for that; without a time, for an hour at most",
+     .answer = "OK, or an error that says what prevents it",
+     .flags = "admin noscript loading stale"},
     {.name = "lissom|wait",
      .arity = -2,
      .run = RunLissomWait,

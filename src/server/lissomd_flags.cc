@@ -121,6 +121,11 @@ void AddFlags(tools::Arguments app, Flags& flags) {
                 "The memory budget of the database, such as 4GiB. The process "
                 "takes up to half as much again.")
       .ValueName("SIZE");
+  app.AddOption(
+         "--sweep-interval", flags.sweep_interval,
+         "So often the records of deleted keys are removed; inf: only by "
+         "LISSOM SWEEP. (default: 1h)")
+      .ValueName("TIME");
   app.AddOption("--max-disk", flags.max_disk,
                 "Refuse writes while the database takes more space than this, "
                 "such as 500GB. (default: no limit)")

@@ -47,6 +47,8 @@ struct Flags {
   std::string make_certificates;
   std::string names;
 
+  std::string sweep_interval;
+
   bool spare = false;
   std::string scale_up_load;
   std::string scale_up_after;

@@ -214,6 +214,8 @@ absl::StatusOr<LissomdOptions> OptionsOf(const Flags& flags) {
   member.sync_every_write = flags.sync == "always";
   member.trusted_network = flags.trusted_network;
   LISSOM_RETURN_IF_ERROR(ParseLimits(flags, &member.db));
+  LISSOM_RETURN_IF_ERROR(ParseTime("--sweep-interval", flags.sweep_interval,
+                                   &member.sweep_interval));
   member.spare = flags.spare;
   member.keep_level = flags.keep_level;
   LISSOM_ASSIGN_OR_RETURN(member.scaling, ParseScaling(flags));

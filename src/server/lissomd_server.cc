@@ -148,6 +148,9 @@ absl::Status LissomdServer::Serve(const LissomdOptions& options,
           },
       .timeout = options.timeout,
       .log = std::move(log)};
+  serving.facts.sweep = [&member](absl::Duration timeout, auto done) {
+    member.Sweep(timeout, std::move(done));
+  };
   serving.tls = member.tls();
   serving.allow_plain = options.allow_plain_clients;
   const std::shared_ptr<const CommandStats> stats = serving.facts.stats;

@@ -118,6 +118,34 @@ void ChangeServer(Invocation& call, MapChange::Kind kind) {
   if (server.has_value()) BeginChange(call, {.kind = kind, .server = *server});
 }
 
+// --- Waits -------------------------------------------------------------------
+
+// A wait is limited because a disconnected client is not noticed during it.
+constexpr int64_t kMaxWaitMillis = 3'600'000;
+
+// Answers with the result of `await`. Its time is the third argument, or else
+// `wanted`, or else the timeout of all commands.
+void BeginWait(Invocation& call,
+               const decltype(ServerFacts::await_settled)& await,
+               std::optional<absl::Duration> wanted) {
+  if (call.arguments.size() > 3) return call.reply.Error("ERR syntax error");
+  if (call.arguments.size() == 3) {
+    const std::optional<int64_t> millis = resp::ParseInteger(call.arguments[2]);
+    if (!millis.has_value() || *millis < 0 || *millis > kMaxWaitMillis) {
+      return call.reply.Error(
+          absl::StrCat("ERR the time is a number of milliseconds from 0 to ",
+                       kMaxWaitMillis));
+    }
+    wanted = absl::Milliseconds(*millis);
+  }
+  call.answer.late = [await, wanted](absl::Duration timeout,
+                                     const TakeReply& take) {
+    await(wanted.value_or(timeout), [take](const absl::Status& status) {
+      take(ReplyOf(status.ok() ? absl::StatusOr<std::string>("OK") : status));
+    });
+  };
+}
+
 // --- OWNERS ------------------------------------------------------------------
 
 void WriteNumbers(const std::vector<ServerNumber>& numbers,
@@ -200,25 +228,12 @@ void RunLissomStatus(Invocation& call) {
   for (const std::string& line : lines) call.reply.Simple(line);
 }
 
+void RunLissomSweep(Invocation& call) {
+  BeginWait(call, call.server.sweep, absl::Milliseconds(kMaxWaitMillis));
+}
+
 void RunLissomWait(Invocation& call) {
-  // The wait is limited because a disconnected client is not noticed during it.
-  constexpr int64_t kMaxMillis = 3'600'000;
-  std::optional<absl::Duration> wanted;
-  if (call.arguments.size() > 3) return call.reply.Error("ERR syntax error");
-  if (call.arguments.size() == 3) {
-    const std::optional<int64_t> millis = resp::ParseInteger(call.arguments[2]);
-    if (!millis.has_value() || *millis < 0 || *millis > kMaxMillis) {
-      return call.reply.Error(absl::StrCat(
-          "ERR the time is a number of milliseconds from 0 to ", kMaxMillis));
-    }
-    wanted = absl::Milliseconds(*millis);
-  }
-  call.answer.late = [await = call.server.await_settled, wanted](
-                         absl::Duration timeout, const TakeReply& take) {
-    await(wanted.value_or(timeout), [take](const absl::Status& status) {
-      take(ReplyOf(status.ok() ? absl::StatusOr<std::string>("OK") : status));
-    });
-  };
+  BeginWait(call, call.server.await_settled, std::nullopt);
 }
 
 void RunLissomWeight(Invocation& call) {

@@ -68,6 +68,10 @@ struct ServerFacts {
   std::function<uint64_t()> resident_bytes = [] { return uint64_t{0}; };
   uint64_t max_memory = 0;  // The budget of the database. 0: none.
   uint64_t max_disk = 0;    // 0: no limit.
+
+  // It has the contract of cluster::Node::Sweep.
+  std::function<void(absl::Duration timeout, std::function<void(absl::Status)>)>
+      sweep = nullptr;
 };
 
 }  // namespace lissom::server

@@ -211,9 +211,11 @@ void VersionCalls::ReadFirst(CallId id, const Quorum& quorum) {
               turn_.partition(read.partition).replicas().size()) {
             return ReadFirst(id, BothOf(quorum, {.copies = quorum.copies + 1}));
           }
-          return End(id, ClientAnswer{absl::UnavailableError(
-                             "nothing was written: the servers that answer do "
-                             "not have the value that the context names")});
+          return End(id,
+                     ClientAnswer{absl::UnavailableError(
+                         "nothing was written: the servers that answer do "
+                         "not have the value that the context names. If it was "
+                         "deleted long ago, read the key for a new context")});
         }
         Write(id, std::move(reported));
       });

@@ -24,8 +24,10 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "src/cluster/calls/client_calls.h"
 #include "src/cluster/calls/turn.h"
 #include "src/cluster/eventual/copy_calls.h"
@@ -56,6 +58,14 @@ class VersionCalls {
   void Adopt(const Map& before);
 
   bool idle() const { return calls_.empty(); }
+  // Visits the keys of the calls that have made a version, and still send it.
+  void VisitOpenWrites(
+      absl::FunctionRef<void(PartitionNumber, const std::string&)> visit)
+      const {
+    for (const auto& [id, call] : calls_) {
+      if (call.has_written) visit(call.partition, call.command.key);
+    }
+  }
 
  private:
   struct Call {

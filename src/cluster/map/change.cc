@@ -11,6 +11,7 @@
 #include "src/cluster/map/backup_pause.h"
 #include "src/cluster/map/check_step.h"
 #include "src/cluster/map/majority.h"
+#include "src/cluster/map/sweep_step.h"
 #include "src/cluster/map/voters.h"
 #include "util/status_macros.h"
 
@@ -314,6 +315,8 @@ absl::StatusOr<Map> Change(const Map& map, const MapChange& change) {
       return Relocate(map, change.server, change.location);
     case MapChange::Kind::kMakeSpare:
       return MakeSpare(map, change.server, change.weight);
+    case MapChange::Kind::kSweep:
+      return BeginSweeps(map, change.partitions, change.min_epoch);
     case MapChange::Kind::kBeginBackup:
       return BeginBackup(map, change.backup, change.backup_id);
     case MapChange::Kind::kEndBackup:
@@ -340,6 +343,7 @@ absl::Status CheckKnowsLevel(const Map& map, const std::string& who,
 
 absl::StatusOr<Map> Apply(const Map& map, const MapChange& change) {
   if (change.kind != MapChange::Kind::kJoin && change.backup_id == 0 &&
+      change.kind != MapChange::Kind::kSweep &&
       (change.server == 0 || change.server > map.servers.size())) {
     return absl::NotFoundError(
         absl::StrCat("the cluster has never had a server ", change.server));

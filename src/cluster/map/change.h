@@ -42,6 +42,9 @@ struct MapChange {
     // The pause for the backup `backup_id` begins or ends: see backup_pause.h.
     kBeginBackup,
     kEndBackup,
+    // Begins a sweep of `partitions`, except those that have had one at
+    // `min_epoch` or later: see sweep_step.h.
+    kSweep,
     // `server` is at `location` from now on; see SetAddress. It needs the
     // second level.
     kRelocate,
@@ -63,6 +66,8 @@ struct MapChange {
   Location location = {};
   // kRaiseLevel: the new level. kJoin: the highest one that the server knows.
   FeatureLevel level = kMaxLevel;
+  std::vector<PartitionNumber> partitions = {};
+  Epoch min_epoch = 0;
 };
 
 // Returns the next map, with `change` applied. Returns the same map, with the

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/cluster/map/backup_pause.h"
+#include "src/cluster/map/sweep_step.h"
 #include "util/status_macros.h"
 
 namespace lissom::cluster {
@@ -117,6 +118,7 @@ absl::Status CheckStep(const Map& from, const Map& to) {
   LISSOM_RETURN_IF_ERROR(CheckServers(from, to));
   LISSOM_RETURN_IF_ERROR(CheckVoters(from, to));
   LISSOM_RETURN_IF_ERROR(CheckBackupPause(from, to));
+  LISSOM_RETURN_IF_ERROR(CheckSweepStep(from, to));
   for (size_t i = 0; i < from.partitions.size(); ++i) {
     if (!MayFollow(from.partitions[i], to.partitions[i], to)) {
       return absl::InvalidArgumentError(absl::StrCat(

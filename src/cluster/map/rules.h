@@ -24,6 +24,12 @@ enum class Rule : uint8_t {
   kB6,  // A refused write is retried only if that is certainly safe.
   kV1,  // No two eventual writes share an event (new_version.h).
   kP1,  // During a backup no server deletes records that it has passed on.
+  kT1,  // A record is swept only if the same would remain at every owner.
+  kT2,  // A record that has changed since the sweep began is not swept.
+  kT3,  // There is no sweep if a server has records that it does not own.
+  kT4,  // A key that a call from before the sweep has written is not swept.
+  kT5,  // A worker that has not seen the sweep begin agrees to nothing.
+  kT6,  // A server agrees to a sweep only when its state is durable.
 };
 
 // The rule that a test switches off, to check that the simulator finds the bug.

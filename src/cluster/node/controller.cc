@@ -96,6 +96,7 @@ absl::Status Controller::Start(Transport& transport, Numbers& numbers) {
 
 // A server that can store nothing still tells the others why.
 absl::Status Controller::Step() {
+  sweeps_.EndOverdue();
   absl::Status status = StepInOrder();
   if (!status.ok()) Heartbeat().IgnoreError();  // It has the same cause.
   return status;
@@ -113,6 +114,7 @@ absl::Status Controller::StepInOrder() {
   LISSOM_RETURN_IF_ERROR(UpdateMap());
   LISSOM_RETURN_IF_ERROR(RaiseLevel());
   Scale();
+  RunSweeps();
   return Heartbeat();
 }
 
@@ -122,7 +124,7 @@ absl::Duration Controller::NextWait() const {
   if (!ready()) return until_heartbeat;  // Until then UpdateMap runs no timers.
   return std::min(until_heartbeat,
                   std::min({updates_.NextTimer(), backups_.NextTimer(),
-                            level_rise_.NextTimer()}) -
+                            level_rise_.NextTimer(), sweeps_.NextTimer()}) -
                       options_.clock->Monotonic());
 }
 
@@ -275,6 +277,14 @@ absl::Status Controller::UpdateMap() {
 absl::Status Controller::RaiseLevel() {
   if (!ready()) return absl::OkStatus();
   return level_rise_.Step(*map(), self(), DownServers(), *transport_);
+}
+
+void Controller::RunSweeps() {
+  if (!ready()) return;
+  const std::shared_ptr<const Map> now = map();
+  sweeps_.Step(
+      {.map = *now, .down = DownServers(), .now = options_.clock->Monotonic()},
+      self(), *transport_);
 }
 
 void Controller::Scale() {
@@ -507,12 +517,17 @@ bool Controller::IsControlMessage(const Body& body) {
   return std::holds_alternative<Heartbeats>(body) ||
          std::holds_alternative<BackupMessage>(body) ||
          std::holds_alternative<MapMessage>(body) ||
+         std::holds_alternative<SweepPoll>(body) ||
+         std::holds_alternative<SweepReport>(body) ||
          std::holds_alternative<CaughtUp>(body);
 }
 
 void Controller::Receive(ServerNumber from, Body body) {
   if (const Heartbeats* const heartbeats = std::get_if<Heartbeats>(&body)) {
     TakeHeartbeats(from, *heartbeats);
+  } else if (std::holds_alternative<SweepPoll>(body) ||
+             std::holds_alternative<SweepReport>(body)) {
+    sweeps_.Take(from, std::move(body));
   } else if (auto* const backup = std::get_if<BackupMessage>(&body)) {
     backups_.Take(from, std::move(*backup));
   } else {
@@ -549,6 +564,11 @@ void Controller::NoteOwnCaughtUp(CaughtUp caught_up) {
 
 void Controller::NoteNewerMap(ServerNumber server, uint64_t version) {
   updates_.Hear(server, version);
+}
+
+void Controller::Sweep(absl::Duration timeout, Sweeps::Done done) {
+  if (!ready()) return done(NotReadyError());
+  sweeps_.Request(timeout, std::move(done));
 }
 
 void Controller::Backup(const std::string& name, absl::Duration timeout,

@@ -40,11 +40,14 @@
 #include "src/cluster/node/map_updates.h"
 #include "src/cluster/node/membership.h"
 #include "src/cluster/node/node_options.h"
+#include "src/cluster/node/range_compactor.h"
 #include "src/cluster/node/relocation.h"
 #include "src/cluster/node/standing.h"
+#include "src/cluster/node/sweeps.h"
 #include "src/cluster/node/transport.h"
 #include "src/cluster/node/vitals.h"
 #include "src/cluster/store/numbers.h"
+#include "src/cluster/sweep/sweep_ledger.h"
 #include "src/cluster/wire/hello.h"
 #include "src/cluster/wire/message.h"
 #include "util/mutex.h"
@@ -95,6 +98,10 @@ class Controller {
     std::function<void(std::function<absl::Status()>)> defer_heartbeat =
         nullptr;
     LeftOutRule left_out = Rule::kNone;  // See MapKeeper::Options.
+
+    // The workers must get the same ledger. See Sweeps for both.
+    std::shared_ptr<SweepLedger> ledger = std::make_shared<SweepLedger>();
+    RangeCompactor* compactor = nullptr;
   };
 
   explicit Controller(Parts parts);
@@ -122,6 +129,7 @@ class Controller {
   void Stop(const absl::Status& why) {
     updates_.Stop(why);
     backups_.Stop(why);
+    sweeps_.Stop(why);
   }
 
   // --- The state; see Node ---------------------------------------------------
@@ -139,6 +147,9 @@ class Controller {
   std::vector<ServerNumber> UnheardServers() const;
   Vitals& vitals() { return vitals_; }
   std::vector<ServerReport> Reports() const;
+  std::vector<ServerNumber> SweepBlockers() const {
+    return sweeps_.OverdueBlockers();
+  }
   bool caught_up() const { return ready() && vitals_.HasCaughtUp(); }
   size_t servers_wanted() const { return autoscaling_.servers_wanted(); }
   std::vector<ServerNumber> LevelHeldBackBy() const;
@@ -164,6 +175,8 @@ class Controller {
   absl::Status CheckChange(const MapChange& change) const;
   // Does not call CheckChange.
   void Change(MapChange change, absl::Duration timeout, MapUpdates::Done done);
+  // See Node::Sweep.
+  void Sweep(absl::Duration timeout, Sweeps::Done done);
   // See Node::Backup. Requires: ready() has been true.
   void Backup(const std::string& name, absl::Duration timeout,
               MapUpdates::Done done);
@@ -179,6 +192,7 @@ class Controller {
   absl::Status UpdateMap();
   absl::Status RaiseLevel();
   void Scale();
+  void RunSweeps();
   absl::Status Heartbeat();
 
   // Requires: the map is stored.
@@ -197,6 +211,11 @@ class Controller {
   const absl::Duration opened_;  // When, by the monotonic clock.
   MapUpdates updates_;
   Autoscaling autoscaling_{options_, updates_};
+  Sweeps sweeps_{{.options = options_,
+                  .updates = updates_,
+                  .ledger = *parts_.ledger,
+                  .compactor = parts_.compactor,
+                  .wake = parts_.wake}};
   Backups backups_{{.options = options_,
                     .db = db_,
                     .updates = updates_,

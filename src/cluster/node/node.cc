@@ -53,7 +53,9 @@ Node::Node(NodeOptions options, DB& db)
                          RunBackupTask(std::move(task));
                        },
                    .on_map = [this](const auto&) { Signal(); },
-                   .on_ready = [this] { Signal(); }}) {}
+                   .on_ready = [this] { Signal(); },
+                   .ledger = ledger_,
+                   .compactor = &compactor_}) {}
 
 Node::~Node() {
   Stop();
@@ -103,6 +105,7 @@ void Node::Stop() {
     changed_.SignalAll();
   }
   if (control_.joinable()) control_.join();
+  compactor_.Stop();
   workers_.Stop();
   controller_.Stop(absl::CancelledError("the server has stopped"));
 }
@@ -167,7 +170,8 @@ absl::Status Node::StartWorkers(const std::shared_ptr<const Map>& map,
            [this](const Output::NewerMap& newer) {
              controller_.NoteNewerMap(newer.server, newer.version);
            },
-       .vitals = &controller_.vitals()});
+       .vitals = &controller_.vitals(),
+       .ledger = ledger_});
 }
 
 void Node::AdoptMap(const std::shared_ptr<const Map>& map) {

@@ -31,6 +31,7 @@
 #include <optional>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -42,9 +43,11 @@
 #include "src/cluster/map/map.h"
 #include "src/cluster/node/controller.h"
 #include "src/cluster/node/node_options.h"
+#include "src/cluster/node/range_compactor.h"
 #include "src/cluster/node/transport.h"
 #include "src/cluster/node/worker_threads.h"
 #include "src/cluster/store/numbers.h"
+#include "src/cluster/sweep/sweep_ledger.h"
 #include "util/mutex.h"
 
 namespace lissom::cluster {
@@ -95,6 +98,16 @@ class Node final : public Receiver, private Controller::Workers {
   // not ready; the change may still come. kCancelled, or failure(): as in Call.
   void Change(MapChange change, absl::Duration timeout,
               std::function<void(absl::Status)> done);
+
+  // Sweeps all partitions. Calls `done` once, as Change does. The errors are
+  // those of Cluster::Sweep.
+  void Sweep(absl::Duration timeout, std::function<void(absl::Status)> done) {
+    controller_.Sweep(timeout, std::move(done));
+  }
+  // The servers that have prevented sweeps for a day.
+  std::vector<ServerNumber> SweepBlockers() const {
+    return controller_.SweepBlockers();
+  }
 
   // Has all servers write their parts of the backup `name`. Calls `done` once,
   // as Change does. The errors are those of Cluster::Backup.
@@ -180,6 +193,8 @@ class Node final : public Receiver, private Controller::Workers {
   DB& db_;
   std::unique_ptr<Numbers> numbers_;
   Transport* transport_ = nullptr;
+  const std::shared_ptr<SweepLedger> ledger_ = std::make_shared<SweepLedger>();
+  RangeCompactor compactor_{db_, *options_.log};
   Controller controller_;
   WorkerThreads workers_;  // Other threads use them only after ready().
 

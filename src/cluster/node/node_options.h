@@ -78,6 +78,9 @@ struct NodeOptions {
   std::string rack = {};
   std::string data_center = {};
   bool keep_level = false;  // See ClusterOptions.
+
+  // The time between sweeps that no operator has asked for.
+  absl::Duration sweep_interval = absl::Hours(1);
 };
 
 }  // namespace lissom::cluster

@@ -217,7 +217,7 @@ absl::Status WorkerThread::RunWorker() {
                  .workers = parts_.workers,
                  .hash_seed = parts_.hash_seed,
                  .next_number = [this] { return parts_.numbers.Next(); }},
-                seed_ ^ start);
+                seed_ ^ start, parts_.ledger);
   had_worker_ = true;
   for (std::optional<Work> work = std::exchange(left_, {}); work.has_value();
        work = TakeWork(worker.NextTimer())) {

@@ -68,6 +68,7 @@ class WorkerThread {
     std::function<void(CaughtUp)> on_caught_up;
     std::function<void(Output::NewerMap)> on_newer_map;
     Vitals* vitals = nullptr;  // Null: nothing is measured or checked.
+    std::shared_ptr<SweepLedger> ledger = nullptr;  // See Worker.
   };
 
   // `seed` is for waits of random length. Throws what std::thread does.

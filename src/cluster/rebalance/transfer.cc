@@ -171,6 +171,13 @@ void Transfer::Take(PartitionNumber partition, const CallId& call,
   }
 }
 
+void Transfer::Take(PartitionNumber partition, const CallId& call,
+                    const Refused&) {
+  constexpr absl::Duration kWait = absl::Milliseconds(500);
+  const auto it = jobs_.find(partition);
+  if (it != jobs_.end() && it->second.asked == call) AskLater(it, kWait);
+}
+
 // Hashes are unknown while a server is still computing them after a start.
 // Waiting for them costs less than reading everything again, unless this server
 // has no records of the partition.

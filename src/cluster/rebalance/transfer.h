@@ -48,6 +48,8 @@ class Transfer {
   // Takes an answer to one of its requests. Ignores other answers.
   void Take(PartitionNumber partition, const CallId& call,
             const Listed& listed);
+  // The source sweeps its copy.
+  void Take(PartitionNumber partition, const CallId& call, const Refused&);
 
  private:
   static constexpr absl::Duration kTimeout = absl::Seconds(5);

@@ -26,6 +26,9 @@ class DbStore : public Store {
   absl::Status Scan(std::string_view begin, std::string_view end,
                     SlotHashes::Visitor visitor) override;
   absl::Status Write(const Ranges& deleted, const Changes& changes) override;
+  absl::Status Sync() override {
+    return sync_ ? absl::OkStatus() : db_.SyncWal();
+  }
 
  private:
   DB& db_;

@@ -82,9 +82,20 @@ absl::Status Store::Put(std::string_view key, const StrongRecord& record) {
   return absl::OkStatus();
 }
 
+void Store::Shrink(const std::string& stored_key, const std::string& present,
+                   std::optional<std::string> remains) {
+  Listener listener = std::exchange(on_stored_, nullptr);
+  Replace(stored_key, present, std::move(remains));
+  on_stored_ = std::move(listener);
+}
+
 void Store::Replace(const std::string& stored_key,
                     const std::optional<std::string>& before,
                     std::optional<std::string> after) {
+  if (on_stored_ != nullptr) {
+    on_stored_(stored_key, after.has_value() ? std::string_view(*after)
+                                             : std::string_view());
+  }
   const auto hash_of = [&](const std::optional<std::string>& record) {
     return record.has_value()
                ? HashRecord(hashes_.seed(), stored_key, *record).hash
@@ -217,6 +228,7 @@ void Store::Promise(PartitionNumber partition, const Ballot& ballot) {
 }
 
 absl::Status Store::Commit() {
+  if (std::exchange(must_sync_, false)) LISSOM_RETURN_IF_ERROR(Sync());
   if (changes_.empty() && deleted_.empty()) return absl::OkStatus();
   LISSOM_RETURN_IF_ERROR(Write(deleted_, changes_));
   deleted_.clear();

@@ -91,6 +91,24 @@ class Store {
                              std::string_view record)>
           judge);
 
+  // Returns the stored form of a record; nullopt: there is none.
+  absl::StatusOr<std::optional<std::string>> GetStored(
+      const std::string& stored_key) {
+    return Find(stored_key);
+  }
+  // `listener` is called for each record that is put, and with an empty record
+  // for DeleteVersions. Null: there is none.
+  using Listener =
+      std::function<void(std::string_view stored_key, std::string_view record)>;
+  void OnStored(Listener listener) { on_stored_ = std::move(listener); }
+  // Replaces `present`, which GetStored has returned, with what a sweep leaves
+  // of it. The listener is not called.
+  void Shrink(const std::string& stored_key, const std::string& present,
+              std::optional<std::string> remains);
+  // The next Commit makes all earlier ones durable, even in a store that does
+  // not sync each of them.
+  void SyncAtCommit() { must_sync_ = true; }
+
   // Returns the ballot that this server has promised for a partition, or zeros.
   absl::StatusOr<Ballot> Promised(PartitionNumber partition);
   void Promise(PartitionNumber partition, const Ballot& ballot);
@@ -132,6 +150,8 @@ class Store {
   // Deletes the keys in `deleted`, and then makes the changes. Atomic and
   // durable.
   virtual absl::Status Write(const Ranges& deleted, const Changes& changes) = 0;
+  // For stores whose Write is not durable at once.
+  virtual absl::Status Sync() { return absl::OkStatus(); }
 
  private:
   // Adjacent records.
@@ -162,6 +182,8 @@ class Store {
   // What Commit applies to hashes_, by stored key. A key may occur repeatedly.
   std::vector<std::pair<std::string, uint64_t>> hash_changes_;
   SlotHashes hashes_;
+  Listener on_stored_;
+  bool must_sync_ = false;
   std::set<std::string> damaged_;
 };
 

@@ -33,6 +33,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "src/cluster/calls/quorum_calls.h"
 #include "src/cluster/calls/turn.h"
 #include "src/cluster/store/store.h"
@@ -49,6 +50,13 @@ class Leader {
   // Whether it has a ballot, or asks for one.
   bool active() const { return state_ != State::kIdle; }
   bool has_calls() const { return !keys_.empty(); }
+  // Visits the keys whose present call has written, and may write again.
+  void VisitOpenWrites(
+      absl::FunctionRef<void(const std::string&)> visit) const {
+    for (const auto& [name, key] : keys_) {
+      if (!key.jobs.empty() && !key.jobs.front().own.empty()) visit(name);
+    }
+  }
 
   // Answers `from` with a ClientAnswer, or with Refused if another server
   // became leader before anything was written. An idle Leader takes the

@@ -49,6 +49,22 @@ struct BodySize {
     return answer.reply.ok() ? SizeOf(*answer.reply)
                              : answer.reply.status().message().size();
   }
+  size_t operator()(const SweepQuestion& question) const {
+    size_t bytes = question.records.size() * sizeof(SweepQuestion::Record);
+    for (const SweepQuestion::Record& record : question.records) {
+      bytes += record.stored_key.size();
+    }
+    return bytes;
+  }
+  size_t operator()(const SweepAnswer& answer) const {
+    return answer.agreed.size();
+  }
+  size_t operator()(const SweepPoll& poll) const {
+    return poll.partitions.size() * sizeof(PartitionNumber);
+  }
+  size_t operator()(const SweepReport& report) const {
+    return report.partitions.size() * sizeof(PartitionNumber);
+  }
   size_t operator()(const Heartbeats&) const { return 0; }
   size_t operator()(const BackupMessage& message) const {
     return message.parts.size() * sizeof(ServerNumber) + message.error.size();

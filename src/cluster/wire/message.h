@@ -36,6 +36,7 @@
 #include "src/cluster/wire/backup_message.h"
 #include "src/cluster/wire/heartbeats.h"
 #include "src/cluster/wire/map_messages.h"
+#include "src/cluster/wire/sweep_messages.h"
 
 namespace lissom::cluster {
 
@@ -278,7 +279,8 @@ struct ClientAnswer {
 struct Body : std::variant<Promise, Write, Read, Copy, List, MergeRequest,
                            ClientCall, Done, Found, Listed, Merged, Refused,
                            Finished, Probe, Probed, ClientAnswer, Heartbeats,
-                           MapMessage, CaughtUp, BackupMessage> {
+                           MapMessage, CaughtUp, BackupMessage, SweepQuestion,
+                           SweepAnswer, SweepPoll, SweepReport> {
   using variant::variant;
   Body() = default;
   Body(const Body& other);

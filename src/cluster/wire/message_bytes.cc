@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "src/cluster/wire/sweep_bytes.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -192,6 +193,10 @@ struct BodyEncoder {
     }
     EncodeReply(*answer.reply, body->mutable_reply());
   }
+  void operator()(SweepQuestion& body) const { EncodeSweep(body, to); }
+  void operator()(SweepAnswer& body) const { EncodeSweep(body, to); }
+  void operator()(SweepPoll& body) const { EncodeSweep(body, to); }
+  void operator()(SweepReport& body) const { EncodeSweep(body, to); }
   void operator()(Heartbeats& heartbeats) const {
     EncodeHeartbeats(heartbeats, to->mutable_heartbeats());
     for (const GossipedReport& each : heartbeats.reports) {
@@ -611,6 +616,14 @@ absl::StatusOr<Body> DecodeBody(proto::Message* from) {
       return DecodeChecked(from->mutable_map_message());
     case proto::Message::kCaughtUp:
       return DecodeChecked(from->mutable_caught_up());
+    case proto::Message::kSweepQuestion:
+      return DecodeSweep(from->sweep_question());
+    case proto::Message::kSweepAnswer:
+      return DecodeSweep(from->sweep_answer());
+    case proto::Message::kSweepPoll:
+      return DecodeSweep(from->sweep_poll());
+    case proto::Message::kSweepReport:
+      return DecodeSweep(from->sweep_report());
     case proto::Message::BODY_NOT_SET:
       break;
   }

@@ -1,4 +1,4 @@
-# A worker and the five folders of its parts. They are one library, because each batch of
+# A worker and the six folders of its parts. They are one library, because each batch of
 # sources would compile the code for messages again.
 lissom_library(cluster_worker
   SRCS
@@ -15,6 +15,8 @@ lissom_library(cluster_worker
     ../rebalance/removal.cc ../rebalance/transfer.cc
     ../repair/damage_repair.cc ../repair/replica_check.cc forwarder.cc
     ../repair/anti_entropy.cc ../repair/exchange.cc
+    ../sweep/remains.cc ../sweep/sweep_coordinator.cc ../sweep/sweep_ledger.cc
+    ../sweep/sweep_watch.cc ../sweep/sweeper.cc
   DEPS lissom::cluster_wire lissom::cluster_store)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # With -O3 GCC 12 sees it in messages that are moved (std::variant's).

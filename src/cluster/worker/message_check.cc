@@ -89,7 +89,17 @@ class Checker {
   }
   bool operator()(const Done&) const { return true; }
   bool operator()(const ClientAnswer&) const { return true; }
+  bool operator()(const SweepQuestion& question) const {
+    return map_.level >= kSecondLevel &&
+           std::all_of(question.records.begin(), question.records.end(),
+                       [this](const SweepQuestion::Record& each) {
+                         return IsNoneOrStoredHere(each.stored_key);
+                       });
+  }
+  bool operator()(const SweepAnswer&) const { return true; }
   // Workers never get these.
+  bool operator()(const SweepPoll&) const { return false; }
+  bool operator()(const SweepReport&) const { return false; }
   bool operator()(const Heartbeats&) const { return false; }
   bool operator()(const BackupMessage&) const { return false; }
   bool operator()(const MapMessage&) const { return false; }

@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "absl/status/status.h"
+#include "src/cluster/store/stored_keys.h"
 #include "src/cluster/worker/message_check.h"
 
 namespace lissom::cluster {
@@ -26,7 +27,8 @@ bool IsRequestToOwner(const Body& body) {
 
 }  // namespace
 
-Worker::Worker(Store& store, WorkerOptions options, uint64_t seed)
+Worker::Worker(Store& store, WorkerOptions options, uint64_t seed,
+               std::shared_ptr<SweepLedger> ledger)
     : turn_(std::move(options), seed),
       store_(store),
       replica_(store, turn_),
@@ -50,7 +52,8 @@ Worker::Worker(Store& store, WorkerOptions options, uint64_t seed)
           [this](PartitionNumber partition, const std::string& key) {
             ReadRepair(partition, key);
           }),
-      transfer_(store, version_replica_, turn_) {
+      transfer_(store, version_replica_, turn_),
+      sweeper_(store, turn_, std::move(ledger)) {
   if (!turn_.options.has_links) AwaitLinks(nullptr);
   // The requests are sent in the first step.
   turn_.timers.At(absl::ZeroDuration(), [this] { transfer_.Adopt(nullptr); });
@@ -142,6 +145,7 @@ void Worker::TakeMap() {
   const std::shared_ptr<const Map> before =
       std::exchange(turn_.map, std::exchange(next_map_, nullptr));
   AwaitLinks(before.get());
+  if (sweeper_.Adopt(*before)) TellSweeperOpenWrites();
   for (const auto& [partition, leader] : leaders_) {
     if (turn_.HasChanged(partition, *before)) leader->Adopt();
   }
@@ -163,6 +167,18 @@ void Worker::TakeMap() {
     Take(early.event);
     TakeLocal();
   }
+}
+
+void Worker::TellSweeperOpenWrites() {
+  for (const auto& entry : leaders_) {
+    entry.second->VisitOpenWrites([&](const std::string& key) {
+      sweeper_.NoteOpenWrite(entry.first, RecordKey(key));
+    });
+  }
+  version_calls_.VisitOpenWrites(
+      [this](PartitionNumber partition, const std::string& key) {
+        sweeper_.NoteOpenWrite(partition, VersionsKey(key));
+      });
 }
 
 // Calls from `first_call` on were forwarded in this step. They have not been
@@ -297,6 +313,7 @@ void Worker::Take(const Event& event) {
           Learn(message.partition, body.promised);
           routes_.ForgetRelay(client_calls_.RelayedTo(message.call));
           client_calls_.TakeRefusal(message.call);
+          transfer_.Take(message.partition, message.call, body);
           relay_.PassBack(message.call, message.body);
           anti_entropy_.Take(message.partition, message.call, body);
           replica_check_.Take(message.call, body);
@@ -317,7 +334,12 @@ void Worker::Take(const Event& event) {
           replica_check_.Take(message.call, body);
         } else if constexpr (std::is_same_v<Type, List>) {
           TakeList(event, body);
+        } else if constexpr (std::is_same_v<Type, SweepQuestion> ||
+                             std::is_same_v<Type, SweepAnswer>) {
+          sweeper_.Take(event, body);
         } else if constexpr (!std::is_same_v<Type, Heartbeats> &&
+                             !std::is_same_v<Type, SweepPoll> &&
+                             !std::is_same_v<Type, SweepReport> &&
                              !std::is_same_v<Type, BackupMessage> &&
                              !std::is_same_v<Type, MapMessage> &&
                              !std::is_same_v<Type, CaughtUp>) {
@@ -405,6 +427,10 @@ void Worker::ServeOwner(const Event& event, const Request& request) {
 // servers would notice it.
 void Worker::TakeList(const Event& event, const List& list) {
   const PartitionNumber partition = event.message.partition;
+  if (sweeper_.IsSweeping(partition) &&
+      turn_.partition(partition).IsOwner(event.from)) {
+    return turn_.AnswerAtOnce(event, Refused{Highest(partition)});
+  }
   if (!turn_.partition(partition).HasCopy(event.from)) {
     // The sender is receiving a copy, or has sent records as a fallback. It
     // does not care which server is the leader.

@@ -60,6 +60,8 @@
 #include "src/cluster/strong/leader.h"
 #include "src/cluster/strong/strong_replica.h"
 #include "src/cluster/strong/succession.h"
+#include "src/cluster/sweep/sweep_ledger.h"
+#include "src/cluster/sweep/sweeper.h"
 #include "src/cluster/wire/message.h"
 #include "src/cluster/worker/link_changes.h"
 #include "src/cluster/worker/worker_health.h"
@@ -68,8 +70,10 @@ namespace lissom::cluster {
 
 class Worker {
  public:
-  // `seed` is for waits of random length. `store` outlives the worker.
-  Worker(Store& store, WorkerOptions options, uint64_t seed);
+  // `seed` is for waits of random length. `store` outlives the worker. `ledger`
+  // gets the results of sweeps, unless it is null.
+  Worker(Store& store, WorkerOptions options, uint64_t seed,
+         std::shared_ptr<SweepLedger> ledger = nullptr);
   Worker(const Worker&) = delete;
   Worker& operator=(const Worker&) = delete;
 
@@ -119,6 +123,7 @@ class Worker {
   bool IsAboutToLeave() const;
   bool HasCalls() const;
   void TakeMap();
+  void TellSweeperOpenWrites();
   void Take(const Event& event);
   // Whether the worker may handle the message now. If the server does not have
   // the message's map yet, the message is kept for later.
@@ -178,6 +183,7 @@ class Worker {
   absl::flat_hash_map<PartitionNumber, Ballot> highest_;
   AntiEntropy anti_entropy_;
   Transfer transfer_;
+  Sweeper sweeper_;
   DamageRepair damage_repair_{
       store_, copy_calls_, turn_,
       [this](PartitionNumber partition) { anti_entropy_.Want(partition); }};

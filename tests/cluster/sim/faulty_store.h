@@ -38,6 +38,11 @@ class FaultyStore final : public DbStore {
                     SlotHashes::Visitor visitor) override;
   // kAborted: a planned failure.
   absl::Status Write(const Ranges& deleted, const Changes& changes) override;
+  // The engine takes writes again only when it has replaced a log that failed.
+  absl::Status Sync() override {
+    faults_.left_in_log.clear();
+    return DbStore::Sync();
+  }
 
  private:
   bool ReadFails();

@@ -8,6 +8,7 @@
 //   lissom_sim --changes                    # servers join and leave meanwhile
 //   lissom_sim --changes --voters           # and vote on the maps themselves
 //   lissom_sim --changes --calm             # without faults no call may fail
+//   lissom_sim --sweeps                     # tombstones are removed meanwhile
 //   lissom_sim --lasting=link               # calls go on while one fault lasts
 //
 // Status 0: all was right. 1: something was not; it is printed, with the
@@ -33,6 +34,7 @@ struct Flags {
   bool changes = false;
   bool voters = false;
   bool calm = false;
+  bool sweeps = false;
   std::string lasting = "nothing";
   uint64_t level = kMaxLevel;
   std::string database = "strong";
@@ -53,6 +55,7 @@ bench::FlagTable TableOf(Flags& f) {
           {"voters", &f.voters, 0, 1,
            "the servers decide on the maps, and send heartbeats"},
           {"calm", &f.calm, 0, 1, "no faults, so that every call must succeed"},
+          {"sweeps", &f.sweeps, 0, 1, "frequent ones, and many deletes"},
           {"lasting", &f.lasting, 1, 0, "the only fault, which never ends",
            "nothing|link|pauses|worker|death"},
           {"level", &f.level, kFirstLevel, kMaxLevel,
@@ -60,7 +63,8 @@ bench::FlagTable TableOf(Flags& f) {
           {"database", &f.database, 1, 0,
            "that clients use; without V1 the eventual one", "strong|eventual"},
           {"without", &f.without, 1, 0, "a rule that is left out",
-           "nothing|S1|S2|S3|S4|S5|S6|S7|B1|B2|B3|B4|B5|B6|V1"},
+           "nothing|S1|S2|S3|S4|S5|S6|S7|B1|B2|B3|B4|B5|B6|V1|T1|T2|T3|T4|T5|"
+           "T6"},
       }};
 }
 
@@ -82,13 +86,15 @@ int Run(const Flags& flags) {
         .database = eventual ? Database::kEventual : Database::kStrong,
         .left_out = left_out,
         .level = static_cast<FeatureLevel>(flags.level),
-        .lasting = LastingFaultOf(flags.lasting)};
+        .lasting = LastingFaultOf(flags.lasting),
+        .sweeps = flags.sweeps};
     const SimulationResult result = Simulation(options).Run();
     sum.answered += result.answered;
     sum.refused += result.refused;
     sum.unknown += result.unknown;
     sum.kills += result.kills;
     sum.maps += result.maps;
+    sum.swept += result.swept;
     sum.refused_directories += result.refused_directories;
     // Without a rule other things go wrong, too: only an answer counts.
     if (result.error.empty() ||
@@ -101,12 +107,12 @@ int Run(const Flags& flags) {
   }
   const double hours =
       static_cast<double>(flags.seeds * flags.servers * flags.seconds) / 3600;
-  Print(absl::StrCat(flags.seeds, " runs, all right: ", sum.answered,
-                     " calls answered, ", sum.refused, " refused, ",
-                     sum.unknown, " unknown; ", sum.kills, " kills, ", sum.maps,
-                     " maps, ", sum.refused_directories,
-                     " old directories refused; ",
-                     absl::StrFormat("%.1f", hours), " server-hours"));
+  Print(absl::StrCat(
+      flags.seeds, " runs, all right: ", sum.answered, " calls answered, ",
+      sum.refused, " refused, ", sum.unknown, " unknown; ", sum.kills,
+      " kills, ", sum.maps, " maps, ", sum.refused_directories,
+      " old directories refused, ", sum.swept, " tombstones swept; ",
+      absl::StrFormat("%.1f", hours), " server-hours"));
   return 0;
 }
 
@@ -125,6 +131,7 @@ int Main(int argc, char** argv) {
   if (flags.lasting != "nothing" && (flags.servers < 3 || flags.changes)) {
     bad = "a lasting fault needs three servers, and a map that does not change";
   }
+  if (flags.sweeps && flags.level < kSecondLevel) bad = "sweeps need level 2";
   if (!bad.empty()) {
     std::fprintf(stderr, "lissom_sim: %s\n", bad.c_str());
     return 2;

@@ -86,7 +86,8 @@ void SimulatedCluster::AddServer() {
                 }
                 controls_[number - 1]->controller().NoteNewerMap(newer.server,
                                                                  newer.version);
-              }},
+              },
+          .sweep_interval = options_.sweep_interval},
       [this, number](const Outgoing& out) { return Send(number, out); }));
   controls_.push_back(nullptr);
   Start(number);

@@ -54,7 +54,8 @@ class SimulatedCluster {
     // Of the first map. While it is the first level, each message is checked
     // against release 0.2.0. Only with voters does the level rise.
     FeatureLevel level = kMaxLevel;
-    std::set<ServerNumber> keep_level = {};  // See KeepLevel.
+    std::set<ServerNumber> keep_level = {};                    // See KeepLevel.
+    absl::Duration sweep_interval = absl::InfiniteDuration();  // With voters.
   };
 
   explicit SimulatedCluster(const Options& options);

@@ -16,6 +16,7 @@ NodeOptions SimulatedNodeOptions(const World& world, const StoredPlace& place,
   options.backup_directory = "/backups";
   options.file_system = server.files();
   options.keep_level = keep_level;
+  options.sweep_interval = server.sweep_interval();
   options.clock = world.clock;
   options.log = std::make_shared<NullLogger>();
   // A new directory is no old copy, so its server waits for no handshake.
@@ -60,7 +61,8 @@ SimulatedControl::SimulatedControl(Parts parts, const StoredPlace& place)
                [this](std::function<absl::Status()> task) {
                  DeferHeartbeat(std::move(task));
                },
-           .left_out = parts_.waits_for_catch_up ? Rule::kNone : Rule::kS4}) {}
+           .left_out = parts_.waits_for_catch_up ? Rule::kNone : Rule::kS4,
+           .ledger = parts_.server.ledger()}) {}
 
 // The directory of a server has the server's number, also in the map.
 absl::Status SimulatedControl::Begin(const StoredPlace& place) {

@@ -86,6 +86,8 @@ absl::Status SimulatedServer::OpenAll(absl::Duration wall_clock,
     map_ = std::make_shared<const Map>(given);
     LISSOM_RETURN_IF_ERROR(StorePlace(*db_, {.map = map_}));
   }
+  swept_before_ = CountSwept();
+  ledger_ = std::make_shared<SweepLedger>();
   ++process_;
   paused_until_ = absl::ZeroDuration();
   pause_before_commit_ = absl::ZeroDuration();
@@ -137,7 +139,7 @@ absl::Status SimulatedServer::BeginWorker(size_t index, bool has_links) {
                     .hash_seed = options_.hash_seed,
                     .next_number = [this] { return numbers_->Next(); },
                     .left_out = options_.left_out},
-      world_.random.Next());
+      world_.random.Next(), ledger_);
   WakeAt(index, world_.now());
   return absl::OkStatus();
 }

@@ -52,6 +52,7 @@ class SimulatedServer {
     std::function<void()> on_reconnect;
     // It has heard of a map that it does not have.
     std::function<void(const Output::NewerMap&)> on_newer_map;
+    absl::Duration sweep_interval = absl::InfiniteDuration();
   };
 
   SimulatedServer(World& world, Options options, Send send);
@@ -72,6 +73,8 @@ class SimulatedServer {
   DB& db() { return *db_; }
   const std::shared_ptr<MemoryFileSystem>& files() const { return files_; }
   Numbers& numbers() { return *numbers_; }
+  const std::shared_ptr<SweepLedger>& ledger() const { return ledger_; }
+  absl::Duration sweep_interval() const { return options_.sweep_interval; }
   absl::Status BeginWorkers();
   // Runs `task` then, unless the process has ended; later, if it is paused.
   void After(absl::Duration delay, std::function<void()> task);
@@ -123,6 +126,8 @@ class SimulatedServer {
 
   // The newest map that it has. Requires: was_up().
   const Map& map() const { return *map_; }
+  // The tombstones that sweeps have removed, in all its processes.
+  uint64_t CountSwept() const { return swept_before_ + ledger_->removed(); }
   // What it has stored of records, by their stored keys. Requires: is_up().
   Store::Changes Records() const;
   // As its worker knows it. Requires: is_up().
@@ -177,6 +182,8 @@ class SimulatedServer {
   Vitals* vitals_ = nullptr;
   std::unique_ptr<DB> db_;
   std::unique_ptr<Numbers> numbers_;
+  std::shared_ptr<SweepLedger> ledger_ = std::make_shared<SweepLedger>();
+  uint64_t swept_before_ = 0;
   std::shared_ptr<const Map> map_;  // The newest one that it has adopted.
   std::vector<WorkerOfServer> workers_;
   uint64_t process_ = 0;  // Counts the starts.

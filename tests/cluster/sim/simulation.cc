@@ -76,7 +76,9 @@ Simulation::Simulation(const SimulationOptions& options)
                 .voters = options.voters,
                 .late_maps = options.faults,
                 .left_out = options.left_out,
-                .level = options.level}),
+                .level = options.level,
+                .sweep_interval = options.sweeps ? absl::Seconds(7)
+                                                 : absl::InfiniteDuration()}),
       random_(cluster_.world().random),
       // Two partitions with two keys each. A server with two workers has one of
       // these partitions in each worker.
@@ -92,6 +94,8 @@ SimulationResult Simulation::Run() {
     lasting_.emplace(cluster_, options_.lasting, options_.database,
                      options_.length);
   }
+  if (options_.sweeps)
+    sweeps_.emplace(cluster_, options_.database, options_.length);
   if (options_.changes) ChangeMapLater();
   for (size_t i = 0; i < options_.clients; ++i) CallLater();
   cluster_.RunUntil(options_.length);
@@ -105,11 +109,12 @@ SimulationResult Simulation::Run() {
   cluster_.BreakConnections();
   for (const auto check :
        {&Simulation::AwaitOwners, &Simulation::AwaitEqualCopies,
-        &Simulation::CallEveryServer}) {
+        &Simulation::FinishSweeps, &Simulation::CallEveryServer}) {
     if (!world.error.empty()) break;
     world.Fail((this->*check)());
   }
   if (lasting_.has_value()) result_.checked_calls = lasting_->checked_calls();
+  if (sweeps_.has_value()) result_.swept = sweeps_->CountRemoved();
   result_.maps = cluster_.map().version;
   result_.error = FindWrongHistory();
   result_.wrong_history = !result_.error.empty();
@@ -414,6 +419,7 @@ void Simulation::BeginCall(ServerNumber number) {
   const std::string key = DrawKey();
   Call call;
   call.kind = kKinds[random_.Uniform(std::size(kKinds))];
+  if (options_.sweeps && random_.OneIn(4)) call.kind = Kind::kDelete;
   call.begin = Moment();
   call.argument = static_cast<int64_t>(1000 * call.begin);
   call.expected = last_seen_[key];
@@ -523,6 +529,14 @@ std::string Simulation::AwaitEqualCopies() {
   return unequal;
 }
 
+std::string Simulation::FinishSweeps() {
+  if (!sweeps_.has_value()) return "";
+  std::string error = sweeps_->SweepAll();
+  if (error.empty()) error = AwaitEqualCopies();
+  sweeps_->ReadDeletedKeys();
+  return error;
+}
+
 bool Simulation::CallAfterAll(ServerNumber number, Call::Kind kind,
                               const std::string& key) {
   const Call call = {.kind = kind, .begin = Moment()};
@@ -561,6 +575,10 @@ std::string Simulation::CallEveryServer() {
 }
 
 std::string Simulation::FindWrongHistory() const {
+  if (sweeps_.has_value() && !sweeps_->back_from_the_dead().empty()) {
+    return absl::StrCat(sweeps_->back_from_the_dead(),
+                        " is back from the dead");
+  }
   if (options_.database == Database::kEventual) {
     return version_clients_.FindError();
   }
@@ -580,7 +598,8 @@ std::string CommandOf(const SimulationOptions& options) {
       options.changes ? " --changes" : "", options.voters ? " --voters" : "",
       options.database == Database::kEventual ? " --database=eventual" : "",
       options.faults ? "" : " --calm", " --lasting=", ToString(options.lasting),
-      " --level=", options.level, " --without=", ToString(options.left_out));
+      options.sweeps ? " --sweeps" : "", " --level=", options.level,
+      " --without=", ToString(options.left_out));
 }
 
 std::string ToString(Rule rule) {
@@ -617,14 +636,28 @@ std::string ToString(Rule rule) {
       return "P1";
     case Rule::kV1:
       return "V1";
+    case Rule::kT1:
+      return "T1";
+    case Rule::kT2:
+      return "T2";
+    case Rule::kT3:
+      return "T3";
+    case Rule::kT4:
+      return "T4";
+    case Rule::kT5:
+      return "T5";
+    case Rule::kT6:
+      return "T6";
   }
   return "nothing";
 }
 
 Rule RuleOf(const std::string& name) {
-  for (const Rule rule : {Rule::kS1, Rule::kS2, Rule::kS3, Rule::kS4, Rule::kS5,
-                          Rule::kS6, Rule::kS7, Rule::kB1, Rule::kB2, Rule::kB3,
-                          Rule::kB4, Rule::kB5, Rule::kB6, Rule::kV1}) {
+  for (const Rule rule :
+       {Rule::kS1, Rule::kS2, Rule::kS3, Rule::kS4, Rule::kS5,
+        Rule::kS6, Rule::kS7, Rule::kB1, Rule::kB2, Rule::kB3,
+        Rule::kB4, Rule::kB5, Rule::kB6, Rule::kV1, Rule::kT1,
+        Rule::kT2, Rule::kT3, Rule::kT4, Rule::kT5, Rule::kT6}) {
     if (ToString(rule) == name) return rule;
   }
   return Rule::kNone;

@@ -29,6 +29,7 @@
 #include "tests/cluster/sim/history.h"
 #include "tests/cluster/sim/lasting_fault.h"
 #include "tests/cluster/sim/simulated_cluster.h"
+#include "tests/cluster/sim/simulated_sweeps.h"
 #include "tests/cluster/sim/version_clients.h"
 
 namespace lissom::cluster {
@@ -46,6 +47,7 @@ struct SimulationOptions {
   Rule left_out = Rule::kNone;
   FeatureLevel level = kMaxLevel;                          // Of the first map.
   LastingFault::Kind lasting = LastingFault::Kind::kNone;  // Requires: !faults.
+  bool sweeps = false;  // See SimulatedSweeps. Requires the second level.
 };
 
 struct SimulationResult {
@@ -60,6 +62,7 @@ struct SimulationResult {
   uint64_t maps = 0;                 // That followed each other.
   uint64_t refused_directories = 0;  // Old copies.
   uint64_t checked_calls = 0;        // By LastingFault.
+  uint64_t swept = 0;                // Tombstones, at all servers.
 };
 
 class Simulation {
@@ -102,6 +105,7 @@ class Simulation {
   // These return what is wrong; empty: nothing.
   std::string AwaitOwners();
   std::string AwaitEqualCopies();
+  std::string FinishSweeps();
   std::string CallEveryServer();
   std::string FindWrongHistory() const;
   bool CallAfterAll(ServerNumber number, Call::Kind kind,
@@ -125,6 +129,7 @@ class Simulation {
   // succeeds.
   std::map<std::string, int64_t> last_seen_;
   std::optional<LastingFault> lasting_;
+  std::optional<SimulatedSweeps> sweeps_;
   uint64_t moments_ = 0;
   SimulationResult result_;
 };

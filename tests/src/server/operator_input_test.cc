@@ -294,6 +294,20 @@ TEST(OperatorInput, Status) {
   });
 }
 
+TEST(OperatorInput, Sweeps) {
+  Check({
+      {"no time between sweeps", "must be at least a second",
+       WithFlags({"--sweep-interval=0"})},
+      {"a time without a unit", "--sweep-interval: \"60\" is not a time",
+       WithFlags({"--sweep-interval=60"})},
+      {"a wait that is no number", "the time is a number of milliseconds",
+       [](Scene& scene) {
+         EXPECT_EQ(scene.Start({}), "");
+         return scene.Ask("LISSOM SWEEP now");
+       }},
+  });
+}
+
 TEST(OperatorInput, Spares) {
   Check({
       {"loads that are too near", "would come and go again and again",

@@ -1,0 +1,1 @@
+lissom_test(sweeper_test DEPS lissom::cluster_worker)
