@@ -1,1 +1,2 @@
 lissom_test(hinted_handoff_test DEPS lissom::cluster_worker)
+lissom_test(quorum_test DEPS lissom::cluster_worker)

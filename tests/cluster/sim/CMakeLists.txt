@@ -13,3 +13,4 @@ lissom_test(sweep_simulation_test DEPS lissom::cluster_simulation COMPUTES)
 # A program for long runs. ctest does not run it.
 add_executable(lissom_sim lissom_sim.cc ${PROJECT_SOURCE_DIR}/benchmarks/bench/flag_parser.cc)
 target_link_libraries(lissom_sim PRIVATE lissom::cluster_simulation lissom_flags)
+lissom_test(data_center_test DEPS lissom::cluster_simulation COMPUTES)
