@@ -53,7 +53,9 @@ void PauseFor(absl::Duration time) {
 
 Member::Member(MemberOptions options)
     : options_(std::move(options)),
-      transport_({.log = options_.log, .clock = options_.clock}) {}
+      transport_({.log = options_.log,
+                  .clock = options_.clock,
+                  .resolver = options_.resolver}) {}
 
 Member::~Member() {
   if (closed_) return;
@@ -194,7 +196,16 @@ std::string Member::DescribeAbsent() const {
                           .not_connected = MissingLinks(),
                           .reports = Reports()};
   status.map = map();
-  return DescribeUnhealthy(status);
+  std::string text = DescribeUnhealthy(status);
+  const cluster::Location location = {.address = options_.advertised(),
+                                      .rack = options_.rack,
+                                      .data_center = options_.data_center};
+  if (cluster::FindRelocation(*status.map, self(), location).has_value()) {
+    absl::StrAppend(&text, text.empty() ? "" : "; ",
+                    "the new location of server ", self(),
+                    " is not in the map yet");
+  }
+  return text;
 }
 
 absl::Status Member::AwaitSettled(absl::Duration timeout) {

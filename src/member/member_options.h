@@ -16,6 +16,7 @@
 #include "lissom/logger.h"
 #include "lissom/options.h"
 #include "src/cluster/map/map.h"
+#include "src/net/sockets/address.h"
 
 namespace lissom {
 
@@ -94,6 +95,7 @@ struct MemberOptions {
   const std::string& advertised() const {
     return advertise.empty() ? address : advertise;
   }
+  net::Resolver resolver = net::Resolve;  // For the names of other servers.
 
   bool keep_level = false;                         // See ClusterOptions.
   absl::Duration sweep_interval = absl::Hours(1);  // See ClusterOptions.

@@ -1,5 +1,6 @@
-// Servers that move. Each process is a Standing, whose handshakes and heartbeats
-// the test carries by address. The map keeps the old addresses throughout.
+// Servers that move. Each process is a Standing, whose handshakes and
+// heartbeats the test carries by address. The map keeps the old addresses
+// throughout.
 #include "src/cluster/node/address_book.h"
 
 #include <algorithm>
@@ -131,8 +132,9 @@ class AddressBookTest : public testing::Test {
     const auto is_own = [&](const Link& link) {
       return link.from == from && link.receiver == to.number;
     };
-    BreakLinks(
-        [&](const Link& link) { return is_own(link) && link.to != to.address; });
+    BreakLinks([&](const Link& link) {
+      return is_own(link) && link.to != to.address;
+    });
     if (std::any_of(links_.begin(), links_.end(), is_own) ||
         !processes_.contains(to.address) || !At(to.address).failure().ok()) {
       return;
@@ -141,7 +143,8 @@ class AddressBookTest : public testing::Test {
     hello.wanted = to.number;
     const absl::Status refusal = At(to.address).Handshake(hello, now_);
     const Hello answer = At(to.address).OwnHello();
-    if (!refusal.ok()) return At(from).TakeRefusal(to.number, refusal, answer.map);
+    if (!refusal.ok())
+      return At(from).TakeRefusal(to.number, refusal, answer.map);
     BreakLinks([&](const Link& link) {
       return link.to == to.address && link.sender == hello.server;
     });
@@ -189,8 +192,8 @@ TEST_F(AddressBookTest, AllServersMoveAtOnce) {
                                                        {"s2", "s1", "s3"},
                                                        {"s2", "s3", "s1"},
                                                        {"s3", "t2", "s2"}}) {
-    const std::vector<Directory> directories = {Stop(before[0]), Stop(before[1]),
-                                                Stop(before[2])};
+    const std::vector<Directory> directories = {
+        Stop(before[0]), Stop(before[1]), Stop(before[2])};
     for (size_t i = 0; i < 3; ++i) Start(directories[i], after[i], after);
     Run(15);
     ASSERT_TRUE(AreLinked(after)) << after[0] << after[1] << after[2];

@@ -91,6 +91,30 @@ TEST_F(MembershipTest, TheClusterIsCreatedWhenAllHaveMet) {
   }
 }
 
+TEST_F(MembershipTest, EachFounderBringsItsOwnShare) {
+  const auto begin_with = [this](ServerNumber server, uint32_t weight) {
+    Map list = *list_;
+    list.servers[server - 1].weight = weight;
+    list.servers[server - 1].rack = std::to_string(server);
+    members_[server] = std::make_unique<Membership>(
+        Membership::Options{.directory = server,
+                            .map = std::make_shared<const Map>(list),
+                            .self = server});
+  };
+  begin_with(1, 50);
+  begin_with(2, 200);
+  begin_with(3, 0);
+  EXPECT_TRUE(absl::IsUnavailable(Handshake(2, 1)));
+  EXPECT_THAT(Refusal(3, 1), HasSubstr("with a weight above 0"));
+  begin_with(3, 300);
+  Create();
+  const Map& map = *members_[3]->map();
+  EXPECT_EQ(map, *members_[1]->map());
+  EXPECT_EQ(map.servers[0].weight, 50u);
+  EXPECT_EQ(map.servers[1].rack, "2");
+  EXPECT_EQ(map.servers[2].weight, 300u);
+}
+
 TEST_F(MembershipTest, OnlyServer1CreatesIt) {
   EXPECT_TRUE(absl::IsUnavailable(Handshake(1, 2)));
   EXPECT_TRUE(absl::IsUnavailable(Handshake(3, 2)));

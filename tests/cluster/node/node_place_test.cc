@@ -6,6 +6,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "src/cluster/map/plan.h"
 
 namespace lissom::cluster::node_place_test {
 namespace {
@@ -103,6 +104,26 @@ TEST(NodePlace, AServerOfOneMayMove) {
   EXPECT_THAT(Refusal(PlaceIn(map), OptionsOf("b")), HasSubstr("not at b"));
   map.servers[1].state = Server::State::kGone;
   EXPECT_TRUE(Choose(PlaceIn(map), OptionsOf("b")).ok());
+}
+
+TEST(NodePlace, AtTheSecondLevelAnyServerMayMove) {
+  const StoredPlace stored = PlaceIn(
+      CreateCluster(ListOf({"a", "b", "c"}), {11, 12, 13}, kSecondLevel));
+  const auto place = Choose(stored, OptionsOf("b"));
+  ASSERT_TRUE(place.ok()) << place.status();
+  EXPECT_EQ(place->map, stored.map);  // Only the voters change it.
+}
+
+TEST(NodePlace, TheFirstMapFollowsTheFoundersShares) {
+  Map list = ListOf({"a", "b", "c", "d", "e"});
+  EXPECT_EQ(PlaceOnFounders(list).value(), list);
+  list.servers[0].weight = 0;
+  list.servers[1].data_center = "far";
+  const Map map = PlaceOnFounders(list).value();
+  EXPECT_EQ(CountOpenMoves(map), 0u);
+  for (const PartitionMap& partition : map.partitions) {
+    EXPECT_TRUE(!partition.IsOwner(1) && partition.IsOwner(2));
+  }
 }
 
 TEST(NodePlace, AServerThatWasJoiningGoesOn) {

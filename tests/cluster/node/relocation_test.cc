@@ -44,7 +44,8 @@ TEST(Relocation, TwoServersCanSwapTheirAddresses) {
 TEST(Relocation, NeedsTheSecondLevel) {
   const Location wanted = {.address = "new"};
   EXPECT_FALSE(FindRelocation(MapAt(kFirstLevel), 1, wanted).has_value());
-  const MapChange change = FindRelocation(MapAt(kSecondLevel), 1, wanted).value();
+  const MapChange change =
+      FindRelocation(MapAt(kSecondLevel), 1, wanted).value();
   EXPECT_THAT(std::string(Apply(MapAt(kFirstLevel), change).status().message()),
               HasSubstr("needs feature level 2"));
 }

@@ -77,7 +77,8 @@ class DataCenterTest : public testing::Test {
     const auto find_fault = [this] {
       return cluster_.FindForeignRecord() + cluster_.FindUnequalCopy();
     };
-    for (int i = 0; i < 60 && !find_fault().empty(); ++i) Wait(absl::Seconds(1));
+    for (int i = 0; i < 60 && !find_fault().empty(); ++i)
+      Wait(absl::Seconds(1));
     EXPECT_EQ(find_fault(), "");
   }
   void CutOffTheFirst() {
@@ -92,8 +93,8 @@ class DataCenterTest : public testing::Test {
 
   Reply Call(ServerNumber server, const Command& command) {
     const absl::StatusOr<Reply> reply = cluster_.CallAndWait(server, command);
-    EXPECT_TRUE(reply.ok()) << command.key << " at " << server << ": "
-                            << reply.status();
+    EXPECT_TRUE(reply.ok())
+        << command.key << " at " << server << ": " << reply.status();
     return reply.ok() ? *reply : Reply();
   }
   const PartitionMap& PartitionOf(const std::string& key) const {

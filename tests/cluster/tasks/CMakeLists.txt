@@ -5,6 +5,7 @@ function(lissom_task_test name)
   set_tests_properties(cluster/tasks/${name} PROPERTIES LABELS threads TIMEOUT 300)
 endfunction()
 
+lissom_task_test(addresses)
 lissom_task_test(backup)
 lissom_task_test(spares)
 lissom_task_test(stop)

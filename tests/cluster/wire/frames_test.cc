@@ -179,7 +179,10 @@ Hello FullHello() {
                       .directory = 1,
                       .weight = 0,
                       .rack = std::string(255, '\xff'),
-                      .data_center = "north"}};
+                      .data_center = "north"},
+      .address = "db:7000",
+      .is_waiting = true,
+      .wanted = 0};
 }
 
 std::string EncodeAll(std::vector<Message> messages) {

@@ -37,11 +37,27 @@ TEST(HostAddress, ReadsNamesAndNumbers) {
 TEST(HostAddress, RefusesWhatIsMalformed) {
   std::string too_long;
   for (int i = 0; i < 125; ++i) too_long += "a.";
-  const std::vector<std::string> texts = {
-      "", "db", "db:", ":7", ".:7", "db:65536", "db:7 ", "d b:7", "db..test:7",
-      "-db:7", "db-:7", "redis://db:7", "[db]:7", "::1:7", "127.1:7",
-      "10.0.0.256:7", "0x7f000001:7", "d\xC3\xBC:7", std::string("db\0:7", 5),
-      std::string(64, 'a') + ":7", too_long + ":7"};
+  const std::vector<std::string> texts = {"",
+                                          "db",
+                                          "db:",
+                                          ":7",
+                                          ".:7",
+                                          "db:65536",
+                                          "db:7 ",
+                                          "d b:7",
+                                          "db..test:7",
+                                          "-db:7",
+                                          "db-:7",
+                                          "redis://db:7",
+                                          "[db]:7",
+                                          "::1:7",
+                                          "127.1:7",
+                                          "10.0.0.256:7",
+                                          "0x7f000001:7",
+                                          "d\xC3\xBC:7",
+                                          std::string("db\0:7", 5),
+                                          std::string(64, 'a') + ":7",
+                                          too_long + ":7"};
   for (const std::string& text : texts) {
     const absl::Status status = HostAddress::Parse(text).status();
     EXPECT_TRUE(absl::IsInvalidArgument(status)) << text;

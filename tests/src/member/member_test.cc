@@ -175,7 +175,24 @@ TEST_F(ThreeMembers, TakeACorrectedListUntilTheClusterExists) {
   EXPECT_TRUE(Call(member(1), Set("k", "v")).ok());
 }
 
+TEST_F(ThreeMembers, TakeANewRackAndNameAtARestart) {
+  directories_[0].options.rack = "old";
+  StartAll();
+  ASSERT_TRUE(Call(member(1), Set("k", "v")).ok());
+  members_[0].reset();
+  MemberOptions& options = directories_[0].options;
+  options.rack = "new";
+  options.advertise = options.servers[0] =
+      "localhost" + options.address.substr(options.address.find(':'));
+  Start(1);
+  ASSERT_TRUE(Await([&] { return member(2).servers()[0].rack == "new"; }));
+  EXPECT_EQ(member(2).servers()[0].address, options.advertise);
+  EXPECT_EQ(Call(member(1), Get("k"))->value, "v");
+}
+
+// The first level allows no new addresses.
 TEST_F(ThreeMembers, RefuseOptionsThatTheDirectoryContradicts) {
+  directories_[0].options.keep_level = true;
   StartAll();
   ASSERT_TRUE(Call(member(1), Set("k", "v")).ok());
   for (std::unique_ptr<Member>& member : members_) member.reset();

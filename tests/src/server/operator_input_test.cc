@@ -20,6 +20,7 @@
 #include "src/server/lissomd_options.h"
 #include "src/server/lissomd_server.h"
 #include "src/server/users.h"
+#include "tests/src/member/await.h"
 #include "tests/src/net/links/recording_receiver.h"
 #include "tests/src/server/test_client.h"
 #include "tests/support/temporary_directory.h"
@@ -47,6 +48,9 @@ class Scene {
     if (line->task != nullptr) {
       return std::string(line->task().status().message());
     }
+    line->options.member.resolver = [](const std::string& address) {
+      return net::Resolved(absl::NotFoundError(address + " does not resolve"));
+    };
     auto server = LissomdServer::Open(line->options, log_);
     if (server.ok()) server_ = *std::move(server);
     return std::string(server.status().message());
@@ -305,6 +309,51 @@ TEST(OperatorInput, Sweeps) {
          EXPECT_EQ(scene.Start({}), "");
          return scene.Ask("LISSOM SWEEP now");
        }},
+  });
+}
+
+TEST(OperatorInput, Addresses) {
+  const auto listening = [](const std::string& address, const Arguments& more) {
+    return [address, more](Scene& scene) {
+      Arguments arguments = more;
+      arguments.push_back("--dir=" + scene.directory());
+      arguments.push_back("--listen=" + address);
+      // Only parsed, so that a broken rule cannot open a port to others.
+      return std::string(ParseCommandLine(arguments).status().message());
+    };
+  };
+  Check({
+      {"a malformed name", "--advertise: \"db..test:7\" is not an IP address",
+       WithFlags({"--advertise=db..test:7"})},
+      {"a name without a port", "--join: \"db\" is not an IP address",
+       WithFlags({"--join=db"})},
+      {"a name that does not resolve", "db:10007 does not resolve",
+       [](Scene& scene) {
+         EXPECT_EQ(scene.Run({"--dir=" + scene.directory(), "--join=db:7",
+                              "--listen=" + OwnAddress() + ":7383"}),
+                   "");
+         TestClient client(OwnAddress(), scene.port());
+         EXPECT_TRUE(Await([&] {
+           const size_t size =
+               std::stoul(client.Ask("LISSOM STATUS").substr(1));
+           return client.Read(size + 2).find("does not resolve") !=
+                      std::string::npos &&
+                  scene.log().find("does not resolve") != std::string::npos;
+         }));
+         return scene.log();
+       }},
+      {"a name to listen on", "A name belongs in --advertise",
+       listening("db:7", {})},
+      {"all addresses, and no name", "add --advertise",
+       listening("[::]:7", {"--trusted-network"})},
+      {"a list without the name", "which advertises db:7",
+       listening("localhost:7", {"--advertise=db:7", "--servers=a:7,b:7,c:7"})},
+      {"an open port", "add --tls-dir and add --users",
+       listening("0.0.0.0:7", {"--advertise=db:7"})},
+      {"an open port without users", "everything: add --users",
+       listening("0.0.0.0:7", {"--advertise=db:7", "--tls-dir=tls"})},
+      {"an open port with plain text", "remove --allow-plain-links",
+       listening("10.0.0.1:7", {"--tls-dir=tls", "--allow-plain-links"})},
   });
 }
 
