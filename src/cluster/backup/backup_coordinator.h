@@ -14,8 +14,8 @@
 //    under the earlier map. What that turn deletes, other servers had before
 //    T.)
 // 3. No part is begun before T, and a part counts only if its server's map
-// still
-//    names the backup afterwards. So a part has all that its server had at T.
+//    still names the backup afterwards. So a part has all that its server had
+//    at T.
 //
 // Replicas may go on moving. The part of the new owner may be too early to have
 // the records, but the old owner keeps its own until the pause ends. The same

@@ -38,8 +38,6 @@ Sweeper::Sweeper(Store& store, Turn& turn, std::shared_ptr<SweepLedger> ledger)
   });
 }
 
-Sweeper::~Sweeper() { store_.OnStored(nullptr); }
-
 // No owner agrees to remove a strong value, so the watch need not know of it.
 void Sweeper::NoteStored(std::string_view stored_key, std::string_view record) {
   const bool is_garbage = IsGarbage(stored_key, record);

@@ -70,9 +70,9 @@ namespace lissom::cluster {
 
 class Sweeper {
  public:
-  // `store` and `turn` must outlive this object. `ledger` gets the results.
+  // `store` and `turn` must outlive this object, and nothing may be put into
+  // the store afterwards. `ledger` gets the results.
   Sweeper(Store& store, Turn& turn, std::shared_ptr<SweepLedger> ledger);
-  ~Sweeper();
   Sweeper(const Sweeper&) = delete;
   Sweeper& operator=(const Sweeper&) = delete;
 
