@@ -59,6 +59,13 @@ class Asker final : public cluster::Receiver, public Logger {
   void TakeRefusal(cluster::ServerNumber /*server*/, const absl::Status& why,
                    const std::string& map) override {
     const absl::StatusOr<cluster::Map> newest = cluster::DecodeMap(map);
+    if (question_.only_cluster) {
+      // A server without a map is joining, perhaps this cluster.
+      const bool is_other =
+          !map.empty() &&
+          (!newest.ok() || newest->cluster != question_.known.cluster);
+      return Answer(is_other ? OtherClusterError() : absl::OkStatus());
+    }
     if (!newest.ok() || newest->cluster == 0) return;  // Not in a cluster.
     absl::Status answer = Judge(*newest);
     // The other server also knows which servers are down, so its refusal
@@ -67,9 +74,7 @@ class Asker final : public cluster::Receiver, public Logger {
         absl::IsFailedPrecondition(why)) {
       answer = CopyForThread(why);
     }
-    MutexLock lock(mu_);
-    if (!answer_.has_value()) answer_ = std::move(answer);
-    answered_.SignalAll();
+    Answer(std::move(answer));
   }
 
   // The asker has no server number, so it accepts no links.
@@ -85,11 +90,17 @@ class Asker final : public cluster::Receiver, public Logger {
   void Log(LogLevel, std::string_view) override {}
 
  private:
+  static absl::Status OtherClusterError() {
+    return absl::FailedPreconditionError(
+        "the server that it is to join belongs to another cluster");
+  }
+  void Answer(absl::Status answer) {
+    MutexLock lock(mu_);
+    if (!answer_.has_value()) answer_ = std::move(answer);
+    answered_.SignalAll();
+  }
   absl::Status Judge(const cluster::Map& newest) const {
-    if (newest.cluster != question_.known.cluster) {
-      return absl::FailedPreconditionError(
-          "the server that it is to join belongs to another cluster");
-    }
+    if (newest.cluster != question_.known.cluster) return OtherClusterError();
     return cluster::Apply(newest, {.kind = cluster::MapChange::Kind::kReplace,
                                    .server = question_.server})
         .status();

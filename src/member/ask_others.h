@@ -18,6 +18,8 @@ struct ReplaceQuestion {
   cluster::Map known = {};                // Lists it. May be outdated.
   std::vector<std::string> through = {};  // Where other servers may be.
   TlsOptions tls = {};
+  // Only asks whether the others are in no other cluster than `known`.
+  bool only_cluster = false;
 };
 
 // Returns OK if a new server can replace `question.server`, or if that server

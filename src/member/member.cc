@@ -11,6 +11,7 @@
 #include "src/cluster/node/relocation.h"
 #include "src/member/alarms.h"
 #include "src/member/disk_use.h"
+#include "src/member/lone_directory.h"
 #include "src/member/member_place.h"
 #include "src/member/numeric_address.h"
 #include "src/member/rejoin.h"
@@ -113,6 +114,9 @@ absl::Status Member::OpenAll() {
 absl::Status Member::OpenNode(std::optional<cluster::JoinOptions> rejoins) {
   LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<const cluster::Map> stored,
                           ReadMap(*db_));
+  if (stored != nullptr) {
+    LISSOM_RETURN_IF_ERROR(CheckLoneDirectory(options_, *stored));
+  }
   MemberPlace place = {.join = std::move(rejoins)};
   if (!place.join.has_value()) {
     LISSOM_ASSIGN_OR_RETURN(place, FindPlace(options_, stored.get()));

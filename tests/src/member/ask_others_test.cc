@@ -5,9 +5,11 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "src/member/lone_directory.h"
 #include "tests/cluster/map/created_map.h"
 #include "tests/src/member/reserved_port.h"
 #include "tests/src/member/test_member.h"
+#include "tests/support/test_env.h"
 
 namespace lissom::ask_others_test {
 namespace {
@@ -36,6 +38,24 @@ TEST(AskOthers, SaysWhereNobodyAnswers) {
                                         absl::Milliseconds(1));
   EXPECT_TRUE(absl::IsUnavailable(answer)) << answer;
   EXPECT_THAT(std::string(answer.message()), HasSubstr(port.address()));
+}
+
+TEST(LoneDirectory, CannotJoinAnotherCluster) {
+  Directory directory("127.0.0.1:0");
+  const std::unique_ptr<Member> member = directory.Open();
+  ASSERT_NE(member, nullptr);
+  MemberOptions options;
+  options.join = member->servers()[0].address;
+  options.log = std::make_shared<NullLogger>();
+  absl::Status answer;  // It is OK if the other server is too slow.
+  for (int i = 0; i < 50 && answer.ok(); ++i) {
+    answer = CheckLoneDirectory(options, cluster::CreatedMap(1));
+  }
+  EXPECT_TRUE(absl::IsFailedPrecondition(answer)) << answer;
+  EXPECT_THAT(std::string(answer.message()), HasSubstr("name a new directory"));
+  EXPECT_TRUE(CheckLoneDirectory(options, *member->map()).ok());
+  EXPECT_TRUE(CheckLoneDirectory(options, cluster::CreatedMap(3)).ok());
+  EXPECT_EQ(member->servers().size(), 1u);
 }
 
 }  // namespace

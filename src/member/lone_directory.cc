@@ -1,0 +1,35 @@
+#include "src/member/lone_directory.h"
+
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "lissom/logger.h"
+#include "src/member/ask_others.h"
+
+namespace lissom {
+
+absl::Status CheckLoneDirectory(const MemberOptions& options,
+                                const cluster::Map& stored) {
+  if (options.join.empty() || stored.cluster == 0 || stored.servers.size() > 1)
+    return absl::OkStatus();
+  ReplaceQuestion question = {
+      .server = 1, .known = stored, .through = {options.join}};
+  question.tls = options.tls;
+  question.only_cluster = true;
+  absl::Status answer = AskOthers(question, absl::Seconds(2));
+  if (answer.ok()) return answer;
+  if (!absl::IsUnavailable(answer) && !absl::IsFailedPrecondition(answer))
+    return answer;
+  const std::string text = absl::StrCat(
+      options.directory,
+      " was started alone before, so it is a cluster of its own, and ",
+      answer.message(),
+      ". To join, name a new directory. To keep this one and its keys, leave "
+      "out --join");
+  if (!absl::IsUnavailable(answer)) return absl::FailedPreconditionError(text);
+  options.log->Log(LogLevel::kWarning, text);
+  return absl::OkStatus();
+}
+
+}  // namespace lissom
