@@ -422,8 +422,9 @@ class LISSOM_EXPORT Cluster final {
   //   open_moves   how many copies of partitions are not where they belong
   //   level        the feature level
   //   voters       the servers that decide changes of the cluster
-  //   alarms       each has a `name`, a `server` (0: none), a `text` and
-  //   `advice` servers      all that the cluster has had, in order
+  //   alarms       each has a `name`, a `server` (0: none), a `text`, and
+  //                what to do in `advice`
+  //   servers      all that the cluster has had, in order
   // Each server has:
   //   number                for Leave, Replace and SetWeight
   //   address_for_clients   where Redis clients connect, if it runs lissomd

@@ -187,7 +187,12 @@ absl::Status Controller::TakeLearnedMap() {
     updates_.Learn(EncodeMap(*learned));
     return absl::OkStatus();
   }
-  LISSOM_RETURN_IF_ERROR(StorePlace(db_, {.map = learned}));
+  StoredPlace place = {.map = learned};
+  if (learned->level != kFirstLevel) {  // See LevelRise.
+    place.directory = OwnHello().directory;
+    place.accepted = learned->level;
+  }
+  LISSOM_RETURN_IF_ERROR(StorePlace(db_, place));
   Adopt(learned);
   return absl::OkStatus();
 }

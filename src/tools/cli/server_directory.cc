@@ -12,8 +12,10 @@ absl::Status CheckNotOfServer(DB& db, const std::string& directory) {
   const std::string value = db.Get("sdirectory").value_or("");
   Decoder decoder(value);
   uint64_t number = 0;
-  if (!decoder.ReadVarint64(&number) || !decoder.rest().empty() ||
-      !(db.Get("snumbers").ok() || db.Get("smap").ok())) {
+  const bool is_directory =
+      value.starts_with("written by a later version") ||
+      (decoder.ReadVarint64(&number) && decoder.rest().empty());
+  if (!is_directory || !(db.Get("snumbers").ok() || db.Get("smap").ok())) {
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(absl::StrCat(

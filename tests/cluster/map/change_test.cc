@@ -4,6 +4,8 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "src/cluster/map/check_step.h"
+#include "src/cluster/map/map_bytes.h"
 #include "tests/cluster/map/created_map.h"
 
 namespace lissom::cluster::change_test {
@@ -132,6 +134,39 @@ TEST(Change, AnUnknownServerCannotBeChanged) {
     EXPECT_TRUE(
         absl::IsNotFound(Apply(CreatedMap(3), Leaving(server)).status()));
   }
+}
+
+TEST(Change, FromTheSecondLevelOnServersThatAreGoneDoNotCount) {
+  Map map = CreatedMap(3);
+  const auto add_gone_up_to = [&map](ServerNumber last) {
+    for (auto n = static_cast<ServerNumber>(map.servers.size() + 1); n <= last;
+         ++n) {
+      map.servers.push_back({.number = n,
+                             .address = "gone",
+                             .directory = n,
+                             .state = Server::State::kGone});
+    }
+  };
+  add_gone_up_to(kMaxServers);
+  EXPECT_THAT(Refusal(map, Joining(map)), HasSubstr("at feature level 1"));
+  map.level = kSecondLevel;
+  add_gone_up_to(kMaxServerNumber - 1);
+  map = Apply(map, Joining(map)).value();
+  EXPECT_EQ(DecodeMap(EncodeMap(map)).value(), map);
+  EXPECT_THAT(Refusal(map, Joining(map)), HasSubstr("the map is full"));
+}
+
+TEST(Change, ARiseAndAJoinExcludeEachOther) {
+  const Map map = CreatedMap(3);
+  const MapChange rise = {.kind = MapChange::Kind::kRaiseLevel, .server = 3};
+  MapChange old_joins = Joining(map);
+  old_joins.level = kFirstLevel;
+  EXPECT_THAT(Refusal(Apply(map, old_joins).value(), rise),
+              HasSubstr("server 4 has not accepted"));
+  Map risen = Apply(map, rise).value();
+  EXPECT_THAT(Refusal(risen, old_joins), HasSubstr("a later version"));
+  risen.partitions[5] = map.partitions[5];
+  EXPECT_FALSE(CheckStep(map, risen).ok());
 }
 
 }  // namespace

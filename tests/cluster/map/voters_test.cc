@@ -57,5 +57,30 @@ TEST(Voters, AreInDifferentDataCentresAndRacks) {
   EXPECT_EQ(Next(map), map.voters);
 }
 
+TEST(Voters, AreAsManyAsTheCopiesFromTheSecondLevelOn) {
+  Map map = CreatedMap(8, /*copies=*/7);
+  EXPECT_EQ(Next(map), Voters({1, 2, 3, 4, 5}));
+  map.level = kSecondLevel;
+  EXPECT_EQ(Next(map), Voters({1, 2, 3, 4, 5, 6, 7}));
+  EXPECT_EQ(StartAtLevel(CreatedMap(5, 5), kSecondLevel).voters.size(), 5u);
+  EXPECT_EQ(StartAtLevel(CreatedMap(1, 5), kSecondLevel).voters.size(), 1u);
+}
+
+TEST(Voters, SparesVoteOnlyIfThereAreTooFewOthers) {
+  Map map = StartAtLevel(CreatedMap(3), kSecondLevel);
+  for (ServerNumber spare = 4; spare <= 7; ++spare) {
+    map = *Apply(map, Joining(map));
+    map.servers.back().weight = 0;
+    map.servers.back().spare_weight = 100;
+    map.servers.back().data_center = "far";
+  }
+  EXPECT_EQ(Next(map), Voters({1, 2, 3}));
+  map.voters = Next(map, {2});
+  EXPECT_EQ(map.voters, Voters({1, 4, 3}));
+  EXPECT_EQ(Next(map), Voters({1, 2, 3}));
+  map.servers[1].state = Server::State::kGone;
+  EXPECT_EQ(Next(map), Voters({1, 4, 3}));
+}
+
 }  // namespace
 }  // namespace lissom::cluster::voters_test

@@ -319,5 +319,43 @@ TEST_F(MembershipTest, OnlyPossibleServersMayAskToJoin) {
   }
 }
 
+// --- Feature levels ----------------------------------------------------------
+
+TEST_F(MembershipTest, TheClusterBeginsAtTheLevelThatAllOffer) {
+  Hello old = members_[3]->OwnHello();
+  old.levels = kOnlyFirstLevel;
+  EXPECT_TRUE(absl::IsUnavailable(Handshake(2, 1)));
+  EXPECT_TRUE(absl::IsUnavailable(members_[1]->Check(old, kNow)));
+  EXPECT_EQ(members_[1]->TakeLearned()->level, kFirstLevel);
+  Create();
+  EXPECT_EQ(members_[3]->map()->level, kMaxLevel);
+}
+
+TEST_F(MembershipTest, ServersOfOtherLevelsAreRefusedByName) {
+  Create();
+  const auto expect_refusal = [](const absl::Status& status) {
+    EXPECT_TRUE(absl::IsFailedPrecondition(status)) << status;
+    EXPECT_THAT(std::string(status.message()),
+                HasSubstr("written by a later version"));
+  };
+  Hello hello = members_[2]->OwnHello();
+  for (const LevelRange& levels :
+       {kOnlyFirstLevel, LevelRange{kMaxLevel + 1, 9, 9}}) {
+    hello.levels = levels;
+    expect_refusal(members_[1]->Check(hello, kNow));
+    Hello joining = {.directory = 9,
+                     .joins = Server{.address = "d", .directory = 9}};
+    joining.levels = levels;
+    expect_refusal(members_[1]->CheckJoining(joining));
+  }
+  hello.levels = {kFirstLevel, 9, 9};
+  EXPECT_TRUE(members_[1]->Check(hello, kNow).ok());
+  Map later = NextMap();
+  later.level = kMaxLevel + 1;
+  hello.map = EncodeMap(later);
+  expect_refusal(members_[1]->Check(hello, kNow));
+  EXPECT_FALSE(members_[1]->has_learned());
+}
+
 }  // namespace
 }  // namespace lissom::cluster::membership_test

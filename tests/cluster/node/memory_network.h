@@ -113,6 +113,9 @@ class MemoryNetwork {
 
   // 0: there is no such place.
   static Place PlaceOf(const std::string& address) {
+    if (address.starts_with("127.")) {  // Of released data: the last digit.
+      return static_cast<Place>(address.back() - '0');
+    }
     if (address.size() != 1 || address[0] < 'a') return 0;
     return static_cast<Place>(address[0] - 'a' + 1);
   }

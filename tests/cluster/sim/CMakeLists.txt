@@ -1,9 +1,9 @@
-lissom_library(cluster_simulation SRCS faulty_store.cc history.cc instant_planner.cc lasting_fault.cc
+lissom_library(cluster_simulation SRCS faulty_store.cc history.cc instant_planner.cc lasting_fault.cc rolling_upgrade.cc
     simulated_cluster.cc
     simulated_control.cc simulated_server.cc simulated_sweeps.cc
     simulation.cc version_clients.cc version_history.cc
   DEPS lissom::cluster_frames lissom::cluster_node lissom::fake_file_systems)
-foreach(test changing_simulation failover history long_simulation planted_bug scenario simulation
+foreach(test changing_simulation failover history level_rise long_simulation planted_bug scenario simulation
         version_history version_scenario)
   lissom_test(${test}_test DEPS lissom::cluster_simulation COMPUTES)
 endforeach()

@@ -37,6 +37,7 @@ struct Flags {
   bool sweeps = false;
   std::string lasting = "nothing";
   uint64_t level = kMaxLevel;
+  bool upgrades = false;
   std::string database = "strong";
   std::string without = "nothing";
 };
@@ -60,6 +61,8 @@ bench::FlagTable TableOf(Flags& f) {
            "nothing|link|pauses|worker|death"},
           {"level", &f.level, kFirstLevel, kMaxLevel,
            "of features, in the first map"},
+          {"upgrades", &f.upgrades, 0, 1,
+           "the level rises; needs --voters and --level=1"},
           {"database", &f.database, 1, 0,
            "that clients use; without V1 the eventual one", "strong|eventual"},
           {"without", &f.without, 1, 0, "a rule that is left out",
@@ -75,7 +78,7 @@ int Run(const Flags& flags) {
   const bool eventual = flags.database == "eventual" || left_out == Rule::kV1;
   SimulationResult sum;
   for (uint64_t i = 0; i < flags.seeds; ++i) {
-    const SimulationOptions options = {
+    SimulationOptions options = {
         .seed = flags.seed + i,
         .servers = flags.servers,
         .clients = flags.clients,
@@ -88,6 +91,7 @@ int Run(const Flags& flags) {
         .level = static_cast<FeatureLevel>(flags.level),
         .lasting = LastingFaultOf(flags.lasting),
         .sweeps = flags.sweeps};
+    options.upgrades = flags.upgrades;
     const SimulationResult result = Simulation(options).Run();
     sum.answered += result.answered;
     sum.refused += result.refused;
@@ -132,6 +136,9 @@ int Main(int argc, char** argv) {
     bad = "a lasting fault needs three servers, and a map that does not change";
   }
   if (flags.sweeps && flags.level < kSecondLevel) bad = "sweeps need level 2";
+  if (flags.upgrades && (!flags.voters || flags.level != kFirstLevel)) {
+    bad = "--upgrades needs --voters and --level=1";
+  }
   if (!bad.empty()) {
     std::fprintf(stderr, "lissom_sim: %s\n", bad.c_str());
     return 2;

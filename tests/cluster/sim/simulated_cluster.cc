@@ -13,6 +13,7 @@
 #include "src/cluster/map/voters.h"
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/wire/first_level.h"
+#include "tests/cluster/sim/rolling_upgrade.h"
 #include "util/strings.h"
 
 namespace lissom::cluster {
@@ -106,6 +107,9 @@ void SimulatedCluster::RunUntil(Time end) {
 // --- The map, with voters ----------------------------------------------------
 
 void SimulatedCluster::StartControl(ServerNumber number) {
+  if (must_have_accepted_.erase(number) != 0 && number != restored_) {
+    world_.Fail(CheckAccepted(server(number), map_->level));
+  }
   absl::StatusOr<std::unique_ptr<SimulatedControl>> control =
       SimulatedControl::Start(
           {.world = world_,
@@ -113,7 +117,7 @@ void SimulatedCluster::StartControl(ServerNumber number) {
            .send = [this,
                     number](const Outgoing& out) { return Send(number, out); },
            .waits_for_catch_up = options_.left_out != Rule::kS4,
-           .keep_level = keep_level_.contains(number),
+           .keep_level = !offering_.contains(number),
            .on_map = [this, number](const auto& map) { NoteMap(number, map); },
            .on_failure =
                [this, number](const absl::Status& why) {
@@ -148,10 +152,22 @@ void SimulatedCluster::NoteMap(ServerNumber number,
   if (is_new) {
     const absl::Status status = CheckStep(*map_, *map);
     if (!status.ok()) return world_.Fail(status.ToString());
+    if (map->level != map_->level) CheckRise(*map);
     map_ = map;
     while (size() < map_->servers.size()) AddServer();
   }
   ChangeLinks(number, server(number).map(), *map);
+}
+
+void SimulatedCluster::CheckRise(const Map& map) {
+  for (ServerNumber number = 1; number <= size(); ++number) {
+    if (map.Find(number) == nullptr || number == restored_) continue;
+    if (is_up(number)) {
+      world_.Fail(CheckAccepted(server(number), map.level));
+    } else {
+      must_have_accepted_.insert(number);
+    }
+  }
 }
 
 // As Transport::SetServers: a server has links to those that its map has.
@@ -567,8 +583,8 @@ void SimulatedCluster::Kill(ServerNumber number, bool power_cut) {
 }
 
 void SimulatedCluster::KeepLevel(ServerNumber number, bool keep) {
-  keep_level_.erase(number);
-  if (keep) keep_level_.insert(number);
+  offering_.erase(number);
+  if (!keep) offering_.insert(number);
 }
 
 void SimulatedCluster::Cut(ServerNumber from, ServerNumber to, Time end) {

@@ -52,9 +52,8 @@ class SimulatedCluster {
     bool late_maps = true;  // Without voters: some servers learn late of a map.
     Rule left_out = Rule::kNone;
     // Of the first map. While it is the first level, each message is checked
-    // against release 0.2.0. Only with voters does the level rise.
+    // against release 0.2.0. It rises only with voters, and after KeepLevel.
     FeatureLevel level = kMaxLevel;
-    std::set<ServerNumber> keep_level = {};                    // See KeepLevel.
     absl::Duration sweep_interval = absl::InfiniteDuration();  // With voters.
   };
 
@@ -114,7 +113,8 @@ class SimulatedCluster {
   // killed again.
   void Start(ServerNumber number);
   void Kill(ServerNumber number, bool power_cut);
-  // Sets NodeOptions::keep_level for the next starts of a server.
+  // Sets NodeOptions::keep_level for the next starts of a server. At first
+  // all servers keep the level.
   void KeepLevel(ServerNumber number, bool keep);
   // See there for more of them: pauses, and failures of the disk.
   SimulatedServer& server(ServerNumber number) { return *servers_[number - 1]; }
@@ -168,6 +168,7 @@ class SimulatedCluster {
   // The map, with voters.
   absl::Status Request(const MapChange& change);
   void NoteMap(ServerNumber number, const std::shared_ptr<const Map>& map);
+  void CheckRise(const Map& map);
   void ChangeLinks(ServerNumber number, const Map& before, const Map& map);
   void NoteFailure(ServerNumber number, const absl::Status& why);
 
@@ -193,7 +194,6 @@ class SimulatedCluster {
   void EndCall(CallId id, const absl::StatusOr<Reply>& reply);
 
   const Options options_;
-  std::set<ServerNumber> keep_level_ = options_.keep_level;
   World world_;
   Network network_;
   std::shared_ptr<const Map> map_;  // The last one that was decided.
@@ -203,6 +203,9 @@ class SimulatedCluster {
   std::map<uint64_t, std::shared_ptr<const Map>> maps_;
   std::map<ServerNumber, absl::Status> failures_;
   ServerNumber restored_ = 0;
+  std::set<ServerNumber> offering_;  // Those that do not keep the level.
+  // The servers that were down when the level rose.
+  std::set<ServerNumber> must_have_accepted_;
 
   InstantPlanner planner_;  // Without voters.
 

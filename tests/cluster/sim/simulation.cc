@@ -97,6 +97,7 @@ SimulationResult Simulation::Run() {
   if (options_.sweeps)
     sweeps_.emplace(cluster_, options_.database, options_.length);
   if (options_.changes) ChangeMapLater();
+  if (options_.upgrades) upgrade_.emplace(cluster_, options_.length);
   for (size_t i = 0; i < options_.clients; ++i) CallLater();
   cluster_.RunUntil(options_.length);
   EndFaults();
@@ -108,8 +109,9 @@ SimulationResult Simulation::Run() {
   // They may have done something, which explains what others saw.
   cluster_.BreakConnections();
   for (const auto check :
-       {&Simulation::AwaitOwners, &Simulation::AwaitEqualCopies,
-        &Simulation::FinishSweeps, &Simulation::CallEveryServer}) {
+       {&Simulation::AwaitOwners, &Simulation::AwaitLevel,
+        &Simulation::AwaitEqualCopies, &Simulation::FinishSweeps,
+        &Simulation::CallEveryServer}) {
     if (!world.error.empty()) break;
     world.Fail((this->*check)());
   }
@@ -516,6 +518,13 @@ std::string Simulation::AwaitOwners() {
   return "";
 }
 
+// The new level may want other voters.
+std::string Simulation::AwaitLevel() {
+  if (!upgrade_.has_value()) return "";
+  const std::string error = upgrade_->Finish();
+  return error.empty() ? AwaitOwners() : error;
+}
+
 // Nothing that was missed may wait for the comparison of each hour.
 std::string Simulation::AwaitEqualCopies() {
   const World& world = cluster_.world();
@@ -599,6 +608,7 @@ std::string CommandOf(const SimulationOptions& options) {
       options.database == Database::kEventual ? " --database=eventual" : "",
       options.faults ? "" : " --calm", " --lasting=", ToString(options.lasting),
       options.sweeps ? " --sweeps" : "", " --level=", options.level,
+      options.upgrades ? " --upgrades" : "",
       " --without=", ToString(options.left_out));
 }
 

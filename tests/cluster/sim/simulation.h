@@ -28,6 +28,7 @@
 #include "src/cluster/calls/worker_options.h"
 #include "tests/cluster/sim/history.h"
 #include "tests/cluster/sim/lasting_fault.h"
+#include "tests/cluster/sim/rolling_upgrade.h"
 #include "tests/cluster/sim/simulated_cluster.h"
 #include "tests/cluster/sim/simulated_sweeps.h"
 #include "tests/cluster/sim/version_clients.h"
@@ -47,7 +48,8 @@ struct SimulationOptions {
   Rule left_out = Rule::kNone;
   FeatureLevel level = kMaxLevel;                          // Of the first map.
   LastingFault::Kind lasting = LastingFault::Kind::kNone;  // Requires: !faults.
-  bool sweeps = false;  // See SimulatedSweeps. Requires the second level.
+  bool sweeps = false;    // See SimulatedSweeps. Requires the second level.
+  bool upgrades = false;  // The level rises. Requires: voters, kFirstLevel.
 };
 
 struct SimulationResult {
@@ -104,6 +106,7 @@ class Simulation {
 
   // These return what is wrong; empty: nothing.
   std::string AwaitOwners();
+  std::string AwaitLevel();
   std::string AwaitEqualCopies();
   std::string FinishSweeps();
   std::string CallEveryServer();
@@ -130,6 +133,7 @@ class Simulation {
   std::map<std::string, int64_t> last_seen_;
   std::optional<LastingFault> lasting_;
   std::optional<SimulatedSweeps> sweeps_;
+  std::optional<RollingUpgrade> upgrade_;
   uint64_t moments_ = 0;
   SimulationResult result_;
 };

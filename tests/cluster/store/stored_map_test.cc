@@ -70,5 +70,20 @@ TEST_F(StoredMapTest, TheMapKnowsServersByTheirDirectories) {
   EXPECT_EQ(FindDirectory(map, 12), 2u);
 }
 
+TEST_F(StoredMapTest, AnAcceptedLevelIsRefusedByEarlierVersions) {
+  ASSERT_TRUE(StorePlace(*db_, {.directory = 7}).ok());
+  EXPECT_EQ(db_->Get("sdirectory").value(), "\x07");
+  StoredPlace place = {.directory = 7};
+  place.accepted = kSecondLevel;
+  ASSERT_TRUE(StorePlace(*db_, place).ok());
+  EXPECT_EQ(db_->Get("sdirectory").value(),
+            "written by a later version of lissom \x02\x07");
+  EXPECT_EQ(ReadPlace(*db_)->accepted, kSecondLevel);
+  EXPECT_EQ(ReadPlace(*db_)->directory, 7u);
+  place.accepted = kMaxLevel + 1;
+  ASSERT_TRUE(StorePlace(*db_, place).ok());
+  EXPECT_TRUE(absl::IsUnimplemented(ReadPlace(*db_).status()));
+}
+
 }  // namespace
 }  // namespace lissom::cluster::stored_map_test

@@ -1,2 +1,3 @@
 lissom_test(frames_test DEPS lissom::cluster_frames lissom::cluster_proto)
 lissom_test(bad_messages_test DEPS lissom::cluster_frames lissom::cluster_proto)
+lissom_test(first_level_test DEPS lissom::cluster_frames)

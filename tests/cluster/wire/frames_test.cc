@@ -8,6 +8,7 @@
 #include "gtest/gtest.h"
 #include "src/cluster/map/map_bytes.h"
 #include "src/cluster/wire/cluster.pb.h"
+#include "src/cluster/wire/first_level.h"
 #include "tests/cluster/wire/decode.h"
 #include "tests/cluster/wire/raw_frames.h"
 #include "tests/support/test_env.h"
@@ -203,6 +204,15 @@ TEST(Frames, KeepEveryFieldOfEveryMessage) {
   for (size_t i = 0; i < expected.size(); ++i) {
     EXPECT_TRUE(messages[i] == expected[i]) << "message " << i;
   }
+}
+
+// So many messages of the list are those of release 0.2.0.
+TEST(Frames, ReleasedMessagesFitTheFirstLevel) {
+  int released = 0;
+  for (const Message& message : AllMessages()) {
+    if (CheckFirstLevel(message).ok()) ++released;
+  }
+  EXPECT_GE(released, 48);
 }
 
 TEST(Frames, KeepHandshakes) {

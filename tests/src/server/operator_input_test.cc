@@ -16,7 +16,9 @@
 #include "absl/strings/str_join.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "lissom/db.h"
 #include "src/cluster/backup/backup_part.h"
+#include "src/cluster/store/stored_map.h"
 #include "src/server/lissomd_options.h"
 #include "src/server/lissomd_server.h"
 #include "src/server/users.h"
@@ -369,6 +371,23 @@ TEST(OperatorInput, Spares) {
        WithFlags({"--replace-after=600"})},
       {"a spare without a cluster", "a spare joins a cluster",
        WithFlags({"--spare"})},
+  });
+}
+
+TEST(OperatorInput, Directories) {
+  Check({
+      {"a directory of a higher level", "was written by a later version",
+       [](Scene& scene) {
+         const Scene owner;
+         Options options;
+         options.create_if_missing = true;
+         cluster::StoredPlace place = {.directory = 7};
+         place.accepted = cluster::kMaxLevel + 1;
+         EXPECT_TRUE(
+             StorePlace(**DB::Open(options, owner.directory()), place).ok());
+         return scene.Run(
+             {"--dir=" + owner.directory(), "--listen=" + OwnAddress() + ":0"});
+       }},
   });
 }
 

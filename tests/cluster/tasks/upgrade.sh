@@ -1,0 +1,98 @@
+#!/usr/bin/env bash
+# Three servers are upgraded in turn while clients write. One goes back and forth while
+# --keep-level is set. Then the level rises, and no acknowledged write may be missing.
+#
+#   tests/cluster/tasks/upgrade.sh LISSOMD [LISSOMD_OF_RELEASE_0.2.0]
+#
+# Without the old program, the new one with --keep-level stands for it.
+old=(lissomd --keep-level)
+pause=0.1 writers=1
+if (($# > 1)); then
+  old=("$(readlink -f -- "$2")")
+  pause=0.01 writers=3
+fi
+# shellcheck source=tests/cluster/tasks/lib.sh
+source "$(dirname -- "$0")/lib.sh"
+servers=$host:7101,$host:7102,$host:7103
+
+start_old() {  # start_old N OPTION...
+  "${old[@]}" --dir "server$1" --listen "$host:710$1" "${@:2}" 2>"server$1.log" &
+  pid_of[$1]=$!
+}
+
+upgrade() {  # upgrade N [OPTION]
+  # shellcheck disable=SC2034  # The manual's block uses them.
+  local n=$1 options="--servers $servers ${2:-}"
+  stop "$n"
+  from_manual operating.md upgrade
+  pid_of[$n]=$!
+}
+
+write() {  # write NAME
+  local i count
+  for ((i = 0; ; ++i)); do
+    [[ ! -e enough ]] || return 0
+    if prints OK redis-cli -p $((7101 + i % 3)) SET "$1:$i" "$i"; then echo "$1:$i" >>keys; fi
+    count=$(redis-cli -p $((7101 + (i + 1) % 3)) INCR counter 2>&1) || true
+    if [[ $count =~ ^[0-9]+$ ]]; then echo "$count" >>counts; fi
+    sleep "$pause"
+  done
+}
+
+has_lines() { (($(wc -l <"$1") >= $2)); }
+await_writes() { await has_lines counts $(($(wc -l <counts) + 2 * writers ** 3)); }
+status_of() { redis-cli -p "710$1" LISSOM STATUS | tr -d ' \n'; }
+has_keys() { [[ $(sed 's/^/GET /' keys | redis-cli -p "710$1") == "$(cut -d: -f2 keys)" ]]; }
+has_counted() { (($(redis-cli -p "710$1" GET counter) >= $(sort -n counts | tail -n 1))); }
+
+for n in 1 2 3; do start_old "$n" --servers "$servers" --partitions 64; done
+await_ready 1 2 3
+touch keys counts
+writing=()
+for ((w = 0; w < writers; ++w)); do
+  write "writer$w" &
+  writing+=($!)
+done
+await_writes
+
+upgrade 1 --keep-level
+await_writes
+upgrade 2
+await_writes
+await prints '"level_held_back_by":[1,3]' status_of 2
+upgrade 3
+await_writes
+await prints '"level_held_back_by":[1]' status_of 2
+
+stop 2
+start_old 2 --servers "$servers"
+await prints OK redis-cli -p 7102 LISSOM WAIT 1000
+await_writes
+upgrade 2
+await_writes
+expect '"level":1' status_of 3
+
+upgrade 1
+for n in 1 2 3; do await prints '"level":2' status_of "$n"; done
+await_writes
+
+if (($# > 1)); then
+  stop 3
+  expect 'written by a later version' "${old[@]}" --dir server3 --listen "$host:7103"
+  start 3
+  start_old 4 --join "$host:7101"
+  await grep -q 'written by a later version' server4.log
+  stop 4
+  start 4 --join "$host:7101"
+  await prints OK redis-cli -p 7104 LISSOM WAIT 1000
+  await_writes
+fi
+
+touch enough
+wait "${writing[@]}"
+[[ -z $(sort counts | uniq -d) ]] || fail "two increments got the same count"
+for n in 1 2 3; do
+  await has_keys "$n"
+  await has_counted "$n"
+done
+echo "$(wc -l <keys) keys and $(wc -l <counts) increments were acknowledged; 0 are lost"

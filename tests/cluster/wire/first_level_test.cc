@@ -1,0 +1,53 @@
+// frames_test.cc checks that each released message passes.
+#include "src/cluster/wire/first_level.h"
+
+#include <string>
+#include <utility>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "src/cluster/wire/frames.h"
+#include "tests/cluster/wire/decode.h"
+
+namespace lissom::cluster::first_level_test {
+namespace {
+
+using ::testing::EndsWith;
+using ::testing::HasSubstr;
+
+std::string Problem(Body body) {
+  Message message;
+  message.body = std::move(body);
+  return std::string(CheckFirstLevel(std::move(message)).message());
+}
+
+TEST(FirstLevel, RefusesNewBodiesFieldsAndValues) {
+  EXPECT_THAT(Problem(Probe()), HasSubstr("the field Message.4"));
+  ClientCall call;
+  call.command.database = Database::kEventual;
+  call.command.level.read = Level::kAll;
+  EXPECT_EQ(Problem(call), "");
+  call.relay_to = 2;
+  EXPECT_THAT(Problem(call), HasSubstr("the field Message.13.4"));
+  call.relay_to = 0;
+  call.command.level.write = -2;
+  EXPECT_THAT(Problem(call), HasSubstr("the field Message.13.9.2"));
+}
+
+// Release 0.2.0 refuses other fields, but ignores the version of the map.
+TEST(FirstLevel, TheLevelsOfAHandshakeAreInTheVersionOfTheMap) {
+  Hello hello = {.server = 1, .heartbeats = {.map = 5}};
+  hello.levels = kOnlyFirstLevel;
+  EXPECT_THAT(EncodeHello(hello),
+              EndsWith(std::string("\x3a\x02\x18\x05\x42\x00", 6)));
+  EXPECT_EQ(Decode(EncodeHello(hello)).value(), Frame(hello));
+  hello.levels = {.min = 1, .max = 3, .offered = 2};
+  EXPECT_THAT(
+      EncodeHello(hello),
+      EndsWith(std::string(
+          "\x3a\x0a\x18\x85\x80\x80\x80\x80\xc0\xc0\x80\x03\x42\x00", 14)));
+  EXPECT_EQ(Decode(EncodeHello(hello)).value(), Frame(hello));
+}
+
+}  // namespace
+}  // namespace lissom::cluster::first_level_test
