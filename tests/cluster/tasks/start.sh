@@ -56,6 +56,15 @@ await prints OK ask 4 LISSOM LEAVE 2
 await grep -q 'has left' server2.log
 await prints 'eats urchins' ask 4 GET otter
 
+# A second time the example ends with the reason.
+for job in $(jobs -p); do kill "$job" 2>/dev/null || true; done
+wait
+for n in 1 2 3; do mv "server$n.log" "first$n.log"; done
+from_manual start.md three >again 2>&1 || true
+expect 'server 2 has left the cluster' cat again
+for job in $(jobs -p); do kill "$job" 2>/dev/null || true; done
+wait
+
 # The package's configuration is valid with all its examples, for a founder. The server
 # gets as far as its directory, whose parent is missing.
 sed -E '/^#(join|spare)/d; s/^#([a-z])/\1/' "$conf" >lissomd.conf
