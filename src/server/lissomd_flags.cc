@@ -262,7 +262,7 @@ absl::StatusOr<std::string> ParseFlags(std::vector<std::string> arguments,
   }
   tools::ArgumentParser parser(
       "lissomd", "A server that keeps keys and values for Redis clients.");
-  const tools::Arguments app = parser.arguments();
+  tools::Arguments app = parser.arguments();
   AddFlags(app, flags);
   AddSecurityFlags(app, flags);
   AddBackupFlags(app, flags);
