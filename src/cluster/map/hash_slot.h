@@ -1,6 +1,6 @@
 // HashSlot is the number from 0 to 16383 that a key hashes to. Redis Cluster
-// computes the same number, so every cluster-aware Redis client finds the right
-// server.
+// computes the same number, so a {tag} has the same effect here. Clients cannot
+// learn which server keeps a slot: any server forwards their commands.
 #ifndef LISSOM_SRC_CLUSTER_MAP_HASH_SLOT_H_
 #define LISSOM_SRC_CLUSTER_MAP_HASH_SLOT_H_
 

@@ -39,7 +39,7 @@ bool HaveSameList(const Map& a, const Map& b) {
 
 absl::Status ImpossibleError(const std::string& who) {
   return absl::FailedPreconditionError(
-      absl::StrCat(who, " sent a greeting that cannot be true"));
+      absl::StrCat(who, " sent a handshake that cannot be true"));
 }
 
 // Whether this version can work with the sender of `hello`. `has_map` says that

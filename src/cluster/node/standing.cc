@@ -103,7 +103,7 @@ absl::Status Standing::NotReadyError() const {
     why = addresses_.WhyWaiting();
   } else if (membership_.created()) {
     why = absl::StrCat("server ", self(),
-                       " has just started, and greets the others first");
+                       " has just started, and first completes its handshakes");
   } else if (map() == nullptr) {
     why = absl::StrCat("this server is joining a cluster",
                        why.empty() ? "" : ", which has answered: ", why);

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "google/protobuf/arena.h"
 #include "src/cluster/wire/cluster.pb.h"
+#include "src/cluster/wire/element_budget.h"
 #include "src/cluster/wire/message_bytes.h"
 #include "util/check.h"
 #include "util/coding.h"
@@ -97,6 +98,7 @@ absl::Status Parse(std::string_view bytes, Proto* to) {
 absl::StatusOr<Frame> DecodeMessages(std::string_view list) {
   Decoder decoder(list);
   std::vector<Message> messages;
+  ElementBudget budget;
   while (!decoder.empty()) {
     uint8_t tag = 0;
     std::string_view bytes;
@@ -109,6 +111,7 @@ absl::StatusOr<Frame> DecodeMessages(std::string_view list) {
       return absl::DataLossError(absl::StrCat("a frame of more than ",
                                               kMaxFrameMessages, " messages"));
     }
+    LISSOM_RETURN_IF_ERROR(budget.TakeMessage(bytes));
     proto::Message message;
     LISSOM_RETURN_IF_ERROR(Parse(bytes, &message));
     LISSOM_ASSIGN_OR_RETURN(messages.emplace_back(), DecodeMessage(&message));
@@ -140,6 +143,7 @@ absl::StatusOr<Frame> DecodeHello(std::string_view bytes) {
     // refuse the server.
     return Hello{.protocol = any.protocol(), .server = any.server()};
   }
+  LISSOM_RETURN_IF_ERROR(ElementBudget().TakeHello(bytes));
   proto::Hello from;
   LISSOM_RETURN_IF_ERROR(Parse(bytes, &from));
   LISSOM_RETURN_IF_ERROR(CheckFields(from));

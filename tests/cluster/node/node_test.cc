@@ -458,7 +458,8 @@ TEST_F(NodeTest, AStartedServerHandshakesAllOthersBeforeItWorks) {
   server(3).Start();
   EXPECT_FALSE(server(3).node().ready());
   const absl::Status early = server(3).Begin(Get("k")).get().status();
-  EXPECT_THAT(std::string(early.message()), HasSubstr("greets the others"));
+  EXPECT_THAT(std::string(early.message()),
+              HasSubstr("completes its handshakes"));
   server(2).Start();
   while (!server(3).node().ready()) std::this_thread::yield();
 }
@@ -657,7 +658,7 @@ TEST_F(NodeTest, AFullDiskKeepsNoCallsOfOthers) {
         absl::StrContains(status.message(), "database takes no writes");
     refusals = refuses ? refusals + 1 : 0;
   }
-  int failures = 0;  // Server 3 greets anew once more, which breaks its links.
+  int failures = 0;  // Server 3 repeats its handshakes, which breaks its links.
   for (int i = 0; i < 200; ++i) {
     const absl::Status status =
         server(1)

@@ -1,3 +1,4 @@
+lissom_test(element_budget_test DEPS lissom::cluster_frames lissom::cluster_proto)
 lissom_test(frames_test DEPS lissom::cluster_frames lissom::cluster_proto)
 lissom_test(bad_messages_test DEPS lissom::cluster_frames lissom::cluster_proto)
 lissom_test(first_level_test DEPS lissom::cluster_frames)

@@ -431,14 +431,14 @@ TEST_F(BadInput, GetsAnErrorAndChangesNothing) {
        }},
 
       // --- Bytes from servers ------------------------------------------------
-      {"a greeting that is cut at every byte", kClosed,
+      {"a handshake that is cut at every byte", kClosed,
        [&] {
          return SendEach(ServerPortOf(1),
                          BeginningsOf(cluster::EncodeHello(hello_)));
        }},
-      {"random bytes in place of a greeting", kClosed,
+      {"random bytes in place of a handshake", kClosed,
        [&] { return SendEach(ServerPortOf(1), noise); }},
-      {"frames of random bytes in place of a greeting", kClosed,
+      {"frames of random bytes in place of a handshake", kClosed,
        [&] { return SendEach(ServerPortOf(1), frames_of_noise); }},
       {"a message that is cut at every byte", kClosed,
        [&] { return SendEachOnLink(BeginningsOf(WriteUnder(epoch()))); }},
@@ -448,18 +448,18 @@ TEST_F(BadInput, GetsAnErrorAndChangesNothing) {
        [&] { return SendEachOnLink(frames_of_noise); }},
 
       // --- Servers that do not belong here -----------------------------------
-      {"a greeting of another cluster", "another cluster",
+      {"a handshake of another cluster", "another cluster",
        [&] {
          cluster::Map other = map_;
          ++other.cluster;
          return HandshakeWith(
              [&](Hello& hello) { hello.map = cluster::EncodeMap(other); });
        }},
-      {"a greeting of another version", "version",
+      {"a handshake of another version", "version",
        [&] { return HandshakeWith([](Hello& hello) { ++hello.protocol; }); }},
-      {"a greeting with the receiver's own number", "two servers",
+      {"a handshake with the receiver's own number", "two servers",
        [&] { return HandshakeWith([](Hello& hello) { hello.server = 1; }); }},
-      {"a greeting with the number of another server", "another directory",
+      {"a handshake with the number of another server", "another directory",
        [&] { return HandshakeWith([](Hello& hello) { hello.server = 2; }); }},
       {"a copy of a server's directory at another address", "server 2",
        [&] {
