@@ -56,7 +56,9 @@ class OutgoingLink::Attempt final : public Connection {
   absl::Status Connected() override {
     connected_ = true;
     Read();
-    Send(cluster::EncodeHello(link_.parts_.receiver.OwnHello()));
+    Hello hello = link_.parts_.receiver.OwnHello();
+    hello.wanted = link_.server_.number;
+    Send(cluster::EncodeHello(hello));
     return absl::OkStatus();
   }
 
@@ -181,9 +183,10 @@ void OutgoingLink::Lose(const absl::Status& why) {
   if (absl::IsUnavailable(why) || next_is_plain_) return;
   const std::string trouble =
       answered ? std::string(why.message()) : NoAnswer(why);
-  parts_.log.Tell(server_.number,
-                  absl::StrCat(was_linked ? "lost the link to " : "no link to ",
-                               Name(), ": ", trouble));
+  const std::string line = absl::StrCat(
+      was_linked ? "lost the link to " : "no link to ", Name(), ": ", trouble);
+  parts_.log.Tell(server_.number, line);
+  parts_.receiver.FailToLink(server_.number, line);
 }
 
 // Describes what is wrong with the address. Only the address of a server to

@@ -116,7 +116,7 @@ Resolved Resolve(const std::string& address) {
   const int error = FindAddresses(parts, 0, &found);
   if (error == 0) return found;
   return absl::NotFoundError(absl::StrCat(
-      "the name ", parts.host, " does not resolve: ", gai_strerror(error)));
+      "cannot resolve the name \"", parts.host, "\": ", gai_strerror(error)));
 }
 
 }  // namespace lissom::net

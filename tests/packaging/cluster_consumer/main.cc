@@ -41,6 +41,10 @@ absl::Status Run(const std::string& path) {
   if ((*cluster)->DescribeJson().find("\"server\": 1") == std::string::npos) {
     return absl::InternalError((*cluster)->DescribeJson());
   }
+  status = (*cluster)->ReloadCertificates();  // It has none.
+  if (!absl::IsFailedPrecondition(status)) {
+    return absl::InternalError(status.ToString());
+  }
   std::printf("otter %s\n", value->c_str());
   status = (*cluster)->Close();
   return status.ok() ? (*db)->Close() : status;

@@ -1,6 +1,7 @@
 lissom_test(access_test DEPS lissom::server)
 lissom_test(bad_input_test DEPS lissom::lissomd_parts THREADS)
 lissom_test(client_port_test DEPS lissom::server THREADS)
+lissom_test(client_stream_test DEPS lissom::server THREADS)
 lissom_test(commands_test DEPS lissom::server)
 lissom_test(configuration_test DEPS lissom::lissomd_parts)
 lissom_test(conversation_test DEPS lissom::server)

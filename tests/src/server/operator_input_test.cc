@@ -24,6 +24,7 @@
 #include "src/server/users.h"
 #include "tests/src/member/await.h"
 #include "tests/src/net/links/recording_receiver.h"
+#include "tests/src/net/tls/test_certificates.h"
 #include "tests/src/server/test_client.h"
 #include "tests/support/temporary_directory.h"
 
@@ -149,6 +150,87 @@ TEST(OperatorInput, Configuration) {
        WithFile("--config", "rack a\nrack b")},
       {"a size without a unit", "--memory: \"512\" is not a size",
        WithFlags({"--memory=512"})},
+  });
+}
+
+// Starts the server with certificates that `spoil` has changed.
+auto WithCertificates(
+    const std::function<void(const std::string&, net::TestCertificates&)>&
+        spoil) {
+  return [spoil](Scene& scene) {
+    net::TestCertificates files;
+    const std::string own = files.Make();
+    spoil(own, files);
+    return scene.Start({"--tls-dir", own});
+  };
+}
+
+// What other servers present is in links/connection_test.cc, and a handshake
+// that never ends in client_stream_test.cc.
+TEST(OperatorInput, Tls) {
+  using Files = net::TestCertificates;
+  using Path = const std::string&;
+  Check({
+      {"no certificates", "cannot read /no/such/ca.crt: No such file",
+       WithFlags({"--tls-dir=/no/such"})},
+      {"a key for a certificate", "tls.crt has no certificate",
+       WithCertificates([](Path own, Files&) {
+         std::ofstream(own + "/tls.crt") << net::BytesOfFile(own + "/tls.key");
+       })},
+      {"a second authority that is cut", "ca.crt is damaged",
+       WithCertificates([](Path own, Files& files) {
+         net::AddAuthority(files.Make("next"), own);
+         const std::string path = own + "/ca.crt";
+         std::filesystem::resize_file(path,
+                                      std::filesystem::file_size(path) - 99);
+       })},
+      {"a key without an end", "tls.key: File too large",
+       WithCertificates([](Path own, Files&) {
+         std::filesystem::resize_file(own + "/tls.key", uint64_t{1} << 30);
+       })},
+      {"the key of another server", "tls.key is not the key of tls.crt",
+       WithCertificates([](Path own, Files& files) {
+         net::CopyFile("tls.key", files.Make(), own);
+       })},
+      {"a foreign certificate", "tls.crt is from an authority that is not in",
+       WithCertificates([](Path own, Files& files) {
+         net::CopyFile("ca.crt", files.Make("foreign"), own);
+       })},
+      {"an expired certificate", "tls.crt has expired",
+       WithCertificates([](Path own, Files& files) {
+         const std::string old =
+             files.Make("ours", absl::Now() - absl::Hours(31 * 24));
+         net::CopyFile("tls.crt", old, own);
+         net::CopyFile("tls.key", old, own);
+       })},
+      {"plain text on a TLS port",
+       "-ERR plain text on a port that requires TLS",
+       [](Scene& scene) {
+         EXPECT_EQ(scene.Start({"--tls-dir", Files().Make()}), "");
+         return scene.Ask("SET k v");
+       }},
+      {"TLS on a plain port", "-ERR TLS on a port that has no TLS",
+       [](Scene& scene) {
+         EXPECT_EQ(scene.Start({}), "");
+         return scene.Ask(std::string("\x16\x03\x01\x01\x00\x01\x00", 7));
+       }},
+      {"a reload without the files", "keeps the old certificates: cannot read",
+       [](Scene& scene) {
+         EXPECT_EQ(scene.Start({"--tls-dir", Files().Make()}), "");
+         scene.server().Reload();
+         return scene.log();
+       }},
+      {"a change to TLS without it", "--allow-plain-links: it needs --tls-dir",
+       WithFlags({"--allow-plain-links"})},
+      {"certificates without names", "name the servers",
+       [](Scene& scene) {
+         return scene.Run({"--make-certificates", scene.directory()});
+       }},
+      {"a name with a port", "\"db1:6379\" is neither a DNS name nor",
+       [](Scene& scene) {
+         return scene.Run(
+             {"--make-certificates", scene.directory(), "--names=db1:6379"});
+       }},
   });
 }
 

@@ -1,6 +1,5 @@
+lissom_test(connection_test DEPS lissom::links PkgConfig::openssl THREADS)
 lissom_test(incoming_links_test DEPS lissom::links THREADS)
-lissom_test(loop_test DEPS lissom::links ALONE THREADS)
 lissom_test(outgoing_link_test DEPS lissom::links THREADS)
-lissom_test(refusal_log_test DEPS lissom::links)
 lissom_test(send_queue_test DEPS lissom::links)
 lissom_test(tcp_transport_test DEPS lissom::links ALONE THREADS)

@@ -191,6 +191,17 @@ class RecordingLogger final : public Logger {
   void Log(LogLevel, std::string_view line) override {
     const std::lock_guard<std::mutex> lock(mu_);
     lines_.emplace_back(line);
+    changed_.notify_all();
+  }
+  // Waits until a line has `words`, or until kDeadline.
+  void Await(const std::string& words) {
+    std::unique_lock<std::mutex> lock(mu_);
+    changed_.wait_for(lock, absl::ToChronoNanoseconds(kDeadline), [&] {
+      for (const std::string& line : lines_) {
+        if (line.find(words) != std::string::npos) return true;
+      }
+      return false;
+    });
   }
   std::vector<std::string> lines() {
     const std::lock_guard<std::mutex> lock(mu_);
@@ -199,6 +210,7 @@ class RecordingLogger final : public Logger {
 
  private:
   std::mutex mu_;
+  std::condition_variable changed_;
   std::vector<std::string> lines_;
 };
 

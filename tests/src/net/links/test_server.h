@@ -36,10 +36,12 @@ class TestServer {
  public:
   // Port 0: any.
   explicit TestServer(cluster::ServerNumber a_self, uint16_t port = 0,
-                      const LinkLimits& limits = {})
+                      const LinkLimits& limits = {},
+                      net::Resolver resolver = net::Resolve)
       : self(a_self),
         receiver(a_self),
-        transport({.log = log, .limits = limits}) {
+        transport(
+            {.log = log, .limits = limits, .resolver = std::move(resolver)}) {
     const absl::Status status = transport.Listen(AddressOf(port));
     EXPECT_TRUE(status.ok()) << status;
   }
@@ -50,7 +52,7 @@ class TestServer {
   // With links to the others in `map`.
   void Start(const cluster::Map& map) {
     SetServers(map);
-    const absl::Status status = transport.Start(receiver);
+    const absl::Status status = transport.Start(receiver, tls);
     EXPECT_TRUE(status.ok()) << status;
   }
   void SetServers(const cluster::Map& map) {
@@ -91,6 +93,7 @@ class TestServer {
   const cluster::ServerNumber self;
   const std::shared_ptr<RecordingLogger> log =
       std::make_shared<RecordingLogger>();
+  LinkTls tls;  // Set it before Start.
   RecordingReceiver receiver;
   TcpTransport transport;
 };
@@ -102,6 +105,13 @@ inline int CountLines(RecordingLogger& log, const std::string& words) {
     if (line.find(words) != std::string::npos) ++count;
   }
   return count;
+}
+
+// Waits until the log has a line with `words`. Returns the number of such
+// lines.
+inline int AwaitLines(RecordingLogger& log, const std::string& words) {
+  log.Await(words);
+  return CountLines(log, words);
 }
 
 }  // namespace lissom::links

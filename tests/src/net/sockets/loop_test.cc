@@ -2,6 +2,10 @@
 // the tests of the links.
 #include "src/net/sockets/loop.h"
 
+#include <sys/syscall.h>
+
+#include <atomic>
+#include <cerrno>
 #include <chrono>
 #include <functional>
 #include <future>
@@ -16,13 +20,23 @@
 #include "tests/src/net/links/failing_allocations.h"
 #include "tests/src/net/links/raw_peer.h"
 
-namespace lissom::links::loop_test {
-namespace {
+#ifndef LISSOM_TEST_SANITIZED
+// How many of the next calls of accept4 find a connection that was reset.
+std::atomic<int> g_aborted_accepts{0};
 
-using net::Loop;
-using net::Port;
-using net::Socket;
-using net::Timer;
+// NOLINTNEXTLINE(readability-*): it takes the place of the C library's.
+extern "C" int accept4(int port, sockaddr* peer, socklen_t* size, int flags) {
+  if (g_aborted_accepts > 0) {
+    --g_aborted_accepts;
+    errno = ECONNABORTED;
+    return -1;
+  }
+  return static_cast<int>(syscall(SYS_accept4, port, peer, size, flags));
+}
+#endif
+
+namespace lissom::net::loop_test {
+namespace {
 
 class NullLogger final : public Logger {
  public:
@@ -43,7 +57,7 @@ class LoopTest : public testing::Test {
     return Await(done->get_future());
   }
   static bool Await(const std::future<void>& done) {
-    return done.wait_for(absl::ToChronoNanoseconds(kDeadline)) ==
+    return done.wait_for(absl::ToChronoNanoseconds(links::kDeadline)) ==
            std::future_status::ready;
   }
 
@@ -78,7 +92,7 @@ TEST_F(LoopTest, TimersRunWhateverAllocationFails) {
 
 TEST_F(LoopTest, APortAcceptsWhateverAllocationFails) {
   const std::unique_ptr<Port> port =
-      Port::Open(loop_, absl::StrCat(TestHost(), ":0")).value();
+      Port::Open(loop_, absl::StrCat(links::TestHost(), ":0")).value();
   std::promise<void>* accepted = nullptr;
   bool failed = true;
   const auto take = [&](const absl::StatusOr<std::unique_ptr<Socket>>& socket) {
@@ -93,12 +107,31 @@ TEST_F(LoopTest, APortAcceptsWhateverAllocationFails) {
       accepted = &next;
       t_allocations_left = n;
     }));
-    const RawPeer first(port->number());  // The failure may close it.
-    const RawPeer second(port->number());
+    const links::RawPeer first(port->number());  // The failure may close it.
+    const links::RawPeer second(port->number());
     ASSERT_TRUE(Await(next.get_future())) << "allocation " << n;
   }
   loop_.Stop();
 }
 
+#ifndef LISSOM_TEST_SANITIZED
+TEST_F(LoopTest, APortGoesOnQuietlyAfterAConnectionThatWasReset) {
+  const std::unique_ptr<Port> port =
+      Port::Open(loop_, absl::StrCat(links::TestHost(), ":0")).value();
+  g_aborted_accepts = 3;
+  std::promise<void> accepted;
+  ASSERT_TRUE(RunInLoop([&] {
+    port->Accept([&](const absl::StatusOr<std::unique_ptr<Socket>>& socket) {
+      ASSERT_TRUE(socket.ok()) << socket.status();
+      accepted.set_value();
+    });
+  }));
+  const links::RawPeer peer(port->number());
+  EXPECT_TRUE(Await(accepted.get_future()));
+  loop_.Stop();
+  EXPECT_EQ(g_aborted_accepts, 0);
+}
+#endif
+
 }  // namespace
-}  // namespace lissom::links::loop_test
+}  // namespace lissom::net::loop_test

@@ -6,14 +6,13 @@
 #include "tests/src/net/links/recording_receiver.h"
 #include "util/manual_clock.h"
 
-namespace lissom::links::refusal_log_test {
+namespace lissom::net::refusal_log_test {
 namespace {
 
-using net::RefusalLog;
 using ::testing::ElementsAre;
 
 TEST(RefusalLog, TellsEachCauseOnce) {
-  RecordingLogger lines;
+  links::RecordingLogger lines;
   ManualClock clock;
   RefusalLog log(lines, clock);
   for (int i = 0; i < 3; ++i) {
@@ -32,7 +31,7 @@ TEST(RefusalLog, TellsEachCauseOnce) {
 }
 
 TEST(RefusalLog, HasALimitForEachHour) {
-  RecordingLogger lines;
+  links::RecordingLogger lines;
   ManualClock clock;
   RefusalLog log(lines, clock);
   for (size_t i = 0; i < 2 * RefusalLog::kMaxLines; ++i) {
@@ -46,4 +45,4 @@ TEST(RefusalLog, HasALimitForEachHour) {
 }
 
 }  // namespace
-}  // namespace lissom::links::refusal_log_test
+}  // namespace lissom::net::refusal_log_test
