@@ -20,6 +20,12 @@ bool HasVarints(uint32_t body, uint32_t field) {
       return field == proto::CaughtUp::kPartitionsFieldNumber;
     case proto::Message::kBackupMessageFieldNumber:
       return field == proto::BackupMessage::kPartsFieldNumber;
+    case proto::Message::kSweepAnswerFieldNumber:
+      return field == proto::SweepAnswer::kAgreedFieldNumber;
+    case proto::Message::kSweepPollFieldNumber:
+      return field == proto::SweepPoll::kPartitionsFieldNumber;
+    case proto::Message::kSweepReportFieldNumber:
+      return field == proto::SweepReport::kPartitionsFieldNumber;
     default:
       return false;
   }

@@ -33,7 +33,7 @@ reload() {
   for n in 1 2 3; do await has_reloaded "$n" "$reloads"; done
 }
 
-start_three
+start_three --sync always
 check
 from_manual operating.md certificates >/dev/null
 restart_all --allow-plain-links

@@ -11,6 +11,7 @@
 #include "src/cluster/wire/first_level.h"
 #include "tests/cluster/wire/decode.h"
 #include "tests/cluster/wire/raw_frames.h"
+#include "tests/cluster/wire/samples.h"
 #include "tests/support/test_env.h"
 #include "util/coding.h"
 #include "util/random.h"
@@ -18,173 +19,13 @@
 namespace lissom::cluster::frames_test {
 namespace {
 
+using samples::AllMessages;
+using samples::FullHello;
+using samples::HelloOf;
+using samples::kBallot;
+using samples::Of;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
-
-constexpr Ballot kBallot = {.epoch = 1, .round = 7, .server = 2, .start = 300};
-
-VersionedRecord Siblings() {
-  const EventId one = {{1, 300}, 3};
-  const EventId two = {{2, 400}, 1};
-  VersionedRecord record = {
-      .clock = VectorClock(one),
-      .versions = {{.event = one, .time_ms = 5, .value = "x", .expiry_ms = 9},
-                   {.event = two, .time_ms = 6}}};
-  record.clock.Join(VectorClock(two));
-  return record;
-}
-
-Message Of(Body body) {
-  return {.partition = 65535,
-          .epoch = 1,
-          .call = {.start = 1'766'000'000'000'000, .number = 42},
-          .sent = absl::Nanoseconds(123'456'789),
-          .body = std::move(body)};
-}
-
-// One of each kind, and of each form that a kind has.
-std::vector<Message> AllMessages() {
-  const std::string binary("\0\xff\n", 3);
-  const StrongRecord record = {
-      .stamp = {kBallot, 3}, .value = binary, .expiry_ms = 1000};
-  const ClientCall call = {
-      .command = {.kind = Command::Kind::kSet,
-                  .condition = Command::Condition::kIfAbsent,
-                  .key = "otter",
-                  .value = binary},
-      .timeout = absl::Milliseconds(-1),
-      .highest = kBallot,
-      .take_over = true};
-  ClientCall set_present = call;
-  set_present.command.condition = Command::Condition::kIfPresent;
-  ClientCall set_equal = call;
-  set_equal.command.condition = Command::Condition::kIfEqual;
-  set_equal.command.expected = binary;
-  ClientCall eventual = call;
-  eventual.command.database = Database::kEventual;
-  ClientCall with_context = eventual;
-  with_context.command.level = {
-      .read = 1, .write = Level::kAll, .strict = true};
-  with_context.command.all_versions = true;
-  with_context.command.context = "seen";
-  with_context.command.time_ms = 1'766'000'000'000;
-  const auto about_map = [&](MapMessage::Kind kind) {
-    return Of(MapMessage{.kind = kind,
-                         .version = ~uint64_t{0},
-                         .ballot = kBallot,
-                         .accepted = {.epoch = 1},
-                         .map = binary});
-  };
-  const auto simple = [](Command::Kind kind) {
-    return Of(ClientCall{.command = {.kind = kind, .key = "", .value = ""},
-                         .timeout = absl::Seconds(2)});
-  };
-  return {
-      Of(Promise{kBallot}),
-      Of(Write{.key = binary, .record = record}),
-      Of(Write{.key = "", .record = {.stamp = {kBallot, 4}}}),
-      Of(Read{.key = "otter", .ballot = kBallot}),
-      Of(Read{.key = "otter", .ballot = {}}),
-      Of(Copy{.ballot = kBallot, .records = {{binary, record}, {"", record}}}),
-      Of(List{}),
-      Of(List{.level = List::Level::kBuckets, .parts = {0, 16383}}),
-      Of(List{.level = List::Level::kKeys,
-              .parts = {5, 4'194'303},
-              .from = "",
-              .highest = kBallot}),
-      Of(List{.level = List::Level::kRecords, .parts = {7}}),
-      Of(Listed{.known = false}),
-      Of(Listed{.hashes = {{5, 1}, {4'194'303, ~uint64_t{0}}}}),
-      Of(Listed{.stamps = {{"otter", {.stamp = {kBallot, 3}}}},
-                .versions = {{"otter", ~uint64_t{0}, 1}, {binary, 1, 99}},
-                .next = ""}),
-      Of(Listed{.stamps = {{"otter", record}},
-                .records = {{binary, Siblings()}, {.key = "otter"}}}),
-      Of(call),
-      Of(set_present),
-      Of(set_equal),
-      Of(eventual),
-      Of(with_context),
-      Of(MergeRequest{.key = binary, .record = Siblings()}),
-      Of(MergeRequest{.key = "otter"}),
-      Of(Merged{.other = Siblings()}),
-      Of(Merged()),
-      Of(ClientAnswer{Reply{
-          .values = {binary, ""}, .context = "seen", .has_fallback = true}}),
-      simple(Command::Kind::kGet),
-      simple(Command::Kind::kDelete),
-      simple(Command::Kind::kIncrement),
-      Of(Done()),
-      Of(Found{.record = record, .promised = kBallot}),
-      Of(Found{.record = {}, .promised = {}}),
-      Of(Refused{kBallot}),
-      Of(Finished{kBallot}),
-      Of(Probe{.about = 3, .retires = true}),
-      Of(Probed{.about = 3,
-                .contact = Probed::Contact::kSilent,
-                .highest = kBallot,
-                .retires = true}),
-      Of(ClientCall{.command = {.key = "k", .value = ""},
-                    .timeout = absl::Seconds(1),
-                    .relay_to = 2}),
-      Of(ClientAnswer{Reply{.value = binary, .number = 0}}),
-      Of(ClientAnswer{Reply{.value = "", .number = 0}}),
-      Of(ClientAnswer{Reply{.number = std::numeric_limits<int64_t>::min()}}),
-      Of(ClientAnswer{absl::UnknownError("it may have been written")}),
-      Of(ClientAnswer{absl::UnavailableError(binary)}),
-      Of(Heartbeats{.newest = {0, 7, ~uint64_t{0}}, .heard = {1}, .map = 9}),
-      Of(MapMessage()),
-      about_map(MapMessage::Kind::kAsk),
-      about_map(MapMessage::Kind::kMap),
-      about_map(MapMessage::Kind::kPrepare),
-      about_map(MapMessage::Kind::kPrepared),
-      about_map(MapMessage::Kind::kAccept),
-      about_map(MapMessage::Kind::kAccepted),
-      about_map(MapMessage::Kind::kRefused),
-      Of(BackupMessage()),
-      Of(BackupMessage{.id = ~uint64_t{0},
-                       .step = BackupMessage::Step::kWrite,
-                       .kind = BackupMessage::Kind::kFailed,
-                       .parts = {1, 300},
-                       .error = "no space"}),
-      Of(SweepQuestion{.records = {{"key", 7}, {"", 0}}}),
-      Of(SweepAnswer{.obstacle = SweepObstacle::kMapChanged,
-                     .agreed = {true, false}}),
-      Of(SweepPoll{.epoch = 3, .partitions = {0, 16383}}),
-      Of(SweepReport{.epoch = 3,
-                     .is_busy = true,
-                     .progress = 4,
-                     .partitions = {5},
-                     .obstacle = SweepObstacle::kSilent,
-                     .server = 6,
-                     .removed = 7}),
-      Of(CaughtUp()),
-      Of(CaughtUp{.copies = {{65535, 1}, {0, ~uint64_t{0}}},
-                  .is_empty = true})};
-}
-
-Hello HelloOf(ServerNumber server) {
-  Hello hello;
-  hello.server = server;
-  return hello;
-}
-
-// Of a server that joins.
-Hello FullHello() {
-  return {
-      .directory = std::numeric_limits<uint64_t>::max(),
-      .map = std::string("\0\xff\n", 3),
-      .heartbeats = {.newest = {3, 4}, .heard = {0, ~uint64_t{0}}, .map = 5},
-      .joins = Server{.number = 3,
-                      .address = "[::1]:7000",
-                      .directory = 1,
-                      .weight = 0,
-                      .rack = std::string(255, '\xff'),
-                      .data_center = "north"},
-      .address = "db:7000",
-      .is_waiting = true,
-      .wanted = 0};
-}
 
 std::string EncodeAll(std::vector<Message> messages) {
   std::span<Message> rest(messages);
