@@ -406,7 +406,14 @@ absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
     return absl::InvalidArgumentError("the range ends before it begins");
   }
   LISSOM_RETURN_IF_ERROR(Flush({}, &handle));
-  return compactions_.CompactRange(options, *family, begin, end);
+  LISSOM_RETURN_IF_ERROR(
+      compactions_.CompactRange(options, *family, begin, end));
+  // The caller wants space back. Flushes keep a reserve for a full write
+  // buffer, which may be much more than the data that are left.
+  constexpr uint64_t kMinSaving = uint64_t{1} << 20;
+  const uint64_t wanted = ReserveWith(0);
+  if (reserve_.file_bytes() > 2 * wanted + kMinSaving) reserve_.Fit(wanted);
+  return absl::OkStatus();
 }
 
 absl::StatusOr<uint64_t> DbImpl::CreateCheckpoint(

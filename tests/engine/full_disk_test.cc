@@ -267,5 +267,20 @@ TEST(FullLevel0, PutsAreRefusedWithTheCauseUntilCompactionsGoOn) {
   EXPECT_LT(db->GetMetrics().levels[0].tables, kStopTrigger + 0u);
 }
 
+TEST(DiskReserve, ShrinksAfterACompactionByHand) {
+  const auto disk = std::make_shared<MemoryFileSystem>();
+  Options options = SmallOptions(disk, /*seed=*/1);
+  options.write_buffer_size = 16 * kMiB;
+  const std::unique_ptr<DB> db = DB::Open(options, "/db").value();
+  const auto reserved = [&] {
+    return disk->GetFileInfo("/db/CURRENT.000000.tmp").value().size;
+  };
+  ASSERT_TRUE(db->Put({}, "k", std::string(2 * kMiB, 'v')).ok());
+  ASSERT_TRUE(db->Delete({}, "k").ok());
+  EXPECT_GT(reserved(), 3 * kMiB);
+  ASSERT_TRUE(db->CompactRange({}, std::nullopt, std::nullopt).ok());
+  EXPECT_LT(reserved(), kMiB);
+}
+
 }  // namespace
 }  // namespace lissom::full_disk_test
