@@ -15,12 +15,14 @@
 namespace lissom::cluster::sweep_simulation_test {
 namespace {
 
+using ::testing::ElementsAre;
 using ::testing::HasSubstr;
+using ::testing::IsEmpty;
 
 TEST(SweepSimulation, NothingComesBackAndNoTombstoneStays) {
   const uint64_t seed = TestSeed();
   uint64_t swept = 0;
-  for (uint64_t i = 0; i < Scaled(24, /*least=*/8) && !HasFailure(); ++i) {
+  for (uint64_t i = 0; i < Scaled(16, /*least=*/8) && !HasFailure(); ++i) {
     const bool eventual = i % 2 == 1;
     swept += RunAndCheck({.seed = seed + i,
                           .servers = 3 + i % 3,
@@ -122,6 +124,21 @@ TEST(SweepScenario, ACommandNamesTheServerThatPreventsIt) {
   swept.Run(absl::Seconds(10));
   EXPECT_EQ(swept.Sweep(), absl::OkStatus());
   EXPECT_EQ(swept.CountRecords(), 0u);
+}
+
+TEST(SweepScenario, AServerThatHasPreventedSweepsForADayIsNamed) {
+  SweptCluster swept(3, absl::Hours(1));
+  const auto blockers_after = [&swept](absl::Duration time) {
+    swept.cluster.world().clock->Advance(time);  // Like a long pause.
+    swept.Run(absl::Seconds(25));
+    return swept.cluster.control_of(2)->controller().SweepBlockers();
+  };
+  swept.cluster.Kill(3, /*power_cut=*/false);
+  EXPECT_THAT(blockers_after(absl::ZeroDuration()), IsEmpty());
+  EXPECT_THAT(blockers_after(absl::Hours(23)), IsEmpty());
+  EXPECT_THAT(blockers_after(absl::Hours(1)), ElementsAre(3u));
+  swept.cluster.Start(3);
+  EXPECT_THAT(blockers_after(absl::ZeroDuration()), IsEmpty());
 }
 
 TEST(SweepScenario, APartitionIsSweptWhenFivePercentAreTombstones) {

@@ -21,6 +21,7 @@
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/sweep/remains.h"
 #include "src/cluster/sweep/sweep_blockers.h"
+#include "src/cluster/sweep/sweep_watch.h"
 #include "src/cluster/worker/worker.h"
 
 namespace lissom::cluster::sweeper_test {
@@ -258,9 +259,10 @@ void AnOwnerHasMissedTheDelete(Scene& scene) {
 void ARecordIsSentBeforeTheDeleteArrives(Scene& scene) {
   scene.Give(3, Value());
   scene.Start();
-  scene.BeginSweep();
+  scene.map = Apply(scene.map, scene.Sweep()).value();
   scene.SendOwnRecordLate(3);
-  scene.Merge(3, Tombstone());
+  scene.Send(1, 3, MergeRequest{.key = kKey, .record = Tombstone()});
+  scene.Adopt();
 }
 
 void AFallbackHasTheValue(Scene& scene) {
@@ -288,14 +290,15 @@ void AWriteIsStillBeingSent(Scene& scene) {
   scene.BeginSweep();
 }
 
-void AWorkerRestartsAndForgetsAChange(Scene& scene) {
+void AFallbackHandsTheValueOffAndRestarts(Scene& scene) {
   scene.is_late = IsOneOf<SweepQuestion>;
-  ARecordIsSentBeforeTheDeleteArrives(scene);
-  scene.Restart(3);
+  AFallbackHasTheValue(scene);
+  scene.SendOwnRecordLate(kStranger);  // A duplicate.
   scene.Run(5);
+  scene.machines[kStranger].disk.clear();
+  scene.Restart(kStranger);
   scene.is_late = [](const Scene::Sent&) { return false; };
-  scene.Run(600);      // The others ask again.
-  scene.BeginSweep();  // Server 3 removes its tombstone, too.
+  scene.Run(600);  // The owners ask again.
 }
 
 void APowerCutUndoesTheDelete(Scene& scene) {
@@ -315,7 +318,7 @@ TEST(Sweeper, EachRuleKeepsADeletedKeyFromComingBack) {
       {Rule::kT2, ARecordIsSentBeforeTheDeleteArrives},
       {Rule::kT3, AFallbackHasTheValue},
       {Rule::kT4, AWriteIsStillBeingSent},
-      {Rule::kT5, AWorkerRestartsAndForgetsAChange},
+      {Rule::kT5, AFallbackHandsTheValueOffAndRestarts},
       {Rule::kT6, APowerCutUndoesTheDelete}};
   for (const auto& [rule, scenario] : scenarios) {
     for (const Rule left_out : {Rule::kNone, rule}) {
@@ -454,6 +457,32 @@ TEST(Sweeper, NamesTheServerThatPreventsIt) {
     EXPECT_EQ(scene.machines[1].ledger->Blockers(scene.map, 1).all(),
               std::vector<ServerNumber>{kStranger});
   }
+}
+
+TEST(SweepWatch, GivesPartitionsUpWhenTooManyKeysChange) {
+  Scene scene;
+  const Map before = scene.map;
+  MapChange change = scene.Sweep();
+  change.partitions = {0, 1, 2};
+  Turn turn({.self = 1,
+             .map = std::make_shared<const Map>(Apply(before, change).value())},
+            /*seed=*/1);
+  LazyStore store(scene.machines[1].disk, scene.machines[1].durable);
+  SweepWatch watch(store, turn);
+  EXPECT_EQ(watch.Adopt(before), change.partitions);
+  watch.NoteChange(0, "finished");
+  watch.NoteFinished(0);
+  watch.NoteChange(2, "last");
+  size_t changes = 0;
+  for (const PartitionNumber next : {0, 2, 1}) {
+    EXPECT_EQ(watch.ObstacleOf(next), SweepObstacle::kNone);
+    while (watch.ObstacleOf(next) == SweepObstacle::kNone) {
+      watch.NoteChange(1, std::to_string(++changes));
+      ASSERT_LT(changes, SweepWatch::kMaxChanges + 1000);
+    }
+    EXPECT_EQ(watch.Answer(next, {}).obstacle, SweepObstacle::kOverloaded);
+  }
+  EXPECT_GT(changes, SweepWatch::kMaxChanges);
 }
 
 TEST(Sweeper, TheMapRecordsEachSweepOnce) {

@@ -47,9 +47,11 @@ TEST_F(AlarmsTest, EachFaultOfAServerHasOne) {
   status_.reports[1].unreadable_slots = 1;
   status_.reports[2].refuses_writes = true;
   status_.servers_wanted = 4;
-  EXPECT_THAT(Names(), ElementsAre("no_link 2", "writes_refused 3",
-                                   "unreadable_data 2", "damaged_records 2",
-                                   "disk_nearly_full 1", "no_spare 0"));
+  status_.sweep_blockers = {3};
+  EXPECT_THAT(Names(),
+              ElementsAre("no_link 2", "writes_refused 3", "unreadable_data 2",
+                          "damaged_records 2", "disk_nearly_full 1",
+                          "no_spare 0", "no_sweeps 3"));
   status_.reports[2].is_disk_full = true;
   EXPECT_THAT(DescribeUnhealthy(status_),
               HasSubstr("disk of server 3 is full"));

@@ -69,6 +69,27 @@ TEST(Cluster, OneServerKeepsItsKeys) {
   EXPECT_THAT(cluster->MissingServers(), IsEmpty());
 }
 
+TEST(Cluster, ASweepRemovesTheRecordOfADeletedKey) {
+  const std::unique_ptr<Cluster> cluster = Open(OptionsOf("127.0.0.1:0"));
+  ASSERT_NE(cluster, nullptr);
+  const CallOptions patient = {.timeout = absl::Minutes(1)};
+  const auto context = [&] {
+    return cluster->GetVersions("k", patient).value().context;
+  };
+  const std::string never_written = context();
+  ASSERT_TRUE(cluster->PutVersion("k", "v", std::nullopt, patient).ok());
+  ASSERT_TRUE(cluster->DeleteVersions("k", std::nullopt, patient).ok());
+  EXPECT_NE(context(), never_written);
+  absl::Status swept = cluster->Sweep();
+  for (int i = 0; i < 10 && absl::IsUnavailable(swept); ++i) {
+    swept = cluster->Sweep();
+  }
+  EXPECT_EQ(swept, absl::OkStatus());
+  EXPECT_EQ(context(), never_written);
+  EXPECT_TRUE(cluster->Close().ok());
+  EXPECT_TRUE(absl::IsCancelled(cluster->Sweep()));
+}
+
 TEST(Cluster, PutIfComparesTheValue) {
   const std::unique_ptr<Cluster> cluster = Open(OptionsOf("127.0.0.1:0"));
   ASSERT_NE(cluster, nullptr);
