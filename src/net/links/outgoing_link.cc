@@ -27,9 +27,9 @@ class OutgoingLink::Attempt final : public Connection {
         plain_(plain) {}
 
   void Start() {
-    const absl::Duration time = link_.parts_.limits.handshake;
-    SetDeadline(time, absl::AbortedError(absl::StrCat(
-                          "no answer within ", absl::FormatDuration(time))));
+    SetDeadline(
+        link_.parts_.limits.handshake,
+        absl::NotFoundError("cannot resolve the name: no name server answers"));
     ConnectIfResolved();
   }
   void ConnectIfResolved() {
@@ -39,6 +39,9 @@ class OutgoingLink::Attempt final : public Connection {
       if (!found.has_value()) return absl::OkStatus();
       resolved_ = true;
       if (!found->ok()) return found->status();
+      const absl::Duration time = link_.parts_.limits.handshake;
+      SetDeadline(time, absl::AbortedError(absl::StrCat(
+                            "no answer within ", absl::FormatDuration(time))));
       Connect(**std::move(found));
       return absl::OkStatus();
     });
@@ -171,8 +174,8 @@ void OutgoingLink::Linked() {
 // Nothing may fail before WaitAndConnect has scheduled the next attempt.
 void OutgoingLink::Lose(const absl::Status& why) {
   const bool answered = attempt_ == nullptr || attempt_->answered();
-  next_is_plain_ =
-      parts_.tls.allow_plain && attempt_ != nullptr && attempt_->found_no_tls();
+  next_is_plain_ = parts_.tls.allow_plain && attempt_ != nullptr &&
+                   attempt_->found_no_tls() && !absl::IsUnavailable(why);
   queue_->Close();
   late_.Clear();
   attempt_ = nullptr;

@@ -143,19 +143,6 @@ absl::StatusOr<bool> TlsContext::Reload() {
 
 absl::Time TlsContext::expires() const { return loaded()->expires; }
 
-void TlsContext::Supply(ssl_ctx_st& server) const {
-  Configure(&server);
-  const auto present = [](SSL* connection, void* self) {
-    const std::shared_ptr<SSL_CTX> now =
-        static_cast<const TlsContext*>(self)->current();
-    STACK_OF(X509)* chain = nullptr;
-    SSL_CTX_get0_chain_certs(now.get(), &chain);
-    return SSL_use_cert_and_key(connection, SSL_CTX_get0_certificate(now.get()),
-                                SSL_CTX_get0_privatekey(now.get()), chain, 1);
-  };
-  SSL_CTX_set_cert_cb(&server, present, const_cast<TlsContext*>(this));
-}
-
 std::shared_ptr<ssl_ctx_st> TlsContext::current() const {
   const std::shared_ptr<const Loaded> now = loaded();
   return {now, now->context.get()};

@@ -37,10 +37,6 @@ class TlsContext {
   // When the current certificate expires, or one that vouches for it.
   absl::Time expires() const;
 
-  // Makes `server`, the context of another library's TLS server, present the
-  // current certificate in each handshake. This object must outlive it.
-  void Supply(ssl_ctx_st& server) const;
-
   // For TlsSession.
   std::shared_ptr<ssl_ctx_st> current() const;
 

@@ -39,9 +39,7 @@ TEST(TlsContext, PresentsTheCertificateThatItHasReadLast) {
   TestCertificates files;
   const std::string own = files.Make();
   const auto tls = TlsContext::Load(own).value();
-  const Owned<SSL_CTX, SSL_CTX_free> other(SSL_CTX_new(TLS_server_method()));
-  tls->Supply(*other);
-  EXPECT_EQ(PresentedName(other.get()), "server1");
+  EXPECT_EQ(PresentedName(tls->current().get()), "server1");
   const absl::Time first_end = tls->expires();
 
   const std::string next = files.Make("ours", absl::Now() + absl::Hours(2));
@@ -53,7 +51,6 @@ TEST(TlsContext, PresentsTheCertificateThatItHasReadLast) {
   CopyFile("tls.key", next, own);
   EXPECT_FALSE(tls->Reload().value());
   EXPECT_EQ(PresentedName(tls->current().get()), "server2");
-  EXPECT_EQ(PresentedName(other.get()), "server2");
   EXPECT_GT(tls->expires(), first_end + absl::Hours(1));
 }
 
