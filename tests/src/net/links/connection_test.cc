@@ -46,8 +46,8 @@ class ConnectionTest : public testing::Test {
   }
 
   net::TestCertificates files_;
-  TestServer one_{1};
-  TestServer two_{2};
+  TestServer one_{1, 0, {.handshake = 10 * kDeadline}};
+  TestServer two_{2, 0, {.handshake = 10 * kDeadline}};
 };
 
 TEST_F(ConnectionTest, CarriesLargeMessagesWithTls) {
