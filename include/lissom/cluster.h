@@ -420,7 +420,7 @@ class LISSOM_EXPORT Cluster final {
   //   copies       ClusterOptions::copies
   //   partitions   ClusterOptions::partitions
   //   open_moves   how many copies of partitions are not where they belong
-  //   level        the feature level
+  //   level        the feature level; its rise waits for `level_held_back_by`
   //   voters       the servers that decide changes of the cluster
   //   alarms       each has a `name`, a `server` (0: none), a `text`, and
   //                what to do in `advice`

@@ -86,6 +86,11 @@ std::vector<std::string> ToLines(const ClusterStatus& status) {
     lines.push_back(absl::StrCat("map ", map.version, ", level ", map.level,
                                  ", ", map.partitions.size(), " partitions, ",
                                  map.copies, " copies"));
+    if (!status.level_held_back_by.empty()) {
+      lines.push_back(
+          absl::StrCat("servers that hold the level back: ",
+                       absl::StrJoin(status.level_held_back_by, ", ")));
+    }
     AddTextTable(ServerRows(status), &lines);
   }
   for (const Alarm& alarm : status.alarms) {

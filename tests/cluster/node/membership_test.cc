@@ -327,6 +327,7 @@ TEST_F(MembershipTest, TheClusterBeginsAtTheLevelThatAllOffer) {
   EXPECT_TRUE(absl::IsUnavailable(Handshake(2, 1)));
   EXPECT_TRUE(absl::IsUnavailable(members_[1]->Check(old, kNow)));
   EXPECT_EQ(members_[1]->TakeLearned()->level, kFirstLevel);
+  EXPECT_TRUE(absl::IsUnavailable(Handshake(3, 1)));  // It is new now.
   Create();
   EXPECT_EQ(members_[3]->map()->level, kMaxLevel);
 }

@@ -4,7 +4,7 @@
 #
 #   tests/cluster/tasks/upgrade.sh LISSOMD [LISSOMD_OF_RELEASE_0.2.0]
 #
-# Without the old program, the new one with --keep-level stands for it.
+# Without the old program, the new one with --keep-level stands for it, and no server goes back.
 old=(lissomd --keep-level)
 pause=0.1 writers=1
 if (($# > 1)); then
@@ -15,6 +15,9 @@ fi
 source "$(dirname -- "$0")/lib.sh"
 servers=$host:7101,$host:7102,$host:7103
 
+# The manual waits a second between attempts.
+sleep() { command sleep "${1/#1/0.1}"; }
+
 start_old() {  # start_old N OPTION...
   "${old[@]}" --dir "server$1" --listen "$host:710$1" "${@:2}" 2>"server$1.log" &
   pid_of[$1]=$!
@@ -24,7 +27,7 @@ upgrade() {  # upgrade N [OPTION]
   # shellcheck disable=SC2034  # The manual's block uses them.
   local n=$1 options="--servers $servers ${2:-}"
   stop "$n"
-  from_manual operating.md upgrade
+  from_manual operating.md upgrade 2>>upgrade.log
   pid_of[$n]=$!
 }
 
@@ -64,12 +67,14 @@ upgrade 3
 await_writes
 await prints '"level_held_back_by":[1]' status_of 2
 
-stop 2
-start_old 2 --servers "$servers"
-await prints OK redis-cli -p 7102 LISSOM WAIT 1000
-await_writes
-upgrade 2
-await_writes
+if (($# > 1)); then
+  stop 2
+  start_old 2 --servers "$servers"
+  await prints OK redis-cli -p 7102 LISSOM WAIT 1000
+  await_writes
+  upgrade 2
+  await_writes
+fi
 expect '"level":1' status_of 3
 
 upgrade 1

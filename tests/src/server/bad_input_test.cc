@@ -457,6 +457,14 @@ TEST_F(BadInput, GetsAnErrorAndChangesNothing) {
        }},
       {"a handshake of another version", "version",
        [&] { return HandshakeWith([](Hello& hello) { ++hello.protocol; }); }},
+      {"a handshake of a higher level", "written by a later version",
+       [&] {
+         return HandshakeWith([](Hello& hello) { hello.levels = {9, 9, 9}; });
+       }},
+      {"a handshake of a lower level", "Upgrade that server",
+       [&] {
+         return HandshakeWith([](Hello& hello) { hello.levels = {1, 1, 1}; });
+       }},
       {"a handshake with the receiver's own number", "two servers",
        [&] { return HandshakeWith([](Hello& hello) { hello.server = 1; }); }},
       {"a handshake with the number of another server", "another directory",
