@@ -36,8 +36,8 @@ header .badge { font-size: 1rem; }
 section, dl > div { padding: .9rem 1rem; border: 1px solid var(--line);
   border-radius: 8px; background: var(--card); }
 section { margin-top: .75rem; }
-dl { display: grid; gap: .75rem; margin: 1rem 0 0;
-  grid-template-columns: repeat(auto-fit, minmax(9rem, 1fr)); }
+dl { display: flex; flex-wrap: wrap; gap: .75rem; margin: 1rem 0 0; }
+dl > div { flex: 1 1 8.5rem; }
 dd { margin: 0; color: var(--dim); font-size: .85rem; }
 dd b { display: block; color: var(--tone, var(--ink)); font-size: 1.6rem;
   font-weight: 600; }
@@ -58,22 +58,25 @@ li b { margin-left: auto; white-space: nowrap; }
 table { width: 100%; border-collapse: collapse; }
 th, td { padding: .35rem .75rem .35rem 0; text-align: left; }
 th { position: sticky; top: 0; background: var(--card); font-size: .85rem;
-  font-weight: 500; white-space: nowrap; }
+  font-weight: 500; overflow-wrap: normal; }
 td { border-top: 1px solid var(--line); }
 .number { white-space: nowrap; }
 .meter { display: flex; align-items: center; gap: .5rem; white-space: nowrap; }
 .meter i { flex: none; width: 3.5rem; height: .4rem; border-radius: .2rem;
   background: linear-gradient(to right, var(--tone) var(--part), var(--line) 0); }
-@media (max-width: 52rem) {
+@media (max-width: 60rem) {
   .pair { grid-template-columns: 100%; }
   .ring { justify-content: center; }
   #servers thead { display: none; }
   #servers table, #servers tbody { display: block; }
-  #servers tr { display: grid; grid-template-columns: repeat(6, 1fr);
-    gap: .2rem .5rem; padding: .6rem 0; border-top: 1px solid var(--line); }
-  #servers td { grid-column: span 3; padding: 0; border: 0; }
-  #servers td:nth-child(2) { text-align: right; }
-  #servers td:nth-child(3), #servers td:nth-child(4) { grid-column: span 6; }
+  #servers tr { display: grid; grid-template-columns: 2fr 3fr 2fr 2fr;
+    gap: .1rem .5rem; padding: .6rem 0; border-top: 1px solid var(--line); }
+  #servers td { padding: 0; border: 0; }
+  #servers td:nth-child(-n + 2) { grid-column: span 2; }
+  #servers td:nth-child(2) { justify-self: end; }
+  #servers td:nth-child(3), #servers td:nth-child(4) { grid-column: span 4; }
+  .meter { flex-direction: column-reverse; align-items: stretch; gap: 0; }
+  .meter i { width: auto; }
   #servers td:empty { display: none; }
   #servers td[data-label]::before { content: attr(data-label); display: block;
     color: var(--dim); font-size: .8rem; }

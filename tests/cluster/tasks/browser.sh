@@ -25,7 +25,7 @@ expect "<bdi>&lt;img src=x onerror=alert(1)&gt;'\"&amp;lt;</bdi>" cat served.htm
 # would stop a script.
 {
   for page in served.html "${pages[@]}"; do
-    for width in 320 900; do echo "<iframe src='$page' width=$width></iframe>"; done
+    for width in 320 980; do echo "<iframe src='$page' width=$width></iframe>"; done
   done
   cat <<'END'
 <script>
