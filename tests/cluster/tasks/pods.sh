@@ -78,7 +78,7 @@ start_pod 0
 await_pod 0
 
 echo 'A pod that is needed is restarted, and keeps its number and its data.'
-await prints OK ask 1 LISSOM WEIGHT 5 1
+await ask 1 -e LISSOM WEIGHT 5 1
 await prints OK ask 3 LISSOM WAIT 1000
 await prints '"servers_wanted": 4' ask 3 LISSOM STATUS
 kill -HUP "${pid_of[3]}"

@@ -15,7 +15,9 @@ is_in_use() {
 ports=$((1100 + $$ % 500 * 2))
 while is_in_use $ports; do ports=$((1100 + RANDOM % 500 * 2)); done
 mkdir -p manual/docs/cluster
-sed "s/\\b710/$ports/g; s/\\b910/$((ports + 1))/g; s/sleep 1/pause/" \
+# With few partitions the data move sooner.
+sed -e 's/--servers localhost/--partitions 64 &/' \
+  -e "s/\\b710/$ports/g; s/\\b910/$((ports + 1))/g; s/sleep 1/pause/" \
   "$source_dir/docs/cluster/start.md" >manual/docs/cluster/start.md
 conf=$source_dir/cmake/debian/lissomd.conf
 source_dir=$PWD/manual host=127.0.0.1
@@ -52,7 +54,7 @@ done
 ! grep -qF -- "$REDISCLI_AUTH" ./*.log users || fail "the password was written down"
 
 from_manual start.md fourth
-await prints OK ask 4 LISSOM LEAVE 2
+await ask 4 -e LISSOM LEAVE 2
 await grep -q 'has left' server2.log
 await prints 'eats urchins' ask 4 GET otter
 

@@ -292,7 +292,7 @@ TEST_F(CommandsTest, CommandDescribesCommands) {
   EXPECT_THAT(Ask("command"), StartsWith("*" + count));
   EXPECT_THAT(Ask("command info"), StartsWith("*" + count));
   EXPECT_THAT(Ask("command list"),
-              StartsWith("*" + count + "$6\r\nclient\r\n$7\r\ncommand\r\n"));
+              StartsWith("*" + count + "$4\r\nauth\r\n$6\r\nclient\r\n"));
   EXPECT_THAT(Ask("config help"), HasSubstr("\r\n+GET pattern [pattern ...]"));
   EXPECT_THAT(Ask("lissom help"),
               HasSubstr("\r\n+    Answer: [\"context\", text, \"versions\", "));
