@@ -289,7 +289,8 @@ Look LookOf(const Overview::Row& row) {
   if (server.state == cluster::Server::State::kLeaving) {
     return {"busy", "leaving"};
   }
-  if (row.report.partitions_to_repair != 0) return {"busy", "catching up"};
+  if (row.report.partitions_to_repair != 0 && row.report.silent_servers == 0)
+    return {"busy", "catching up"};
   if (server.IsIdleSpare()) return {"idle", "idle spare"};
   if (server.weight == 0) return {"idle", "router"};
   return {"good", server.IsSpare() ? "spare in use" : "up"};

@@ -22,7 +22,7 @@ std::string StateText(const ClusterStatus& status,
     text = report.is_disk_full ? "disk full" : "refuses writes";
   } else if (cluster::Contains(status.not_connected, server.number)) {
     text = "no link";
-  } else if (report.partitions_to_repair != 0) {
+  } else if (report.partitions_to_repair != 0 && report.silent_servers == 0) {
     text = "catching up";
   }
   if (server.state == cluster::Server::State::kLeaving) text += ", leaving";

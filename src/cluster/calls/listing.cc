@@ -23,12 +23,16 @@ constexpr size_t kStampBytes = 24;
 std::set<uint32_t> DamagedSlots(const Store& store, const Map& map,
                                 PartitionNumber partition) {
   std::set<uint32_t> slots;
-  const auto add = [&](HashSlot slot) {
-    if (map.PartitionOf(slot) == partition) slots.insert(slot);
-  };
-  for (const HashSlot slot : store.hashes().unreadable()) add(slot);
-  for (const std::string& key : store.damaged())
-    add(SlotOfRecord(key).value_or(0));
+  if (store.hashes().unreadable().empty() && store.damaged().empty())
+    return slots;
+  for (uint32_t slot = map.FirstSlotOf(partition);
+       slot < map.FirstSlotOf(partition + 1); ++slot) {
+    const auto key = store.damaged().lower_bound(SlotPrefix(slot));
+    if (store.hashes().unreadable().contains(static_cast<HashSlot>(slot)) ||
+        (key != store.damaged().end() && SlotOfRecord(*key) == slot)) {
+      slots.insert(slot);
+    }
+  }
   return slots;
 }
 

@@ -229,7 +229,11 @@ absl::Status WorkerThread::RunWorker() {
     worker.Step(now, work->events, work->links, &output);
     Send(std::move(output.requests));
     if (output.newer_map.has_value()) parts_.on_newer_map(*output.newer_map);
-    LISSOM_RETURN_IF_ERROR(store.Commit());
+    if (absl::Status status = store.Commit(); !status.ok()) {
+      for (const Event& event : work->events)
+        failed_bytes_ += BytesOf(event.message);
+      return status;
+    }
     Send(std::move(output.answers));
     LogUnreadable(output.unreadable);
     Report(std::move(output.caught_up));
@@ -402,7 +406,14 @@ bool WorkerThread::ForwardCalls(const absl::Status& cause) {
   return AwaitDatabase(cause);
 }
 
+// The next worker needs room for what this one could not write. Otherwise a
+// nearly full disk would restart it every second, and each restart breaks all
+// links of the server. That write may never come again, so the demand shrinks.
 bool WorkerThread::RunForwarder(Forwarder& forwarder) {
+  constexpr size_t kMinRoom = size_t{1} << 20;
+  constexpr int kTriesPerHalving = 60;
+  size_t room = std::max(kMinRoom, 2 * std::exchange(failed_bytes_, 0));
+  int tries = 0;
   Time next_try = parts_.clock.Monotonic() + kRetryWait;
   while (!forwarder.done()) {
     std::optional<Work> work =
@@ -417,7 +428,9 @@ bool WorkerThread::RunForwarder(Forwarder& forwarder) {
     Send(std::move(output.requests));
     Send(std::move(output.answers));
     if (now < next_try) continue;
-    const bool accepts = AcceptsWrites();
+    if (++tries % kTriesPerHalving == 0)
+      room = std::max(room / 2, kMinRoom / 16);
+    const bool accepts = AcceptsWrites(room);
     if (accepts) forwarder.Close(parts_.clock.Monotonic());
     next_try = accepts ? absl::InfiniteDuration()
                        : parts_.clock.Monotonic() + kRetryWait;
@@ -441,13 +454,10 @@ void WorkerThread::ServeOwnReads(std::vector<Event>* events) {
   });
 }
 
-// The probe needs some room. Otherwise a nearly full disk would restart the
-// worker every second, and each restart breaks all links of the server.
-bool WorkerThread::AcceptsWrites() {
-  constexpr size_t kRoomBytes = size_t{64} << 10;
-  const auto probe = [this] {
+bool WorkerThread::AcceptsWrites(size_t bytes) {
+  const auto probe = [this, bytes] {
     WriteBatch batch;
-    batch.Put("scheck", std::string(kRoomBytes, '\0'));
+    if (bytes != 0) batch.Put("scheck", std::string(bytes, '\0'));
     batch.Put("scheck", "");
     return parts_.db.Write({.sync = true}, batch);
   };
@@ -462,7 +472,8 @@ bool WorkerThread::AwaitDatabase(const absl::Status& cause) {
       for (const Item& call : taken_) ServeWithoutWorker(call, cause);
       taken_.clear();
     }
-    if (!AcceptsWrites()) continue;
+    if (!AcceptsWrites(0)) continue;
+    failed_bytes_ = 0;
     MutexLock lock(mu_);
     failure_ = absl::OkStatus();
     return true;

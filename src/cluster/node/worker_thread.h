@@ -153,7 +153,8 @@ class WorkerThread {
   bool RunForwarder(Forwarder& forwarder);
   // Answers the reads that need no other server, and removes them.
   void ServeOwnReads(std::vector<Event>* events);
-  bool AcceptsWrites();
+  // Whether the database accepts a write of about this size.
+  bool AcceptsWrites(size_t bytes);
   // Waits until something is to be done, at the latest until `end`. Takes the
   // inbox. False: it is stopped.
   bool TakeCalls(Time end);
@@ -180,7 +181,8 @@ class WorkerThread {
 
   // Used by the thread only.
   bool had_worker_ = false;
-  Work left_;  // What a forwarder has left for the next worker.
+  size_t failed_bytes_ = 0;  // Of the turn whose commit has just failed.
+  Work left_;                // What a forwarder has left for the next worker.
   absl::StatusCode logged_ = absl::StatusCode::kOk;  // By LogUnreadable.
   bool is_empty_ = false;  // What on_caught_up was told last.
   std::unordered_map<uint64_t, Client> clients_;

@@ -58,11 +58,16 @@ void DamageRepair::ReadOthers(PartitionNumber partition,
 }
 
 void DamageRepair::RecountNextSlot() {
+  constexpr int kMaxSlots = 1024;
   const std::set<HashSlot>& slots = store_.hashes().unreadable();
-  if (slots.empty()) return;
-  const auto next = slots.upper_bound(last_slot_);
-  last_slot_ = next == slots.end() ? *slots.begin() : *next;
-  store_.Recount(last_slot_);
+  for (int left = kMaxSlots; left > 0 && !slots.empty(); --left) {
+    const auto next = slots.upper_bound(last_slot_);
+    last_slot_ = next == slots.end() ? *slots.begin() : *next;
+    store_.Recount(last_slot_);
+    // Only empty hash slots cost nothing. Damage behind them has marked them.
+    if (slots.contains(last_slot_) || store_.hashes().Of(last_slot_) != 0u)
+      return;
+  }
 }
 
 }  // namespace lissom::cluster

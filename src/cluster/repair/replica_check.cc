@@ -73,7 +73,7 @@ void ReplicaCheck::Tick() {
         !turn_.peers.IsSilent(request.pair.second, turn_.now)) {
       return false;
     }
-    blocked_.insert(request.pair);
+    Block(request.pair);
     return true;
   });
   Retry();
@@ -119,16 +119,13 @@ void ReplicaCheck::Retry() {
 // exchange.
 void ReplicaCheck::AskNext() {
   constexpr size_t kMaxRequests = 32;
-  constexpr absl::Duration kTimeToLink = absl::Seconds(3);
   while (requests_.size() < kMaxRequests && !due_.empty()) {
     const Pair pair = due_.front();
     due_.pop_front();
     const auto [partition, other] = pair;
-    const bool has_link = turn_.peers.HasLink(other);
-    if (turn_.peers.IsSilent(other, turn_.now) ||
-        (!has_link && turn_.now - *first_begin_ > kTimeToLink)) {
-      blocked_.insert(pair);
-    } else if (has_link) {
+    if (!turn_.peers.HasLink(other) || turn_.peers.IsSilent(other, turn_.now)) {
+      Block(pair);
+    } else {
       const CallId call = turn_.NextCall();
       requests_[call] = {.pair = pair, .sent = turn_.now};
       turn_.Request(other, partition, call,
@@ -259,6 +256,14 @@ void ReplicaCheck::GoOn(const Pair& pair) {
                        .from = reading.from,
                        .highest = highest_(pair.first)});
   });
+}
+
+// Just after a start, the other server may only be waiting to open its links.
+void ReplicaCheck::Block(const Pair& pair) {
+  constexpr absl::Duration kTimeToLink = absl::Seconds(3);
+  if (turn_.now - first_begin_.value_or(turn_.now) > kTimeToLink) {
+    blocked_.insert(pair);
+  }
 }
 
 void ReplicaCheck::End(const Pair& pair) {

@@ -94,6 +94,7 @@ class ReplicaCheck {
   void Prune(Page* page);
   // Reads more records, unless the job is done or waits for some.
   void GoOn(const Pair& pair);
+  void Block(const Pair& pair);
   void End(const Pair& pair);
 
   Store& store_;

@@ -101,10 +101,10 @@ TEST_F(DamageTest, AnUnreadableBlockDoesNotStopAntiEntropy) {
   SetAll("missed", 200, "v");
   Start(3);
   servers_[3].store->DamageBlockOf(StoredKey());
-  Run(absl::Minutes(2));
+  Run(absl::Minutes(5));
   EXPECT_TRUE(AllEqual());
   EXPECT_EQ(servers_[3].store->Get("k0")->value, "v");
-  EXPECT_GT(HealthOf(3).unreadable_slots, 0u);
+  EXPECT_EQ(HealthOf(3).unreadable_slots, 1u);
 
   servers_[3].store->DamageBlockOf("");
   Run(absl::Seconds(5));
