@@ -11,7 +11,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -650,14 +649,15 @@ TEST_F(NodeTest, AFullDiskKeepsNoCallsOfOthers) {
                          .kind = IoContext::Kind::kWal,
                          .sticky = true,
                          .error_number = ENOSPC});
-  // Both of its workers have noticed.
-  for (int refusals = 0, i = 0; refusals < 20; ++i) {
-    const absl::Status status =
-        server(3).Begin(Set(absl::StrCat("x", i), "")).get().status();
-    const bool refuses =
-        absl::StrContains(status.message(), "database takes no writes");
-    refusals = refuses ? refusals + 1 : 0;
+  while (!server(3).node().Reports()[2].is_disk_full) std::this_thread::yield();
+  // Both of its workers have noticed, and forward the calls.
+  for (int successes = 0, i = 0; successes < 20; ++i) {
+    const Command set = Set(absl::StrCat("x", i), "");
+    const bool ok =
+        server(3).Begin(i % 2 == 0 ? set : Eventual(set)).get().ok();
+    successes = ok ? successes + 1 : 0;
   }
+  ExpectKeys(100, /*through=*/3);
   int failures = 0;  // Server 3 repeats its handshakes, which breaks its links.
   for (int i = 0; i < 200; ++i) {
     const absl::Status status =
@@ -667,6 +667,10 @@ TEST_F(NodeTest, AFullDiskKeepsNoCallsOfOthers) {
             .status();
     if (!status.ok()) ++failures;
     EXPECT_LE(failures, 2) << i << ": " << status;
+  }
+  server(3).files().DisarmAll();
+  while (server(3).node().Reports()[2].refuses_writes) {
+    server(3).Begin(Get("k")).wait();  // Calls end also while workers start.
   }
 }
 
