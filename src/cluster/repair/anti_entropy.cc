@@ -125,12 +125,18 @@ void AntiEntropy::WantNow(PartitionNumber partition, absl::Duration wait) {
 
 void AntiEntropy::WantLater(PartitionNumber partition, absl::Duration wait) {
   constexpr absl::Duration kMaxWait = absl::Seconds(8);
-  Timers::Id& later = later_[partition];
+  constexpr absl::Duration kMaxDelay = absl::Seconds(2);
+  Later& later =
+      later_.try_emplace(partition, Later{.since = turn_.now}).first->second;
   // Frequent calls must not delay the exchange again and again.
-  if (later.when > turn_.now && later.when <= turn_.now + wait) return;
-  turn_.timers.Cancel(later);  // Otherwise each call would add a timer.
-  later = turn_.timers.At(
+  if (turn_.now - later.since > kMaxDelay &&
+      later.timer.when <= turn_.now + wait) {
+    return;
+  }
+  turn_.timers.Cancel(later.timer);  // Otherwise each call would add a timer.
+  later.timer = turn_.timers.At(
       turn_.now + wait, [this, partition, next = std::min(2 * wait, kMaxWait)] {
+        later_.erase(partition);
         WantNow(partition, next);
       });
 }

@@ -78,6 +78,12 @@ class AntiEntropy {
     absl::Duration wait;
   };
 
+  // An exchange that is scheduled.
+  struct Later {
+    Timers::Id timer = {};
+    Time since = absl::ZeroDuration();  // When it was first wanted.
+  };
+
   void FindPartitions();
   bool IsMine(PartitionNumber partition) const;
   void HashMore();
@@ -105,7 +111,7 @@ class AntiEntropy {
   // The partitions that need an exchange as soon as possible, each with the
   // wait before a retry.
   std::map<PartitionNumber, absl::Duration> wanted_;
-  std::map<PartitionNumber, Timers::Id> later_;  // Timers of later exchanges.
+  std::map<PartitionNumber, Later> later_;
   std::map<PartitionNumber, Round> rounds_;
   size_t running_ = 0;
 };

@@ -72,6 +72,9 @@ bool StrongReplica::IsDamaged(const std::string& key) {
 StrongReplica::Answer StrongReplica::Take(PartitionNumber partition,
                                           const Read& read) {
   absl::StatusOr<StrongRecord> present = store_.Get(read.key);
+  // Without an answer this server would seem silent, and take no part in the
+  // anti-entropy that repairs the record.
+  if (absl::IsDataLoss(present.status())) return Refused{Promised(partition)};
   if (!present.ok()) return std::nullopt;
   if (read.ballot != Ballot()) {
     if (auto refusal = Refusal(partition, read.ballot)) return *refusal;

@@ -40,6 +40,19 @@ TEST_F(DamageTest, TheOthersRepairARecordOfAnyOwner) {
   EXPECT_EQ(RecordOf(1, "k0").value, "v");
 }
 
+// Each read that fails asks for anti-entropy.
+TEST_F(DamageTest, ConstantReadsDoNotDelayTheRepair) {
+  SetAll("k", 1, "v");
+  Run(absl::Seconds(20));
+  Truncate(3);
+  for (int i = 0; i < 100; ++i) {
+    Call(Kind::kGet, "k0");
+    Run(absl::Milliseconds(100));
+  }
+  EXPECT_EQ(answered_, calls_);
+  EXPECT_TRUE(AllEqual());
+}
+
 // Server 3 has missed the last write, so its copy alone must repair nothing.
 TEST_F(DamageTest, ARecordWaitsForAMajorityOfTheOthers) {
   for (const Database database : {Database::kStrong, Database::kEventual}) {

@@ -39,7 +39,7 @@ unmount() {
 trap 'unmount && :; clean_up' EXIT
 mkdir disk/server3
 ln -s disk/server3 server3
-start_three
+start_three --sync always
 await prints OK redis-cli -p 7101 LISSOM WAIT 1000
 all_calls_succeed 7103 before
 

@@ -3,7 +3,7 @@
 # shellcheck source=tests/cluster/tasks/lib.sh
 source "$(dirname -- "$0")/lib.sh"
 
-start_three
+start_three --sync always
 await prints 'level 2' redis-cli -p 7101 LISSOM STATUS TEXT
 stop 3 KILL
 await prints 'ALARM' from_manual operating.md watch
