@@ -137,14 +137,14 @@ function(lissom_targets folder result)
 endfunction()
 
 # Optimising takes most of a compiler's time, so the builds for tests spend it only
-# where tests run long: in the engine and the cluster. Code that only presents results
-# gets -O0. Other targets get -O1, or what their property LISSOM_OPTIMIZATION says.
+# where tests run long: in the engine and the cluster. Code that only presents results,
+# or puts a server together, gets -O0. Other targets get -O1, or what their property LISSOM_OPTIMIZATION says.
 function(lissom_optimize_for_tests target)
   get_target_property(level ${target} LISSOM_OPTIMIZATION)
   get_target_property(folder ${target} SOURCE_DIR)
   cmake_path(RELATIVE_PATH folder BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
-  if(NOT level AND (folder MATCHES "^(examples|src/demo|src/tools/report|src/tools/inspect)(/|$)"
-                    OR target MATCHES "^lissom_(cli|compare_result|bench_report)$"))
+  if(NOT level AND (folder MATCHES "^(examples|src/demo|src/member|src/tools/report|src/tools/inspect)(/|$)"
+                    OR target MATCHES "^lissom_(cli|compare_result|bench_report|http|lissomd_parts|tls)$"))
     set(level -O0)
   elseif(NOT level AND NOT folder MATCHES "^(util|table|db|src/cluster|src/testing)(/|$)")
     set(level -O1)
