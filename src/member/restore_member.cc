@@ -46,12 +46,15 @@ absl::StatusOr<std::string> RestoreMember(MemberOptions options,
     return absl::InvalidArgumentError(
         "the list of servers does not have the address of this one");
   }
-  return cluster::Restore(plan, {.directory = options.directory,
-                                 .db = options.db,
-                                 .map = map,
-                                 .self = self,
-                                 .id = restore.id,
-                                 .accept_loss = restore.accept_loss});
+  return cluster::Restore(plan,
+                          {.directory = options.directory,
+                           .db = options.db,
+                           .map = map,
+                           .self = self,
+                           .id = restore.id,
+                           .accept_loss = restore.accept_loss,
+                           .level = options.keep_level ? cluster::kFirstLevel
+                                                       : cluster::kMaxLevel});
 }
 
 }  // namespace lissom

@@ -63,15 +63,16 @@ void ClearTarget(const RestoreTarget& target, bool has_existed) {
 Map CreateRestoredCluster(const RestorePlan& plan,
                           const RestoreTarget& target) {
   const uint64_t word = target.id.empty() ? SystemSeed() : Hash64(target.id);
-  const uint64_t seed = Hash64(
-      absl::StrCat(word, " ", plan.Fingerprint(), " ", EncodeMap(target.map)));
+  const uint64_t seed =
+      Hash64(absl::StrCat(word, " ", plan.Fingerprint(), " ", target.level, " ",
+                          EncodeMap(target.map)));
   std::vector<uint64_t> directories;
   directories.reserve(target.map.servers.size());
   for (const Server& server : target.map.servers) {
     directories.push_back(
         std::max(Hash64(absl::StrCat(server.number), seed), uint64_t{1}));
   }
-  return CreateCluster(target.map, directories);
+  return CreateCluster(target.map, directories, target.level);
 }
 
 absl::Status WriteRestoredRecords(const RestorePlan& plan, const Map& map,
@@ -113,7 +114,8 @@ absl::Status FillTarget(const RestorePlan& plan, const Map& map,
       db, {.directory = map.servers[self - 1].directory,
            .failure = absl::DataLossError(
                "a restore into this directory did not finish. Empty the "
-               "directory, and restore again")}));
+               "directory, and restore again"),
+           .accepted = map.level}));
   LISSOM_RETURN_IF_ERROR(WriteRestoredRecords(plan, map, self, db, counts));
   LISSOM_RETURN_IF_ERROR(
       StorePlace(db, {.map = std::make_shared<const Map>(map)}));

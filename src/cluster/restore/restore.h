@@ -29,6 +29,7 @@ struct RestoreTarget {
   ServerNumber self = 0;
   std::string id = {};       // RestoreOptions::id.
   bool accept_loss = false;  // Go on although the plan has risks.
+  FeatureLevel level = kMaxLevel;
 };
 
 // Returns a report for the operator, in lines. After an error the target is as

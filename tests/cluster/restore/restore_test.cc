@@ -153,6 +153,16 @@ TEST_F(RestoreTest, ServersTakeTheirSharesAndAgreeOnlyIfAllIsEqual) {
   EXPECT_NE(MapIn("/other_sources").cluster, MapIn("/new1").cluster);
 }
 
+TEST_F(RestoreTest, TheDirectoryHasTheLevelOfTheNewCluster) {
+  for (const FeatureLevel level : {kFirstLevel, kSecondLevel}) {
+    RestoreTarget target = Target(absl::StrCat("/new", level));
+    target.level = level;
+    ASSERT_TRUE(Run(target).ok());
+    EXPECT_EQ(MapIn(target.directory).level, level);
+    EXPECT_EQ(ReadPlace(*Open(target.directory))->accepted, level);
+  }
+}
+
 TEST_F(RestoreTest, ACrashLeavesNothingThatLooksWhole) {
   Put(1, RecordKey("a"), Strong(5, "value"));
   old_.clear();
