@@ -5,7 +5,7 @@
 source "$(dirname -- "$0")/lib.sh"
 
 sums() { find "$@" -type f -print0 | sort -z | xargs -0 cksum; }
-is_at_least() { (($(redis-cli -p "$1" GET counter) >= $2)); }
+is_at_least() { [ "$(redis-cli -p "$1" GET counter)" -ge "$2" ]; }
 
 check_keys() {  # check_keys PORT
   await prints urchins redis-cli -p "$1" GET otter
@@ -19,7 +19,7 @@ check_keys() {  # check_keys PORT
   await prints clams redis-cli -p "$1" -n 1 GET cart
 }
 
-start_three
+start_three --sync always
 await prints OK redis-cli -p 7101 SET otter urchins
 await prints OK redis-cli -p 7102 SET heron fish
 await prints '(integer)' redis-cli --no-raw -p 7103 DEL heron
@@ -27,7 +27,7 @@ await prints OK redis-cli -p 7102 -n 1 SET cart mussels
 command redis-cli -h "$host" -p 7102 -r -1 -i 0.01 INCR counter >counts &
 load=$!
 
-# The first attempts may come before the feature level has risen.
+# On a slow machine an attempt may fail, and leave some parts.
 back_up() {
   rm -rf server*.backups
   counted=$(grep -E '^[0-9]+$' counts | tail -n 1) && prints OK from_manual operating.md backup

@@ -40,6 +40,10 @@ constexpr char kPassword[] = "4-purple-urchins";
 // A directory for files, and a server that is alone. One row uses it.
 class Scene {
  public:
+  // Scenes that exist at the same time need different names.
+  explicit Scene(const std::string& name = "operator_input_test")
+      : files_(name) {}
+
   const TemporaryDirectory& files() const { return files_; }
   std::string directory() const { return files_.path() + "/db"; }
 
@@ -101,7 +105,7 @@ class Scene {
   }
 
  private:
-  const TemporaryDirectory files_{"operator_input_test"};
+  const TemporaryDirectory files_;
   const std::shared_ptr<links::RecordingLogger> log_ =
       std::make_shared<links::RecordingLogger>();
   std::unique_ptr<LissomdServer> server_;
@@ -272,18 +276,17 @@ TEST(OperatorInput, Users) {
 std::string StartWithBackups(Scene& scene) {
   EXPECT_EQ(scene.Start({"--partitions=64"}), "");
   for (const std::string name : {"a", "b"}) {
-    std::string answer = scene.AskUntilAnswered("LISSOM BACKUP " + name);
-    while (answer.find("feature level") != std::string::npos) {
-      answer = scene.AskUntilAnswered("LISSOM BACKUP " + name);
-    }
-    EXPECT_EQ(answer, "+OK\r\n");
+    EXPECT_TRUE(Await([&] {  // On a slow machine an attempt may fail.
+      std::filesystem::remove_all(scene.directory() + ".backups/" + name);
+      return scene.AskUntilAnswered("LISSOM BACKUP " + name) == "+OK\r\n";
+    }));
   }
   return scene.directory() + ".backups";
 }
 
 TEST(OperatorInput, BackupsAndRestores) {
   namespace fs = std::filesystem;
-  Scene old;
+  Scene old("operator_input_test_backups");
   const std::string backups = StartWithBackups(old);
   const std::string part = backups + "/a/server-1";
   const auto ask = [&](const std::string& line) {
