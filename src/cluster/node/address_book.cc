@@ -95,14 +95,25 @@ absl::Status AddressBook::Take(const Hello& peer,
     accepted_by_.Insert(peer.server);
     first_accepted_ = std::min(first_accepted_, now);
   }
-  LISSOM_RETURN_IF_ERROR(CheckNewAddress(peer, heartbeats, now));
-  // The address of an old copy must not stay. An offer ends by itself, and a
-  // new link closes that of the true server, which then sends a handshake.
   const size_t row = peer.server - 1;
   const bool is_old =
       row >= peer.heartbeats.newest.size() ||
       peer.heartbeats.newest[row] < heartbeats.Known().newest[row];
-  if (!is_old || peer.is_waiting || wanted == self_) Note(peer, now);
+  if (is_old && peer.is_waiting) {
+    return absl::OutOfRangeError(absl::StrCat(
+        "the directory of server ", peer.server, " at ", peer.address,
+        " is an old copy: server ", self_,
+        " has heard a later heartbeat of server ", peer.server,
+        ", which was at ", servers_[row].address,
+        ". Use the directory that it had there. If that is lost, start it with "
+        "--rejoin ",
+        peer.server));
+  }
+  LISSOM_RETURN_IF_ERROR(CheckNewAddress(peer, heartbeats, now));
+  // A server that works may seem old because its heartbeat has overtaken its
+  // handshake. If it is old, its new link closes that of the true server, whose
+  // next handshake corrects the address.
+  if (!is_old || wanted == self_) Note(peer, now);
   if (wanted != self_ && wanted != 0) {
     return absl::FailedPreconditionError(
         absl::StrCat("server ", self_, " is at the address of server ", wanted,

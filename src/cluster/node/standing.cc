@@ -48,6 +48,10 @@ void Standing::TakeRefusal(ServerNumber server, const absl::Status& why,
                            const std::string& map) {
   membership_.NoteAnswer(server, why);
   addresses_.TakeRefusal(why);
+  // A server that waits has sent no heartbeat, so the later one is not its own.
+  if (addresses_.is_waiting() && absl::IsOutOfRange(why)) {
+    NoteFailure(absl::DataLossError(why.message())).IgnoreError();
+  }
   membership_.Learn(map);
   if (membership_.has_learned()) on_news_();
 }

@@ -173,13 +173,11 @@ class AddressBookTest : public testing::Test {
 
 TEST_F(AddressBookTest, ServersMoveInTurn) {
   for (const std::string number : {"1", "2", "3"}) {
-    Start(Stop("s" + number), "t" + number);
+    // The map stays old here, so the last one needs the address of another.
+    Start(Stop("s" + number), "t" + number, {"t1", "t2"});
     Run(3);
     EXPECT_THAT(ProblemAt("t" + number), HasSubstr("may still run at s"));
-    // The map is old, so the last one needs the address of another one.
-    if (number == "3") Start(Stop("t3"), "t3", {"t1", "t2"});
-    if (number == "2") Start(Stop("t2"), "t2", {"t1"});
-    Run(7);
+    Run(12);
     EXPECT_TRUE(At("t" + number).ready()) << ProblemAt("t" + number);
   }
   EXPECT_TRUE(AreLinked({"t1", "t2", "t3"}));
@@ -211,20 +209,15 @@ TEST_F(AddressBookTest, AServerMayTakeTheAddressOfOneThatIsDown) {
   EXPECT_EQ(broken_links_, 0);
 }
 
-TEST_F(AddressBookTest, ASecondProcessNeverWorksAndDisturbsNoLink) {
+TEST_F(AddressBookTest, ASecondProcessIsStoppedAndDisturbsNoLink) {
   Start(CopyOf("s2"), "copy");
-  Run(30);
-  EXPECT_FALSE(At("copy").ready());
-  EXPECT_THAT(ProblemAt("copy"), HasSubstr("server 2 may still run at s2"));
+  for (int i = 0; i < 10; ++i) {
+    Run(1);
+    ASSERT_FALSE(At("copy").ready());
+  }
+  EXPECT_TRUE(absl::IsDataLoss(At("copy").failure()));
+  EXPECT_THAT(ProblemAt("copy"), HasSubstr("server 2 at copy is an old copy"));
   EXPECT_EQ(broken_links_, 0);
-
-  // It is an old copy by now.
-  const Directory right = Stop("s2");
-  Run(10);
-  EXPECT_THAT(ProblemAt("copy"), HasSubstr("is an old copy"));
-  Start(right, "s2");
-  Run(3);
-  EXPECT_TRUE(AreLinked({"s1", "s2", "s3"}));
 }
 
 TEST_F(AddressBookTest, TwoCopiesThatStartTogetherDoNotBothWork) {

@@ -107,6 +107,7 @@ TEST_F(MembershipTest, EachFounderBringsItsOwnShare) {
   EXPECT_TRUE(absl::IsUnavailable(Handshake(2, 1)));
   EXPECT_THAT(Refusal(3, 1), HasSubstr("with a weight above 0"));
   begin_with(3, 300);
+  EXPECT_TRUE(absl::IsUnavailable(Handshake(3, 1)));
   Create();
   const Map& map = *members_[3]->map();
   EXPECT_EQ(map, *members_[1]->map());

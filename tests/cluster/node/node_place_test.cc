@@ -79,7 +79,8 @@ TEST(NodePlace, UntilTheClusterExistsTheListMayBeCorrected) {
 }
 
 TEST(NodePlace, TheMapOfAClusterCounts) {
-  const Map map = CreateCluster(ListOf({"a", "b", "c"}), {11, 12, 13});
+  const Map map =
+      CreateCluster(ListOf({"a", "b", "c"}), {11, 12, 13}, kFirstLevel);
   const StoredPlace stored = PlaceIn(map);
   for (const NodeOptions& options :
        {OptionsOf("a"), OptionsOf("a", ListOf({"a"})), JoinAt("a")}) {
@@ -94,7 +95,7 @@ TEST(NodePlace, TheMapOfAClusterCounts) {
 
 // It is the only voter, and nobody else has to find it.
 TEST(NodePlace, AServerOfOneMayMove) {
-  Map map = CreateCluster(ListOf({"a"}), {11});
+  Map map = CreateCluster(ListOf({"a"}), {11}, kFirstLevel);
   auto place = Choose(PlaceIn(map), OptionsOf("b"));
   ASSERT_TRUE(place.ok()) << place.status();
   EXPECT_EQ(place->map->servers[0].address, "b");

@@ -70,8 +70,8 @@ echo 'The name of the third server appears late.'
 for n in 1 2 3 4 5 6; do set_address "$n" "10.24.0.$n"; done
 publish_names 1 2
 for n in 1 2 3; do start_server "$n"; done
-await prints 'db3 does not resolve' ask 1 LISSOM STATUS
-await grep -q 'db3 does not resolve' db1.log
+await prints 'cannot resolve the name' ask 1 LISSOM STATUS
+await grep -q 'cannot resolve the name "db3"' db1.log
 publish_names 1 2 3
 for n in 4 5 6; do
   start_server "$n"

@@ -133,7 +133,8 @@ TEST(FindPlace, TheListMayBeTheFirstOrThePresentOne) {
 }
 
 TEST(FindPlace, OptionsMustNotContradictTheCluster) {
-  const cluster::Map map = ClusterOf(kThree);
+  cluster::Map map = ClusterOf(kThree);
+  map.level = cluster::kFirstLevel;
   struct Row {
     std::string words;  // Of the message.
     std::function<void(MemberOptions&)> change;
@@ -156,6 +157,16 @@ TEST(FindPlace, OptionsMustNotContradictTheCluster) {
     const absl::Status status = FindPlace(options, &map).status();
     EXPECT_TRUE(absl::IsFailedPrecondition(status)) << status;
     EXPECT_THAT(std::string(status.message()), HasSubstr(row.words));
+  }
+}
+
+TEST(FindPlace, AtTheSecondLevelAllAddressesMayBeNew) {
+  const cluster::Map map = ClusterOf(kThree);
+  MemberOptions options = OptionsOf("a:7", {"a:7", "b:7", "c:7"});
+  EXPECT_TRUE(FindPlace(options, &map).ok());
+  for (const size_t size : {4, 1}) {
+    options.servers.resize(size);
+    EXPECT_TRUE(absl::IsFailedPrecondition(FindPlace(options, &map).status()));
   }
 }
 

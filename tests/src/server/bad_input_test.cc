@@ -469,11 +469,14 @@ TEST_F(BadInput, GetsAnErrorAndChangesNothing) {
        [&] { return HandshakeWith([](Hello& hello) { hello.server = 1; }); }},
       {"a handshake with the number of another server", "another directory",
        [&] { return HandshakeWith([](Hello& hello) { hello.server = 2; }); }},
-      {"a copy of a server's directory at another address", "server 2",
+      {"a copy of a server's directory at another address",
+       "is an old copy: server",
        [&] {
          Lissomd copy(6, {});
          copy.CopyDirectory(servers_[1]);
-         return std::string(copy.Start().message());
+         EXPECT_TRUE(copy.Start().ok());
+         EXPECT_TRUE(Await([&] { return !copy.failure().ok(); }));
+         return std::string(copy.failure().message());
        }},
       {"a directory that is older than its peers remember", "an old copy",
        [&] { return StartOldCopy(); }},
