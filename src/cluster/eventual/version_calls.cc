@@ -77,6 +77,12 @@ void VersionCalls::Submit(ServerNumber from, CallId name,
                    copies, " of the copies that R or W asks for"))});
   }
   if (reads) return Read(id);
+  // The caller's map may be old. The copy of a former owner would count as that
+  // of a fallback, so a read could miss the write although no server is silent.
+  if (!turn_.partition(partition).IsOwner(turn_.options.self) &&
+      (call.command.level.strict || !request.take_over)) {
+    return End(id, Refused());
+  }
   if (call.command.context.has_value()) {
     absl::StatusOr<Context> seen = DecodeContext(
         *call.command.context, ScopeOf(call.command, turn_.options.hash_seed));
@@ -94,14 +100,17 @@ void VersionCalls::Adopt(const Map& before) {
   for (const CallId& id : changed) {
     const Call& call = calls_.at(id);
     std::optional<Body> request = copies_.Withdraw(call.asked);
+    const bool is_owner =
+        turn_.partition(call.partition).IsOwner(turn_.options.self);
     if (call.command.kind == Command::Kind::kGet) {
       Read(id);
+    } else if (!call.has_written && !is_owner) {
+      End(id, Refused());  // As in Submit.
     } else if (!call.has_written) {
       BeginWrite(id);
     } else {
-      const ServerNumber self = turn_.options.self;
       SendWritten(id, std::get<MergeRequest>(*std::move(request)).record,
-                  turn_.partition(call.partition).IsOwner(self));
+                  is_owner);
     }
   }
 }

@@ -211,6 +211,29 @@ TEST_F(DataCenterTest, NoWriteIsLostWhileReplicasMove) {
   }
 }
 
+// Many writes are under way whenever server 1 loses a replica.
+TEST_F(DataCenterTest, AFormerOwnerDoesNotCountAsAFallback) {
+  ASSERT_TRUE(
+      cluster_
+          .Change(
+              {.kind = MapChange::Kind::kSetWeight, .server = 1, .weight = 0})
+          .ok());
+  int acknowledged = 0;
+  for (int i = 0; i < 5000 && !cluster_.has_settled();) {
+    for (const int end = i + 6; i < end; ++i) {
+      cluster_.Call(i % 2 == 0 ? 1 : 2, SetOf(KeyOf(i), "", kStrictlyLocal),
+                    [&](const absl::StatusOr<Reply>& reply) {
+                      if (!reply.ok()) return;
+                      ++acknowledged;
+                      EXPECT_FALSE(reply->has_fallback);
+                    });
+    }
+    Wait(absl::Milliseconds(3));
+  }
+  Wait(absl::Seconds(3));
+  EXPECT_GT(acknowledged, 10);
+}
+
 TEST(DataCenters, LocalQuorumsNeedTheSecondLevel) {
   SimulatedCluster cluster(
       {.seed = TestSeed(), .servers = 4, .level = kFirstLevel});
