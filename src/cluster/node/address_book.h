@@ -55,10 +55,10 @@ class AddressBook {
 
   // Adds the address to a handshake of this server.
   void AddOwnAddress(Hello* hello) const;
-  // Takes a handshake that Membership and `heartbeats` have accepted. OK: there
-  // may be a link. kAlreadyExists: the sender may be a second process, or its
-  // address belongs to another server. kFailedPrecondition: it wants to reach
-  // another server. kUnavailable: its address is noted, but it needs no link.
+  // Takes a handshake that Membership and `heartbeats` have accepted. Errors:
+  // kOutOfRange: the sender has moved with an old copy. kAlreadyExists: it may
+  // be a second process, or another server has its address. kUnavailable: it
+  // needs no link yet. kFailedPrecondition: it wants to reach another server.
   absl::Status Take(const Hello& peer, const HeartbeatTable& heartbeats,
                     absl::Duration now);
   // Another server has refused a handshake of this one.
