@@ -135,8 +135,8 @@ TEST_F(Health, NoReportSaysHealedBeforeAServerHasWhatItMissed) {
   WriteAndRead(1, "missed");
   Restart(3);
   EXPECT_FALSE(controller(3).caught_up());
-  Run(absl::Milliseconds(200));  // The links open.
   EXPECT_NE(cluster_.FindUnequalCopy(), "");
+  Run(absl::Milliseconds(200));  // The links open.
   AwaitHealed(1);
   EXPECT_EQ(cluster_.FindUnequalCopy(), "");
   EXPECT_TRUE(controller(3).caught_up());
