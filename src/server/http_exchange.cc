@@ -9,6 +9,9 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "util/strings.h"
 
 namespace lissom::server {
 namespace {
@@ -41,6 +44,19 @@ class HttpBytes final : public httplib::Stream {
   std::string_view input_;
   std::string output_;
 };
+
+// Returns the request line and the only header that counts. The library would
+// act on others: its compression takes a second for a large page, and it parses
+// ranges with a recursive regular expression, which can overflow the stack.
+std::string WithoutOtherHeaders(std::string_view head) {
+  std::string kept;
+  for (const absl::string_view line : absl::StrSplit(ToAbsl(head), '\n')) {
+    if (kept.empty() || absl::StartsWithIgnoreCase(line, "Authorization:")) {
+      absl::StrAppend(&kept, line, "\n");
+    }
+  }
+  return kept + "\r\n";
+}
 
 HttpRequest HttpRequestOf(const httplib::Request& request) {
   HttpRequest result = {.path = request.path};
@@ -96,20 +112,15 @@ class HttpParser final : public httplib::Server {
   void Process(HttpBytes& bytes) {
     bool is_closed = false;
     process_request(bytes, /*close_connection=*/true, is_closed,
-                    [](httplib::Request& request) {
-                      // Many ranges would multiply the response, and the
-                      // library's compression takes a second for a large page.
-                      request.ranges.clear();
-                      request.headers.erase("Accept-Encoding");
-                      request.headers.erase("Expect");
-                    });
+                    [](httplib::Request& /*request*/) {});
   }
 };
 
 }  // namespace
 
 std::string AnswerHttp(std::string_view head, const HttpHandler& handler) {
-  HttpBytes bytes(head);
+  const std::string request = WithoutOtherHeaders(head);
+  HttpBytes bytes(request);
   HttpParser(handler).Process(bytes);
   return bytes.TakeOutput();
 }

@@ -116,13 +116,11 @@ TEST_F(HttpTest, HeadersDoNotChangeTheResponse) {
   std::string ranges = "Range: bytes=0-";
   while (ranges.size() < 8000) ranges += ",0-";
   for (const std::string& header :
-       {ranges, std::string("Accept-Encoding: br, gzip"),
+       {ranges, "Range: bytes=" + std::string(8000, '1') + "-",
+        std::string("Accept-Encoding: br, gzip"),
         std::string("Content-Length: 99999999999")}) {
     EXPECT_EQ(Answer(Get("/metrics", header + "\r\n")), plain);
   }
-  EXPECT_THAT(
-      Answer(Get("/", "Range: bytes=" + std::string(8000, '1') + "-\r\n")),
-      StartsWith("HTTP/1.1 416"));
 }
 
 TEST_F(HttpTest, AFailureOfTheHandlerIsAnError) {
