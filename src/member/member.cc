@@ -217,9 +217,13 @@ absl::Status Member::AwaitSettled(absl::Duration timeout) {
   constexpr absl::Duration kLook = absl::Milliseconds(100);
   const absl::Duration end = options_.clock->Monotonic() + timeout;
   while (true) {
+    const std::shared_ptr<const cluster::Map> before = map();
     absl::Status moved = node_->AwaitSettled(end - options_.clock->Monotonic());
     if (!ready() || (!moved.ok() && !absl::IsUnavailable(moved))) return moved;
     const std::string absent = DescribeAbsent();
+    // Both answers must be about one map. The map that replaces an absent
+    // server, or has a new rack, begins new moves.
+    if (absent.empty() && moved.ok() && map() != before) continue;
     if (absent.empty()) return moved;
     const absl::Duration left = end - options_.clock->Monotonic();
     if (left <= absl::ZeroDuration()) {
