@@ -34,6 +34,8 @@ back_up() {
 }
 await back_up
 kill "$load"
+# The directory of server 1 is to have all writes.
+await prints OK redis-cli -p 7101 LISSOM WAIT 1000
 for n in 1 2 3; do stop "$n" KILL; done
 before=$(sums server*.backups server1)
 

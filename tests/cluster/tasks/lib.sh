@@ -72,9 +72,13 @@ start() {
   pid_of[$1]=$!
 }
 
+# A server may be ready before it listens for clients.
 await_ready() {  # await_ready N...
   local n
-  for n; do await grep -q 'is ready' "server$n.log"; done
+  for n; do
+    await grep -q 'is ready' "server$n.log"
+    await grep -q 'listens on' "server$n.log"
+  done
 }
 
 # start_three [OPTION...] starts a small cluster, and waits until it answers.

@@ -29,7 +29,8 @@ for_all_keys() {  # for_all_keys SET|DEL
     }
   }' | redis-cli -p 7101 --pipe --pipe-timeout 0
 }
-kibibytes() { du -sck server[0-9] | tail -n 1 | cut -f 1; }
+# du fails if a file is deleted while it counts.
+kibibytes() { { du -sck server[0-9] 2>/dev/null || true; } | tail -n 1 | cut -f 1; }
 sweep_until_small() {
   prints OK from_manual operating.md sweep && (($(kibibytes) * 20 < full))
 }
@@ -42,6 +43,7 @@ echo "written: $full KiB; deleted: $(kibibytes) KiB"
 began=$SECONDS
 await sweep_until_small
 echo "swept: $(kibibytes) KiB, in $((SECONDS - began)) s"
-grep -h 'a sweep has' server1.log
+await grep -q 'a sweep has' server*.log
+grep -h 'a sweep has' server*.log
 await prints urchins redis-cli -p "710$servers" GET otter
 await prints '(nil)' redis-cli -p "710$servers" --no-raw GET key:1

@@ -47,7 +47,7 @@ expect 'verify failed' redis-cli --tls --cacert tls/ca.crt -p 7101 PING
 
 start 4 --join "$host:7101" --tls-dir tls/db4
 await grep -q 'is from an authority that is not in ca.crt' server4.log
-expect 'requires TLS' redis-cli -p 7104 PING
+await prints 'requires TLS' redis-cli -p 7104 PING
 stop 4
 lissomd --make-certificates new --names db4 >/dev/null
 start 4 --join "$host:7101" --tls-dir new/db4 --weight 0

@@ -46,7 +46,7 @@ has_lines() { (($(wc -l <"$1") >= $2)); }
 await_writes() { await has_lines counts $(($(wc -l <counts) + 2 * writers ** 3)); }
 status_of() { redis-cli -p "710$1" LISSOM STATUS | tr -d ' \n'; }
 has_keys() { [[ $(sed 's/^/GET /' keys | redis-cli -p "710$1") == "$(cut -d: -f2 keys)" ]]; }
-has_counted() { (($(redis-cli -p "710$1" GET counter) >= $(sort -n counts | tail -n 1))); }
+has_counted() { [ "$(redis-cli -p "710$1" GET counter)" -ge "$(sort -n counts | tail -n 1)" ]; }
 
 for n in 1 2 3; do start_old "$n" --servers "$servers" --partitions 64; done
 await_ready 1 2 3
