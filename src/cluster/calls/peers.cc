@@ -82,8 +82,12 @@ bool Peers::IsLost(ServerNumber server) const {
 
 void Peers::Answered(ServerNumber server, absl::Duration round_trip) {
   Peer& peer = peers_[server];
+  // Only another measurement can tell a pause from a link that has become slow.
+  const bool is_doubtful =
+      4 * round_trip > kMinTimeout && round_trip > 2 * peer.last_round_trip;
+  peer.measured = is_doubtful ? -absl::InfiniteDuration()
+                              : std::max(peer.measured, peer.heard);
   peer.last_round_trip = round_trip;
-  peer.measured = std::max(peer.measured, peer.heard);
   absl::Duration& usual = peer.round_trip;
   usual = usual == absl::ZeroDuration() ? round_trip
                                         : usual + (round_trip - usual) / 8;

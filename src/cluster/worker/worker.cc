@@ -272,6 +272,11 @@ void Worker::Take(const Event& event) {
         std::holds_alternative<Found>(message.body) ||
         std::holds_alternative<Merged>(message.body)) {
       turn_.peers.Answered(event.from, turn_.now - message.sent);
+      if (turn_.HasProbes() &&
+          message.partition < turn_.map->partitions.size() &&
+          turn_.peers.BeginsToMeasure(event.from, turn_.now)) {
+        turn_.Ping(event.from, message.partition);
+      }
     }
   }
   if (message.partition >= turn_.map->partitions.size() ||

@@ -101,8 +101,10 @@ TEST(BrokenLink, TheOnlyCopyIsReachedThroughAnotherServer) {
 // relay. Then the first link comes back (S7).
 TEST(BrokenLink, ARelayedWriteHappensOnce) {
   for (const Rule left_out : {Rule::kNone, Rule::kS7}) {
-    Scene scene(
-        {.seed = TestSeed(), .left_out = left_out, .level = kSecondLevel});
+    // Without the rule the second attempt may be lost, so that has one seed.
+    Scene scene({.seed = left_out == Rule::kNone ? TestSeed() : 1,
+                 .left_out = left_out,
+                 .level = kSecondLevel});
     SimulatedCluster& cluster = scene.cluster;
     const ServerNumber leader = scene.servers[0];
     const ServerNumber origin = scene.servers[1];
@@ -125,6 +127,70 @@ TEST(BrokenLink, ARelayedWriteHappensOnce) {
     ASSERT_TRUE(read.ok()) << read.status();
     EXPECT_EQ(read->value, left_out == Rule::kNone ? "3" : "4");
   }
+}
+
+// The late answers after a pause are the last ones for a while, so they must
+// not be taken for the round trip of the link.
+TEST(Pauses, AreNoticedAsQuicklyWithFewCalls) {
+  Scene scene({.seed = TestSeed(), .level = kSecondLevel});
+  World& world = scene.cluster.world();
+  const ServerNumber paused = scene.servers[0];
+  const Map& map = scene.cluster.map();
+  int pauses = 0;
+  for (int i = 0; pauses < 6; ++i) {
+    Command command = Scene::Increment();
+    command.key = "key" + std::to_string(i);
+    if (map.partitions[map.PartitionOf(HashSlotOf(command.key))]
+            .owners()
+            .front() != paused)
+      continue;
+    ++pauses;
+    ASSERT_TRUE(scene.cluster.CallAndWait(scene.servers[1], command).ok());
+    const Time end = world.now() + absl::Seconds(4);
+    scene.cluster.server(paused).PauseUntil(end);
+    bool has_written = false;
+    for (int calls = 0; calls < 16 && !has_written; ++calls) {
+      scene.cluster.Call(scene.servers[1], command,
+                         [&](const absl::StatusOr<Reply>& reply) {
+                           has_written |= reply.ok();
+                         });
+      scene.Wait(absl::Milliseconds(50));
+    }
+    EXPECT_TRUE(has_written) << "in pause " << pauses;
+    scene.cluster.RunUntil(end + absl::Milliseconds(1500));
+  }
+}
+
+// A wrong message must not make a relay send to itself, or to no server.
+TEST(BrokenLink, ARelayRefusesImpossibleLeaders) {
+  Scene scene({.seed = TestSeed(), .level = kSecondLevel});
+  const ServerNumber relay = scene.servers[0];
+  const Map& map = scene.cluster.map();
+  for (const ServerNumber leader : {relay, ServerNumber{99}}) {
+    scene.cluster.server(relay).Receive(
+        {.from = scene.servers[1],
+         .message = {.partition = map.PartitionOf(HashSlotOf("k")),
+                     .epoch = 1,
+                     .call = {.start = 1, .number = leader},
+                     .body = ClientCall{.command = Scene::Increment(),
+                                        .timeout = absl::Seconds(1),
+                                        .relay_to = leader}}});
+  }
+  scene.Wait(absl::Seconds(1));
+  EXPECT_EQ(scene.cluster.CallAndWait(relay, Scene::Increment())->number, 2);
+}
+
+TEST(SlowLinks, ADeadLeaderIsReplaced) {
+  Scene scene(
+      {.seed = TestSeed(), .servers = 5, .copies = 5, .level = kSecondLevel});
+  scene.cluster.network().latency = absl::Milliseconds(150);
+  scene.AddClient(scene.servers[2]);
+  scene.Wait(absl::Seconds(5));
+  scene.cluster.Kill(scene.servers[0], /*power_cut=*/true);
+  scene.Wait(absl::Seconds(1));
+  const uint64_t before = scene.answered[scene.servers[2]];
+  scene.Wait(absl::Seconds(8));
+  EXPECT_GT(scene.answered[scene.servers[2]], before);
 }
 
 // A server without a copy never gets an answer at once, unless it asks for one.
