@@ -2,7 +2,6 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "absl/time/time.h"
 #include "gtest/gtest.h"
 #include "src/cluster/calls/worker_options.h"
 #include "tests/cluster/sim/simulation.h"
@@ -16,8 +15,8 @@ struct Bug {
   bool changes = false;
   size_t servers = 3;
   size_t clients = 4;
-  int seconds = 20;
-  uint64_t first_seed = 1;
+  // At the first level leaders change more often.
+  FeatureLevel level = kMaxLevel;
 };
 class PlantedBug : public testing::TestWithParam<Bug> {};
 
@@ -26,14 +25,14 @@ TEST_P(PlantedBug, IsFound) {
   const Bug& bug = GetParam();
   for (uint64_t i = 0; i < 3000; ++i) {
     const SimulationResult result =
-        Simulation({.seed = bug.first_seed + i,
+        Simulation({.seed = 1 + i,
                     .servers = bug.servers,
                     .clients = bug.clients,
-                    .length = absl::Seconds(bug.seconds),
                     .changes = bug.changes,
                     .database = bug.rule == Rule::kV1 ? Database::kEventual
                                                       : Database::kStrong,
-                    .left_out = bug.rule})
+                    .left_out = bug.rule,
+                    .level = bug.level})
             .Run();
     if (result.wrong_history) return;
   }
@@ -42,20 +41,16 @@ TEST_P(PlantedBug, IsFound) {
 
 INSTANTIATE_TEST_SUITE_P(
     LeftOut, PlantedBug,
-    testing::Values(Bug{.rule = Rule::kS1, .changes = true},
-                    Bug{.rule = Rule::kS2,
-                        .changes = true,
-                        .servers = 1,
-                        .clients = 7,
-                        .seconds = 60,
-                        .first_seed = 51929},
-                    Bug{.rule = Rule::kS3, .changes = true, .clients = 7},
-                    Bug{.rule = Rule::kS4, .changes = true},
-                    Bug{.rule = Rule::kS5, .changes = true, .clients = 7},
-                    Bug{.rule = Rule::kS6}, Bug{.rule = Rule::kS7},
-                    Bug{.rule = Rule::kB1}, Bug{.rule = Rule::kB2},
-                    Bug{.rule = Rule::kB3}, Bug{.rule = Rule::kB4},
-                    Bug{.rule = Rule::kB6}, Bug{.rule = Rule::kV1}),
+    testing::Values(
+        Bug{.rule = Rule::kS1, .changes = true, .servers = 1, .clients = 7},
+        Bug{.rule = Rule::kS3, .changes = true, .clients = 7},
+        Bug{.rule = Rule::kS4, .changes = true},
+        Bug{.rule = Rule::kS5, .changes = true, .clients = 7},
+        Bug{.rule = Rule::kS6}, Bug{.rule = Rule::kS7, .clients = 7},
+        Bug{.rule = Rule::kB1}, Bug{.rule = Rule::kB2, .level = kFirstLevel},
+        Bug{.rule = Rule::kB3, .clients = 7},
+        Bug{.rule = Rule::kB4, .clients = 2, .level = kFirstLevel},
+        Bug{.rule = Rule::kB6, .clients = 7}, Bug{.rule = Rule::kV1}),
     [](const auto& info) { return ToString(info.param.rule); });
 
 }  // namespace

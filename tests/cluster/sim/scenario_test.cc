@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "gtest/gtest.h"
 #include "tests/cluster/sim/history.h"
@@ -191,6 +192,61 @@ TEST_P(HalfWrittenSpreadsTest, IsSeenByClients) {
 INSTANTIATE_TEST_SUITE_P(Scenario, HalfWrittenSpreadsTest,
                          testing::Values(Rule::kNone, Rule::kB5),
                          [](const auto& info) { return ToString(info.param); });
+
+// A read gets "nothing" from a server that is still to receive its copy. Under
+// the next map that server counts, but its old answer must not (S2).
+TEST(Scenario, MixedEpochs) {
+  for (const Rule left_out : {Rule::kNone, Rule::kS2}) {
+    SimulatedCluster cluster({.seed = TestSeed(),
+                              .servers = 5,
+                              .timeout = kLong,
+                              .late_maps = false,
+                              .left_out = left_out});
+    const PartitionNumber partition =
+        cluster.map().PartitionOf(HashSlotOf(kKey));
+    const auto place = [&] { return cluster.map().partitions[partition]; };
+    const auto wait = [&](absl::Duration time) {
+      cluster.RunUntil(cluster.world().now() + time);
+    };
+    const auto await = [&](bool is_changing) {
+      for (int i = 0; i < 6000 && place().IsChanging() != is_changing; ++i)
+        wait(absl::Milliseconds(10));
+      wait(absl::Milliseconds(10));
+      return place().IsChanging() == is_changing;
+    };
+    const std::vector<ServerNumber> servers =
+        PreferenceList(cluster.map(), partition);
+    const ServerNumber giver = servers[0];
+    const ServerNumber behind = servers[2];
+    for (const ServerNumber other : servers) cluster.Cut(other, behind, kLong);
+    ASSERT_TRUE(cluster.CallAndWait(giver, Increment()).ok());
+
+    // The move begins, but no records arrive yet.
+    cluster.Cut(servers[3], giver, kLong);
+    cluster.Cut(servers[4], giver, kLong);
+    ASSERT_TRUE(
+        cluster.Change({.kind = MapChange::Kind::kLeave, .server = giver})
+            .ok());
+    ASSERT_TRUE(await(/*is_changing=*/true));
+    const ServerNumber taker = place().owners().back();
+    const ServerNumber reader = taker == servers[3] ? servers[4] : servers[3];
+    cluster.Cut(reader, servers[1], kLong);
+    std::optional<absl::StatusOr<Reply>> read;
+    cluster.Call(reader, Get(),
+                 [&](const absl::StatusOr<Reply>& reply) { read = reply; });
+    wait(absl::Milliseconds(100));
+
+    cluster.Cut(taker, giver, cluster.world().now());
+    ASSERT_TRUE(await(/*is_changing=*/false));
+    cluster.Cut(reader, behind, cluster.world().now());
+    wait(absl::Seconds(5));
+    cluster.EndCuts();
+    wait(absl::Seconds(5));
+    ASSERT_TRUE(read.has_value());
+    ASSERT_TRUE(read->ok()) << read->status();
+    EXPECT_EQ((*read)->value == "1", left_out == Rule::kNone);
+  }
+}
 
 // A server is started with an old copy of its directory, and has forgotten a
 // write. Another one has missed that write. The two are a majority, and must

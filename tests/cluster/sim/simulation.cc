@@ -26,6 +26,16 @@ constexpr int kPausesFault = -2;
 constexpr int kStopFault = -3;
 constexpr int kFullDiskFault = -4;  // Only with voters.
 
+// Its end would break the connections of its clients.
+bool MayBeGoneSoon(const SimulatedServer& server) {
+  const Map& map = server.map();
+  const Server* const self = map.Find(server.number());
+  if (self != nullptr && self->state == Server::State::kMember) return false;
+  return std::none_of(
+      map.partitions.begin(), map.partitions.end(),
+      [&](const PartitionMap& each) { return each.IsOwner(server.number()); });
+}
+
 Command CommandOf(const Call& call, const std::string& key) {
   using Condition = Command::Condition;
   Command command;
@@ -395,7 +405,8 @@ void Simulation::CallLater() {
   world.After(world.Delay({}, between_calls_), [this] {
     if (calm_) return;
     const ServerNumber number = DrawServer();
-    if (cluster_.is_up(number)) {
+    if (cluster_.is_up(number) &&
+        (options_.faults || !MayBeGoneSoon(cluster_.server(number)))) {
       BeginCall(number);
     } else {
       CallLater();

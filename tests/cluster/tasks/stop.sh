@@ -3,7 +3,7 @@
 # shellcheck source=tests/cluster/tasks/lib.sh
 source "$(dirname -- "${BASH_SOURCE[0]}")/lib.sh"
 
-start_three --sync always
+start_three --timeout 10000
 await redis-cli -p 7101 -e SET counter 0
 redis-cli -p 7101 -r 100000000 INCR counter >answers 2>/dev/null &
 client=$!
