@@ -60,8 +60,7 @@ void HintedHandoff::BeginRounds() {
 bool HintedHandoff::CanBegin(PartitionNumber partition) {
   if (turn_.IsPausedForBackup()) return false;
   for (const ServerNumber owner : turn_.partition(partition).owners()) {
-    if (turn_.peers.IsSilent(owner, turn_.now) &&
-        turn_.peers.ShouldTry(owner, turn_.now)) {
+    if (turn_.IsSilent(owner, partition) && turn_.ShouldTry(owner, partition)) {
       turn_.Request(owner, partition, turn_.NextCall(), List());
     }
   }

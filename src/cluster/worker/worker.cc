@@ -22,6 +22,7 @@ bool IsRequestToOwner(const Body& body) {
          std::holds_alternative<Read>(body) ||
          std::holds_alternative<Copy>(body) ||
          std::holds_alternative<List>(body) ||
+         std::holds_alternative<SweepQuestion>(body) ||
          std::holds_alternative<MergeRequest>(body);
 }
 

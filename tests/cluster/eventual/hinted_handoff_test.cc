@@ -52,6 +52,7 @@ class HintedHandoffTest : public testing::Test {
     std::erase_if(sent, [this](const Outgoing& each) {
       if (!std::holds_alternative<List>(each.message.body)) return false;
       turn_.peers.Heard(each.to, turn_.now);
+      turn_.peers.HeardAbout(each.to, each.message.partition, turn_.now);
       return true;
     });
     return sent;
@@ -118,6 +119,15 @@ TEST_F(HintedHandoffTest, TriesAgainUntilTheOwnersAnswer) {
   Answer(sent[0]);
   Answer(sent[2]);
   EXPECT_TRUE(disk_.empty());
+}
+
+TEST_F(HintedHandoffTest, ProbesOwnersThatAreSilentOnlyAboutThePartition) {
+  for (const ServerNumber owner : map_->partitions[partition_].owners()) {
+    turn_.peers.AskedAbout(owner, partition_, turn_.now);  // It is lost.
+  }
+  Write("v");
+  EXPECT_TRUE(Wait(absl::Seconds(1)).empty());
+  EXPECT_EQ(Wait(absl::Seconds(1)).size(), 3u);
 }
 
 TEST_F(HintedHandoffTest, SendsFewLargeRecordsAtOnce) {

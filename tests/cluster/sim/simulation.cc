@@ -519,7 +519,8 @@ std::string Simulation::AwaitOwners() {
           !foreign.empty()) &&
          world.error.empty()) {
     if (world.now() >= end) {
-      return foreign.empty() ? "the copies never came to their owners"
+      return foreign.empty() ? "the copies never came to their owners: " +
+                                   cluster_.FindOpenMove()
                              : foreign;
     }
     if (options_.voters && NeedsServer()) cluster_.Join().IgnoreError();
