@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "src/cluster/calls/eventual_command.h"
+#include "src/cluster/map/sweep_step.h"
 
 namespace lissom::cluster {
 
@@ -220,13 +221,40 @@ void VersionCalls::ReadFirst(CallId id, const Quorum& quorum) {
               turn_.partition(read.partition).replicas().size()) {
             return ReadFirst(id, BothOf(quorum, {.copies = quorum.copies + 1}));
           }
-          return End(id,
-                     ClientAnswer{absl::UnavailableError(
-                         "nothing was written: the servers that answer do "
-                         "not have the value that the context names. If it was "
-                         "deleted long ago, read the key for a new context")});
+          if (LastSweepOf(*turn_.map, read.partition) != 0) {
+            return SearchOwnWrite(id, /*asks_all_servers=*/true);
+          }
+          return End(id, ClientAnswer{absl::UnavailableError(
+                             "nothing was written: the servers that answer do "
+                             "not have the value that the context names")});
         }
         Write(id, std::move(reported));
+      });
+}
+
+// A fallback may have the client's own last write, or a sweep may have
+// forgotten it. So all servers are asked, and then the owners again, because a
+// handoff may have come between two answers. A write that none of them knows is
+// gone.
+void VersionCalls::SearchOwnWrite(CallId id, bool asks_all_servers) {
+  Call& call = calls_.at(id);
+  CopyAnswers asked(turn_.partition(call.partition));
+  for (const Server& server : turn_.map->servers) {
+    if (asks_all_servers && server.state != Server::State::kGone) {
+      asked.AddServer(server.number);
+    }
+  }
+  call.asked = copies_.Ask(
+      call.partition, MergeRequest{.key = call.command.key}, std::move(asked),
+      [this, id, asks_all_servers](const CopyAnswers& answers) {
+        if (answers.size() < answers.servers().size()) return false;
+        VersionedRecord reported = answers.MergeAll();
+        if (asks_all_servers && !KnowsOwnWrite(calls_.at(id), reported)) {
+          SearchOwnWrite(id, /*asks_all_servers=*/false);
+        } else {
+          Write(id, std::move(reported));
+        }
+        return true;
       });
 }
 

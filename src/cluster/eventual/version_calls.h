@@ -91,6 +91,7 @@ class VersionCalls {
   bool IsOwnCopyEnough(const Call& call) const;
   bool MustReadFirst(const Call& call);
   void ReadFirst(CallId id, const Quorum& quorum);
+  void SearchOwnWrite(CallId id, bool asks_all_servers);
   void Write(CallId id, VersionedRecord reported);
   // Sends the record with the new version. `has_copy` says whether this server
   // has already stored it.

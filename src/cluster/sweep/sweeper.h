@@ -42,7 +42,8 @@
 // - Eventual keys. A server that loses its copy, or the entry of its newest
 //   actor, takes a new actor (V1). So an old context of a client covers no new
 //   version, and only adds useless entries to the clock. A tombstone that
-//   returns becomes a sibling of a new value, and replaces nothing.
+//   returns becomes a sibling of a new value, and replaces nothing. A delete
+//   whose context names a forgotten write asks all servers for it first.
 //
 // Anti-entropy would undo a sweep that the owners have finished only in part,
 // so an owner takes part in none while IsSweeping. Nothing is removed while the

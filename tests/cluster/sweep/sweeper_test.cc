@@ -422,6 +422,26 @@ TEST(Sweeper, AContextFromBeforeTheSweepReplacesNoLaterValue) {
   EXPECT_TRUE(scene.HasValue());
 }
 
+TEST(Sweeper, ADeleteFindsOutWhetherItsOwnWriteWasSwept) {
+  for (const bool is_at_a_fallback : {false, true}) {
+    Scene scene;
+    if (is_at_a_fallback) scene.Give(kStranger, Value());
+    scene.Start();
+    scene.BeginSweep();
+    Command command = {.kind = Kind::kDelete,
+                       .key = kKey,
+                       .value = "",
+                       .database = Database::kEventual};
+    command.context =
+        EncodeContext({.own = kWrite}, ScopeOf(command, /*hash_seed=*/0));
+    scene.Call(1, command);
+    scene.Run(30);
+    ASSERT_EQ(scene.replies.size(), 1u);
+    EXPECT_EQ(scene.replies[0].status(), absl::OkStatus());
+    EXPECT_FALSE(scene.HasValue());
+  }
+}
+
 // --- What prevents a sweep ---------------------------------------------------
 
 TEST(Sweeper, RemovesNothingDuringABackup) {
