@@ -68,6 +68,9 @@ expect() {  # expect TEXT COMMAND...
 
 # start N [OPTION...] starts a server with the directory serverN and the port 710N.
 start() {
+  # The log of an earlier start may have the report of a sanitizer.
+  [[ ! -e server$1.log ]] || cat "server$1.log" >>earlier.log
+  : >"server$1.log"
   lissomd --dir "server$1" --listen "$host:710$1" "${@:2}" 2>"server$1.log" &
   pid_of[$1]=$!
 }
