@@ -66,12 +66,19 @@ absl::StatusOr<VersionReplica::Written> VersionReplica::Write(
     return absl::UnavailableError("the server leaves the cluster");
   }
   // No other copy could repair a damaged record, so the write replaces it.
-  if (!store_.damaged().empty() &&
-      turn_.partition(partition).owners().size() == 1 &&
+  // The copy of a learner does not count.
+  const PartitionMap& place = turn_.partition(partition);
+  absl::StatusOr<StoredVersions> present = store_.GetVersions(write.key);
+  const bool is_only_copy =
+      place.owners().size() == 1 ||
+      (place.replicas().size() == 1 && place.HasCopy(actors_.server));
+  if (!present.ok() && is_only_copy &&
       store_.damaged().contains(VersionsKey(write.key))) {
     store_.ReplaceDamaged(VersionsKey(write.key), EncodeVersions({}));
+    present = StoredVersions();
   }
-  LISSOM_ASSIGN_OR_RETURN(StoredVersions copy, store_.GetVersions(write.key));
+  if (!present.ok()) return present.status();
+  StoredVersions copy = *std::move(present);
   Receive(&copy, write.reported, actors_.server);
   if (turn_.options.left_out == Rule::kV1) copy.may_continue = true;
   const bool replaces_value = ReplacesValue(copy.record, write);

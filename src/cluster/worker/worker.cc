@@ -517,6 +517,8 @@ void Worker::ReadRepair(PartitionNumber partition, const std::string& key) {
   if (leader == turn_.options.self || turn_.IsSilent(leader, partition)) {
     LeaderOf(partition).ReadRepair(key);
   } else if (!turn_.peers.IsAsked(leader, partition) && turn_.HasProbes()) {
+    // After a restart, a server without a copy does not know that it has led.
+    turn_.Request(leader, partition, CallId(), Refused{Highest(partition)});
     turn_.Ping(leader, partition);
   }
 }

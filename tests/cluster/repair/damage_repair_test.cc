@@ -1,6 +1,8 @@
 #include "src/cluster/repair/damage_repair.h"
 
+#include <memory>
 #include <string>
+#include <utility>
 
 #include "gtest/gtest.h"
 #include "src/cluster/store/stored_keys.h"
@@ -20,6 +22,17 @@ class DamageTest : public SeveralWorkers {
   }
   WorkerHealth HealthOf(ServerNumber number) {
     return servers_[number].worker->health();
+  }
+  // Restarts all servers under a map with five servers, in which each partition
+  // is like `place`.
+  void RestartWith(const PartitionMap& place) {
+    StopAll();
+    Map map = *MapOf(5);
+    map.level = kSecondLevel;
+    map.version = place.epoch();
+    for (PartitionMap& each : map.partitions) each = place;
+    map_ = std::make_shared<const Map>(std::move(map));
+    for (const ServerNumber number : {1, 2, 3, 4, 5}) Start(number);
   }
 };
 
@@ -72,6 +85,25 @@ TEST_F(DamageTest, ARecordWaitsForAMajorityOfTheOthers) {
     EXPECT_TRUE(AllEqual());
     EXPECT_TRUE(servers_[1].disk.at(StoredKey()).ends_with("new"));
   }
+}
+
+// The owners have promised a ballot of server 4, which has forgotten it.
+TEST_F(DamageTest, ALeaderWhoseCopyHasMovedDoesNotPreventTheRepair) {
+  RestartWith(PartitionMap::Of(1, {4, 1, 2, 3}));
+  SetAll("k", 1, "v");
+  Truncate(3);
+  RestartWith(PartitionMap::Of(2, {1, 2, 3}));
+  Run(absl::Minutes(1));
+  EXPECT_TRUE(AllEqual());
+}
+
+TEST_F(DamageTest, AWriteReplacesTheOnlyCopyThatCounts) {
+  database_ = Database::kEventual;
+  RestartWith(PartitionMap(1, {Replica{.server = 1}}, /*learners=*/{2}));
+  SetAll("k", 1, "old");
+  Truncate(1);
+  SetAll("k", 1, "new");
+  EXPECT_EQ(HealthOf(1).damaged_records, 0u);
 }
 
 TEST_F(DamageTest, AWriteReplacesARecordButItsLateCopyDoesNot) {
