@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "src/cluster/map/majority.h"
 #include "src/cluster/map/plan.h"
 
 namespace lissom::cluster {
@@ -77,6 +78,16 @@ const Server* ChooseSpare(const Scaler::View& view, const Server* lost,
     }
   }
   return best;
+}
+
+// Whether the voters and all partitions have a majority that is up.
+bool HasAllMajorities(const Scaler::View& view) {
+  size_t up = 0;
+  for (const ServerNumber voter : view.map.voters) {
+    if (!Contains(view.down, voter)) ++up;
+  }
+  return up > view.map.voters.size() / 2 &&
+         FindWithoutMajority(view.map, view.down).empty();
 }
 
 bool LacksReplicas(const Map& map) {
@@ -173,6 +184,10 @@ void Scaler::NoteFacts(const View& view, absl::Duration now) {
     const auto before = down_since_.find(server);
     since[server] = before == down_since_.end() ? now : before->second;
   }
+  // Time without a majority does not count. This server may be the one that is
+  // cut off, and would replace a healthy one when the cut ends. And a partition
+  // without a majority needs whichever of its servers comes back.
+  if (!HasAllMajorities(view)) since.clear();
   down_since_ = std::move(since);
 
   if (!is_settled_) last_move_ = now;

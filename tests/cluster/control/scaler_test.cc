@@ -147,6 +147,14 @@ TEST_F(ScalerTest, ASpareNearbyReplacesAServerThatStaysDown) {
   EXPECT_EQ(CountOpenMoves(map_), 0u);
 }
 
+TEST_F(ScalerTest, ReplacesNoServerWithoutAMajority) {
+  down_ = {2, 3};
+  EXPECT_THAT(Run(100), IsEmpty());
+  down_ = {2};  // After a cut, the servers are heard again one by one.
+  EXPECT_THAT(Run(30), IsEmpty());
+  EXPECT_THAT(Run(200), ElementsAre(HasSubstr("replaces server 2")));
+}
+
 TEST_F(ScalerTest, NeverUsesARouter) {
   for (const ServerNumber spare : {4u, 5u})
     map_ = *Apply(map_, Weighing(spare, 0));
