@@ -7,8 +7,9 @@
 
 namespace lissom::cluster {
 
-// After a restart the server's own row has the numbers that the others know, so
-// it counts on from those even if it can store nothing.
+// After a quick restart the server's own row has the numbers that the others
+// know, so it counts on from those even if it can store nothing. After a slow
+// one its reports have the heartbeat 0.
 std::vector<GossipedReport> ReportTable::Next(ServerNumber self,
                                               const ServerReport& own,
                                               uint64_t stored,
@@ -37,12 +38,12 @@ void ReportTable::Take(const std::vector<GossipedReport>& reports,
       continue;
     }
     Row& row = rows_[each.server];
-    if (std::pair(each.heartbeat, each.unstored) <=
-        std::pair(row.newest.heartbeat, row.newest.unstored)) {
-      continue;
-    }
-    if (row.newest.server != 0 &&
-        now - row.arrived > HeartbeatTable::kSilence) {
+    const auto number = std::pair(each.heartbeat, each.unstored);
+    const auto known = std::pair(row.newest.heartbeat, row.newest.unstored);
+    const bool was_silent = now - row.arrived > HeartbeatTable::kSilence;
+    const bool counts_anew = was_silent && each.heartbeat == 0;
+    if (number == known || (number < known && !counts_anew)) continue;
+    if (row.newest.server != 0 && was_silent) {
       row.outdated = std::max(row.outdated, each.heartbeat);
     }
     row.newest = each;

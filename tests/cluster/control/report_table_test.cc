@@ -50,6 +50,13 @@ TEST_F(ReportTableTest, AServerThatRestartsWithAFullDiskIsHeard) {
   third_.Take(second_.Next(2, kWell, ++beats_, now_), map_, now_);
   Gossip(kFull, 0);
   EXPECT_EQ(first_.Of(3, now_), kFull);
+
+  now_ += absl::Seconds(6);  // No server tells it its last report any more.
+  third_ = ReportTable();
+  Gossip(kFull, 0);
+  EXPECT_EQ(first_.Of(3, now_), kFull);
+  Gossip(kWell, 10);
+  EXPECT_EQ(first_.Of(3, now_), kWell);
 }
 
 TEST_F(ReportTableTest, ImpossibleReportsAreIgnored) {
