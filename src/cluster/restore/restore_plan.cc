@@ -7,15 +7,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "src/cluster/map/check_step.h"
+#include "src/cluster/map/sweep_step.h"
 #include "util/hash.h"
 #include "util/status_macros.h"
 
 namespace lissom::cluster {
 namespace {
-
-Epoch LastSweepIn(const Map& map, PartitionNumber partition) {
-  return map.swept.empty() ? 0 : map.swept[partition];
-}
 
 // "3 of 64 partitions (5, 17, 60)".
 std::string PartitionsText(std::vector<PartitionNumber> partitions,
@@ -86,6 +83,7 @@ RestorePlan::RestorePlan(std::vector<RestoreSource> sources)
   }
   if (!IsBackup()) FindStaleSources();
   FindMissingServers();
+  FindNeededSweeps();
   FindCopiesBeforeSweeps();
   if (!risks_.empty()) FindWeakPartitions();
 }
@@ -94,7 +92,7 @@ RestorePlan::Use RestorePlan::UseOf(size_t source,
                                     PartitionNumber partition) const {
   const RestoreSource& of = sources_[source];
   if (states_[source] == State::kIgnored ||
-      LastSweepIn(*of.map, partition) < LastSweepIn(*map_, partition)) {
+      LastSweepOf(*of.map, partition) < needed_sweeps_[partition]) {
     return Use::kNothing;
   }
   // A server that is gone owns nothing, but may be the last resort.
@@ -165,6 +163,31 @@ void RestorePlan::FindMissingServers() {
       label.has_value() && is_one ? " is" : " are", " missing."));
 }
 
+// An owner may have died just before a sweep began. Its copy is better than
+// none.
+void RestorePlan::FindNeededSweeps() {
+  std::vector<PartitionNumber> unswept;
+  for (PartitionNumber p = 0; p < map_->partitions.size(); ++p) {
+    Epoch newest = 0;
+    bool has_copy = false;
+    for (size_t i = 0; i < sources_.size(); ++i) {
+      const RestoreSource& source = sources_[i];
+      if (states_[i] == State::kIgnored ||
+          !source.map->partitions[p].HasCopy(source.server)) {
+        continue;
+      }
+      has_copy = true;
+      newest = std::max(newest, LastSweepOf(*source.map, p));
+    }
+    needed_sweeps_.push_back(has_copy ? newest : LastSweepOf(*map_, p));
+    if (needed_sweeps_.back() < LastSweepOf(*map_, p)) unswept.push_back(p);
+  }
+  if (unswept.empty()) return;
+  risks_.push_back(absl::StrCat(
+      "All copies of ", PartitionsText(unswept, *map_),
+      " are older than their last sweep: deleted keys may come back."));
+}
+
 void RestorePlan::FindCopiesBeforeSweeps() {
   for (size_t i = 0; i < sources_.size(); ++i) {
     if (states_[i] == State::kIgnored) continue;
@@ -188,10 +211,11 @@ bool RestorePlan::HasEnoughCopies(PartitionNumber partition) const {
   ServerSet present;
   ServerSet with_copy;
   for (size_t i = 0; i < sources_.size(); ++i) {
-    if (states_[i] != State::kCurrent || UseOf(i, partition) == Use::kNothing) {
+    const RestoreSource& source = sources_[i];
+    if (states_[i] != State::kCurrent ||
+        LastSweepOf(*source.map, partition) < LastSweepOf(*map_, partition)) {
       continue;
     }
-    const RestoreSource& source = sources_[i];
     present.Insert(source.server);
     if (source.map->partitions[partition].HasCopy(source.server)) {
       with_copy.Insert(source.server);

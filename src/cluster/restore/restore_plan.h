@@ -11,11 +11,11 @@
 // These records are ignored, because their tombstones may be gone:
 //
 // - those of a source that does not know the last sweep of their partition,
+//   unless no later copy is left,
 // - those of a server that was replaced or had to stop, unless all sources are
 //   such, and
 // - if a server is missing, the strong records that a server had not yet
-// deleted
-//   after their replica moved away.
+//   deleted after their replica moved away.
 //
 // Immutable.
 #ifndef LISSOM_SRC_CLUSTER_RESTORE_RESTORE_PLAN_H_
@@ -61,6 +61,7 @@ class RestorePlan {
   bool IsBackup() const { return sources_.front().label.has_value(); }
   void FindStaleSources();
   void FindMissingServers();
+  void FindNeededSweeps();
   void FindCopiesBeforeSweeps();
   void FindWeakPartitions();
   bool HasEnoughCopies(PartitionNumber partition) const;
@@ -68,6 +69,8 @@ class RestorePlan {
   std::vector<RestoreSource> sources_;
   std::shared_ptr<const Map> map_;
   std::vector<State> states_;  // By source.
+  // By partition: the sweep that a source must know in order to be used.
+  std::vector<Epoch> needed_sweeps_;
   bool has_all_servers_ = true;
   std::vector<std::string> risks_;
 };

@@ -109,6 +109,19 @@ TEST(RestorePlan, IgnoresCopiesFromBeforeASweep) {
   EXPECT_TRUE(RestorePlan::Make(sources)->UseOf(1, 5) == Use::kAllRecords);
 }
 
+TEST(RestorePlan, UsesACopyFromBeforeASweepIfThereIsNoOther) {
+  const Map old = MapOf("3 4 5");
+  Map map = old;
+  map.version = 9;
+  map.swept.resize(map.partitions.size());
+  map.swept[5] = 8;
+  const std::vector<RestoreSource> sources = {Directory(map, 1),
+                                              Directory(old, 3)};
+  EXPECT_THAT(Says(sources),
+              HasSubstr("partitions (5) are older than their last sweep"));
+  EXPECT_TRUE(RestorePlan::Make(sources)->UseOf(1, 5) == Use::kAllRecords);
+}
+
 TEST(RestorePlan, UsesAReplacedServerOnlyAsTheLastResort) {
   const Map old = CreatedMap(3);
   const Map map = *Apply(old, {.kind = MapChange::Kind::kReplace, .server = 1});
