@@ -265,10 +265,13 @@ void Simulation::UseOldDirectory(ServerNumber number) {
     return;
   }
   const ServerNumber old = old_directory_->server;
-  const MapChange replace = {.kind = MapChange::Kind::kReplace, .server = old};
+  // A replacement may also succeed in part, and keep the server in the map.
+  const absl::StatusOr<Map> replaced =
+      Apply(cluster_.map(), {.kind = MapChange::Kind::kReplace, .server = old});
   if (cluster_.map().Find(old) == nullptr) {
     old_directory_.reset();
-  } else if (cluster_.is_up(old) && Apply(cluster_.map(), replace).ok() &&
+  } else if (cluster_.is_up(old) && replaced.ok() &&
+             replaced->Find(old) == nullptr &&
              cluster_.MustBeRefused(*old_directory_)) {
     lost_ = old;
     cluster_.Restore(*std::exchange(old_directory_, std::nullopt));
