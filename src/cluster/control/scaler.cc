@@ -188,6 +188,10 @@ void Scaler::NoteFacts(const View& view, absl::Duration now) {
   // cut off, and would replace a healthy one when the cut ends. And a partition
   // without a majority needs whichever of its servers comes back.
   if (!HasAllMajorities(view)) since.clear();
+  // Nor does time in which this server did not look, as when its disk was full.
+  if (now - std::exchange(last_look_, now) > options_.replace_after / 2) {
+    for (auto& [server, time] : since) time = now;
+  }
   down_since_ = std::move(since);
 
   if (!is_settled_) last_move_ = now;

@@ -88,6 +88,7 @@ class Scaler {
   size_t servers_wanted_ = 0;
   Streak high_load_;
   Streak low_load_;
+  absl::Duration last_look_ = -absl::InfiniteDuration();
   absl::Duration last_move_ = -absl::InfiniteDuration();
   std::map<ServerNumber, absl::Duration> down_since_;
 };

@@ -155,6 +155,14 @@ TEST_F(ScalerTest, ReplacesNoServerWithoutAMajority) {
   EXPECT_THAT(Run(200), ElementsAre(HasSubstr("replaces server 2")));
 }
 
+TEST_F(ScalerTest, TimeInWhichItDidNotLookDoesNotCount) {
+  down_ = {2};
+  EXPECT_THAT(Run(1), IsEmpty());
+  now_ += absl::Hours(1);
+  EXPECT_THAT(Run(30), IsEmpty());
+  EXPECT_THAT(Run(1), ElementsAre(HasSubstr("replaces server 2")));
+}
+
 TEST_F(ScalerTest, NeverUsesARouter) {
   for (const ServerNumber spare : {4u, 5u})
     map_ = *Apply(map_, Weighing(spare, 0));
