@@ -72,6 +72,22 @@ std::string TypedName(const CommandInfo& command) {
                              {{"|", " "}});
 }
 
+// Why the client cannot run the command with so many words. Empty: it can.
+std::string RefusalOfCommand(const CommandInfo& command, size_t words,
+                             const ServerFacts& server,
+                             const Session& session) {
+  if (!ArityFits(command.arity, words)) {
+    return absl::StrCat("ERR wrong number of arguments for '",
+                        ToAbsl(command.name), "' command");
+  }
+  std::string error = CheckAccess(command, server, session);
+  if (error.empty() &&
+      command.only_in.value_or(session.database) != session.database) {
+    return WrongDatabaseError(TypedName(command), *command.only_in);
+  }
+  return error;
+}
+
 }  // namespace
 
 std::string WrongDatabaseError(std::string_view what,
@@ -94,15 +110,10 @@ Answer Commands::Run(std::vector<std::string> arguments, Session& session) {
   std::string error;
   const CommandInfo* const command = Find(arguments, &error);
   answer.command = command;
-  if (command == nullptr) {
+  if (command != nullptr)
+    error = RefusalOfCommand(*command, arguments.size(), facts_, session);
+  if (command == nullptr || !error.empty()) {
     reply.Error(error);
-  } else if (!ArityFits(command->arity, arguments.size())) {
-    reply.Error(absl::StrCat("ERR wrong number of arguments for '",
-                             ToAbsl(command->name), "' command"));
-  } else if (error = CheckAccess(*command, facts_, session); !error.empty()) {
-    reply.Error(error);
-  } else if (command->only_in.value_or(session.database) != session.database) {
-    reply.Error(WrongDatabaseError(TypedName(*command), *command->only_in));
   } else {
     Invocation call = {.info = *command,
                        .arguments = arguments,

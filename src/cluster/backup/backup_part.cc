@@ -34,7 +34,7 @@ absl::StatusOr<bool> PathExists(FileSystem& files, const std::string& path) {
 // Another server may create the directory at the same time.
 absl::Status EnsureDurableDirectory(FileSystem& files,
                                     const std::string& path) {
-  const absl::Status created = files.CreateDirectory(path);
+  absl::Status created = files.CreateDirectory(path);
   if (!created.ok() && !absl::IsAlreadyExists(created)) return created;
   const std::string parent =
       std::filesystem::path(WithoutEndSlashes(path)).parent_path().string();

@@ -95,7 +95,8 @@ TEST(NewestFirst, GoesByTimeAndThenByEvent) {
   const auto times = [&record](uint64_t now_ms) {
     std::vector<uint64_t> found;
     for (const Version* version : NewestFirst(record, now_ms)) {
-      found.push_back(version->event.actor.server * 10 + version->event.count);
+      found.push_back(uint64_t{version->event.actor.server} * 10 +
+                      version->event.count);
     }
     return found;
   };
