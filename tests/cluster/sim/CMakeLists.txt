@@ -1,7 +1,7 @@
 lissom_library(cluster_simulation SRCS faulty_store.cc history.cc instant_planner.cc lasting_fault.cc rolling_upgrade.cc
     simulated_cluster.cc
-    simulated_control.cc simulated_server.cc simulated_sweeps.cc
-    simulation.cc version_clients.cc version_history.cc
+    simulated_control.cc simulated_server.cc simulated_spares.cc simulated_sweeps.cc
+    simulation.cc simulation_options.cc version_clients.cc version_history.cc
   DEPS lissom::cluster_frames lissom::cluster_node lissom::fake_file_systems)
 foreach(test changing_simulation failover history level_rise long_simulation planted_bug scenario simulation
         version_history version_scenario)
@@ -9,6 +9,7 @@ foreach(test changing_simulation failover history level_rise long_simulation pla
 endforeach()
 lissom_test(backup_scenario_test DEPS lissom::cluster_restore lissom::cluster_simulation COMPUTES)
 lissom_test(health_scenario_test DEPS lissom::cluster_simulation COMPUTES)
+lissom_test(spares_simulation_test DEPS lissom::cluster_simulation COMPUTES)
 lissom_test(sweep_simulation_test DEPS lissom::cluster_simulation COMPUTES)
 # A program for long runs. ctest does not run it.
 add_executable(lissom_sim lissom_sim.cc ${PROJECT_SOURCE_DIR}/benchmarks/bench/flag_parser.cc)

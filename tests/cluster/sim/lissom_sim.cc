@@ -9,7 +9,10 @@
 //   lissom_sim --changes --voters           # and vote on the maps themselves
 //   lissom_sim --changes --calm             # without faults no call may fail
 //   lissom_sim --sweeps                     # tombstones are removed meanwhile
-//   lissom_sim --lasting=link               # calls go on while one fault lasts
+//   lissom_sim --voters --spares            # spares get data and give them
+//   back lissom_sim --all                        # each seed draws its own
+//   features lissom_sim --lasting=link               # calls go on while one
+//   fault lasts
 //
 // Status 0: all was right. 1: something was not; it is printed, with the
 // command that repeats it. 2: bad flags.
@@ -35,11 +38,15 @@ struct Flags {
   bool voters = false;
   bool calm = false;
   bool sweeps = false;
+  bool spares = false;
+  bool all = false;
   std::string lasting = "nothing";
   uint64_t level = kMaxLevel;
   bool upgrades = false;
   std::string database = "strong";
   std::string without = "nothing";
+
+  bool operator==(const Flags&) const = default;
 };
 
 bench::FlagTable TableOf(Flags& f) {
@@ -57,6 +64,9 @@ bench::FlagTable TableOf(Flags& f) {
            "the servers decide on the maps, and send heartbeats"},
           {"calm", &f.calm, 0, 1, "no faults, so that every call must succeed"},
           {"sweeps", &f.sweeps, 0, 1, "frequent ones, and many deletes"},
+          {"spares", &f.spares, 0, 1,
+           "they come and go with the load; needs --voters"},
+          {"all", &f.all, 0, 1, "each seed draws its own servers and features"},
           {"lasting", &f.lasting, 1, 0, "the only fault, which never ends",
            "nothing|link|pauses|worker|death"},
           {"level", &f.level, kFirstLevel, kMaxLevel,
@@ -73,25 +83,32 @@ bench::FlagTable TableOf(Flags& f) {
 
 void Print(const std::string& text) { std::printf("%s\n", text.c_str()); }
 
-int Run(const Flags& flags) {
+SimulationOptions OptionsOf(const Flags& flags, uint64_t seed) {
+  if (flags.all) return DrawOptions(seed, absl::Seconds(flags.seconds));
   const Rule left_out = RuleOf(flags.without);
   const bool eventual = flags.database == "eventual" || left_out == Rule::kV1;
+  return {.seed = seed,
+          .servers = flags.servers,
+          .clients = flags.clients,
+          .length = absl::Seconds(flags.seconds),
+          .faults = !flags.calm && flags.lasting == "nothing",
+          .changes = flags.changes,
+          .voters = flags.voters,
+          .database = eventual ? Database::kEventual : Database::kStrong,
+          .left_out = left_out,
+          .level = static_cast<FeatureLevel>(flags.level),
+          .lasting = LastingFaultOf(flags.lasting),
+          .sweeps = flags.sweeps,
+          .upgrades = flags.upgrades,
+          .spares = flags.spares};
+}
+
+int Run(const Flags& flags) {
   SimulationResult sum;
+  uint64_t servers = 0;  // At the start of each run.
   for (uint64_t i = 0; i < flags.seeds; ++i) {
-    SimulationOptions options = {
-        .seed = flags.seed + i,
-        .servers = flags.servers,
-        .clients = flags.clients,
-        .length = absl::Seconds(flags.seconds),
-        .faults = !flags.calm && flags.lasting == "nothing",
-        .changes = flags.changes,
-        .voters = flags.voters,
-        .database = eventual ? Database::kEventual : Database::kStrong,
-        .left_out = left_out,
-        .level = static_cast<FeatureLevel>(flags.level),
-        .lasting = LastingFaultOf(flags.lasting),
-        .sweeps = flags.sweeps};
-    options.upgrades = flags.upgrades;
+    const SimulationOptions options = OptionsOf(flags, flags.seed + i);
+    servers += options.servers;
     const SimulationResult result = Simulation(options).Run();
     sum.answered += result.answered;
     sum.refused += result.refused;
@@ -99,6 +116,9 @@ int Run(const Flags& flags) {
     sum.kills += result.kills;
     sum.maps += result.maps;
     sum.swept += result.swept;
+    sum.spares.taken_in += result.spares.taken_in;
+    sum.spares.released += result.spares.released;
+    sum.spares.replaced += result.spares.replaced;
     sum.refused_directories += result.refused_directories;
     // Without a rule other things go wrong, too: only an answer counts.
     if (result.error.empty() ||
@@ -109,13 +129,14 @@ int Run(const Flags& flags) {
                        " runs. To see it again:\n  ", CommandOf(options)));
     return 1;
   }
-  const double hours =
-      static_cast<double>(flags.seeds * flags.servers * flags.seconds) / 3600;
+  const double hours = static_cast<double>(servers * flags.seconds) / 3600;
   Print(absl::StrCat(
       flags.seeds, " runs, all right: ", sum.answered, " calls answered, ",
       sum.refused, " refused, ", sum.unknown, " unknown; ", sum.kills,
       " kills, ", sum.maps, " maps, ", sum.refused_directories,
       " old directories refused, ", sum.swept, " tombstones swept; ",
+      sum.spares.taken_in, " spares taken in, ", sum.spares.released,
+      " released, ", sum.spares.replaced, " servers replaced by spares; ",
       absl::StrFormat("%.1f", hours), " server-hours"));
   return 0;
 }
@@ -132,12 +153,24 @@ int Main(int argc, char** argv) {
   if (flags.voters && flags.without == "S1") {
     bad = "real voters always keep rule S1";
   }
-  if (flags.lasting != "nothing" && (flags.servers < 3 || flags.changes)) {
+  if (flags.lasting != "nothing" &&
+      (flags.servers < 3 || flags.changes || flags.spares)) {
     bad = "a lasting fault needs three servers, and a map that does not change";
   }
-  if (flags.sweeps && flags.level < kSecondLevel) bad = "sweeps need level 2";
+  if ((flags.sweeps || flags.spares) && flags.level < kSecondLevel &&
+      !flags.upgrades) {
+    bad = "sweeps and spares need level 2, or --upgrades";
+  }
+  if (flags.spares && !flags.voters) bad = "--spares needs --voters";
   if (flags.upgrades && (!flags.voters || flags.level != kFirstLevel)) {
     bad = "--upgrades needs --voters and --level=1";
+  }
+  const Flags only_all = {.seed = flags.seed,
+                          .seeds = flags.seeds,
+                          .seconds = flags.seconds,
+                          .all = true};
+  if (flags.all && flags != only_all) {
+    bad = "--all goes only with --seed, --seeds and --seconds";
   }
   if (!bad.empty()) {
     std::fprintf(stderr, "lissom_sim: %s\n", bad.c_str());

@@ -88,10 +88,24 @@ void SimulatedCluster::AddServer() {
                 controls_[number - 1]->controller().NoteNewerMap(newer.server,
                                                                  newer.version);
               },
-          .sweep_interval = options_.sweep_interval},
+          .sweep_interval = options_.sweep_interval,
+          .is_spare = map_->servers[number - 1].weight == 0},
       [this, number](const Outgoing& out) { return Send(number, out); }));
   controls_.push_back(nullptr);
   Start(number);
+}
+
+// In a long run most servers are gone, and would get most faults and calls.
+ServerNumber SimulatedCluster::DrawServer() {
+  constexpr ServerNumber kFewServers = 10;
+  while (true) {
+    const auto number =
+        static_cast<ServerNumber>(1 + world_.random.Uniform(size()));
+    if (size() <= kFewServers || is_up(number) ||
+        map_->Find(number) != nullptr) {
+      return number;
+    }
+  }
 }
 
 void SimulatedCluster::RunUntil(Time end) {
@@ -118,6 +132,7 @@ void SimulatedCluster::StartControl(ServerNumber number) {
                     number](const Outgoing& out) { return Send(number, out); },
            .waits_for_catch_up = options_.left_out != Rule::kS4,
            .keep_level = !offering_.contains(number),
+           .scaling = options_.scaling,
            .on_map = [this, number](const auto& map) { NoteMap(number, map); },
            .on_failure =
                [this, number](const absl::Status& why) {
@@ -217,11 +232,13 @@ absl::Status SimulatedCluster::Change(const MapChange& change) {
   return absl::OkStatus();
 }
 
-absl::Status SimulatedCluster::Join() {
+absl::Status SimulatedCluster::Join(uint32_t weight) {
   const ServerNumber number = size() + 1;
-  return Change(
-      {.kind = MapChange::Kind::kJoin,
-       .joining = {.address = AddressOf(number), .directory = number}});
+  MapChange change = {
+      .kind = MapChange::Kind::kJoin,
+      .joining = {.address = AddressOf(number), .directory = number}};
+  change.joining.weight = weight;
+  return Change(change);
 }
 
 void SimulatedCluster::Decide(Map next) {
@@ -424,12 +441,13 @@ void SimulatedCluster::Deliver(ServerNumber from, const Outgoing& outgoing,
                                absl::Duration latency) {
   const uint64_t receiver = ReceiverOf(outgoing);
   if (receiver == 0) return;
-  world_.After(latency, [this, from, outgoing, receiver] {
-    if (ReceiverOf(outgoing) != receiver) return;
-    if (Controller::IsControlMessage(outgoing.message.body)) {
-      controls_[outgoing.to - 1]->Receive(from, outgoing.message);
+  world_.After(latency, [this, from, sent = outgoing, receiver]() mutable {
+    if (ReceiverOf(sent) != receiver) return;
+    if (Controller::IsControlMessage(sent.message.body)) {
+      controls_[sent.to - 1]->Receive(from, sent.message);
     } else {
-      server(outgoing.to).Receive({.from = from, .message = outgoing.message});
+      server(sent.to).Receive(
+          {.from = from, .message = std::move(sent.message)});
     }
   });
 }

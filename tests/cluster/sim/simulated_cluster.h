@@ -55,6 +55,7 @@ class SimulatedCluster {
     // against release 0.2.0. It rises only with voters, and after KeepLevel.
     FeatureLevel level = kMaxLevel;
     absl::Duration sweep_interval = absl::InfiniteDuration();  // With voters.
+    ScalingOptions scaling = {};                               // With voters.
   };
 
   explicit SimulatedCluster(const Options& options);
@@ -63,6 +64,10 @@ class SimulatedCluster {
   Network& network() { return network_; }
   // The newest one that was decided. With voters, some server has adopted it.
   const Map& map() const { return *map_; }
+  // With voters: all that servers have adopted, by version.
+  const std::map<uint64_t, std::shared_ptr<const Map>>& maps() const {
+    return maps_;
+  }
   ServerNumber size() const {
     return static_cast<ServerNumber>(servers_.size());
   }
@@ -70,6 +75,8 @@ class SimulatedCluster {
     return servers_[number - 1]->is_up();
   }
 
+  // It may be down, or gone.
+  ServerNumber DrawServer();
   // The next server that is up. Requires: there is one.
   ServerNumber NextUp(ServerNumber number) const {
     do {
@@ -83,8 +90,8 @@ class SimulatedCluster {
   // With voters it only asks a server for the change, which may come later, or
   // never. kUnavailable: no server works.
   absl::Status Change(const MapChange& change);
-  // Adds a server like the others.
-  absl::Status Join();
+  // Adds a server like the others. With voters, the weight 0 makes it a spare.
+  absl::Status Join(uint32_t weight = Server::kUsualWeight);
   // Whether no copy is to move, and every server that is up knows that.
   bool has_settled() const { return FindOpenMove().empty(); }
   // What is not so yet; empty: nothing.

@@ -9,15 +9,18 @@
 namespace lissom::cluster {
 namespace {
 
-NodeOptions SimulatedNodeOptions(const World& world, const StoredPlace& place,
-                                 const SimulatedServer& server,
-                                 bool keep_level) {
+NodeOptions SimulatedNodeOptions(const SimulatedControl::Parts& parts,
+                                 const StoredPlace& place) {
+  SimulatedServer& server = parts.server;
   NodeOptions options;
   options.backup_directory = "/backups";
   options.file_system = server.files();
-  options.keep_level = keep_level;
+  options.keep_level = parts.keep_level;
+  if (server.is_spare()) options.spare_weight = Server::kUsualWeight;
+  options.scaling = parts.scaling;
+  options.measure_disk = [&server] { return server.disk_use(); };
   options.sweep_interval = server.sweep_interval();
-  options.clock = world.clock;
+  options.clock = parts.world.clock;
   options.log = std::make_shared<NullLogger>();
   // A new directory is no old copy, so its server waits for no handshake.
   if (place.directory == 0) options.handshake_time = absl::ZeroDuration();
@@ -41,8 +44,7 @@ absl::StatusOr<std::unique_ptr<SimulatedControl>> SimulatedControl::Start(
 
 SimulatedControl::SimulatedControl(Parts parts, const StoredPlace& place)
     : parts_(std::move(parts)),
-      options_(SimulatedNodeOptions(parts_.world, place, parts_.server,
-                                    parts_.keep_level)),
+      options_(SimulatedNodeOptions(parts_, place)),
       controller_(
           {.options = options_,
            .db = parts_.server.db(),

@@ -31,6 +31,7 @@ class SimulatedControl final : private Transport, private Controller::Workers {
     SimulatedServer::Send send;
     bool waits_for_catch_up = true;  // See MapKeeper::Options.
     bool keep_level = false;
+    ScalingOptions scaling = {};
     // The server has stored this map, and acts under it next.
     std::function<void(const std::shared_ptr<const Map>&)> on_map;
     // The server must stop, and never start again with this directory. The

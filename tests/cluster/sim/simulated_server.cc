@@ -176,6 +176,16 @@ void SimulatedServer::FreeDisk() {
   if (is_up()) faulty_files_->DisarmAll();
 }
 
+// The health of a worker is not known before its turn has ended.
+void SimulatedServer::AddBusyTime(absl::Duration time) {
+  for (size_t index = 0; index < workers_.size(); ++index) {
+    const WorkerOfServer& worker = workers_[index];
+    if (vitals_ == nullptr || worker.worker == nullptr || worker.in_turn)
+      continue;
+    vitals_->GaugeOf(index).NoteTurn({}, time, worker.worker->health(), 0);
+  }
+}
+
 void SimulatedServer::InterruptWorkers() {
   for (size_t index = 0; index < workers_.size(); ++index) {
     if (workers_[index].worker == nullptr) continue;

@@ -23,6 +23,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "src/cluster/calls/timers.h"
+#include "src/cluster/node/node_options.h"
 #include "src/cluster/node/vitals.h"
 #include "src/cluster/store/numbers.h"
 #include "src/cluster/worker/forwarder.h"
@@ -53,6 +54,7 @@ class SimulatedServer {
     // It has heard of a map that it does not have.
     std::function<void(const Output::NewerMap&)> on_newer_map;
     absl::Duration sweep_interval = absl::InfiniteDuration();
+    bool is_spare = false;
   };
 
   SimulatedServer(World& world, Options options, Send send);
@@ -75,6 +77,7 @@ class SimulatedServer {
   Numbers& numbers() { return *numbers_; }
   const std::shared_ptr<SweepLedger>& ledger() const { return ledger_; }
   absl::Duration sweep_interval() const { return options_.sweep_interval; }
+  bool is_spare() const { return options_.is_spare; }
   absl::Status BeginWorkers();
   // Runs `task` then, unless the process has ended; later, if it is paused.
   void After(absl::Duration delay, std::function<void()> task);
@@ -115,6 +118,10 @@ class SimulatedServer {
   void InterruptWorkers();  // See Controller::Workers.
   // The workers of this process report to `vitals` and check their replicas.
   void SetVitals(Vitals* vitals) { vitals_ = vitals; }
+  // What its reports say: each worker has been busy for this time too, and so
+  // much of the disk is used.
+  void AddBusyTime(absl::Duration time);
+  DiskUse& disk_use() { return disk_use_; }
 
   bool is_up() const { return db_ != nullptr; }
   // The start number of the worker that has a partition; 0: it is down. A
@@ -188,6 +195,7 @@ class SimulatedServer {
   std::vector<WorkerOfServer> workers_;
   uint64_t process_ = 0;  // Counts the starts.
   DiskFaults disk_;
+  DiskUse disk_use_;
   Time paused_until_ = absl::ZeroDuration();
   absl::Duration pause_before_commit_ = absl::ZeroDuration();
   absl::Duration pause_after_commit_ = absl::ZeroDuration();

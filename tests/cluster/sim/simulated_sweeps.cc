@@ -20,11 +20,6 @@ SimulatedSweeps::SimulatedSweeps(SimulatedCluster& cluster, Database database,
   CallLater();
 }
 
-ServerNumber SimulatedSweeps::DrawServer() {
-  return static_cast<ServerNumber>(
-      1 + cluster_.world().random.Uniform(cluster_.size()));
-}
-
 Command SimulatedSweeps::CommandOf(Command::Kind kind,
                                    const std::string& key) const {
   Command command;
@@ -47,6 +42,7 @@ void SimulatedSweeps::SweepLater() {
 // It is refused while a copy of the partition moves.
 void SimulatedSweeps::BeginSweep(const std::string& key) {
   const Map& map = cluster_.map();
+  if (map.level < kSecondLevel) return;
   cluster_
       .Change({.kind = MapChange::Kind::kSweep,
                .partitions = {map.PartitionOf(HashSlotOf(key))},
@@ -60,7 +56,7 @@ void SimulatedSweeps::CallLater() {
   world.After(world.Delay({}, absl::Milliseconds(600)), [this] {
     if (has_ended()) return;
     CallLater();
-    const ServerNumber number = DrawServer();
+    const ServerNumber number = cluster_.DrawServer();
     if (!cluster_.is_up(number)) return;
     Random& random = cluster_.world().random;
     if (database_ == Database::kEventual || deleted_.empty() ||
@@ -80,7 +76,7 @@ void SimulatedSweeps::WriteAndDelete(ServerNumber number) {
   const uint64_t count = ++written_;
   const std::string key = absl::StrCat(kSweptTags[count % 2], "dead", count);
   const auto remove = [this](const Command& command) {
-    const ServerNumber other = DrawServer();
+    const ServerNumber other = cluster_.DrawServer();
     if (has_ended() || !cluster_.is_up(other)) return;
     cluster_.Call(
         other, command,
@@ -143,7 +139,7 @@ std::string SimulatedSweeps::SweepAll() {
   std::string unswept = FindUnswept();
   for (int i = 0; i < kMaxSweeps && !unswept.empty(); ++i) {
     SimulatedControl* const control =
-        cluster_.control_of(cluster_.NextUp(DrawServer()));
+        cluster_.control_of(cluster_.NextUp(cluster_.DrawServer()));
     if (control != nullptr) {
       control->controller().Sweep(absl::Minutes(1), [](const absl::Status&) {});
     } else {

@@ -1,7 +1,7 @@
 // SimulatedSweeps adds sweeps to a Simulation. It begins one every second or
-// so, whichever servers are down. It also has a client that writes keys,
-// deletes them and never writes them again, so that any value of them is one
-// that has come back from the dead.
+// so from the second level on, whichever servers are down. It also has a client
+// that writes keys, deletes them and never writes them again, so that any value
+// of them is one that has come back from the dead.
 #ifndef LISSOM_TESTS_CLUSTER_SIM_SIMULATED_SWEEPS_H_
 #define LISSOM_TESTS_CLUSTER_SIM_SIMULATED_SWEEPS_H_
 
@@ -34,7 +34,6 @@ class SimulatedSweeps {
 
  private:
   bool has_ended() const { return cluster_.world().now() >= end_; }
-  ServerNumber DrawServer();
   Command CommandOf(Command::Kind kind, const std::string& key) const;
   void SweepLater();
   void BeginSweep(const std::string& key);

@@ -73,6 +73,13 @@ std::optional<int64_t> AnswerOf(Call::Kind kind, const Reply& reply) {
   return std::stoll(*reply.value);
 }
 
+// Whether spares replace servers. See ChangeMap for the runs in which no server
+// is replaced. Some others are left to UseOldDirectory.
+bool SparesReplace(const SimulationOptions& options) {
+  return options.spares && options.faults &&
+         options.database == Database::kStrong && options.seed % 3 != 0;
+}
+
 }  // namespace
 
 Simulation::Simulation(const SimulationOptions& options)
@@ -88,7 +95,10 @@ Simulation::Simulation(const SimulationOptions& options)
                 .left_out = options.left_out,
                 .level = options.level,
                 .sweep_interval = options.sweeps ? absl::Seconds(7)
-                                                 : absl::InfiniteDuration()}),
+                                                 : absl::InfiniteDuration(),
+                .scaling = options.spares ? SimulatedSpares::QuickScaling(
+                                                SparesReplace(options))
+                                          : ScalingOptions()}),
       random_(cluster_.world().random),
       // Two partitions with two keys each. A server with two workers has one of
       // these partitions in each worker.
@@ -106,6 +116,9 @@ SimulationResult Simulation::Run() {
   }
   if (options_.sweeps)
     sweeps_.emplace(cluster_, options_.database, options_.length);
+  if (options_.spares) {
+    spares_.emplace(cluster_, SparesReplace(options_), options_.length);
+  }
   if (options_.changes) ChangeMapLater();
   if (options_.upgrades) upgrade_.emplace(cluster_, options_.length);
   for (size_t i = 0; i < options_.clients; ++i) CallLater();
@@ -120,22 +133,19 @@ SimulationResult Simulation::Run() {
   cluster_.BreakConnections();
   for (const auto check :
        {&Simulation::AwaitOwners, &Simulation::AwaitLevel,
-        &Simulation::AwaitEqualCopies, &Simulation::FinishSweeps,
-        &Simulation::CallEveryServer}) {
+        &Simulation::FinishSpares, &Simulation::AwaitEqualCopies,
+        &Simulation::FinishSweeps, &Simulation::CallEveryServer}) {
     if (!world.error.empty()) break;
     world.Fail((this->*check)());
   }
   if (lasting_.has_value()) result_.checked_calls = lasting_->checked_calls();
   if (sweeps_.has_value()) result_.swept = sweeps_->CountRemoved();
+  if (spares_.has_value()) result_.spares = spares_->Count();
   result_.maps = cluster_.map().version;
   result_.error = FindWrongHistory();
   result_.wrong_history = !result_.error.empty();
   if (!result_.wrong_history) result_.error = world.error;
   return result_;
-}
-
-ServerNumber Simulation::DrawServer() {
-  return static_cast<ServerNumber>(1 + random_.Uniform(cluster_.size()));
 }
 
 // --- Faults ------------------------------------------------------------------
@@ -161,7 +171,7 @@ void Simulation::DrawNetwork() {
   between_faults_ = absl::Milliseconds(200 << random_.Uniform(5));
   restores_directories_ = options_.voters && options_.changes &&
                           options_.database == Database::kStrong &&
-                          random_.OneIn(2);
+                          !SparesReplace(options_) && random_.OneIn(2);
 }
 
 void Simulation::DisturbLater() {
@@ -221,12 +231,11 @@ void Simulation::ChangeMapLater() {
   });
 }
 
-int Simulation::CountMembers() const {
+int Simulation::CountDataServers() const {
   const std::vector<Server>& servers = cluster_.map().servers;
   return static_cast<int>(
-      std::count_if(servers.begin(), servers.end(), [](const Server& server) {
-        return server.state == Server::State::kMember;
-      }));
+      std::count_if(servers.begin(), servers.end(),
+                    [](const Server& server) { return server.KeepsData(); }));
 }
 
 // Many changes are refused, because too few servers would be left. Of the
@@ -249,7 +258,7 @@ void Simulation::ChangeMap() {
       change.weight = static_cast<uint32_t>(50 << random_.Uniform(3));
       break;
     default:
-      if (CountMembers() < kMostServers) cluster_.Join().IgnoreError();
+      if (CountDataServers() < kMostServers) cluster_.Join().IgnoreError();
       return;
   }
   cluster_.Change(change).IgnoreError();
@@ -398,7 +407,7 @@ void Simulation::EndFaults() {
 
 // Without a server for each copy, lost ones would stay lost.
 bool Simulation::NeedsServer() const {
-  return options_.changes && CountMembers() < cluster_.map().copies;
+  return options_.changes && CountDataServers() < cluster_.map().copies;
 }
 
 // --- Clients -----------------------------------------------------------------
@@ -540,6 +549,12 @@ std::string Simulation::AwaitLevel() {
   return error.empty() ? AwaitOwners() : error;
 }
 
+std::string Simulation::FinishSpares() {
+  if (!spares_.has_value()) return "";
+  const std::string error = spares_->Finish();
+  return error.empty() ? AwaitOwners() : error;
+}
+
 // Nothing that was missed may wait for the comparison of each hour.
 std::string Simulation::AwaitEqualCopies() {
   const World& world = cluster_.world();
@@ -612,80 +627,6 @@ std::string Simulation::FindWrongHistory() const {
                         history.ToString());
   }
   return "";
-}
-
-std::string CommandOf(const SimulationOptions& options) {
-  return absl::StrCat(
-      "lissom_sim --seeds=1 --seed=", options.seed,
-      " --seconds=", absl::ToInt64Seconds(options.length),
-      " --servers=", options.servers, " --clients=", options.clients,
-      options.changes ? " --changes" : "", options.voters ? " --voters" : "",
-      options.database == Database::kEventual ? " --database=eventual" : "",
-      options.faults ? "" : " --calm", " --lasting=", ToString(options.lasting),
-      options.sweeps ? " --sweeps" : "", " --level=", options.level,
-      options.upgrades ? " --upgrades" : "",
-      " --without=", ToString(options.left_out));
-}
-
-std::string ToString(Rule rule) {
-  switch (rule) {
-    case Rule::kNone:
-      break;
-    case Rule::kS1:
-      return "S1";
-    case Rule::kS2:
-      return "S2";
-    case Rule::kS3:
-      return "S3";
-    case Rule::kS4:
-      return "S4";
-    case Rule::kS5:
-      return "S5";
-    case Rule::kS6:
-      return "S6";
-    case Rule::kS7:
-      return "S7";
-    case Rule::kB1:
-      return "B1";
-    case Rule::kB2:
-      return "B2";
-    case Rule::kB3:
-      return "B3";
-    case Rule::kB4:
-      return "B4";
-    case Rule::kB5:
-      return "B5";
-    case Rule::kB6:
-      return "B6";
-    case Rule::kP1:
-      return "P1";
-    case Rule::kV1:
-      return "V1";
-    case Rule::kT1:
-      return "T1";
-    case Rule::kT2:
-      return "T2";
-    case Rule::kT3:
-      return "T3";
-    case Rule::kT4:
-      return "T4";
-    case Rule::kT5:
-      return "T5";
-    case Rule::kT6:
-      return "T6";
-  }
-  return "nothing";
-}
-
-Rule RuleOf(const std::string& name) {
-  for (const Rule rule :
-       {Rule::kS1, Rule::kS2, Rule::kS3, Rule::kS4, Rule::kS5,
-        Rule::kS6, Rule::kS7, Rule::kB1, Rule::kB2, Rule::kB3,
-        Rule::kB4, Rule::kB5, Rule::kB6, Rule::kV1, Rule::kT1,
-        Rule::kT2, Rule::kT3, Rule::kT4, Rule::kT5, Rule::kT6}) {
-    if (ToString(rule) == name) return rule;
-  }
-  return Rule::kNone;
 }
 
 }  // namespace lissom::cluster

@@ -30,27 +30,12 @@
 #include "tests/cluster/sim/lasting_fault.h"
 #include "tests/cluster/sim/rolling_upgrade.h"
 #include "tests/cluster/sim/simulated_cluster.h"
+#include "tests/cluster/sim/simulated_spares.h"
 #include "tests/cluster/sim/simulated_sweeps.h"
+#include "tests/cluster/sim/simulation_options.h"
 #include "tests/cluster/sim/version_clients.h"
 
 namespace lissom::cluster {
-
-struct SimulationOptions {
-  uint64_t seed = 0;
-  size_t servers = 3;
-  size_t clients = 4;
-  absl::Duration length = absl::Seconds(20);  // Before the faults end.
-  bool faults = true;
-  // Servers join, leave, are replaced, and get other weights.
-  bool changes = false;
-  bool voters = false;                    // See SimulatedCluster.
-  Database database = Database::kStrong;  // That the clients use.
-  Rule left_out = Rule::kNone;
-  FeatureLevel level = kMaxLevel;                          // Of the first map.
-  LastingFault::Kind lasting = LastingFault::Kind::kNone;  // Requires: !faults.
-  bool sweeps = false;    // See SimulatedSweeps. Requires the second level.
-  bool upgrades = false;  // The level rises. Requires: voters, kFirstLevel.
-};
 
 struct SimulationResult {
   std::string error;  // Empty: all was right.
@@ -65,6 +50,7 @@ struct SimulationResult {
   uint64_t refused_directories = 0;  // Old copies.
   uint64_t checked_calls = 0;        // By LastingFault.
   uint64_t swept = 0;                // Tombstones, at all servers.
+  SimulatedSpares::Counts spares = {};
 };
 
 class Simulation {
@@ -75,7 +61,7 @@ class Simulation {
 
  private:
   uint64_t Moment() { return ++moments_; }
-  ServerNumber DrawServer();
+  ServerNumber DrawServer() { return cluster_.DrawServer(); }
 
   void DrawNetwork();
   void DisturbLater();
@@ -83,7 +69,7 @@ class Simulation {
   absl::Duration DrawOutage(absl::Duration least, absl::Duration usual);
   void ChangeMapLater();
   void ChangeMap();
-  int CountMembers() const;
+  int CountDataServers() const;
   bool NeedsServer() const;
   void UseOldDirectory(ServerNumber number);
   void ReplaceLater(ServerNumber number);
@@ -107,6 +93,7 @@ class Simulation {
   // These return what is wrong; empty: nothing.
   std::string AwaitOwners();
   std::string AwaitLevel();
+  std::string FinishSpares();
   std::string AwaitEqualCopies();
   std::string FinishSweeps();
   std::string CallEveryServer();
@@ -133,17 +120,11 @@ class Simulation {
   std::map<std::string, int64_t> last_seen_;
   std::optional<LastingFault> lasting_;
   std::optional<SimulatedSweeps> sweeps_;
+  std::optional<SimulatedSpares> spares_;
   std::optional<RollingUpgrade> upgrade_;
   uint64_t moments_ = 0;
   SimulationResult result_;
 };
-
-// The call of lissom_sim that runs it again.
-std::string CommandOf(const SimulationOptions& options);
-
-// "S6"; "nothing" of kNone, and kNone of a name that is none.
-std::string ToString(Rule rule);
-Rule RuleOf(const std::string& name);
 
 }  // namespace lissom::cluster
 

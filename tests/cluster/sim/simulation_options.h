@@ -1,0 +1,49 @@
+// SimulationOptions says what happens in a Simulation.
+#ifndef LISSOM_TESTS_CLUSTER_SIM_SIMULATION_OPTIONS_H_
+#define LISSOM_TESTS_CLUSTER_SIM_SIMULATION_OPTIONS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "absl/time/time.h"
+#include "src/cluster/map/map.h"
+#include "src/cluster/map/rules.h"
+#include "src/cluster/wire/message.h"
+#include "tests/cluster/sim/lasting_fault.h"
+
+namespace lissom::cluster {
+
+struct SimulationOptions {
+  uint64_t seed = 0;
+  size_t servers = 3;
+  size_t clients = 4;
+  absl::Duration length = absl::Seconds(20);  // Before the faults end.
+  bool faults = true;
+  // Servers join, leave, are replaced, and get other weights.
+  bool changes = false;
+  bool voters = false;                    // See SimulatedCluster.
+  Database database = Database::kStrong;  // That the clients use.
+  Rule left_out = Rule::kNone;
+  FeatureLevel level = kMaxLevel;                          // Of the first map.
+  LastingFault::Kind lasting = LastingFault::Kind::kNone;  // Requires: !faults.
+  // Sweeps and spares require the second level, or upgrades.
+  bool sweeps = false;    // See SimulatedSweeps.
+  bool upgrades = false;  // The level rises. Requires: voters, kFirstLevel.
+  bool spares = false;    // See SimulatedSpares. Requires: voters.
+};
+
+// A run with faults and with a combination of all features, which depends on
+// the seed alone.
+SimulationOptions DrawOptions(uint64_t seed, absl::Duration length);
+
+// The call of lissom_sim that runs it again.
+std::string CommandOf(const SimulationOptions& options);
+
+// "S6"; "nothing" of kNone, and kNone of a name that is none.
+std::string ToString(Rule rule);
+Rule RuleOf(const std::string& name);
+
+}  // namespace lissom::cluster
+
+#endif  // LISSOM_TESTS_CLUSTER_SIM_SIMULATION_OPTIONS_H_
