@@ -59,8 +59,9 @@ class Scene {
       return net::Resolved(absl::NotFoundError(address + " does not resolve"));
     };
     auto server = LissomdServer::Open(line->options, log_);
-    if (server.ok()) server_ = *std::move(server);
-    return std::string(server.status().message());
+    if (!server.ok()) return std::string(server.status().message());
+    server_ = *std::move(server);
+    return "";
   }
   // The same with --dir and --listen.
   std::string Start(Arguments arguments) {
