@@ -14,4 +14,6 @@ OnStop::OnStop(const std::stop_token& token, std::function<void()> action)
 
 OnStop::~OnStop() = default;
 
+void RequestStop(std::stop_source& source) { source.request_stop(); }
+
 }  // namespace lissom

@@ -27,6 +27,9 @@ class OnStop {
   std::unique_ptr<Rep> rep_;
 };
 
+// Calls source.request_stop(), which may also make a raw system call.
+void RequestStop(std::stop_source& source);
+
 }  // namespace lissom
 
 #endif  // LISSOM_UTIL_ON_STOP_H_

@@ -81,8 +81,7 @@ absl::Status Member::OpenAll() {
   if (files == nullptr) files = FileSystem::Posix();
   LISSOM_RETURN_IF_ERROR(cluster::CheckIsNoPart(*files, options_.directory));
   if (options_.backup_directory.empty()) {
-    options_.backup_directory =
-        cluster::DefaultBackupDirectory(options_.directory);
+    options_.backup_directory = DefaultBackupDirectory(options_.directory);
   }
   LISSOM_RETURN_IF_ERROR(transport_.Listen(options_.address));
   LISSOM_ASSIGN_OR_RETURN(NumericAddress own,

@@ -1,6 +1,8 @@
 #include "src/member/member_options.h"
 
 #include <algorithm>
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -147,6 +149,21 @@ absl::StatusOr<MemberOptions> CheckOptions(MemberOptions options) {
   // Run the remaining checks as if a new cluster were being created.
   LISSOM_RETURN_IF_ERROR(FindPlace(options, nullptr).status());
   return options;
+}
+
+std::string DefaultBackupDirectory(const std::string& directory) {
+  const auto without_end_slashes = [](std::string text) {
+    while (text.size() > 1 && text.ends_with('/')) text.pop_back();
+    return text;
+  };
+  std::filesystem::path path = without_end_slashes(directory);
+  if (path.filename() == "." || path.filename() == "..") {
+    std::error_code unknown;
+    const std::filesystem::path whole =
+        std::filesystem::absolute(path, unknown);
+    if (!unknown) path = without_end_slashes(whole.lexically_normal().string());
+  }
+  return path.string() + ".backups";
 }
 
 }  // namespace lissom

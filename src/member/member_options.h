@@ -106,6 +106,10 @@ struct MemberOptions {
 // kInvalidArgument: the options are invalid, whatever the directory contains.
 absl::StatusOr<MemberOptions> CheckOptions(MemberOptions options);
 
+// Returns the directory beside a server's `directory` that has its backups
+// unless the operator names another one.
+std::string DefaultBackupDirectory(const std::string& directory);
+
 }  // namespace lissom
 
 #endif  // LISSOM_SRC_MEMBER_MEMBER_OPTIONS_H_

@@ -1,7 +1,6 @@
 #include "src/cluster/backup/backup_part.h"
 
 #include <cstddef>
-#include <filesystem>
 #include <locale>
 #include <memory>
 #include <sstream>
@@ -36,9 +35,10 @@ absl::Status EnsureDurableDirectory(FileSystem& files,
                                     const std::string& path) {
   absl::Status created = files.CreateDirectory(path);
   if (!created.ok() && !absl::IsAlreadyExists(created)) return created;
-  const std::string parent =
-      std::filesystem::path(WithoutEndSlashes(path)).parent_path().string();
-  return files.SyncDirectory(parent.empty() ? "." : parent);
+  const std::string whole = WithoutEndSlashes(path);
+  const size_t slash = whole.rfind('/');
+  if (slash == std::string::npos) return files.SyncDirectory(".");
+  return files.SyncDirectory(whole.substr(0, slash == 0 ? 1 : slash));
 }
 
 absl::Status WriteLabel(FileSystem& files, const std::string& part,
@@ -82,8 +82,8 @@ std::optional<PartLabel> DecodeLabel(std::string_view text) {
 absl::StatusOr<std::optional<PartLabel>> ReadLabel(FileSystem& files,
                                                    const std::string& path) {
   constexpr size_t kMaxBytes = size_t{64} << 10;
-  const std::string name =
-      std::filesystem::path(WithoutEndSlashes(path)).filename().string();
+  const std::string whole = WithoutEndSlashes(path);
+  const std::string name = whole.substr(whole.rfind('/') + 1);  // Or all.
   if (name.starts_with(kPartPrefix) && name.ends_with(kUnfinishedEnd)) {
     return absl::DataLossError(absl::StrCat(
         path,
@@ -114,17 +114,6 @@ absl::Status CheckIsNoPart(FileSystem& files, const std::string& path) {
       path,
       " is a part of a backup, and no server starts with one. Restore all "
       "parts into a new directory (lissomd --restore)"));
-}
-
-std::string DefaultBackupDirectory(const std::string& directory) {
-  std::filesystem::path path = WithoutEndSlashes(directory);
-  if (path.filename() == "." || path.filename() == "..") {
-    std::error_code unknown;
-    const std::filesystem::path whole =
-        std::filesystem::absolute(path, unknown);
-    if (!unknown) path = WithoutEndSlashes(whole.lexically_normal().string());
-  }
-  return path.string() + ".backups";
 }
 
 absl::Status PrepareBackup(FileSystem& files, const std::string& backups,

@@ -44,10 +44,6 @@ absl::StatusOr<std::optional<PartLabel>> ReadLabel(FileSystem& files,
 // kFailedPrecondition: `path` is a part, so no server may start with it.
 absl::Status CheckIsNoPart(FileSystem& files, const std::string& path);
 
-// Returns the directory beside a server's `directory` that has its backups
-// unless the operator names another one.
-std::string DefaultBackupDirectory(const std::string& directory);
-
 // Creates `backups` if it is missing. kAlreadyExists: it has such a backup.
 absl::Status PrepareBackup(FileSystem& files, const std::string& backups,
                            const std::string& name);

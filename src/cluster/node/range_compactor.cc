@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "util/background_thread.h"
 #include "util/guarded.h"
+#include "util/on_stop.h"
 #include "util/status_macros.h"
 
 namespace lissom::cluster {
@@ -37,7 +38,7 @@ bool RangeCompactor::busy() const {
 }
 
 void RangeCompactor::Stop() {
-  stop_.request_stop();
+  RequestStop(stop_);
   if (thread_.joinable()) thread_.join();
 }
 

@@ -134,11 +134,5 @@ TEST(BackupPart, EveryChangeOfALabelIsNoticed) {
   }
 }
 
-TEST(BackupPart, TheDefaultDirectoryIsBesideTheServers) {
-  EXPECT_EQ(DefaultBackupDirectory("/var/db//"), "/var/db.backups");
-  EXPECT_EQ(DefaultBackupDirectory("db"), "db.backups");
-  EXPECT_EQ(DefaultBackupDirectory("/var/db/."), "/var/db.backups");
-}
-
 }  // namespace
 }  // namespace lissom::cluster::backup_writer_test

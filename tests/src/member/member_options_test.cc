@@ -156,5 +156,11 @@ TEST(MemberOptions, AServerOfOneMayHaveAnyPort) {
   EXPECT_TRUE(CheckOptions(options).ok());
 }
 
+TEST(DefaultBackupDirectory, IsBesideThatOfTheServer) {
+  EXPECT_EQ(DefaultBackupDirectory("/var/db//"), "/var/db.backups");
+  EXPECT_EQ(DefaultBackupDirectory("db"), "db.backups");
+  EXPECT_EQ(DefaultBackupDirectory("/var/db/."), "/var/db.backups");
+}
+
 }  // namespace
 }  // namespace lissom::member_options_test
