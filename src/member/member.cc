@@ -50,6 +50,23 @@ void PauseFor(absl::Duration time) {
   nobody.WaitFor(mu, time);
 }
 
+// A server with peers may move, but not to a port that changes with each start.
+absl::Status CheckIsAlone(DB& db, const std::string& address) {
+  LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<const cluster::Map> map,
+                          ReadMap(db));
+  const auto is_there = [](const cluster::Server& server) {
+    return server.state != cluster::Server::State::kGone;
+  };
+  if (map == nullptr || map->cluster == 0 ||
+      std::count_if(map->servers.begin(), map->servers.end(), is_there) == 1) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(
+      absl::StrCat("this directory belongs to a cluster of several servers, "
+                   "which cannot find it at any free port, such as ",
+                   address, ": name a port other than 0"));
+}
+
 }  // namespace
 
 Member::Member(MemberOptions options)
@@ -86,7 +103,8 @@ absl::Status Member::OpenAll() {
   LISSOM_RETURN_IF_ERROR(transport_.Listen(options_.address));
   LISSOM_ASSIGN_OR_RETURN(NumericAddress own,
                           NumericAddress::ParseToListen(options_.address));
-  own.port = transport_.port();  // The options may have 0.
+  const bool has_any_port = own.port == 0 && options_.advertise.empty();
+  own.port = transport_.port();
   options_.address = own.ToString();
 
   std::optional<Rejoin> rejoin;
@@ -103,6 +121,8 @@ absl::Status Member::OpenAll() {
                                    "; this server joins as a new one"));
     join = std::move(rejoin->join);
   }
+  if (has_any_port)
+    LISSOM_RETURN_IF_ERROR(CheckIsAlone(*db_, options_.address));
   LISSOM_RETURN_IF_ERROR(OpenNode(std::move(join)));
   LISSOM_RETURN_IF_ERROR(node_->Start(transport_));
   return transport_.Start(
