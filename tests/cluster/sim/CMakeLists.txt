@@ -1,17 +1,17 @@
-lissom_library(cluster_simulation SRCS faulty_store.cc history.cc instant_planner.cc lasting_fault.cc rolling_upgrade.cc
-    simulated_cluster.cc
-    simulated_control.cc simulated_server.cc simulated_spares.cc simulated_sweeps.cc
-    simulation.cc simulation_options.cc version_clients.cc version_history.cc
+lissom_library(cluster_simulation
+  SRCS faulty_store.cc history.cc instant_planner.cc lasting_fault.cc rolling_upgrade.cc
+    simulated_cluster.cc simulated_control.cc simulated_server.cc simulated_spares.cc
+    simulated_sweeps.cc simulation.cc simulation_options.cc version_clients.cc version_history.cc
   DEPS lissom::cluster_frames lissom::cluster_node lissom::fake_file_systems)
-foreach(test changing_simulation failover history level_rise long_simulation planted_bug scenario simulation
+foreach(test changing_simulation data_center failover health_scenario history level_rise
+        long_simulation planted_bug scenario simulation spares_simulation sweep_simulation
         version_history version_scenario)
   lissom_test(${test}_test DEPS lissom::cluster_simulation COMPUTES)
 endforeach()
 lissom_test(backup_scenario_test DEPS lissom::cluster_restore lissom::cluster_simulation COMPUTES)
-lissom_test(health_scenario_test DEPS lissom::cluster_simulation COMPUTES)
-lissom_test(spares_simulation_test DEPS lissom::cluster_simulation COMPUTES)
-lissom_test(sweep_simulation_test DEPS lissom::cluster_simulation COMPUTES)
 # A program for long runs. ctest does not run it.
 add_executable(lissom_sim lissom_sim.cc ${PROJECT_SOURCE_DIR}/benchmarks/bench/flag_parser.cc)
 target_link_libraries(lissom_sim PRIVATE lissom::cluster_simulation lissom_flags)
-lissom_test(data_center_test DEPS lissom::cluster_simulation COMPUTES)
+if("thread" IN_LIST LISSOM_SANITIZE)  # The simulator starts no threads.
+  set_target_properties(lissom_cluster_simulation lissom_sim PROPERTIES EXCLUDE_FROM_ALL ON)
+endif()
