@@ -50,7 +50,8 @@ void PauseFor(absl::Duration time) {
   nobody.WaitFor(mu, time);
 }
 
-// A server with peers may move, but not to a port that changes with each start.
+// From the second level on a server with peers may move, but not to a port that
+// changes with each start.
 absl::Status CheckIsAlone(DB& db, const std::string& address) {
   LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<const cluster::Map> map,
                           ReadMap(db));
@@ -58,6 +59,7 @@ absl::Status CheckIsAlone(DB& db, const std::string& address) {
     return server.state != cluster::Server::State::kGone;
   };
   if (map == nullptr || map->cluster == 0 ||
+      map->level < cluster::kSecondLevel ||
       std::count_if(map->servers.begin(), map->servers.end(), is_there) == 1) {
     return absl::OkStatus();
   }
