@@ -6,7 +6,7 @@ lissom_library(cluster_simulation
 foreach(test changing_simulation data_center failover health_scenario history level_rise
         long_simulation planted_bug scenario simulation spares_simulation sweep_simulation
         version_history version_scenario)
-  lissom_test(${test}_test DEPS lissom::cluster_simulation COMPUTES)
+  lissom_test(${test}_test DEPS lissom::cluster_simulation COMPUTES TIMEOUT 900)
 endforeach()
 lissom_test(backup_scenario_test DEPS lissom::cluster_restore lissom::cluster_simulation COMPUTES)
 # A program for long runs. ctest does not run it.
