@@ -17,7 +17,8 @@
 //       beginning: neither as a fallback, nor left over from a move.
 //   T4  No call that had written the key was open at the beginning.
 //   T5  Each of these servers answers through the worker that saw the
-//   beginning. T6  Each of them has made its state at the beginning durable.
+//       beginning.
+//   T6  Each of them has made its state at the beginning durable.
 //
 // Why nothing comes back. A tombstone or a clock entry only serves to beat
 // older values. By T1 to T3 no disk had such a value at the beginning, and by

@@ -183,7 +183,7 @@ class SimulatedCluster {
   void Decide(Map next);
   void TellMap(ServerNumber number, absl::Duration longest);
 
-  // Who takes a message. 0: nobody. A later process, or a later worker, is
+  // Who takes a message. 0: none. A later process, or a later worker, is
   // another receiver.
   uint64_t ReceiverOf(const Outgoing& outgoing) const;
   bool IsCut(const Link& link) const;

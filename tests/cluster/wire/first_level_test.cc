@@ -36,7 +36,8 @@ TEST(FirstLevel, RefusesNewBodiesFieldsAndValues) {
 
 // Release 0.2.0 refuses other fields, but ignores the version of the map.
 TEST(FirstLevel, TheLevelsOfAHandshakeAreInTheVersionOfTheMap) {
-  Hello hello = {.server = 1, .heartbeats = {.newest = {}, .heard = {}, .map = 5}};
+  Hello hello = {.server = 1,
+                 .heartbeats = {.newest = {}, .heard = {}, .map = 5}};
   hello.levels = kOnlyFirstLevel;
   EXPECT_THAT(EncodeHello(hello),
               EndsWith(std::string("\x3a\x02\x18\x05\x42\x00", 6)));

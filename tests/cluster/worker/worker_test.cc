@@ -583,7 +583,7 @@ TEST_F(WorkerTest, ACallThatIsForwardedOnTwiceIsDoneOnce) {
 }
 
 // It asked for promises, and was killed before it had stored its own. The
-// others take it for the leader, and nobody else may refuse to be.
+// others take it for the leader, and no other may refuse to be.
 TEST_F(WorkerTest, AServerThatForgotItsBallotTakesItsCallsAllTheSame) {
   Ballot of_third = kLow;
   of_third.server = third_;
