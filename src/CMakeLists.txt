@@ -3,6 +3,7 @@
 if(LISSOM_CLUSTER)
   add_subdirectory(cluster)
   add_subdirectory(net)
+  add_subdirectory(commands)
   add_subdirectory(member)
   if(LISSOM_BUILD_TOOLS OR LISSOM_BUILD_TESTS)
     add_subdirectory(server)

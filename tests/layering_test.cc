@@ -102,7 +102,7 @@ std::optional<Place> PlaceOf(const std::string& path) {
 bool MayUseUtil(const std::string& file) {
   return StartsWith(file, "src/cluster/") || StartsWith(file, "src/net/") ||
          StartsWith(file, "src/member/") || StartsWith(file, "src/server/") ||
-         StartsWith(file, "src/testing/");
+         StartsWith(file, "src/commands/") || StartsWith(file, "src/testing/");
 }
 
 // The layer of a file within src/cluster, from 0; nullopt: it is not in one of

@@ -10,11 +10,13 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "lissom/clock.h"
 #include "lissom/metrics.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map.h"
+#include "src/cluster/wire/message.h"
 #include "src/server/command_stats.h"
 #include "src/server/link_faults.h"
 #include "src/server/users.h"
@@ -72,6 +74,20 @@ struct ServerFacts {
   // It has the contract of cluster::Node::Sweep.
   std::function<void(absl::Duration timeout, std::function<void(absl::Status)>)>
       sweep = nullptr;
+
+  // For late replies. It has the contract of cluster::Node::Call.
+  std::function<void(cluster::Command, absl::Duration timeout,
+                     std::function<void(absl::StatusOr<cluster::Reply>)>)>
+      call = nullptr;
+  // Runs the task soon in a thread that may compute for a while.
+  std::function<void(std::function<void()> task)> compute = nullptr;
+
+  // The flags of these names.
+  int eventual_db = 1;
+  bool redirect = false;
+  bool split_transactions = false;
+  bool order_by_connection = false;
+  size_t client_buffer = size_t{256} << 20;
 };
 
 }  // namespace lissom::server

@@ -9,14 +9,19 @@
 
 #include "absl/time/time.h"
 #include "src/cluster/wire/message.h"
+#include "src/net/resp/writer.h"
 #include "src/server/command_stats.h"
 #include "src/server/users.h"
 
 namespace lissom::server {
 
-// SELECT 0 chooses the strong database, SELECT 1 the eventual one. The numbers
-// are those of cluster::Database.
-inline constexpr int kDatabases = 2;
+inline constexpr int kDatabases = cluster::kDatabaseCount;
+
+// Maps the number of SELECT to that of a cluster::Database, and back. They are
+// equal, except that `eventual_db` and 1 are swapped.
+inline int SwapEventual(int number, int eventual_db) {
+  return number == eventual_db ? 1 : number == 1 ? eventual_db : number;
+}
 
 struct Session {
   uint64_t id = 0;            // From 1; never used again.
@@ -28,6 +33,8 @@ struct Session {
   cluster::Level level = {};                                // LISSOM LEVEL.
   std::shared_ptr<const User> user = nullptr;               // AUTH.
   int wrong_passwords = 0;
+  resp::Protocol protocol = resp::Protocol::kResp2;  // HELLO.
+  bool any_replica = false;                          // READONLY.
 };
 
 // Threads: thread-compatible.

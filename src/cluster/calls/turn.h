@@ -138,6 +138,7 @@ class Turn {
   Timers timers;
   Peers peers;
   Time now;
+  uint64_t wall_ms = 0;      // The wall clock, since 1970. It may jump.
   Output* output = nullptr;  // Of the present step.
   bool retires = false;      // The server is about to stop.
   std::deque<Event> local;

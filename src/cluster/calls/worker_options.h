@@ -8,6 +8,7 @@
 #include <memory>
 
 #include "absl/status/statusor.h"
+#include "src/cluster/calls/request_runner.h"
 #include "src/cluster/map/map.h"
 #include "src/cluster/map/rules.h"
 
@@ -29,6 +30,7 @@ struct WorkerOptions {
   // Numbers::Next. Only writes to the eventual database need it.
   std::function<absl::StatusOr<uint64_t>()> next_number = nullptr;
   LeftOutRule left_out = Rule::kNone;
+  RunRequest run_request = nullptr;  // Null: kRead and kWrite are refused.
 };
 
 }  // namespace lissom::cluster

@@ -15,6 +15,7 @@
 #include "lissom/cluster.h"
 #include "lissom/file_system.h"
 #include "lissom/logger.h"
+#include "src/cluster/calls/request_runner.h"
 #include "src/cluster/map/map.h"
 
 namespace lissom::cluster {
@@ -81,6 +82,7 @@ struct NodeOptions {
 
   // The time between sweeps that no operator has asked for.
   absl::Duration sweep_interval = absl::Hours(1);
+  RunRequest run_request = nullptr;  // See WorkerOptions.
 };
 
 }  // namespace lissom::cluster

@@ -23,9 +23,7 @@ absl::StatusOr<uint8_t> ReadHead(Decoder* decoder, RecordKind kind,
     return Damaged("record", bytes);
   }
   if (local > max_local || found != static_cast<uint8_t>(kind)) {
-    return absl::UnimplementedError(
-        absl::StrCat("this record was written by a later version of lissom: ",
-                     Escape(bytes)));
+    return LaterRecord(bytes);
   }
   return local;
 }
@@ -58,11 +56,22 @@ void AppendFlags(std::string* to, bool has_value,
 bool ReadFlags(Decoder* decoder, bool* has_value,
                std::optional<uint64_t>* expiry_ms) {
   uint8_t flags = 0;
+  return decoder->ReadByte(&flags) &&
+         ReadAfterFlags(flags, decoder, has_value, expiry_ms);
+}
+
+bool ReadAfterFlags(uint8_t flags, Decoder* decoder, bool* has_value,
+                    std::optional<uint64_t>* expiry_ms) {
   // An absent value with an expiry is invalid.
-  if (!decoder->ReadByte(&flags) || flags > kExpiryFlag) return false;
+  if (flags > kExpiryFlag) return false;
   *has_value = flags != kAbsentFlag;
   expiry_ms->reset();
   return flags != kExpiryFlag || ReadNumber(decoder, &expiry_ms->emplace(0));
+}
+
+absl::Status LaterRecord(std::string_view bytes) {
+  return absl::UnimplementedError(absl::StrCat(
+      "this record was written by a later version of lissom: ", Escape(bytes)));
 }
 
 absl::Status Damaged(std::string_view what, std::string_view bytes) {

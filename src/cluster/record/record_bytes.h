@@ -36,6 +36,12 @@ void AppendFlags(std::string* to, bool has_value,
 bool ReadFlags(Decoder* decoder, bool* has_value,
                std::optional<uint64_t>* expiry_ms);
 
+// The same if the caller has read the byte with the flags.
+bool ReadAfterFlags(uint8_t flags, Decoder* decoder, bool* has_value,
+                    std::optional<uint64_t>* expiry_ms);
+
+// Returns a kUnimplemented error which says that a later release wrote `bytes`.
+absl::Status LaterRecord(std::string_view bytes);
 // Returns a kDataLoss error which says that `bytes` are not a `what`.
 absl::Status Damaged(std::string_view what, std::string_view bytes);
 

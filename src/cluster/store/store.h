@@ -24,6 +24,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "src/cluster/map/map.h"
+#include "src/cluster/record/database.h"
 #include "src/cluster/record/strong_record.h"
 #include "src/cluster/record/versions.h"
 #include "src/cluster/store/slot_hashes.h"
@@ -41,10 +42,12 @@ class Store {
 
   // Returns a record with a zero stamp if the key has none. Errors: those of
   // the database and of DecodeStrongRecord.
-  absl::StatusOr<StrongRecord> Get(std::string_view key);
+  absl::StatusOr<StrongRecord> Get(std::string_view key,
+                                   Database database = Database::kStrong);
   // Stores the record, unless there is one with the same stamp or a higher one.
   // Errors: those of Get. After an error nothing is stored.
-  absl::Status Put(std::string_view key, const StrongRecord& record);
+  absl::Status Put(std::string_view key, const StrongRecord& record,
+                   Database database = Database::kStrong);
 
   // The same for the eventual database, but PutVersions always replaces the
   // stored copy. GetVersions returns StoredVersions() if there is no copy.

@@ -11,7 +11,6 @@ void AppendBigEndian16(std::string* to, uint32_t number) {
 }
 
 // The numbers of the databases, and where a stored key has them.
-constexpr char kStrongDatabase = 0;
 constexpr char kEventualDatabase = 1;
 constexpr size_t kDatabaseAt = 3;
 
@@ -24,8 +23,8 @@ std::string KeyIn(char database, std::string_view key) {
 
 }  // namespace
 
-std::string RecordKey(std::string_view key) {
-  return KeyIn(kStrongDatabase, key);
+std::string RecordKey(std::string_view key, Database database) {
+  return KeyIn(static_cast<char>(database), key);
 }
 
 std::string VersionsKey(std::string_view key) {

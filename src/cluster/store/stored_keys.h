@@ -10,11 +10,13 @@
 #include <string_view>
 
 #include "src/cluster/map/map.h"
+#include "src/cluster/record/database.h"
 
 namespace lissom::cluster {
 
-std::string RecordKey(std::string_view key);    // Of the strong database.
-std::string VersionsKey(std::string_view key);  // Of the eventual one.
+std::string RecordKey(std::string_view key,
+                      Database database = Database::kStrong);
+std::string VersionsKey(std::string_view key);  // Of the eventual database.
 std::string BallotKey(PartitionNumber partition);
 
 // Returns the prefix of the stored keys of all records in a hash slot. For

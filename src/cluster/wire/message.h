@@ -31,6 +31,8 @@
 #include "absl/time/time.h"
 #include "src/cluster/map/map.h"
 #include "src/cluster/record/ballot.h"
+#include "src/cluster/record/database.h"
+#include "src/cluster/record/key_state.h"
 #include "src/cluster/record/strong_record.h"
 #include "src/cluster/record/versions.h"
 #include "src/cluster/wire/backup_message.h"
@@ -53,9 +55,6 @@ struct CallId {
 inline constexpr size_t kMaxKeyBytes = size_t{64} << 10;
 // With the hash slot and the database in front: see record/FORMAT.md.
 inline constexpr size_t kMaxStoredKeyBytes = kMaxKeyBytes + 4;
-inline constexpr size_t kMaxValueBytes = size_t{16} << 20;
-
-enum class Database : uint8_t { kStrong, kEventual };
 
 // How many copies must answer a call on the eventual database.
 struct Level {
@@ -74,11 +73,33 @@ struct Level {
 
 // What a client wants of one key, and what it gets.
 struct Command {
-  enum class Kind : uint8_t { kGet, kSet, kDelete, kIncrement };
-  enum class Condition : uint8_t { kNone, kIfAbsent, kIfPresent, kIfEqual };
+  enum class Kind : uint8_t {
+    // These are all that the first feature level has. The eventual database has
+    // only the first three.
+    kGet,
+    kSet,
+    kDelete,
+    kIncrement,
+    // `value` is a request for RunRequest, and Reply::value is its reply. A
+    // kRead does not change the key. A kWrite may.
+    kRead,
+    kWrite,
+    // Like kGet, but the leader answers, and adds its time and a token.
+    kFetch,
+  };
+  enum class Condition : uint8_t {
+    kNone,
+    // For kSet.
+    kIfAbsent,
+    kIfPresent,
+    kIfEqual,
+    // For kSet, kDelete and kWrite; `expected` is the token of a kFetch.
+    kIfUntouched,  // No write has come since, and the value has not expired.
+    kIfSame,       // The value, its type and its expiry are as they were.
+  };
 
   Kind kind = Kind::kGet;
-  // kSet: NX, XX and IFEQ. Strong only.
+  // Strong only. If it is not met, the call does nothing.
   Condition condition = Condition::kNone;
   std::string key;
   std::string value;          // kSet.
@@ -94,21 +115,44 @@ struct Command {
   // The wall clock of the server that the client has called, since 1970.
   uint64_t time_ms = 0;
 
+  // The rest needs the second feature level.
+  // kSet: the type (strong only), and when the value expires, since 1970.
+  ValueType type = ValueType::kString;
+  std::optional<uint64_t> expiry_ms = std::nullopt;
+  // kGet and kRead, strong: one replica may answer, with an older value.
+  bool any_replica = false;
+  // kFetch: the token is for kIfUntouched.
+  bool watches = false;
+  // kFetch: other writes of the key wait for a moment, until a call with the
+  // token has come.
+  bool reserves = false;
+
+  bool only_reads() const {
+    return kind == Kind::kGet || kind == Kind::kRead || kind == Kind::kFetch;
+  }
+
   bool operator==(const Command&) const = default;
 };
 struct Reply {
-  std::optional<std::string> value = std::nullopt;  // kGet; nullopt: absent.
-  // kSet: 1 if it set the value. kDelete: how many keys there were.
-  // kIncrement: the new value.
+  // kGet and kFetch: the value of any type; nullopt: absent or expired.
+  // kRead and kWrite: the reply; nullopt: the condition was not met.
+  std::optional<std::string> value = std::nullopt;
+  // kSet: 1 if it set the value. kIncrement: the new value. kDelete: how many
+  // keys there were, or with a condition 1 if that was met.
   int64_t number = 0;
 
   // With all_versions: their values, newest first. More than one: siblings.
   std::vector<std::string> values = {};
   // What the client has seen now: of kGet with all_versions, and of writes to
-  // the eventual database.
+  // the eventual database. kFetch: the token.
   std::string context = {};
   // A fallback has answered for an owner that was not reached.
   bool has_fallback = false;
+
+  // kGet and kFetch: these describe `value`.
+  ValueType type = ValueType::kString;
+  std::optional<uint64_t> expiry_ms = std::nullopt;
+  uint64_t time_ms = 0;  // kFetch: the leader's clock, since 1970.
 
   bool operator==(const Reply&) const = default;
 };
@@ -123,12 +167,14 @@ struct Promise {
 struct Write {
   std::string key;
   StrongRecord record;
+  Database database = Database::kStrong;
 
   bool operator==(const Write&) const = default;
 };
 struct Read {
   std::string key;
   Ballot ballot;  // All zero: only reads, whatever was promised.
+  Database database = Database::kStrong;
 
   bool operator==(const Read&) const = default;
 };

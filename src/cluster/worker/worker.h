@@ -86,6 +86,9 @@ class Worker {
   void Step(Time now, std::span<const Event> events, const LinkChanges& links,
             Output* output);
 
+  // Sets the time since 1970 by which keys expire, for the following steps.
+  void SetWallClock(uint64_t ms) { turn_.wall_ms = ms; }
+
   // The server has stored this map, and acts under it from the next step on,
   // which should come soon (rule S1).
   void Adopt(std::shared_ptr<const Map> map) { next_map_ = std::move(map); }

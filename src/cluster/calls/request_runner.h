@@ -1,0 +1,27 @@
+// RunRequest gives meaning to the requests of clients, which are opaque bytes
+// to the protocol. The leader of a key calls it for requests that may write,
+// and the client's server for those that only read. Replicas store only
+// records.
+#ifndef LISSOM_SRC_CLUSTER_CALLS_REQUEST_RUNNER_H_
+#define LISSOM_SRC_CLUSTER_CALLS_REQUEST_RUNNER_H_
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "src/cluster/record/key_state.h"
+
+namespace lissom::cluster {
+
+// Runs `request` on `key` and appends its reply, which is opaque, too. An error
+// of the client's command is such a reply. It is thread-safe, takes bounded
+// time and memory for any bytes, and leaves at most kMaxValueBytes in the key.
+using RunRequest = void (*)(std::string_view request, KeyState& key,
+                            std::string* reply);
+
+inline constexpr size_t kMaxRequestBytes = size_t{40} << 20;
+inline constexpr size_t kMaxReplyBytes = size_t{128} << 20;
+
+}  // namespace lissom::cluster
+
+#endif  // LISSOM_SRC_CLUSTER_CALLS_REQUEST_RUNNER_H_

@@ -1,0 +1,88 @@
+// KeyAccess is how a thread that serves many clients reaches the keys. It makes
+// calls in groups and gets their results in groups, so that a call costs no
+// lock and no wake-up of its own.
+//
+// Calls on one key need not take effect in the order in which they were made: a
+// caller that wants this waits for the result of the first. A server that is
+// *alone* in its cluster can do more. It keeps the order of all calls of one
+// stream, and reads cached keys in the caller's thread.
+//
+// Threads: thread-safe. No function blocks.
+#ifndef LISSOM_SRC_CLUSTER_NODE_KEY_ACCESS_H_
+#define LISSOM_SRC_CLUSTER_NODE_KEY_ACCESS_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "src/cluster/record/key_state.h"
+#include "src/cluster/wire/message.h"
+
+namespace lissom::cluster {
+
+// Names a call. The caller chooses both numbers.
+struct CallTag {
+  uint64_t stream = 0;  // A connection, for example.
+  uint64_t number = 0;
+};
+
+struct TaggedCall {
+  CallTag tag;
+  Command command;
+  absl::Duration timeout;
+  // KeyAccess::Mode::alone, if the call must take effect after the earlier ones
+  // of its stream that had the same number here. 0: it may overtake them.
+  uint64_t alone = 0;
+};
+
+struct TaggedResult {
+  CallTag tag;
+  absl::StatusOr<Reply> reply;  // With the errors of Node::Call.
+  // Not null: the server is no longer alone under the call's number. This is
+  // the command, which has not run, and `reply` is to be ignored. The later
+  // calls of the stream with that number come back in the same way, in order.
+  std::unique_ptr<Command> returned = nullptr;
+};
+
+class ResultSink {
+ public:
+  virtual ~ResultSink() = default;
+  // Is called in any thread, also inside CallAll. It must not block.
+  virtual void Take(std::vector<TaggedResult> results) = 0;
+};
+
+class KeyAccess {
+ public:
+  struct Mode {
+    bool has_second_level = false;
+    bool is_only_server = false;  // The map has no other one.
+    // Not 0: it is the only server, is ready, and keeps the order of streams.
+    // The number is never used again once that has ended.
+    uint64_t alone = 0;
+  };
+
+  virtual ~KeyAccess() = default;
+
+  virtual Mode mode() const = 0;  // It costs a few loads.
+
+  // Each call gets one result.
+  virtual void CallAll(std::vector<TaggedCall> calls,
+                       const std::shared_ptr<ResultSink>& sink) = 0;
+
+  // Calls `read` in this thread with the present value of a strong key, which
+  // it must not change, and returns true. Returns false without calling it if
+  // the server is not alone, or the read needs the disk or a tombstone: make a
+  // call then. It does not wait for calls that are under way.
+  virtual bool ReadAtOnce(Database database, std::string_view key,
+                          const KeyState::Context& context,
+                          absl::FunctionRef<void(KeyState&)> read) = 0;
+};
+
+}  // namespace lissom::cluster
+
+#endif  // LISSOM_SRC_CLUSTER_NODE_KEY_ACCESS_H_

@@ -1,0 +1,37 @@
+// A request carries commands on one key to the server that runs them. The
+// protocol of the cluster does not interpret it (cluster::RunRequest).
+//
+//   request = form | commands
+//   command = number of arguments | each argument with its length
+//
+// Numbers are varints. The form is one byte: 2 or 3 for the version of RESP,
+// plus 4 for a transaction. The reply is the replies of the commands, in RESP.
+//
+// A transaction runs completely, and its reply is one array; or it changes
+// nothing, and its reply is one error. Other requests may stop early if they
+// have become costly: the reply then has fewer replies, but at least one, and
+// the caller sends the other commands again.
+#ifndef LISSOM_SRC_COMMANDS_REQUEST_H_
+#define LISSOM_SRC_COMMANDS_REQUEST_H_
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "src/commands/command.h"
+#include "src/net/resp/writer.h"
+
+namespace lissom::commands {
+
+// Returns a request without commands.
+std::string NewRequest(resp::Protocol protocol, bool is_transaction = false);
+void AppendCommand(Arguments args, std::string* request);
+// Removes the first `count` commands. Requires: it has so many.
+void DropCommands(size_t count, std::string* request);
+
+// This is the cluster::RunRequest of all servers.
+void RunRequest(std::string_view request, Key& key, std::string* reply);
+
+}  // namespace lissom::commands
+
+#endif  // LISSOM_SRC_COMMANDS_REQUEST_H_
