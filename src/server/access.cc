@@ -16,25 +16,13 @@ constexpr std::string_view kDefaultUser = "default";
 // Each one takes a millisecond, in which the other clients wait.
 constexpr int kMaxWrongPasswords = 5;
 
-// No flag is part of another one.
-bool HasFlag(const CommandInfo& command, std::string_view flag) {
-  return command.flags.find(flag) != std::string_view::npos;
-}
-
-std::optional<Right> RightFor(const CommandInfo& command) {
-  if (HasFlag(command, "readonly")) return Right::kRead;
-  if (HasFlag(command, "write")) return Right::kWrite;
-  if (HasFlag(command, "admin")) return Right::kAdmin;
-  return std::nullopt;
-}
-
 }  // namespace
 
 std::string CheckAccess(const CommandInfo& command, const ServerFacts& server,
                         const Session& session) {
-  if (server.users == nullptr || HasFlag(command, "no_auth")) return "";
+  if (server.users == nullptr || !command.needs_user) return "";
   if (NeedsPassword(server, session)) return "NOAUTH Authentication required.";
-  const std::optional<Right> right = RightFor(command);
+  const std::optional<Right> right = command.right;
   if (!right.has_value() || session.user->Has(*right)) return "";
   return absl::StrCat("NOPERM this user has no permissions to run the '",
                       ToAbsl(command.name), "' command: it needs the right ",
@@ -58,6 +46,8 @@ bool Authenticate(Invocation& call, std::string_view name,
   return false;
 }
 
+namespace {
+
 void RunAuth(Invocation& call) {
   const size_t count = call.arguments.size();
   if (count > 3) return call.reply.Error("ERR syntax error");
@@ -69,5 +59,19 @@ void RunAuth(Invocation& call) {
   const std::string_view name = count == 3 ? call.arguments[1] : kDefaultUser;
   if (Authenticate(call, name, call.arguments.back())) call.reply.Simple("OK");
 }
+
+constexpr CommandInfo kAccessCommands[] = {
+    {.name = "auth",
+     .arity = -2,
+     .run = RunAuth,
+     .group = "connection",
+     .syntax = "[username] password",
+     .summary = "Says which user the client is; without a name, default",
+     .flags = "noscript loading stale fast no_auth allow_busy"},
+};
+
+}  // namespace
+
+std::span<const CommandInfo> AccessCommands() { return kAccessCommands; }
 
 }  // namespace lissom::server

@@ -1,6 +1,4 @@
-// Who may run which command. The flags in the table of commands say which right
-// each one needs: "readonly" needs read, "write" needs write, "admin" needs
-// admin. Only commands with "no_auth" run before a client has authenticated.
+// Who may run which command: see CommandInfo::right and ::needs_user.
 #ifndef LISSOM_SRC_SERVER_ACCESS_H_
 #define LISSOM_SRC_SERVER_ACCESS_H_
 

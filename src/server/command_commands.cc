@@ -51,7 +51,7 @@ void WriteInfo(const CommandInfo& command, resp::Writer& reply) {
   for (const std::string& flag : flags) reply.Simple(flag);
   reply.Integer(command.first_key);
   reply.Integer(command.last_key);
-  reply.Integer(command.first_key == 0 ? 0 : 1);  // The step between keys.
+  reply.Integer(command.first_key == 0 ? 0 : command.key_step);
 }
 
 void WriteInfos(const std::vector<const CommandInfo*>& commands,
@@ -78,8 +78,6 @@ void WriteDocs(const CommandInfo& command, resp::Writer& reply) {
     WriteDocs(*subcommand, reply);
   }
 }
-
-}  // namespace
 
 void RunCommand(Invocation& call) { WriteInfos(MainCommands(), call.reply); }
 
@@ -108,6 +106,52 @@ void RunCommandList(Invocation& call) {
   call.reply.Array(commands.size());
   for (const CommandInfo* command : commands) call.reply.String(command->name);
 }
+
+constexpr CommandInfo kCommandCommands[] = {
+    {.name = "command",
+     .arity = -1,
+     .run = RunCommand,
+     .group = "server",
+     .summary = "Describes all commands",
+     .flags = "loading stale",
+     .has_subcommands = true},
+    {.name = "command|count",
+     .arity = 2,
+     .run = RunCommandCount,
+     .group = "server",
+     .summary = "How many commands there are",
+     .flags = "loading stale"},
+    {.name = "command|docs",
+     .arity = -2,
+     .run = RunCommandDocs,
+     .group = "server",
+     .syntax = "[command ...]",
+     .summary = "What commands do, in words",
+     .flags = "loading stale"},
+    {.name = "command|help",
+     .arity = 2,
+     .run = RunHelp,
+     .group = "server",
+     .summary = "Prints this help",
+     .flags = "loading stale"},
+    {.name = "command|info",
+     .arity = -2,
+     .run = RunCommandInfo,
+     .group = "server",
+     .syntax = "[command ...]",
+     .summary = "Where commands have their keys, and what they touch",
+     .flags = "loading stale"},
+    {.name = "command|list",
+     .arity = 2,
+     .run = RunCommandList,
+     .group = "server",
+     .summary = "The names of all commands",
+     .flags = "loading stale"},
+};
+
+}  // namespace
+
+std::span<const CommandInfo> CommandCommands() { return kCommandCommands; }
 
 void RunHelp(Invocation& call) {
   const std::string name = absl::AsciiStrToLower(call.arguments[0]);

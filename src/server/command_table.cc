@@ -1,6 +1,9 @@
 // The table of all commands.
 #include <algorithm>
+#include <deque>
+#include <functional>
 #include <string>
+#include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
@@ -10,426 +13,135 @@
 namespace lissom::server {
 namespace {
 
-using cluster::Database;
+using RowsOfFile = std::span<const CommandInfo> (*)();
 
-// Describes the reply of LISSOM SET and LISSOM DEL.
-constexpr std::string_view kContextAnswer =
-    "[\"context\", text, \"stand-in\", 1 or 0], where 1 means that another "
-    "server has taken the write for an owner that was not reached";
-
-// Describes the reply of the commands that change the map.
-constexpr std::string_view kChangeAnswer =
-    "a sentence that says how many copies will be made";
-
-constexpr CommandInfo kCommands[] = {
-    {.name = "auth",
-     .arity = -2,
-     .run = RunAuth,
-     .group = "connection",
-     .syntax = "[username] password",
-     .summary = "Says which user the client is; without a name, default",
-     .flags = "noscript loading stale fast no_auth allow_busy"},
-    {.name = "client",
-     .arity = -2,
-     .group = "connection",
-     .summary = "Shows and names connections",
-     .has_subcommands = true},
-    {.name = "client|getname",
-     .arity = 2,
-     .run = RunClientGetName,
-     .group = "connection",
-     .summary = "The name of this connection",
-     .flags = "noscript loading stale fast"},
-    {.name = "client|help",
-     .arity = 2,
-     .run = RunHelp,
-     .group = "connection",
-     .summary = "Prints this help",
-     .flags = "loading stale"},
-    {.name = "client|id",
-     .arity = 2,
-     .run = RunClientId,
-     .group = "connection",
-     .summary = "The number of this connection",
-     .flags = "noscript loading stale fast"},
-    {.name = "client|info",
-     .arity = 2,
-     .run = RunClientInfo,
-     .group = "connection",
-     .summary = "What is known of this connection",
-     .flags = "noscript loading stale"},
-    {.name = "client|list",
-     .arity = 2,
-     .run = RunClientList,
-     .group = "connection",
-     .summary = "What is known of all connections",
-     .flags = "admin noscript loading stale"},
-    {.name = "client|setinfo",
-     .arity = 4,
-     .run = RunClientSetInfo,
-     .group = "connection",
-     .syntax = "LIB-NAME|LIB-VER value",
-     .summary = "Accepts the name or the version of the client's library",
-     .flags = "noscript loading stale fast"},
-    {.name = "client|setname",
-     .arity = 3,
-     .run = RunClientSetName,
-     .group = "connection",
-     .syntax = "name",
-     .summary = "Names this connection",
-     .flags = "noscript loading stale fast"},
-    {.name = "command",
-     .arity = -1,
-     .run = RunCommand,
-     .group = "server",
-     .summary = "Describes all commands",
-     .flags = "loading stale",
-     .has_subcommands = true},
-    {.name = "command|count",
-     .arity = 2,
-     .run = RunCommandCount,
-     .group = "server",
-     .summary = "How many commands there are",
-     .flags = "loading stale"},
-    {.name = "command|docs",
-     .arity = -2,
-     .run = RunCommandDocs,
-     .group = "server",
-     .syntax = "[command ...]",
-     .summary = "What commands do, in words",
-     .flags = "loading stale"},
-    {.name = "command|help",
-     .arity = 2,
-     .run = RunHelp,
-     .group = "server",
-     .summary = "Prints this help",
-     .flags = "loading stale"},
-    {.name = "command|info",
-     .arity = -2,
-     .run = RunCommandInfo,
-     .group = "server",
-     .syntax = "[command ...]",
-     .summary = "Where commands have their keys, and what they touch",
-     .flags = "loading stale"},
-    {.name = "command|list",
-     .arity = 2,
-     .run = RunCommandList,
-     .group = "server",
-     .summary = "The names of all commands",
-     .flags = "loading stale"},
-    {.name = "config",
-     .arity = -2,
-     .group = "server",
-     .summary = "Shows the settings",
-     .has_subcommands = true},
-    {.name = "config|get",
-     .arity = -3,
-     .run = RunConfigGet,
-     .group = "server",
-     .syntax = "pattern [pattern ...]",
-     .summary = "The settings whose names match",
-     .flags = "admin noscript loading stale"},
-    {.name = "config|help",
-     .arity = 2,
-     .run = RunHelp,
-     .group = "server",
-     .summary = "Prints this help",
-     .flags = "loading stale"},
-    {.name = "debug",
-     .arity = -2,
-     .group = "server",
-     .summary = "Makes things fail, for tests",
-     .has_subcommands = true},
-    {.name = "debug|help",
-     .arity = 2,
-     .run = RunHelp,
-     .group = "server",
-     .summary = "Prints this help",
-     .flags = "loading stale"},
-    {.name = "debug|link",
-     .arity = -4,
-     .run = RunDebugLink,
-     .group = "server",
-     .syntax = "server DROP|DELAY milliseconds|CLEAR",
-     .summary = "Loses or delays what this server sends to another one",
-     .flags = "admin noscript loading stale"},
-    {.name = "del",
-     .arity = -2,
-     .run = RunDel,
-     .group = "generic",
-     .syntax = "key [key ...]",
-     .summary = "Deletes keys and says how many there were",
-     .flags = "write",
-     .first_key = 1,
-     .last_key = -1},
-    {.name = "echo",
-     .arity = 2,
-     .run = RunEcho,
-     .group = "connection",
-     .syntax = "message",
-     .summary = "Returns the message",
-     .flags = "loading stale fast"},
-    {.name = "exists",
-     .arity = -2,
-     .run = RunExists,
-     .group = "generic",
-     .syntax = "key [key ...]",
-     .summary = "How many of the keys exist",
-     .flags = "readonly fast",
-     .first_key = 1,
-     .last_key = -1},
-    {.name = "get",
-     .arity = 2,
-     .run = RunGet,
-     .group = "string",
-     .syntax = "key",
-     .summary = "The value of a key",
-     .flags = "readonly fast",
-     .first_key = 1,
-     .last_key = 1},
-    {.name = "hello",
-     .arity = -1,
-     .run = RunHello,
-     .group = "connection",
-     .syntax = "[2 [AUTH username password] [SETNAME name]]",
-     .summary = "Greets the server and chooses the protocol",
-     .flags = "noscript loading stale fast no_auth allow_busy"},
-    {.name = "incr",
-     .arity = 2,
-     .run = RunIncr,
-     .group = "string",
-     .syntax = "key",
-     .summary = "Adds one to the number in a key",
-     .flags = "write denyoom fast",
-     .first_key = 1,
-     .last_key = 1,
-     .only_in = Database::kStrong},
-    {.name = "info",
-     .arity = -1,
-     .run = RunInfo,
-     .group = "server",
-     .syntax = "[section ...]",
-     .summary = "Facts about the server",
-     .flags = "loading stale"},
-    {.name = "lissom",
-     .arity = -2,
-     .group = "cluster",
-     .summary = "Shows the cluster, and the versions of keys in DB 1",
-     .has_subcommands = true},
-    {.name = "lissom|backup",
-     .arity = -3,
-     .run = RunLissomBackup,
-     .group = "cluster",
-     .syntax = "name [milliseconds]",
-     .summary = "Has each server write its part of a backup, within an hour "
-                "unless a time is given",
-     .answer = "OK when all parts are complete",
-     .flags = "admin noscript loading stale"},
-    {.name = "lissom|del",
-     .arity = -3,
-     .run = RunLissomDel,
-     .group = "cluster",
-     .syntax = "key [CONTEXT context]",
-     .summary =
-         "Deletes the versions of a key in DB 1 that the context covers; "
-         "without a context, all that are known",
-     .answer = kContextAnswer,
-     .flags = "write",
-     .first_key = 2,
-     .last_key = 2,
-     .only_in = Database::kEventual},
-    {.name = "lissom|get",
-     .arity = 3,
-     .run = RunLissomGet,
-     .group = "cluster",
-     .syntax = "key",
-     .summary =
-         "All versions of a key in DB 1, and the context that covers them",
-     .answer =
-         "[\"context\", text, \"versions\", [value, ...]], with the newest "
-         "value first",
-     .flags = "readonly",
-     .first_key = 2,
-     .last_key = 2,
-     .only_in = Database::kEventual},
-    {.name = "lissom|help",
-     .arity = 2,
-     .run = RunHelp,
-     .group = "cluster",
-     .summary = "Prints this help",
-     .flags = "loading stale"},
-    {.name = "lissom|leave",
-     .arity = 3,
-     .run = RunLissomLeave,
-     .group = "cluster",
-     .syntax = "server",
-     .summary =
-         "Moves the data of a server to the others. Then it is no server "
-         "of the cluster any more, and ends",
-     .answer = kChangeAnswer,
-     .flags = "admin noscript loading stale"},
-    {.name = "lissom|level",
-     .arity = -2,
-     .run = RunLissomLevel,
-     .group = "cluster",
-     .syntax = "[R count] [W count] [STRICT]",
-     .summary = "How many copies must answer this connection's reads (R) and "
-                "writes (W) in DB 1: a number, ONE, ALL, LOCAL_QUORUM, "
-                "EACH_QUORUM or, if it is left out, "
-                "QUORUM; STRICT allows no stand-ins",
-     .answer = "OK; without arguments the present level, as arguments",
-     .flags = "noscript loading stale fast",
-     .only_in = Database::kEventual},
-    {.name = "lissom|owners",
-     .arity = 3,
-     .run = RunLissomOwners,
-     .group = "cluster",
-     .syntax = "key",
-     .summary = "Which servers keep a key",
-     .answer =
-         "[\"partition\", number, \"epoch\", number, \"owners\", [server, "
-         "...], \"next owners\", [server, ...]], where the next owners are "
-         "getting a copy",
-     .flags = "loading stale",
-     .first_key = 2,
-     .last_key = 2},
-    {.name = "lissom|replace",
-     .arity = 3,
-     .run = RunLissomReplace,
-     .group = "cluster",
-     .syntax = "server",
-     .summary = "Removes a server that is lost with its data. Others make new "
-                "copies from those that are left",
-     .answer = kChangeAnswer,
-     .flags = "admin noscript loading stale"},
-    {.name = "lissom|set",
-     .arity = -4,
-     .run = RunLissomSet,
-     .group = "cluster",
-     .syntax = "key value [CONTEXT context]",
-     .summary =
-         "Puts a value in place of the versions of a key in DB 1 that the "
-         "context covers; without a context, of all that are known",
-     .answer = kContextAnswer,
-     .flags = "write denyoom",
-     .first_key = 2,
-     .last_key = 2,
-     .only_in = Database::kEventual},
-    {.name = "lissom|status",
-     .arity = -2,
-     .run = RunLissomStatus,
-     .group = "cluster",
-     .summary = "The servers, what they keep, and whether the cluster answers "
-                "calls: as JSON, or with TEXT as lines",
-     .flags = "loading stale"},
-    {.name = "lissom|sweep",
-     .arity = -2,
-     .run = RunLissomSweep,
-     .group = "cluster",
-     .syntax = "[milliseconds]",
-     .summary = "Removes the records of deleted keys from all servers, and "
-                "waits for that; without a time, for an hour at most",
-     .answer = "OK, or an error that says what prevents it",
-     .flags = "admin noscript loading stale"},
-    {.name = "lissom|wait",
-     .arity = -2,
-     .run = RunLissomWait,
-     .group = "cluster",
-     .syntax = "[milliseconds]",
-     .summary = "Waits until no data have to move between servers, and all "
-                "servers are up; without a time, as long as for any command",
-     .answer = "OK, or an error that says what is left to do",
-     .flags = "noscript loading stale"},
-    {.name = "lissom|weight",
-     .arity = 4,
-     .run = RunLissomWeight,
-     .group = "cluster",
-     .syntax = "server weight",
-     .summary =
-         "Gives a server another share of the data: 2 is twice the usual "
-         "one, 0 is none",
-     .answer = kChangeAnswer,
-     .flags = "admin noscript loading stale"},
-    {.name = "ping",
-     .arity = -1,
-     .run = RunPing,
-     .group = "connection",
-     .syntax = "[message]",
-     .summary = "Returns PONG or the message",
-     .flags = "fast"},
-    {.name = "quit",
-     .arity = -1,
-     .run = RunQuit,
-     .group = "connection",
-     .summary = "Closes the connection",
-     .flags = "noscript loading stale fast no_auth allow_busy"},
-    {.name = "reset",
-     .arity = 1,
-     .run = RunReset,
-     .group = "connection",
-     .summary = "Makes the connection like a new one",
-     .flags = "noscript loading stale fast no_auth allow_busy"},
-    {.name = "select",
-     .arity = 2,
-     .run = RunSelect,
-     .group = "connection",
-     .syntax = "0|1",
-     .summary = "Chooses the database: 0 is strong, 1 is eventual",
-     .flags = "loading stale fast"},
-    {.name = "set",
-     .arity = -3,
-     .run = RunSet,
-     .group = "string",
-     .syntax = "key value [NX|XX]",
-     .summary =
-         "Sets the value of a key; with NX only if it is absent, with XX "
-         "only if it exists",
-     .flags = "write denyoom",
-     .first_key = 1,
-     .last_key = 1},
-    {.name = "setnx",
-     .arity = 3,
-     .run = RunSetNx,
-     .group = "string",
-     .syntax = "key value",
-     .summary = "Sets the value of a key if it is absent",
-     .flags = "write denyoom fast",
-     .first_key = 1,
-     .last_key = 1,
-     .only_in = Database::kStrong},
-    {.name = "unlink",
-     .arity = -2,
-     .run = RunDel,
-     .group = "generic",
-     .syntax = "key [key ...]",
-     .summary = "Deletes keys and says how many there were",
-     .flags = "write fast",
-     .first_key = 1,
-     .last_key = -1},
+// clang-format off
+constexpr RowsOfFile kFilesOfCommands[] = {
+    AccessCommands,
+    CommandCommands,
+    ConnectionCommands,
+    LevelCommands,
+    MapCommands,
+    ServerCommands,
+    VersionCommands,
 };
+// clang-format on
 
-using ByName = absl::flat_hash_map<std::string_view, const CommandInfo*>;
-
-ByName MakeByName() {
-  ByName by_name;
-  for (const CommandInfo& command : kCommands) by_name[command.name] = &command;
-  return by_name;
+CommandInfo RowOf(const commands::Command& command, std::string_view group) {
+  const commands::KeyPositions& keys = command.keys;
+  return {.name = command.name,
+          .arity = command.arity,
+          .group = group,
+          .syntax = command.syntax,
+          .summary = command.summary,
+          .flags = command.flags,
+          .first_key = keys.first,
+          .last_key = keys.first == 0 ? 0 : keys.last,
+          .key_step = keys.step,
+          .on_keys = &command};
 }
+
+void SetRights(CommandInfo& command) {
+  command.needs_user = !command.HasFlag("no_auth");
+  if (command.right.has_value()) return;
+  if (command.HasFlag("admin")) command.right = Right::kAdmin;
+  if (command.HasFlag("write")) command.right = Right::kWrite;
+  if (command.HasFlag("readonly")) command.right = Right::kRead;
+}
+
+// Immutable.
+class CommandTable {
+ public:
+  // It is never destroyed, because threads may use it while the program ends.
+  static const CommandTable& Get() {
+    static const auto* const kTable = new CommandTable();
+    return *kTable;
+  }
+
+  std::span<const CommandInfo> rows() const { return rows_; }
+  const CommandInfo* Find(std::string_view name) const {
+    const auto found = by_name_.find(name);
+    return found == by_name_.end() ? nullptr : found->second;
+  }
+
+ private:
+  CommandTable() {
+    for (const RowsOfFile rows_of_file : kFilesOfCommands) {
+      for (const CommandInfo& row : rows_of_file()) rows_.push_back(row);
+    }
+    for (const commands::Group& group : commands::AllGroups()) {
+      for (const commands::Command& command : group.commands) {
+        rows_.push_back(RowOf(command, group.name));
+        AddParent(command.name, group.name);
+      }
+    }
+    // A subcommand comes before a longer name that begins with its command's.
+    const auto is_before = [](char a, char b) {
+      return (a == '|' ? '\0' : a) < (b == '|' ? '\0' : b);
+    };
+    std::sort(rows_.begin(), rows_.end(),
+              [&](const CommandInfo& a, const CommandInfo& b) {
+                return std::lexicographical_compare(
+                    a.name.begin(), a.name.end(), b.name.begin(), b.name.end(),
+                    is_before);
+              });
+    for (CommandInfo& row : rows_) {
+      SetRights(row);
+      by_name_[row.name] = &row;
+    }
+  }
+
+  // If `name` is a subcommand whose command has no row, adds that and its HELP.
+  void AddParent(std::string_view name, std::string_view group) {
+    const std::string_view parent = name.substr(0, name.find('|'));
+    if (std::any_of(rows_.begin(), rows_.end(), [&](const CommandInfo& row) {
+          return row.name == parent;
+        })) {
+      return;
+    }
+    rows_.push_back({.name = parent,
+                     .arity = -2,
+                     .group = group,
+                     .summary = "Describes the value of a key",
+                     .has_subcommands = true});
+    rows_.push_back({.name = names_.emplace_back(std::string(parent) + "|help"),
+                     .arity = 2,
+                     .run = RunHelp,
+                     .group = group,
+                     .summary = "Prints this help",
+                     .flags = "loading stale"});
+  }
+
+  std::vector<CommandInfo> rows_;
+  std::deque<std::string> names_;  // That no file has.
+  absl::flat_hash_map<std::string_view, const CommandInfo*,
+                      std::hash<std::string_view>, std::equal_to<>>
+      by_name_;
+};
 
 }  // namespace
 
-std::span<const CommandInfo> AllCommands() { return kCommands; }
+bool CommandInfo::HasFlag(std::string_view flag) const {
+  for (std::string_view rest = flags; !rest.empty();) {
+    const std::string_view word = rest.substr(0, rest.find(' '));
+    if (word == flag) return true;
+    rest.remove_prefix(std::min(word.size() + 1, rest.size()));
+  }
+  return false;
+}
+
+std::span<const CommandInfo> AllCommands() {
+  return CommandTable::Get().rows();
+}
 
 const CommandInfo* FindCommand(std::string_view name) {
-  static const auto* const by_name = new ByName(MakeByName());
-  const auto found = by_name->find(name);
-  return found == by_name->end() ? nullptr : found->second;
+  return CommandTable::Get().Find(name);
 }
 
 std::vector<const CommandInfo*> SubcommandsOf(std::string_view name) {
   const std::string start = absl::StrCat(ToAbsl(name), "|");
   std::vector<const CommandInfo*> subcommands;
-  for (const CommandInfo& command : kCommands) {
+  for (const CommandInfo& command : AllCommands()) {
     if (command.name.starts_with(start)) subcommands.push_back(&command);
   }
   return subcommands;

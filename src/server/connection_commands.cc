@@ -42,8 +42,6 @@ std::string LineOf(const Session& session, const ServerFacts& server) {
       " resp=2\n");
 }
 
-}  // namespace
-
 void RunClientGetName(Invocation& call) {
   const std::string& name = call.session.name;
   name.empty() ? call.reply.Null() : call.reply.String(name);
@@ -176,6 +174,104 @@ void RunSelect(Invocation& call) {
     call.session.database = static_cast<cluster::Database>(*index);
     call.reply.Simple("OK");
   }
+}
+
+constexpr CommandInfo kConnectionCommands[] = {
+    {.name = "client",
+     .arity = -2,
+     .group = "connection",
+     .summary = "Shows and names connections",
+     .has_subcommands = true},
+    {.name = "client|getname",
+     .arity = 2,
+     .run = RunClientGetName,
+     .group = "connection",
+     .summary = "The name of this connection",
+     .flags = "noscript loading stale fast"},
+    {.name = "client|help",
+     .arity = 2,
+     .run = RunHelp,
+     .group = "connection",
+     .summary = "Prints this help",
+     .flags = "loading stale"},
+    {.name = "client|id",
+     .arity = 2,
+     .run = RunClientId,
+     .group = "connection",
+     .summary = "The number of this connection",
+     .flags = "noscript loading stale fast"},
+    {.name = "client|info",
+     .arity = 2,
+     .run = RunClientInfo,
+     .group = "connection",
+     .summary = "What is known of this connection",
+     .flags = "noscript loading stale"},
+    {.name = "client|list",
+     .arity = 2,
+     .run = RunClientList,
+     .group = "connection",
+     .summary = "What is known of all connections",
+     .flags = "admin noscript loading stale"},
+    {.name = "client|setinfo",
+     .arity = 4,
+     .run = RunClientSetInfo,
+     .group = "connection",
+     .syntax = "LIB-NAME|LIB-VER value",
+     .summary = "Accepts the name or the version of the client's library",
+     .flags = "noscript loading stale fast"},
+    {.name = "client|setname",
+     .arity = 3,
+     .run = RunClientSetName,
+     .group = "connection",
+     .syntax = "name",
+     .summary = "Names this connection",
+     .flags = "noscript loading stale fast"},
+    {.name = "echo",
+     .arity = 2,
+     .run = RunEcho,
+     .group = "connection",
+     .syntax = "message",
+     .summary = "Returns the message",
+     .flags = "loading stale fast"},
+    {.name = "hello",
+     .arity = -1,
+     .run = RunHello,
+     .group = "connection",
+     .syntax = "[2 [AUTH username password] [SETNAME name]]",
+     .summary = "Greets the server and chooses the protocol",
+     .flags = "noscript loading stale fast no_auth allow_busy"},
+    {.name = "ping",
+     .arity = -1,
+     .run = RunPing,
+     .group = "connection",
+     .syntax = "[message]",
+     .summary = "Returns PONG or the message",
+     .flags = "fast"},
+    {.name = "quit",
+     .arity = -1,
+     .run = RunQuit,
+     .group = "connection",
+     .summary = "Closes the connection",
+     .flags = "noscript loading stale fast no_auth allow_busy"},
+    {.name = "reset",
+     .arity = 1,
+     .run = RunReset,
+     .group = "connection",
+     .summary = "Makes the connection like a new one",
+     .flags = "noscript loading stale fast no_auth allow_busy"},
+    {.name = "select",
+     .arity = 2,
+     .run = RunSelect,
+     .group = "connection",
+     .syntax = "0|1",
+     .summary = "Chooses the database: 0 is strong, 1 is eventual",
+     .flags = "loading stale fast"},
+};
+
+}  // namespace
+
+std::span<const CommandInfo> ConnectionCommands() {
+  return kConnectionCommands;
 }
 
 }  // namespace lissom::server

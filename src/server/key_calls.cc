@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
-#include "util/check.h"
+#include "src/commands/replies.h"
 
 namespace lissom::server {
 namespace {
@@ -20,7 +20,48 @@ absl::string_view CauseOf(const absl::Status& status) {
   return cause;
 }
 
-std::string TextOf(const absl::Status& status) {
+class ListedCalls final : public KeyCalls {
+ public:
+  ListedCalls(std::vector<cluster::Command> calls, WriteResults write)
+      : calls_(std::move(calls)),
+        results_(calls_.size()),
+        write_(std::move(write)) {}
+
+  size_t size() const override { return calls_.size(); }
+  cluster::Command Make(size_t index) override {
+    return std::move(calls_[index]);
+  }
+  void Take(size_t index, CallResult result) override {
+    const size_t bytes =
+        result.ok() && result->value.has_value() ? result->value->size() : 0;
+    if (bytes_ > 0 && bytes_ + bytes > commands::kMaxCommandReplyBytes) {
+      constexpr absl::string_view kCause = "the replies exceed 120 MiB";
+      // The move in Make has not changed the kind.
+      results_[index] = calls_[index].only_reads()
+                            ? absl::FailedPreconditionError(kCause)
+                            : absl::UnknownError(kCause);
+      return;
+    }
+    bytes_ += bytes;
+    results_[index] = std::move(result);
+  }
+  void Write(resp::Writer& out) override { write_(results_, out); }
+
+ private:
+  std::vector<cluster::Command> calls_;
+  std::vector<CallResult> results_;
+  size_t bytes_ = 0;  // Of results_.
+  const WriteResults write_;
+};
+
+}  // namespace
+
+std::unique_ptr<KeyCalls> CallsOf(std::vector<cluster::Command> calls,
+                                  WriteResults write) {
+  return std::make_unique<ListedCalls>(std::move(calls), std::move(write));
+}
+
+std::string CallErrorText(const absl::Status& status) {
   switch (status.code()) {
     case absl::StatusCode::kInvalidArgument:
     case absl::StatusCode::kFailedPrecondition:
@@ -33,79 +74,20 @@ std::string TextOf(const absl::Status& status) {
   }
 }
 
-// Each value follows its name, so that people can read the reply and programs
-// can turn it into a map.
-void WriteVersions(const cluster::Reply& reply, resp::Writer& out) {
-  out.Array(4);
-  out.String("context");
-  out.String(reply.context);
-  out.String("versions");
-  out.Array(reply.values.size());
-  for (const std::string& value : reply.values) out.String(value);
-}
-
-void WriteContext(const cluster::Reply& reply, resp::Writer& out) {
-  out.Array(4);
-  out.String("context");
-  out.String(reply.context);
-  out.String("stand-in");
-  out.Integer(reply.has_fallback ? 1 : 0);
-}
-
-}  // namespace
-
-cluster::Command KeyCalls::Next() {
-  LISSOM_DCHECK(has_next());
-  const bool last = next_ + 1 == keys_.size();
-  cluster::Command command = last ? std::move(command_) : command_;
-  command.key = std::move(keys_[next_++]);
-  return command;
-}
-
-void KeyCalls::Take(absl::StatusOr<cluster::Reply> reply) {
-  ++finished_;
-  if (!reply.ok()) return TakeFailure(std::move(reply).status());
-  if (form_ == Form::kPresence) {
-    sum_ += reply->value.has_value() ? 1 : 0;
-    return;
-  }
-  sum_ += reply->number;
-  last_ = *std::move(reply);
-}
-
-void KeyCalls::TakeFailure(absl::Status status) {
+void CallFailures::Add(absl::Status status) {
   const bool unknown = absl::IsUnknown(status);
-  if (failure_.ok() || (unknown && unknown_ == 0)) failure_ = std::move(status);
+  if (first_.ok() || (unknown && unknown_ == 0)) first_ = std::move(status);
   ++(unknown ? unknown_ : failed_);
 }
 
-void KeyCalls::Write(resp::Writer& out) const {
-  LISSOM_DCHECK(complete());
-  if (!failure_.ok()) return out.Error(ErrorText());
-  switch (form_) {
-    case Form::kValue:
-      return last_.value.has_value() ? out.String(*last_.value) : out.Null();
-    case Form::kOk:
-      return sum_ != 0 ? out.Simple("OK") : out.Null();
-    case Form::kNumber:
-    case Form::kPresence:
-      return out.Integer(sum_);
-    case Form::kVersions:
-      return WriteVersions(last_, out);
-    case Form::kContext:
-      return WriteContext(last_, out);
-  }
-}
-
-std::string KeyCalls::ErrorText() const {
-  const size_t done = keys_.size() - failed_ - unknown_;
-  const bool wrote_nothing =
-      form_ == Form::kPresence || (done == 0 && unknown_ == 0);
-  if (keys_.size() == 1 || wrote_nothing) return TextOf(failure_);
+std::string CallFailures::ErrorText(size_t calls, bool only_reads) const {
+  const size_t done = calls - failed_ - unknown_;
+  const bool wrote_nothing = only_reads || (done == 0 && unknown_ == 0);
+  if (calls == 1 || wrote_nothing) return CallErrorText(first_);
   return absl::StrCat(
-      "UNKNOWN it may have been written: of ", keys_.size(),
+      "UNKNOWN it may have been written: of ", calls,
       " keys, the command was done for ", done, ", may have been done for ",
-      unknown_, ", and was not done for ", failed_, ": ", CauseOf(failure_));
+      unknown_, ", and was not done for ", failed_, ": ", CauseOf(first_));
 }
 
 }  // namespace lissom::server

@@ -4,12 +4,15 @@
 //   DEL a b  -->  delete a -> 1
 //                 delete b -> 0   -->  :1
 //
+// The connection orders these calls like those of any other command.
 // Threads: thread-compatible.
 #ifndef LISSOM_SRC_SERVER_KEY_CALLS_H_
 #define LISSOM_SRC_SERVER_KEY_CALLS_H_
 
 #include <cstddef>
-#include <cstdint>
+#include <functional>
+#include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -20,51 +23,45 @@
 
 namespace lissom::server {
 
+using CallResult = absl::StatusOr<cluster::Reply>;
+
 class KeyCalls {
  public:
-  enum class Form : uint8_t {
-    kValue,     // The value, or null.
-    kOk,        // OK, or null if it was not set.
-    kNumber,    // The sum of the numbers.
-    kPresence,  // How many keys have a value.
-    kVersions,  // All values of the key, and the context.
-    kContext,   // The new context, and whether a fallback took the write.
-  };
+  virtual ~KeyCalls() = default;
 
-  // Calls `command` once for each of `keys`, which replaces the command's own
-  // key. Requires: `keys` is not empty.
-  KeyCalls(cluster::Command command, std::vector<std::string> keys, Form form)
-      : command_(std::move(command)), keys_(std::move(keys)), form_(form) {}
+  virtual size_t size() const = 0;  // At least 1.
+  // Is called once for each index, in their order.
+  virtual cluster::Command Make(size_t index) = 0;
+  // Is called once for each index, in any order.
+  virtual void Take(size_t index, CallResult result) = 0;
+  // Writes the one reply, after the last Take.
+  virtual void Write(resp::Writer& out) = 0;
+};
 
-  // The calls may be made at the same time, but those on equal keys in order.
-  bool has_next() const { return next_ < keys_.size(); }
-  // Requires: has_next().
-  cluster::Command Next();
+// Returns KeyCalls that make `calls`, which are at least one, and pass their
+// results to `write`, in the same order. If the replies together exceed
+// commands::kMaxCommandReplyBytes, the later ones are replaced by errors.
+using WriteResults =
+    std::function<void(std::span<CallResult> results, resp::Writer& out)>;
+std::unique_ptr<KeyCalls> CallsOf(std::vector<cluster::Command> calls,
+                                  WriteResults write);
 
-  // Records the result of one of the calls.
-  void Take(absl::StatusOr<cluster::Reply> reply);
-  bool complete() const { return finished_ == keys_.size(); }
+// The error for a failed call. It says whether the call has written nothing
+// ("TRYAGAIN", "ERR") or may have written something ("UNKNOWN").
+std::string CallErrorText(const absl::Status& status);
 
-  // Writes the reply. If a call has failed, the reply is an error that says
-  // whether the command has written nothing ("TRYAGAIN", "ERR") or may have
-  // written something ("UNKNOWN"). Requires: complete().
-  void Write(resp::Writer& out) const;
+// CallFailures words the error of a command whose calls have not all succeeded.
+class CallFailures {
+ public:
+  void Add(absl::Status status);
+  bool empty() const { return first_.ok(); }
+  // `calls` is the number of all calls. Requires: !empty().
+  std::string ErrorText(size_t calls, bool only_reads) const;
 
  private:
-  void TakeFailure(absl::Status status);
-  std::string ErrorText() const;
-
-  cluster::Command command_;
-  std::vector<std::string> keys_;
-  Form form_;
-  size_t next_ = 0;
-  size_t finished_ = 0;
-
-  cluster::Reply last_;  // Not kept for kPresence: values may be large.
-  int64_t sum_ = 0;
-  absl::Status failure_;  // The first one, but kUnknown takes precedence.
-  size_t failed_ = 0;     // Calls that certainly did nothing.
-  size_t unknown_ = 0;    // Calls that may have written.
+  absl::Status first_;  // But kUnknown takes precedence.
+  size_t failed_ = 0;   // Calls that certainly did nothing.
+  size_t unknown_ = 0;  // Calls that may have written.
 };
 
 }  // namespace lissom::server

@@ -1,6 +1,6 @@
-// Commands on keys. Each becomes one call for each key (KeyCalls).
+// Commands on the versions of a key in the eventual database.
 #include <cstddef>
-#include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -8,65 +8,51 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
-#include "absl/strings/str_cat.h"
 #include "src/cluster/calls/command.h"
 #include "src/server/command_functions.h"
-#include "util/strings.h"
+#include "src/server/plain_calls.h"
 
 namespace lissom::server {
 namespace {
 
-using cluster::Command;
-using cluster::Database;
-using Form = KeyCalls::Form;
-
-// Options of Redis's SET that are not built yet. They are refused, because to
-// ignore them would change what the command does.
-constexpr std::string_view kMissingSetOptions[] = {"GET",  "EX",   "PX",
-                                                   "EXAT", "PXAT", "KEEPTTL"};
-
-// A command for the database that the client has selected.
-Command NewCommand(const Invocation& call, Command::Kind kind) {
-  Command command;
-  command.kind = kind;
-  command.database = call.session.database;
-  if (command.database == Database::kStrong) return command;
-  command.level = call.session.level;
-  command.time_ms =
-      static_cast<uint64_t>(absl::ToUnixMillis(call.server.clock->Now()));
-  return command;
+// Each value follows its name, so that people can read the reply and programs
+// can turn it into a map.
+void WriteVersions(const cluster::Reply& reply, resp::Writer& out) {
+  out.Array(4);
+  out.String("context");
+  out.String(reply.context);
+  out.String("versions");
+  out.Array(reply.values.size());
+  for (const std::string& value : reply.values) out.String(value);
 }
 
-// Answers with the calls of `command` for all keys among the arguments, or with
-// an error if one of them or the value is too large.
-void CallForKeys(Invocation& call, Command command, Form form) {
-  const auto first = static_cast<size_t>(call.info.first_key);
-  const size_t end = call.info.last_key < 0
-                         ? call.arguments.size()
-                         : static_cast<size_t>(call.info.last_key) + 1;
-  std::vector<std::string> keys;
-  for (size_t i = first; i < end; ++i) {
-    command.key = std::move(call.arguments[i]);
-    const absl::Status status = cluster::CheckSize(command);
-    if (!status.ok()) {
-      return call.reply.Error(absl::StrCat("ERR ", status.message()));
-    }
-    keys.push_back(std::move(command.key));
-  }
-  call.answer.calls.emplace(std::move(command), std::move(keys), form);
+void WriteContext(const cluster::Reply& reply, resp::Writer& out) {
+  out.Array(4);
+  out.String("context");
+  out.String(reply.context);
+  out.String("stand-in");
+  out.Integer(reply.has_fallback ? 1 : 0);
 }
 
-// Handles commands of the form "SET key value ...".
-void CallSet(Invocation& call, Command::Condition condition, Form form) {
-  Command command = NewCommand(call, Command::Kind::kSet);
-  command.condition = condition;
-  command.value = std::move(call.arguments[2]);
-  CallForKeys(call, std::move(command), form);
+// Answers with one call for the key, which is the third argument.
+void CallForVersions(Invocation& call, cluster::Command command) {
+  command.key = std::move(call.arguments[2]);
+  const absl::Status size = cluster::CheckSize(command);
+  if (!size.ok()) return call.reply.Error(CallErrorText(size));
+  const auto write = command.all_versions ? WriteVersions : WriteContext;
+  std::vector<cluster::Command> calls;
+  calls.push_back(std::move(command));
+  call.answer.calls =
+      CallsOf(std::move(calls),
+              [write](std::span<CallResult> results, resp::Writer& out) {
+                results[0].ok() ? write(*results[0], out)
+                                : out.Error(CallErrorText(results[0].status()));
+              });
 }
 
 // Handles LISSOM SET and LISSOM DEL, where "[CONTEXT context]" may follow the
 // required arguments.
-void CallWithContext(Invocation& call, Command command) {
+void CallWithContext(Invocation& call, cluster::Command command) {
   std::vector<std::string>& arguments = call.arguments;
   const auto required = static_cast<size_t>(-call.info.arity);
   if (arguments.size() == required + 2 &&
@@ -75,73 +61,78 @@ void CallWithContext(Invocation& call, Command command) {
   } else if (arguments.size() != required) {
     return call.reply.Error("ERR syntax error");
   }
-  CallForKeys(call, std::move(command), Form::kContext);
-}
-
-}  // namespace
-
-void RunDel(Invocation& call) {
-  CallForKeys(call, NewCommand(call, Command::Kind::kDelete), Form::kNumber);
-}
-
-void RunExists(Invocation& call) {
-  CallForKeys(call, NewCommand(call, Command::Kind::kGet), Form::kPresence);
-}
-
-void RunGet(Invocation& call) {
-  CallForKeys(call, NewCommand(call, Command::Kind::kGet), Form::kValue);
-}
-
-void RunIncr(Invocation& call) {
-  CallForKeys(call, NewCommand(call, Command::Kind::kIncrement), Form::kNumber);
+  CallForVersions(call, std::move(command));
 }
 
 void RunLissomDel(Invocation& call) {
-  CallWithContext(call, NewCommand(call, Command::Kind::kDelete));
+  CallWithContext(call, NewCall(cluster::Command::Kind::kDelete, call.server,
+                                call.session));
 }
 
 void RunLissomGet(Invocation& call) {
-  Command command = NewCommand(call, Command::Kind::kGet);
+  cluster::Command command =
+      NewCall(cluster::Command::Kind::kGet, call.server, call.session);
   command.all_versions = true;
-  CallForKeys(call, std::move(command), Form::kVersions);
+  CallForVersions(call, std::move(command));
 }
 
 void RunLissomSet(Invocation& call) {
-  Command command = NewCommand(call, Command::Kind::kSet);
+  cluster::Command command =
+      NewCall(cluster::Command::Kind::kSet, call.server, call.session);
   command.value = std::move(call.arguments[3]);
   CallWithContext(call, std::move(command));
 }
 
-void RunSet(Invocation& call) {
-  auto condition = Command::Condition::kNone;
-  for (size_t i = 3; i < call.arguments.size(); ++i) {
-    const std::string& option = call.arguments[i];
-    for (const std::string_view missing : kMissingSetOptions) {
-      if (absl::EqualsIgnoreCase(option, ToAbsl(missing))) {
-        return call.reply.Error(absl::StrCat("ERR SET with ", ToAbsl(missing),
-                                             " is not built yet"));
-      }
-    }
-    const auto wanted =
-        absl::EqualsIgnoreCase(option, "NX")   ? Command::Condition::kIfAbsent
-        : absl::EqualsIgnoreCase(option, "XX") ? Command::Condition::kIfPresent
-                                               : Command::Condition::kNone;
-    if (wanted == Command::Condition::kNone ||
-        (condition != Command::Condition::kNone && condition != wanted)) {
-      return call.reply.Error("ERR syntax error");
-    }
-    condition = wanted;
-  }
-  if (condition != Command::Condition::kNone &&
-      call.session.database == Database::kEventual) {
-    return call.reply.Error(
-        WrongDatabaseError("SET with NX or XX", Database::kStrong));
-  }
-  CallSet(call, condition, Form::kOk);
-}
+// Describes the reply of LISSOM SET and LISSOM DEL.
+constexpr std::string_view kContextAnswer =
+    "[\"context\", text, \"stand-in\", 1 or 0], where 1 means that another "
+    "server has taken the write for an owner that was not reached";
 
-void RunSetNx(Invocation& call) {
-  CallSet(call, Command::Condition::kIfAbsent, Form::kNumber);
-}
+constexpr CommandInfo kVersionCommands[] = {
+    {.name = "lissom|del",
+     .arity = -3,
+     .run = RunLissomDel,
+     .group = "cluster",
+     .syntax = "key [CONTEXT context]",
+     .summary =
+         "Deletes the versions of a key in DB 1 that the context covers; "
+         "without a context, all that are known",
+     .answer = kContextAnswer,
+     .flags = "write",
+     .first_key = 2,
+     .last_key = 2,
+     .only_in = cluster::Database::kEventual},
+    {.name = "lissom|get",
+     .arity = 3,
+     .run = RunLissomGet,
+     .group = "cluster",
+     .syntax = "key",
+     .summary =
+         "All versions of a key in DB 1, and the context that covers them",
+     .answer =
+         "[\"context\", text, \"versions\", [value, ...]], with the newest "
+         "value first",
+     .flags = "readonly",
+     .first_key = 2,
+     .last_key = 2,
+     .only_in = cluster::Database::kEventual},
+    {.name = "lissom|set",
+     .arity = -4,
+     .run = RunLissomSet,
+     .group = "cluster",
+     .syntax = "key value [CONTEXT context]",
+     .summary =
+         "Puts a value in place of the versions of a key in DB 1 that the "
+         "context covers; without a context, of all that are known",
+     .answer = kContextAnswer,
+     .flags = "write denyoom",
+     .first_key = 2,
+     .last_key = 2,
+     .only_in = cluster::Database::kEventual},
+};
+
+}  // namespace
+
+std::span<const CommandInfo> VersionCommands() { return kVersionCommands; }
 
 }  // namespace lissom::server

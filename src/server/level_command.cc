@@ -83,8 +83,6 @@ void WriteLevel(const Level& level, resp::Writer& reply) {
   if (level.strict) reply.String("STRICT");
 }
 
-}  // namespace
-
 void RunLissomLevel(Invocation& call) {
   if (call.arguments.size() == 2) {
     return WriteLevel(call.session.level, call.reply);
@@ -97,5 +95,24 @@ void RunLissomLevel(Invocation& call) {
   call.session.level = *level;
   call.reply.Simple("OK");
 }
+
+constexpr CommandInfo kLevelCommands[] = {
+    {.name = "lissom|level",
+     .arity = -2,
+     .run = RunLissomLevel,
+     .group = "cluster",
+     .syntax = "[R count] [W count] [STRICT]",
+     .summary = "How many copies must answer this connection's reads (R) and "
+                "writes (W) in DB 1: a number, ONE, ALL, LOCAL_QUORUM, "
+                "EACH_QUORUM or, if it is left out, "
+                "QUORUM; STRICT allows no stand-ins",
+     .answer = "OK; without arguments the present level, as arguments",
+     .flags = "noscript loading stale fast",
+     .only_in = cluster::Database::kEventual},
+};
+
+}  // namespace
+
+std::span<const CommandInfo> LevelCommands() { return kLevelCommands; }
 
 }  // namespace lissom::server

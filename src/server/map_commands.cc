@@ -154,8 +154,6 @@ void WriteNumbers(const std::vector<ServerNumber>& numbers,
   for (const ServerNumber number : numbers) reply.Integer(number);
 }
 
-}  // namespace
-
 void RunLissomBackup(Invocation& call) {
   constexpr int64_t kMaxMillis = 86'400'000;
   if (call.arguments.size() > 4) return call.reply.Error("ERR syntax error");
@@ -245,5 +243,103 @@ void RunLissomWeight(Invocation& call) {
                      .server = *server,
                      .weight = *weight});
 }
+
+// Describes the reply of the commands that change the map.
+constexpr std::string_view kChangeAnswer =
+    "a sentence that says how many copies will be made";
+
+constexpr CommandInfo kMapCommands[] = {
+    {.name = "lissom",
+     .arity = -2,
+     .group = "cluster",
+     .summary = "Shows the cluster, and the versions of keys in DB 1",
+     .has_subcommands = true},
+    {.name = "lissom|backup",
+     .arity = -3,
+     .run = RunLissomBackup,
+     .group = "cluster",
+     .syntax = "name [milliseconds]",
+     .summary = "Has each server write its part of a backup, within an hour "
+                "unless a time is given",
+     .answer = "OK when all parts are complete",
+     .flags = "admin noscript loading stale"},
+    {.name = "lissom|help",
+     .arity = 2,
+     .run = RunHelp,
+     .group = "cluster",
+     .summary = "Prints this help",
+     .flags = "loading stale"},
+    {.name = "lissom|leave",
+     .arity = 3,
+     .run = RunLissomLeave,
+     .group = "cluster",
+     .syntax = "server",
+     .summary =
+         "Moves the data of a server to the others. Then it is no server "
+         "of the cluster any more, and ends",
+     .answer = kChangeAnswer,
+     .flags = "admin noscript loading stale"},
+    {.name = "lissom|owners",
+     .arity = 3,
+     .run = RunLissomOwners,
+     .group = "cluster",
+     .syntax = "key",
+     .summary = "Which servers keep a key",
+     .answer =
+         "[\"partition\", number, \"epoch\", number, \"owners\", [server, "
+         "...], \"next owners\", [server, ...]], where the next owners are "
+         "getting a copy",
+     .flags = "loading stale",
+     .first_key = 2,
+     .last_key = 2},
+    {.name = "lissom|replace",
+     .arity = 3,
+     .run = RunLissomReplace,
+     .group = "cluster",
+     .syntax = "server",
+     .summary = "Removes a server that is lost with its data. Others make new "
+                "copies from those that are left",
+     .answer = kChangeAnswer,
+     .flags = "admin noscript loading stale"},
+    {.name = "lissom|status",
+     .arity = -2,
+     .run = RunLissomStatus,
+     .group = "cluster",
+     .summary = "The servers, what they keep, and whether the cluster answers "
+                "calls: as JSON, or with TEXT as lines",
+     .flags = "loading stale"},
+    {.name = "lissom|sweep",
+     .arity = -2,
+     .run = RunLissomSweep,
+     .group = "cluster",
+     .syntax = "[milliseconds]",
+     .summary = "Removes the records of deleted keys from all servers, and "
+                "waits for that; without a time, for an hour at most",
+     .answer = "OK, or an error that says what prevents it",
+     .flags = "admin noscript loading stale"},
+    {.name = "lissom|wait",
+     .arity = -2,
+     .run = RunLissomWait,
+     .group = "cluster",
+     .syntax = "[milliseconds]",
+     .summary = "Waits until no data have to move between servers, and all "
+                "servers are up; without a time, as long as for any command",
+     .answer = "OK, or an error that says what is left to do",
+     .flags = "noscript loading stale"},
+    {.name = "lissom|weight",
+     .arity = 4,
+     .run = RunLissomWeight,
+     .group = "cluster",
+     .syntax = "server weight",
+     .summary =
+         "Gives a server another share of the data: 2 is twice the usual "
+         "one, 0 is none",
+     .answer = kChangeAnswer,
+     .flags = "admin noscript loading stale"},
+};
+
+}  // namespace
+
+std::span<const CommandInfo> MapCommands() { return kMapCommands; }
 
 }  // namespace lissom::server

@@ -137,8 +137,6 @@ bool IsWantedSection(std::string_view name,
                      });
 }
 
-}  // namespace
-
 void RunConfigGet(Invocation& call) {
   Settings settings;
   for (auto& [name, value] : SettingsOf(call.server)) {
@@ -196,5 +194,55 @@ void RunInfo(Invocation& call) {
   }
   call.reply.String(text);
 }
+
+constexpr CommandInfo kServerCommands[] = {
+    {.name = "config",
+     .arity = -2,
+     .group = "server",
+     .summary = "Shows the settings",
+     .has_subcommands = true},
+    {.name = "config|get",
+     .arity = -3,
+     .run = RunConfigGet,
+     .group = "server",
+     .syntax = "pattern [pattern ...]",
+     .summary = "The settings whose names match",
+     .flags = "admin noscript loading stale"},
+    {.name = "config|help",
+     .arity = 2,
+     .run = RunHelp,
+     .group = "server",
+     .summary = "Prints this help",
+     .flags = "loading stale"},
+    {.name = "debug",
+     .arity = -2,
+     .group = "server",
+     .summary = "Makes things fail, for tests",
+     .has_subcommands = true},
+    {.name = "debug|help",
+     .arity = 2,
+     .run = RunHelp,
+     .group = "server",
+     .summary = "Prints this help",
+     .flags = "loading stale"},
+    {.name = "debug|link",
+     .arity = -4,
+     .run = RunDebugLink,
+     .group = "server",
+     .syntax = "server DROP|DELAY milliseconds|CLEAR",
+     .summary = "Loses or delays what this server sends to another one",
+     .flags = "admin noscript loading stale"},
+    {.name = "info",
+     .arity = -1,
+     .run = RunInfo,
+     .group = "server",
+     .syntax = "[section ...]",
+     .summary = "Facts about the server",
+     .flags = "loading stale"},
+};
+
+}  // namespace
+
+std::span<const CommandInfo> ServerCommands() { return kServerCommands; }
 
 }  // namespace lissom::server

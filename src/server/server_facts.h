@@ -19,6 +19,7 @@
 #include "src/cluster/wire/message.h"
 #include "src/server/command_stats.h"
 #include "src/server/link_faults.h"
+#include "src/server/slow_commands.h"
 #include "src/server/users.h"
 
 namespace lissom::server {
@@ -75,11 +76,15 @@ struct ServerFacts {
   std::function<void(absl::Duration timeout, std::function<void(absl::Status)>)>
       sweep = nullptr;
 
+  // The ClientPort sets these three. They may be called after it is gone.
+  // Whether the cluster has the second feature level.
+  std::function<bool()> has_second_level = [] { return true; };
   // For late replies. It has the contract of cluster::Node::Call.
   std::function<void(cluster::Command, absl::Duration timeout,
                      std::function<void(absl::StatusOr<cluster::Reply>)>)>
       call = nullptr;
-  // Runs the task soon in a thread that may compute for a while.
+  // Runs the task soon in a thread that may compute for a while. Tasks run
+  // one at a time, and are dropped when the server stops.
   std::function<void(std::function<void()> task)> compute = nullptr;
 
   // The flags of these names.
@@ -88,6 +93,8 @@ struct ServerFacts {
   bool split_transactions = false;
   bool order_by_connection = false;
   size_t client_buffer = size_t{256} << 20;
+
+  std::shared_ptr<SlowCommands> slow_commands = nullptr;  // May be null.
 };
 
 }  // namespace lissom::server

@@ -23,6 +23,8 @@ inline int SwapEventual(int number, int eventual_db) {
   return number == eventual_db ? 1 : number == 1 ? eventual_db : number;
 }
 
+class CommandQueue;
+
 struct Session {
   uint64_t id = 0;            // From 1; never used again.
   std::string address;        // HOST:PORT of the client.
@@ -35,6 +37,7 @@ struct Session {
   int wrong_passwords = 0;
   resp::Protocol protocol = resp::Protocol::kResp2;  // HELLO.
   bool any_replica = false;                          // READONLY.
+  std::shared_ptr<CommandQueue> queue = nullptr;     // MULTI.
 };
 
 // Threads: thread-compatible.
