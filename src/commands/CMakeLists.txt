@@ -1,5 +1,5 @@
 # What Redis's commands do to the value of a key.
 lissom_library(commands
   SRCS command.cc replies.cc request.cc string.cc
-  COLD bits.cc glob.cc key.cc
+  COLD bits.cc glob.cc key.cc lcs.cc
   DEPS lissom::cluster_record lissom::resp absl::flat_hash_map absl::inlined_vector absl::strings)

@@ -39,6 +39,8 @@ struct KeyPositions {
   int count_at = 0;
 };
 
+inline constexpr KeyPositions kAllAreKeys = {.first = 1, .last = -1};
+
 // What a server does with a command that names different keys.
 enum class Split : uint8_t {
   // It is refused, unless it has `read_keys`: a write is atomic for one key.

@@ -34,7 +34,9 @@ bool IsWord(std::string_view argument, std::string_view word);
 bool CheckType(Key& key, ValueType type, Writer& out);
 // Whether a value may have this size.
 bool CheckValueSize(uint64_t bytes, Writer& out);
+// `name` is that of the command, in any case.
 void WriteWrongArity(std::string_view name, Writer& out);
+void WriteInvalidExpiry(std::string_view name, Writer& out);
 
 std::optional<int64_t> ReadInteger(std::string_view argument, Writer& out,
                                    std::string_view error = kNotAnInteger);
@@ -44,6 +46,11 @@ std::optional<double> ParseDouble(std::string_view text);
 std::optional<long double> ParseLongDouble(std::string_view text);
 // As INCRBYFLOAT stores it: without an exponent, and with up to 17 decimals.
 std::string FormatLongDouble(long double number);
+
+// A negative index counts from the end. The result is at least 0.
+inline int64_t IndexInString(int64_t index, int64_t size) {
+  return index >= 0 ? index : index < -size ? 0 : size + index;
+}
 
 // "string", "list", "set", "zset" or "hash".
 std::string_view NameOf(ValueType type);
