@@ -9,6 +9,7 @@
 #include "lissom/status.h"
 #include "src/cluster/backup/backup_part.h"
 #include "src/cluster/node/relocation.h"
+#include "src/commands/request.h"
 #include "src/member/alarms.h"
 #include "src/member/disk_use.h"
 #include "src/member/lone_directory.h"
@@ -160,6 +161,7 @@ absl::Status Member::OpenNode(std::optional<cluster::JoinOptions> rejoins) {
       .file_system = options_.db.file_system};
   node.contacts = options_.servers;
   if (!options_.join.empty()) node.contacts.push_back(options_.join);
+  node.run_request = commands::RunRequest;
   node.keep_level = options_.keep_level;
   node.rack = options_.rack;
   node.data_center = options_.data_center;

@@ -63,6 +63,8 @@ class Member final {
   // kCancelled, and a later Close returns the same status.
   absl::Status Close();
 
+  cluster::KeyAccess& keys() { return node_->keys(); }
+
   // As cluster::Node::Call: calls `done` once, in this thread or another.
   // `done` must not block.
   void Call(cluster::Command command, absl::Duration timeout, Done done) {

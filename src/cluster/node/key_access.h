@@ -13,7 +13,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -35,18 +34,15 @@ struct TaggedCall {
   CallTag tag;
   Command command;
   absl::Duration timeout;
-  // KeyAccess::Mode::alone, if the call must take effect after the earlier ones
-  // of its stream that had the same number here. 0: it may overtake them.
-  uint64_t alone = 0;
+  // Set it only after KeyAccess::Mode::alone was true. The call then takes
+  // effect after the earlier ones of its stream that have it set, too. That
+  // still holds when other servers have joined, but such calls are slow then.
+  bool alone = false;
 };
 
 struct TaggedResult {
   CallTag tag;
   absl::StatusOr<Reply> reply;  // With the errors of Node::Call.
-  // Not null: the server is no longer alone under the call's number. This is
-  // the command, which has not run, and `reply` is to be ignored. The later
-  // calls of the stream with that number come back in the same way, in order.
-  std::unique_ptr<Command> returned = nullptr;
 };
 
 class ResultSink {
@@ -61,9 +57,8 @@ class KeyAccess {
   struct Mode {
     bool has_second_level = false;
     bool is_only_server = false;  // The map has no other one.
-    // Not 0: it is the only server, is ready, and keeps the order of streams.
-    // The number is never used again once that has ended.
-    uint64_t alone = 0;
+    // It is the only server, is ready, and can keep the order of streams.
+    bool alone = false;
   };
 
   virtual ~KeyAccess() = default;

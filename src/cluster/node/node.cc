@@ -14,10 +14,12 @@
 namespace lissom::cluster {
 namespace {
 
-size_t WorkerCount(size_t wanted) {
+// One worker keeps the order of a connection's commands without a wait between
+// them, which a server that is alone promises. `map` may be null.
+size_t WorkerCount(size_t wanted, const Map* map) {
   if (wanted != 0) return wanted;
-  return std::clamp(size_t{2} * std::thread::hardware_concurrency(), size_t{4},
-                    size_t{32});
+  if (map != nullptr && HasOneServer(*map)) return 1;
+  return std::clamp<size_t>(std::thread::hardware_concurrency(), 1, 32);
 }
 
 // Empty: the cluster has settled. Costs milliseconds in a large cluster.
@@ -37,10 +39,7 @@ std::string WhatIsLeft(const Map& map) {
 }  // namespace
 
 Node::Node(NodeOptions options, DB& db)
-    : options_([&] {
-        options.workers = WorkerCount(options.workers);
-        return std::move(options);
-      }()),
+    : options_(std::move(options)),
       db_(db),
       controller_({.options = options_,
                    .db = db,
@@ -67,6 +66,7 @@ Node::~Node() {
 absl::StatusOr<std::unique_ptr<Node>> Node::Open(NodeOptions options, DB& db) {
   std::unique_ptr<Node> node(new Node(std::move(options), db));
   LISSOM_RETURN_IF_ERROR(node->controller_.Open());
+  node->worker_count_ = WorkerCount(node->options_.workers, node->map().get());
   LISSOM_ASSIGN_OR_RETURN(
       node->numbers_,
       Numbers::Open(db, static_cast<uint64_t>(
@@ -150,6 +150,7 @@ void Node::RunBackupTask(std::function<void()> task) {
 
 absl::Status Node::StartWorkers(const std::shared_ptr<const Map>& map,
                                 ServerNumber self) {
+  keys_.Adopt(*map, worker_count_);
   return workers_.Start(
       {.db = db_,
        .numbers = *numbers_,
@@ -161,7 +162,7 @@ absl::Status Node::StartWorkers(const std::shared_ptr<const Map>& map,
        .self = self,
        .sync = options_.sync_every_write,
        .hash_seed = map->cluster,
-       .workers = options_.workers,
+       .workers = worker_count_,
        .on_caught_up =
            [this](CaughtUp caught_up) {
              controller_.NoteOwnCaughtUp(std::move(caught_up));
@@ -171,10 +172,12 @@ absl::Status Node::StartWorkers(const std::shared_ptr<const Map>& map,
              controller_.NoteNewerMap(newer.server, newer.version);
            },
        .vitals = &controller_.vitals(),
-       .ledger = ledger_});
+       .ledger = ledger_,
+       .run_request = options_.run_request});
 }
 
 void Node::AdoptMap(const std::shared_ptr<const Map>& map) {
+  keys_.Adopt(*map, worker_count_);
   workers_.Adopt(map);
 }
 

@@ -42,6 +42,8 @@
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map.h"
 #include "src/cluster/node/controller.h"
+#include "src/cluster/node/key_access.h"
+#include "src/cluster/node/node_keys.h"
 #include "src/cluster/node/node_options.h"
 #include "src/cluster/node/range_compactor.h"
 #include "src/cluster/node/transport.h"
@@ -86,6 +88,8 @@ class Node final : public Receiver, private Controller::Workers {
   // kCancelled: stopped before the call began. Or it is failure().
   void Call(Command command, absl::Duration timeout, Done done);
 
+  KeyAccess& keys() { return keys_; }  // For many calls at once.
+
   // Waits until calls can succeed. kUnavailable: they cannot after `timeout`,
   // and why. kCancelled: stopped meanwhile. Or it is failure(), at once.
   absl::Status AwaitReady(absl::Duration timeout);
@@ -123,7 +127,7 @@ class Node final : public Receiver, private Controller::Workers {
   // none yet. If `cluster` is 0 in the map, the cluster does not exist yet.
   std::shared_ptr<const Map> map() const;
   ServerNumber self() const;  // 0: it joins a cluster, and has no number yet.
-  size_t workers() const { return options_.workers; }
+  size_t workers() const { return worker_count_; }
   // Whether calls can succeed.
   bool ready() const { return controller_.ready(); }
   // Whether it is ready, and has got the writes that it missed before its start
@@ -196,7 +200,9 @@ class Node final : public Receiver, private Controller::Workers {
   const std::shared_ptr<SweepLedger> ledger_ = std::make_shared<SweepLedger>();
   RangeCompactor compactor_{db_, *options_.log};
   Controller controller_;
-  WorkerThreads workers_;  // Other threads use them only after ready().
+  WorkerThreads workers_;    // Other threads use them only after ready().
+  size_t worker_count_ = 0;  // Open sets it.
+  NodeKeys keys_{db_, controller_, workers_};
 
   // Never call the controller under mu_: it calls Wake under its own lock.
   mutable Mutex mu_;

@@ -22,15 +22,21 @@ bool IsDiskFull(const absl::Status& error) {
 void Vitals::Gauge::NoteTurn(std::span<const Event> events, absl::Duration busy,
                              const WorkerHealth& health, uint64_t conflicts) {
   MutexLock lock(mu_);
-  for (const Event& event : events) {
-    const size_t partition = event.message.partition;
-    if (partition >= events_.size()) events_.resize(partition + 1);
-    ++events_[partition];
-  }
+  for (const Event& event : events) Count(event.message.partition);
   busy_ += busy;
   health_ = health;
   conflicts_ += conflicts;
   has_failed_ = false;
+}
+
+void Vitals::Gauge::NoteCalls(std::span<const PartitionNumber> partitions) {
+  MutexLock lock(mu_);
+  for (const PartitionNumber partition : partitions) Count(partition);
+}
+
+void Vitals::Gauge::Count(size_t partition) {
+  if (partition >= events_.size()) events_.resize(partition + 1);
+  ++events_[partition];
 }
 
 void Vitals::Gauge::NoteFailure(bool is_disk_full) {

@@ -37,11 +37,15 @@ class Vitals {
     // The worker has committed a turn, which took the time `busy`.
     void NoteTurn(std::span<const Event> events, absl::Duration busy,
                   const WorkerHealth& health, uint64_t conflicts);
+    // The turn has also run calls on these partitions.
+    void NoteCalls(std::span<const PartitionNumber> partitions);
     // There is no worker until the next turn, because a write has failed.
     void NoteFailure(bool is_disk_full);
 
    private:
     friend class Vitals;
+
+    void Count(size_t partition) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
     mutable Mutex mu_;
     // These two are since the last sample.

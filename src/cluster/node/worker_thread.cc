@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/cluster/calls/command.h"
 #include "src/cluster/calls/eventual_command.h"
+#include "src/cluster/map/hash_slot.h"
 #include "src/cluster/node/copy_of.h"
 #include "src/cluster/store/db_store.h"
 #include "src/cluster/wire/body_size.h"
@@ -37,6 +38,10 @@ size_t BytesOf(const Message& message) {
 absl::Status NoWritesError(const absl::Status& cause) {
   return absl::UnavailableError(
       absl::StrCat("the server's database takes no writes: ", cause.message()));
+}
+
+absl::Status TooMuchToDoError() {
+  return absl::UnavailableError("the server has too much to do");
 }
 
 // What `done` throws must not keep other callers waiting.
@@ -91,6 +96,7 @@ void WorkerThread::AwaitRetired(absl::Duration end) {
 void WorkerThread::NoteRetired() {
   MutexLock lock(mu_);
   has_retired_ =
+      batches_.empty() && ordered_.idle() &&
       std::none_of(inbox_.begin(), inbox_.end(),
                    [](const Item& item) { return item.done != nullptr; });
   retired_.SignalAll();
@@ -105,29 +111,93 @@ void WorkerThread::Interrupt(const absl::Status& why) {
 
 // --- What comes in -----------------------------------------------------------
 
-void WorkerThread::Call(PartitionNumber partition, Command command,
-                        absl::Duration timeout, Done done) {
-  Item item = {
+WorkerThread::Item WorkerThread::ItemOf(PartitionNumber partition,
+                                        Command command, absl::Duration timeout,
+                                        Done done) {
+  return {
       .event = {.from = 0,
                 .message = {.partition = partition,
                             .call = {},
                             .body = ClientCall{.command = std::move(command),
                                                .timeout = timeout}}},
       .done = std::move(done)};
+}
+
+absl::Status WorkerThread::Accept(Item* call) {
+  Message& message = call->event.message;
+  message.call.number = ++calls_;
+  if (stopped_ || retires_) return CopyForThread(ending_);
+  if (!failure_.ok() && !CanReadHere(message) &&
+      !HasOtherCopy(message.partition)) {
+    return NoWritesError(failure_);
+  }
+  return Add(call) ? absl::OkStatus() : TooMuchToDoError();
+}
+
+void WorkerThread::Call(PartitionNumber partition, Command command,
+                        absl::Duration timeout, Done done) {
+  Item item = ItemOf(partition, std::move(command), timeout, std::move(done));
   absl::Status refusal;
   {
     MutexLock lock(mu_);
-    item.event.message.call.number = ++calls_;
-    if (stopped_ || retires_) {
-      refusal = CopyForThread(ending_);
-    } else if (!failure_.ok() && !CanReadHere(item.event.message) &&
-               !HasOtherCopy(partition)) {
-      refusal = NoWritesError(failure_);
-    } else if (!Add(&item)) {
-      refusal = absl::UnavailableError("the server has too much to do");
-    }
+    refusal = Accept(&item);
   }
   if (!refusal.ok()) item.done(std::move(refusal));
+}
+
+// Without a worker, calls that want an order are served like others. A server
+// that is alone only reads then.
+void WorkerThread::CallAll(std::vector<TaggedCall> calls,
+                           const std::shared_ptr<ResultSink>& sink) {
+  if (calls.empty() || (calls[0].alone && AcceptInOrder(&calls, sink))) return;
+  std::vector<Item> items;
+  items.reserve(calls.size());
+  for (TaggedCall& call : calls) {
+    const PartitionNumber partition =
+        parts_.map->PartitionOf(HashSlotOf(call.command.key));
+    items.push_back(ItemOf(partition, std::move(call.command), call.timeout,
+                           [sink, tag = call.tag](absl::StatusOr<Reply> reply) {
+                             std::vector<TaggedResult> one;
+                             one.push_back(
+                                 {.tag = tag, .reply = std::move(reply)});
+                             sink->Take(std::move(one));
+                           }));
+  }
+  std::vector<TaggedResult> refused;
+  {
+    MutexLock lock(mu_);
+    for (size_t i = 0; i < items.size(); ++i) {
+      // The worker is there, so it had no room. It must not run these early.
+      const bool would_overtake =
+          calls[i].alone && failure_.ok() && !stopped_ && !retires_;
+      absl::Status refusal =
+          would_overtake ? TooMuchToDoError() : Accept(&items[i]);
+      if (!refusal.ok())
+        refused.push_back({.tag = calls[i].tag, .reply = std::move(refusal)});
+    }
+  }
+  if (!refused.empty()) sink->Take(std::move(refused));
+}
+
+bool WorkerThread::AcceptInOrder(std::vector<TaggedCall>* calls,
+                                 const std::shared_ptr<ResultSink>& sink) {
+  size_t bytes = 0;
+  for (const TaggedCall& call : *calls) {
+    bytes += sizeof(call) + call.command.key.size() + call.command.value.size();
+  }
+  const Time now = parts_.clock.Monotonic();
+  {
+    MutexLock lock(mu_);
+    if (stopped_ || retires_ || !failure_.ok() ||
+        (!batches_.empty() && batches_bytes_ + bytes > kMaxInboxBytes)) {
+      return false;
+    }
+    batches_.push_back(
+        {.calls = std::move(*calls), .sink = sink, .arrived = now});
+    batches_bytes_ += bytes;
+  }
+  changed_.Signal();  // Outside the lock, which the worker needs at once.
+  return true;
 }
 
 void WorkerThread::Receive(ServerNumber from, uint64_t link, Message message) {
@@ -216,7 +286,8 @@ absl::Status WorkerThread::RunWorker() {
                  .worker = parts_.worker,
                  .workers = parts_.workers,
                  .hash_seed = parts_.hash_seed,
-                 .next_number = [this] { return parts_.numbers.Next(); }},
+                 .next_number = [this] { return parts_.numbers.Next(); },
+                 .run_request = parts_.run_request},
                 seed_ ^ start, parts_.ledger);
   had_worker_ = true;
   for (std::optional<Work> work = std::exchange(left_, {}); work.has_value();
@@ -226,7 +297,9 @@ absl::Status WorkerThread::RunWorker() {
     if (work->retires) worker.Retire();
     const Time now = parts_.clock.Monotonic();
     Output output;
+    worker.SetWallClock(WallClockMs());
     worker.Step(now, work->events, work->links, &output);
+    ordered_.Run(worker, now, &output);
     Send(std::move(output.requests));
     if (output.newer_map.has_value()) parts_.on_newer_map(*output.newer_map);
     if (absl::Status status = store.Commit(); !status.ok()) {
@@ -234,11 +307,13 @@ absl::Status WorkerThread::RunWorker() {
         failed_bytes_ += BytesOf(event.message);
       return status;
     }
+    ordered_.Deliver();
     Send(std::move(output.answers));
     LogUnreadable(output.unreadable);
     Report(std::move(output.caught_up));
     if (output.has_retired) NoteRetired();
     if (gauge_ == nullptr) continue;
+    gauge_->NoteCalls(ordered_.partitions());
     gauge_->NoteTurn(work->events, parts_.clock.Monotonic() - now,
                      worker.health(), output.conflicts);
   }
@@ -270,12 +345,14 @@ std::shared_ptr<const Map> WorkerThread::TakeMap() {
 std::optional<WorkerThread::Work> WorkerThread::TakeWork(Time timer) {
   MutexLock lock(mu_);
   while (!stopped_ && inbox_.empty() && links_.empty() && !map_is_new_ &&
-         worker_retires_ == retires_ && interruption_.ok()) {
+         worker_retires_ == retires_ && interruption_.ok() &&
+         batches_.empty() && !ordered_.can_run()) {
     const absl::Duration left = timer - parts_.clock.Monotonic();
     if (left <= absl::ZeroDuration()) break;
     changed_.WaitFor(mu_, left);
   }
   if (stopped_ || !interruption_.ok()) return std::nullopt;
+  if (!ordered_.can_run()) TakeBatches();
   Work work;
   work.retires = worker_retires_ = retires_;
   if (std::exchange(map_is_new_, false)) work.new_map = map_;
@@ -294,8 +371,8 @@ std::optional<WorkerThread::Work> WorkerThread::TakeWork(Time timer) {
       // If there is no memory for the entry, `done` is still in the inbox.
       Client& client = clients_[message.call.number];
       client.done = std::move(item.done);
-      client.only_reads = std::get<ClientCall>(message.body).command.kind ==
-                          Command::Kind::kGet;
+      client.only_reads =
+          std::get<ClientCall>(message.body).command.only_reads();
     }
     work.events.push_back(std::move(item.event));
     inbox_.pop_front();
@@ -354,6 +431,17 @@ void WorkerThread::TakeInbox() {
   events_before_links_ = 0;
 }
 
+void WorkerThread::TakeBatches() {
+  for (OrderedCalls::Batch& batch : batches_) ordered_.Add(std::move(batch));
+  batches_.clear();
+  batches_bytes_ = 0;
+}
+
+uint64_t WorkerThread::WallClockMs() const {
+  return static_cast<uint64_t>(
+      std::max<int64_t>(0, absl::ToUnixMillis(parts_.clock.Now())));
+}
+
 // This does not need memory, because a lack of memory may be the cause.
 void WorkerThread::EndWorker(const absl::Status& cause) {
   absl::Status wrote_nothing;
@@ -365,6 +453,7 @@ void WorkerThread::EndWorker(const absl::Status& cause) {
     first_link_ = parts_.newest_link.load() + 1;
     wrote_nothing = ending_;
     TakeInbox();
+    Quietly([this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) { TakeBatches(); });
   }
   if (!cause.ok()) {
     wrote_nothing = Guarded([&] { return NoWritesError(cause); });
@@ -382,6 +471,7 @@ void WorkerThread::EndWorker(const absl::Status& cause) {
     Answer(client.done, CopyOf(client.only_reads ? wrote_nothing : unknown));
   }
   clients_.clear();
+  ordered_.Fail(wrote_nothing, unknown);
   left_.events.clear();
 }
 
@@ -516,8 +606,9 @@ bool WorkerThread::CanReadHere(const Message& call) const {
   const Command& command = std::get<ClientCall>(call.body).command;
   const std::vector<Replica>& replicas =
       map_->partitions[call.partition].replicas();
-  return command.kind == Command::Kind::kGet && command.level.read <= 1 &&
-         replicas.size() == 1 && replicas[0] == Replica{.server = parts_.self};
+  return command.only_reads() && command.kind != Command::Kind::kFetch &&
+         command.level.read <= 1 && replicas.size() == 1 &&
+         replicas[0] == Replica{.server = parts_.self};
 }
 
 bool WorkerThread::HasOtherCopy(PartitionNumber partition) const {
@@ -535,8 +626,15 @@ absl::StatusOr<Reply> WorkerThread::ReadHere(const Command& command) {
                             store.GetVersions(command.key));
     return ReplyToGet(command, copy.record, parts_.hash_seed);
   }
-  LISSOM_ASSIGN_OR_RETURN(StrongRecord record, store.Get(command.key));
-  return Reply{.value = std::move(record.value)};
+  LISSOM_ASSIGN_OR_RETURN(const StrongRecord record,
+                          store.Get(command.key, command.database));
+  KeyState key(ViewOf(record),
+               {.now_ms = WallClockMs(), .seed = ++reads_here_});
+  if (key.changed()) {
+    return absl::UnavailableError(
+        "the key has expired, and the server's database takes no writes");
+  }
+  return Apply(command, key, parts_.run_request);
 }
 
 }  // namespace lissom::cluster

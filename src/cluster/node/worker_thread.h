@@ -33,6 +33,8 @@
 #include "lissom/clock.h"
 #include "lissom/db.h"
 #include "lissom/logger.h"
+#include "src/cluster/node/key_access.h"
+#include "src/cluster/node/ordered_calls.h"
 #include "src/cluster/node/transport.h"
 #include "src/cluster/node/vitals.h"
 #include "src/cluster/store/numbers.h"
@@ -69,6 +71,7 @@ class WorkerThread {
     std::function<void(Output::NewerMap)> on_newer_map;
     Vitals* vitals = nullptr;  // Null: nothing is measured or checked.
     std::shared_ptr<SweepLedger> ledger = nullptr;  // See Worker.
+    RunRequest run_request = nullptr;
   };
 
   // `seed` is for waits of random length. Throws what std::thread does.
@@ -82,6 +85,11 @@ class WorkerThread {
   // began.
   void Call(PartitionNumber partition, Command command, absl::Duration timeout,
             Done done);
+
+  // As KeyAccess::CallAll, for calls on this worker's partitions. Either all of
+  // them are TaggedCall::alone or none is.
+  void CallAll(std::vector<TaggedCall> calls,
+               const std::shared_ptr<ResultSink>& sink);
 
   // A message that came on a link. It may be dropped.
   void Receive(ServerNumber from, uint64_t link, Message message);
@@ -129,6 +137,14 @@ class WorkerThread {
     bool only_reads = false;
   };
 
+  static Item ItemOf(PartitionNumber partition, Command command,
+                     absl::Duration timeout, Done done);
+  // Adds a client's call to the inbox, or returns why not.
+  absl::Status Accept(Item* call) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // The same for calls that keep their order. False: `calls` is unchanged.
+  bool AcceptInOrder(std::vector<TaggedCall>* calls,
+                     const std::shared_ptr<ResultSink>& sink);
+
   void Run();
   // Returns OK after Stop, or else the error after which the worker must
   // restart.
@@ -139,6 +155,7 @@ class WorkerThread {
   std::optional<Work> TakeWork(Time timer);
   void Report(CaughtUp caught_up);
   void NoteRetired();
+  uint64_t WallClockMs() const;
   void LogUnreadable(const absl::Status& why);
   void Send(std::vector<Outgoing> messages);
   void SendTo(ServerNumber server, std::vector<Message> messages);
@@ -168,6 +185,7 @@ class WorkerThread {
 
   // Moves the inbox to taken_, which is empty.
   void TakeInbox() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void TakeBatches() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Where the next change of a link is noted.
   LinkChanges& NewestLinks() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
@@ -181,12 +199,14 @@ class WorkerThread {
 
   // Used by the thread only.
   bool had_worker_ = false;
+  uint64_t reads_here_ = 0;
   size_t failed_bytes_ = 0;  // Of the turn whose commit has just failed.
   Work left_;                // What a forwarder has left for the next worker.
   absl::StatusCode logged_ = absl::StatusCode::kOk;  // By LogUnreadable.
   bool is_empty_ = false;  // What on_caught_up was told last.
   std::unordered_map<uint64_t, Client> clients_;
   std::deque<Item> taken_;  // A member, because a new deque needs memory.
+  OrderedCalls ordered_{*parts_.map, parts_.clock};
 
   Mutex mu_;
   CondVar changed_;
@@ -194,6 +214,9 @@ class WorkerThread {
   bool map_is_new_ ABSL_GUARDED_BY(mu_) = false;  // For the worker.
   std::deque<Item> inbox_ ABSL_GUARDED_BY(mu_);
   size_t inbox_bytes_ ABSL_GUARDED_BY(mu_) = 0;
+  std::vector<OrderedCalls::Batch> batches_
+      ABSL_GUARDED_BY(mu_);  // For ordered_.
+  size_t batches_bytes_ ABSL_GUARDED_BY(mu_) = 0;
   // The worker learns of changes when it has taken the events that came before
   // them. Changes that come meanwhile wait in later_links_, so that they do not
   // delay the first ones.

@@ -48,6 +48,27 @@ void WorkerThreads::Call(Command command, absl::Duration timeout,
                            std::move(done));
 }
 
+void WorkerThreads::CallAll(std::vector<TaggedCall> calls,
+                            const std::shared_ptr<ResultSink>& sink) {
+  const auto is_alone = [](const TaggedCall& call) { return call.alone; };
+  if (workers_.size() == 1 &&
+      std::all_of(calls.begin(), calls.end(), is_alone)) {
+    return workers_[0]->CallAll(std::move(calls), sink);
+  }
+  std::vector<TaggedCall> in_order;
+  std::vector<std::vector<TaggedCall>> by_worker(workers_.size());
+  for (TaggedCall& call : calls) {
+    const PartitionNumber partition =
+        first_map_->PartitionOf(HashSlotOf(call.command.key));
+    (call.alone ? in_order : by_worker[partition % workers_.size()])
+        .push_back(std::move(call));
+  }
+  workers_[0]->CallAll(std::move(in_order), sink);
+  for (size_t i = 0; i < workers_.size(); ++i) {
+    workers_[i]->CallAll(std::move(by_worker[i]), sink);
+  }
+}
+
 void WorkerThreads::Receive(ServerNumber from, uint64_t link, Message message) {
   if (message.partition >= first_map_->partitions.size()) return;
   WorkerThread& worker = WorkerOf(message.partition);

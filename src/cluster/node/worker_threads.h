@@ -33,6 +33,8 @@ class WorkerThreads {
 
   // See WorkerThread. A message for a partition that does not exist is dropped.
   void Call(Command command, absl::Duration timeout, WorkerThread::Done done);
+  void CallAll(std::vector<TaggedCall> calls,
+               const std::shared_ptr<ResultSink>& sink);
   void Receive(ServerNumber from, uint64_t link, Message message);
 
   void Adopt(const std::shared_ptr<const Map>& map);

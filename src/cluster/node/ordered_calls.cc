@@ -1,0 +1,146 @@
+#include "src/cluster/node/ordered_calls.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "src/cluster/map/hash_slot.h"
+#include "src/cluster/node/copy_of.h"
+#include "util/guarded.h"
+
+namespace lissom::cluster {
+
+void OrderedCalls::Add(Batch batch) {
+  queue_.push_back({.batch = std::move(batch)});
+}
+
+void OrderedCalls::Run(Worker& worker, Time now, Output* output) {
+  // This also bounds the memory of a turn that changes many large values.
+  constexpr absl::Duration kLongestTurn = absl::Milliseconds(5);
+  constexpr size_t kCallsPerLook = 8;
+  partitions_.clear();
+  TakeAnswers(output);
+  if (queue_.empty()) return;
+  const Time end = clock_.Monotonic() + kLongestTurn;
+  for (size_t count = 1; !queue_.empty(); ++count) {
+    if (count % kCallsPerLook == 0 && clock_.Monotonic() > end) return;
+    Rest& rest = queue_.front();
+    if (rest.next == rest.batch.calls.size()) {
+      queue_.pop_front();
+      continue;
+    }
+    RunCall(worker, now, rest.batch, rest.batch.calls[rest.next], output);
+    ++rest.next;
+    // This may put calls in front of `rest`.
+    if (!blocked_.empty()) TakeAnswers(output);
+  }
+}
+
+void OrderedCalls::RunCall(Worker& worker, Time now, const Batch& batch,
+                           TaggedCall& call, Output* output) {
+  if (const auto it = blocked_.find(call.tag.stream); it != blocked_.end()) {
+    std::vector<Batch>& later = it->second.later;
+    if (later.empty() || later.back().arrived != batch.arrived ||
+        later.back().sink != batch.sink) {
+      later.push_back(
+          {.calls = {}, .sink = batch.sink, .arrived = batch.arrived});
+    }
+    return later.back().calls.push_back(std::move(call));
+  }
+  const PartitionNumber partition =
+      map_.PartitionOf(HashSlotOf(call.command.key));
+  partitions_.push_back(partition);
+  const bool only_reads = call.command.only_reads();
+  const absl::Duration timeout = call.timeout - (now - batch.arrived);
+  if (timeout > absl::ZeroDuration()) {
+    std::optional<absl::StatusOr<Reply>> reply =
+        worker.RunAlone(now, partition, call.command);
+    if (reply.has_value()) {
+      return AddResult(batch.sink, call.tag, only_reads, *std::move(reply));
+    }
+  }
+  const Event event = {
+      .from = 0,
+      .message = {.partition = partition,
+                  .call = {.number = ++last_call_number_},
+                  .body = ClientCall{.command = std::move(call.command),
+                                     .timeout = timeout}}};
+  worker.Step(now, {&event, 1}, LinkChanges(), output);
+  blocked_[call.tag.stream] = {.call_number = last_call_number_,
+                               .tag = call.tag,
+                               .only_reads = only_reads,
+                               .sink = batch.sink};
+}
+
+void OrderedCalls::TakeAnswers(Output* output) {
+  std::vector<Outgoing>& answers = output->answers;
+  const auto take = [this](Outgoing& answer) {
+    if (answer.to != 0) return false;
+    const auto it =
+        std::find_if(blocked_.begin(), blocked_.end(), [&](const auto& each) {
+          return each.second.call_number == answer.message.call.number;
+        });
+    if (it == blocked_.end()) return false;
+    Blocked& stream = it->second;
+    for (; !stream.later.empty(); stream.later.pop_back()) {
+      queue_.push_front({.batch = std::move(stream.later.back())});
+    }
+    AddResult(stream.sink, stream.tag, stream.only_reads,
+              std::move(std::get<ClientAnswer>(answer.message.body).reply));
+    blocked_.erase(it);
+    return true;
+  };
+  for (auto it = answers.begin(); it != answers.end() && !blocked_.empty();) {
+    it = take(*it) ? answers.erase(it) : it + 1;
+  }
+}
+
+void OrderedCalls::AddResult(const std::shared_ptr<ResultSink>& sink,
+                             CallTag tag, bool only_read,
+                             absl::StatusOr<Reply> reply) {
+  if (results_.empty() || results_.back().sink != sink) {
+    results_.push_back({.sink = sink, .results = {}, .only_read = {}});
+    if (!queue_.empty())
+      results_.back().results.reserve(queue_.front().batch.calls.size());
+  }
+  results_.back().only_read.push_back(only_read);
+  results_.back().results.push_back({.tag = tag, .reply = std::move(reply)});
+}
+
+void OrderedCalls::Deliver() {
+  for (Results& each : results_) {
+    Quietly([&] { each.sink->Take(std::move(each.results)); });
+  }
+  results_.clear();
+}
+
+// The call that was running when memory ran out may have written, too. But its
+// turn is not committed.
+void OrderedCalls::Fail(const absl::Status& wrote_nothing,
+                        const absl::Status& unknown) {
+  for (Results& each : results_) {
+    for (size_t i = 0; i < each.results.size(); ++i) {
+      each.results[i].reply =
+          CopyOf(each.only_read[i] ? wrote_nothing : unknown);
+    }
+  }
+  const auto refuse = [&](const Batch& batch, size_t first) {
+    for (size_t i = first; i < batch.calls.size(); ++i) {
+      AddResult(batch.sink, batch.calls[i].tag, true, CopyOf(wrote_nothing));
+    }
+  };
+  Quietly([&] {
+    for (const auto& [number, stream] : blocked_) {
+      AddResult(stream.sink, stream.tag, stream.only_reads,
+                CopyOf(stream.only_reads ? wrote_nothing : unknown));
+      for (const Batch& batch : stream.later) refuse(batch, 0);
+    }
+    for (const Rest& rest : queue_) refuse(rest.batch, rest.next);
+  });
+  blocked_.clear();
+  queue_.clear();
+  Deliver();
+}
+
+}  // namespace lissom::cluster
