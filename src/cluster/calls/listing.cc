@@ -90,7 +90,7 @@ class SlotReader {
     if (list_.level != List::Level::kKeys) return absl::OkStatus();
     for (const std::string& key : store_.damaged()) {
       if (SlotOfRecord(key) == slot && !KeyOfVersions(key).has_value()) {
-        AddDamaged(std::string(KeyOfRecord(key)));
+        AddDamaged(key);
       }
     }
     return absl::OkStatus();
@@ -99,12 +99,17 @@ class SlotReader {
   // Only a new write may replace a damaged strong record. No other owner has
   // this stamp, and none has a higher one. So the leader does a read repair
   // (rule B5).
-  void AddDamaged(std::string key) {
+  void AddDamaged(std::string_view stored_key) {
     const Stamp stamp = {
         .ballot = std::max(list_.highest, Ballot{.epoch = epoch_, .server = 1}),
         .count = UINT64_MAX};
-    listed_.stamps.push_back(
-        {.key = std::move(key), .record = {.stamp = stamp}});
+    AddStrong(stored_key, {.stamp = stamp});
+  }
+
+  void AddStrong(std::string_view stored_key, StrongRecord record) {
+    listed_.stamps.push_back({.key = std::string(KeyOfRecord(stored_key)),
+                              .record = std::move(record),
+                              .database = DatabaseOfRecord(stored_key)});
   }
 
   // False: the answer is full.
@@ -130,36 +135,33 @@ class SlotReader {
   // Fails if the record cannot be read. The server that receives the copy must
   // not conclude that the record does not exist.
   absl::Status AddRecord(const Store::Entry& entry) {
-    std::string key(KeyOfRecord(entry.stored_key));
-    if (KeyOfVersions(entry.stored_key).has_value()) {
+    if (const auto key = KeyOfVersions(entry.stored_key); key.has_value()) {
       absl::StatusOr<StoredVersions> copy = DecodeVersions(entry.record);
       if (!copy.ok()) return copy.status();
       listed_.records.push_back(
-          {.key = std::move(key), .record = std::move(copy->record)});
+          {.key = std::string(*key), .record = std::move(copy->record)});
       return absl::OkStatus();
     }
     absl::StatusOr<StrongRecord> record = DecodeStrongRecord(entry.record);
     if (!record.ok()) return record.status();
-    listed_.stamps.push_back(
-        {.key = std::move(key), .record = *std::move(record)});
+    AddStrong(entry.stored_key, *std::move(record));
     return absl::OkStatus();
   }
 
   void AddKey(const Store::Entry& entry) {
-    std::string key(KeyOfRecord(entry.stored_key));
+    const std::string_view key = KeyOfRecord(entry.stored_key);
     listed_bytes_ += key.size() + kStampBytes;
     if (KeyOfVersions(entry.stored_key).has_value()) {
-      listed_.versions.push_back({.key = std::move(key),
+      listed_.versions.push_back({.key = std::string(key),
                                   .hash = entry.hash.hash,
                                   .size = entry.record.size()});
       return;
     }
-    const absl::StatusOr<StrongRecord> record =
-        DecodeStrongRecord(entry.record);
-    if (absl::IsDataLoss(record.status())) return AddDamaged(std::move(key));
+    const absl::StatusOr<StrongRecordView> record =
+        ViewStrongRecord(entry.record);
+    if (absl::IsDataLoss(record.status())) return AddDamaged(entry.stored_key);
     if (!record.ok()) return;  // It counts as missing.
-    listed_.stamps.push_back(
-        {.key = std::move(key), .record = {.stamp = record->stamp}});
+    AddStrong(entry.stored_key, {.stamp = record->stamp});
   }
 
   Store& store_;

@@ -210,10 +210,11 @@ void Transfer::ReadDifferent(Jobs::iterator it, const Listed& listed) {
 
 // Returns false if the store has failed.
 bool Transfer::StoreRecords(PartitionNumber partition, const Listed& listed) {
-  return std::all_of(listed.stamps.begin(), listed.stamps.end(),
-                     [&](const Write& each) {
-                       return store_.Put(each.key, each.record).ok();
-                     }) &&
+  return std::all_of(
+             listed.stamps.begin(), listed.stamps.end(),
+             [&](const Write& each) {
+               return store_.Put(each.key, each.record, each.database).ok();
+             }) &&
          std::all_of(listed.records.begin(), listed.records.end(),
                      [&](const MergeRequest& each) {
                        return replica_.Take(partition, each).has_value();

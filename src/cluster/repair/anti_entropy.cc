@@ -180,8 +180,8 @@ AntiEntropy::Round& AntiEntropy::RoundOf(PartitionNumber partition) {
   if (round.exchange == nullptr) {
     round.exchange = std::make_unique<Exchange>(
         partition, store_, turn_, find_leader_,
-        [this, partition](const std::string& key) {
-          read_repair_(partition, key);
+        [this, partition](Database database, const std::string& key) {
+          read_repair_(partition, database, key);
         },
         [this, partition, &round](bool again) {
           --running_;

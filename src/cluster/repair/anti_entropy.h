@@ -38,7 +38,7 @@ class AntiEntropy {
  public:
   // Runs read repair on a key, if this server is still the leader.
   using ReadRepair =
-      std::function<void(PartitionNumber, const std::string& key)>;
+      std::function<void(PartitionNumber, Database, const std::string& key)>;
 
   // The store keeps hashes from now on, unless this server is alone.
   AntiEntropy(Store& store, Turn& turn, ClientCalls::FindLeader find_leader,

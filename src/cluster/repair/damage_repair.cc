@@ -31,7 +31,7 @@ void DamageRepair::RepairRecords() {
     // A read that succeeds removes the key: its record may have been deleted.
     if (KeyOfVersions(last_key_).has_value()) {
       if (!store_.GetVersions(key).ok()) ReadOthers(partition, key);
-    } else if (!store_.Get(key).ok()) {
+    } else if (!store_.Get(key, DatabaseOfRecord(last_key_)).ok()) {
       want_(partition);
     }
   }

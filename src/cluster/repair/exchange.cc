@@ -183,7 +183,7 @@ void Exchange::Add(const Listed& listed, Side* side) const {
   }
   if (question_.level == List::Level::kKeys) {
     for (const Write& each : listed.stamps) {
-      side->marks[RecordKey(each.key)].stamp = each.record.stamp;
+      side->marks[RecordKey(each.key, each.database)].stamp = each.record.stamp;
     }
     for (const ListedVersions& each : listed.versions) {
       side->marks[VersionsKey(each.key)] = {.hash = each.hash,
@@ -283,7 +283,8 @@ size_t Exchange::RepairStrong(std::string_view stored_key) {
   }
   if (have.size() == sides_.size()) return 0;
   const std::string key(KeyOfRecord(stored_key));
-  const absl::StatusOr<StrongRecord> own = store_.Get(key);
+  const Database database = DatabaseOfRecord(stored_key);
+  const absl::StatusOr<StrongRecord> own = store_.Get(key, database);
   // The key was written after the request, and that write goes to all owners.
   if (own.ok() && own->stamp != stamp_of(sides_.front())) return 0;
   again_ = true;
@@ -291,12 +292,13 @@ size_t Exchange::RepairStrong(std::string_view stored_key) {
   const bool finished = MajorityCounts(turn_.partition(partition_), have) ||
                         turn_.options.left_out == Rule::kB5;
   if (!own.ok() || own->stamp != highest || !finished) {
-    read_repair_(key);
+    read_repair_(database, key);
     return kReadRepairBytes;
   }
   for (const Side& side : sides_) {
     if (have.Contains(side.server)) continue;
-    copies_[side.server].records.push_back({.key = key, .record = *own});
+    copies_[side.server].records.push_back(
+        {.key = key, .record = *own, .database = database});
   }
   return key.size() + (own->value.has_value() ? own->value->size() : 0);
 }

@@ -55,7 +55,7 @@ namespace lissom::cluster {
 
 class Exchange {
  public:
-  using ReadRepair = std::function<void(const std::string& key)>;
+  using ReadRepair = std::function<void(Database, const std::string& key)>;
   // Is called at the end. `again` is true if something differed or could not be
   // compared, so that another exchange is needed.
   using OnEnd = std::function<void(bool again)>;

@@ -27,16 +27,21 @@ absl::Status DbStore::Scan(std::string_view begin, std::string_view end,
 }
 
 absl::Status DbStore::Write(const Ranges& deleted, const Changes& changes) {
-  WriteBatch batch;
-  for (const auto& [begin, end] : deleted) batch.DeleteRange(begin, end);
+  constexpr size_t kMaxKeptBytes = size_t{256} << 10;
+  batch_.Clear();
+  for (const auto& [begin, end] : deleted) batch_.DeleteRange(begin, end);
   for (const auto& [key, value] : changes) {
     if (value.has_value()) {
-      batch.Put(key, *value);
+      batch_.Put(key, *value);
     } else {
-      batch.Delete(key);
+      batch_.Delete(key);
     }
   }
-  return db_.Write({.sync = sync_}, batch);
+  absl::Status status = db_.Write({.sync = sync_}, batch_);
+  if (batch_.ByteSize() > kMaxKeptBytes) {
+    const WriteBatch freed = std::exchange(batch_, WriteBatch());
+  }
+  return status;
 }
 
 }  // namespace lissom::cluster

@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "lissom/db.h"
+#include "lissom/write_batch.h"
 #include "src/cluster/store/store.h"
 
 namespace lissom::cluster {
@@ -33,6 +34,7 @@ class DbStore : public Store {
  private:
   DB& db_;
   const bool sync_;
+  WriteBatch batch_;  // It is kept for its memory.
 };
 
 }  // namespace lissom::cluster

@@ -1,5 +1,5 @@
 // SlotHashes keeps a hash for each hash slot of a worker: the XOR of the hashes
-// of its records in both databases. If two servers have the same hash, they
+// of its records in all databases. If two servers have the same hash, they
 // have the same records in that hash slot. This is the only level of the Merkle
 // tree that is kept in memory.
 //
@@ -68,6 +68,7 @@ class SlotHashes {
       : seed_(seed), keeps_(std::move(keeps)) {}
 
   uint64_t seed() const { return seed_; }
+  bool keeps_any() const { return keeps_ != nullptr; }
 
   // Counts about `max_bytes` more of the stored records. Errors: those of
   // `visit`. Count may be called again after an error. If the error shows

@@ -8,6 +8,20 @@
 #include "util/status_macros.h"
 
 namespace lissom::cluster {
+namespace {
+
+// Returns the time under which the index has a record; nullopt: it is not
+// there, or the record is damaged.
+std::optional<uint64_t> IndexedExpiry(std::string_view stored_key,
+                                      std::optional<std::string_view> record) {
+  if (!record.has_value() || !IsStrong(DatabaseOfRecord(stored_key))) {
+    return std::nullopt;
+  }
+  const absl::StatusOr<StrongRecordView> view = ViewStrongRecord(*record);
+  return view.ok() ? view->expiry_ms : std::nullopt;
+}
+
+}  // namespace
 
 const std::optional<std::string>* Store::Changed(const std::string& key) const {
   static const std::optional<std::string> kDeleted;
@@ -24,27 +38,54 @@ absl::StatusOr<std::optional<std::string>> Store::Find(const std::string& key) {
   return Read(key);
 }
 
-absl::StatusOr<StrongRecord> Store::Get(std::string_view key) {
-  const absl::StatusOr<std::optional<std::string>> bytes = Find(RecordKey(key));
-  absl::StatusOr<StrongRecord> record = StrongRecord();
-  if (!bytes.ok()) {
-    record = bytes.status();
-  } else if (bytes->has_value()) {
-    record = DecodeStrongRecord(**bytes);
+absl::StatusOr<StrongRecord> Store::Get(std::string_view key,
+                                        Database database) {
+  Loaded loaded;
+  LISSOM_RETURN_IF_ERROR(Load(key, database, &loaded));
+  const StrongRecordView& view = loaded.record_;
+  StrongRecord record = {
+      .stamp = view.stamp, .expiry_ms = view.expiry_ms, .type = view.type};
+  if (view.value.has_value() && loaded.bytes_.has_value()) {
+    // The value is the end of the record, so it can keep that memory.
+    loaded.bytes_->erase(0, loaded.bytes_->size() - view.value->size());
+    record.value = std::move(loaded.bytes_);
   }
-  NoteRead(key, /*is_strong=*/true, record.status());
   return record;
 }
 
-void Store::NoteRead(std::string_view key, bool is_strong,
-                     const absl::Status& read) {
+absl::Status Store::Load(std::string_view key, Database database,
+                         Loaded* loaded) {
+  loaded->stored_key_ = RecordKey(key, database);
+  loaded->record_ = {};
+  const auto read = [&]() -> absl::Status {
+    LISSOM_ASSIGN_OR_RETURN(loaded->bytes_, Find(loaded->stored_key_));
+    if (!loaded->bytes_.has_value()) return absl::OkStatus();
+    LISSOM_ASSIGN_OR_RETURN(loaded->record_, ViewStrongRecord(*loaded->bytes_));
+    return absl::OkStatus();
+  };
+  absl::Status status = read();
+  NoteRead(loaded->stored_key_, status);
+  return status;
+}
+
+void Store::Overwrite(Loaded* loaded, const StrongRecord& record) {
+  MoveExpiry(loaded->stored_key_, loaded->record_.expiry_ms, record.expiry_ms);
+  Replace(std::move(loaded->stored_key_), loaded->bytes_,
+          EncodeStrongRecord(record));
+}
+
+void Store::Erase(Loaded* loaded) {
+  if (!loaded->is_stored()) return;
+  MoveExpiry(loaded->stored_key_, loaded->record_.expiry_ms, std::nullopt);
+  Replace(std::move(loaded->stored_key_), loaded->bytes_, std::nullopt);
+}
+
+void Store::NoteRead(const std::string& stored_key, const absl::Status& read) {
   constexpr size_t kMaxDamaged = 1000;
-  if (read.ok() && damaged_.empty()) return;
-  std::string stored_key = is_strong ? RecordKey(key) : VersionsKey(key);
-  if (!absl::IsDataLoss(read)) {
-    if (read.ok()) damaged_.erase(stored_key);
-  } else if (damaged_.size() < kMaxDamaged) {
-    damaged_.insert(std::move(stored_key));
+  if (read.ok()) {
+    if (!damaged_.empty()) damaged_.erase(stored_key);
+  } else if (absl::IsDataLoss(read) && damaged_.size() < kMaxDamaged) {
+    damaged_.insert(stored_key);
   }
 }
 
@@ -52,7 +93,7 @@ void Store::NoteRead(std::string_view key, bool is_strong,
 // differ from the one that was counted. So the hash slot is counted again.
 void Store::ReplaceDamaged(const std::string& stored_key, std::string record) {
   hashes_.NoteUnreadable(SlotOfRecord(stored_key).value_or(0));
-  Replace(stored_key, std::nullopt, std::move(record));
+  ReplaceAndIndex(stored_key, std::nullopt, std::move(record));
   damaged_.erase(stored_key);  // Last: `stored_key` may be that entry.
 }
 
@@ -69,27 +110,40 @@ void Store::Recount(HashSlot slot) {
   if (status.ok()) hashes_.Correct(slot, hash);
 }
 
-absl::Status Store::Put(std::string_view key, const StrongRecord& record) {
-  const std::string stored_key = RecordKey(key);
-  LISSOM_ASSIGN_OR_RETURN(const std::optional<std::string> present,
-                          Find(stored_key));
-  if (present.has_value()) {
-    LISSOM_ASSIGN_OR_RETURN(const StrongRecord old,
-                            DecodeStrongRecord(*present));
-    if (old.stamp >= record.stamp) return absl::OkStatus();
+absl::Status Store::Put(std::string_view key, const StrongRecord& record,
+                        Database database) {
+  Loaded loaded;
+  LISSOM_RETURN_IF_ERROR(Load(key, database, &loaded));
+  if (!loaded.is_stored() || loaded.record_.stamp < record.stamp) {
+    Overwrite(&loaded, record);
   }
-  Replace(stored_key, present, EncodeStrongRecord(record));
   return absl::OkStatus();
 }
 
 void Store::Shrink(const std::string& stored_key, const std::string& present,
                    std::optional<std::string> remains) {
   Listener listener = std::exchange(on_stored_, nullptr);
-  Replace(stored_key, present, std::move(remains));
+  ReplaceAndIndex(stored_key, present, std::move(remains));
   on_stored_ = std::move(listener);
 }
 
-void Store::Replace(const std::string& stored_key,
+void Store::MoveExpiry(std::string_view stored_key,
+                       const std::optional<uint64_t>& before,
+                       const std::optional<uint64_t>& after) {
+  if (before == after) return;
+  if (before.has_value()) DeleteExpiryEntry(ExpiryKey(stored_key, *before));
+  if (after.has_value()) changes_[ExpiryKey(stored_key, *after)].emplace();
+}
+
+void Store::ReplaceAndIndex(std::string stored_key,
+                            const std::optional<std::string>& before,
+                            std::optional<std::string> after) {
+  MoveExpiry(stored_key, IndexedExpiry(stored_key, before),
+             IndexedExpiry(stored_key, after));
+  Replace(std::move(stored_key), before, std::move(after));
+}
+
+void Store::Replace(std::string stored_key,
                     const std::optional<std::string>& before,
                     std::optional<std::string> after) {
   if (on_stored_ != nullptr) {
@@ -101,20 +155,23 @@ void Store::Replace(const std::string& stored_key,
                ? HashRecord(hashes_.seed(), stored_key, *record).hash
                : 0;
   };
-  hash_changes_.emplace_back(stored_key, hash_of(before) ^ hash_of(after));
-  changes_[stored_key] = std::move(after);
+  const uint64_t change =
+      hashes_.keeps_any() ? hash_of(before) ^ hash_of(after) : 0;
+  const auto it =
+      changes_.insert_or_assign(std::move(stored_key), std::move(after)).first;
+  if (hashes_.keeps_any()) hash_changes_.emplace_back(it->first, change);
 }
 
 absl::StatusOr<StoredVersions> Store::GetVersions(std::string_view key) {
-  const absl::StatusOr<std::optional<std::string>> bytes =
-      Find(VersionsKey(key));
+  const std::string stored_key = VersionsKey(key);
+  const absl::StatusOr<std::optional<std::string>> bytes = Find(stored_key);
   absl::StatusOr<StoredVersions> copy = StoredVersions();
   if (!bytes.ok()) {
     copy = bytes.status();
   } else if (bytes->has_value()) {
     copy = DecodeVersions(**bytes);
   }
-  NoteRead(key, /*is_strong=*/false, copy.status());
+  NoteRead(stored_key, copy.status());
   return copy;
 }
 
@@ -143,8 +200,10 @@ absl::StatusOr<std::optional<std::string>> Store::DeleteRecords(
         const Fate fate = judge(stored_key, record);
         if (fate == Fate::kDelete) {
           if (!std::exchange(goes_on, true)) runs.emplace_back();
-          runs.back().records.emplace_back(
-              stored_key, HashRecord(hashes_.seed(), stored_key, record).hash);
+          runs.back().records.push_back(
+              {.stored_key = std::string(stored_key),
+               .hash = HashRecord(hashes_.seed(), stored_key, record).hash,
+               .expiry_ms = IndexedExpiry(stored_key, record)});
           return true;
         }
         if (std::exchange(goes_on, false)) runs.back().end = stored_key;
@@ -152,23 +211,28 @@ absl::StatusOr<std::optional<std::string>> Store::DeleteRecords(
         return fate != Fate::kStop;
       }));
   if (goes_on) runs.back().end = end;
-  for (const Run& run : runs) DeleteRun(run);
+  for (Run& run : runs) DeleteRun(&run);
   return stopped;
 }
 
-void Store::DeleteRun(const Run& run) {
+void Store::DeleteRun(Run* run) {
   // For so few records, tombstones cost the database less than a range delete.
   constexpr size_t kFew = 8;
-  const bool are_few = run.records.size() <= kFew;
-  for (const auto& [key, hash] : run.records) {
+  const bool are_few = run->records.size() <= kFew;
+  const std::string begin = run->records.front().stored_key;
+  for (Run::Record& record : run->records) {
+    std::string& key = record.stored_key;
     if (const std::optional<std::string>* const changed = Changed(key)) {
-      Replace(key, *changed, std::nullopt);
+      ReplaceAndIndex(key, *changed, std::nullopt);
       continue;
     }
-    hash_changes_.emplace_back(key, hash);
-    if (are_few) changes_[key] = std::nullopt;
+    MoveExpiry(key, record.expiry_ms, std::nullopt);
+    hash_changes_.emplace_back(
+        are_few ? changes_.try_emplace(std::move(key)).first->first
+                : keys_in_ranges_.emplace_front(std::move(key)),
+        record.hash);
   }
-  if (!are_few) AddRange(run.records.front().first, run.end);
+  if (!are_few) AddRange(begin, run->end);
 }
 
 // The ranges never overlap, so that Changed has to look at only one of them.
@@ -231,11 +295,16 @@ absl::Status Store::Commit() {
   if (std::exchange(must_sync_, false)) LISSOM_RETURN_IF_ERROR(Sync());
   if (changes_.empty() && deleted_.empty()) return absl::OkStatus();
   LISSOM_RETURN_IF_ERROR(Write(deleted_, changes_));
+  for (const auto& [key, change] : hash_changes_) hashes_.Change(key, change);
+  // The entries of the index have the highest keys.
+  for (auto it = changes_.rbegin();
+       it != changes_.rend() && it->first.starts_with('x'); ++it) {
+    if (it->second.has_value()) expiries_.Note(it->first);
+  }
+  hash_changes_.clear();
+  keys_in_ranges_.clear();
   deleted_.clear();
   changes_.clear();
-  for (const auto& [key, change] : std::exchange(hash_changes_, {})) {
-    hashes_.Change(key, change);
-  }
   return absl::OkStatus();
 }
 

@@ -1,9 +1,13 @@
-// Store is what a worker keeps on disk: the records of both databases, and
+// Store is what a worker keeps on disk: the records of all databases, and
 // promised ballots. The writes of a turn are buffered, and later reads of that
 // turn see them. Commit writes them as one atomic, durable batch.
 //
 // Store also provides hashes of hash slots and of records, so that servers can
 // find differences without sending the data.
+//
+// It keeps an index of the strong records by their expiry, in the same batches
+// as the records. The index is local: it is neither hashed nor sent. It lacks
+// no entry, but the entry of a damaged record may outlive that record.
 //
 // Threads: thread-compatible; each worker has its own over the shared database.
 #ifndef LISSOM_SRC_CLUSTER_STORE_STORE_H_
@@ -11,6 +15,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <forward_list>
 #include <functional>
 #include <map>
 #include <optional>
@@ -27,6 +32,7 @@
 #include "src/cluster/record/database.h"
 #include "src/cluster/record/strong_record.h"
 #include "src/cluster/record/versions.h"
+#include "src/cluster/store/expiry_schedule.h"
 #include "src/cluster/store/slot_hashes.h"
 
 namespace lissom::cluster {
@@ -49,7 +55,33 @@ class Store {
   absl::Status Put(std::string_view key, const StrongRecord& record,
                    Database database = Database::kStrong);
 
-  // The same for the eventual database, but PutVersions always replaces the
+  // A strong record that was read in order to be replaced.
+  class Loaded {
+   public:
+    Loaded() = default;
+    Loaded(const Loaded&) = delete;
+    Loaded& operator=(const Loaded&) = delete;
+
+    // It has a zero stamp if the key has no record. It points into this object.
+    const StrongRecordView& record() const { return record_; }
+    bool is_stored() const { return bytes_.has_value(); }
+
+   private:
+    friend class Store;
+
+    std::string stored_key_;
+    std::optional<std::string> bytes_;
+    StrongRecordView record_;
+  };
+  // Like Get. After an error `loaded` must not be used.
+  absl::Status Load(std::string_view key, Database database, Loaded* loaded);
+  // These replace the record, whatever the stamps are, or remove it without a
+  // tombstone. They read nothing. Requires: the key has not changed since Load,
+  // so at most one of them follows each Load.
+  void Overwrite(Loaded* loaded, const StrongRecord& record);
+  void Erase(Loaded* loaded);
+
+  // Get and Put for the eventual database, but PutVersions always replaces the
   // stored copy. GetVersions returns StoredVersions() if there is no copy.
   absl::StatusOr<StoredVersions> GetVersions(std::string_view key);
   absl::Status PutVersions(std::string_view key, const StoredVersions& copy);
@@ -100,7 +132,7 @@ class Store {
     return Find(stored_key);
   }
   // `listener` is called for each record that is put, and with an empty record
-  // for DeleteVersions. Null: there is none.
+  // for DeleteVersions and Erase. Null: there is none.
   using Listener =
       std::function<void(std::string_view stored_key, std::string_view record)>;
   void OnStored(Listener listener) { on_stored_ = std::move(listener); }
@@ -111,6 +143,14 @@ class Store {
   // The next Commit makes all earlier ones durable, even in a store that does
   // not sync each of them.
   void SyncAtCommit() { must_sync_ = true; }
+
+  // Commit notes the new entries of the index by expiry there. VisitRecords
+  // reads the index.
+  ExpirySchedule& expiries() { return expiries_; }
+  // Deletes an entry whose record no longer has that expiry.
+  void DeleteExpiryEntry(std::string entry) {
+    changes_.insert_or_assign(std::move(entry), std::nullopt);
+  }
 
   // Returns the ballot that this server has promised for a partition, or zeros.
   absl::StatusOr<Ballot> Promised(PartitionNumber partition);
@@ -135,7 +175,7 @@ class Store {
     std::string_view record;
     RecordHash hash;
   };
-  // Calls `visitor` for the committed records of a hash slot in both databases,
+  // Calls `visitor` for the committed records of a hash slot in all databases,
   // in the order of their stored keys, from `from` on, until it returns false.
   absl::Status Visit(HashSlot slot, std::string_view from,
                      absl::FunctionRef<bool(const Entry&)> visitor);
@@ -159,8 +199,12 @@ class Store {
  private:
   // Adjacent records.
   struct Run {
-    // The stored key and the hash of each record.
-    std::vector<std::pair<std::string, uint64_t>> records;
+    struct Record {
+      std::string stored_key = {};
+      uint64_t hash = 0;
+      std::optional<uint64_t> expiry_ms = std::nullopt;
+    };
+    std::vector<Record> records;
     std::string end;  // No other record lies between the run and this key.
   };
 
@@ -169,13 +213,19 @@ class Store {
   const std::optional<std::string>* Changed(const std::string& key) const;
   absl::StatusOr<std::optional<std::string>> Find(const std::string& key);
   // Updates damaged_ with the result of reading and decoding a record.
-  void NoteRead(std::string_view key, bool is_strong, const absl::Status& read);
-  void DeleteRun(const Run& run);
+  void NoteRead(const std::string& stored_key, const absl::Status& read);
+  void DeleteRun(Run* run);
   void AddRange(const std::string& begin, std::string end);
-  // `before` is the present record. nullopt: there is none.
-  void Replace(const std::string& stored_key,
-               const std::optional<std::string>& before,
+  // `before` is the present record. nullopt: there is none. Replace does not
+  // change the index; ReplaceAndIndex finds the expiries in the records.
+  void Replace(std::string stored_key, const std::optional<std::string>& before,
                std::optional<std::string> after);
+  void ReplaceAndIndex(std::string stored_key,
+                       const std::optional<std::string>& before,
+                       std::optional<std::string> after);
+  void MoveExpiry(std::string_view stored_key,
+                  const std::optional<uint64_t>& before,
+                  const std::optional<uint64_t>& after);
   absl::Status ReplaceRecord(const std::string& stored_key,
                              std::optional<std::string> record);
 
@@ -183,7 +233,10 @@ class Store {
   Ranges deleted_;
   Changes changes_;
   // What Commit applies to hashes_, by stored key. A key may occur repeatedly.
-  std::vector<std::pair<std::string, uint64_t>> hash_changes_;
+  // The keys point into changes_ and keys_in_ranges_.
+  std::vector<std::pair<std::string_view, uint64_t>> hash_changes_;
+  std::forward_list<std::string> keys_in_ranges_;  // The records in deleted_.
+  ExpirySchedule expiries_;
   SlotHashes hashes_;
   Listener on_stored_;
   bool must_sync_ = false;

@@ -26,9 +26,31 @@ std::string SlotPrefix(uint32_t slot);
 std::optional<HashSlot> SlotOfRecord(std::string_view stored_key);
 // Returns the user's key. Requires: `stored_key` is the key of a record.
 std::string_view KeyOfRecord(std::string_view stored_key);
+// Returns its database. Requires: the same.
+Database DatabaseOfRecord(std::string_view stored_key);
 // Returns the user's key of a record of the eventual database, or nullopt for
 // any other stored key.
 std::optional<std::string_view> KeyOfVersions(std::string_view stored_key);
+
+// Returns the stored key at which the keys from `from` on begin in a hash slot
+// and a database. `from` need not be of that hash slot.
+std::string PlaceOfKey(uint32_t slot, Database database, std::string_view from);
+
+// The index by expiry has an entry for each strong record with an expiry. The
+// entries of a hash slot lie together, in the order of their times.
+struct ExpiryEntry {
+  HashSlot slot = 0;
+  uint64_t expiry_ms = 0;
+  Database database = Database::kStrong;
+  std::string_view key = {};
+};
+// Requires: `stored_key` is the key of a record.
+std::string ExpiryKey(std::string_view stored_key, uint64_t expiry_ms);
+// Returns the lowest key that an entry of this hash slot and time can have.
+// kHashSlotCount is after all entries.
+std::string ExpiryBound(uint32_t slot, uint64_t expiry_ms = 0);
+// Returns nullopt if `entry` is no key of the index. The result points into it.
+std::optional<ExpiryEntry> ParseExpiryKey(std::string_view entry);
 
 }  // namespace lissom::cluster
 

@@ -50,8 +50,9 @@ Worker::Worker(Store& store, WorkerOptions options, uint64_t seed,
       anti_entropy_(
           store, turn_,
           [this](PartitionNumber partition) { return FindLeader(partition); },
-          [this](PartitionNumber partition, const std::string& key) {
-            ReadRepair(partition, key);
+          [this](PartitionNumber partition, Database database,
+                 const std::string& key) {
+            ReadRepair(partition, database, key);
           }),
       transfer_(store, version_replica_, turn_),
       sweeper_(store, turn_, std::move(ledger)) {
@@ -508,14 +509,15 @@ void Worker::TakeProbed(const Event& event, const Probed& probed) {
 
 // A leader whose copy has moved may still have writes to finish. It is asked to
 // name its successor, and the next exchange repairs the key.
-void Worker::ReadRepair(PartitionNumber partition, const std::string& key) {
+void Worker::ReadRepair(PartitionNumber partition, Database database,
+                        const std::string& key) {
   if (FindLeader(partition).server != turn_.options.self ||
       !succession_.MayLead(partition)) {
     return;
   }
   const ServerNumber leader = succession_.LeaderOf(partition);
   if (leader == turn_.options.self || turn_.IsSilent(leader, partition)) {
-    LeaderOf(partition).ReadRepair(key);
+    LeaderOf(partition).ReadRepair(key, database);
   } else if (!turn_.peers.IsAsked(leader, partition) && turn_.HasProbes()) {
     // After a restart, a server without a copy does not know that it has led.
     turn_.Request(leader, partition, CallId(), Refused{Highest(partition)});

@@ -148,7 +148,8 @@ class Worker {
   void TakeClientCall(const Message& message, const ClientCall& request);
   void TakeProbe(const Event& event, const Probe& probe);
   void TakeProbed(const Event& event, const Probed& probed);
-  void ReadRepair(PartitionNumber partition, const std::string& key);
+  void ReadRepair(PartitionNumber partition, Database database,
+                  const std::string& key);
 
   // Returns the owner that leads the partition, or that substitutes for a
   // silent leader.
