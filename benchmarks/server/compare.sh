@@ -49,11 +49,11 @@ start() {  # start NAME PORT COMMAND...
 
 stop_all() {
   local name
-  for name in "${!pid_of[@]}"; do kill -9 "${pid_of[$name]}" 2>/dev/null || true; done
   for name in "${!pid_of[@]}"; do
-    wait "${pid_of[$name]}" 2>/dev/null || true
+    kill -9 "${pid_of[$name]}" || true
+    wait "${pid_of[$name]}" || true
     rm -rf "${directory:?}/$name"
-  done
+  done 2>/dev/null
   pid_of=()
 }
 
@@ -234,10 +234,10 @@ measure_etcd() {
 }
 
 part_three() {
-  local round has_etcd=no servers=$host:7101,$host:7102,$host:7103
-  start_lissomd lissomd 7101 --servers "$servers"
-  start_lissomd lissomd2 7102 --servers "$servers"
-  start_lissomd lissomd3 7103 --servers "$servers"
+  local round has_etcd=no list=$host:7101,$host:7102,$host:7103
+  start_lissomd lissomd 7101 --servers "$list"
+  start_lissomd lissomd2 7102 --servers "$list"
+  start_lissomd lissomd3 7103 --servers "$list"
   await_keys lissomd
   if command -v etcd >/dev/null && command -v h2load >/dev/null; then
     has_etcd=yes

@@ -1,6 +1,7 @@
 lissom_test(worker_thread_test DEPS lissom::cluster_node ALONE THREADS)
 lissom_test(map_updates_test DEPS lissom::cluster_node ALONE)
 lissom_test(membership_test DEPS lissom::cluster_node)
+lissom_test(node_keys_test DEPS lissom::cluster_node THREADS)
 lissom_test(node_place_test DEPS lissom::cluster_node)
 lissom_test(node_test DEPS lissom::cluster_node ALONE THREADS)
 lissom_test(standing_test DEPS lissom::cluster_node)

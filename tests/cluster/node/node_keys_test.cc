@@ -1,0 +1,159 @@
+// NodeKeys, and the OrderedCalls behind it, on a node with real threads.
+#include "src/cluster/node/node_keys.h"
+
+#include <cerrno>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "gtest/gtest.h"
+#include "tests/cluster/node/memory_network.h"
+#include "tests/cluster/node/test_server.h"
+
+namespace lissom::cluster::node_keys_test {
+namespace {
+
+class Results final : public ResultSink {
+ public:
+  void Take(std::vector<TaggedResult> results) override {
+    MutexLock lock(mu_);
+    for (TaggedResult& result : results) results_.push_back(std::move(result));
+    changed_.SignalAll();
+  }
+  std::vector<TaggedResult> Await(size_t count) {
+    MutexLock lock(mu_);
+    while (results_.size() < count) changed_.Wait(mu_);
+    return std::exchange(results_, {});
+  }
+
+ private:
+  Mutex mu_;
+  CondVar changed_;
+  std::vector<TaggedResult> results_ ABSL_GUARDED_BY(mu_);
+};
+
+Command CommandOf(Command::Kind kind, std::string key, std::string value = "") {
+  return {.kind = kind, .key = std::move(key), .value = std::move(value)};
+}
+
+class NodeKeysTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    first_.workers = 0;
+    first_.Start();
+    ASSERT_TRUE(first_.node().AwaitReady(TestServer::kTimeout).ok());
+    while (!keys().mode().has_second_level) std::this_thread::yield();
+  }
+
+  KeyAccess& keys() { return first_.node().keys(); }
+  void Begin(std::vector<Command> commands, uint64_t stream = 1) {
+    std::vector<TaggedCall> calls;
+    calls.reserve(commands.size());
+    for (Command& command : commands) {
+      calls.push_back({.tag = {stream, next_number_++},
+                       .command = std::move(command),
+                       .timeout = TestServer::kTimeout,
+                       .alone = true});
+    }
+    keys().CallAll(std::move(calls), results_);
+  }
+  // nullopt: the read needs a call.
+  std::optional<std::string> ReadAtOnce(const std::string& key,
+                                        uint64_t now_ms = 0) {
+    std::optional<std::string> value;
+    keys().ReadAtOnce(Database::kStrong, key, {.now_ms = now_ms},
+                      [&](KeyState& state) {
+                        value = state.exists() ? state.bytes() : "absent";
+                      });
+    return value;
+  }
+  // Begins increments of one counter between writes of many partitions and of
+  // the eventual database, and checks their order.
+  void ExpectOrder(const std::string& counter) {
+    constexpr size_t kRounds = 100;
+    const uint64_t first = next_number_;
+    for (size_t i = 0; i < kRounds; ++i) {
+      Command eventual = CommandOf(Command::Kind::kSet, absl::StrCat("e", i));
+      eventual.database = Database::kEventual;
+      Begin({CommandOf(Command::Kind::kIncrement, counter),
+             CommandOf(Command::Kind::kSet, absl::StrCat("k", i)), eventual});
+    }
+    const std::vector<TaggedResult> results = results_->Await(3 * kRounds);
+    for (size_t i = 0; i < results.size(); ++i) {
+      ASSERT_EQ(results[i].tag.number, first + i);
+      if (i % 3 != 0) continue;
+      ASSERT_TRUE(results[i].reply.ok()) << results[i].reply.status();
+      EXPECT_EQ(results[i].reply->number, static_cast<int64_t>(i / 3 + 1));
+    }
+  }
+
+  MemoryNetwork network_{3};
+  TestServer first_{1, *FixedMap({.addresses = {"a"}, .partitions = 64}),
+                    network_};
+  const std::shared_ptr<Results> results_ = std::make_shared<Results>();
+  uint64_t next_number_ = 0;
+};
+
+TEST_F(NodeKeysTest, AServerThatIsAloneKeepsTheOrderOfAStream) {
+  EXPECT_TRUE(keys().mode().alone);
+  EXPECT_EQ(first_.node().workers(), 1u);
+  ExpectOrder("counter");
+  EXPECT_EQ(ReadAtOnce("counter"), "100");
+  EXPECT_EQ(ReadAtOnce("other"), "absent");
+}
+
+TEST_F(NodeKeysTest, OnlyTheWorkerMayAnswerThatAKeyHasExpired) {
+  constexpr uint64_t kExpiry = uint64_t{1} << 60;
+  Command set = CommandOf(Command::Kind::kSet, "k", "v");
+  set.expiry_ms = kExpiry;
+  ASSERT_TRUE(first_.Call(set).ok());
+  EXPECT_EQ(ReadAtOnce("k", kExpiry), "v");
+  EXPECT_EQ(ReadAtOnce("k", kExpiry + 1), std::nullopt);
+}
+
+TEST_F(NodeKeysTest, AStreamKeepsItsOrderAfterOthersHaveJoined) {
+  TestServer second(2, std::nullopt, network_);
+  TestServer third(3, std::nullopt, network_);
+  for (TestServer* server : {&second, &third}) {
+    server->Start();
+    ASSERT_TRUE(server->node().AwaitSettled(TestServer::kTimeout).ok());
+  }
+  ASSERT_TRUE(first_.node().AwaitSettled(TestServer::kTimeout).ok());
+  EXPECT_FALSE(keys().mode().alone);
+  EXPECT_FALSE(keys().mode().is_only_server);
+  EXPECT_EQ(ReadAtOnce("counter"), std::nullopt);
+  ExpectOrder("counter");
+}
+
+TEST_F(NodeKeysTest, NoCallOfATurnThatWasNotCommittedSucceeds) {
+  ASSERT_TRUE(first_.Call(CommandOf(Command::Kind::kSet, "k", "old")).ok());
+  first_.files().Arm({.op = FileOp::kAppend,
+                      .kind = IoContext::Kind::kWal,
+                      .sticky = true,
+                      .error_number = ENOSPC});
+  Begin({CommandOf(Command::Kind::kSet, "k", "new"),
+         CommandOf(Command::Kind::kGet, "k")});
+  for (const TaggedResult& result : results_->Await(2)) {
+    if (result.reply.ok()) {
+      EXPECT_EQ(result.reply->value, "old");
+    }
+  }
+  EXPECT_EQ(ReadAtOnce("k").value_or("old"), "old");
+}
+
+TEST_F(NodeKeysTest, EachCallGetsAResultWhenTheServerStops) {
+  Begin(std::vector<Command>(500, CommandOf(Command::Kind::kIncrement, "k")));
+  first_.node().Stop();
+  Begin({CommandOf(Command::Kind::kGet, "k")});
+  const std::vector<TaggedResult> results = results_->Await(501);
+  EXPECT_EQ(results.size(), 501u);
+  EXPECT_TRUE(absl::IsCancelled(results.back().reply.status()));
+}
+
+}  // namespace
+}  // namespace lissom::cluster::node_keys_test
