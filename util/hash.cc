@@ -3,6 +3,8 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "util/hash128.h"
+
 namespace lissom {
 
 uint64_t Hash64(std::string_view bytes) {
@@ -23,6 +25,12 @@ uint64_t Hash64(std::span<const std::string_view> pieces, uint64_t seed) {
     XXH3_64bits_update(&state, piece.data(), piece.size());
   }
   return XXH3_64bits_digest(&state);
+}
+
+Hash128Value Hash128(std::string_view bytes, uint64_t seed) {
+  const XXH128_hash_t hash =
+      XXH3_128bits_withSeed(bytes.data(), bytes.size(), seed);
+  return {.low = hash.low64, .high = hash.high64};
 }
 
 }  // namespace lissom
