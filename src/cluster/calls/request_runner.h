@@ -5,7 +5,6 @@
 #ifndef LISSOM_SRC_CLUSTER_CALLS_REQUEST_RUNNER_H_
 #define LISSOM_SRC_CLUSTER_CALLS_REQUEST_RUNNER_H_
 
-#include <cstddef>
 #include <string>
 #include <string_view>
 
@@ -18,9 +17,6 @@ namespace lissom::cluster {
 // time and memory for any bytes, and leaves at most kMaxValueBytes in the key.
 using RunRequest = void (*)(std::string_view request, KeyState& key,
                             std::string* reply);
-
-inline constexpr size_t kMaxRequestBytes = size_t{40} << 20;
-inline constexpr size_t kMaxReplyBytes = size_t{128} << 20;
 
 }  // namespace lissom::cluster
 

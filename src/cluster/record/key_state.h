@@ -25,6 +25,9 @@
 namespace lissom::cluster {
 
 inline constexpr size_t kMaxValueBytes = size_t{16} << 20;
+// Of a request for RunRequest, and of its reply.
+inline constexpr size_t kMaxRequestBytes = size_t{40} << 20;
+inline constexpr size_t kMaxReplyBytes = size_t{128} << 20;
 
 // Whether a value with this expiry is gone at `now_ms`.
 inline bool HasExpired(const std::optional<uint64_t>& expiry_ms,

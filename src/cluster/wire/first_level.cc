@@ -1,5 +1,6 @@
 #include "src/cluster/wire/first_level.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -65,6 +66,24 @@ bool IsReleasedValue(std::string_view path, uint64_t value) {
   return true;
 }
 
+// Release 0.2.0 can decode a record with an expiry, but would not obey it.
+bool IsReleasedContent(std::string_view path, std::string_view content) {
+  if (path == ".11.2" || path == ".15.1" || path == ".20.2.2" ||
+      path == ".22.4.2") {
+    const absl::StatusOr<StrongRecordView> record = ViewStrongRecord(content);
+    return record.ok() && record->type == ValueType::kString &&
+           !record->expiry_ms.has_value();
+  }
+  if (path == ".18.2" || path == ".19.1" || path == ".22.7.2") {
+    const absl::StatusOr<StoredVersions> copy = DecodeVersions(content);
+    return copy.ok() &&
+           std::none_of(
+               copy->record.versions.begin(), copy->record.versions.end(),
+               [](const Version& each) { return each.expiry_ms.has_value(); });
+  }
+  return true;
+}
+
 // Returns the path of the first field that is new; empty: there is none.
 std::string FindNewField(const ReleasedMessage& message,
                          std::string_view bytes) {
@@ -80,7 +99,10 @@ std::string FindNewField(const ReleasedMessage& message,
         ((tag & 7) == kFixed64 && decoder.ReadFixed64(&value)) ||
         ((tag & 7) == kBytes && decoder.ReadLengthPrefixed(&content));
     const bool is_known = inner != nullptr || tag >> 3 <= message.last_field;
-    if (!is_read || !is_known || !IsReleasedValue(path, value)) return path;
+    if (!is_read || !is_known || !IsReleasedValue(path, value) ||
+        !IsReleasedContent(path, content)) {
+      return path;
+    }
     if (inner == nullptr) continue;
     path = FindNewField(*inner, content);
     if (!path.empty()) return path;

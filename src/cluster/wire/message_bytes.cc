@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "src/cluster/wire/call_bytes.h"
 #include "src/cluster/wire/sweep_bytes.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -16,56 +17,10 @@ namespace {
 
 // --- Encoding ----------------------------------------------------------------
 
-proto::ClientCall::Kind EncodeKind(Command::Kind kind) {
-  switch (kind) {
-    case Command::Kind::kGet:
-      return proto::ClientCall::GET;
-    case Command::Kind::kSet:
-      return proto::ClientCall::SET;
-    case Command::Kind::kDelete:
-      return proto::ClientCall::DELETE;
-    case Command::Kind::kIncrement:
-      return proto::ClientCall::INCREMENT;
-  }
-  return proto::ClientCall::GET;
-}
-
-proto::ClientCall::Condition EncodeCondition(Command::Condition condition) {
-  switch (condition) {
-    case Command::Condition::kNone:
-      return proto::ClientCall::NONE;
-    case Command::Condition::kIfAbsent:
-      return proto::ClientCall::IF_ABSENT;
-    case Command::Condition::kIfPresent:
-      return proto::ClientCall::IF_PRESENT;
-    case Command::Condition::kIfEqual:
-      return proto::ClientCall::IF_EQUAL;
-  }
-  return proto::ClientCall::NONE;
-}
-
-void EncodeEventual(Command& command, proto::Eventual* to) {
-  to->set_read(command.level.read);
-  to->set_write(command.level.write);
-  to->set_strict(command.level.strict);
-  to->set_all_versions(command.all_versions);
-  if (command.context.has_value()) {
-    to->set_context(*std::move(command.context));
-  }
-  to->set_time_ms(command.time_ms);
-}
-
-void EncodeReply(Reply& reply, proto::Reply* to) {
-  to->set_number(reply.number);
-  if (reply.value.has_value()) to->set_value(*std::move(reply.value));
-  for (std::string& value : reply.values) to->add_values(std::move(value));
-  if (!reply.context.empty()) to->set_context(std::move(reply.context));
-  if (reply.has_fallback) to->set_has_fallback(true);
-}
-
 void EncodeWrite(Write& write, proto::Write* to) {
   to->set_key(std::move(write.key));
   to->set_record(EncodeStrongRecord(write.record));
+  EncodeDatabase(write.database, to);
 }
 
 void EncodeMergeRequest(MergeRequest& request, proto::MergeRequest* to) {
@@ -104,6 +59,7 @@ struct BodyEncoder {
     proto::Read* const body = to->mutable_read();
     body->set_key(std::move(read.key));
     body->set_ballot(EncodeBallot(read.ballot));
+    EncodeDatabase(read.database, body);
   }
   void operator()(MergeRequest& request) const {
     EncodeMergeRequest(request, to->mutable_merge_request());
@@ -124,19 +80,7 @@ struct BodyEncoder {
     body->set_instead_of(list.instead_of);
   }
   void operator()(ClientCall& call) const {
-    proto::ClientCall* const body = to->mutable_client_call();
-    body->set_kind(EncodeKind(call.command.kind));
-    body->set_condition(EncodeCondition(call.command.condition));
-    body->set_key(std::move(call.command.key));
-    body->set_value(std::move(call.command.value));
-    body->set_timeout(absl::ToInt64Nanoseconds(call.timeout));
-    body->set_highest(EncodeBallot(call.highest));
-    body->set_take_over(call.take_over);
-    if (call.relay_to != 0) body->set_relay_to(call.relay_to);
-    body->set_expected(std::move(call.command.expected));
-    if (call.command.database == Database::kEventual) {
-      EncodeEventual(call.command, body->mutable_eventual());
-    }
+    EncodeCall(call, to->mutable_client_call());
   }
   void operator()(Done&) const { to->mutable_done(); }
   void operator()(Found& found) const {
@@ -231,19 +175,9 @@ struct BodyEncoder {
 
 // --- Decoding ----------------------------------------------------------------
 
-absl::Status DecodeKey(std::string* from, std::string* key) {
-  *key = std::move(*from);
-  return CheckLimit("key", key->size(), kMaxKeyBytes);
-}
-
 absl::Status DecodeStoredKey(std::string* from, std::string* key) {
   *key = std::move(*from);
   return CheckLimit("stored key", key->size(), kMaxStoredKeyBytes);
-}
-
-absl::Status DecodeValue(std::string* from, std::string* value) {
-  *value = std::move(*from);
-  return CheckLimit("value", value->size(), kMaxValueBytes);
 }
 
 absl::Status CheckValue(const std::optional<std::string>& value) {
@@ -273,47 +207,6 @@ absl::StatusOr<VersionedRecord> DecodeVersionedRecord(const std::string& from) {
   return std::move(copy.record);
 }
 
-absl::Status DecodeEventual(proto::Eventual* from, Command* command) {
-  LISSOM_RETURN_IF_ERROR(CheckFields(*from));
-  command->database = Database::kEventual;
-  command->level = {
-      .read = from->read(), .write = from->write(), .strict = from->strict()};
-  command->all_versions = from->all_versions();
-  if (from->has_context()) {
-    command->context = std::move(*from->mutable_context());
-  }
-  command->time_ms = from->time_ms();
-  return absl::OkStatus();
-}
-
-Command::Kind DecodeKind(proto::ClientCall::Kind kind) {
-  switch (kind) {
-    case proto::ClientCall::GET:
-      return Command::Kind::kGet;
-    case proto::ClientCall::SET:
-      return Command::Kind::kSet;
-    case proto::ClientCall::DELETE:
-      return Command::Kind::kDelete;
-    case proto::ClientCall::INCREMENT:
-      return Command::Kind::kIncrement;
-  }
-  return Command::Kind::kGet;
-}
-
-Command::Condition DecodeCondition(proto::ClientCall::Condition condition) {
-  switch (condition) {
-    case proto::ClientCall::NONE:
-      return Command::Condition::kNone;
-    case proto::ClientCall::IF_ABSENT:
-      return Command::Condition::kIfAbsent;
-    case proto::ClientCall::IF_PRESENT:
-      return Command::Condition::kIfPresent;
-    case proto::ClientCall::IF_EQUAL:
-      return Command::Condition::kIfEqual;
-  }
-  return Command::Condition::kNone;
-}
-
 absl::StatusOr<Body> Decode(proto::Promise* from) {
   Promise promise;
   LISSOM_ASSIGN_OR_RETURN(promise.ballot, DecodeBallot(from->ballot()));
@@ -323,7 +216,7 @@ absl::StatusOr<Body> Decode(proto::Promise* from) {
 absl::Status DecodeEntry(proto::Write* from, Write* write) {
   LISSOM_RETURN_IF_ERROR(DecodeKey(from->mutable_key(), &write->key));
   LISSOM_ASSIGN_OR_RETURN(write->record, DecodeRecord(from->record()));
-  return absl::OkStatus();
+  return DecodeDatabase(from->database(), &write->database);
 }
 
 absl::Status DecodeEntry(proto::MergeRequest* from, MergeRequest* request) {
@@ -373,6 +266,7 @@ absl::StatusOr<Body> Decode(proto::Read* from) {
   Read read;
   LISSOM_RETURN_IF_ERROR(DecodeKey(from->mutable_key(), &read.key));
   LISSOM_ASSIGN_OR_RETURN(read.ballot, DecodeBallot(from->ballot()));
+  LISSOM_RETURN_IF_ERROR(DecodeDatabase(from->database(), &read.database));
   return read;
 }
 
@@ -383,23 +277,7 @@ absl::StatusOr<Body> Decode(proto::MergeRequest* from) {
 }
 
 absl::StatusOr<Body> Decode(proto::ClientCall* from) {
-  ClientCall call;
-  Command& command = call.command;
-  // Protobuf treats an unknown enum value as an unknown field.
-  command.kind = DecodeKind(from->kind());
-  command.condition = DecodeCondition(from->condition());
-  LISSOM_RETURN_IF_ERROR(DecodeKey(from->mutable_key(), &command.key));
-  LISSOM_RETURN_IF_ERROR(DecodeValue(from->mutable_value(), &command.value));
-  call.timeout = absl::Nanoseconds(from->timeout());
-  LISSOM_ASSIGN_OR_RETURN(call.highest, DecodeBallot(from->highest()));
-  call.take_over = from->take_over();
-  call.relay_to = from->relay_to();
-  LISSOM_RETURN_IF_ERROR(
-      DecodeValue(from->mutable_expected(), &command.expected));
-  if (from->has_eventual()) {
-    LISSOM_RETURN_IF_ERROR(DecodeEventual(from->mutable_eventual(), &command));
-  }
-  return call;
+  return DecodeCall(from);
 }
 
 absl::StatusOr<Body> Decode(proto::Done*) { return Done(); }
@@ -467,21 +345,6 @@ absl::StatusOr<Body> Decode(proto::Probed* from) {
                    .retires = from->retires()};
   LISSOM_ASSIGN_OR_RETURN(probed.highest, DecodeBallot(from->highest()));
   return probed;
-}
-
-absl::StatusOr<Reply> DecodeReply(proto::Reply* from) {
-  LISSOM_RETURN_IF_ERROR(CheckFields(*from));
-  Reply reply = {.number = from->number()};
-  if (from->has_value()) {
-    LISSOM_RETURN_IF_ERROR(
-        DecodeValue(from->mutable_value(), &reply.value.emplace()));
-  }
-  for (std::string& value : *from->mutable_values()) {
-    LISSOM_RETURN_IF_ERROR(DecodeValue(&value, &reply.values.emplace_back()));
-  }
-  reply.context = std::move(*from->mutable_context());
-  reply.has_fallback = from->has_fallback();
-  return reply;
 }
 
 absl::StatusOr<Body> Decode(proto::ClientAnswer* from) {

@@ -174,6 +174,9 @@ std::vector<BadMessage> BadMessages() {
       {"a value of", [=](auto* m) { SetCall(m)->set_value(long_value); }},
       {"a value of", [=](auto* m) { SetCall(m)->set_expected(long_value); }},
       {"not a ballot", [](auto* m) { SetCall(m)->set_highest("x"); }},
+      {"database 1,", [](auto* m) { SetCall(m)->set_database(1); }},
+      {"database 256,", [](auto* m) { SetCall(m)->set_database(256); }},
+      {"unknown type 5", [](auto* m) { SetCall(m)->set_type(5); }},
       {"not a record",
        [=](auto* m) {
          m->mutable_found()->set_record("");

@@ -34,6 +34,27 @@ TEST(FirstLevel, RefusesNewBodiesFieldsAndValues) {
   EXPECT_THAT(Problem(call), HasSubstr("the field Message.13.9.2"));
 }
 
+TEST(FirstLevel, RefusesTypesExpiryAndMoreDatabases) {
+  const StrongRecord list = {
+      .stamp = {}, .value = "", .type = ValueType::kList};
+  const StrongRecord expiring = {.stamp = {}, .value = "", .expiry_ms = 1};
+  const EventId event = {{1, 1}, 1};
+  const VersionedRecord versions = {
+      .clock = VectorClock(event),
+      .versions = {{.event = event, .value = "", .expiry_ms = 1}}};
+  const ClientCall read = {
+      .command = {.kind = Command::Kind::kRead, .key = "", .value = ""},
+      .timeout = {}};
+  for (const Body& body :
+       {Body(Write{"k", list}), Body(Found{expiring, {}}),
+        Body(Copy{{}, {{"k", expiring}}}),
+        Body(Listed{.stamps = {{"k", list}}}), Body(Read{"k", {}, Database{2}}),
+        Body(MergeRequest{"k", versions}), Body(read),
+        Body(ClientAnswer{Reply{.expiry_ms = 1}})}) {
+    EXPECT_NE(Problem(body), "") << body.index();
+  }
+}
+
 // Release 0.2.0 refuses other fields, but ignores the version of the map.
 TEST(FirstLevel, TheLevelsOfAHandshakeAreInTheVersionOfTheMap) {
   Hello hello = {.server = 1,

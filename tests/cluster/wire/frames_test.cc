@@ -56,6 +56,18 @@ TEST(Frames, ReleasedMessagesFitTheFirstLevel) {
   EXPECT_GE(released, 48);
 }
 
+TEST(Frames, ARequestAndItsReplyMayBeLargerThanAValue) {
+  const std::string large(kMaxValueBytes + 1, 'x');
+  const ClientCall call = {
+      .command = {.kind = Command::Kind::kWrite, .key = "", .value = large},
+      .timeout = {}};
+  for (const Message& message :
+       {Of(call), Of(ClientAnswer{Reply{.value = large}})}) {
+    const std::optional<Frame> frame = Decode(EncodeAll({message})).value();
+    EXPECT_TRUE(std::get<std::vector<Message>>(frame.value())[0] == message);
+  }
+}
+
 TEST(Frames, KeepHandshakes) {
   for (const Hello& hello : {FullHello(), HelloOf(3), Hello()}) {
     EXPECT_EQ(Decode(EncodeHello(hello)).value(), Frame(hello));

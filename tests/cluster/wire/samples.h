@@ -22,7 +22,7 @@ inline VersionedRecord Siblings() {
   const EventId two = {{2, 400}, 1};
   VersionedRecord record = {
       .clock = VectorClock(one),
-      .versions = {{.event = one, .time_ms = 5, .value = "x", .expiry_ms = 9},
+      .versions = {{.event = one, .time_ms = 5, .value = "x"},
                    {.event = two, .time_ms = 6}}};
   record.clock.Join(VectorClock(two));
   return record;
@@ -39,8 +39,16 @@ inline Message Of(Body body) {
 // One of each kind, and of each form that a kind has.
 inline std::vector<Message> AllMessages() {
   const std::string binary("\0\xff\n", 3);
-  const StrongRecord record = {
-      .stamp = {kBallot, 3}, .value = binary, .expiry_ms = 1000};
+  const StrongRecord record = {.stamp = {kBallot, 3}, .value = binary};
+  constexpr auto kLastDatabase = static_cast<Database>(kDatabaseCount - 1);
+  const Write typed = {.key = "otter",
+                       .record = {.stamp = {kBallot, 3},
+                                  .value = binary,
+                                  .expiry_ms = 1000,
+                                  .type = ValueType::kHash},
+                       .database = kLastDatabase};
+  VersionedRecord expiring = Siblings();
+  expiring.versions[0].expiry_ms = 9;
   const ClientCall call = {
       .command = {.kind = Command::Kind::kSet,
                   .condition = Command::Condition::kIfAbsent,
@@ -62,6 +70,19 @@ inline std::vector<Message> AllMessages() {
   with_context.command.all_versions = true;
   with_context.command.context = "seen";
   with_context.command.time_ms = 1'766'000'000'000;
+  ClientCall with_token = call;
+  with_token.command.condition = Command::Condition::kIfSame;
+  with_token.command.expected = binary;
+  with_token.command.database = kLastDatabase;
+  with_token.command.type = ValueType::kList;
+  with_token.command.expiry_ms = 0;
+  ClientCall request = call;
+  request.command.kind = Command::Kind::kWrite;
+  request.command.condition = Command::Condition::kIfUntouched;
+  ClientCall fetch = call;
+  fetch.command.kind = Command::Kind::kFetch;
+  fetch.command.any_replica = fetch.command.watches = fetch.command.reserves =
+      true;
   const auto about_map = [&](MapMessage::Kind kind) {
     return Of(MapMessage{.kind = kind,
                          .version = ~uint64_t{0},
@@ -108,6 +129,19 @@ inline std::vector<Message> AllMessages() {
       simple(Command::Kind::kGet),
       simple(Command::Kind::kDelete),
       simple(Command::Kind::kIncrement),
+      simple(Command::Kind::kRead),
+      Of(with_token),
+      Of(request),
+      Of(fetch),
+      Of(typed),
+      Of(Copy{.ballot = kBallot, .records = {typed}}),
+      Of(Read{.key = "otter", .ballot = {}, .database = kLastDatabase}),
+      Of(Merged{.other = expiring}),
+      Of(ClientAnswer{Reply{.value = binary,
+                            .context = "token",
+                            .type = ValueType::kSet,
+                            .expiry_ms = 7,
+                            .time_ms = 5}}),
       Of(Done()),
       Of(Found{.record = record, .promised = kBallot}),
       Of(Found{.record = {}, .promised = {}}),
