@@ -6,7 +6,6 @@
 
 #include "absl/status/status.h"
 #include "src/cluster/calls/command.h"
-#include "src/cluster/calls/eventual_command.h"
 
 namespace lissom::cluster {
 
@@ -16,27 +15,71 @@ void ClientCalls::Begin(PartitionNumber partition, CallId id,
   call.partition = partition;
   call.command = request.command;
   call.deadline = turn_.now + request.timeout;
-  absl::Status status = CheckSize(call.command);
-  if (status.ok()) {
-    status =
-        CheckEventual(call.command, static_cast<size_t>(turn_.map->copies));
-  }
+  absl::Status status = CheckCommand(call.command, *turn_.map);
   if (!status.ok()) return Finish(calls_.find(id), std::move(status));
   call.expiry = turn_.timers.At(call.deadline, [this, id] { Expire(id); });
-  if (call.command.kind == Command::Kind::kGet &&
-      call.command.database == Database::kStrong) {
-    AskOwners(id);
-  } else {
+  if (!call.command.only_reads() || !IsStrong(call.command.database) ||
+      call.command.kind == Command::Kind::kFetch) {
     Forward(id);
+  } else if (call.command.any_replica) {
+    AskOneReplica(id);
+  } else {
+    AskOwners(id);
   }
+}
+
+void ClientCalls::AskOneReplica(CallId id) {
+  Call& call = calls_.at(id);
+  const ServerNumber replica = NearestReplica(call.partition);
+  if (replica == 0) return AskOwners(id);
+  call.forwarded_as = turn_.NextCall();
+  forwarded_[call.forwarded_as] = id;
+  turn_.Request(replica, call.partition, call.forwarded_as,
+                Read{call.command.key, {}, call.command.database});
+  ForwardAt(turn_.now + Peers::kMinTimeout, id);
+}
+
+ServerNumber ClientCalls::NearestReplica(PartitionNumber partition) const {
+  const ServerNumber self = turn_.options.self;
+  const PartitionMap& place = turn_.partition(partition);
+  if (place.HasCopy(self)) return self;
+  const Server* const here = turn_.map->Find(self);
+  ServerNumber found = 0;
+  for (const Replica& replica : place.replicas()) {
+    if (replica.server == 0 || turn_.IsSilent(replica.server, partition)) {
+      continue;
+    }
+    const Server* const there = turn_.map->Find(replica.server);
+    if (here != nullptr && there != nullptr &&
+        here->data_center == there->data_center) {
+      return replica.server;
+    }
+    if (found == 0) found = replica.server;
+  }
+  return found;
+}
+
+void ClientCalls::TakeFound(CallId asked_as, const StrongRecord& record) {
+  const auto it = TakeForwarded(asked_as);
+  // Only a read that was not forwarded may be answered by a replica.
+  if (it != calls_.end() && !it->second.away) RunRead(it, record);
+}
+
+void ClientCalls::RunRead(Calls::iterator it, const StrongRecord& record) {
+  KeyState key(ViewOf(record), turn_.KeyContext());
+  if (key.changed() && turn_.options.left_out != Rule::kE1) {
+    return Forward(it->first);
+  }
+  Finish(it, Apply(it->second.command, key, turn_.options.run_request));
 }
 
 void ClientCalls::AskOwners(CallId id) {
   Call& call = calls_.at(id);
-  call.read = quorum_calls_.Ask(call.partition, Read{call.command.key, {}},
-                                [this, id](const QuorumAnswers& answers) {
-                                  return TakeRead(id, answers);
-                                });
+  call.read = quorum_calls_.Ask(
+      call.partition, Read{call.command.key, {}, call.command.database},
+      [this, id](const QuorumAnswers& answers) {
+        return TakeRead(id, answers);
+      });
 }
 
 bool ClientCalls::TakeRead(CallId id, const QuorumAnswers& answers) {
@@ -45,7 +88,7 @@ bool ClientCalls::TakeRead(CallId id, const QuorumAnswers& answers) {
     record = &answers.Highest();
   }
   if (record != nullptr) {
-    Finish(calls_.find(id), Reply{.value = record->value});
+    RunRead(calls_.find(id), *record);
     return true;
   }
   const auto may_answer = [&](ServerNumber owner) {
@@ -72,7 +115,7 @@ bool ClientCalls::TakeRead(CallId id, const QuorumAnswers& answers) {
 }
 
 Destination ClientCalls::FindServer(const Call& call) const {
-  return call.command.database == Database::kStrong
+  return IsStrong(call.command.database)
              ? find_leader_(call.partition)
              : find_coordinator_(call.partition, call.command, call.refusals);
 }
@@ -114,15 +157,20 @@ void ClientCalls::Forward(CallId id) {
                            .take_over = to.instead_of != 0,
                            .relay_to = to.relay_to});
   if (to.instead_of != 0) TrySilentServer(to.instead_of, call);
-  if (!MayRepeat(call)) return;
-  turn_.timers.At(turn_.now + 2 * Peers::kMinTimeout,
-                  [this, id, forwarded_as = call.forwarded_as] {
-                    const auto again = calls_.find(id);
-                    if (again != calls_.end() &&
-                        again->second.forwarded_as == forwarded_as) {
-                      Forward(id);
-                    }
-                  });
+  // A reservation waits for earlier ones, and a second one would hold the key
+  // in vain.
+  if (MayRepeat(call) && !call.command.reserves) {
+    ForwardAt(turn_.now + 2 * Peers::kMinTimeout, id);
+  }
+}
+
+void ClientCalls::ForwardAt(Time when, CallId id) {
+  turn_.timers.At(when, [this, id, forwarded_as = calls_.at(id).forwarded_as] {
+    const auto again = calls_.find(id);
+    if (again != calls_.end() && again->second.forwarded_as == forwarded_as) {
+      Forward(id);
+    }
+  });
 }
 
 void ClientCalls::Resume(PartitionNumber partition) {
@@ -143,8 +191,7 @@ void ClientCalls::TrySilentServer(ServerNumber server, const Call& call) {
 // This server coordinates reads of the eventual database itself, so they cannot
 // be lost on a link.
 bool ClientCalls::MayRepeat(const Call& call) const {
-  return (call.command.kind == Command::Kind::kGet &&
-          call.command.database == Database::kStrong) ||
+  return (call.command.only_reads() && IsStrong(call.command.database)) ||
          turn_.options.left_out == Rule::kS6;
 }
 
@@ -201,8 +248,7 @@ void ClientCalls::TakeRefusal(CallId forwarded_as) {
 void ClientCalls::Expire(CallId id) {
   const auto it = calls_.find(id);
   if (it == calls_.end()) return;
-  const bool perhaps =
-      it->second.away && it->second.command.kind != Command::Kind::kGet;
+  const bool perhaps = it->second.away && !it->second.command.only_reads();
   Finish(it, perhaps ? absl::UnknownError("it may have been written: the "
                                           "server that has the call is silent")
                      : absl::UnavailableError(

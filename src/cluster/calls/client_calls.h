@@ -1,10 +1,13 @@
 // ClientCalls tracks the calls of this server's clients until they are
 // answered. Any server accepts any call:
 //
-//   GET        asks all owners. A record that a majority has under one stamp is
-//              the answer (rule B3). If they disagree, the leader does a read
-//              repair.
-//   the rest   is forwarded to the leader.
+//   kGet, kRead  ask all owners, and run on a record that a majority has under
+//                one stamp (rule B3). If they disagree, the leader does a read
+//                repair. With any_replica they ask one owner.
+//   the rest     is forwarded to the leader.
+//
+// Rule E1: a read of a value that has expired by this server's clock is
+// forwarded, too. The next reader's clock may be behind.
 //
 // A call on the eventual database goes to its coordinator: VersionCalls of this
 // server, or of another one.
@@ -54,12 +57,12 @@ class ClientCalls {
         find_coordinator_(std::move(find_coordinator)) {}
 
   // Answers the client's call `id`, at the latest when it times out. The answer
-  // is kInvalidArgument if CheckSize or CheckEventual fails, or if the context
-  // is wrong.
+  // is an error if CheckCommand fails, or if the context is wrong.
   void Begin(PartitionNumber partition, CallId id, const ClientCall& request);
 
   // These take the response to a forwarded call. Unknown ids are ignored.
   void TakeAnswer(CallId forwarded_as, const ClientAnswer& answer);
+  void TakeFound(CallId asked_as, const StrongRecord& record);  // any_replica.
   // Returns the leader if the call was sent through a relay, and otherwise 0.
   ServerNumber RelayedTo(CallId forwarded_as) const;
   void TakeRefusal(CallId forwarded_as);
@@ -91,7 +94,13 @@ class ClientCalls {
 
   void AskOwners(CallId id);
   bool TakeRead(CallId id, const QuorumAnswers& answers);
+  void AskOneReplica(CallId id);
+  // Returns 0 if all replicas are silent.
+  ServerNumber NearestReplica(PartitionNumber partition) const;
+  void RunRead(Calls::iterator it, const StrongRecord& record);
   void Forward(CallId id);
+  // Forwards the call at `when`, unless it was answered or forwarded by then.
+  void ForwardAt(Time when, CallId id);
   Destination FindServer(const Call& call) const;
   void TrySilentServer(ServerNumber server, const Call& call);
   void Expire(CallId id);

@@ -1,35 +1,43 @@
-// What a command does to the value of its key.
+// Which commands are possible, and what they do to the value of their key.
 #ifndef LISSOM_SRC_CLUSTER_CALLS_COMMAND_H_
 #define LISSOM_SRC_CLUSTER_CALLS_COMMAND_H_
 
-#include <optional>
-#include <string>
-
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "src/cluster/calls/request_runner.h"
+#include "src/cluster/map/map.h"
+#include "src/cluster/record/key_state.h"
 #include "src/cluster/wire/message.h"
 
 namespace lissom::cluster {
 
-struct Outcome {
-  bool writes = false;
-  // What it writes; nullopt: it deletes the key.
-  std::optional<std::string> value = std::nullopt;
-  absl::StatusOr<Reply> reply;
-};
-
-// kInvalidArgument: the key or a value is over its limit (message.h), or the
-// context is over that of a value.
+// kInvalidArgument: the key, a value or the request is over its limit
+// (message.h), or the context is over that of a value.
 absl::Status CheckSize(const Command& command);
 
-// Whether it is a SET without a condition, which does not depend on the current
-// value.
-bool IsBlind(const Command& command);
+// kInvalidArgument: no cluster with so many copies could run the command.
+// Includes CheckSize and CheckEventual.
+absl::Status CheckForm(const Command& command, int copies);
 
-// Applies the command as Redis does. `present` is nullopt if the key is absent.
-// The reply is kFailedPrecondition if INCR finds no integer or would overflow.
-Outcome Apply(const Command& command,
-              const std::optional<std::string>& present);
+// kFailedPrecondition: the command needs a higher feature level.
+absl::Status CheckLevel(const Command& command, FeatureLevel level);
+
+// CheckForm and CheckLevel.
+absl::Status CheckCommand(const Command& command, const Map& map);
+
+// Whether its condition is kIfUntouched or kIfSame.
+inline bool HasToken(const Command& command) {
+  return command.condition == Command::Condition::kIfUntouched ||
+         command.condition == Command::Condition::kIfSame;
+}
+
+// Applies a command that has passed CheckForm, as Redis does. A condition with
+// a token counts as met, and a kFetch as a kGet: the rest of those is the
+// leader's work. After an error the key is as it was.
+// kFailedPrecondition: kIncrement finds no integer or would overflow, or there
+// is a request and `run_request` is null.
+absl::StatusOr<Reply> Apply(const Command& command, KeyState& key,
+                            RunRequest run_request);
 
 }  // namespace lissom::cluster
 

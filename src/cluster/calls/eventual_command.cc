@@ -1,5 +1,7 @@
 #include "src/cluster/calls/eventual_command.h"
 
+#include <algorithm>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -9,9 +11,14 @@
 namespace lissom::cluster {
 
 absl::Status CheckEventual(const Command& command, size_t copies) {
-  if (command.database != Database::kEventual) return absl::OkStatus();
+  if (IsStrong(command.database)) return absl::OkStatus();
   if (command.kind == Command::Kind::kIncrement) {
     return absl::InvalidArgumentError("INCR needs a strong database: SELECT 0");
+  }
+  if (command.kind > Command::Kind::kIncrement ||
+      command.type != ValueType::kString) {
+    return absl::InvalidArgumentError(
+        "this command needs a strong database: SELECT 0");
   }
   if (command.condition != Command::Condition::kNone) {
     return absl::InvalidArgumentError(
@@ -49,7 +56,17 @@ Reply ReplyToGet(const Command& command, const VersionedRecord& record,
       NewestFirst(record, command.time_ms);
   Reply reply;
   if (!command.all_versions) {
-    if (!versions.empty()) reply.value = versions.front()->value;
+    // An expired version hides older siblings, as a tombstone does. They would
+    // otherwise seem to come back.
+    const auto is_newer = [&](const Version& each) {
+      return std::tie(each.time_ms, each.event) >
+             std::tie(versions.front()->time_ms, versions.front()->event);
+    };
+    if (!versions.empty() && std::none_of(record.versions.begin(),
+                                          record.versions.end(), is_newer)) {
+      reply.value = versions.front()->value;
+      reply.expiry_ms = versions.front()->expiry_ms;
+    }
     return reply;
   }
   for (const Version* version : versions) {

@@ -26,7 +26,8 @@ size_t CopiesOf(int wanted, size_t copies);
 // WorkerOptions.
 ContextScope ScopeOf(const Command& command, uint64_t hash_seed);
 
-// Returns the reply to a kGet whose key has `record`.
+// Returns the reply to a kGet whose key has `record`. Versions expire by
+// Command::time_ms.
 Reply ReplyToGet(const Command& command, const VersionedRecord& record,
                  uint64_t hash_seed);
 

@@ -19,7 +19,7 @@ void Relay::Forward(ServerNumber from, CallId name, PartitionNumber partition,
                 .name = name,
                 .partition = partition,
                 .leader = leader,
-                .only_reads = request.command.kind == Command::Kind::kGet,
+                .only_reads = request.command.only_reads(),
                 .expiry = turn_.timers.At(turn_.now + request.timeout,
                                           [this, id] { Abandon(id); })};
   request.timeout = request.timeout * 7 / 8;  // As in ClientCalls::Forward.

@@ -7,6 +7,7 @@
 #ifndef LISSOM_SRC_CLUSTER_CALLS_TURN_H_
 #define LISSOM_SRC_CLUSTER_CALLS_TURN_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -57,7 +58,10 @@ struct Output {
 class Turn {
  public:
   Turn(WorkerOptions worker_options, uint64_t seed)
-      : options(std::move(worker_options)), map(options.map), random(seed) {}
+      : options(std::move(worker_options)),
+        map(options.map),
+        random(seed),
+        key_seeds_(~seed) {}
 
   const PartitionMap& partition(PartitionNumber number) const {
     return map->partitions[number];
@@ -94,6 +98,20 @@ class Turn {
   bool IsLeaving() const {
     const Server* const self = map->Find(options.self);
     return self == nullptr || self->state == Server::State::kLeaving;
+  }
+  // Whether the map has no other server, and this one is a majority.
+  bool IsAlone(PartitionNumber number) const {
+    const std::vector<Replica>& replicas = partition(number).replicas();
+    return replicas.size() == 1 && replicas[0].server == options.self &&
+           std::all_of(map->servers.rbegin(), map->servers.rend(),
+                       [this](const Server& server) {
+                         return server.number == options.self ||
+                                server.state == Server::State::kGone;
+                       });
+  }
+  // For commands that run now.
+  KeyState::Context KeyContext() {
+    return {.now_ms = wall_ms, .seed = key_seeds_.Next()};
   }
   CallId NextCall() { return {options.start, ++calls_}; }
 
@@ -170,6 +188,7 @@ class Turn {
     }
   }
 
+  Random key_seeds_;
   uint64_t calls_ = 0;
 };
 

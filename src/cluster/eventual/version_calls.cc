@@ -273,7 +273,10 @@ void VersionCalls::Write(CallId id, VersionedRecord reported) {
   const bool sets = call.command.kind == Command::Kind::kSet;
   Version version;
   version.time_ms = call.command.time_ms;
-  if (sets) version.value = call.command.value;
+  if (sets) {
+    version.value = call.command.value;
+    version.expiry_ms = call.command.expiry_ms;
+  }
   absl::StatusOr<VersionReplica::Written> written =
       replica_.Write(call.partition, {.key = call.command.key,
                                       .seen = call.seen,

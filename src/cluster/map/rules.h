@@ -30,6 +30,14 @@ enum class Rule : uint8_t {
   kT4,  // A key that a call from before the sweep has written is not swept.
   kT5,  // A worker that has not seen the sweep begin agrees to nothing.
   kT6,  // A server agrees to a sweep only when its state is durable.
+  kT7,  // Only a server that is alone removes a tombstone without a sweep.
+  kG1,  // No call joins a group after its first message.
+  kG2,  // A group is blind only if its first call is.
+  kE1,  // A reader whose clock is past the expiry asks the leader.
+  kE2,  // The leader writes a tombstone before it says that a key has expired.
+  kW1,  // A change within the group counts as a write to a watched key.
+  kW2,  // The token of an absent key is valid only in its epoch.
+  kW3,  // A server that is alone keeps the tombstones of watched keys.
 };
 
 // The rule that a test switches off, to check that the simulator finds the bug.

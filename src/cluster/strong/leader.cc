@@ -1,10 +1,13 @@
 #include "src/cluster/strong/leader.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "src/cluster/calls/command.h"
+#include "src/cluster/calls/token.h"
+#include "src/cluster/store/stored_keys.h"
 
 namespace lissom::cluster {
 namespace {
@@ -22,48 +25,85 @@ absl::Status PerhapsWritten() {
 }  // namespace
 
 Leader::Leader(PartitionNumber partition, const Ballot& highest, Store& store,
-               QuorumCalls& calls, Turn& turn)
+               QuorumCalls& calls, LoneTombstones& tombstones, Turn& turn)
     : partition_(partition),
       store_(store),
       calls_(calls),
+      tombstones_(tombstones),
       turn_(turn),
       highest_(highest) {}
 
 void Leader::Submit(ServerNumber from, CallId call, const ClientCall& request) {
-  Job job;
-  job.from = from;
-  job.call = call;
-  job.command = request.command;
-  job.deadline = turn_.now + request.timeout;
-  Add(std::move(job));
+  Add({.from = from,
+       .id = call,
+       .command = request.command,
+       .deadline = turn_.now + request.timeout});
 }
 
-// A read repair is a read whose answer goes to a call that does not exist. It
-// has no writes of its own, so GiveUp drops it. It therefore never takes the
-// partition back from the next leader, which runs anti-entropy itself.
-void Leader::ReadRepair(const std::string& key) {
+void Leader::ReadRepair(const std::string& key, Database database) {
+  AddOwnRead(key, database, /*repairs=*/true);
+}
+
+void Leader::ExpireKey(const std::string& key, Database database) {
+  AddOwnRead(key, database, /*repairs=*/false);
+}
+
+// Its answer goes to a call that does not exist. It has no writes of its own,
+// so GiveUp drops it. It therefore never takes the partition back from the next
+// leader, which does this work itself.
+void Leader::AddOwnRead(const std::string& key, Database database,
+                        bool repairs) {
   constexpr absl::Duration kTimeout = absl::Seconds(10);
-  if (keys_.contains(key)) return;
-  Job job;
-  job.from = turn_.options.self;
-  job.call = turn_.NextCall();
-  job.command.key = key;
-  job.deadline = turn_.now + kTimeout;
-  job.repairs = true;
-  Add(std::move(job));
+  if (keys_.contains(RecordKey(key, database))) return;
+  Add({.from = turn_.options.self,
+       .id = turn_.NextCall(),
+       .command = {.key = key, .value = "", .database = database},
+       .deadline = turn_.now + kTimeout,
+       .repairs = repairs});
 }
 
-void Leader::Add(Job job) {
-  const auto it = keys_.try_emplace(job.command.key).first;
-  job.expiry = turn_.timers.At(
-      job.deadline, [this, name = it->first, from = job.from, call = job.call] {
-        Expire(name, from, call);
-      });
-  it->second.jobs.push_back(std::move(job));
+// This server's promise is a majority, and its copy is the present value.
+std::optional<absl::StatusOr<Reply>> Leader::RunAlone(const Command& command) {
+  if (state_ != State::kLeading) return std::nullopt;
+  if (has_calls() && keys_.contains(RecordKey(command.key, command.database))) {
+    return std::nullopt;
+  }
+  Store::Loaded present;
+  if (!store_.Load(command.key, command.database, &present).ok()) {
+    return std::nullopt;
+  }
+  KeyState key(present.record(), turn_.KeyContext());
+  absl::StatusOr<Reply> reply = Apply(command, key, turn_.options.run_request);
+  if (!key.changed()) return reply;
+  StrongRecord record = std::move(key).ToRecord();
+  record.stamp = {ballot_, ++count_};
+  if (record.value.has_value() ||
+      !tombstones_.MayRemove(partition_,
+                             RecordKey(command.key, command.database))) {
+    store_.Overwrite(&present, record);
+  } else if (present.is_stored()) {
+    store_.Erase(&present);
+  }
+  return reply;
+}
+
+void Leader::Add(LeaderCall call) {
+  const Command& command = call.command;
+  const auto [it, is_new] =
+      keys_.try_emplace(RecordKey(command.key, command.database));
+  Key& key = it->second;
+  if (is_new) {
+    key.name = command.key;
+    key.database = command.database;
+  }
+  call.expiry = turn_.timers.At(
+      call.deadline, [this, stored_key = it->first, from = call.from,
+                      id = call.id] { Expire(stored_key, from, id); });
+  key.waiting.Add(std::move(call));
   if (state_ == State::kIdle) {
     TakeOverSoon();
-  } else if (state_ == State::kLeading && it->second.jobs.size() == 1) {
-    Begin(it);
+  } else if (key.group.empty()) {
+    Continue(it);
   }
 }
 
@@ -134,8 +174,14 @@ void Leader::TakeOver() {
 void Leader::Lead() {
   state_ = State::kLeading;
   losses_ = 0;
-  // Begin may finish a call at once and erase its key.
-  for (auto it = keys_.begin(); it != keys_.end();) Begin(it++);
+  // A group may finish at once and erase its key.
+  for (auto it = keys_.begin(); it != keys_.end();) {
+    if (it->second.group.empty()) {
+      Continue(it++);
+    } else {
+      ReadMajority(it++);  // It has written under an earlier ballot.
+    }
+  }
 }
 
 void Leader::Learn(const Ballot& ballot) {
@@ -156,16 +202,23 @@ void Leader::GiveUp() {
     Key& key = it->second;
     calls_.Cancel(key.asked);
     key.writing = false;
-    while (!key.jobs.empty() && key.jobs.back().own.empty()) {
-      Answer(key.jobs.back(), Refused{highest_});
-      key.jobs.pop_back();
+    turn_.timers.Cancel(key.reservation_end);
+    key.waiting.EndReservation();
+    key.group.calls().remove_if([&](const LeaderCall& call) {
+      if (!key.group.has_written() || call.command.only_reads()) {
+        Answer(call, Refused{highest_});
+        return true;
+      }
+      // A call that has timed out is no reason to take the partition back.
+      if (call.deadline > turn_.now) return false;
+      Answer(call, ClientAnswer{PerhapsWritten()});
+      return true;
+    });
+    for (const LeaderCall& call : key.waiting.calls()) {
+      Answer(call, Refused{highest_});
     }
-    // A call that has timed out is no reason to take the partition back.
-    if (!key.jobs.empty() && key.jobs.front().deadline <= turn_.now) {
-      Answer(key.jobs.front(), ClientAnswer{PerhapsWritten()});
-      key.jobs.pop_front();
-    }
-    it = key.jobs.empty() ? keys_.erase(it) : std::next(it);
+    key.waiting.calls().clear();
+    it = key.group.empty() ? keys_.erase(it) : std::next(it);
   }
   if (keys_.empty()) return;
   if (has_new_epoch) return TakeOver();
@@ -182,31 +235,33 @@ void Leader::GiveUp() {
 // must be silent, and the leader gives up its ballot. It must not merely forget
 // the write: a late copy would look like a finished write under the same
 // ballot.
-void Leader::Expire(const std::string& name, ServerNumber from, CallId call) {
-  const auto it = keys_.find(name);
+void Leader::Expire(const std::string& stored_key, ServerNumber from,
+                    CallId id) {
+  const auto it = keys_.find(stored_key);
   if (it == keys_.end()) return;
   Key& key = it->second;
-  const auto job = std::find_if(
-      key.jobs.begin(), key.jobs.end(),
-      [&](const Job& each) { return each.from == from && each.call == call; });
-  const bool first = job == key.jobs.begin();
-  if (job == key.jobs.end()) return;
-  if (first && key.writing) {
+  const auto is_it = [&](const LeaderCall& each) {
+    return each.from == from && each.id == id;
+  };
+  LeaderCalls& group = key.group.calls();
+  const bool in_group = std::any_of(group.begin(), group.end(), is_it);
+  LeaderCalls& calls = in_group ? group : key.waiting.calls();
+  const auto call = std::find_if(calls.begin(), calls.end(), is_it);
+  if (call == calls.end()) return;
+  if (in_group && key.writing) {
     constexpr absl::Duration kLonger = absl::Seconds(1);
-    const Time end = job->deadline + kLonger;
+    const Time end = call->deadline + kLonger;
     if (turn_.now >= end) return GiveUp();
-    job->expiry = turn_.timers.At(
-        end, [this, name, from, call] { Expire(name, from, call); });
+    call->expiry = turn_.timers.At(
+        end, [this, stored_key, from, id] { Expire(stored_key, from, id); });
     return;
   }
-  Answer(*job,
-         ClientAnswer{job->own.empty() ? NothingWritten() : PerhapsWritten()});
-  key.jobs.erase(job);
-  if (first) calls_.Cancel(key.asked);
-  if (key.jobs.empty()) {
-    keys_.erase(it);
-  } else if (first && state_ == State::kLeading) {
-    Begin(it);
+  const bool perhaps = in_group && key.group.has_written();
+  Answer(*call, ClientAnswer{perhaps ? PerhapsWritten() : NothingWritten()});
+  calls.erase(call);
+  if (group.empty()) {
+    calls_.Cancel(key.asked);
+    Continue(it);
   }
   if (keys_.empty() && state_ == State::kAsking) {
     calls_.Cancel(asked_);
@@ -214,116 +269,158 @@ void Leader::Expire(const std::string& name, ServerNumber from, CallId call) {
   }
 }
 
-// While a majority is silent, the leader reads before it writes. So a call that
-// ends without an answer from the majority has certainly written nothing.
-void Leader::Begin(Keys::iterator it) {
-  const Job& job = it->second.jobs.front();
-  if (job.own.empty() && turn_.MajorityAnswers(partition_)) {
-    if (IsBlind(job.command)) return Compute(it, StrongRecord());
-    const absl::StatusOr<StrongRecord> copy = store_.Get(it->first);
-    if (has_own_writes_ && copy.ok() && copy->stamp.ballot == ballot_) {
-      const bool writes = Apply(job.command, copy->value).writes;
-      if (writes || turn_.options.left_out == Rule::kB4) {
-        return Compute(it, *copy);
-      }
-    }
-  }
-  ReadMajority(it);
-}
-
-// Applies the call to `present` and writes the result. (There is always a
-// result to write, as long as rule B4 is kept.)
-void Leader::Compute(Keys::iterator it, const StrongRecord& present) {
-  Job& job = it->second.jobs.front();
-  Outcome outcome = Apply(job.command, present.value);
-  job.reply = std::move(outcome.reply);
-  if (!outcome.writes) return Finish(it);
-  job.value = std::move(outcome.value);
-  job.base = present.stamp;
-  WriteResult(it);
-}
-
-void Leader::ReadMajority(Keys::iterator it) {
-  it->second.asked = calls_.Ask(partition_, Read{it->first, ballot_},
-                                [this, it](const QuorumAnswers& answers) {
-                                  if (!answers.HasMajority()) return false;
-                                  TakeRead(it, answers);
-                                  return true;
-                                });
-}
-
-void Leader::TakeRead(Keys::iterator it, const QuorumAnswers& answers) {
-  Job& job = it->second.jobs.front();
-  const StrongRecord& highest = answers.Highest();
-  if (!job.own.empty() && turn_.options.left_out != Rule::kB6) {
-    if (MayWriteAgain(job, highest)) return WriteResult(it);
-    job.reply = PerhapsWritten();
-    return Finish(it);
-  }
-  const Outcome outcome = Apply(job.command, highest.value);
-  if (outcome.writes) return Compute(it, highest);
-  job.reply = outcome.reply;
-  // The call changes nothing. A record that a majority has is the answer. Any
-  // other record must first be written under a stamp of this ballot, or it
-  // might vanish (B3).
-  const StrongRecord* const agreed = answers.Agreed();
-  if (agreed != nullptr && agreed->stamp == highest.stamp && !job.repairs) {
-    return Finish(it);
-  }
-  WriteRecord(it, highest);
-}
-
-// Rule B6: whether the call's write may be repeated, given the `highest` record
-// of a majority. It may if `highest` is that write, or is still the record that
-// the write was computed from. A blind write may also be repeated if nothing
-// was written since its first attempt, or if the key has its value anyway,
-// usually after a read repair by the next leader.
-bool Leader::MayWriteAgain(const Job& job, const StrongRecord& highest) {
-  if (std::find(job.own.begin(), job.own.end(), highest.stamp) !=
-      job.own.end()) {
-    return true;
-  }
-  if (!IsBlind(job.command)) return highest.stamp == job.base;
-  return highest.stamp < job.own.front() || highest.value == job.value;
-}
-
-void Leader::WriteResult(Keys::iterator it) {
-  Job& job = it->second.jobs.front();
-  job.own.push_back({ballot_, count_ + 1});
-  WriteRecord(it, {.stamp = {}, .value = job.value});
-}
-
-void Leader::WriteRecord(Keys::iterator it, StrongRecord record) {
-  record.stamp = {ballot_, ++count_};
-  it->second.writing = true;
-  it->second.asked =
-      calls_.Ask(partition_, Write{it->first, std::move(record)},
-                 [this, it](const QuorumAnswers& answers) {
-                   if (!answers.HasMajority()) return false;
-                   if (!answers.HasAnswerOf(turn_.options.self)) {
-                     has_own_writes_ = false;
-                   }
-                   Finish(it);
-                   return true;
-                 });
-}
-
-void Leader::Finish(Keys::iterator it) {
+void Leader::Continue(Keys::iterator it) {
   Key& key = it->second;
-  key.writing = false;
-  Answer(key.jobs.front(), ClientAnswer{std::move(key.jobs.front().reply)});
-  key.jobs.pop_front();
-  if (key.jobs.empty()) {
+  key.group = CallGroup();
+  if (key.waiting.is_reserved()) return;
+  turn_.timers.Cancel(key.reservation_end);
+  if (key.waiting.calls().empty()) {
     keys_.erase(it);
     TellNextLeader();
-  } else {
+  } else if (state_ == State::kLeading) {
+    key.waiting.MoveNextGroup(&key.group.calls());
     Begin(it);
   }
 }
 
-void Leader::Answer(const Job& job, Body answer) {
-  turn_.timers.Cancel(job.expiry);
-  turn_.Answer(job.from, partition_, job.call, std::move(answer));
+// While a majority is silent, the leader reads before it writes. So a call that
+// ends without an answer from the majority has certainly written nothing.
+void Leader::Begin(Keys::iterator it) {
+  Key& key = it->second;
+  if (!turn_.MajorityAnswers(partition_)) return ReadMajority(it);
+  if (key.group.RunBlind(turn_, &key.waiting.calls())) return WriteResult(it);
+  const absl::StatusOr<StrongRecord> copy = store_.Get(key.name, key.database);
+  if (!has_own_writes_ || !copy.ok() || copy->stamp.ballot != ballot_) {
+    return ReadMajority(it);
+  }
+  const bool trusts_copy =
+      turn_.options.left_out == Rule::kB4 && !key.group.repairs();
+  if (!key.group.only_reads() || HasExpired(copy->expiry_ms, turn_.wall_ms) ||
+      trusts_copy) {
+    Run(key, *copy);
+    if (key.group.has_changed()) return WriteResult(it);
+    if (trusts_copy) return Finish(it, copy->stamp);
+  }
+  ReadMajority(it);
+}
+
+void Leader::Run(Key& key, const StrongRecord& present) {
+  key.group.Run(present, tombstones_.EraOf(partition_), turn_,
+                &key.waiting.calls());
+}
+
+void Leader::ReadMajority(Keys::iterator it) {
+  Key& key = it->second;
+  key.asked = calls_.Ask(partition_, Read{key.name, ballot_, key.database},
+                         [this, it](const QuorumAnswers& answers) {
+                           if (!answers.HasMajority()) return false;
+                           TakeRead(it, answers);
+                           return true;
+                         });
+}
+
+void Leader::TakeRead(Keys::iterator it, const QuorumAnswers& answers) {
+  Key& key = it->second;
+  CallGroup& group = key.group;
+  const StrongRecord& highest = answers.Highest();
+  if (group.has_written() && turn_.options.left_out != Rule::kB6) {
+    if (group.MayWriteAgain(highest)) return WriteResult(it);
+    for (LeaderCall& call : group.calls()) call.reply = PerhapsWritten();
+    return Finish(it, highest.stamp);
+  }
+  if (turn_.options.left_out == Rule::kG1) {
+    key.waiting.MoveNextGroup(&group.calls());
+  }
+  if (!group.RunBlind(turn_, &key.waiting.calls())) Run(key, highest);
+  if (group.has_changed()) return WriteResult(it);
+  // The group changes nothing. A record that a majority has is the answer. Any
+  // other record must first be written under a stamp of this ballot, or it
+  // might vanish (B3).
+  const StrongRecord* const agreed = answers.Agreed();
+  if (agreed != nullptr && agreed->stamp == highest.stamp && !group.repairs()) {
+    return Finish(it, highest.stamp);
+  }
+  WriteRecord(it, highest);
+}
+
+// If only the expiry has changed the record, no caller needs to know what
+// became of the write.
+void Leader::WriteResult(Keys::iterator it) {
+  CallGroup& group = it->second.group;
+  if (!group.only_reads()) {
+    group.NoteWrite({ballot_, count_ + 1});
+  } else if (turn_.options.left_out == Rule::kE2) {
+    return Finish(it, Stamp());
+  }
+  WriteRecord(it, group.result());
+}
+
+void Leader::WriteRecord(Keys::iterator it, StrongRecord record) {
+  Key& key = it->second;
+  const Stamp stamp = record.stamp = {ballot_, ++count_};
+  key.writing = true;
+  key.asked =
+      calls_.Ask(partition_, Write{key.name, std::move(record), key.database},
+                 [this, it, stamp](const QuorumAnswers& answers) {
+                   if (!answers.HasMajority()) return false;
+                   if (!answers.HasAnswerOf(turn_.options.self)) {
+                     has_own_writes_ = false;
+                   }
+                   TakeWritten(it, stamp);
+                   return true;
+                 });
+}
+
+// A server that is alone gets here in the turn of the write, so the tombstone
+// never reaches its disk.
+void Leader::TakeWritten(Keys::iterator it, Stamp stamp) {
+  Key& key = it->second;
+  key.writing = false;
+  Store::Loaded tombstone;
+  if (!key.group.leaves_value() &&
+      tombstones_.MayRemove(partition_, it->first) &&
+      store_.Load(key.name, key.database, &tombstone).ok()) {
+    store_.Erase(&tombstone);
+    stamp = Stamp();
+  }
+  Finish(it, stamp);
+}
+
+void Leader::Finish(Keys::iterator it, const Stamp& stamp) {
+  for (LeaderCall& call : it->second.group.calls()) {
+    if (call.command.kind == Command::Kind::kFetch) {
+      call.reply->context = GiveToken(it, call.command, stamp);
+    }
+    Answer(call, ClientAnswer{std::move(call.reply)});
+  }
+  Continue(it);
+}
+
+std::string Leader::GiveToken(Keys::iterator it, const Command& fetch,
+                              const Stamp& stamp) {
+  Key& key = it->second;
+  Token token = {.stamp = stamp,
+                 .exists = key.group.leaves_value(),
+                 .contents = key.group.contents()};
+  if (fetch.watches && !token.exists) {
+    token.generation = tombstones_.Watch(partition_, it->first);
+  }
+  token.era = tombstones_.EraOf(partition_);
+  if (!fetch.reserves) return EncodeToken(token);
+  token.reservation = turn_.NextCall().number;
+  key.waiting.Reserve(EncodeToken(token));
+  turn_.timers.Cancel(key.reservation_end);
+  key.reservation_end =
+      turn_.timers.At(turn_.now + KeyQueue::kMaxReservation, [this, it] {
+        it->second.waiting.EndReservation();
+        Continue(it);
+      });
+  return EncodeToken(token);
+}
+
+void Leader::Answer(const LeaderCall& call, Body answer) {
+  turn_.timers.Cancel(call.expiry);
+  turn_.Answer(call.from, partition_, call.id, std::move(answer));
 }
 
 }  // namespace lissom::cluster

@@ -8,7 +8,8 @@
 //    +--------------------+-----------------------------------+
 //                           or a write outlives its caller by a second
 //
-// Calls on one key wait for each other; calls on different keys do not.
+// The calls that wait for a key (KeyQueue) run as one CallGroup, with one
+// write. Calls on different keys do not wait for each other.
 //
 //   read (B4)    the present value: its own copy if that was written under this
 //                ballot and its server stored every later write, else the
@@ -17,6 +18,9 @@
 //                stored it
 //   refused (B6) under a new ballot it reads the key again, and writes the
 //                value again only if no other write can have come between
+//
+// Rule E2: a value expires by this server's clock, and only by a write. So no
+// leader whose clock is behind can bring it back.
 //
 // Invariant: while it has a ballot, a key with a write in flight takes no other
 //   call. So a copy with a stamp of this ballot comes from a finished write,
@@ -27,16 +31,18 @@
 #define LISSOM_SRC_CLUSTER_STRONG_LEADER_H_
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
 #include "src/cluster/calls/quorum_calls.h"
 #include "src/cluster/calls/turn.h"
 #include "src/cluster/store/store.h"
+#include "src/cluster/strong/call_group.h"
+#include "src/cluster/strong/key_queue.h"
+#include "src/cluster/strong/lone_tombstones.h"
 #include "src/cluster/wire/message.h"
 
 namespace lissom::cluster {
@@ -45,16 +51,17 @@ class Leader {
  public:
   // `highest` is the highest ballot of the partition that the worker knows.
   Leader(PartitionNumber partition, const Ballot& highest, Store& store,
-         QuorumCalls& calls, Turn& turn);
+         QuorumCalls& calls, LoneTombstones& tombstones, Turn& turn);
 
   // Whether it has a ballot, or asks for one.
   bool active() const { return state_ != State::kIdle; }
   bool has_calls() const { return !keys_.empty(); }
-  // Visits the keys whose present call has written, and may write again.
+  // Visits the stored keys whose present group has written, and may write
+  // again.
   void VisitOpenWrites(
       absl::FunctionRef<void(const std::string&)> visit) const {
-    for (const auto& [name, key] : keys_) {
-      if (!key.jobs.empty() && !key.jobs.front().own.empty()) visit(name);
+    for (const auto& [stored_key, key] : keys_) {
+      if (key.group.has_written()) visit(stored_key);
     }
   }
 
@@ -66,7 +73,15 @@ class Leader {
   // Writes the current value of the key again under a new stamp, so that all
   // owners get it. AntiEntropy calls this. It sends no answer, and stops if the
   // ballot is lost. No effect if there are calls on the key.
-  void ReadRepair(const std::string& key);
+  void ReadRepair(const std::string& key,
+                  Database database = Database::kStrong);
+  // The same, but it reads the key as a client would. So it writes a tombstone
+  // if the value has expired.
+  void ExpireKey(const std::string& key, Database database);
+
+  // See Worker::RunAlone. Requires: Turn::IsAlone, and the command is strong
+  // and has passed CheckCommand.
+  std::optional<absl::StatusOr<Reply>> RunAlone(const Command& command);
 
   // Reports that some server has promised this ballot.
   void Learn(const Ballot& ballot);
@@ -83,51 +98,47 @@ class Leader {
  private:
   enum class State : uint8_t { kIdle, kAsking, kLeading };
 
-  struct Job {
-    ServerNumber from = 0;
-    CallId call;
-    Command command;
-    Time deadline;
-    Timers::Id expiry = {};
-    bool repairs = false;  // It writes even if it changes nothing.
-    // These are set from the first write on: the value, the reply, the stamps
-    // of all attempts, and the stamp of the record that the value was computed
-    // from.
-    std::optional<std::string> value;
-    absl::StatusOr<Reply> reply;
-    std::vector<Stamp> own;
-    Stamp base;
-  };
   struct Key {
-    std::deque<Job> jobs;  // The first one is being worked on.
+    std::string name;
+    Database database = Database::kStrong;
+    KeyQueue waiting;
+    CallGroup group;       // It is being worked on, unless it is empty.
     CallId asked;          // Its request to the owners.
     bool writing = false;  // That request is a write.
+    Timers::Id reservation_end;
   };
-  using Keys = std::map<std::string, Key>;
+  using Keys = std::map<std::string, Key>;  // By stored key.
 
-  void Add(Job job);
+  void AddOwnRead(const std::string& key, Database database, bool repairs);
+  void Add(LeaderCall call);
   void TakeOverSoon();
   void TakeOver();
   void Lead();
   void GiveUp();
   void TellNextLeader();
-  void Expire(const std::string& name, ServerNumber from, CallId call);
+  void Expire(const std::string& stored_key, ServerNumber from, CallId id);
+  // Begins the next group of the key, or erases the key if it has no calls.
+  void Continue(Keys::iterator it);
 
-  // Steps of the first call of a key.
+  // Steps of a group.
   void Begin(Keys::iterator it);
-  void Compute(Keys::iterator it, const StrongRecord& present);
+  void Run(Key& key, const StrongRecord& present);
   void ReadMajority(Keys::iterator it);
   void TakeRead(Keys::iterator it, const QuorumAnswers& answers);
   void WriteResult(Keys::iterator it);
   void WriteRecord(Keys::iterator it, StrongRecord record);
-  void Finish(Keys::iterator it);
+  void TakeWritten(Keys::iterator it, Stamp stamp);
+  // Answers the calls. The key's record has this stamp.
+  void Finish(Keys::iterator it, const Stamp& stamp);
+  std::string GiveToken(Keys::iterator it, const Command& fetch,
+                        const Stamp& stamp);
 
-  static bool MayWriteAgain(const Job& job, const StrongRecord& highest);
-  void Answer(const Job& job, Body answer);
+  void Answer(const LeaderCall& call, Body answer);
 
   const PartitionNumber partition_;
   Store& store_;
   QuorumCalls& calls_;
+  LoneTombstones& tombstones_;
   Turn& turn_;
 
   State state_ = State::kIdle;
@@ -141,7 +152,7 @@ class Leader {
   bool has_own_writes_ = true;
   CallId asked_;    // The request for promises.
   int losses_ = 0;  // Ballots lost in a row.
-  Keys keys_;       // The keys that have calls.
+  Keys keys_;       // The keys that have calls, or are reserved.
 };
 
 }  // namespace lissom::cluster

@@ -44,17 +44,19 @@ StrongReplica::Answer StrongReplica::Take(PartitionNumber partition,
     return *refusal;
   }
   // A late copy of an older write of this ballot changes nothing.
-  const absl::Status status = store_.Put(write.key, write.record);
+  const absl::Status status =
+      store_.Put(write.key, write.record, write.database);
   const bool is_newest = NoteStamp(partition, write.record.stamp);
   if (status.ok()) return Done();
   // Rule D1. This worker has stored no later write, and a write that was sent
   // to an earlier worker came before this one. So the stamp is higher than that
   // of the damaged record. A copy that is still moving may have any stamps.
-  if (!IsDamaged(write.key) || !is_newest ||
+  if (!IsDamaged(write) || !is_newest ||
       !turn_.partition(partition).HasCopy(turn_.options.self)) {
     return std::nullopt;
   }
-  store_.ReplaceDamaged(RecordKey(write.key), EncodeStrongRecord(write.record));
+  store_.ReplaceDamaged(RecordKey(write.key, write.database),
+                        EncodeStrongRecord(write.record));
   return Done();
 }
 
@@ -65,13 +67,14 @@ bool StrongReplica::NoteStamp(PartitionNumber partition, const Stamp& stamp) {
   return true;
 }
 
-bool StrongReplica::IsDamaged(const std::string& key) {
-  return !store_.Get(key).ok() && store_.damaged().contains(RecordKey(key));
+bool StrongReplica::IsDamaged(const Write& write) {
+  return !store_.Get(write.key, write.database).ok() &&
+         store_.damaged().contains(RecordKey(write.key, write.database));
 }
 
 StrongReplica::Answer StrongReplica::Take(PartitionNumber partition,
                                           const Read& read) {
-  absl::StatusOr<StrongRecord> present = store_.Get(read.key);
+  absl::StatusOr<StrongRecord> present = store_.Get(read.key, read.database);
   // Without an answer this server would seem silent, and take no part in the
   // anti-entropy that repairs the record.
   if (absl::IsDataLoss(present.status())) return Refused{Promised(partition)};
@@ -88,9 +91,9 @@ StrongReplica::Answer StrongReplica::Take(PartitionNumber partition,
   bool has_all = true;
   for (const Write& each : copy.records) {
     NoteStamp(partition, each.record.stamp);
-    if (store_.Put(each.key, each.record).ok()) continue;
+    if (store_.Put(each.key, each.record, each.database).ok()) continue;
     has_all = false;
-    if (!IsDamaged(each.key)) break;
+    if (!IsDamaged(each)) break;
   }
   if (!has_all) return std::nullopt;
   return Done();

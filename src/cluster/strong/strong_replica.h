@@ -4,7 +4,6 @@
 #define LISSOM_SRC_CLUSTER_STRONG_STRONG_REPLICA_H_
 
 #include <optional>
-#include <string>
 
 #include "absl/container/flat_hash_map.h"
 #include "src/cluster/calls/turn.h"
@@ -37,8 +36,8 @@ class StrongReplica {
                                 const Ballot& ballot);
   // Returns whether the stamp is higher than all that were noted before.
   bool NoteStamp(PartitionNumber partition, const Stamp& stamp);
-  // Reads the record, so that the store remembers it if it is damaged.
-  bool IsDamaged(const std::string& key);
+  // Reads the present record, so that the store remembers it if it is damaged.
+  bool IsDamaged(const Write& write);
 
   Store& store_;
   const Turn& turn_;

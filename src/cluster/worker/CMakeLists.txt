@@ -5,7 +5,8 @@ lissom_library(cluster_worker
     ../calls/client_calls.cc ../calls/command.cc ../calls/eventual_command.cc
     ../calls/leader_routes.cc ../calls/relay.cc ../strong/succession.cc
     ../calls/peers.cc ../calls/quorum_calls.cc
-    ../strong/leader.cc ../strong/strong_replica.cc
+    ../calls/token.cc ../strong/call_group.cc ../strong/key_queue.cc
+    ../strong/leader.cc ../strong/lone_tombstones.cc ../strong/strong_replica.cc
     ../eventual/quorum.cc
     ../eventual/copy_calls.cc ../eventual/version_calls.cc ../eventual/version_replica.cc
     message_check.cc worker.cc

@@ -5,7 +5,6 @@
 
 #include "absl/status/status.h"
 #include "src/cluster/calls/command.h"
-#include "src/cluster/calls/eventual_command.h"
 #include "src/cluster/worker/worker.h"
 
 namespace lissom::cluster {
@@ -47,10 +46,7 @@ void Forwarder::Begin(const Message& message, const ClientCall& request) {
   call.partition = message.partition;
   call.command = request.command;
   call.deadline = now_ + request.timeout;
-  absl::Status status = CheckSize(call.command);
-  if (status.ok()) {
-    status = CheckEventual(call.command, static_cast<size_t>(map_->copies));
-  }
+  absl::Status status = CheckCommand(call.command, *map_);
   const Level& level = call.command.level;
   if (status.ok() && map_->level < kSecondLevel &&
       std::min(level.read, level.write) < Level::kAll) {
@@ -144,7 +140,7 @@ void Forwarder::Forward(CallId id) {
         .timeout = (call.deadline - now_) * 7 / 8,
         .highest = highest_[call.partition],
         .take_over = awake.front() != all.front() || call.refusals > 2});
-  if (call.command.kind != Command::Kind::kGet) return;
+  if (!call.command.only_reads() || call.command.reserves) return;
   timers_.At(now_ + 2 * Peers::kMinTimeout, [this, as = call.forwarded_as] {
     const auto again = forwarded_.find(as);
     if (again != forwarded_.end()) GiveUp(again->second);
@@ -169,7 +165,7 @@ void Forwarder::Send(ServerNumber to, const Call& call, CallId as,
 void Forwarder::GiveUp(CallId id) {
   const auto it = calls_.find(id);
   Call& call = it->second;
-  if (call.server != 0 && call.command.kind != Command::Kind::kGet) {
+  if (call.server != 0 && !call.command.only_reads()) {
     return Finish(it, absl::UnknownError("it may have been written: the server "
                                          "that has the call does not answer"));
   }

@@ -7,7 +7,7 @@
 #include <variant>
 #include <vector>
 
-#include "src/cluster/calls/eventual_command.h"
+#include "src/cluster/calls/command.h"
 #include "src/cluster/store/slot_hashes.h"
 #include "src/cluster/store/stored_keys.h"
 
@@ -26,14 +26,16 @@ class Checker {
     return IsOfThisEpoch(promise.ballot);
   }
   bool operator()(const Write& write) const {
-    return IsHere(write.key) && IsOfThisEpoch(write.record.stamp.ballot);
+    return IsHere(write.key) && FitsLevel(write) &&
+           IsOfThisEpoch(write.record.stamp.ballot);
   }
   bool operator()(const Read& read) const {
-    return IsHere(read.key) &&
+    return IsHere(read.key) && FitsLevel(read.database) &&
            (read.ballot == Ballot() || IsOfThisEpoch(read.ballot));
   }
   bool operator()(const MergeRequest& request) const {
-    return IsHere(request.key) && IsByMembers(request.record);
+    return IsHere(request.key) && IsByMembers(request.record) &&
+           FitsLevel(request.record);
   }
   bool operator()(const Copy& copy) const {
     // Later writes under the ballot must not have lower stamps than these
@@ -55,14 +57,15 @@ class Checker {
   bool operator()(const ClientCall& call) const {
     return IsHere(call.command.key) && IsNoneOrDrawn(call.highest) &&
            (call.relay_to == 0 || map_.level >= kSecondLevel) &&
-           CheckEventual(call.command, static_cast<size_t>(map_.copies)).ok();
+           CheckForm(call.command, map_.copies).ok();
   }
   bool operator()(const Found& found) const {
     return IsNoneOrDrawn(found.record.stamp.ballot) &&
-           IsNoneOrDrawn(found.promised);
+           FitsLevel(found.record) && IsNoneOrDrawn(found.promised);
   }
   bool operator()(const Merged& merged) const {
-    return !merged.other.has_value() || IsByMembers(*merged.other);
+    return !merged.other.has_value() ||
+           (IsByMembers(*merged.other) && FitsLevel(*merged.other));
   }
   bool operator()(const Listed& listed) const {
     const auto is_here = [&](const PartHash& each) {
@@ -109,6 +112,22 @@ class Checker {
   bool IsHere(std::string_view key) const {
     return map_.PartitionOf(HashSlotOf(key)) == number_;
   }
+  bool FitsLevel(Database database) const {
+    return database == Database::kStrong || map_.level >= kSecondLevel;
+  }
+  bool FitsLevel(const StrongRecord& record) const {
+    return map_.level >= kSecondLevel ||
+           (record.type == ValueType::kString && !record.expiry_ms.has_value());
+  }
+  bool FitsLevel(const Write& write) const {
+    return FitsLevel(write.database) && FitsLevel(write.record);
+  }
+  bool FitsLevel(const VersionedRecord& record) const {
+    return map_.level >= kSecondLevel ||
+           std::none_of(
+               record.versions.begin(), record.versions.end(),
+               [](const Version& each) { return each.expiry_ms.has_value(); });
+  }
   // Whether all writes in the record's clock are by servers of the map.
   bool IsByMembers(const VersionedRecord& record) const {
     const std::vector<EventId>& events = record.clock.last_events();
@@ -124,10 +143,11 @@ class Checker {
     return slot.has_value() && IsPart(*slot, 1);
   }
   bool AreHere(const std::vector<Write>& records) const {
-    return std::all_of(
-        records.begin(), records.end(), [this](const Write& each) {
-          return IsHere(each.key) && IsDrawn(each.record.stamp.ballot);
-        });
+    return std::all_of(records.begin(), records.end(),
+                       [this](const Write& each) {
+                         return IsHere(each.key) && FitsLevel(each) &&
+                                IsDrawn(each.record.stamp.ballot);
+                       });
   }
   // Whether `part` is in one of the partition's hash slots, each of which has
   // `per_slot` parts.

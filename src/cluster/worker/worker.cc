@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "absl/status/status.h"
+#include "src/cluster/calls/command.h"
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/worker/message_check.h"
 
@@ -108,6 +109,21 @@ void Worker::Step(Time now, std::span<const Event> events,
   turn_.output = nullptr;
 }
 
+std::optional<absl::StatusOr<Reply>> Worker::RunAlone(Time now,
+                                                      PartitionNumber partition,
+                                                      const Command& command) {
+  const auto leader = leaders_.find(partition);
+  if (leader == leaders_.end() || next_map_ != nullptr ||
+      !turn_.IsAlone(partition) || !IsStrong(command.database) ||
+      command.kind == Command::Kind::kFetch || HasToken(command)) {
+    return std::nullopt;
+  }
+  turn_.now = now;
+  absl::Status status = CheckCommand(command, *turn_.map);
+  if (!status.ok()) return absl::StatusOr<Reply>(std::move(status));
+  return leader->second->RunAlone(command);
+}
+
 WorkerHealth Worker::health() const {
   return {.doubts = doubts_,
           .partitions = replica_check_.partitions(),
@@ -173,8 +189,8 @@ void Worker::TakeMap() {
 
 void Worker::TellSweeperOpenWrites() {
   for (const auto& entry : leaders_) {
-    entry.second->VisitOpenWrites([&](const std::string& key) {
-      sweeper_.NoteOpenWrite(entry.first, RecordKey(key));
+    entry.second->VisitOpenWrites([&](const std::string& stored_key) {
+      sweeper_.NoteOpenWrite(entry.first, stored_key);
     });
   }
   version_calls_.VisitOpenWrites(
@@ -211,17 +227,18 @@ void Worker::TakeLinks(const LinkChanges& links, CallId first_call) {
 }
 
 // A server forwards calls as soon as its own link is open. If one of the two
-// servers has just started, the link back opens a moment later. Answers with a
-// value do not wait for it: they may be large, and reads are retried.
+// servers has just started, the link back opens a moment later. Large answers
+// do not wait for it: most of them are of reads, which are retried.
 void Worker::HoldAnswers() {
   constexpr absl::Duration kLongest = absl::Seconds(1);
+  constexpr size_t kMaxHeldBytes = 4096;
   const auto may_leave = [this](const Outgoing& answer) {
     if (turn_.peers.HasLink(answer.to)) return true;
     const auto* const reply = std::get_if<ClientAnswer>(&answer.message.body);
     if (reply == nullptr) {
       return !std::holds_alternative<Refused>(answer.message.body);
     }
-    return reply->reply.ok() && reply->reply->value.has_value();
+    return BytesOf(answer.message.body) > kMaxHeldBytes;
   };
   std::vector<Outgoing>& answers = turn_.output->answers;
   for (HeldAnswer& held : std::exchange(held_answers_, {})) {
@@ -308,6 +325,7 @@ void Worker::Take(const Event& event) {
         } else if constexpr (std::is_same_v<Type, Found>) {
           Learn(message.partition, body.promised);
           quorum_calls_.Take(event.from, message.call, body.record);
+          client_calls_.TakeFound(message.call, body.record);
         } else if constexpr (std::is_same_v<Type, MergeRequest>) {
           std::optional<Merged> merged =
               version_replica_.Take(message.partition, body);
@@ -529,7 +547,11 @@ void Worker::TakeForwardedCall(const Event& event, const ClientCall& request) {
   const PartitionNumber partition = event.message.partition;
   const CallId call = event.message.call;
   if (!IsNewCall(event)) return;
-  const bool is_eventual = request.command.database == Database::kEventual;
+  // A Forwarder's call has no epoch, so it does not wait for the next level.
+  if (!CheckLevel(request.command, turn_.map->level).ok()) {
+    return turn_.Answer(event.from, partition, call, Refused());
+  }
+  const bool is_eventual = !IsStrong(request.command.database);
   if ((is_eventual || request.relay_to != 0) &&
       event.from != turn_.options.self && (turn_.retires || IsAboutToLeave())) {
     return turn_.Answer(event.from, partition, call, Refused());
@@ -603,7 +625,7 @@ Leader& Worker::LeaderOf(PartitionNumber partition) {
   std::unique_ptr<Leader>& leader = leaders_[partition];
   if (leader == nullptr) {
     leader = std::make_unique<Leader>(partition, Highest(partition), store_,
-                                      quorum_calls_, turn_);
+                                      quorum_calls_, tombstones_, turn_);
   }
   return *leader;
 }

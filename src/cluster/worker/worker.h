@@ -41,6 +41,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
+#include "absl/status/statusor.h"
 #include "src/cluster/calls/client_calls.h"
 #include "src/cluster/calls/leader_routes.h"
 #include "src/cluster/calls/quorum_calls.h"
@@ -58,6 +59,7 @@
 #include "src/cluster/repair/replica_check.h"
 #include "src/cluster/store/store.h"
 #include "src/cluster/strong/leader.h"
+#include "src/cluster/strong/lone_tombstones.h"
 #include "src/cluster/strong/strong_replica.h"
 #include "src/cluster/strong/succession.h"
 #include "src/cluster/sweep/sweep_ledger.h"
@@ -88,6 +90,16 @@ class Worker {
 
   // Sets the time since 1970 by which keys expire, for the following steps.
   void SetWallClock(uint64_t ms) { turn_.wall_ms = ms; }
+
+  // The short path of a server that is alone: runs a strong command at once,
+  // with one read of the store and without a message. It is called outside
+  // Step, and the reply may leave after Store::Commit. Returns nullopt and does
+  // nothing if the command needs a usual call: the server is not alone or has a
+  // new map, the command is a kFetch or has a token, the partition has no
+  // ballot yet, the key has calls or is reserved, or its record is unreadable.
+  std::optional<absl::StatusOr<Reply>> RunAlone(Time now,
+                                                PartitionNumber partition,
+                                                const Command& command);
 
   // The server has stored this map, and acts under it from the next step on,
   // which should come soon (rule S1).
@@ -182,6 +194,7 @@ class Worker {
       {.highest = [this](PartitionNumber p) { return Highest(p); },
        .learn = [this](PartitionNumber p, const Ballot& b) { Learn(p, b); },
        .is_busy = [this](PartitionNumber p) { return IsBusy(p); }}};
+  LoneTombstones tombstones_{turn_};
   // The map is ordered, so that the simulator's runs are repeatable.
   absl::btree_map<PartitionNumber, std::unique_ptr<Leader>> leaders_;
   absl::flat_hash_map<PartitionNumber, Ballot> highest_;

@@ -61,5 +61,23 @@ TEST(EventualCommand, AGetShowsTheNewestVersionAndPerhapsTheOthers) {
   EXPECT_EQ(ReplyToGet(get, record, 7), Reply());
 }
 
+TEST(EventualCommand, AnExpiredVersionUncoversNoOlderOne) {
+  const VersionedRecord record = {
+      .versions = {{.event = {{1, 1}, 1}, .time_ms = 1, .value = "old"},
+                   {.event = {{2, 1}, 1},
+                    .time_ms = 2,
+                    .value = "new",
+                    .expiry_ms = 10}}};
+  Command get = OfEventual(Command::Kind::kGet);
+  get.time_ms = 9;
+  EXPECT_EQ(ReplyToGet(get, record, 7),
+            (Reply{.value = "new", .expiry_ms = 10}));
+  get.time_ms = 11;
+  EXPECT_EQ(ReplyToGet(get, record, 7), Reply());
+  // It is a sibling, which no write has replaced.
+  get.all_versions = true;
+  EXPECT_THAT(ReplyToGet(get, record, 7).values, ElementsAre("old"));
+}
+
 }  // namespace
 }  // namespace lissom::cluster::eventual_command_test

@@ -1,6 +1,7 @@
 #include "src/cluster/worker/message_check.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -24,7 +25,7 @@ class MessageCheckTest : public testing::Test {
     return {.clock = VectorClock(EventId{{server, 1}, 1})};
   }
 
-  const Map map_ = *FixedMap({.addresses = {"a", "b", "c"}, .partitions = 64});
+  Map map_ = *FixedMap({.addresses = {"a", "b", "c"}, .partitions = 64});
 };
 
 TEST_F(MessageCheckTest, ABallotCanAlwaysBeFollowed) {
@@ -50,6 +51,22 @@ TEST_F(MessageCheckTest, ACopyHasNoLaterRecords) {
   EXPECT_TRUE(Allows(copy(newer, older)));
   EXPECT_TRUE(Allows(copy(newer, newer)));
   EXPECT_FALSE(Allows(copy(older, newer)));
+}
+
+TEST_F(MessageCheckTest, TheFirstLevelStoresNothingNew) {
+  const Stamp stamp = {{.epoch = 1, .round = 1, .server = 2, .start = 1}, 1};
+  const Write list = {"k", {stamp, "v", std::nullopt, ValueType::kList}};
+  const Write expiring = {"k", {stamp, "v", 1}};
+  const Write elsewhere = {"k", {stamp, "v"}, Database{2}};
+  for (const Body& body :
+       {Body(list), Body(expiring), Body(elsewhere),
+        Body(Copy{stamp.ballot, {list}}), Body(Found{expiring.record, {}}),
+        Body(Read{"k", {}, Database{2}})}) {
+    for (const FeatureLevel level : {kFirstLevel, kSecondLevel}) {
+      map_.level = level;
+      EXPECT_EQ(Allows(body), level == kSecondLevel) << body.index();
+    }
+  }
 }
 
 TEST_F(MessageCheckTest, OnlyMembersWriteVersions) {

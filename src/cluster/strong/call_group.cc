@@ -1,0 +1,122 @@
+#include "src/cluster/strong/call_group.h"
+
+#include <algorithm>
+#include <iterator>
+#include <optional>
+#include <utility>
+
+#include "src/cluster/calls/command.h"
+#include "src/cluster/wire/body_size.h"
+
+namespace lissom::cluster {
+namespace {
+
+// `before` describes the record that `key` began with.
+bool IsTokenMet(const Command& command, KeyState& key, const Token& before,
+                const WorkerOptions& options) {
+  const std::optional<Token> token = DecodeToken(command.expected);
+  if (!token.has_value()) return false;
+  if (command.condition == Command::Condition::kIfSame) {
+    return token->exists == key.exists() &&
+           token->contents == HashContents(key, options.hash_seed);
+  }
+  // Rule W1: an earlier call of the group, or the expiry, has no stamp yet.
+  if (key.changed() && options.left_out != Rule::kW1) return false;
+  return IsUntouched(*token, before);
+}
+
+size_t WorkOf(const LeaderCall& call, const KeyState& key) {
+  return call.command.value.size() + key.size() +
+         (call.reply.ok() ? BodySize::SizeOf(*call.reply) : 0);
+}
+
+}  // namespace
+
+bool CallGroup::only_reads() const {
+  return std::all_of(calls_.begin(), calls_.end(), [](const LeaderCall& call) {
+    return call.command.only_reads();
+  });
+}
+
+bool CallGroup::repairs() const {
+  return std::any_of(calls_.begin(), calls_.end(),
+                     [](const LeaderCall& call) { return call.repairs; });
+}
+
+void CallGroup::Run(const StrongRecord& present, const Token::Era& era,
+                    Turn& turn, LeaderCalls* waiting) {
+  is_blind_ = false;
+  base_ = present.stamp;
+  KeyState key(ViewOf(present), turn.KeyContext());
+  const Token before = {
+      .stamp = present.stamp, .exists = present.value.has_value(), .era = era};
+  RunFrom(calls_.begin(), key, before, turn, waiting);
+}
+
+bool CallGroup::RunBlind(Turn& turn, LeaderCalls* waiting) {
+  LeaderCall& first = calls_.front();
+  if (needs_value_ || first.command.only_reads() || HasToken(first.command)) {
+    return false;
+  }
+  KeyState key = KeyState::Unknown(turn.KeyContext());
+  first.reply = Apply(first.command, key, turn.options.run_request);
+  const bool may_look = turn.options.left_out == Rule::kG2 && calls_.size() > 1;
+  needs_value_ = (key.needs_value() && !may_look) || !key.changed();
+  if (needs_value_) return false;
+  is_blind_ = true;
+  RunFrom(std::next(calls_.begin()), key, Token(), turn, waiting);
+  return true;
+}
+
+void CallGroup::RunFrom(LeaderCalls::iterator next, KeyState& key,
+                        const Token& before, Turn& turn, LeaderCalls* waiting) {
+  const WorkerOptions& options = turn.options;
+  size_t work = next == calls_.begin() ? 0 : WorkOf(calls_.front(), key);
+  LeaderCalls fetches;
+  while (next != calls_.end() && work < kMaxWorkBytes) {
+    LeaderCall& call = *next;
+    if (call.command.kind == Command::Kind::kFetch) {
+      fetches.splice(fetches.end(), calls_, next++);
+      work += key.size();
+      continue;
+    }
+    work += key.size();
+    if (HasToken(call.command) &&
+        !IsTokenMet(call.command, key, before, options)) {
+      call.reply = Reply();
+    } else {
+      call.reply = Apply(call.command, key, options.run_request);
+    }
+    work += WorkOf(call, key);
+    ++next;
+  }
+  waiting->splice(waiting->begin(), calls_, next, calls_.end());
+  // The value may have grown since the fetches were counted.
+  if (!fetches.empty()) contents_ = HashContents(key, options.hash_seed);
+  for (work = 0; !fetches.empty() && work < kMaxWorkBytes; work += key.size()) {
+    Reply& reply = fetches.front().reply.emplace(
+        *Apply(fetches.front().command, key, options.run_request));
+    reply.time_ms = key.now_ms();
+    calls_.splice(calls_.end(), fetches, fetches.begin());
+  }
+  waiting->splice(waiting->begin(), fetches);
+  has_changed_ = key.changed();
+  leaves_value_ = key.exists();
+  result_ = has_changed_ ? std::move(key).ToRecord() : StrongRecord();
+}
+
+// The write may be repeated if `highest` is that write, or is still the record
+// that the write was computed from. A blind write may also be repeated if
+// nothing was written since its first attempt, or if the key has its result
+// anyway, usually after a read repair by the next leader.
+bool CallGroup::MayWriteAgain(const StrongRecord& highest) const {
+  if (std::find(own_.begin(), own_.end(), highest.stamp) != own_.end()) {
+    return true;
+  }
+  if (!is_blind_) return highest.stamp == base_;
+  return highest.stamp < own_.front() ||
+         (highest.value == result_.value && highest.type == result_.type &&
+          highest.expiry_ms == result_.expiry_ms);
+}
+
+}  // namespace lissom::cluster

@@ -1,0 +1,48 @@
+#include "src/cluster/strong/lone_tombstones.h"
+
+#include <utility>
+
+#include "util/hash.h"
+
+namespace lissom::cluster {
+
+bool LoneTombstones::MayRemove(PartitionNumber partition,
+                               std::string_view stored_key) const {
+  const LeftOutRule left_out = turn_.options.left_out;
+  if (turn_.map->level < kSecondLevel || turn_.IsPausedForBackup() ||
+      (!turn_.IsAlone(partition) && left_out != Rule::kT7)) {
+    return false;
+  }
+  if (newer_.empty() || left_out == Rule::kW3) return true;
+  const uint64_t hash = HashOf(stored_key);
+  return !newer_.contains(hash) && !older_.contains(hash);
+}
+
+uint64_t LoneTombstones::Watch(PartitionNumber partition,
+                               std::string_view stored_key) {
+  if (!turn_.IsAlone(partition)) return 0;
+  if (newer_.size() >= kGenerationKeys) {
+    std::swap(older_, newer_);
+    newer_.clear();
+    ++older_generation_;
+  }
+  newer_.insert(HashOf(stored_key));
+  return older_generation_ + 1;
+}
+
+Token::Era LoneTombstones::EraOf(PartitionNumber partition) const {
+  Token::Era era = {.epoch = turn_.partition(partition).epoch(),
+                    .servers = turn_.map->servers.size()};
+  if (turn_.options.left_out == Rule::kW2) era.epoch = 0;
+  if (turn_.IsAlone(partition)) {
+    era.lone_start = turn_.options.start;
+    era.oldest_generation = older_generation_;
+  }
+  return era;
+}
+
+uint64_t LoneTombstones::HashOf(std::string_view stored_key) const {
+  return Hash64(stored_key, turn_.options.hash_seed);
+}
+
+}  // namespace lissom::cluster
