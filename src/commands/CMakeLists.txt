@@ -2,4 +2,5 @@
 lissom_library(commands
   SRCS command.cc replies.cc request.cc string.cc
   COLD bits.cc glob.cc key.cc lcs.cc
-  DEPS lissom::cluster_record lissom::resp absl::flat_hash_map absl::inlined_vector absl::strings)
+    update_call.cc
+  DEPS lissom::cluster_record lissom::cluster_wire lissom::resp absl::flat_hash_map absl::inlined_vector absl::strings)
