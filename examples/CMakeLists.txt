@@ -4,7 +4,7 @@ set(examples quickstart batch_and_snapshot scan_prefix custom_comparator
     merge_counter embedded_service read_your_own_options checkpoint
     column_families)
 if(LISSOM_CLUSTER)
-  list(APPEND examples cluster_node)
+  list(APPEND examples cluster_node cluster_counters)
 endif()
 foreach(example ${examples})
   lissom_program(${example} DEPS lissom::lissom)
@@ -21,6 +21,7 @@ foreach(example ${examples})
 endforeach()
 if(LISSOM_CLUSTER)
   target_link_libraries(cluster_node PRIVATE lissom::cluster)
+  target_link_libraries(cluster_counters PRIVATE lissom::cluster)
 endif()
 
 if(LISSOM_BUILD_TESTS)

@@ -41,7 +41,7 @@
 // as a cluster of its own. So when a cluster has grown from one server, name
 // another one in the first server's `join`.
 //
-// Get, Put, Delete and PutIf give these guarantees:
+// Get, Put and the other calls on strong keys give these guarantees:
 // - Each call seems to happen at one moment between its begin and its end, as
 //   if there were a single copy of the key (linearizability). This is so even
 //   if servers crash or pause, clocks are wrong, and the network fails.
@@ -74,8 +74,9 @@
 //
 // Keys are any bytes up to 64 KiB, values any bytes up to 16 MiB.
 //
-// Threads: thread-safe. Calls block; the servers talk to each other in threads
-// of the library. The library throws no exceptions.
+// Threads: thread-safe. Calls block, except those whose names end in Async. The
+// servers talk to each other in threads of the library. The library throws no
+// exceptions.
 //
 // Forks: a forked child cannot use the cluster of its parent. Its calls return
 // kFailedPrecondition, and the destructor does nothing. But the child keeps the
@@ -85,6 +86,8 @@
 #ifndef LISSOM_CLUSTER_H_
 #define LISSOM_CLUSTER_H_
 
+#include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -267,7 +270,7 @@ struct CallOptions {
   // ClusterOptions::copies. With 1 a server can answer even if it reaches no
   // other. Some writes read first, and then need r copies, too. While a growing
   // cluster has fewer copies, calls that need more return kUnavailable.
-  // Get, Put, Delete and PutIf always need a quorum, and refuse other values.
+  // Calls on strong keys always need a quorum, and refuse other values.
   int r = kQuorum;
   int w = kQuorum;
 
@@ -335,6 +338,8 @@ class LISSOM_EXPORT Cluster final {
   // its partitions on. Calls that need more than 3 seconds end with kCancelled,
   // or with kUnknown if they had begun to write. All later calls return
   // kCancelled; only Close can be called again, and returns the first result.
+  // It returns when the callbacks of all calls have returned.
+  // kFailedPrecondition: it was called by a callback, and has done nothing.
   // Errors: those of DB::Close.
   absl::Status Close();
 
@@ -353,8 +358,10 @@ class LISSOM_EXPORT Cluster final {
   // written.
 
   // kNotFound: there is no such key. Never kUnknown.
+  // kFailedPrecondition: a Redis client has made it a list, hash or set.
   absl::StatusOr<std::string> Get(std::string_view key,
                                   const CallOptions& options = {});
+  // Put and PutIf remove the key's expiry.
   absl::Status Put(std::string_view key, std::string_view value,
                    const CallOptions& options = {});
   // OK if there was no such key, too.
@@ -370,6 +377,89 @@ class LISSOM_EXPORT Cluster final {
                              std::optional<std::string_view> expected,
                              std::string_view value,
                              const CallOptions& options = {});
+
+  // Returns the result of Get for each key, in their order. The keys are read
+  // at the same time, but not at one moment. The result is empty only if there
+  // was no memory for it, or `keys` is empty.
+  std::vector<absl::StatusOr<std::string>> MultiGet(
+      const std::vector<std::string_view>& keys,
+      const CallOptions& options = {});
+
+  // The next four need feature level 2, except for an Increment by 1.
+
+  // Puts a key that is deleted after `time_to_live`, by the clock of the server
+  // that orders its writes. The time is rounded up to milliseconds; infinite:
+  // never. kInvalidArgument: it is not positive, or over a million years.
+  absl::Status PutWithExpiry(std::string_view key, std::string_view value,
+                             absl::Duration time_to_live,
+                             const CallOptions& options = {});
+  // Infinite: the key does not expire. kNotFound: there is no such key.
+  absl::StatusOr<absl::Duration> TimeToLive(std::string_view key,
+                                            const CallOptions& options = {});
+
+  // Adds `amount` to the decimal number in the key, and returns the sum. An
+  // absent key counts as 0. The expiry stays. After kUnknown the same call may
+  // count twice.
+  // kFailedPrecondition: the value is not such a number, or would overflow.
+  absl::StatusOr<int64_t> Increment(std::string_view key, int64_t amount = 1,
+                                    const CallOptions& options = {});
+
+  // A key as Update shows it.
+  struct Entry {
+    std::optional<std::string> value = std::nullopt;  // nullopt: no such key.
+    // If it is set to zero or less, the key is deleted.
+    absl::Duration time_to_live = absl::InfiniteDuration();
+  };
+  using UpdateFunction = std::function<absl::Status(Entry& entry)>;
+
+  // Reads the key, lets `function` change the entry, and writes that, all as
+  // one step. If another write comes between, it begins again. So `function`
+  // may be called several times, in this thread, and only its last call counts.
+  // If it returns an error, nothing is written, and Update returns that error.
+  // After kUnknown the change was made once or not at all. kFailedPrecondition:
+  // as for Get. kInternal: `function` has thrown.
+  absl::Status Update(std::string_view key, const UpdateFunction& function,
+                      const CallOptions& options = {});
+
+  // These begin the call of the same name and return at once, so that one
+  // thread can keep many calls under way. They copy their arguments. Calls that
+  // are under way together may take effect in any order, even on one key. They
+  // do not wait until the server is ready, and end with kUnavailable if it is
+  // not, or if it has too many calls.
+  //
+  // `done` gets the result exactly once, also if the cluster is closed. One
+  // thread of the library runs all callbacks, and the functions of UpdateAsync.
+  // Only if a call cannot begin, `done` runs in the caller's thread. A callback
+  // may make further calls, but the other callbacks wait while it blocks. It
+  // must not destroy the Cluster. Its exceptions are ignored.
+  template <typename Result>
+  using Callback = std::function<void(Result)>;
+  void GetAsync(std::string_view key,
+                const Callback<absl::StatusOr<std::string>>& done,
+                const CallOptions& options = {});
+  void PutAsync(std::string_view key, std::string_view value,
+                const Callback<absl::Status>& done,
+                const CallOptions& options = {});
+  void PutWithExpiryAsync(std::string_view key, std::string_view value,
+                          absl::Duration time_to_live,
+                          const Callback<absl::Status>& done,
+                          const CallOptions& options = {});
+  void TimeToLiveAsync(std::string_view key,
+                       const Callback<absl::StatusOr<absl::Duration>>& done,
+                       const CallOptions& options = {});
+  void DeleteAsync(std::string_view key, const Callback<absl::Status>& done,
+                   const CallOptions& options = {});
+  void PutIfAsync(std::string_view key,
+                  std::optional<std::string_view> expected,
+                  std::string_view value,
+                  const Callback<absl::StatusOr<bool>>& done,
+                  const CallOptions& options = {});
+  void IncrementAsync(std::string_view key, int64_t amount,
+                      const Callback<absl::StatusOr<int64_t>>& done,
+                      const CallOptions& options = {});
+  void UpdateAsync(std::string_view key, const UpdateFunction& function,
+                   const Callback<absl::Status>& done,
+                   const CallOptions& options = {});
 
   // Reads the eventual database. If there is no such key, the result has no
   // values. Never kNotFound or kUnknown.

@@ -1,5 +1,4 @@
-// Cluster is a facade over Member: calls block until they are answered, no
-// exception escapes, and calls from a forked child are refused.
+// The functions of Cluster that open, describe and change a cluster.
 #include "lissom/cluster.h"
 
 #include <utility>
@@ -7,9 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "lissom/clock.h"
 #include "lissom/file_system.h"
-#include "src/cluster/calls/command.h"
-#include "src/cluster/calls/eventual_command.h"
 #include "src/cluster/map/change.h"
+#include "src/member/cluster_impl.h"
 #include "src/member/cluster_status.h"
 #include "src/member/directory_log.h"
 #include "src/member/member.h"
@@ -17,7 +15,6 @@
 #include "src/member/restore_member.h"
 #include "src/member/status_page.h"
 #include "src/member/weight.h"
-#include "util/error.h"
 #include "util/fork.h"
 #include "util/guarded.h"
 #include "util/mutex.h"
@@ -26,45 +23,9 @@
 namespace lissom {
 namespace {
 
-using cluster::Command;
-using cluster::Level;
 using cluster::MapChange;
 using cluster::Reply;
 using cluster::Server;
-
-static_assert(CallOptions::kQuorum == Level::kQuorum);
-static_assert(CallOptions::kAll == Level::kAll);
-static_assert(CallOptions::kLocalQuorum == Level::kLocalQuorum);
-static_assert(CallOptions::kEachQuorum == Level::kEachQuorum);
-
-// PendingReply waits for the answer to a call, which another thread delivers.
-class PendingReply {
- public:
-  void Set(absl::StatusOr<Reply> reply) {
-    // The caller is waiting, so set the reply even if copying it fails.
-    Quietly([&] {
-      if (!reply.ok()) reply = CopyForThread(reply.status());
-    });
-    MutexLock lock(mu_);
-    reply_ = std::move(reply);
-    changed_.Signal();
-  }
-  absl::StatusOr<Reply> Wait() {
-    MutexLock lock(mu_);
-    while (!reply_.has_value()) changed_.Wait(mu_);
-    return *std::move(reply_);
-  }
-
- private:
-  Mutex mu_;
-  CondVar changed_;
-  std::optional<absl::StatusOr<Reply>> reply_ ABSL_GUARDED_BY(mu_);
-};
-
-Command CommandOf(Command::Kind kind, std::string_view key,
-                  std::string_view value = {}) {
-  return {.kind = kind, .key = std::string(key), .value = std::string(value)};
-}
 
 absl::StatusOr<MemberOptions> MemberOptionsOf(const ClusterOptions& options,
                                               const std::string& path) {
@@ -103,117 +64,70 @@ absl::StatusOr<MemberOptions> MemberOptionsOf(const ClusterOptions& options,
 
 }  // namespace
 
-class Cluster::Impl {
- public:
-  Impl(std::unique_ptr<Member> member, std::shared_ptr<Clock> clock)
-      : clock_(std::move(clock)), member_(std::move(member)) {}
-
-  bool inherited() const { return opened_.inherited(); }
-  Member& member() { return *member_; }
-  Clock& clock() { return *clock_; }
-
-  // Returns the result of `body`, or an error if the cluster is not open or
-  // `body` throws.
-  template <typename Body>
-  auto Run(Body body) -> decltype(body()) {
-    if (opened_.open()) return Guarded(body);
-    if (inherited()) return InheritedError();
-    return ClosedError();
+absl::Status Cluster::Impl::Change(MapChange::Kind kind, int server,
+                                   uint32_t weight) {
+  if (server < 1) {
+    return absl::NotFoundError(absl::StrCat(
+        "the cluster has never had a server with the number ", server));
   }
-
-  absl::StatusOr<Reply> CallStrong(Command command,
-                                   const CallOptions& options) {
-    if (options.r != CallOptions::kQuorum ||
-        options.w != CallOptions::kQuorum) {
-      return absl::InvalidArgumentError(
-          "Get, Put, Delete and PutIf always need a quorum: r and w are only "
-          "for the eventual database");
-    }
-    return Call(std::move(command), options.timeout);
-  }
-
-  absl::StatusOr<Reply> CallEventual(Command command,
-                                     const CallOptions& options) {
-    command.database = cluster::Database::kEventual;
-    command.level = {
-        .read = options.r, .write = options.w, .strict = options.strict};
-    command.time_ms = static_cast<uint64_t>(absl::ToUnixMillis(clock_->Now()));
-    LISSOM_RETURN_IF_ERROR(cluster::CheckEventual(
-        command, static_cast<size_t>(member_->copies())));
-    return Call(std::move(command), options.timeout);
-  }
-
-  // Implements PutVersion and DeleteVersions. Returns the new context.
-  absl::StatusOr<std::string> Replace(Command command,
-                                      std::optional<std::string_view> context,
-                                      const CallOptions& options) {
-    if (context.has_value()) command.context.emplace(*context);
-    LISSOM_ASSIGN_OR_RETURN(Reply reply,
-                            CallEventual(std::move(command), options));
-    return std::move(reply.context);
-  }
-
-  absl::Status Change(MapChange::Kind kind, int server,
-                      uint32_t weight = Server::kUsualWeight) {
-    if (server < 1) {
-      return absl::NotFoundError(absl::StrCat(
-          "the cluster has never had a server with the number ", server));
-    }
-    const absl::Duration timeout = CallOptions().timeout;
-    const absl::Duration end = clock_->Monotonic() + timeout;
-    LISSOM_RETURN_IF_ERROR(member_->AwaitReady(timeout));
-    PendingReply pending;
-    member_->Change({.kind = kind,
-                     .server = static_cast<cluster::ServerNumber>(server),
-                     .weight = weight},
-                    end - clock_->Monotonic(), [&pending](absl::Status status) {
-                      if (status.ok()) return pending.Set(Reply());
-                      pending.Set(std::move(status));
-                    });
-    return pending.Wait().status();
-  }
-
-  absl::Status Sweep(absl::Duration timeout) {
-    const absl::Duration end = clock_->Monotonic() + timeout;
-    LISSOM_RETURN_IF_ERROR(member_->AwaitReady(timeout));
-    PendingReply pending;
-    member_->Sweep(end - clock_->Monotonic(), [&pending](absl::Status status) {
-      if (status.ok()) return pending.Set(Reply());
-      pending.Set(std::move(status));
-    });
-    return pending.Wait().status();
-  }
-
-  absl::Status Close() {
-    if (inherited()) return InheritedError();
-    opened_.Close();
-    MutexLock lock(closing_);
-    return Guarded([this] { return member_->Close(); });
-  }
-
- private:
-  absl::StatusOr<Reply> Call(Command command, absl::Duration timeout) {
-    LISSOM_RETURN_IF_ERROR(cluster::CheckSize(command));
-    const absl::Duration end = clock_->Monotonic() + timeout;
-    LISSOM_RETURN_IF_ERROR(member_->AwaitReady(timeout));
-    PendingReply pending;
-    member_->Call(std::move(command), end - clock_->Monotonic(),
-                  [&pending](absl::StatusOr<Reply> reply) {
-                    pending.Set(std::move(reply));
+  const absl::Duration timeout = CallOptions().timeout;
+  const absl::Duration end = clock_->Monotonic() + timeout;
+  LISSOM_RETURN_IF_ERROR(member_->AwaitReady(timeout));
+  PendingReply pending;
+  member_->Change({.kind = kind,
+                   .server = static_cast<cluster::ServerNumber>(server),
+                   .weight = weight},
+                  end - clock_->Monotonic(), [&pending](absl::Status status) {
+                    if (status.ok()) return pending.Set(Reply());
+                    pending.Set(std::move(status));
                   });
-    return pending.Wait();
-  }
+  return pending.Wait().status();
+}
 
-  OpenMark opened_;
-  const std::shared_ptr<Clock> clock_;
-  const std::unique_ptr<Member> member_;
-  Mutex closing_;  // Held by Close, so that a second one waits for the first.
-};
+absl::Status Cluster::Impl::Sweep(absl::Duration timeout) {
+  const absl::Duration end = clock_->Monotonic() + timeout;
+  LISSOM_RETURN_IF_ERROR(member_->AwaitReady(timeout));
+  PendingReply pending;
+  member_->Sweep(end - clock_->Monotonic(), [&pending](absl::Status status) {
+    if (status.ok()) return pending.Set(Reply());
+    pending.Set(std::move(status));
+  });
+  return pending.Wait().status();
+}
+
+absl::Status Cluster::Impl::Close() {
+  if (inherited()) return InheritedError();
+  if (callbacks_.IsThisThread()) {
+    return Guarded([] {
+      return absl::FailedPreconditionError(
+          "a callback cannot close the cluster, because Close waits for it");
+    });
+  }
+  opened_.Close();
+  MutexLock lock(closing_);
+  absl::Status status = Guarded([this] { return member_->Close(); });
+  callbacks_.Close();
+  return status;
+}
+
+void Cluster::Impl::CloseAndLog() {
+  const bool was_open = opened_.open();
+  const absl::Status status = Close();
+  if (!was_open || status.ok()) return;
+  Quietly([&] {
+    log_->Log(LogLevel::kError,
+              absl::StrCat("closing the server: ", status.ToString()));
+  });
+}
 
 Cluster::Cluster(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 Cluster::~Cluster() {
-  if (impl_->inherited()) KeepForever(std::move(impl_));
+  if (impl_->inherited()) {
+    KeepForever(std::move(impl_));
+  } else {
+    impl_->CloseAndLog();  // Callbacks may use this object until it returns.
+  }
 }
 
 absl::StatusOr<std::unique_ptr<Cluster>> Cluster::Open(
@@ -222,88 +136,15 @@ absl::StatusOr<std::unique_ptr<Cluster>> Cluster::Open(
     LISSOM_ASSIGN_OR_RETURN(MemberOptions wanted,
                             MemberOptionsOf(options, path));
     std::shared_ptr<Clock> clock = wanted.clock;
+    std::shared_ptr<Logger> log = wanted.log;
     LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<Member> member,
                             Member::Open(std::move(wanted)));
-    return std::unique_ptr<Cluster>(new Cluster(
-        std::make_unique<Impl>(std::move(member), std::move(clock))));
+    return std::unique_ptr<Cluster>(new Cluster(std::make_unique<Impl>(
+        std::move(member), std::move(clock), std::move(log))));
   });
 }
 
 absl::Status Cluster::Close() { return impl_->Close(); }
-
-absl::StatusOr<std::string> Cluster::Get(std::string_view key,
-                                         const CallOptions& options) {
-  return impl_->Run([&]() -> absl::StatusOr<std::string> {
-    LISSOM_ASSIGN_OR_RETURN(
-        Reply reply,
-        impl_->CallStrong(CommandOf(Command::Kind::kGet, key), options));
-    if (!reply.value.has_value()) return absl::NotFoundError("");
-    return *std::move(reply.value);
-  });
-}
-
-absl::Status Cluster::Put(std::string_view key, std::string_view value,
-                          const CallOptions& options) {
-  return impl_->Run([&] {
-    return impl_
-        ->CallStrong(CommandOf(Command::Kind::kSet, key, value), options)
-        .status();
-  });
-}
-
-absl::Status Cluster::Delete(std::string_view key, const CallOptions& options) {
-  return impl_->Run([&] {
-    return impl_->CallStrong(CommandOf(Command::Kind::kDelete, key), options)
-        .status();
-  });
-}
-
-absl::StatusOr<bool> Cluster::PutIf(std::string_view key,
-                                    std::optional<std::string_view> expected,
-                                    std::string_view value,
-                                    const CallOptions& options) {
-  return impl_->Run([&]() -> absl::StatusOr<bool> {
-    Command command = CommandOf(Command::Kind::kSet, key, value);
-    command.condition = Command::Condition::kIfAbsent;
-    if (expected.has_value()) {
-      command.condition = Command::Condition::kIfEqual;
-      command.expected = *expected;
-    }
-    LISSOM_ASSIGN_OR_RETURN(const Reply reply,
-                            impl_->CallStrong(std::move(command), options));
-    return reply.number == 1;
-  });
-}
-
-absl::StatusOr<Versions> Cluster::GetVersions(std::string_view key,
-                                              const CallOptions& options) {
-  return impl_->Run([&]() -> absl::StatusOr<Versions> {
-    Command command = CommandOf(Command::Kind::kGet, key);
-    command.all_versions = true;
-    LISSOM_ASSIGN_OR_RETURN(Reply reply,
-                            impl_->CallEventual(std::move(command), options));
-    return Versions{.values = std::move(reply.values),
-                    .context = std::move(reply.context)};
-  });
-}
-
-absl::StatusOr<std::string> Cluster::PutVersion(
-    std::string_view key, std::string_view value,
-    std::optional<std::string_view> context, const CallOptions& options) {
-  return impl_->Run([&] {
-    return impl_->Replace(CommandOf(Command::Kind::kSet, key, value), context,
-                          options);
-  });
-}
-
-absl::StatusOr<std::string> Cluster::DeleteVersions(
-    std::string_view key, std::optional<std::string_view> context,
-    const CallOptions& options) {
-  return impl_->Run([&] {
-    return impl_->Replace(CommandOf(Command::Kind::kDelete, key), context,
-                          options);
-  });
-}
 
 absl::Status Cluster::WaitUntilReady(absl::Duration timeout) {
   return impl_->Run([&] { return impl_->member().AwaitReady(timeout); });
