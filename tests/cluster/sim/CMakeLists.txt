@@ -2,10 +2,11 @@ lissom_library(cluster_simulation
   SRCS faulty_store.cc history.cc instant_planner.cc lasting_fault.cc rolling_upgrade.cc
     simulated_cluster.cc simulated_control.cc simulated_server.cc simulated_spares.cc
     simulated_sweeps.cc simulation.cc simulation_options.cc version_clients.cc version_history.cc
-  DEPS lissom::cluster_frames lissom::cluster_node lissom::fake_file_systems)
+    value_clients.cc value_history.cc
+  DEPS lissom::cluster_frames lissom::cluster_node lissom::commands lissom::fake_file_systems)
 foreach(test changing_simulation data_center failover health_scenario history level_rise
         long_simulation planted_bug scenario simulation spares_simulation sweep_simulation
-        version_history version_scenario)
+        value_history value_simulation version_history version_scenario)
   lissom_test(${test}_test DEPS lissom::cluster_simulation COMPUTES TIMEOUT 900)
 endforeach()
 lissom_test(backup_scenario_test DEPS lissom::cluster_restore lissom::cluster_simulation COMPUTES)

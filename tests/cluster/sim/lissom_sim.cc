@@ -5,6 +5,7 @@
 //   lissom_sim --seed=7 --seeds=1           # one of them again
 //   lissom_sim --without=B2 --seeds=1000    # a bug that must be found
 //   lissom_sim --database=eventual          # with siblings, R and W
+//   lissom_sim --values                     # lists, hashes, expiry and tokens
 //   lissom_sim --changes                    # servers join and leave meanwhile
 //   lissom_sim --changes --voters           # and vote on the maps themselves
 //   lissom_sim --changes --calm             # without faults no call may fail
@@ -34,6 +35,7 @@ struct Flags {
   uint64_t seconds = 20;
   uint64_t servers = 3;
   uint64_t clients = 4;
+  bool values = false;
   bool changes = false;
   bool voters = false;
   bool calm = false;
@@ -58,6 +60,8 @@ bench::FlagTable TableOf(Flags& f) {
           {"seconds", &f.seconds, 1, 1'000'000, "virtual ones, of each run"},
           {"servers", &f.servers, 1, 100, "how many; not 2"},
           {"clients", &f.clients, 1, 7, "that call at once"},
+          {"values", &f.values, 0, 1,
+           "lists, hashes, expiry, tokens and bursts on one key"},
           {"changes", &f.changes, 0, 1,
            "of the map: servers join, leave and are replaced"},
           {"voters", &f.voters, 0, 1,
@@ -77,7 +81,7 @@ bench::FlagTable TableOf(Flags& f) {
            "that clients use; without V1 the eventual one", "strong|eventual"},
           {"without", &f.without, 1, 0, "a rule that is left out",
            "nothing|S1|S2|S3|S4|S5|S6|S7|B1|B2|B3|B4|B5|B6|V1|T1|T2|T3|T4|T5|"
-           "T6"},
+           "T6|T7|G1|G2|E1|E2|W1|W2|W3"},
       }};
 }
 
@@ -95,6 +99,7 @@ SimulationOptions OptionsOf(const Flags& flags, uint64_t seed) {
           .changes = flags.changes,
           .voters = flags.voters,
           .database = eventual ? Database::kEventual : Database::kStrong,
+          .values = flags.values,
           .left_out = left_out,
           .level = static_cast<FeatureLevel>(flags.level),
           .lasting = LastingFaultOf(flags.lasting),

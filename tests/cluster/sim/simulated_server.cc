@@ -7,6 +7,7 @@
 
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/store/stored_map.h"
+#include "src/commands/request.h"
 #include "tests/support/test_env.h"
 #include "util/status_macros.h"
 
@@ -72,6 +73,7 @@ absl::Status SimulatedServer::OpenAll(absl::Duration wall_clock,
                                       const Map& given) {
   faulty_files_ = std::make_shared<FaultInjectionFileSystem>(files_);
   had_full_disk_ = false;
+  clock_error_ms_ = absl::ToInt64Seconds(wall_clock) % kMaxClockErrorMs;
   vitals_ = nullptr;
   LISSOM_ASSIGN_OR_RETURN(
       db_, DB::Open(SmallDatabase(world_, faulty_files_), "/db"));
@@ -138,7 +140,8 @@ absl::Status SimulatedServer::BeginWorker(size_t index, bool has_links) {
                     .workers = workers_.size(),
                     .hash_seed = options_.hash_seed,
                     .next_number = [this] { return numbers_->Next(); },
-                    .left_out = options_.left_out},
+                    .left_out = options_.left_out,
+                    .run_request = commands::RunRequest},
       world_.random.Next(), ledger_);
   WakeAt(index, world_.now());
   return absl::OkStatus();
@@ -368,6 +371,7 @@ void SimulatedServer::BeginTurn(size_t index) {
   if (worker.is_interrupted) return EndWorker(index);
   if (worker.forwarder != nullptr) return ForwardTurn(index);
   worker.in_turn = true;
+  worker.worker->SetWallClock(wall_ms());
   if (vitals_ != nullptr) worker.worker->CheckReplicas(vitals_->doubts());
   worker.has_map = false;
   const std::vector<Event> events = std::exchange(worker.inbox, {});

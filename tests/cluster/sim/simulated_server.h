@@ -57,6 +57,9 @@ class SimulatedServer {
     bool is_spare = false;
   };
 
+  // The clocks by which keys expire differ by less than this.
+  static constexpr int64_t kMaxClockErrorMs = 500;
+
   SimulatedServer(World& world, Options options, Send send);
   ~SimulatedServer();
   SimulatedServer(const SimulatedServer&) = delete;
@@ -131,6 +134,11 @@ class SimulatedServer {
   // Counts the starts. 0: it is down.
   uint64_t process() const { return is_up() ? process_ : 0; }
 
+  // Its clock for expiry. Each start gives it another error.
+  uint64_t wall_ms() const {
+    return static_cast<uint64_t>(absl::ToInt64Milliseconds(world_.now()) +
+                                 clock_error_ms_);
+  }
   // The newest map that it has. Requires: was_up().
   const Map& map() const { return *map_; }
   // The tombstones that sweeps have removed, in all its processes.
@@ -186,6 +194,7 @@ class SimulatedServer {
   std::shared_ptr<MemoryFileSystem> files_;
   std::shared_ptr<FaultInjectionFileSystem> faulty_files_;  // Over files_.
   bool had_full_disk_ = false;
+  int64_t clock_error_ms_ = 0;
   Vitals* vitals_ = nullptr;
   std::unique_ptr<DB> db_;
   std::unique_ptr<Numbers> numbers_;

@@ -436,6 +436,16 @@ void Simulation::BeginCall(ServerNumber number) {
           CallLater();
         });
   }
+  if (options_.values && cluster_.server(number).map().level >= kSecondLevel) {
+    const auto done = [this, number, begin = cluster_.world().now()](
+                          const absl::Status& status, bool is_last) {
+      CheckTime(number, begin);
+      Count(status);
+      if (is_last) CallLater();
+    };
+    if (!value_clients_.Call(number, done)) CallLater();
+    return;
+  }
   using Kind = Call::Kind;
   constexpr Kind kKinds[] = {
       Kind::kGet,         Kind::kGet,          Kind::kGet,    Kind::kSet,
@@ -610,7 +620,7 @@ std::string Simulation::CallEveryServer() {
       }
     }
   }
-  return "";
+  return value_clients_.ReadAll();
 }
 
 std::string Simulation::FindWrongHistory() const {
@@ -626,7 +636,7 @@ std::string Simulation::FindWrongHistory() const {
     return absl::StrCat("no order explains what clients saw of ", key, ":\n",
                         history.ToString());
   }
-  return "";
+  return value_clients_.FindError();
 }
 
 }  // namespace lissom::cluster

@@ -33,6 +33,7 @@
 #include "tests/cluster/sim/simulated_spares.h"
 #include "tests/cluster/sim/simulated_sweeps.h"
 #include "tests/cluster/sim/simulation_options.h"
+#include "tests/cluster/sim/value_clients.h"
 #include "tests/cluster/sim/version_clients.h"
 
 namespace lissom::cluster {
@@ -115,6 +116,7 @@ class Simulation {
   std::vector<std::string> keys_;
   std::map<std::string, History> histories_;
   VersionClients version_clients_;
+  ValueClients value_clients_{cluster_};
   // What a client has seen last of each key. A SET that expects it often
   // succeeds.
   std::map<std::string, int64_t> last_seen_;

@@ -10,6 +10,7 @@ SimulationOptions DrawOptions(uint64_t seed, absl::Duration length) {
   SimulationOptions options = {.seed = seed, .length = length};
   options.servers = 3 + random.Uniform(5);
   options.database = random.OneIn(2) ? Database::kEventual : Database::kStrong;
+  options.values = IsStrong(options.database) && seed % 3 != 1;
   options.changes = !random.OneIn(3);
   options.sweeps = !random.OneIn(4);
   options.voters = !random.OneIn(8);
@@ -26,7 +27,8 @@ std::string CommandOf(const SimulationOptions& options) {
       " --servers=", options.servers, " --clients=", options.clients,
       options.changes ? " --changes" : "", options.voters ? " --voters" : "",
       options.database == Database::kEventual ? " --database=eventual" : "",
-      options.faults ? "" : " --calm", " --lasting=", ToString(options.lasting),
+      options.values ? " --values" : "", options.faults ? "" : " --calm",
+      " --lasting=", ToString(options.lasting),
       options.sweeps ? " --sweeps" : "", " --level=", options.level,
       options.upgrades ? " --upgrades" : "", options.spares ? " --spares" : "",
       " --without=", ToString(options.left_out));
@@ -78,17 +80,30 @@ std::string ToString(Rule rule) {
       return "T5";
     case Rule::kT6:
       return "T6";
+    case Rule::kT7:
+      return "T7";
+    case Rule::kG1:
+      return "G1";
+    case Rule::kG2:
+      return "G2";
+    case Rule::kE1:
+      return "E1";
+    case Rule::kE2:
+      return "E2";
+    case Rule::kW1:
+      return "W1";
+    case Rule::kW2:
+      return "W2";
+    case Rule::kW3:
+      return "W3";
   }
   return "nothing";
 }
 
 Rule RuleOf(const std::string& name) {
-  for (const Rule rule :
-       {Rule::kS1, Rule::kS2, Rule::kS3, Rule::kS4, Rule::kS5,
-        Rule::kS6, Rule::kS7, Rule::kB1, Rule::kB2, Rule::kB3,
-        Rule::kB4, Rule::kB5, Rule::kB6, Rule::kV1, Rule::kT1,
-        Rule::kT2, Rule::kT3, Rule::kT4, Rule::kT5, Rule::kT6}) {
-    if (ToString(rule) == name) return rule;
+  for (int number = 1; number <= UINT8_MAX; ++number) {
+    const auto rule = static_cast<Rule>(number);
+    if (name != "nothing" && ToString(rule) == name) return rule;
   }
   return Rule::kNone;
 }

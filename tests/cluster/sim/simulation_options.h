@@ -24,6 +24,8 @@ struct SimulationOptions {
   bool changes = false;
   bool voters = false;                    // See SimulatedCluster.
   Database database = Database::kStrong;  // That the clients use.
+  // From the second level on, the strong database has ValueClients.
+  bool values = false;
   Rule left_out = Rule::kNone;
   FeatureLevel level = kMaxLevel;                          // Of the first map.
   LastingFault::Kind lasting = LastingFault::Kind::kNone;  // Requires: !faults.

@@ -1,0 +1,96 @@
+// The short path of a server that is alone. The rest of Leader is tested in
+// worker_test.cc and tests/cluster/sim.
+#include "src/cluster/strong/leader.h"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "gtest/gtest.h"
+#include "src/cluster/store/stored_keys.h"
+#include "src/cluster/worker/worker.h"
+#include "tests/cluster/store/map_store.h"
+
+namespace lissom::cluster::leader_test {
+namespace {
+
+using Kind = Command::Kind;
+
+class RunAloneTest : public testing::Test {
+ protected:
+  RunAloneTest() { map_->level = kSecondLevel; }
+
+  static Command Of(Kind kind) {
+    return {.kind = kind, .key = "k", .value = "1"};
+  }
+  // Returns nullopt if it needs a usual call.
+  std::optional<Reply> RunAlone(const Command& command) {
+    const std::optional<absl::StatusOr<Reply>> reply =
+        worker_.RunAlone(now_, partition_, command);
+    EXPECT_TRUE(store_.Commit().ok());
+    if (!reply.has_value()) return std::nullopt;
+    return reply->value();
+  }
+  Reply Call(const Command& command) {
+    const std::vector<Event> events = {
+        {.message = {.partition = partition_,
+                     .call = {0, ++calls_},
+                     .body = ClientCall{command, absl::Seconds(2)}}}};
+    Output output;
+    worker_.Step(now_, events, {}, &output);
+    EXPECT_TRUE(store_.Commit().ok());
+    return std::get<ClientAnswer>(output.answers.at(0).message.body)
+        .reply.value();
+  }
+
+  std::shared_ptr<Map> map_ =
+      std::make_shared<Map>(*FixedMap({.addresses = {"a"}, .partitions = 64}));
+  const PartitionNumber partition_ = map_->PartitionOf(HashSlotOf("k"));
+  MapStore::Disk disk_;
+  MapStore store_{disk_};
+  Worker worker_{store_, {.self = 1, .map = map_, .start = 5}, 1};
+  Time now_ = absl::Seconds(1);
+  uint64_t calls_ = 0;
+};
+
+TEST_F(RunAloneTest, TakesTurnsWithUsualCalls) {
+  EXPECT_EQ(RunAlone(Of(Kind::kIncrement)), std::nullopt);  // No ballot yet.
+  for (int64_t i = 1; i < 6; i += 2) {
+    EXPECT_EQ(Call(Of(Kind::kIncrement)).number, i);
+    EXPECT_EQ(RunAlone(Of(Kind::kIncrement)), Reply{.number = i + 1});
+  }
+  EXPECT_EQ(RunAlone(Of(Kind::kDelete)), Reply{.number = 1});
+  EXPECT_FALSE(disk_.contains(RecordKey("k")));
+}
+
+TEST_F(RunAloneTest, AnExpiredKeyStaysGoneWhenTheClockGoesBack) {
+  Command set = Of(Kind::kSet);
+  set.expiry_ms = 100;
+  Call(set);
+  for (const uint64_t ms : {101u, 50u}) {
+    worker_.SetWallClock(ms);
+    EXPECT_EQ(RunAlone(Of(Kind::kGet)), Reply());
+  }
+}
+
+TEST_F(RunAloneTest, LeavesTheRestToUsualCalls) {
+  Command fetch = Of(Kind::kFetch);
+  fetch.reserves = true;
+  Command set = Of(Kind::kSet);
+  set.condition = Command::Condition::kIfSame;
+  set.expected = Call(fetch).context;
+  EXPECT_EQ(RunAlone(Of(Kind::kSet)), std::nullopt);
+  EXPECT_EQ(Call(set).number, 1);
+  EXPECT_EQ(RunAlone(set), std::nullopt);
+  EXPECT_EQ(RunAlone(fetch), std::nullopt);
+  store_.FailReads(true);
+  EXPECT_EQ(RunAlone(Of(Kind::kSet)), std::nullopt);
+  store_.FailReads(false);
+  EXPECT_NE(RunAlone(Of(Kind::kSet)), std::nullopt);
+  worker_.Adopt(map_);
+  EXPECT_EQ(RunAlone(Of(Kind::kSet)), std::nullopt);
+}
+
+}  // namespace
+}  // namespace lissom::cluster::leader_test
