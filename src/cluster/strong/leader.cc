@@ -17,6 +17,11 @@ absl::Status NothingWritten() {
       "nothing was written: a majority of the key's servers does not answer");
 }
 
+absl::Status WaitedTooLong() {
+  return absl::UnavailableError(
+      "nothing was written: too many other calls wait for the key");
+}
+
 absl::Status PerhapsWritten() {
   return absl::UnknownError(
       "it may have been written: another server took the partition over");
@@ -256,8 +261,13 @@ void Leader::Expire(const std::string& stored_key, ServerNumber from,
         end, [this, stored_key, from, id] { Expire(stored_key, from, id); });
     return;
   }
-  const bool perhaps = in_group && key.group.has_written();
-  Answer(*call, ClientAnswer{perhaps ? PerhapsWritten() : NothingWritten()});
+  absl::Status why = NothingWritten();
+  if (in_group && key.group.has_written()) why = PerhapsWritten();
+  if (!in_group && state_ == State::kLeading &&
+      turn_.MajorityAnswers(partition_)) {
+    why = WaitedTooLong();
+  }
+  Answer(*call, ClientAnswer{std::move(why)});
   calls.erase(call);
   if (group.empty()) {
     calls_.Cancel(key.asked);
