@@ -114,9 +114,15 @@ void Sweeps::Step(const View& view, ServerNumber self, Transport& transport) {
 void Sweeps::Compact(const Map& map) {
   if (parts_.compactor != nullptr && parts_.compactor->busy()) return;
   std::vector<RangeCompactor::Range> ranges;
-  for (const PartitionNumber partition : parts_.ledger.TakeToCompact(map)) {
+  const std::vector<PartitionNumber> swept = parts_.ledger.TakeToCompact(map);
+  ranges.reserve(2 * swept.size());
+  for (const PartitionNumber partition : swept) {
     ranges.push_back({.begin = SlotPrefix(map.FirstSlotOf(partition)),
                       .end = SlotPrefix(map.FirstSlotOf(partition + 1))});
+  }
+  for (const PartitionNumber partition : swept) {
+    ranges.push_back({.begin = ExpiryBound(map.FirstSlotOf(partition)),
+                      .end = ExpiryBound(map.FirstSlotOf(partition + 1))});
   }
   if (ranges.empty() || parts_.compactor == nullptr) return;
   parts_.compactor->Start(std::move(ranges));

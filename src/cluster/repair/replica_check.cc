@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "src/cluster/calls/listing.h"
+#include "src/cluster/store/stored_keys.h"
 
 namespace lissom::cluster {
 
@@ -194,7 +195,8 @@ void ReplicaCheck::TakeRecords(const Pair& pair, const Listed& listed) {
   Job& job = jobs_.at(pair);
   Page page;
   for (const Write& each : listed.stamps) {
-    page.strong.emplace_back(each.key, each.record.stamp);
+    page.strong.emplace_back(RecordKey(each.key, each.database),
+                             each.record.stamp);
   }
   for (const MergeRequest& each : listed.records) {
     page.eventual.emplace_back(each.key, each.record.clock);
@@ -214,7 +216,8 @@ void ReplicaCheck::TakeRecords(const Pair& pair, const Listed& listed) {
 
 void ReplicaCheck::Prune(Page* page) {
   std::erase_if(page->strong, [this](const auto& entry) {
-    const absl::StatusOr<StrongRecord> own = store_.Get(entry.first);
+    const absl::StatusOr<StrongRecord> own =
+        store_.Get(KeyOfRecord(entry.first), DatabaseOfRecord(entry.first));
     return own.ok() && own->stamp >= entry.second;
   });
   std::erase_if(page->eventual, [this](const auto& entry) {

@@ -65,7 +65,7 @@ class ReplicaCheck {
 
   // What this server lacked of the records that it has read last.
   struct Page {
-    std::vector<std::pair<std::string, Stamp>> strong;
+    std::vector<std::pair<std::string, Stamp>> strong;  // By stored key.
     std::vector<std::pair<std::string, VectorClock>> eventual;
     std::optional<std::string> next;  // Where to read when it has them.
     int rounds = 0;                   // How often it has looked for them.

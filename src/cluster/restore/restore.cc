@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -17,6 +18,7 @@
 #include "src/cluster/node/node_place.h"
 #include "src/cluster/record/strong_record.h"
 #include "src/cluster/restore/merge_sources.h"
+#include "src/cluster/store/store.h"
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/store/stored_map.h"
 #include "util/guarded.h"
@@ -92,17 +94,26 @@ absl::Status WriteRestoredRecords(const RestorePlan& plan, const Map& map,
     bytes += key.size() + value.size();
     return bytes < kBatchBytes ? absl::OkStatus() : write();
   };
+  const auto put_record = [&](std::string_view key, std::string_view record) {
+    if (const auto expiry = IndexedExpiry(key, record); expiry.has_value()) {
+      const std::string entry = ExpiryKey(key, *expiry);
+      batch.Put(entry, "");
+      bytes += entry.size();
+    }
+    return put(key, record);
+  };
   std::vector<PartitionNumber> own;
   for (PartitionNumber p = 0; p < map.partitions.size(); ++p) {
     if (map.partitions[p].IsOwner(self)) own.push_back(p);
   }
-  // All keys come in their order, so that compactions need not rewrite them.
+  // The keys come in their order, so that compactions need not rewrite them.
+  // Only the index by expiry is an exception.
   for (const PartitionNumber p : own) {
     LISSOM_RETURN_IF_ERROR(
         put(BallotKey(p), EncodeBallot(RestoredBallot(map.partitions[p]))));
   }
   for (const PartitionNumber p : own) {
-    LISSOM_RETURN_IF_ERROR(MergeSources(plan, map, p, put, counts));
+    LISSOM_RETURN_IF_ERROR(MergeSources(plan, map, p, put_record, counts));
   }
   LISSOM_RETURN_IF_ERROR(write());
   return db.Flush();

@@ -59,6 +59,16 @@ bool IsOlderThanRemembered(const RestoreSource& source,
   });
 }
 
+// From the second level on, such a server removes tombstones without a sweep.
+bool WasAlone(const RestoreSource& source) {
+  const std::vector<Server>& servers = source.map->servers;
+  return source.map->level >= kSecondLevel &&
+         std::all_of(servers.begin(), servers.end(), [&](const Server& server) {
+           return server.number == source.server ||
+                  server.state == Server::State::kGone;
+         });
+}
+
 }  // namespace
 
 absl::StatusOr<RestorePlan> RestorePlan::Make(
@@ -94,6 +104,13 @@ RestorePlan::Use RestorePlan::UseOf(size_t source,
   if (states_[source] == State::kIgnored ||
       LastSweepOf(*of.map, partition) < needed_sweeps_[partition]) {
     return Use::kNothing;
+  }
+  for (size_t i = 0; WasAlone(of) && i < sources_.size(); ++i) {
+    const RestoreSource& later = sources_[i];
+    if (states_[i] != State::kIgnored && later.map->version > of.map->version &&
+        later.map->partitions[partition].HasCopy(later.server)) {
+      return Use::kNothing;
+    }
   }
   // A server that is gone owns nothing, but may be the last resort.
   const bool has_moved_away = map_->Find(of.server) != nullptr &&
@@ -198,8 +215,9 @@ void RestorePlan::FindCopiesBeforeSweeps() {
     if (ignored.empty()) continue;
     risks_.push_back(absl::StrCat(
         sources_[i].path, " is ignored for ", PartitionsText(ignored, *map_),
-        ": it is older than their last sweep, and could bring deleted keys "
-        "back."));
+        WasAlone(sources_[i]) ? ": it is from a time when its server was alone"
+                              : ": it is older than their last sweep",
+        ", and could bring deleted keys back."));
   }
 }
 

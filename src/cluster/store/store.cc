@@ -8,10 +8,7 @@
 #include "util/status_macros.h"
 
 namespace lissom::cluster {
-namespace {
 
-// Returns the time under which the index has a record; nullopt: it is not
-// there, or the record is damaged.
 std::optional<uint64_t> IndexedExpiry(std::string_view stored_key,
                                       std::optional<std::string_view> record) {
   if (!record.has_value() || !IsStrong(DatabaseOfRecord(stored_key))) {
@@ -20,8 +17,6 @@ std::optional<uint64_t> IndexedExpiry(std::string_view stored_key,
   const absl::StatusOr<StrongRecordView> view = ViewStrongRecord(*record);
   return view.ok() ? view->expiry_ms : std::nullopt;
 }
-
-}  // namespace
 
 const std::optional<std::string>* Store::Changed(const std::string& key) const {
   static const std::optional<std::string> kDeleted;

@@ -37,6 +37,11 @@
 
 namespace lissom::cluster {
 
+// Returns the time under which the index by expiry has a record; nullopt: it is
+// not there, or the record is damaged.
+std::optional<uint64_t> IndexedExpiry(std::string_view stored_key,
+                                      std::optional<std::string_view> record);
+
 class Store {
  public:
   // By stored key. nullopt: the key is deleted.

@@ -6,23 +6,48 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "src/cluster/record/key_state.h"
 #include "src/cluster/record/strong_record.h"
 #include "src/cluster/record/versions.h"
 #include "src/cluster/store/slot_hashes.h"
 #include "src/cluster/store/stored_keys.h"
+#include "util/coding.h"
 
 namespace lissom::cluster {
 namespace {
 
-// A tombstone of either database ends with its flags (record/FORMAT.md).
+// A strong tombstone ends with its flags (record/FORMAT.md).
 bool MayBeTombstone(std::string_view record) { return record.ends_with('\1'); }
 
-Remains RemainsOfVersions(StoredVersions copy, ServerNumber self) {
+// Whether the first version of an eventual record has a value without an
+// expiry.
+bool BeginsWithLastingValue(std::string_view record) {
+  constexpr uint64_t kNumbersOfEvent = 3;
+  Decoder decoder(record);
+  uint16_t head = 0;
+  uint64_t actors = 0;
+  if (!decoder.ReadFixed16(&head) || !decoder.ReadVarint64(&actors))
+    return false;
+  // The clock, the number of versions, and the event and time of the first.
+  for (uint64_t left = (actors + 1) * kNumbersOfEvent + 2; left > 0; --left) {
+    if (uint64_t number = 0; !decoder.ReadVarint64(&number)) return false;
+  }
+  uint8_t flags = 0;
+  return decoder.ReadByte(&flags) && flags == 0;
+}
+
+Remains RemainsOfVersions(StoredVersions copy, ServerNumber self,
+                          uint64_t now_ms) {
   const std::vector<Version>& versions = copy.record.versions;
   if (std::none_of(versions.begin(), versions.end(), [](const Version& each) {
         return each.value.has_value();
       })) {
     return {.kind = Remains::Kind::kNothing};
+  }
+  if (std::all_of(versions.begin(), versions.end(), [&](const Version& each) {
+        return !each.value.has_value() || HasExpired(each.expiry_ms, now_ms);
+      })) {
+    return {.kind = Remains::Kind::kExpired};
   }
   VectorClock used;
   for (const EventId& last : copy.record.clock.last_events()) {
@@ -44,14 +69,14 @@ Remains RemainsOfVersions(StoredVersions copy, ServerNumber self) {
 }  // namespace
 
 Remains RemainsOf(std::string_view stored_key, std::string_view record,
-                  ServerNumber self) {
+                  ServerNumber self, uint64_t now_ms) {
   if (KeyOfVersions(stored_key).has_value()) {
     absl::StatusOr<StoredVersions> copy = DecodeVersions(record);
     if (!copy.ok()) return {.kind = Remains::Kind::kDamaged};
-    return RemainsOfVersions(*std::move(copy), self);
+    return RemainsOfVersions(*std::move(copy), self, now_ms);
   }
   if (!MayBeTombstone(record)) return {};
-  const absl::StatusOr<StrongRecord> strong = DecodeStrongRecord(record);
+  const absl::StatusOr<StrongRecordView> strong = ViewStrongRecord(record);
   if (!strong.ok()) return {.kind = Remains::Kind::kDamaged};
   return {.kind = strong->value.has_value() ? Remains::Kind::kAll
                                             : Remains::Kind::kNothing};
@@ -61,19 +86,25 @@ uint64_t HashOfRemains(uint64_t seed, std::string_view stored_key,
                        std::string_view record, const Remains& remains) {
   if (remains.kind == Remains::Kind::kNothing) return 0;
   if (remains.kind == Remains::Kind::kPart) record = remains.record;
-  return HashRecord(seed, stored_key, record).hash | 1;
+  const uint64_t hash = HashRecord(seed, stored_key, record).hash;
+  return remains.kind == Remains::Kind::kExpired ? hash << 2 | 2 : hash | 1;
 }
 
 bool IsGarbage(std::string_view stored_key, std::string_view record) {
   constexpr size_t kActorCountAt = 2;
   constexpr uint8_t kMaxUsualActors = 8;
+  const bool is_eventual = KeyOfVersions(stored_key).has_value();
   const bool has_long_clock =
-      KeyOfVersions(stored_key).has_value() && record.size() > kActorCountAt &&
+      is_eventual && record.size() > kActorCountAt &&
       static_cast<uint8_t>(record[kActorCountAt]) > kMaxUsualActors;
-  if (!has_long_clock && !MayBeTombstone(record)) return false;
-  const Remains remains = RemainsOf(stored_key, record, /*self=*/0);
-  return has_long_clock ? remains.IsSmaller()
-                        : remains.kind == Remains::Kind::kNothing;
+  const bool may_go = is_eventual
+                          ? !record.empty() && !BeginsWithLastingValue(record)
+                          : MayBeTombstone(record);
+  if (!has_long_clock && !may_go) return false;
+  const Remains remains =
+      RemainsOf(stored_key, record, /*self=*/0, /*now_ms=*/UINT64_MAX);
+  return remains.IsSmaller() &&
+         (has_long_clock || remains.kind != Remains::Kind::kPart);
 }
 
 }  // namespace lissom::cluster

@@ -155,10 +155,13 @@ SweepAnswer SweepWatch::Answer(PartitionNumber partition,
     uint64_t hash = 0;
     if (const std::optional<std::string>& record = *own; record.has_value()) {
       bytes += record->size();
-      hash = HashOfRemains(options.hash_seed, asked.stored_key, *record,
-                           RemainsOf(asked.stored_key, *record, options.self));
+      hash = HashOfRemains(
+          options.hash_seed, asked.stored_key, *record,
+          RemainsOf(asked.stored_key, *record, options.self, turn_.wall_ms));
     }
-    answer.agreed.back() = hash == asked.hash || options.left_out == Rule::kT1;
+    answer.agreed.back() = hash == asked.hash ||
+                           (!own->has_value() && IsHashOfExpired(asked.hash)) ||
+                           options.left_out == Rule::kT1;
   }
   return answer;
 }

@@ -128,12 +128,15 @@ absl::Status Sweeper::ReadPiece() {
         }
         bytes += stored_key.size() + record.size();
         ++job.result.records;
-        const Remains remains = RemainsOf(stored_key, record, options.self);
+        const Remains remains =
+            RemainsOf(stored_key, record, options.self, turn_.wall_ms);
         if (remains.IsSmaller()) {
           records.push_back(
               {.stored_key = std::string(stored_key),
                .hash = HashOfRemains(options.hash_seed, stored_key, record,
                                      remains)});
+        } else if (IsGarbage(stored_key, record)) {
+          ++job.result.garbage;  // It will expire.
         }
         return true;
       }));
@@ -230,11 +233,12 @@ absl::Status Sweeper::Remove(const SweepQuestion::Record& record,
   LISSOM_ASSIGN_OR_RETURN(const std::optional<std::string> present,
                           store_.GetStored(key));
   if (!present.has_value()) return absl::OkStatus();
-  Remains remains = RemainsOf(key, *present, turn_.options.self);
+  Remains remains = RemainsOf(key, *present, turn_.options.self, turn_.wall_ms);
   if (!is_agreed || record.hash != HashOfRemains(turn_.options.hash_seed, key,
                                                  *present, remains)) {
     if (IsGarbage(key, *present)) ++job_->result.garbage;
-  } else if (remains.kind == Remains::Kind::kNothing) {
+  } else if (remains.kind == Remains::Kind::kNothing ||
+             remains.kind == Remains::Kind::kExpired) {
     store_.Shrink(key, *present, std::nullopt);
     ++job_->result.removed;
   } else if (remains.kind == Remains::Kind::kPart) {

@@ -1,5 +1,6 @@
-// Sweeper removes the tombstones of a worker's partitions, and the entries of
-// vector clocks that no version uses (remains.h).
+// Sweeper removes the tombstones of a worker's partitions, their expired
+// eventual records, and the entries of vector clocks that no version uses
+// (remains.h).
 //
 // A sweep of a partition begins with a map that gives it a new epoch and
 // records that in Map::swept. Any later epoch ends it. Each owner then sweeps

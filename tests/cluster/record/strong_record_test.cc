@@ -30,6 +30,8 @@ TEST(StrongRecord, HasTheBytesOfFormatMd) {
               "0001010702ac020401");
   ExpectBytes({.stamp = {kBallot, 5}, .value = "x", .expiry_ms = 1000},
               "0001010702ac020502e80778");
+  ExpectBytes({{kBallot, 5}, "x", 1000, ValueType::kHash},
+              "0001010702ac020506e8070478");
 }
 
 TEST(StrongRecord, EveryTruncationBeforeTheValueIsAnError) {

@@ -94,6 +94,18 @@ TEST(RestorePlan, CountsReplicasAsWritesDo) {
   EXPECT_FALSE(is_enough("1 2 3 +4 +5", {1, 2}));
 }
 
+TEST(RestorePlan, IgnoresACopyFromTheTimeWhenItsServerWasAlone) {
+  Map map = CreatedMap(3);
+  map.level = kSecondLevel;
+  Map alone = map;
+  alone.servers.resize(1);
+  alone.partitions.assign(alone.partitions.size(), PartitionMap::Of(1, {1}));
+  map.version += 5;
+  EXPECT_THAT(Says({Directory(alone, 1), Directory(map, 2), Directory(map, 3)}),
+              HasSubstr("d1 is ignored for all partitions: it is from a time"));
+  EXPECT_EQ(Says({Directory(alone, 1)}), "");
+}
+
 TEST(RestorePlan, IgnoresCopiesFromBeforeASweep) {
   const Map old = CreatedMap(3);
   Map map = old;

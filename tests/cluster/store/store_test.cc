@@ -63,6 +63,51 @@ TEST(Store, KeysStandByHashSlot) {
   EXPECT_EQ(disk.rbegin()->first, std::string("d\x2f\x96\0foo", 7));
 }
 
+TEST(Store, TheIndexByExpiryHasTheBytesOfFormatMd) {
+  MapStore::Disk disk;
+  MapStore store(disk);
+  ASSERT_TRUE(store.Put("a", {kRecord.stamp, "x", 1000}, Database{2}).ok());
+  EXPECT_EQ(store.expiries().next_ms(), ExpirySchedule::kNever);
+  ASSERT_TRUE(store.Commit().ok());
+  EXPECT_EQ(store.expiries().next_ms(), 1001u);
+  EXPECT_EQ(disk.begin()->first, "d\x3c\x87\x02\x61");
+  EXPECT_EQ(disk.rbegin()->first,
+            std::string("x\x3c\x87\0\0\0\0\0\0\x03\xe8\x02\x61", 13));
+}
+
+TEST(Store, TheIndexByExpiryFollowsAllChanges) {
+  Random random(1);
+  MapStore::Disk disk;
+  MapStore store(disk);
+  for (uint64_t count = 1; count <= 3000; ++count) {
+    const std::string key = absl::StrCat(random.Uniform(20));
+    const auto database = static_cast<Database>(2 * random.Uniform(2));
+    StrongRecord record = {.stamp = {kRecord.stamp.ballot, count}, .value = ""};
+    if (random.OneIn(2)) record.expiry_ms = random.Uniform(3);
+    Store::Loaded loaded;
+    ASSERT_TRUE(store.Load(key, database, &loaded).ok());
+    if (random.OneIn(5)) {
+      store.Erase(&loaded);
+    } else {
+      store.Overwrite(&loaded, record);
+    }
+    const auto all = [](std::string_view, std::string_view) {
+      return Store::Fate::kDelete;
+    };
+    if (random.OneIn(50)) {
+      ASSERT_TRUE(store.DeleteRecords("d", "e", all).ok());
+    }
+    if (!random.OneIn(4)) continue;
+    ASSERT_TRUE(store.Commit().ok());
+    MapStore::Disk wanted(disk.begin(), disk.lower_bound("x"));
+    for (const auto& [stored_key, bytes] : MapStore::Disk(wanted)) {
+      const std::optional<uint64_t> expiry = IndexedExpiry(stored_key, bytes);
+      if (expiry.has_value()) wanted[ExpiryKey(stored_key, *expiry)] = "";
+    }
+    ASSERT_TRUE(disk == wanted) << count;
+  }
+}
+
 TEST(Store, TheDatabasesDoNotShareKeys) {
   MapStore::Disk disk;
   MapStore store(disk);

@@ -248,6 +248,38 @@ bool IsOneOf(const Scene::Sent& sent) {
   return (std::holds_alternative<Bodies>(sent.out.message.body) || ...);
 }
 
+TEST(Sweeper, RemovesAnExpiredRecordIfAllOwnersHaveThatOneOrNone) {
+  VersionedRecord brief = Value();
+  brief.versions[0].expiry_ms = 100;
+  EXPECT_TRUE(IsGarbage(VersionsKey(kKey), EncodeVersions({.record = brief})));
+  EXPECT_FALSE(
+      IsGarbage(VersionsKey(kKey), EncodeVersions({.record = Value()})));
+  const struct {
+    VersionedRecord of_third;
+    uint64_t clock_of_third;
+    bool is_removed;
+  } cases[] = {{brief, 200, true},
+               {{}, 0, true},
+               {brief, 50, false},
+               {Tombstone(), 200, false}};
+  for (const auto& each : cases) {
+    Scene scene;
+    scene.Give(1, brief);
+    scene.Give(2, brief);
+    if (!each.of_third.versions.empty()) scene.Give(3, each.of_third);
+    scene.Start();
+    for (auto& [number, machine] : scene.machines) {
+      machine.worker->SetWallClock(number == 3 ? each.clock_of_third : 200);
+    }
+    scene.BeginSweep();
+    scene.Run(50);
+    for (const ServerNumber number : {1u, 2u, 3u}) {
+      EXPECT_EQ(scene.Of(number).versions.empty(), each.is_removed)
+          << &each - cases;
+    }
+  }
+}
+
 // --- The rules ---------------------------------------------------------------
 
 void AnOwnerHasMissedTheDelete(Scene& scene) {
