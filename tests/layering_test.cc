@@ -44,9 +44,9 @@ size_t RankAbovePaths(const std::string& name) {
 // The folders of src/cluster from the lowest to the highest. Each may include
 // those below it.
 const std::vector<std::string> kClusterFolders = {
-    "map",    "record",   "store",     "wire",   "calls",
-    "strong", "eventual", "rebalance", "repair", "sweep",
-    "worker", "control",  "backup",    "node",   "restore"};
+    "map",      "record",    "store",  "wire",   "calls",    "strong",
+    "eventual", "rebalance", "repair", "sweep",  "keyspace", "worker",
+    "control",  "backup",    "node",   "restore"};
 
 // Components do not include one another, with these exceptions. (Any may
 // include db/filename.h.)

@@ -142,6 +142,12 @@ class Member final {
     return node_->DownServers();
   }
   // See Node.
+  std::vector<cluster::ServerNumber> Leaders() const {
+    return node_->Leaders();
+  }
+  cluster::ServerNumber LeaderOf(cluster::PartitionNumber partition) const {
+    return node_->LeaderOf(partition);
+  }
   std::vector<cluster::ServerReport> Reports() const {
     return node_->Reports();
   }

@@ -111,6 +111,12 @@ absl::Status CheckPart(const char* what, const std::string& part, size_t max) {
                    max, " are allowed"));
 }
 
+// Only the KeyPages of a worker can, so the server has none at present.
+absl::Status CannotListError() {
+  return absl::UnavailableError(
+      "a server whose database takes no writes cannot list keys");
+}
+
 // Returns the part of the command that the first level does not have; null:
 // there is none.
 const char* PartOfSecondLevel(const Command& command) {
@@ -139,6 +145,7 @@ absl::Status CheckSize(const Command& command) {
 }
 
 absl::Status CheckForm(const Command& command, int copies) {
+  if (command.kind == Command::Kind::kList) return CannotListError();
   LISSOM_RETURN_IF_ERROR(CheckSize(command));
   LISSOM_RETURN_IF_ERROR(CheckEventual(command, static_cast<size_t>(copies)));
   if (static_cast<int>(command.database) >= kDatabaseCount) {
@@ -189,6 +196,8 @@ absl::StatusOr<Reply> Apply(const Command& command, KeyState& key,
     case Command::Kind::kRead:
     case Command::Kind::kWrite:
       return ApplyRequest(command, key, run_request);
+    case Command::Kind::kList:
+      return CannotListError();
   }
   return absl::InternalError("unknown command");
 }

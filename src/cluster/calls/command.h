@@ -16,7 +16,7 @@ namespace lissom::cluster {
 absl::Status CheckSize(const Command& command);
 
 // kInvalidArgument: no cluster with so many copies could run the command.
-// Includes CheckSize and CheckEventual.
+// Includes CheckSize and CheckEventual. kUnavailable: it is a kList.
 absl::Status CheckForm(const Command& command, int copies);
 
 // kFailedPrecondition: the command needs a higher feature level.

@@ -31,6 +31,9 @@ struct WorkerOptions {
   std::function<absl::StatusOr<uint64_t>()> next_number = nullptr;
   LeftOutRule left_out = Rule::kNone;
   RunRequest run_request = nullptr;  // Null: kRead and kWrite are refused.
+  // Is told the server of each higher ballot that the worker learns. May be
+  // null.
+  std::function<void(PartitionNumber, ServerNumber)> on_leader = nullptr;
 };
 
 }  // namespace lissom::cluster

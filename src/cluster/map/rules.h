@@ -38,6 +38,7 @@ enum class Rule : uint8_t {
   kW1,  // A change within the group counts as a write to a watched key.
   kW2,  // The token of an absent key is valid only in its epoch.
   kW3,  // A server that is alone keeps the tombstones of watched keys.
+  kL1,  // A page of keys merges the lists of a majority.
 };
 
 // The rule that a test switches off, to check that the simulator finds the bug.

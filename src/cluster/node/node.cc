@@ -173,7 +173,11 @@ absl::Status Node::StartWorkers(const std::shared_ptr<const Map>& map,
            },
        .vitals = &controller_.vitals(),
        .ledger = ledger_,
-       .run_request = options_.run_request});
+       .run_request = options_.run_request,
+       .on_leader =
+           [this](PartitionNumber partition, ServerNumber server) {
+             leaders_.Note(partition, server);
+           }});
 }
 
 void Node::AdoptMap(const std::shared_ptr<const Map>& map) {
@@ -259,6 +263,23 @@ std::string Node::refusal() const { return controller_.refusal(); }
 
 std::vector<ServerNumber> Node::DownServers() const {
   return controller_.UnheardServers();
+}
+
+std::vector<ServerNumber> Node::Leaders() const {
+  const std::shared_ptr<const Map> now = map();
+  const std::vector<ServerNumber> down = DownServers();
+  std::vector<ServerNumber> leaders(now == nullptr ? 0
+                                                   : now->partitions.size());
+  for (PartitionNumber p = 0; p < leaders.size(); ++p) {
+    leaders[p] = leaders_.Find(*now, p, down);
+  }
+  return leaders;
+}
+
+ServerNumber Node::LeaderOf(PartitionNumber partition) const {
+  const std::shared_ptr<const Map> now = map();
+  if (now == nullptr || partition >= now->partitions.size()) return 0;
+  return leaders_.Find(*now, partition, DownServers());
 }
 
 absl::Status Node::AwaitReady(absl::Duration timeout) {

@@ -43,6 +43,7 @@
 #include "src/cluster/map/map.h"
 #include "src/cluster/node/controller.h"
 #include "src/cluster/node/key_access.h"
+#include "src/cluster/node/leader_board.h"
 #include "src/cluster/node/node_keys.h"
 #include "src/cluster/node/node_options.h"
 #include "src/cluster/node/range_compactor.h"
@@ -143,6 +144,10 @@ class Node final : public Receiver, private Controller::Workers {
   // The servers that no server has heard for some seconds:
   // Controller::UnheardServers.
   std::vector<ServerNumber> DownServers() const;
+  // LeaderBoard::Find, for all partitions or one. Without a map there are none,
+  // and the leader is 0.
+  std::vector<ServerNumber> Leaders() const;
+  ServerNumber LeaderOf(PartitionNumber partition) const;
   // The newest report of each server, from server 1 on. The list may be too
   // short.
   std::vector<ServerReport> Reports() const { return controller_.Reports(); }
@@ -199,6 +204,7 @@ class Node final : public Receiver, private Controller::Workers {
   Transport* transport_ = nullptr;
   const std::shared_ptr<SweepLedger> ledger_ = std::make_shared<SweepLedger>();
   RangeCompactor compactor_{db_, *options_.log};
+  LeaderBoard leaders_;
   Controller controller_;
   WorkerThreads workers_;    // Other threads use them only after ready().
   size_t worker_count_ = 0;  // Open sets it.

@@ -48,8 +48,7 @@ void OrderedCalls::RunCall(Worker& worker, Time now, const Batch& batch,
     }
     return later.back().calls.push_back(std::move(call));
   }
-  const PartitionNumber partition =
-      map_.PartitionOf(HashSlotOf(call.command.key));
+  const PartitionNumber partition = map_.PartitionOf(call.command.slot());
   partitions_.push_back(partition);
   const bool only_reads = call.command.only_reads();
   const absl::Duration timeout = call.timeout - (now - batch.arrived);

@@ -154,7 +154,7 @@ void WorkerThread::CallAll(std::vector<TaggedCall> calls,
   items.reserve(calls.size());
   for (TaggedCall& call : calls) {
     const PartitionNumber partition =
-        parts_.map->PartitionOf(HashSlotOf(call.command.key));
+        parts_.map->PartitionOf(call.command.slot());
     items.push_back(ItemOf(partition, std::move(call.command), call.timeout,
                            [sink, tag = call.tag](absl::StatusOr<Reply> reply) {
                              std::vector<TaggedResult> one;
@@ -287,7 +287,8 @@ absl::Status WorkerThread::RunWorker() {
                  .workers = parts_.workers,
                  .hash_seed = parts_.hash_seed,
                  .next_number = [this] { return parts_.numbers.Next(); },
-                 .run_request = parts_.run_request},
+                 .run_request = parts_.run_request,
+                 .on_leader = parts_.on_leader},
                 seed_ ^ start, parts_.ledger);
   had_worker_ = true;
   for (std::optional<Work> work = std::exchange(left_, {}); work.has_value();

@@ -72,6 +72,7 @@ class WorkerThread {
     Vitals* vitals = nullptr;  // Null: nothing is measured or checked.
     std::shared_ptr<SweepLedger> ledger = nullptr;  // See Worker.
     RunRequest run_request = nullptr;
+    std::function<void(PartitionNumber, ServerNumber)> on_leader = nullptr;
   };
 
   // `seed` is for waits of random length. Throws what std::thread does.

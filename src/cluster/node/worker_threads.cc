@@ -42,8 +42,7 @@ void WorkerThreads::Report(size_t worker, CaughtUp caught_up) {
 
 void WorkerThreads::Call(Command command, absl::Duration timeout,
                          WorkerThread::Done done) {
-  const PartitionNumber partition =
-      first_map_->PartitionOf(HashSlotOf(command.key));
+  const PartitionNumber partition = first_map_->PartitionOf(command.slot());
   WorkerOf(partition).Call(partition, std::move(command), timeout,
                            std::move(done));
 }
@@ -59,7 +58,7 @@ void WorkerThreads::CallAll(std::vector<TaggedCall> calls,
   std::vector<std::vector<TaggedCall>> by_worker(workers_.size());
   for (TaggedCall& call : calls) {
     const PartitionNumber partition =
-        first_map_->PartitionOf(HashSlotOf(call.command.key));
+        first_map_->PartitionOf(call.command.slot());
     (call.alone ? in_order : by_worker[partition % workers_.size()])
         .push_back(std::move(call));
   }

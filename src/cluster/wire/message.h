@@ -22,6 +22,7 @@
 #include <compare>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <variant>
@@ -37,6 +38,7 @@
 #include "src/cluster/record/versions.h"
 #include "src/cluster/wire/backup_message.h"
 #include "src/cluster/wire/heartbeats.h"
+#include "src/cluster/wire/key_page.h"
 #include "src/cluster/wire/map_messages.h"
 #include "src/cluster/wire/sweep_messages.h"
 
@@ -86,6 +88,10 @@ struct Command {
     kWrite,
     // Like kGet, but the leader answers, and adds its time and a token.
     kFetch,
+    // Reply::page has the keys of the hash slots of `page`, from `key` on. With
+    // `all_versions` it also has those that only expired or hidden values keep.
+    // It is never forwarded.
+    kList,
   };
   enum class Condition : uint8_t {
     kNone,
@@ -126,9 +132,14 @@ struct Command {
   // kFetch: other writes of the key wait for a moment, until a call with the
   // token has come.
   bool reserves = false;
+  PageRequest page = {};  // kList.
 
+  HashSlot slot() const {
+    return kind == Kind::kList ? page.first_slot : HashSlotOf(key);
+  }
   bool only_reads() const {
-    return kind == Kind::kGet || kind == Kind::kRead || kind == Kind::kFetch;
+    return kind == Kind::kGet || kind == Kind::kRead || kind == Kind::kFetch ||
+           kind == Kind::kList;
   }
 
   bool operator==(const Command&) const = default;
@@ -153,6 +164,7 @@ struct Reply {
   ValueType type = ValueType::kString;
   std::optional<uint64_t> expiry_ms = std::nullopt;
   uint64_t time_ms = 0;  // kFetch: the leader's clock, since 1970.
+  std::shared_ptr<const KeyPage> page = nullptr;  // kList.
 
   bool operator==(const Reply&) const = default;
 };
@@ -196,16 +208,17 @@ struct Copy {
   bool operator==(const Copy&) const = default;
 };
 
-// Asks an owner what it has in both databases, one level of a Merkle tree at a
+// Asks an owner what it has in all databases, one level of a Merkle tree at a
 // time: the hash slots of the partition, the 256 buckets of each hash slot, and
 // the keys of each bucket. A server that gets a copy asks for whole records.
+// A scan asks for the names of one database, from the second level on.
 struct List {
-  enum class Level : uint8_t { kSlots, kBuckets, kKeys, kRecords };
+  enum class Level : uint8_t { kSlots, kBuckets, kKeys, kRecords, kNames };
 
   Level level = Level::kSlots;
   // kBuckets: the hash slots whose buckets are wanted. kKeys: the buckets, each
   // as 256 * its hash slot + its number. kRecords: the hash slots. They
-  // increase.
+  // increase. kNames: the first hash slot and the last one.
   std::vector<uint32_t> parts = {};
   // Where to begin, in the order of stored keys: Listed::next.
   std::optional<std::string> from = std::nullopt;
@@ -213,6 +226,9 @@ struct List {
   // The silent leader that the sender substitutes for in this anti-entropy
   // exchange; 0: the sender is the leader.
   ServerNumber instead_of = 0;
+  // kNames.
+  Database database = Database::kStrong;
+  uint32_t max_records = 0;
 
   bool operator==(const List&) const = default;
 };
@@ -271,11 +287,13 @@ struct Listed {
   // The hashes of the hash slots or buckets that have records.
   std::vector<PartHash> hashes = {};
   // kKeys: strong records without their values. kRecords: complete ones.
+  // kNames: here and in `records`, all values are empty.
   std::vector<Write> stamps = {};
   std::vector<ListedVersions> versions = {};  // kKeys.
   std::vector<MergeRequest> records = {};     // kRecords: the eventual ones.
   // The answer is full: more follows from this stored key on.
   std::optional<std::string> next = std::nullopt;
+  bool has_other_databases = false;  // kNames: as in KeyPage.
 
   bool operator==(const Listed&) const = default;
 };

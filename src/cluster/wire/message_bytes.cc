@@ -78,6 +78,9 @@ struct BodyEncoder {
     if (list.from.has_value()) body->set_from(*std::move(list.from));
     body->set_highest(EncodeBallot(list.highest));
     body->set_instead_of(list.instead_of);
+    if (list.level != List::Level::kNames) return;
+    body->set_database(static_cast<uint32_t>(list.database));
+    body->set_max_records(list.max_records);
   }
   void operator()(ClientCall& call) const {
     EncodeCall(call, to->mutable_client_call());
@@ -111,6 +114,7 @@ struct BodyEncoder {
       EncodeMergeRequest(record, body->add_records());
     }
     if (listed.next.has_value()) body->set_next(*std::move(listed.next));
+    if (listed.has_other_databases) body->set_has_other_databases(true);
   }
   void operator()(Refused& refused) const {
     to->mutable_refused()->set_promised(EncodeBallot(refused.promised));
@@ -259,6 +263,11 @@ absl::StatusOr<Body> Decode(proto::List* from) {
   }
   LISSOM_ASSIGN_OR_RETURN(list.highest, DecodeBallot(from->highest()));
   list.instead_of = from->instead_of();
+  list.database = static_cast<Database>(from->database());
+  if (from->database() != static_cast<uint32_t>(Database::kEventual)) {
+    LISSOM_RETURN_IF_ERROR(DecodeDatabase(from->database(), &list.database));
+  }
+  list.max_records = from->max_records();
   return list;
 }
 
@@ -302,7 +311,8 @@ absl::StatusOr<Body> Decode(proto::Listed* from) {
     return absl::DataLossError(absl::StrCat(from->hashes_size(), " hashes of ",
                                             from->parts_size(), " parts"));
   }
-  Listed listed = {.known = from->known()};
+  Listed listed = {.known = from->known(),
+                   .has_other_databases = from->has_other_databases()};
   for (int i = 0; i < from->parts_size(); ++i) {
     listed.hashes.push_back({.part = from->parts(i), .hash = from->hashes(i)});
   }

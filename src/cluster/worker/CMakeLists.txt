@@ -1,4 +1,4 @@
-# A worker and the six folders of its parts. They are one library, because each batch of
+# A worker and the seven folders of its parts. They are one library, because each batch of
 # sources would compile the code for messages again.
 lissom_library(cluster_worker
   SRCS
@@ -9,10 +9,12 @@ lissom_library(cluster_worker
     ../strong/leader.cc ../strong/lone_tombstones.cc ../strong/strong_replica.cc
     ../eventual/quorum.cc
     ../eventual/copy_calls.cc ../eventual/version_calls.cc ../eventual/version_replica.cc
+    ../keyspace/expirer.cc
     message_check.cc worker.cc
   COLD
     ../calls/listing.cc
     ../eventual/hinted_handoff.cc
+    ../keyspace/key_names.cc ../keyspace/key_pages.cc ../keyspace/key_walk.cc
     ../rebalance/removal.cc ../rebalance/transfer.cc
     ../repair/damage_repair.cc ../repair/replica_check.cc forwarder.cc
     ../repair/anti_entropy.cc ../repair/exchange.cc

@@ -50,6 +50,10 @@ class Checker {
     const uint32_t per_slot =
         list.level == List::Level::kKeys ? kBucketsPerSlot : 1;
     const auto is_here = [&](uint32_t part) { return IsPart(part, per_slot); };
+    if (list.level == List::Level::kNames &&
+        (map_.level < kSecondLevel || list.parts.size() != 2)) {
+      return false;
+    }
     return IsNoneOrDrawn(list.highest) && IsNoneOrStoredHere(list.from) &&
            std::is_sorted(list.parts.begin(), list.parts.end()) &&
            std::all_of(list.parts.begin(), list.parts.end(), is_here);

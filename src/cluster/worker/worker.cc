@@ -60,6 +60,14 @@ Worker::Worker(Store& store, WorkerOptions options, uint64_t seed,
   if (!turn_.options.has_links) AwaitLinks(nullptr);
   // The requests are sent in the first step.
   turn_.timers.At(absl::ZeroDuration(), [this] { transfer_.Adopt(nullptr); });
+  if (turn_.options.on_leader == nullptr) return;
+  for (size_t p = turn_.options.worker; p < turn_.map->partitions.size();
+       p += turn_.options.workers) {
+    const auto partition = static_cast<PartitionNumber>(p);
+    const Ballot promised = replica_.Promised(partition);
+    if (promised.server != 0)
+      turn_.options.on_leader(partition, promised.server);
+  }
 }
 
 void Worker::AwaitLinks(const Map* before) {
@@ -96,6 +104,8 @@ void Worker::Step(Time now, std::span<const Event> events,
     replica_check_.Retry();
   }
   take(/*of_clients=*/true);
+  expirer_.Step();
+  TakeLocal();
   while (turn_.timers.Next() <= now) {
     turn_.timers.RunNext();
     TakeLocal();
@@ -115,7 +125,7 @@ std::optional<absl::StatusOr<Reply>> Worker::RunAlone(Time now,
   const auto leader = leaders_.find(partition);
   if (leader == leaders_.end() || next_map_ != nullptr ||
       !turn_.IsAlone(partition) || !IsStrong(command.database) ||
-      command.kind == Command::Kind::kFetch || HasToken(command)) {
+      command.kind >= Command::Kind::kFetch || HasToken(command)) {
     return std::nullopt;
   }
   turn_.now = now;
@@ -145,6 +155,7 @@ bool Worker::IsAboutToLeave() const {
 
 bool Worker::HasCalls() const {
   return !client_calls_.idle() || !version_calls_.idle() || !relay_.idle() ||
+         !key_pages_.idle() ||
          std::any_of(leaders_.begin(), leaders_.end(),
                      [](const auto& each) { return each.second->has_calls(); });
 }
@@ -172,6 +183,7 @@ void Worker::TakeMap() {
   version_calls_.Adopt(*before);
   quorum_calls_.Adopt(*before);
   copy_calls_.Adopt(*before);
+  key_pages_.Adopt(*before);
   hinted_handoff_.Adopt();
   anti_entropy_.Adopt(*before);
   transfer_.Adopt(&*before);
@@ -216,6 +228,7 @@ void Worker::TakeLinks(const LinkChanges& links, CallId first_call) {
     }
     quorum_calls_.Linked(server);
     copy_calls_.Linked(server);
+    key_pages_.Linked(server);
     anti_entropy_.LinkChanged(server);
     transfer_.Linked(server);
   }
@@ -354,6 +367,7 @@ void Worker::Take(const Event& event) {
         } else if constexpr (std::is_same_v<Type, Probed>) {
           TakeProbed(event, body);
         } else if constexpr (std::is_same_v<Type, Listed>) {
+          key_pages_.Take(event.from, message.call, body);
           anti_entropy_.Take(message.partition, message.call, body);
           transfer_.Take(message.partition, message.call, body);
           replica_check_.Take(message.call, body);
@@ -451,6 +465,7 @@ void Worker::ServeOwner(const Event& event, const Request& request) {
 // broken, the sender must not replace the leader for this: the clients of other
 // servers would notice it.
 void Worker::TakeList(const Event& event, const List& list) {
+  if (list.level == List::Level::kNames) return key_pages_.Serve(event, list);
   const PartitionNumber partition = event.message.partition;
   if (sweeper_.IsSweeping(partition) &&
       turn_.partition(partition).IsOwner(event.from)) {
@@ -497,6 +512,9 @@ bool Worker::IsNewCall(const Event& event) {
 
 void Worker::TakeClientCall(const Message& message, const ClientCall& request) {
   if (!IsAboutToLeave()) {
+    if (request.command.kind == Command::Kind::kList) {
+      return key_pages_.Begin(message.partition, message.call, request);
+    }
     return client_calls_.Begin(message.partition, message.call, request);
   }
   turn_.Answer(0, message.partition, message.call,
@@ -646,6 +664,8 @@ const Ballot& Worker::Highest(PartitionNumber partition) {
 void Worker::Learn(PartitionNumber partition, const Ballot& ballot) {
   if (ballot <= Highest(partition)) return;
   highest_[partition] = ballot;
+  if (turn_.options.on_leader)
+    turn_.options.on_leader(partition, ballot.server);
   // This server is taking the partition over. Some owners may have refused the
   // previous leader's last write, while the others have stored it.
   if (ballot.server == turn_.options.self) anti_entropy_.Want(partition);

@@ -30,6 +30,7 @@
 #ifndef LISSOM_SRC_CLUSTER_WORKER_WORKER_H_
 #define LISSOM_SRC_CLUSTER_WORKER_WORKER_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -52,6 +53,8 @@
 #include "src/cluster/eventual/hinted_handoff.h"
 #include "src/cluster/eventual/version_calls.h"
 #include "src/cluster/eventual/version_replica.h"
+#include "src/cluster/keyspace/expirer.h"
+#include "src/cluster/keyspace/key_pages.h"
 #include "src/cluster/rebalance/removal.h"
 #include "src/cluster/rebalance/transfer.h"
 #include "src/cluster/repair/anti_entropy.h"
@@ -95,8 +98,9 @@ class Worker {
   // with one read of the store and without a message. It is called outside
   // Step, and the reply may leave after Store::Commit. Returns nullopt and does
   // nothing if the command needs a usual call: the server is not alone or has a
-  // new map, the command is a kFetch or has a token, the partition has no
-  // ballot yet, the key has calls or is reserved, or its record is unreadable.
+  // new map, the command is a kFetch or kList or has a token, the partition has
+  // no ballot yet, the key has calls or is reserved, or its record is
+  // unreadable.
   std::optional<absl::StatusOr<Reply>> RunAlone(Time now,
                                                 PartitionNumber partition,
                                                 const Command& command);
@@ -126,8 +130,11 @@ class Worker {
   // It is true when the last step is committed.
   WorkerHealth health() const;
 
-  // Returns when Step must be called again, even if there are no events.
-  Time NextTimer() const { return turn_.timers.Next(); }
+  // Returns when Step must be called again, even if there are no events. Ask
+  // after the commit.
+  Time NextTimer() const {
+    return std::min(turn_.timers.Next(), expirer_.NextTimer());
+  }
 
  private:
   // Whether this server is about to leave, and the worker has neither records
@@ -208,6 +215,15 @@ class Worker {
       store_, turn_,
       [this](PartitionNumber partition) { return Highest(partition); },
       [this](PartitionNumber partition) { anti_entropy_.Want(partition); }};
+  KeyPages key_pages_{store_, turn_};
+  Expirer expirer_{Expirer::Parts{
+      .store = store_,
+      .turn = turn_,
+      .succession = succession_,
+      .route = [this](PartitionNumber p) { return RouteCall(p); },
+      .leader_of = [this](PartitionNumber p) -> Leader& {
+        return LeaderOf(p);
+      }}};
   uint64_t doubts_ = 0;  // At the begin of that check.
   uint64_t next_doubts_ = 0;
   // The last call that each server forwarded on each partition. An older call

@@ -9,6 +9,7 @@ foreach(test changing_simulation data_center failover health_scenario history le
         value_history value_simulation version_history version_scenario)
   lissom_test(${test}_test DEPS lissom::cluster_simulation COMPUTES TIMEOUT 900)
 endforeach()
+lissom_test(scan_scenario_test DEPS lissom::cluster_simulation COMPUTES)
 lissom_test(backup_scenario_test DEPS lissom::cluster_restore lissom::cluster_simulation COMPUTES)
 # A program for long runs. ctest does not run it.
 add_executable(lissom_sim lissom_sim.cc ${PROJECT_SOURCE_DIR}/benchmarks/bench/flag_parser.cc)

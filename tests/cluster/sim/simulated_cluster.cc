@@ -304,7 +304,7 @@ void SimulatedCluster::Call(ServerNumber number, const Command& command,
                             Answer answer) {
   const CallId id = {.start = number, .number = ++last_call_};
   calls_[id] = {.server = number, .answer = std::move(answer)};
-  const PartitionNumber partition = map_->PartitionOf(HashSlotOf(command.key));
+  const PartitionNumber partition = map_->PartitionOf(command.slot());
   server(number).Receive(
       {.from = 0,
        .message = {.partition = partition,

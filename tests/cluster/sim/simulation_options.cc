@@ -96,6 +96,8 @@ std::string ToString(Rule rule) {
       return "W2";
     case Rule::kW3:
       return "W3";
+    case Rule::kL1:
+      return "L1";
   }
   return "nothing";
 }

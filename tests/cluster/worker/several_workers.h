@@ -126,6 +126,8 @@ class SeveralWorkers : public testing::Test {
       if (number == paused_ || server.Due(now_) > now_) continue;
       Output output;
       const std::vector<Event> events = std::exchange(server.inbox, {});
+      server.worker->SetWallClock(
+          static_cast<uint64_t>(absl::ToInt64Milliseconds(now_)));
       server.worker->Step(now_, events, std::exchange(server.links, {}),
                           &output);
       ASSERT_TRUE(server.store->Commit().ok());
