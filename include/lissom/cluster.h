@@ -298,6 +298,14 @@ struct Versions {
   std::string context = {};
 };
 
+struct ScanOptions {
+  // Not empty: only the keys whose first {tag} is this, without the braces.
+  // They are stored together, so the scan reads little else.
+  std::string tag = {};
+  bool eventual = false;  // The keys of the eventual database.
+  absl::Duration timeout = absl::Seconds(2);  // For each page of keys.
+};
+
 class LISSOM_EXPORT Cluster final {
  public:
   // Starts this server, with its part of the keys in the directory `path`. The
@@ -486,6 +494,15 @@ class LISSOM_EXPORT Cluster final {
   absl::StatusOr<std::string> DeleteVersions(
       std::string_view key, std::optional<std::string_view> context,
       const CallOptions& options = {});
+
+  // Calls `visit` in this thread for the keys of the whole cluster, in no
+  // particular order, until it returns false. It may call other functions of
+  // the cluster. A key that exists during the whole scan is visited once, also
+  // while copies move; others may be visited or not. kUnavailable: a majority
+  // of some keys' servers does not answer, so only a part was visited.
+  // kFailedPrecondition: it needs feature level 2.
+  absl::Status Scan(const std::function<bool(std::string_view key)>& visit,
+                    const ScanOptions& options = {});
 
   // Waits until this server can answer calls. After each start it first asks
   // the others whether its directory is up to date. That takes up to 5 seconds

@@ -4,6 +4,7 @@ lissom_library(server
     command_stats.cc
   COLD command_commands.cc connection_commands.cc level_command.cc map_commands.cc
     redirect.cc
+    scan_commands.cc scan_cursors.cc
     server_commands.cc settings_file.cc settled_waits.cc usage_info.cc users.cc
   DEPS lissom::cluster_worker lissom::commands lissom::resp lissom::sockets lissom::util absl::flat_hash_map absl::strings)
 target_link_libraries(lissom_server PRIVATE PkgConfig::openssl)

@@ -13,6 +13,7 @@ std::span<const CommandInfo> CommandCommands();     // command_commands.cc
 std::span<const CommandInfo> ConnectionCommands();  // connection_commands.cc
 std::span<const CommandInfo> LevelCommands();       // level_command.cc
 std::span<const CommandInfo> MapCommands();         // map_commands.cc
+std::span<const CommandInfo> ScanCommands();        // scan_commands.cc
 std::span<const CommandInfo> ServerCommands();      // server_commands.cc
 std::span<const CommandInfo> VersionCommands();     // key_commands.cc
 

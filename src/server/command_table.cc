@@ -22,6 +22,7 @@ constexpr RowsOfFile kFilesOfCommands[] = {
     ConnectionCommands,
     LevelCommands,
     MapCommands,
+    ScanCommands,
     ServerCommands,
     VersionCommands,
 };

@@ -118,6 +118,11 @@ absl::Status LissomdServer::Serve(const LissomdOptions& options,
                 .copies = [&member] { return member.copies(); },
                 .ready = [&member] { return member.ready(); },
                 .down = [&member] { return member.DownServers(); },
+                .leaders = [&member] { return member.Leaders(); },
+                .leader_of =
+                    [&member](cluster::PartitionNumber partition) {
+                      return member.LeaderOf(partition);
+                    },
                 .status = [this] { return DescribeJson(); },
                 .change =
                     [&member](const cluster::MapChange& change,

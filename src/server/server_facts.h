@@ -2,6 +2,7 @@
 #ifndef LISSOM_SRC_SERVER_SERVER_FACTS_H_
 #define LISSOM_SRC_SERVER_SERVER_FACTS_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -19,6 +20,7 @@
 #include "src/cluster/wire/message.h"
 #include "src/server/command_stats.h"
 #include "src/server/link_faults.h"
+#include "src/server/scan_cursors.h"
 #include "src/server/slow_commands.h"
 #include "src/server/users.h"
 
@@ -48,6 +50,11 @@ struct ServerFacts {
   std::function<std::vector<cluster::ServerNumber>()> down = [] {
     return std::vector<cluster::ServerNumber>();
   };
+  std::function<std::vector<cluster::ServerNumber>()> leaders = [] {
+    return std::vector<cluster::ServerNumber>();
+  };
+  std::function<cluster::ServerNumber(cluster::PartitionNumber)> leader_of =
+      [](cluster::PartitionNumber) { return 1; };
   std::function<std::string()> status;  // As JSON: ClusterStatus.
   // These have the contracts of cluster::Node::Change and SettledWaits::Add.
   std::function<void(cluster::MapChange, absl::Duration timeout,
@@ -95,6 +102,11 @@ struct ServerFacts {
   size_t client_buffer = size_t{256} << 20;
 
   std::shared_ptr<SlowCommands> slow_commands = nullptr;  // May be null.
+
+  std::shared_ptr<ScanCursors> scan_cursors = std::make_shared<ScanCursors>();
+  // The size of the replies that KEYS and SCAN are collecting.
+  std::shared_ptr<std::atomic<size_t>> listed_bytes =
+      std::make_shared<std::atomic<size_t>>(0);
 };
 
 }  // namespace lissom::server

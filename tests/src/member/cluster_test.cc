@@ -102,6 +102,28 @@ TEST(Cluster, PutIfComparesTheValue) {
   EXPECT_EQ(cluster->Get("k").value(), "2");
 }
 
+TEST(Cluster, ScanVisitsAllKeysOrThoseOfATag) {
+  const std::unique_ptr<Cluster> cluster = Open(OptionsOf("127.0.0.1:0"));
+  ASSERT_NE(cluster, nullptr);
+  const CallOptions patient = {.timeout = kDeadline};
+  for (const char* key : {"t", "{t}1", "a{t}", "{u}{t}"}) {
+    ASSERT_TRUE(cluster->Put(key, "v", patient).ok());
+  }
+  const auto count = [&](const char* tag, bool goes_on) {
+    int keys = 0;
+    const auto visit = [&](std::string_view key) {
+      keys += cluster->Get(key, patient).ok() ? 1 : 0;
+      return goes_on;
+    };
+    return cluster->Scan(visit, {.tag = tag, .timeout = kDeadline}).ok() ? keys
+                                                                         : -1;
+  };
+  EXPECT_EQ(count("", true), 4);
+  EXPECT_EQ(count("t", true), 2);
+  EXPECT_EQ(count("", false), 1);
+  EXPECT_EQ(count("}", true), -1);
+}
+
 TEST(Cluster, ErrorsSayWhatWasWrong) {
   const ClusterOptions options = OptionsOf("127.0.0.1:0");
   const std::unique_ptr<Cluster> cluster = Open(options);

@@ -12,6 +12,7 @@ target_compile_definitions(src_server_lissomd_test PRIVATE LISSOMD_PROGRAM="$<TA
 add_dependencies(src_server_lissomd_test lissomd)
 lissom_test(operator_input_test DEPS lissom::lissomd_parts THREADS)
 lissom_test(redis_test DEPS lissom::server THREADS)
+lissom_test(scan_commands_test DEPS lissom::server)
 lissom_test(settled_waits_test DEPS lissom::server THREADS)
 lissom_test(users_test DEPS lissom::server)
 target_compile_definitions(src_server_redis_test PRIVATE LISSOM_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
