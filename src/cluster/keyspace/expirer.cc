@@ -46,13 +46,23 @@ Time Expirer::NextTimer() const {
   return std::max(rests_until_, turn_.now + absl::Milliseconds(wait_ms));
 }
 
+// After a start, this server may not know yet that another one has taken its
+// leads. It would take them back.
 void Expirer::RunPiece() {
+  constexpr absl::Duration kTimeToLearn = absl::Seconds(3);
+  if (first_visit_ == absl::InfiniteDuration()) {
+    first_visit_ = turn_.IsAlone(0) ? turn_.now : turn_.now + kTimeToLearn;
+  }
   work_ = 0;
   rests_until_ = turn_.now + kRestOfExpirer;
   while (work_ < kWorkOfPiece && !unsearched_.empty()) {
     if (SearchNext().ok()) continue;
     rests_until_ = turn_.now + absl::Seconds(1);
     break;
+  }
+  if (turn_.now < first_visit_) {
+    if (unsearched_.empty()) rests_until_ = first_visit_;
+    return;
   }
   while (work_ < kWorkOfPiece && store_.expiries().next_ms() <= turn_.wall_ms) {
     VisitNext();

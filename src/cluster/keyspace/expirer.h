@@ -77,7 +77,8 @@ class Expirer {
   // The key of the index from which the schedule is not complete. Empty: none.
   std::string unsearched_;
   Time rests_until_ = absl::ZeroDuration();
-  size_t work_ = 0;    // In this piece.
+  Time first_visit_ = absl::InfiniteDuration();  // The first piece sets it.
+  size_t work_ = 0;                              // In this piece.
   int inquiries_ = 0;  // Pieces in a row that have ended with an inquiry.
 };
 

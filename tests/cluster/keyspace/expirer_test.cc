@@ -21,7 +21,9 @@ class ActiveExpiry : public SeveralWorkers {
     Map map = *map_;
     map.level = kSecondLevel;
     Adopt(map);
-    Run(absl::Seconds(1));
+    StopAll();
+    StartAll();
+    Run(absl::Seconds(4));
   }
 
   void Set(const std::string& prefix, int count, absl::Duration life) {
