@@ -19,6 +19,7 @@
 #include "src/commands/replies.h"
 #include "src/server/command_functions.h"
 #include "src/server/scan_cursors.h"
+#include "util/guarded.h"
 #include "util/random.h"
 
 namespace lissom::server {
@@ -93,8 +94,13 @@ class WalkCommand : public std::enable_shared_from_this<WalkCommand> {
     std::string reply;
     resp::Writer out(&reply, protocol_);
     if (result.status.ok()) {
-      End(result, out);
-    } else {
+      result.status = Guarded([&] {
+        End(result, out);
+        return absl::OkStatus();
+      });
+    }
+    if (!result.status.ok()) {
+      reply = std::string();
       out.Error(ErrorOf(result));
     }
     if (!reply.empty()) take_reply_(std::move(reply));
