@@ -89,6 +89,15 @@ std::optional<long double> ParseLongDouble(std::string_view text) {
   return ParseFloat<long double>(text, strtold_l);
 }
 
+std::optional<LenientDouble> ParseLenientDouble(std::string_view text) {
+  const std::string terminated(text);
+  char* end = nullptr;
+  errno = 0;
+  const double value = strtod_l(terminated.c_str(), &end, PlainLocale());
+  if (*end != '\0' || std::isnan(value)) return std::nullopt;
+  return LenientDouble{value, errno == ERANGE};
+}
+
 std::string FormatLongDouble(long double number) {
   std::string text(kMaxFloatBytes, '\0');  // The largest has 4,933 digits.
   const std::to_chars_result result =

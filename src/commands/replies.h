@@ -44,6 +44,13 @@ std::optional<int64_t> ReadInteger(std::string_view argument, Writer& out,
 // These two write no error.
 std::optional<double> ParseDouble(std::string_view text);
 std::optional<long double> ParseLongDouble(std::string_view text);
+// Reads all that strtod does, also "" and " 1", but not NaN. Redis is so
+// lenient with the bounds of scores, and in SORT. It writes no error.
+struct LenientDouble {
+  double value = 0;
+  bool is_out_of_range = false;
+};
+std::optional<LenientDouble> ParseLenientDouble(std::string_view text);
 // As INCRBYFLOAT stores it: without an exponent, and with up to 17 decimals.
 std::string FormatLongDouble(long double number);
 
