@@ -1,6 +1,7 @@
 // Loop is a thread that serves sockets: one runs the links of a server, and one
-// its clients. Timer and Watch tell it when to run a task. They are built on
-// Asio, which only loop.cc includes.
+// its clients. Timer and Watch tell it when to run a task. In each turn it
+// polls once with epoll, and then runs the waiters, the timers that are due and
+// the posted tasks.
 //
 // Threads: "in the loop" means in the loop's thread, one task at a time, and
 // never after Stop has returned. Unless its comment says otherwise, a function
@@ -32,8 +33,12 @@ class Loop {
   absl::Status Start();
   // Stops the thread. Do not call it in the loop.
   void Stop();
-  // Runs `task` in the loop, unless it stops before. Thread-safe.
+  // Runs `task` in the loop, unless it stops before. Thread-safe. It makes a
+  // system call only if the loop sleeps.
   void Post(std::function<void()> task);
+  // Runs `task` at the end of each turn. If it returns true, the next turn
+  // follows at once. Call it before Start.
+  void AfterEachTurn(std::function<bool()> task);
 
   // All sockets are read into this buffer. A task may use it until it returns.
   std::span<char> buffer();
@@ -63,7 +68,7 @@ class Timer {
  private:
   struct Impl;
 
-  const std::shared_ptr<Impl> impl_;
+  const std::unique_ptr<Impl> impl_;
 };
 
 // Watch tells when a file descriptor can be read or written.
@@ -85,8 +90,7 @@ class Watch {
 
   // Owns `descriptor` from now on, unless it fails or throws. Call it once.
   absl::Status Take(int descriptor);
-  // Calls `waiter` once, in the loop. It may still be called after this object
-  // is gone, if the event came before.
+  // Calls `waiter` once, in the loop. It throws if memory is short.
   void Await(Event event, std::shared_ptr<Waiter> waiter);
 
  private:

@@ -101,8 +101,11 @@ void Stream::Read() {
 
 absl::Status Stream::Receive() {
   if (ended_) return absl::OkStatus();
-  LISSOM_ASSIGN_OR_RETURN(const std::optional<std::string_view> bytes,
-                          socket_->Receive(loop_.buffer()));
+  const absl::StatusOr<std::optional<std::string_view>> received =
+      socket_->Receive(loop_.buffer());
+  if (!received.ok() && !options_.reads_after_break) return received.status();
+  const std::optional<std::string_view> bytes =
+      received.ok() ? *received : std::nullopt;
   if (!bytes.has_value()) {
     ended_ = true;
     return finishing_ ? SendRest() : Ended();
@@ -190,12 +193,30 @@ bool Stream::Write(std::string bytes) {
   return false;
 }
 
+bool Stream::WriteAndClear(std::string* bytes) {
+  if (tls_ == nullptr && !closed_ && !finishing_) {
+    sent_ = SendSome(*bytes).value_or(0);  // Write finds an error again.
+    if (sent_ == bytes->size()) {
+      sent_ = 0;
+      bytes->clear();
+      return true;
+    }
+  }
+  return Write(std::exchange(*bytes, {}));
+}
+
+absl::StatusOr<size_t> Stream::SendSome(std::string_view bytes) {
+  absl::StatusOr<size_t> size = socket_->Send(bytes);
+  if (!size.ok() && options_.reads_after_break) size = bytes.size();
+  if (size.ok()) total_sent_ += *size;
+  return size;
+}
+
 absl::StatusOr<bool> Stream::Flush() {
   while (true) {
     while (sent_ < wire_.size()) {
-      LISSOM_ASSIGN_OR_RETURN(
-          const size_t size,
-          socket_->Send(std::string_view(wire_).substr(sent_)));
+      LISSOM_ASSIGN_OR_RETURN(const size_t size,
+                              SendSome(std::string_view(wire_).substr(sent_)));
       if (size == 0) return false;
       sent_ += size;
     }

@@ -14,6 +14,7 @@
 #define LISSOM_SRC_NET_SOCKETS_STREAM_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -41,6 +42,9 @@ struct StreamOptions {
   bool allow_plain = false;
   // For a stream that was accepted. If it is finite, it uses the deadline.
   absl::Duration tls_timeout = absl::InfiniteDuration();
+  // If the connection breaks, what has arrived is still read, and Ended
+  // follows. What is written then is dropped.
+  bool reads_after_break = false;
 };
 
 class Stream : public Watch::Waiter,
@@ -71,7 +75,11 @@ class Stream : public Watch::Waiter,
   // Returns true if the system has taken all bytes at once. Otherwise Written
   // follows. Reports no event before it returns. Requires: !writing().
   bool Write(std::string bytes);
+  // The same, but it leaves `bytes` empty, and if it returns true, perhaps with
+  // their capacity.
+  bool WriteAndClear(std::string* bytes);
   bool writing() const { return writing_; }
+  uint64_t total_sent() const { return total_sent_; }  // To the system.
   // Closes the stream when the peer has closed its side, or after a second.
   // Closed follows, and no other event. If the socket were closed with unread
   // input, the last bytes that were written could be lost.
@@ -119,6 +127,7 @@ class Stream : public Watch::Waiter,
   absl::Status Refuse(const char* problem);
   absl::Status Decrypt(std::string_view bytes);
 
+  absl::StatusOr<size_t> SendSome(std::string_view bytes);
   // Returns false if the system takes no more now.
   absl::StatusOr<bool> Flush();
   absl::Status SendRest();
@@ -138,6 +147,7 @@ class Stream : public Watch::Waiter,
   size_t encrypted_ = 0;  // Of plain_.
   std::string wire_;      // What waits for the system.
   size_t sent_ = 0;       // Of wire_.
+  uint64_t total_sent_ = 0;
   std::unique_ptr<TlsSession> tls_;
   absl::Status write_error_;  // It waits for the next event.
 

@@ -9,8 +9,8 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "tests/src/net/links/failing_allocations.h"
 #include "tests/src/net/links/test_server.h"
+#include "tests/support/allocation_counter.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::links::tcp_transport_test {

@@ -17,8 +17,8 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "src/net/sockets/port.h"
-#include "tests/src/net/links/failing_allocations.h"
 #include "tests/src/net/links/raw_peer.h"
+#include "tests/support/allocation_counter.h"
 
 #ifndef LISSOM_TEST_SANITIZED
 // How many of the next calls of accept4 find a connection that was reset.
@@ -65,7 +65,6 @@ class LoopTest : public testing::Test {
   Loop loop_{log_, "test"};
 };
 
-// Many timers: Asio keeps the memory of a few for the next ones.
 TEST_F(LoopTest, TimersRunWhateverAllocationFails) {
   constexpr size_t kTimers = 20;
   bool failed = true;
