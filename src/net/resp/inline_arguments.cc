@@ -1,7 +1,6 @@
 #include "src/net/resp/inline_arguments.h"
 
 #include <cstddef>
-#include <utility>
 
 #include "absl/strings/ascii.h"
 
@@ -13,14 +12,13 @@ class LineSplitter {
  public:
   explicit LineSplitter(std::string_view line) : rest_(line) {}
 
-  std::optional<std::vector<std::string>> Split() {
-    std::vector<std::string> arguments;
+  bool Split(std::string* bytes, std::vector<uint32_t>* sizes) {
     while (true) {
       while (StartsWithBlank()) rest_.remove_prefix(1);
-      if (rest_.empty()) return arguments;
-      std::string argument;
-      if (!TakeArgument(&argument)) return std::nullopt;
-      arguments.push_back(std::move(argument));
+      if (rest_.empty()) return true;
+      const size_t start = bytes->size();
+      if (!TakeArgument(bytes)) return false;
+      sizes->push_back(static_cast<uint32_t>(bytes->size() - start));
     }
   }
 
@@ -116,7 +114,21 @@ class LineSplitter {
 
 std::optional<std::vector<std::string>> SplitInlineArguments(
     std::string_view line) {
-  return LineSplitter(line).Split();
+  std::string bytes;
+  std::vector<uint32_t> sizes;
+  if (!SplitInlineArguments(line, &bytes, &sizes)) return std::nullopt;
+  std::vector<std::string> arguments;
+  size_t start = 0;
+  for (const uint32_t size : sizes) {
+    arguments.push_back(bytes.substr(start, size));
+    start += size;
+  }
+  return arguments;
+}
+
+bool SplitInlineArguments(std::string_view line, std::string* bytes,
+                          std::vector<uint32_t>* sizes) {
+  return LineSplitter(line).Split(bytes, sizes);
 }
 
 }  // namespace lissom::resp

@@ -2,6 +2,7 @@
 #ifndef LISSOM_SRC_NET_RESP_INLINE_ARGUMENTS_H_
 #define LISSOM_SRC_NET_RESP_INLINE_ARGUMENTS_H_
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -20,6 +21,11 @@ namespace lissom::resp {
 // nullopt: a quote is not closed, or is followed by something else.
 std::optional<std::vector<std::string>> SplitInlineArguments(
     std::string_view line);
+
+// The same, but it appends the arguments to `bytes`, and their sizes to
+// `sizes`.
+bool SplitInlineArguments(std::string_view line, std::string* bytes,
+                          std::vector<uint32_t>* sizes);
 
 }  // namespace lissom::resp
 

@@ -11,19 +11,45 @@ namespace lissom::resp {
 namespace {
 
 constexpr size_t kLineEndBytes = 2;
-// Most commands have at most this many arguments.
-constexpr size_t kUsualArguments = 4;
+// A reader that waits keeps no more memory than this, in each of its buffers.
+constexpr size_t kKeptReaderBytes = 1024;
 
-Request ProtocolError(std::string_view what) {
-  std::string error = "Protocol error: ";
-  error += what;
-  return {.kind = Request::Kind::kProtocolError, .error = std::move(error)};
+template <typename Buffer>
+void ClearReaderBuffer(Buffer* buffer) {
+  buffer->clear();
+  if (buffer->capacity() * sizeof(buffer->front()) > kKeptReaderBytes) {
+    Buffer().swap(*buffer);
+  }
+}
+
+// Takes "<type><number>\r\n" off `rest`, if the number is a plain one.
+std::optional<size_t> TakePlainHeader(char type, std::string_view* rest) {
+  constexpr size_t kMaxDigits = 7;  // So it is within the limits.
+  const std::string_view text = *rest;
+  if (text.empty() || text[0] != type) return std::nullopt;
+  size_t number = 0;
+  size_t at = 1;
+  for (; at < text.size() && at <= kMaxDigits && text[at] >= '0' &&
+         text[at] <= '9';
+       ++at) {
+    number = number * 10 + static_cast<size_t>(text[at] - '0');
+  }
+  if (at == 1 || (at > 2 && text[1] == '0') ||
+      text.size() - at < kLineEndBytes || text[at] != '\r') {
+    return std::nullopt;
+  }
+  rest->remove_prefix(at + kLineEndBytes);
+  return number;
 }
 
 }  // namespace
 
 std::optional<Request> Reader::Read(std::string_view* input) {
+  if (has_finished_) ForgetLastRequest();
   while (!input->empty()) {
+    if (arguments_left_ == 0 && line_.empty() && TakeWholeArray(input)) {
+      return Request{.arguments = arguments_};
+    }
     std::optional<Request> request;
     if (bytes_left_ > 0) {
       request = ReadArgument(input);
@@ -39,6 +65,28 @@ std::optional<Request> Reader::Read(std::string_view* input) {
   return std::nullopt;
 }
 
+bool Reader::TakeWholeArray(std::string_view* input) {
+  std::string_view rest = *input;
+  const size_t count = TakePlainHeader('*', &rest).value_or(0);
+  if (count == 0) return false;
+  arguments_.clear();
+  for (size_t total = 0; arguments_.size() < count;) {
+    const std::optional<size_t> size = TakePlainHeader('$', &rest);
+    total += size.value_or(0) + sizeof(std::string);
+    if (!size.has_value() || rest.size() < *size + kLineEndBytes ||
+        rest[*size] != '\r' || rest[*size + 1] != '\n' ||
+        total > kMaxRequestBytes) {
+      ClearReaderBuffer(&arguments_);
+      return false;
+    }
+    arguments_.emplace_back(rest.data(), *size);
+    rest.remove_prefix(*size + kLineEndBytes);
+  }
+  *input = rest;
+  has_finished_ = true;
+  return true;
+}
+
 std::optional<Request> Reader::ReadLine(std::string_view* input) {
   const size_t end = input->find('\n');
   const bool complete = end != std::string_view::npos;
@@ -49,13 +97,11 @@ std::optional<Request> Reader::ReadLine(std::string_view* input) {
   }
   if (!complete) return std::nullopt;
   if (line_.ends_with('\r')) line_.pop_back();
-  std::optional<std::vector<std::string>> arguments =
-      SplitInlineArguments(std::exchange(line_, {}));
-  if (!arguments.has_value()) {
-    return ProtocolError("unbalanced quotes in request");
-  }
-  if (arguments->empty()) return std::nullopt;
-  return Request{.arguments = std::move(*arguments)};
+  const bool is_balanced = SplitInlineArguments(line_, &bytes_, &sizes_);
+  ClearReaderBuffer(&line_);
+  if (!is_balanced) return ProtocolError("unbalanced quotes in request");
+  if (sizes_.empty()) return std::nullopt;
+  return Finish();
 }
 
 // Like Redis, this accepts any byte after a carriage return as the line feed.
@@ -81,13 +127,12 @@ std::optional<Request> Reader::ReadCount(std::string_view* input) {
   if (!complete) return std::nullopt;
   const std::optional<int64_t> count =
       ParseInteger(std::string_view(line_).substr(1));
-  line_.clear();
+  ClearReaderBuffer(&line_);
   if (!count.has_value() || *count > static_cast<int64_t>(kMaxArguments)) {
     return ProtocolError("invalid multibulk length");
   }
   if (*count <= 0) return std::nullopt;  // Redis ignores it, too.
   arguments_left_ = static_cast<size_t>(*count);
-  arguments_.reserve(std::min(arguments_left_, kUsualArguments));
   return std::nullopt;
 }
 
@@ -97,26 +142,26 @@ std::optional<Request> Reader::ReadLength(std::string_view* input) {
     return ProtocolError("too big bulk count string");
   }
   if (!complete) return std::nullopt;
-  const std::string line = std::exchange(line_, {});
-  if (!line.starts_with('$')) {
+  if (!line_.starts_with('$')) {
     // For an empty line, Redis reports the carriage return.
-    const char got = line.empty() ? '\r' : line.front();
+    const char got = line_.empty() ? '\r' : line_.front();
     return ProtocolError(
         absl::StrCat("expected '$', got '", std::string(1, got), "'"));
   }
   const std::optional<int64_t> bytes =
-      ParseInteger(std::string_view(line).substr(1));
+      ParseInteger(std::string_view(line_).substr(1));
+  line_.clear();
   if (!bytes.has_value() || *bytes < 0 ||
       *bytes > static_cast<int64_t>(kMaxSkippedBytes)) {
     return ProtocolError("invalid bulk length");
   }
-  BeginArgument(static_cast<size_t>(*bytes), input->size());
+  BeginArgument(static_cast<size_t>(*bytes));
   return std::nullopt;
 }
 
-void Reader::BeginArgument(size_t bytes, size_t arrived) {
+void Reader::BeginArgument(size_t bytes) {
   bytes_left_ = bytes + kLineEndBytes;
-  if (!refusal_.empty()) return;
+  if (!error_.empty()) return;
   request_bytes_ += bytes + sizeof(std::string);
   if (bytes > kMaxArgumentBytes) {
     return Refuse(absl::StrCat("an argument has ", bytes,
@@ -127,32 +172,58 @@ void Reader::BeginArgument(size_t bytes, size_t arrived) {
     return Refuse(absl::StrCat("the command takes more than ", kMaxRequestBytes,
                                " bytes of memory"));
   }
-  arguments_.emplace_back().reserve(std::min(bytes, arrived));
+  sizes_.push_back(static_cast<uint32_t>(bytes));
 }
 
 std::optional<Request> Reader::ReadArgument(std::string_view* input) {
-  const size_t taken = std::min(bytes_left_, input->size());
-  if (refusal_.empty() && bytes_left_ > kLineEndBytes) {
-    arguments_.back().append(
-        input->substr(0, std::min(taken, bytes_left_ - kLineEndBytes)));
+  if (bytes_left_ > kLineEndBytes) {
+    const std::string_view part = input->substr(0, bytes_left_ - kLineEndBytes);
+    if (error_.empty()) bytes_.append(part);
+    input->remove_prefix(part.size());
+    bytes_left_ -= part.size();
+    return std::nullopt;
   }
-  input->remove_prefix(taken);
-  bytes_left_ -= taken;
-  if (bytes_left_ > 0 || --arguments_left_ > 0) return std::nullopt;
+  // Otherwise a wrong length would store a part of the value.
+  if (input->front() != (bytes_left_ == kLineEndBytes ? '\r' : '\n')) {
+    return ProtocolError("an argument does not have the announced length");
+  }
+  input->remove_prefix(1);
+  if (--bytes_left_ > 0 || --arguments_left_ > 0) return std::nullopt;
   return Finish();
 }
 
 void Reader::Refuse(std::string error) {
-  refusal_ = std::move(error);
-  arguments_ = {};
+  error_ = std::move(error);
+  ClearReaderBuffer(&bytes_);
+  ClearReaderBuffer(&sizes_);
+}
+
+Request Reader::ProtocolError(std::string_view what) {
+  error_ = "Protocol error: ";
+  error_ += what;
+  return {.kind = Request::Kind::kProtocolError, .error = error_};
 }
 
 Request Reader::Finish() {
   request_bytes_ = 0;
-  std::vector<std::string> arguments = std::exchange(arguments_, {});
-  if (refusal_.empty()) return {.arguments = std::move(arguments)};
-  return {.kind = Request::Kind::kTooLarge,
-          .error = std::exchange(refusal_, {})};
+  has_finished_ = true;
+  if (!error_.empty()) {
+    return {.kind = Request::Kind::kTooLarge, .error = error_};
+  }
+  const char* next = bytes_.data();
+  for (const uint32_t size : sizes_) {
+    arguments_.emplace_back(next, size);
+    next += size;
+  }
+  return {.arguments = arguments_};
+}
+
+void Reader::ForgetLastRequest() {
+  has_finished_ = false;
+  error_.clear();
+  ClearReaderBuffer(&bytes_);
+  ClearReaderBuffer(&sizes_);
+  ClearReaderBuffer(&arguments_);
 }
 
 }  // namespace lissom::resp

@@ -1,9 +1,10 @@
-// Reader reads the commands of a Redis client (RESP2) from bytes that arrive in
+// Reader reads the commands of a Redis client from bytes that arrive in
 // pieces of any size.
 //
 //   *2\r\n$3\r\nGET\r\n$1\r\na\r\n    an array of strings, each with its length
 //   GET a\r\n                         one line, as a person types it
 //
+// The arguments of an array that has arrived whole are views into the input.
 // A command that is too large is read to its end without being kept, so that
 // the client gets an error and can continue. After a protocol error the start
 // of the next command is unknown, so the connection has to be closed.
@@ -19,18 +20,20 @@
 #include <cstdint>
 #include <limits>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace lissom::resp {
 
+// Its views live until the next Read, and no longer than the input.
 struct Request {
   enum class Kind : uint8_t { kCommand, kTooLarge, kProtocolError };
 
   Kind kind = Kind::kCommand;
-  std::vector<std::string> arguments = {};  // kCommand: the name first.
-  std::string error = {};  // Otherwise: the reply, without "-ERR ".
+  std::span<const std::string_view> arguments = {};  // kCommand: name first.
+  std::string_view error = {};  // Otherwise: the reply, without "-ERR ".
 };
 
 class Reader {
@@ -50,6 +53,10 @@ class Reader {
   std::optional<Request> Read(std::string_view* input);
 
  private:
+  // Takes an array that is complete and well-formed, without a copy. False: the
+  // input is left to the functions below.
+  bool TakeWholeArray(std::string_view* input);
+
   // Each consumes bytes from `input`, and returns a request if they complete
   // it.
   std::optional<Request> ReadLine(std::string_view* input);
@@ -63,10 +70,11 @@ class Reader {
   bool HeaderIsTooLong() const {
     return line_.size() > kMaxLineBytes + (line_.ends_with('\r') ? 1 : 0);
   }
-  // Begins an argument of `bytes` bytes; `arrived` bytes are available now.
-  void BeginArgument(size_t bytes, size_t arrived);
+  void BeginArgument(size_t bytes);
   void Refuse(std::string error);
+  Request ProtocolError(std::string_view what);
   Request Finish();
+  void ForgetLastRequest();
 
   std::string line_;
   size_t arguments_left_ = 0;  // 0: the next byte begins a command.
@@ -74,8 +82,12 @@ class Reader {
   // length comes next.
   size_t bytes_left_ = 0;
   size_t request_bytes_ = 0;
-  std::vector<std::string> arguments_;
-  std::string refusal_;  // Not empty: the command is too large.
+  std::string bytes_;            // All arguments of a command that is copied.
+  std::vector<uint32_t> sizes_;  // Of these arguments.
+  std::vector<std::string_view> arguments_;
+  std::string error_;  // While a command is read: it is too large.
+  bool has_finished_ =
+      false;  // Whether the fields above are of a past request.
 };
 
 }  // namespace lissom::resp

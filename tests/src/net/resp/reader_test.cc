@@ -22,10 +22,11 @@ using testing::SizeIs;
 
 // A command as "GET|a", an error as "!text".
 std::string TextOf(const Request& request) {
-  if (request.kind != Request::Kind::kCommand) return "!" + request.error;
+  if (request.kind != Request::Kind::kCommand)
+    return "!" + std::string(request.error);
   std::string text;
-  for (const std::string& argument : request.arguments) {
-    absl::StrAppend(&text, text.empty() ? "" : "|", argument);
+  for (const std::string_view argument : request.arguments) {
+    text.append(text.empty() ? "" : "|").append(argument);
   }
   return text;
 }
@@ -64,6 +65,14 @@ TEST(Reader, ReadsArraysAndLines) {
               ElementsAre("GET|a", "GET|b", "GET|c d", "PING"));
 }
 
+TEST(Reader, DoesNotCopyACommandThatHasArrivedWhole) {
+  const std::string bytes = Encode({"GET", "a"});
+  std::string_view input = bytes;
+  Reader reader;
+  EXPECT_TRUE(reader.Read(&input)->arguments[1].data() ==
+              &bytes[bytes.find('a')]);
+}
+
 TEST(Reader, PassesOverEmptyCommands) {
   EXPECT_THAT(ReadAll("\r\n  \r\n*0\r\n*-1\r\n\nPING\r\n"),
               ElementsAre("PING"));
@@ -84,6 +93,11 @@ TEST(Reader, EndsAtAProtocolError) {
            {"*1\r\n$-1\r\n", "invalid bulk length"},
            {"*1\r\n$x\r\n", "invalid bulk length"},
            {"*1\r\n$536870913\r\n", "invalid bulk length"},
+           {"*1\r\n$01\r\na\r\n", "invalid bulk length"},
+           {"*2\r\n$3\r\nGET\r\n$1\r\nabc\r\n",
+            "an argument does not have the announced length"},
+           {"*1\r\n$1\r\na\rb",
+            "an argument does not have the announced length"},
            {"GET \"a\r\n", "unbalanced quotes in request"}}) {
     EXPECT_THAT(ReadAll("PING\r\n" + input + "PING\r\n"),
                 ElementsAre("PING", "!Protocol error: " + error))
@@ -142,7 +156,9 @@ TEST(Reader, ReadsRandomCommandsInRandomPieces) {
         std::generate(argument.begin(), argument.end(),
                       [&] { return "\r\n*$1a\0"[random.Uniform(7)]; });
       }
-      sent.push_back(TextOf({.arguments = arguments}));
+      const std::vector<std::string_view> views(arguments.begin(),
+                                                arguments.end());
+      sent.push_back(TextOf({.arguments = views}));
       bytes += Encode(arguments);
     }
     Reader reader;
