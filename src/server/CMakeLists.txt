@@ -1,10 +1,10 @@
 # What clients talk to.
 lissom_library(server
   SRCS access.cc client_port.cc client_stream.cc command_table.cc commands.cc conversation.cc key_calls.cc key_commands.cc
-    command_stats.cc
+    call_order.cc command_meter.cc command_stats.cc key_routes.cc plain_calls.cc
   COLD command_commands.cc connection_commands.cc level_command.cc map_commands.cc
-    redirect.cc
     scan_commands.cc scan_cursors.cc
+    fetch_and_read.cc late_work.cc left_out_commands.cc redirect.cc
     server_commands.cc settings_file.cc settled_waits.cc usage_info.cc users.cc
   DEPS lissom::cluster_worker lissom::commands lissom::resp lissom::sockets lissom::util absl::flat_hash_map absl::strings)
 target_link_libraries(lissom_server PRIVATE PkgConfig::openssl)

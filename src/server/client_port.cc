@@ -17,6 +17,7 @@
 #include "src/server/commands.h"
 #include "src/server/conversation.h"
 #include "src/server/finished_calls.h"
+#include "src/server/late_work.h"
 #include "util/guarded.h"
 #include "util/mutex.h"
 #include "util/status_macros.h"
@@ -26,6 +27,8 @@ namespace {
 
 constexpr net::KeepAlive kClientKeepAlive = {.idle_seconds = 300};
 constexpr absl::Duration kDrainInterval = absl::Milliseconds(5);
+
+constexpr size_t kReservedCalls = 1024;
 
 constexpr std::string_view kTooManyClients =
     "-ERR max number of clients reached\r\n";
@@ -57,21 +60,27 @@ class ClientPort::Impl final : private Logger {
 
   void Accept(absl::StatusOr<std::unique_ptr<net::Socket>> socket);
   void Welcome(std::unique_ptr<net::Socket> socket);
-  std::unique_ptr<Conversation> Converse(Session& session);
   void Remove(uint64_t id, const std::string& host, const absl::Status& why);
   void TakeFinishedCalls();
+  bool EndTurn();
+  void MakeCalls();
   void BeginDraining();
   void CheckDrained();
 
   uint16_t number_ = 0;
   bool serves_ = false;  // Only the owner uses it.
   ClientPortOptions options_;
+  std::shared_ptr<LateWork> late_work_;
   std::unique_ptr<Commands> commands_;
+  std::optional<Conversation::Deps> deps_;
   std::optional<net::RefusalLog> refusals_;
   net::Loop loop_;
   std::unique_ptr<net::Port> port_;
   bool accept_has_failed_ = false;
   std::unordered_map<uint64_t, Client> clients_;
+  std::vector<Client> scheduled_;
+  std::vector<Client> ending_turn_;
+  FinishedCalls::Groups results_;
   net::Timer drain_timer_;
   const std::shared_ptr<FinishedCalls> finished_;
 
@@ -103,7 +112,14 @@ absl::Status ClientPort::Impl::Start(ClientPortOptions options) {
   if (!listens.ok()) return absl::UnavailableError(listens.message());
   options_ = std::move(options);
   options_.facts.port = number_;
+  late_work_ = std::make_shared<LateWork>(*options_.keys);
+  late_work_->Start(&options_.facts);
   commands_ = std::make_unique<Commands>(options_.facts);
+  deps_.emplace(Conversation::Deps{.commands = *commands_,
+                                   .keys = *options_.keys,
+                                   .timeout = options_.timeout,
+                                   .sink = finished_});
+  loop_.AfterEachTurn([this] { return EndTurn(); });
   refusals_.emplace(*options_.log, *options_.facts.clock);
   port_->Accept([this](auto socket) { Accept(std::move(socket)); });
   LISSOM_RETURN_IF_ERROR(loop_.Start());
@@ -144,9 +160,11 @@ void ClientPort::Impl::Stop() {
   serves_ = false;
   finished_->Close();
   loop_.Stop();
+  if (late_work_ != nullptr) late_work_->Stop();
   port_.reset();
   for (const auto& [id, client] : clients_) client->Abandon();
   clients_.clear();
+  scheduled_.clear();
 }
 
 // --- Clients -----------------------------------------------------------------
@@ -176,60 +194,75 @@ void ClientPort::Impl::Welcome(std::unique_ptr<net::Socket> socket) {
   const net::StreamOptions stream = {.keep_alive = kClientKeepAlive,
                                      .tls = options_.tls.get(),
                                      .allow_plain = options_.allow_plain,
-                                     .tls_timeout = options_.tls_timeout};
+                                     .tls_timeout = options_.tls_timeout,
+                                     .reads_after_break = true};
+  ClientStream::Owner owner = {
+      .schedule =
+          [this](Client client) { scheduled_.push_back(std::move(client)); },
+      .closed = [this, id = session.id, host = peer->host()](
+                    const absl::Status& why) { Remove(id, host, why); },
+      .stall_timeout = options_.stall_timeout};
   const auto client = std::make_shared<ClientStream>(
-      loop_, stream, Converse(session),
-      [this, id = session.id, host = peer->host()](const absl::Status& why) {
-        Remove(id, host, why);
-      });
+      loop_, stream, std::make_unique<Conversation>(*deps_, session),
+      std::move(owner));
   clients_[session.id] = client;
   client->Start(std::move(socket));
-}
-
-std::unique_ptr<Conversation> ClientPort::Impl::Converse(Session& session) {
-  auto begin_call = [this, id = session.id](const Conversation::CallId& call,
-                                            cluster::Command command) {
-    const absl::Duration waited =
-        options_.facts.clock->Monotonic() - call.began;
-    options_.call(
-        std::move(command), options_.timeout - waited,
-        [finished = finished_, id, call](absl::StatusOr<cluster::Reply> reply) {
-          finished->Add({id, call, std::move(reply)});
-        });
-  };
-  auto begin_late = [this, id = session.id](const Conversation::CallId& call,
-                                            const LateReply& begin) {
-    begin(options_.timeout,
-          [finished = finished_, id, call](std::string reply) {
-            finished->Add({id, call, std::move(reply)});
-          });
-  };
-  return std::make_unique<Conversation>(
-      *commands_, session, std::move(begin_call), std::move(begin_late));
 }
 
 void ClientPort::Impl::Remove(uint64_t id, const std::string& host,
                               const absl::Status& why) {
   commands_->sessions().Close(id);
   clients_.erase(id);
-  if (!absl::IsUnauthenticated(why) && !absl::IsDeadlineExceeded(why)) return;
+  if (!absl::IsUnauthenticated(why) && !absl::IsDeadlineExceeded(why) &&
+      !absl::IsResourceExhausted(why)) {
+    return;
+  }
   refusals_->Tell(0, absl::StrCat("closed the connection of a client at ", host,
                                   ": ", why.message()));
 }
 
+// --- Turns -------------------------------------------------------------------
+
 void ClientPort::Impl::TakeFinishedCalls() {
-  std::vector<FinishedCalls::Finished> calls = finished_->Take();
-  std::vector<Client> clients;
-  net::Insist([&] { clients.reserve(calls.size()); });
-  for (FinishedCalls::Finished& call : calls) {
-    const auto found = clients_.find(call.session);
-    if (found == clients_.end()) continue;
-    Client client = found->second;
-    if (client->TakeResult(call.id, std::move(call.result))) {
-      clients.push_back(std::move(client));
+  results_.clear();
+  finished_->MoveTo(&results_);
+  uint64_t id = 0;
+  Client client;
+  for (std::vector<cluster::TaggedResult>& group : results_) {
+    for (cluster::TaggedResult& result : group) {
+      if (result.tag.stream != id) {
+        id = result.tag.stream;
+        const auto found = clients_.find(id);
+        client = found == clients_.end() ? nullptr : found->second;
+      }
+      if (client != nullptr) client->TakeResult(result);
     }
   }
-  for (const Client& client : clients) client->Continue();
+  results_.clear();
+}
+
+// The calls come first, so that the workers are busy during the writes.
+bool ClientPort::Impl::EndTurn() {
+  ending_turn_.swap(scheduled_);
+  for (const Client& client : ending_turn_)
+    Quietly([&] { client->Continue(); });
+  if (!deps_->calls.empty()) Quietly([this] { MakeCalls(); });
+  for (const Client& client : ending_turn_) Quietly([&] { client->Send(); });
+  ending_turn_.clear();
+  return !scheduled_.empty();
+}
+
+void ClientPort::Impl::MakeCalls() {
+  const size_t count = deps_->calls.size();
+  const absl::Status status = Guarded([this] {
+    deps_->keys.CallAll(std::exchange(deps_->calls, {}), deps_->sink);
+    return absl::OkStatus();
+  });
+  if (status.ok()) return deps_->calls.reserve(std::min(count, kReservedCalls));
+  // Some calls will never have a result.
+  for (const Client& client : ending_turn_) {
+    Quietly([&] { client->Close(status); });
+  }
 }
 
 // --- ClientPort --------------------------------------------------------------

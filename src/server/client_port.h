@@ -1,46 +1,43 @@
 // ClientPort is where Redis clients connect. It reads their commands, has them
 // run, and sends the answers (Conversation says in which order).
 //
-//   client <--TCP--> ClientPort --Call--> cluster
+//   client <--TCP--> ClientPort --KeyAccess--> cluster
 //
-// Answers that are ready at the same time are sent together. A client that
-// violates Redis's protocol gets an error and is disconnected.
+// In each turn of its loop it reads from all clients, makes all their calls at
+// once, and then writes once to each client. A client that violates Redis's
+// protocol gets an error and is disconnected.
 //
 // If max_clients are connected, a new client gets an error and is disconnected.
 // If the system is out of file descriptors, new clients wait until one is free.
 //
-// Threads: it has one thread, which serves all clients. Only the owner may call
-// its functions, one call at a time.
+// Threads: one thread serves all clients, and another computes late replies.
+// Only the owner may call its functions, one call at a time.
 #ifndef LISSOM_SRC_SERVER_CLIENT_PORT_H_
 #define LISSOM_SRC_SERVER_CLIENT_PORT_H_
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "lissom/logger.h"
-#include "src/cluster/wire/message.h"
+#include "src/cluster/node/key_access.h"
 #include "src/net/tls/tls_context.h"
 #include "src/server/server_facts.h"
 
 namespace lissom::server {
 
-// Makes a call to the cluster, with the contract of cluster::Node::Call.
-using CallCluster = std::function<void(
-    cluster::Command command, absl::Duration timeout,
-    std::function<void(absl::StatusOr<cluster::Reply>)> done)>;
-
 struct ClientPortOptions {
-  ServerFacts facts;  // Its port is that of the ClientPort.
-  CallCluster call;
+  ServerFacts facts;                   // Its port is that of the ClientPort.
+  cluster::KeyAccess* keys = nullptr;  // Not null. It lives until Stop.
   absl::Duration timeout = absl::Seconds(2);  // Of each call and late reply.
   std::shared_ptr<Logger> log;                // Not null.
   std::shared_ptr<const net::TlsContext> tls = nullptr;  // Null: no TLS.
   bool allow_plain = false;  // With `tls`: also serves clients without it.
   absl::Duration tls_timeout = absl::Seconds(10);  // For the handshake.
+  // How long a client whose buffer is full may take none of its replies.
+  absl::Duration stall_timeout = absl::Seconds(10);
 };
 
 class ClientPort {

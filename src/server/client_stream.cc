@@ -8,10 +8,14 @@ namespace lissom::server {
 
 ClientStream::ClientStream(net::Loop& loop, const net::StreamOptions& options,
                            std::unique_ptr<Conversation> conversation,
-                           std::function<void(const absl::Status&)> on_closed)
+                           Owner owner)
     : Stream(loop, options),
       conversation_(std::move(conversation)),
-      on_closed_(std::move(on_closed)) {}
+      owner_(std::move(owner)),
+      stall_timer_(loop, [this] {
+        const std::shared_ptr<Stream> self = shared_from_this();
+        Step([this] { return CheckStall(); });
+      }) {}
 
 void ClientStream::Start(std::unique_ptr<net::Socket> socket) {
   Step([&] {
@@ -21,18 +25,27 @@ void ClientStream::Start(std::unique_ptr<net::Socket> socket) {
   });
 }
 
-bool ClientStream::TakeResult(const Conversation::CallId& id,
-                              Conversation::Result result) {
+void ClientStream::TakeResult(cluster::TaggedResult& result) {
   Step([&] {
-    conversation_->Finish(id, std::move(result));
-    return absl::OkStatus();
+    conversation_->Finish(std::move(result));
+    may_continue_ = true;
+    return Schedule();
   });
-  return !std::exchange(has_results_, true);
 }
 
 void ClientStream::Continue() {
-  has_results_ = false;
-  Step([this] { return Advance({}); });
+  Step([this] {
+    if (may_continue_) ReadCommands({});
+    return absl::OkStatus();
+  });
+}
+
+void ClientStream::Send() {
+  is_scheduled_ = false;
+  Step([this] {
+    WriteAnswers();
+    return AwaitMore();
+  });
 }
 
 void ClientStream::Drain() {
@@ -41,33 +54,52 @@ void ClientStream::Drain() {
 }
 
 absl::Status ClientStream::Received(std::string_view bytes) {
-  return input_ended_ ? absl::OkStatus() : Advance(bytes);
+  if (input_ended_) return absl::OkStatus();
+  ReadCommands(bytes);
+  return Schedule();
 }
 
 absl::Status ClientStream::Ended() {
   input_ended_ = true;
-  return Advance({});
+  return Schedule();
 }
 
 absl::Status ClientStream::Written() {
   conversation_->Sent();
-  return Advance({});
+  may_continue_ = true;
+  return Schedule();
 }
 
 std::string ClientStream::RefusalText(const absl::Status& why) const {
   return absl::StrCat("-ERR ", why.message(), "\r\n");
 }
 
+absl::Status ClientStream::Schedule() {
+  if (is_scheduled_) return absl::OkStatus();
+  owner_.schedule(std::static_pointer_cast<ClientStream>(shared_from_this()));
+  is_scheduled_ = true;
+  return absl::OkStatus();
+}
+
 // Answers that become ready during a write are sent together after it.
-absl::Status ClientStream::Advance(std::string_view arrived) {
-  ReadCommands(arrived);
+void ClientStream::WriteAnswers() {
   while (!writing()) {
     std::string output = conversation_->TakeOutput();
-    if (output.empty() || !Write(std::move(output))) break;
-    conversation_->Sent();
-    ReadCommands({});
+    if (output.empty() || !WriteAndClear(&output)) return;
+    conversation_->Sent(std::move(output));
   }
-  if (!unread_.empty()) return absl::OkStatus();
+}
+
+absl::Status ClientStream::AwaitMore() {
+  if (writing() && conversation_->replies().is_full() &&
+      !stall_timer_.waits()) {
+    sent_before_stall_ = total_sent();
+    stall_timer_.Start(owner_.stall_timeout);
+  }
+  if (!unread_.empty()) {
+    may_continue_ = conversation_->wants_input();
+    return may_continue_ ? Schedule() : absl::OkStatus();
+  }
   if (conversation_->ended() || input_ended_) {
     if (conversation_->idle()) Finish(absl::OkStatus());
   } else if (conversation_->wants_input()) {
@@ -76,8 +108,23 @@ absl::Status ClientStream::Advance(std::string_view arrived) {
   return absl::OkStatus();
 }
 
+// The buffer may have room again because other clients have given some up.
+absl::Status ClientStream::CheckStall() {
+  const ReplyBuffer& replies = conversation_->replies();
+  if (replies.is_full() && writing() && total_sent() == sent_before_stall_) {
+    return absl::ResourceExhaustedError(
+        replies.is_over_own_limit()
+            ? "it does not read its replies, which exceed --client-buffer"
+            : "it does not read its replies, and those of all clients exceed "
+              "four times --client-buffer");
+  }
+  may_continue_ = true;
+  return Schedule();
+}
+
 // An idle client has no buffer, so the string's memory is released.
 void ClientStream::ReadCommands(std::string_view arrived) {
+  may_continue_ = false;
   if (unread_.empty()) {
     conversation_->Read(&arrived);
     unread_ = arrived;

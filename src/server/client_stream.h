@@ -1,17 +1,25 @@
 // ClientStream is the connection of one client: it passes bytes between the
 // socket and the client's Conversation.
 //
+// It runs commands as they arrive, but sends only at the end of the loop's
+// turn, so that all answers of a turn need one write. It reads on while answers
+// wait to be sent. When its ReplyBuffer is full it pauses, and closes the
+// connection if the client then takes nothing for a while. If the client
+// disconnects, the commands that have arrived are still run.
+//
 // Threads: in the loop.
 #ifndef LISSOM_SRC_SERVER_CLIENT_STREAM_H_
 #define LISSOM_SRC_SERVER_CLIENT_STREAM_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "absl/time/time.h"
 #include "src/net/sockets/stream.h"
 #include "src/server/conversation.h"
 
@@ -19,18 +27,26 @@ namespace lissom::server {
 
 class ClientStream final : public net::Stream {
  public:
-  // `on_closed` gets the status of Stream::Closed; OK for an orderly end.
+  struct Owner {
+    // Continue and then Send must follow, once, at the end of this turn. If it
+    // is called by Send, that is the next turn.
+    std::function<void(std::shared_ptr<ClientStream>)> schedule = nullptr;
+    // Gets the status of Stream::Closed. OK: an orderly end.
+    // kResourceExhausted: there is no memory for the client.
+    std::function<void(const absl::Status&)> closed = nullptr;
+    absl::Duration stall_timeout = absl::InfiniteDuration();
+  };
+
   ClientStream(net::Loop& loop, const net::StreamOptions& options,
-               std::unique_ptr<Conversation> conversation,
-               std::function<void(const absl::Status&)> on_closed);
+               std::unique_ptr<Conversation> conversation, Owner owner);
 
   void Start(std::unique_ptr<net::Socket> socket);
 
-  // Delivers the result of a call. Returns true for the first result since the
-  // last Continue, which must follow.
-  bool TakeResult(const Conversation::CallId& id, Conversation::Result result);
-  // Sends the answers that are ready, and runs the commands that have waited.
+  void TakeResult(cluster::TaggedResult& result);
+  // Runs the commands that have waited.
   void Continue();
+  // Sends the answers that are ready, and waits for more input.
+  void Send();
   // Begins no further command, and finishes after the last answer.
   void Drain();
 
@@ -39,19 +55,24 @@ class ClientStream final : public net::Stream {
   absl::Status Ended() override;
   absl::Status Written() override;
   std::string RefusalText(const absl::Status& why) const override;
-  void Closed(const absl::Status& why) override { on_closed_(why); }
+  void Closed(const absl::Status& why) override { owner_.closed(why); }
 
-  // Does what is possible now: runs commands, sends answers, waits for more.
-  absl::Status Advance(std::string_view arrived);
+  absl::Status Schedule();
   void ReadCommands(std::string_view arrived);
+  void WriteAnswers();
+  absl::Status AwaitMore();
+  absl::Status CheckStall();
 
   const std::unique_ptr<Conversation> conversation_;
-  const std::function<void(const absl::Status&)> on_closed_;
+  const Owner owner_;
   // Bytes that the conversation has not taken yet, from `unread_start_` on.
   std::string unread_;
   size_t unread_start_ = 0;
   bool input_ended_ = false;  // No further input counts.
-  bool has_results_ = false;
+  bool is_scheduled_ = false;
+  bool may_continue_ = false;  // Since the conversation has last read.
+  net::Timer stall_timer_;
+  uint64_t sent_before_stall_ = 0;
 };
 
 }  // namespace lissom::server

@@ -87,6 +87,7 @@ struct CommandInfo {
   // AllCommands() sets the rest.
   bool needs_user = true;  // False: it has the flag "no_auth".
   int key_step = 1;
+  bool returns_values = true;                  // False: its replies are small.
   const commands::Command* on_keys = nullptr;  // Its row in src/commands.
 
   bool HasFlag(std::string_view flag) const;  // It searches the text.
@@ -124,10 +125,16 @@ std::string RefusalOfCommand(const CommandInfo& command, size_t words,
 // The subcommands of the command `name`.
 std::vector<const CommandInfo*> SubcommandsOf(std::string_view name);
 
+// Returns the name as users type it: "LISSOM GET".
+std::string TypedName(const CommandInfo& command);
+
 // Returns the error text for `what`, a command or a form of it, that exists
-// only in `database` while the client has selected the other database.
+// only in `database` while the client has selected the other kind.
 std::string WrongDatabaseError(std::string_view what,
-                               cluster::Database database);
+                               cluster::Database database, int eventual_db = 1);
+
+// The same for what needs the second feature level.
+std::string SecondLevelError(std::string_view what);
 
 }  // namespace lissom::server
 

@@ -28,6 +28,14 @@ constexpr RowsOfFile kFilesOfCommands[] = {
 };
 // clang-format on
 
+// Writes that return values have one of these words in their names.
+bool ReturnsValues(const commands::Command& command) {
+  for (const std::string_view word : {"get", "pop", "move", "sort"}) {
+    if (command.name.find(word) != std::string_view::npos) return true;
+  }
+  return command.only_reads();
+}
+
 CommandInfo RowOf(const commands::Command& command, std::string_view group) {
   const commands::KeyPositions& keys = command.keys;
   return {.name = command.name,
@@ -39,6 +47,7 @@ CommandInfo RowOf(const commands::Command& command, std::string_view group) {
           .first_key = keys.first,
           .last_key = keys.first == 0 ? 0 : keys.last,
           .key_step = keys.step,
+          .returns_values = ReturnsValues(command),
           .on_keys = &command};
 }
 

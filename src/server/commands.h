@@ -6,6 +6,7 @@
 #define LISSOM_SRC_SERVER_COMMANDS_H_
 
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -23,12 +24,24 @@ class Commands {
   // `arguments` begin with the name of the command, in any case.
   Answer Run(std::vector<std::string> arguments, Session& session);
 
+  // Finds the usual kind of command, which needs no Answer: it is allowed,
+  // names one key of a strong database, and is neither queued nor redirected.
+  // Sets `key` for that. Returns null for all others, which are for Run.
+  const CommandInfo* FindOnOneKey(commands::Arguments args,
+                                  const Session& session,
+                                  std::string_view* key);
+
+  // Returns the answer for a command that is not run. `command` may be null.
+  static Answer Refuse(const CommandInfo* command, std::string_view error,
+                       Session& session);
+
   Sessions& sessions() { return sessions_; }
   const ServerFacts& facts() const { return facts_; }
 
  private:
   const ServerFacts facts_;
   Sessions sessions_;
+  const CommandInfo* last_found_ = nullptr;  // By FindOnOneKey.
 };
 
 }  // namespace lissom::server

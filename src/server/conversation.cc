@@ -1,47 +1,66 @@
 #include "src/server/conversation.h"
 
+#include <algorithm>
+
+#include "src/commands/request.h"
 #include "src/server/access.h"
-#include "util/check.h"
+#include "src/server/key_routes.h"
 #include "util/hash.h"
 
 namespace lissom::server {
 namespace {
 
 // The memory that a call needs in addition to its key and its value.
-constexpr size_t kCallBytes = 1024;
-// A read is charged this much until its answer arrives. The real size is not
-// known before then, and most values are smaller.
+constexpr size_t kCallBytes = 512;
+// A call that returns values is charged at least this much until its answer
+// arrives. The real size is not known before then, and most values are smaller.
 constexpr size_t kGetBytes = size_t{16} << 10;
 
 // Of one command of a client that has not authenticated.
 constexpr size_t kMaxStrangerBytes = size_t{16} << 10;
 
-size_t BytesOf(const cluster::Command& command) {
-  return command.key.size() + command.value.size() +
-         (command.context.has_value() ? command.context->size() : 0) +
-         (command.kind == cluster::Command::Kind::kGet ? kGetBytes
-                                                       : kCallBytes);
-}
+// The number in the tag of a late reply. No call has it.
+constexpr uint64_t kLateReplyNumber = ~uint64_t{0};
 
 }  // namespace
 
+Conversation::Conversation(Deps& deps, Session& session)
+    : deps_(deps),
+      session_(session),
+      server_(deps.commands.facts()),
+      meter_(server_, session),
+      order_(session.id, deps.timeout),
+      replies_(server_.client_buffer, deps.reply_bytes),
+      seed_(Hash64(session.address, static_cast<uint64_t>(absl::ToUnixNanos(
+                                        server_.clock->Now())))) {}
+
 void Conversation::Read(std::string_view* input) {
-  while (wants_input()) {
-    if (!entries_.empty() && entries_.back().answer.calls.has_value() &&
-        entries_.back().answer.calls->has_next()) {
-      BeginNextCall(&*entries_.back().answer.calls);
+  mode_ = deps_.keys.mode();
+  meter_.Reset();
+  // Much output is sent before more is made, so that it needs little memory.
+  const size_t enough = replies_.bytes() + kMaxBytes;
+  while (true) {
+    if (makes_calls_ && order_.bytes() < kMaxBytes) {
+      MakeNextCall();
       continue;
     }
-    std::optional<resp::Request> request = ReadRequest(input);
-    if (!request.has_value()) return;
-    Run(std::move(*request));
+    if (!wants_input() || replies_.bytes() >= enough) break;
+    const std::optional<resp::Request> request = ReadRequest(input);
+    if (!request.has_value()) break;
+    Run(*request);
   }
+  order_.Dispatch(
+      {.alone = mode_.alone,
+       .strict = server_.order_by_connection || mode_.is_only_server},
+      &deps_.calls);
+  if (late_ != nullptr && entries_.size() == 1) BeginLateReply();
+  meter_.Reset();
 }
 
 // A client that has not given a password cannot make the server keep much.
 std::optional<resp::Request> Conversation::ReadRequest(
     std::string_view* input) {
-  if (!NeedsPassword(commands_.facts(), session_)) return reader_.Read(input);
+  if (!NeedsPassword(server_, session_)) return reader_.Read(input);
   std::string_view allowed =
       input->substr(0, kMaxStrangerBytes - stranger_bytes_);
   const size_t before = allowed.size();
@@ -55,102 +74,177 @@ std::optional<resp::Request> Conversation::ReadRequest(
                            "client that has not authenticated"};
 }
 
-void Conversation::Run(resp::Request request) {
-  Entry& entry = entries_.emplace_back();
-  bytes_ += sizeof(Entry);
-  entry.began = commands_.facts().clock->Monotonic();
-  if (request.kind == resp::Request::Kind::kCommand) {
-    entry.answer = commands_.Run(std::move(request.arguments), session_);
-  } else {
-    resp::Writer(&entry.answer.reply).Error("ERR " + request.error);
-    entry.answer.close = request.kind == resp::Request::Kind::kProtocolError;
+void Conversation::Run(const resp::Request& request) {
+  const commands::Arguments args = request.arguments;
+  if (request.kind != resp::Request::Kind::kCommand) {
+    Answer answer = Commands::Refuse(
+        nullptr, "ERR " + std::string(request.error), session_);
+    answer.close = request.kind == resp::Request::Kind::kProtocolError;
+    return Begin(AddEntry({}), std::move(answer));
   }
-  ended_ = entry.answer.close;
-  if (entry.answer.calls.has_value()) return;
-  if (entry.answer.late != nullptr) {
-    awaits_late_reply_ = true;
-    return begin_late_({.command = LastCommand()}, entry.answer.late);
+  if (mode_.has_second_level) {
+    std::string_view key;
+    const CommandInfo* const command =
+        deps_.commands.FindOnOneKey(args, session_, &key);
+    if (command != nullptr) return RunOnOneKey(*command, args, key);
   }
-  Complete(&entry);
-  MoveAnswersToOutput();
+  Entry& entry = AddEntry(args);
+  Answer answer = deps_.commands.Run(
+      std::vector<std::string>(args.begin(), args.end()), session_);
+  meter_.TimeHasPassed();
+  Begin(entry, std::move(answer));
 }
 
-void Conversation::BeginNextCall(KeyCalls* calls) {
-  cluster::Command command = calls->Next();
-  const CallId id = {.command = LastCommand(),
-                     .key_hash = Hash64(command.key),
-                     .bytes = BytesOf(command),
-                     .began = commands_.facts().clock->Monotonic()};
-  bytes_ += id.bytes;
-  const auto [key, is_free] = busy_keys_.try_emplace(id.key_hash);
-  if (is_free) return begin_call_(id, std::move(command));
-  key->second.push_back({.id = id, .command = std::move(command)});
-}
-
-void Conversation::Finish(const CallId& id, Result result) {
-  LISSOM_DCHECK(id.command >= first_entry_ &&
-                id.command - first_entry_ < entries_.size());
-  Entry& entry = entries_[id.command - first_entry_];
-  if (!TakeResult(id, std::move(result), &entry.answer)) return;
-  Complete(&entry);
-  MoveAnswersToOutput();
-}
-
-bool Conversation::TakeResult(const CallId& id, Result result, Answer* answer) {
-  if (auto* const reply = std::get_if<std::string>(&result)) {
-    answer->reply = std::move(*reply);
-    awaits_late_reply_ = false;
-    return true;
+void Conversation::RunOnOneKey(const CommandInfo& command,
+                               commands::Arguments args, std::string_view key) {
+  const commands::Command& row = *command.on_keys;
+  if (row.only_reads() && entries_.empty() && mode_.alone) {
+    const int64_t began = meter_.now_micros();
+    std::string& output = replies_.end();
+    const size_t start = output.size();
+    resp::Writer out(&output, session_.protocol);
+    if (ReadAtOnce(session_.database, key, [&](cluster::KeyState& value) {
+          commands::Run(row, value, args, out);
+        })) {
+      replies_.Count(output.size() - start);
+      return meter_.Count(command, std::string_view(output).substr(start),
+                          began, args);
+    }
   }
-  bytes_ -= id.bytes;
-  answer->calls->Take(
-      std::get<absl::StatusOr<cluster::Reply>>(std::move(result)));
-  BeginWaitingCall(id.key_hash);
-  if (!answer->calls->complete()) return false;
-  resp::Writer writer(&answer->reply);
-  answer->calls->Write(writer);
-  answer->calls.reset();
+  Entry& entry = AddEntry(args);
+  entry.command = &command;
+  entry.has_run = true;
+  order_.Add({.command = entries_.next() - 1},
+             RequestCall(row, args, key, TargetOf(session_)),
+             ExpectedReplyBytes(MayReturnValues(command, args)),
+             /*may_merge=*/true);
+}
+
+bool Conversation::ReadAtOnce(
+    cluster::Database database, std::string_view key,
+    absl::FunctionRef<void(cluster::KeyState&)> read) {
+  seed_ += 0x9e3779b97f4a7c15;
+  if (!deps_.keys.ReadAtOnce(
+          database, key, {.now_ms = meter_.wall_ms(), .seed = seed_}, read)) {
+    return false;
+  }
+  meter_.TimeHasPassed();
   return true;
 }
 
-void Conversation::BeginWaitingCall(uint64_t key_hash) {
-  const auto key = busy_keys_.find(key_hash);
-  if (key->second.empty()) {
-    busy_keys_.erase(key);
+Conversation::Entry& Conversation::AddEntry(commands::Arguments args) {
+  Entry& entry = entries_.Push();
+  entry.complete = false;
+  entry.began_micros = meter_.now_micros();
+  meter_.Remember(args, &entry.excerpt);
+  return entry;
+}
+
+void Conversation::Begin(Entry& entry, Answer answer) {
+  entry.command = answer.command;
+  entry.has_run = answer.has_run;
+  ended_ = answer.close;
+  if (answer.calls != nullptr) {
+    entry.calls = std::move(answer.calls);
+    entry.protocol = session_.protocol;
+    entry.made = entry.taken = 0;
+    makes_calls_ = true;
+  } else if (answer.late != nullptr) {
+    late_ = std::move(answer.late);
+    awaits_late_reply_ = true;
+  } else {
+    Complete(entry, std::move(answer.reply));
+  }
+}
+
+void Conversation::MakeNextCall() {
+  Entry& entry = entries_.back();
+  const CallOrder::Origin origin = {.command = entries_.next() - 1,
+                                    .index = entry.made++};
+  cluster::Command call = entry.calls->Make(origin.index);
+  const bool may_merge = entry.calls->may_merge();
+  makes_calls_ = entry.made < entry.calls->size();
+  if (call.kind == cluster::Command::Kind::kRead && may_merge && mode_.alone &&
+      order_.empty()) {
+    CallResult result = cluster::Reply{.value = std::string()};
+    if (ReadAtOnce(call.database, call.key, [&](cluster::KeyState& value) {
+          commands::RunRequest(call.value, value, &*result->value);
+        })) {
+      return TakeResult(origin, result);
+    }
+  }
+  const size_t reply_bytes =
+      ExpectedReplyBytes(call.only_reads() || entry.command->returns_values);
+  order_.Add(origin, std::move(call), reply_bytes, may_merge);
+}
+
+size_t Conversation::ExpectedReplyBytes(bool returns_values) const {
+  return returns_values ? std::max(kGetBytes, last_reply_bytes_) : kCallBytes;
+}
+
+void Conversation::BeginLateReply() {
+  const LateReply begin = std::exchange(late_, nullptr);
+  begin(deps_.timeout, [sink = deps_.sink,
+                        stream = session_.id](std::string reply) {
+    std::vector<cluster::TaggedResult> results;
+    results.push_back({.tag = {.stream = stream, .number = kLateReplyNumber},
+                       .reply = cluster::Reply{.value = std::move(reply)}});
+    sink->Take(std::move(results));
+  });
+}
+
+void Conversation::Finish(cluster::TaggedResult result) {
+  if (result.tag.number == kLateReplyNumber) {
+    awaits_late_reply_ = false;
+    return Complete(entries_.front(), *std::move(result.reply->value));
+  }
+  order_.Take(result, [this](const CallOrder::Origin& origin,
+                             CallResult& reply) { TakeResult(origin, reply); });
+}
+
+void Conversation::TakeResult(const CallOrder::Origin& origin,
+                              CallResult& result) {
+  Entry& entry = entries_[origin.command];
+  const bool has_value = result.ok() && result->value.has_value();
+  if (has_value) last_reply_bytes_ = result->value->size();
+  if (entry.calls == nullptr && has_value) {
+    return Complete(entry, *std::move(result->value));
+  }
+  std::string reply;
+  resp::Writer out(&reply, entry.protocol);
+  if (entry.calls == nullptr) {
+    out.Error(CallErrorText(result.ok()
+                                ? absl::UnknownError("the call has no reply")
+                                : result.status()));
+    return Complete(entry, std::move(reply));
+  }
+  entry.calls->Take(origin.index, std::move(result));
+  if (origin.command + 1 == entries_.next()) {
+    makes_calls_ = entry.made < entry.calls->size();
+  }
+  if (++entry.taken < entry.calls->size()) return;
+  std::exchange(entry.calls, nullptr)->Write(out);
+  Complete(entry, std::move(reply));
+}
+
+void Conversation::Complete(Entry& entry, std::string reply) {
+  if (entry.has_run) {
+    meter_.Count(*entry.command, reply, entry.began_micros, entry.excerpt);
+  } else {
+    server_.stats->CountRejection(entry.command, reply);
+  }
+  replies_.Count(reply.size());
+  if (&entry != &entries_.front()) {
+    entry.reply = std::move(reply);
+    entry.complete = true;
     return;
   }
-  WaitingCall next = std::move(key->second.front());
-  key->second.pop_front();
-  begin_call_(next.id, std::move(next.command));
-}
-
-void Conversation::Complete(Entry* entry) {
-  entry->complete = true;
-  const Answer& answer = entry->answer;
-  bytes_ += answer.reply.size();
-  const ServerFacts& server = commands_.facts();
-  if (answer.has_run) {
-    server.stats->CountCall(*answer.command, answer.reply,
-                            server.clock->Monotonic() - entry->began);
-  } else {
-    server.stats->CountRejection(answer.command, answer.reply);
-  }
-}
-
-void Conversation::MoveAnswersToOutput() {
+  replies_.Append(std::move(reply));
+  entries_.Pop();
   while (!entries_.empty() && entries_.front().complete) {
-    std::string& reply = entries_.front().answer.reply;
-    output_.empty() ? output_.swap(reply) : void(output_.append(reply));
-    bytes_ -= sizeof(Entry);
-    entries_.pop_front();
-    ++first_entry_;
+    replies_.Append(std::move(entries_.front().reply));
+    entries_.Pop();
   }
-}
-
-std::string Conversation::TakeOutput() {
-  LISSOM_DCHECK(sending_ == 0);
-  sending_ = output_.size();
-  return std::exchange(output_, {});
 }
 
 }  // namespace lissom::server

@@ -2,43 +2,43 @@
 // It knows no socket: bytes come in and go out, calls go out and results come
 // in.
 //
-//   bytes --Read--> commands --BeginCall, BeginLate--> cluster
-//                                                        |
-//   bytes <--TakeOutput-- answers <-------Finish---------+
+//   bytes --Read--> commands --calls, late replies----> cluster
+//                                                         |
+//   bytes <--TakeOutput-- answers <--------Finish---------+
 //
 // Answers leave in the order of the commands, in whatever order the results
-// arrive. Calls on different keys run at the same time. A call on a key waits
-// until this client's earlier calls on that key are finished, so "SET a 1",
-// "GET a" returns 1 even if the client pipelines them.
+// arrive. While nothing is under way, a read is first tried in this thread.
 //
-// After a command with a late reply, the client's next command waits for that
-// reply, because it may ask about what the first command changes.
+// A late reply begins when all earlier commands are done, and the next command
+// waits for it, because each may ask about what the other changes.
 //
-// Memory: a client may send without waiting for answers, or without reading
-// them. Its input is not read while its calls and answers take kMaxBytes. The
-// limit can be exceeded by one command, and by the values of reads that were
-// accepted earlier: up to 64 reads of up to 32 MiB.
-// Threads: thread-compatible.
+// Memory: no command is read while the calls under way take kMaxBytes, or while
+// the ReplyBuffer is full. That can be exceeded by one command, and by the
+// replies of up to 64 calls that were made before.
+// Threads: thread-compatible, together with the other users of its Deps.
 #ifndef LISSOM_SRC_SERVER_CONVERSATION_H_
 #define LISSOM_SRC_SERVER_CONVERSATION_H_
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
-#include <list>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
+#include <vector>
 
-#include "absl/container/flat_hash_map.h"
-#include "absl/status/statusor.h"
+#include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
-#include "src/cluster/wire/message.h"
+#include "src/cluster/node/key_access.h"
+#include "src/commands/command.h"
 #include "src/net/resp/reader.h"
+#include "src/server/call_order.h"
+#include "src/server/command_meter.h"
 #include "src/server/commands.h"
+#include "src/server/reply_buffer.h"
+#include "src/server/ring.h"
 
 namespace lissom::server {
 
@@ -46,89 +46,94 @@ class Conversation {
  public:
   static constexpr size_t kMaxBytes = size_t{1} << 20;
 
-  // Names a call of this conversation.
-  struct CallId {
-    uint64_t command = 0;  // Counted from 0.
-    uint64_t key_hash = 0;
-    size_t bytes = 0;  // The memory charged while the call is under way.
-    // Monotonic time. The call may have waited for earlier calls since then.
-    absl::Duration began = absl::ZeroDuration();
+  // What all conversations of a server share. It outlives them.
+  struct Deps {
+    Commands& commands;
+    cluster::KeyAccess& keys;
+    absl::Duration timeout = absl::Seconds(2);  // Of each call and late reply.
+    // Gets the results of late replies, as if they were those of calls.
+    std::shared_ptr<cluster::ResultSink> sink = nullptr;
+    // The owner makes these calls. Their streams are the ids of the sessions.
+    std::vector<cluster::TaggedCall> calls = {};
+    size_t reply_bytes = 0;  // Of all ReplyBuffers.
   };
-  using BeginCall = std::function<void(const CallId&, cluster::Command)>;
-  using BeginLate = std::function<void(const CallId&, const LateReply&)>;
-  // The cluster's reply for BeginCall, or the late reply for BeginLate.
-  using Result = std::variant<absl::StatusOr<cluster::Reply>, std::string>;
 
-  // Neither function may call Finish before it has returned. `commands` and
-  // `session` outlive the conversation.
-  Conversation(Commands& commands, Session& session, BeginCall begin_call,
-               BeginLate begin_late)
-      : commands_(commands),
-        session_(session),
-        begin_call_(std::move(begin_call)),
-        begin_late_(std::move(begin_late)) {}
+  // `session` outlives the calls of its functions.
+  Conversation(Deps& deps, Session& session);
 
-  // Takes bytes off the front of `input` and runs the commands in them. It
-  // leaves the rest if it cannot take more commands now, or if the client has
-  // sent its last command. Call it again after Finish and Sent.
+  // Takes bytes off the front of `input`, runs the commands in them, and adds
+  // to Deps::calls. It leaves the rest if it cannot take more commands now, if
+  // it has made much output, or if the client has sent its last command. Call
+  // it again after Finish and Sent, even without input.
   void Read(std::string_view* input);
-  // Delivers the result of a call.
-  void Finish(const CallId& id, Result result);
+  void Finish(cluster::TaggedResult result);
 
-  // Returns the answers to send now. They count against kMaxBytes until Sent is
-  // called.
-  std::string TakeOutput();
-  void Sent() { bytes_ -= std::exchange(sending_, 0); }
+  // Returns answers to send now, but perhaps not all. They count against the
+  // limits until Sent is called, which may give their emptied string back.
+  std::string TakeOutput() { return replies_.Take(); }
+  void Sent(std::string buffer = {}) { replies_.Sent(std::move(buffer)); }
 
   // Whether it can take more commands now.
   bool wants_input() const {
-    return !ended_ && !awaits_late_reply_ && bytes_ < kMaxBytes;
+    return !ended_ && !awaits_late_reply_ && !makes_calls_ &&
+           order_.bytes() + entries_.size() * sizeof(Entry) < kMaxBytes &&
+           !replies_.is_full();
   }
+  const ReplyBuffer& replies() const { return replies_; }
   // Whether the client's last command was read: QUIT, or a protocol error.
   bool ended() const { return ended_; }
   // Whether every command was answered and its answer sent.
-  bool idle() const { return entries_.empty() && bytes_ == 0; }
+  bool idle() const { return entries_.empty() && replies_.bytes() == 0; }
 
  private:
   // A command whose answer is not yet complete, or waits for earlier ones.
   struct Entry {
-    Answer answer;
+    const CommandInfo* command = nullptr;  // Null: there is no such command.
+    bool has_run = false;
     bool complete = false;
-    absl::Duration began = absl::ZeroDuration();  // Monotonic time.
-  };
-  struct WaitingCall {
-    CallId id;
-    cluster::Command command;
+    resp::Protocol protocol = resp::Protocol::kResp2;
+    int64_t began_micros = 0;
+    std::string excerpt = {};  // CommandMeter::Remember.
+    std::string reply = {};
+    // Null: it has one call, whose reply is the answer, or none.
+    std::unique_ptr<KeyCalls> calls = nullptr;
+    size_t made = 0;  // Of `calls`.
+    size_t taken = 0;
   };
 
   std::optional<resp::Request> ReadRequest(std::string_view* input);
-  void Run(resp::Request request);
-  uint64_t LastCommand() const { return first_entry_ + entries_.size() - 1; }
-  void BeginNextCall(KeyCalls* calls);
-  // Returns false if the command has more calls under way.
-  bool TakeResult(const CallId& id, Result result, Answer* answer);
-  void BeginWaitingCall(uint64_t key_hash);
-  void Complete(Entry* entry);
-  void MoveAnswersToOutput();
+  void Run(const resp::Request& request);
+  void RunOnOneKey(const CommandInfo& command, commands::Arguments args,
+                   std::string_view key);
+  bool ReadAtOnce(cluster::Database database, std::string_view key,
+                  absl::FunctionRef<void(cluster::KeyState&)> read);
+  Entry& AddEntry(commands::Arguments args);
+  void Begin(Entry& entry, Answer answer);
+  void MakeNextCall();
+  size_t ExpectedReplyBytes(bool returns_values) const;
 
-  Commands& commands_;
+  void TakeResult(const CallOrder::Origin& origin, CallResult& result);
+  void Complete(Entry& entry, std::string reply);
+  void BeginLateReply();
+
+  Deps& deps_;
   Session& session_;
-  const BeginCall begin_call_;
-  const BeginLate begin_late_;
+  const ServerFacts& server_;
+  cluster::KeyAccess::Mode mode_;  // As of this Read.
   resp::Reader reader_;
   size_t stranger_bytes_ = 0;  // Of its present command, before AUTH.
+  CommandMeter meter_;
+  CallOrder order_;
+  Ring<Entry> entries_;
+  ReplyBuffer replies_;
+  size_t last_reply_bytes_ = 0;  // Of a call.
+  uint64_t seed_;
 
-  std::deque<Entry> entries_;
-  uint64_t first_entry_ = 0;  // The number of the command in entries_.front().
-  // Maps the hash of each key that has a call under way to the calls that wait
-  // for it. Keys with equal hashes wait for each other, which does no harm.
-  absl::flat_hash_map<uint64_t, std::list<WaitingCall>> busy_keys_;
-
-  std::string output_;
-  size_t sending_ = 0;  // The size of what TakeOutput returned last.
-  size_t bytes_ = 0;    // Of calls, answers, output_ and sending_.
   bool ended_ = false;
-  bool awaits_late_reply_ = false;  // For the last entry.
+  // These are about the last entry.
+  bool makes_calls_ = false;
+  bool awaits_late_reply_ = false;
+  LateReply late_;  // Until it has begun.
 };
 
 }  // namespace lissom::server

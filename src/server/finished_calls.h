@@ -5,52 +5,58 @@
 #ifndef LISSOM_SRC_SERVER_FINISHED_CALLS_H_
 #define LISSOM_SRC_SERVER_FINISHED_CALLS_H_
 
-#include <cstdint>
+#include <atomic>
 #include <functional>
+#include <thread>
 #include <utility>
 #include <vector>
 
-#include "src/server/conversation.h"
+#include "src/cluster/node/key_access.h"
+#include "src/net/sockets/insist.h"
 #include "util/mutex.h"
 
 namespace lissom::server {
 
-class FinishedCalls {
+class FinishedCalls final : public cluster::ResultSink {
  public:
-  struct Finished {
-    uint64_t session = 0;
-    Conversation::CallId id;
-    Conversation::Result result;
-  };
+  using Groups = std::vector<std::vector<cluster::TaggedResult>>;
 
   // `wake` is called when there are results, once until they are taken. It must
   // not block, nor call this object.
   explicit FinishedCalls(std::function<void()> wake) : wake_(std::move(wake)) {}
 
-  void Add(Finished finished) {
-    MutexLock lock(mu_);
-    if (closed_) return;
-    finished_.push_back(std::move(finished));
-    if (woken_) return;
-    wake_();  // If it throws, the next result tries again.
-    woken_ = true;
+  // It wakes without the lock, which the woken thread would have to wait for.
+  void Take(std::vector<cluster::TaggedResult> results) override {
+    {
+      MutexLock lock(mu_);
+      if (closed_) return;
+      Groups& groups = groups_;
+      net::Insist([&] { groups.push_back(std::move(results)); });
+      if (groups.size() > 1) return;
+      ++wakers_;
+    }
+    net::Insist(wake_);
+    --wakers_;
   }
-  std::vector<Finished> Take() {
+  // `groups` is empty before.
+  void MoveTo(Groups* groups) {
     MutexLock lock(mu_);
-    woken_ = false;
-    return std::exchange(finished_, {});
+    groups->swap(groups_);
   }
   // `wake` is not called any more when this returns.
   void Close() {
-    MutexLock lock(mu_);
-    closed_ = true;
+    {
+      MutexLock lock(mu_);
+      closed_ = true;
+    }
+    while (wakers_.load() != 0) std::this_thread::yield();
   }
 
  private:
   const std::function<void()> wake_;
+  std::atomic<int> wakers_{0};  // Threads that are in `wake_`, or about to be.
   Mutex mu_;
-  std::vector<Finished> finished_ ABSL_GUARDED_BY(mu_);
-  bool woken_ ABSL_GUARDED_BY(mu_) = false;
+  Groups groups_ ABSL_GUARDED_BY(mu_);
   bool closed_ ABSL_GUARDED_BY(mu_) = false;
 };
 

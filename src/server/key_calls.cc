@@ -10,16 +10,6 @@
 namespace lissom::server {
 namespace {
 
-// The cause of a failure. Some messages of the cluster already begin with the
-// words that the reply begins with.
-absl::string_view CauseOf(const absl::Status& status) {
-  absl::string_view cause = status.message();
-  if (!absl::ConsumePrefix(&cause, "nothing was written: ")) {
-    absl::ConsumePrefix(&cause, "it may have been written: ");
-  }
-  return cause;
-}
-
 class ListedCalls final : public KeyCalls {
  public:
   ListedCalls(std::vector<cluster::Command> calls, WriteResults write)
@@ -59,6 +49,14 @@ class ListedCalls final : public KeyCalls {
 std::unique_ptr<KeyCalls> CallsOf(std::vector<cluster::Command> calls,
                                   WriteResults write) {
   return std::make_unique<ListedCalls>(std::move(calls), std::move(write));
+}
+
+absl::string_view CauseOf(const absl::Status& status) {
+  absl::string_view cause = status.message();
+  if (!absl::ConsumePrefix(&cause, "nothing was written: ")) {
+    absl::ConsumePrefix(&cause, "it may have been written: ");
+  }
+  return cause;
 }
 
 std::string CallErrorText(const absl::Status& status) {

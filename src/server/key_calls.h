@@ -18,6 +18,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "src/cluster/wire/message.h"
 #include "src/net/resp/writer.h"
 
@@ -29,7 +30,10 @@ class KeyCalls {
  public:
   virtual ~KeyCalls() = default;
 
-  virtual size_t size() const = 0;  // At least 1.
+  // At least 1. Take may lower it to the number of calls that were made.
+  virtual size_t size() const = 0;
+  // Whether each call is a request of one command, and no transaction.
+  virtual bool may_merge() const { return false; }
   // Is called once for each index, in their order.
   virtual cluster::Command Make(size_t index) = 0;
   // Is called once for each index, in any order.
@@ -45,6 +49,9 @@ using WriteResults =
     std::function<void(std::span<CallResult> results, resp::Writer& out)>;
 std::unique_ptr<KeyCalls> CallsOf(std::vector<cluster::Command> calls,
                                   WriteResults write);
+
+// The cause of a failure, without the words that say what was written.
+absl::string_view CauseOf(const absl::Status& status);
 
 // The error for a failed call. It says whether the call has written nothing
 // ("TRYAGAIN", "ERR") or may have written something ("UNKNOWN").

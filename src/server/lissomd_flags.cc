@@ -136,6 +136,31 @@ void AddFlags(tools::Arguments app, Flags& flags) {
       .ValueName("ADDRESS:PORT");
 }
 
+void AddClientFlags(tools::Arguments app, Flags& flags) {
+  app.AddOption("--client-buffer", flags.client_buffer,
+                "How much of its replies a client may leave unread. All "
+                "clients together may leave four times as much.")
+      .ValueName("SIZE")
+      .ShowDefault();
+  app.AddOption("--order", flags.order,
+                "Which pipelined commands of a connection take effect in the "
+                "order sent: key (those on one key) or connection (all, which "
+                "is slower in a cluster).")
+      .ValueName("WHICH")
+      .ShowDefault();
+  app.AddFlag("--split-transactions", flags.split_transactions,
+              "Run a MULTI over several keys as one transaction for each key, "
+              "instead of refusing it.");
+  app.AddFlag("--redirect", flags.redirect,
+              "Answer MOVED instead of forwarding a command, for clients in "
+              "cluster mode.");
+  app.AddOption("--eventual-db", flags.eventual_db,
+                "The number by which SELECT chooses the eventual database: 1 "
+                "to 15. Give all servers the same one.")
+      .ValueName("N")
+      .ShowDefault();
+}
+
 void AddSecurityFlags(tools::Arguments app, Flags& flags) {
   app.AddOption("--users", flags.users,
                 "A file with the users, one of which each client must be. "
@@ -264,6 +289,7 @@ absl::StatusOr<std::string> ParseFlags(std::vector<std::string> arguments,
       "lissomd", "A server that keeps keys and values for Redis clients.");
   tools::Arguments app = parser.arguments();
   AddFlags(app, flags);
+  AddClientFlags(app, flags);
   AddSecurityFlags(app, flags);
   AddBackupFlags(app, flags);
   AddScalingFlags(app, flags);

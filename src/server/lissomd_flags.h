@@ -58,6 +58,12 @@ struct Flags {
   std::string replace_after;
 
   bool keep_level = false;
+
+  std::string client_buffer = "256MiB";
+  std::string order = "key";
+  std::string eventual_db = "1";
+  bool split_transactions = false;
+  bool redirect = false;
 };
 
 // Sets `flags`, and returns what --help or --version prints. `arguments` do not

@@ -17,6 +17,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "src/cluster/record/database.h"
 #include "src/member/restore_member.h"
 #include "src/member/weight.h"
 #include "src/server/lissomd_addresses.h"
@@ -95,6 +96,27 @@ absl::Status ParseLimits(const Flags& flags, Options* db) {
     LISSOM_ASSIGN_OR_RETURN(db->max_space_bytes,
                             ParseSize("--max-disk", flags.max_disk));
   }
+  return absl::OkStatus();
+}
+
+absl::Status ParseClientFlags(const Flags& flags, LissomdOptions* options) {
+  LISSOM_ASSIGN_OR_RETURN(options->client_buffer,
+                          ParseSize("--client-buffer", flags.client_buffer));
+  if (flags.order != "key" && flags.order != "connection") {
+    return UsageError("--order",
+                      absl::StrCat("\"", Escape(flags.order),
+                                   "\" is neither key nor connection"));
+  }
+  options->order_by_connection = flags.order == "connection";
+  options->eventual_db = ParseNumber("", flags.eventual_db).value_or(0);
+  if (options->eventual_db == 0 ||
+      options->eventual_db >= cluster::kDatabaseCount) {
+    return UsageError("--eventual-db",
+                      absl::StrCat("\"", Escape(flags.eventual_db),
+                                   "\" is not a number from 1 to 15"));
+  }
+  options->split_transactions = flags.split_transactions;
+  options->redirect = flags.redirect;
   return absl::OkStatus();
 }
 
@@ -194,6 +216,7 @@ absl::StatusOr<LissomdOptions> OptionsOf(const Flags& flags) {
                           ParseNumber("--timeout", flags.timeout));
   options.timeout = absl::Milliseconds(timeout);
   options.debug = flags.debug;
+  LISSOM_RETURN_IF_ERROR(ParseClientFlags(flags, &options));
 
   MemberOptions& member = options.member;
   member.directory = flags.directory;

@@ -2,6 +2,7 @@
 #ifndef LISSOM_SRC_SERVER_LISSOMD_OPTIONS_H_
 #define LISSOM_SRC_SERVER_LISSOMD_OPTIONS_H_
 
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -25,6 +26,13 @@ struct LissomdOptions {
   // With member.tls: clients may also connect without TLS.
   bool allow_plain_clients = false;
   std::optional<NumericAddress> http = std::nullopt;  // Unset: no HTTP.
+
+  // These are as in ServerFacts.
+  int eventual_db = 1;
+  bool redirect = false;
+  bool split_transactions = false;
+  bool order_by_connection = false;
+  size_t client_buffer = size_t{256} << 20;
 };
 
 struct CommandLine {

@@ -146,16 +146,17 @@ absl::Status LissomdServer::Serve(const LissomdOptions& options,
                 .resident_bytes = ResidentBytes,
                 .max_memory = options.member.db.memory_budget.value_or(0),
                 .max_disk = options.member.db.max_space_bytes},
-      .call =
-          [&member](cluster::Command command, absl::Duration timeout,
-                    Member::Done done) {
-            member.Call(std::move(command), timeout, std::move(done));
-          },
+      .keys = &member.keys(),
       .timeout = options.timeout,
       .log = std::move(log)};
   serving.facts.sweep = [&member](absl::Duration timeout, auto done) {
     member.Sweep(timeout, std::move(done));
   };
+  serving.facts.eventual_db = options.eventual_db;
+  serving.facts.redirect = options.redirect;
+  serving.facts.split_transactions = options.split_transactions;
+  serving.facts.order_by_connection = options.order_by_connection;
+  serving.facts.client_buffer = options.client_buffer;
   serving.tls = member.tls();
   serving.allow_plain = options.allow_plain_clients;
   const std::shared_ptr<const CommandStats> stats = serving.facts.stats;

@@ -1,0 +1,197 @@
+#include "src/server/call_order.h"
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "src/net/resp/writer.h"
+#include "util/hash.h"
+
+namespace lissom::server {
+namespace {
+
+// Both are requests. Their first bytes have the version of RESP.
+bool FitInOneRequest(const cluster::Command& a, const cluster::Command& b) {
+  return a.key == b.key && a.database == b.database &&
+         a.any_replica == b.any_replica && a.value[0] == b.value[0];
+}
+
+bool IsTimeoutOfCall(const absl::Status& status) {
+  return absl::IsUnknown(status) || absl::IsUnavailable(status) ||
+         absl::IsDeadlineExceeded(status);
+}
+
+}  // namespace
+
+void CallOrder::Add(const Origin& origin, cluster::Command&& command,
+                    size_t reply_bytes, bool may_merge) {
+  Step& step = steps_.Push();
+  step.state = Step::State::kNew;
+  step.may_merge = may_merge;
+  step.origin = origin;
+  step.bytes = command.key.size() + command.value.size() + reply_bytes +
+               (command.context.has_value() ? command.context->size() : 0);
+  step.command = std::move(command);
+  bytes_ += step.bytes;
+}
+
+// When `alone` changes, the calls that were made in the other way finish first.
+void CallOrder::Dispatch(const Rules& rules,
+                         std::vector<cluster::TaggedCall>* calls) {
+  strict_ = rules.strict;
+  for (; first_new_ != steps_.next(); ++first_new_) {
+    if (!rules.alone) {
+      if (sent_alone_ > 0 || !Enqueue(first_new_)) break;
+      continue;
+    }
+    if (!queues_.empty()) break;
+    Step& step = steps_[first_new_];
+    calls->push_back({.tag = {.stream = stream_, .number = first_new_},
+                      .command = std::move(step.command),
+                      .timeout = timeout_,
+                      .alone = true});
+    step.state = Step::State::kSentAlone;
+    ++sent_alone_;
+  }
+  for (const uint64_t key_hash : unsent_) Send(queues_[key_hash], calls);
+  unsent_.clear();
+}
+
+bool CallOrder::Enqueue(uint64_t number) {
+  Step& step = steps_[number];
+  step.key_hash = Hash64(step.command.key);
+  const bool is_only_command =
+      queues_.empty() || only_command_ == step.origin.command;
+  if (strict_ && !is_only_command &&
+      (queues_.size() > 1 || !queues_.contains(step.key_hash))) {
+    return false;
+  }
+  only_command_ = is_only_command ? step.origin.command : kNoCommand;
+  step.state = Step::State::kInKeyQueue;
+  KeyQueue& queue = queues_[step.key_hash];
+  if (queue.size++ == 0) {
+    queue.first = number;
+    unsent_.push_back(step.key_hash);
+  } else {
+    steps_[queue.last].next = number;
+  }
+  queue.last = number;
+  return true;
+}
+
+// Steps that are merged keep their requests, because the reply may not cover
+// all of them.
+void CallOrder::Send(KeyQueue& queue, std::vector<cluster::TaggedCall>* calls) {
+  Step& first = steps_[queue.first];
+  queue.sent = 1;
+  for (const Step* step = &first; first.may_merge && queue.sent < queue.size;
+       ++queue.sent) {
+    step = &steps_[step->next];
+    if (!step->may_merge || !FitInOneRequest(first.command, step->command)) {
+      break;
+    }
+  }
+  cluster::TaggedCall& call = calls->emplace_back();
+  call.tag = {.stream = stream_, .number = queue.first};
+  call.timeout = timeout_;
+  if (queue.sent == 1) {
+    call.command = std::move(first.command);
+    return;
+  }
+  call.command = first.command;
+  const Step* step = &first;
+  for (size_t i = 1; i < queue.sent; ++i) {
+    step = &steps_[step->next];
+    call.command.value.append(step->command.value, 1);
+    if (!step->command.only_reads()) call.command.kind = step->command.kind;
+  }
+  if (!call.command.only_reads()) call.command.any_replica = false;
+}
+
+void CallOrder::Take(cluster::TaggedResult& result, Deliver deliver) {
+  Step& step = steps_[result.tag.number];
+  if (step.state == Step::State::kSentAlone) {
+    --sent_alone_;
+    step.state = Step::State::kDone;
+    bytes_ -= step.bytes;
+    deliver(step.origin, result.reply);
+  } else {
+    TakeOfKey(step.key_hash, result.reply, deliver);
+  }
+  while (!steps_.empty() && steps_.front().state == Step::State::kDone) {
+    steps_.Pop();
+  }
+}
+
+void CallOrder::TakeOfKey(uint64_t key_hash, CallResult& result,
+                          Deliver deliver) {
+  const auto found = queues_.find(key_hash);
+  KeyQueue& queue = found->second;
+  if (!result.ok()) {
+    TakeFailure(queue, result.status(), deliver);
+  } else if (queue.sent == 1) {
+    Finish(Dequeue(queue), std::move(result), deliver);
+  } else {
+    TakeReplies(queue, *result, deliver);
+  }
+  queue.sent = 0;
+  if (queue.size > 0) return unsent_.push_back(key_hash);
+  queues_.erase(found);
+  if (queues_.empty()) queues_.clear();  // This frees a large table.
+}
+
+void CallOrder::TakeReplies(KeyQueue& queue, const cluster::Reply& reply,
+                            Deliver deliver) {
+  std::string_view rest;
+  if (reply.value.has_value()) rest = *reply.value;
+  for (size_t i = 0; i < queue.sent; ++i) {
+    const size_t size = resp::FirstReplySize(rest);
+    if (size == 0) {
+      if (i > 0 && rest.empty()) return;  // The others are sent again.
+      queue.sent -= i;
+      return TakeFailure(queue, absl::UnknownError("the reply is malformed"),
+                         deliver);
+    }
+    Finish(Dequeue(queue),
+           cluster::Reply{.value = std::string(rest.substr(0, size))}, deliver);
+    rest.remove_prefix(size);
+  }
+}
+
+void CallOrder::TakeFailure(KeyQueue& queue, const absl::Status& status,
+                            Deliver deliver) {
+  for (size_t i = 0; i < queue.sent; ++i) {
+    Step& step = Dequeue(queue);
+    const bool has_not_written =
+        absl::IsUnknown(status) && queue.sent > 1 && step.command.only_reads();
+    Finish(step,
+           has_not_written ? absl::UnavailableError(CauseOf(status)) : status,
+           deliver);
+  }
+  if (!IsTimeoutOfCall(status)) return;
+  const absl::Status behind = absl::UnavailableError(absl::StrCat(
+      "an earlier command of this connection has failed: ", CauseOf(status)));
+  while (queue.size > 0) Finish(Dequeue(queue), behind, deliver);
+  for (; strict_ && first_new_ != steps_.next(); ++first_new_) {
+    Finish(steps_[first_new_], behind, deliver);
+  }
+}
+
+CallOrder::Step& CallOrder::Dequeue(KeyQueue& queue) {
+  Step& step = steps_[queue.first];
+  queue.first = step.next;
+  --queue.size;
+  return step;
+}
+
+void CallOrder::Finish(Step& step, CallResult result, Deliver deliver) {
+  step.state = Step::State::kDone;
+  bytes_ -= step.bytes;
+  // An assignment would keep the memory of its strings.
+  cluster::Command dropped;
+  std::swap(step.command, dropped);
+  deliver(step.origin, result);
+}
+
+}  // namespace lissom::server

@@ -1,0 +1,109 @@
+// CallOrder decides when the calls of one connection go to the cluster.
+//
+// A server that is alone keeps their order itself, so all go at once. Otherwise
+// each key has at most one call under way. The commands that wait for a key
+// then travel as one request, and each request has the whole timeout. If it
+// times out, the calls behind it fail without being made: it may still take
+// effect, and they must not overtake it.
+//
+// Calls on different keys run at the same time, unless the order is strict.
+// Then a command also waits for all earlier commands on other keys.
+//
+// Threads: thread-compatible.
+#ifndef LISSOM_SRC_SERVER_CALL_ORDER_H_
+#define LISSOM_SRC_SERVER_CALL_ORDER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "src/cluster/node/key_access.h"
+#include "src/cluster/wire/message.h"
+#include "src/server/key_calls.h"
+#include "src/server/ring.h"
+
+namespace lissom::server {
+
+class CallOrder {
+ public:
+  struct Origin {
+    uint64_t command = 0;  // The client's command.
+    size_t index = 0;      // Among its calls.
+  };
+  struct Rules {
+    bool alone = false;  // KeyAccess::Mode::alone.
+    bool strict = false;
+  };
+  // It must not call this object.
+  using Deliver = absl::FunctionRef<void(const Origin&, CallResult&)>;
+
+  CallOrder(uint64_t stream, absl::Duration timeout)
+      : stream_(stream), timeout_(timeout) {}
+
+  // `reply_bytes` is the memory to set aside for the result. `may_merge`: the
+  // call is a request of one command, and no transaction.
+  void Add(const Origin& origin, cluster::Command&& command, size_t reply_bytes,
+           bool may_merge);
+  // Appends the calls that may be made now. Call it after Add and Take.
+  void Dispatch(const Rules& rules, std::vector<cluster::TaggedCall>* calls);
+  // Takes the result of such a call. Each added call is delivered once.
+  void Take(cluster::TaggedResult& result, Deliver deliver);
+
+  bool empty() const { return steps_.empty(); }
+  size_t bytes() const { return bytes_ + steps_.size() * sizeof(Step); }
+
+ private:
+  static constexpr uint64_t kNoCommand = ~uint64_t{0};
+
+  // One added call. Its number in steps_ is in the tag of the call that is
+  // made.
+  struct Step {
+    enum class State : uint8_t { kNew, kSentAlone, kInKeyQueue, kDone };
+
+    State state = State::kDone;
+    bool may_merge = false;
+    Origin origin = {};
+    size_t bytes = 0;
+    uint64_t key_hash = 0;
+    uint64_t next = 0;  // In the queue of its key.
+    cluster::Command command = {};
+  };
+  struct KeyQueue {
+    uint64_t first = 0;
+    uint64_t last = 0;
+    size_t size = 0;
+    size_t sent = 0;  // So many of its first steps are under way, as one call.
+  };
+
+  // Returns false if the step has to wait for other keys.
+  bool Enqueue(uint64_t number);
+  void Send(KeyQueue& queue, std::vector<cluster::TaggedCall>* calls);
+  void TakeOfKey(uint64_t key_hash, CallResult& result, Deliver deliver);
+  void TakeReplies(KeyQueue& queue, const cluster::Reply& reply,
+                   Deliver deliver);
+  void TakeFailure(KeyQueue& queue, const absl::Status& status,
+                   Deliver deliver);
+  Step& Dequeue(KeyQueue& queue);
+  void Finish(Step& step, CallResult result, Deliver deliver);
+
+  const uint64_t stream_;
+  const absl::Duration timeout_;
+  Ring<Step> steps_;
+  uint64_t first_new_ = 0;  // This step and all later ones are kNew.
+  size_t bytes_ = 0;        // Of the steps that are not done.
+  size_t sent_alone_ = 0;
+  bool strict_ = false;
+  // By the hash of the key. Keys with equal hashes wait for each other.
+  absl::flat_hash_map<uint64_t, KeyQueue> queues_;
+  std::vector<uint64_t> unsent_;  // The queues that have no call under way.
+  // The command that all queued steps belong to, if there is one.
+  uint64_t only_command_ = kNoCommand;
+};
+
+}  // namespace lissom::server
+
+#endif  // LISSOM_SRC_SERVER_CALL_ORDER_H_
