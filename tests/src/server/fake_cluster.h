@@ -1,16 +1,20 @@
 // FakeCluster answers calls from maps in memory. It can keep calls waiting.
 //
-// Its strong database has the rules of the cluster (cluster::Apply). In its
-// eventual one a context names the versions that it covers: "v1v3".
+// Its strong databases run the real requests. In its eventual one a context
+// names the versions that it covers: "v1v3".
 //
-// Threads: thread-safe.
+// TestConnection is a client of such a cluster, without sockets or threads.
 #ifndef LISSOM_TESTS_SRC_SERVER_FAKE_CLUSTER_H_
 #define LISSOM_TESTS_SRC_SERVER_FAKE_CLUSTER_H_
 
+#include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -21,15 +25,56 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "src/cluster/calls/command.h"
+#include "lissom/clock.h"
+#include "src/cluster/node/key_access.h"
 #include "src/cluster/wire/message.h"
+#include "src/commands/request.h"
+#include "src/net/resp/integer.h"
+#include "src/server/conversation.h"
 #include "util/mutex.h"
 
 namespace lissom::server {
 
-class FakeCluster {
+// Threads: thread-safe.
+class FakeCluster final : public cluster::KeyAccess {
  public:
-  using Done = std::function<void(absl::StatusOr<cluster::Reply>)>;
+  using Done = std::function<void(CallResult)>;
+
+  explicit FakeCluster(std::shared_ptr<Clock> clock = Clock::System())
+      : clock_(std::move(clock)) {}
+
+  // It begins as a cluster of several servers, at the second level.
+  void set_mode(Mode mode) {
+    MutexLock lock(mu_);
+    mode_ = mode;
+  }
+  Mode mode() const override {
+    MutexLock lock(mu_);
+    return mode_;
+  }
+
+  void CallAll(std::vector<cluster::TaggedCall> calls,
+               const std::shared_ptr<cluster::ResultSink>& sink) override {
+    for (cluster::TaggedCall& call : calls) {
+      Call(std::move(call.command), call.timeout,
+           [sink, tag = call.tag](CallResult reply) {
+             std::vector<cluster::TaggedResult> results;
+             results.push_back({.tag = tag, .reply = std::move(reply)});
+             sink->Take(std::move(results));
+           });
+    }
+  }
+
+  bool ReadAtOnce(cluster::Database database, std::string_view key,
+                  const cluster::KeyState::Context& context,
+                  absl::FunctionRef<void(cluster::KeyState&)> read) override {
+    MutexLock lock(mu_);
+    cluster::KeyState state(ViewOf(records_[{database, std::string(key)}]),
+                            context);
+    if (!mode_.alone || state.changed()) return false;
+    read(state);
+    return true;
+  }
 
   // As cluster::Node::Call. Answers at once, in this thread, unless calls wait.
   void Call(cluster::Command command, absl::Duration /*timeout*/, Done done) {
@@ -45,10 +90,10 @@ class FakeCluster {
     done(Apply(command));
   }
 
-  // From now on calls wait until AnswerWaiting.
-  void Hold() {
+  // From now on calls wait until AnswerWaiting, or no longer.
+  void Hold(bool holds = true) {
     MutexLock lock(mu_);
-    holds_ = true;
+    holds_ = holds;
   }
   // False: after 20 seconds there are still fewer calls that wait.
   bool AwaitWaiting(size_t count) {
@@ -71,41 +116,122 @@ class FakeCluster {
     }
   }
 
+  // The calls that wait, the oldest first.
+  std::vector<cluster::Command> waiting() {
+    MutexLock lock(mu_);
+    std::vector<cluster::Command> commands;
+    commands.reserve(waiting_.size());
+    for (const WaitingCall& call : waiting_) commands.push_back(call.command);
+    return commands;
+  }
+  // Answers one of them: with `result`, or else by running it.
+  void AnswerOne(size_t index, std::optional<CallResult> result = {}) {
+    WaitingCall call;
+    {
+      MutexLock lock(mu_);
+      call = std::move(waiting_.at(index));
+      waiting_.erase(waiting_.begin() + static_cast<std::ptrdiff_t>(index));
+    }
+    call.done(result.has_value() ? *std::move(result) : Apply(call.command));
+  }
+
   size_t calls() {
     MutexLock lock(mu_);
     return calls_;
   }
 
-  absl::StatusOr<cluster::Reply> Apply(const cluster::Command& command) {
+  CallResult Apply(const cluster::Command& command) {
     MutexLock lock(mu_);
-    if (command.database == cluster::Database::kStrong) {
-      return ApplyToValue(command);
-    }
+    if (cluster::IsStrong(command.database)) return ApplyToRecord(command);
     Versions& versions = versions_[command.key];
-    return command.kind == cluster::Command::Kind::kGet
-               ? Read(versions, command.all_versions)
-               : Replace(&versions, command);
+    return command.kind == Kind::kGet ? Read(versions, command.all_versions)
+                                      : Replace(&versions, command);
   }
 
  private:
+  using Kind = cluster::Command::Kind;
+  using Condition = cluster::Command::Condition;
   struct WaitingCall {
-    cluster::Command command;
-    Done done;
+    cluster::Command command = {};
+    Done done = nullptr;
   };
   using Versions = std::map<int, std::string>;  // By number: the newest last.
 
-  absl::StatusOr<cluster::Reply> ApplyToValue(const cluster::Command& command)
+  // The stamp of a record counts its writes.
+  CallResult ApplyToRecord(const cluster::Command& command)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    const auto found = values_.find(command.key);
-    cluster::Outcome outcome = cluster::Apply(
-        command,
-        found == values_.end() ? std::nullopt : std::optional(found->second));
-    if (outcome.writes && outcome.value.has_value()) {
-      values_[command.key] = *outcome.value;
-    } else if (outcome.writes) {
-      values_.erase(command.key);
+    cluster::StrongRecord& record = records_[{command.database, command.key}];
+    const auto now = static_cast<uint64_t>(absl::ToUnixMillis(clock_->Now()));
+    if (cluster::HasExpired(record.expiry_ms, now)) Store({}, &record);
+    if (!IsMet(command, record)) return cluster::Reply();
+    if (command.kind == Kind::kGet || command.kind == Kind::kFetch) {
+      const bool fetches = command.kind == Kind::kFetch;
+      return cluster::Reply{
+          .value = record.value,
+          .context = fetches ? TokenOf(record, command.watches) : "",
+          .type = record.type,
+          .expiry_ms = record.expiry_ms,
+          .time_ms = fetches ? now : 0};
     }
-    return outcome.reply;
+    cluster::KeyState key(ViewOf(record), {.now_ms = now, .seed = ++seed_});
+    CallResult reply = Change(command, key);
+    if (key.changed()) Store(std::move(key).ToRecord(), &record);
+    return reply;
+  }
+
+  static void Store(cluster::StrongRecord next, cluster::StrongRecord* record) {
+    next.stamp.count = record->stamp.count + 1;
+    *record = std::move(next);
+  }
+
+  static std::string TokenOf(const cluster::StrongRecord& record,
+                             bool watches) {
+    if (watches) return absl::StrCat("w", record.stamp.count);
+    return absl::StrCat(
+        record.value.has_value() ? "v" : "-", static_cast<int>(record.type),
+        " ", record.expiry_ms.value_or(0), " ", record.value.value_or(""));
+  }
+
+  static bool IsMet(const cluster::Command& command,
+                    const cluster::StrongRecord& record) {
+    switch (command.condition) {
+      case Condition::kNone:
+        return true;
+      case Condition::kIfAbsent:
+        return !record.value.has_value();
+      case Condition::kIfPresent:
+        return record.value.has_value();
+      case Condition::kIfEqual:
+        return record.value == command.expected;
+      default:
+        return command.expected ==
+               TokenOf(record, command.condition == Condition::kIfUntouched);
+    }
+  }
+
+  static CallResult Change(const cluster::Command& command,
+                           cluster::KeyState& key) {
+    cluster::Reply reply = {.number = 1};
+    if (command.kind == Kind::kSet) {
+      key.Overwrite(command.type, command.value);
+      key.SetExpiry(command.expiry_ms);
+    } else if (command.kind == Kind::kDelete) {
+      if (command.condition == Condition::kNone) reply.number = key.exists();
+      key.Delete();
+    } else if (command.kind == Kind::kIncrement) {
+      const std::optional<int64_t> number =
+          resp::ParseInteger(key.exists() ? key.bytes() : "0");
+      if (!number.has_value()) {
+        return absl::FailedPreconditionError(
+            "value is not an integer or out of range");
+      }
+      reply.number = *number + 1;
+      key.Update(cluster::ValueType::kString, absl::StrCat(reply.number));
+    } else {
+      reply = {.value = ""};
+      commands::RunRequest(command.value, key, &*reply.value);
+    }
+    return reply;
   }
 
   static cluster::Reply Read(const Versions& versions, bool all) {
@@ -141,14 +267,135 @@ class FakeCluster {
                           .context = absl::StrCat(seen, "v", own)};
   }
 
-  Mutex mu_;
+  const std::shared_ptr<Clock> clock_;
+  mutable Mutex mu_;
   CondVar changed_;
-  std::map<std::string, std::string> values_ ABSL_GUARDED_BY(mu_);
+  Mode mode_ ABSL_GUARDED_BY(mu_) = {.has_second_level = true};
+  std::map<std::pair<cluster::Database, std::string>, cluster::StrongRecord>
+      records_ ABSL_GUARDED_BY(mu_);
+  uint64_t seed_ ABSL_GUARDED_BY(mu_) = 0;
   std::map<std::string, Versions> versions_ ABSL_GUARDED_BY(mu_);
   int last_version_ ABSL_GUARDED_BY(mu_) = 0;
   std::vector<WaitingCall> waiting_ ABSL_GUARDED_BY(mu_);
   size_t calls_ ABSL_GUARDED_BY(mu_) = 0;
   bool holds_ ABSL_GUARDED_BY(mu_) = false;
+};
+
+// What a ClientPort has, but for the sockets. Threads: thread-compatible.
+class FakeServer {
+ public:
+  // It sets `has_second_level` and `compute`, and `call` if that is null.
+  explicit FakeServer(ServerFacts facts)
+      : cluster_(facts.clock), commands_(Completed(std::move(facts))) {}
+
+  FakeCluster& cluster() { return cluster_; }
+  Commands& commands() { return commands_; }
+  Conversation::Deps& deps() { return deps_; }
+
+  // Makes the calls, runs the tasks, and returns the results for `stream`.
+  std::vector<cluster::TaggedResult> Work(uint64_t stream) {
+    cluster_.CallAll(std::exchange(deps_.calls, {}), results_);
+    for (; !tasks_.empty(); tasks_.pop_front()) tasks_.front()();
+    return std::exchange(results_->by_stream[stream], {});
+  }
+
+ private:
+  struct Results final : cluster::ResultSink {
+    void Take(std::vector<cluster::TaggedResult> results) override {
+      for (cluster::TaggedResult& result : results) {
+        by_stream[result.tag.stream].push_back(std::move(result));
+      }
+    }
+    std::map<uint64_t, std::vector<cluster::TaggedResult>> by_stream;
+  };
+
+  ServerFacts Completed(ServerFacts facts) {
+    facts.has_second_level = [this] {
+      return cluster_.mode().has_second_level;
+    };
+    facts.compute = [this](std::function<void()> task) {
+      tasks_.push_back(std::move(task));
+    };
+    if (facts.call != nullptr) return facts;
+    facts.call = [this](cluster::Command command, absl::Duration timeout,
+                        FakeCluster::Done done) {
+      cluster_.Call(std::move(command), timeout, std::move(done));
+    };
+    return facts;
+  }
+
+  FakeCluster cluster_;
+  Commands commands_;
+  const std::shared_ptr<Results> results_ = std::make_shared<Results>();
+  std::deque<std::function<void()>> tasks_;
+  Conversation::Deps deps_ = {
+      .commands = commands_, .keys = cluster_, .sink = results_};
+};
+
+// Threads: thread-compatible, together with its server.
+class TestConnection {
+ public:
+  explicit TestConnection(ServerFacts facts = {})
+      : TestConnection(std::make_shared<FakeServer>(std::move(facts))) {}
+  explicit TestConnection(std::shared_ptr<FakeServer> server)
+      : server_(std::move(server)),
+        session_(server_->commands().sessions().Open(
+            "127.0.0.1:5", "127.0.0.1:7101",
+            server_->commands().facts().clock->Monotonic())),
+        conversation_(server_->deps(), session_) {}
+  ~TestConnection() { server_->commands().sessions().Close(session_.id); }
+
+  const std::shared_ptr<FakeServer>& server() const { return server_; }
+  FakeCluster& cluster() { return server_->cluster(); }
+  Session& session() { return session_; }
+  Conversation& conversation() { return conversation_; }
+
+  // These send one command, and return all replies that are ready then.
+  std::string Ask(const std::vector<std::string>& arguments) {
+    std::string bytes;
+    resp::Writer writer(&bytes);
+    writer.Array(arguments.size());
+    for (const std::string& argument : arguments) writer.String(argument);
+    Say(bytes);
+    return Hear();
+  }
+  std::string AskLine(const std::string& line) {
+    Say(line + "\r\n");
+    return Hear();
+  }
+
+  // Does all that is possible without sending a reply. Returns how many bytes
+  // have not been read yet.
+  size_t Say(std::string_view bytes) {
+    unread_ += bytes;
+    for (bool has_moved = true; has_moved;) {
+      std::string_view rest = unread_;
+      conversation_.Read(&rest);
+      has_moved = rest.size() < unread_.size();
+      unread_.erase(0, unread_.size() - rest.size());
+      for (cluster::TaggedResult& result : server_->Work(session_.id)) {
+        conversation_.Finish(std::move(result));
+        has_moved = true;
+      }
+    }
+    return unread_.size();
+  }
+  std::string Hear() {
+    std::string heard;
+    while (true) {
+      Say("");
+      const std::string piece = conversation_.TakeOutput();
+      conversation_.Sent();
+      if (piece.empty()) return heard;
+      heard += piece;
+    }
+  }
+
+ private:
+  const std::shared_ptr<FakeServer> server_;
+  Session& session_;
+  Conversation conversation_;
+  std::string unread_;
 };
 
 }  // namespace lissom::server
