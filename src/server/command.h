@@ -107,7 +107,7 @@ class CommandQueue {
   virtual void Refused(Session& session, Answer& answer) = 0;
 };
 
-// Sorted by name. A subcommand follows its command.
+// Sorted by name.
 std::span<const CommandInfo> AllCommands();
 
 // `name` is in lower case. Returns null if there is no such command.
@@ -133,8 +133,9 @@ std::string TypedName(const CommandInfo& command);
 std::string WrongDatabaseError(std::string_view what,
                                cluster::Database database, int eventual_db = 1);
 
-// The same for what needs the second feature level.
-std::string SecondLevelError(std::string_view what);
+// The same for what needs the second feature level. A server that is not
+// ready may not know the level yet, and says TRYAGAIN.
+std::string SecondLevelError(std::string_view what, bool is_ready = true);
 
 }  // namespace lissom::server
 

@@ -85,15 +85,9 @@ class CommandTable {
         AddParent(command.name, group.name);
       }
     }
-    // A subcommand comes before a longer name that begins with its command's.
-    const auto is_before = [](char a, char b) {
-      return (a == '|' ? '\0' : a) < (b == '|' ? '\0' : b);
-    };
     std::sort(rows_.begin(), rows_.end(),
-              [&](const CommandInfo& a, const CommandInfo& b) {
-                return std::lexicographical_compare(
-                    a.name.begin(), a.name.end(), b.name.begin(), b.name.end(),
-                    is_before);
+              [](const CommandInfo& a, const CommandInfo& b) {
+                return a.name < b.name;
               });
     for (CommandInfo& row : rows_) {
       SetRights(row);

@@ -129,7 +129,10 @@ std::string WrongDatabaseError(std::string_view what,
       ". DB 0 has one version of each key and always uses majorities");
 }
 
-std::string SecondLevelError(std::string_view what) {
+std::string SecondLevelError(std::string_view what, bool is_ready) {
+  if (!is_ready) {
+    return "TRYAGAIN nothing was written: this server is not ready yet";
+  }
   return absl::StrCat("ERR ", ToAbsl(what),
                       " needs feature level 2, which the cluster gets when all "
                       "servers are upgraded and none has --keep-level");

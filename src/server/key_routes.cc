@@ -153,7 +153,7 @@ std::string RefusalOfKeys(const Invocation& call, const commands::Keys& keys) {
       call.server.has_second_level()) {
     return "";
   }
-  return SecondLevelError("this database");
+  return SecondLevelError("this database", call.server.ready());
 }
 
 std::string SeveralKeysError(const CommandInfo& command) {

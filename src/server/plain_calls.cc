@@ -125,8 +125,9 @@ std::string RefusalOfPlainCall(const PlainCall& plain, const Invocation& call) {
       (!plain.call.expiry_ms.has_value() || call.server.has_second_level())) {
     return "";
   }
-  return SecondLevelError(is_set ? "SET with GET or an expiry"
-                                 : TypedName(call.info));
+  return SecondLevelError(
+      is_set ? "SET with GET or an expiry" : TypedName(call.info),
+      call.server.ready());
 }
 
 void WritePlainReply(PlainCall::Form form, const cluster::Reply& reply,

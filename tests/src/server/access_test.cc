@@ -9,6 +9,7 @@
 #include "gtest/gtest.h"
 #include "src/server/commands.h"
 #include "src/server/conversation.h"
+#include "tests/src/server/fake_cluster.h"
 #include "tests/support/temporary_directory.h"
 
 namespace lissom::server::access_test {
@@ -30,14 +31,7 @@ class AccessTest : public testing::Test {
     return facts;
   }
 
-  std::string Ask(const std::string& line) {
-    const std::string bytes = line + "\r\n";
-    std::string_view input = bytes;
-    conversation_.Read(&input);
-    std::string output = conversation_.TakeOutput();
-    conversation_.Sent();
-    return output;
-  }
+  std::string Ask(const std::string& line) { return client_.AskLine(line); }
 
   std::set<std::string_view> Allowed() const {
     std::set<std::string_view> allowed;
@@ -50,9 +44,10 @@ class AccessTest : public testing::Test {
   }
 
   const TemporaryDirectory files_{"access_test"};
-  Commands commands_{Facts()};
-  Session& session_ = commands_.sessions().Open("a:1", "b:2", {});
-  Conversation conversation_{commands_, session_, nullptr, nullptr};
+  TestConnection client_{Facts()};
+  Commands& commands_ = client_.server()->commands();
+  Session& session_ = client_.session();
+  Conversation& conversation_ = client_.conversation();
 };
 
 TEST_F(AccessTest, AStrangerCanOnlyAuthenticateOrLeave) {
@@ -79,18 +74,30 @@ TEST_F(AccessTest, EachCommandNeedsItsRight) {
                                                "lissom|owners", "lissom|status",
                                                "lissom|wait"};
   for (const CommandInfo& command : AllCommands()) {
-    const bool is_guarded =
-        command.first_key != 0 || command.name.starts_with("lissom|");
+    if (command.has_subcommands) continue;
+    const bool is_guarded = command.first_key != 0 ||
+                            command.on_keys != nullptr ||
+                            command.name.starts_with("lissom|");
+    const bool has_right =
+        command.HasFlag("admin") || command.HasFlag("write") ||
+        command.HasFlag("readonly") || command.right == Right::kScript;
     EXPECT_EQ(rights[command.name].size() == 1,
-              (is_guarded && !harmless.contains(command.name)) ||
-                  command.name == "client|list" ||
-                  command.name == "config|get" || command.name == "debug|link")
+              (is_guarded && !harmless.contains(command.name)) || has_right)
         << command.name;
+  }
+  for (const char* const name : {"client|list", "config|get", "debug|link"}) {
+    EXPECT_EQ(rights[name], "a") << name;
   }
   EXPECT_EQ(rights["get"], "r");
   EXPECT_EQ(rights["lissom|get"], "r");
   EXPECT_EQ(rights["del"], "w");
   EXPECT_EQ(rights["lissom|replace"], "a");
+}
+
+TEST_F(AccessTest, CommandsOnOneKeyAreCheckedToo) {
+  EXPECT_THAT(Ask("GET a"), StartsWith("-NOAUTH"));
+  EXPECT_THAT(Ask("AUTH read read\r\nGET a\r\nSET a 1"),
+              StartsWith("+OK\r\n$-1\r\n-NOPERM"));
 }
 
 TEST_F(AccessTest, AUserWhoWasRemovedIsAStrangerAgain) {

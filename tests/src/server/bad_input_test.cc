@@ -65,6 +65,7 @@ class Lissomd {
       : number_(number),
         options_(std::move(options)),
         directory_(AddressOf(ServerPortOf(number))) {
+    options_.emplace_back("--client-buffer=4MiB");
     options_.push_back("--dir=" + directory_.options.directory);
     options_.push_back("--listen=" + AddressOf(ClientPortOf(number)));
   }
@@ -374,8 +375,8 @@ TEST_F(BadInput, GetsAnErrorAndChangesNothing) {
        [&] {
          return Ask(1, {"select 1", "lissom level r local_one"});
        }},
-      {"an option of SET that is not built", "not built yet",
-       [&] { return Ask(1, {"set otter crab ex 10"}); }},
+      {"an expiry that is not positive", "invalid expire time",
+       [&] { return Ask(1, {"set otter crab ex 0"}); }},
 
       // --- Contexts ----------------------------------------------------------
       {"a context of another key", "context is damaged",

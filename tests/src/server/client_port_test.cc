@@ -12,17 +12,16 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/src/net/links/recording_receiver.h"
 #include "tests/src/server/fake_cluster.h"
 #include "tests/src/server/test_client.h"
 #include "tests/support/allocated_bytes.h"
 #include "tests/support/test_env.h"
-#include "util/manual_clock.h"
 #include "util/random.h"
 
 namespace lissom::server::client_port_test {
 namespace {
 
-using testing::ElementsAre;
 using testing::HasSubstr;
 
 class ClientPortTest : public testing::Test {
@@ -30,9 +29,7 @@ class ClientPortTest : public testing::Test {
   ClientPortTest() {
     options_.facts.address = OwnAddress();
     options_.log = std::make_shared<NullLogger>();
-    options_.call = [this](auto command, auto timeout, auto done) {
-      cluster_.Call(std::move(command), timeout, std::move(done));
-    };
+    options_.keys = &cluster_;
   }
 
   void Open() {
@@ -87,30 +84,7 @@ TEST_F(ClientPortTest, TheSecondOfTwoServersCannotServe) {
   EXPECT_TRUE(absl::IsUnavailable(taken)) << taken;
 }
 
-// A client waits for its second answer as long as for its first one.
-TEST_F(ClientPortTest, ACallThatWaitsForAnEarlierOneLosesTimeout) {
-  const auto clock = std::make_shared<ManualClock>();
-  std::vector<absl::Duration> timeouts;
-  options_.facts.clock = clock;
-  options_.call = [&](auto command, auto timeout, auto done) {
-    timeouts.push_back(timeout);
-    cluster_.Call(std::move(command), timeout, std::move(done));
-  };
-  Open();
-  cluster_.Hold();
-  const auto client = Connect();
-  client->Send("incr a\r\nincr a\r\nincr b\r\n");
-  ASSERT_TRUE(cluster_.AwaitWaiting(2));  // The second one is queued by now.
-  clock->Advance(absl::Milliseconds(1500));
-  cluster_.AnswerWaiting();
-  ASSERT_TRUE(cluster_.AwaitWaiting(1));
-  cluster_.AnswerWaiting();
-  EXPECT_EQ(client->Read(12), ":1\r\n:2\r\n:1\r\n");
-  EXPECT_THAT(timeouts, ElementsAre(absl::Seconds(2), absl::Seconds(2),
-                                    absl::Milliseconds(500)));
-}
-
-// Each half of the calls is answered by another thread, the last one first.
+// The calls are answered by another thread, the last one first.
 TEST_F(ClientPortTest, AnswersAPipelineInOrder) {
   Open();
   cluster_.Hold();
@@ -122,11 +96,17 @@ TEST_F(ClientPortTest, AnswersAPipelineInOrder) {
     absl::StrAppend(&expected, "+OK\r\n:", i + 1, "\r\n");
   }
   client->Send(input);
-  for (int half = 0; half < 2; ++half) {
-    ASSERT_TRUE(cluster_.AwaitWaiting(50));
-    cluster_.AnswerWaiting();
-  }
+  ASSERT_TRUE(cluster_.AwaitWaiting(50));
+  cluster_.Hold(false);
+  cluster_.AnswerWaiting();
   EXPECT_EQ(client->Read(expected.size()), expected);
+}
+
+TEST_F(ClientPortTest, ReadsSeveralKeysInAnotherThread) {
+  Open();
+  const auto client = Connect();
+  client->Send("sadd a 1 2\r\nsadd b 2 3\r\nsinter a b\r\nping\r\n");
+  EXPECT_EQ(client->ReadTo("PONG"), ":2\r\n:2\r\n*1\r\n$1\r\n2\r\n+PONG");
 }
 
 TEST_F(ClientPortTest, ServesOthersWhileAReplyIsLate) {
@@ -197,7 +177,23 @@ TEST_F(ClientPortTest, RefusesClientsBeyondTheLimit) {
   }
 }
 
-TEST_F(ClientPortTest, StopsReadingFromAClientThatDoesNotReadItsAnswers) {
+// The kernel's buffers take less than this pipeline, in both directions.
+TEST_F(ClientPortTest, ServesAClientThatSendsAllBeforeItReads) {
+  Open();
+  const auto client = Connect();
+  const std::string bulk =
+      absl::StrCat("$100000\r\n", std::string(100'000, 'x'), "\r\n");
+  const std::string pair =
+      absl::StrCat("*3\r\n$3\r\nSET\r\n$1\r\na\r\n", bulk, "GET a\r\n");
+  for (int i = 0; i < 300; ++i) client->Send(pair);
+  for (int i = 0; i < 300; ++i) {
+    ASSERT_TRUE(client->Read(5 + bulk.size()) == "+OK\r\n" + bulk) << i;
+  }
+}
+
+TEST_F(ClientPortTest, StopsReadingFromAClientWhoseBufferIsFull) {
+  options_.facts.client_buffer = size_t{1} << 20;
+  options_.stall_timeout = absl::Hours(1);
   Open();
   const auto client = Connect();
   const std::string text(50'000, 'x');
@@ -213,6 +209,35 @@ TEST_F(ClientPortTest, StopsReadingFromAClientThatDoesNotReadItsAnswers) {
   for (size_t i = 0; i < sent / echo.size(); ++i) {
     ASSERT_TRUE(client->Read(answer.size()) == answer) << i;
   }
+}
+
+TEST_F(ClientPortTest, ClosesAClientWhoseBufferStaysFull) {
+  const auto log = std::make_shared<links::RecordingLogger>();
+  options_.log = log;
+  options_.facts.client_buffer = size_t{1} << 20;
+  options_.stall_timeout = absl::Milliseconds(20);
+  Open();
+  const auto client = Connect();
+  client->Send("setrange a 1000000 x\r\n");
+  for (int i = 0; i < 100; ++i) client->Send("get a\r\n");
+  log->Await("exceed --client-buffer");
+  EXPECT_LT(client->ReadToTheEnd().size(), size_t{100'000'000});
+}
+
+// The server's first answer resets the connection.
+TEST_F(ClientPortTest, RunsWhatHasArrivedFromAClientThatHasGone) {
+  Open();
+  cluster_.Hold();
+  {
+    const auto client = Connect();
+    std::string input;
+    for (int i = 0; i < 500; ++i) input += "incr k\r\nget k\r\n";
+    client->Send(input);
+  }
+  ASSERT_TRUE(cluster_.AwaitWaiting(1));
+  cluster_.Hold(false);
+  cluster_.AnswerWaiting();
+  EXPECT_EQ(AskUntil(*Connect(), "incrby k 0", ":500"), ":500\r\n");
 }
 
 TEST_F(ClientPortTest, AnswersAClientThatHasEndedSending) {

@@ -72,9 +72,7 @@ class ClientStreamTest : public testing::Test {
     options_.log = log_;
     options_.tls = tls_;
     options_.tls_timeout = absl::Minutes(5);
-    options_.call = [this](auto command, auto timeout, auto done) {
-      cluster_.Call(std::move(command), timeout, std::move(done));
-    };
+    options_.keys = &cluster_;
   }
 
   uint16_t Open() {

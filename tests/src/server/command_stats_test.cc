@@ -5,11 +5,14 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/str_join.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "src/server/conversation.h"
 #include "src/server/server_metrics.h"
+#include "tests/src/server/fake_cluster.h"
 #include "util/manual_clock.h"
 
 namespace lissom::server::command_stats_test {
@@ -17,11 +20,21 @@ namespace {
 
 using ::testing::HasSubstr;
 
+struct SlowRecorder final : SlowCommands {
+  void Add(const Session& /*session*/, std::vector<std::string> arguments,
+           absl::Duration time) override {
+    lines.push_back(absl::StrCat(absl::FormatDuration(time), " ",
+                                 absl::StrJoin(arguments, " ")));
+  }
+  std::vector<std::string> lines;
+};
+
 class CommandStatsTest : public testing::Test {
  protected:
   ServerFacts Facts() const {
     ServerFacts facts;
     facts.clock = clock_;
+    facts.slow_commands = slow_;
     facts.max_memory = uint64_t{3} << 29;
     facts.resident_bytes = [] { return uint64_t{512}; };
     facts.engine = [] {
@@ -35,34 +48,24 @@ class CommandStatsTest : public testing::Test {
     };
     return facts;
   }
-  std::string Ask(const std::string& line) {
-    const std::string bytes = line + "\r\n";
-    std::string_view input = bytes;
-    conversation_.Read(&input);
-    std::string output = conversation_.TakeOutput();
-    conversation_.Sent();
-    return output;
-  }
+  std::string Ask(const std::string& line) { return client_.AskLine(line); }
   void Call(const std::string& line, absl::Duration time,
             absl::StatusOr<cluster::Reply> reply) {
+    client_.cluster().Hold();
     Ask(line);
     clock_->Advance(time);
-    conversation_.Finish(call_, std::move(reply));
+    client_.cluster().AnswerOne(0, std::move(reply));
+    client_.Hear();
   }
 
   const std::shared_ptr<ManualClock> clock_ = std::make_shared<ManualClock>();
-  Commands commands_{Facts()};
-  Conversation::CallId call_;
-  Conversation conversation_{
-      commands_, commands_.sessions().Open("a:1", "b:1", absl::ZeroDuration()),
-      [this](const Conversation::CallId& id, const cluster::Command&) {
-        call_ = id;
-      },
-      nullptr};
+  const std::shared_ptr<SlowRecorder> slow_ = std::make_shared<SlowRecorder>();
+  TestConnection client_{Facts()};
+  Commands& commands_ = client_.server()->commands();
 };
 
 TEST_F(CommandStatsTest, CountsCallsErrorsAndTimes) {
-  Call("GET a", absl::Milliseconds(1), cluster::Reply());
+  Call("GET a", absl::Milliseconds(1), cluster::Reply{.value = "$-1\r\n"});
   Call("GET a", absl::Seconds(3), absl::UnavailableError("no majority"));
   Ask("GET");
   Ask("SWIM");
@@ -91,6 +94,23 @@ TEST_F(CommandStatsTest, CountsCallsErrorsAndTimes) {
         "lissom_command_seconds_sum 3.001000"}) {
     EXPECT_THAT(text.text(), HasSubstr("\n" + line + "\n"));
   }
+}
+
+TEST_F(CommandStatsTest, ReportsSlowCommandsWithShortenedArguments) {
+  const cluster::Reply ok = {.value = "+OK\r\n"};
+  Call("SET a 1", absl::Milliseconds(9), ok);
+  Call("SET a " + std::string(130, 'v'), absl::Milliseconds(10), ok);
+  slow_->set_threshold(absl::ZeroDuration());
+  client_.cluster().set_mode({.has_second_level = true, .alone = true});
+  Ask("GET a\r\nAUTH secret");
+  std::string many;
+  for (int i = 0; i < 30; ++i) many += " x";
+  Ask("HMGET" + many + " y y y");
+  EXPECT_THAT(
+      slow_->lines,
+      testing::ElementsAre(
+          "10ms SET a " + std::string(128, 'v') + "... (2 more bytes)",
+          "0 GET a", "0 AUTH", "0 HMGET" + many + " ... (3 more arguments)"));
 }
 
 TEST_F(CommandStatsTest, InfoShowsMemoryAndDisk) {

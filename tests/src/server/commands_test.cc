@@ -98,22 +98,11 @@ class CommandsTest : public testing::Test {
   Session* session_ = nullptr;
 };
 
-TEST_F(CommandsTest, OptionsOfSetThatAreNotBuiltAreRefusedByName) {
-  for (const std::string option : {"EX", "PX", "EXAT", "PXAT"}) {
-    EXPECT_EQ(Ask(absl::StrCat("set a 1 ", option, " 10")),
-              absl::StrCat("-ERR SET with ", option, " is not built yet\r\n"));
-  }
-  EXPECT_EQ(Ask("set a 1 nx get"), "-ERR SET with GET is not built yet\r\n");
-  EXPECT_EQ(Ask("set a 1 keepttl"),
-            "-ERR SET with KEEPTTL is not built yet\r\n");
-}
-
 TEST_F(CommandsTest, SelectDecidesWhereCommandsGo) {
   facts_.clock = std::make_shared<ManualClock>(absl::FromUnixMillis(1234));
-  EXPECT_EQ(Run("get a").calls->Next(),
-            (cluster::Command{.key = "a", .value = {}}));
+  EXPECT_EQ(Run("get a").calls->Make(0).database, cluster::Database::kStrong);
   EXPECT_EQ(Ask("select 1"), "+OK\r\n");
-  EXPECT_EQ(Run("get a").calls->Next(),
+  EXPECT_EQ(Run("get a").calls->Make(0),
             (cluster::Command{.key = "a",
                               .value = {},
                               .database = cluster::Database::kEventual,
@@ -134,13 +123,13 @@ TEST_F(CommandsTest, LissomLevelHoldsForTheEventualDatabase) {
   EXPECT_EQ(Ask("lissom level"),
             "*5\r\n$1\r\nR\r\n$1\r\n1\r\n$1\r\nW\r\n$3\r\nALL\r\n"
             "$6\r\nSTRICT\r\n");
-  EXPECT_EQ(Run("set a 1").calls->Next().level,
+  EXPECT_EQ(Run("set a 1").calls->Make(0).level,
             (Level{.read = 1, .write = Level::kAll, .strict = true}));
   Ask("select 0");
-  EXPECT_EQ(Run("set a 1").calls->Next().level, Level());
+  EXPECT_EQ(Run("set a 1").calls->Make(0).level, Level());
   Ask("select 1");
   EXPECT_EQ(Ask("lissom level r 3"), "+OK\r\n");
-  EXPECT_EQ(Run("lissom get a").calls->Next().level, (Level{.read = 3}));
+  EXPECT_EQ(Run("lissom get a").calls->Make(0).level, (Level{.read = 3}));
   Ask("reset");
   Ask("select 1");
   EXPECT_EQ(Ask("lissom level"), quorums);
@@ -166,12 +155,25 @@ TEST_F(CommandsTest, SaysWhatIsWrong) {
   const std::string time =
       "the time is a number of milliseconds from 0 to 3600000";
   const std::vector<Row> rows = {
-      {1, "select 2", "DB index is out of range"},
+      {1, "select 16", "DB index is out of range"},
       {1, "incr a", "INCR" + strong},
       {1, "incr", "wrong number of arguments for 'incr' command"},
       {1, "setnx a 1", "SETNX" + strong},
       {1, "set a 1 nx", "SET with NX or XX" + strong},
       {1, "set a 1 xx", "SET with NX or XX" + strong},
+      {1, "set a 1 get", "SET with GET or KEEPTTL" + strong},
+      {1, "hset a f 1", "HSET" + strong},
+      {1, "set a 1 nx xx", "syntax error"},
+      {0, "mset a 1 b", "wrong number of arguments for 'mset' command"},
+      {0, "blpop a 0",
+       "BLPOP is not supported: lissom has no blocking pops; use the form "
+       "without the B"},
+      {0, "Subscribe a", "SUBSCRIBE is not supported: lissom has no pub/sub"},
+      {0, "xadd a * f 1", "XADD is not supported: lissom has no streams"},
+      {0, "rename a b",
+       "RENAME cannot write with several keys, because lissom is atomic for "
+       "one key only. Send one command for each key, or keep the data under "
+       "one key, for example in a hash"},
       {0, "lissom get a", "LISSOM GET" + eventual},
       {0, "lissom set a 1", "LISSOM SET" + eventual},
       {0, "lissom del a", "LISSOM DEL" + eventual},
@@ -208,7 +210,7 @@ TEST_F(CommandsTest, SaysWhatIsWrong) {
     EXPECT_EQ(Ask(absl::StrCat("select ", row.database)), "+OK\r\n");
     const Answer answer = Run(row.line);
     EXPECT_EQ(answer.reply, absl::StrCat("-ERR ", row.error, "\r\n"));
-    EXPECT_FALSE(answer.calls.has_value());
+    EXPECT_EQ(answer.calls, nullptr);
     EXPECT_EQ(answer.late, nullptr);
   }
 }
@@ -252,8 +254,9 @@ TEST_F(CommandsTest, ConfigGetFindsSettingsByPattern) {
   EXPECT_EQ(Ask("config get MAXMEMORY*"),
             "*4\r\n$9\r\nmaxmemory\r\n$1\r\n0\r\n$16\r\nmaxmemory-policy\r\n"
             "$10\r\nnoeviction\r\n");
-  EXPECT_EQ(Ask("config get port databases port"),
-            "*4\r\n$9\r\ndatabases\r\n$1\r\n2\r\n$4\r\nport\r\n$4\r\n7101\r\n");
+  EXPECT_EQ(
+      Ask("config get port databases port"),
+      "*4\r\n$9\r\ndatabases\r\n$2\r\n16\r\n$4\r\nport\r\n$4\r\n7101\r\n");
 }
 
 TEST_F(CommandsTest, InfoHasSections) {
@@ -292,7 +295,7 @@ TEST_F(CommandsTest, CommandDescribesCommands) {
   EXPECT_THAT(Ask("command"), StartsWith("*" + count));
   EXPECT_THAT(Ask("command info"), StartsWith("*" + count));
   EXPECT_THAT(Ask("command list"),
-              StartsWith("*" + count + "$4\r\nauth\r\n$6\r\nclient\r\n"));
+              StartsWith("*" + count + "$6\r\nappend\r\n$4\r\nauth\r\n"));
   EXPECT_THAT(Ask("config help"), HasSubstr("\r\n+GET pattern [pattern ...]"));
   EXPECT_THAT(Ask("lissom help"),
               HasSubstr("\r\n+    Answer: [\"context\", text, \"versions\", "));
@@ -406,7 +409,9 @@ TEST(CommandTable, IsSortedAndComplete) {
     EXPECT_EQ(command.has_subcommands, !SubcommandsOf(command.name).empty())
         << command.name;
     // Without a function there must be a subcommand.
-    EXPECT_TRUE(command.run != nullptr || command.arity == -2) << command.name;
+    EXPECT_TRUE(command.run != nullptr || command.on_keys != nullptr ||
+                command.arity == -2)
+        << command.name;
   }
 }
 

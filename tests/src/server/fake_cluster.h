@@ -26,10 +26,10 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "lissom/clock.h"
+#include "src/cluster/calls/command.h"
 #include "src/cluster/node/key_access.h"
 #include "src/cluster/wire/message.h"
 #include "src/commands/request.h"
-#include "src/net/resp/integer.h"
 #include "src/server/conversation.h"
 #include "util/mutex.h"
 
@@ -163,7 +163,11 @@ class FakeCluster final : public cluster::KeyAccess {
     cluster::StrongRecord& record = records_[{command.database, command.key}];
     const auto now = static_cast<uint64_t>(absl::ToUnixMillis(clock_->Now()));
     if (cluster::HasExpired(record.expiry_ms, now)) Store({}, &record);
-    if (!IsMet(command, record)) return cluster::Reply();
+    const bool watches = command.condition == Condition::kIfUntouched;
+    if (cluster::HasToken(command) &&
+        command.expected != TokenOf(record, watches)) {
+      return cluster::Reply();
+    }
     if (command.kind == Kind::kGet || command.kind == Kind::kFetch) {
       const bool fetches = command.kind == Kind::kFetch;
       return cluster::Reply{
@@ -174,7 +178,7 @@ class FakeCluster final : public cluster::KeyAccess {
           .time_ms = fetches ? now : 0};
     }
     cluster::KeyState key(ViewOf(record), {.now_ms = now, .seed = ++seed_});
-    CallResult reply = Change(command, key);
+    CallResult reply = cluster::Apply(command, key, commands::RunRequest);
     if (key.changed()) Store(std::move(key).ToRecord(), &record);
     return reply;
   }
@@ -190,48 +194,6 @@ class FakeCluster final : public cluster::KeyAccess {
     return absl::StrCat(
         record.value.has_value() ? "v" : "-", static_cast<int>(record.type),
         " ", record.expiry_ms.value_or(0), " ", record.value.value_or(""));
-  }
-
-  static bool IsMet(const cluster::Command& command,
-                    const cluster::StrongRecord& record) {
-    switch (command.condition) {
-      case Condition::kNone:
-        return true;
-      case Condition::kIfAbsent:
-        return !record.value.has_value();
-      case Condition::kIfPresent:
-        return record.value.has_value();
-      case Condition::kIfEqual:
-        return record.value == command.expected;
-      default:
-        return command.expected ==
-               TokenOf(record, command.condition == Condition::kIfUntouched);
-    }
-  }
-
-  static CallResult Change(const cluster::Command& command,
-                           cluster::KeyState& key) {
-    cluster::Reply reply = {.number = 1};
-    if (command.kind == Kind::kSet) {
-      key.Overwrite(command.type, command.value);
-      key.SetExpiry(command.expiry_ms);
-    } else if (command.kind == Kind::kDelete) {
-      if (command.condition == Condition::kNone) reply.number = key.exists();
-      key.Delete();
-    } else if (command.kind == Kind::kIncrement) {
-      const std::optional<int64_t> number =
-          resp::ParseInteger(key.exists() ? key.bytes() : "0");
-      if (!number.has_value()) {
-        return absl::FailedPreconditionError(
-            "value is not an integer or out of range");
-      }
-      reply.number = *number + 1;
-      key.Update(cluster::ValueType::kString, absl::StrCat(reply.number));
-    } else {
-      reply = {.value = ""};
-      commands::RunRequest(command.value, key, &*reply.value);
-    }
-    return reply;
   }
 
   static cluster::Reply Read(const Versions& versions, bool all) {

@@ -60,6 +60,25 @@ TEST(LissomdOptions, EachOptionHasItsEffect) {
   EXPECT_TRUE(options.member.trusted_network);
 }
 
+TEST(LissomdOptions, OptionsForClientsHaveTheirEffects) {
+  const LissomdOptions options =
+      ParseCommandLine({"--dir=D", "--client-buffer=8MiB", "--order=connection",
+                        "--split-transactions", "--redirect",
+                        "--eventual-db=15"})
+          .value()
+          .options;
+  EXPECT_EQ(options.client_buffer, size_t{8} << 20);
+  EXPECT_EQ(options.eventual_db, 15);
+  EXPECT_TRUE(options.order_by_connection && options.split_transactions &&
+              options.redirect);
+  for (const std::string wrong : {"--client-buffer=1", "--order=all",
+                                  "--eventual-db=0", "--eventual-db=16"}) {
+    EXPECT_THAT(
+        std::string(ParseCommandLine({"--dir=D", wrong}).status().message()),
+        StartsWith(wrong.substr(0, wrong.find('=')) + ": "));
+  }
+}
+
 TEST(LissomdOptions, AServerCanJoinACluster) {
   const absl::StatusOr<CommandLine> line =
       ParseCommandLine({"--dir=D", "--join", "127.0.0.2:7001", "--rejoin=3",

@@ -14,7 +14,7 @@ trap '[[ -z $server ]] || kill "$server"; wait; rm -r "$directory"' EXIT
 # The same program is a server if it has that name.
 ln -s /usr/bin/redis-check-rdb "$directory/redis-server"
 address=127.$((16 + ($$ >> 14) % 200)).$((($$ >> 7) & 127)).$((1 + ($$ & 127)))
-"$directory/redis-server" --bind "$address" --port 7379 --databases 2 --save "" \
+"$directory/redis-server" --bind "$address" --port 7379 --save "" \
   --appendonly no --dir "$directory" >"$directory/log" &
 server=$!
 until redis-cli -h "$address" -p 7379 ping >/dev/null 2>&1; do

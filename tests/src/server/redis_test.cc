@@ -114,9 +114,7 @@ class RedisTest : public testing::Test {
     ClientPortOptions options;
     options.facts.address = OwnAddress();
     options.log = std::make_shared<NullLogger>();
-    options.call = [&cluster](auto command, auto timeout, auto done) {
-      cluster.Call(std::move(command), timeout, std::move(done));
-    };
+    options.keys = &cluster;
     const auto port = ClientPort::Bind(options.facts.address, 0);
     ASSERT_TRUE(port.ok()) << port.status();
     ASSERT_TRUE((*port)->Serve(options).ok());
