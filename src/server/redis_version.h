@@ -8,6 +8,7 @@
 namespace lissom::server {
 
 inline constexpr std::string_view kRedisVersion = "7.0.0";
+inline constexpr int kRedisVersionNumber = 0x07'00'00;
 
 }  // namespace lissom::server
 

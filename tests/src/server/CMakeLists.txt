@@ -1,3 +1,4 @@
+add_subdirectory(scripts)
 lissom_test(access_test DEPS lissom::server)
 lissom_test(bad_input_test DEPS lissom::lissomd_parts THREADS)
 lissom_test(client_port_test DEPS lissom::server THREADS)

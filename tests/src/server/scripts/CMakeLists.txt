@@ -1,0 +1,2 @@
+lissom_test(interpreter_test DEPS lissom::scripts)
+lissom_test(script_cache_test DEPS lissom::scripts)
