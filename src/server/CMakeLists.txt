@@ -1,13 +1,18 @@
+add_subdirectory(scripts)
+
 # What clients talk to.
 lissom_library(server
   SRCS access.cc client_port.cc client_stream.cc command_table.cc commands.cc conversation.cc key_calls.cc key_commands.cc
     call_order.cc command_meter.cc command_stats.cc key_routes.cc plain_calls.cc
+    script_call.cc transaction_commands.cc transaction_plan.cc
   COLD command_commands.cc connection_commands.cc level_command.cc map_commands.cc
     scan_commands.cc scan_cursors.cc
     fetch_and_read.cc late_work.cc left_out_commands.cc redirect.cc
     server_commands.cc settings_file.cc settled_waits.cc usage_info.cc users.cc
+    script_commands.cc transaction_run.cc
   DEPS lissom::cluster_worker lissom::commands lissom::resp lissom::sockets lissom::util absl::flat_hash_map absl::strings)
 target_link_libraries(lissom_server PRIVATE PkgConfig::openssl)
+target_link_libraries(lissom_server PUBLIC lissom::scripts)
 target_link_libraries(lissom_server PUBLIC Threads::Threads)
 
 # HTTP. Only http_exchange.cc includes cpp-httplib.

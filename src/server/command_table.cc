@@ -23,7 +23,9 @@ constexpr RowsOfFile kFilesOfCommands[] = {
     LevelCommands,
     MapCommands,
     ScanCommands,
+    ScriptCommands,
     ServerCommands,
+    TransactionCommands,
     VersionCommands,
 };
 // clang-format on

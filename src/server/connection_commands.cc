@@ -156,6 +156,8 @@ void RunReset(Invocation& call) {
   call.session.database = cluster::Database::kStrong;
   call.session.level = {};
   call.session.user = nullptr;
+  call.session.queue = nullptr;
+  call.session.watched = nullptr;
   call.reply.Simple("RESET");
 }
 

@@ -157,6 +157,7 @@ absl::Status LissomdServer::Serve(const LissomdOptions& options,
   serving.facts.split_transactions = options.split_transactions;
   serving.facts.order_by_connection = options.order_by_connection;
   serving.facts.client_buffer = options.client_buffer;
+  serving.facts.log = serving.log;
   serving.tls = member.tls();
   serving.allow_plain = options.allow_plain_clients;
   const std::shared_ptr<const CommandStats> stats = serving.facts.stats;

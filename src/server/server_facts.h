@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "lissom/clock.h"
+#include "lissom/logger.h"
 #include "lissom/metrics.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map.h"
@@ -25,6 +26,9 @@
 #include "src/server/users.h"
 
 namespace lissom::server {
+
+struct Scripts;
+std::shared_ptr<Scripts> NewScripts();  // script_call.cc
 
 // Constant while the server runs. The functions do not block, and are
 // thread-safe.
@@ -107,6 +111,9 @@ struct ServerFacts {
   // The size of the replies that KEYS and SCAN are collecting.
   std::shared_ptr<std::atomic<size_t>> listed_bytes =
       std::make_shared<std::atomic<size_t>>(0);
+
+  std::shared_ptr<Scripts> scripts = NewScripts();
+  std::shared_ptr<Logger> log = nullptr;  // For scripts. May be null.
 };
 
 }  // namespace lissom::server

@@ -24,6 +24,7 @@ inline int SwapEventual(int number, int eventual_db) {
 }
 
 class CommandQueue;
+struct WatchedKey;
 
 struct Session {
   uint64_t id = 0;            // From 1; never used again.
@@ -38,6 +39,7 @@ struct Session {
   resp::Protocol protocol = resp::Protocol::kResp2;  // HELLO.
   bool any_replica = false;                          // READONLY.
   std::shared_ptr<CommandQueue> queue = nullptr;     // MULTI.
+  std::shared_ptr<WatchedKey> watched = nullptr;     // WATCH.
 };
 
 // Threads: thread-compatible.
