@@ -1,6 +1,6 @@
 // This program keeps a session, counters and a stock in a cluster. It shows
-// keys that expire, Increment, Update, MultiGet and calls with callbacks. It is
-// a cluster of one server; cluster_node.cc shows how others join.
+// keys that expire, Increment, Update, MultiGet, Scan and calls with callbacks.
+// It is a cluster of one server; cluster_node.cc shows how others join.
 //
 //   cluster_counters DIRECTORY
 #include <cstdint>
@@ -9,6 +9,7 @@
 #include <iostream>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "lissom/cluster.h"
@@ -74,7 +75,12 @@ absl::Status Run(const std::string& path) {
     if (!value.ok()) return value.status();
     std::cout << *value << "\n";
   }
-  return cluster.Close();
+  const auto print = [](std::string_view key) {
+    std::cout << "there is a key " << key << "\n";
+    return true;  // Go on.
+  };
+  status = cluster.Scan(print, {.timeout = kPatient.timeout});
+  return status.ok() ? cluster.Close() : status;
 }
 
 }  // namespace

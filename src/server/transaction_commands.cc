@@ -88,7 +88,8 @@ std::string RefusalInMulti(const Invocation& call) {
     if (!cluster::IsStrong(session.database)) {
       return WrongDatabaseError("MULTI", cluster::Database::kStrong);
     }
-    if (!call.server.has_second_level()) return SecondLevelError("MULTI");
+    if (!call.server.has_second_level())
+      return SecondLevelError("MULTI", call.server.ready());
     return call.info.on_keys == nullptr ? "" : RefusalOfKeysInMulti(call);
   }
   if (call.info.name == "select") {
@@ -287,7 +288,7 @@ void RunWatch(Invocation& call) {
         WrongDatabaseError("WATCH", cluster::Database::kStrong));
   }
   if (!call.server.has_second_level())
-    return call.reply.Error(SecondLevelError("WATCH"));
+    return call.reply.Error(SecondLevelError("WATCH", call.server.ready()));
   if (const absl::Status fits = cluster::CheckSize(fetch); !fits.ok()) {
     return call.reply.Error(CallErrorText(fits));
   }
@@ -341,7 +342,8 @@ constexpr CommandInfo kTransactionCommands[] = {
          "Makes the next EXEC do nothing if the key is written before it",
      .flags = kTransactionFlags,
      .first_key = 1,
-     .last_key = -1},
+     .last_key = -1,
+     .right = Right::kRead},
 };
 
 }  // namespace

@@ -20,3 +20,4 @@ target_compile_definitions(src_server_redis_test PRIVATE LISSOM_SOURCE_DIR="${PR
 lissom_test(command_stats_test DEPS lissom::lissomd_parts)
 lissom_test(http_port_test DEPS lissom::lissomd_parts THREADS)
 lissom_test(process_test DEPS lissom::lissomd_parts)
+lissom_test(transactions_test DEPS lissom::server)
