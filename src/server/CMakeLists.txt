@@ -7,7 +7,7 @@ lissom_library(server
     script_call.cc transaction_commands.cc transaction_plan.cc
   COLD command_commands.cc connection_commands.cc level_command.cc map_commands.cc
     scan_commands.cc scan_cursors.cc
-    fetch_and_read.cc late_work.cc left_out_commands.cc redirect.cc
+    fetch_and_read.cc late_work.cc left_out_commands.cc client_address.cc cluster_commands.cc redirect.cc slow_log_commands.cc
     server_commands.cc settings_file.cc settled_waits.cc usage_info.cc users.cc
     script_commands.cc transaction_run.cc
   DEPS lissom::cluster_worker lissom::commands lissom::resp lissom::sockets lissom::util absl::flat_hash_map absl::strings)

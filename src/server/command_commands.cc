@@ -39,19 +39,38 @@ std::vector<const CommandInfo*> NamedCommands(
   return commands;
 }
 
-// Writes the six elements that begin a command's description in all versions of
-// Redis since 2.8.
+// Writes Redis 7.0's ten elements. Those for tips and key specifications are
+// empty, so clients use the positions of the keys, or ask COMMAND GETKEYS.
 void WriteInfo(const CommandInfo& command, resp::Writer& reply) {
-  const std::vector<std::string> flags =
+  std::vector<std::string> flags =
       absl::StrSplit(ToAbsl(command.flags), ' ', absl::SkipEmpty());
-  reply.Array(6);
+  if (command.on_keys != nullptr && command.on_keys->keys.count_at != 0 &&
+      !command.HasFlag("movablekeys")) {
+    flags.emplace_back("movablekeys");
+  }
+  reply.Array(10);
   reply.String(command.name);
   reply.Integer(command.arity);
-  reply.Array(flags.size());
+  reply.Set(flags.size());
   for (const std::string& flag : flags) reply.Simple(flag);
   reply.Integer(command.first_key);
   reply.Integer(command.last_key);
   reply.Integer(command.first_key == 0 ? 0 : command.key_step);
+  reply.Set(command.right.has_value() ? 1 : 0);
+  if (command.right.has_value()) {
+    reply.Simple(command.right == Right::kRead    ? "@read"
+                 : command.right == Right::kWrite ? "@write"
+                 : command.right == Right::kAdmin ? "@admin"
+                                                  : "@scripting");
+  }
+  reply.Set(0);
+  reply.Set(0);
+  const std::vector<const CommandInfo*> subcommands =
+      command.has_subcommands ? SubcommandsOf(command.name)
+                              : std::vector<const CommandInfo*>();
+  reply.Array(subcommands.size());
+  for (const CommandInfo* subcommand : subcommands)
+    WriteInfo(*subcommand, reply);
 }
 
 void WriteInfos(const std::vector<const CommandInfo*>& commands,
@@ -66,14 +85,14 @@ void WriteDocs(const CommandInfo& command, resp::Writer& reply) {
   const std::vector<const CommandInfo*> subcommands =
       SubcommandsOf(command.name);
   reply.String(command.name);
-  reply.Array(subcommands.empty() ? 4 : 6);
+  reply.Map(subcommands.empty() ? 2 : 3);
   reply.String("summary");
   reply.String(command.summary);
   reply.String("group");
   reply.String(command.group);
   if (subcommands.empty()) return;
   reply.String("subcommands");
-  reply.Array(2 * subcommands.size());
+  reply.Map(subcommands.size());
   for (const CommandInfo* subcommand : subcommands) {
     WriteDocs(*subcommand, reply);
   }
@@ -93,11 +112,43 @@ void RunCommandDocs(Invocation& call) {
   std::erase_if(commands, [&](const CommandInfo* command) {
     return !seen.insert(command).second;
   });
-  call.reply.Array(2 * commands.size());
+  call.reply.Map(commands.size());
   for (const CommandInfo* command : commands) WriteDocs(*command, call.reply);
 }
 
+void RunCommandGetKeys(Invocation& call) {
+  const std::vector<std::string_view> words(call.arguments.begin() + 2,
+                                            call.arguments.end());
+  std::string error;
+  const CommandInfo* const command = FindCommand(words, &error);
+  if (command == nullptr)
+    return call.reply.Error("ERR Invalid command specified");
+  commands::Command shape = {.name = command->name,
+                             .keys = {command->first_key, command->last_key}};
+  if (command->name.starts_with("eval"))
+    shape.keys = {.first = 0, .count_at = 2};
+  if (command->on_keys != nullptr) shape = *command->on_keys;
+  if (shape.keys.first == 0 && shape.keys.count_at == 0) {
+    return call.reply.Error("ERR The command has no key arguments");
+  }
+  if (!commands::FitsArity(command->arity, words.size())) {
+    return call.reply.Error(
+        "ERR Invalid number of arguments specified for command");
+  }
+  const commands::Keys keys = commands::KeysOf(shape, words);
+  if (keys.empty() && !command->name.starts_with("eval")) {
+    return call.reply.Error("ERR Invalid arguments specified for command");
+  }
+  call.reply.Array(keys.size());
+  for (const std::string_view key : keys) call.reply.String(key);
+}
+
 void RunCommandInfo(Invocation& call) {
+  constexpr size_t kMaxNames =
+      1000;  // A description is far longer than a name.
+  if (call.arguments.size() > 2 + kMaxNames) {
+    return call.reply.Error("ERR COMMAND INFO takes at most 1,000 names");
+  }
   WriteInfos(NamedCommands(call.arguments), call.reply);
 }
 
@@ -127,6 +178,13 @@ constexpr CommandInfo kCommandCommands[] = {
      .group = "server",
      .syntax = "[command ...]",
      .summary = "What commands do, in words",
+     .flags = "loading stale"},
+    {.name = "command|getkeys",
+     .arity = -3,
+     .run = RunCommandGetKeys,
+     .group = "server",
+     .syntax = "command [argument ...]",
+     .summary = "The keys among the arguments of a command",
      .flags = "loading stale"},
     {.name = "command|help",
      .arity = 2,

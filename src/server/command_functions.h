@@ -9,6 +9,7 @@
 namespace lissom::server {
 
 std::span<const CommandInfo> AccessCommands();       // access.cc
+std::span<const CommandInfo> ClusterCommands();      // cluster_commands.cc
 std::span<const CommandInfo> CommandCommands();      // command_commands.cc
 std::span<const CommandInfo> ConnectionCommands();   // connection_commands.cc
 std::span<const CommandInfo> LevelCommands();        // level_command.cc
@@ -16,6 +17,7 @@ std::span<const CommandInfo> MapCommands();          // map_commands.cc
 std::span<const CommandInfo> ScanCommands();         // scan_commands.cc
 std::span<const CommandInfo> ScriptCommands();       // script_commands.cc
 std::span<const CommandInfo> ServerCommands();       // server_commands.cc
+std::span<const CommandInfo> SlowLogCommands();      // slow_log_commands.cc
 std::span<const CommandInfo> TransactionCommands();  // transaction_commands.cc
 std::span<const CommandInfo> VersionCommands();      // key_commands.cc
 

@@ -68,7 +68,6 @@ uint64_t CommandMeter::wall_ms() {
 
 void CommandMeter::Remember(commands::Arguments args,
                             std::string* excerpt) const {
-  if (server_.slow_commands == nullptr) return;
   const commands::Arguments kept =
       args.first(std::min(args.size(), kExcerptArguments));
   size_t bytes = (kept.size() + 1) * sizeof(uint32_t);
@@ -102,16 +101,19 @@ bool CommandMeter::CountTime(const CommandInfo& command, std::string_view reply,
                              int64_t began_micros) {
   const absl::Duration time = absl::Microseconds(now_micros() - began_micros);
   server_.stats->CountCall(command, reply, time);
-  return server_.slow_commands != nullptr &&
-         time >= server_.slow_commands->threshold();
+  return time >= server_.slow_log->threshold();
 }
 
 void CommandMeter::ReportSlow(const CommandInfo& command, int64_t began_micros,
                               std::string_view excerpt) {
   std::vector<std::string> arguments = ArgumentsOfExcerpt(excerpt);
   if (!command.needs_user) arguments.resize(1);  // They may have a password.
-  server_.slow_commands->Add(session_, std::move(arguments),
-                             absl::Microseconds(now_micros() - began_micros));
+  server_.slow_log->Add(
+      {.when = server_.clock->Now(),
+       .time = absl::Microseconds(now_micros() - began_micros),
+       .arguments = std::move(arguments),
+       .client_address = session_.address,
+       .client_name = session_.name});
 }
 
 }  // namespace lissom::server

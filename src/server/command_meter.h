@@ -1,5 +1,5 @@
 // CommandMeter times the commands of one connection, and reports each complete
-// one to the statistics and, if it was slow, to the SlowCommands.
+// one to the statistics and, if it was slow, to the SlowLog.
 //
 // Commands that are read together share a reading of the clock, and so do
 // results that arrive together. The end of a command is the start of the next.

@@ -18,6 +18,7 @@ using RowsOfFile = std::span<const CommandInfo> (*)();
 // clang-format off
 constexpr RowsOfFile kFilesOfCommands[] = {
     AccessCommands,
+    ClusterCommands,
     CommandCommands,
     ConnectionCommands,
     LevelCommands,
@@ -25,6 +26,7 @@ constexpr RowsOfFile kFilesOfCommands[] = {
     ScanCommands,
     ScriptCommands,
     ServerCommands,
+    SlowLogCommands,
     TransactionCommands,
     VersionCommands,
 };

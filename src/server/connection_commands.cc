@@ -3,8 +3,10 @@
 #include <cstdint>
 #include <limits>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -37,9 +39,10 @@ std::string LineOf(const Session& session, const ServerFacts& server) {
   return absl::StrCat(
       "id=", session.id, " addr=", session.address,
       " laddr=", session.local_address, " name=", session.name, " age=", age,
-      " db=", static_cast<int>(session.database),
+      " db=",
+      SwapEventual(static_cast<int>(session.database), server.eventual_db),
       session.user == nullptr ? "" : " user=" + session.user->name(),
-      " resp=2\n");
+      " resp=", static_cast<int>(session.protocol), "\n");
 }
 
 void RunClientGetName(Invocation& call) {
@@ -52,15 +55,30 @@ void RunClientId(Invocation& call) {
 }
 
 void RunClientInfo(Invocation& call) {
-  call.reply.String(LineOf(call.session, call.server));
+  call.reply.Text(LineOf(call.session, call.server));
 }
 
 void RunClientList(Invocation& call) {
+  const std::vector<std::string>& arguments = call.arguments;
+  const bool by_type =
+      arguments.size() == 4 && absl::EqualsIgnoreCase(arguments[2], "type");
+  const bool by_id =
+      arguments.size() >= 4 && absl::EqualsIgnoreCase(arguments[2], "id");
+  if (arguments.size() > 2 && !by_type && !by_id)
+    return call.reply.Error("ERR syntax error");
+  if (by_type && !absl::EqualsIgnoreCase(arguments[3], "normal"))
+    return call.reply.Text("");
+  std::set<uint64_t> ids;
+  for (size_t i = 3; by_id && i < arguments.size(); ++i) {
+    const std::optional<int64_t> id = resp::ParseInteger(arguments[i]);
+    if (!id.has_value()) return call.reply.Error("ERR Invalid client ID");
+    ids.insert(static_cast<uint64_t>(*id));
+  }
   std::string lines;
   for (const auto& [id, session] : call.sessions.all()) {
-    lines += LineOf(session, call.server);
+    if (!by_id || ids.contains(id)) lines += LineOf(session, call.server);
   }
-  call.reply.String(lines);
+  call.reply.Text(lines);
 }
 
 // Client libraries report their names here. The server does not show them.
@@ -85,7 +103,26 @@ void RunClientSetName(Invocation& call) {
 
 void RunEcho(Invocation& call) { call.reply.String(call.arguments[1]); }
 
+void WriteHello(const Invocation& call, resp::Writer out) {
+  out.Map(7);
+  out.String("server");
+  out.String("redis");
+  out.String("version");
+  out.String(kRedisVersion);
+  out.String("proto");
+  out.Integer(static_cast<int>(out.protocol()));
+  out.String("id");
+  out.Integer(static_cast<int64_t>(call.session.id));
+  out.String("mode");
+  out.String(call.server.redirect ? "cluster" : "standalone");
+  out.String("role");
+  out.String("master");
+  out.String("modules");
+  out.Array(0);
+}
+
 void RunHello(Invocation& call) {
+  resp::Protocol protocol = call.session.protocol;
   if (call.arguments.size() > 1) {
     const std::optional<int64_t> version =
         resp::ParseInteger(call.arguments[1]);
@@ -93,9 +130,10 @@ void RunHello(Invocation& call) {
       return call.reply.Error(
           "ERR Protocol version is not an integer or out of range");
     }
-    if (*version != 2) {
+    if (*version < 2 || *version > 3) {
       return call.reply.Error("NOPROTO unsupported protocol version");
     }
+    protocol = static_cast<resp::Protocol>(*version);
   }
   for (size_t i = 2; i < call.arguments.size(); i += 2) {
     const std::string& option = call.arguments[i];
@@ -120,22 +158,8 @@ void RunHello(Invocation& call) {
     return call.reply.Error(
         "NOAUTH HELLO needs AUTH, before it or as its option");
   }
-
-  call.reply.Array(14);
-  call.reply.String("server");
-  call.reply.String("redis");
-  call.reply.String("version");
-  call.reply.String(kRedisVersion);
-  call.reply.String("proto");
-  call.reply.Integer(2);
-  call.reply.String("id");
-  call.reply.Integer(static_cast<int64_t>(call.session.id));
-  call.reply.String("mode");
-  call.reply.String("standalone");
-  call.reply.String("role");
-  call.reply.String("master");
-  call.reply.String("modules");
-  call.reply.Array(0);
+  call.session.protocol = protocol;
+  WriteHello(call, resp::Writer(&call.answer.reply, protocol));
 }
 
 void RunPing(Invocation& call) {
@@ -153,7 +177,10 @@ void RunQuit(Invocation& call) {
 
 void RunReset(Invocation& call) {
   call.session.name.clear();
-  call.session.database = cluster::Database::kStrong;
+  call.session.database =
+      static_cast<cluster::Database>(SwapEventual(0, call.server.eventual_db));
+  call.session.protocol = resp::Protocol::kResp2;
+  call.session.any_replica = false;
   call.session.level = {};
   call.session.user = nullptr;
   call.session.queue = nullptr;
@@ -173,7 +200,8 @@ void RunSelect(Invocation& call) {
   } else if (*index < 0 || *index >= kDatabases) {
     call.reply.Error("ERR DB index is out of range");
   } else {
-    call.session.database = static_cast<cluster::Database>(*index);
+    call.session.database = static_cast<cluster::Database>(
+        SwapEventual(static_cast<int>(*index), call.server.eventual_db));
     call.reply.Simple("OK");
   }
 }
@@ -209,9 +237,10 @@ constexpr CommandInfo kConnectionCommands[] = {
      .summary = "What is known of this connection",
      .flags = "noscript loading stale"},
     {.name = "client|list",
-     .arity = 2,
+     .arity = -2,
      .run = RunClientList,
      .group = "connection",
+     .syntax = "[TYPE type|ID id ...]",
      .summary = "What is known of all connections",
      .flags = "admin noscript loading stale"},
     {.name = "client|setinfo",
@@ -239,7 +268,7 @@ constexpr CommandInfo kConnectionCommands[] = {
      .arity = -1,
      .run = RunHello,
      .group = "connection",
-     .syntax = "[2 [AUTH username password] [SETNAME name]]",
+     .syntax = "[2|3 [AUTH username password] [SETNAME name]]",
      .summary = "Greets the server and chooses the protocol",
      .flags = "noscript loading stale fast no_auth allow_busy"},
     {.name = "ping",
@@ -265,8 +294,9 @@ constexpr CommandInfo kConnectionCommands[] = {
      .arity = 2,
      .run = RunSelect,
      .group = "connection",
-     .syntax = "0|1",
-     .summary = "Chooses the database: 0 is strong, 1 is eventual",
+     .syntax = "number",
+     .summary = "Chooses the database, from 0 to 15; 1 is eventual, and the "
+                "others are strong",
      .flags = "loading stale fast"},
 };
 

@@ -1,5 +1,5 @@
 // Commands about the server.
-#include <fnmatch.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -14,11 +14,14 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "src/commands/glob.h"
 #include "src/net/resp/integer.h"
 #include "src/net/resp/reader.h"
 #include "src/server/command_functions.h"
 #include "src/server/redis_version.h"
+#include "src/server/slow_log.h"
 #include "src/server/usage_info.h"
 #include "util/strings.h"
 
@@ -44,10 +47,11 @@ using Settings = std::vector<std::pair<std::string, std::string>>;
 // Every write is logged, as with Redis's appendonly, and there are no
 // snapshots.
 Settings SettingsOf(const ServerFacts& server) {
+  const absl::Duration slow = server.slow_log->threshold();
   return {{"appendfsync", server.sync_every_write ? "always" : "everysec"},
           {"appendonly", "yes"},
           {"bind", server.address},
-          {"cluster-enabled", "no"},
+          {"cluster-enabled", server.redirect ? "yes" : "no"},
           {"databases", absl::StrCat(kDatabases)},
           {"dir", server.directory},
           {"maxclients", absl::StrCat(server.max_clients)},
@@ -57,6 +61,11 @@ Settings SettingsOf(const ServerFacts& server) {
           {"proto-max-bulk-len", absl::StrCat(resp::Reader::kMaxArgumentBytes)},
           {"requirepass", ""},
           {"save", ""},
+          {"slowlog-log-slower-than",
+           absl::StrCat(slow == absl::InfiniteDuration()
+                            ? -1
+                            : absl::ToInt64Microseconds(slow))},
+          {"slowlog-max-len", absl::StrCat(SlowLog::kMaxEntries)},
           {"timeout", "0"}};
 }
 
@@ -67,7 +76,7 @@ std::optional<std::string> WantedAs(const std::string& name,
   for (size_t i = 2; i < arguments.size(); ++i) {
     const std::string pattern = absl::AsciiStrToLower(arguments[i]);
     if (pattern == name) return arguments[i];
-    if (fnmatch(pattern.c_str(), name.c_str(), 0) == 0) return name;
+    if (commands::Glob(pattern).Matches(name).value_or(false)) return name;
   }
   return std::nullopt;
 }
@@ -80,24 +89,34 @@ std::string ServerSection(const Invocation& call) {
       absl::ToInt64Seconds(server.clock->Monotonic() - server.since);
   return absl::StrCat(
       "# Server\r\nredis_version:", ToAbsl(kRedisVersion),
-      "\r\nredis_mode:standalone\r\nlissom_version:", server.version,
-      "\r\nprocess_id:", getpid(), "\r\ntcp_port:", server.port,
-      "\r\nuptime_in_seconds:", uptime, "\r\nuptime_in_days:", uptime / 86'400,
-      "\r\n");
+      "\r\nredis_mode:", server.redirect ? "cluster" : "standalone",
+      "\r\nlissom_version:", server.version, "\r\nprocess_id:", getpid(),
+      "\r\ntcp_port:", server.port, "\r\nuptime_in_seconds:", uptime,
+      "\r\nuptime_in_days:", uptime / 86'400, "\r\n");
 }
 
 std::string ClientsSection(const Invocation& call) {
   return absl::StrCat(
       "# Clients\r\nconnected_clients:", call.sessions.all().size(),
-      "\r\nmaxclients:", call.server.max_clients,
+      "\r\nblocked_clients:0\r\nmaxclients:", call.server.max_clients,
       "\r\ntotal_connections_received:", call.sessions.opened(), "\r\n");
 }
 
-// cluster_enabled tells clients whether they may ask for the owners of keys.
+std::string CpuSection(const Invocation& /*call*/) {
+  rusage usage = {};
+  getrusage(RUSAGE_SELF, &usage);
+  return absl::StrFormat(
+      "# CPU\r\nused_cpu_sys:%d.%06d\r\nused_cpu_user:%d.%06d\r\n",
+      usage.ru_stime.tv_sec, usage.ru_stime.tv_usec, usage.ru_utime.tv_sec,
+      usage.ru_utime.tv_usec);
+}
+
+// cluster_enabled tells clients that they must route their commands.
 std::string ClusterSection(const Invocation& call) {
   const ServerFacts& server = call.server;
   return absl::StrCat(
-      "# Cluster\r\ncluster_enabled:0\r\nlissom_server:", server.self(),
+      "# Cluster\r\ncluster_enabled:", server.redirect ? 1 : 0,
+      "\r\nlissom_server:", server.self(),
       "\r\nlissom_servers:", absl::StrJoin(PresentServers(server), ","),
       "\r\nlissom_down:", absl::StrJoin(server.down(), ","),
       "\r\nlissom_lanes:", server.workers,
@@ -121,6 +140,7 @@ constexpr Section kSections[] = {{"server", ServerSection},
                                  {"persistence", PersistenceSection},
                                  {"stats", StatsSection},
                                  {"replication", ReplicationSection},
+                                 {"cpu", CpuSection},
                                  {"commandstats", CommandStatsSection},
                                  {"errorstats", ErrorStatsSection},
                                  {"cluster", ClusterSection}};
@@ -144,11 +164,40 @@ void RunConfigGet(Invocation& call) {
       settings.emplace_back(*std::move(wanted), std::move(value));
     }
   }
-  call.reply.Array(2 * settings.size());
+  call.reply.Map(settings.size());
   for (const auto& [name, value] : settings) {
     call.reply.String(name);
     call.reply.String(value);
   }
+}
+
+void RunConfigSet(Invocation& call) {
+  if (call.arguments.size() != 4 ||
+      !absl::EqualsIgnoreCase(call.arguments[2], "slowlog-log-slower-than")) {
+    return call.reply.Error(
+        "ERR CONFIG SET changes only slowlog-log-slower-than: the other "
+        "settings are options of lissomd");
+  }
+  const std::optional<int64_t> micros = resp::ParseInteger(call.arguments[3]);
+  if (!micros.has_value())
+    return call.reply.Error("ERR value is not an integer or out of range");
+  call.server.slow_log->set_threshold(
+      *micros < 0 ? absl::InfiniteDuration() : absl::Microseconds(*micros));
+  call.reply.Ok();
+}
+
+void RunTime(Invocation& call) {
+  const int64_t micros = absl::ToUnixMicros(call.server.clock->Now());
+  call.reply.Array(2);
+  call.reply.String(absl::StrCat(micros / 1'000'000));
+  call.reply.String(absl::StrCat(micros % 1'000'000));
+}
+
+void RunRole(Invocation& call) {
+  call.reply.Array(3);
+  call.reply.String("master");
+  call.reply.Integer(0);
+  call.reply.Array(0);
 }
 
 void RunDebugLink(Invocation& call) {
@@ -192,7 +241,7 @@ void RunInfo(Invocation& call) {
     if (!IsWantedSection(section.name, call.arguments)) continue;
     absl::StrAppend(&text, text.empty() ? "" : "\r\n", section.text(call));
   }
-  call.reply.String(text);
+  call.reply.Text(text);
 }
 
 constexpr CommandInfo kServerCommands[] = {
@@ -214,6 +263,13 @@ constexpr CommandInfo kServerCommands[] = {
      .group = "server",
      .summary = "Prints this help",
      .flags = "loading stale"},
+    {.name = "config|set",
+     .arity = -4,
+     .run = RunConfigSet,
+     .group = "server",
+     .syntax = "slowlog-log-slower-than microseconds",
+     .summary = "Says which commands SLOWLOG keeps; a negative time means none",
+     .flags = "admin noscript loading stale"},
     {.name = "debug",
      .arity = -2,
      .group = "server",
@@ -239,6 +295,19 @@ constexpr CommandInfo kServerCommands[] = {
      .syntax = "[section ...]",
      .summary = "Facts about the server",
      .flags = "loading stale"},
+    {.name = "role",
+     .arity = 1,
+     .run = RunRole,
+     .group = "server",
+     .summary = "Says master, because each server takes writes",
+     .flags = "noscript loading stale fast"},
+    {.name = "time",
+     .arity = 1,
+     .run = RunTime,
+     .group = "server",
+     .summary =
+         "The seconds and microseconds since 1970 by this server's clock",
+     .flags = "loading stale fast"},
 };
 
 }  // namespace

@@ -22,7 +22,7 @@
 #include "src/server/command_stats.h"
 #include "src/server/link_faults.h"
 #include "src/server/scan_cursors.h"
-#include "src/server/slow_commands.h"
+#include "src/server/slow_log.h"
 #include "src/server/users.h"
 
 namespace lissom::server {
@@ -105,7 +105,7 @@ struct ServerFacts {
   bool order_by_connection = false;
   size_t client_buffer = size_t{256} << 20;
 
-  std::shared_ptr<SlowCommands> slow_commands = nullptr;  // May be null.
+  std::shared_ptr<SlowLog> slow_log = std::make_shared<SlowLog>();
 
   std::shared_ptr<ScanCursors> scan_cursors = std::make_shared<ScanCursors>();
   // The size of the replies that KEYS and SCAN are collecting.

@@ -20,21 +20,12 @@ namespace {
 
 using ::testing::HasSubstr;
 
-struct SlowRecorder final : SlowCommands {
-  void Add(const Session& /*session*/, std::vector<std::string> arguments,
-           absl::Duration time) override {
-    lines.push_back(absl::StrCat(absl::FormatDuration(time), " ",
-                                 absl::StrJoin(arguments, " ")));
-  }
-  std::vector<std::string> lines;
-};
-
 class CommandStatsTest : public testing::Test {
  protected:
   ServerFacts Facts() const {
     ServerFacts facts;
     facts.clock = clock_;
-    facts.slow_commands = slow_;
+    facts.slow_log = slow_;
     facts.max_memory = uint64_t{3} << 29;
     facts.resident_bytes = [] { return uint64_t{512}; };
     facts.engine = [] {
@@ -59,7 +50,7 @@ class CommandStatsTest : public testing::Test {
   }
 
   const std::shared_ptr<ManualClock> clock_ = std::make_shared<ManualClock>();
-  const std::shared_ptr<SlowRecorder> slow_ = std::make_shared<SlowRecorder>();
+  const std::shared_ptr<SlowLog> slow_ = std::make_shared<SlowLog>();
   TestConnection client_{Facts()};
   Commands& commands_ = client_.server()->commands();
 };
@@ -106,11 +97,21 @@ TEST_F(CommandStatsTest, ReportsSlowCommandsWithShortenedArguments) {
   std::string many;
   for (int i = 0; i < 30; ++i) many += " x";
   Ask("HMGET" + many + " y y y");
+  std::vector<std::string> lines;
+  for (const SlowLog::Entry& entry : slow_->entries()) {
+    lines.insert(lines.begin(),
+                 absl::StrCat(absl::FormatDuration(entry.time), " ",
+                              absl::StrJoin(entry.arguments, " ")));
+  }
   EXPECT_THAT(
-      slow_->lines,
+      lines,
       testing::ElementsAre(
           "10ms SET a " + std::string(128, 'v') + "... (2 more bytes)",
           "0 GET a", "0 AUTH", "0 HMGET" + many + " ... (3 more arguments)"));
+  EXPECT_EQ(Ask("CONFIG SET slowlog-log-slower-than -1"), "+OK\r\n");
+  EXPECT_EQ(Ask("SLOWLOG LEN"), ":4\r\n");
+  EXPECT_THAT(Ask("SLOWLOG GET 1"), testing::StartsWith("*1\r\n*6\r\n:3\r\n"));
+  EXPECT_EQ(Ask("SLOWLOG RESET\r\nSLOWLOG GET -1"), "+OK\r\n*0\r\n");
 }
 
 TEST_F(CommandStatsTest, InfoShowsMemoryAndDisk) {

@@ -215,7 +215,7 @@ TEST_F(CommandsTest, SaysWhatIsWrong) {
   }
 }
 
-TEST_F(CommandsTest, HelloSpeaksVersionTwoOnly) {
+TEST_F(CommandsTest, HelloChoosesTheProtocol) {
   const std::string handshake =
       "*14\r\n$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n7.0.0\r\n"
       "$5\r\nproto\r\n:2\r\n$2\r\nid\r\n:1\r\n$4\r\nmode\r\n"
@@ -224,7 +224,10 @@ TEST_F(CommandsTest, HelloSpeaksVersionTwoOnly) {
   EXPECT_EQ(Ask("hello"), handshake);
   EXPECT_EQ(Ask("hello 2 setname me"), handshake);
   EXPECT_EQ(Ask("client getname"), "$2\r\nme\r\n");
-  EXPECT_EQ(Ask("hello 3"), "-NOPROTO unsupported protocol version\r\n");
+  EXPECT_THAT(Ask("hello 3"), testing::StartsWith("%7\r\n"));
+  EXPECT_EQ(Ask("config get save"), "%1\r\n$4\r\nsave\r\n$0\r\n\r\n");
+  EXPECT_EQ(Ask("reset"), "+RESET\r\n");
+  EXPECT_EQ(Ask("hello"), handshake);
   EXPECT_EQ(
       Ask("hello 2 auth me secret"),
       "-WRONGPASS invalid username-password pair or user is disabled.\r\n");
@@ -283,10 +286,11 @@ TEST_F(CommandsTest, InfoNamesTheServersThatAreDown) {
 TEST_F(CommandsTest, CommandDescribesCommands) {
   EXPECT_EQ(Ask("command info get nonsense del"),
             "*3\r\n"
-            "*6\r\n$3\r\nget\r\n:2\r\n*2\r\n+readonly\r\n+fast\r\n"
-            ":1\r\n:1\r\n:1\r\n"
+            "*10\r\n$3\r\nget\r\n:2\r\n*2\r\n+readonly\r\n+fast\r\n"
+            ":1\r\n:1\r\n:1\r\n*1\r\n+@read\r\n*0\r\n*0\r\n*0\r\n"
             "$-1\r\n"
-            "*6\r\n$3\r\ndel\r\n:-2\r\n*1\r\n+write\r\n:1\r\n:-1\r\n:1\r\n");
+            "*10\r\n$3\r\ndel\r\n:-2\r\n*1\r\n+write\r\n:1\r\n:-1\r\n:1\r\n"
+            "*1\r\n+@write\r\n*0\r\n*0\r\n*0\r\n");
   EXPECT_EQ(Ask("command docs get"),
             "*2\r\n$3\r\nget\r\n*4\r\n$7\r\nsummary\r\n"
             "$18\r\nThe value of a key\r\n$5\r\ngroup\r\n$6\r\nstring\r\n");
