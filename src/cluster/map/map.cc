@@ -158,6 +158,7 @@ PartitionMap::PartitionMap(Epoch epoch, std::vector<Replica> replicas,
     : epoch_(epoch),
       replicas_(std::move(replicas)),
       learners_(std::move(learners)) {
+  owners_.reserve(replicas_.size() + learners_.size());
   for (const Replica& replica : replicas_) {
     if (replica.server != 0) owners_.push_back(replica.server);
   }

@@ -20,6 +20,7 @@ Placement PlaceCopies(const Map& map) {
   present.reserve(map.partitions.size());
   for (const PartitionMap& partition : map.partitions) {
     std::vector<ServerNumber>& owners = present.emplace_back();
+    owners.reserve(static_cast<size_t>(map.copies));
     for (const Replica& replica : partition.replicas()) {
       owners.push_back(replica.next != 0 ? replica.next : replica.server);
     }
