@@ -19,10 +19,24 @@ std::vector<ServerNumber> ReplicaCheck::OthersOf(
   return others;
 }
 
+// The burst lets a rolling restart go on without waits.
+void ReplicaCheck::Want(uint64_t doubts) {
+  constexpr absl::Duration kTimeToGather = absl::Milliseconds(250);
+  constexpr absl::Duration kInterval = absl::Seconds(10);
+  constexpr int kBurst = 8;
+  const bool has_timer = std::exchange(wanted_doubts_, doubts) != doubts_;
+  if (has_timer || doubts == doubts_) return;
+  if (!first_begin_.has_value()) return Begin();
+  paced_begin_ = std::max(paced_begin_ + kInterval, turn_.now);
+  turn_.timers.At(
+      std::max(turn_.now + kTimeToGather, paced_begin_ - kBurst * kInterval),
+      [this] { Begin(); });
+}
+
 void ReplicaCheck::Begin() {
   if (!first_begin_.has_value()) first_begin_ = turn_.now;
-  jobs_.clear();
-  open_.clear();
+  doubts_ = wanted_doubts_;
+  for (auto& [pair, job] : jobs_) job.is_outdated = job.rounds > 0;
   blocked_.clear();
   requests_.clear();
   const WorkerOptions& options = turn_.options;
@@ -30,8 +44,7 @@ void ReplicaCheck::Begin() {
        p += options.workers) {
     const auto partition = static_cast<PartitionNumber>(p);
     for (const ServerNumber other : OthersOf(partition)) {
-      jobs_.try_emplace({partition, other});
-      ++open_[partition];
+      if (jobs_.try_emplace({partition, other}).second) ++open_[partition];
     }
   }
   Adopt();
@@ -172,7 +185,7 @@ void ReplicaCheck::TakeHashes(const Pair& pair, const Listed& listed) {
   }
   blocked_.erase(pair);
   if (!listed.known) return;
-  if (slots.empty()) return End(pair);
+  if (slots.empty()) return Finish(pair);
   if (job.rounds > 0 && *slots.begin() != *job.slots.begin()) {
     job.from.reset();
     job.page.reset();
@@ -242,7 +255,7 @@ void ReplicaCheck::GoOn(const Pair& pair) {
     }
     job.page.reset();
   }
-  if (job.slots.empty()) return End(pair);
+  if (job.slots.empty()) return Finish(pair);
   const CallId call = turn_.NextCall();
   const absl::Duration pause = WaitAfterPiece(turn_.options) * requests_.size();
   requests_[call] = {
@@ -264,6 +277,13 @@ void ReplicaCheck::Block(const Pair& pair) {
   if (turn_.now - first_begin_.value_or(turn_.now) > kTimeToLink) {
     blocked_.insert(pair);
   }
+}
+
+void ReplicaCheck::Finish(const Pair& pair) {
+  Job& job = jobs_.at(pair);
+  if (!job.is_outdated) return End(pair);
+  job = Job();
+  due_.push_back(pair);
 }
 
 void ReplicaCheck::End(const Pair& pair) {

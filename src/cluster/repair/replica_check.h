@@ -11,6 +11,11 @@
 //   a later one. This is for hash slots that are written all the time, so a
 //   check also ends under constant writes.
 //
+// Doubts come in bursts, and all the time while a link flaps or the server is
+// overloaded. So one check covers all doubts of a moment, the rate of checks is
+// limited, and a new check lets unfinished comparisons end before it repeats
+// them.
+//
 // It also counts the servers that do not answer, since they may miss writes.
 // Thread-compatible.
 #ifndef LISSOM_SRC_CLUSTER_REPAIR_REPLICA_CHECK_H_
@@ -45,14 +50,17 @@ class ReplicaCheck {
         highest_(std::move(highest)),
         want_(std::move(want)) {}
 
-  // Begins a check, in place of the one that runs.
-  void Begin();
+  // `doubts` counts the events after which the server may lack writes. If it
+  // has risen, a check begins: the first one at once, others within 10 seconds.
+  void Want(uint64_t doubts);
   void Adopt();  // The map has changed.
   void Retry();  // A link has opened.
   // These take the answers to its requests, and ignore other answers.
   void Take(const CallId& call, const Listed& listed);
   void Take(const CallId& call, const Refused& refused);
 
+  // The doubts that there were when the last check began.
+  uint64_t doubts() const { return doubts_; }
   // The partitions that a check compares, and those that are not done.
   size_t partitions() const { return partitions_; }
   size_t open_partitions() const { return open_.size(); }
@@ -76,6 +84,7 @@ class ReplicaCheck {
     // These are of the first of `slots`.
     std::optional<std::string> from;
     std::optional<Page> page;
+    bool is_outdated = false;  // It began before the last check did.
   };
   struct Request {
     Pair pair;
@@ -85,6 +94,7 @@ class ReplicaCheck {
 
   // The servers with which this one compares the partition.
   std::vector<ServerNumber> OthersOf(PartitionNumber partition) const;
+  void Begin();
   void Tick();
   void ProbeSilentServers();
   void AskNext();
@@ -95,12 +105,17 @@ class ReplicaCheck {
   // Reads more records, unless the job is done or waits for some.
   void GoOn(const Pair& pair);
   void Block(const Pair& pair);
+  void Finish(const Pair& pair);
   void End(const Pair& pair);
 
   Store& store_;
   Turn& turn_;
   const FindHighest highest_;
   const WantExchange want_;
+  uint64_t doubts_ = 0;
+  uint64_t wanted_doubts_ = 0;  // If it differs, the next check has a timer.
+  // When the last check would have begun if there were no bursts.
+  Time paced_begin_ = -absl::InfiniteDuration();
   std::optional<Time> first_begin_;
   bool is_timed_ = false;
   size_t partitions_ = 0;

@@ -88,11 +88,8 @@ void Worker::Step(Time now, std::span<const Event> events,
   };
   take(/*of_clients=*/false);
   TakeLinks(links, first_call);
-  if (std::exchange(doubts_, next_doubts_) != next_doubts_) {
-    replica_check_.Begin();
-  } else if (!links.opened.empty()) {
-    replica_check_.Retry();
-  }
+  if (!links.opened.empty()) replica_check_.Retry();
+  replica_check_.Want(doubts_);
   take(/*of_clients=*/true);
   while (turn_.timers.Next() <= now) {
     turn_.timers.RunNext();
@@ -108,7 +105,7 @@ void Worker::Step(Time now, std::span<const Event> events,
 }
 
 WorkerHealth Worker::health() const {
-  return {.doubts = doubts_,
+  return {.doubts = replica_check_.doubts(),
           .partitions = replica_check_.partitions(),
           .open_partitions = replica_check_.open_partitions() +
                              (hinted_handoff_.idle() ? 0 : 1),

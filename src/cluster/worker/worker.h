@@ -106,8 +106,8 @@ class Worker {
   static Message RefusalWithoutWorker(const Message& call);
 
   // `doubts` counts the events after which the server may lack writes, from 1
-  // on. If it has risen, the next step begins a ReplicaCheck.
-  void CheckReplicas(uint64_t doubts) { next_doubts_ = doubts; }
+  // on. If it has risen, a ReplicaCheck begins soon after the next step.
+  void CheckReplicas(uint64_t doubts) { doubts_ = doubts; }
   // It is true when the last step is committed.
   WorkerHealth health() const;
 
@@ -191,8 +191,7 @@ class Worker {
       store_, turn_,
       [this](PartitionNumber partition) { return Highest(partition); },
       [this](PartitionNumber partition) { anti_entropy_.Want(partition); }};
-  uint64_t doubts_ = 0;  // At the begin of that check.
-  uint64_t next_doubts_ = 0;
+  uint64_t doubts_ = 0;
   // The last call that each server forwarded on each partition. An older call
   // is a duplicate. Only calls on one partition can be compared: the sender may
   // have more workers than this server, and their call ids have no common
