@@ -1,6 +1,7 @@
 lissom_library(cluster_simulation
-  SRCS faulty_store.cc history.cc instant_planner.cc lasting_fault.cc rolling_upgrade.cc
-    simulated_cluster.cc simulated_control.cc simulated_server.cc simulated_spares.cc
+  SRCS event_queue.cc faulty_store.cc history.cc instant_planner.cc lasting_fault.cc
+    rolling_upgrade.cc simulated_backups.cc simulated_cluster.cc simulated_control.cc
+    simulated_server.cc simulated_spares.cc
     simulated_sweeps.cc simulation.cc simulation_options.cc version_clients.cc version_history.cc
   DEPS lissom::cluster_frames lissom::cluster_node lissom::fake_file_systems)
 foreach(test changing_simulation data_center failover health_scenario history level_rise

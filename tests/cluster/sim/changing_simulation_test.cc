@@ -60,6 +60,22 @@ TEST_P(ChangingSimulation, WithoutFaultsEveryCallIsAnswered) {
   EXPECT_EQ(failed, 0u);
 }
 
+// Always the same seeds, so that some pause certainly begins.
+TEST(Simulation, NothingIsLostWhileTheClusterPausesForBackups) {
+  uint64_t pauses = 0;
+  for (uint64_t seed = 1; seed <= 8 && !HasFailure(); ++seed) {
+    pauses += RunAndCheck({.seed = seed,
+                           .changes = true,
+                           .voters = seed % 4 < 2,
+                           .database = seed % 2 == 0 ? Database::kStrong
+                                                     : Database::kEventual,
+                           .sweeps = true,
+                           .backups = true})
+                  .backups;
+  }
+  EXPECT_GT(pauses, 0u);
+}
+
 // Always the same seeds: this asks whether the simulator does it at all. It
 // fails a run in which the others do not refuse an old copy.
 TEST(Simulation, OldDirectoriesAreRefused) {

@@ -81,6 +81,14 @@ class Health : public testing::Test {
         });
   }
 
+  // As in a server that is overloaded, and drops messages.
+  void KeepDoubting(ServerNumber number, Time end) {
+    if (now() >= end) return;
+    controller(number).vitals().Doubt();
+    cluster_.world().After(absl::Milliseconds(5),
+                           [this, number, end] { KeepDoubting(number, end); });
+  }
+
   SimulatedCluster cluster_;
 };
 
@@ -149,6 +157,33 @@ TEST_F(Health, TheCheckEndsUnderConstantWrites) {
   Run(absl::Seconds(1));
   Restart(3);
   AwaitHealed(3);
+}
+
+// A check has 128 requests, and as many answers.
+TEST_F(Health, ConstantDoubtsCostFewMessagesAndNoReportSaysHealed) {
+  AwaitHealed(3);
+  const uint64_t before = cluster_.message_count();
+  KeepDoubting(3, now() + absl::Minutes(1));
+  for (int i = 0; i < 590; ++i) {
+    Run(absl::Milliseconds(100));
+    ASSERT_FALSE(SeemsHealed(3));
+  }
+  EXPECT_LT(cluster_.message_count() - before, 6000u);
+  Run(absl::Seconds(1));
+  AwaitHealed(3);
+}
+
+// Under constant writes a comparison takes several seconds.
+TEST_F(Health, AServerCatchesUpInSpiteOfConstantDoubts) {
+  cluster_.network().spread = absl::Milliseconds(20);
+  for (const Database database : kDatabases) KeepWriting(database);
+  cluster_.Kill(3, /*power_cut=*/false);
+  Run(absl::Seconds(1));
+  Restart(3);
+  const Time end = now() + absl::Minutes(1);
+  KeepDoubting(3, end);
+  while (!controller(3).caught_up() && now() < end) Run(absl::Seconds(1));
+  EXPECT_TRUE(controller(3).caught_up());
 }
 
 TEST_F(Health, AServerCatchesUpWhileAnotherIsDown) {

@@ -9,10 +9,10 @@
 //   lissom_sim --changes --voters           # and vote on the maps themselves
 //   lissom_sim --changes --calm             # without faults no call may fail
 //   lissom_sim --sweeps                     # tombstones are removed meanwhile
-//   lissom_sim --voters --spares            # spares get data and give them
-//   back lissom_sim --all                        # each seed draws its own
-//   features lissom_sim --lasting=link               # calls go on while one
-//   fault lasts
+//   lissom_sim --voters --spares            # spares come and go
+//   lissom_sim --changes --backups          # the cluster pauses for backups
+//   lissom_sim --all                        # each seed draws its features
+//   lissom_sim --lasting=link               # calls go on while a fault lasts
 //
 // Status 0: all was right. 1: something was not; it is printed, with the
 // command that repeats it. 2: bad flags.
@@ -39,6 +39,7 @@ struct Flags {
   bool calm = false;
   bool sweeps = false;
   bool spares = false;
+  bool backups = false;
   bool all = false;
   std::string lasting = "nothing";
   uint64_t level = kMaxLevel;
@@ -66,6 +67,7 @@ bench::FlagTable TableOf(Flags& f) {
           {"sweeps", &f.sweeps, 0, 1, "frequent ones, and many deletes"},
           {"spares", &f.spares, 0, 1,
            "they come and go with the load; needs --voters"},
+          {"backups", &f.backups, 0, 1, "the cluster pauses for them"},
           {"all", &f.all, 0, 1, "each seed draws its own servers and features"},
           {"lasting", &f.lasting, 1, 0, "the only fault, which never ends",
            "nothing|link|pauses|worker|death"},
@@ -100,7 +102,8 @@ SimulationOptions OptionsOf(const Flags& flags, uint64_t seed) {
           .lasting = LastingFaultOf(flags.lasting),
           .sweeps = flags.sweeps,
           .upgrades = flags.upgrades,
-          .spares = flags.spares};
+          .spares = flags.spares,
+          .backups = flags.backups};
 }
 
 int Run(const Flags& flags) {
@@ -119,6 +122,8 @@ int Run(const Flags& flags) {
     sum.spares.taken_in += result.spares.taken_in;
     sum.spares.released += result.spares.released;
     sum.spares.replaced += result.spares.replaced;
+    sum.server_seconds += result.server_seconds;
+    sum.backups += result.backups;
     sum.refused_directories += result.refused_directories;
     // Without a rule other things go wrong, too: only an answer counts.
     if (result.error.empty() ||
@@ -137,7 +142,9 @@ int Run(const Flags& flags) {
       " old directories refused, ", sum.swept, " tombstones swept; ",
       sum.spares.taken_in, " spares taken in, ", sum.spares.released,
       " released, ", sum.spares.replaced, " servers replaced by spares; ",
-      absl::StrFormat("%.1f", hours), " server-hours"));
+      sum.backups, " pauses for backups; ",
+      absl::StrFormat("%.1f server-hours of the first servers, %.1f of all",
+                      hours, static_cast<double>(sum.server_seconds) / 3600)));
   return 0;
 }
 
@@ -157,9 +164,9 @@ int Main(int argc, char** argv) {
       (flags.servers < 3 || flags.changes || flags.spares)) {
     bad = "a lasting fault needs three servers, and a map that does not change";
   }
-  if ((flags.sweeps || flags.spares) && flags.level < kSecondLevel &&
-      !flags.upgrades) {
-    bad = "sweeps and spares need level 2, or --upgrades";
+  if ((flags.sweeps || flags.spares || flags.backups) &&
+      flags.level < kSecondLevel && !flags.upgrades) {
+    bad = "sweeps, spares and backups need level 2, or --upgrades";
   }
   if (flags.spares && !flags.voters) bad = "--spares needs --voters";
   if (flags.upgrades && (!flags.voters || flags.level != kFirstLevel)) {

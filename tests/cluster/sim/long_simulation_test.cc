@@ -1,4 +1,4 @@
-// Simulations of ten minutes, and others that have found faults.
+// Simulations of ten minutes.
 #include <cstdint>
 
 #include "absl/time/time.h"
@@ -38,24 +38,6 @@ TEST(LongSimulation, FreshSeeds) {
   for (uint64_t i = 0; i < Scaled(16, /*least=*/4) && !HasFailure(); ++i) {
     RunForLong(seed + i, i);
   }
-}
-
-// Each of them has found a fault that few others find.
-TEST(LongSimulation, SeedsThatHaveFoundFaults) {
-  // An owner refused the last write of the earlier leader.
-  RunAndCheck({.seed = 5298, .length = absl::Seconds(20)});
-  // A SET was replaced, and its successor had not reached as many owners.
-  RunAndCheck({.seed = 21100076,
-               .servers = 5,
-               .length = absl::Minutes(1),
-               .database = Database::kEventual});
-  // A fallback could not reach one of the owners.
-  RunAndCheck({.seed = 21000393,
-               .servers = 5,
-               .length = TenMinutes(),
-               .changes = true,
-               .voters = true,
-               .database = Database::kEventual});
 }
 
 }  // namespace

@@ -90,7 +90,7 @@ void SimulatedCluster::AddServer() {
               },
           .sweep_interval = options_.sweep_interval,
           .is_spare = map_->servers[number - 1].weight == 0},
-      [this, number](const Outgoing& out) { return Send(number, out); }));
+      [this, number](Outgoing&& out) { return Send(number, std::move(out)); }));
   controls_.push_back(nullptr);
   Start(number);
 }
@@ -128,8 +128,8 @@ void SimulatedCluster::StartControl(ServerNumber number) {
       SimulatedControl::Start(
           {.world = world_,
            .server = server(number),
-           .send = [this,
-                    number](const Outgoing& out) { return Send(number, out); },
+           .send = [this, number](
+                       Outgoing&& out) { return Send(number, std::move(out)); },
            .waits_for_catch_up = options_.left_out != Rule::kS4,
            .keep_level = !offering_.contains(number),
            .scaling = options_.scaling,
@@ -277,6 +277,7 @@ bool SimulatedCluster::MayPlan() const {
 }
 
 std::string SimulatedCluster::FindOpenMove() const {
+  if (!map_->backup.empty()) return "the pause for a backup has not ended";
   if (CountOpenMoves(*map_) > 0 || MayPlan()) {
     return absl::StrCat("in map ", map_->version, ", ", CountOpenMoves(*map_),
                         " copies are not at their owners");
@@ -409,7 +410,7 @@ std::string SimulatedCluster::FindUnequalCopy() const {
 
 // --- The network -------------------------------------------------------------
 
-bool SimulatedCluster::Send(ServerNumber from, const Outgoing& outgoing) {
+bool SimulatedCluster::Send(ServerNumber from, Outgoing&& outgoing) {
   if (outgoing.to == 0) {
     EndCall(outgoing.message.call,
             std::get<ClientAnswer>(outgoing.message.body).reply);
@@ -421,6 +422,7 @@ bool SimulatedCluster::Send(ServerNumber from, const Outgoing& outgoing) {
   }
   const Link link(from, outgoing.to);
   if (closed_links_.contains(link)) return false;
+  ++message_count_;
   if (IsCut(link) || world_.random.Uniform(1000) < network_.lost) {
     torn_.insert(link);
     return true;
@@ -433,23 +435,24 @@ bool SimulatedCluster::Send(ServerNumber from, const Outgoing& outgoing) {
   // Messages keep their order, except for the second copies.
   Time& last = last_arrival_[link];
   last = std::max(last, world_.now() + latency);
-  Deliver(from, outgoing, last - world_.now());
+  Deliver(from, std::move(outgoing), last - world_.now());
   return true;
 }
 
-void SimulatedCluster::Deliver(ServerNumber from, const Outgoing& outgoing,
+void SimulatedCluster::Deliver(ServerNumber from, Outgoing outgoing,
                                absl::Duration latency) {
   const uint64_t receiver = ReceiverOf(outgoing);
   if (receiver == 0) return;
-  world_.After(latency, [this, from, sent = outgoing, receiver]() mutable {
-    if (ReceiverOf(sent) != receiver) return;
-    if (Controller::IsControlMessage(sent.message.body)) {
-      controls_[sent.to - 1]->Receive(from, sent.message);
-    } else {
-      server(sent.to).Receive(
-          {.from = from, .message = std::move(sent.message)});
-    }
-  });
+  world_.After(
+      latency, [this, from, sent = std::move(outgoing), receiver]() mutable {
+        if (ReceiverOf(sent) != receiver) return;
+        if (Controller::IsControlMessage(sent.message.body)) {
+          controls_[sent.to - 1]->Receive(from, std::move(sent.message.body));
+        } else {
+          server(sent.to).Receive(
+              {.from = from, .message = std::move(sent.message)});
+        }
+      });
 }
 
 uint64_t SimulatedCluster::ReceiverOf(const Outgoing& outgoing) const {

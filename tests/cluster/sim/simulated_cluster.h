@@ -19,6 +19,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "src/cluster/calls/worker_options.h"
@@ -105,6 +107,8 @@ class SimulatedCluster {
   // The same, and waits for the answer.
   absl::StatusOr<Reply> CallAndWait(ServerNumber number,
                                     const Command& command);
+  // Of all messages between servers that have found a link.
+  uint64_t message_count() const { return message_count_; }
   size_t open_calls() const { return calls_.size(); }
   // Ends all open calls; their fate is unknown.
   void BreakConnections();
@@ -165,9 +169,8 @@ class SimulatedCluster {
   };
 
   // False: there is no link.
-  bool Send(ServerNumber from, const Outgoing& outgoing);
-  void Deliver(ServerNumber from, const Outgoing& outgoing,
-               absl::Duration latency);
+  bool Send(ServerNumber from, Outgoing&& outgoing);
+  void Deliver(ServerNumber from, Outgoing outgoing, absl::Duration latency);
   void AddServer();
   void StartControl(ServerNumber number);
   bool MayPlan() const;
@@ -219,14 +222,16 @@ class SimulatedCluster {
   std::vector<std::unique_ptr<SimulatedServer>> servers_;
   // Null: the server is down, or there are no voters.
   std::vector<std::unique_ptr<SimulatedControl>> controls_;
-  std::map<Link, Time> cuts_;  // Until when.
+  // The order in hash tables differs from run to run, so nothing walks them.
+  absl::flat_hash_map<Link, Time> cuts_;  // Until when.
   // Links that have lost a message. TCP would bring it late, or break. So they
   // break when it can be noticed.
   std::set<Link> torn_;
-  std::set<Link> closed_links_;
-  std::map<Link, Time> last_arrival_;
+  absl::flat_hash_set<Link> closed_links_;
+  absl::flat_hash_map<Link, Time> last_arrival_;
   std::map<CallId, OpenCall> calls_;
   uint64_t last_call_ = 0;
+  uint64_t message_count_ = 0;
 };
 
 }  // namespace lissom::cluster

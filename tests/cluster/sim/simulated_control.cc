@@ -135,9 +135,9 @@ bool SimulatedControl::Send(ServerNumber to, std::vector<Message> messages) {
   return is_linked;
 }
 
-void SimulatedControl::Receive(ServerNumber from, const Message& message) {
-  parts_.server.After({}, [this, from, body = message.body] {
-    if (is_ready()) controller_.Receive(from, body);
+void SimulatedControl::Receive(ServerNumber from, Body body) {
+  parts_.server.After({}, [this, from, body = std::move(body)]() mutable {
+    if (is_ready()) controller_.Receive(from, std::move(body));
   });
 }
 

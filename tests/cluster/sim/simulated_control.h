@@ -48,7 +48,7 @@ class SimulatedControl final : private Transport, private Controller::Workers {
   Controller& controller() { return controller_; }
   const Controller& controller() const { return controller_; }
 
-  void Receive(ServerNumber from, const Message& message);
+  void Receive(ServerNumber from, Body body);
 
  private:
   SimulatedControl(Parts parts, const StoredPlace& place);

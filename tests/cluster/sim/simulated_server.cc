@@ -233,19 +233,20 @@ void SimulatedServer::ForwardTurn(size_t index) {
   if (!status.ok()) world_.Fail(status.ToString());
 }
 
-void SimulatedServer::SendRequests(size_t index, const Output& output) {
-  for (const Outgoing& request : output.requests) {
-    if (send_(request)) continue;
-    std::optional<Event> event =
-        Worker::EventOfUnsent(options_.number, request.message);
+void SimulatedServer::SendRequests(size_t index, Output& output) {
+  for (Outgoing& request : output.requests) {
+    if (send_(std::move(request))) continue;
+    // NOLINTNEXTLINE(bugprone-use-after-move): an unsent message is unchanged.
+    const Message& unsent = request.message;
+    std::optional<Event> event = Worker::EventOfUnsent(options_.number, unsent);
     if (event.has_value()) workers_[index].inbox.push_back(*std::move(event));
   }
 }
 
-void SimulatedServer::SendAnswers(size_t index, const Output& output) {
-  for (const Outgoing& answer : output.answers) {
+void SimulatedServer::SendAnswers(size_t index, Output& output) {
+  for (Outgoing& answer : output.answers) {
     if (answer.to == 0) workers_[index].clients.erase(answer.message.call);
-    send_(answer);
+    send_(std::move(answer));
   }
 }
 
@@ -303,17 +304,6 @@ void SimulatedServer::ReplaceFiles(std::shared_ptr<MemoryFileSystem> files) {
   disk_.left_in_log.clear();
 }
 
-void SimulatedServer::After(absl::Duration delay, std::function<void()> task) {
-  world_.After(delay, [this, process = process_, task = std::move(task)] {
-    if (!is_up() || process != process_) return;
-    if (world_.now() < paused_until_) {
-      After(paused_until_ - world_.now(), task);
-    } else {
-      task();
-    }
-  });
-}
-
 void SimulatedServer::Receive(Event event) {
   const Message& message = event.message;
   const size_t index = message.partition % workers_.size();
@@ -356,10 +346,15 @@ void SimulatedServer::WakeAt(size_t index, Time when) {
   when = std::max(when, worker.hangs_until);
   if (worker.in_turn || when >= worker.next_wake) return;
   worker.next_wake = when;
-  After(std::max(absl::ZeroDuration(), when - world_.now()),
-        [this, index, when] {
-          if (workers_[index].next_wake == when) BeginTurn(index);
-        });
+  // Most turns end with the same next timer as the turn before.
+  if (when == worker.spare_wake) return;
+  const Time now = world_.now();
+  if (when > now) worker.spare_wake = when;
+  After(std::max(when, now) - now, [this, index, when] {
+    WorkerOfServer& woken = workers_[index];
+    if (woken.spare_wake == when) woken.spare_wake = absl::InfiniteDuration();
+    if (woken.next_wake == when) BeginTurn(index);
+  });
 }
 
 void SimulatedServer::BeginTurn(size_t index) {
@@ -370,43 +365,39 @@ void SimulatedServer::BeginTurn(size_t index) {
   worker.in_turn = true;
   if (vitals_ != nullptr) worker.worker->CheckReplicas(vitals_->doubts());
   worker.has_map = false;
-  const std::vector<Event> events = std::exchange(worker.inbox, {});
-  Output output;
-  worker.worker->Step(world_.now(), events, std::exchange(worker.links, {}),
-                      &output);
+  Output& output = worker.output;
+  worker.worker->Step(world_.now(), worker.inbox,
+                      std::exchange(worker.links, {}), &output);
+  worker.inbox.clear();
   SendRequests(index, output);
   if (output.newer_map.has_value()) options_.on_newer_map(*output.newer_map);
-  output.requests.clear();
   After(world_.Delay(options_.sync_time / 4, options_.sync_time),
-        [this, index, output = std::move(output)]() mutable {
-          Commit(index, std::move(output));
-        });
+        [this, index] { Commit(index); });
 }
 
-void SimulatedServer::Commit(size_t index, Output output) {
+void SimulatedServer::Commit(size_t index) {
   const absl::Duration before =
       std::exchange(pause_before_commit_, absl::ZeroDuration());
   if (before > absl::ZeroDuration()) {
     PauseUntil(world_.now() + before);
-    return After({}, [this, index, output = std::move(output)]() mutable {
-      Commit(index, std::move(output));
-    });
+    return After({}, [this, index] { Commit(index); });
   }
   const absl::Status status = workers_[index].store->Commit();
   if (absl::IsAborted(status) || (!status.ok() && had_full_disk_)) {
     return EndWorker(index);
   }
   if (!status.ok()) return world_.Fail(status.ToString());
-  PauseUntil(world_.now() +
-             std::exchange(pause_after_commit_, absl::ZeroDuration()));
   while (world_.executor->RunOne()) {
   }
-  After(absl::Microseconds(10),
-        [this, index, output = std::move(output)] { EndTurn(index, output); });
+  if (pause_after_commit_ == absl::ZeroDuration()) return EndTurn(index);
+  PauseUntil(world_.now() +
+             std::exchange(pause_after_commit_, absl::ZeroDuration()));
+  After({}, [this, index] { EndTurn(index); });
 }
 
-void SimulatedServer::EndTurn(size_t index, const Output& output) {
+void SimulatedServer::EndTurn(size_t index) {
   WorkerOfServer& worker = workers_[index];
+  Output output = std::exchange(worker.output, {});
   SendAnswers(index, output);
   if (vitals_ != nullptr) {
     vitals_->GaugeOf(index).NoteTurn({}, options_.sync_time / 2,

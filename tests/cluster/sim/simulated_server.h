@@ -5,7 +5,7 @@
 //
 //   begin of a turn   Step; requests leave
 //   a moment later    Commit
-//   a moment later    answers leave
+//   then              answers leave, unless a pause was planned for that point
 #ifndef LISSOM_TESTS_CLUSTER_SIM_SIMULATED_SERVER_H_
 #define LISSOM_TESTS_CLUSTER_SIM_SIMULATED_SERVER_H_
 
@@ -16,6 +16,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -36,8 +37,8 @@ namespace lissom::cluster {
 
 class SimulatedServer {
  public:
-  // False: there was no link, so the message has not left.
-  using Send = std::function<bool(const Outgoing&)>;
+  // False: there was no link, so the message has not left, and is unchanged.
+  using Send = std::function<bool(Outgoing&&)>;
 
   struct Options {
     ServerNumber number = 0;
@@ -80,7 +81,15 @@ class SimulatedServer {
   bool is_spare() const { return options_.is_spare; }
   absl::Status BeginWorkers();
   // Runs `task` then, unless the process has ended; later, if it is paused.
-  void After(absl::Duration delay, std::function<void()> task);
+  template <typename Task>
+  void After(absl::Duration delay, Task task) {
+    world_.After(delay,
+                 [this, process = process_, task = std::move(task)]() mutable {
+                   if (process != this->process()) return;
+                   if (world_.now() >= paused_until_) return task();
+                   After(paused_until_ - world_.now(), std::move(task));
+                 });
+  }
 
   // The process ends at once. Everything that it wrote is there at the next
   // start; after a power cut only what was synced, and any part of the rest.
@@ -100,11 +109,14 @@ class SimulatedServer {
   // Only the worker that has the partition begins no turn until then.
   void HangWorkerUntil(PartitionNumber partition, Time end) {
     workers_[partition % workers_.size()].hangs_until = end;
+    hangs_until_ = std::max(hangs_until_, end);
   }
   // See Worker::Retire. Requires: is_up().
   void Retire();
   bool has_retired() const;
   Time paused_until() const { return paused_until_; }
+  // The end of the last pause of the process, or of one of its workers.
+  Time stalled_until() const { return std::max(paused_until_, hangs_until_); }
   // After a failed write a worker begins again a little later; its clients are
   // told that nobody knows.
   DiskFaults& disk() { return disk_; }
@@ -157,12 +169,15 @@ class SimulatedServer {
     std::map<CallId, PartitionNumber> clients;  // Calls that are not answered.
     std::vector<Event> inbox;
     LinkChanges links;
+    Output output;  // Of the present turn.
     bool in_turn = false;
     bool is_empty = false;  // See CaughtUp.
     bool has_map = false;   // That it does not act under yet.
     bool has_retired = false;
     Time hangs_until = absl::ZeroDuration();
     Time next_wake = absl::InfiniteDuration();
+    // The time of an event that waits in the queue, and can be used again.
+    Time spare_wake = absl::InfiniteDuration();
   };
 
   absl::Status OpenAll(absl::Duration wall_clock, const Map& given);
@@ -170,15 +185,15 @@ class SimulatedServer {
   template <typename Change>
   void ChangeLinks(Change change);
   void BeginTurn(size_t index);
-  void Commit(size_t index, Output output);
-  void EndTurn(size_t index, const Output& output);
+  void Commit(size_t index);
+  void EndTurn(size_t index);
   absl::Status BeginWorker(size_t index, bool has_links);
   void EndWorker(size_t index);
   void BeginForwarder(size_t index);
   void ForwardTurn(size_t index);
   void AwaitRoom(size_t index);
-  void SendRequests(size_t index, const Output& output);
-  void SendAnswers(size_t index, const Output& output);
+  void SendRequests(size_t index, Output& output);
+  void SendAnswers(size_t index, Output& output);
 
   World& world_;
   const Options options_;
@@ -197,6 +212,7 @@ class SimulatedServer {
   DiskFaults disk_;
   DiskUse disk_use_;
   Time paused_until_ = absl::ZeroDuration();
+  Time hangs_until_ = absl::ZeroDuration();
   absl::Duration pause_before_commit_ = absl::ZeroDuration();
   absl::Duration pause_after_commit_ = absl::ZeroDuration();
 };

@@ -119,10 +119,13 @@ SimulationResult Simulation::Run() {
   if (options_.spares) {
     spares_.emplace(cluster_, SparesReplace(options_), options_.length);
   }
+  if (options_.backups) {
+    backups_.emplace(cluster_, options_.voters, options_.length);
+  }
   if (options_.changes) ChangeMapLater();
   if (options_.upgrades) upgrade_.emplace(cluster_, options_.length);
   for (size_t i = 0; i < options_.clients; ++i) CallLater();
-  cluster_.RunUntil(options_.length);
+  RunAndCountServers();
   EndFaults();
   // The last pause may go on for as long, and then a call takes two seconds.
   cluster_.RunUntil(cluster_.world().now() + absl::Seconds(4) +
@@ -141,11 +144,23 @@ SimulationResult Simulation::Run() {
   if (lasting_.has_value()) result_.checked_calls = lasting_->checked_calls();
   if (sweeps_.has_value()) result_.swept = sweeps_->CountRemoved();
   if (spares_.has_value()) result_.spares = spares_->Count();
+  if (backups_.has_value()) result_.backups = backups_->pause_count();
   result_.maps = cluster_.map().version;
   result_.error = FindWrongHistory();
   result_.wrong_history = !result_.error.empty();
   if (!result_.wrong_history) result_.error = world.error;
   return result_;
+}
+
+void Simulation::RunAndCountServers() {
+  for (Time end = absl::Seconds(1); end <= options_.length;
+       end += absl::Seconds(1)) {
+    cluster_.RunUntil(end);
+    for (const Server& server : cluster_.map().servers) {
+      if (server.state != Server::State::kGone) ++result_.server_seconds;
+    }
+  }
+  cluster_.RunUntil(options_.length);
 }
 
 // --- Faults ------------------------------------------------------------------
@@ -463,7 +478,7 @@ void Simulation::CheckTime(ServerNumber number, Time begin) {
   constexpr absl::Duration kTurn = absl::Milliseconds(5);
   const absl::Duration time = cluster_.world().now() - begin;
   if (time <= timeout_ + kTurn ||
-      cluster_.server(number).paused_until() >= begin) {
+      cluster_.server(number).stalled_until() >= begin) {
     return;
   }
   cluster_.world().Fail(absl::StrCat("server ", number, " took ",

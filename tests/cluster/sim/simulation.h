@@ -29,6 +29,7 @@
 #include "tests/cluster/sim/history.h"
 #include "tests/cluster/sim/lasting_fault.h"
 #include "tests/cluster/sim/rolling_upgrade.h"
+#include "tests/cluster/sim/simulated_backups.h"
 #include "tests/cluster/sim/simulated_cluster.h"
 #include "tests/cluster/sim/simulated_spares.h"
 #include "tests/cluster/sim/simulated_sweeps.h"
@@ -51,6 +52,9 @@ struct SimulationResult {
   uint64_t checked_calls = 0;        // By LastingFault.
   uint64_t swept = 0;                // Tombstones, at all servers.
   SimulatedSpares::Counts spares = {};
+  // While the faults last, of all servers that the map has at each moment.
+  uint64_t server_seconds = 0;
+  uint64_t backups = 0;  // Pauses for them.
 };
 
 class Simulation {
@@ -63,6 +67,7 @@ class Simulation {
   uint64_t Moment() { return ++moments_; }
   ServerNumber DrawServer() { return cluster_.DrawServer(); }
 
+  void RunAndCountServers();
   void DrawNetwork();
   void DisturbLater();
   void Disturb();
@@ -121,6 +126,7 @@ class Simulation {
   std::optional<LastingFault> lasting_;
   std::optional<SimulatedSweeps> sweeps_;
   std::optional<SimulatedSpares> spares_;
+  std::optional<SimulatedBackups> backups_;
   std::optional<RollingUpgrade> upgrade_;
   uint64_t moments_ = 0;
   SimulationResult result_;

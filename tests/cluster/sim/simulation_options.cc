@@ -16,6 +16,7 @@ SimulationOptions DrawOptions(uint64_t seed, absl::Duration length) {
   options.spares = options.voters && !random.OneIn(4);
   options.upgrades = options.voters && random.OneIn(2);
   if (options.upgrades) options.level = kFirstLevel;
+  options.backups = random.OneIn(2);
   return options;
 }
 
@@ -29,6 +30,7 @@ std::string CommandOf(const SimulationOptions& options) {
       options.faults ? "" : " --calm", " --lasting=", ToString(options.lasting),
       options.sweeps ? " --sweeps" : "", " --level=", options.level,
       options.upgrades ? " --upgrades" : "", options.spares ? " --spares" : "",
+      options.backups ? " --backups" : "",
       " --without=", ToString(options.left_out));
 }
 

@@ -27,10 +27,11 @@ struct SimulationOptions {
   Rule left_out = Rule::kNone;
   FeatureLevel level = kMaxLevel;                          // Of the first map.
   LastingFault::Kind lasting = LastingFault::Kind::kNone;  // Requires: !faults.
-  // Sweeps and spares require the second level, or upgrades.
+  // Sweeps, spares and backups require the second level, or upgrades.
   bool sweeps = false;    // See SimulatedSweeps.
   bool upgrades = false;  // The level rises. Requires: voters, kFirstLevel.
   bool spares = false;    // See SimulatedSpares. Requires: voters.
+  bool backups = false;   // See SimulatedBackups.
 };
 
 // A run with faults and with a combination of all features, which depends on

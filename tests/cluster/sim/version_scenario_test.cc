@@ -272,6 +272,19 @@ TEST_F(FallbackTest, ADeleteOfAnUnknownValueIsNotAcknowledged) {
   EXPECT_THAT(Read(owners_[1]).values, ElementsAre("of another client"));
 }
 
+// No link between owners changes, so only the fallback knows of the gap.
+TEST_F(FallbackTest, AnOwnerGetsTheWriteThatAFallbackCouldNotSendIt) {
+  CutInTwo();
+  EXPECT_TRUE(Call(others_[0], Set("v")).has_fallback);
+  cluster_.EndCuts();
+  const Time end = cluster_.world().now() + absl::Seconds(20);
+  for (const ServerNumber other : others_) cluster_.Cut(other, owners_[2], end);
+  Wait(absl::Seconds(40));
+  EXPECT_EQ(cluster_.FindForeignRecord(), "");
+  EXPECT_EQ(cluster_.server(owners_[2]).Records().size(), 1u);
+  EXPECT_EQ(cluster_.FindUnequalCopy(), "");
+}
+
 TEST_F(FallbackTest, ForeignRecordsSurviveARestart) {
   Kill(owners_);
   Call(others_[0], Set("v"));

@@ -11,6 +11,7 @@
 
 #include "absl/time/time.h"
 #include "src/cluster/calls/timers.h"
+#include "tests/cluster/sim/event_queue.h"
 #include "tests/support/simulated_executor.h"
 #include "util/manual_clock.h"
 #include "util/random.h"
@@ -29,8 +30,9 @@ struct World {
   }
   // A random time from `least` on, mostly near it.
   absl::Duration Delay(absl::Duration least, absl::Duration spread) {
-    const uint64_t draw = random.Uniform(1000);
-    return least + spread * (draw * draw) / 1'000'000;
+    const auto draw = static_cast<int64_t>(random.Uniform(1000));
+    return least + absl::Nanoseconds(absl::ToInt64Microseconds(spread) * draw *
+                                     draw / 1000);
   }
 
   // Only the first one is kept.
@@ -42,7 +44,7 @@ struct World {
   Random random;
   const std::shared_ptr<ManualClock> clock;
   const std::shared_ptr<SimulatedExecutor> executor;
-  Timers events;
+  EventQueue events;
 };
 
 }  // namespace lissom::cluster
