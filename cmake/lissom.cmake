@@ -3,6 +3,7 @@
 # directory.
 
 include(batches)
+include(link_order)
 
 if(PROJECT_IS_TOP_LEVEL)
   set(CMAKE_CXX_STANDARD 20)
@@ -48,6 +49,19 @@ if(LISSOM_SANITIZE)
   target_compile_options(lissom_flags INTERFACE
     -fsanitize=${sanitizers} -fno-sanitize-recover=all -fno-omit-frame-pointer)
   target_link_options(lissom_flags INTERFACE -fsanitize=${sanitizers})
+  if("address" IN_LIST LISSOM_SANITIZE AND NOT BUILD_SHARED_LIBS)
+    # Relocating the sanitizers' tables takes a quarter of a program's start.
+    target_link_options(lissom_flags INTERFACE -no-pie)
+  endif()
+  if("undefined" IN_LIST LISSOM_SANITIZE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    set(ignores ${CMAKE_BINARY_DIR}/sanitizer_ignores.txt)
+    configure_file(${CMAKE_CURRENT_LIST_DIR}/sanitizer_ignores.txt ${ignores} COPYONLY)
+    if(CMAKE_GENERATOR STREQUAL "Ninja")
+      cmake_path(GET ignores FILENAME ignores)  # So checkouts share what ccache has.
+    endif()
+    # ccache 4.7 knows only this older name of -fsanitize-ignorelist.
+    target_compile_options(lissom_flags INTERFACE -fsanitize-blacklist=${ignores})
+  endif()
 endif()
 
 # lissom_cold_sources(target SOURCE...) adds sources that only pass calls on, or that run
@@ -150,6 +164,7 @@ function(lissom_optimize_for_tests target)
     set(level -O1)
   endif()
   if(level)
+    set_target_properties(${target} PROPERTIES LISSOM_OPTIMIZATION ${level})
     # With -O1 GCC 12 sees it in constants that are copied (std::vector's).
     target_compile_options(${target} PRIVATE ${level} $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
   endif()
@@ -174,4 +189,10 @@ function(lissom_finish_targets)
       lissom_use_precompiled_in_release(${target})
     endif()
   endforeach()
+  if(TARGET lissom_precompiled AND LISSOM_MOLD)
+    lissom_targets(${PROJECT_SOURCE_DIR} programs EXECUTABLE)
+    foreach(program ${programs})
+      lissom_link_optimized_first(${program})
+    endforeach()
+  endif()
 endfunction()
