@@ -6,13 +6,16 @@
 #   COMPUTES  Most of its time is spent in its own code, which is therefore optimised.
 #   THREADS   It starts threads, or has the library or another program start them. Only
 #             these tests run under the thread sanitizer. Any other fails if it starts one.
+#   THREADS_IN word...
+#             As THREADS, but only for the tests whose names contain one of the words.
+#             ctest runs them as <name>.threads.
 #
 # The files of a folder share a program, such as util_tests, and ctest runs it once for
 # each file. To work on one file, build the program that has only this file, such as
 # util_coding_test. Definitions, libraries and dependencies that are added to that
 # target hold for the shared program, too.
 function(lissom_test name)
-  cmake_parse_arguments(arg "ALONE;COMPUTES;THREADS" "TIMEOUT" "DEPS" ${ARGN})
+  cmake_parse_arguments(arg "ALONE;COMPUTES;THREADS" "TIMEOUT" "DEPS;THREADS_IN" ${ARGN})
   cmake_path(RELATIVE_PATH CMAKE_CURRENT_SOURCE_DIR
              BASE_DIRECTORY ${PROJECT_SOURCE_DIR}/tests OUTPUT_VARIABLE folder)
   string(REGEX REPLACE "^\\./" "" folder ${folder}/)
@@ -20,7 +23,7 @@ function(lissom_test name)
   set(target ${prefix}${name})
   lissom_test_program(${target} ${arg_COMPUTES} ${name}.cc)
   target_link_libraries(${target} PRIVATE ${arg_DEPS})
-  if("thread" IN_LIST LISSOM_SANITIZE AND NOT arg_THREADS)
+  if("thread" IN_LIST LISSOM_SANITIZE AND NOT arg_THREADS AND NOT arg_THREADS_IN)
     set_target_properties(${target} PROPERTIES EXCLUDE_FROM_ALL ON)
     return()
   endif()
@@ -42,11 +45,21 @@ function(lissom_test name)
     set(arg_TIMEOUT 300)
   endif()
   set(test ${folder}${name})
+  set(command ${program} --gtest_brief=1 --file=${name}.cc)
+  if(arg_THREADS_IN)
+    list(JOIN arg_THREADS_IN "*:*" words)
+    add_test(NAME ${test}.threads COMMAND ${command} --gtest_filter=*${words}*)
+    set_tests_properties(${test}.threads PROPERTIES LABELS threads TIMEOUT ${arg_TIMEOUT})
+    if("thread" IN_LIST LISSOM_SANITIZE)
+      return()
+    endif()
+    list(APPEND command --gtest_filter=-*${words}*)
+  endif()
   if(arg_THREADS)
-    add_test(NAME ${test} COMMAND ${program} --gtest_brief=1 --file=${name}.cc)
+    add_test(NAME ${test} COMMAND ${command})
     set_tests_properties(${test} PROPERTIES LABELS threads)
   else()
-    add_test(NAME ${test} COMMAND ${program} --gtest_brief=1 --file=${name}.cc --no_threads)
+    add_test(NAME ${test} COMMAND ${command} --no_threads)
   endif()
   set_tests_properties(${test} PROPERTIES TIMEOUT ${arg_TIMEOUT})
   if(arg_COMPUTES OR arg_TIMEOUT GREATER 300)

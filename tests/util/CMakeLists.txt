@@ -1,5 +1,5 @@
 lissom_test(arena_test DEPS lissom::util)
-lissom_test(block_cache_test DEPS lissom::util THREADS)
+lissom_test(block_cache_test DEPS lissom::util THREADS_IN AReaderThatTakesLong Threads)
 lissom_test(block_memory_test DEPS lissom::util ALONE THREADS)
 lissom_test(compression_test DEPS lissom::util THREADS)
 lissom_test(epoch_test DEPS lissom::util ALONE THREADS)

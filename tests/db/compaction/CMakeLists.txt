@@ -1,4 +1,4 @@
-lissom_test(compaction_job_random_test DEPS lissom::compaction THREADS)
+lissom_test(compaction_job_random_test DEPS lissom::compaction THREADS_IN Threads)
 lissom_test(compaction_job_test DEPS lissom::compaction)
 lissom_test(compaction_scheduler_test DEPS lissom::compaction lissom::test_support COMPUTES)
 lissom_test(compaction_test DEPS lissom::compaction lissom::test_support)
