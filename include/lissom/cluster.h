@@ -489,8 +489,10 @@ class LISSOM_EXPORT Cluster final {
   absl::Status Leave(int server);
 
   // Removes a server that is lost with its data. Others make new copies from
-  // those that are left. Refused while the server is up, and if some data would
-  // not have enough copies left.
+  // those that are left. Refused while the server is up, or if it may have the
+  // only copy of some data. If some partitions have no majority without it, it
+  // is replaced only in the others, and DescribeJson shows it as "leaving"; it
+  // is refused if there are no others, or at feature level 1.
   // If the server is only cut off, programs that still reach it may read old
   // values there, if they call with an r below a quorum.
   absl::Status Replace(int server);

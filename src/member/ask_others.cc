@@ -102,7 +102,8 @@ class Asker final : public cluster::Receiver, public Logger {
   absl::Status Judge(const cluster::Map& newest) const {
     if (newest.cluster != question_.known.cluster) return OtherClusterError();
     return cluster::Apply(newest, {.kind = cluster::MapChange::Kind::kReplace,
-                                   .server = question_.server})
+                                   .server = question_.server,
+                                   .only_whole = true})
         .status();
   }
 

@@ -16,6 +16,7 @@
 #include "src/cluster/map/backup_pause.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/hash_slot.h"
+#include "src/cluster/map/majority.h"
 #include "src/cluster/map/plan.h"
 #include "src/member/weight.h"
 #include "src/net/resp/integer.h"
@@ -60,6 +61,21 @@ bool IsGone(const cluster::Map* map, ServerNumber server) {
          map->Find(server) == nullptr;
 }
 
+// The server was replaced only in part.
+std::string StaysText(const cluster::Map& map, ServerNumber server) {
+  std::vector<cluster::PartitionNumber> needed =
+      cluster::FindWithoutMajority(map, {server});
+  std::erase_if(needed, [&](cluster::PartitionNumber partition) {
+    return !map.partitions[partition].IsOwner(server);
+  });
+  return absl::StrCat(
+      " is replaced in part: without it ",
+      cluster::DescribeWithoutMajority(needed),
+      ", so it keeps those, and its other copies no longer count. If you can, "
+      "start it again with its directory; it leaves after the repair. ",
+      cluster::kRestoreAdvice);
+}
+
 // Describes the server's state in `map`, which includes the change. `was_gone`
 // means that the server did not belong to the cluster before the change.
 std::string ResultText(const MapChange& change, const cluster::Map& map,
@@ -71,6 +87,8 @@ std::string ResultText(const MapChange& change, const cluster::Map& map,
     absl::StrAppend(&text, " has the weight ", weight / Server::kUsualWeight);
   } else if (server.state == Server::State::kGone) {
     text += " is no server of the cluster any more";
+  } else if (change.kind == MapChange::Kind::kReplace) {
+    text += StaysText(map, server.number);
   } else {
     text += " leaves the cluster when others have all of its data";
   }

@@ -198,17 +198,17 @@ absl::Status TooFewCopies(const Map& map, ServerNumber server,
         "them back, ",
         instead));
   }
-  return absl::FailedPreconditionError(absl::StrCat(
-      "server ", server, " cannot be replaced: without it ",
-      DescribeWithoutMajority(needed),
-      ", because other copies are missing, too. ",
-      map.level >= kSecondLevel ? "Its other partitions get new copies. " : "",
-      "If you can, ", instead, ". ", kRestoreAdvice));
+  return absl::FailedPreconditionError(
+      absl::StrCat("server ", server, " cannot be replaced: without it ",
+                   DescribeWithoutMajority(needed),
+                   ", because other copies are missing, too. If you can, ",
+                   instead, ". ", kRestoreAdvice));
 }
 
 // Declares the server's copies lost wherever a majority is left, so that those
 // partitions are repaired. The server stays in the map for the `needed` ones.
-// If it comes back, it helps to repair them and then leaves.
+// If it comes back, it helps to repair them and then leaves. The result is the
+// same if that was done before, because a request ends by being applied again.
 absl::StatusOr<Map> ReplacePartly(const Map& map, ServerNumber number,
                                   const std::vector<PartitionNumber>& needed) {
   Map next = map;
@@ -221,14 +221,17 @@ absl::StatusOr<Map> ReplacePartly(const Map& map, ServerNumber number,
       return TooFewCopies(map, number, {p});
     }
   }
-  if (map.level < kSecondLevel || next == map) {
+  const bool is_leaving =
+      map.servers[number - 1].state == Server::State::kLeaving;
+  if (map.level < kSecondLevel || (next == map && !is_leaving)) {
     return TooFewCopies(map, number, needed);
   }
   next.servers[number - 1].state = Server::State::kLeaving;
   return next;
 }
 
-absl::StatusOr<Map> Replace(const Map& map, ServerNumber number) {
+absl::StatusOr<Map> Replace(const Map& map, ServerNumber number,
+                            bool only_whole) {
   if (map.Find(number) == nullptr) return map;
   Map next = map;
   next.servers[number - 1].state = Server::State::kGone;
@@ -239,7 +242,10 @@ absl::StatusOr<Map> Replace(const Map& map, ServerNumber number) {
     partition = Without(partition, number, map.version + 1);
     if (!HasMajority(partition)) needed.push_back(p);
   }
-  if (!needed.empty()) return ReplacePartly(map, number, needed);
+  if (!needed.empty()) {
+    if (only_whole) return TooFewCopies(map, number, needed);
+    return ReplacePartly(map, number, needed);
+  }
   if (Contains(map.voters, number)) {
     // It is not known here which servers are down. If a new voter is down, the
     // next plan exchanges it.
@@ -252,13 +258,13 @@ absl::StatusOr<Map> Replace(const Map& map, ServerNumber number) {
 absl::StatusOr<Map> ReplaceBy(const Map& map, ServerNumber number,
                               ServerNumber successor) {
   const Server* const lost = map.Find(number);
-  if (lost == nullptr || successor == 0) return Replace(map, number);
+  if (lost == nullptr) return map;
   const Server* const spare = map.Find(successor);
   if (spare == nullptr || spare == lost || !spare->IsIdleSpare()) {
     return absl::FailedPreconditionError(
         absl::StrCat("server ", successor, " is no idle spare"));
   }
-  LISSOM_ASSIGN_OR_RETURN(Map next, Replace(map, number));
+  LISSOM_ASSIGN_OR_RETURN(Map next, Replace(map, number, /*only_whole=*/true));
   next.servers[successor - 1].weight = lost->weight;
   next.servers[successor - 1].spare_weight = lost->spare_weight;
   return next;
@@ -308,7 +314,9 @@ absl::StatusOr<Map> Change(const Map& map, const MapChange& change) {
     case MapChange::Kind::kLeave:
       return Leave(map, change.server);
     case MapChange::Kind::kReplace:
-      return ReplaceBy(map, change.server, change.successor);
+      return change.successor == 0
+                 ? Replace(map, change.server, change.only_whole)
+                 : ReplaceBy(map, change.server, change.successor);
     case MapChange::Kind::kSetWeight:
       return SetWeight(map, change.server, change.weight);
     case MapChange::Kind::kRelocate:

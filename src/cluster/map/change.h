@@ -30,7 +30,8 @@ struct MapChange {
     kLeave,
     // `server` is lost with its data. It is gone at once, and its copies are
     // rebuilt on other servers from the remaining ones. If there is a
-    // `successor`, that idle spare gets its weight.
+    // `successor`, that idle spare gets its weight. If some partitions would
+    // have no majority without it, it keeps those and is only leaving.
     kReplace,
     // `server` gets a different share of the data, and is no spare any more.
     kSetWeight,
@@ -68,6 +69,8 @@ struct MapChange {
   FeatureLevel level = kMaxLevel;
   std::vector<PartitionNumber> partitions = {};
   Epoch min_epoch = 0;
+  // kReplace: refuse the change unless the server is gone afterwards.
+  bool only_whole = false;
 };
 
 // Returns the next map, with `change` applied. Returns the same map, with the

@@ -495,7 +495,9 @@ absl::Status Controller::PassOnJoin(const Hello& hello) {
                        "is to replace it has to wait"));
     }
     // The old server is removed first. The new one joins at a later handshake.
-    change = {.kind = MapChange::Kind::kReplace, .server = before};
+    change = {.kind = MapChange::Kind::kReplace,
+              .server = before,
+              .only_whole = true};
   }
   LISSOM_RETURN_IF_ERROR(Apply(*map, change).status());
   bool is_asked = false;

@@ -116,7 +116,15 @@ TEST(Change, ReplacingRepairsThePartitionsThatKeepAMajority) {
   EXPECT_EQ(ToText(next.partitions[0]), "1 2 0");
   EXPECT_EQ(next.partitions[7], map.partitions[7]);
   EXPECT_EQ(next.servers[2].state, Server::State::kLeaving);
-  EXPECT_THAT(Refusal(next, Replacing(3)), HasSubstr("lissomd --restore"));
+  // The server that has asked applies the change again to find its result.
+  EXPECT_EQ(Apply(next, Replacing(3)).value(), next);
+  MapChange whole = Replacing(3);
+  whole.only_whole = true;
+  for (const Map& each : {map, next}) {
+    EXPECT_THAT(Refusal(each, whole), HasSubstr("lissomd --restore"));
+  }
+  EXPECT_THAT(Refusal(WithPartitions(map, "1 3 0>4"), Replacing(3)),
+              HasSubstr("have no majority"));
 }
 
 TEST(Change, AServerGetsAnotherWeight) {
