@@ -29,6 +29,9 @@ struct WorkerOptions {
   // Numbers::Next. Only writes to the eventual database need it.
   std::function<absl::StatusOr<uint64_t>()> next_number = nullptr;
   LeftOutRule left_out = Rule::kNone;
+  // The wall clock that stamps the calls of this server's clients, since 1970.
+  // By default it is ahead of all versions. Only sweeps need it.
+  std::function<uint64_t()> wall_ms = [] { return ~uint64_t{0}; };
 };
 
 }  // namespace lissom::cluster

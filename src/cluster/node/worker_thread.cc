@@ -216,7 +216,12 @@ absl::Status WorkerThread::RunWorker() {
                  .worker = parts_.worker,
                  .workers = parts_.workers,
                  .hash_seed = parts_.hash_seed,
-                 .next_number = [this] { return parts_.numbers.Next(); }},
+                 .next_number = [this] { return parts_.numbers.Next(); },
+                 .wall_ms =
+                     [this] {
+                       return static_cast<uint64_t>(
+                           absl::ToUnixMillis(parts_.clock.Now()));
+                     }},
                 seed_ ^ start, parts_.ledger);
   had_worker_ = true;
   for (std::optional<Work> work = std::exchange(left_, {}); work.has_value();

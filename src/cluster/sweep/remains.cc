@@ -22,7 +22,11 @@ Remains RemainsOfVersions(StoredVersions copy, ServerNumber self) {
   if (std::none_of(versions.begin(), versions.end(), [](const Version& each) {
         return each.value.has_value();
       })) {
-    return {.kind = Remains::Kind::kNothing};
+    Remains nothing = {.kind = Remains::Kind::kNothing};
+    for (const Version& each : versions) {
+      nothing.time_ms = std::max(nothing.time_ms, each.time_ms);
+    }
+    return nothing;
   }
   VectorClock used;
   for (const EventId& last : copy.record.clock.last_events()) {

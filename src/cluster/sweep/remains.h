@@ -22,6 +22,7 @@ struct Remains {
 
   Kind kind = Kind::kAll;
   std::string record = {};  // kPart: the smaller record, as it is stored.
+  uint64_t time_ms = 0;     // kNothing: of the newest eventual tombstone.
 
   bool IsSmaller() const {
     return kind == Kind::kPart || kind == Kind::kNothing;

@@ -141,7 +141,8 @@ SweepAnswer SweepWatch::Answer(PartitionNumber partition,
                                const SweepQuestion& question) {
   constexpr size_t kMaxBytes = 128 * kPieceBytes;
   const WorkerOptions& options = turn_.options;
-  SweepAnswer answer = {.obstacle = ObstacleOf(partition)};
+  SweepAnswer answer = {.obstacle = ObstacleOf(partition),
+                        .time_ms = options.wall_ms()};
   if (answer.obstacle != SweepObstacle::kNone) return answer;
   ExpireLater();
   size_t bytes = 0;

@@ -66,7 +66,8 @@ bool Sweeper::Adopt(const Map& before) {
     unfinished_[partition] = {.map = turn_.map, .time = turn_.now};
     ledger_->Begin(partition, turn_.partition(partition).epoch());
   }
-  if (!job_.has_value()) ContinueAfter(kMinSweepPause);
+  // By then equal clocks have passed all earlier tombstones.
+  if (!job_.has_value()) ContinueAfter(absl::Milliseconds(1));
   return !begun.empty();
 }
 
@@ -86,7 +87,8 @@ void Sweeper::Continue() {
   if (!job_.has_value()) {
     const auto& [partition, beginning] = *unfinished_.begin();
     job_ = Job{.partition = partition,
-               .next = SlotPrefix(turn_.map->FirstSlotOf(partition))};
+               .next = SlotPrefix(turn_.map->FirstSlotOf(partition)),
+               .slowest_clock_ms = turn_.options.wall_ms()};
     if (turn_.now - beginning.time > kMaxWait) {
       return EndJob(SweepObstacle::kOverloaded, self);
     }
@@ -202,6 +204,7 @@ void Sweeper::Take(const Event& event, const SweepAnswer& answer) {
       if (!answer.agreed[i]) job.agreed[i] = false;
     }
   }
+  job.slowest_clock_ms = std::min(job.slowest_clock_ms, answer.time_ms);
   job.awaited.erase(event.from);
   if (job.awaited.empty()) RemoveAgreed();
 }
@@ -231,8 +234,11 @@ absl::Status Sweeper::Remove(const SweepQuestion::Record& record,
                           store_.GetStored(key));
   if (!present.has_value()) return absl::OkStatus();
   Remains remains = RemainsOf(key, *present, turn_.options.self);
-  if (!is_agreed || record.hash != HashOfRemains(turn_.options.hash_seed, key,
-                                                 *present, remains)) {
+  const bool is_ahead =
+      remains.time_ms != 0 && remains.time_ms >= job_->slowest_clock_ms;
+  if (!is_agreed || is_ahead ||
+      record.hash !=
+          HashOfRemains(turn_.options.hash_seed, key, *present, remains)) {
     if (IsGarbage(key, *present)) ++job_->result.garbage;
   } else if (remains.kind == Remains::Kind::kNothing) {
     store_.Shrink(key, *present, std::nullopt);

@@ -46,6 +46,9 @@
 //   returns becomes a sibling of a new value, and replaces nothing. A delete
 //   whose context names a forgotten write asks all servers for it first.
 //
+// A sibling tombstone with a later time would hide the new value from a plain
+// GET. So a tombstone stays until the clocks of all servers have passed it.
+//
 // Anti-entropy would undo a sweep that the owners have finished only in part,
 // so an owner takes part in none while IsSweeping. Nothing is removed while the
 // map names a backup. Thread-compatible.
@@ -53,6 +56,7 @@
 #define LISSOM_SRC_CLUSTER_SWEEP_SWEEPER_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -106,7 +110,8 @@ class Sweeper {
     PartitionNumber partition = 0;
     // The stored key at which the next piece begins. nullopt: there is none.
     std::optional<std::string> next = std::nullopt;
-    bool has_asked_all = false;  // Rule T3 holds.
+    bool has_asked_all = false;     // Rule T3 holds.
+    uint64_t slowest_clock_ms = 0;  // Of the servers that have answered.
     SweepLedger::Result result = {};
 
     // The present piece.

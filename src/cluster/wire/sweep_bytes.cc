@@ -40,6 +40,7 @@ void EncodeSweep(const SweepAnswer& answer, proto::Message* to) {
   proto::SweepAnswer* const body = to->mutable_sweep_answer();
   body->set_obstacle(static_cast<uint32_t>(answer.obstacle));
   for (const bool agreed : answer.agreed) body->add_agreed(agreed);
+  body->set_time_ms(answer.time_ms);
 }
 
 void EncodeSweep(const SweepPoll& poll, proto::Message* to) {
@@ -81,7 +82,7 @@ absl::StatusOr<Body> DecodeSweep(const proto::SweepQuestion& from) {
 absl::StatusOr<Body> DecodeSweep(const proto::SweepAnswer& from) {
   LISSOM_RETURN_IF_ERROR(CheckFields(from));
   LISSOM_RETURN_IF_ERROR(CheckSweepListSize(from.agreed_size()));
-  SweepAnswer answer;
+  SweepAnswer answer = {.time_ms = from.time_ms()};
   LISSOM_ASSIGN_OR_RETURN(answer.obstacle, DecodeObstacle(from.obstacle()));
   answer.agreed.assign(from.agreed().begin(), from.agreed().end());
   return answer;

@@ -41,7 +41,8 @@ struct SweepQuestion {
 struct SweepAnswer {
   SweepObstacle obstacle = SweepObstacle::kNone;
   std::vector<bool> agreed =
-      {};  // For each record, unless there is an obstacle.
+      {};                // For each record, unless there is an obstacle.
+  uint64_t time_ms = 0;  // The wall clock of the sender, since 1970.
 
   bool operator==(const SweepAnswer&) const = default;
 };

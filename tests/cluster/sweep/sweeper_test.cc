@@ -101,6 +101,7 @@ class Scene {
     std::unique_ptr<LazyStore> store;
     std::unique_ptr<Worker> worker;
     std::vector<Event> inbox;
+    uint64_t wall_ms = 9000;
   };
 
   explicit Scene(Rule left_out = Rule::kNone) : left_out_(left_out) {
@@ -133,7 +134,8 @@ class Scene {
                       .map = std::make_shared<const Map>(map),
                       .start = ++numbers_,
                       .next_number = [this] { return ++numbers_; },
-                      .left_out = left_out_},
+                      .left_out = left_out_,
+                      .wall_ms = [&machine] { return machine.wall_ms; }},
         numbers_, machine.ledger);
   }
   void Adopt() {
@@ -420,6 +422,48 @@ TEST(Sweeper, AContextFromBeforeTheSweepReplacesNoLaterValue) {
   write(Kind::kSet, std::nullopt);
   write(Kind::kDelete, old_context);
   EXPECT_TRUE(scene.HasValue());
+}
+
+// Server 3 gets no answers, so it keeps its tombstone in any case.
+TEST(Sweeper, ATombstoneFromAFastClockHidesNoLaterValue) {
+  for (const ServerNumber slow : {1u, 2u, kStranger}) {
+    Scene scene;
+    VersionedRecord tombstone = Tombstone();
+    tombstone.versions[0].time_ms = 5000;
+    for (const ServerNumber owner : {1, 2, 3}) scene.Give(owner, tombstone);
+    scene.machines[slow].wall_ms = 4000;
+    scene.is_late = [](const Scene::Sent& sent) {
+      return sent.out.to == 3 && IsOneOf<SweepAnswer, MergeRequest>(sent);
+    };
+    scene.Start();
+    scene.BeginSweep();
+    scene.Run(20);
+    Command command = {.kind = Kind::kSet,
+                       .key = kKey,
+                       .value = "new",
+                       .database = Database::kEventual,
+                       .time_ms = 4100};
+    scene.Call(slow, command);
+    scene.Run(20);
+    VersionedRecord all = scene.Of(3);
+    Merge(&all, scene.Of(1));
+    EXPECT_EQ(ReplyToGet(command, all, /*hash_seed=*/0).value, "new") << slow;
+  }
+}
+
+TEST(Sweeper, RemovesATombstoneWhenAllClocksHavePassedIt) {
+  Scene scene;
+  VersionedRecord tombstone = Tombstone();
+  tombstone.versions[0].time_ms = 5000;
+  for (const ServerNumber owner : {1, 2, 3}) scene.Give(owner, tombstone);
+  scene.Start();
+  for (const uint64_t time_ms : {5000, 5001}) {
+    EXPECT_EQ(scene.Of(1), tombstone);
+    scene.machines[kStranger].wall_ms = time_ms;
+    scene.BeginSweep();
+    scene.Run(20);
+  }
+  EXPECT_EQ(scene.Of(1), VersionedRecord());
 }
 
 TEST(Sweeper, ADeleteFindsOutWhetherItsOwnWriteWasSwept) {
