@@ -5,6 +5,7 @@
 
 #include "absl/status/status.h"
 #include "src/cluster/calls/command.h"
+#include "src/cluster/strong/leader_inquiry.h"
 
 namespace lissom::cluster {
 namespace {
@@ -72,6 +73,13 @@ void Leader::Add(Job job) {
 // first (rule B6). Usually it has none and has said so.
 void Leader::TakeOverSoon() {
   constexpr absl::Duration kTimeToFinish = absl::Milliseconds(20);
+  if (NeedsLeaderInquiry(turn_, partition_, highest_)) {
+    // It has no ballot yet, so it gives up when it learns of any.
+    state_ = State::kAsking;
+    asked_ = BeginLeaderInquiry(turn_, calls_, partition_, keys_.begin()->first,
+                                [this] { TakeOver(); });
+    return;
+  }
   const PartitionMap& place = turn_.partition(partition_);
   const bool was_other =
       highest_.server != 0 && highest_.server != turn_.options.self &&

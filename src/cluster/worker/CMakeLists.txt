@@ -10,7 +10,7 @@ lissom_library(cluster_worker
     ../eventual/copy_calls.cc ../eventual/version_calls.cc ../eventual/version_replica.cc
     message_check.cc worker.cc
   COLD
-    ../calls/listing.cc
+    ../calls/listing.cc ../strong/leader_inquiry.cc
     ../eventual/hinted_handoff.cc
     ../rebalance/removal.cc ../rebalance/transfer.cc
     ../repair/damage_repair.cc ../repair/replica_check.cc forwarder.cc
