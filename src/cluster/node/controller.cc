@@ -287,9 +287,12 @@ absl::Status Controller::RaiseLevel() {
 void Controller::RunSweeps() {
   if (!ready()) return;
   const std::shared_ptr<const Map> now = map();
-  sweeps_.Step(
-      {.map = *now, .down = DownServers(), .now = options_.clock->Monotonic()},
-      self(), *transport_);
+  const std::vector<ServerNumber> down = DownServers();
+  sweeps_.Step({.map = *now,
+                .down = down,
+                .now = options_.clock->Monotonic(),
+                .refused_writes = down.empty() ? "" : DescribeRefusedWrites()},
+               self(), *transport_);
 }
 
 void Controller::Scale() {
@@ -446,6 +449,20 @@ std::vector<ServerReport> Controller::Reports() const {
   return reports;
 }
 
+std::string Controller::DescribeRefusedWrites() const {
+  const std::vector<ServerReport> reports = Reports();
+  for (ServerNumber server = 1; server <= reports.size(); ++server) {
+    const ServerReport& report = reports[server - 1];
+    if (!report.refuses_writes || map()->Find(server) == nullptr) continue;
+    return report.is_disk_full
+               ? absl::StrCat("the disk of server ", server,
+                              " is full: free some space there")
+               : absl::StrCat("the database of server ", server,
+                              " refuses writes: its log names the cause");
+  }
+  return "";
+}
+
 std::vector<ServerNumber> Controller::LevelHeldBackBy() const {
   if (!ready()) return {};
   return level_rise_.HeldBackBy(*map(), self());
@@ -573,13 +590,21 @@ void Controller::NoteNewerMap(ServerNumber server, uint64_t version) {
   updates_.Hear(server, version);
 }
 
+// If this server refuses writes, Step would not even begin the run.
 void Controller::Sweep(absl::Duration timeout, Sweeps::Done done) {
   if (!ready()) return done(NotReadyError());
+  if (const std::string why = DescribeRefusedWrites(); !why.empty()) {
+    return done(absl::UnavailableError("there is no sweep while " + why));
+  }
   sweeps_.Request(timeout, std::move(done));
 }
 
 void Controller::Backup(const std::string& name, absl::Duration timeout,
                         MapUpdates::Done done) {
+  if (const std::string why = DescribeRefusedWrites(); !why.empty()) {
+    return done(
+        absl::FailedPreconditionError("there is no backup while " + why));
+  }
   backups_.Begin(name, timeout, DownServers(), std::move(done));
 }
 

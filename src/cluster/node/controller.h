@@ -201,6 +201,9 @@ class Controller {
   absl::Status StartWorkers();
   absl::Status StoreAndSend(const HeartbeatTable::Heartbeat& heartbeat);
   ServerReport OwnReport(const Map& map) const;
+  // Names a server that runs but refuses writes, and says what to do. Empty:
+  // there is none.
+  std::string DescribeRefusedWrites() const;
   void TakeHeartbeats(ServerNumber from, const Heartbeats& heartbeats);
   // Returns the answer to a server that wants to join. It is never OK.
   absl::Status PassOnJoin(const Hello& hello);

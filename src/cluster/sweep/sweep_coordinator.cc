@@ -41,6 +41,10 @@ absl::Status ErrorOfObstacle(SweepObstacle obstacle, ServerNumber server) {
 // Moves come first: a new epoch would make their transfers begin again.
 absl::Status CheckClusterForSweep(const SweepCoordinator::View& view) {
   LISSOM_RETURN_IF_ERROR(CheckMaySweep(view.map));
+  if (!view.refused_writes.empty()) {
+    return absl::UnavailableError("there is no sweep while " +
+                                  view.refused_writes);
+  }
   if (!view.down.empty()) {
     return PreventedBy(view.down.front(),
                        absl::StrCat("it is down. Start it, or use LISSOM "

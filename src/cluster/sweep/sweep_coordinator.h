@@ -21,6 +21,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -41,6 +42,8 @@ class SweepCoordinator {
     const Map& map;
     const std::vector<ServerNumber>& down;
     Time now;
+    // Names a server that runs but refuses writes. Empty: there is none.
+    std::string refused_writes = {};
   };
   struct Output {
     SweepPoll poll = {};

@@ -111,6 +111,26 @@ TEST_F(Health, AServerWithAFullDiskForwardsCallsAndRecovers) {
   WriteAndRead(3, "after");
 }
 
+TEST_F(Health, BackupsAndSweepsNameAFullDisk) {
+  Run(absl::Seconds(2));
+  cluster_.server(3).FillDisk();
+  Run(absl::Seconds(8));
+  std::vector<std::string> errors;
+  const auto note = [&](const absl::Status& status) {
+    errors.push_back(status.ToString());
+  };
+  for (const ServerNumber through : {1, 3}) {
+    controller(through).Backup("monday", absl::Seconds(1), note);
+    controller(through).Sweep(absl::Seconds(1), note);
+  }
+  Run(absl::Seconds(8));
+  EXPECT_EQ(errors.size(), 4u);
+  for (const std::string& error : errors) {
+    EXPECT_NE(error.find("the disk of server 3 is full"), std::string::npos)
+        << error;
+  }
+}
+
 // The others must not remember a heartbeat that the directory does not have.
 TEST_F(Health, AFullDiskMakesNoDirectoryOld) {
   Run(absl::Seconds(2));
