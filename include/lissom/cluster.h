@@ -507,8 +507,10 @@ class LISSOM_EXPORT Cluster final {
   // kInvalidArgument: `name` is not up to 64 letters, digits, '-', '_' and '.'.
   // kFailedPrecondition: no part was written, because a server is down or
   // refuses writes, the name exists, another backup is being made, or the
-  // feature level is too low. kAborted: a part is missing. The message names
-  // its server. kUnavailable: the servers have not agreed to begin; try again.
+  // feature level is too low.
+  // kAborted: a part is missing, and the others are removed, which may take 10
+  // seconds more. The message names its server, and any that has kept a part.
+  // kUnavailable: the servers have not agreed to begin; try again.
   // kDataLoss, kCancelled: as for the calls on keys.
   absl::Status Backup(const std::string& name,
                       absl::Duration timeout = absl::Hours(1));

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "util/strings.h"
 
 namespace lissom::cluster {
@@ -34,8 +35,13 @@ void BackupCoordinator::Take(ServerNumber from, const BackupMessage& answer,
   server->second = now;
   if (answer.kind == BackupMessage::Kind::kDone) {
     awaited_.erase(server);
-  } else if (answer.kind == BackupMessage::Kind::kFailed) {
-    Fail(from, PrintableText(answer.error));
+    left_.erase(from);
+  } else if (answer.kind != BackupMessage::Kind::kFailed) {
+    return;
+  } else if (step_ == BackupMessage::Step::kDiscard) {
+    awaited_.erase(server);
+  } else {
+    Fail(from, PrintableText(answer.error), now);
   }
 }
 
@@ -44,18 +50,12 @@ std::optional<BackupMessage> BackupCoordinator::Tick(const Map& map,
   if (awaited_.empty() && step_ == BackupMessage::Step::kPause) {
     Begin(BackupMessage::Step::kWrite, now);
   }
-  if (awaited_.empty()) result_ = absl::OkStatus();
-  for (const auto& [server, heard] : awaited_) {
-    if (map.Find(server) == nullptr) {
-      Fail(server, "it was replaced");
-    } else if (now - heard >= kSilence) {
-      Fail(server, "it does not answer");
-    } else if (map.backup_id != options_.id) {
-      Fail(server,
-           "the pause was ended by a server that has not heard from this one");
-    } else if (now >= options_.deadline) {
-      Fail(server, "it has not finished in time");
-    }
+  if (step_ != BackupMessage::Step::kDiscard) CheckAwaited(map, now);
+  // Servers answer only while the map names the backup.
+  if (step_ == BackupMessage::Step::kDiscard &&
+      (awaited_.empty() || now >= discard_until_ ||
+       map.backup_id != options_.id)) {
+    EndDiscard();
   }
   if (result_.has_value() || now < next_request_) return std::nullopt;
   next_request_ = now + kInterval;
@@ -64,7 +64,29 @@ std::optional<BackupMessage> BackupCoordinator::Tick(const Map& map,
   return request;
 }
 
-void BackupCoordinator::Fail(ServerNumber server, const std::string& why) {
+void BackupCoordinator::CheckAwaited(const Map& map, absl::Duration now) {
+  if (awaited_.empty()) result_ = absl::OkStatus();
+  for (const auto& [server, heard] : awaited_) {
+    if (map.Find(server) == nullptr) {
+      return Fail(server, "it was replaced", now, /*is_silent=*/true);
+    }
+    if (now - heard >= kSilence) {
+      return Fail(server, "it does not answer", now, /*is_silent=*/true);
+    }
+    if (map.backup_id != options_.id) {
+      return Fail(
+          server,
+          "the pause was ended by a server that has not heard from this one",
+          now);
+    }
+    if (now >= options_.deadline) {
+      return Fail(server, "it has not finished in time", now);
+    }
+  }
+}
+
+void BackupCoordinator::Fail(ServerNumber server, const std::string& why,
+                             absl::Duration now, bool is_silent) {
   if (result_.has_value()) return;
   if (step_ == BackupMessage::Step::kPause) {
     result_ = absl::FailedPreconditionError(
@@ -72,9 +94,21 @@ void BackupCoordinator::Fail(ServerNumber server, const std::string& why) {
                      " was not begun, because of server ", server, ": ", why));
     return;
   }
-  result_ = absl::AbortedError(absl::StrCat(
-      "the backup ", options_.name, " lacks the part of server ", server, ": ",
-      why, ". Remove its other parts, or use another name next time"));
+  failure_ = absl::StrCat("the backup ", options_.name,
+                          " lacks the part of server ", server, ": ", why);
+  left_.insert(parts_.begin(), parts_.end());
+  discard_until_ = now + kSilence;
+  Begin(BackupMessage::Step::kDiscard, now);
+  if (is_silent) awaited_.erase(server);
+}
+
+void BackupCoordinator::EndDiscard() {
+  result_ = absl::AbortedError(
+      left_.empty() ? failure_ + ". Its other parts were removed"
+                    : absl::StrCat(failure_,
+                                   ". These servers may still have a part, "
+                                   "which blocks the name: ",
+                                   absl::StrJoin(left_, ", ")));
 }
 
 }  // namespace lissom::cluster

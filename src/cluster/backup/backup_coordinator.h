@@ -25,7 +25,7 @@
 //
 // The argument does not depend on the coordinator after T. So all parts
 // together are a backup, even if the coordinator has died before it could say
-// so.
+// so. If a part is missing, it has the others removed before it reports that.
 //
 // It is a state machine without threads or a clock. Thread-compatible.
 #ifndef LISSOM_SRC_CLUSTER_BACKUP_BACKUP_COORDINATOR_H_
@@ -34,6 +34,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -72,7 +73,11 @@ class BackupCoordinator {
 
  private:
   void Begin(BackupMessage::Step step, absl::Duration now);
-  void Fail(ServerNumber server, const std::string& why);
+  // `is_silent`: the server would not answer a further request.
+  void Fail(ServerNumber server, const std::string& why, absl::Duration now,
+            bool is_silent = false);
+  void CheckAwaited(const Map& map, absl::Duration now);
+  void EndDiscard();
 
   const Options options_;
   std::vector<ServerNumber> parts_;
@@ -80,6 +85,10 @@ class BackupCoordinator {
   // The servers that have not done the step, and when each answered last.
   std::map<ServerNumber, absl::Duration> awaited_;
   absl::Duration next_request_;
+  // While parts are discarded: why, until when, and where one may be left.
+  std::string failure_;
+  absl::Duration discard_until_;
+  std::set<ServerNumber> left_;
   std::optional<absl::Status> result_;
 };
 

@@ -58,6 +58,36 @@ absl::Status ExistingBackupError(const std::string& path) {
       absl::StrCat(path, " exists, and a backup is never overwritten"));
 }
 
+std::string PartName(ServerNumber server) {
+  return absl::StrCat(ToAbsl(kPartPrefix), server);
+}
+
+// A checkpoint has no subdirectories.
+absl::Status RemoveUnfinishedPart(FileSystem& files, const std::string& path) {
+  LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(path));
+  if (info.type != FileInfo::Type::kDirectory) return absl::OkStatus();
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                          files.ListDirectory(path));
+  for (const std::string& name : names) {
+    LISSOM_RETURN_IF_ERROR(files.RemoveFile(absl::StrCat(path, "/", name), {}));
+  }
+  return files.RemoveDirectory(path);
+}
+
+absl::Status WriteUnfinishedPart(DB& db, FileSystem& files,
+                                 const std::string& path,
+                                 const PartLabel& label) {
+  LISSOM_RETURN_IF_ERROR(RemoveUnfinishedPart(files, path));
+  LISSOM_RETURN_IF_ERROR(db.CreateCheckpoint({}, path).status());
+  LISSOM_ASSIGN_OR_RETURN(const StoredPlace place, ReadPlace(db));
+  if (place.map != nullptr && place.map->backup_id == label.id) {
+    return WriteLabel(files, path, label);
+  }
+  // No coordinator is left that could have it discarded.
+  LISSOM_RETURN_IF_ERROR(RemoveUnfinishedPart(files, path));
+  return absl::AbortedError("the pause ended before the part was written");
+}
+
 }  // namespace
 
 std::string EncodeLabel(const PartLabel& label) {
@@ -117,17 +147,24 @@ absl::Status CheckIsNoPart(FileSystem& files, const std::string& path) {
 }
 
 absl::Status PrepareBackup(FileSystem& files, const std::string& backups,
-                           const std::string& name) {
-  LISSOM_RETURN_IF_ERROR(CheckBackupName(name));
+                           const PartLabel& label) {
+  LISSOM_RETURN_IF_ERROR(CheckBackupName(label.name));
   const absl::Status made = EnsureDurableDirectory(files, backups);
   if (!made.ok()) {
     return absl::Status(
         made.code(),
         absl::StrCat(made.message(), ". Name another place with --backup-dir"));
   }
-  const std::string path = absl::StrCat(backups, "/", name);
-  LISSOM_ASSIGN_OR_RETURN(const bool exists, PathExists(files, path));
-  return exists ? ExistingBackupError(path) : absl::OkStatus();
+  const std::string path = absl::StrCat(backups, "/", label.name);
+  LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(path));
+  if (info.type == FileInfo::Type::kAbsent) return absl::OkStatus();
+  if (info.type != FileInfo::Type::kDirectory) return ExistingBackupError(path);
+  LISSOM_ASSIGN_OR_RETURN(std::vector<std::string> names,
+                          files.ListDirectory(path));
+  for (const ServerNumber server : label.parts) {
+    std::erase(names, PartName(server) + kUnfinishedEnd);
+  }
+  return names.empty() ? absl::OkStatus() : ExistingBackupError(path);
 }
 
 absl::StatusOr<std::string> WritePart(DB& db, FileSystem& files,
@@ -135,8 +172,7 @@ absl::StatusOr<std::string> WritePart(DB& db, FileSystem& files,
                                       const PartLabel& label) {
   LISSOM_RETURN_IF_ERROR(CheckBackupName(label.name));
   const std::string backup = absl::StrCat(backups, "/", label.name);
-  const std::string part =
-      absl::StrCat(backup, "/", ToAbsl(kPartPrefix), label.server);
+  const std::string part = absl::StrCat(backup, "/", PartName(label.server));
   LISSOM_RETURN_IF_ERROR(EnsureDurableDirectory(files, backup));
   LISSOM_ASSIGN_OR_RETURN(const bool exists, PathExists(files, part));
   if (exists) {  // The server may have restarted before it could answer.
@@ -145,17 +181,32 @@ absl::StatusOr<std::string> WritePart(DB& db, FileSystem& files,
     if (found != label) return ExistingBackupError(part);
   } else {
     const std::string unfinished = part + kUnfinishedEnd;
-    LISSOM_RETURN_IF_ERROR(db.CreateCheckpoint({}, unfinished).status());
-    LISSOM_ASSIGN_OR_RETURN(const StoredPlace place, ReadPlace(db));
-    if (place.map == nullptr || place.map->backup_id != label.id) {
-      return absl::AbortedError("the pause ended before the part was written");
-    }
-    LISSOM_RETURN_IF_ERROR(WriteLabel(files, unfinished, label));
+    LISSOM_RETURN_IF_ERROR(WriteUnfinishedPart(db, files, unfinished, label));
     LISSOM_RETURN_IF_ERROR(files.RenameFile(
         unfinished, part, {.kind = IoContext::Kind::kDirectory}));
   }
   LISSOM_RETURN_IF_ERROR(files.SyncDirectory(backup));
   return part;
+}
+
+// The part loses its name first, so that a crash leaves no damaged one.
+absl::Status DiscardPart(FileSystem& files, const std::string& backups,
+                         const PartLabel& label) {
+  LISSOM_RETURN_IF_ERROR(CheckBackupName(label.name));
+  const std::string backup = absl::StrCat(backups, "/", label.name);
+  const std::string part = absl::StrCat(backup, "/", PartName(label.server));
+  const std::string unfinished = part + kUnfinishedEnd;
+  LISSOM_RETURN_IF_ERROR(RemoveUnfinishedPart(files, unfinished));
+  LISSOM_ASSIGN_OR_RETURN(const std::optional<PartLabel> found,
+                          ReadLabel(files, part));
+  if (found.has_value() && found->id == label.id) {
+    LISSOM_RETURN_IF_ERROR(files.RenameFile(
+        part, unfinished, {.kind = IoContext::Kind::kDirectory}));
+    LISSOM_RETURN_IF_ERROR(files.SyncDirectory(backup));
+    LISSOM_RETURN_IF_ERROR(RemoveUnfinishedPart(files, unfinished));
+  }
+  files.RemoveDirectory(backup).IgnoreError();  // Others may share it.
+  return absl::OkStatus();
 }
 
 }  // namespace lissom::cluster

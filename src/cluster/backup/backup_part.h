@@ -44,9 +44,10 @@ absl::StatusOr<std::optional<PartLabel>> ReadLabel(FileSystem& files,
 // kFailedPrecondition: `path` is a part, so no server may start with it.
 absl::Status CheckIsNoPart(FileSystem& files, const std::string& path);
 
-// Creates `backups` if it is missing. kAlreadyExists: it has such a backup.
+// Creates `backups` if it is missing. kAlreadyExists: it has a backup of this
+// name. What the servers of `label` have left unfinished is no backup.
 absl::Status PrepareBackup(FileSystem& files, const std::string& backups,
-                           const std::string& name);
+                           const PartLabel& label);
 
 // Writes the part, unless an earlier call has, and returns its path. It takes
 // as long as DB::CreateCheckpoint. kAlreadyExists: something else has that
@@ -54,6 +55,11 @@ absl::Status PrepareBackup(FileSystem& files, const std::string& backups,
 absl::StatusOr<std::string> WritePart(DB& db, FileSystem& files,
                                       const std::string& backups,
                                       const PartLabel& label);
+
+// Removes the part of a failed backup, and its directory if that is empty then.
+// A part with another id stays.
+absl::Status DiscardPart(FileSystem& files, const std::string& backups,
+                         const PartLabel& label);
 
 }  // namespace lissom::cluster
 

@@ -14,7 +14,10 @@ namespace {
 absl::Status DoBackupStep(const BackupWriter::Parts& parts,
                           BackupMessage::Step step, const PartLabel& label) {
   if (step == BackupMessage::Step::kPause) {
-    return PrepareBackup(*parts.files, parts.directory, label.name);
+    return PrepareBackup(*parts.files, parts.directory, label);
+  }
+  if (step == BackupMessage::Step::kDiscard) {
+    return DiscardPart(*parts.files, parts.directory, label);
   }
   LISSOM_ASSIGN_OR_RETURN(
       const std::string path,
@@ -63,11 +66,17 @@ void BackupWriter::Begin(const BackupMessage& request, const Map& map,
   const auto task = std::make_shared<Task>();
   task->id = request.id;
   task->step = request.step;
-  const PartLabel label = {.name = map.backup,
-                           .id = request.id,
-                           .cluster = map.cluster,
-                           .server = self,
-                           .parts = request.parts};
+  PartLabel label = {.name = map.backup,
+                     .id = request.id,
+                     .cluster = map.cluster,
+                     .server = self,
+                     .parts = request.parts};
+  if (request.step == BackupMessage::Step::kPause) {
+    for (const Server& server : map.servers) {
+      if (server.state != Server::State::kGone)
+        label.parts.push_back(server.number);
+    }
+  }
   parts_.run([task, label, parts = parts_] {
     task->result =
         Guarded([&] { return DoBackupStep(parts, task->step, label); });

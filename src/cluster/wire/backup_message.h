@@ -14,8 +14,9 @@ namespace lissom::cluster {
 
 struct BackupMessage {
   // kPause: act under the map that names the backup, and check that the name is
-  // new. kWrite: write your part.
-  enum class Step : uint8_t { kPause, kWrite };
+  // new. kWrite: write your part. kDiscard: the backup has failed, so remove
+  // your part.
+  enum class Step : uint8_t { kPause, kWrite, kDiscard };
   // A request is repeated until the answer is no longer kWorking.
   enum class Kind : uint8_t { kRequest, kWorking, kDone, kFailed };
 

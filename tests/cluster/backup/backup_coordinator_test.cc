@@ -60,7 +60,21 @@ TEST_F(BackupCoordinatorTest, NamesTheMissingPart) {
   AllDo(Step::kPause);
   Tick();
   Answer(2, Step::kWrite, Kind::kFailed);
-  EXPECT_THAT(Result(), HasSubstr("lacks the part of server 2: no space"));
+  EXPECT_TRUE(Tick().step == Step::kDiscard);
+  AllDo(Step::kDiscard);
+  Tick();
+  EXPECT_THAT(Result(), HasSubstr("lacks the part of server 2: no space. Its "
+                                  "other parts were removed"));
+}
+
+TEST_F(BackupCoordinatorTest, NamesTheServersThatHaveNotRemovedTheirParts) {
+  AllDo(Step::kPause);
+  Tick();
+  Answer(2, Step::kWrite, Kind::kFailed);
+  Answer(1, Step::kDiscard, Kind::kFailed);
+  Answer(2, Step::kDiscard, Kind::kDone);
+  while (Tick().id != 0) Answer(3, Step::kDiscard, Kind::kWorking);
+  EXPECT_THAT(Result(), HasSubstr("which blocks the name: 1, 3"));
 }
 
 TEST_F(BackupCoordinatorTest, WaitsForAWorkingServerUntilTheDeadline) {

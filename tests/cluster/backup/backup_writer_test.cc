@@ -108,6 +108,27 @@ TEST_F(BackupWriterTest, KeepsItsPartAfterARestartButOverwritesNoOther) {
   Store(*BeginBackup(EndBackup(map_, 7), "monday", 8));
   EXPECT_THAT(Do(Step::kPause), HasSubstr("never overwritten"));
   EXPECT_THAT(Do(Step::kWrite), HasSubstr("never overwritten"));
+  EXPECT_EQ(Do(Step::kDiscard), "");
+  EXPECT_EQ(ReadLabel(*files_, kPart)->value().id, 7u);
+}
+
+TEST_F(BackupWriterTest, AFailedBackupLeavesItsNameFree) {
+  ASSERT_EQ(Do(Step::kPause), "");
+  ASSERT_EQ(Do(Step::kWrite), "");
+  ASSERT_EQ(Do(Step::kDiscard), "");
+  EXPECT_THAT(*files_->ListDirectory("/backups"), testing::IsEmpty());
+}
+
+TEST_F(BackupWriterTest, ReplacesWhatACrashHasLeftUnfinished) {
+  ASSERT_EQ(Do(Step::kPause), "");
+  ASSERT_EQ(Do(Step::kWrite), "");
+  ASSERT_TRUE(
+      files_->RenameFile(kPart, std::string(kPart) + ".unfinished", {}).ok());
+  Store(*BeginBackup(EndBackup(map_, 7), "monday", 8));
+  EXPECT_EQ(Do(Step::kPause), "");
+  EXPECT_EQ(Do(Step::kWrite), "");
+  EXPECT_THAT(*files_->ListDirectory("/backups/monday"),
+              testing::ElementsAre("server-2"));
 }
 
 TEST_F(BackupWriterTest, APartAfterThePauseDoesNotCount) {
