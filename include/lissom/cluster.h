@@ -379,7 +379,8 @@ class LISSOM_EXPORT Cluster final {
   // PutVersion puts `value` in place of the values that `context` stands for.
   // DeleteVersions only removes these. Other values of the key stay. If
   // `context` is nullopt, all values that the answering copies have are
-  // replaced.
+  // replaced. The context "damaged" replaces only this server's copy, if that
+  // is damaged: use it for a key that is damaged on a majority of its servers.
   // Both return the context for this program's next write to the key. It stands
   // for the new value, too.
   // If a call with a context is repeated after kUnknown, the key may have the

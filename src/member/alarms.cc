@@ -145,7 +145,8 @@ void AddDamage(const ClusterStatus& status, Alarms* alarms) {
            .text = absl::StrCat("server ", server, " has ",
                                 report.damaged_records, " damaged records"),
            .advice = "a majority of the other copies repairs them; without "
-                     "one, SET the keys again"});
+                     "one, SET the keys again, eventual ones at this server "
+                     "with LISSOM SET key value CONTEXT damaged"});
     }
   }
 }

@@ -84,6 +84,10 @@ void VersionCalls::Submit(ServerNumber from, CallId name,
       (call.command.level.strict || !request.take_over)) {
     return End(id, Refused());
   }
+  if (call.command.context == kDamagedContext) {
+    call.seen = Context();
+    return Write(id, VersionedRecord());  // A read may get too few answers.
+  }
   if (call.command.context.has_value()) {
     absl::StatusOr<Context> seen = DecodeContext(
         *call.command.context, ScopeOf(call.command, turn_.options.hash_seed));
@@ -274,11 +278,13 @@ void VersionCalls::Write(CallId id, VersionedRecord reported) {
   Version version;
   version.time_ms = call.command.time_ms;
   if (sets) version.value = call.command.value;
-  absl::StatusOr<VersionReplica::Written> written =
-      replica_.Write(call.partition, {.key = call.command.key,
-                                      .seen = call.seen,
-                                      .reported = std::move(reported),
-                                      .version = std::move(version)});
+  absl::StatusOr<VersionReplica::Written> written = replica_.Write(
+      call.partition,
+      {.key = call.command.key,
+       .seen = call.seen,
+       .reported = std::move(reported),
+       .version = std::move(version),
+       .replaces_damage = call.command.context == kDamagedContext});
   if (!written.ok()) return EndFailedWrite(id, written.status());
   call.has_written = true;
   if (sets || written->replaces_value) call.reply.number = 1;

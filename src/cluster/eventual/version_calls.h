@@ -14,6 +14,10 @@
 // fallbacks (a sloppy quorum), unless the call is strict. A call waits for an
 // owner that is only slow, because a fallback would report the key as missing.
 //
+// A copy that is damaged on a majority has no repair. A write with the context
+// kDamagedContext replaces this server's damaged copy, and no version. Only an
+// operator may ask for that, because the copy forgets what it has acknowledged.
+//
 // Calls on one key do not wait for each other: a new version is made within one
 // turn.
 // Thread-compatible.
@@ -40,6 +44,8 @@ namespace lissom::cluster {
 
 class VersionCalls {
  public:
+  static constexpr char kDamagedContext[] = "damaged";
+
   // The arguments must outlive this object.
   VersionCalls(VersionReplica& replica, CopyCalls& copies, Turn& turn)
       : replica_(replica), copies_(copies), turn_(turn) {}

@@ -72,11 +72,10 @@ absl::StatusOr<VersionReplica::Written> VersionReplica::Write(
   const bool is_only_copy =
       place.owners().size() == 1 ||
       (place.replicas().size() == 1 && place.HasCopy(actors_.server));
-  if (!present.ok() && is_only_copy &&
-      store_.damaged().contains(VersionsKey(write.key))) {
-    store_.ReplaceDamaged(VersionsKey(write.key), EncodeVersions({}));
-    present = StoredVersions();
-  }
+  const bool is_replaced = !present.ok() &&
+                           (is_only_copy || write.replaces_damage) &&
+                           store_.damaged().contains(VersionsKey(write.key));
+  if (is_replaced) present = StoredVersions();
   if (!present.ok()) return present.status();
   StoredVersions copy = *std::move(present);
   Receive(&copy, write.reported, actors_.server);
@@ -89,7 +88,11 @@ absl::StatusOr<VersionReplica::Written> VersionReplica::Write(
           : MakePlainVersion(std::move(copy), std::move(write.version),
                              actors_);
   if (!made.ok()) return made.status();
-  LISSOM_RETURN_IF_ERROR(store_.PutVersions(write.key, made->copy));
+  if (is_replaced) {
+    store_.ReplaceDamaged(VersionsKey(write.key), EncodeVersions(made->copy));
+  } else {
+    LISSOM_RETURN_IF_ERROR(store_.PutVersions(write.key, made->copy));
+  }
   on_stored_(partition, write.key);
   return Written{.record = std::move(made->copy.record),
                  .context = std::move(made->context),

@@ -46,6 +46,7 @@ class VersionReplica {
     const std::optional<Context>& seen;
     VersionedRecord reported;  // From other servers. It is merged first.
     Version version;
+    bool replaces_damage = false;  // A damaged copy counts as empty.
   };
   struct Written {
     VersionedRecord record;       // To be sent to the owners.

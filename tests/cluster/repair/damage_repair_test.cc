@@ -106,6 +106,28 @@ TEST_F(DamageTest, AWriteReplacesTheOnlyCopyThatCounts) {
   EXPECT_EQ(HealthOf(1).damaged_records, 0u);
 }
 
+TEST_F(DamageTest, OnlyAnOperatorReplacesCopiesThatAMajorityHasLost) {
+  database_ = Database::kEventual;
+  for (const ServerNumber damaged : {2, 3}) {
+    context_.reset();
+    SetAll("k", 1, "old");
+    for (ServerNumber number = 1; number <= damaged; ++number) Truncate(number);
+    Call(Kind::kSet, "k0", "plain");
+    Run(absl::Seconds(20));
+    EXPECT_EQ(servers_[1].disk.at(StoredKey()).size(), 2u);
+    context_ = "damaged";
+    const uint64_t before = answered_;
+    for (called_ = 1; called_ < damaged; ++called_) {
+      Call(Kind::kSet, "k0", "new");
+      Run(absl::Seconds(20));
+    }
+    EXPECT_GT(answered_, before);
+    EXPECT_TRUE(AllEqual());
+    answered_ = calls_;
+    called_ = 1;
+  }
+}
+
 TEST_F(DamageTest, AWriteReplacesARecordButItsLateCopyDoesNot) {
   SetAll("k", 1, "old");
   const Write late = {.key = "k0", .record = RecordOf(1, "k0")};

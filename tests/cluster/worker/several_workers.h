@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -166,7 +167,8 @@ class SeveralWorkers : public testing::Test {
                      .body = ClientCall{.command = {.kind = kind,
                                                     .key = key,
                                                     .value = std::move(value),
-                                                    .database = database_},
+                                                    .database = database_,
+                                                    .context = context_},
                                         .timeout = absl::Seconds(10)}}});
     if (calls_ % 100 == 0) Run(absl::Milliseconds(10));
   }
@@ -223,6 +225,7 @@ class SeveralWorkers : public testing::Test {
 
   std::shared_ptr<const Map> map_;
   Database database_ = Database::kStrong;  // That clients use.
+  std::optional<std::string> context_;     // Of their writes.
   std::map<ServerNumber, Server> servers_;
   std::set<std::pair<ServerNumber, PartitionNumber>> caught_up_;
   std::set<ServerNumber> empty_;  // Those that leave, and have said so.
