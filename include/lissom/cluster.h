@@ -178,7 +178,8 @@ struct ClusterOptions {
 
   // The location of the server. The copies of a key are placed in different
   // data centres, and in different racks, if there are enough. A later start
-  // with other values moves the copies; an empty one keeps the old value.
+  // with other values moves the copies; an empty one keeps the old value, and
+  // "-" clears it.
   std::string rack = {};
   std::string data_center = {};
 

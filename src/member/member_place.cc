@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "lissom/iterator.h"
 #include "src/cluster/node/node_place.h"
+#include "src/cluster/node/relocation.h"
 #include "src/cluster/store/stored_map.h"
 #include "util/status_macros.h"
 
@@ -65,8 +66,8 @@ absl::Status CheckAgreement(const MemberOptions& options,
 
 void SetShare(const MemberOptions& options, cluster::Server* server) {
   server->weight = options.weight;
-  server->rack = options.rack;
-  server->data_center = options.data_center;
+  server->rack = cluster::ChooseDomain(options.rack);
+  server->data_center = cluster::ChooseDomain(options.data_center);
 }
 
 // Returns the map of a new cluster. Until the cluster exists, `stored` reflects

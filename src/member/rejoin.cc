@@ -13,6 +13,7 @@
 #include "lissom/file_system.h"
 #include "lissom/status.h"
 #include "src/cluster/map/map_bytes.h"
+#include "src/cluster/node/relocation.h"
 #include "src/cluster/store/stored_map.h"
 #include "util/status_macros.h"
 
@@ -122,10 +123,9 @@ absl::StatusOr<cluster::JoinOptions> JoinInPlaceOf(
   if (options.weight != Server::kUsualWeight) {
     join.server.weight = options.weight;
   }
-  if (!options.rack.empty()) join.server.rack = options.rack;
-  if (!options.data_center.empty()) {
-    join.server.data_center = options.data_center;
-  }
+  join.server.rack = cluster::ChooseDomain(options.rack, join.server.rack);
+  join.server.data_center =
+      cluster::ChooseDomain(options.data_center, join.server.data_center);
   if (!options.join.empty()) {
     join.through = {options.join};
     return join;

@@ -10,6 +10,12 @@
 
 namespace lissom::cluster {
 
+std::string ChooseDomain(const std::string& wanted,
+                         const std::string& present) {
+  if (wanted == "-") return "";
+  return wanted.empty() ? present : wanted;
+}
+
 std::optional<MapChange> FindRelocation(const Map& map, ServerNumber self,
                                         const Location& wanted) {
   const Server* const own = map.Find(self);
@@ -19,8 +25,8 @@ std::optional<MapChange> FindRelocation(const Map& map, ServerNumber self,
                         .data_center = own->data_center};
   Location next = now;
   if (!wanted.address.empty()) next.address = wanted.address;
-  if (!wanted.rack.empty()) next.rack = wanted.rack;
-  if (!wanted.data_center.empty()) next.data_center = wanted.data_center;
+  next.rack = ChooseDomain(wanted.rack, now.rack);
+  next.data_center = ChooseDomain(wanted.data_center, now.data_center);
   if (next == now) return std::nullopt;
   return MapChange{.kind = MapChange::Kind::kRelocate,
                    .server = self,

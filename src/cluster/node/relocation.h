@@ -7,6 +7,7 @@
 #define LISSOM_SRC_CLUSTER_NODE_RELOCATION_H_
 
 #include <optional>
+#include <string>
 
 #include "absl/time/time.h"
 #include "src/cluster/map/change.h"
@@ -15,6 +16,11 @@
 #include "src/cluster/node/node_options.h"
 
 namespace lissom::cluster {
+
+// Returns the rack or data centre of a server that has `present`, and whose
+// option says `wanted`. An empty option keeps it, and "-" clears it.
+std::string ChooseDomain(const std::string& wanted,
+                         const std::string& present = "");
 
 // Returns the change after which the map has `self` at `wanted`. An empty field
 // of `wanted` stays as it is. nullopt: nothing is to change, or the level of

@@ -32,6 +32,15 @@ TEST(Relocation, ChangesOnlyWhatTheServerNames) {
   EXPECT_FALSE(FindRelocation(*next, 1, wanted).has_value());
 }
 
+TEST(Relocation, ADashClearsARackOrADataCentre) {
+  Map map = MapAt(kSecondLevel);
+  map.servers[0].data_center = "north";
+  const Location wanted = {.rack = "-", .data_center = "-"};
+  map = Apply(map, FindRelocation(map, 1, wanted).value()).value();
+  EXPECT_EQ(map.servers[0].rack + map.servers[0].data_center, "");
+  EXPECT_FALSE(FindRelocation(map, 1, wanted).has_value());
+}
+
 TEST(Relocation, TwoServersCanSwapTheirAddresses) {
   const Map map = MapAt(kSecondLevel);
   const absl::StatusOr<Map> next =
