@@ -450,7 +450,8 @@ class LISSOM_EXPORT Cluster final {
   std::string DescribeJson() const;
 
   // For programs with an HTTP server: the status page of lissomd, and its
-  // metrics in the text format of Prometheus, without those of Redis clients.
+  // metrics in the text format of Prometheus, with the counts of the calls on
+  // keys and of their errors in place of those of Redis clients.
   // Empty: the cluster is closed.
   std::string DescribeHtml() const;
   std::string DescribeMetrics() const;

@@ -1,6 +1,6 @@
 # One server of a cluster with its sockets: what a program opens.
 lissom_library(member
-  COLD alarms.cc disk_use.cc status_text.cc
+  COLD alarms.cc call_counts.cc disk_use.cc status_text.cc
     ask_others.cc cluster.cc cluster_status.cc directory_log.cc link_watch.cc lone_directory.cc member.cc
     host_address.cc member_options.cc member_place.cc numeric_address.cc rejoin.cc restore_member.cc
     member_metrics.cc overview.cc prometheus.cc status_page.cc

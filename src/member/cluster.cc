@@ -2,6 +2,7 @@
 // exception escapes, and calls from a forked child are refused.
 #include "lissom/cluster.h"
 
+#include <type_traits>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -10,6 +11,7 @@
 #include "src/cluster/calls/command.h"
 #include "src/cluster/calls/eventual_command.h"
 #include "src/cluster/map/change.h"
+#include "src/member/call_counts.h"
 #include "src/member/cluster_status.h"
 #include "src/member/directory_log.h"
 #include "src/member/member.h"
@@ -111,6 +113,7 @@ class Cluster::Impl {
   bool inherited() const { return opened_.inherited(); }
   Member& member() { return *member_; }
   Clock& clock() { return *clock_; }
+  const CallCounts& counts() const { return counts_; }
 
   // Returns the result of `body`, or an error if the cluster is not open or
   // `body` throws.
@@ -119,6 +122,18 @@ class Cluster::Impl {
     if (opened_.open()) return Guarded(body);
     if (inherited()) return InheritedError();
     return ClosedError();
+  }
+
+  // The same for a call on a key, which it counts.
+  template <typename Body>
+  auto Run(CallCounts::Call call, Body body) -> decltype(body()) {
+    auto result = Run(std::move(body));
+    if constexpr (std::is_same_v<decltype(result), absl::Status>) {
+      counts_.Note(call, result);
+    } else {
+      counts_.Note(call, result.status());
+    }
+    return result;
   }
 
   absl::StatusOr<Reply> CallStrong(Command command,
@@ -205,6 +220,7 @@ class Cluster::Impl {
   }
 
   OpenMark opened_;
+  CallCounts counts_;
   const std::shared_ptr<Clock> clock_;
   const std::unique_ptr<Member> member_;
   Mutex closing_;  // Held by Close, so that a second one waits for the first.
@@ -233,18 +249,19 @@ absl::Status Cluster::Close() { return impl_->Close(); }
 
 absl::StatusOr<std::string> Cluster::Get(std::string_view key,
                                          const CallOptions& options) {
-  return impl_->Run([&]() -> absl::StatusOr<std::string> {
-    LISSOM_ASSIGN_OR_RETURN(
-        Reply reply,
-        impl_->CallStrong(CommandOf(Command::Kind::kGet, key), options));
-    if (!reply.value.has_value()) return absl::NotFoundError("");
-    return *std::move(reply.value);
-  });
+  return impl_->Run(
+      CallCounts::Call::kGet, [&]() -> absl::StatusOr<std::string> {
+        LISSOM_ASSIGN_OR_RETURN(
+            Reply reply,
+            impl_->CallStrong(CommandOf(Command::Kind::kGet, key), options));
+        if (!reply.value.has_value()) return absl::NotFoundError("");
+        return *std::move(reply.value);
+      });
 }
 
 absl::Status Cluster::Put(std::string_view key, std::string_view value,
                           const CallOptions& options) {
-  return impl_->Run([&] {
+  return impl_->Run(CallCounts::Call::kPut, [&] {
     return impl_
         ->CallStrong(CommandOf(Command::Kind::kSet, key, value), options)
         .status();
@@ -252,7 +269,7 @@ absl::Status Cluster::Put(std::string_view key, std::string_view value,
 }
 
 absl::Status Cluster::Delete(std::string_view key, const CallOptions& options) {
-  return impl_->Run([&] {
+  return impl_->Run(CallCounts::Call::kDelete, [&] {
     return impl_->CallStrong(CommandOf(Command::Kind::kDelete, key), options)
         .status();
   });
@@ -262,7 +279,7 @@ absl::StatusOr<bool> Cluster::PutIf(std::string_view key,
                                     std::optional<std::string_view> expected,
                                     std::string_view value,
                                     const CallOptions& options) {
-  return impl_->Run([&]() -> absl::StatusOr<bool> {
+  return impl_->Run(CallCounts::Call::kPutIf, [&]() -> absl::StatusOr<bool> {
     Command command = CommandOf(Command::Kind::kSet, key, value);
     command.condition = Command::Condition::kIfAbsent;
     if (expected.has_value()) {
@@ -277,20 +294,21 @@ absl::StatusOr<bool> Cluster::PutIf(std::string_view key,
 
 absl::StatusOr<Versions> Cluster::GetVersions(std::string_view key,
                                               const CallOptions& options) {
-  return impl_->Run([&]() -> absl::StatusOr<Versions> {
-    Command command = CommandOf(Command::Kind::kGet, key);
-    command.all_versions = true;
-    LISSOM_ASSIGN_OR_RETURN(Reply reply,
-                            impl_->CallEventual(std::move(command), options));
-    return Versions{.values = std::move(reply.values),
-                    .context = std::move(reply.context)};
-  });
+  return impl_->Run(
+      CallCounts::Call::kGetVersions, [&]() -> absl::StatusOr<Versions> {
+        Command command = CommandOf(Command::Kind::kGet, key);
+        command.all_versions = true;
+        LISSOM_ASSIGN_OR_RETURN(
+            Reply reply, impl_->CallEventual(std::move(command), options));
+        return Versions{.values = std::move(reply.values),
+                        .context = std::move(reply.context)};
+      });
 }
 
 absl::StatusOr<std::string> Cluster::PutVersion(
     std::string_view key, std::string_view value,
     std::optional<std::string_view> context, const CallOptions& options) {
-  return impl_->Run([&] {
+  return impl_->Run(CallCounts::Call::kPutVersion, [&] {
     return impl_->Replace(CommandOf(Command::Kind::kSet, key, value), context,
                           options);
   });
@@ -299,7 +317,7 @@ absl::StatusOr<std::string> Cluster::PutVersion(
 absl::StatusOr<std::string> Cluster::DeleteVersions(
     std::string_view key, std::optional<std::string_view> context,
     const CallOptions& options) {
-  return impl_->Run([&] {
+  return impl_->Run(CallCounts::Call::kDeleteVersions, [&] {
     return impl_->Replace(CommandOf(Command::Kind::kDelete, key), context,
                           options);
   });
@@ -345,6 +363,7 @@ std::string Cluster::DescribeMetrics() const {
       ->Run([&]() -> absl::StatusOr<std::string> {
         PrometheusText text;
         WriteMemberMetrics(impl_->member(), text);
+        impl_->counts().Write(text);
         return text.text();
       })
       .value_or("");

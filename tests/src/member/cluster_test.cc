@@ -350,6 +350,12 @@ TEST(Cluster, ChangesThatCannotBeAreRefused) {
   EXPECT_THAT(cluster->DescribeJson(), HasSubstr("\"weight\": 0.07"));
   EXPECT_THAT(cluster->DescribeHtml(), HasSubstr("Weight>0.07<"));
   EXPECT_THAT(cluster->DescribeMetrics(), HasSubstr("\nlissom_ready 1\n"));
+  EXPECT_FALSE(cluster->PutIf("k", "v", "w", {.r = 1}).ok());
+  for (const char* const line :
+       {"\nlissom_calls_total{call=\"PutIf\"} 1\n",
+        "\nlissom_errors_total{kind=\"INVALID_ARGUMENT\"} 1\n"}) {
+    EXPECT_THAT(cluster->DescribeMetrics(), HasSubstr(line));
+  }
 
   EXPECT_TRUE(cluster->Close().ok());
   EXPECT_TRUE(absl::IsCancelled(cluster->SetWeight(1, 1)));
