@@ -390,16 +390,20 @@ void WorkerThread::EndWorker(const absl::Status& cause) {
   left_.events.clear();
 }
 
-// A server that has started with a full disk gets no number. If memory runs
-// out, the calls in flight are lost.
+// A server that has started with a full disk gets no number of its own, so
+// the wall clock keeps its calls apart from those of its last start. If memory
+// runs out, the calls in flight are lost.
 bool WorkerThread::ForwardCalls(const absl::Status& cause) {
   std::optional<bool> goes_on;
   const absl::Status status = Guarded([&] {
     std::shared_ptr<const Map> map = TakeMap();
     if (map->servers.size() == 1) return absl::OkStatus();
     const absl::StatusOr<uint64_t> start = parts_.numbers.Next();
-    if (!start.ok()) return absl::OkStatus();
-    Forwarder forwarder(parts_.self, std::move(map), *start);
+    const auto micros =
+        static_cast<uint64_t>(absl::ToUnixMicros(parts_.clock.Now()));
+    Forwarder forwarder(parts_.self, std::move(map),
+                        start.ok() ? CallId{*start, 0}
+                                   : CallId{parts_.numbers.Between(), micros});
     goes_on = RunForwarder(forwarder);
     return absl::OkStatus();
   });

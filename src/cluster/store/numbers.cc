@@ -41,7 +41,7 @@ absl::StatusOr<std::unique_ptr<Numbers>> Numbers::Open(DB& db,
   const absl::StatusOr<uint64_t> end = ReadEnd(db);
   if (!end.ok()) return end.status();
   return std::unique_ptr<Numbers>(
-      new Numbers(db, std::max({uint64_t{1}, *end, wall_micros})));
+      new Numbers(db, std::max(*end + 1, wall_micros), *end));
 }
 
 absl::StatusOr<uint64_t> Numbers::Next() {
@@ -53,10 +53,17 @@ absl::StatusOr<uint64_t> Numbers::Next() {
   return next_++;
 }
 
+uint64_t Numbers::Between() {
+  MutexLock lock(mu_);
+  next_ = std::max(next_, stored_ + 1);
+  end_ = std::max(end_, next_);
+  return stored_;
+}
+
 absl::Status Numbers::Reserve() {
   const uint64_t end = next_ + kReserved;
   absl::Status status = db_.Put({.sync = true}, kKey, Encode(end));
-  if (status.ok()) end_ = end;
+  if (status.ok()) end_ = stored_ = end;
   return status;
 }
 

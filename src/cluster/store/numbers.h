@@ -36,14 +36,20 @@ class Numbers {
   // if no numbers are left and the database refuses to write.
   absl::StatusOr<uint64_t> Next();
 
+  // For a server that gets no number. The result is above all earlier results
+  // of Next and below all later ones, but it repeats, even after a restart.
+  uint64_t Between();
+
  private:
-  Numbers(DB& db, uint64_t next) : db_(db), next_(next), end_(next) {}
+  Numbers(DB& db, uint64_t next, uint64_t stored)
+      : db_(db), next_(next), end_(next), stored_(stored) {}
   absl::Status Reserve() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   DB& db_;
   Mutex mu_;  // Held during a write, which is fine: Next is rarely called.
   uint64_t next_ ABSL_GUARDED_BY(mu_);
-  uint64_t end_ ABSL_GUARDED_BY(mu_);  // The first unreserved number.
+  uint64_t end_ ABSL_GUARDED_BY(mu_);     // The first unreserved number.
+  uint64_t stored_ ABSL_GUARDED_BY(mu_);  // Next never returns it.
 };
 
 }  // namespace lissom::cluster

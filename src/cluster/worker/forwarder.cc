@@ -11,8 +11,8 @@
 namespace lissom::cluster {
 
 Forwarder::Forwarder(ServerNumber self, std::shared_ptr<const Map> map,
-                     uint64_t start)
-    : self_(self), map_(std::move(map)), last_call_{.start = start} {
+                     CallId last_call)
+    : self_(self), map_(std::move(map)), last_call_(last_call) {
   for (const Server& server : map_->servers) peers_.Lost(server.number);
 }
 

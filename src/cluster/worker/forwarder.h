@@ -31,9 +31,10 @@ namespace lissom::cluster {
 
 class Forwarder {
  public:
-  // `start` is from Numbers. The server is opening all its links anew, and the
-  // forwarder waits for that.
-  Forwarder(ServerNumber self, std::shared_ptr<const Map> map, uint64_t start);
+  // The ids of its calls follow `last_call`, whose start is from Numbers. The
+  // server is opening all its links anew, and the forwarder waits for that.
+  Forwarder(ServerNumber self, std::shared_ptr<const Map> map,
+            CallId last_call);
 
   // As those of Worker. There is nothing to commit.
   void Step(Time now, std::span<const Event> events, const LinkChanges& links,

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "src/cluster/store/stored_keys.h"
 #include "tests/support/allocation_counter.h"
@@ -121,8 +122,7 @@ class WorkerThreadTest : public testing::Test {
     StartWorker();
   }
 
-  static std::unique_ptr<DB> OpenDatabase(
-      std::shared_ptr<MemoryFileSystem> files) {
+  static std::unique_ptr<DB> OpenDatabase(std::shared_ptr<FileSystem> files) {
     Options options;
     options.create_if_missing = true;
     options.file_system = std::move(files);
@@ -271,6 +271,22 @@ TEST_F(WorkerThreadTest, AMessageOfANewerMapWaitsForIt) {
   EXPECT_EQ(newer_map_.get_future().get(), 2u);
   worker_->Adopt(next);
   EXPECT_EQ(transport_.NextAnswer().message.call, call);
+}
+
+TEST_F(WorkerThreadTest, AServerThatStartsWithAFullDiskForwardsCalls) {
+  worker_.reset();
+  numbers_.reset();
+  db_.reset();
+  const auto faulty = std::make_shared<FaultInjectionFileSystem>(files_);
+  db_ = OpenDatabase(faulty);
+  numbers_ = Numbers::Open(*db_, 1).value();
+  faulty->Arm({.op = FileOp::kAppend, .sticky = true});
+  StartWorker();
+  log_.First();    // The worker has ended.
+  ++newest_link_;  // The links open again.
+  std::future<absl::StatusOr<Reply>> reply = Call(absl::Hours(1));
+  Receive(transport_.NextCall().message.call, ClientAnswer{Reply{.number = 1}});
+  EXPECT_EQ(reply.get()->number, 1);
 }
 
 // --- Without memory ----------------------------------------------------------

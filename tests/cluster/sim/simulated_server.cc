@@ -199,8 +199,8 @@ void SimulatedServer::BeginForwarder(size_t index) {
   const absl::StatusOr<uint64_t> start = numbers_->Next();
   if (!start.ok()) return world_.Fail(start.status().ToString());
   workers_[index].start = *start;
-  workers_[index].forwarder =
-      std::make_unique<Forwarder>(options_.number, map_, *start);
+  workers_[index].forwarder = std::make_unique<Forwarder>(
+      options_.number, map_, CallId{.start = *start});
   AwaitRoom(index);
 }
 

@@ -32,6 +32,7 @@ class Process {
     files_ = image;
   }
   uint64_t Next() { return numbers_->Next().value(); }
+  uint64_t Between() { return numbers_->Between(); }
   // What it says when another number is stored.
   absl::Status OpenWith(const std::string& stored) {
     EXPECT_TRUE(db_->Put({.sync = true}, "snumbers", stored).ok());
@@ -68,6 +69,19 @@ TEST(Numbers, NeverRepeatWhenTheClockGoesBack) {
     process.CutPower();
     process.Start(1);
   }
+}
+
+TEST(Numbers, OneLiesBetweenTheEarlierAndTheLaterOnes) {
+  Process process;
+  process.Start(5'000'000'000);
+  const uint64_t earlier = process.Next();
+  process.CutPower();
+  process.Start(1);
+  const uint64_t between = process.Between();
+  EXPECT_GT(between, earlier);
+  process.CutPower();
+  process.Start(1);
+  EXPECT_GT(process.Next(), between);
 }
 
 TEST(Numbers, ADamagedNumberIsAnError) {

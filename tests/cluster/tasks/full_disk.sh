@@ -62,5 +62,9 @@ mount -o remount,size=200m disk
 await fill
 check_full
 stop 3
+start 3 "${servers[@]}" --max-disk 24MiB
+await prints OK redis-cli -p 7103 SET started full
+check_full
+stop 3
 start 3 "${servers[@]}"
 await prints OK redis-cli -p 7101 LISSOM WAIT 1000
