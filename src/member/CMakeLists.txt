@@ -3,7 +3,7 @@ lissom_library(member
   COLD alarms.cc call_counts.cc disk_use.cc status_text.cc
     ask_others.cc cluster.cc cluster_status.cc directory_log.cc link_watch.cc lone_directory.cc member.cc
     host_address.cc member_options.cc member_place.cc numeric_address.cc rejoin.cc restore_member.cc
-    member_metrics.cc overview.cc prometheus.cc status_page.cc
+    member_metrics.cc overview.cc prometheus.cc settling.cc status_page.cc
   DEPS lissom::cluster_node lissom::cluster_restore lissom::links)
 find_package(nlohmann_json REQUIRED)
 target_link_libraries(lissom_member PRIVATE nlohmann_json::nlohmann_json)

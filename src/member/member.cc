@@ -15,7 +15,7 @@
 #include "src/member/member_place.h"
 #include "src/member/numeric_address.h"
 #include "src/member/rejoin.h"
-#include "util/mutex.h"
+#include "src/member/settling.h"
 #include "util/status_macros.h"
 
 namespace lissom {
@@ -41,13 +41,6 @@ absl::StatusOr<std::unique_ptr<DB>> OpenDatabase(const MemberOptions& options,
 std::string DownText(cluster::ServerNumber server) {
   return absl::StrCat("server ", server,
                       " is down: start it, or use LISSOM REPLACE ", server);
-}
-
-void PauseFor(absl::Duration time) {
-  Mutex mu;
-  CondVar nobody;
-  MutexLock lock(mu);
-  nobody.WaitFor(mu, time);
 }
 
 // From the second level on a server with peers may move, but not to a port that
@@ -234,25 +227,14 @@ std::string Member::DescribeAbsent() const {
 }
 
 absl::Status Member::AwaitSettled(absl::Duration timeout) {
-  // Poll, because there is no notification when a server is heard again.
-  constexpr absl::Duration kLook = absl::Milliseconds(100);
-  const absl::Duration end = options_.clock->Monotonic() + timeout;
-  while (true) {
-    const std::shared_ptr<const cluster::Map> before = map();
-    absl::Status moved = node_->AwaitSettled(end - options_.clock->Monotonic());
-    if (!ready() || (!moved.ok() && !absl::IsUnavailable(moved))) return moved;
-    const std::string absent = DescribeAbsent();
-    // Both answers must be about one map. The map that replaces an absent
-    // server, or has a new rack, begins new moves.
-    if (absent.empty() && moved.ok() && map() != before) continue;
-    if (absent.empty()) return moved;
-    const absl::Duration left = end - options_.clock->Monotonic();
-    if (left <= absl::ZeroDuration()) {
-      return absl::UnavailableError(
-          moved.ok() ? absent : absl::StrCat(moved.message(), "; ", absent));
-    }
-    PauseFor(std::min(left, kLook));
-  }
+  return AwaitSettling(
+      {.clock = *options_.clock,
+       .map = [this] { return map(); },
+       .is_ready = [this] { return ready(); },
+       .await_moves =
+           [this](absl::Duration time) { return node_->AwaitSettled(time); },
+       .describe_absent = [this] { return DescribeAbsent(); }},
+      timeout);
 }
 
 absl::Status Member::ReloadCertificates() {

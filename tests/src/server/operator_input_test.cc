@@ -77,6 +77,8 @@ class Scene {
     ASSERT_EQ(Start({"--users", files_.Write("users", users)}), "");
   }
 
+  void Stop() { server_.reset(); }
+
   LissomdServer& server() { return *server_; }
   uint16_t port() const {
     const std::string banner = server_->Banner();
@@ -462,6 +464,26 @@ TEST(OperatorInput, Spares) {
 
 TEST(OperatorInput, Directories) {
   Check({
+      {"a directory that was alone joins", "To join, name a new directory",
+       [](Scene&) {
+         Scene other("operator_input_test_other");
+         Scene lone("operator_input_test_lone");
+         const std::string address = OwnAddress() + ":7385";
+         EXPECT_EQ(
+             other.Run({"--dir=" + other.directory(), "--listen=" + address}),
+             "");
+         Arguments arguments = {"--dir=" + lone.directory(),
+                                "--listen=" + OwnAddress() + ":7386"};
+         std::string error = lone.Run(arguments);
+         EXPECT_EQ(error, "");
+         arguments.push_back("--join=" + address);
+         Await([&] {  // It starts if the other server answers too late.
+           lone.Stop();
+           error = lone.Run(arguments);
+           return !error.empty();
+         });
+         return error;
+       }},
       {"a directory of a higher level", "was written by a later version",
        [](Scene& scene) {
          const Scene owner;
