@@ -35,13 +35,13 @@ reload() {
 
 start_three --sync always
 check
-from_manual operating.md certificates >/dev/null
+from_manual security.md certificates >/dev/null
 restart_all --allow-plain-links
 restart_all
 check --tls --cacert tls/ca.crt
 
 lissomd --make-certificates tls --names db4 >/dev/null
-from_manual operating.md authority >/dev/null
+from_manual security.md authority >/dev/null
 check --tls --cacert new/ca.crt
 expect 'verify failed' redis-cli --tls --cacert tls/ca.crt -p 7101 PING
 

@@ -4,7 +4,7 @@
 source "$(dirname -- "$0")/lib.sh"
 
 PASSWORD='purple urchins'
-from_manual operating.md users
+from_manual security.md users
 printf 'users = users\nmemory = 64MiB\n' >lissomd.conf
 start 1 --config lissomd.conf
 await_ready 1
