@@ -355,6 +355,20 @@ TEST_F(CommandsTest, ChangesOfTheMapSayWhatWillMove) {
   EXPECT_THAT(Ask("info cluster"), HasSubstr("\r\nlissom_servers:1,2,3\r\n"));
 }
 
+TEST_F(CommandsTest, APartialReplacementSaysWhatTheServerKeeps) {
+  cluster::Map map = cluster::CreatedMap(5);
+  map.level = cluster::kSecondLevel;
+  for (auto& each : map.partitions)
+    each = cluster::PartitionMap::Of(1, {1, 2, 3});
+  map.partitions[7] = cluster::PartitionMap::Of(1, {1, 3, 0});
+  SetMap(map);
+  for (int i = 0; i < 2; ++i) {
+    EXPECT_THAT(AskLate("lissom replace 3"),
+                StartsWith("+server 3 is replaced in part: without it 1 "
+                           "partition (7) has no majority"));
+  }
+}
+
 TEST_F(CommandsTest, ChangesOfTheMapSayWhyNot) {
   EXPECT_EQ(AskLate("lissom leave 5"),
             "-ERR the cluster has never had a server 5\r\n");
