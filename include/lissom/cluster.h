@@ -181,7 +181,8 @@ struct ClusterOptions {
 
   // The location of the server. The copies of a key are placed in different
   // data centres, and in different racks, if there are enough. A later start
-  // with other values moves the copies; an empty one keeps the old value.
+  // with other values moves the copies; an empty one keeps the old value, and
+  // "-" clears it.
   std::string rack = {};
   std::string data_center = {};
 
@@ -477,7 +478,8 @@ class LISSOM_EXPORT Cluster final {
   // PutVersion puts `value` in place of the values that `context` stands for.
   // DeleteVersions only removes these. Other values of the key stay. If
   // `context` is nullopt, all values that the answering copies have are
-  // replaced.
+  // replaced. The context "damaged" replaces only this server's copy, if that
+  // is damaged: use it for a key that is damaged on a majority of its servers.
   // Both return the context for this program's next write to the key. It stands
   // for the new value, too.
   // If a call with a context is repeated after kUnknown, the key may have the
@@ -555,7 +557,8 @@ class LISSOM_EXPORT Cluster final {
   std::string DescribeJson() const;
 
   // For programs with an HTTP server: the status page of lissomd, and its
-  // metrics in the text format of Prometheus, without those of Redis clients.
+  // metrics in the text format of Prometheus, with the counts of the calls on
+  // keys and of their errors in place of those of Redis clients.
   // Empty: the cluster is closed.
   std::string DescribeHtml() const;
   std::string DescribeMetrics() const;
@@ -596,8 +599,10 @@ class LISSOM_EXPORT Cluster final {
   absl::Status Leave(int server);
 
   // Removes a server that is lost with its data. Others make new copies from
-  // those that are left. Refused while the server is up, and if some data would
-  // not have enough copies left.
+  // those that are left. Refused while the server is up, or if it may have the
+  // only copy of some data. If some partitions have no majority without it, it
+  // is replaced only in the others, and DescribeJson shows it as "leaving"; it
+  // is refused if there are no others, or at feature level 1.
   // If the server is only cut off, programs that still reach it may read old
   // values there, if they call with an r below a quorum.
   absl::Status Replace(int server);
@@ -610,9 +615,11 @@ class LISSOM_EXPORT Cluster final {
   // ClusterOptions::backup_directory. Together the parts have every write that
   // was acknowledged before this call. Reads and writes go on meanwhile.
   // kInvalidArgument: `name` is not up to 64 letters, digits, '-', '_' and '.'.
-  // kFailedPrecondition: no part was written, because a server is down, the
-  // name exists, another backup is being made, or the feature level is too low.
-  // kAborted: a part is missing. The message names its server.
+  // kFailedPrecondition: no part was written, because a server is down or
+  // refuses writes, the name exists, another backup is being made, or the
+  // feature level is too low.
+  // kAborted: a part is missing, and the others are removed, which may take 10
+  // seconds more. The message names its server, and any that has kept a part.
   // kUnavailable: the servers have not agreed to begin; try again.
   // kDataLoss, kCancelled: as for the calls on keys.
   absl::Status Backup(const std::string& name,

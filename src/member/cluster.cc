@@ -186,6 +186,7 @@ std::string Cluster::DescribeMetrics() const {
       ->Run([&]() -> absl::StatusOr<std::string> {
         PrometheusText text;
         WriteMemberMetrics(impl_->member(), text);
+        impl_->counts().Write(text);
         return text.text();
       })
       .value_or("");

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
@@ -21,6 +22,7 @@
 #include "lissom/logger.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/wire/message.h"
+#include "src/member/call_counts.h"
 #include "src/member/callback_thread.h"
 #include "src/member/member.h"
 #include "util/error.h"
@@ -65,6 +67,7 @@ class Cluster::Impl {
   bool inherited() const { return opened_.inherited(); }
   Member& member() { return *member_; }
   Clock& clock() { return *clock_; }
+  CallCounts& counts() { return counts_; }
 
   // Returns the result of `body`, or an error if the cluster is not open or
   // `body` throws.
@@ -73,6 +76,22 @@ class Cluster::Impl {
     if (opened_.open()) return Guarded(body);
     if (inherited()) return InheritedError();
     return ClosedError();
+  }
+
+  // The same for a call on a key, which it counts.
+  template <typename Body>
+  auto Run(CallCounts::Call call, Body body) -> decltype(body()) {
+    auto result = Run(std::move(body));
+    Count(call, result);
+    return result;
+  }
+  template <typename Result>
+  void Count(CallCounts::Call call, const Result& result) {
+    if constexpr (std::is_same_v<Result, absl::Status>) {
+      counts_.Note(call, result);
+    } else {
+      counts_.Note(call, result.status());
+    }
   }
 
   // cluster_keys.cc
@@ -95,7 +114,8 @@ class Cluster::Impl {
   // Implements a function with a callback. `make` returns the command or an
   // error, and `convert` turns the result of the call into that for `done`.
   template <typename Result>
-  void CallAsync(absl::FunctionRef<absl::StatusOr<cluster::Command>()> make,
+  void CallAsync(CallCounts::Call call,
+                 absl::FunctionRef<absl::StatusOr<cluster::Command>()> make,
                  const CallOptions& options,
                  Result (*convert)(absl::StatusOr<cluster::Reply>),
                  const std::function<void(Result)>& done);
@@ -112,6 +132,7 @@ class Cluster::Impl {
                                       absl::Duration timeout);
 
   OpenMark opened_;
+  CallCounts counts_;
   const std::shared_ptr<Clock> clock_;
   const std::shared_ptr<Logger> log_;
   const std::unique_ptr<Member> member_;

@@ -197,25 +197,31 @@ absl::Status Cluster::Impl::BeginUpdate(std::string_view key,
 }
 
 template <typename Result>
-void Cluster::Impl::CallAsync(absl::FunctionRef<absl::StatusOr<Command>()> make,
+void Cluster::Impl::CallAsync(CallCounts::Call call,
+                              absl::FunctionRef<absl::StatusOr<Command>()> make,
                               const CallOptions& options,
                               Result (*convert)(absl::StatusOr<Reply>),
                               const std::function<void(Result)>& done) {
   absl::Status begun = Run([&]() -> absl::Status {
     LISSOM_ASSIGN_OR_RETURN(Command command, make());
     return BeginCall(std::move(command), options,
-                     [convert, done](absl::StatusOr<Reply> reply) {
-                       done(Guarded([&] { return convert(std::move(reply)); }));
+                     [this, call, convert, done](absl::StatusOr<Reply> reply) {
+                       Result result =
+                           Guarded([&] { return convert(std::move(reply)); });
+                       Count(call, result);
+                       done(std::move(result));
                      });
   });
-  if (!begun.ok()) Quietly([&] { done(std::move(begun)); });
+  if (begun.ok()) return;
+  Count(call, begun);
+  Quietly([&] { done(std::move(begun)); });
 }
 
 // --- Strong keys -------------------------------------------------------------
 
 absl::StatusOr<std::string> Cluster::Get(std::string_view key,
                                          const CallOptions& options) {
-  return impl_->Run([&] {
+  return impl_->Run(CallCounts::Call::kGet, [&] {
     return ResultOfGet(
         impl_->CallStrong(CommandOf(Command::Kind::kGet, key), options));
   });
@@ -242,12 +248,13 @@ std::vector<absl::StatusOr<std::string>> Cluster::MultiGet(
     });
   });
   for (; read < values.size(); ++read) values[read] = status;
+  for (const auto& value : values) impl_->Count(CallCounts::Call::kGet, value);
   return values;
 }
 
 absl::Status Cluster::Put(std::string_view key, std::string_view value,
                           const CallOptions& options) {
-  return impl_->Run([&] {
+  return impl_->Run(CallCounts::Call::kPut, [&] {
     return impl_
         ->CallStrong(CommandOf(Command::Kind::kSet, key, value), options)
         .status();
@@ -258,7 +265,7 @@ absl::Status Cluster::PutWithExpiry(std::string_view key,
                                     std::string_view value,
                                     absl::Duration time_to_live,
                                     const CallOptions& options) {
-  return impl_->Run([&]() -> absl::Status {
+  return impl_->Run(CallCounts::Call::kPut, [&]() -> absl::Status {
     LISSOM_ASSIGN_OR_RETURN(Command command,
                             PutWithExpiryCommand(key, value, time_to_live));
     return ResultOfPutWithExpiry(
@@ -268,14 +275,14 @@ absl::Status Cluster::PutWithExpiry(std::string_view key,
 
 absl::StatusOr<absl::Duration> Cluster::TimeToLive(std::string_view key,
                                                    const CallOptions& options) {
-  return impl_->Run([&] {
+  return impl_->Run(CallCounts::Call::kTimeToLive, [&] {
     return ResultOfTimeToLive(
         impl_->CallStrong(TimeToLiveCommand(key), options));
   });
 }
 
 absl::Status Cluster::Delete(std::string_view key, const CallOptions& options) {
-  return impl_->Run([&] {
+  return impl_->Run(CallCounts::Call::kDelete, [&] {
     return impl_->CallStrong(CommandOf(Command::Kind::kDelete, key), options)
         .status();
   });
@@ -285,7 +292,7 @@ absl::StatusOr<bool> Cluster::PutIf(std::string_view key,
                                     std::optional<std::string_view> expected,
                                     std::string_view value,
                                     const CallOptions& options) {
-  return impl_->Run([&] {
+  return impl_->Run(CallCounts::Call::kPutIf, [&] {
     return ResultOfPutIf(
         impl_->CallStrong(PutIfCommand(key, expected, value), options));
   });
@@ -293,7 +300,7 @@ absl::StatusOr<bool> Cluster::PutIf(std::string_view key,
 
 absl::StatusOr<int64_t> Cluster::Increment(std::string_view key, int64_t amount,
                                            const CallOptions& options) {
-  return impl_->Run([&] {
+  return impl_->Run(CallCounts::Call::kIncrement, [&] {
     return ResultOfIncrement(
         impl_->CallStrong(IncrementCommand(key, amount), options));
   });
@@ -302,7 +309,8 @@ absl::StatusOr<int64_t> Cluster::Increment(std::string_view key, int64_t amount,
 absl::Status Cluster::Update(std::string_view key,
                              const UpdateFunction& function,
                              const CallOptions& options) {
-  return impl_->Run([&] { return impl_->Update(key, function, options); });
+  return impl_->Run(CallCounts::Call::kUpdate,
+                    [&] { return impl_->Update(key, function, options); });
 }
 
 // --- Strong keys, with callbacks ---------------------------------------------
@@ -310,15 +318,19 @@ absl::Status Cluster::Update(std::string_view key,
 void Cluster::GetAsync(std::string_view key,
                        const Callback<absl::StatusOr<std::string>>& done,
                        const CallOptions& options) {
-  impl_->CallAsync([&] { return CommandOf(Command::Kind::kGet, key); }, options,
-                   ResultOfGet, done);
+  impl_->CallAsync(
+      CallCounts::Call::kGet,
+      [&] { return CommandOf(Command::Kind::kGet, key); }, options, ResultOfGet,
+      done);
 }
 
 void Cluster::PutAsync(std::string_view key, std::string_view value,
                        const Callback<absl::Status>& done,
                        const CallOptions& options) {
-  impl_->CallAsync([&] { return CommandOf(Command::Kind::kSet, key, value); },
-                   options, ResultOfWrite, done);
+  impl_->CallAsync(
+      CallCounts::Call::kPut,
+      [&] { return CommandOf(Command::Kind::kSet, key, value); }, options,
+      ResultOfWrite, done);
 }
 
 void Cluster::PutWithExpiryAsync(std::string_view key, std::string_view value,
@@ -326,6 +338,7 @@ void Cluster::PutWithExpiryAsync(std::string_view key, std::string_view value,
                                  const Callback<absl::Status>& done,
                                  const CallOptions& options) {
   impl_->CallAsync(
+      CallCounts::Call::kPut,
       [&] { return PutWithExpiryCommand(key, value, time_to_live); }, options,
       ResultOfPutWithExpiry, done);
 }
@@ -333,15 +346,18 @@ void Cluster::PutWithExpiryAsync(std::string_view key, std::string_view value,
 void Cluster::TimeToLiveAsync(
     std::string_view key, const Callback<absl::StatusOr<absl::Duration>>& done,
     const CallOptions& options) {
-  impl_->CallAsync([&] { return TimeToLiveCommand(key); }, options,
-                   ResultOfTimeToLive, done);
+  impl_->CallAsync(
+      CallCounts::Call::kTimeToLive, [&] { return TimeToLiveCommand(key); },
+      options, ResultOfTimeToLive, done);
 }
 
 void Cluster::DeleteAsync(std::string_view key,
                           const Callback<absl::Status>& done,
                           const CallOptions& options) {
-  impl_->CallAsync([&] { return CommandOf(Command::Kind::kDelete, key); },
-                   options, ResultOfWrite, done);
+  impl_->CallAsync(
+      CallCounts::Call::kDelete,
+      [&] { return CommandOf(Command::Kind::kDelete, key); }, options,
+      ResultOfWrite, done);
 }
 
 void Cluster::PutIfAsync(std::string_view key,
@@ -349,47 +365,56 @@ void Cluster::PutIfAsync(std::string_view key,
                          std::string_view value,
                          const Callback<absl::StatusOr<bool>>& done,
                          const CallOptions& options) {
-  impl_->CallAsync([&] { return PutIfCommand(key, expected, value); }, options,
-                   ResultOfPutIf, done);
+  impl_->CallAsync(
+      CallCounts::Call::kPutIf,
+      [&] { return PutIfCommand(key, expected, value); }, options,
+      ResultOfPutIf, done);
 }
 
 void Cluster::IncrementAsync(std::string_view key, int64_t amount,
                              const Callback<absl::StatusOr<int64_t>>& done,
                              const CallOptions& options) {
-  impl_->CallAsync([&] { return IncrementCommand(key, amount); }, options,
-                   ResultOfIncrement, done);
+  impl_->CallAsync(
+      CallCounts::Call::kIncrement,
+      [&] { return IncrementCommand(key, amount); }, options, ResultOfIncrement,
+      done);
 }
 
 void Cluster::UpdateAsync(std::string_view key, const UpdateFunction& function,
                           const Callback<absl::Status>& done,
                           const CallOptions& options) {
   absl::Status begun = impl_->Run([&] {
-    return impl_->BeginUpdate(key, function, options,
-                              [done](absl::StatusOr<Reply> reply) {
-                                done(std::move(reply).status());
-                              });
+    return impl_->BeginUpdate(
+        key, function, options,
+        [impl = impl_.get(), done](absl::StatusOr<Reply> reply) {
+          impl->Count(CallCounts::Call::kUpdate, reply);
+          done(std::move(reply).status());
+        });
   });
-  if (!begun.ok()) Quietly([&] { done(std::move(begun)); });
+  if (begun.ok()) return;
+  impl_->Count(CallCounts::Call::kUpdate, begun);
+  Quietly([&] { done(std::move(begun)); });
 }
 
 // --- The eventual database ---------------------------------------------------
 
 absl::StatusOr<Versions> Cluster::GetVersions(std::string_view key,
                                               const CallOptions& options) {
-  return impl_->Run([&]() -> absl::StatusOr<Versions> {
-    Command command = CommandOf(Command::Kind::kGet, key);
-    command.all_versions = true;
-    LISSOM_ASSIGN_OR_RETURN(Reply reply,
-                            impl_->CallEventual(std::move(command), options));
-    return Versions{.values = std::move(reply.values),
-                    .context = std::move(reply.context)};
-  });
+  return impl_->Run(
+      CallCounts::Call::kGetVersions, [&]() -> absl::StatusOr<Versions> {
+        Command command = CommandOf(Command::Kind::kGet, key);
+        command.all_versions = true;
+        LISSOM_ASSIGN_OR_RETURN(
+            Reply reply, impl_->CallEventual(std::move(command), options));
+        return Versions{.values = std::move(reply.values),
+                        .context = std::move(reply.context)};
+      });
 }
 
 absl::StatusOr<std::string> Cluster::PutVersion(
     std::string_view key, std::string_view value,
     std::optional<std::string_view> context, const CallOptions& options) {
-  return impl_->Run([&] {
+  return impl_->Run(CallCounts::Call::kPutVersion, [&] {
     return impl_->Replace(CommandOf(Command::Kind::kSet, key, value), context,
                           options);
   });
@@ -398,7 +423,7 @@ absl::StatusOr<std::string> Cluster::PutVersion(
 absl::StatusOr<std::string> Cluster::DeleteVersions(
     std::string_view key, std::optional<std::string_view> context,
     const CallOptions& options) {
-  return impl_->Run([&] {
+  return impl_->Run(CallCounts::Call::kDeleteVersions, [&] {
     return impl_->Replace(CommandOf(Command::Kind::kDelete, key), context,
                           options);
   });

@@ -8,6 +8,7 @@
 #include "src/cluster/calls/command.h"
 #include "src/cluster/calls/token.h"
 #include "src/cluster/store/stored_keys.h"
+#include "src/cluster/strong/leader_inquiry.h"
 
 namespace lissom::cluster {
 namespace {
@@ -117,6 +118,14 @@ void Leader::Add(LeaderCall call) {
 // first (rule B6). Usually it has none and has said so.
 void Leader::TakeOverSoon() {
   constexpr absl::Duration kTimeToFinish = absl::Milliseconds(20);
+  if (NeedsLeaderInquiry(turn_, partition_, highest_)) {
+    // It has no ballot yet, so it gives up when it learns of any.
+    state_ = State::kAsking;
+    asked_ =
+        BeginLeaderInquiry(turn_, calls_, partition_,
+                           keys_.begin()->second.name, [this] { TakeOver(); });
+    return;
+  }
   const PartitionMap& place = turn_.partition(partition_);
   const bool was_other =
       highest_.server != 0 && highest_.server != turn_.options.self &&

@@ -39,15 +39,18 @@ bool BeginsWithLastingValue(std::string_view record) {
 Remains RemainsOfVersions(StoredVersions copy, ServerNumber self,
                           uint64_t now_ms) {
   const std::vector<Version>& versions = copy.record.versions;
+  uint64_t time_ms = 0;
+  for (const Version& each : versions)
+    time_ms = std::max(time_ms, each.time_ms);
   if (std::none_of(versions.begin(), versions.end(), [](const Version& each) {
         return each.value.has_value();
       })) {
-    return {.kind = Remains::Kind::kNothing};
+    return {.kind = Remains::Kind::kNothing, .time_ms = time_ms};
   }
   if (std::all_of(versions.begin(), versions.end(), [&](const Version& each) {
         return !each.value.has_value() || HasExpired(each.expiry_ms, now_ms);
       })) {
-    return {.kind = Remains::Kind::kExpired};
+    return {.kind = Remains::Kind::kExpired, .time_ms = time_ms};
   }
   VectorClock used;
   for (const EventId& last : copy.record.clock.last_events()) {

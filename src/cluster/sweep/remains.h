@@ -26,6 +26,7 @@ struct Remains {
 
   Kind kind = Kind::kAll;
   std::string record = {};  // kPart: the smaller record, as it is stored.
+  uint64_t time_ms = 0;     // Of the newest version, if none remains.
 
   bool IsSmaller() const {
     return kind == Kind::kPart || kind == Kind::kNothing ||

@@ -12,7 +12,7 @@ lissom_library(cluster_worker
     ../keyspace/expirer.cc
     message_check.cc worker.cc
   COLD
-    ../calls/listing.cc
+    ../calls/listing.cc ../strong/leader_inquiry.cc
     ../eventual/hinted_handoff.cc
     ../keyspace/key_names.cc ../keyspace/key_pages.cc ../keyspace/key_walk.cc
     ../rebalance/removal.cc ../rebalance/transfer.cc

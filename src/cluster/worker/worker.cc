@@ -98,11 +98,8 @@ void Worker::Step(Time now, std::span<const Event> events,
   };
   take(/*of_clients=*/false);
   TakeLinks(links, first_call);
-  if (std::exchange(doubts_, next_doubts_) != next_doubts_) {
-    replica_check_.Begin();
-  } else if (!links.opened.empty()) {
-    replica_check_.Retry();
-  }
+  if (!links.opened.empty()) replica_check_.Retry();
+  replica_check_.Want(doubts_);
   take(/*of_clients=*/true);
   expirer_.Step();
   TakeLocal();
@@ -135,7 +132,7 @@ std::optional<absl::StatusOr<Reply>> Worker::RunAlone(Time now,
 }
 
 WorkerHealth Worker::health() const {
-  return {.doubts = doubts_,
+  return {.doubts = replica_check_.doubts(),
           .partitions = replica_check_.partitions(),
           .open_partitions = replica_check_.open_partitions() +
                              (hinted_handoff_.idle() ? 0 : 1),

@@ -101,6 +101,7 @@ class Scene {
     std::unique_ptr<LazyStore> store;
     std::unique_ptr<Worker> worker;
     std::vector<Event> inbox;
+    uint64_t wall_ms = 9000;
   };
 
   explicit Scene(Rule left_out = Rule::kNone) : left_out_(left_out) {
@@ -158,6 +159,7 @@ class Scene {
       std::vector<Sent> sent;
       for (auto& [number, machine] : machines) {
         Output output;
+        machine.worker->SetWallClock(machine.wall_ms);
         machine.worker->Step(now_, std::exchange(machine.inbox, {}), {},
                              &output);
         ASSERT_TRUE(machine.store->Commit().ok());
@@ -269,7 +271,7 @@ TEST(Sweeper, RemovesAnExpiredRecordIfAllOwnersHaveThatOneOrNone) {
     if (!each.of_third.versions.empty()) scene.Give(3, each.of_third);
     scene.Start();
     for (auto& [number, machine] : scene.machines) {
-      machine.worker->SetWallClock(number == 3 ? each.clock_of_third : 200);
+      machine.wall_ms = number == 3 ? each.clock_of_third : 200;
     }
     scene.BeginSweep();
     scene.Run(50);
@@ -452,6 +454,48 @@ TEST(Sweeper, AContextFromBeforeTheSweepReplacesNoLaterValue) {
   write(Kind::kSet, std::nullopt);
   write(Kind::kDelete, old_context);
   EXPECT_TRUE(scene.HasValue());
+}
+
+// Server 3 gets no answers, so it keeps its tombstone in any case.
+TEST(Sweeper, ATombstoneFromAFastClockHidesNoLaterValue) {
+  for (const ServerNumber slow : {1u, 2u, kStranger}) {
+    Scene scene;
+    VersionedRecord tombstone = Tombstone();
+    tombstone.versions[0].time_ms = 5000;
+    for (const ServerNumber owner : {1, 2, 3}) scene.Give(owner, tombstone);
+    scene.machines[slow].wall_ms = 4000;
+    scene.is_late = [](const Scene::Sent& sent) {
+      return sent.out.to == 3 && IsOneOf<SweepAnswer, MergeRequest>(sent);
+    };
+    scene.Start();
+    scene.BeginSweep();
+    scene.Run(20);
+    Command command = {.kind = Kind::kSet,
+                       .key = kKey,
+                       .value = "new",
+                       .database = Database::kEventual,
+                       .time_ms = 4100};
+    scene.Call(slow, command);
+    scene.Run(20);
+    VersionedRecord all = scene.Of(3);
+    Merge(&all, scene.Of(1));
+    EXPECT_EQ(ReplyToGet(command, all, /*hash_seed=*/0).value, "new") << slow;
+  }
+}
+
+TEST(Sweeper, RemovesATombstoneWhenAllClocksHavePassedIt) {
+  Scene scene;
+  VersionedRecord tombstone = Tombstone();
+  tombstone.versions[0].time_ms = 5000;
+  for (const ServerNumber owner : {1, 2, 3}) scene.Give(owner, tombstone);
+  scene.Start();
+  for (const uint64_t time_ms : {5000, 5001}) {
+    EXPECT_EQ(scene.Of(1), tombstone);
+    scene.machines[kStranger].wall_ms = time_ms;
+    scene.BeginSweep();
+    scene.Run(20);
+  }
+  EXPECT_EQ(scene.Of(1), VersionedRecord());
 }
 
 TEST(Sweeper, ADeleteFindsOutWhetherItsOwnWriteWasSwept) {
