@@ -21,6 +21,7 @@
 #include "lissom/logger.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/wire/message.h"
+#include "src/commands/update_groups.h"
 #include "src/member/callback_thread.h"
 #include "src/member/member.h"
 #include "util/error.h"
@@ -115,6 +116,8 @@ class Cluster::Impl {
   const std::shared_ptr<Clock> clock_;
   const std::shared_ptr<Logger> log_;
   const std::unique_ptr<Member> member_;
+  const std::shared_ptr<commands::UpdateGroups> updates_ =
+      std::make_shared<commands::UpdateGroups>();
   CallbackThread callbacks_;
   Mutex closing_;  // Held by Close, so that a second one waits for the first.
 };

@@ -168,7 +168,7 @@ absl::Status Cluster::Impl::BeginUpdate(std::string_view key,
   LISSOM_ASSIGN_OR_RETURN(const CallbackThread::Place place,
                           callbacks_.Begin(std::move(done)));
   try {
-    commands::UpdateCall::Start(
+    updates_->Start(
         {.call =
              [this](Command command, absl::Duration timeout,
                     Member::Done take) {

@@ -19,6 +19,7 @@
 #include "lissom/logger.h"
 #include "src/commands/command.h"
 #include "src/commands/update_call.h"
+#include "src/commands/update_groups.h"
 #include "src/server/command.h"
 #include "src/server/scripts/interpreter.h"
 #include "src/server/scripts/script.h"
@@ -31,6 +32,8 @@ namespace lissom::server {
 struct Scripts {
   scripts::ScriptCache cache;
   scripts::Interpreter interpreter;
+  const std::shared_ptr<commands::UpdateGroups> updates =
+      std::make_shared<commands::UpdateGroups>();
 };
 
 // Work that was given up without a write has this status. `error` is the whole

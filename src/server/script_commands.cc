@@ -12,6 +12,7 @@
 #include "absl/strings/ascii.h"
 #include "src/commands/replies.h"
 #include "src/commands/update_call.h"
+#include "src/commands/update_groups.h"
 #include "src/server/command_functions.h"
 #include "src/server/script_call.h"
 #include "src/server/scripts/lua_limits.h"
@@ -31,11 +32,13 @@ class Evaluation : public std::enable_shared_from_this<Evaluation> {
  public:
   Evaluation(std::unique_ptr<ScriptCall> script, const Invocation& call)
       : parts_(UpdatePartsOf(call.server)),
+        updates_(call.server.scripts->updates),
         database_(call.session.database),
         script_(std::move(script)),
         key_(script_->FirstKey()) {}
 
   void Start(absl::Duration timeout, TakeReply take) {
+    timeout_ = timeout;
     end_ = parts_.clock->Monotonic() + timeout;
     take_ = std::move(take);
     Begin();
@@ -49,14 +52,14 @@ class Evaluation : public std::enable_shared_from_this<Evaluation> {
         self->Finish(Guarded([&] { return self->Run(nullptr); }));
       });
     }
-    commands::UpdateCall::Start(
+    updates_->Start(
         parts_,
         {.database = database_,
          .key = *key_,
          .seed = SystemSeed(),
          .function = [self](commands::Key& key) { return self->Run(&key); },
          .done = [self](const absl::Status& status) { self->Finish(status); }},
-        end_ - parts_.clock->Monotonic());
+        timeout_);
   }
 
   absl::Status Run(commands::Key* key) {
@@ -86,10 +89,12 @@ class Evaluation : public std::enable_shared_from_this<Evaluation> {
   }
 
   const commands::UpdateCall::Parts parts_;
+  const std::shared_ptr<commands::UpdateGroups> updates_;
   const cluster::Database database_;
   const std::unique_ptr<ScriptCall> script_;
   std::optional<std::string> key_;
   bool has_changed_key_ = false;
+  absl::Duration timeout_;
   absl::Duration end_;
   TakeReply take_;
   std::string reply_;

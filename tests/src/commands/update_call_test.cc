@@ -1,6 +1,8 @@
+// It also tests update_groups.cc.
 #include "src/commands/update_call.h"
 
 #include <cstddef>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -9,6 +11,7 @@
 #include <utility>
 
 #include "gtest/gtest.h"
+#include "src/commands/update_groups.h"
 #include "util/manual_clock.h"
 
 namespace lissom::commands::update_call_test {
@@ -108,6 +111,51 @@ TEST(UpdateCall, WritesOnlyWhatHasChangedAndNeverAgainAfterUnknown) {
       {Story("y", OnlyLook, 100, "w"), "fetch check@w OK"},
   };
   for (const auto& [story, expected] : cases) EXPECT_EQ(story, expected);
+}
+
+TEST(UpdateGroups, UpdatesThatWaitShareOneReadAndOneWrite) {
+  const auto clock = std::make_shared<ManualClock>();
+  std::deque<std::pair<Command, UpdateCall::TakeResult>> calls;
+  const UpdateCall::Parts parts = {
+      .call =
+          [&](Command command, absl::Duration /*timeout*/,
+              UpdateCall::TakeResult take) {
+            calls.emplace_back(std::move(command), std::move(take));
+          },
+      .compute = [](const std::function<void()>& task) { task(); },
+      .clock = clock};
+  const auto groups = std::make_shared<UpdateGroups>();
+  std::string story;
+  const auto start = [&](char name) {
+    const auto append = [name](KeyState& key) {
+      key.Edit(key.type()) += name;
+      return name == 'c' ? absl::NotFoundError("") : absl::OkStatus();
+    };
+    const auto done = [&story, name](const absl::Status& status) {
+      story += name + (":" + absl::StatusCodeToString(status.code()) + " ");
+    };
+    groups->Start(parts, {.key = "k", .function = append, .done = done},
+                  absl::Seconds(10));
+  };
+  // The key is empty at each read, and the last write ends as unknown.
+  const auto answer_all = [&] {
+    for (; !calls.empty(); calls.pop_front()) {
+      const Command& command = calls.front().first;
+      story += command.kind == Command::Kind::kFetch ? "fetch "
+                                                     : command.value + " ";
+      absl::StatusOr<Reply> result = Reply{.number = 1};
+      if (command.value == "g") result = absl::UnknownError("");
+      calls.front().second(result);
+    }
+    return std::exchange(story, "");
+  };
+  for (const char name : {'a', 'b', 'c', 'd'}) start(name);
+  EXPECT_EQ(answer_all(), "fetch a a:OK fetch bd b:OK c:NOT_FOUND d:OK ");
+  for (const char name : {'e', 'f'}) start(name);
+  clock->Advance(absl::Seconds(9));
+  start('g');
+  EXPECT_EQ(answer_all(),
+            "fetch e:UNAVAILABLE f:UNAVAILABLE fetch g g:UNKNOWN ");
 }
 
 }  // namespace
