@@ -30,9 +30,9 @@ class FinishedCalls final : public cluster::ResultSink {
     {
       MutexLock lock(mu_);
       if (closed_) return;
-      Groups& groups = groups_;
-      net::Insist([&] { groups.push_back(std::move(results)); });
-      if (groups.size() > 1) return;
+      net::Insist(
+          [&, groups = &groups_] { groups->push_back(std::move(results)); });
+      if (groups_.size() > 1) return;
       ++wakers_;
     }
     net::Insist(wake_);

@@ -11,8 +11,8 @@
 
 namespace lissom::cluster {
 
-void OrderedCalls::Add(Batch batch) {
-  queue_.push_back({.batch = std::move(batch)});
+void OrderedCalls::Add(std::vector<Batch> batches) {
+  for (Batch& batch : batches) queue_.push_back({.batch = std::move(batch)});
 }
 
 void OrderedCalls::Run(Worker& worker, Time now, Output* output) {

@@ -36,7 +36,7 @@ class OrderedCalls {
   // `map` has the partitions of the cluster. Both outlive it.
   OrderedCalls(const Map& map, Clock& clock) : map_(map), clock_(clock) {}
 
-  void Add(Batch batch);
+  void Add(std::vector<Batch> batches);
   bool can_run() const { return !queue_.empty(); }
   bool idle() const { return queue_.empty() && blocked_.empty(); }
 

@@ -353,7 +353,10 @@ std::optional<WorkerThread::Work> WorkerThread::TakeWork(Time timer) {
     changed_.WaitFor(mu_, left);
   }
   if (stopped_ || !interruption_.ok()) return std::nullopt;
-  if (!ordered_.can_run()) TakeBatches();
+  if (!ordered_.can_run()) {
+    ordered_.Add(std::exchange(batches_, {}));
+    batches_bytes_ = 0;
+  }
   Work work;
   work.retires = worker_retires_ = retires_;
   if (std::exchange(map_is_new_, false)) work.new_map = map_;
@@ -432,12 +435,6 @@ void WorkerThread::TakeInbox() {
   events_before_links_ = 0;
 }
 
-void WorkerThread::TakeBatches() {
-  for (OrderedCalls::Batch& batch : batches_) ordered_.Add(std::move(batch));
-  batches_.clear();
-  batches_bytes_ = 0;
-}
-
 uint64_t WorkerThread::WallClockMs() const {
   return static_cast<uint64_t>(
       std::max<int64_t>(0, absl::ToUnixMillis(parts_.clock.Now())));
@@ -446,6 +443,7 @@ uint64_t WorkerThread::WallClockMs() const {
 // This does not need memory, because a lack of memory may be the cause.
 void WorkerThread::EndWorker(const absl::Status& cause) {
   absl::Status wrote_nothing;
+  std::vector<OrderedCalls::Batch> batches;
   {
     MutexLock lock(mu_);
     failure_ = cause;
@@ -454,7 +452,8 @@ void WorkerThread::EndWorker(const absl::Status& cause) {
     first_link_ = parts_.newest_link.load() + 1;
     wrote_nothing = ending_;
     TakeInbox();
-    Quietly([this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) { TakeBatches(); });
+    batches.swap(batches_);
+    batches_bytes_ = 0;
   }
   if (!cause.ok()) {
     wrote_nothing = Guarded([&] { return NoWritesError(cause); });
@@ -472,6 +471,7 @@ void WorkerThread::EndWorker(const absl::Status& cause) {
     Answer(client.done, CopyOf(client.only_reads ? wrote_nothing : unknown));
   }
   clients_.clear();
+  Quietly([&] { ordered_.Add(std::move(batches)); });
   ordered_.Fail(wrote_nothing, unknown);
   left_.events.clear();
 }
@@ -611,7 +611,8 @@ bool WorkerThread::CanReadHere(const Message& call) const {
   const Command& command = std::get<ClientCall>(call.body).command;
   const std::vector<Replica>& replicas =
       map_->partitions[call.partition].replicas();
-  return command.only_reads() && command.kind != Command::Kind::kFetch &&
+  return (command.kind == Command::Kind::kGet ||
+          command.kind == Command::Kind::kRead) &&
          command.level.read <= 1 && replicas.size() == 1 &&
          replicas[0] == Replica{.server = parts_.self};
 }
@@ -622,9 +623,7 @@ bool WorkerThread::HasOtherCopy(PartitionNumber partition) const {
 }
 
 absl::StatusOr<Reply> WorkerThread::ReadHere(const Command& command) {
-  LISSOM_RETURN_IF_ERROR(CheckSize(command));
-  LISSOM_RETURN_IF_ERROR(
-      CheckEventual(command, static_cast<size_t>(parts_.map->copies)));
+  LISSOM_RETURN_IF_ERROR(CheckForm(command, parts_.map->copies));
   DbStore store(parts_.db);
   if (command.database == Database::kEventual) {
     LISSOM_ASSIGN_OR_RETURN(const StoredVersions copy,

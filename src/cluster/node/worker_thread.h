@@ -186,7 +186,6 @@ class WorkerThread {
 
   // Moves the inbox to taken_, which is empty.
   void TakeInbox() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void TakeBatches() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Where the next change of a link is noted.
   LinkChanges& NewestLinks() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
