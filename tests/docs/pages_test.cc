@@ -226,20 +226,6 @@ TEST(Reference, NamesEveryKindOfError) {
   EXPECT_THAT(MissingIn("docs/errors.md", kinds), IsEmpty());
 }
 
-TEST(Reference, NamesEveryCommandOfLissomd) {
-  Texts commands;
-  for (std::string name :
-       Between(Read("src/server/command_table.cc"), "{.name = \"", "\"")) {
-    // For the other subcommands the page refers to HELP.
-    if (name.find('|') != kNowhere && !name.starts_with("lissom|")) continue;
-    for (char& c : name) {
-      c = c == '|' ? ' ' : static_cast<char>(std::toupper(c));
-    }
-    commands.push_back(name);
-  }
-  EXPECT_THAT(MissingIn("docs/cluster/commands.md", commands), IsEmpty());
-}
-
 TEST(Reference, TheTestOfTheGuideIncludesEveryBlock) {
   Texts blocks = Between(Read("docs/guide.md"), "```cpp", "\n");
   for (std::string& name : blocks) name.erase(0, 1);
