@@ -53,15 +53,6 @@ if(LISSOM_SANITIZE)
     # Relocating the sanitizers' tables takes a quarter of a program's start.
     target_link_options(lissom_flags INTERFACE -no-pie)
   endif()
-  if("undefined" IN_LIST LISSOM_SANITIZE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-    set(ignores ${CMAKE_BINARY_DIR}/sanitizer_ignores.txt)
-    configure_file(${CMAKE_CURRENT_LIST_DIR}/sanitizer_ignores.txt ${ignores} COPYONLY)
-    if(CMAKE_GENERATOR STREQUAL "Ninja")
-      cmake_path(GET ignores FILENAME ignores)  # So checkouts share what ccache has.
-    endif()
-    # ccache 4.7 knows only this older name of -fsanitize-ignorelist.
-    target_compile_options(lissom_flags INTERFACE -fsanitize-blacklist=${ignores})
-  endif()
 endif()
 
 # lissom_cold_sources(target SOURCE...) adds sources that only pass calls on, or that run
