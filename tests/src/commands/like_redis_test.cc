@@ -71,6 +71,12 @@ bool HasWord(const Words& words, std::string_view wanted) {
   return false;
 }
 
+// Redis saturates a signed field that is set to -2^63 at its maximum.
+bool OverflowsInRedis(const Words& words) {
+  return HasWord(words, "sat") && HasWord(words, "set") &&
+         HasWord(words, "-9223372036854775808");
+}
+
 bool IsAggregate(std::string_view reply) {
   return reply[0] == '*' || reply[0] == '~' || reply[0] == '%';
 }
@@ -156,7 +162,7 @@ class Comparison {
     }
     Words words = maker_.Make(shape, key);
     while (random.OneIn(5)) maker_.Spoil(&words);
-    if (IsOpenRangeOfNames(words)) return;
+    if (IsOpenRangeOfNames(words) || OverflowsInRedis(words)) return;
     const std::optional<uint64_t> expiry_ms = ours_.records[key].expiry_ms;
     if (!Do(words) || ours_.command->only_reads()) return;
     const std::string written = ours_.key;
@@ -183,7 +189,8 @@ class Comparison {
     if (words[0] == "smembers") {
       Queue({"object", "encoding", words[1]}, "", Match::kNothing);
     }
-    Queue(words, reply, failed ? Match::kBytes : MatchFor(words));
+    Queue(words[0].starts_with("sort") ? PrepareSort(words) : words, reply,
+          failed ? Match::kBytes : MatchFor(words));
     if (!failed && words[0].find("rand") == 1) CheckChoice(words, reply);
     return true;
   }
@@ -227,6 +234,19 @@ class Comparison {
     const Words leaves =
         LeavesOf(ours_.Ask({"zrange", words[1], "0", "-1", "withscores"}));
     return leaves.size() > 2 && leaves[1] != leaves.back();
+  }
+
+  // Redis's SORT fails if an earlier command has left ERANGE in errno. It also
+  // gives a sorted set the encoding of large ones, so it gets a copy of that.
+  Words PrepareSort(Words words) {
+    if (TypeOf(words[1]) == ValueType::kSortedSet) {
+      Queue({"copy", words[1], "the copy", "replace"}, ":1\r\n");
+      words[1] = "the copy";
+      // The conversion itself leaves ERANGE if a score is tiny.
+      Queue({"sort", words[1], "alpha"}, "", Match::kNothing);
+    }
+    Queue({"incrbyfloat", "clears errno", "0"}, "$1\r\n0\r\n");
+    return words;
   }
 
   // Redis pops from a copy, and then removes the members that we have chosen.
