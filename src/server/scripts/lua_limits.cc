@@ -8,7 +8,7 @@ namespace lissom::scripts {
 namespace {
 
 // One instruction may compare or join strings of many megabytes.
-constexpr int kInstructionsPerCheck = 64;
+constexpr int kInstructionsPerCheck = 16;
 
 void CheckInHook(lua_State* lua, lua_Debug* /*event*/) {
   LuaLimits::Check(lua);
