@@ -60,7 +60,9 @@ void Conversation::Read(std::string_view* input) {
 // A client that has not given a password cannot make the server keep much.
 std::optional<resp::Request> Conversation::ReadRequest(
     std::string_view* input) {
-  if (!NeedsPassword(server_, session_)) return reader_.Read(input);
+  const bool is_stranger = NeedsPassword(server_, session_);
+  replies_.set_restricted(is_stranger);
+  if (!is_stranger) return reader_.Read(input);
   std::string_view allowed =
       input->substr(0, kMaxStrangerBytes - stranger_bytes_);
   const size_t before = allowed.size();

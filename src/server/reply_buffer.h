@@ -65,8 +65,13 @@ class ReplyBuffer {
     if (end_.empty() && buffer.capacity() <= kKeptBytes) end_.swap(buffer);
   }
 
+  // While it is restricted, the client may use only kOwnBytes.
+  void set_restricted(bool is_restricted) { is_restricted_ = is_restricted; }
+
   size_t bytes() const { return bytes_; }
-  bool is_over_own_limit() const { return bytes_ >= limit_; }
+  bool is_over_own_limit() const {
+    return bytes_ >= limit_ || (is_restricted_ && bytes_ >= kOwnBytes);
+  }
   bool is_full() const {
     return is_over_own_limit() ||
            (bytes_ >= kOwnBytes && total_ / kTotalFactor >= limit_);
@@ -82,6 +87,7 @@ class ReplyBuffer {
   std::string end_;
   size_t sending_ = 0;
   size_t bytes_ = 0;
+  bool is_restricted_ = false;
 };
 
 }  // namespace lissom::server

@@ -123,5 +123,14 @@ TEST_F(AccessTest, OnlyAUserMaySendLargeCommands) {
   EXPECT_TRUE(conversation_.ended());
 }
 
+TEST_F(AccessTest, KeepsFewRepliesForAClientWithoutAPassword) {
+  std::string pings;
+  for (int i = 0; i < 12'000; ++i) pings += "PING\r\n";
+  EXPECT_GT(client_.Say(pings), 0U);
+  EXPECT_TRUE(conversation_.replies().is_full());
+  EXPECT_THAT(Ask("AUTH read read"), testing::EndsWith("+OK\r\n"));
+  EXPECT_EQ(client_.Say(pings), 0U);
+}
+
 }  // namespace
 }  // namespace lissom::server::access_test
