@@ -22,6 +22,18 @@ constexpr size_t kMaxStrangerBytes = size_t{16} << 10;
 // The number in the tag of a late reply. No call has it.
 constexpr uint64_t kLateReplyNumber = ~uint64_t{0};
 
+// Whether the reply may repeat a part of the value many times. A small value
+// can then make a huge reply, so no further command is read meanwhile.
+bool MayRepeatValues(std::string_view name, commands::Arguments args) {
+  constexpr size_t kManyArguments = 128;
+  if (args.size() < 3) return false;
+  if (name.ends_with("randmember") || name == "hrandfield") {
+    return args[2].starts_with('-');
+  }
+  return args.size() > kManyArguments &&
+         (name == "hmget" || name.starts_with("sort"));
+}
+
 }  // namespace
 
 Conversation::Conversation(Deps& deps, Session& session)
@@ -118,7 +130,9 @@ void Conversation::RunOnOneKey(const CommandInfo& command,
   entry.has_run = true;
   order_.Add({.command = entries_.next() - 1},
              RequestCall(row, args, key, TargetOf(session_)),
-             ExpectedReplyBytes(MayReturnValues(command, args)),
+             MayRepeatValues(command.name, args)
+                 ? kMaxBytes
+                 : ExpectedReplyBytes(MayReturnValues(command, args)),
              /*may_merge=*/true);
 }
 

@@ -254,6 +254,11 @@ TEST_F(ConversationTest, LimitsTheCallsUnderWay) {
   EXPECT_THAT(Ask(""), SizeIs(1000 * std::string("$-1\r\n").size()));
 }
 
+TEST_F(ConversationTest, MakesOneReplyThatRepeatsValuesAtATime) {
+  EXPECT_EQ(Say("SRANDMEMBER a -9\r\nGET b\r\n"), 7U);
+  EXPECT_EQ(Ask(""), "*0\r\n$-1\r\n");
+}
+
 TEST_F(ConversationTest, LimitsTheCallsOfOneCommandToo) {
   std::string input = "DEL";
   for (int i = 0; i < 5000; ++i) absl::StrAppend(&input, " ", i);
