@@ -10,6 +10,15 @@
 #include "util/guarded.h"
 
 namespace lissom::cluster {
+namespace {
+
+// A write whose result is unknown may still take effect, so the writes behind
+// it must not. Without time they fail, and write nothing.
+void EndTimeOf(OrderedCalls::Batch& batch) {
+  for (TaggedCall& call : batch.calls) call.timeout = absl::ZeroDuration();
+}
+
+}  // namespace
 
 void OrderedCalls::Add(std::vector<Batch> batches) {
   for (Batch& batch : batches) queue_.push_back({.batch = std::move(batch)});
@@ -82,11 +91,13 @@ void OrderedCalls::TakeAnswers(Output* output) {
         });
     if (it == blocked_.end()) return false;
     Blocked& stream = it->second;
+    absl::StatusOr<Reply>& reply =
+        std::get<ClientAnswer>(answer.message.body).reply;
     for (; !stream.later.empty(); stream.later.pop_back()) {
+      if (absl::IsUnknown(reply.status())) EndTimeOf(stream.later.back());
       queue_.push_front({.batch = std::move(stream.later.back())});
     }
-    AddResult(stream.sink, stream.tag, stream.only_reads,
-              std::move(std::get<ClientAnswer>(answer.message.body).reply));
+    AddResult(stream.sink, stream.tag, stream.only_reads, std::move(reply));
     blocked_.erase(it);
     return true;
   };
