@@ -17,6 +17,7 @@
 #include "src/cluster/map/map_bytes.h"
 #include "src/cluster/node/node_place.h"
 #include "src/cluster/record/strong_record.h"
+#include "src/cluster/record/versions.h"
 #include "src/cluster/restore/merge_sources.h"
 #include "src/cluster/store/store.h"
 #include "src/cluster/store/stored_keys.h"
@@ -77,6 +78,22 @@ Map CreateRestoredCluster(const RestorePlan& plan,
   return CreateCluster(target.map, directories, target.level);
 }
 
+// Servers at the first level would refuse all messages with such a record.
+bool RecordNeedsSecondLevel(std::string_view stored_key,
+                            std::string_view record) {
+  const Database database = DatabaseOfRecord(stored_key);
+  if (IsStrong(database)) {
+    const absl::StatusOr<StrongRecordView> view = ViewStrongRecord(record);
+    return database != Database::kStrong || !view.ok() ||
+           view->type != ValueType::kString || view->expiry_ms.has_value();
+  }
+  const absl::StatusOr<StoredVersions> copy = DecodeVersions(record);
+  return !copy.ok() ||
+         std::any_of(
+             copy->record.versions.begin(), copy->record.versions.end(),
+             [](const Version& each) { return each.expiry_ms.has_value(); });
+}
+
 absl::Status WriteRestoredRecords(const RestorePlan& plan, const Map& map,
                                   ServerNumber self, DB& db,
                                   MergeCounts* counts) {
@@ -95,6 +112,12 @@ absl::Status WriteRestoredRecords(const RestorePlan& plan, const Map& map,
     return bytes < kBatchBytes ? absl::OkStatus() : write();
   };
   const auto put_record = [&](std::string_view key, std::string_view record) {
+    if (map.level < kSecondLevel && RecordNeedsSecondLevel(key, record)) {
+      return absl::FailedPreconditionError(
+          "nothing was restored, because expiries, collections and the "
+          "databases from 2 on need feature level 2. Restore without "
+          "--keep-level");
+    }
     if (const auto expiry = IndexedExpiry(key, record); expiry.has_value()) {
       const std::string entry = ExpiryKey(key, *expiry);
       batch.Put(entry, "");

@@ -33,9 +33,10 @@ struct RestoreTarget {
 };
 
 // Returns a report for the operator, in lines. After an error the target is as
-// it was. kFailedPrecondition: the target is not empty, or the plan has risks,
-// which the message names. kInvalidArgument: there are several servers, and no
-// id. Others: those of MergeSources, and of the target's database.
+// it was. kFailedPrecondition: the target is not empty, a record needs a higher
+// feature level, or the plan has risks, which the message names.
+// kInvalidArgument: there are several servers, and no id.
+// Others: those of MergeSources, and of the target's database.
 absl::StatusOr<std::string> Restore(const RestorePlan& plan,
                                     const RestoreTarget& target);
 

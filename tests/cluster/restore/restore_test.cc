@@ -163,6 +163,15 @@ TEST_F(RestoreTest, TheDirectoryHasTheLevelOfTheNewCluster) {
   }
 }
 
+TEST_F(RestoreTest, TheFirstLevelGetsNoRecordOfTheSecond) {
+  Put(1, RecordKey("a", static_cast<Database>(2)), Strong(5, "otter"));
+  RestoreTarget target = Target("/new");
+  target.level = kFirstLevel;
+  EXPECT_THAT(Run(target).status().ToString(),
+              HasSubstr("need feature level 2"));
+  EXPECT_TRUE(Run(Target("/new")).ok());
+}
+
 TEST_F(RestoreTest, ACrashLeavesNothingThatLooksWhole) {
   Put(1, RecordKey("a"), Strong(5, "value"));
   old_.clear();
