@@ -7,11 +7,13 @@
 namespace lissom::scripts {
 namespace {
 
-// One instruction may compare or join strings of many megabytes.
-constexpr int kInstructionsPerCheck = 16;
+// One instruction that compares two large strings may take a third of a second.
+constexpr int kInstructionsPerHook = 4;
 
-void CheckInHook(lua_State* lua, lua_Debug* /*event*/) {
-  LuaLimits::Check(lua);
+void CheckInHook(lua_State* lua, lua_Debug* hook) {
+  if (hook->event != LUA_HOOKCOUNT || LuaLimits::Of(lua).IsCheckDue()) {
+    LuaLimits::Check(lua);
+  }
 }
 
 // A coroutine inherits the hook of the code that creates it.
@@ -34,7 +36,7 @@ void LuaLimits::Begin(lua_State* lua, Clock& clock, absl::Duration deadline) {
   deadline_ = deadline;
   error_ = {};
   phase_ = Phase::kRunning;
-  SetCheckHook(lua, kInstructionsPerCheck);
+  SetCheckHook(lua, kInstructionsPerHook);
 }
 
 std::string_view LuaLimits::End() {
@@ -59,6 +61,14 @@ bool LuaLimits::IsStopped() {
     Stop(kScriptKilled);
   if (clock_->Monotonic() > deadline_) Stop(kScriptTooSlow);
   return !error_.empty();
+}
+
+// A small state has no large string, so all its instructions are fast.
+bool LuaLimits::IsCheckDue() {
+  constexpr size_t kSmallStateBytes = size_t{1} << 20;
+  constexpr uint32_t kHooksPerCheck = 16;
+  return ++hooks_ % kHooksPerCheck == 0 || bytes_ > kSmallStateBytes ||
+         !error_.empty();
 }
 
 void LuaLimits::Check(lua_State* lua) {

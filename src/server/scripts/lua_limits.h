@@ -49,7 +49,8 @@ class LuaLimits {
   bool Kill();
   // `error` is a constant. Only the first one counts.
   void Stop(std::string_view error);
-  bool IsStopped();  // It reads the clock.
+  bool IsStopped();   // It reads the clock.
+  bool IsCheckDue();  // For the hook that counts instructions.
   // Raises an error if the script is stopped.
   static void Check(lua_State* lua);
   // Stops the script, and raises an error.
@@ -66,6 +67,7 @@ class LuaLimits {
   static void* Allocate(void* self, void* block, size_t old_size, size_t size);
 
   size_t bytes_ = 0;
+  uint32_t hooks_ = 0;
   bool is_lenient_ = false;
   Clock* clock_ = nullptr;  // Null: no script runs.
   absl::Duration deadline_;

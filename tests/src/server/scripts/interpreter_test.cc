@@ -216,6 +216,8 @@ TEST(Interpreter, NoScriptEvadesItsLimits) {
       {"return ('a'):rep(40):find(('a*'):rep(40) .. 'b')", slow},
       {"local t = {} for i = 1, 2000 do t[i] = 1 end table.sort(t)", slow},
       {"table.insert({}, -2^31, 1)", slow},
+      // Beside a large string, the clock is read more often.
+      {"local s = ('a'):rep(2^21) for i = 1, 20000 do end", slow},
       {"local t = {} for i = 1, 60 do t = {t, t} end return t", slow},
       {"local t = {} for i = 1, 60 do t = {t, t} end cjson.encode(t)", slow},
       {"pcall(string.rep, 'a', 2^31 - 1) return 1", large},
