@@ -148,7 +148,7 @@ void Editor::Insert(size_t offset, std::string_view name,
 }
 
 void Editor::Insert(size_t offset, const ScoredName& member) {
-  char bytes[sizeof(double)];
+  char bytes[sizeof(double)] = {};
   size_t size = 0;
   // Like Redis's small sorted sets, it stores -0 as 0.
   uint64_t bits = member.score == 0 ? 0 : std::bit_cast<uint64_t>(member.score);

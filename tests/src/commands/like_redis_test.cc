@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "gtest/gtest.h"
@@ -347,9 +348,9 @@ class Comparison {
       if (i != index && !HasWord(steps_[i].words, key)) continue;
       std::string line = "\n";
       for (const std::string& word : steps_[i].words) {
-        line += "'" + Escape(word, 24) + "' ";
+        absl::StrAppend(&line, "'", Escape(word, 24), "' ");
       }
-      text.insert(0, line + "-> " + Escape(steps_[i].ours, 600));
+      text.insert(0, absl::StrCat(line, "-> ", Escape(steps_[i].ours, 600)));
       ++shown;
     }
     return text;
@@ -365,7 +366,7 @@ class Comparison {
 
 TEST(LikeRedis, RandomCommandsGetTheSameReplies) {
   Comparison comparison(TestSeed());
-  const uint64_t episodes = Scaled(120, 40);
+  const uint64_t episodes = Scaled(200, 40);
   for (uint64_t i = 0; i < episodes && !HasFailure(); ++i) {
     const std::string difference = comparison.RunEpisode(
         i % 2 == 0 ? resp::Protocol::kResp2 : resp::Protocol::kResp3);
