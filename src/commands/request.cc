@@ -14,8 +14,10 @@ namespace {
 
 constexpr uint8_t kTransactionForm = 4;
 
-// A command costs about as much as the value has bytes. These limits keep one
-// request from holding up the other keys of its worker.
+// A command costs about as much as the value has bytes, or far more if it
+// sorts. These limits keep one request from holding up the other keys of its
+// worker.
+constexpr uint64_t kWorkOfSorting = 64;
 constexpr uint64_t kMaxRequestWork = uint64_t{16} << 20;
 constexpr uint64_t kMaxTransactionWork = uint64_t{1} << 30;
 constexpr size_t kEnoughReplyBytes = size_t{1} << 20;
@@ -46,7 +48,10 @@ std::optional<uint64_t> RunNext(Decoder* decoder, Key& key, Writer& out) {
   }
   const size_t size_before = key.size();
   Run(*command, key, args, out);
-  return std::max(size_before, key.size());
+  const bool sorts = command->name.starts_with("sort") ||
+                     command->name.ends_with("store") ||
+                     command->read_keys != nullptr;
+  return std::max(size_before, key.size()) * (sorts ? kWorkOfSorting : 1);
 }
 
 void RunPipeline(Decoder* decoder, Key& key, Writer& out) {
@@ -79,9 +84,8 @@ void RunAllOrNothing(Decoder* decoder, Key& key, Writer& out) {
     work += *cost;
     if (work > kMaxTransactionWork) {
       return undo(
-          "EXECABORT Transaction discarded because its commands would read "
-          "more "
-          "than 1 GiB: use fewer commands or a smaller value");
+          "EXECABORT Transaction discarded because it would take too long: use "
+          "fewer commands or a smaller value");
     }
     if (out.size() - start > kMaxCommandReplyBytes) {
       return undo(

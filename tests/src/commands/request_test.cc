@@ -73,6 +73,13 @@ TEST(Request, ACostlyTransactionChangesNothing) {
   EXPECT_FALSE(key.changed());
 }
 
+TEST(Request, SortingCountsAsMoreWork) {
+  const std::string large(size_t{1} << 20, 'x');
+  Key key({.value = large}, {});
+  EXPECT_THAT(Reply(RequestOf(Commands(20, {"sort", "k"}), true), key),
+              StartsWith("-EXECABORT"));
+}
+
 TEST(Request, AnyBytesGetAReply) {
   const std::string whole = RequestOf({{"set", "k", "v"}}, true);
   for (size_t size = 0; size < whole.size(); ++size) {
