@@ -172,6 +172,17 @@ TEST_F(RestoreTest, TheFirstLevelGetsNoRecordOfTheSecond) {
   EXPECT_TRUE(Run(Target("/new")).ok());
 }
 
+TEST_F(RestoreTest, TypesAndExpiriesStayAndAreIndexed) {
+  const std::string key = RecordKey("a", Database{9});
+  Put(2, key,
+      EncodeStrongRecord({{{5, 9, 3, 100}, 1}, "v", 77, ValueType::kSet}));
+  ASSERT_TRUE(Run(Target("/new")).ok());
+  const std::unique_ptr<DB> db = Open("/new");
+  const StrongRecord record = *DbStore(*db).Get("a", Database{9});
+  EXPECT_TRUE(record.expiry_ms == 77u && record.type == ValueType::kSet);
+  EXPECT_TRUE(db->Get(ExpiryKey(key, 77)).ok());
+}
+
 TEST_F(RestoreTest, ACrashLeavesNothingThatLooksWhole) {
   Put(1, RecordKey("a"), Strong(5, "value"));
   old_.clear();
