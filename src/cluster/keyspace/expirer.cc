@@ -10,13 +10,13 @@
 namespace lissom::cluster {
 namespace {
 
-// A unit of work takes about five microseconds.
+// A unit of work took 1.25 microseconds in a release build.
 constexpr absl::Duration kRestOfExpirer = absl::Milliseconds(25);
-constexpr size_t kWorkOfPiece = 512;
+constexpr size_t kWorkOfPiece = 2048;
 constexpr size_t kWorkOfSeek = 3;
 constexpr size_t kWorkOfKey = 2;
-constexpr size_t kWorkOfCall = 3;
-constexpr size_t kBytesOfWork = 4096;
+constexpr size_t kWorkOfCall = 18;  // With the messages to two replicas.
+constexpr size_t kBytesOfWork = 1024;
 
 // How long a replica leaves expired keys to the leader before it looks at them.
 // It is also the time until a failed attempt is repeated.
@@ -155,7 +155,7 @@ void Expirer::VisitNext() {
 
 absl::Status Expirer::FindDue(uint64_t before_ms,
                               ExpirySchedule::Cursor* cursor, Found* found) {
-  constexpr size_t kMaxDue = kWorkOfPiece / kWorkOfKey;
+  constexpr size_t kMaxDue = 256;
   work_ += kWorkOfSeek;
   const bool reads_all = turn_.wall_ms >= cursor->horizon_ms;
   if (reads_all) cursor->horizon_ms = turn_.wall_ms + kHorizonMs;
@@ -167,10 +167,12 @@ absl::Status Expirer::FindDue(uint64_t before_ms,
       cursor->from, end, [&](std::string_view key, std::string_view) {
         const std::optional<ExpiryEntry> entry = ParseExpiryKey(key);
         if (!entry.has_value()) return true;
-        if (entry->expiry_ms >= before_ms || found->due.size() == kMaxDue) {
+        if (entry->expiry_ms >= before_ms || found->due.size() == kMaxDue ||
+            (!found->due.empty() && work_ >= kWorkOfPiece)) {
           found->rest = key;
           return false;
         }
+        work_ += key.size() / kBytesOfWork;
         found->due.emplace_back(key);
         return true;
       });

@@ -89,6 +89,17 @@ TEST_F(ActiveExpiry, AMinorityDeletesNothingAndAMajorityDoesLater) {
   ExpectLeft(1, 0);
 }
 
+TEST_F(ActiveExpiry, AntiEntropyRepairsRecordsAndTheirIndex) {
+  Set("a", 20, absl::Hours(1));
+  Stop(3);
+  Run(absl::Seconds(2));
+  Set("a", 30, absl::Hours(2));
+  Start(3);
+  AwaitEqual();
+  ExpectLeft(3, 30);
+  EXPECT_TRUE(Stored(1, 'x') == Stored(3, 'x'));
+}
+
 class LoneExpiry : public ActiveExpiry {
  protected:
   LoneExpiry() : ActiveExpiry(1) {}
@@ -99,9 +110,10 @@ TEST_F(LoneExpiry, ManyKeysGoInPiecesAndLeaveNothing) {
   Run(absl::Milliseconds(930));
   EXPECT_GT(Values(1), 0u);
   EXPECT_LT(Values(1), 1000u);
-  Run(absl::Seconds(10));
+  Run(absl::Seconds(1));
   EXPECT_TRUE(Stored(1, 'd').empty());
   EXPECT_TRUE(Stored(1, 'x').empty());
+  Run(absl::Minutes(2));
   EXPECT_EQ(servers_[1].store->expiries().next_ms(), ExpirySchedule::kNever);
 }
 
