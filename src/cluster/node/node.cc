@@ -240,12 +240,14 @@ void Node::Receive(ServerNumber from, uint64_t link,
 }
 
 void Node::LoseLink(ServerNumber server) {
+  leaders_.SetLinked(server, false);
   if (!ready()) return;
   controller_.SetLinked(server, false);
   workers_.LoseLink(server);
 }
 
 void Node::GainLink(ServerNumber server) {
+  leaders_.SetLinked(server, true);
   if (!ready()) return;
   controller_.SetLinked(server, true);
   workers_.GainLink(server);
@@ -279,7 +281,7 @@ std::vector<ServerNumber> Node::Leaders() const {
 ServerNumber Node::LeaderOf(PartitionNumber partition) const {
   const std::shared_ptr<const Map> now = map();
   if (now == nullptr || partition >= now->partitions.size()) return 0;
-  return leaders_.Find(*now, partition, DownServers());
+  return leaders_.FindPresent(*now, partition, DownServers());
 }
 
 absl::Status Node::AwaitReady(absl::Duration timeout) {

@@ -144,8 +144,8 @@ class Node final : public Receiver, private Controller::Workers {
   // The servers that no server has heard for some seconds:
   // Controller::UnheardServers.
   std::vector<ServerNumber> DownServers() const;
-  // LeaderBoard::Find, for all partitions or one. Without a map there are none,
-  // and the leader is 0.
+  // LeaderBoard::Find for all partitions, and FindPresent for one. Without a
+  // map there are none, and the leader is 0.
   std::vector<ServerNumber> Leaders() const;
   ServerNumber LeaderOf(PartitionNumber partition) const;
   // The newest report of each server, from server 1 on. The list may be too

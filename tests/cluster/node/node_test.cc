@@ -362,6 +362,25 @@ TEST_F(NodeTest, ASilentServerIsDown) {
   }
 }
 
+// The clock stands still, so the server is never down.
+TEST_F(NodeTest, ClientsAreNotSentToAServerWhoseLinkIsBroken) {
+  StartServers({"a", "b", "c"});
+  server(1).Stop();
+  server(1).clock = std::make_shared<ManualClock>();
+  server(1).Start();
+  Node& node = server(1).node();
+  PartitionNumber partition = 0;
+  while (map_.partitions[partition].owners().front() != 3) ++partition;
+  while (!node.ready() || node.LeaderOf(partition) != 3) {
+    std::this_thread::yield();
+  }
+  server(3).Stop();
+  while (node.LeaderOf(partition) != 0) std::this_thread::yield();
+  EXPECT_EQ(node.Leaders()[partition], map_.partitions[partition].owners()[1]);
+  server(3).Start();
+  while (node.LeaderOf(partition) != 3) std::this_thread::yield();
+}
+
 // --- The map changes ---------------------------------------------------------
 
 // Five seconds are half a second.
