@@ -5,6 +5,7 @@
 If there are several servers, the last check kills one.
 """
 import contextlib
+import logging
 import os
 import signal
 import sys
@@ -143,6 +144,7 @@ def check_kill(client: Client) -> None:
 
 
 def main() -> None:
+    logging.disable()  # The cluster mode logs each error that it repeats.
     client = connect(min(PID_OF_PORT))
     for check in check_types, check_pipeline, check_watch:
         retry(lambda: check(client, uuid.uuid4().hex))
