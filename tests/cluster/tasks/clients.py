@@ -98,10 +98,9 @@ def check_watch(client: Client, key: str) -> None:
     expect((seen[:2], client.get(key)), ([1, 21], b"42"))
 
 
-def check_kill(client: Client) -> None:
+def check_kill() -> None:
     """A lock and a counter survive the kill of their leader."""
     lock_key, counter_key = "{otter}lock", "{otter}counter"
-    retry(lambda: client.set(counter_key, 0))
     server = redis.Redis(HOST, min(PID_OF_PORT))
     slot = server.execute_command("CLUSTER", "KEYSLOT", counter_key)
     leader = next(node[1] for first, last, node
@@ -149,7 +148,7 @@ def main() -> None:
     for check in check_types, check_pipeline, check_watch:
         retry(lambda: check(client, uuid.uuid4().hex))
     if len(PID_OF_PORT) > 1:
-        check_kill(client)
+        check_kill()
 
 
 main()
