@@ -24,6 +24,11 @@ bool IsTimeoutOfCall(const absl::Status& status) {
 
 }  // namespace
 
+absl::Status FailureBehind(const absl::Status& status) {
+  return absl::UnavailableError(absl::StrCat(
+      "an earlier command of this connection has failed: ", CauseOf(status)));
+}
+
 void CallOrder::Add(const Origin& origin, cluster::Command&& command,
                     size_t reply_bytes, bool may_merge) {
   Step& step = steps_.Push();
@@ -170,8 +175,7 @@ void CallOrder::TakeFailure(KeyQueue& queue, const absl::Status& status,
            deliver);
   }
   if (!IsTimeoutOfCall(status)) return;
-  const absl::Status behind = absl::UnavailableError(absl::StrCat(
-      "an earlier command of this connection has failed: ", CauseOf(status)));
+  const absl::Status behind = FailureBehind(status);
   while (queue.size > 0) Finish(Dequeue(queue), behind, deliver);
   for (; strict_ && first_new_ != steps_.next(); ++first_new_) {
     Finish(steps_[first_new_], behind, deliver);

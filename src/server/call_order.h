@@ -28,6 +28,9 @@
 
 namespace lissom::server {
 
+// The error of a command that waited behind a call with this `status`.
+absl::Status FailureBehind(const absl::Status& status);
+
 class CallOrder {
  public:
   struct Origin {

@@ -61,6 +61,7 @@ class ClientPort::Impl final : private Logger {
   void Accept(absl::StatusOr<std::unique_ptr<net::Socket>> socket);
   void Welcome(std::unique_ptr<net::Socket> socket);
   void Remove(uint64_t id, const std::string& host, const absl::Status& why);
+  void CloseLargestStalled();
   void TakeFinishedCalls();
   bool EndTurn();
   void MakeCalls();
@@ -80,6 +81,7 @@ class ClientPort::Impl final : private Logger {
   std::unordered_map<uint64_t, Client> clients_;
   std::vector<Client> scheduled_;
   std::vector<Client> ending_turn_;
+  bool has_made_room_ = false;  // In this turn.
   FinishedCalls::Groups results_;
   net::Timer drain_timer_;
   const std::shared_ptr<FinishedCalls> finished_;
@@ -201,6 +203,7 @@ void ClientPort::Impl::Welcome(std::unique_ptr<net::Socket> socket) {
           [this](Client client) { scheduled_.push_back(std::move(client)); },
       .closed = [this, id = session.id, host = peer->host()](
                     const absl::Status& why) { Remove(id, host, why); },
+      .make_room = [this] { CloseLargestStalled(); },
       .stall_timeout = options_.stall_timeout};
   const auto client = std::make_shared<ClientStream>(
       loop_, stream, std::make_unique<Conversation>(*deps_, session),
@@ -219,6 +222,21 @@ void ClientPort::Impl::Remove(uint64_t id, const std::string& host,
   }
   refusals_->Tell(0, absl::StrCat("closed the connection of a client at ", host,
                                   ": ", why.message()));
+}
+
+// Its replies count until it is destroyed, at the end of the turn. So others
+// that find the limit reached in the same turn close no further one.
+void ClientPort::Impl::CloseLargestStalled() {
+  if (std::exchange(has_made_room_, true)) return;
+  const Client largest = std::max_element(clients_.begin(), clients_.end(),
+                                          [](const auto& a, const auto& b) {
+                                            return a.second->stalled_bytes() <
+                                                   b.second->stalled_bytes();
+                                          })
+                             ->second;
+  largest->Close(absl::ResourceExhaustedError(
+      "it does not read its replies, and those of all clients exceed four "
+      "times --client-buffer"));
 }
 
 // --- Turns -------------------------------------------------------------------
@@ -243,6 +261,7 @@ void ClientPort::Impl::TakeFinishedCalls() {
 
 // The calls come first, so that the workers are busy during the writes.
 bool ClientPort::Impl::EndTurn() {
+  has_made_room_ = false;
   ending_turn_.swap(scheduled_);
   for (const Client& client : ending_turn_)
     Quietly([&] { client->Continue(); });

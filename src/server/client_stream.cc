@@ -91,8 +91,9 @@ void ClientStream::WriteAnswers() {
 }
 
 absl::Status ClientStream::AwaitMore() {
-  if (writing() && conversation_->replies().is_full() &&
-      !stall_timer_.waits()) {
+  const ReplyBuffer& replies = conversation_->replies();
+  if (writing() && !stall_timer_.waits() &&
+      (replies.bytes() >= ReplyBuffer::kOwnBytes || replies.is_full())) {
     sent_before_stall_ = total_sent();
     stall_timer_.Start(owner_.stall_timeout);
   }
@@ -111,12 +112,13 @@ absl::Status ClientStream::AwaitMore() {
 // The buffer may have room again because other clients have given some up.
 absl::Status ClientStream::CheckStall() {
   const ReplyBuffer& replies = conversation_->replies();
-  if (replies.is_full() && writing() && total_sent() == sent_before_stall_) {
-    return absl::ResourceExhaustedError(
-        replies.is_over_own_limit()
-            ? "it does not read its replies, which exceed --client-buffer"
-            : "it does not read its replies, and those of all clients exceed "
-              "four times --client-buffer");
+  if (writing() && total_sent() == sent_before_stall_) {
+    stalled_at_ = total_sent();
+    if (replies.is_over_own_limit()) {
+      return absl::ResourceExhaustedError(
+          "it does not read its replies, which exceed --client-buffer");
+    }
+    if (replies.is_full()) owner_.make_room();
   }
   may_continue_ = true;
   return Schedule();

@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -34,6 +35,9 @@ class ClientStream final : public net::Stream {
     // Gets the status of Stream::Closed. OK: an orderly end.
     // kResourceExhausted: there is no memory for the client.
     std::function<void(const absl::Status&)> closed = nullptr;
+    // All clients together are at their limit, and this one has stalled. The
+    // owner closes the one with the most stalled_bytes.
+    std::function<void()> make_room = nullptr;
     absl::Duration stall_timeout = absl::InfiniteDuration();
   };
 
@@ -49,6 +53,11 @@ class ClientStream final : public net::Stream {
   void Send();
   // Begins no further command, and finishes after the last answer.
   void Drain();
+
+  // Its replies, if it has taken none for the stall timeout. Otherwise 0.
+  size_t stalled_bytes() const {
+    return stalled_at_ == total_sent() ? conversation_->replies().bytes() : 0;
+  }
 
  private:
   absl::Status Received(std::string_view bytes) override;
@@ -73,6 +82,7 @@ class ClientStream final : public net::Stream {
   bool may_continue_ = false;  // Since the conversation has last read.
   net::Timer stall_timer_;
   uint64_t sent_before_stall_ = 0;
+  std::optional<uint64_t> stalled_at_;  // total_sent(), when it last stalled.
 };
 
 }  // namespace lissom::server

@@ -5,6 +5,7 @@
 #include "src/commands/request.h"
 #include "src/server/access.h"
 #include "src/server/key_routes.h"
+#include "util/guarded.h"
 #include "util/hash.h"
 
 namespace lissom::server {
@@ -22,16 +23,38 @@ constexpr size_t kMaxStrangerBytes = size_t{16} << 10;
 // The number in the tag of a late reply. No call has it.
 constexpr uint64_t kLateReplyNumber = ~uint64_t{0};
 
-// Whether the reply may repeat a part of the value many times. A small value
-// can then make a huge reply, so no further command is read meanwhile.
-bool MayRepeatValues(std::string_view name, commands::Arguments args) {
-  constexpr size_t kManyArguments = 128;
-  if (args.size() < 3) return false;
-  if (name.ends_with("randmember") || name == "hrandfield") {
-    return args[2].starts_with('-');
+// Passes a late reply on, or an error if the work ends without one.
+class AwaitedReply {
+ public:
+  AwaitedReply(std::shared_ptr<cluster::ResultSink> sink, uint64_t stream)
+      : sink_(std::move(sink)), stream_(stream) {}
+  ~AwaitedReply() {
+    if (sink_ == nullptr) return;
+    Quietly([this] {
+      Take("-UNKNOWN it may have been written: the command was given up\r\n");
+    });
   }
-  return args.size() > kManyArguments &&
-         (name == "hmget" || name.starts_with("sort"));
+  AwaitedReply(const AwaitedReply&) = delete;
+  AwaitedReply& operator=(const AwaitedReply&) = delete;
+
+  void Take(std::string reply) {
+    if (sink_ == nullptr) return;
+    std::vector<cluster::TaggedResult> results;
+    results.push_back({.tag = {.stream = stream_, .number = kLateReplyNumber},
+                       .reply = cluster::Reply{.value = std::move(reply)}});
+    std::exchange(sink_, nullptr)->Take(std::move(results));
+  }
+
+ private:
+  std::shared_ptr<cluster::ResultSink> sink_;  // Null: it has its reply.
+  const uint64_t stream_;
+};
+
+// Takes the place of a late reply that could overtake a call.
+LateReply FailedLateReply(const absl::Status& why) {
+  std::string reply;
+  resp::Writer(&reply).Error(CallErrorText(why));
+  return [reply](absl::Duration, const TakeReply& take) { take(reply); };
 }
 
 }  // namespace
@@ -190,23 +213,20 @@ void Conversation::MakeNextCall() {
     }
   }
   const size_t reply_bytes =
+      entry.calls->CountValues(origin.index) *
       ExpectedReplyBytes(call.only_reads() || entry.command->returns_values);
   order_.Add(origin, std::move(call), reply_bytes, may_merge);
 }
 
 size_t Conversation::ExpectedReplyBytes(bool returns_values) const {
-  return returns_values ? std::max(kGetBytes, last_reply_bytes_) : kCallBytes;
+  return returns_values ? std::max(kGetBytes, recent_reply_bytes_) : kCallBytes;
 }
 
 void Conversation::BeginLateReply() {
   const LateReply begin = std::exchange(late_, nullptr);
-  begin(deps_.timeout, [sink = deps_.sink,
-                        stream = session_.id](std::string reply) {
-    std::vector<cluster::TaggedResult> results;
-    results.push_back({.tag = {.stream = stream, .number = kLateReplyNumber},
-                       .reply = cluster::Reply{.value = std::move(reply)}});
-    sink->Take(std::move(results));
-  });
+  const auto awaited = std::make_shared<AwaitedReply>(deps_.sink, session_.id);
+  begin(deps_.timeout,
+        [awaited](std::string reply) { awaited->Take(std::move(reply)); });
 }
 
 void Conversation::Finish(cluster::TaggedResult result) {
@@ -222,7 +242,11 @@ void Conversation::TakeResult(const CallOrder::Origin& origin,
                               CallResult& result) {
   Entry& entry = entries_[origin.command];
   const bool has_value = result.ok() && result->value.has_value();
-  if (has_value) last_reply_bytes_ = result->value->size();
+  if (late_ != nullptr && absl::IsUnknown(result.status())) {
+    late_ = FailedLateReply(FailureBehind(result.status()));
+  }
+  recent_reply_bytes_ =
+      std::max(recent_reply_bytes_ / 2, has_value ? result->value->size() : 0);
   if (entry.calls == nullptr && has_value) {
     return Complete(entry, *std::move(result->value));
   }

@@ -13,9 +13,11 @@
 // waits for it, because each may ask about what the other changes.
 //
 // Memory: no command is read while the calls under way take kMaxBytes, or while
-// the ReplyBuffer is full. That can be exceeded by one command, and by the
-// replies of up to 64 calls that were made before.
-// Threads: thread-compatible, together with the other users of its Deps.
+// the ReplyBuffer is full. A call counts with the size of recent replies, and
+// with at least 16 KiB for each value that it may return. So the limits can be
+// exceeded by one command, and by up to 64 values that are larger than
+// expected. Threads: thread-compatible, together with the other users of its
+// Deps.
 #ifndef LISSOM_SRC_SERVER_CONVERSATION_H_
 #define LISSOM_SRC_SERVER_CONVERSATION_H_
 
@@ -126,7 +128,8 @@ class Conversation {
   CallOrder order_;
   Ring<Entry> entries_;
   ReplyBuffer replies_;
-  size_t last_reply_bytes_ = 0;  // Of a call.
+  // Of calls. It halves with each smaller one, and a new client begins slowly.
+  size_t recent_reply_bytes_ = kMaxBytes / 8;
   uint64_t seed_;
 
   bool ended_ = false;

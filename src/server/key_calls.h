@@ -34,6 +34,8 @@ class KeyCalls {
   virtual size_t size() const = 0;
   // Whether each call is a request of one command, and no transaction.
   virtual bool may_merge() const { return false; }
+  // The reply of this call may be as large as so many values.
+  virtual size_t CountValues(size_t /*index*/) const { return 1; }
   // Is called once for each index, in their order.
   virtual cluster::Command Make(size_t index) = 0;
   // Is called once for each index, in any order.

@@ -227,6 +227,16 @@ cluster::Command RequestCall(const commands::Command& command,
   return call;
 }
 
+bool MayRepeatValues(std::string_view name, commands::Arguments args) {
+  constexpr size_t kManyArguments = 128;
+  if (args.size() < 3) return false;
+  if (name.ends_with("randmember") || name == "hrandfield") {
+    return args[2].starts_with('-');
+  }
+  return args.size() > kManyArguments &&
+         (name == "hmget" || name.starts_with("sort"));
+}
+
 bool MayReturnValues(const CommandInfo& command, commands::Arguments args) {
   if (command.returns_values) return true;
   return args.size() > 3 && command.name == "set" &&

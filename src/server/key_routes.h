@@ -30,6 +30,10 @@ cluster::Command RequestCall(const commands::Command& command,
 // False: the reply of a command with `on_keys` is a number or a word.
 bool MayReturnValues(const CommandInfo& command, commands::Arguments args);
 
+// Whether the reply may repeat a part of the value many times. A small value
+// can then make a huge reply.
+bool MayRepeatValues(std::string_view name, commands::Arguments args);
+
 }  // namespace lissom::server
 
 #endif  // LISSOM_SRC_SERVER_KEY_ROUTES_H_

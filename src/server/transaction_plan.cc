@@ -6,6 +6,7 @@
 #include "src/commands/replies.h"
 #include "src/commands/request.h"
 #include "src/net/resp/integer.h"
+#include "src/server/key_routes.h"
 #include "src/server/scripts/lua_limits.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -114,6 +115,16 @@ bool TransactionPlan::writes() const {
 }
 
 // --- Running -----------------------------------------------------------------
+
+size_t TransactionPlan::CountValues(size_t index) const {
+  constexpr size_t kManyValues = 1000;
+  size_t values = 0;
+  for (const size_t number : batches_[index].steps) {
+    const Step& step = steps_[number];
+    values += MayRepeatValues(step.command->name, step.args) ? kManyValues : 1;
+  }
+  return values;
+}
 
 cluster::Command TransactionPlan::Make(size_t index) {
   const Batch& batch = batches_[index];

@@ -3,12 +3,13 @@
 if("address" IN_LIST LISSOM_SANITIZE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   set(can_fuzz ON)
   # The other tests use the same libraries, so that nothing is compiled twice. Tracing the
-  # comparisons would slow the simulator down, so its libraries get only counters.
+  # comparisons would slow the simulator down, so its libraries get only counters. So does
+  # resp, whose few special bytes are in the seeds.
   set(counters -fsanitize-coverage=inline-8bit-counters,pc-table)
-  foreach(library cluster_map cluster_record)
+  foreach(library cluster_map cluster_record resp)
     target_compile_options(lissom_${library} PRIVATE ${counters})
   endforeach()
-  foreach(library cluster_frames cluster_proto resp)
+  foreach(library cluster_frames cluster_proto)
     target_compile_options(lissom_${library} PRIVATE ${counters},trace-cmp)
   endforeach()
 endif()

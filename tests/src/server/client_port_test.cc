@@ -224,6 +224,30 @@ TEST_F(ClientPortTest, ClosesAClientWhoseBufferStaysFull) {
   EXPECT_LT(client->ReadToTheEnd().size(), size_t{100'000'000});
 }
 
+// A single reply counts in full until the kernel has taken all of it.
+TEST_F(ClientPortTest, ClosesTheLargestStalledClientAtTheCommonLimit) {
+  const auto log = std::make_shared<links::RecordingLogger>();
+  options_.log = log;
+  options_.facts.client_buffer = 16'000'000;
+  options_.stall_timeout = absl::Milliseconds(20);
+  cluster_.set_mode({.has_second_level = true, .alone = true});
+  Open();
+  EXPECT_EQ(Connect()->Ask("setrange a 14999999 x"), ":15000000\r\n");
+  std::vector<std::unique_ptr<TestClient>> clients;
+  for (const char* const end :
+       {"14999999", "14999999", "14999999", "14999999", "9999999"}) {
+    clients.push_back(Connect());
+    clients.back()->Send(absl::StrCat("getrange a 0 ", end, "\r\n"));
+  }
+  log->Await("four times --client-buffer");
+  int closed = 0;
+  for (const auto& client : clients) {
+    client->EndSending();
+    closed += client->ReadToTheEnd().ends_with("\r\n") ? 0 : 1;
+  }
+  EXPECT_EQ(closed, 1);
+}
+
 // The server's first answer resets the connection.
 TEST_F(ClientPortTest, RunsWhatHasArrivedFromAClientThatHasGone) {
   Open();

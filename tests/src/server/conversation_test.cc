@@ -128,6 +128,11 @@ TEST_F(ConversationTest, NothingOvertakesAWriteThatHasTimedOut) {
             "-TRYAGAIN nothing was written: an earlier command of this "
             "connection has failed: why\r\n+OK\r\n");
   EXPECT_EQ(Ask("GET a"), "$-1\r\n");
+
+  Say("SET a 1\r\nLISSOM WAIT\r\n");
+  Finish(0, absl::UnknownError("why"));
+  EXPECT_THAT(Hear(), testing::EndsWith("has failed: why\r\n"));
+  EXPECT_THAT(waits_, IsEmpty());
 }
 
 TEST_F(ConversationTest, AStrictOrderHoldsForAllKeys) {
@@ -257,6 +262,32 @@ TEST_F(ConversationTest, LimitsTheCallsUnderWay) {
 TEST_F(ConversationTest, MakesOneReplyThatRepeatsValuesAtATime) {
   EXPECT_EQ(Say("SRANDMEMBER a -9\r\nGET b\r\n"), 7U);
   EXPECT_EQ(Ask(""), "*0\r\n$-1\r\n");
+}
+
+TEST_F(ConversationTest, ExpectsLargeRepliesUntilItHasSeenSmallOnes) {
+  for (int i = 0; i < 200; ++i) Say(absl::StrCat("GET ", i, "\r\n"));
+  EXPECT_THAT(calls(), SizeIs(8));
+  for (int i = 0; i < 12; ++i) Finish(0);
+  EXPECT_GT(calls().size(), 50U);
+  while (calls().size() > 1) {
+    Finish(0, Reply{.value = std::string(Conversation::kMaxBytes, 'v')});
+  }
+  EXPECT_GT(Say(""), 0U);
+}
+
+TEST_F(ConversationTest, ChargesATransactionForEachOfItsCommands) {
+  for (const char* const key : {"a", "b"}) {
+    Say("MULTI\r\n");
+    for (int i = 0; i < 64; ++i) Say(absl::StrCat("GET ", key, "\r\n"));
+    Say("EXEC\r\n");
+  }
+  EXPECT_THAT(KeysOfCalls(), ElementsAre("a"));
+}
+
+TEST_F(ConversationTest, AnswersIfALateReplyIsDropped) {
+  Say("LISSOM WAIT\r\nPING\r\n");
+  waits_.clear();
+  EXPECT_THAT(Hear(), testing::EndsWith("given up\r\n+PONG\r\n"));
 }
 
 TEST_F(ConversationTest, LimitsTheCallsOfOneCommandToo) {
