@@ -310,7 +310,7 @@ TEST(FrameReader, RefusesUnknownFields) {
 
 TEST(FrameReader, RefusesUnknownValues) {
   // The kind is field 1, the condition field 2.
-  for (const char* const field : {"\x08\x05", "\x10\x04"}) {
+  for (const char* const field : {"\x08\x08", "\x10\x06"}) {
     EXPECT_THAT(ErrorOf([&](auto* m) {
                   *SetCall(m)->mutable_unknown_fields() = field;
                 }),
