@@ -190,7 +190,7 @@ struct FieldOperation {
   int64_t operand = 0;
 
   WideInteger min() const {
-    return is_signed ? -(WideInteger{1} << (width - 1)) : 0;
+    return is_signed ? -(WideInteger{1} << width) / 2 : 0;
   }
   WideInteger max() const { return min() + (WideInteger{1} << width) - 1; }
   // The number of this field's range that has the same lowest bits.

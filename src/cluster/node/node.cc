@@ -19,7 +19,8 @@ namespace {
 size_t WorkerCount(size_t wanted, const Map* map) {
   if (wanted != 0) return wanted;
   if (map != nullptr && HasOneServer(*map)) return 1;
-  return std::clamp<size_t>(std::thread::hardware_concurrency(), 1, 32);
+  // One processor is left for the threads of the sockets.
+  return std::clamp<size_t>(std::thread::hardware_concurrency(), 2, 33) - 1;
 }
 
 // Empty: the cluster has settled. Costs milliseconds in a large cluster.
@@ -230,13 +231,14 @@ void Node::TakeRefusal(ServerNumber server, const absl::Status& why,
 void Node::Receive(ServerNumber from, uint64_t link,
                    std::vector<Message> messages) {
   if (!ready()) return;
-  for (Message& message : messages) {
-    if (Controller::IsControlMessage(message.body)) {
-      controller_.Receive(from, std::move(message.body));
-    } else {
-      workers_.Receive(from, link, std::move(message));
-    }
-  }
+  const auto control = std::stable_partition(
+      messages.begin(), messages.end(), [](const Message& each) {
+        return !Controller::IsControlMessage(each.body);
+      });
+  for (auto it = control; it != messages.end(); ++it)
+    controller_.Receive(from, std::move(it->body));
+  messages.erase(control, messages.end());
+  workers_.Receive(from, link, std::move(messages));
 }
 
 void Node::LoseLink(ServerNumber server) {

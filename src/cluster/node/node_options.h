@@ -48,7 +48,7 @@ struct NodeOptions {
   // a cluster. Later they are ignored.
   std::optional<Map> map = std::nullopt;
   std::optional<JoinOptions> join = std::nullopt;
-  size_t workers = 0;  // 0: one for each processor, or one if it is alone.
+  size_t workers = 0;  // 0: by the processors, or one if it is alone.
   // If false, a power cut may lose the last second of writes on every server
   // that it hits, including writes that the cluster has acknowledged.
   bool sync_every_write = true;

@@ -109,32 +109,14 @@ void OrderedCalls::TakeAnswers(Output* output) {
 void OrderedCalls::AddResult(const std::shared_ptr<ResultSink>& sink,
                              CallTag tag, bool only_read,
                              absl::StatusOr<Reply> reply) {
-  if (results_.empty() || results_.back().sink != sink) {
-    results_.push_back({.sink = sink, .results = {}, .only_read = {}});
-    if (!queue_.empty())
-      results_.back().results.reserve(queue_.front().batch.calls.size());
-  }
-  results_.back().only_read.push_back(only_read);
-  results_.back().results.push_back({.tag = tag, .reply = std::move(reply)});
-}
-
-void OrderedCalls::Deliver() {
-  for (Results& each : results_) {
-    Quietly([&] { each.sink->Take(std::move(each.results)); });
-  }
-  results_.clear();
+  results_.Add(sink, {.tag = tag, .reply = std::move(reply)}, !only_read);
 }
 
 // The call that was running when memory ran out may have written, too. But its
 // turn is not committed.
 void OrderedCalls::Fail(const absl::Status& wrote_nothing,
                         const absl::Status& unknown) {
-  for (Results& each : results_) {
-    for (size_t i = 0; i < each.results.size(); ++i) {
-      each.results[i].reply =
-          CopyOf(each.only_read[i] ? wrote_nothing : unknown);
-    }
-  }
+  results_.Revoke(wrote_nothing, unknown);
   const auto refuse = [&](const Batch& batch, size_t first) {
     for (size_t i = first; i < batch.calls.size(); ++i) {
       AddResult(batch.sink, batch.calls[i].tag, true, CopyOf(wrote_nothing));

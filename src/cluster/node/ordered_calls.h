@@ -21,6 +21,7 @@
 #include "absl/status/status.h"
 #include "lissom/clock.h"
 #include "src/cluster/node/key_access.h"
+#include "src/cluster/node/result_groups.h"
 #include "src/cluster/worker/worker.h"
 
 namespace lissom::cluster {
@@ -47,7 +48,7 @@ class OrderedCalls {
   // The partition of each call that ran in this turn.
   std::span<const PartitionNumber> partitions() const { return partitions_; }
   // The turn is committed.
-  void Deliver();
+  void Deliver() { results_.Deliver(); }
   // The worker has ended. Ends all calls: those that may have written with
   // `unknown`, and the others with `wrote_nothing`.
   void Fail(const absl::Status& wrote_nothing, const absl::Status& unknown);
@@ -57,11 +58,6 @@ class OrderedCalls {
   struct Rest {
     Batch batch;
     size_t next = 0;
-  };
-  struct Results {
-    std::shared_ptr<ResultSink> sink;
-    std::vector<TaggedResult> results;
-    std::vector<bool> only_read;  // For each result.
   };
   // A stream with a call that the worker has not answered yet.
   struct Blocked {
@@ -82,7 +78,7 @@ class OrderedCalls {
   Clock& clock_;
   std::deque<Rest> queue_;
   std::map<uint64_t, Blocked> blocked_;  // By stream.
-  std::vector<Results> results_;
+  ResultGroups results_;
   std::vector<PartitionNumber> partitions_;
   // The numbers of the other calls of clients never come so far.
   uint64_t last_call_number_ = uint64_t{1} << 63;

@@ -35,6 +35,12 @@ size_t BytesOf(const Message& message) {
   return sizeof(Event) + BytesOf(message.body);
 }
 
+bool IsCallOrResult(const Body& body) {
+  return std::holds_alternative<ClientCall>(body) ||
+         std::holds_alternative<ClientAnswer>(body) ||
+         std::holds_alternative<Refused>(body);
+}
+
 absl::Status NoWritesError(const absl::Status& cause) {
   return absl::UnavailableError(
       absl::StrCat("the server's database takes no writes: ", cause.message()));
@@ -142,7 +148,7 @@ void WorkerThread::Call(PartitionNumber partition, Command command,
     MutexLock lock(mu_);
     refusal = Accept(&item);
   }
-  if (!refusal.ok()) item.done(std::move(refusal));
+  refusal.ok() ? changed_.Signal() : item.done(std::move(refusal));
 }
 
 // Without a worker, calls that want an order are served like others. A server
@@ -155,13 +161,11 @@ void WorkerThread::CallAll(std::vector<TaggedCall> calls,
   for (TaggedCall& call : calls) {
     const PartitionNumber partition =
         parts_.map->PartitionOf(call.command.slot());
-    items.push_back(ItemOf(partition, std::move(call.command), call.timeout,
-                           [sink, tag = call.tag](absl::StatusOr<Reply> reply) {
-                             std::vector<TaggedResult> one;
-                             one.push_back(
-                                 {.tag = tag, .reply = std::move(reply)});
-                             sink->Take(std::move(one));
-                           }));
+    items.push_back(
+        ItemOf(partition, std::move(call.command), call.timeout,
+               [this, sink, tag = call.tag](absl::StatusOr<Reply> reply) {
+                 results_.Add(sink, {.tag = tag, .reply = std::move(reply)});
+               }));
   }
   std::vector<TaggedResult> refused;
   {
@@ -176,6 +180,7 @@ void WorkerThread::CallAll(std::vector<TaggedCall> calls,
         refused.push_back({.tag = calls[i].tag, .reply = std::move(refusal)});
     }
   }
+  changed_.Signal();
   if (!refused.empty()) sink->Take(std::move(refused));
 }
 
@@ -196,23 +201,25 @@ bool WorkerThread::AcceptInOrder(std::vector<TaggedCall>* calls,
         {.calls = std::move(*calls), .sink = sink, .arrived = now});
     batches_bytes_ += bytes;
   }
-  changed_.Signal();  // Outside the lock, which the worker needs at once.
+  changed_.Signal();
   return true;
 }
 
-void WorkerThread::Receive(ServerNumber from, uint64_t link, Message message) {
-  Item item = {.event = {.from = from, .message = std::move(message)},
-               .done = nullptr};
-  const Body& body = item.event.message.body;
-  const bool is_call = std::holds_alternative<ClientCall>(body) ||
-                       std::holds_alternative<ClientAnswer>(body) ||
-                       std::holds_alternative<Refused>(body);
-  MutexLock lock(mu_);
-  if (stopped_ || link < first_link_) return;
-  // Without a worker only calls and their results matter. No other server may
-  // take a call before it is answered.
-  if (!failure_.ok() && !is_call) return;
-  if (!Add(&item) && parts_.vitals != nullptr) parts_.vitals->Doubt();
+void WorkerThread::Receive(ServerNumber from, uint64_t link,
+                           std::vector<Message> messages) {
+  {
+    MutexLock lock(mu_);
+    if (stopped_ || link < first_link_) return;
+    for (Message& message : messages) {
+      // Without a worker only calls and their results matter. No other server
+      // may take a call before it is answered.
+      if (!failure_.ok() && !IsCallOrResult(message.body)) continue;
+      Item item = {.event = {.from = from, .message = std::move(message)},
+                   .done = nullptr};
+      if (!Add(&item) && parts_.vitals != nullptr) parts_.vitals->Doubt();
+    }
+  }
+  changed_.Signal();
 }
 
 void WorkerThread::Adopt(std::shared_ptr<const Map> map) {
@@ -254,7 +261,6 @@ void WorkerThread::AddAnyway(Item* item) {
   item->arrived = parts_.clock.Monotonic();
   inbox_.push_back(std::move(*item));
   inbox_bytes_ += inbox_.back().bytes;
-  changed_.Signal();
 }
 
 // --- The thread --------------------------------------------------------------
@@ -310,6 +316,7 @@ absl::Status WorkerThread::RunWorker() {
     }
     ordered_.Deliver();
     Send(std::move(output.answers));
+    results_.Deliver();
     LogUnreadable(output.unreadable);
     Report(std::move(output.caught_up));
     if (output.has_retired) NoteRetired();
@@ -344,6 +351,7 @@ std::shared_ptr<const Map> WorkerThread::TakeMap() {
 }
 
 std::optional<WorkerThread::Work> WorkerThread::TakeWork(Time timer) {
+  results_.Deliver();
   MutexLock lock(mu_);
   while (!stopped_ && inbox_.empty() && links_.empty() && !map_is_new_ &&
          worker_retires_ == retires_ && interruption_.ok() &&
@@ -471,6 +479,7 @@ void WorkerThread::EndWorker(const absl::Status& cause) {
     Answer(client.done, CopyOf(client.only_reads ? wrote_nothing : unknown));
   }
   clients_.clear();
+  results_.Deliver();
   Quietly([&] { ordered_.Add(std::move(batches)); });
   ordered_.Fail(wrote_nothing, unknown);
   left_.events.clear();
@@ -576,6 +585,7 @@ bool WorkerThread::AwaitDatabase(const absl::Status& cause) {
 }
 
 bool WorkerThread::TakeCalls(Time end) {
+  results_.Deliver();
   MutexLock lock(mu_);
   while (!stopped_ && inbox_.empty() && parts_.clock.Monotonic() < end) {
     changed_.WaitFor(mu_, end - parts_.clock.Monotonic());

@@ -35,6 +35,7 @@
 #include "lissom/logger.h"
 #include "src/cluster/node/key_access.h"
 #include "src/cluster/node/ordered_calls.h"
+#include "src/cluster/node/result_groups.h"
 #include "src/cluster/node/transport.h"
 #include "src/cluster/node/vitals.h"
 #include "src/cluster/store/numbers.h"
@@ -92,8 +93,8 @@ class WorkerThread {
   void CallAll(std::vector<TaggedCall> calls,
                const std::shared_ptr<ResultSink>& sink);
 
-  // A message that came on a link. It may be dropped.
-  void Receive(ServerNumber from, uint64_t link, Message message);
+  // Messages that came on a link. They may be dropped.
+  void Receive(ServerNumber from, uint64_t link, std::vector<Message> messages);
   // The server has stored this map, and acts under it from now on.
   void Adopt(std::shared_ptr<const Map> map);
   // See Receiver.
@@ -189,7 +190,8 @@ class WorkerThread {
   // Where the next change of a link is noted.
   LinkChanges& NewestLinks() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
-  // Adds to the inbox unless that is full.
+  // Adds to the inbox unless that is full. The caller then signals changed_,
+  // outside the lock, which the worker needs at once.
   bool Add(Item* item) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void AddAnyway(Item* item) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
@@ -206,6 +208,7 @@ class WorkerThread {
   bool is_empty_ = false;  // What on_caught_up was told last.
   std::unordered_map<uint64_t, Client> clients_;
   std::deque<Item> taken_;  // A member, because a new deque needs memory.
+  ResultGroups results_;    // Of CallAll. They leave before the thread waits.
   OrderedCalls ordered_{*parts_.map, parts_.clock};
 
   Mutex mu_;

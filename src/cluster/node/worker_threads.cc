@@ -68,10 +68,19 @@ void WorkerThreads::CallAll(std::vector<TaggedCall> calls,
   }
 }
 
-void WorkerThreads::Receive(ServerNumber from, uint64_t link, Message message) {
-  if (message.partition >= first_map_->partitions.size()) return;
-  WorkerThread& worker = WorkerOf(message.partition);
-  worker.Receive(from, link, std::move(message));
+void WorkerThreads::Receive(ServerNumber from, uint64_t link,
+                            std::vector<Message> messages) {
+  std::vector<std::vector<Message>> by_worker(workers_.size());
+  for (Message& message : messages) {
+    if (message.partition >= first_map_->partitions.size()) continue;
+    std::vector<Message>& own = by_worker[message.partition % workers_.size()];
+    if (own.empty()) own.reserve(messages.size() / workers_.size() + 1);
+    own.push_back(std::move(message));
+  }
+  for (size_t i = 0; i < workers_.size(); ++i) {
+    if (!by_worker[i].empty())
+      workers_[i]->Receive(from, link, std::move(by_worker[i]));
+  }
 }
 
 void WorkerThreads::Adopt(const std::shared_ptr<const Map>& map) {

@@ -35,7 +35,7 @@ class WorkerThreads {
   void Call(Command command, absl::Duration timeout, WorkerThread::Done done);
   void CallAll(std::vector<TaggedCall> calls,
                const std::shared_ptr<ResultSink>& sink);
-  void Receive(ServerNumber from, uint64_t link, Message message);
+  void Receive(ServerNumber from, uint64_t link, std::vector<Message> messages);
 
   void Adopt(const std::shared_ptr<const Map>& map);
   void LoseLink(ServerNumber server);

@@ -59,11 +59,10 @@ class LineSplitter {
     while (!rest_.empty()) {
       const char character = TakeCharacter();
       if (character == quote) return rest_.empty() || StartsWithBlank();
-      if (character != '\\' || rest_.empty()) {
-        argument->push_back(character);
-      } else if (quote == '"') {
+      const bool escapes = character == '\\' && !rest_.empty();
+      if (escapes && quote == '"') {
         argument->push_back(TakeEscaped());
-      } else if (rest_.front() == quote) {
+      } else if (escapes && rest_.front() == quote) {
         argument->push_back(TakeCharacter());
       } else {
         argument->push_back(character);

@@ -167,10 +167,10 @@ class WorkerThreadTest : public testing::Test {
   }
   void Receive(CallId call, Body body) {
     worker_->Receive(leader_, newest_link_,
-                     {.partition = partition_,
-                      .epoch = map_->partitions[partition_].epoch(),
-                      .call = call,
-                      .body = std::move(body)});
+                     {{.partition = partition_,
+                       .epoch = map_->partitions[partition_].epoch(),
+                       .call = call,
+                       .body = std::move(body)}});
   }
   // The worker is in the midst of a turn until Release.
   void KeepBusy() {
@@ -262,12 +262,12 @@ TEST_F(WorkerThreadTest, AMessageOfANewerMapWaitsForIt) {
   const CallId call = {1, 1};
   worker_->Receive(
       leader_, newest_link_,
-      {.partition = partition_,
-       .epoch = 2,
-       .call = call,
-       .body = ClientCall{
-           .command = {.kind = Command::Kind::kGet, .key = "k", .value = {}},
-           .timeout = absl::Hours(1)}});
+      {{.partition = partition_,
+        .epoch = 2,
+        .call = call,
+        .body = ClientCall{
+            .command = {.kind = Command::Kind::kGet, .key = "k", .value = {}},
+            .timeout = absl::Hours(1)}}});
   EXPECT_EQ(newer_map_.get_future().get(), 2u);
   worker_->Adopt(next);
   EXPECT_EQ(transport_.NextAnswer().message.call, call);

@@ -19,6 +19,7 @@ struct Step {
   std::vector<int64_t> answer;
   bool if_untouched = false;
 };
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the order of a row.
 struct Case {
   const char* name;
   bool is_right;

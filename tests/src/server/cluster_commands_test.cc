@@ -18,7 +18,7 @@ using ::testing::StartsWith;
 // This is server 1. It leads the first half of the hash slots, and server 2 the
 // third quarter. Server 3 has no clients.
 ServerFacts Facts(bool redirect) {
-  const auto map = std::make_shared<const cluster::Map>(*cluster::FixedMap(
+  auto map = std::make_shared<const cluster::Map>(*cluster::FixedMap(
       {.addresses = {"one:17101", "[::1]:17102", "three:9000"},
        .partitions = 64}));
   const auto leader_of =
