@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <span>
 #include <string>
 #include <utility>
 #include <variant>
@@ -305,7 +306,9 @@ absl::Status WorkerThread::RunWorker() {
     const Time now = parts_.clock.Monotonic();
     Output output;
     worker.SetWallClock(WallClockMs());
-    worker.Step(now, work->events, work->links, &output);
+    const size_t taken = AnswerBeforeSync(worker, store, now, &*work, &output);
+    worker.Step(now, std::span(work->events).subspan(taken), work->links,
+                &output);
     ordered_.Run(worker, now, &output);
     Send(std::move(output.requests));
     if (output.newer_map.has_value()) parts_.on_newer_map(*output.newer_map);
@@ -327,6 +330,32 @@ absl::Status WorkerThread::RunWorker() {
   }
   MutexLock lock(mu_);
   return stopped_ ? absl::OkStatus() : std::move(interruption_);
+}
+
+// Messages that finish calls seldom store anything. If they come first, their
+// answers need not wait for the sync of the others. The worker may get any
+// message late, so the others may be overtaken.
+size_t WorkerThread::AnswerBeforeSync(Worker& worker, const Store& store,
+                                      Time now, Work* work, Output* output) {
+  if (!parts_.sync || work->new_map != nullptr || !work->links.empty() ||
+      !ordered_.idle())
+    return 0;
+  std::vector<Event>& events = work->events;
+  const auto rest = std::stable_partition(
+      events.begin(), events.end(), [](const Event& event) {
+        const Body& body = event.message.body;
+        return std::holds_alternative<cluster::Done>(body) ||
+               std::holds_alternative<Found>(body) ||
+               std::holds_alternative<ClientAnswer>(body);
+      });
+  const std::span<const Event> results(events.begin(), rest);
+  if (results.empty()) return 0;
+  worker.TakeMessages(now, results, output);
+  if (!store.has_changes()) {
+    Send(std::exchange(output->answers, {}));
+    results_.Deliver();
+  }
+  return results.size();
 }
 
 void WorkerThread::Report(CaughtUp caught_up) {

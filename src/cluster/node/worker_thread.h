@@ -155,6 +155,9 @@ class WorkerThread {
   std::shared_ptr<const Map> TakeMap();
   // Waits for work until `timer`. nullopt: it is stopped or interrupted.
   std::optional<Work> TakeWork(Time timer);
+  // Moves some events to the front, takes them, and returns their number.
+  size_t AnswerBeforeSync(Worker& worker, const Store& store, Time now,
+                          Work* work, Output* output);
   void Report(CaughtUp caught_up);
   void NoteRetired();
   uint64_t WallClockMs() const;

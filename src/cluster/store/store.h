@@ -161,6 +161,10 @@ class Store {
   absl::StatusOr<Ballot> Promised(PartitionNumber partition);
   void Promise(PartitionNumber partition, const Ballot& ballot);
 
+  // Whether Commit has anything to do.
+  bool has_changes() const {
+    return must_sync_ || !changes_.empty() || !deleted_.empty();
+  }
   // Writes what was put since the last Commit. After an error it is unknown
   // what is on disk: the worker must begin again, with a new Store.
   absl::Status Commit();

@@ -116,6 +116,18 @@ void Worker::Step(Time now, std::span<const Event> events,
   turn_.output = nullptr;
 }
 
+void Worker::TakeMessages(Time now, std::span<const Event> messages,
+                          Output* output) {
+  turn_.now = now;
+  turn_.output = output;
+  for (const Event& event : messages) {
+    Take(event);
+    TakeLocal();
+  }
+  HoldAnswers();
+  turn_.output = nullptr;
+}
+
 std::optional<absl::StatusOr<Reply>> Worker::RunAlone(Time now,
                                                       PartitionNumber partition,
                                                       const Command& command) {

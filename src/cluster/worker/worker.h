@@ -91,6 +91,10 @@ class Worker {
   void Step(Time now, std::span<const Event> events, const LinkChanges& links,
             Output* output);
 
+  // The first part of a Step, which follows before the commit: takes messages
+  // from other servers. Requires: no map waits to be adopted.
+  void TakeMessages(Time now, std::span<const Event> messages, Output* output);
+
   // Sets the time since 1970 by which keys expire, for the following steps.
   void SetWallClock(uint64_t ms) { turn_.wall_ms = ms; }
 
