@@ -68,7 +68,7 @@ bool PushScriptFunction(lua_State* lua, ScriptJob& job) {
   if (!lua_isnil(lua, -1)) return true;
   // Lua does not check bytecode, which can read and write any memory.
   if (job.unread_code.starts_with(LUA_SIGNATURE[0])) {
-    job.out.Error(std::string(kError) + "bytecode is not allowed");
+    job.out.Error(absl::StrCat(ToAbsl(kError), "bytecode is not allowed"));
     return false;
   }
   lua_pushstring(lua, kChunkName);  // The compiler does not keep it alive.
