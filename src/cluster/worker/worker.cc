@@ -480,6 +480,12 @@ void Worker::TakeList(const Event& event, const List& list) {
       turn_.partition(partition).IsOwner(event.from)) {
     return turn_.AnswerAtOnce(event, Refused{Highest(partition)});
   }
+  // A sender that does not know the leader asks the wrong server, and only
+  // once.
+  if (list.level == List::Level::kSlots && list.parts.empty() &&
+      list.highest < Highest(partition)) {
+    anti_entropy_.Want(partition);
+  }
   if (!turn_.partition(partition).HasCopy(event.from)) {
     // The sender is receiving a copy, or has sent records as a fallback. It
     // does not care which server is the leader.

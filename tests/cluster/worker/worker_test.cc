@@ -123,6 +123,20 @@ class WorkerTest : public testing::Test {
   Ballot highest_ = kHigh;
 };
 
+// A server forgets a nomination when it restarts, and then asks the first
+// owner.
+TEST_F(WorkerTest, PassesARequestForAntiEntropyOnToTheLeader) {
+  Wait(absl::Seconds(1));
+  Promote(second_);
+  Take(third_, {7, ++calls_}, List());
+  Output output;
+  worker_->Step(now_ + absl::Seconds(2), {}, {}, &output);
+  const std::vector<Outgoing> lists = Only<List>(output.requests);
+  ASSERT_EQ(lists.size(), 1u);
+  EXPECT_EQ(lists[0].to, second_);
+  EXPECT_EQ(std::get<List>(lists[0].message.body).highest, highest_);
+}
+
 TEST_F(WorkerTest, AnOwnerKeepsItsPromiseAcrossARestart) {
   The<Done>(Take(second_, {7, 1}, Promise{kHigh}));
   Restart();
