@@ -10,10 +10,15 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(lissom_cluster_simulation PRIVATE -Wno-maybe-uninitialized)
 endif()
 foreach(test changing_simulation data_center failover health_scenario history level_rise
-        long_simulation planted_bug scenario simulation spares_simulation sweep_simulation
+        long_simulation scenario simulation spares_simulation sweep_simulation
         value_history value_simulation version_history version_scenario)
   lissom_test(${test}_test DEPS lissom::cluster_simulation COMPUTES TIMEOUT 900)
 endforeach()
+# It runs code that is broken on purpose, until the simulator notices. The other tests
+# give the sanitizers the right code.
+if(NOT LISSOM_SANITIZE)
+  lissom_test(planted_bug_test DEPS lissom::cluster_simulation COMPUTES TIMEOUT 900)
+endif()
 lissom_test(scan_scenario_test DEPS lissom::cluster_simulation COMPUTES)
 lissom_test(backup_scenario_test DEPS lissom::cluster_restore lissom::cluster_simulation COMPUTES)
 # A program for long runs. ctest does not run it.
