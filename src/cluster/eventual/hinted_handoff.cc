@@ -60,9 +60,11 @@ void HintedHandoff::BeginRounds() {
 bool HintedHandoff::CanBegin(PartitionNumber partition) {
   if (turn_.IsPausedForBackup()) return false;
   for (const ServerNumber owner : turn_.partition(partition).owners()) {
-    if (turn_.IsSilent(owner, partition) && turn_.ShouldTry(owner, partition)) {
-      turn_.Request(owner, partition, turn_.NextCall(), List());
-    }
+    if (!turn_.IsSilent(owner, partition) || !turn_.ShouldTry(owner, partition))
+      continue;
+    turn_.Request(owner, partition, turn_.NextCall(), List());
+    // Only the answer to a probe says that an owner is no longer about to stop.
+    if (turn_.HasProbes()) turn_.Ping(owner, partition);
   }
   return turn_.MajorityAnswers(partition);
 }

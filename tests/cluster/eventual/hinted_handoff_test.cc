@@ -80,6 +80,20 @@ class HintedHandoffTest : public testing::Test {
                           turn_};
 };
 
+// A late message may say that of an owner that has restarted since.
+TEST_F(HintedHandoffTest, ProbesOwnersThatSeemAboutToStop) {
+  Map second_level = *map_;
+  second_level.level = kSecondLevel;
+  turn_.map = std::make_shared<const Map>(std::move(second_level));
+  for (const ServerNumber owner : map_->partitions[partition_].owners()) {
+    turn_.peers.SetRetires(owner, partition_, true);
+  }
+  Write("v");
+  const std::vector<Outgoing> sent = Wait(absl::Seconds(1));
+  ASSERT_EQ(sent.size(), 3u);
+  EXPECT_TRUE(std::holds_alternative<Probe>(sent[0].message.body));
+}
+
 TEST_F(HintedHandoffTest, DeletesWhatAMajorityOfTheOwnersHas) {
   Write("v");
   const std::vector<Outgoing> sent = Wait(absl::Seconds(1));
