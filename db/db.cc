@@ -9,6 +9,9 @@
 #include "db/db_impl.h"
 #include "db/open/destroy.h"
 #include "db/read_only_db.h"
+#include "lissom/repair.h"
+#include "lissom/transaction.h"
+#include "lissom/update_iterator.h"
 #include "util/error.h"
 #include "util/fork.h"
 #include "util/guarded.h"
@@ -210,6 +213,58 @@ absl::Status DB::Write(const WriteOptions& options, const WriteBatch& batch) {
   return Forward(*impl_, [&] { return impl_->Write(options, batch); });
 }
 
+absl::Status DB::PutWithExpiry(const WriteOptions& options,
+                               std::string_view key, std::string_view value,
+                               absl::Time expires_at) {
+  return Forward(*impl_, [&] {
+    SingleBatch batch;
+    batch->PutWithExpiry(key, value, expires_at);
+    return impl_->Write(options, *batch);
+  });
+}
+
+absl::Status DB::PutWithExpiry(const WriteOptions& options,
+                               const ColumnFamily& family, std::string_view key,
+                               std::string_view value, absl::Time expires_at) {
+  return Forward(*impl_, [&] {
+    SingleBatch batch;
+    batch->PutWithExpiry(family, key, value, expires_at);
+    return impl_->Write(options, *batch);
+  });
+}
+
+absl::Status DB::IngestExternalFiles(const IngestOptions& options,
+                                     std::span<const std::string> paths) {
+  return Forward(*impl_, [&] {
+    std::vector<std::pair<ColumnFamily, std::string>> files;
+    files.reserve(paths.size());
+    for (const std::string& path : paths) {
+      files.emplace_back(impl_->DefaultFamily(), path);
+    }
+    return impl_->Ingest(options, files);
+  });
+}
+
+absl::Status DB::IngestExternalFiles(
+    const IngestOptions& options,
+    std::span<const std::pair<ColumnFamily, std::string>> files) {
+  return Forward(*impl_, [&] { return impl_->Ingest(options, files); });
+}
+
+absl::StatusOr<absl::Time> DB::GetExpiry(const ReadOptions& options,
+                                         std::string_view key) {
+  return Forward(*impl_,
+                 [&] { return impl_->reader().GetExpiry(options, key); });
+}
+
+absl::StatusOr<absl::Time> DB::GetExpiry(const ReadOptions& options,
+                                         const ColumnFamily& family,
+                                         std::string_view key) {
+  return ReadFamily(*impl_, family, [&](Reader& reader) {
+    return reader.GetExpiry(options, key);
+  });
+}
+
 absl::Status DB::Get(const ReadOptions& options, std::string_view key,
                      std::string* value) {
   return Forward(*impl_,
@@ -401,6 +456,37 @@ absl::Status DB::CompactRange(const CompactRangeOptions& options,
                               std::optional<std::string_view> end) {
   return Forward(
       *impl_, [&] { return impl_->CompactRange(options, family, begin, end); });
+}
+
+absl::Status DB::SetOptions(const std::map<std::string, std::string>& changes) {
+  return SetOptions(impl_->DefaultFamily(), changes);
+}
+
+absl::Status DB::SetOptions(const ColumnFamily& family,
+                            const std::map<std::string, std::string>& changes) {
+  return Forward(*impl_, [&] { return impl_->SetOptions(family, changes); });
+}
+
+absl::StatusOr<Options> DB::GetOptions() const {
+  return Forward(*impl_, [&] { return impl_->GetOptions(); });
+}
+
+absl::StatusOr<ColumnFamilyOptions> DB::GetOptions(
+    const ColumnFamily& family) const {
+  return Forward(*impl_, [&] { return impl_->GetOptions(family); });
+}
+
+absl::StatusOr<std::vector<LiveTable>> DB::GetLiveTables() const {
+  return Forward(*impl_, [&] { return impl_->GetLiveTables(); });
+}
+
+absl::Status DB::CatchUp() {
+  return Forward(*impl_, [&] { return impl_->CatchUp(); });
+}
+
+absl::StatusOr<std::unique_ptr<UpdateIterator>> DB::GetUpdatesSince(
+    uint64_t sequence) {
+  return Forward(*impl_, [&] { return impl_->GetUpdatesSince(sequence); });
 }
 
 absl::Status DB::Resume() {

@@ -10,8 +10,10 @@
 #define LISSOM_DB_DB_CORE_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -22,6 +24,7 @@
 #include "db/family/family.h"
 #include "db/read/reader.h"
 #include "lissom/column_family.h"
+#include "lissom/db.h"
 #include "lissom/metrics.h"
 #include "lissom/options.h"
 #include "lissom/write_batch.h"
@@ -120,6 +123,20 @@ class DbCore : public std::enable_shared_from_this<DbCore> {
   virtual absl::StatusOr<uint64_t> GetIntProperty(const Family* family,
                                                   std::string_view name) = 0;
 
+  virtual absl::Status Ingest(
+      const IngestOptions& options,
+      std::span<const std::pair<ColumnFamily, std::string>> files) = 0;
+  virtual absl::Status SetOptions(
+      const ColumnFamily& family,
+      const std::map<std::string, std::string>& changes) = 0;
+  virtual absl::StatusOr<Options> GetOptions() = 0;
+  virtual absl::StatusOr<ColumnFamilyOptions> GetOptions(
+      const ColumnFamily& family) = 0;
+  virtual absl::StatusOr<std::vector<LiveTable>> GetLiveTables() = 0;
+  virtual absl::Status CatchUp() = 0;
+  virtual absl::StatusOr<std::unique_ptr<UpdateIterator>> GetUpdatesSince(
+      uint64_t sequence) = 0;
+
   virtual Logger& log() = 0;
 
  protected:
@@ -141,6 +158,13 @@ class DbCore : public std::enable_shared_from_this<DbCore> {
   const OpenMark::Users users_;
   const uint64_t number_;
   const std::shared_ptr<Family> default_family_;
+};
+
+// For the public classes that work on a DB. They must look at inherited().
+struct DbAccess {
+  static const std::shared_ptr<DbCore>& CoreOf(const DB& db) {
+    return db.impl_;
+  }
 };
 
 }  // namespace lissom

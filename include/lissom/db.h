@@ -45,16 +45,19 @@
 #define LISSOM_DB_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "lissom/column_family.h"
 #include "lissom/export.h"
 #include "lissom/iterator.h"
@@ -68,6 +71,25 @@
 namespace lissom {
 
 class DbCore;
+class Transaction;     // lissom/transaction.h
+class UpdateIterator;  // lissom/update_iterator.h
+struct RepairReport;   // lissom/repair.h
+
+// A table that the database consists of at the moment (DB::GetLiveTables).
+struct LiveTable {
+  std::string file_name;  // In the directory of the database.
+  std::string family;
+  int level = 0;
+  uint64_t bytes = 0;
+  uint64_t entries = 0;    // With deletions and merge operands.
+  uint64_t deletions = 0;  // Of single keys.
+  // Its keys and range deletes lie between these two, both included. For long
+  // keys they may be shortened, so that the span is a little wider.
+  std::string smallest_key;
+  std::string largest_key;
+  uint64_t smallest_sequence = 0;
+  uint64_t largest_sequence = 0;
+};
 
 class LISSOM_EXPORT DB final {
  public:
@@ -89,7 +111,7 @@ class LISSOM_EXPORT DB final {
   // Opens the database in `path` for reading only. Another DB, in this process
   // or in another, may be writing to it. The result shows everything that was
   // acknowledged before this call (except writes without the WAL that are still
-  // in the writer's memory). Later writes do not appear in it.
+  // in the writer's memory). Later writes appear with CatchUp.
   // This call takes no lock and writes no files: there is no LOG unless you set
   // options.info_log. The write-ahead logs are read into memory.
   // create_if_missing, error_if_exists, wal_recovery_mode and executor are
@@ -126,6 +148,15 @@ class LISSOM_EXPORT DB final {
   // kInvalidArgument: it is not a lissom database. kFailedPrecondition: the
   // database is open.
   static absl::Status Destroy(const Options& options, const std::string& path);
+
+  // Saves what can be saved of a database that does not open, or whose tables
+  // are damaged. It deletes nothing: files that it cannot use go to the
+  // directory `lost` in `path`. The report says which ranges of keys were hurt
+  // (lissom/repair.h). A database without damage is left as it is.
+  // kFailedPrecondition: the database is open. kInvalidArgument: there is no
+  // database, or the options lack one of its comparators.
+  static absl::StatusOr<RepairReport> Repair(const Options& options,
+                                             const std::string& path);
 
   ~DB();  // Calls Close(). If that fails, it logs the error.
   DB(const DB&) = delete;
@@ -184,6 +215,34 @@ class LISSOM_EXPORT DB final {
                      std::string_view key, std::string_view operand);
   // Applies the batch atomically, in all column families that it changes.
   absl::Status Write(const WriteOptions& options, const WriteBatch& batch);
+  // A Put that counts as a Delete from `expires_at` on, by Options::clock. A
+  // snapshot keeps the time at which it was taken. kInvalidArgument: the family
+  // has a merge operator. Once a database has used expiry, versions of lissom
+  // without it refuse to open the database.
+  absl::Status PutWithExpiry(const WriteOptions& options, std::string_view key,
+                             std::string_view value, absl::Time expires_at);
+  absl::Status PutWithExpiry(const WriteOptions& options,
+                             const ColumnFamily& family, std::string_view key,
+                             std::string_view value, absl::Time expires_at);
+
+  // Begins a transaction, which reads the current state (lissom/transaction.h).
+  // Null only if memory runs out. Other errors are returned by its calls.
+  std::unique_ptr<Transaction> BeginTransaction(
+      const TransactionOptions& options);
+  std::unique_ptr<Transaction> BeginTransaction();
+
+  // Adds tables that SstFileWriter has written (lissom/sst_file.h), all of them
+  // or none. Their entries are newer than all earlier writes. When this returns
+  // OK, they are durable, and so are those writes. Every byte is checked first.
+  // Once a database has used this function, versions of lissom without it
+  // refuse to open the database.
+  // kDataLoss: a file is damaged. kInvalidArgument: a file is missing, was not
+  // written by SstFileWriter, or has another order of keys than its family.
+  absl::Status IngestExternalFiles(const IngestOptions& options,
+                                   std::span<const std::string> paths);
+  absl::Status IngestExternalFiles(
+      const IngestOptions& options,
+      std::span<const std::pair<ColumnFamily, std::string>> files);
 
   // kNotFound: there is no such key. kInvalidArgument: the key is over 1 MiB,
   // or the snapshot is of another database. kInternal, naming the key: the
@@ -199,6 +258,13 @@ class LISSOM_EXPORT DB final {
                    std::string_view key, PinnedValue* value);
   absl::StatusOr<std::string> Get(const ColumnFamily& family,
                                   std::string_view key);
+  // When the value of the key expires; absl::InfiniteFuture(): never. The
+  // errors are those of Get.
+  absl::StatusOr<absl::Time> GetExpiry(const ReadOptions& options,
+                                       std::string_view key);
+  absl::StatusOr<absl::Time> GetExpiry(const ReadOptions& options,
+                                       const ColumnFamily& family,
+                                       std::string_view key);
   // Gets all keys from the same state of the database. values[i] and
   // statuses[i] are the answer for keys[i]. The keys must not be views into
   // `values`. This is faster than one Get for each key, because the waits for
@@ -320,6 +386,34 @@ class LISSOM_EXPORT DB final {
   absl::StatusOr<uint64_t> CreateCheckpoint(const CheckpointOptions& options,
                                             const std::string& path);
 
+  // Changes options of the open database, by their names and with values as in
+  // Options::ToText: all of them, or none. docs/changing-options.md lists those
+  // that can change. Without a family it is for the default one, and for the
+  // options of the whole database. The next Open takes the options that it is
+  // given. kInvalidArgument: a name is unknown, the option cannot change, or
+  // its value is wrong.
+  absl::Status SetOptions(const std::map<std::string, std::string>& changes);
+  absl::Status SetOptions(const ColumnFamily& family,
+                          const std::map<std::string, std::string>& changes);
+  // The options that hold now, with all sizes set.
+  absl::StatusOr<Options> GetOptions() const;
+  absl::StatusOr<ColumnFamilyOptions> GetOptions(
+      const ColumnFamily& family) const;
+
+  // The tables of all column families, by family, level and position.
+  absl::StatusOr<std::vector<LiveTable>> GetLiveTables() const;
+
+  // For a database that was opened read-only: makes reads show what its writer
+  // has acknowledged since. Iterators and snapshots keep their state. After an
+  // error reads show what they showed before. kUnavailable: the writer was
+  // faster; try again. kFailedPrecondition: this database is the writer.
+  absl::Status CatchUp();
+  // The batches in the write-ahead logs, beginning with the one that has
+  // `sequence` (lissom/update_iterator.h). kUnavailable: the logs no longer
+  // reach back so far; see Options::keep_wal_bytes.
+  absl::StatusOr<std::unique_ptr<UpdateIterator>> GetUpdatesSince(
+      uint64_t sequence);
+
   // After some failures the database refuses all writes (kFailedPrecondition).
   // Resume makes it accept writes again: it writes what is in memory to new
   // files and continues with those. If writes are not refused, it does nothing
@@ -373,6 +467,8 @@ class LISSOM_EXPORT DB final {
   uint64_t LatestSequence() const;
 
  private:
+  friend struct DbAccess;
+
   explicit DB(std::shared_ptr<DbCore> impl);
   std::shared_ptr<DbCore> impl_;
 };

@@ -17,6 +17,7 @@
 #include <stop_token>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 #include <version>
 
@@ -26,6 +27,7 @@
 #endif
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "lissom/clock.h"
 #include "lissom/column_family.h"
@@ -37,6 +39,7 @@
 #include "lissom/filter_policy.h"
 #include "lissom/logger.h"
 #include "lissom/merge_operator.h"
+#include "lissom/prefix_extractor.h"
 #include "lissom/rate_limiter.h"
 #include "lissom/resource_manager.h"
 #include "lissom/snapshot.h"
@@ -70,7 +73,8 @@ enum class MemtableRep : uint8_t {
   kSkipList,  // In a skip list.
 };
 
-class EventListener;  // lissom/event_listener.h
+class CompactionFilterFactory;  // lissom/compaction_filter.h
+class EventListener;            // lissom/event_listener.h
 
 struct DBOptions {
   // Create the database if it does not exist. Its parent directory must exist.
@@ -166,6 +170,10 @@ struct DBOptions {
   // (lissom/resource_manager.h). If you set this, leave memory_budget and
   // block_cache_size unset. Null: see memory_budget.
   std::shared_ptr<ResourceManager> resources;
+
+  // Write-ahead logs that recovery no longer needs are kept for
+  // DB::GetUpdatesSince, the newest ones up to this many bytes. 0: none.
+  uint64_t keep_wal_bytes = 0;
 };
 
 struct ColumnFamilyOptions {
@@ -241,6 +249,24 @@ struct ColumnFamilyOptions {
   // a tenth faster if one thread writes the same keys again and again, or with
   // a comparator of your own. Otherwise take the tree.
   MemtableRep memtable_rep = MemtableRep::kTree;
+
+  // Every Put expires this long after it was written (DB::PutWithExpiry). Zero:
+  // never. Earlier puts keep their time if you change this. A family with a
+  // merge_operator cannot have it.
+  absl::Duration expire_after = absl::ZeroDuration();
+
+  // Lets compactions remove or change values (lissom/compaction_filter.h).
+  // Null: they keep all.
+  std::shared_ptr<CompactionFilterFactory> compaction_filter_factory;
+
+  // Adds prefixes of the keys to the filters of new tables, so that iterators
+  // with ReadOptions::prefix can skip tables. It changes no result. It needs
+  // one of the two stock comparators.
+  PrefixExtractor prefix_extractor = PrefixExtractor::None();
+
+  // Compactions do not begin by themselves; CompactRange still works. Set it
+  // with DB::SetOptions to pause them.
+  bool disable_auto_compactions = false;
 };
 
 struct LISSOM_EXPORT Options : DBOptions, ColumnFamilyOptions {
@@ -255,6 +281,15 @@ struct LISSOM_EXPORT Options : DBOptions, ColumnFamilyOptions {
 
   // A copy in which every size is set, as Open would set it.
   Options WithSizes() const;
+
+  // The options as lines of `name = value`, as in the file OPTIONS of a
+  // database (docs/changing-options.md).
+  std::string ToText() const;
+  // A copy of `base` with the options that the text names. Objects of your own,
+  // such as a comparator, come from `base`. kInvalidArgument names the line.
+  static absl::StatusOr<Options> FromText(std::string_view text,
+                                          const Options& base);
+  static absl::StatusOr<Options> FromText(std::string_view text);
 };
 
 // Where a read may look for the answer.
@@ -305,6 +340,11 @@ struct ReadOptions {
   // consecutive blocks had to be read from the file, with 16 KiB, and doubles
   // that up to 256 KiB. Cached blocks are not read ahead.
   size_t readahead_size = 0;
+
+  // An iterator shows only the keys that begin with these bytes, within its
+  // bounds. See also prefix_extractor. kInvalidArgument: the family has a
+  // comparator of your own.
+  std::optional<std::string> prefix = std::nullopt;
 };
 
 // The keys k with begin <= k < end.
@@ -354,6 +394,27 @@ struct CheckpointOptions {
   // The column families that the checkpoint has; empty: all. The default one is
   // there in any case, without keys if it is not named here.
   std::vector<ColumnFamily> families;
+};
+
+struct TransactionOptions {
+  enum class Concurrency : uint8_t {
+    kLocks,       // A change or a GetForUpdate waits for the lock of its key.
+    kOptimistic,  // Nothing waits. Commit finds the conflicts.
+  };
+  Concurrency concurrency = Concurrency::kLocks;
+  // Commit also fails if a key or a range that was read has changed, so that
+  // transactions are serialisable. Off: snapshot isolation.
+  bool track_reads = false;
+  // How long a call waits for a lock. Then it returns kDeadlineExceeded.
+  absl::Duration lock_timeout = absl::Seconds(1);
+};
+
+struct IngestOptions {
+  // Take the files instead of copying them: after a success they are gone from
+  // their old places.
+  bool move_files = false;
+  // These ranges are emptied in the same step, before the files are added.
+  std::vector<std::pair<ColumnFamily, KeyRange>> replace = {};
 };
 
 }  // namespace lissom
