@@ -11,12 +11,14 @@
 #ifndef LISSOM_TABLE_INTERNAL_KEY_H_
 #define LISSOM_TABLE_INTERNAL_KEY_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "absl/time/time.h"
 #include "lissom/comparator.h"
 #include "util/coding.h"
 #include "util/hash.h"
@@ -35,18 +37,40 @@ enum class EntryKind : uint8_t {
   kRangeDelete = 3,    // Memtables and tables keep them apart from entries.
   kMerge = 4,          // The value is a merge operand.
   kBlobReference = 5,  // Reserved.
-  kPutWithExpiry = 6,  // Reserved: an 8-byte time follows the value.
+  kPutWithExpiry = 6,  // An ExpiryTime follows the value.
   kLogData = 7,        // Only in batches and logs; has no sequence.
   kPrepare = 8,        // Reserved.
   kCommit = 9,         // Reserved.
   kRollback = 10,      // Reserved.
-  kIngestMarker = 11,  // Reserved.
+  kIngestMarker = 11,  // Only in logs: an ingestion has this sequence.
 };
 
 // True if memtables and tables can contain entries of this kind.
 constexpr bool IsStoredKind(EntryKind kind) {
   return kind == EntryKind::kPut || kind == EntryKind::kDelete ||
-         kind == EntryKind::kMerge;
+         kind == EntryKind::kMerge || kind == EntryKind::kPutWithExpiry;
+}
+
+// A time in microseconds since 1970. A value has expired from its time on. No
+// value has the time 0, so 0 can stand for "none".
+using ExpiryTime = uint64_t;
+inline constexpr ExpiryTime kNeverExpires = ~uint64_t{0};
+// Rounds down. Earlier times become 1, and very late ones kNeverExpires.
+ExpiryTime ToExpiryTime(absl::Time time);
+absl::Time FromExpiryTime(ExpiryTime time);
+
+// The stored value of a kPutWithExpiry is the user's value, and then its time
+// as a fixed64.
+inline constexpr size_t kExpiryBytes = 8;
+// Returns the time in such a value. 0: the value is malformed.
+inline ExpiryTime ExpiryOf(std::string_view stored) {
+  if (stored.size() < kExpiryBytes) return 0;
+  return DecodeFixed64(stored.data() + stored.size() - kExpiryBytes);
+}
+// Returns the user's value. Requires: ExpiryOf(stored) != 0.
+inline std::string_view WithoutExpiry(std::string_view stored) {
+  stored.remove_suffix(kExpiryBytes);
+  return stored;
 }
 
 constexpr uint64_t PackTrailer(SequenceNumber sequence, EntryKind kind) {

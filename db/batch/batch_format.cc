@@ -14,6 +14,33 @@ absl::Status Malformed(const char* what) {
   return absl::InvalidArgumentError(what);
 }
 
+// Is the tag that of a put, a delete or a merge in the default family?
+constexpr bool IsCommonTag(uint8_t tag) {
+  const auto kind = static_cast<EntryKind>(tag);
+  return kind == EntryKind::kPut || kind == EntryKind::kDelete ||
+         kind == EntryKind::kMerge;
+}
+
+bool IsKnownTag(uint8_t tag) {
+  switch (static_cast<EntryKind>(tag & kBatchKindMask)) {
+    case EntryKind::kPut:
+    case EntryKind::kDelete:
+    case EntryKind::kMerge:
+    case EntryKind::kRangeDelete:
+      return true;
+    case EntryKind::kLogData:
+      return (tag & kBatchHasFamily) == 0;
+    // With kBatchMaySkip, earlier releases skip these two. The same bytes must
+    // not mean something else here.
+    case EntryKind::kPutWithExpiry:
+      return (tag & kBatchMaySkip) == 0;
+    case EntryKind::kIngestMarker:
+      return (tag & (kBatchMaySkip | kBatchHasFamily)) == 0;
+    default:
+      return false;
+  }
+}
+
 // Removes the family's id from the begin of an entry. False: it is malformed.
 bool ReadFamily(std::string_view* body, uint32_t* family) {
   Decoder in(*body);
@@ -34,16 +61,20 @@ bool ReadFamily(std::string_view* body, uint32_t* family) {
                                                std::string_view* body,
                                                BatchEntry* entry) {
   const bool has_family = (tag & kBatchHasFamily) != 0;
-  const bool known = IsStoredKind(entry->kind) ||
-                     entry->kind == EntryKind::kRangeDelete ||
-                     (entry->kind == EntryKind::kLogData && !has_family);
-  if (!known) {
+  if (!IsKnownTag(tag)) {
     if ((tag & kBatchMaySkip) != 0) return false;
     return absl::UnimplementedError(
         "write batch: an entry of a kind that this lissom does not know");
   }
   if (has_family && !ReadFamily(body, &entry->family)) {
     return Malformed("write batch: malformed column family");
+  }
+  if (entry->kind == EntryKind::kPutWithExpiry) {
+    Decoder put(*body);
+    std::string_view key;
+    if (!put.ReadLengthPrefixed(&key) || ExpiryOf(put.rest()) == 0) {
+      return Malformed("write batch: a put with expiry has no time");
+    }
   }
   return true;
 }
@@ -55,6 +86,10 @@ Features FeaturesOf(EntryKind kind) {
       return kMergeOperators;
     case EntryKind::kRangeDelete:
       return kRangeDeletes;
+    case EntryKind::kPutWithExpiry:
+      return kExpiry;
+    case EntryKind::kIngestMarker:
+      return kIngestedTables;
     default:
       return 0;
   }
@@ -88,7 +123,7 @@ absl::StatusOr<bool> BatchReader::Next(BatchEntry* entry) {
     entry->family = 0;
     size_t max_value = WriteBatch::kMaxValueBytes;
     // Most tags are the kind of an entry, and nothing else.
-    if (!IsStoredKind(static_cast<EntryKind>(tag))) [[unlikely]] {
+    if (!IsCommonTag(tag)) [[unlikely]] {
       LISSOM_ASSIGN_OR_RETURN(const bool known, ReadTag(tag, &body, entry));
       if (!known) continue;
       if (entry->kind == EntryKind::kLogData) {
@@ -98,6 +133,10 @@ absl::StatusOr<bool> BatchReader::Next(BatchEntry* entry) {
       }
       if (entry->kind == EntryKind::kRangeDelete) {
         max_value = WriteBatch::kMaxKeyBytes;
+      } else if (entry->kind == EntryKind::kPutWithExpiry) {
+        max_value += kExpiryBytes;
+      } else if (entry->kind == EntryKind::kIngestMarker) {
+        body = std::string_view("\0", 1);  // An empty key and an empty value.
       }
     }
     if (entry->kind != EntryKind::kDelete) {
@@ -129,6 +168,15 @@ std::string BatchBeforeValue(uint32_t family, std::string_view key,
   AppendEntryTag(&bytes, EntryKind::kPut, family,
                  VarintLength(key.size()) + key.size() + value_size);
   AppendLengthPrefixed(&bytes, key);
+  return bytes;
+}
+
+std::string IngestMarkerBatch(uint32_t sequences) {
+  std::string bytes(1, static_cast<char>(kBatchVersion));
+  AppendFixed32(&bytes, sequences);
+  for (uint32_t i = 0; i < sequences; ++i) {
+    AppendEntryTag(&bytes, EntryKind::kIngestMarker, 0, 0);
+  }
   return bytes;
 }
 
@@ -184,7 +232,10 @@ absl::Status InsertInto(std::string_view bytes, SequenceNumber first,
     LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
     if (!more) break;
     const bool is_stored = IsStoredKind(entry.kind);
-    if (!is_stored && entry.kind == EntryKind::kLogData) continue;
+    if (!is_stored && entry.kind != EntryKind::kRangeDelete) {
+      if (entry.kind == EntryKind::kIngestMarker) ++sequence;
+      continue;
+    }
     if (auto* const memtable = memtable_of(entry.family)) {
       if (is_stored) {
         memtable->Add(sequence, entry.kind, entry.key, entry.value);

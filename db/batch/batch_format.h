@@ -8,9 +8,11 @@
 //          bit 7: a reader that does not know the kind may skip it
 //     kPut body      varint key length | key | value
 //     kMerge body    the same, with the operand as the value
+//     kPutWithExpiry the same as kPut; the value ends with its ExpiryTime
 //     kDelete body   key
 //     kRangeDelete   varint length of the first key | first key | end
 //     kLogData body  the data
+//     kIngestMarker  nothing; it counts as a change, and only logs have it
 #ifndef LISSOM_DB_BATCH_BATCH_FORMAT_H_
 #define LISSOM_DB_BATCH_BATCH_FORMAT_H_
 
@@ -41,9 +43,9 @@ inline constexpr uint8_t kBatchMaySkip = 0x80;
 
 struct BatchEntry {
   EntryKind kind = EntryKind::kPut;
-  std::string_view key;  // Empty for kLogData.
+  std::string_view key;  // Empty for kLogData and kIngestMarker.
   // For kLogData: the data. For kRangeDelete: the end of the range that begins
-  // with `key`.
+  // with `key`. For kPutWithExpiry: the value and its time (ExpiryOf).
   std::string_view value;
   uint32_t family = 0;  // 0: the default one, or kLogData.
 };
@@ -100,6 +102,10 @@ inline void AppendEntryTag(std::string* to, EntryKind kind, uint32_t family,
 std::string BatchBeforeValue(uint32_t family, std::string_view key,
                              size_t value_size);
 
+// Returns the bytes of a batch that uses `sequences` sequences and changes no
+// memtable. The tables that get them come with the manifest.
+std::string IngestMarkerBatch(uint32_t sequences);
+
 // Reads the whole batch; OK if every entry is well formed.
 absl::Status ValidateBatch(std::string_view bytes);
 // Does the same, and returns the features that its changes need.
@@ -120,6 +126,13 @@ struct BatchAccess {
   static uint64_t DatabaseOf(const WriteBatch& batch) {
     return batch.database_;
   }
+  // Makes *out a copy of `in`, without its save points, in which the plain puts
+  // of each family expire at expiry_of(family). 0: they stay plain. If *out
+  // would be too large, or memory runs out, out->Validate() says so.
+  static void AddExpiry(
+      const WriteBatch& in,
+      absl::FunctionRef<ExpiryTime(uint32_t family)> expiry_of,
+      WriteBatch* out);
 };
 
 // The same for a ColumnFamily.

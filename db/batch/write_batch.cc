@@ -42,6 +42,15 @@ void SetCount(std::string* rep, uint32_t count) {
   EncodeFixed32(rep->data() + 1, count);
 }
 
+absl::Status HandleExpiring(const BatchEntry& entry,
+                            WriteBatch::Handler* handler) {
+  const std::string_view value = WithoutExpiry(entry.value);
+  const absl::Time time = FromExpiryTime(ExpiryOf(entry.value));
+  return entry.family == 0
+             ? handler->PutWithExpiry(entry.key, value, time)
+             : handler->PutWithExpiryCF(entry.family, entry.key, value, time);
+}
+
 }  // namespace
 
 WriteBatch::WriteBatch() { Clear(); }
@@ -89,6 +98,21 @@ absl::Status WriteBatch::Handler::DeleteCF(uint32_t, std::string_view) {
       "not implement DeleteCF");
 }
 
+absl::Status WriteBatch::Handler::PutWithExpiry(std::string_view,
+                                                std::string_view, absl::Time) {
+  return absl::UnimplementedError(
+      "the batch has a put with expiry, and the handler does not implement "
+      "PutWithExpiry");
+}
+
+absl::Status WriteBatch::Handler::PutWithExpiryCF(uint32_t, std::string_view,
+                                                  std::string_view,
+                                                  absl::Time) {
+  return absl::UnimplementedError(
+      "the batch has a put with expiry of another column family, and the "
+      "handler does not implement PutWithExpiryCF");
+}
+
 void WriteBatch::Put(std::string_view key, std::string_view value) {
   AddPair({kPut}, key, value);
 }
@@ -126,6 +150,17 @@ void WriteBatch::DeleteRange(const ColumnFamily& family, std::string_view begin,
   if (NoteDatabaseOf(family)) AddRange(family.id(), begin, end);
 }
 
+void WriteBatch::PutWithExpiry(std::string_view key, std::string_view value,
+                               absl::Time expires_at) {
+  AddExpiring(0, key, value, ToExpiryTime(expires_at));
+}
+
+void WriteBatch::PutWithExpiry(const ColumnFamily& family, std::string_view key,
+                               std::string_view value, absl::Time expires_at) {
+  if (!NoteDatabaseOf(family)) return;
+  AddExpiring(family.id(), key, value, ToExpiryTime(expires_at));
+}
+
 bool WriteBatch::NoteDatabaseOf(const ColumnFamily& family) {
   if (family.core_ != nullptr && NoteDatabase(family.core_->database)) {
     return true;
@@ -158,6 +193,27 @@ void WriteBatch::AddPair(Change change, std::string_view key,
   if (change.family != 0) features_ |= kColumnFamilies;
   AppendLengthPrefixed(&rep_, key);
   rep_.append(value);
+  SetCount(&rep_, CountInBatch(rep_) + 1);
+}
+
+void WriteBatch::AddExpiring(uint32_t family, std::string_view key,
+                             std::string_view value, uint64_t expiry) {
+  const size_t bytes = key.size() + value.size() + kExpiryBytes;
+  if (key.size() > kMaxKeyBytes || value.size() > kMaxValueBytes ||
+      rep_.size() + bytes + kFramingBytes > kMaxBatchBytes) {
+    flaw_ = Flaw::kOversized;
+    return;
+  }
+  if (!GrowFor(&rep_, bytes)) {
+    flaw_ = Flaw::kNoMemory;
+    return;
+  }
+  AppendEntryTag(&rep_, EntryKind::kPutWithExpiry, family,
+                 VarintLength(key.size()) + bytes);
+  features_ |= family == 0 ? kExpiry : kExpiry | kColumnFamilies;
+  AppendLengthPrefixed(&rep_, key);
+  rep_.append(value);
+  AppendFixed64(&rep_, expiry);
   SetCount(&rep_, CountInBatch(rep_) + 1);
 }
 
@@ -292,6 +348,9 @@ absl::Status WriteBatch::Iterate(Handler* handler) const {
                   ? handler->Merge(entry.key, entry.value)
                   : handler->MergeCF(entry.family, entry.key, entry.value));
           break;
+        case EntryKind::kPutWithExpiry:
+          LISSOM_RETURN_IF_ERROR(HandleExpiring(entry, handler));
+          break;
         default:
           LISSOM_RETURN_IF_ERROR(handler->LogData(entry.value));
       }
@@ -304,6 +363,10 @@ absl::StatusOr<WriteBatch> WriteBatch::FromData(std::string_view data) {
     return absl::InvalidArgumentError("write batch: over its limit");
   }
   LISSOM_ASSIGN_OR_RETURN(const Features features, FeaturesOfBatch(data));
+  if ((features & kIngestedTables) != 0) {
+    return absl::UnimplementedError(
+        "write batch: only a log can have the marker of an ingestion");
+  }
   return Guarded([&]() -> absl::StatusOr<WriteBatch> {
     WriteBatch batch;
     batch.rep_.assign(data);
@@ -326,6 +389,40 @@ absl::Status WriteBatch::Validate() const {
       return absl::InvalidArgumentError(
           "write batch: a key is over 1 MiB, a value over 1 GiB, or all "
           "together over 4 GiB");
+  }
+}
+
+void BatchAccess::AddExpiry(
+    const WriteBatch& in,
+    absl::FunctionRef<ExpiryTime(uint32_t family)> expiry_of, WriteBatch* out) {
+  out->Clear();
+  out->flaw_ = in.flaw_;
+  out->database_ = in.database_;
+  absl::StatusOr<BatchReader> reader = BatchReader::Open(in.rep_);
+  if (!reader.ok() ||
+      !GrowFor(&out->rep_, in.rep_.size() + in.Count() * (kExpiryBytes + 1))) {
+    out->flaw_ = WriteBatch::Flaw::kNoMemory;
+    return;
+  }
+  out->features_ = in.features_;
+  BatchEntry entry;
+  // The bytes of a WriteBatch are always well formed.
+  while (reader->Next(&entry).value_or(false)) {
+    const ExpiryTime expiry =
+        entry.kind == EntryKind::kPut ? expiry_of(entry.family) : 0;
+    if (expiry != 0) {
+      out->AddExpiring(entry.family, entry.key, entry.value, expiry);
+    } else if (entry.kind == EntryKind::kPutWithExpiry) {
+      out->AddExpiring(entry.family, entry.key, WithoutExpiry(entry.value),
+                       ExpiryOf(entry.value));
+    } else if (entry.kind == EntryKind::kDelete) {
+      out->AddDelete(entry.family, entry.key);
+    } else if (entry.kind == EntryKind::kLogData) {
+      out->PutLogData(entry.value);
+    } else {
+      out->AddPair({static_cast<uint8_t>(entry.kind), entry.family}, entry.key,
+                   entry.value);
+    }
   }
 }
 

@@ -20,6 +20,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "lissom/column_family.h"
 #include "lissom/export.h"
 
@@ -62,6 +63,14 @@ class LISSOM_EXPORT WriteBatch {
                                        std::string_view end);
     virtual absl::Status MergeCF(uint32_t family, std::string_view key,
                                  std::string_view operand);
+    // A put that expires. By default both return kUnimplemented, so that the
+    // value is not taken for one that stays.
+    virtual absl::Status PutWithExpiry(std::string_view key,
+                                       std::string_view value,
+                                       absl::Time expires_at);
+    virtual absl::Status PutWithExpiryCF(uint32_t family, std::string_view key,
+                                         std::string_view value,
+                                         absl::Time expires_at);
   };
 
   // Limits of one entry. If a key or value is larger, the batch is invalid, and
@@ -91,6 +100,11 @@ class LISSOM_EXPORT WriteBatch {
   void DeleteRange(std::string_view begin, std::string_view end);
   // See DB::Merge. Operands have the same limits as values.
   void Merge(std::string_view key, std::string_view operand);
+  // See DB::PutWithExpiry. The time is rounded down to a microsecond. With
+  // absl::InfiniteFuture() the value stays, even if its family has
+  // `expire_after`.
+  void PutWithExpiry(std::string_view key, std::string_view value,
+                     absl::Time expires_at);
   // The same for keys of `family`. All families of a batch must be of one
   // database. DB::Write returns kInvalidArgument if they are of another one,
   // and kFailedPrecondition if one of them was dropped.
@@ -101,6 +115,8 @@ class LISSOM_EXPORT WriteBatch {
                    std::string_view end);
   void Merge(const ColumnFamily& family, std::string_view key,
              std::string_view operand);
+  void PutWithExpiry(const ColumnFamily& family, std::string_view key,
+                     std::string_view value, absl::Time expires_at);
   // Adds bytes that are written to the write-ahead log, but not to the
   // database. Only Iterate shows them.
   void PutLogData(std::string_view blob);
@@ -153,6 +169,8 @@ class LISSOM_EXPORT WriteBatch {
   };
 
   void AddPair(Change change, std::string_view key, std::string_view value);
+  void AddExpiring(uint32_t family, std::string_view key,
+                   std::string_view value, uint64_t expiry);
   void AddDelete(uint32_t family, std::string_view key);
   void AddRange(uint32_t family, std::string_view begin, std::string_view end);
   bool NoteDatabaseOf(const ColumnFamily& family);

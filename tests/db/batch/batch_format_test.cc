@@ -44,6 +44,7 @@ constexpr uint8_t kDeleteTag = static_cast<uint8_t>(EntryKind::kDelete);
 constexpr uint8_t kRangeDeleteTag =
     static_cast<uint8_t>(EntryKind::kRangeDelete);
 constexpr uint8_t kMergeTag = static_cast<uint8_t>(EntryKind::kMerge);
+constexpr uint8_t kExpiryTag = static_cast<uint8_t>(EntryKind::kPutWithExpiry);
 constexpr uint8_t kLogDataTag = static_cast<uint8_t>(EntryKind::kLogData);
 
 bool IsRefusal(const absl::Status& status) {
@@ -165,7 +166,8 @@ TEST(BatchFormat, UnknownEntriesAreSkippedOrRefusedAsTheirBitSays) {
     const unsigned kind = tag & kBatchKindMask;
     const bool known = kind == kPutTag || kind == kDeleteTag ||
                        kind == kRangeDeleteTag || kind == kMergeTag ||
-                       (kind == kLogDataTag && (tag & kBatchHasFamily) == 0);
+                       (kind == kLogDataTag && (tag & kBatchHasFamily) == 0) ||
+                       (kind == kExpiryTag && (tag & kBatchMaySkip) == 0);
     if (known) continue;
     const std::string bytes = Header(2) + Entry(kPutTag, PutBody("a", "1")) +
                               Entry(static_cast<uint8_t>(tag), "whatever") +
