@@ -19,6 +19,12 @@
 //   Example: 21 put 5, 28 merge +1, 35 merge +2. A reader at 30 sees 6, and at
 //   40 it sees 8.
 //
+// A put with expiry is a put for readers before its time, and a tombstone from
+// then on (expiry_clock.h). So it never shows the version before it. A column
+// family cannot have both expiry and a merge operator. If operands follow such
+// a put all the same, it is a tombstone for them, so that their result does not
+// depend on the time.
+//
 // These functions run in every Get and in every move of an iterator. So they
 // are inline, and one comparison recognises a put. Code for other kinds of
 // versions belongs in a function that is not inline, behind this comparison.
@@ -43,8 +49,13 @@ inline bool Removes(SequenceNumber range_delete,
 }
 
 // `kind` is that of the newest visible version of a key. Returns true if the
-// key has the value of this version. If not, ask NeedsOlder.
+// key has the value of this version. If not, ask Expires and NeedsOlder.
 constexpr bool ShowsValue(EntryKind kind) { return kind == EntryKind::kPut; }
+
+// Has the key the value of this version only until its time (ExpiryOf)?
+constexpr bool Expires(EntryKind kind) {
+  return kind == EntryKind::kPutWithExpiry;
+}
 
 // Does the value also depend on older versions? False for a tombstone: the key
 // does not exist.

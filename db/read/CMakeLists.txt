@@ -10,7 +10,7 @@ lissom_library(read
     snapshot_list.cc
     view_range_deletes.cc
     view_sources.cc
-  COLD fold_cache.cc long_chain.cc range_size.cc verify_tables.cc
+  COLD fold_cache.cc long_chain.cc range_size.cc skipped_tombstones.cc verify_tables.cc
   DEPS
     lissom::filename lissom::history lissom::memtable lissom::metrics lissom::version
     lissom::table lissom::util)

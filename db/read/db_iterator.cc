@@ -13,6 +13,7 @@
 #include "db/read/entry_run.h"
 #include "db/read/long_chain.h"
 #include "db/read/range_delete_iterator.h"
+#include "db/read/skipped_tombstones.h"
 #include "db/read/table_options.h"
 #include "db/read/view_range_deletes.h"
 #include "db/read/view_sources.h"
@@ -32,15 +33,6 @@ constexpr int kStepsBeforeSeek = 8;
 // An iterator with a deadline reads the clock once per this many moves and
 // skipped entries.
 constexpr uint64_t kStepsPerLook = 256;
-
-// An iterator first counts skipped tombstones by itself, and reports this many
-// at a time. The last of them serves as a sample: all of them are counted for
-// the table or memtable that contains it.
-constexpr uint64_t kTombstonesPerSample = 64;
-
-// Skipping this many tombstones takes about as long as a flush, the compaction
-// after it, and their syncs.
-constexpr uint64_t kSkipsWorthAFlush = uint64_t{1} << 17;
 
 // Sorts after every entry of its key, except one with sequence 0 and kind 0. No
 // database contains such an entry, because sequences begin at 1.
@@ -337,50 +329,17 @@ class DbIterator final : public Iterator {
     return !has_deadline_ || LookAtClock();
   }
 
-  // Does the same as Skip for a tombstone that is visible at the read point.
-  // Requires: inner_ is at this tombstone.
+  // Does the same as Skip for a tombstone or an expired value that is visible
+  // at the read point. Requires: inner_ is at this entry.
   bool SkipTombstone() {
     if (++tombstones_ % kTombstonesPerSample == 0) TellOfTombstones();
     return Skip();
   }
 
-  // Adds kTombstonesPerSample to the count of the table or memtable that
-  // contains the current tombstone.
   [[gnu::noinline]] void TellOfTombstones() {
-    const View& view = *point_.view;
-    const size_t source = first_source_ + SourceOfEntry(*merged_);
-    const TableFile* const table =
-        TableOfSource(view, bounds_, source, inner_.key().user_key);
-    uint64_t log_number = 0;
-    bool enough = false;
-    if (table != nullptr) {
-      // If a range delete removes the entry, a compaction of this table alone
-      // would not help.
-      enough = inner_.key().kind() == EntryKind::kDelete &&
-               table->AddSkippedTombstones(kTombstonesPerSample);
-    } else if (source == 0 && !view.memtables().empty()) {
-      log_number = view.memtables().front()->log_number();
-      enough = CountInNewestMemtable(log_number);
-    }
-    if (enough && core_->tombstones_skipped != nullptr && core_->mark.open()) {
-      core_->tombstones_skipped(log_number);
-    }
-  }
-
-  // Returns true if enough tombstones were counted to make a flush of the
-  // memtable worth its cost.
-  bool CountInNewestMemtable(uint64_t log_number) {
-    const uint64_t newest =
-        core_->newest_log_number.load(std::memory_order_relaxed);
-    if (log_number < newest) return false;  // The View is an old one.
-    if (log_number > newest) {
-      core_->newest_log_number.store(log_number, std::memory_order_relaxed);
-      core_->skipped_in_newest.store(0, std::memory_order_relaxed);
-    }
-    const uint64_t before = core_->skipped_in_newest.fetch_add(
-        kTombstonesPerSample, std::memory_order_relaxed);
-    return before / kSkipsWorthAFlush !=
-           (before + kTombstonesPerSample) / kSkipsWorthAFlush;
+    CountSkippedTombstones(*core_, *point_.view, bounds_,
+                           first_source_ + SourceOfEntry(*merged_),
+                           inner_.key());
   }
 
   // Copies the target of a seek to key_. The target may be this iterator's own
@@ -502,6 +461,10 @@ class DbIterator final : public Iterator {
         key_.assign(entry.user_key);
         valid_ = TakeMergedValue();
         return;
+      }
+      if (Expires(entry.kind())) {
+        valid_ = IsUnexpired();
+        if (valid_ || !status_.ok()) return;
       }
       if (!SkipTombstone()) return;
       key_.assign(entry.user_key);  // Deleted: skip its older versions.
@@ -661,10 +624,24 @@ class DbIterator final : public Iterator {
   }
 
   // Copies the value of the current version, which has this kind. Returns false
-  // if it is a tombstone.
+  // if it is a tombstone or has expired.
   bool TakeValue(EntryKind kind) {
-    if (!ShowsValue(kind)) return false;
+    if (!ShowsValue(kind) && !(Expires(kind) && IsUnexpired())) return false;
     value_.assign(inner_.value());
+    return true;
+  }
+
+  // Requires: inner_ is at a put with expiry, and has moved since the last
+  // call. If it has not expired, takes the time off inner_.value() and returns
+  // true. After an error, sets the status and returns false.
+  [[gnu::noinline]] bool IsUnexpired() {
+    const ExpiryTime expiry = ExpiryOf(inner_.value());
+    if (expiry == 0) {
+      Fail(MalformedExpiryError());
+      return false;
+    }
+    if (core_->expiry_clock->HasExpired(expiry, point_.time)) return false;
+    inner_.mutable_entry()->value = WithoutExpiry(inner_.value());
     return true;
   }
 

@@ -26,6 +26,7 @@
 #include <functional>
 #include <memory>
 
+#include "db/history/expiry_clock.h"
 #include "db/metrics/metrics_recorder.h"
 #include "db/read/error_iterator.h"  // Callers need both.
 #include "db/read/fold_cache.h"
@@ -54,9 +55,10 @@ struct IteratorCore {
   // after the database was closed.
   std::function<void(bool ends)> released;
 
-  // Skipping tombstones makes scans and seeks slower. So each iterator counts
-  // the tombstones that it skips. It adds them, many at a time, to the count of
-  // their table or, for the newest memtable, to skipped_in_newest.
+  // Skipping tombstones and expired values makes scans and seeks slower. So
+  // each iterator counts the tombstones that it skips. It adds them, many at a
+  // time, to the count of their table or, for the newest memtable, to
+  // skipped_in_newest.
   //
   // This function is called when so many were skipped that a flush or a
   // compaction may be worth its cost. `log_number` is that of the newest
@@ -66,7 +68,8 @@ struct IteratorCore {
   std::function<void(uint64_t log_number)> tombstones_skipped;
   // Null: moves to keys that have merge operands fail.
   std::shared_ptr<const MergeOperator> merge_operator;
-  std::unique_ptr<FoldCache> folds;  // May be null. Get uses it, too.
+  std::unique_ptr<FoldCache> folds;     // May be null. Get uses it, too.
+  ExpiryClock* expiry_clock = nullptr;  // May be null if no value expires.
   // The log number of the newest memtable, and how many of its tombstones were
   // skipped. Relaxed: a lost count only delays a flush.
   std::atomic<uint64_t> newest_log_number{0};
@@ -82,10 +85,11 @@ struct IteratorCore {
   }
 };
 
-// A View, and the sequence at which to read it.
+// A View, and the sequence and the time at which to read it.
 struct ReadPoint {
   Ref<const View> view;
   SequenceNumber sequence = 0;
+  ExpiryTime time = 0;
 };
 
 // `refresh` returns the read point. The iterator calls it when it is created

@@ -105,6 +105,8 @@ absl::Status MergedLookup(ReadView& view, const LookupKey& key,
     run.Add(result->operand_sequence, result->value);
     older.sequence = std::exchange(result->operand_sequence, 0) - 1;
     status = PointLookup(view, older, options, result);
+    // For operands, a put with expiry is a tombstone (visibility.h).
+    if (std::exchange(result->expires, false)) result->operand_sequence = 0;
   } while (result->operand_sequence != 0 && HasRoom(run));
   if (std::exchange(result->operand_sequence, 0) != 0) {
     run.Clear();

@@ -17,7 +17,13 @@ absl::Status NotFound() {
 // so that reads of values do not become slower.
 [[gnu::noinline]] absl::Status TakeOther(PointResult entry,
                                          LookupResult* result) {
-  if (NeedsOlder(entry.kind)) {
+  if (Expires(entry.kind)) {
+    if (entry.sequence == 0 || ExpiryOf(entry.value) == 0) {
+      return MalformedExpiryError();
+    }
+    result->expires = true;
+  }
+  if (NeedsOlder(entry.kind) || Expires(entry.kind)) {
     // Sequences begin at 1. As operand_sequence, 0 would say that there is no
     // operand.
     if (entry.sequence == 0) {
@@ -342,6 +348,20 @@ absl::Status PointLookup(ReadView& read_view, const LookupKey& key,
     return LookupWithRangeDeletes(read_view, key, options, result);
   }
   return LookupInTables<false>(read_view, key, options, result);
+}
+
+absl::Status TakeUnlessExpired(ExpiryClock& clock, ExpiryTime time,
+                               LookupResult* result) {
+  result->operand_sequence = 0;
+  if (clock.HasExpired(ExpiryOf(result->value), time)) return NotFound();
+  result->value = WithoutExpiry(result->value);
+  return absl::OkStatus();
+}
+
+ExpiryTime ExpiryOfResult(const LookupResult& result) {
+  if (!result.expires) return kNeverExpires;
+  // The time still follows the value in the memory of its owner.
+  return ExpiryOf({result.value.data(), result.value.size() + kExpiryBytes});
 }
 
 void PointLookups(ReadView& read_view, std::span<LookupRequest> requests,

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "db/history/expiry_clock.h"
 #include "db/read/view.h"
 #include "table/internal_key.h"
 #include "table/table_reader.h"
@@ -25,7 +26,7 @@ struct LookupResult {
   Ref<const RefCounted> pin = nullptr;  // Set if nothing else keeps `owner`.
   // Not 0: the newest version of the key is a merge operand with this sequence,
   // and `value` is the operand. Its status is kNotFound, because this is no
-  // value yet: see merged_lookup.h.
+  // value yet: see merged_lookup.h. Also set if `expires` is.
   SequenceNumber operand_sequence = 0;
 
   // How the lookup went, for the metrics. Also set if no value was found.
@@ -34,6 +35,10 @@ struct LookupResult {
   int found_in = kNowhere;  // The level that answered, or one of these.
   uint32_t ruled_out = 0;   // Tables ruled out by their filters.
   uint32_t in_vain = 0;     // Tables searched that did not have the key.
+
+  // The newest version is a put with expiry, and `value` ends with its time.
+  // Its status is kNotFound until TakeUnlessExpired has looked at it.
+  bool expires = false;
 };
 
 // Returns OK and sets *result; kNotFound, without a message, if the key does
@@ -42,6 +47,13 @@ struct LookupResult {
 // `view`. It allocates nothing if the blocks are cached.
 absl::Status PointLookup(ReadView& view, const LookupKey& key,
                          const TableReadOptions& options, LookupResult* result);
+
+// Ends a lookup that has set result->expires, for a reader at `time`. Returns
+// kNotFound, or OK; then result->value is the user's value.
+absl::Status TakeUnlessExpired(ExpiryClock& clock, ExpiryTime time,
+                               LookupResult* result);
+// Returns when the value of a lookup that has ended with OK expires.
+ExpiryTime ExpiryOfResult(const LookupResult& result);
 
 // One of several lookups that are made together.
 struct LookupRequest {

@@ -77,7 +77,9 @@ Reader::Reader(ReaderDeps deps)
   core_->released = [this](bool ends) { OnViewReleased(ends); };
   core_->tombstones_skipped = deps_.tombstones_skipped;
   core_->merge_operator = deps_.merge_operator;
-  if (deps_.merge_operator != nullptr && deps_.source->cache != nullptr) {
+  core_->expiry_clock = &expiry_clock();
+  if (deps_.merge_operator != nullptr && deps_.source->cache != nullptr &&
+      !deps_.has_compaction_filter) {
     core_->folds = std::make_unique<FoldCache>(deps_.source->cache);
   }
 }
@@ -93,15 +95,45 @@ void Reader::Settle(absl::Status& status) const {
   if (!status.ok() && !absl::IsNotFound(status)) status = core_->EndError();
 }
 
+[[gnu::noinline]] absl::Status Reader::FinishLookup(
+    ReadView& view, const LookupKey& key, const TableReadOptions& options,
+    const ReadOptions& read, LookupResult* result) const {
+  ExpiryTime time = 0;
+  const auto finish = [&](ReadView& in, const LookupKey& found) {
+    return result->expires
+               ? TakeUnlessExpired(expiry_clock(), time, result)
+               : MergedLookup(in, found, options, deps_.merge_operator.get(),
+                              result, core_->folds.get());
+  };
+  if (!result->expires) return finish(view, key);
+  time = read.snapshot != nullptr ? SnapshotList::TimeOf(*read.snapshot)
+                                  : expiry_clock().Now();
+  if (read.snapshot != nullptr || ExpiryOf(result->value) > time ||
+      (IsCurrent(*view) && LatestSequence() == key.sequence)) {
+    return finish(view, key);
+  }
+  // The value has expired, but a write may have replaced it in time.
+  *result = {};
+  return view.OutsideEpoch([&] {
+    ReadView newer(views_);
+    const LookupKey again(key.user_key, LatestSequence());
+    absl::Status status = PointLookup(newer, again, options, result);
+    if (result->operand_sequence != 0) status = finish(newer, again);
+    if (status.ok() && !result->pin) {
+      result->pin = Ref<const RefCounted>(result->owner);
+    }
+    return status;
+  });
+}
+
 template <typename Use>
 [[gnu::always_inline]] inline absl::Status Reader::LookupIn(
     ReadView& view, const LookupKey& key, const TableReadOptions& options,
-    MetricsRecorder::Local& metrics, Use use) const {
+    const ReadOptions& read, MetricsRecorder::Local& metrics, Use use) const {
   LookupResult result;
   absl::Status status = PointLookup(view, key, options, &result);
   if (result.operand_sequence != 0) [[unlikely]] {
-    status = MergedLookup(view, key, options, deps_.merge_operator.get(),
-                          &result, core_->folds.get());
+    status = FinishLookup(view, key, options, read, &result);
   }
   Count(metrics, status, result);
   if (!status.ok()) {
@@ -126,7 +158,8 @@ template <typename Use>
   LISSOM_SYNC_POINT("Reader:GotView");
   LISSOM_ASSIGN_OR_RETURN(const SequenceNumber sequence, ReadSequence(options));
   return LookupIn(view, LookupKey(key, sequence),
-                  TableOptionsOf(options, deps_.clock.get()), metrics, use);
+                  TableOptionsOf(options, deps_.clock.get()), options, metrics,
+                  use);
 }
 
 absl::Status Reader::Get(const ReadOptions& options, std::string_view key,
@@ -146,6 +179,15 @@ absl::Status Reader::Get(const ReadOptions& options, std::string_view key,
   return status;
 }
 
+[[gnu::cold]] absl::StatusOr<absl::Time> Reader::GetExpiry(
+    const ReadOptions& options, std::string_view key) const {
+  ExpiryTime expiry = kNeverExpires;
+  LISSOM_RETURN_IF_ERROR(Lookup(options, key, [&](const LookupResult& result) {
+    expiry = ExpiryOfResult(result);
+  }));
+  return FromExpiryTime(expiry);
+}
+
 absl::Status Reader::MultiGet(const ReadOptions& options,
                               std::span<const std::string_view> keys,
                               std::span<PinnedValue> values,
@@ -160,7 +202,26 @@ absl::Status Reader::MultiGet(const ReadOptions& options,
   MetricsRecorder::Local metrics = deps_.metrics.local();
   metrics.Add(Counter::kMultiGets);
   metrics.Add(Counter::kMultiGetKeys, keys.size());
+  while (true) {
+    LISSOM_ASSIGN_OR_RETURN(
+        const bool done, LookupAll(options, keys, values, statuses, metrics));
+    if (done) return absl::OkStatus();
+  }
+}
+
+absl::StatusOr<bool> Reader::LookupAll(const ReadOptions& options,
+                                       std::span<const std::string_view> keys,
+                                       std::span<PinnedValue> values,
+                                       std::span<absl::Status> statuses,
+                                       MetricsRecorder::Local& metrics) const {
   ReadView view(views_);
+  ExpiryTime time = 0;  // Unknown.
+  if (options.snapshot != nullptr) {
+    time = SnapshotList::TimeOf(*options.snapshot);
+  } else if (meets_expiry_.load(std::memory_order_relaxed)) {
+    time = expiry_clock().Now();
+    if (!IsCurrent(*view)) return false;
+  }
   LISSOM_ASSIGN_OR_RETURN(const SequenceNumber sequence, ReadSequence(options));
   const TableReadOptions table_options =
       TableOptionsOf(options, deps_.clock.get());
@@ -186,6 +247,13 @@ absl::Status Reader::MultiGet(const ReadOptions& options,
         status = TooLongKey();
       } else if (status.ok()) {
         HandOut(requests[i].result, &value);
+      } else if (requests[i].result.expires) {
+        if (time == 0) {
+          meets_expiry_.store(true, std::memory_order_relaxed);
+          return false;
+        }
+        status = TakeUnlessExpired(expiry_clock(), time, &requests[i].result);
+        if (status.ok()) HandOut(requests[i].result, &value);
       } else if (requests[i].result.operand_sequence != 0) {
         merged |= uint32_t{1} << i;
         requests[i].result = {};
@@ -198,13 +266,14 @@ absl::Status Reader::MultiGet(const ReadOptions& options,
     // were found.
     for (; merged != 0; merged &= merged - 1) {
       const auto i = static_cast<size_t>(__builtin_ctz(merged));
-      statuses[begin + i] = LookupIn(view, requests[i].key, table_options,
-                                     metrics, [&](const LookupResult& result) {
-                                       HandOut(result, &values[begin + i]);
-                                     });
+      statuses[begin + i] =
+          LookupIn(view, requests[i].key, table_options, options, metrics,
+                   [&](const LookupResult& result) {
+                     HandOut(result, &values[begin + i]);
+                   });
     }
   }
-  return absl::OkStatus();
+  return true;
 }
 
 std::unique_ptr<Iterator> Reader::NewIterator(const ReadOptions& options,
@@ -224,14 +293,18 @@ std::unique_ptr<Iterator> Reader::NewIterator(const ReadOptions& options,
   ReadPoint fixed;
   if (options.snapshot != nullptr) {
     fixed = {.view = views_.Acquire(),
-             .sequence = options.snapshot->sequence()};
+             .sequence = options.snapshot->sequence(),
+             .time = SnapshotList::TimeOf(*options.snapshot)};
     if (dropped()) return NewErrorIterator(DroppedFamilyError(), core);
   }
   auto refresh = [self = std::move(self),
                   fixed = std::move(fixed)]() -> absl::StatusOr<ReadPoint> {
     if (fixed.view) return fixed;
     ReadPoint point;
-    point.view = self->views_.Acquire();
+    do {
+      point.view = self->views_.Acquire();
+      point.time = self->expiry_clock().Now();
+    } while (!self->IsCurrent(*point.view));
     if (self->dropped()) return DroppedFamilyError();
     point.sequence = self->LatestSequence();
     return point;

@@ -5,6 +5,12 @@
 // runs inside an epoch, without a lock, a reference count or an allocation. An
 // iterator keeps its View and the owner of the Reader alive.
 //
+// Expiry: a read judges all values by one time. Its View must have all writes
+// up to this time. Otherwise a value that was replaced before it expired could
+// seem to be missing. So the View must still be the current one after the clock
+// was read, and the sequence comes last. A Get reads the clock only when it has
+// found a put with expiry, and looks again if this order could matter.
+//
 // Threads: thread-safe, but only one thread at a time may call Publish.
 //
 // Lifetime: calls after Close return kCancelled. So do calls that were running
@@ -27,6 +33,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "db/history/expiry_clock.h"
 #include "db/metrics/metrics_recorder.h"
 #include "db/read/db_iterator.h"
 #include "db/read/point_lookup.h"
@@ -57,6 +65,9 @@ struct ReaderDeps {  // Everything that reads may touch.
   // The number of open iterators of several Readers. Outlives the iterators.
   // May be null. Relaxed: only a count.
   std::atomic<uint64_t>* iterator_count = nullptr;
+  // A filter may change the value under merge operands, and its sequence stays
+  // the same. So the results of merges are not cached then.
+  bool has_compaction_filter = false;
 };
 
 // kFailedPrecondition: the error of calls on a column family that was dropped.
@@ -71,6 +82,8 @@ class Reader {
                    std::string* value) const;
   absl::Status Get(const ReadOptions& options, std::string_view key,
                    PinnedValue* value) const;
+  absl::StatusOr<absl::Time> GetExpiry(const ReadOptions& options,
+                                       std::string_view key) const;
   // Returns an error that concerns all keys, or sets the status of each key.
   absl::Status MultiGet(const ReadOptions& options,
                         std::span<const std::string_view> keys,
@@ -89,6 +102,8 @@ class Reader {
   SequenceNumber LatestSequence() const {
     return deps_.visible.load(std::memory_order_acquire);
   }
+
+  ExpiryClock& expiry_clock() const { return deps_.snapshots->expiry_clock(); }
 
   // The functions below are for the owner.
   //
@@ -125,7 +140,21 @@ class Reader {
   template <typename Use>
   absl::Status LookupIn(ReadView& view, const LookupKey& key,
                         const TableReadOptions& options,
+                        const ReadOptions& read,
                         MetricsRecorder::Local& metrics, Use use) const;
+  // Continues a lookup that has found an operand or a put with expiry.
+  absl::Status FinishLookup(ReadView& view, const LookupKey& key,
+                            const TableReadOptions& options,
+                            const ReadOptions& read,
+                            LookupResult* result) const;
+  // Does the work of MultiGet. False: it must begin again.
+  absl::StatusOr<bool> LookupAll(const ReadOptions& options,
+                                 std::span<const std::string_view> keys,
+                                 std::span<PinnedValue> values,
+                                 std::span<absl::Status> statuses,
+                                 MetricsRecorder::Local& metrics) const;
+  // Only compares addresses, so it needs no epoch.
+  bool IsCurrent(const View& view) const { return views_.current() == &view; }
   absl::StatusOr<SequenceNumber> ReadSequence(const ReadOptions& options) const;
   // Replaces the error of a read by that of a closed database, because after
   // Close the error says nothing about the database. OK and kNotFound are
@@ -137,6 +166,9 @@ class Reader {
   const std::shared_ptr<IteratorCore> core_;
   ViewHolder views_;
   std::atomic<bool> dropped_{false};  // Release in Drop().
+  // A MultiGet has met a put with expiry, so from now on each one reads the
+  // clock. Relaxed: one that misses the change sets it itself.
+  mutable std::atomic<bool> meets_expiry_{false};
 
   // Files of replaced Views cannot be deleted while iterators need them. These
   // fields have the number of iterators, and whether the next iterator that

@@ -1,32 +1,39 @@
 #include "db/read/snapshot_list.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace lissom {
 
 class SnapshotList::Handle final : public Snapshot {
  public:
-  Handle(std::shared_ptr<SnapshotList> list, SequenceNumber sequence)
-      : list_(std::move(list)), sequence_(sequence) {}
-  ~Handle() override { list_->Release(sequence_); }
+  Handle(std::shared_ptr<SnapshotList> list, Point point)
+      : list_(std::move(list)), point_(std::move(point)) {}
+  ~Handle() override { list_->Release(point_); }
 
-  uint64_t sequence() const override { return sequence_; }
+  uint64_t sequence() const override { return point_.first; }
+  ExpiryTime time() const { return point_.second; }
   const SnapshotList* list() const { return list_.get(); }
 
  private:
   const std::shared_ptr<SnapshotList> list_;
-  const SequenceNumber sequence_;
+  const Point point_;
 };
 
 std::unique_ptr<const Snapshot> SnapshotList::Take() {
+  // The user's clock is not called under the lock.
+  const ExpiryTime now = expiry_clock_.Now();
   MutexLock lock(mu_);
+  // The time comes before the sequence. In the other order, a value that was
+  // replaced in between could seem to have expired.
+  const ExpiryTime time = expiry_clock_.NotBefore(now);
   // Acquire, pairs with the release store of the writer that published it.
-  const SequenceNumber sequence = visible_.load(std::memory_order_acquire);
-  const auto entry = sequences_.insert(sequence);
+  const Point point(visible_.load(std::memory_order_acquire), time);
+  const auto entry = points_.insert(point);
   try {
-    return std::make_unique<Handle>(shared_from_this(), sequence);
+    return std::make_unique<Handle>(shared_from_this(), point);
   } catch (...) {
-    sequences_.erase(entry);  // No Handle would do it.
+    points_.erase(entry);  // No Handle would do it.
     throw;
   }
 }
@@ -34,12 +41,43 @@ std::unique_ptr<const Snapshot> SnapshotList::Take() {
 std::vector<SequenceNumber> SnapshotList::ForJob() {
   MutexLock lock(mu_);
   std::vector<SequenceNumber> result;
-  for (const SequenceNumber sequence : sequences_) {
+  for (const auto& [sequence, time] : points_) {
     if (result.empty() || result.back() != sequence) result.push_back(sequence);
   }
   const SequenceNumber visible = visible_.load(std::memory_order_acquire);
   if (result.empty() || result.back() != visible) result.push_back(visible);
   return result;
+}
+
+SequenceNumber SnapshotList::Newest() {
+  MutexLock lock(mu_);
+  return points_.empty() ? 0 : points_.rbegin()->first;
+}
+
+ExpiryTime SnapshotList::TimeOf(const Snapshot& snapshot) {
+  return static_cast<const Handle&>(snapshot).time();  // See Owns.
+}
+
+// After the wall clock went back, a newer snapshot may have an earlier time.
+ExpiryTime SnapshotList::EarliestTime(ExpiryTime now) const {
+  for (const auto& [sequence, time] : points_) now = std::min(now, time);
+  return now;
+}
+
+ExpiryTime SnapshotList::ExpiredForAll() {
+  const ExpiryTime now = expiry_clock_.Now();
+  MutexLock lock(mu_);
+  return EarliestTime(now);
+}
+
+ExpiryTime SnapshotList::ExpireUpTo(ExpiryTime first, ExpiryTime last) {
+  if (first == 0) return 0;
+  const ExpiryTime now = expiry_clock_.Now();
+  MutexLock lock(mu_);
+  const ExpiryTime time = std::min(EarliestTime(now), last);
+  if (time < first) return 0;
+  expiry_clock_.Raise(time);
+  return time;
 }
 
 bool SnapshotList::Owns(const Snapshot& snapshot) const {
@@ -55,14 +93,14 @@ void SnapshotList::CallWhenOldest(SequenceNumber sequence,
   reached_.swap(reached);
 }
 
-void SnapshotList::Release(SequenceNumber sequence) {
+void SnapshotList::Release(Point point) {
   if (mark_.inherited())
     return;  // In a forked child the lock may never be released.
   std::function<void()> reached;
   {
     MutexLock lock(mu_);
-    sequences_.erase(sequences_.find(sequence));
-    if (sequences_.empty() || *sequences_.begin() >= awaited_) {
+    points_.erase(points_.find(point));
+    if (points_.empty() || points_.begin()->first >= awaited_) {
       reached.swap(reached_);
     }
   }

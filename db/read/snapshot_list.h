@@ -8,6 +8,10 @@
 //
 // An entry that cannot be dropped because of a snapshot may be dropped after
 // the snapshot was released. CallWhenOldest says when.
+//
+// A snapshot also keeps the time at which it was taken, and sees the values
+// that had not expired then. The same lock makes sure that a snapshot is either
+// known to ExpireUpTo, or has at least the time that this function returned.
 #ifndef LISSOM_DB_READ_SNAPSHOT_LIST_H_
 #define LISSOM_DB_READ_SNAPSHOT_LIST_H_
 
@@ -15,8 +19,11 @@
 #include <functional>
 #include <memory>
 #include <set>
+#include <utility>
 #include <vector>
 
+#include "db/history/expiry_clock.h"
+#include "lissom/clock.h"
 #include "lissom/snapshot.h"
 #include "table/internal_key.h"
 #include "util/fork.h"
@@ -27,16 +34,31 @@ namespace lissom {
 class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
  public:
   // `visible` must live until the last call of Take and ForJob. Snapshots may
-  // outlive it.
+  // outlive it. `clock`: see ExpiryClock.
   explicit SnapshotList(const std::atomic<SequenceNumber>& visible,
-                        OpenMark::Users users = OpenMark::Users::kProcess)
-      : visible_(visible), mark_(users) {}
+                        OpenMark::Users users = OpenMark::Users::kProcess,
+                        std::shared_ptr<Clock> clock = nullptr)
+      : visible_(visible), mark_(users), expiry_clock_(std::move(clock)) {}
 
   std::unique_ptr<const Snapshot> Take();
 
   // Returns the sequences of all snapshots, sorted and without repeats. The
   // last element is the visible sequence itself.
   std::vector<SequenceNumber> ForJob();
+
+  // The sequence of the newest snapshot; 0 if there is none.
+  SequenceNumber Newest();
+
+  ExpiryClock& expiry_clock() { return expiry_clock_; }
+  // The time by which reads at this snapshot tell what has expired.
+  static ExpiryTime TimeOf(const Snapshot& snapshot);
+  // Returns the time up to which values have expired for all readers. Cost: a
+  // look at every snapshot, like ForJob.
+  ExpiryTime ExpiredForAll();
+  // The same for a job that drops such values. Its inputs expire from `first`
+  // to `last`; 0: they do not. No later reader has an earlier time than the
+  // result, whatever the wall clock does. 0: nothing may be dropped.
+  ExpiryTime ExpireUpTo(ExpiryTime first, ExpiryTime last);
 
   // Calls `reached` once, when a snapshot is released and no snapshot below
   // `sequence` is left. The thread that releases the snapshot calls it, without
@@ -48,7 +70,7 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
 
   size_t count() {
     MutexLock lock(mu_);
-    return sequences_.size();
+    return points_.size();
   }
 
   // Was `snapshot` taken from this list?
@@ -57,12 +79,17 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
  private:
   class Handle;
 
-  void Release(SequenceNumber sequence);
+  using Point = std::pair<SequenceNumber, ExpiryTime>;
+
+  void Release(Point point);
+  ExpiryTime EarliestTime(ExpiryTime now) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   const std::atomic<SequenceNumber>& visible_;
   const OpenMark mark_;
+  ExpiryClock expiry_clock_;
   Mutex mu_;  // No other lock is taken under it.
-  std::multiset<SequenceNumber> sequences_ ABSL_GUARDED_BY(mu_);
+  std::multiset<Point> points_ ABSL_GUARDED_BY(mu_);
   SequenceNumber awaited_ ABSL_GUARDED_BY(mu_) = 0;
   std::function<void()> reached_ ABSL_GUARDED_BY(mu_);  // May be null.
 };

@@ -1,5 +1,6 @@
 // Iterator walks the keys of a database in order, in both directions. It shows
-// the state at the moment it was created, and none of the later writes.
+// the state at the moment it was created, and none of the later writes. Values
+// that expire after this moment stay in it.
 //
 //   auto it = db->NewIterator();
 //   for (it->SeekToFirst(); it->Valid(); it->Next()) {

@@ -1,7 +1,7 @@
 // Snapshot is the state of a database at one moment. A read with
 // ReadOptions::snapshot sees exactly the writes that were acknowledged before
-// the snapshot was taken. Its only cost is that compactions must keep the old
-// versions that it needs.
+// the snapshot was taken, and the values that had not expired then. Its only
+// cost is that compactions must keep the old versions that it needs.
 //
 // Immutable, thread-safe. Destroy it to release it. It may outlive the
 // database.

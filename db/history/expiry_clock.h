@@ -1,0 +1,68 @@
+// ExpiryClock decides whether a value has expired. A database has one.
+//
+// Idea: the wall clock may jump back, but a value that was taken for expired
+//   must not come back. So the clock remembers the latest time that it has
+//   declared to be over, and never shows an earlier one. The manifest keeps
+//   this time over a restart. It stays 0 until a value expires.
+// Threads: thread-safe.
+#ifndef LISSOM_DB_HISTORY_EXPIRY_CLOCK_H_
+#define LISSOM_DB_HISTORY_EXPIRY_CLOCK_H_
+
+#include <algorithm>
+#include <atomic>
+#include <memory>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "lissom/clock.h"
+#include "table/internal_key.h"
+
+namespace lissom {
+
+class ExpiryClock {
+ public:
+  // `wall` may be null: then only Raise moves the time.
+  explicit ExpiryClock(std::shared_ptr<Clock> wall) : wall_(std::move(wall)) {}
+
+  // The time of a read that begins now: at least 1, and before kNeverExpires.
+  // Throws what the wall clock throws.
+  ExpiryTime Now() const {
+    return NotBefore(wall_ == nullptr ? 1 : ToExpiryTime(wall_->Now()));
+  }
+  // The same for a time that was read from the wall clock before.
+  ExpiryTime NotBefore(ExpiryTime wall) const {
+    return std::min(std::max(wall, expired_time()), kNeverExpires - 1);
+  }
+
+  // Has a value with this expiry expired for a reader at `time`? If so, it has
+  // for all reads that begin later, too.
+  bool HasExpired(ExpiryTime expiry, ExpiryTime time) {
+    if (expiry > time) return false;
+    Raise(expiry);
+    return true;
+  }
+
+  // Values up to this time were taken for expired.
+  ExpiryTime expired_time() const { return expired_time_.load(); }
+  void Raise(ExpiryTime time) {
+    ExpiryTime known = expired_time();
+    while (known < time && !expired_time_.compare_exchange_weak(known, time)) {
+    }
+  }
+
+ private:
+  const std::shared_ptr<Clock> wall_;
+  // Sequentially consistent: it is raised before an answer is returned or a
+  // View is published, and read after the View.
+  std::atomic<ExpiryTime> expired_time_{0};
+};
+
+// The error for a kPutWithExpiry whose ExpiryOf is 0.
+inline absl::Status MalformedExpiryError() {
+  return absl::DataLossError(
+      "a table has a put with expiry but without a time");
+}
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_HISTORY_EXPIRY_CLOCK_H_

@@ -1,0 +1,51 @@
+#include "db/read/skipped_tombstones.h"
+
+#include <atomic>
+
+namespace lissom {
+namespace {
+
+// Skipping this many tombstones takes about as long as a flush, the compaction
+// after it, and their syncs.
+constexpr uint64_t kSkipsWorthAFlush = uint64_t{1} << 17;
+
+// Returns true if enough tombstones were counted to make a flush of the
+// memtable worth its cost.
+bool CountInNewestMemtable(IteratorCore& core, uint64_t log_number) {
+  const uint64_t newest =
+      core.newest_log_number.load(std::memory_order_relaxed);
+  if (log_number < newest) return false;  // The View is an old one.
+  if (log_number > newest) {
+    core.newest_log_number.store(log_number, std::memory_order_relaxed);
+    core.skipped_in_newest.store(0, std::memory_order_relaxed);
+  }
+  const uint64_t before = core.skipped_in_newest.fetch_add(
+      kTombstonesPerSample, std::memory_order_relaxed);
+  return before / kSkipsWorthAFlush !=
+         (before + kTombstonesPerSample) / kSkipsWorthAFlush;
+}
+
+}  // namespace
+
+void CountSkippedTombstones(IteratorCore& core, const View& view,
+                            const KeyBounds& bounds, size_t source,
+                            const InternalKeyView& sample) {
+  const TableFile* const table =
+      TableOfSource(view, bounds, source, sample.user_key);
+  uint64_t log_number = 0;
+  bool enough = false;
+  if (table != nullptr) {
+    // If a range delete removes the entry, a compaction of this table alone
+    // would not help.
+    enough = sample.kind() != EntryKind::kRangeDelete &&
+             table->AddSkippedTombstones(kTombstonesPerSample);
+  } else if (source == 0 && !view.memtables().empty()) {
+    log_number = view.memtables().front()->log_number();
+    enough = CountInNewestMemtable(core, log_number);
+  }
+  if (enough && core.tombstones_skipped != nullptr && core.mark.open()) {
+    core.tombstones_skipped(log_number);
+  }
+}
+
+}  // namespace lissom
