@@ -58,7 +58,7 @@ class DbIterator final : public Iterator {
              const ReadOptions& options)
       : core_(std::move(core)),
         refresh_(std::move(refresh)),
-        bounds_{options.iterate_lower_bound, options.iterate_upper_bound},
+        bounds_(KeyBoundsOf(core_->order, options)),
         table_options_(ScanOptionsOf(options, core_->clock.get())),
         has_deadline_(table_options_.clock != nullptr),
         max_skipped_(options.max_skipped_entries == 0
@@ -267,8 +267,9 @@ class DbIterator final : public Iterator {
     const bool without_active = !range_deletes && !view.memtables().empty() &&
                                 view.memtables().front()->empty();
     first_source_ = without_active ? 1 : 0;
-    auto merged = NewViewIterator(core_->order, view, bounds_, first_source_,
-                                  table_options_, &pins_, &status);
+    auto merged =
+        NewViewIterator(core_->order, view, bounds_, first_source_,
+                        table_options_, &pins_, &status, core_->metrics);
     merged_ = merged.get();
     if (merged != nullptr && range_deletes) {
       merged = NewRangeDeleteIterator(
