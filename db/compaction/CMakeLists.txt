@@ -5,6 +5,7 @@ lissom_library(compaction
     compaction_job.cc
     compaction_memory.cc
     compaction_scheduler.cc
+    expired_tables.cc
     fit_plan.cc
     hidden_bytes.cc
     hidden_tables.cc

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
+#include "db/compaction/expired_tables.h"
 #include "db/compaction/hidden_tables.h"
 
 namespace lissom {
@@ -95,6 +96,11 @@ absl::Status CheckRemoval(const CompactionPlan& plan) {
   if (plan.trivial_move || plan.is_step() || !plan.overlapping.empty()) {
     return Broken(plan, "would remove, and move or merge");
   }
+  if (plan.reason == CompactionPlan::Reason::kExpiry) {
+    return MayExpireWhole(*plan.version, plan.start_level, plan.inputs)
+               ? absl::OkStatus()
+               : Broken(plan, "has values that stay, or hides older tables");
+  }
   for (const auto& table : plan.inputs) {
     if (CoverOf(*plan.version, table->meta()) == nullptr) {
       return Broken(plan,
@@ -140,6 +146,29 @@ uint64_t CompactionPlan::input_entries() const {
   for (const auto& table : inputs) entries += table->meta().entries;
   for (const auto& table : overlapping) entries += table->meta().entries;
   return entries;
+}
+
+ExpiryTime CompactionPlan::first_expiry() const {
+  if (is_only_an_edit() && (trivial_move || reason != Reason::kExpiry))
+    return 0;
+  ExpiryTime first = 0;
+  for (const auto* tables : {&inputs, &overlapping}) {
+    for (const auto& table : *tables) {
+      const ExpiryTime time = table->meta().first_expiry;
+      if (time != 0 && (first == 0 || time < first)) first = time;
+    }
+  }
+  return first;
+}
+
+ExpiryTime CompactionPlan::last_expiry() const {
+  ExpiryTime last = 0;
+  for (const auto* tables : {&inputs, &overlapping}) {
+    for (const auto& table : *tables) {
+      last = std::max(last, table->meta().last_expiry);
+    }
+  }
+  return first_expiry() == 0 ? 0 : last;
 }
 
 absl::Status CheckPlan(const CompactionPlan& plan) {
@@ -193,6 +222,8 @@ std::string_view ReasonName(CompactionPlan::Reason reason) {
       return "space";
     case CompactionPlan::Reason::kRangeDelete:
       return "range-delete";
+    case CompactionPlan::Reason::kExpiry:
+      return "expiry";
   }
   return "unknown";
 }

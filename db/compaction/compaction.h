@@ -17,8 +17,9 @@
 //   merge     The start level and the output level are level 0. Tables that are
 //             consecutive in age become one table, so that reads search fewer
 //             tables.
-//   remove    Range deletes hide the tables from all readers. They are removed
-//             without being read (hidden_tables.h).
+//   remove    Range deletes hide the tables from all readers, or all their
+//             values have expired. They are removed without being read
+//             (hidden_tables.h, expired_tables.h).
 //   measure   Estimates what the range deletes of the tables hide
 //             (hidden_bytes.h). It has no edit, and does not count as a
 //             compaction.
@@ -53,6 +54,7 @@ struct CompactionPlan {
     kManual,       // A call of CompactRange requested it.
     kSpace,        // Disk space is short, and this plan frees some.
     kRangeDelete,  // Range deletes hide the tables, or much of them.
+    kExpiry,       // The values of the tables have expired, or many of them.
   };
 
   std::shared_ptr<const Version> version;
@@ -90,6 +92,10 @@ struct CompactionPlan {
   bool is_step() const { return begin.has_value() || end.has_value(); }
   uint64_t input_bytes() const;    // Of inputs and overlapping.
   uint64_t input_entries() const;  // Of inputs and overlapping.
+  // The earliest first_expiry and the latest last_expiry of the tables that the
+  // plan merges or finds expired. 0: they have no puts with expiry.
+  ExpiryTime first_expiry() const;
+  ExpiryTime last_expiry() const;
 };
 
 // kInternal: the plan breaks an invariant. Running it would lose keys or bring

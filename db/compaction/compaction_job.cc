@@ -15,6 +15,7 @@
 #include "db/output/cache_use.h"
 #include "db/output/deeper_levels.h"
 #include "db/version/level_iterator.h"
+#include "lissom/compaction_filter.h"
 #include "table/merging_iterator.h"
 #include "util/status_macros.h"
 
@@ -183,13 +184,18 @@ class Merge {
     const CompactionPlan& plan = input_.plan;
     const std::unique_ptr<InternalIterator> entries =
         NewInputIterator(plan, overlapping_entries_);
+    const std::unique_ptr<CompactionFilter> user_filter = NewUserFilter();
     PartInput part = {.entries = *entries,
                       .begin = plan.begin,
                       .end = plan.end,
-                      .cancelled = [&] {
-                        return stop.load(std::memory_order_relaxed) ||
-                               IsCancelled();
-                      }};
+                      .cancelled =
+                          [&] {
+                            return stop.load(std::memory_order_relaxed) ||
+                                   IsCancelled();
+                          },
+                      .rules = {.expired_by = input_.expired_by,
+                                .filter = user_filter.get(),
+                                .newest_snapshot = input_.newest_snapshot}};
     if (index > 0) part.begin = cuts_[index - 1];
     if (index < cuts_.size()) part.end = cuts_[index];
     InputRangeDeletes ranges(plan, input_.snapshots, part.begin, part.end);
@@ -279,6 +285,23 @@ class Merge {
     return options;
   }
 
+  // Null: all values are kept.
+  std::unique_ptr<CompactionFilter> NewUserFilter() const {
+    const auto& factory = input_.options.compaction_filter_factory;
+    if (factory == nullptr) return nullptr;
+    const CompactionPlan& plan = input_.plan;
+    const TableSource& source = deps_.source;
+    return factory->Create(
+        {.family = source.family == 0 ? std::string_view("default")
+                                      : std::string_view(source.family_name),
+         .output_level = plan.output_level,
+         .bottommost =
+             plan.output_level > 0 &&
+             !plan.version->OverlapsBelow(plan.output_level + 1, range_),
+         // Only the plans of a request have a flag that cancels them.
+         .manual = plan.cancelled != nullptr});
+  }
+
   bool IsCancelled() const {
     const auto& flag = input_.plan.cancelled;
     return (flag != nullptr && flag->load(std::memory_order_relaxed)) ||
@@ -292,6 +315,9 @@ class Merge {
     sum.obsolete_tombstones += part.obsolete_tombstones;
     sum.folded += part.folded;
     sum.bytes_written += part.bytes_written;
+    sum.expired += part.expired;
+    sum.filter_removed += part.filter_removed;
+    sum.filter_changed += part.filter_changed;
   }
 
   const OutputDeps& deps_;
@@ -309,6 +335,9 @@ absl::StatusOr<CompactionResult> RunCompaction(const OutputDeps& deps,
                                                const CompactionInput& input) {
   const CompactionPlan& plan = input.plan;
   LISSOM_RETURN_IF_ERROR(CheckPlan(plan));
+  if (plan.removes_inputs && plan.last_expiry() > input.expired_by) {
+    return absl::CancelledError("the clock went back after the plan was made");
+  }
   if (plan.is_only_an_edit()) {
     CompactionResult result;
     std::vector<TableMetadata> tables;

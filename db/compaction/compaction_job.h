@@ -42,6 +42,10 @@ struct CompactionInput {
   // OutputDeps must be thread-safe.
   int max_parts = 1;
   Executor* executor = nullptr;
+
+  // From SnapshotList::ExpireUpTo and Newest. See ValueRules.
+  ExpiryTime expired_by = 0;
+  SequenceNumber newest_snapshot = 0;
 };
 
 struct CompactionResult {
@@ -54,7 +58,8 @@ struct CompactionResult {
 
 // Errors: kCancelled; kDataLoss, with the name of the damaged input; kInternal,
 // if the plan, the order of entries or their count is wrong; and I/O errors. A
-// plan that is only an edit does no I/O.
+// plan that is only an edit does no I/O. Exceptions of the compaction filter
+// are thrown, or returned as by Guarded.
 absl::StatusOr<CompactionResult> RunCompaction(const OutputDeps& deps,
                                                const CompactionInput& input);
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "db/compaction/expired_tables.h"
 #include "db/compaction/hidden_tables.h"
 #include "db/compaction/space_picker.h"
 #include "db/filename.h"
@@ -24,6 +25,24 @@ void AddAll(const Claims& from, Claims& to) {
 
 // Returns a - b, or 0 if b is larger.
 uint64_t Minus(uint64_t a, uint64_t b) { return a - std::min(a, b); }
+
+PickContext ContextOf(const CompactionScheduler::Moment& moment,
+                      Claims claims) {
+  return {.claims = std::move(claims),
+          .oldest_snapshot = moment.oldest_snapshot,
+          .now = moment.wall,
+          .expired_by = moment.expired_by};
+}
+
+// Returns a plan that removes tables without reading them.
+std::optional<CompactionPlan> PickRemoval(
+    const CompactionScheduler::VersionPtr& version, const Claims& claims,
+    const CompactionScheduler::Moment& moment) {
+  std::optional<CompactionPlan> plan =
+      PickHidden(version, claims, moment.snapshots);
+  if (plan.has_value()) return plan;
+  return PickExpiredWhole(version, ContextOf(moment, claims));
+}
 
 }  // namespace
 
@@ -70,9 +89,9 @@ std::optional<CompactionPlan> CompactionScheduler::Next(
 
 bool CompactionScheduler::HasWork(const VersionPtr& version,
                                   const Moment& moment) const {
-  if (waits_for_space_) {  // Removing hidden tables needs none.
+  if (waits_for_space_) {  // Removing tables needs none.
     return MayRun(moment) &&
-           PickHidden(version, AllClaims(), moment.snapshots).has_value();
+           PickRemoval(version, AllClaims(), moment).has_value();
   }
   LeveledPickerState state = state_;
   return Choose(version, moment, state).has_value() || AnyUnsettled(version);
@@ -80,11 +99,9 @@ bool CompactionScheduler::HasWork(const VersionPtr& version,
 
 PickAgain CompactionScheduler::WhenToPickAgain(const Version& version,
                                                const Moment& moment) const {
+  if (options_.disable_auto_compactions) return {};
   PickAgain again =
-      lissom::WhenToPickAgain(version, options_,
-                              {.claims = {},
-                               .oldest_snapshot = moment.oldest_snapshot,
-                               .now = moment.wall});
+      lissom::WhenToPickAgain(version, options_, ContextOf(moment, {}));
   again.snapshot =
       std::min(again.snapshot, HiddenFrom(version, moment.snapshots));
   return again;
@@ -109,9 +126,9 @@ std::optional<CompactionScheduler::Choice> CompactionScheduler::Choose(
   };
   Claims claims = AllClaims();
   if (MayRun(moment)) {
-    std::optional<CompactionPlan> hidden =
-        PickHidden(version, claims, moment.snapshots);
-    if (hidden.has_value()) return Choice{.plan = *std::move(hidden)};
+    std::optional<CompactionPlan> removal =
+        PickRemoval(version, claims, moment);
+    if (removal.has_value()) return Choice{.plan = *std::move(removal)};
   }
   std::optional<Choice> due = ChooseManual(version, claims);
   if ((due.has_value() && fit(*due)) || !MayRun(moment)) {
@@ -128,10 +145,7 @@ std::optional<CompactionScheduler::Choice> CompactionScheduler::Choose(
     plan = PickForSpace(maker, space);
     if (plan.has_value()) return Choice{.plan = *std::move(plan)};
   }
-  plan = PickLeveledCompaction(version, options_,
-                               {.claims = claims,
-                                .oldest_snapshot = moment.oldest_snapshot,
-                                .now = moment.wall},
+  plan = PickLeveledCompaction(version, options_, ContextOf(moment, claims),
                                state);
   if (plan.has_value()) {
     Choice choice = {.plan = *std::move(plan)};
@@ -231,10 +245,14 @@ bool CompactionScheduler::AnyUnsettled(const VersionPtr& version) const {
                         state_.quarantined, none);
   return std::any_of(
       requests_.begin(), requests_.end(), [&](const auto& request) {
-        if (!request->idle()) return false;
+        if (!request->idle() || WaitsForPlans(*request)) return false;
         const std::optional<CompactionPlan> plan = request->Want(maker);
         return !plan.has_value() || maker.QuarantinedIn(*plan).has_value();
       });
+}
+
+bool CompactionScheduler::WaitsForPlans(const ManualCompaction& request) const {
+  return !running_.empty() && running_.begin()->first <= request.after_plan();
 }
 
 Claims CompactionScheduler::AllClaims() const {
@@ -244,7 +262,8 @@ Claims CompactionScheduler::AllClaims() const {
 }
 
 bool CompactionScheduler::MayRun(const Moment& moment) const {
-  return failures_in_a_row_ == 0 || moment.now >= retry_at_;
+  return !options_.disable_auto_compactions &&
+         (failures_in_a_row_ == 0 || moment.now >= retry_at_);
 }
 
 std::optional<absl::Duration> CompactionScheduler::RetryAt() const {
@@ -348,9 +367,14 @@ bool CompactionScheduler::QuarantineDamaged(const absl::Status& status) {
 
 std::shared_ptr<const ManualCompaction> CompactionScheduler::AddManual(
     std::optional<std::string> begin, std::optional<std::string> end,
-    const CompactRangeOptions& options, const VersionPtr& version) {
+    const CompactRangeOptions& options, const VersionPtr& version,
+    ExpiryTime expired_by) {
+  // A filter must see all values of the range. The running plans have filters
+  // that were made before the request, so their tables count as old ones.
+  const bool filters = options_.compaction_filter_factory != nullptr;
   auto request = std::make_shared<ManualCompaction>(
-      std::move(begin), std::move(end), options.rewrite_last_level);
+      std::move(begin), std::move(end), options.rewrite_last_level || filters,
+      expired_by, filters ? last_id_ : 0);
   if (options.stop.stop_requested()) {
     request->Stop(absl::CancelledError("the compaction was stopped"));
     return request;
@@ -377,6 +401,7 @@ void CompactionScheduler::SettleRequests(const VersionPtr& version) {
                         ComputeLevelTargets(*version, options_).base_level,
                         state_.quarantined, none);
   for (const auto& request : requests_) {
+    if (WaitsForPlans(*request)) continue;
     request->Settle(maker);
     const std::optional<CompactionPlan> plan = request->Want(maker);
     if (!plan.has_value()) continue;

@@ -14,9 +14,12 @@
 // other plans that free space come first (space_picker.h).
 //
 // Tables that range deletes hide (hidden_tables.h) are removed before anything
-// else is done. Otherwise they would be merged with the range deletes.
+// else is done. Otherwise they would be merged with the range deletes. So are
+// tables that have expired as a whole (expired_tables.h).
 // If nothing else is due, tables with range deletes are measured
 // (hidden_bytes.h), which may make them due.
+//
+// While `disable_auto_compactions` is set, only requests for ranges run.
 //
 // Failures (P6): after a failed compaction, all automatic compactions wait, for
 // 1, 2, 4 ... 256 s. If the disk had no space, they wait for at most 8 s, and
@@ -72,6 +75,8 @@ class CompactionScheduler {
     // which share the disk.
     int running = 0;
     uint64_t running_budget = 0;
+    // SnapshotList::ExpiredForAll. 0: unknown; then expired values stay.
+    ExpiryTime expired_by = 0;
   };
 
   // `options` must outlive the scheduler.
@@ -107,7 +112,7 @@ class CompactionScheduler {
   // space.
   void NotePlanEnded() { waits_for_space_ = false; }
   // Has the due plan no disk space until a running plan has ended, perhaps one
-  // of another column family? Then HasWork looks only for hidden tables.
+  // of another column family? Then HasWork looks only for removals.
   bool waits_for_space() const { return waits_for_space_; }
   // How many compactions have failed, or had no space to begin.
   uint64_t failures() const { return failures_; }
@@ -125,10 +130,11 @@ class CompactionScheduler {
 
   // Requests the compaction of a range (manual_compaction.h). If there is
   // nothing to do, the request is done() when this returns. Otherwise Next,
-  // Finished and Cancel may end it.
+  // Finished and Cancel may end it. `expired_by` is as in Moment.
   std::shared_ptr<const ManualCompaction> AddManual(
       std::optional<std::string> begin, std::optional<std::string> end,
-      const CompactRangeOptions& options, const VersionPtr& version);
+      const CompactRangeOptions& options, const VersionPtr& version,
+      ExpiryTime expired_by = 0);
   // Ends a request with kCancelled as soon as its running plans have ended.
   void Cancel(const ManualCompaction& request);
 
@@ -157,6 +163,7 @@ class CompactionScheduler {
   void NoteNoSpace(const Choice& choice, const VersionPtr& version,
                    const Moment& moment);
   bool AnyUnsettled(const VersionPtr& version) const;
+  bool WaitsForPlans(const ManualCompaction& request) const;
   Claims AllClaims() const;
   bool MayRun(const Moment& moment) const;
   void SettleRequests(const VersionPtr& version);

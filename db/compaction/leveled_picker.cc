@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "db/compaction/expired_tables.h"
 #include "util/check.h"
 
 namespace lissom {
@@ -112,7 +113,8 @@ class LeveledPicker {
     // due by size, because it could use the tables that the level needs next.
     const bool is_busy = !context_.claims.tables.empty();
     if (!due.empty() && is_busy) return std::nullopt;
-    plan = PickHiddenBytes();
+    plan = PickExpired();
+    if (!plan.has_value()) plan = PickHiddenBytes();
     if (!plan.has_value()) plan = PickTombstones();
     if (!plan.has_value()) plan = PickOld();
     return plan.has_value() ? std::move(plan) : PickSmall();
@@ -215,7 +217,10 @@ class LeveledPicker {
     uint64_t range_bytes = 0;
     for (const auto& table : tables) {
       range_bytes += MaxRangeBytesOf(table->meta());
-      if (!maker_.IsFree(*table) || range_bytes >= kMaxMergedRangeBytes) break;
+      if (!maker_.IsFree(*table) || range_bytes >= kMaxMergedRangeBytes ||
+          inputs.size() == kMaxLevel0Inputs) {
+        break;
+      }
       // Merging n tables removes n - 1 of them. Stop if one more table would
       // raise the bytes written per table removed.
       const uint64_t more = bytes + table->meta().size;
@@ -417,6 +422,22 @@ class LeveledPicker {
     return std::nullopt;
   }
 
+  std::optional<CompactionPlan> PickExpired() const {
+    for (int n = kLastLevel; n >= 0; --n) {
+      const Version::Level& tables = version_->level(n);
+      // In level 0 the oldest table is the last one.
+      for (auto table = tables.rbegin(); table != tables.rend(); ++table) {
+        if (ExpiryDueAt((*table)->meta()) > context_.expired_by) continue;
+        if (n == 0 && context_.claims.level0_down) break;
+        std::optional<CompactionPlan> plan =
+            n == 0 ? Down(Reason::kExpiry, n, **table)
+                   : IfFree(maker_.Stay(Reason::kExpiry, n, {*table}));
+        if (plan.has_value()) return plan;
+      }
+    }
+    return std::nullopt;
+  }
+
   std::optional<CompactionPlan> PickOld() const {
     if (options_.ttl <= absl::ZeroDuration()) return std::nullopt;
     std::vector<Found> found;
@@ -489,6 +510,7 @@ PickAgain WhenToPickAgain(const Version& version,
            SkipScore(*table, meta.entries) >= 1 || table->hidden_bytes() > 0)) {
         again.snapshot = std::min(again.snapshot, meta.largest_sequence);
       }
+      again.time = std::min(again.time, WhenExpiryIsDue(meta, context));
       if (n == kLastLevel) continue;
       const absl::Time old_from = OldFrom(meta, options);
       if (old_from > context.now) again.time = std::min(again.time, old_from);

@@ -46,9 +46,13 @@
 //      the inputs hide at least a quarter as many bytes as the compaction reads
 //      (hidden_bytes.h). An input counts only if no snapshot is older than its
 //      newest change.
+//   8. Expiry, if nothing is due by size, before rule 7. A table of which a
+//      third has expired for all readers is rewritten, or compacted into the
+//      base level if it is in level 0 (expired_tables.h). The deepest level
+//      comes first, because its expired values need no tombstones.
 // Repeated compactions come to an end: rules 3, 4, 6 and 7 only take tables to
-// deeper levels, or remove all tombstones of a table in the last level, and
-// rule 5 leaves fewer tables.
+// deeper levels, or remove all tombstones of a table in the last level, rule 5
+// leaves fewer tables, and rule 8 leaves no expired values.
 #ifndef LISSOM_DB_COMPACTION_LEVELED_PICKER_H_
 #define LISSOM_DB_COMPACTION_LEVELED_PICKER_H_
 
@@ -86,6 +90,8 @@ struct PickContext {
   // No reader reads at an older sequence, now or later. 0: unknown.
   SequenceNumber oldest_snapshot = 0;
   absl::Time now = absl::InfinitePast();  // The wall clock, for ages.
+  // Values up to this time have expired for all readers. 0: unknown.
+  ExpiryTime expired_by = 0;
 };
 
 // Returns the next compaction, and updates `state`. Returns nullopt if none is

@@ -25,10 +25,13 @@ uint64_t LargestNumber(const Version& version) {
 
 ManualCompaction::ManualCompaction(std::optional<std::string> begin,
                                    std::optional<std::string> end,
-                                   bool rewrite_last_level)
+                                   bool rewrite_last_level,
+                                   ExpiryTime expired_by, uint64_t after_plan)
     : begin_(std::move(begin)),
       end_(std::move(end)),
-      rewrite_last_level_(rewrite_last_level) {}
+      rewrite_last_level_(rewrite_last_level),
+      expired_by_(expired_by),
+      after_plan_(after_plan) {}
 
 void ManualCompaction::Settle(const PlanMaker& maker) {
   const Version& version = maker.version();
@@ -52,7 +55,7 @@ void ManualCompaction::Settle(const PlanMaker& maker) {
 void ManualCompaction::BeginStage(const Version& version) {
   const int deepest = DeepestLevel(version);
   if (stage_ == Stage::kDown && level_ != 0 && level_ >= deepest) {
-    stage_ = rewrite_last_level_ ? Stage::kRewrite : Stage::kJoin;
+    stage_ = Stage::kRewrite;
   }
   if (stage_ != Stage::kDown) level_ = deepest;
   if (stage_ != Stage::kDown && deepest == 0) {
@@ -118,9 +121,14 @@ Version::Level ManualCompaction::Rest(const Version& version) const {
             order.CompareUser(meta.smallest.user_key, *walk_->after) <
                 (walk_->after_exclusive ? 0 : 1)) ||
            order.CompareUser(meta.smallest.user_key, walk_->end) > 0 ||
-           (stage_ == Stage::kRewrite && meta.number > largest_number_);
+           (stage_ == Stage::kRewrite && !NeedsRewrite(meta));
   });
   return tables;
+}
+
+bool ManualCompaction::NeedsRewrite(const TableMetadata& table) const {
+  return (rewrite_last_level_ && table.number <= largest_number_) ||
+         (table.first_expiry != 0 && table.first_expiry <= expired_by_);
 }
 
 // Returns the first neighbours that should be one table, among the tables of

@@ -9,9 +9,9 @@
 //   level n     Its tables of the range are compacted into the next level, some
 //               at a time, in the order of their keys. The stage ends at the
 //               last key that they had when it began.
-//   rewrite     Only if that was requested: the tables of the deepest level
-//               that are older than the request are written again in their
-//               level.
+//   rewrite     Tables of the deepest level are written again in their level:
+//               those with expired values and, if that was requested, all that
+//               are older than the request.
 //   join        Neighbours in the deepest level that are much smaller than a
 //               table should be are merged into one table.
 // Each stage runs once and handles each key once. So the request ends, however
@@ -41,9 +41,11 @@ namespace lissom {
 class ManualCompaction {
  public:
   // Compacts the tables that have a key in [begin, end]. nullopt: no limit on
-  // that side.
+  // that side. Values up to `expired_by` have expired for all readers.
+  // `after_plan`: see below.
   ManualCompaction(std::optional<std::string> begin,
-                   std::optional<std::string> end, bool rewrite_last_level);
+                   std::optional<std::string> end, bool rewrite_last_level,
+                   ExpiryTime expired_by = 0, uint64_t after_plan = 0);
 
   // True if nothing is left to do and no plan of the request is running.
   bool done() const { return done_; }
@@ -52,6 +54,8 @@ class ManualCompaction {
 
   // --- For the scheduler -----------------------------------------------------
 
+  // The scheduler calls Settle only when the plans up to this id have ended.
+  uint64_t after_plan() const { return after_plan_; }
   // Advances to the stage that has work in the maker's version. If there is
   // none, the request is done.
   void Settle(const PlanMaker& maker);
@@ -92,6 +96,7 @@ class ManualCompaction {
   void EndStage();
   void BeginWalk(const Version& version);
   Version::Level Rest(const Version& version) const;
+  bool NeedsRewrite(const TableMetadata& table) const;
   Version::Level SmallRun(const PlanMaker& maker) const;
   int DeepestLevel(const Version& version) const;
   CompactionPlan ChunkDown(const PlanMaker& maker, Version::Level rest) const;
@@ -101,6 +106,8 @@ class ManualCompaction {
   const std::optional<std::string> begin_;
   const std::optional<std::string> end_;
   const bool rewrite_last_level_;
+  const ExpiryTime expired_by_;
+  const uint64_t after_plan_;
   const std::shared_ptr<std::atomic<bool>> cancelled_ =
       std::make_shared<std::atomic<bool>>(false);
 

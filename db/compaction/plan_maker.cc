@@ -91,6 +91,11 @@ CompactionPlan PlanMaker::Down(CompactionPlan::Reason reason, int level,
   plan.start_level = level;
   plan.output_level = level == 0 ? base_level_ : level + 1;
   plan.inputs = std::move(inputs);
+  if (level == 0 && plan.inputs.size() > kMaxLevel0Inputs) {
+    plan.inputs.erase(
+        plan.inputs.begin(),
+        plan.inputs.end() - static_cast<ptrdiff_t>(kMaxLevel0Inputs));
+  }
   plan.overlapping = Below(plan.output_level, plan.inputs, {});
   ExpandInputs(plan);
   FindGrandparents(plan);
@@ -147,6 +152,7 @@ void PlanMaker::ExpandInputs(CompactionPlan& plan) const {
   CompactionPlan wider = plan;
   wider.inputs = Below(plan.start_level, plan.inputs, plan.overlapping);
   if (wider.inputs.size() <= plan.inputs.size()) return;
+  if (plan.start_level == 0 && wider.inputs.size() > kMaxLevel0Inputs) return;
   if (wider.input_bytes() > MaxExpandedBytes()) return;
   if (Below(plan.output_level, wider.inputs, {}) != plan.overlapping) return;
   if (!IsFree(wider)) return;
@@ -245,7 +251,10 @@ bool PlanMaker::MayMove(const TableMetadata& table, int output_level) const {
       !version_->OverlapsBelow(output_level, SpanOf(table))) {
     return false;
   }
-  if (output_level == kLastLevel) return true;
+  // In the last level a table may stay for good, so the filter sees it first.
+  if (output_level == kLastLevel) {
+    return options_.compaction_filter_factory == nullptr;
+  }
   const Version::Level grandparents =
       version_->Overlapping(output_level + 1, SpanOf(table));
   return TotalBytes(grandparents) <=

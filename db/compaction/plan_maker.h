@@ -40,6 +40,10 @@ uint64_t TotalBytes(const Version::Level& tables);
 // must have fewer bytes than this, all together.
 inline constexpr uint64_t kMaxMergedRangeBytes = uint64_t{512} << 10;
 
+// A merge keeps all its tables of level 0 open, and that level may have
+// thousands after a pause of compactions. So it takes at most this many.
+inline constexpr size_t kMaxLevel0Inputs = 256;
+
 // Returns an upper limit for the bytes of the table's range deletes. Tables of
 // earlier releases have all of them in the tail.
 inline uint64_t MaxRangeBytesOf(const TableMetadata& table) {
@@ -82,8 +86,9 @@ class PlanMaker {
 
   // Returns the plan that compacts `inputs` into the next level (from level 0:
   // into the base level), whether it is free or not. More inputs are added if
-  // they are free and do not add tables of the output level. Requires: `inputs`
-  // has all tables of its level that share keys with one of them.
+  // they are free and do not add tables of the output level. Of level 0 it
+  // takes only the oldest kMaxLevel0Inputs. Requires: `inputs` has all tables
+  // of its level that share keys with one of them.
   CompactionPlan Down(CompactionPlan::Reason reason, int level,
                       Version::Level inputs) const;
   // Returns the plan that rewrites `inputs` in their level.

@@ -96,7 +96,10 @@ std::optional<CompactionPlan> PickLevel0Merge(const PlanMaker& maker,
   uint64_t range_bytes = 0;
   for (const auto& table : maker.version().level(0)) {
     range_bytes += MaxRangeBytesOf(table->meta());
-    if (!maker.IsFree(*table) || range_bytes >= kMaxMergedRangeBytes) break;
+    if (!maker.IsFree(*table) || range_bytes >= kMaxMergedRangeBytes ||
+        inputs.size() == kMaxLevel0Inputs) {
+      break;
+    }
     // If a table is larger than all newer ones together, wait until there are
     // more of these. Otherwise it would be rewritten for each new table.
     const uint64_t size = table->meta().size;

@@ -74,6 +74,12 @@ class Retention {
     return is_read_with_newer ? Verdict::kFold : Verdict::kKeep;
   }
 
+  // Do all readers see the version? Then a tombstone in its place is needed
+  // only for entries of deeper levels.
+  bool IsSeenByAll(const InternalKeyView& version) const {
+    return IsVisible(version, snapshots_[0]);
+  }
+
   // Returns the sequence of the oldest reader that sees the version. If a range
   // delete that this reader sees removes the version, no reader needs it: all
   // younger readers see that range delete, too.

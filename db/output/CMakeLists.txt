@@ -3,8 +3,10 @@ lissom_library(output
   SRCS
     deeper_levels.cc
     entry_filter.cc
+    expiry_profile.cc
     operand_writer.cc
     table_output.cc
+    value_rules.cc
   COLD cache_use.cc covers.cc limited_file.cc
   DEPS
     lissom::history lissom::tables lissom::version lissom::table lissom::filename lissom::util)

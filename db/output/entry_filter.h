@@ -44,6 +44,11 @@ class EntryFilter {
     return may_lie_deeper_ == nullptr || may_lie_deeper_(user_key_);
   }
 
+  // Would a tombstone in place of the last entry, `key`, be obsolete?
+  bool HidesNothing(const InternalKeyView& key) const {
+    return retention_.IsSeenByAll(key) && !KeyMayLieDeeper();
+  }
+
   // Was the last entry given to Judge the first one of its user key?
   bool at_new_key() const { return at_new_key_; }
 

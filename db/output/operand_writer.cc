@@ -5,6 +5,7 @@
 
 #include "absl/status/statusor.h"
 #include "db/history/visibility.h"
+#include "db/output/value_rules.h"
 #include "util/check.h"
 #include "util/status_macros.h"
 
@@ -126,8 +127,12 @@ absl::Status OperandWriter::WriteOperands(const Source& source, bool fold) {
 
 absl::Status OperandWriter::Write(SequenceNumber sequence, EntryKind kind,
                                   std::string_view value) {
-  return output_.Add({user_key_, PackTrailer(sequence, kind)}, value,
-                     std::exchange(place_.may_cut, false));
+  return AddByRules(input_.rules, {user_key_, PackTrailer(sequence, kind)},
+                    value,
+                    {.may_cut = std::exchange(place_.may_cut, false),
+                     .is_newest = place_.is_newest,
+                     .hides_nothing = place_.hides_nothing},
+                    output_, counts_);
 }
 
 }  // namespace lissom

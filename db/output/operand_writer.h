@@ -3,7 +3,8 @@
 // - into the value of the key, if the put or the tombstone before them is among
 //   them, or if the key has no older version;
 // - otherwise into one operand, if the merge operator can do that.
-// The result has the sequence of the newest operand.
+// The result has the sequence of the newest operand. The ValueRules of the
+// input apply to it if it is a value.
 //
 // Operands that do not fit into one step are read from the input a second time
 // (db/history/operand_chain.h). So Fold and End may move the input. They bring
@@ -45,6 +46,8 @@ class OperandWriter {
   struct Place {
     bool may_cut = false;  // As in TableOutput::Add.
     bool may_lie_deeper = true;
+    bool is_newest = false;  // These two are as in EntryPlace.
+    bool hides_nothing = false;
   };
   // Begins with an operand that was not folded with a newer one. Requires: not
   // pending().

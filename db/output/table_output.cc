@@ -14,33 +14,6 @@
 #include "util/status_macros.h"
 
 namespace lissom {
-namespace {
-
-TableMetadata MetadataOf(uint64_t number, const FileId& id,
-                         TableSummary summary) {
-  TableMetadata table;
-  table.number = number;
-  table.size = summary.file_size;
-  table.tail_size = summary.tail_size;
-  table.id = id;
-  table.smallest = std::move(summary.smallest);
-  table.largest = std::move(summary.largest);
-  table.largest_exclusive = table.largest.trailer == kRangeEnd;
-  table.smallest_sequence = summary.smallest_sequence;
-  table.largest_sequence = summary.largest_sequence;
-  table.entries = summary.entries;
-  table.tombstones = summary.tombstones;
-  table.merge_operands = summary.merge_operands;
-  table.range_deletes = summary.range_deletes;
-  table.range_delete_bytes = summary.range_delete_bytes;
-  table.raw_key_bytes = summary.raw_key_bytes;
-  table.raw_value_bytes = summary.raw_value_bytes;
-  table.codec = summary.codec;
-  table.filter_id = summary.filter_id;
-  return table;
-}
-
-}  // namespace
 
 Compression CompressionOf(const ColumnFamilyOptions& options, int level) {
   const std::vector<Compression>& all = options.compression;
@@ -55,6 +28,7 @@ OutputOptions OutputOptionsFor(const ColumnFamilyOptions& options, int level) {
   output.filter_policy = options.filter_policy;
   output.target_bytes = options.target_file_size_base;
   output.merge_operator = options.merge_operator.get();
+  output.prefix_extractor = options.prefix_extractor;
   return output;
 }
 
@@ -92,7 +66,18 @@ absl::Status TableOutput::Add(const InternalKeyView& key,
     }
   }
   if (builder_ == nullptr) LISSOM_RETURN_IF_ERROR(StartTable());
+  if (Expires(key.kind())) [[unlikely]]
+    NoteExpiry(key, value);
   return builder_->Add(key, value);
+}
+
+[[gnu::noinline]] void TableOutput::NoteExpiry(const InternalKeyView& key,
+                                               std::string_view value) {
+  if (expiries_ == nullptr) {
+    expiries_ = std::make_unique<ExpiryProfile>(
+        deps_.now == nullptr ? 0 : ToExpiryTime(deps_.now()));
+  }
+  expiries_->Add(ExpiryOf(value), key.user_key.size() + value.size());
 }
 
 // Goes on to `user_key` in the range deletes. Ends a table between two of them
@@ -169,7 +154,8 @@ absl::Status TableOutput::StartTable() {
                                 .smallest_limit = smallest_limit,
                                 .family = deps_.source.family,
                                 .family_name = deps_.source.family_name,
-                                .filler = filler_.get()},
+                                .filler = filler_.get(),
+                                .prefix_extractor = options_.prefix_extractor},
                                std::move(path), std::move(file));
   grandparent_bytes_ = 0;
   return absl::OkStatus();
@@ -207,7 +193,12 @@ absl::Status TableOutput::FinishTable(
   if (user_key.has_value()) limit = EndLimit{.user_key = *user_key};
   LISSOM_ASSIGN_OR_RETURN(TableSummary summary, builder_->Finish(limit));
   builder_.reset();
-  tables_.push_back(MetadataOf(numbers_.back(), id_, std::move(summary)));
+  tables_.push_back(TableMetadataOf(numbers_.back(), id_, std::move(summary)));
+  if (const auto expiries = std::move(expiries_); expiries != nullptr) {
+    TableMetadata& table = tables_.back();
+    table.expiry_due =
+        expiries->Due(table.raw_key_bytes + table.raw_value_bytes);
+  }
   tables_.back().creation_time = CreationTime();
   tables_.back().family = deps_.source.family;
   tables_.back().covers = std::move(covers);
@@ -289,6 +280,7 @@ absl::Status Feed(const PartInput& input, EntryFilter& filter,
   constexpr uint64_t kEntriesBetweenPolls = 1024;
   InternalIterator& it = input.entries;
   OperandWriter operands(input, output, counts);
+  const bool has_rules = input.rules.any();
   bool key_has_output = false;
   uint64_t newer_trailer = 0;  // Of the previous version of the key.
   if (input.begin.has_value()) {
@@ -331,7 +323,16 @@ absl::Status Feed(const PartInput& input, EntryFilter& filter,
         if (NeedsOlder(key.kind())) {
           operands.Begin(key, value,
                          {.may_cut = !key_has_output,
-                          .may_lie_deeper = filter.KeyMayLieDeeper()});
+                          .may_lie_deeper = filter.KeyMayLieDeeper(),
+                          .is_newest = filter.at_new_key(),
+                          .hides_nothing = filter.HidesNothing(key)});
+        } else if (has_rules) [[unlikely]] {
+          LISSOM_RETURN_IF_ERROR(
+              AddByRules(input.rules, key, value,
+                         {.may_cut = !key_has_output,
+                          .is_newest = filter.at_new_key(),
+                          .hides_nothing = filter.HidesNothing(key)},
+                         output, counts));
         } else {
           LISSOM_RETURN_IF_ERROR(output.Add(key, value, !key_has_output));
         }

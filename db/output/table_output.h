@@ -38,11 +38,14 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "db/output/entry_filter.h"
+#include "db/output/expiry_profile.h"
 #include "db/output/limited_file.h"
+#include "db/output/value_rules.h"
 #include "db/tables/table_file.h"
 #include "db/version/version.h"
 #include "lissom/options.h"
 #include "table/internal_iterator.h"
+#include "table/properties.h"
 #include "table/range_delete_stream.h"
 #include "table/range_deletes.h"
 #include "table/range_deletes_builder.h"
@@ -103,6 +106,7 @@ struct OutputOptions {
   bool fill_cache = false;
   // False: the caller of Finish syncs the directory, once for many outputs.
   bool syncs_directory = true;
+  PrefixExtractor prefix_extractor = PrefixExtractor::None();
 };
 
 // Returns the options for tables of `level`.
@@ -124,6 +128,11 @@ struct OutputCounts {
   uint64_t obsolete_tombstones = 0;  // Tombstones that hide nothing any more.
   uint64_t folded = 0;               // They are part of a newer version now.
   uint64_t bytes_written = 0;        // Sizes of the files.
+  // What ValueRules have done. These entries also count as written, or as
+  // obsolete tombstones.
+  uint64_t expired = 0;
+  uint64_t filter_removed = 0;
+  uint64_t filter_changed = 0;
 };
 
 struct OutputResult {
@@ -168,6 +177,7 @@ class TableOutput {
 
  private:
   absl::Status StartTable();
+  void NoteExpiry(const InternalKeyView& key, std::string_view value);
   absl::Status StartWithoutEntries(const RangeDeletes& range_deletes);
   absl::Status PassRangeDeletes(std::optional<std::string_view> user_key);
   // Ends the current table before `user_key`. nullopt: it is the last one.
@@ -182,8 +192,9 @@ class TableOutput {
   std::unique_ptr<TableBuilder> builder_;  // Of the current table, or null.
   std::vector<uint64_t> numbers_;  // Of all files; the last is the current one.
   FileId id_;                      // Of the current table.
-  std::vector<TableMetadata> tables_;  // Finished.
-  RangeDeletesBuilder range_deletes_;  // Of the current table.
+  std::vector<TableMetadata> tables_;        // Finished.
+  RangeDeletesBuilder range_deletes_;        // Of the current table.
+  std::unique_ptr<ExpiryProfile> expiries_;  // The same. Null: there are none.
   uint64_t markers_ = 0;    // Entries that StartWithoutEntries has added.
   size_t grandparent_ = 0;  // The first that does not end before the last key.
   uint64_t grandparent_bytes_ = 0;  // Of those that the current table passed.
@@ -204,6 +215,7 @@ struct PartInput {
   std::optional<std::string_view> begin;
   std::optional<std::string_view> end;
   std::function<bool()> cancelled;
+  ValueRules rules = {};
 };
 
 // Writes the entries that `filter` keeps to `output`, and finishes it. An error

@@ -1,0 +1,69 @@
+// CompactionFilter lets a program remove or change values while compactions
+// rewrite them, for example the rows of a table that it has dropped. That needs
+// no writes of its own. Set ColumnFamilyOptions::compaction_filter_factory.
+//
+// A compaction asks the filter once for each key, about the newest value in its
+// tables. It does not ask about deleted or expired values, about values that a
+// snapshot sees, or about merge operands that it cannot fold into a value. A
+// removed key reads as deleted: no older value comes back.
+//
+// Reads show a value until a compaction has come to it. DB::CompactRange passes
+// all values of its range through the filter. Later compactions ask again, also
+// about values that the filter has changed.
+//
+// What a filter does is no write. It is in no log, and it is no conflict for a
+// transaction. A snapshot that is taken while the compaction runs may see the
+// value before it ends, and the filter's result afterwards.
+//
+// If a filter or its factory throws an exception, that compaction fails and
+// changes nothing, and it is tried again later. Both run on background threads.
+// They may read from the database, but must not write to it, wait for its
+// background work, or close it.
+#ifndef LISSOM_COMPACTION_FILTER_H_
+#define LISSOM_COMPACTION_FILTER_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "lissom/export.h"
+
+namespace lissom {
+
+// One thread uses a filter, with ascending keys.
+class LISSOM_EXPORT CompactionFilter {
+ public:
+  enum class Decision : uint8_t { kKeep, kRemove, kChangeValue };
+
+  // What a filter is made for.
+  struct Context {
+    std::string_view family;  // Its name. Valid as long as the filter lives.
+    int output_level = 0;
+    bool bottommost = false;  // No older table has keys of this compaction.
+    bool manual = false;      // DB::CompactRange has requested it.
+  };
+
+  virtual ~CompactionFilter() = default;
+
+  // For kChangeValue, write the value to *new_value, which is empty before the
+  // call. It keeps the expiry of the old one, and may have at most 1 GiB. The
+  // views are valid only during the call.
+  virtual Decision Filter(std::string_view key, std::string_view value,
+                          std::string* new_value) = 0;
+};
+
+// Must be thread-safe. The database shares ownership of it.
+class LISSOM_EXPORT CompactionFilterFactory {
+ public:
+  virtual ~CompactionFilterFactory() = default;
+
+  // Returns the filter for one compaction, or for one of its parts if several
+  // threads share it. Null: all values are kept.
+  virtual std::unique_ptr<CompactionFilter> Create(
+      const CompactionFilter::Context& context) = 0;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_COMPACTION_FILTER_H_
