@@ -14,10 +14,13 @@ using Features = uint32_t;  // A set of features, one bit for each.
 inline constexpr Features kMergeOperators = 1;
 inline constexpr Features kRangeDeletes = 2;
 inline constexpr Features kColumnFamilies = 4;
+inline constexpr Features kExpiry = 8;
+inline constexpr Features kIngestedTables = 16;
 
 // The features that this version has. It refuses databases that use others.
-inline constexpr Features kSupportedFeatures =
-    kMergeOperators | kRangeDeletes | kColumnFamilies;
+inline constexpr Features kSupportedFeatures = kMergeOperators | kRangeDeletes |
+                                               kColumnFamilies | kExpiry |
+                                               kIngestedTables;
 
 // Not a feature of the database: a write merges into a column family, and the
 // manifest does not name the family's merge operator yet. The leader names it
@@ -30,9 +33,9 @@ struct FeatureName {
   std::string_view name;
 };
 inline constexpr FeatureName kFeatureNames[] = {
-    {kMergeOperators, "merge operators"},
-    {kRangeDeletes, "range deletes"},
-    {kColumnFamilies, "column families"},
+    {kMergeOperators, "merge operators"}, {kRangeDeletes, "range deletes"},
+    {kColumnFamilies, "column families"}, {kExpiry, "expiry"},
+    {kIngestedTables, "ingested tables"},
 };
 
 }  // namespace lissom

@@ -81,6 +81,8 @@ std::string MergeOperatorOf(const ManifestState& state, uint32_t id) {
 
 absl::Status ManifestNumbers::Apply(const VersionEdit& edit) {
   common_.features |= edit.needs;
+  // Jobs install their edits in any order.
+  common_.expired_time = std::max(common_.expired_time, edit.expired_time);
   LISSOM_RETURN_IF_ERROR(ApplyIdentity(edit));
   LISSOM_RETURN_IF_ERROR(ApplyCounters(edit));
   LISSOM_RETURN_IF_ERROR(ApplyLogs(edit));
@@ -252,13 +254,20 @@ absl::Status ManifestNumbers::CheckTable(const TableMetadata& table) const {
         absl::StrCat("table ", table.number, " with ", table.range_deletes,
                      " range deletes has ends that contradict this"));
   }
+  if (table.global_sequence != 0 &&
+      (table.global_sequence != table.largest_sequence ||
+       table.smallest_sequence == 0)) {
+    return absl::DataLossError(absl::StrCat(
+        "table ", table.number, " was ingested at sequence ",
+        table.global_sequence, " and has sequences that contradict this"));
+  }
   // These fields are reserved. If they were ignored, reads would return wrong
   // results.
   const auto is_known = [](const InternalKey& end) {
     return end.trailer == kRangeEnd || IsStoredKind(TrailerKind(end.trailer));
   };
-  if (table.global_sequence != 0 || !table.blob_files.empty() ||
-      !is_known(table.smallest) || !is_known(table.largest)) {
+  if (!table.blob_files.empty() || !is_known(table.smallest) ||
+      !is_known(table.largest)) {
     return absl::UnimplementedError(absl::StrCat(
         "table ", table.number, " needs a newer lissom to be read"));
   }
@@ -274,6 +283,7 @@ ManifestState ManifestNumbers::ToState() const {
   state.next_file_number = common_.next_file_number;
   state.flushed_sequence = common_.flushed_sequence;
   state.last_sequence = common_.last_sequence;
+  state.expired_time = common_.expired_time;
   for (const auto& [number, log] : common_.logs) state.logs.push_back(log);
   for (const auto& [number, log] : common_.closed_logs) {
     state.closed_logs.push_back(log);
@@ -312,6 +322,8 @@ VersionEdit SnapshotOf(const ManifestState& state) {
   }
   edit.flushed_families = state.flushed_families;
   edit.added = state.tables;
+  edit.expired_time = state.expired_time;
+  edit.needs |= edit.FeaturesOfFields();
   return edit;
 }
 
@@ -484,13 +496,6 @@ absl::StatusOr<std::string> CurrentBytes(FileSystem& file_system,
   return std::string(body);
 }
 
-absl::StatusOr<uint64_t> ReadCurrent(FileSystem& file_system,
-                                     const std::string& directory) {
-  LISSOM_ASSIGN_OR_RETURN(const std::string body,
-                          CurrentBytes(file_system, directory));
-  return ParseCurrent(CurrentFileName(directory), body);
-}
-
 // Applies the edits of one manifest, one after the other. There may be many of
 // them. So the cost of an edit must not grow with the tables and families that
 // it does not change.
@@ -578,6 +583,13 @@ absl::Status CheckEnd(LogReader& reader, const std::string& path) {
 
 }  // namespace
 
+absl::StatusOr<uint64_t> ReadCurrent(FileSystem& file_system,
+                                     const std::string& directory) {
+  LISSOM_ASSIGN_OR_RETURN(const std::string body,
+                          CurrentBytes(file_system, directory));
+  return ParseCurrent(CurrentFileName(directory), body);
+}
+
 absl::StatusOr<ManifestState> ReadManifest(FileSystem& file_system,
                                            const std::string& directory) {
   LISSOM_ASSIGN_OR_RETURN(const uint64_t number,
@@ -619,6 +631,9 @@ absl::StatusOr<ManifestState> ReadManifest(FileSystem& file_system,
   }
   ManifestState state = fold.ToState();
   state.manifest_number = number;
+  state.manifest_id = reader->header().id;
+  state.manifest_bytes = reader->end().offset;
+  state.manifest_edits = ordinal;
   return state;
 }
 

@@ -44,6 +44,12 @@ struct ManifestState {
   // sequences.
   std::vector<VersionEdit::FlushedFamily> flushed_families;
   std::vector<VersionEdit::NewTable> tables;
+  ExpiryTime expired_time = 0;  // See VersionEdit.
+  // Only ReadManifest sets these: the id of the manifest, where its last valid
+  // edit ends, and how many edits it has.
+  FileId manifest_id = {};
+  uint64_t manifest_bytes = 0;
+  uint64_t manifest_edits = 0;
 };
 
 // Returns the sequence up to which the tables of a family contain all its
@@ -78,6 +84,7 @@ class ManifestNumbers {
   uint64_t next_file_number() const { return common_.next_file_number; }
   SequenceNumber flushed_sequence() const { return common_.flushed_sequence; }
   SequenceNumber last_sequence() const { return common_.last_sequence; }
+  ExpiryTime expired_time() const { return common_.expired_time; }
   // Of the families whose tables are, or were, ahead of flushed_sequence.
   const std::map<uint32_t, SequenceNumber>& flushed_families() const {
     return flushed_families_;
@@ -118,6 +125,7 @@ class ManifestNumbers {
     uint64_t next_file_number = 1;
     SequenceNumber flushed_sequence = 0;
     SequenceNumber last_sequence = 0;
+    ExpiryTime expired_time = 0;
     uint32_t last_family = 0;
     // By number, at or above min_log_number.
     std::map<uint64_t, VersionEdit::LogCreated> logs;
@@ -174,6 +182,10 @@ class ManifestWriter {
 // a newer version wrote the manifest.
 absl::StatusOr<ManifestState> ReadManifest(FileSystem& file_system,
                                            const std::string& directory);
+
+// Returns the number of the manifest that CURRENT names. Errors: the same.
+absl::StatusOr<uint64_t> ReadCurrent(FileSystem& file_system,
+                                     const std::string& directory);
 
 // Returns the contents of CURRENT.
 std::string FormatCurrent(uint64_t manifest_number);

@@ -203,6 +203,12 @@ size_t Version::TableCount() const {
   return count;
 }
 
+uint64_t Version::TableBytes() const {
+  uint64_t bytes = 0;
+  for (const uint64_t level : level_bytes_) bytes += level;
+  return bytes;
+}
+
 bool Version::BeginsBy(int level, size_t i, const Target& target) const {
   if (target.has_head) {
     const uint64_t head = heads_[static_cast<size_t>(level)].smallest[i];

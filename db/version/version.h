@@ -50,6 +50,7 @@ class Version {
     return level_bytes_[static_cast<size_t>(n)];
   }
   size_t TableCount() const;
+  uint64_t TableBytes() const;
   const KeyOrder& order() const { return order_; }
 
   // The tables of a level that have range deletes, in the order of the level.

@@ -147,6 +147,19 @@ absl::Status ApplyToEach(const FamilySources& sources,
   return absl::OkStatus();
 }
 
+ManifestState StateOf(const ManifestNumbers& numbers,
+                      const FamilyVersions& trees) {
+  ManifestState state = numbers.ToState();
+  for (const auto& [family, tree] : trees) {
+    for (int n = 0; n < Version::kLevels; ++n) {
+      for (const auto& table : tree->level(n)) {
+        state.tables.push_back({.level = n, .table = table->meta()});
+      }
+    }
+  }
+  return state;
+}
+
 absl::StatusOr<FamilyVersions> VersionsOf(const ManifestState& manifest,
                                           const FamilySources& sources) {
   FamilyChanges changes = ChangesByFamily({}, manifest.tables);

@@ -81,6 +81,10 @@ absl::Status ApplyToEach(const FamilySources& sources,
 absl::StatusOr<FamilyVersions> VersionsOf(const ManifestState& manifest,
                                           const FamilySources& sources);
 
+// Returns the state without the manifest's own number.
+ManifestState StateOf(const ManifestNumbers& numbers,
+                      const FamilyVersions& trees);
+
 }  // namespace lissom
 
 #endif  // LISSOM_DB_VERSION_VERSION_BUILDER_H_

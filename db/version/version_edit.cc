@@ -1,5 +1,6 @@
 #include "db/version/version_edit.h"
 
+#include <algorithm>
 #include <limits>
 #include <type_traits>
 
@@ -36,6 +37,7 @@ constexpr uint8_t kFamily = Must(12);
 constexpr uint8_t kDroppedFamily = Must(13);
 constexpr uint8_t kFlushedFamily = Must(14);
 constexpr uint8_t kRemovedFamilyTable = Must(15);
+constexpr uint8_t kExpiredTime = Must(19);
 
 // The fields of a table. A reader may skip those that only guide compactions,
 // but not those that change what the table contains.
@@ -61,9 +63,12 @@ constexpr uint8_t kTableCreationTime = May(19);
 constexpr uint8_t kTableFamily = Must(20);
 constexpr uint8_t kTableRangeDeletes = Must(21);
 constexpr uint8_t kTableMergeOperands = May(22);
+constexpr uint8_t kTableFirstExpiry = May(23);
+constexpr uint8_t kTableLastExpiry = May(24);
 constexpr uint8_t kTableCover = May(25);
 // Releases that do not know this field cannot read the table.
 constexpr uint8_t kTableRangeDeleteBytes = Must(26);
+constexpr uint8_t kTableExpiryDue = May(27);
 
 // The fields of a column family.
 constexpr uint8_t kFamilyName = Must(1);
@@ -146,6 +151,9 @@ void AppendTable(std::string* to, const TableMetadata& table) {
   AppendNumberUnlessZero(to, kTableRangeDeletes, table.range_deletes);
   for (const Cover& cover : table.covers) AppendCover(to, cover);
   AppendNumberUnlessZero(to, kTableRangeDeleteBytes, table.range_delete_bytes);
+  AppendNumberUnlessZero(to, kTableFirstExpiry, table.first_expiry);
+  AppendNumberUnlessZero(to, kTableLastExpiry, table.last_expiry);
+  AppendNumberUnlessZero(to, kTableExpiryDue, table.expiry_due);
 }
 
 void AppendFamily(std::string* to, const VersionEdit::Family& family) {
@@ -348,6 +356,12 @@ std::optional<bool> ReadTableField(uint8_t tag, std::string_view value,
       return ReadNumber(value, &to->range_deletes);
     case kTableRangeDeleteBytes:
       return ReadNumber(value, &to->range_delete_bytes);
+    case kTableFirstExpiry:
+      return ReadNumber(value, &to->first_expiry);
+    case kTableLastExpiry:
+      return ReadNumber(value, &to->last_expiry);
+    case kTableExpiryDue:
+      return ReadNumber(value, &to->expiry_due);
     case kTableCover:
       return ReadCover(value, &to->covers.emplace_back());
     default:
@@ -465,6 +479,9 @@ std::optional<bool> ReadEditField(uint8_t tag, std::string_view value,
       return ReadOnce(value, &to->flushed_sequence, ReadSequence);
     case kLastSequence:
       return ReadOnce(value, &to->last_sequence, ReadSequence);
+    case kExpiredTime:
+      return to->expired_time == 0 && ReadNumber(value, &to->expired_time) &&
+             to->expired_time != 0;
     case kLogCreated:
       return ReadLogCreated(value, &to->logs_created.emplace_back());
     case kLogClosed:
@@ -484,6 +501,31 @@ std::optional<bool> ReadEditField(uint8_t tag, std::string_view value,
 
 }  // namespace
 
+SequenceNumber VersionEdit::LargestSequence() const {
+  SequenceNumber largest =
+      std::max(last_sequence.value_or(0), flushed_sequence.value_or(0));
+  for (const NewTable& table : added) {
+    largest = std::max(largest, table.table.largest_sequence);
+  }
+  // A family can be flushed up to a change of another family.
+  for (const FlushedFamily& flushed : flushed_families) {
+    largest = std::max(largest, flushed.sequence);
+  }
+  return largest;
+}
+
+Features VersionEdit::FeaturesOfFields() const {
+  Features features = expired_time != 0 ? kExpiry : 0;
+  for (const NewTable& table : added) {
+    if (table.table.first_expiry != 0) features |= kExpiry;
+    if (table.table.global_sequence == 0) continue;
+    features |= kIngestedTables;
+    // No write has named them.
+    if (table.table.range_deletes != 0) features |= kRangeDeletes;
+  }
+  return features;
+}
+
 std::string VersionEdit::Encode() const {
   std::string out;
   // First, because a reader that does not know a feature may not understand the
@@ -501,6 +543,7 @@ std::string VersionEdit::Encode() const {
   append_optional(kNextFileNumber, next_file_number);
   append_optional(kFlushedSequence, flushed_sequence);
   append_optional(kLastSequence, last_sequence);
+  AppendNumberUnlessZero(&out, kExpiredTime, expired_time);
   std::string value;
   for (const Family& family : families) {
     value.clear();

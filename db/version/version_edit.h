@@ -95,6 +95,14 @@ struct VersionEdit {
   std::vector<FlushedFamily> flushed_families;
   std::vector<RemovedTable> removed;
   std::vector<NewTable> added;
+  // The latest time by which something was taken for expired. The largest
+  // time of all edits counts. 0: this edit says nothing of it.
+  ExpiryTime expired_time = 0;
+
+  // The largest sequence in the edit.
+  SequenceNumber LargestSequence() const;
+  // The features that a reader needs for expired_time and the new tables.
+  Features FeaturesOfFields() const;
 
   std::string Encode() const;
   // kDataLoss, without file and offset: the bytes are malformed. The caller

@@ -25,20 +25,6 @@ void RaiseTo(std::atomic<uint64_t>& to, uint64_t value) {
   }
 }
 
-// Returns the largest sequence in `edit`.
-SequenceNumber LargestSequence(const VersionEdit& edit) {
-  SequenceNumber largest = std::max(edit.last_sequence.value_or(0),
-                                    edit.flushed_sequence.value_or(0));
-  for (const VersionEdit::NewTable& added : edit.added) {
-    largest = std::max(largest, added.table.largest_sequence);
-  }
-  // A family can be flushed up to a change of another family.
-  for (const VersionEdit::FlushedFamily& flushed : edit.flushed_families) {
-    largest = std::max(largest, flushed.sequence);
-  }
-  return largest;
-}
-
 // The error for an edit that must not be written. The engine itself has made
 // this mistake.
 absl::Status BadEdit(const absl::Status& status) {
@@ -79,26 +65,6 @@ absl::StatusOr<Step> Take(const FamilySources& sources, ManifestNumbers numbers,
   return step;
 }
 
-uint64_t BytesOfTables(const Version& tree) {
-  uint64_t bytes = 0;
-  for (int n = 0; n < Version::kLevels; ++n) bytes += tree.LevelBytes(n);
-  return bytes;
-}
-
-// Returns the state without the manifest's own number.
-ManifestState StateOf(const ManifestNumbers& numbers,
-                      const FamilyVersions& trees) {
-  ManifestState state = numbers.ToState();
-  for (const auto& [family, tree] : trees) {
-    for (int n = 0; n < Version::kLevels; ++n) {
-      for (const auto& table : tree->level(n)) {
-        state.tables.push_back({.level = n, .table = table->meta()});
-      }
-    }
-  }
-  return state;
-}
-
 }  // namespace
 
 struct VersionSet::Rep {
@@ -136,7 +102,8 @@ struct VersionSet::Rep {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
   VersionEdit WithoutDropped(VersionEdit edit, VersionEdit* left_out)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
-  VersionEdit Complete(VersionEdit edit);
+  VersionEdit Complete(VersionEdit edit)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
   void TakeAddedSources() ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
   absl::StatusOr<Step> Prepare(VersionEdit edit)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
@@ -171,6 +138,7 @@ struct VersionSet::Rep {
   std::set<uint32_t> dropped_sources ABSL_GUARDED_BY(apply_mu);
   // When the manifest is larger than this, a new one may be worth writing.
   uint64_t roll_bytes ABSL_GUARDED_BY(apply_mu) = 0;
+  std::function<ExpiryTime()> expired_time ABSL_GUARDED_BY(apply_mu);
   bool closed ABSL_GUARDED_BY(apply_mu) = false;
   absl::Status latched ABSL_GUARDED_BY(apply_mu);
 
@@ -396,10 +364,16 @@ absl::Status VersionSet::Rep::Apply(const VersionEdit& edit) {
 }
 
 // Adds the next file number and the last sequence to `edit`. Every edit has
-// them, so that no number is used again after a crash.
+// them, so that no number is used again after a crash. Also adds a new time of
+// expiry, and the features that the fields need.
 VersionEdit VersionSet::Rep::Complete(VersionEdit edit) {
   RaiseTo(next_file_number, edit.next_file_number.value_or(0));
-  RaiseTo(last_sequence, LargestSequence(edit));
+  RaiseTo(last_sequence, edit.LargestSequence());
+  const ExpiryTime expired = expired_time == nullptr ? 0 : expired_time();
+  if (expired > std::max(numbers.expired_time(), edit.expired_time)) {
+    edit.expired_time = expired;
+  }
+  edit.needs |= edit.FeaturesOfFields();
   edit.next_file_number = next_file_number.load(std::memory_order_relaxed);
   edit.last_sequence = last_sequence.load(std::memory_order_relaxed);
   return edit;
@@ -520,7 +494,7 @@ void VersionSet::Rep::Show(Step step) {
   // Nothing can fail from here on.
   for (Retired& table : gone) retired.push_back(std::move(table));
   for (const auto& [family, tree] : old) {
-    table_bytes -= BytesOfTables(*tree);
+    table_bytes -= tree->TableBytes();
     table_count -= tree->TableCount();
     const auto next = step.trees.find(family);
     if (next == step.trees.end() || next->second != tree) {
@@ -529,7 +503,7 @@ void VersionSet::Rep::Show(Step step) {
     trees.erase(family);
   }
   for (const auto& [family, tree] : step.trees) {
-    table_bytes += BytesOfTables(*tree);
+    table_bytes += tree->TableBytes();
     table_count += tree->TableCount();
   }
   trees.merge(step.trees);
@@ -674,7 +648,19 @@ VersionSet::Pinned VersionSet::PinState() const {
   Pinned pinned{.versions = {}, .state = StateOf(rep_->numbers, trees)};
   for (const auto& [family, tree] : trees) pinned.versions.push_back(tree);
   pinned.state.manifest_number = manifest_number();
+  pinned.state.expired_time =
+      std::max(pinned.state.expired_time, rep_->Complete({}).expired_time);
   return pinned;
+}
+
+ExpiryTime VersionSet::expired_time() const {
+  MutexLock lock(rep_->apply_mu);
+  return rep_->numbers.expired_time();
+}
+
+void VersionSet::RecordExpiredTimeOf(std::function<ExpiryTime()> now) {
+  MutexLock lock(rep_->apply_mu);
+  rep_->expired_time = std::move(now);
 }
 
 FileId VersionSet::NewFileId() { return rep_->NewFileId(); }

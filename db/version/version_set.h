@@ -140,6 +140,12 @@ class VersionSet {
   // are not used again after a crash.
   void RaiseLastSequence(SequenceNumber sequence);
 
+  // The latest time by which the manifest says that something has expired.
+  ExpiryTime expired_time() const;
+  // From now on each edit, and PinState, record what `now` returns, if that is
+  // later. `now` must not call the VersionSet.
+  void RecordExpiredTimeOf(std::function<ExpiryTime()> now);
+
   // Syncs and closes the manifest. Returns the latched failure, if there is
   // one. After this, Apply returns kCancelled.
   absl::Status Close();
