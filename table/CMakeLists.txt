@@ -21,6 +21,7 @@ lissom_library(table
     table_reader.cc
   COLD
     hot_blocks.cc
+    key_prefix.cc
     lone_entry.cc
     properties.cc
     table_ends.cc

@@ -23,11 +23,24 @@ std::unique_ptr<char[]> AllocateBytes(size_t size) {
 
 }  // namespace
 
+absl::Status CheckDeadline(const TableReadOptions& options) {
+  if (options.clock == nullptr ||
+      options.clock->Monotonic() < options.io.deadline) {
+    return absl::OkStatus();
+  }
+  return absl::DeadlineExceededError("the deadline of the read has passed");
+}
+
+absl::Status CheckMayRead(const TableReadOptions& options) {
+  if (options.cache_only) {
+    return absl::UnavailableError(
+        "what the read needs is not in memory, and it may not do I/O");
+  }
+  return CheckDeadline(options);
+}
+
 absl::Status BlockFetcher::Error(uint64_t offset, const Flaw& flaw) const {
-  if (!flaw.newer) return CorruptionError(source_.path, offset, flaw.what);
-  return WithDetail(absl::UnimplementedError(absl::StrCat(
-                        source_.path, ": ", flaw.what, " at offset ", offset)),
-                    {.file = source_.path, .offset = offset});
+  return FlawError(source_.path, offset, flaw);
 }
 
 absl::Status BlockFetcher::OutOfMemory(uint64_t offset) const {
@@ -240,7 +253,7 @@ absl::Status BlockFetcher::FinishData(const TableReadOptions& options,
     LISSOM_RETURN_IF_ERROR(Inflate(load, load.data->mutable_data()));
     load.stored.reset();
   }
-  if (Flaw flaw = load.data->Parse(handle.raw_size)) {
+  if (Flaw flaw = load.data->Parse(handle.raw_size, sequence_shift_)) {
     // Unverified bytes with unknown values are damage, not a newer format.
     flaw.newer = flaw.newer && options.verify_checksums;
     return Error(handle.offset, flaw);

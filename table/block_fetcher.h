@@ -5,7 +5,7 @@
 // Every error names the file and the offset: kDataLoss for wrong or missing
 // bytes, kUnimplemented for a newer format, kResourceExhausted if there is no
 // memory.
-// Threads: thread-safe, because it is immutable once the dictionary is set.
+// Threads: thread-safe, because it is immutable once the table is open.
 // Each iterator has its own ReadaheadBuffer.
 #ifndef LISSOM_TABLE_BLOCK_FETCHER_H_
 #define LISSOM_TABLE_BLOCK_FETCHER_H_
@@ -109,6 +109,10 @@ class BlockFetcher {
       std::unique_ptr<const DecompressionDictionary> dictionary) {
     dictionary_ = std::move(dictionary);
   }
+  // For an ingested table: this is added to the sequences of each block that is
+  // loaded, modulo 2^64. Requires: no block was loaded yet.
+  void SetSequenceShift(uint64_t shift) { sequence_shift_ = shift; }
+  uint64_t sequence_shift() const { return sequence_shift_; }
   // The memory from which blocks are allocated.
   BlockMemory& memory() const { return source_.cache->memory(); }
   // Null: the table has none.
@@ -284,6 +288,7 @@ class BlockFetcher {
                           ReadaheadBuffer& ahead) const;
   absl::Status Inflate(const BlockLoad& load, char* to) const;
 
+  uint64_t sequence_shift_ = 0;
   const Source source_;
   const uint64_t key_;
   std::unique_ptr<const DecompressionDictionary> dictionary_;

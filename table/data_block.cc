@@ -66,9 +66,10 @@ size_t DataBlock::charge() const {
          size_t{count_} * sizeof(uint32_t);
 }
 
-Flaw DataBlock::Parse(size_t size) {
+Flaw DataBlock::Parse(size_t size, uint64_t sequence_shift) {
   LISSOM_DCHECK(size <= room_);
   if (Flaw flaw = ParseHeader(size)) return flaw;
+  trailer_base_ += sequence_shift << 8;
   if (Flaw flaw = CheckEntries(size - entries_at_)) return flaw;
   return CheckTrailers();
 }

@@ -62,7 +62,8 @@ class DataBlock final : public CachedBlock {
   char* mutable_data() { return bytes(); }
   // Parses the first `size` bytes as the block. Requires: `size` is at most the
   // size in Allocate. Call this once, before the block is shared.
-  Flaw Parse(size_t size);
+  // `sequence_shift` is added to all its sequences, modulo 2^56.
+  Flaw Parse(size_t size, uint64_t sequence_shift = 0);
 
   size_t charge() const override;
   uint32_t count() const { return count_; }

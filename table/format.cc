@@ -1,9 +1,19 @@
 #include "table/format.h"
 
+#include "absl/strings/str_cat.h"
 #include "util/check.h"
 #include "util/coding.h"
+#include "util/error.h"
 
 namespace lissom {
+
+absl::Status FlawError(const std::string& path, uint64_t offset,
+                       const Flaw& flaw) {
+  if (!flaw.newer) return CorruptionError(path, offset, flaw.what);
+  return WithDetail(absl::UnimplementedError(absl::StrCat(
+                        path, ": ", flaw.what, " at offset ", offset)),
+                    {.file = path, .offset = offset});
+}
 
 void SealBlock(const FileId& id, uint64_t offset, Codec codec, size_t start,
                std::string* file_end) {
@@ -35,6 +45,12 @@ void Footer::AppendTo(uint64_t offset, std::string* file) const {
   AppendFixed64(
       file, FileChecksum(id, offset, std::string_view(*file).substr(start)));
   AppendFixed64(file, kMagic);
+}
+
+FileId Footer::IdIn(std::string_view bytes) {
+  constexpr size_t kIdAt = 24;
+  return {.high = DecodeFixed64(bytes.data() + kIdAt),
+          .low = DecodeFixed64(bytes.data() + kIdAt + sizeof(uint64_t))};
 }
 
 Flaw Footer::Decode(const FileId& expected, uint64_t offset,

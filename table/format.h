@@ -14,6 +14,7 @@
 #include <string>
 #include <string_view>
 
+#include "absl/status/status.h"
 #include "util/file_id.h"
 
 namespace lissom {
@@ -25,6 +26,10 @@ struct Flaw {
 
   explicit operator bool() const { return what != nullptr; }
 };
+
+// Returns kDataLoss, or kUnimplemented if the flaw is a newer format.
+absl::Status FlawError(const std::string& path, uint64_t offset,
+                       const Flaw& flaw);
 
 // Where a block is in the file. `stored_size` does not include the trailer.
 struct BlockHandle {
@@ -97,6 +102,8 @@ struct Footer {
   // Decodes `bytes`, the last kSize bytes of a file, which begin at `offset`.
   // The file should have the id `expected`.
   Flaw Decode(const FileId& expected, uint64_t offset, std::string_view bytes);
+  // Returns the id in such bytes, without any check. Requires: there are kSize.
+  static FileId IdIn(std::string_view bytes);
 };
 
 }  // namespace lissom

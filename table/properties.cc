@@ -1,5 +1,6 @@
 #include "table/properties.h"
 
+#include "table/table_ends.h"
 #include "util/coding.h"
 
 namespace lissom {
@@ -26,7 +27,12 @@ enum Tag : uint64_t {
   kFamily = 28,
   kRangeDeletes = 29,  // As kDictionary.
   kFamilyName = 30,
+  kPrefixExtractor = 32,  // Its kind and its length, both varints.
+  kReplaces = 34,         // For each table a varint number, and its id.
+  kExternal = 36,
 };
+
+constexpr uint64_t kFixedLengthExtractor = 1;
 
 void PutBytes(std::string* to, uint64_t tag, std::string_view bytes) {
   AppendVarint64(to, tag);
@@ -55,6 +61,25 @@ void PutHandle(std::string* to, uint64_t tag,
   PutBytes(to, tag, place);
 }
 
+void PutExtractor(std::string* to, uint64_t length) {
+  if (length == 0) return;
+  std::string field;
+  AppendVarint64(&field, kFixedLengthExtractor);
+  AppendVarint64(&field, length);
+  PutBytes(to, kPrefixExtractor, field);
+}
+
+void PutReplaced(std::string* to, const std::vector<ReplacedTable>& tables) {
+  if (tables.empty()) return;
+  std::string field;
+  for (const ReplacedTable& table : tables) {
+    AppendVarint64(&field, table.number);
+    AppendFixed64(&field, table.id.high);
+    AppendFixed64(&field, table.id.low);
+  }
+  PutBytes(to, kReplaces, field);
+}
+
 bool GetNumber(std::string_view bytes, uint64_t* number) {
   Decoder in(bytes);
   return in.ReadVarint64(number) && in.empty();
@@ -78,6 +103,24 @@ bool GetHandle(std::string_view bytes, uint64_t max_size,
   }
   const auto stored = static_cast<uint32_t>(size);
   *handle = {.offset = offset, .stored_size = stored, .raw_size = stored};
+  return true;
+}
+
+bool GetExtractor(std::string_view bytes, uint64_t* length) {
+  Decoder in(bytes);
+  uint64_t kind;
+  return in.ReadVarint64(&kind) &&
+         (kind != kFixedLengthExtractor || GetNumber(in.rest(), length));
+}
+
+bool GetReplaced(std::string_view bytes, std::vector<ReplacedTable>* tables) {
+  for (Decoder in(bytes); !in.empty();) {
+    ReplacedTable& table = tables->emplace_back();
+    if (!in.ReadVarint64(&table.number) || !in.ReadFixed64(&table.id.high) ||
+        !in.ReadFixed64(&table.id.low)) {
+      return false;
+    }
+  }
   return true;
 }
 
@@ -114,6 +157,16 @@ void TableProperties::AppendTo(std::string* to) const {
   if (family != 0) PutNumber(to, kFamily, family);
   PutHandle(to, kRangeDeletes, range_deletes);
   if (family != 0) PutBytes(to, kFamilyName, family_name);
+  PutExtractor(to, prefix_length);
+  PutReplaced(to, replaces);
+  if (external) PutNumber(to, kExternal, 1);
+}
+
+void TableProperties::ShiftSequences(uint64_t shift) {
+  smallest_sequence += shift;
+  largest_sequence += shift;
+  ShiftEnd(shift, &smallest);
+  ShiftEnd(shift, &largest);
 }
 
 Flaw TableProperties::Decode(std::string_view bytes) {
@@ -186,6 +239,16 @@ Flaw TableProperties::Decode(std::string_view bytes) {
         break;
       case kRangeDeletes:
         good = GetHandle(field, kMaxRangeDeletesSize, &range_deletes);
+        break;
+      case kPrefixExtractor:
+        good = GetExtractor(field, &prefix_length);
+        break;
+      case kReplaces:
+        good = GetReplaced(field, &replaces);
+        break;
+      case kExternal:
+        good = GetNumber(field, &number);
+        external = number != 0;
         break;
       default:
         if (tag % 2 == 1) {

@@ -11,12 +11,22 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "table/bloom_filter.h"
 #include "table/format.h"
 #include "table/internal_key.h"
+#include "util/file_id.h"
 
 namespace lissom {
+
+// An input of the compaction that wrote a table. The id alone would not say
+// which table it is, because one file can be ingested twice.
+struct ReplacedTable {
+  uint64_t number = 0;
+  FileId id = {};
+  friend bool operator==(const ReplacedTable&, const ReplacedTable&) = default;
+};
 
 struct TableProperties {
   std::string comparator;
@@ -39,10 +49,18 @@ struct TableProperties {
   // The column family. The default one has the id 0, and no name here.
   uint64_t family = 0;
   std::string family_name = {};
+  // The filters also have the prefixes of this length. 0: they have none, or
+  // those of an unknown extractor.
+  uint64_t prefix_length = 0;
+  // For repairs. TableReader does not keep them.
+  std::vector<ReplacedTable> replaces = {};
+  bool external = false;  // Written by SstFileWriter.
 
   void AppendTo(std::string* to) const;
   // If the file says that an unknown filter may be ignored, `filter` is kNone.
   Flaw Decode(std::string_view bytes);
+  // Adds `shift` to all sequences, modulo 2^64.
+  void ShiftSequences(uint64_t shift);
 };
 
 }  // namespace lissom

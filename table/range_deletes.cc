@@ -42,13 +42,15 @@ bool ListHas(const std::vector<SequenceNumber>& list, SequenceNumber sequence) {
 }
 
 // Reads the list of sequences after a boundary.
-Flaw ReadSequences(Decoder& in, std::vector<SequenceNumber>* sequences) {
+Flaw ReadSequences(Decoder& in, uint64_t shift,
+                   std::vector<SequenceNumber>* sequences) {
   sequences->clear();
   uint64_t count;
   if (!in.ReadVarint64(&count)) return kCutShort;
   for (; count > 0; --count) {
     SequenceNumber sequence;
     if (!in.ReadVarint64(&sequence)) return kCutShort;
+    sequence += shift;
     const SequenceNumber last =
         sequences->empty() ? kMaxSequence + 1 : sequences->back();
     if (sequence == 0 || sequence >= last) return kImpossibleSequence;
@@ -236,7 +238,7 @@ void RangeDeletes::EncodeEdgesTo(std::string* block) const {
   }
 }
 
-Flaw RangeDeletes::Decode(std::string_view block) {
+Flaw RangeDeletes::Decode(std::string_view block, uint64_t shift) {
   LISSOM_DCHECK(empty());
   Decoder in(block);
   uint64_t flags, count;
@@ -252,7 +254,7 @@ Flaw RangeDeletes::Decode(std::string_view block) {
   for (uint64_t i = 0; i < count; ++i) {
     if (Flaw flaw = ReadBoundary(in, order_, i, &key)) return flaw;
     last.swap(list);
-    if (Flaw flaw = ReadSequences(in, &list)) return flaw;
+    if (Flaw flaw = ReadSequences(in, shift, &list)) return flaw;
     for (const SequenceNumber s : last) {
       if (!ListHas(list, s)) builder.Add(key, RangeEdge::End(s));
     }
@@ -263,7 +265,7 @@ Flaw RangeDeletes::Decode(std::string_view block) {
   return EndBlock(in, builder, this);
 }
 
-Flaw RangeDeletes::DecodeEdges(std::string_view block) {
+Flaw RangeDeletes::DecodeEdges(std::string_view block, uint64_t shift) {
   LISSOM_DCHECK(empty());
   Decoder in(block);
   uint64_t count;
@@ -277,6 +279,7 @@ Flaw RangeDeletes::DecodeEdges(std::string_view block) {
     for (; edge_count > 0; --edge_count) {
       RangeEdge edge;
       if (!in.ReadVarint64(&edge.bits)) return kCutShort;
+      edge.bits += 2 * shift;
       if (edge.sequence() == 0 || edge.sequence() > kMaxSequence ||
           !builder.Add(key, edge)) {
         return kImpossibleSequence;

@@ -135,9 +135,9 @@ class RangeDeletes {
   void EncodeTo(std::string* block) const;
   void EncodeEdgesTo(std::string* block) const;
   // Read such blocks, and check everything that the functions above rely on.
-  // Requires: the set is empty.
-  Flaw Decode(std::string_view block);
-  Flaw DecodeEdges(std::string_view block);
+  // `shift` is added to all sequences, modulo 2^64. Requires: the set is empty.
+  Flaw Decode(std::string_view block, uint64_t shift = 0);
+  Flaw DecodeEdges(std::string_view block, uint64_t shift = 0);
 
  private:
   friend class RangeDeletesBuilder;

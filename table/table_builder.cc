@@ -12,8 +12,10 @@
 #include "table/bloom_filter.h"
 #include "table/cache_filler.h"
 #include "table/data_block_builder.h"
+#include "table/entry_counts.h"
 #include "table/format.h"
 #include "table/index_block.h"
+#include "table/key_prefix.h"
 #include "table/lone_entry.h"
 #include "table/properties.h"
 #include "table/table_ends.h"
@@ -73,6 +75,7 @@ class TableBuilderImpl final : public TableBuilder {
   absl::Status Fail(absl::Status status) { return status_ = std::move(status); }
   absl::Status CheckEntry(const InternalKeyView& key, std::string_view value);
   void Count(const InternalKeyView& key, std::string_view value);
+  void AddPrefixOf(std::string_view user_key);
 
   // Ends the data block. `next` is the first key after it; null: there is none.
   absl::Status CutBlock(const InternalKeyView* next);
@@ -113,7 +116,7 @@ class TableBuilderImpl final : public TableBuilder {
   bool finished_ = false;
 
   TableProperties properties_;
-  uint64_t merge_operands_ = 0;
+  EntryCounts counts_;
   RangeDeletes range_deletes_{options_.order};
   std::string range_delete_index_;  // Empty: they are not divided into blocks.
   uint64_t range_delete_bytes_ = 0;
@@ -182,12 +185,18 @@ TableBuilderImpl::TableBuilderImpl(TableBuilderOptions options,
   properties_.codec =
       options_.compression.enabled() ? Codec::kZstd : Codec::kNone;
   properties_.filter = filtered() ? FilterId::kBlockedBloom : FilterId::kNone;
+  if (filtered() && options_.order.is_stock()) {
+    properties_.prefix_length = options_.prefix_extractor.length();
+  }
+  properties_.replaces = options_.replaces;
+  properties_.external = options_.external;
 }
 
 absl::Status TableBuilderImpl::CheckEntry(const InternalKeyView& key,
                                           std::string_view value) {
   if (finished_) return absl::InternalError("Add after Finish");
-  if (!IsStoredKind(key.kind()) || key.sequence() > kMaxSequence) {
+  if (!IsStoredKind(key.kind()) || key.sequence() > kMaxSequence ||
+      (key.kind() == EntryKind::kPutWithExpiry && ExpiryOf(value) == 0)) {
     return absl::InternalError(
         absl::StrCat(path_, ": a table cannot hold ", DebugString(key)));
   }
@@ -229,7 +238,10 @@ absl::Status TableBuilderImpl::Add(const InternalKeyView& key,
       properties_.entries == 0 || std::string_view(last_key_) != key.user_key;
   if (new_key) last_hash_ = KeyHash(key.user_key);
   // A key whose versions continue in the next partition is in both filters.
-  if (filtered() && (new_key || hashes_.empty())) hashes_.push_back(last_hash_);
+  if (filtered() && (new_key || hashes_.empty())) {
+    if (properties_.prefix_length != 0) AddPrefixOf(key.user_key);
+    hashes_.push_back(last_hash_);
+  }
   if (large) {
     absl::Status status = WriteLargeEntry(key, value);
     if (!status.ok()) return status;
@@ -242,6 +254,17 @@ absl::Status TableBuilderImpl::Add(const InternalKeyView& key,
   return absl::OkStatus();
 }
 
+// Adds the prefix to the filter of the open partition, unless the key before
+// has done so. Without hashes, the key may be the first of a partition.
+[[gnu::noinline]] void TableBuilderImpl::AddPrefixOf(
+    std::string_view user_key) {
+  if (user_key.size() < properties_.prefix_length) return;
+  const std::string_view prefix = user_key.substr(0, properties_.prefix_length);
+  if (hashes_.empty() || !last_key_.starts_with(prefix)) {
+    hashes_.push_back(PrefixHash(prefix));
+  }
+}
+
 void TableBuilderImpl::Count(const InternalKeyView& key,
                              std::string_view value) {
   if (properties_.entries == 0) {
@@ -250,7 +273,7 @@ void TableBuilderImpl::Count(const InternalKeyView& key,
   }
   ++properties_.entries;
   properties_.tombstones += key.kind() == EntryKind::kDelete ? 1 : 0;
-  merge_operands_ += key.kind() == EntryKind::kMerge ? 1 : 0;
+  counts_.Add(key.kind(), value);
   properties_.raw_key_bytes += key.user_key.size();
   properties_.raw_value_bytes += value.size();
   properties_.smallest_sequence =
@@ -593,14 +616,16 @@ TableSummary TableBuilderImpl::Summary(uint64_t tail_at) const {
           .largest_sequence = properties_.largest_sequence,
           .entries = properties_.entries,
           .tombstones = properties_.tombstones,
-          .merge_operands = merge_operands_,
+          .merge_operands = counts_.merge_operands(),
           .range_deletes = TableRangeDeletes::CountOf(range_deletes_,
                                                       range_delete_bytes_ > 0),
           .range_delete_bytes = range_delete_bytes_,
           .raw_key_bytes = properties_.raw_key_bytes,
           .raw_value_bytes = properties_.raw_value_bytes,
           .codec = static_cast<uint8_t>(properties_.codec),
-          .filter_id = static_cast<uint8_t>(properties_.filter)};
+          .filter_id = static_cast<uint8_t>(properties_.filter),
+          .first_expiry = counts_.first_expiry(),
+          .last_expiry = counts_.last_expiry()};
 }
 
 uint64_t TableBuilderImpl::EstimatedFileSize() const {

@@ -13,13 +13,16 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "lissom/compression.h"
 #include "lissom/file_system.h"
 #include "lissom/filter_policy.h"
+#include "lissom/prefix_extractor.h"
 #include "table/internal_key.h"
+#include "table/properties.h"
 #include "table/range_deletes.h"
 #include "table/table_ends.h"
 #include "util/file_id.h"
@@ -46,6 +49,10 @@ struct TableBuilderOptions {
   std::string family_name = {};
   // Gets the blocks, too. May be null. It must outlive the builder.
   CacheFiller* filler = nullptr;
+  PrefixExtractor prefix_extractor = PrefixExtractor::None();
+  // For the properties, too.
+  std::vector<ReplacedTable> replaces = {};
+  bool external = false;
 };
 
 // What the manifest stores about a finished table.
@@ -66,6 +73,8 @@ struct TableSummary {
   uint64_t raw_value_bytes = 0;
   uint8_t codec = 0;  // As in the file's properties.
   uint8_t filter_id = 0;
+  ExpiryTime first_expiry = 0;  // See EntryCounts.
+  ExpiryTime last_expiry = 0;
 };
 
 class TableBuilder {

@@ -18,6 +18,7 @@
 #define LISSOM_TABLE_TABLE_ENDS_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string_view>
 
@@ -46,6 +47,11 @@ InternalKey LargestEnd(const KeyOrder& order, const InternalKeyView& last,
 
 inline constexpr uint64_t kRangeEnd =
     PackTrailer(kMaxSequence, EntryKind::kRangeDelete);
+
+// Adds `shift` to the sequence of an end, modulo 2^56, if an entry has made it.
+inline void ShiftEnd(uint64_t shift, InternalKey* end) {
+  if (end->trailer != kRangeEnd) end->trailer += shift << 8;
+}
 
 // Extends the smallest end to a range delete that begins at `begin`.
 void ExtendSmallestEnd(const KeyOrder& order, std::string_view begin,

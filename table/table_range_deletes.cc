@@ -68,7 +68,7 @@ Flaw TableRangeDeletes::Parse(std::string_view block, uint64_t offset) {
     return ParseIndex(block, offset);
   }
   RangeDeletes set(fetcher_.order());
-  if (Flaw flaw = set.Decode(block)) return flaw;
+  if (Flaw flaw = set.Decode(block, fetcher_.sequence_shift())) return flaw;
   in_tail_ = MakeRef<const RangeDeleteBlock>(std::move(set));
   return {};
 }
@@ -146,7 +146,7 @@ absl::StatusOr<RangeDeletes> TableRangeDeletes::Read(
   LISSOM_RETURN_IF_ERROR(fetcher_.OpenBlock(handle, bytes, &content));
   RangeDeletes set(WithoutOwnership(fetcher_.order()),
                    options.fill_cache ? &fetcher_.memory() : nullptr);
-  if (Flaw flaw = set.DecodeEdges(content)) {
+  if (Flaw flaw = set.DecodeEdges(content, fetcher_.sequence_shift())) {
     return fetcher_.Error(handle.offset, flaw);
   }
   if (set.empty() || set.extent().begin != FirstKeyOf(block) ||

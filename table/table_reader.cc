@@ -4,6 +4,7 @@
 #include <array>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "table/block_dictionary.h"
@@ -45,7 +46,8 @@ class TableReaderImpl final : public TableReader {
     });
   }
 
-  absl::Status Load(const FileId& id, uint64_t tail_size);
+  absl::Status Load(const FileId& id, uint64_t tail_size,
+                    SequenceNumber global_sequence);
 
   absl::StatusOr<bool> Get(const LookupKey& key,
                            const TableReadOptions& options,
@@ -74,7 +76,7 @@ class TableReaderImpl final : public TableReader {
   absl::StatusOr<uint64_t> ApproximateOffset(
       const InternalKeyView& target,
       const TableReadOptions& options) const override;
-  absl::Status Verify(
+  absl::StatusOr<EntryCounts> VerifyAndCount(
       const TableReadOptions& options,
       absl::FunctionRef<absl::Status()> may_go_on) const override {
     return VerifyTable({.index = index_,
@@ -201,6 +203,7 @@ absl::Status TableReaderImpl::LoadProperties(Tail* tail) {
   if (Flaw flaw = properties_.Decode(content)) {
     return fetcher_.Error(footer_.properties.offset, flaw);
   }
+  properties_.replaces = std::vector<ReplacedTable>();  // Frees their memory.
   const std::string_view ours = fetcher_.order().comparator().Name();
   if (properties_.comparator == ours) return absl::OkStatus();
   return absl::InvalidArgumentError(
@@ -270,7 +273,8 @@ absl::Status TableReaderImpl::LoadIndex(Tail* tail) {
   return absl::OkStatus();
 }
 
-absl::Status TableReaderImpl::Load(const FileId& id, uint64_t tail_size) {
+absl::Status TableReaderImpl::Load(const FileId& id, uint64_t tail_size,
+                                   SequenceNumber global_sequence) {
   const uint64_t file_size = fetcher_.file_size();
   if (file_size < Footer::kSize) {
     return fetcher_.Error(0, {.what = "too short for a table"});
@@ -288,6 +292,10 @@ absl::Status TableReaderImpl::Load(const FileId& id, uint64_t tail_size) {
     return fetcher_.Error(footer_at, flaw);
   }
   LISSOM_RETURN_IF_ERROR(LoadProperties(&tail));
+  if (global_sequence != 0) {
+    fetcher_.SetSequenceShift(global_sequence - properties_.largest_sequence);
+    properties_.ShiftSequences(fetcher_.sequence_shift());
+  }
   LISSOM_RETURN_IF_ERROR(LoadDictionary(&tail));
   LISSOM_RETURN_IF_ERROR(LoadRangeDeletes(&tail));
   return LoadIndex(&tail);
@@ -662,22 +670,6 @@ class MultiWalk {
 
 }  // namespace
 
-absl::Status CheckDeadline(const TableReadOptions& options) {
-  if (options.clock == nullptr ||
-      options.clock->Monotonic() < options.io.deadline) {
-    return absl::OkStatus();
-  }
-  return absl::DeadlineExceededError("the deadline of the read has passed");
-}
-
-absl::Status CheckMayRead(const TableReadOptions& options) {
-  if (options.cache_only) {
-    return absl::UnavailableError(
-        "what the read needs is not in memory, and it may not do I/O");
-  }
-  return CheckDeadline(options);
-}
-
 absl::Status TableReader::GetFirst(std::span<const TableReader* const> tables,
                                    const LookupKey& key,
                                    const TableReadOptions& options,
@@ -738,7 +730,8 @@ absl::StatusOr<std::unique_ptr<TableReader>> TableReader::Open(
                            .cache = std::move(options.cache),
                            .cache_key = options.cache_key},
       options.io);
-  LISSOM_RETURN_IF_ERROR(reader->Load(options.id, options.tail_size));
+  LISSOM_RETURN_IF_ERROR(
+      reader->Load(options.id, options.tail_size, options.global_sequence));
   return reader;
 }
 

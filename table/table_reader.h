@@ -21,6 +21,7 @@
 #include "absl/status/statusor.h"
 #include "lissom/clock.h"
 #include "lissom/file_system.h"
+#include "table/entry_counts.h"
 #include "table/internal_iterator.h"
 #include "table/internal_key.h"
 #include "table/properties.h"
@@ -45,6 +46,9 @@ struct TableReaderOptions {
   uint64_t file_size = 0;
   uint64_t tail_size = 0;
   IoContext io = {.kind = IoContext::Kind::kTable};  // For Open.
+  // Not 0: the reader moves all sequences so that this is the largest one. It
+  // does so when it loads a block, so `cache_key` must be for this sequence.
+  SequenceNumber global_sequence = 0;
 };
 
 // How one call reads.
@@ -159,9 +163,13 @@ class TableReader {
   // with its error if it returns one. kDataLoss: damage, with the file and the
   // offset. Cached blocks are not read again, so open the reader with a cache
   // of 0 bytes.
-  virtual absl::Status Verify(
+  virtual absl::StatusOr<EntryCounts> VerifyAndCount(
       const TableReadOptions& options,
       absl::FunctionRef<absl::Status()> may_go_on) const = 0;
+  absl::Status Verify(const TableReadOptions& options,
+                      absl::FunctionRef<absl::Status()> may_go_on) const {
+    return VerifyAndCount(options, may_go_on).status();
+  }
 
   // Removes the blocks of the table from the cache. Call this if the table will
   // not be read again. Data blocks stay if their partition is not in the cache;

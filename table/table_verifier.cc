@@ -1,11 +1,15 @@
 #include "table/table_verifier.h"
 
+#include <algorithm>
 #include <optional>
+#include <string_view>
 
+#include "lissom/write_batch.h"
 #include "table/block_fetcher.h"
 #include "table/data_block.h"
 #include "table/data_block_cursor.h"
 #include "table/index_block.h"
+#include "table/key_prefix.h"
 #include "table/table_ends.h"
 #include "util/status_macros.h"
 
@@ -14,6 +18,46 @@ namespace {
 
 uint64_t EndOf(const BlockHandle& handle) {
   return handle.offset + handle.stored_size + kBlockTrailerSize;
+}
+
+// Unlike an assignment of a new InternalKey, this uses the memory of *to.
+void CopyKey(const InternalKeyView& key, InternalKey* to) {
+  to->user_key.assign(key.user_key);
+  to->trailer = key.trailer;
+}
+
+bool IsWithinKeyLimit(std::string_view user_key) {
+  return user_key.size() <= WriteBatch::kMaxKeyBytes;
+}
+
+// Could SstFileWriter have written this entry?
+bool IsExternalEntry(const TableProperties& properties,
+                     const InternalKeyView& key, std::string_view value) {
+  const bool fits = key.kind() == EntryKind::kPut
+                        ? value.size() <= WriteBatch::kMaxValueBytes
+                        : key.kind() == EntryKind::kDelete && value.empty();
+  return fits && IsWithinKeyLimit(key.user_key) &&
+         key.sequence() == properties.largest_sequence;
+}
+
+// The same for the rest of a table whose properties are true.
+bool IsExternalTable(const TableProperties& properties,
+                     const RangeDeletes& ranges) {
+  for (size_t i = 0; i < ranges.boundaries(); ++i) {
+    if (!IsWithinKeyLimit(ranges.boundary(i))) return false;
+  }
+  if (properties.family != 0 ||
+      !IsWithinKeyLimit(properties.smallest.user_key) ||
+      !IsWithinKeyLimit(properties.largest.user_key)) {
+    return false;
+  }
+  if (ranges.empty()) return true;
+  const bool has_only_ranges =
+      properties.entries == 1 && properties.tombstones == 1;
+  return ranges.oldest() == ranges.newest() &&
+         (ranges.newest() + 1 == properties.largest_sequence ||
+          (has_only_ranges && ranges.newest() == properties.largest_sequence &&
+           ranges.newest() == properties.smallest_sequence));
 }
 
 class Verifier {
@@ -73,6 +117,8 @@ class Verifier {
     return CheckProperties();
   }
 
+  const EntryCounts& counts() const { return counts_; }
+
  private:
   absl::Status Flawed(const BlockHandle& block, const char* what) const {
     return fetcher_.Error(block.offset, {.what = what});
@@ -95,10 +141,15 @@ class Verifier {
       LISSOM_RETURN_IF_ERROR(
           fetcher_.Fetch(partition, b, options_, &readahead_, &block));
       LISSOM_RETURN_IF_ERROR(VisitBlock(handle, *block, partition.filter()));
+      CopyKey(last_.view(), &largest_);
       if (order_.Compare(largest_.view(), partition.separator(b)) > 0) {
         return Flawed(handle, "entries behind the block's separator");
       }
-      last_.emplace(partition.separator(b));
+      // Such a trailer would not move with the sequences of the entries.
+      if (table_.properties.external && partition.separator(b).trailer != 0) {
+        return Flawed(handle, "a key is twice in a file to ingest");
+      }
+      CopyKey(partition.separator(b), &last_);
     }
     return absl::OkStatus();
   }
@@ -120,7 +171,11 @@ class Verifier {
   absl::Status VisitEntry(const BlockHandle& handle, const DataBlock& block,
                           uint32_t i, const BloomFilterView& filter) {
     const InternalKeyView key = cursor_.key();
-    if (last_.has_value() && order_.Compare(last_->view(), key) >= 0) {
+    const TableProperties& properties = table_.properties;
+    const int c =
+        entries_ == 0 ? -1 : order_.CompareUser(last_.user_key, key.user_key);
+    if (c > 0 ||
+        (c == 0 && (properties.external || last_.trailer <= key.trailer))) {
       return Flawed(handle, "keys out of order");
     }
     // A point read, which uses filter and tags, must find the same as a scan.
@@ -128,13 +183,27 @@ class Verifier {
     if (!filter.MayContain(lookup.hash) || block.Find(lookup) != i) {
       return Flawed(handle, "a key that point reads do not find");
     }
+    const uint64_t length = properties.prefix_length;
+    if (length != 0 && length <= key.user_key.size() &&
+        !filter.MayContain(PrefixHash(key.user_key.substr(0, length)))) {
+      return Flawed(handle, "a key that prefix reads do not find");
+    }
+    const std::string_view value = cursor_.value();
+    if (key.kind() == EntryKind::kPutWithExpiry && ExpiryOf(value) == 0) {
+      return Flawed(handle, "a put with expiry has no time");
+    }
+    if (properties.external && !IsExternalEntry(properties, key, value)) {
+      return Flawed(handle, "an entry that a file to ingest cannot have");
+    }
     if (entries_ == 0) smallest_ = InternalKey(key);
-    last_.emplace(key);
-    largest_ = *last_;
+    CopyKey(key, &last_);
+    oldest_ = std::min(oldest_, key.sequence());
+    newest_ = std::max(newest_, key.sequence());
+    counts_.Add(key.kind(), value);
     ++entries_;
     if (key.kind() == EntryKind::kDelete) ++tombstones_;
     key_bytes_ += key.user_key.size();
-    value_bytes_ += cursor_.value().size();
+    value_bytes_ += value.size();
     return absl::OkStatus();
   }
 
@@ -143,8 +212,17 @@ class Verifier {
     LISSOM_ASSIGN_OR_RETURN(const Ref<const RangeDeleteBlock> ranges,
                             table_.range_deletes.FetchAll(options_));
     std::optional<KeyRange> extent;
-    if (!ranges->set.empty()) extent = ranges->set.extent();
+    SequenceNumber oldest = oldest_;
+    SequenceNumber newest = newest_;
+    if (!ranges->set.empty()) {
+      extent = ranges->set.extent();
+      oldest = std::min(oldest, ranges->set.oldest());
+      newest = std::max(newest, ranges->set.newest());
+    }
     if (properties.entries == entries_ &&
+        properties.smallest_sequence == oldest &&
+        properties.largest_sequence == newest &&
+        (!properties.external || IsExternalTable(properties, ranges->set)) &&
         properties.tombstones == tombstones_ &&
         properties.raw_key_bytes == key_bytes_ &&
         properties.raw_value_bytes == value_bytes_ &&
@@ -167,7 +245,7 @@ class Verifier {
   DataBlockCursor cursor_;
   uint64_t next_data_ = 0;  // Where the next data block must begin.
   // The next key must come after this: the last key, or the separator after it.
-  std::optional<InternalKey> last_;
+  InternalKey last_;
   InternalKey smallest_;
   InternalKey largest_;
   uint64_t entries_ = 0;
@@ -175,14 +253,19 @@ class Verifier {
   uint64_t blocks_ = 0;
   uint64_t key_bytes_ = 0;
   uint64_t value_bytes_ = 0;
+  SequenceNumber oldest_ = kMaxSequence;
+  SequenceNumber newest_ = 0;
+  EntryCounts counts_;
 };
 
 }  // namespace
 
-absl::Status VerifyTable(const OpenedTable& table,
-                         const TableReadOptions& options,
-                         absl::FunctionRef<absl::Status()> may_go_on) {
-  return Verifier(table, options).Run(may_go_on);
+absl::StatusOr<EntryCounts> VerifyTable(
+    const OpenedTable& table, const TableReadOptions& options,
+    absl::FunctionRef<absl::Status()> may_go_on) {
+  Verifier verifier(table, options);
+  LISSOM_RETURN_IF_ERROR(verifier.Run(may_go_on));
+  return verifier.counts();
 }
 
 }  // namespace lissom

@@ -1,14 +1,17 @@
 // VerifyTable reads a whole table and checks
 // - the checksum and the structure of every block,
 // - that the keys are in order, and in the blocks that the index says,
-// - that the filter lets every key pass, and a point read finds it,
+// - that the filter lets every key and prefix pass, and a point read finds it,
 // - that the properties are true,
+// - that a table of SstFileWriter keeps the rules for these (table/FORMAT.md),
 // - that blocks fill the file, so no byte is left unchecked.
 #ifndef LISSOM_TABLE_TABLE_VERIFIER_H_
 #define LISSOM_TABLE_TABLE_VERIFIER_H_
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "table/entry_counts.h"
 #include "table/format.h"
 #include "table/properties.h"
 #include "table/table_iterator.h"
@@ -25,9 +28,9 @@ struct OpenedTable {
 };
 
 // See TableReader::Verify.
-absl::Status VerifyTable(const OpenedTable& table,
-                         const TableReadOptions& options,
-                         absl::FunctionRef<absl::Status()> may_go_on);
+absl::StatusOr<EntryCounts> VerifyTable(
+    const OpenedTable& table, const TableReadOptions& options,
+    absl::FunctionRef<absl::Status()> may_go_on);
 
 }  // namespace lissom
 

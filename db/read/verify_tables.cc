@@ -32,7 +32,8 @@ bool AreTrue(const std::vector<Cover>& covers, const RangeDeletes& ranges) {
 // Does the table match what the manifest says about it?
 absl::Status CompareWithManifest(const std::string& path,
                                  const TableMetadata& said,
-                                 const TableReader& table) {
+                                 const TableReader& table,
+                                 const EntryCounts& counts) {
   const TableProperties& found = table.properties();
   LISSOM_ASSIGN_OR_RETURN(const Ref<const RangeDeleteBlock> ranges,
                           table.range_deletes().FetchAll(kVerify));
@@ -41,7 +42,11 @@ absl::Status CompareWithManifest(const std::string& path,
   if (said.entries == found.entries && said.tombstones == found.tombstones &&
       said.range_deletes == range_deletes &&
       AreTrue(said.covers, ranges->set) && said.smallest == found.smallest &&
-      said.largest == found.largest && said.family == found.family &&
+      said.largest == found.largest &&
+      // A file of SstFileWriter does not know its family.
+      (found.external || said.family == found.family) &&
+      said.first_expiry == counts.first_expiry() &&
+      said.last_expiry == counts.last_expiry() &&
       said.smallest_sequence == found.smallest_sequence &&
       said.largest_sequence == found.largest_sequence) {
     return absl::OkStatus();
@@ -68,10 +73,11 @@ absl::Status VerifyTables(const TableSource& source, const Version& version,
       }
       LISSOM_RETURN_IF_ERROR(opened.status());
       const TableReader* const reader = opened->get();
-      LISSOM_RETURN_IF_ERROR(reader->Verify(kVerify, may_go_on));
+      LISSOM_ASSIGN_OR_RETURN(const EntryCounts counts,
+                              reader->VerifyAndCount(kVerify, may_go_on));
       LISSOM_RETURN_IF_ERROR(CompareWithManifest(
           TableFileName(source.directory, table->meta().number), table->meta(),
-          *reader));
+          *reader, counts));
     }
   }
   return absl::OkStatus();

@@ -5,9 +5,77 @@
 
 #include "absl/status/statusor.h"
 #include "db/version/level_iterator.h"
+#include "table/key_prefix.h"
 #include "table/merging_iterator.h"
 
 namespace lissom {
+namespace {
+
+// Returns a string that is before `prefix` in byte order, and near it.
+// Requires: `prefix` is not empty.
+std::string JustBelow(std::string prefix) {
+  if (prefix.back() == '\0') {
+    prefix.pop_back();
+    return prefix;
+  }
+  prefix.back() = static_cast<char>(static_cast<uint8_t>(prefix.back()) - 1);
+  return prefix.append(sizeof(uint64_t), '\xff');
+}
+
+[[gnu::noinline]] void NarrowToPrefix(const KeyOrder& order,
+                                      KeyBounds* bounds) {
+  const std::string& prefix = bounds->prefix;
+  std::optional<std::string> lower = prefix;
+  std::optional<std::string> upper = PrefixSuccessor(prefix);
+  if (IsReverseOrder(order)) lower = std::exchange(upper, JustBelow(prefix));
+  if (lower.has_value() && (!bounds->lower.has_value() ||
+                            order.CompareUser(*lower, *bounds->lower) > 0)) {
+    bounds->lower = std::move(lower);
+  }
+  if (upper.has_value() && (!bounds->upper.has_value() ||
+                            order.CompareUser(*upper, *bounds->upper) < 0)) {
+    bounds->upper = std::move(upper);
+  }
+}
+
+// Asks the filters of tables for the prefix of an iterator.
+struct PrefixFilters {
+  std::string_view prefix;
+  const TableReadOptions& options;
+  MetricsRecorder* metrics = nullptr;
+
+  bool RuleOut(const TableReader& table) const {
+    if (prefix.empty() || MayHavePrefix(table, prefix, options)) return false;
+    if (metrics != nullptr) metrics->Add(Counter::kPrefixFilterUseful);
+    return true;
+  }
+
+  // If the table cannot be opened, the move that needs it has the error.
+  bool RuleOut(const TableFile& table) const {
+    const absl::StatusOr<TablePin> pin = table.Pin(options);
+    return pin.ok() && RuleOut(*pin->get());
+  }
+
+  // Leaves out the tables of a level that are ruled out. If there are more than
+  // two, those in the middle have the prefix, and the filters would save
+  // little.
+  [[gnu::noinline]] Version::Tables Trim(Version::Tables tables) const {
+    if (tables.size() > 2) return tables;
+    if (tables.size() == 2 && RuleOut(*tables[1])) tables = tables.first(1);
+    return RuleOut(*tables[0]) ? tables.subspan(1) : tables;
+  }
+};
+
+}  // namespace
+
+KeyBounds KeyBoundsOf(const KeyOrder& order, const ReadOptions& options) {
+  KeyBounds bounds = {.lower = options.iterate_lower_bound,
+                      .upper = options.iterate_upper_bound};
+  if (!options.prefix.has_value() || options.prefix->empty()) return bounds;
+  bounds.prefix = *options.prefix;
+  if (order.is_stock()) NarrowToPrefix(order, &bounds);
+  return bounds;
+}
 
 std::vector<ViewSource> SourcesOf(const View& view, const KeyBounds& bounds) {
   std::vector<ViewSource> sources;
@@ -30,7 +98,15 @@ std::vector<ViewSource> SourcesOf(const View& view, const KeyBounds& bounds) {
 std::unique_ptr<InternalIterator> NewViewIterator(
     const KeyOrder& order, const View& view, const KeyBounds& bounds,
     size_t first_source, const TableReadOptions& options,
-    std::vector<TablePin>* pins, absl::Status* status) {
+    std::vector<TablePin>* pins, absl::Status* status,
+    MetricsRecorder* metrics) {
+  const bool has_prefix = !bounds.prefix.empty();
+  if (has_prefix && !order.is_stock()) {
+    *status = absl::InvalidArgumentError(
+        "ReadOptions::prefix needs one of the two stock comparators");
+    return nullptr;
+  }
+  const PrefixFilters filters = {bounds.prefix, options, metrics};
   std::vector<std::unique_ptr<InternalIterator>> children;
   const size_t level0 = view.version().level(0).size();
   pins->reserve(level0);
@@ -45,6 +121,11 @@ std::unique_ptr<InternalIterator> NewViewIterator(
       *status = std::move(open).status();
       return nullptr;
     }
+    if (filters.RuleOut(*open->get())) {
+      // The source keeps its place, because its range deletes still count.
+      children.push_back(NewLevelIterator(order, {}, options));
+      continue;
+    }
     pins->push_back(*std::move(open));
     children.push_back(pins->back()->NewIterator(options));
   }
@@ -52,7 +133,13 @@ std::unique_ptr<InternalIterator> NewViewIterator(
     const Version::Tables tables =
         view.version().TablesIn(level, bounds.lower, bounds.upper);
     if (tables.empty()) continue;
-    children.push_back(NewLevelIterator(order, tables, options));
+    children.push_back(NewLevelIterator(
+        order, has_prefix ? filters.Trim(tables) : tables, options));
+  }
+  if (has_prefix && IsReverseOrder(order)) {
+    for (auto& child : children) {
+      child = KeepToReversePrefix(std::move(child), bounds.prefix);
+    }
   }
   return NewMergingIterator(order, std::move(children));
 }

@@ -12,8 +12,10 @@
 
 #include "absl/status/status.h"
 #include "db/memtable/memtable.h"
+#include "db/metrics/metrics_recorder.h"
 #include "db/read/view.h"
 #include "db/version/version.h"
+#include "lissom/options.h"
 #include "table/internal_iterator.h"
 #include "table/internal_key.h"
 #include "table/table_reader.h"
@@ -24,6 +26,8 @@ namespace lissom {
 struct KeyBounds {
   std::optional<std::string> lower = std::nullopt;
   std::optional<std::string> upper = std::nullopt;
+  // The keys must begin with it, too. Empty: all do.
+  std::string prefix = {};
 
   // May the table have such a key?
   bool MayHold(const KeyOrder& order, const TableMetadata& table) const {
@@ -32,6 +36,11 @@ struct KeyBounds {
             order.CompareUser(table.smallest.user_key, *upper) < 0);
   }
 };
+
+// Returns the bounds of an iterator, narrowed to the prefix of `options`. In
+// the reverse order no bounds enclose a prefix exactly. Then some other keys
+// lie between `lower` and `upper`, next to them.
+KeyBounds KeyBoundsOf(const KeyOrder& order, const ReadOptions& options);
 
 // A memtable, or tables that do not overlap, in the order of their keys.
 struct ViewSource {
@@ -46,13 +55,17 @@ std::vector<ViewSource> SourcesOf(const View& view, const KeyBounds& bounds);
 
 // Returns an iterator that merges the memtables and tables of `view`. Tables
 // without a key in the bounds are left out and never opened. The iterator uses
-// the tables in *pins, so *pins must outlive it. After an error it is null, and
-// *status has the error. The children are those of SourcesOf, from
+// the tables in *pins, so *pins and `bounds` must outlive it. After an error it
+// is null, and *status has the error. The children are those of SourcesOf, from
 // `first_source` on. Requires: the sources before that one are memtables.
+// With a prefix it has only keys that begin with it, and reads no data of
+// tables whose filters rule it out. kInvalidArgument: the order is not a
+// built-in one.
 std::unique_ptr<InternalIterator> NewViewIterator(
     const KeyOrder& order, const View& view, const KeyBounds& bounds,
     size_t first_source, const TableReadOptions& options,
-    std::vector<TablePin>* pins, absl::Status* status);
+    std::vector<TablePin>* pins, absl::Status* status,
+    MetricsRecorder* metrics = nullptr);
 
 // `source` is an index into SourcesOf. Returns the table from which this source
 // takes the entry of `user_key`, or null if the source is a memtable.

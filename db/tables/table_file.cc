@@ -5,6 +5,7 @@
 #include "db/filename.h"
 #include "lissom/status.h"
 #include "table/cache_filler.h"
+#include "table/table_builder.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 
@@ -42,6 +43,32 @@ uint64_t CacheKeyOf(const TableSource* source, const CacheFiller* filler) {
 }
 
 }  // namespace
+
+TableMetadata TableMetadataOf(uint64_t number, const FileId& id,
+                              TableSummary summary) {
+  TableMetadata table;
+  table.number = number;
+  table.size = summary.file_size;
+  table.tail_size = summary.tail_size;
+  table.id = id;
+  table.smallest = std::move(summary.smallest);
+  table.largest = std::move(summary.largest);
+  table.largest_exclusive = table.largest.trailer == kRangeEnd;
+  table.smallest_sequence = summary.smallest_sequence;
+  table.largest_sequence = summary.largest_sequence;
+  table.entries = summary.entries;
+  table.tombstones = summary.tombstones;
+  table.merge_operands = summary.merge_operands;
+  table.range_deletes = summary.range_deletes;
+  table.range_delete_bytes = summary.range_delete_bytes;
+  table.raw_key_bytes = summary.raw_key_bytes;
+  table.raw_value_bytes = summary.raw_value_bytes;
+  table.codec = summary.codec;
+  table.filter_id = summary.filter_id;
+  table.first_expiry = summary.first_expiry;
+  table.last_expiry = summary.last_expiry;
+  return table;
+}
 
 TableFile::TableFile(std::shared_ptr<const TableSource> source,
                      TableMetadata metadata)
@@ -101,7 +128,8 @@ absl::StatusOr<std::unique_ptr<TableReader>> OpenTableReader(
                             .id = table.id,
                             .file_size = table.size,
                             .tail_size = table.tail_size,
-                            .io = io},
+                            .io = io,
+                            .global_sequence = table.global_sequence},
                            std::move(path), std::move(file));
 }
 

@@ -22,6 +22,7 @@
 namespace lissom {
 
 class CacheFiller;
+struct TableSummary;
 
 // Keys under range deletes of a table that hide whole older tables. Such tables
 // are removed without being read (db/compaction/hidden_tables.h).
@@ -58,7 +59,9 @@ struct TableMetadata {
   bool largest_exclusive = false;
   SequenceNumber smallest_sequence = 0;
   SequenceNumber largest_sequence = 0;
-  SequenceNumber global_sequence = 0;  // Reserved for ingestion. 0: none.
+  // Not 0: the table was ingested, and this is its largest sequence. The file
+  // has other sequences, which its reader moves (AssignSequence).
+  SequenceNumber global_sequence = 0;
   uint64_t entries = 0;
   uint64_t tombstones = 0;
   uint64_t merge_operands = 0;
@@ -77,6 +80,10 @@ struct TableMetadata {
   uint32_t family = 0;               // The id of its column family.
   std::vector<Cover> covers;         // Only guides compactions.
   FilledBlocks filled = {};
+  ExpiryTime first_expiry = 0;  // See EntryCounts.
+  ExpiryTime last_expiry = 0;
+  // When so much has expired that a compaction is due. 0: never.
+  ExpiryTime expiry_due = 0;
   friend bool operator==(const TableMetadata&, const TableMetadata&) = default;
 
   // For choosing compactions: how many entries the table probably hides in
@@ -92,6 +99,11 @@ struct TableMetadata {
     return c < 0 || (c == 0 && largest_exclusive);
   }
 };
+
+// Returns the metadata of a finished table, without family, creation time,
+// covers and expiry_due.
+TableMetadata TableMetadataOf(uint64_t number, const FileId& id,
+                              TableSummary summary);
 
 // Everything that is needed to open a table. All TableFiles of a column family
 // share it, because an iterator may open a table after the database was closed.
