@@ -1,0 +1,34 @@
+// An external file is a table that SstFileWriter has written. Its range deletes
+// have the sequence 1. Its entries have the sequence 2, and each key is there
+// once. (If it has only range deletes, its one entry has the sequence 1.) So
+// the range deletes never remove the file's own entries, by the same rule as in
+// any other table. AssignSequence moves both sequences when it is ingested.
+#ifndef LISSOM_DB_SST_FILE_EXTERNAL_FILE_H_
+#define LISSOM_DB_SST_FILE_EXTERNAL_FILE_H_
+
+#include <string>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "db/tables/table_check.h"
+#include "db/tables/table_file.h"
+#include "lissom/file_system.h"
+#include "table/internal_key.h"
+
+namespace lissom {
+
+// Checks every byte of the file. Returns what the manifest has to say of it,
+// without number, family, creation time, covers and AssignSequence. Its ends
+// are its first and last key, not shortened ones. Calls `may_go_on` before each
+// block, and stops with its error.
+// kInvalidArgument: there is no such file, it is not a finished table, it is
+// the table of a database, or it has another order. kDataLoss: it is damaged or
+// not sorted. kUnimplemented: it has a newer format.
+absl::StatusOr<TableMetadata> CheckExternalFile(
+    FileSystem& file_system, const std::string& path, const KeyOrder& order,
+    absl::FunctionRef<absl::Status()> may_go_on);
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_SST_FILE_EXTERNAL_FILE_H_

@@ -1,0 +1,64 @@
+// SstFileWriter writes sorted changes to a table file, without a database.
+// DB::IngestExternalFiles then makes the file part of a database in one step.
+//
+//   auto writer = lissom::SstFileWriter::Create(options, "/data/part1.table");
+//   (*writer)->Put("a", "1");  // Check each status.
+//   (*writer)->Put("b", "2");
+//   (*writer)->Finish();
+//
+// Errors: a call that returns kInvalidArgument has changed nothing, and the
+//   writer can go on. After any other error the file is removed, and all later
+//   calls return that error. Calls after Finish return kFailedPrecondition.
+// Memory: about a fiftieth of the file, and all range deletes.
+// Threads: one thread at a time may use a writer.
+#ifndef LISSOM_SST_FILE_H_
+#define LISSOM_SST_FILE_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "lissom/export.h"
+#include "lissom/options.h"
+
+namespace lissom {
+
+class LISSOM_EXPORT SstFileWriter {
+ public:
+  // Creates the file. Of `options` it uses file_system, comparator, block_size,
+  // filter_policy, prefix_extractor and the last element of compression. The
+  // comparator must be that of the column family that will get the file.
+  // kAlreadyExists: `path` exists. kInvalidArgument: an option is wrong, or the
+  // directory does not exist.
+  static absl::StatusOr<std::unique_ptr<SstFileWriter>> Create(
+      const Options& options, const std::string& path);
+
+  // Removes the file, unless Finish has succeeded.
+  virtual ~SstFileWriter() = default;
+
+  // Each key must come after the key of the last Put or Delete, in the order of
+  // the comparator. kInvalidArgument: it does not, or the key or the value is
+  // over its limit (WriteBatch). The values never expire.
+  virtual absl::Status Put(std::string_view key, std::string_view value) = 0;
+  virtual absl::Status Delete(std::string_view key) = 0;
+
+  // Deletes the keys in [begin, end) that the database has before it gets the
+  // file. The puts of this file stay, whenever they were added. Ranges may come
+  // in any order, and overlap. kInvalidArgument: `end` is before `begin`.
+  virtual absl::Status DeleteRange(std::string_view begin,
+                                   std::string_view end) = 0;
+
+  // Completes the file, and makes it and its name durable. kInvalidArgument: it
+  // has no changes.
+  virtual absl::Status Finish() = 0;
+
+  // The size of the file. Before Finish it is an estimate.
+  virtual uint64_t FileSize() const = 0;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_SST_FILE_H_
