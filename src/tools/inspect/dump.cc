@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/time/time.h"
 #include "src/tools/cli/text.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -45,9 +46,26 @@ std::string KindName(EntryKind kind) {
       return "merge";
     case EntryKind::kLogData:
       return "note";
+    case EntryKind::kPutWithExpiry:
+      return "put with expiry";
+    case EntryKind::kIngestMarker:
+      return "ingestion";
     default:
       return absl::StrCat("kind ", static_cast<int>(kind));
   }
+}
+
+std::string ShownTime(ExpiryTime time) {
+  if (time == kNeverExpires) return "never";
+  return absl::FormatTime("%Y-%m-%dT%H:%M:%E*SZ", FromExpiryTime(time),
+                          absl::UTCTimeZone());
+}
+
+ExpiryTime TakeExpiry(EntryKind kind, std::string_view* value) {
+  if (kind != EntryKind::kPutWithExpiry) return 0;
+  const ExpiryTime time = ExpiryOf(*value);
+  if (time != 0) *value = WithoutExpiry(*value);
+  return time;
 }
 
 std::string Counted(uint64_t count, std::string_view noun) {

@@ -56,6 +56,13 @@ std::string Shown(const FileId& id);
 // "put", "delete", ...; "kind 9" for one that has no name here.
 std::string KindName(EntryKind kind);
 
+// "2031-05-01T12:00:00.25Z", or "never".
+std::string ShownTime(ExpiryTime time);
+
+// Removes the time from the value of a put with expiry, and returns it. 0: the
+// entry has another kind, or no time.
+ExpiryTime TakeExpiry(EntryKind kind, std::string_view* value);
+
 // "1 change", "3 changes".
 std::string Counted(uint64_t count, std::string_view noun);
 

@@ -156,6 +156,8 @@ class ManifestDump {
       field("flushed sequence", *edit.flushed_sequence);
     }
     if (edit.last_sequence) field("last sequence", *edit.last_sequence);
+    if (edit.expired_time != 0)
+      field("expired up to", ShownTime(edit.expired_time));
     for (const VersionEdit::LogCreated& log : edit.logs_created) {
       field("log", absl::StrCat(log.number, ", id ", Shown(log.id)));
     }
@@ -211,6 +213,11 @@ class ManifestDump {
                     t.largest_sequence, ", ",
                     Shown(t.smallest.user_key, options_.style), " to ",
                     Shown(t.largest.user_key, options_.style));
+    if (t.global_sequence != 0) absl::StrAppend(&text, ", ingested");
+    if (t.first_expiry != 0) {
+      absl::StrAppend(&text, ", expires from ", ShownTime(t.first_expiry),
+                      " to ", ShownTime(t.last_expiry));
+    }
     return text;
   }
 
@@ -230,6 +237,8 @@ class ManifestDump {
       line.Add("flushed_sequence", *edit.flushed_sequence);
     }
     if (edit.last_sequence) line.Add("last_sequence", *edit.last_sequence);
+    if (edit.expired_time != 0)
+      line.Add("expired_time", ShownTime(edit.expired_time));
     sink_(std::move(line).Finish());
     ForEachFeature(edit, [&](std::string_view name) {
       JsonLine needs = Line("needs");
@@ -307,6 +316,12 @@ class ManifestDump {
     line.Add("value_bytes", t.raw_value_bytes);
     line.Add("codec", t.codec).Add("filter", t.filter_id);
     line.Add("creation_time", t.creation_time);
+    if (t.global_sequence != 0) line.Add("global_sequence", t.global_sequence);
+    if (t.first_expiry != 0) {
+      line.Add("first_expiry", ShownTime(t.first_expiry));
+      line.Add("last_expiry", ShownTime(t.last_expiry));
+    }
+    if (t.expiry_due != 0) line.Add("expiry_due", ShownTime(t.expiry_due));
     sink_(std::move(line).Finish());
   }
 

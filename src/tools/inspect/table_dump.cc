@@ -114,6 +114,14 @@ class TableDump {
         absl::StrCat(p.smallest_sequence, "-", p.largest_sequence));
     row("codec", CodecName(static_cast<uint8_t>(p.codec)));
     row("filter", FilterName(p.filter));
+    if (p.prefix_length != 0) row("prefixes", Counted(p.prefix_length, "byte"));
+    if (p.external) {
+      row("written by", "SstFileWriter; an ingestion moves the sequences");
+    }
+    for (const ReplacedTable& table : p.replaces) {
+      row("replaces",
+          absl::StrCat("table ", table.number, ", id ", Shown(table.id)));
+    }
   }
 
   void TableAsJson(const TableProperties& p) const {
@@ -137,7 +145,15 @@ class TableDump {
     line.Add("last_sequence", p.largest_sequence);
     line.Add("codec", CodecName(static_cast<uint8_t>(p.codec)));
     line.Add("filter", FilterName(p.filter));
+    if (p.prefix_length != 0) line.Add("prefix_length", p.prefix_length);
+    if (p.external) line.Add("external", true);
     sink_(std::move(line).Finish());
+    for (const ReplacedTable& table : p.replaces) {
+      JsonLine replaces;
+      replaces.Add("type", "replaces").Add("table", table.number);
+      replaces.Add("id", Shown(table.id));
+      sink_(std::move(replaces).Finish());
+    }
   }
 
   // --- Layout.
@@ -317,17 +333,20 @@ class TableDump {
 
   void ShowEntry(const InternalKeyView& key, std::string_view value) const {
     const bool has_value = key.kind() != EntryKind::kDelete;
+    const ExpiryTime expiry = TakeExpiry(key.kind(), &value);
     if (json()) {
       JsonLine line;
       line.Add("type", "entry");
       AddKey(line, "key", key);
       if (has_value) AddBytes(line, "value", value, options_.style);
+      if (expiry != 0) line.Add("expires", ShownTime(expiry));
       return sink_(std::move(line).Finish());
     }
     std::string text = absl::StrCat("  ", KeyText(key));
     if (has_value) {
       absl::StrAppend(&text, " = ", Shown(value, options_.style));
     }
+    if (expiry != 0) absl::StrAppend(&text, ", expires ", ShownTime(expiry));
     sink_(text);
   }
 

@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/tools/inspect/dump.h"
-#include "util/coding.h"
 #include "util/error.h"
 #include "util/status_macros.h"
 
@@ -14,7 +13,6 @@ namespace lissom::tools {
 namespace {
 
 constexpr IoContext kTableIo = {.kind = IoContext::Kind::kTable};
-constexpr size_t kIdInFooter = 24;
 
 // Replaces an unknown comparator, so that a reader can open the table. It has
 // that comparator's name but compares bytes. HasHeads stays false, because the
@@ -54,11 +52,8 @@ absl::StatusOr<TableLayout> TableLayout::Open(FileSystem& files,
   LISSOM_ASSIGN_OR_RETURN(
       const std::string_view bytes,
       layout.file_->Read(footer_at, tail.size(), tail.data(), kTableIo));
-  FileId id;
-  if (bytes.size() == Footer::kSize) {
-    id.high = DecodeFixed64(bytes.data() + kIdInFooter);
-    id.low = DecodeFixed64(bytes.data() + kIdInFooter + sizeof(uint64_t));
-  }
+  const FileId id =
+      bytes.size() == Footer::kSize ? Footer::IdIn(bytes) : FileId();
   if (Flaw flaw = layout.footer_.Decode(id, footer_at, bytes)) {
     return layout.Error(footer_at, flaw);
   }

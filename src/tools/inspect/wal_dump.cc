@@ -75,11 +75,15 @@ class LogDump {
       line.Add("path", path_).Add("bytes", size_);
       line.Add("id", Shown(header.id));
       line.Add("base_sequence", header.base_sequence);
+      if (header.abandoned != 0) line.Add("abandoned", header.abandoned);
       return sink_(std::move(line).Finish());
     }
     sink_(absl::StrCat(path_, ": log ", header.number, ", ", size_,
                        " bytes, id ", Shown(header.id), ", after sequence ",
                        header.base_sequence));
+    if (header.abandoned == 0) return;
+    sink_(absl::StrCat("  abandoned: the last ",
+                       Counted(header.abandoned, "sequence"), " before it"));
   }
 
   absl::Status ShowRecords() {
@@ -158,18 +162,22 @@ class LogDump {
     }
   }
 
-  void ShowChange(uint64_t sequence, const BatchEntry& entry) {
+  void ShowChange(uint64_t sequence, BatchEntry entry) {
     const bool note = entry.kind == EntryKind::kLogData;
     const bool is_range = entry.kind == EntryKind::kRangeDelete;
-    const bool has_value = entry.kind != EntryKind::kDelete && !is_range;
+    const bool has_key = !note && entry.kind != EntryKind::kIngestMarker;
+    const bool has_value =
+        note || (has_key && entry.kind != EntryKind::kDelete && !is_range);
+    const ExpiryTime expiry = TakeExpiry(entry.kind, &entry.value);
     if (json()) {
       JsonLine line = Line("change");
       line.Add("kind", KindName(entry.kind));
       if (!note) {
         line.Add("sequence", sequence);
         if (entry.family != 0) line.Add("family", entry.family);
-        AddBytes(line, "key", entry.key, options_.style);
       }
+      if (has_key) AddBytes(line, "key", entry.key, options_.style);
+      if (expiry != 0) line.Add("expires", ShownTime(expiry));
       if (is_range) AddBytes(line, "end", entry.value, options_.style);
       if (has_value) line.Add("value_bytes", entry.value.size());
       if (has_value && options_.values) {
@@ -181,7 +189,7 @@ class LogDump {
         note ? std::string("    ") : absl::StrCat("    ", sequence, " ");
     absl::StrAppend(&text, KindName(entry.kind));
     if (entry.family != 0) absl::StrAppend(&text, " in family ", entry.family);
-    if (!note) absl::StrAppend(&text, " ", Shown(entry.key, options_.style));
+    if (has_key) absl::StrAppend(&text, " ", Shown(entry.key, options_.style));
     if (is_range) {
       absl::StrAppend(&text, " to ", Shown(entry.value, options_.style));
     }
@@ -191,6 +199,7 @@ class LogDump {
     } else if (has_value) {
       absl::StrAppend(&text, " (", entry.value.size(), " bytes)");
     }
+    if (expiry != 0) absl::StrAppend(&text, ", expires ", ShownTime(expiry));
     sink_(text);
   }
 
