@@ -52,9 +52,10 @@ WritePath::WritePath(WritePathDeps deps, Ref<Memtable> memtable,
                      std::unique_ptr<LogWriter> log,
                      SequenceNumber last_sequence)
     : deps_(std::move(deps)),
-      most_filled_(MostFilled(deps_.write_buffer_size)),
       log_number_(log->header().number),
-      unnamed_features_(~deps_.features),
+      write_buffer_size_(deps_.write_buffer_size),
+      most_filled_(MostFilled(write_buffer_size_)),
+      unnamed_features_(~deps_.features | kHasCheck),
       memtable_(std::move(memtable)),
       log_(std::move(log)),
       last_sequence_(last_sequence),
@@ -67,8 +68,9 @@ WritePath::~WritePath() = default;
 absl::Status WritePath::Write(const WriteRequest& request) {
   Writer writer(request);
   MutexLock lock(mu_);
-  if (request.drops != 0 &&
-      request.drops != drops_.load(std::memory_order_relaxed)) {
+  if ((request.drops != 0 &&
+       request.drops != drops_.load(std::memory_order_relaxed)) ||
+      (requires_locks() && !request.honours_locks)) {
     return absl::AbortedError("");
   }
   if (!Join(writer)) return writer.status;
@@ -255,7 +257,7 @@ WritePath::Writer& WritePath::GatherGroup(Writer& leader) {
       bytes <= kSmallBatchBytes ? bytes + kSmallBatchBytes : kMaxGroupBytes;
   Writer* last = &leader;
   leader.taken = true;
-  // A write that needs a new feature must lead, because only Admit names it.
+  // A write with a new feature or a check must lead: only Admit handles these.
   while (last->next != nullptr && !last->next->exclusive &&
          !UsesNewFeature(last->next->request)) {
     bytes += last->next->request.memtable_bytes();
@@ -277,7 +279,7 @@ bool WritePath::logs_are_full() const {
 // ones, and the logs are full, the RoomMaker chooses a family.
 bool WritePath::MustSeal(const WriteRequest& request) const {
   const size_t filled = memtable_->memory_bytes();
-  return filled >= deps_.write_buffer_size ||
+  return filled >= write_buffer_size_ ||
          (request.memtable_bytes() > most_filled_ - filled &&
           request.drops == 0 && !memtable_->empty()) ||
          (family_memtables_.empty() && logs_are_full());
@@ -292,10 +294,16 @@ bool WritePath::MustWait(const WriteRequest& request) const {
          UsesNewFeature(request);
 }
 
+void WritePath::set_write_buffer_size(size_t bytes) {
+  if (bytes == write_buffer_size_) return;
+  write_buffer_size_ = bytes;
+  most_filled_ = MostFilled(bytes);
+  next_growth_ = 0;
+}
+
 bool WritePath::NoteGrowth() {
   const size_t bytes = memtable_->CountMemory();
-  next_growth_ =
-      std::min(deps_.write_buffer_size, GrowthAfter(bytes, kLeastStep));
+  next_growth_ = std::min(write_buffer_size_, GrowthAfter(bytes, kLeastStep));
   return deps_.on_growth != nullptr && deps_.on_growth(bytes);
 }
 
@@ -316,7 +324,7 @@ void WritePath::SetFamilyPressure(double pressure) {
 // down.
 void WritePath::UpdateThrottle() {
   const double fill = static_cast<double>(memtable_->memory_bytes()) /
-                      static_cast<double>(deps_.write_buffer_size);
+                      static_cast<double>(write_buffer_size_);
   const double families = family_pressure_.load(std::memory_order_relaxed);
   LISSOM_SYNC_POINT("WritePath:PressureRead");
   throttle_.Set(StallCause::kMemtables, std::max(2 * fill - 1, families));
@@ -350,7 +358,10 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
   }
   if (last_memtable_.load(std::memory_order_relaxed)) UpdateThrottle();
   if (throttle_.active()) LISSOM_RETURN_IF_ERROR(PayThrottle(request));
-  if (!UsesNewFeature(request)) return absl::OkStatus();
+  if (request.check != nullptr) LISSOM_RETURN_IF_ERROR((*request.check)());
+  if ((request.features & unnamed_features_ & ~kHasCheck) == 0) {
+    return absl::OkStatus();
+  }
   const auto name = [&] { return NameFeatures(request); };
   return deps_.with_manifest == nullptr
              ? name()
@@ -358,10 +369,10 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
 }
 
 absl::Status WritePath::NameFeatures(const WriteRequest& request) {
-  absl::Status status =
-      deps_.name_features(request.features & unnamed_features_, request.merged);
+  absl::Status status = deps_.name_features(
+      request.features & unnamed_features_ & ~kHasCheck, request.merged);
   if (status.ok()) {
-    unnamed_features_ &= ~request.features | kNewMergeOperator;
+    unnamed_features_ &= ~request.features | kNewMergeOperator | kHasCheck;
   } else {
     Latch(status);  // The edit may be in the manifest, completely or in part.
   }
@@ -459,6 +470,11 @@ void WritePath::CloseReleasedLogs() {
 void WritePath::NoteDrop() {
   MutexLock lock(mu_);
   drops_.fetch_add(1, std::memory_order_release);
+}
+
+void WritePath::RequireLocks() {
+  MutexLock lock(mu_);
+  requires_locks_.store(true, std::memory_order_relaxed);
 }
 
 bool WritePath::IsReleased(const LogWriter& log) const {

@@ -142,6 +142,12 @@ struct WritePathDeps {
   std::function<void()> on_family_growth = nullptr;
 };
 
+// Not a feature of the database: the request has a check. No manifest names it,
+// so such a request always leads its group.
+inline constexpr Features kHasCheck = Features{1} << 30;
+
+using WriteCheck = absl::FunctionRef<absl::Status()>;
+
 // A request to write a batch. The batch must be valid and must outlive the
 // call.
 struct WriteRequest {
@@ -153,6 +159,8 @@ struct WriteRequest {
   Features features = 0;  // That these changes need.
   bool sync = false;
   bool disable_wal = false;
+  // The writer holds the locks of its keys, or has waited for them.
+  bool honours_locks = false;
   Patience patience = {};
   // If the batch changes other column families than the default one: what
   // drops() returned before it was checked that these families exist.
@@ -162,6 +170,10 @@ struct WriteRequest {
   std::span<const uint32_t> merged = {};
   // What a memtable needs for the range deletes, besides their keys.
   size_t range_tree_bytes = 0;
+  // With kHasCheck: the writer calls this as the leader. All earlier writes are
+  // visible then, and no other write comes before its own. An error fails only
+  // this write.
+  const WriteCheck* check = nullptr;
 
   size_t bytes() const { return batch.size() + large_value.size(); }
   // An estimate of what the batch adds to the memtables.
@@ -183,8 +195,16 @@ class WritePath {
   // latched. kCancelled: the logs were closed. kUnavailable (no_slowdown) or
   // kDeadlineExceeded (timeout): the write would have to wait longer than it
   // may; nothing was written. kAborted, without a message: a column family was
-  // dropped since request.drops was read. Check the families again.
+  // dropped since request.drops was read, or the request must honour locks.
+  // Prepare it again.
   absl::Status Write(const WriteRequest& request);
+
+  // From now on only requests with honours_locks join the queue. A later
+  // RunExclusive comes after all others. Both are thread-safe.
+  void RequireLocks();
+  bool requires_locks() const {
+    return requires_locks_.load(std::memory_order_relaxed);
+  }
 
   // Before a column family is dropped, new batches for it are refused. Then
   // NoteDrop is called, and then the family is dropped by RunExclusive. So all
@@ -234,6 +254,8 @@ class WritePath {
   bool logs_are_full() const;
   // See WritePathDeps::max_wal_bytes.
   void set_max_wal_bytes(uint64_t bytes) { max_wal_bytes_ = bytes; }
+  // See WritePathDeps::write_buffer_size.
+  void set_write_buffer_size(size_t bytes);
   // Uses up a sequence for a change that no log and no memtable has.
   void TakeSequence();
   // Ends the log before another one follows it: if the last sequences are in no
@@ -385,7 +407,6 @@ class WritePath {
   void NoteOlderLogs() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   const WritePathDeps deps_;
-  const size_t most_filled_;  // Bytes up to which a batch may fill a memtable.
 
   // Protects the queue. No other lock is taken under it, except in Await.
   mutable Mutex mu_;
@@ -408,8 +429,11 @@ class WritePath {
   bool syncs_older_log_ ABSL_GUARDED_BY(mu_) = false;
   // Begins at 1. Changes under mu_.
   std::atomic<uint64_t> drops_{1};
+  std::atomic<bool> requires_locks_{false};  // Changes under mu_, too.
 
   // Only the leader uses the members from here to throttle_.
+  size_t write_buffer_size_;
+  size_t most_filled_;         // Bytes up to which a batch may fill a memtable.
   Features unnamed_features_;  // Those that the manifest does not name yet.
   Ref<Memtable> memtable_;
   std::unique_ptr<LogWriter> log_;
