@@ -1,8 +1,11 @@
-// The part of WritePath that syncs and closes its logs.
+// The part of WritePath that syncs and closes its logs, and logs ingestions.
 #include <algorithm>
 #include <deque>
 #include <memory>
+#include <string>
+#include <utility>
 
+#include "db/batch/batch_format.h"
 #include "db/write/write_path.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -10,6 +13,26 @@
 #include "util/sync_point.h"
 
 namespace lissom {
+
+absl::Status WritePath::LogIngestion(uint32_t sequences) {
+  if (sequences > kMaxSequence - last_sequence_) {
+    return absl::InternalError("sequence numbers are used up");
+  }
+  const std::string marker = IngestMarkerBatch(sequences);
+  absl::Status status = Guarded([&] {
+    const SequenceNumber first = last_sequence_ + 1;
+    last_sequence_ += sequences;
+    log_->Add({.ordinal = first,
+               .payload = marker,
+               .skipped = std::exchange(unlogged_, 0)},
+              mark_);
+    return log_->Write();
+  });
+  log_bytes_.store(log_->size(), std::memory_order_relaxed);
+  if (status.ok()) return SyncLogs();
+  Latch(status);
+  return status;
+}
 
 // Syncs the oldest log before the current one and below `below` that is not
 // durable, and returns it. Null: there is none.

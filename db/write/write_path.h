@@ -258,6 +258,12 @@ class WritePath {
   void set_write_buffer_size(size_t bytes);
   // Uses up a sequence for a change that no log and no memtable has.
   void TakeSequence();
+  // Takes `sequences` for an ingestion, writes its marker, and syncs the logs.
+  // Latches a failure. Reads see the sequences after PublishSequence.
+  absl::Status LogIngestion(uint32_t sequences);
+  void PublishSequence() {
+    visible_.store(last_sequence_, std::memory_order_release);
+  }
   // Ends the log before another one follows it: if the last sequences are in no
   // log, it writes a record that says so. Latches a failure.
   absl::Status EndLog();
