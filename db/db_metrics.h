@@ -16,7 +16,7 @@ namespace lissom {
 // The tables of a column family.
 struct MeasuredTree {
   std::shared_ptr<const Version> version;
-  const ColumnFamilyOptions& options;
+  ColumnFamilyOptions options;  // A copy: SetOptions may change them.
 };
 
 // Adds those of the levels, the tables and the block cache. If there are
