@@ -57,6 +57,9 @@ class BatchReader {
   // kInvalidArgument: the bytes are not a batch. kUnimplemented: a newer
   // version wrote the batch.
   static absl::StatusOr<BatchReader> Open(std::string_view bytes);
+  // Reads the last entries of a batch, which have `count` changes.
+  BatchReader(std::string_view entries, uint32_t count)
+      : rest_(entries), count_(count), left_(count) {}
 
   // Returns true and the next entry, or false at the end. kInvalidArgument: the
   // entry is malformed or exceeds a limit, or the count in the header is wrong.
@@ -68,9 +71,6 @@ class BatchReader {
   uint32_t count() const { return count_; }
 
  private:
-  BatchReader(std::string_view entries, uint32_t count)
-      : rest_(entries), count_(count), left_(count) {}
-
   std::string_view rest_;
   uint32_t count_;
   uint32_t left_;
@@ -125,6 +125,9 @@ struct BatchAccess {
   // The number of the database whose handles were used; 0: none were.
   static uint64_t DatabaseOf(const WriteBatch& batch) {
     return batch.database_;
+  }
+  static size_t& IndexedBytesOf(WriteBatch& batch) {
+    return batch.indexed_.bytes;
   }
   // Makes *out a copy of `in`, without its save points, in which the plain puts
   // of each family expire at expiry_of(family). 0: they stay plain. If *out

@@ -67,6 +67,7 @@ WriteBatch& WriteBatch::operator=(WriteBatch&& other) noexcept {
   features_ = other.features_;
   flaw_ = other.flaw_;
   database_ = other.database_;
+  indexed_.bytes = 0;
   other.Clear();
   return *this;
 }
@@ -266,6 +267,7 @@ void WriteBatch::Clear() {
   features_ = 0;
   flaw_ = Flaw::kNone;
   database_ = 0;
+  indexed_.bytes = 0;
 }
 
 void WriteBatch::Append(const WriteBatch& other) {
@@ -313,6 +315,7 @@ absl::Status WriteBatch::RollbackToSavePoint() {
   features_ = point.features;
   flaw_ = point.flaw;
   database_ = point.database;
+  if (point.size < indexed_.bytes) indexed_.bytes = 0;
   return absl::OkStatus();
 }
 

@@ -168,6 +168,19 @@ class LISSOM_EXPORT WriteBatch {
     uint32_t family = 0;
   };
 
+  // How many bytes of rep_ an IndexedBatch has in its index. 0: one of them was
+  // removed or replaced since. A copy has no index.
+  struct Indexed {
+    Indexed() = default;
+    Indexed(const Indexed&) {}
+    // NOLINTNEXTLINE(bugprone-unhandled-self-assignment): 0 is always right.
+    Indexed& operator=(const Indexed&) {
+      bytes = 0;
+      return *this;
+    }
+    size_t bytes = 0;
+  };
+
   void AddPair(Change change, std::string_view key, std::string_view value);
   void AddExpiring(uint32_t family, std::string_view key,
                    std::string_view value, uint64_t expiry);
@@ -184,6 +197,7 @@ class LISSOM_EXPORT WriteBatch {
   Flaw flaw_ = Flaw::kNone;
   // The database of the handles that were used. 0: there were none.
   uint64_t database_ = 0;
+  Indexed indexed_;
 };
 
 }  // namespace lissom
