@@ -85,10 +85,65 @@ Reader::Reader(ReaderDeps deps)
 }
 
 [[gnu::always_inline]] inline absl::StatusOr<SequenceNumber>
-Reader::ReadSequence(const ReadOptions& options) const {
-  if (options.snapshot == nullptr) return LatestSequence();
+Reader::ReadSequence(const ReadOptions& options, ReadView& view) const {
+  if (options.snapshot == nullptr) {
+    const SequenceNumber sequence = LatestSequence();
+    if (&*view == plain_view_.load(std::memory_order_acquire)) [[likely]] {
+      return sequence;
+    }
+  } else if (!deps_.snapshots->Owns(*options.snapshot)) {
+    return ForeignSnapshot();
+  }
+  return Retake(options.snapshot, view, nullptr);
+}
+
+[[gnu::noinline]] SequenceNumber Reader::Retake(const Snapshot* snapshot,
+                                                ReadView& view,
+                                                ExpiryTime* time) const {
+  const ShownState* state = nullptr;
+  if (deps_.shown != nullptr) {
+    state = snapshot != nullptr ? SnapshotList::StateOf(*snapshot)
+                                : deps_.shown->current();
+  }
+  if (state != nullptr) {
+    if (const View* its = state->ViewOf(*deps_.source)) view.Replace(*its);
+  }
+  if (snapshot != nullptr) {  // It was taken before the View.
+    if (time != nullptr) *time = SnapshotList::TimeOf(*snapshot);
+    return snapshot->sequence();
+  }
+  while (true) {
+    if (time != nullptr) *time = expiry_clock().Now();
+    if (state != nullptr) return state->sequence();
+    const SequenceNumber sequence = LatestSequence();
+    if (IsCurrent(*view)) return sequence;
+    view.Replace(*views_.current());
+  }
+}
+
+ReadPoint Reader::PointOf(const Snapshot* snapshot) const {
+  ReadView view(views_);
+  ReadPoint point;
+  point.sequence = Retake(snapshot, view, &point.time);
+  point.view = Ref<const View>(&*view);
+  return point;
+}
+
+absl::StatusOr<ExpiryTime> Reader::TimeOfRead(
+    const ReadOptions& options) const {
+  if (options.snapshot == nullptr) return expiry_clock().Now();
   if (!deps_.snapshots->Owns(*options.snapshot)) return ForeignSnapshot();
-  return options.snapshot->sequence();
+  return SnapshotList::TimeOf(*options.snapshot);
+}
+
+void Reader::Publish(Ref<const View> view) {
+  const View* const published = view.get();
+  // Until the second store, reads take the slow path. It is right for any View.
+  plain_view_.store(nullptr, std::memory_order_release);
+  views_.Publish(std::move(view));
+  if (deps_.shown == nullptr) {
+    plain_view_.store(published, std::memory_order_release);
+  }
 }
 
 void Reader::Settle(absl::Status& status) const {
@@ -108,7 +163,8 @@ void Reader::Settle(absl::Status& status) const {
   if (!result->expires) return finish(view, key);
   time = read.snapshot != nullptr ? SnapshotList::TimeOf(*read.snapshot)
                                   : expiry_clock().Now();
-  if (read.snapshot != nullptr || ExpiryOf(result->value) > time ||
+  if (read.snapshot != nullptr || deps_.shown != nullptr ||
+      ExpiryOf(result->value) > time ||
       (IsCurrent(*view) && LatestSequence() == key.sequence)) {
     return finish(view, key);
   }
@@ -116,7 +172,7 @@ void Reader::Settle(absl::Status& status) const {
   *result = {};
   return view.OutsideEpoch([&] {
     ReadView newer(views_);
-    const LookupKey again(key.user_key, LatestSequence());
+    const LookupKey again(key.user_key, Retake(nullptr, newer, nullptr));
     absl::Status status = PointLookup(newer, again, options, result);
     if (result->operand_sequence != 0) status = finish(newer, again);
     if (status.ok() && !result->pin) {
@@ -156,7 +212,8 @@ template <typename Use>
   metrics.Add(Counter::kGets);
   ReadView view(views_);
   LISSOM_SYNC_POINT("Reader:GotView");
-  LISSOM_ASSIGN_OR_RETURN(const SequenceNumber sequence, ReadSequence(options));
+  LISSOM_ASSIGN_OR_RETURN(const SequenceNumber sequence,
+                          ReadSequence(options, view));
   return LookupIn(view, LookupKey(key, sequence),
                   TableOptionsOf(options, deps_.clock.get()), options, metrics,
                   use);
@@ -216,13 +273,10 @@ absl::StatusOr<bool> Reader::LookupAll(const ReadOptions& options,
                                        MetricsRecorder::Local& metrics) const {
   ReadView view(views_);
   ExpiryTime time = 0;  // Unknown.
-  if (options.snapshot != nullptr) {
-    time = SnapshotList::TimeOf(*options.snapshot);
-  } else if (meets_expiry_.load(std::memory_order_relaxed)) {
-    time = expiry_clock().Now();
-    if (!IsCurrent(*view)) return false;
+  LISSOM_ASSIGN_OR_RETURN(SequenceNumber sequence, ReadSequence(options, view));
+  if (meets_expiry_.load(std::memory_order_relaxed)) [[unlikely]] {
+    sequence = Retake(options.snapshot, view, &time);
   }
-  LISSOM_ASSIGN_OR_RETURN(const SequenceNumber sequence, ReadSequence(options));
   const TableReadOptions table_options =
       TableOptionsOf(options, deps_.clock.get());
   constexpr size_t kBatch = TableReader::kMaxRequests;
@@ -292,21 +346,14 @@ std::unique_ptr<Iterator> Reader::NewIterator(const ReadOptions& options,
   // still has.
   ReadPoint fixed;
   if (options.snapshot != nullptr) {
-    fixed = {.view = views_.Acquire(),
-             .sequence = options.snapshot->sequence(),
-             .time = SnapshotList::TimeOf(*options.snapshot)};
+    fixed = PointOf(options.snapshot);
     if (dropped()) return NewErrorIterator(DroppedFamilyError(), core);
   }
   auto refresh = [self = std::move(self),
                   fixed = std::move(fixed)]() -> absl::StatusOr<ReadPoint> {
     if (fixed.view) return fixed;
-    ReadPoint point;
-    do {
-      point.view = self->views_.Acquire();
-      point.time = self->expiry_clock().Now();
-    } while (!self->IsCurrent(*point.view));
+    ReadPoint point = self->PointOf(nullptr);
     if (self->dropped()) return DroppedFamilyError();
-    point.sequence = self->LatestSequence();
     return point;
   };
   auto iterator = NewDbIterator(core, std::move(refresh), options);
@@ -333,19 +380,20 @@ absl::Status Reader::CheckOrder(std::string_view key) const {
 
 std::unique_ptr<const Snapshot> Reader::GetSnapshot() {
   if (closed()) return nullptr;
+  if (deps_.shown != nullptr)
+    return deps_.snapshots->Take(deps_.shown->Acquire());
   return deps_.snapshots->Take();
 }
 
 absl::StatusOr<std::vector<uint64_t>> Reader::ApproximateSizes(
     std::span<const KeyRange> ranges) const {
   if (closed()) return ClosedError();
-  const Ref<const View> view = views_.Acquire();
-  const SequenceNumber sequence = LatestSequence();
+  const ReadPoint point = PointOf(nullptr);
   std::vector<uint64_t> sizes;
   sizes.reserve(ranges.size());
   for (const KeyRange& range : ranges) {
     const absl::StatusOr<uint64_t> bytes =
-        RangeSize(*view, sequence, range, {});
+        RangeSize(*point.view, point.sequence, range, {});
     if (!bytes.ok()) return closed() ? core_->EndError() : bytes.status();
     sizes.push_back(*bytes);
   }
@@ -354,7 +402,7 @@ absl::StatusOr<std::vector<uint64_t>> Reader::ApproximateSizes(
 
 absl::Status Reader::VerifyTables(std::set<uint64_t>* gone) const {
   if (closed()) return ClosedError();
-  const Ref<const View> view = views_.Acquire();
+  const Ref<const View> view = PointOf(nullptr).view;
   absl::Status status = lissom::VerifyTables(
       *deps_.source, view->version(),
       [this] { return closed() ? ClosedError() : absl::OkStatus(); }, gone);

@@ -8,7 +8,7 @@
 // Expiry: a read judges all values by one time. Its View must have all writes
 // up to this time. Otherwise a value that was replaced before it expired could
 // seem to be missing. So the View must still be the current one after the clock
-// was read, and the sequence comes last. A Get reads the clock only when it has
+// and then the sequence were read. A Get reads the clock only when it has
 // found a put with expiry, and looks again if this order could matter.
 //
 // Threads: thread-safe, but only one thread at a time may call Publish.
@@ -38,6 +38,7 @@
 #include "db/metrics/metrics_recorder.h"
 #include "db/read/db_iterator.h"
 #include "db/read/point_lookup.h"
+#include "db/read/shown_state.h"
 #include "db/read/snapshot_list.h"
 #include "db/read/view.h"
 #include "lissom/options.h"
@@ -68,6 +69,10 @@ struct ReaderDeps {  // Everything that reads may touch.
   // A filter may change the value under merge operands, and its sequence stays
   // the same. So the results of merges are not cached then.
   bool has_compaction_filter = false;
+  // What a read-only database shows. The View of Publish is then only for
+  // states without this family. Outlives the Reader. Null: the database is
+  // writable.
+  const Published<ShownState>* shown = nullptr;
 };
 
 // kFailedPrecondition: the error of calls on a column family that was dropped.
@@ -103,6 +108,11 @@ class Reader {
     return deps_.visible.load(std::memory_order_acquire);
   }
 
+  // The time by which a read that begins now tells what has expired.
+  // kInvalidArgument: the snapshot is of another database.
+  absl::StatusOr<ExpiryTime> TimeOfRead(const ReadOptions& options) const;
+  const ViewHolder& views() const { return views_; }
+  const IteratorCore& iterator_core() const { return *core_; }
   ExpiryClock& expiry_clock() const { return deps_.snapshots->expiry_clock(); }
 
   // The functions below are for the owner.
@@ -113,7 +123,7 @@ class Reader {
   bool closed() const { return !core_->mark.open(); }
   void Close() { core_->mark.Close(); }
   // Makes `view` the one that reads see. One thread at a time may call this.
-  void Publish(Ref<const View> view) { views_.Publish(std::move(view)); }
+  void Publish(Ref<const View> view);
   // The column family was dropped. Call this before an empty View is published,
   // so that reads of that View can find out why it is empty. Iterators
   // continue with the View that they have.
@@ -155,7 +165,15 @@ class Reader {
                                  MetricsRecorder::Local& metrics) const;
   // Only compares addresses, so it needs no epoch.
   bool IsCurrent(const View& view) const { return views_.current() == &view; }
-  absl::StatusOr<SequenceNumber> ReadSequence(const ReadOptions& options) const;
+  // Returns the sequence at which to read `view`, which it may replace.
+  absl::StatusOr<SequenceNumber> ReadSequence(const ReadOptions& options,
+                                              ReadView& view) const;
+  // The same without the fast path. Also sets *time, unless that is null.
+  // Requires: `snapshot` is null or of this database.
+  SequenceNumber Retake(const Snapshot* snapshot, ReadView& view,
+                        ExpiryTime* time) const;
+  // The same for a reader that keeps its View.
+  ReadPoint PointOf(const Snapshot* snapshot) const;
   // Replaces the error of a read by that of a closed database, because after
   // Close the error says nothing about the database. OK and kNotFound are
   // answers and stay. Requires: closed().
@@ -165,6 +183,9 @@ class Reader {
   const ReaderDeps deps_;
   const std::shared_ptr<IteratorCore> core_;
   ViewHolder views_;
+  // The current View, but null with deps_.shown. So one comparison tells a read
+  // whether it needs Retake. Release in Publish, before any later sequence.
+  std::atomic<const View*> plain_view_{nullptr};
   std::atomic<bool> dropped_{false};  // Release in Drop().
   // A MultiGet has met a put with expiry, so from now on each one reads the
   // clock. Relaxed: one that misses the change sets it itself.

@@ -7,20 +7,30 @@ namespace lissom {
 
 class SnapshotList::Handle final : public Snapshot {
  public:
-  Handle(std::shared_ptr<SnapshotList> list, Point point)
-      : list_(std::move(list)), point_(std::move(point)) {}
-  ~Handle() override { list_->Release(point_); }
+  Handle(std::shared_ptr<SnapshotList> list, Point point,
+         Ref<const ShownState> state)
+      : list_(std::move(list)),
+        point_(std::move(point)),
+        state_(std::move(state)) {}
+  ~Handle() override {
+    // In a forked child, the locks of its tables may never be released.
+    if (state_ && list_->mark_.inherited()) state_->AddRef();
+    list_->Release(point_);
+  }
 
   uint64_t sequence() const override { return point_.first; }
   ExpiryTime time() const { return point_.second; }
+  const ShownState* state() const { return state_.get(); }
   const SnapshotList* list() const { return list_.get(); }
 
  private:
   const std::shared_ptr<SnapshotList> list_;
   const Point point_;
+  const Ref<const ShownState> state_;
 };
 
-std::unique_ptr<const Snapshot> SnapshotList::Take() {
+std::unique_ptr<const Snapshot> SnapshotList::Take(
+    Ref<const ShownState> state) {
   // The user's clock is not called under the lock.
   const ExpiryTime now = expiry_clock_.Now();
   MutexLock lock(mu_);
@@ -28,10 +38,13 @@ std::unique_ptr<const Snapshot> SnapshotList::Take() {
   // replaced in between could seem to have expired.
   const ExpiryTime time = expiry_clock_.NotBefore(now);
   // Acquire, pairs with the release store of the writer that published it.
-  const Point point(visible_.load(std::memory_order_acquire), time);
+  const Point point(
+      state ? state->sequence() : visible_.load(std::memory_order_acquire),
+      time);
   const auto entry = points_.insert(point);
   try {
-    return std::make_unique<Handle>(shared_from_this(), point);
+    return std::make_unique<Handle>(shared_from_this(), point,
+                                    std::move(state));
   } catch (...) {
     points_.erase(entry);  // No Handle would do it.
     throw;
@@ -52,6 +65,10 @@ std::vector<SequenceNumber> SnapshotList::ForJob() {
 SequenceNumber SnapshotList::Newest() {
   MutexLock lock(mu_);
   return points_.empty() ? 0 : points_.rbegin()->first;
+}
+
+const ShownState* SnapshotList::StateOf(const Snapshot& snapshot) {
+  return static_cast<const Handle&>(snapshot).state();  // See Owns.
 }
 
 ExpiryTime SnapshotList::TimeOf(const Snapshot& snapshot) {

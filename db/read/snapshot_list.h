@@ -23,11 +23,13 @@
 #include <vector>
 
 #include "db/history/expiry_clock.h"
+#include "db/read/shown_state.h"
 #include "lissom/clock.h"
 #include "lissom/snapshot.h"
 #include "table/internal_key.h"
 #include "util/fork.h"
 #include "util/mutex.h"
+#include "util/ref_counted.h"
 
 namespace lissom {
 
@@ -40,7 +42,10 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
                         std::shared_ptr<Clock> clock = nullptr)
       : visible_(visible), mark_(users), expiry_clock_(std::move(clock)) {}
 
-  std::unique_ptr<const Snapshot> Take();
+  // With `state`, the snapshot keeps it and has its sequence.
+  std::unique_ptr<const Snapshot> Take(Ref<const ShownState> state = nullptr);
+  // Null: the snapshot was taken without one.
+  static const ShownState* StateOf(const Snapshot& snapshot);
 
   // Returns the sequences of all snapshots, sorted and without repeats. The
   // last element is the visible sequence itself.

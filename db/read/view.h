@@ -7,7 +7,10 @@
 //
 // Rule for readers: take the View first, then the visible sequence. In the
 // other order, a flush or compaction between the two steps could drop versions
-// that the older sequence needs, and the View would not have them.
+// that the older sequence needs, and the View would not have them. Then check
+// that the View is still the current one. An ingestion publishes a View with
+// the same memtable, so the old View would show later writes without its
+// tables.
 #ifndef LISSOM_DB_READ_VIEW_H_
 #define LISSOM_DB_READ_VIEW_H_
 
@@ -53,6 +56,9 @@ class ReadView {
   explicit ReadView(const View& view) : view_(&view) {}
 
   const View& operator*() const { return *view_; }
+  // Reads `view` instead. Requires: it lives as long as the epoch, and
+  // OutsideEpoch was not called yet.
+  void Replace(const View& view) { view_ = &view; }
 
   // Leaves the epoch, calls work(), enters an epoch again, and returns the
   // result of work(). Use it for work that takes long, or that frees objects,
