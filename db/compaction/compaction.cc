@@ -180,8 +180,10 @@ absl::Status CheckPlan(const CompactionPlan& plan) {
   if (plan.measures_inputs) return absl::OkStatus();
   if (plan.removes_inputs) return CheckRemoval(plan);
   if (plan.stays_in_level()) return CheckStay(plan);
+  // Between two steps an ingestion may add tables to these levels. They share
+  // no key with the inputs.
   for (int n = plan.start_level + 1; n < plan.output_level; ++n) {
-    if (!plan.version->level(n).empty()) {
+    if (!plan.begin.has_value() && !plan.version->level(n).empty()) {
       return Broken(plan, absl::StrCat("passes by tables of level ", n));
     }
   }

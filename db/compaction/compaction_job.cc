@@ -1,11 +1,13 @@
 #include "db/compaction/compaction_job.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "db/compaction/input_range_deletes.h"
@@ -141,12 +143,28 @@ uint64_t OldestCreationTime(const CompactionPlan& plan) {
   return oldest;
 }
 
+// Returns the tables that EditOf removes, by ascending number.
+std::vector<ReplacedTable> ReplacedBy(const CompactionPlan& plan) {
+  std::vector<ReplacedTable> replaced;
+  for (const auto* tables : {&plan.inputs, &plan.overlapping}) {
+    if (tables == &plan.inputs && plan.end.has_value()) continue;
+    for (const auto& table : *tables) {
+      replaced.push_back(
+          {.number = table->meta().number, .id = table->meta().id});
+    }
+  }
+  std::sort(replaced.begin(), replaced.end(),
+            [](const auto& a, const auto& b) { return a.number < b.number; });
+  return replaced;
+}
+
 OutputOptions OutputOptionsOf(const CompactionInput& input) {
   const CompactionPlan& plan = input.plan;
   OutputOptions options = OutputOptionsFor(input.options, plan.output_level);
   options.grandparents = plan.grandparents;
   options.creation_time = OldestCreationTime(plan);
   options.version = plan.version;
+  options.replaces = ReplacedBy(plan);
   options.fill_cache = IsMuchCached({plan.inputs, plan.overlapping});
   // In level 0 the number of tables counts, so one table is better than
   // several. Small tables must also be merged into one table. Otherwise the

@@ -256,7 +256,7 @@ bool CompactionScheduler::WaitsForPlans(const ManualCompaction& request) const {
 }
 
 Claims CompactionScheduler::AllClaims() const {
-  Claims claims;
+  Claims claims = reserved_;
   for (const auto& [id, running] : running_) AddAll(running.claims, claims);
   return claims;
 }

@@ -40,6 +40,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -125,6 +126,12 @@ class CompactionScheduler {
     return state_.quarantined.contains(number);
   }
 
+  // What the running plans and Reserve have reserved.
+  Claims AllClaims() const;
+  // An ingestion is about to add tables: no plan begins that needs what
+  // `claims` reserve, until the next call.
+  void Reserve(Claims claims) { reserved_ = std::move(claims); }
+
   // For the throttle of writes; see CompactionDebt.
   uint64_t PendingBytes(const Version& version) const;
 
@@ -164,7 +171,6 @@ class CompactionScheduler {
                    const Moment& moment);
   bool AnyUnsettled(const VersionPtr& version) const;
   bool WaitsForPlans(const ManualCompaction& request) const;
-  Claims AllClaims() const;
   bool MayRun(const Moment& moment) const;
   void SettleRequests(const VersionPtr& version);
   void NoteSuccess(const Running& ended);
@@ -173,6 +179,7 @@ class CompactionScheduler {
 
   const ColumnFamilyOptions& options_;
   LeveledPickerState state_;
+  Claims reserved_;
   uint64_t last_id_ = 0;
   std::map<uint64_t, Running> running_;                      // By id.
   std::vector<std::shared_ptr<ManualCompaction>> requests_;  // Not done.

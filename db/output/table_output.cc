@@ -155,7 +155,8 @@ absl::Status TableOutput::StartTable() {
                                 .family = deps_.source.family,
                                 .family_name = deps_.source.family_name,
                                 .filler = filler_.get(),
-                                .prefix_extractor = options_.prefix_extractor},
+                                .prefix_extractor = options_.prefix_extractor,
+                                .replaces = options_.replaces},
                                std::move(path), std::move(file));
   grandparent_bytes_ = 0;
   return absl::OkStatus();

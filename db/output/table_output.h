@@ -107,6 +107,9 @@ struct OutputOptions {
   // False: the caller of Finish syncs the directory, once for many outputs.
   bool syncs_directory = true;
   PrefixExtractor prefix_extractor = PrefixExtractor::None();
+  // The tables that the same edit removes, for repairs. Each new table names
+  // all.
+  std::vector<ReplacedTable> replaces = {};
 };
 
 // Returns the options for tables of `level`.
