@@ -13,6 +13,7 @@
 #include "gtest/gtest.h"
 #include "lissom/write_batch.h"
 #include "tests/db/batch/batch_lines.h"
+#include "tests/db/batch/family_handle.h"
 #include "tests/support/test_env.h"
 #include "util/coding.h"
 #include "util/random.h"
@@ -363,6 +364,51 @@ TEST(BatchFormat, InsertsOfSeveralThreadsTakeLittleMoreMemory) {
     ASSERT_TRUE(InsertBatchShared(batch.data(), 1, *shared).ok());
     EXPECT_LE(shared->memory_bytes(), alone->memory_bytes() * 9 / 8);
   }
+}
+
+TEST(BatchFormat, APutWithExpiryEndsWithItsTime) {
+  const std::string time("\x07\0\0\0\0\0\0\0", 8);
+  WriteBatch batch;
+  batch.PutWithExpiry("k", "v", absl::FromUnixNanos(7999));
+  EXPECT_EQ(batch.data(),
+            Header(1) + Entry(kExpiryTag, PutBody("k", "v" + time)));
+  EXPECT_EQ(FeaturesOfBatch(batch.data()).value_or(0), kExpiry);
+  Lines old_handler;
+  EXPECT_TRUE(absl::IsUnimplemented(batch.Iterate(&old_handler)));
+  for (const std::string& value : {time.substr(0, 7), std::string(8, '\0')}) {
+    EXPECT_TRUE(absl::IsInvalidArgument(
+        ValidateBatch(Header(1) + Entry(kExpiryTag, PutBody("key", value)))));
+  }
+}
+
+TEST(BatchFormat, AddExpiryChangesOnlyThePlainPutsOfItsFamilies) {
+  WriteBatch in;
+  WriteBatch wanted;
+  in.Put(FamilyHandle(3), "a", "1");
+  wanted.PutWithExpiry(FamilyHandle(3), "a", "1", FromExpiryTime(7));
+  for (WriteBatch* batch : {&in, &wanted}) {
+    batch->Put("b", "2");
+    batch->PutWithExpiry(FamilyHandle(3), "c", "3", absl::InfiniteFuture());
+    batch->Delete(FamilyHandle(3), "d");
+    batch->DeleteRange("e", "f");
+    batch->Merge("g", "4");
+    batch->PutLogData("note");
+  }
+  WriteBatch out;
+  BatchAccess::AddExpiry(
+      in, [](uint32_t id) -> ExpiryTime { return id == 3 ? 7 : 0; }, &out);
+  EXPECT_EQ(out.data(), wanted.data());
+  EXPECT_EQ(BatchAccess::FeaturesOf(out), BatchAccess::FeaturesOf(wanted));
+  EXPECT_EQ(BatchAccess::DatabaseOf(out), 1u);
+}
+
+TEST(BatchFormat, TheMarkerOfAnIngestionOnlyTakesSequences) {
+  const std::string marker = IngestMarkerBatch(2);
+  EXPECT_EQ(CountInBatch(marker), 2u);
+  EXPECT_TRUE(absl::IsUnimplemented(WriteBatch::FromData(marker).status()));
+  const Ref<Memtable> memtable =
+      Memtable::Create(KeyOrder(BytewiseComparator()), 1);
+  EXPECT_TRUE(InsertBatch(marker, 1, *memtable).ok() && memtable->empty());
 }
 
 }  // namespace

@@ -1,0 +1,189 @@
+// Which values a compaction filter gets, and what becomes of its decisions.
+#include "lissom/compaction_filter.h"
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "db/compaction/compaction_scheduler.h"
+#include "gtest/gtest.h"
+#include "lissom/db.h"
+#include "lissom/transaction.h"
+#include "tests/db/read/expiry_world.h"
+#include "tests/support/shape.h"
+
+namespace lissom::compaction_filter_test {
+namespace {
+
+// Removes values that end with `removes`, and changes "small" into "LARGE".
+struct Rules final : CompactionFilterFactory {
+  struct Run final : CompactionFilter {
+    Decision Filter(std::string_view key, std::string_view value,
+                    std::string* new_value) override {
+      rules->asked += std::string(key) + "=" + std::string(value) + " ";
+      if (rules->during != nullptr) std::exchange(rules->during, nullptr)();
+      if (value.ends_with(removes)) return Decision::kRemove;
+      if (value != "small") return Decision::kKeep;
+      *new_value = "LARGE";
+      return Decision::kChangeValue;
+    }
+    Rules* rules = nullptr;
+    std::string removes;
+  };
+
+  std::unique_ptr<CompactionFilter> Create(
+      const CompactionFilter::Context& context) override {
+    last = context;
+    auto run = std::make_unique<Run>();
+    run->rules = this;
+    run->removes = removes;
+    return run;
+  }
+
+  std::string removes = "junk";
+  std::function<void()> during;  // Called once, by the filter.
+  std::string asked;
+  CompactionFilter::Context last;
+};
+
+class FilteredDb : public ExpiryWorld {
+ protected:
+  FilteredDb() {
+    options_.compaction_filter_factory = rules_;
+    Open();
+  }
+  // What the filter was asked since the last call.
+  std::string Asked() { return std::exchange(rules_->asked, ""); }
+
+  const std::shared_ptr<Rules> rules_ = std::make_shared<Rules>();
+};
+
+TEST_F(FilteredDb, GetsEachValueThatAReaderSeesOnce) {
+  Put("a", "replaced");
+  Put("deleted", "1");
+  Put("in range", "2");
+  Flush();
+  Put("a", "junk");
+  Put("b", "small", 20);
+  Put("c", "");
+  Put("expired", "3", 10);
+  Ok(db_->Delete({}, "deleted"));
+  Ok(db_->DeleteRange({}, "i", "j"));
+  time_->SetNow(At(10));
+  Compact();
+  EXPECT_EQ(Asked(), "a=junk b=small c= ");
+  EXPECT_EQ(Scan(), "b=LARGE c= ");
+  EXPECT_EQ(db_->GetExpiry({}, "b").value_or(At(0)), At(20));
+  const CompactionFilter::Context& context = rules_->last;
+  EXPECT_TRUE(context.family == "default" && context.output_level == 6 &&
+              context.bottommost);
+}
+
+TEST_F(FilteredDb, NeitherAMoveNorTheLastLevelEscapesCompactRange) {
+  Put("a", "1");
+  Put("b", "2");
+  Compact();
+  EXPECT_EQ(Asked(), "a=1 b=2 ");
+  rules_->removes = "1";
+  Compact();
+  EXPECT_EQ(Scan(), "b=2 ");
+  EXPECT_TRUE(rules_->last.manual);
+}
+
+// Otherwise the tables of that plan would count as filtered by the request.
+TEST(FilteredRange, WaitsForThePlansThatBeganBeforeIt) {
+  ColumnFamilyOptions options;
+  options.compaction_filter_factory = std::make_shared<Rules>();
+  CompactionScheduler scheduler(options);
+  const auto before = testing::ParseShape("L6: 1[a-c]!10 2[d-f]");
+  const CompactionScheduler::Moment moment = {.now = absl::ZeroDuration(),
+                                              .oldest_snapshot = 100};
+  const std::optional<CompactionPlan> running = scheduler.Next(before, moment);
+  ASSERT_TRUE(running.has_value());
+  const auto request = scheduler.AddManual({}, {}, {}, before);
+  EXPECT_FALSE(request->done() || scheduler.HasWork(before, moment));
+  const auto after = testing::ParseShape("L6: 3[a-c] 2[d-f]");
+  scheduler.Finished(*running, absl::OkStatus(), after, moment);
+  EXPECT_EQ(DebugString(scheduler.Next(after, moment).value()),
+            "rewrite 3 2 L6");
+}
+
+TEST_F(FilteredDb, ARemovalAboveTheLastLevelShowsNoOlderValue) {
+  options_.max_bytes_for_level_base = 64 << 10;
+  options_.level0_file_num_compaction_trigger = 1;
+  Open();
+  for (int n = 0; n < 100; ++n) Put(Key(n), std::string(2000, 'o'));
+  Compact();
+  Put(Key(5), "junk");
+  for (int n = 10; n < 20; ++n) Put(Key(n), "new");
+  Flush();
+  RunTasks();
+  Put(Key(15), "newer");  // The first table was only moved.
+  Flush();
+  RunTasks();
+  EXPECT_FALSE(rules_->last.bottommost || rules_->last.manual);
+  EXPECT_EQ(Get(Key(5)), "-");
+}
+
+TEST_F(FilteredDb, WhatASnapshotSeesStays) {
+  Put("a", "junk");
+  Put("b", "old");
+  std::unique_ptr<const Snapshot> snapshot = db_->GetSnapshot();
+  Compact();  // The snapshot has the newest sequence.
+  Put("b", "junk");
+  Compact();
+  EXPECT_EQ(Asked(), "b=junk ");
+  EXPECT_EQ(Scan(snapshot.get()) + "| " + Scan(), "a=junk b=old | a=junk ");
+  snapshot.reset();
+  Compact();
+  EXPECT_EQ(Scan(), "");
+}
+
+TEST_F(FilteredDb, GetsFoldedValuesAndNoOperands) {
+  options_.merge_operator = MergeOperator::StringAppend(',');
+  Open();
+  Put("b", "base");
+  const std::unique_ptr<const Snapshot> snapshot = db_->GetSnapshot();
+  Put("a", "1");
+  Flush();
+  for (const char* key : {"a", "b", "c"}) Ok(db_->Merge({}, key, "junk"));
+  Compact();
+  EXPECT_EQ(Asked(), "a=1,junk c=junk ");
+  EXPECT_EQ(Scan(), "b=base,junk ");
+}
+
+TEST_F(FilteredDb, ARemovalIsNoConflictAndHidesNone) {
+  const TransactionOptions optimistic = {
+      .concurrency = TransactionOptions::Concurrency::kOptimistic};
+  const std::unique_ptr<Transaction> before = db_->BeginTransaction(optimistic);
+  Put("k", "junk");
+  std::unique_ptr<Transaction> after;
+  rules_->during = [&] { after = db_->BeginTransaction(optimistic); };
+  Compact();
+  ASSERT_EQ(Get("k"), "-");
+  Ok(before->Put("k", "1"));
+  EXPECT_TRUE(absl::IsAborted(before->Commit({})));
+  Ok(after->Put("k", "2"));
+  Ok(after->Commit({}));
+}
+
+TEST_F(FilteredDb, OneThatThrowsChangesNothingAndStopsNoWrites) {
+  Put("a", "junk");
+  Flush();
+  const size_t files = disk_->Files().size();
+  rules_->during = [] { throw std::runtime_error("no"); };
+  EXPECT_TRUE(absl::IsInternal(db_->CompactRange({}, {}, {})));
+  EXPECT_LE(disk_->Files().size(), files + 1);  // The next log may be new.
+  Put("b", "1");
+  EXPECT_EQ(Scan(), "a=junk b=1 ");
+  Compact();
+  EXPECT_EQ(Scan(), "b=1 ");
+}
+
+}  // namespace
+}  // namespace lissom::compaction_filter_test

@@ -1,0 +1,193 @@
+// What reads show of puts with expiry. How their space comes back:
+// tests/db/compaction/expired_tables_test.
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "gtest/gtest.h"
+#include "lissom/db.h"
+#include "tests/db/read/expiry_world.h"
+#include "tests/support/test_env.h"
+#include "util/random.h"
+
+namespace lissom::expiry_test {
+namespace {
+
+using ExpiringReads = ExpiryWorld;
+
+TEST_F(ExpiringReads, AValueIsGoneAtItsTimeAndShowsNoOlderOne) {
+  // The large value gets a block of its own.
+  for (const size_t size : {0u, 5u, 300'000u}) {
+    time_->SetNow(At(0));
+    Open();
+    const std::string value(size, 'v');
+    Put("k", "old");
+    Compact();
+    Put("k", value, 10);
+    Compact();
+    time_->SetNow(At(10) - absl::Microseconds(1));
+    EXPECT_TRUE(Get("k") == value);
+    EXPECT_EQ(db_->GetExpiry({}, "k").value_or(At(0)), At(10));
+    time_->SetNow(At(10));
+    EXPECT_EQ(Get("k") + Scan(), "-");
+    EXPECT_TRUE(absl::IsNotFound(db_->GetExpiry({}, "k").status()));
+    Compact();
+    EXPECT_EQ(db_->GetMetrics().tables, 0u);
+  }
+}
+
+TEST_F(ExpiringReads, TheFamilysTimeIsOnlyForPlainPutsAndIsStored) {
+  Open();
+  Put("before", "0");
+  options_.expire_after = absl::Seconds(10);
+  Open(disk_);
+  Put("plain", "1");
+  Put("later", "2", 20);
+  Ok(db_->PutWithExpiry({}, "never", "3", absl::InfiniteFuture()));
+  Ok(db_->PutWithExpiry({}, "past", "4", absl::InfinitePast()));
+  time_->SetNow(At(9));
+  options_.expire_after = absl::ZeroDuration();
+  Open(disk_->Clone());  // Replays the log.
+  EXPECT_EQ(Scan(), "before=0 later=2 never=3 plain=1 ");
+  time_->SetNow(At(10));
+  EXPECT_EQ(Scan(), "before=0 later=2 never=3 ");
+  for (const char* key : {"before", "never"}) {
+    EXPECT_EQ(db_->GetExpiry({}, key).value_or(At(0)), absl::InfiniteFuture());
+  }
+}
+
+TEST_F(ExpiringReads, AnIteratorKeepsItsTimeUntilItIsRefreshed) {
+  Open();
+  Put("k", "v", 10);
+  const std::unique_ptr<Iterator> it = db_->NewIterator({});
+  IdleUntil(10);
+  Compact();
+  EXPECT_EQ(Scan(*it), "k=v ");
+  Ok(it->Refresh());
+  EXPECT_EQ(Scan(*it), "");
+}
+
+TEST_F(ExpiringReads, AClockThatGoesBackBringsNoValueBack) {
+  for (const bool clean_close : {true, false}) {
+    time_->SetNow(At(0));
+    Open();
+    Put("a", "1", 10);
+    Put("b", "2", 1000);
+    Put("c", std::string(100, 'c'));  // No compaction becomes due.
+    Ok(db_->Delete({}, "d"));
+    time_->SetNow(At(500));
+    EXPECT_EQ(Get("a"), "-");
+    time_->SetNow(At(0));
+    EXPECT_EQ(Get("a") + Get("a", db_->GetSnapshot().get()) + Get("b"), "--2");
+    if (!clean_close) Flush();
+    Open(clean_close ? disk_ : disk_->CrashImageNow(CrashPolicy::SyncedOnly()));
+    EXPECT_EQ(Get("a") + Get("b"), "-2");
+    // The time between the last expired value and the clock is not lost.
+    Put("e", "3", 11);
+    EXPECT_EQ(Get("e"), "3");
+  }
+}
+
+TEST_F(ExpiringReads, AValueThatIsRenewedInTimeIsNeverMissing) {
+  Open();
+  int64_t until = 10;
+  Put("lease", "v", until);
+  const auto renew_during_the_read = [&] {
+    clock_->before_now = [&] {
+      Put("lease", "v", until + 10);
+      time_->SetNow(At(std::exchange(until, until + 10)));
+    };
+  };
+  renew_during_the_read();
+  EXPECT_EQ(Get("lease"), "v");
+  renew_during_the_read();
+  EXPECT_EQ(Scan(), "lease=v ");
+  renew_during_the_read();
+  EXPECT_EQ(Get("lease", db_->GetSnapshot().get()), "v");
+  EXPECT_EQ(until, 40);
+}
+
+// The state of the database at one time.
+struct Expected {
+  std::map<std::string, std::pair<std::string, int64_t>> values;
+  int64_t now = 0;
+  std::shared_ptr<const Snapshot> snapshot;
+};
+
+TEST_F(ExpiringReads, AllReadsAgreeWithAMap) {
+  constexpr int kKeys = 40;
+  Random random(TestSeed());
+  Open();
+  std::vector<std::string> keys;
+  keys.reserve(kKeys);
+  for (int n = 0; n < kKeys; ++n) keys.push_back(Key(n));
+  const std::vector<std::string_view> views(keys.begin(), keys.end());
+  const auto check = [&](const Expected& state) {
+    std::vector<PinnedValue> values(kKeys);
+    std::vector<absl::Status> statuses(kKeys);
+    db_->MultiGet({.snapshot = state.snapshot.get()}, views, values, statuses);
+    std::string wanted;
+    std::string got;
+    std::string got_together;
+    for (size_t i = 0; i < keys.size(); ++i) {
+      const auto at = state.values.find(keys[i]);
+      if (at != state.values.end() && at->second.second > state.now) {
+        wanted += keys[i] + "=" + at->second.first + " ";
+      }
+      const std::string value = Get(keys[i], state.snapshot.get());
+      if (value != "-") got += keys[i] + "=" + value + " ";
+      if (absl::IsNotFound(statuses[i])) continue;
+      got_together += keys[i] + "=" + std::string(values[i].view()) + " ";
+    }
+    for (const std::string& each :
+         {got, got_together, Scan(state.snapshot.get())}) {
+      EXPECT_EQ(each, wanted);
+    }
+  };
+  Expected present;
+  std::vector<Expected> snapshots(3);
+  for (uint64_t step = 0; step < Scaled(1500) && !HasFailure(); ++step) {
+    const auto n = static_cast<int>(random.Uniform(kKeys));
+    const std::string value =
+        std::to_string(step) + std::string(random.Uniform(2) * 100, 'v');
+    const uint64_t dice = random.Uniform(100);
+    if (dice < 55) {
+      const auto until = present.now + static_cast<int64_t>(random.Uniform(40));
+      Put(Key(n), value, until);
+      present.values[Key(n)] = {value, until};
+    } else if (dice < 63) {
+      Put(Key(n), value);
+      present.values[Key(n)] = {value, INT64_MAX};
+    } else if (dice < 68) {
+      Ok(dice < 66 ? db_->Delete({}, Key(n))
+                   : db_->DeleteRange({}, Key(n), Key(n + 5)));
+      for (int i = 0; i < (dice < 66 ? 1 : 5); ++i) {
+        present.values.erase(Key(n + i));
+      }
+    } else if (dice < 80) {
+      present.now += static_cast<int64_t>(random.Uniform(8));
+      IdleUntil(present.now);
+    } else if (dice < 88) {
+      dice < 87 ? Flush() : Compact();
+    } else if (dice < 94) {
+      Expected& slot = snapshots[random.Uniform(snapshots.size())];
+      slot = present;
+      if (dice < 90) slot.snapshot = db_->GetSnapshot();
+    } else {
+      check(present);
+      for (const Expected& old : snapshots) {
+        if (old.snapshot != nullptr) check(old);
+      }
+    }
+    // A wait may have let the simulated time pass.
+    time_->SetNow(At(present.now));
+  }
+}
+
+}  // namespace
+}  // namespace lissom::expiry_test
