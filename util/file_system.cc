@@ -31,4 +31,8 @@ absl::Status FileSystem::LinkFile(const std::string&, const std::string&,
   return absl::UnimplementedError("this file system has no hard links");
 }
 
+absl::Status FileSystem::SyncFile(const std::string&, const IoContext&) {
+  return absl::UnimplementedError("this file system cannot sync a closed file");
+}
+
 }  // namespace lissom

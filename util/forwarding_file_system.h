@@ -70,6 +70,10 @@ class ForwardingFileSystem : public FileSystem {
                         const IoContext& context) override {
     return base_->LinkFile(from, to, context);
   }
+  absl::Status SyncFile(const std::string& path,
+                        const IoContext& context) override {
+    return base_->SyncFile(path, context);
+  }
 
  protected:
   FileSystem& base() const { return *base_; }

@@ -183,6 +183,12 @@ class PosixFileSystem final : public FileSystem {
     return uint64_t{info.f_bavail} * info.f_frsize;
   }
 
+  absl::Status SyncFile(const std::string& path, const IoContext&) override {
+    const Descriptor file = Open(Find(path), O_RDONLY | O_NONBLOCK);
+    if (!file.open()) return ErrnoError(errno, "open", path);
+    return Result(::fsync(file.get()), "fsync", path);
+  }
+
   absl::Status LinkFile(const std::string& from, const std::string& to,
                         const IoContext&) override {
     const Place old_place = Find(from);

@@ -1,6 +1,9 @@
 #include "util/strings.h"
 
+#include <algorithm>
 #include <array>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -97,6 +100,20 @@ std::string DurationText(absl::Duration time) {
   if (nanos < 999.95e6) return absl::StrFormat("%.1f ms", nanos / 1e6);
   if (nanos < 999.95e9) return absl::StrFormat("%.1f s", nanos / 1e9);
   return absl::StrFormat("%.0f s", nanos / 1e9);
+}
+
+size_t EditDistance(std::string_view a, std::string_view b) {
+  std::vector<size_t> row(b.size() + 1);
+  for (size_t j = 0; j < row.size(); ++j) row[j] = j;
+  for (size_t i = 0; i < a.size(); ++i) {
+    size_t diagonal = std::exchange(row[0], i + 1);
+    for (size_t j = 0; j < b.size(); ++j) {
+      const size_t change = diagonal + (a[i] == b[j] ? 0 : 1);
+      diagonal = row[j + 1];
+      row[j + 1] = std::min({change, row[j] + 1, diagonal + 1});
+    }
+  }
+  return row.back();
 }
 
 }  // namespace lissom

@@ -46,6 +46,10 @@ std::string BytesText(uint64_t bytes,
 // short for an infinite or negative time.
 std::string DurationText(absl::Duration time);
 
+// Returns how many bytes must be added, removed or changed to turn `a` into
+// `b`.
+size_t EditDistance(std::string_view a, std::string_view b);
+
 }  // namespace lissom
 
 #endif  // LISSOM_UTIL_STRINGS_H_

@@ -15,7 +15,7 @@ class LISSOM_EXPORT Clock {
   virtual ~Clock() = default;
 
   // The wall clock, which may jump in both directions. It is used only in logs,
-  // in properties and for the `ttl` option.
+  // in properties, for expiry and for the `ttl` option.
   virtual absl::Time Now() = 0;
 
   // The time since an arbitrary start. It never goes backwards. It is used for

@@ -203,6 +203,11 @@ class LISSOM_EXPORT FileSystem {
   virtual absl::Status LinkFile(const std::string& from, const std::string& to,
                                 const IoContext& context);
 
+  // Makes the bytes and the length of an existing file durable, but not its
+  // name. The default returns kUnimplemented; the engine then writes a copy.
+  virtual absl::Status SyncFile(const std::string& path,
+                                const IoContext& context);
+
   // The machine's files.
   static std::shared_ptr<FileSystem> Posix();
 };

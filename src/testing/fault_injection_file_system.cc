@@ -464,6 +464,12 @@ std::optional<uint64_t> FaultInjectionFileSystem::FreeBytes(
   return base_->FreeBytes(path);
 }
 
+absl::Status FaultInjectionFileSystem::SyncFile(const std::string& path,
+                                                const IoContext& context) {
+  return injector_->Through(Call{FileOp::kSync, context.kind, path},
+                            [&] { return base_->SyncFile(path, context); });
+}
+
 absl::Status FaultInjectionFileSystem::LinkFile(const std::string& from,
                                                 const std::string& to,
                                                 const IoContext& context) {

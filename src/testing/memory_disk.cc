@@ -96,6 +96,8 @@ std::string ToString(const MemoryOperation& operation) {
       return absl::StrCat("remove directory ", path);
     case Kind::kSyncDirectory:
       return absl::StrCat("sync directory ", path);
+    case Kind::kSyncFile:
+      return absl::StrCat("sync file ", path);
     case Kind::kDropUnsynced:
       return absl::StrCat("drop unsynced ", path);
     case Kind::kSetBytes:
@@ -494,10 +496,11 @@ absl::Status MemoryDisk::ApplyToName(const MemoryOperation& operation) {
     directory->Sync();
     return absl::OkStatus();
   }
+  const bool sync = operation.kind == MemoryOperation::Kind::kSyncFile;
   if (!node || !node->AsFile()) {
-    return ErrnoError(ENOENT, "drop unsynced", operation.path);
+    return ErrnoError(ENOENT, sync ? "sync" : "drop unsynced", operation.path);
   }
-  node->AsFile()->DropUnsynced();
+  sync ? node->AsFile()->Sync() : node->AsFile()->DropUnsynced();
   return absl::OkStatus();
 }
 

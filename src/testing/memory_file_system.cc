@@ -269,6 +269,11 @@ absl::StatusOr<std::unique_ptr<FileLock>> MemoryFileSystem::LockFile(
   return std::make_unique<Lock>(state_, std::move(node));
 }
 
+absl::Status MemoryFileSystem::SyncFile(const std::string& path,
+                                        const IoContext&) {
+  return state_->Apply(OnPath(Kind::kSyncFile, path));
+}
+
 absl::Status MemoryFileSystem::LinkFile(const std::string& from,
                                         const std::string& to,
                                         const IoContext&) {

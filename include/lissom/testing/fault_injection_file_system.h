@@ -135,6 +135,8 @@ class LISSOM_EXPORT FaultInjectionFileSystem final : public FileSystem {
   std::optional<uint64_t> FreeBytes(const std::string& path) override;
   absl::Status LinkFile(const std::string& from, const std::string& to,
                         const IoContext& context) override;
+  absl::Status SyncFile(const std::string& path,
+                        const IoContext& context) override;
 
  private:
   class Injector;  // Faults and counters, shared with the open files.

@@ -89,6 +89,7 @@ struct MemoryOperation {
     kSyncDirectory,
     kDropUnsynced,  // A sync failed. The dirty pages now count as clean.
     kSetBytes,      // Made by a test. Name and bytes are durable at once.
+    kSyncFile,      // By its name.
   };
 
   Kind kind = Kind::kCreate;
@@ -136,6 +137,8 @@ class LISSOM_EXPORT MemoryFileSystem final : public FileSystem {
   absl::StatusOr<std::unique_ptr<FileLock>> LockFile(
       const std::string& path) override;
   absl::Status LinkFile(const std::string& from, const std::string& to,
+                        const IoContext& context) override;
+  absl::Status SyncFile(const std::string& path,
                         const IoContext& context) override;
 
   // Crashes.
