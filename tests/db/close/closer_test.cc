@@ -18,10 +18,10 @@
 #include "tests/support/test_env.h"
 #include "util/sync_point.h"
 
-namespace lissom::db_close_test {
+namespace lissom::closer_test {
 namespace {
 
-class DbCloseTest : public testing::Test {
+class CloserTest : public testing::Test {
  protected:
   static Options OptionsFor(std::shared_ptr<FileSystem> files) {
     Options options;
@@ -43,7 +43,7 @@ class DbCloseTest : public testing::Test {
       std::make_shared<FaultInjectionFileSystem>(memory_);
 };
 
-TEST_F(DbCloseTest, WhatCameBeforeSurvivesAPowerCut) {
+TEST_F(CloserTest, WhatCameBeforeSurvivesAPowerCut) {
   auto db = Open();
   ASSERT_TRUE(db->Put({}, "logged", "1").ok());
   ASSERT_TRUE(db->Put({.disable_wal = true}, "unlogged", "2").ok());
@@ -55,7 +55,7 @@ TEST_F(DbCloseTest, WhatCameBeforeSurvivesAPowerCut) {
   EXPECT_EQ(after->Get("logged too").value_or("?"), "3");
 }
 
-TEST_F(DbCloseTest, NoAcknowledgedWriteThatComesMeanwhileIsLost) {
+TEST_F(CloserTest, NoAcknowledgedWriteThatComesMeanwhileIsLost) {
   for (int round = 0; round < 30; ++round) {
     auto db = Open();
     ASSERT_TRUE(db->Put({.disable_wal = true}, "first", "x").ok());
@@ -77,7 +77,7 @@ TEST_F(DbCloseTest, NoAcknowledgedWriteThatComesMeanwhileIsLost) {
   }
 }
 
-TEST_F(DbCloseTest, WhatCannotBeMadeDurableFailsEveryCall) {
+TEST_F(CloserTest, WhatCannotBeMadeDurableFailsEveryCall) {
   auto db = Open();
   ASSERT_TRUE(db->Put({}, "logged", "1").ok());
   ASSERT_TRUE(db->Put({.disable_wal = true}, "unlogged", "2").ok());
@@ -93,7 +93,7 @@ TEST_F(DbCloseTest, WhatCannotBeMadeDurableFailsEveryCall) {
 }
 
 // No memtable has changes any more, but the log has one of the dropped family.
-TEST_F(DbCloseTest, ADroppedFamilyLeavesALogThatCanBeReplayed) {
+TEST_F(CloserTest, ADroppedFamilyLeavesALogThatCanBeReplayed) {
   auto db = Open();
   const auto family = db->CreateColumnFamily({}, "dropped");
   ASSERT_TRUE(family.ok()) << family.status();
@@ -110,7 +110,7 @@ TEST_F(DbCloseTest, ADroppedFamilyLeavesALogThatCanBeReplayed) {
 #ifdef LISSOM_CHECKS
 // Space is short, so Close compacts in steps. Each needs the space of the
 // tables that the step before it has replaced.
-TEST_F(DbCloseTest, TheFilesOfEachStepAreRemovedBeforeTheNext) {
+TEST_F(CloserTest, TheFilesOfEachStepAreRemovedBeforeTheNext) {
   Options options = OptionsFor(files_);
   options.executor = std::make_shared<SimulatedExecutor>(1);
   options.compression = {Compression::None()};
@@ -151,4 +151,4 @@ TEST_F(DbCloseTest, TheFilesOfEachStepAreRemovedBeforeTheNext) {
 #endif  // LISSOM_CHECKS
 
 }  // namespace
-}  // namespace lissom::db_close_test
+}  // namespace lissom::closer_test

@@ -1,0 +1,3 @@
+# Closing a database.
+lissom_library(close COLD closer.cc
+  DEPS lissom::control lissom::jobs lissom::write lissom::files lissom::util)

@@ -1,0 +1,106 @@
+#include "db/close/closer.h"
+
+#include "absl/strings/str_cat.h"
+#include "util/error.h"
+#include "util/guarded.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+
+// Writes the memtables to tables if some of their changes are in no log: those
+// would be lost. Called by the leader when no job runs any more.
+absl::Status Closer::FlushUnlogged() {
+  if (!deps_.sealer.HasUnlogged()) return absl::OkStatus();
+  if (const Keyspaces changed = deps_.sealer.ChangedKeyspaces(); !changed.empty()) {
+    LISSOM_RETURN_IF_ERROR(deps_.sealer.SealMemtables(changed, /*more=*/false));
+  }
+  return deps_.flushes.FlushAllSealed();
+}
+
+absl::Status Closer::Close() {
+  absl::Status status;
+  if (BeginClose(&status)) {
+    deps_.cancel_calls();
+    {
+      MutexLock lock(mu_);
+      deps_.state.Await([this] { return deps_.idle(); });
+    }
+    Quietly([this] { deps_.compactions.CompactLittle(); });
+    status = FinishClose();
+  }
+  // Every call of Close does this, and as its last step. The caller may be a
+  // listener, which can get the remaining events only after it has returned.
+  deps_.events.Close();
+  return status;
+}
+
+// True: the caller must finish the close. False: another call has done that,
+// and *status is its result.
+bool Closer::BeginClose(absl::Status* status) {
+  MutexLock lock(mu_);
+  if (deps_.state.closing()) {
+    deps_.state.Await([this] {
+      mu_.AssertHeld();
+      return close_status_.has_value();
+    });
+    *status = *close_status_;
+    return false;
+  }
+  deps_.state.BeginClose();
+  deps_.families.CloseReaders();
+  deps_.state.set_stopping(true);
+  deps_.writes.EndThrottling();
+  deps_.sealer.log_job().Stop();
+  deps_.flushes.job().Stop();
+  deps_.compactions.job().Stop();
+  deps_.cleaner.job().Stop();
+  deps_.state.SignalAll();
+  return true;
+}
+
+absl::Status Closer::FinishClose() {
+  // No exception may leave this function: other threads wait for close_status_.
+  absl::Status status = Guarded([this] { return CloseDurably(); });
+  // If the files were removed or replaced meanwhile, what was written to them
+  // is lost.
+  if (status.ok()) {
+    status = Guarded([this] { return deps_.lock->CheckInPlace(); });
+  }
+  deps_.clean_up();
+  Quietly([&] {
+    deps_.log.Log(LogLevel::kInfo, absl::StrCat("closed: ", PlainText(status)));
+  });
+  deps_.lock.reset();
+  MutexLock lock(mu_);
+  close_status_ = status;
+  deps_.state.SignalAll();
+  return status;
+}
+
+absl::Status Closer::CloseDurably() {
+  VersionEdit edit;
+  absl::Status status = deps_.writes.RunExclusive([&]() -> absl::Status {
+    LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+    if (absl::Status flushed = Guarded([this] { return FlushUnlogged(); });
+        !flushed.ok()) {
+      deps_.writes.Latch(flushed);  // Later writes must not succeed.
+      return flushed;
+    }
+    const auto visit = [&](const LogWriter& log) {
+      edit.logs_closed.push_back({.number = log.header().number,
+                                  .length = log.size(),
+                                  .chain_hash = log.chain_hash()});
+    };
+    LISSOM_RETURN_IF_ERROR(deps_.writes.CloseLogs(visit));
+    const std::unique_ptr<LogWriter> next = deps_.logs.TakeNext();
+    if (next == nullptr) return absl::OkStatus();
+    LISSOM_RETURN_IF_ERROR(next->Close());
+    visit(*next);
+    return absl::OkStatus();
+  });
+  if (status.ok()) status = deps_.output.Apply(edit);
+  const absl::Status closed = deps_.versions.Close();
+  return status.ok() ? closed : status;
+}
+
+}  // namespace lissom

@@ -1,0 +1,1 @@
+lissom_test(closer_test DEPS lissom::db THREADS)
