@@ -5,8 +5,10 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "gtest/gtest.h"
+#include "util/coding.h"
 
 namespace lissom::properties_test {
 namespace {
@@ -27,6 +29,33 @@ TEST(TableProperties, OnlyTheBlockOfRangeDeletesMayBeLargerThanOthers) {
   EXPECT_TRUE(IsRead(&TableProperties::range_deletes, kMaxRangeDeletesSize));
   EXPECT_FALSE(
       IsRead(&TableProperties::range_deletes, kMaxRangeDeletesSize + 1));
+}
+
+// Earlier releases skip even tags, so they can read tables with these.
+TEST(TableProperties, PrefixesAndReplacedTablesAreOptional) {
+  TableProperties properties;
+  std::string plain;
+  properties.AppendTo(&plain);
+  properties.prefix_length = 300;
+  properties.replaces = {{7, {.high = 1, .low = 2}}, {900, {.high = 3}}};
+  properties.external = true;
+  std::string bytes;
+  properties.AppendTo(&bytes);
+  ASSERT_TRUE(bytes.starts_with(plain));
+  Decoder added(std::string_view(bytes).substr(plain.size()));
+  for (const uint64_t expected : {32u, 34u, 36u}) {
+    uint64_t tag = 0;
+    std::string_view field;
+    EXPECT_TRUE(added.ReadVarint64(&tag) && added.ReadLengthPrefixed(&field) &&
+                tag == expected);
+  }
+  TableProperties read;
+  EXPECT_TRUE(!read.Decode(bytes) && read.prefix_length == 300 &&
+              read.replaces == properties.replaces && read.external);
+
+  TableProperties newer;  // With an extractor of the kind 2.
+  EXPECT_TRUE(!newer.Decode(plain + "\x20\x02\x02\x08") &&
+              newer.prefix_length == 0);
 }
 
 }  // namespace

@@ -423,13 +423,12 @@ TEST(Manifest, FirstEditMustSayEverything) {
 // Passing over these would give wrong answers.
 TEST(Manifest, TablesThatNeedMoreThanWeCanAreUnimplemented) {
   const std::function<void(TableMetadata&)> changes[] = {
-      [](TableMetadata& t) { t.global_sequence = 5; },
       [](TableMetadata& t) { t.blob_files = {5}; },
       [](TableMetadata& t) {
         t.largest.trailer = PackTrailer(70, EntryKind::kRangeDelete);
       },
       [](TableMetadata& t) {
-        t.smallest.trailer = PackTrailer(79, EntryKind::kPutWithExpiry);
+        t.smallest.trailer = PackTrailer(79, EntryKind::kBlobReference);
       },
   };
   for (const auto& change : changes) {

@@ -68,6 +68,9 @@ TableMetadata RandomTable(Random& random) {
   table.creation_time = RandomNumber(random);
   while (random.OneIn(3)) table.blob_files.push_back(RandomFileNumber(random));
   table.family = RandomFamily(random);
+  if (random.OneIn(4)) table.first_expiry = RandomNumber(random);
+  if (random.OneIn(4)) table.last_expiry = RandomNumber(random);
+  if (random.OneIn(4)) table.expiry_due = RandomNumber(random);
   if (random.OneIn(4)) table.range_deletes = RandomNumber(random);
   if (random.OneIn(4)) table.range_delete_bytes = RandomNumber(random);
   while (random.OneIn(4)) {
@@ -87,6 +90,7 @@ int RandomLevel(Random& random) {
 VersionEdit RandomEdit(Random& random) {
   VersionEdit edit;
   if (random.OneIn(3)) edit.needs = kSupportedFeatures;
+  if (random.OneIn(3)) edit.expired_time = RandomNumber(random);
   if (random.OneIn(3)) edit.comparator = RandomBytes(random);
   if (random.OneIn(3)) edit.database_id = random.NextFileId();
   if (random.OneIn(2)) {

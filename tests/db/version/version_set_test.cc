@@ -65,6 +65,45 @@ TEST(VersionSet, TheSmallestManifestIsAsTheFormatPageShowsIt) {
       "ccbbaa99830100840102850100860100");
 }
 
+TEST(VersionSet, EveryManifestHasTheTimeOfExpiryAndNamesTheFeature) {
+  const auto file_system = NewFileSystem();
+  auto set = CreateNew(file_system, /*roll_bytes=*/1);
+  ExpiryTime now = 0;
+  set->RecordExpiredTimeOf([&now] { return now; });
+  const auto says = [&](ExpiryTime time, Features features) {
+    const ManifestState state = *ReadManifest(*file_system, kDirectory);
+    return state.expired_time == time && state.features == features;
+  };
+  EXPECT_TRUE(set->Apply({}).ok() && says(0, 0));
+  now = 50;
+  EXPECT_EQ(SnapshotOf(set->PinState().state).needs, kExpiry);
+  EXPECT_TRUE(set->Apply({}).ok() && says(50, kExpiry));
+  now = 40;
+  for (const uint64_t old = set->manifest_number();
+       set->manifest_number() == old;) {
+    ASSERT_TRUE(set->Apply({}).ok() && says(50, kExpiry));
+  }
+  now = 60;
+  EXPECT_TRUE(set->Resume({}).ok() && says(60, kExpiry));
+  now = 70;
+  EXPECT_TRUE(set->Close().ok() && says(70, kExpiry));
+  set = *VersionSet::Create(DepsOn(file_system),
+                            *ReadManifest(*file_system, kDirectory), {});
+  EXPECT_TRUE(set->expired_time() == 70 && says(70, kExpiry));
+}
+
+TEST(VersionSet, AnIngestedTableNamesItsFeatures) {
+  const auto set = CreateNew(NewFileSystem());
+  VersionEdit edit = Adding(1, "7[a-c]@19-20");
+  edit.added[0].table.global_sequence = 20;
+  edit.added[0].table.range_deletes = 1;
+  ASSERT_TRUE(set->Apply(edit).ok());
+  EXPECT_EQ(set->features(), kIngestedTables | kRangeDeletes);
+  edit = Adding(1, "8[d-e]@29-30");
+  edit.added[0].table.global_sequence = 29;  // Not its largest one.
+  EXPECT_FALSE(set->Apply(edit).ok());
+}
+
 TEST(VersionSet, AnEditIsSeenAndDurable) {
   const auto file_system = NewFileSystem();
   const auto set = CreateNew(file_system);

@@ -11,6 +11,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/sst_file.h"
 #include "lissom/testing/memory_file_system.h"
 #include "lissom/write_batch.h"
 #include "src/tools/inspect/beside_writer.h"
@@ -551,6 +552,39 @@ TEST(TableDump, WalksATableOfAnUnknownOrder) {
             table +
                 ": --from and --to need the order of the keys, and "
                 "\"test.ByLength\" is not known here");
+}
+
+TEST(Dumps, ShowExpiryIngestionsAndPrefixes) {
+  const auto files = std::make_shared<MemoryFileSystem>();
+  Options options;
+  options.create_if_missing = true;
+  options.file_system = files;
+  options.prefix_extractor = PrefixExtractor::FixedLength(2);
+  const std::unique_ptr<DB> db = *DB::Open(options, "/db");
+  const std::string paths[] = {"/part"};
+  const auto writer = *SstFileWriter::Create(options, paths[0]);
+  WriteBatch batch;
+  batch.PutWithExpiry("apple", "red", absl::FromUnixSeconds(8'000'000'000));
+  ASSERT_TRUE(writer->Put("pear", "green").ok() && writer->Finish().ok() &&
+              db->IngestExternalFiles({}, paths).ok() &&
+              db->Write({}, batch).ok());
+  std::string text = All(RunWal(*files, "/db", {.values = true}));
+  ASSERT_TRUE(db->Flush({}).ok() && db->Close().ok());
+  text += All(RunManifest(*files, "/db"));
+  for (const std::string& path : files->Files()) {
+    if (path.ends_with(".sst")) {
+      text += All(RunTable(*files, path, {.entries = true}));
+    }
+  }
+  for (const char* const expected :
+       {"1 ingestion\n",
+        "2 put with expiry \"apple\" = \"red\", expires 2223-07-06T14:13:20Z",
+        "uses expiry", "uses ingested tables", "\"pear\", ingested",
+        "expires from 2223-07-06T14:13:20Z to 2223-07-06T14:13:20Z",
+        "prefixes     2 bytes", "written by   SstFileWriter",
+        "@ 2 put with expiry = \"red\", expires 2223-07-06T14:13:20Z"}) {
+    EXPECT_THAT(text, HasSubstr(expected));
+  }
 }
 
 }  // namespace
