@@ -1,7 +1,7 @@
 // SstFileWriter writes sorted changes to a table file, without a database.
 // DB::IngestExternalFiles then makes the file part of a database in one step.
 //
-//   auto writer = lissom::SstFileWriter::Create(options, "/data/part1.table");
+//   auto writer = lissom::SstFileWriter::Create(options, "/data/part1.sst");
 //   (*writer)->Put("a", "1");  // Check each status.
 //   (*writer)->Put("b", "2");
 //   (*writer)->Finish();
