@@ -14,6 +14,7 @@
 #include "table/range_deletes_builder.h"
 #include "table/table_builder.h"
 #include "util/error.h"
+#include "util/fork.h"
 #include "util/guarded.h"
 #include "util/random.h"
 #include "util/status_macros.h"
@@ -53,7 +54,14 @@ class ExternalFileWriter final : public SstFileWriter {
                  .io = kExternalIo,
                  .prefix_extractor = options.prefix_extractor,
                  .external = true} {}
-  ~ExternalFileWriter() override { Discard(); }
+  ~ExternalFileWriter() override {
+    if (!mark_.inherited()) {
+      Discard();
+      return;
+    }
+    // The file belongs to the parent process.
+    KeepForever(std::make_pair(std::move(builder_), std::move(file_)));
+  }
 
   absl::Status CreateFile() {
     absl::StatusOr<std::unique_ptr<WritableFile>> file =
@@ -95,6 +103,7 @@ class ExternalFileWriter final : public SstFileWriter {
   absl::Status Call(Step step) {
     if (!status_.ok()) return status_;
     try {
+      if (mark_.inherited()) return InheritedError();
       if (!unfinished_) {
         return absl::FailedPreconditionError("the file is finished");
       }
@@ -208,6 +217,7 @@ class ExternalFileWriter final : public SstFileWriter {
 
   const std::shared_ptr<FileSystem> file_system_;
   const std::string path_;
+  OpenMark mark_;
   TableBuilderOptions options_;
   std::unique_ptr<WritableFile> file_;     // Until the builder takes it.
   std::unique_ptr<TableBuilder> builder_;  // Null before the first entry.

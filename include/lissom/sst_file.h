@@ -10,7 +10,8 @@
 //   writer can go on. After any other error the file is removed, and all later
 //   calls return that error. Calls after Finish return kFailedPrecondition.
 // Memory: about a fiftieth of the file, and all range deletes.
-// Threads: one thread at a time may use a writer.
+// Threads: one thread at a time may use a writer. In a forked child its calls
+//   return kFailedPrecondition, and its destructor leaves the file alone.
 #ifndef LISSOM_SST_FILE_H_
 #define LISSOM_SST_FILE_H_
 

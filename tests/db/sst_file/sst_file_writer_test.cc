@@ -10,6 +10,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "lissom/write_batch.h"
+#include "tests/support/in_child.h"
 #include "util/status_macros.h"
 
 namespace lissom::sst_file_writer_test {
@@ -93,6 +94,18 @@ TEST_F(SstFileWriterTest, LeavesNoFileWithoutFinishOrAfterAnException) {
   EXPECT_TRUE(writer->Put("a", "").ok() &&
               absl::IsInternal(writer->Put("throw", "")) &&
               absl::IsInternal(writer->Finish()) && memory_->Files().empty());
+}
+
+TEST_F(SstFileWriterTest, AForkedChildLeavesTheFileAlone) {
+  auto writer = *SstFileWriter::Create(options_, "/part");
+  const auto child = [&] {
+    const absl::Status status = writer->Put("a", "");
+    writer.reset();
+    return absl::IsFailedPrecondition(status) && memory_->Files().size() == 1
+               ? 0
+               : 1;
+  };
+  EXPECT_EQ(InChild(child), 0);
 }
 
 TEST_F(SstFileWriterTest, AFileIsWholeOrRefusedAfterAPowerCut) {
