@@ -22,6 +22,9 @@ void AddMemtables(Keyspace& keyspace, Metrics* metrics) {
   }
   metrics->running_compactions +=
       static_cast<uint64_t>(keyspace.compactions().running());
+  if (keyspace.current_options().disable_auto_compactions) {
+    ++metrics->paused_families;
+  }
   metrics->flush_pending = metrics->flush_pending || !keyspace.sealed().empty();
   metrics->pending_compaction_bytes +=
       keyspace.compactions().PendingBytes(*keyspace.version());
@@ -35,13 +38,12 @@ void MetricsReporter::AddGauges(Metrics* metrics) {
   metrics->compaction_pending = deps_.compactions.job().scheduled();
   metrics->writes_stopped = deps_.controller.writes_stopped();
   metrics->wal_files = deps_.logs.count();
+  metrics->kept_wal_bytes = deps_.logs.kept().bytes();
 }
 
 Metrics MetricsReporter::GetMetrics(const Family* only) {
   Metrics metrics;
   deps_.metrics.ReadInto(&metrics);
-  // They keep the options that `trees` refer to.
-  FamilySet::Families families;
   std::vector<MeasuredTree> trees;
   {
     MutexLock lock(mu_);
@@ -49,9 +51,8 @@ Metrics MetricsReporter::GetMetrics(const Family* only) {
     const auto add = [&](const std::shared_ptr<Family>& family) {
       Keyspace& keyspace = family->keyspace();
       AddMemtables(keyspace, &metrics);
-      families.push_back(family);
-      trees.push_back(
-          {.version = keyspace.version(), .options = keyspace.options()});
+      trees.push_back({.version = keyspace.version(),
+                       .options = keyspace.current_options()});
     };
     if (only == nullptr) {
       deps_.families.ForEach(add);
@@ -78,6 +79,7 @@ Metrics MetricsReporter::GetMetrics(const Family* only) {
   if (price != 0) {
     metrics.delayed_write_rate = uint64_t{1'000'000'000} * 1024 / price;
   }
+  if (deps_.add_more != nullptr) deps_.add_more(&metrics);
   return metrics;
 }
 

@@ -8,7 +8,9 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <limits>
+#include <utility>
 
 #include "db/control/write_controller.h"
 #include "db/family/family_registry.h"
@@ -33,12 +35,14 @@ struct MetricsReporterDeps {  // Everything that it may touch.
   CompactionManager& compactions;
   FlushManager& flushes;
   WriteController& controller;
+  // Sets the gauges of other parts. Called without the mutex. May be null.
+  std::function<void(Metrics*)> add_more = nullptr;
 };
 
 class MetricsReporter {
  public:
-  explicit MetricsReporter(const MetricsReporterDeps& deps)
-      : deps_(deps), mu_(deps.mu) {}
+  explicit MetricsReporter(MetricsReporterDeps deps)
+      : deps_(std::move(deps)), mu_(deps_.mu) {}
 
   // Null: of all families.
   Metrics GetMetrics(const Family* only);

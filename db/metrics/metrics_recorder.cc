@@ -183,7 +183,20 @@ void MetricsRecorder::ReadCounters(Metrics* metrics) const {
        &metrics->rate_limit_wait_micros,
        &metrics->unread_iterator_errors,
        &metrics->merge_failures,
-       &metrics->hidden_tables_removed};
+       &metrics->hidden_tables_removed,
+       &metrics->entries_expired,
+       &metrics->expired_tables_removed,
+       &metrics->entries_filtered,
+       &metrics->values_changed_by_filter,
+       &metrics->transactions_committed,
+       &metrics->transaction_conflicts,
+       &metrics->deadlocks,
+       &metrics->lock_timeouts,
+       &metrics->ingestions,
+       &metrics->ingested_tables,
+       &metrics->ingested_bytes,
+       &metrics->catch_ups,
+       &metrics->prefix_filter_useful};
   for (size_t i = 0; i < values.size(); ++i) {
     *values[i] = Sum(static_cast<Counter>(i));
   }

@@ -53,6 +53,19 @@ enum class Counter : uint8_t {
   kUnreadIteratorErrors,
   kMergeFailures,
   kHiddenTablesRemoved,
+  kEntriesExpired,
+  kExpiredTablesRemoved,
+  kEntriesFiltered,
+  kValuesChangedByFilter,
+  kTransactionsCommitted,
+  kTransactionConflicts,
+  kDeadlocks,
+  kLockTimeouts,
+  kIngestions,
+  kIngestedTables,
+  kIngestedBytes,
+  kCatchUps,
+  kPrefixFilterUseful,
   kLevelHits,  // The first of one for each level: LevelHits(level).
 };
 inline constexpr size_t kCounters =

@@ -76,7 +76,8 @@ uint64_t SealedEntries(const PropertySource& s) {
 }
 uint64_t MemoryUsage(const PropertySource& s) {
   return s.metrics.memtable_bytes + s.metrics.block_cache_usage +
-         s.metrics.table_memory_bytes + s.metrics.table_metadata_bytes;
+         s.metrics.table_memory_bytes + s.metrics.table_metadata_bytes +
+         s.metrics.lock_bytes + s.metrics.indexed_batch_bytes;
 }
 uint64_t AllTableBytes(const PropertySource& s) {
   return s.metrics.table_bytes + s.metrics.obsolete_bytes;
@@ -164,22 +165,6 @@ std::string ListProperties(const PropertySource&) {
 }
 
 // --- Names
-
-// Returns how many bytes must be added, removed or changed to turn `a` into
-// `b`.
-size_t EditDistance(std::string_view a, std::string_view b) {
-  std::vector<size_t> row(b.size() + 1);
-  for (size_t j = 0; j < row.size(); ++j) row[j] = j;
-  for (size_t i = 0; i < a.size(); ++i) {
-    size_t diagonal = std::exchange(row[0], i + 1);
-    for (size_t j = 0; j < b.size(); ++j) {
-      const size_t change = diagonal + (a[i] == b[j] ? 0 : 1);
-      diagonal = row[j + 1];
-      row[j + 1] = std::min({change, row[j] + 1, diagonal + 1});
-    }
-  }
-  return row.back();
-}
 
 struct Name {
   std::string_view prefix;  // With its dot; ours if the name has no known one.

@@ -141,6 +141,39 @@ std::string ReadsText(const Metrics& m) {
       Counted(m.table_opens, "open"), " so far\n");
 }
 
+// A line for each of these features that is in use.
+std::string FeaturesText(const Metrics& m) {
+  std::string text;
+  if (m.paused_families > 0) {
+    absl::StrAppend(&text, "paused      compactions of ", m.paused_families,
+                    " of the column families\n");
+  }
+  if (m.entries_expired + m.expired_tables_removed > 0) {
+    absl::StrAppend(&text, "expired     ", Counted(m.entries_expired, "value"),
+                    " and ", Counted(m.expired_tables_removed, "whole table"),
+                    "\n");
+  }
+  if (m.entries_filtered + m.values_changed_by_filter > 0) {
+    absl::StrAppend(&text, "filtered    ", Counted(m.entries_filtered, "value"),
+                    " removed, ", m.values_changed_by_filter, " changed\n");
+  }
+  if (m.ingestions > 0) {
+    absl::StrAppend(&text, "ingested    ", Counted(m.ingested_tables, "table"),
+                    ", ", BytesText(m.ingested_bytes), "\n");
+  }
+  if (m.transactions_committed + m.transaction_conflicts + m.deadlocks +
+          m.lock_timeouts + m.open_transactions >
+      0) {
+    absl::StrAppend(
+        &text, "commits     ", Counted(m.transactions_committed, "transaction"),
+        "; ", Counted(m.transaction_conflicts, "conflict"), ", ",
+        Counted(m.deadlocks, "deadlock"), ", ",
+        Counted(m.lock_timeouts, "timeout"), "; ", m.open_transactions,
+        " open, with ", Counted(m.transaction_locks, "lock"), "\n");
+  }
+  return text;
+}
+
 std::string BackgroundText(const Metrics& m) {
   return absl::StrCat(
       "flushes     ", m.flushes, ", ", BytesText(m.flush_bytes), "; ",
@@ -155,7 +188,8 @@ std::string BackgroundText(const Metrics& m) {
           : absl::StrCat("limited     ", BytesText(m.rate_limited_bytes),
                          ", which waited ",
                          MicrosText(m.rate_limit_wait_micros), "\n"),
-      "errors      ", m.background_errors, " of background jobs",
+      FeaturesText(m), "errors      ", m.background_errors,
+      " of background jobs",
       m.unread_iterator_errors == 0
           ? ""
           : absl::StrCat(", ", m.unread_iterator_errors,

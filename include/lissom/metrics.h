@@ -191,6 +191,37 @@ struct Metrics {
   LatencySummary flush_latency;
   LatencySummary compaction_latency;
 
+  // --- Expiry and filters: counted when a compaction's result is installed.
+  uint64_t entries_expired = 0;
+  // Tables that were removed without being read, because all had expired.
+  uint64_t expired_tables_removed = 0;
+  uint64_t entries_filtered = 0;  // Removed by a compaction filter.
+  uint64_t values_changed_by_filter = 0;
+
+  // --- Transactions: counted when the call returns.
+  uint64_t transactions_committed = 0;
+  uint64_t transaction_conflicts = 0;  // kAborted, but not for a deadlock.
+  uint64_t deadlocks = 0;
+  uint64_t lock_timeouts = 0;
+  // Gauges.
+  uint64_t open_transactions = 0;
+  uint64_t transaction_locks = 0;    // Locked keys and ranges.
+  uint64_t lock_bytes = 0;           // Their memory.
+  uint64_t indexed_batch_bytes = 0;  // Memory of transactions and indexes.
+
+  // --- Successful calls of IngestExternalFiles, and the files that they added.
+  uint64_t ingestions = 0;
+  uint64_t ingested_tables = 0;
+  uint64_t ingested_bytes = 0;
+
+  uint64_t catch_ups = 0;  // Successful calls of CatchUp.
+  // Gauge: logs that stay only for GetUpdatesSince (keep_wal_bytes).
+  uint64_t kept_wal_bytes = 0;
+  // How often a filter ruled ReadOptions::prefix out for a table.
+  uint64_t prefix_filter_useful = 0;
+  // Gauge: column families with disable_auto_compactions.
+  uint64_t paused_families = 0;
+
   const StallMetrics& stall(StallCause cause) const {
     return stalls[static_cast<size_t>(cause)];
   }

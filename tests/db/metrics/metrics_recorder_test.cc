@@ -58,8 +58,17 @@ TEST(MetricsRecorder, EachCounterHasAPlaceOfItsOwn) {
   EXPECT_EQ(m.unread_iterator_errors, 21u);
   EXPECT_EQ(m.merge_failures, 22u);
   EXPECT_EQ(m.hidden_tables_removed, 23u);
+  uint64_t next = 24;
+  for (const uint64_t value :
+       {m.entries_expired, m.expired_tables_removed, m.entries_filtered,
+        m.values_changed_by_filter, m.transactions_committed,
+        m.transaction_conflicts, m.deadlocks, m.lock_timeouts, m.ingestions,
+        m.ingested_tables, m.ingested_bytes, m.catch_ups,
+        m.prefix_filter_useful}) {
+    EXPECT_EQ(value, next++);
+  }
   for (size_t level = 0; level < Metrics::kLevels; ++level) {
-    EXPECT_EQ(m.levels[level].get_hits, 24 + level);
+    EXPECT_EQ(m.levels[level].get_hits, next + level);
   }
 }
 

@@ -173,5 +173,21 @@ TEST(AggregatedText, SumsALevelOrAll) {
             "raw value bytes=0; file bytes=734003200");
 }
 
+TEST(StatsText, HasALineForEachFeatureInUse) {
+  Metrics m;
+  m.paused_families = m.expired_tables_removed = m.ingestions = 1;
+  m.ingested_tables = m.entries_filtered = 2;
+  m.transactions_committed = m.deadlocks = 3;
+  EXPECT_NE(StatsText(m).find(
+                "paused      compactions of 1 of the column families\n"
+                "expired     0 values and 1 whole table\n"
+                "filtered    2 values removed, 0 changed\n"
+                "ingested    2 tables, 0 B\n"
+                "commits     3 transactions; 0 conflicts, 3 deadlocks, 0 "
+                "timeouts; 0 open, with 0 locks\n"),
+            std::string::npos)
+      << StatsText(m);
+}
+
 }  // namespace
 }  // namespace lissom::stats_text_test
