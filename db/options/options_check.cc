@@ -8,6 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "db/options/family_options.h"
 #include "lissom/options.h"
+#include "lissom/write_batch.h"
+#include "table/internal_key.h"
 #include "util/file_limit.h"
 #include "util/memory_limit.h"
 
@@ -109,6 +111,21 @@ void CheckMemory(const Options& options, Faults& faults) {
              "memory_budget",
              "must not be less than write_buffer_size times "
              "max_write_buffer_number, plus block_cache_size");
+}
+
+// Expiry and prefixes.
+void CheckFeatures(const ColumnFamilyOptions& options, Faults& faults) {
+  const absl::Duration life = options.expire_after;
+  faults.Add(life >= absl::ZeroDuration() && life < absl::InfiniteDuration(),
+             "expire_after", "must not be negative or infinite");
+  faults.Add(life == absl::ZeroDuration() || options.merge_operator == nullptr,
+             "expire_after", "must not be set together with a merge_operator");
+  const size_t prefix = options.prefix_extractor.length();
+  faults.Add(prefix <= WriteBatch::kMaxKeyBytes, "prefix_extractor",
+             "must have a length of at most 1 MiB");
+  faults.Add(prefix == 0 || options.comparator == nullptr ||
+                 KeyOrder(options.comparator).is_stock(),
+             "prefix_extractor", "needs one of the two stock comparators");
 }
 
 // Adds the faults of all families in `column_families` to `own`, which says
@@ -225,6 +242,7 @@ absl::Status Options::Validate() const {
              "must be 1 to 64");
   faults.Add(ttl >= absl::ZeroDuration() && ttl < absl::InfiniteDuration(),
              "ttl", "must not be negative or infinite");
+  CheckFeatures(*this, faults);
   faults.Add(!column_families.contains("default"), "column_families",
              "must not name the default one, whose options are outside");
   faults.Add(std::all_of(column_families.begin(), column_families.end(),

@@ -1,1 +1,2 @@
 lissom_test(options_check_test DEPS lissom::db)
+lissom_test(options_text_test DEPS lissom::db)

@@ -1,0 +1,316 @@
+#include "db/options/option_field.h"
+
+#include <algorithm>
+#include <array>
+#include <span>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "db/options/option_values.h"
+#include "util/merge_operator.h"
+#include "util/strings.h"
+
+namespace lissom {
+namespace {
+
+// The values of the enums, in their order.
+using Words = std::span<const std::string_view>;
+constexpr std::array<std::string_view, 3> kRecoveryModes = {
+    "point_in_time", "torn_tail_only", "absolute"};
+constexpr std::array<std::string_view, 3> kStatisticsLevels = {"off", "sampled",
+                                                               "all"};
+constexpr std::array<std::string_view, 2> kMemtableReps = {"tree", "skip_list"};
+
+// Writes a field as text.
+struct FieldPrinter {
+  using Text = std::string;
+
+  template <typename Enum>
+  static Text Word(Words words, Enum value) {
+    const auto index = static_cast<size_t>(value);
+    return index < words.size() ? Text(words[index]) : absl::StrCat(index);
+  }
+
+  Text operator()(std::monostate) const { return ""; }
+  Text operator()(const bool* v) const { return *v ? "true" : "false"; }
+  Text operator()(const int* v) const { return absl::StrCat(*v); }
+  Text operator()(const uint64_t* v) const { return SizeValueText(*v); }
+  Text operator()(const double* v) const { return NumberValueText(*v); }
+  template <typename Value>
+  Text operator()(const std::optional<Value>* v) const {
+    return v->has_value() ? (*this)(&**v) : "auto";
+  }
+  Text operator()(const absl::Duration* v) const {
+    return absl::FormatDuration(*v);
+  }
+  Text operator()(const WalRecoveryMode* v) const {
+    return Word(kRecoveryModes, *v);
+  }
+  Text operator()(const StatisticsLevel* v) const {
+    return Word(kStatisticsLevels, *v);
+  }
+  Text operator()(const MemtableRep* v) const {
+    return Word(kMemtableReps, *v);
+  }
+  Text operator()(const std::vector<Compression>* v) const {
+    return CompressionValueText(*v);
+  }
+  Text operator()(const FilterPolicy* v) const {
+    if (*v == FilterPolicy::None()) return "none";
+    return "bloom:" + NumberValueText(v->bits_per_key());
+  }
+  Text operator()(const PrefixExtractor* v) const {
+    return v->length() == 0 ? "none" : absl::StrCat("fixed:", v->length());
+  }
+  template <typename Named>
+  Text operator()(const std::shared_ptr<const Named>* v) const {
+    return *v == nullptr ? "none" : NameValueText((*v)->Name());
+  }
+  Text operator()(const std::shared_ptr<CompactionFilterFactory>* v) const {
+    return *v == nullptr ? "none" : "custom";
+  }
+};
+
+// Sets a field from `text`. Each function returns null, or what the text should
+// have been.
+struct FieldParser {
+  using Wanted = const char*;
+
+  std::string_view text;
+  const OptionObjects& objects;
+
+  bool Is(std::string_view word) const {
+    return absl::EqualsIgnoreCase(ToAbsl(text), ToAbsl(word));
+  }
+  // What follows "KIND:". Empty: the text does not begin with that.
+  std::string_view After(std::string_view kind) const {
+    const size_t colon = text.find(':');
+    if (colon == std::string_view::npos ||
+        !FieldParser{WithoutBlanks(text.substr(0, colon)), objects}.Is(kind)) {
+      return {};
+    }
+    return WithoutBlanks(text.substr(colon + 1));
+  }
+  template <typename Value>
+  static Wanted Take(std::optional<Value> parsed, Value* v, Wanted wanted) {
+    if (!parsed.has_value()) return wanted;
+    *v = *std::move(parsed);
+    return nullptr;
+  }
+  template <typename Enum>
+  Wanted Word(Words words, Enum* v, Wanted wanted) const {
+    for (size_t i = 0; i < words.size(); ++i) {
+      if (Is(words[i])) return Take<Enum>(static_cast<Enum>(i), v, wanted);
+    }
+    return wanted;
+  }
+  // Takes the first of `known` that has the name in the text.
+  template <typename Named>
+  Wanted ByName(std::span<const std::shared_ptr<const Named>> known,
+                std::shared_ptr<const Named>* v) const {
+    const std::optional<std::string> name = ParseNameValue(text);
+    for (const std::shared_ptr<const Named>& object : known) {
+      if (object == nullptr || name != object->Name()) continue;
+      *v = object;
+      return nullptr;
+    }
+    return "the name of a stock object, or of the one in the base options";
+  }
+
+  Wanted operator()(std::monostate) const {
+    return "an object, which only a program can set";
+  }
+  Wanted operator()(bool* v) const {
+    bool value = Is("on");
+    if (!value && !Is("off") && !absl::SimpleAtob(ToAbsl(text), &value)) {
+      return "true or false";
+    }
+    *v = value;
+    return nullptr;
+  }
+  Wanted operator()(int* v) const {
+    int value = 0;
+    if (!absl::SimpleAtoi(ToAbsl(text), &value)) return "a whole number";
+    *v = value;
+    return nullptr;
+  }
+  Wanted operator()(uint64_t* v) const {
+    return Take(ParseSizeValue(text), v, "a size such as 4096 or 64 MiB");
+  }
+  Wanted operator()(double* v) const {
+    return Take(ParseNumberValue(text), v, "a number");
+  }
+  template <typename Value>
+  Wanted operator()(std::optional<Value>* v) const {
+    if (Is("auto")) {
+      v->reset();
+      return nullptr;
+    }
+    Value value = 0;
+    const Wanted wanted = (*this)(&value);
+    if (wanted == nullptr) *v = value;
+    return wanted;
+  }
+  Wanted operator()(absl::Duration* v) const {
+    return Take(ParseDurationValue(text), v, "a time such as 90s or 24h");
+  }
+  Wanted operator()(WalRecoveryMode* v) const {
+    return Word(kRecoveryModes, v, "point_in_time, torn_tail_only or absolute");
+  }
+  Wanted operator()(StatisticsLevel* v) const {
+    return Word(kStatisticsLevels, v, "off, sampled or all");
+  }
+  Wanted operator()(MemtableRep* v) const {
+    return Word(kMemtableReps, v, "tree or skip_list");
+  }
+  Wanted operator()(std::vector<Compression>* v) const {
+    return Take(ParseCompressionValue(text), v,
+                "a list of up to 7 of none, zstd:LEVEL and "
+                "zstd:LEVEL:DICTIONARY_SIZE");
+  }
+  Wanted operator()(FilterPolicy* v) const {
+    const std::optional<double> bits = ParseNumberValue(After("bloom"));
+    if (!bits.has_value() && !Is("none")) return "none or bloom:BITS";
+    *v = bits.has_value() ? FilterPolicy::Bloom(*bits) : FilterPolicy::None();
+    return nullptr;
+  }
+  Wanted operator()(PrefixExtractor* v) const {
+    const std::optional<uint64_t> length = ParseSizeValue(After("fixed"));
+    if (!length.has_value() && !Is("none")) return "none or fixed:LENGTH";
+    *v = length.has_value() ? PrefixExtractor::FixedLength(*length)
+                            : PrefixExtractor::None();
+    return nullptr;
+  }
+  Wanted operator()(std::shared_ptr<const Comparator>* v) const {
+    const std::array known = {objects.family.comparator,
+                              objects.database.comparator, BytewiseComparator(),
+                              ReverseBytewiseComparator()};
+    return ByName<Comparator>(known, v);
+  }
+  Wanted operator()(std::shared_ptr<const MergeOperator>* v) const {
+    if (Is("none")) {
+      v->reset();
+      return nullptr;
+    }
+    const std::array known = {
+        objects.family.merge_operator, objects.database.merge_operator,
+        FindStockMergeOperator(ParseNameValue(text).value_or(""))};
+    return ByName<MergeOperator>(known, v);
+  }
+  Wanted operator()(std::shared_ptr<CompactionFilterFactory>* v) const {
+    const auto& factory = objects.family.compaction_filter_factory;
+    if (!Is("none") && (!Is("custom") || factory == nullptr)) {
+      return "none, or custom if the base options have one in the same place";
+    }
+    *v = Is("none") ? nullptr : factory;
+    return nullptr;
+  }
+};
+
+constexpr OptionField::Use kTunable = OptionField::Use::kTunable;
+constexpr OptionField::Use kOneOpen = OptionField::Use::kOneOpen;
+
+}  // namespace
+
+std::string OptionField::Text() const {
+  return std::visit(FieldPrinter{}, address);
+}
+
+absl::Status OptionField::Set(std::string_view text,
+                              const OptionObjects& objects) const {
+  const char* const wanted =
+      std::visit(FieldParser{WithoutBlanks(text), objects}, address);
+  if (wanted == nullptr) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      ToAbsl(name), " takes ", wanted, ", not '", Escape(text), "'"));
+}
+
+std::vector<OptionField> FieldsOfFamily(ColumnFamilyOptions& options) {
+  ColumnFamilyOptions& o = options;
+  return {
+      {"comparator", &o.comparator},
+      {"merge_operator", &o.merge_operator},
+      {"compaction_filter_factory", &o.compaction_filter_factory},
+      {"prefix_extractor", &o.prefix_extractor},
+      {"expire_after", &o.expire_after},
+      {"memtable_rep", &o.memtable_rep},
+      {"block_cache_size", &o.block_cache_size},
+      {"write_buffer_size", &o.write_buffer_size, kTunable},
+      {"max_write_buffer_number", &o.max_write_buffer_number, kTunable},
+      {"block_size", &o.block_size, kTunable},
+      {"compression", &o.compression, kTunable},
+      {"filter_policy", &o.filter_policy, kTunable},
+      {"target_file_size_base", &o.target_file_size_base, kTunable},
+      {"max_bytes_for_level_base", &o.max_bytes_for_level_base, kTunable},
+      {"max_bytes_for_level_multiplier", &o.max_bytes_for_level_multiplier,
+       kTunable},
+      {"level0_file_num_compaction_trigger",
+       &o.level0_file_num_compaction_trigger, kTunable},
+      {"level0_slowdown_writes_trigger", &o.level0_slowdown_writes_trigger,
+       kTunable},
+      {"level0_stop_writes_trigger", &o.level0_stop_writes_trigger, kTunable},
+      {"soft_pending_compaction_bytes_limit",
+       &o.soft_pending_compaction_bytes_limit, kTunable},
+      {"hard_pending_compaction_bytes_limit",
+       &o.hard_pending_compaction_bytes_limit, kTunable},
+      {"ttl", &o.ttl, kTunable},
+      {"disable_auto_compactions", &o.disable_auto_compactions, kTunable}};
+}
+
+std::vector<OptionField> FieldsOfDatabase(Options& options) {
+  DBOptions& o = options;
+  std::vector<OptionField> fields = {
+      {"create_if_missing", &o.create_if_missing, kOneOpen},
+      {"error_if_exists", &o.error_if_exists, kOneOpen},
+      {"random_seed", &o.random_seed, kOneOpen},
+      {"wal_recovery_mode", &o.wal_recovery_mode},
+      {"memory_budget", &o.memory_budget},
+      {"max_open_files", &o.max_open_files},
+      {"max_background_jobs", &o.max_background_jobs},
+      {"statistics_level", &o.statistics_level},
+      {"keep_wal_bytes", &o.keep_wal_bytes},
+      {"max_space_bytes", &o.max_space_bytes, kTunable},
+      {"max_total_wal_size", &o.max_total_wal_size, kTunable},
+      {"max_subcompactions", &o.max_subcompactions, kTunable},
+      {"rate_limiter"},
+      {"file_system"},
+      {"clock"},
+      {"executor"},
+      {"info_log"},
+      {"listeners"},
+      {"resources"}};
+  for (const OptionField& field : FieldsOfFamily(options)) {
+    fields.push_back(field);
+  }
+  return fields;
+}
+
+absl::StatusOr<size_t> FindOption(const std::vector<OptionField>& fields,
+                                  std::string_view name) {
+  for (size_t i = 0; i < fields.size(); ++i) {
+    if (fields[i].name == name) return i;
+  }
+  // The given name may have any length. Ours have fewer than 64 bytes.
+  const std::string lower = absl::AsciiStrToLower(ToAbsl(name.substr(0, 64)));
+  Options any;
+  std::string_view nearest;
+  size_t min_distance = SIZE_MAX;
+  for (const OptionField& field : FieldsOfDatabase(any)) {
+    const size_t distance = EditDistance(lower, field.name);
+    if (distance < min_distance) nearest = field.name;
+    min_distance = std::min(min_distance, distance);
+  }
+  if (nearest == name) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        ToAbsl(name),
+        " is an option of the whole database, not of a column family"));
+  }
+  return absl::InvalidArgumentError(absl::StrCat(
+      "no option \"", Escape(name), "\"; the nearest is ", ToAbsl(nearest)));
+}
+
+}  // namespace lissom

@@ -1,0 +1,182 @@
+#include "db/options/option_values.h"
+
+#include <algorithm>
+#include <cstddef>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "db/version/version.h"
+#include "util/strings.h"
+
+namespace lissom {
+namespace {
+
+constexpr std::string_view kUnitLetters = "KMGTP";
+constexpr size_t kCompressionLevels = Version::kLevels;
+
+// The bytes of a unit. 0: it is none.
+uint64_t BytesOfUnit(std::string_view text) {
+  const std::string unit = absl::AsciiStrToUpper(ToAbsl(text));
+  if (unit.empty() || unit == "B") return 1;
+  const size_t letter = kUnitLetters.find(unit[0]);
+  const std::string_view rest = std::string_view(unit).substr(1);
+  if (letter == std::string_view::npos ||
+      !(rest.empty() || rest == "B" || rest == "IB")) {
+    return 0;
+  }
+  uint64_t bytes = 1;
+  for (size_t i = 0; i <= letter; ++i) bytes *= rest == "B" ? 1000u : 1024u;
+  return bytes;
+}
+
+// Removes and returns the text up to the next `separator`, without its blanks.
+// After the last part `text` is nullopt.
+std::string_view TakePart(std::optional<std::string_view>& text,
+                          char separator) {
+  const std::string_view all = *text;
+  const size_t end = all.find(separator);
+  text.reset();
+  if (end != std::string_view::npos) text = all.substr(end + 1);
+  return WithoutBlanks(all.substr(0, end));
+}
+
+std::optional<Compression> ParseOneCompression(std::string_view text) {
+  std::optional<std::string_view> rest = text;
+  const std::string kind = absl::AsciiStrToLower(ToAbsl(TakePart(rest, ':')));
+  if (kind == "none" && !rest.has_value()) return Compression::None();
+  int level = 0;
+  if (kind != "zstd" ||
+      (rest.has_value() &&
+       !absl::SimpleAtoi(ToAbsl(TakePart(rest, ':')), &level))) {
+    return std::nullopt;
+  }
+  const std::optional<uint64_t> dictionary =
+      ParseSizeValue(WithoutBlanks(rest.value_or("0")));
+  if (!dictionary.has_value()) return std::nullopt;
+  return Compression::Zstd(level, *dictionary);
+}
+
+}  // namespace
+
+std::string_view WithoutBlanks(std::string_view text) {
+  return ToStd(absl::StripAsciiWhitespace(ToAbsl(text)));
+}
+
+std::string SizeValueText(uint64_t bytes) {
+  size_t steps = 0;
+  for (; bytes != 0 && bytes % 1024 == 0 && steps < kUnitLetters.size();
+       ++steps) {
+    bytes /= 1024;
+  }
+  if (steps == 0) return absl::StrCat(bytes);
+  return absl::StrCat(bytes, " ", ToAbsl(kUnitLetters.substr(steps - 1, 1)),
+                      "iB");
+}
+
+std::optional<uint64_t> ParseSizeValue(std::string_view text) {
+  const std::string_view digits =
+      text.substr(0, text.find_first_not_of("0123456789."));
+  const uint64_t unit = BytesOfUnit(WithoutBlanks(text.substr(digits.size())));
+  if (unit == 0) return std::nullopt;
+  if (uint64_t count = 0; absl::SimpleAtoi(ToAbsl(digits), &count)) {
+    if (count > UINT64_MAX / unit) return std::nullopt;
+    return count * unit;
+  }
+  const std::optional<double> count = ParseNumberValue(digits);
+  if (!count.has_value() || unit == 1) return std::nullopt;
+  const double bytes = *count * static_cast<double>(unit);
+  if (bytes >= 0x1p64) return std::nullopt;
+  return static_cast<uint64_t>(bytes);
+}
+
+std::string NumberValueText(double number) {
+  std::string text = absl::StrCat(number);  // Six digits.
+  if (ParseNumberValue(text) == number) return text;
+  return absl::StrFormat("%.17g", number);
+}
+
+std::optional<double> ParseNumberValue(std::string_view text) {
+  double number = 0;
+  if (!absl::SimpleAtod(ToAbsl(text), &number)) return std::nullopt;
+  return number;
+}
+
+std::optional<absl::Duration> ParseDurationValue(std::string_view text) {
+  if (int64_t seconds = 0; absl::SimpleAtoi(ToAbsl(text), &seconds)) {
+    return absl::Seconds(seconds);
+  }
+  std::string compact(text);
+  std::erase(compact, ' ');
+  absl::Duration time;
+  if (!absl::ParseDuration(compact, &time)) return std::nullopt;
+  return time;
+}
+
+std::string CompressionValueText(const std::vector<Compression>& levels) {
+  std::string text;
+  for (size_t n = 0; n < std::min(levels.size(), kCompressionLevels); ++n) {
+    const Compression level = levels[n];
+    absl::StrAppend(&text, n == 0 ? "" : ", ",
+                    level.enabled() ? "zstd:" : "none");
+    if (level.enabled()) absl::StrAppend(&text, level.level());
+    if (level.dictionary_bytes() == 0) continue;
+    absl::StrAppend(&text, ":", SizeValueText(level.dictionary_bytes()));
+  }
+  return text;
+}
+
+std::optional<std::vector<Compression>> ParseCompressionValue(
+    std::string_view text) {
+  std::vector<Compression> levels;
+  for (std::optional<std::string_view> rest = text; rest.has_value();) {
+    const std::optional<Compression> level =
+        ParseOneCompression(TakePart(rest, ','));
+    if (!level.has_value() || levels.size() == kCompressionLevels) {
+      return std::nullopt;
+    }
+    levels.push_back(*level);
+  }
+  return levels;
+}
+
+std::string NameValueText(std::string_view name) {
+  std::string text = "\"";
+  for (const char c : Escape(name, name.size())) {
+    if (c == '"') {
+      text += "\\x22";
+    } else {
+      text += c;
+    }
+  }
+  return text + '"';
+}
+
+std::optional<std::string> ParseNameValue(std::string_view text) {
+  if (text.empty()) return std::nullopt;
+  if (text.front() != '"') return std::string(text);
+  if (text.find('"', 1) != text.size() - 1) return std::nullopt;
+  text = text.substr(1, text.size() - 2);
+  std::string name;
+  while (!text.empty()) {
+    if (text.front() != '\\') {
+      name += text.front();
+      text.remove_prefix(1);
+      continue;
+    }
+    const auto is_digit = [text](size_t i) {
+      return absl::ascii_isxdigit(static_cast<unsigned char>(text[i]));
+    };
+    uint32_t byte = 0;
+    if (text.size() < 4 || text[1] != 'x' || !is_digit(2) || !is_digit(3) ||
+        !absl::SimpleHexAtoi(ToAbsl(text.substr(2, 2)), &byte)) {
+      return std::nullopt;
+    }
+    name += static_cast<char>(byte);
+    text.remove_prefix(4);
+  }
+  return name;
+}
+
+}  // namespace lissom

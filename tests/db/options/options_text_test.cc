@@ -1,0 +1,228 @@
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "lissom/compaction_filter.h"
+#include "lissom/options.h"
+#include "tests/support/by_length.h"
+#include "tests/support/test_env.h"
+#include "util/random.h"
+
+namespace lissom::options_text_test {
+namespace {
+
+using ::testing::HasSubstr;
+
+class NoFilters final : public CompactionFilterFactory {
+ public:
+  std::unique_ptr<CompactionFilter> Create(
+      const CompactionFilter::Context&) override {
+    return nullptr;
+  }
+};
+
+// Every option that ToText writes, and none with its default.
+constexpr std::string_view kEveryOption = R"(wal_recovery_mode = absolute
+memory_budget = 1 GiB
+max_open_files = 100
+max_background_jobs = 3
+statistics_level = off
+keep_wal_bytes = 5
+max_space_bytes = 18446744073709551615
+max_total_wal_size = 7 MiB
+max_subcompactions = 8
+comparator = "lissom.ReverseBytewiseComparator"
+merge_operator = "lissom.Max"
+compaction_filter_factory = none
+prefix_extractor = fixed:9
+expire_after = 0
+memtable_rep = skip_list
+block_cache_size = 10 MiB
+write_buffer_size = 11 MiB
+max_write_buffer_number = 12
+block_size = 13 KiB
+compression = zstd:-2, none, zstd:3:16 KiB
+filter_policy = bloom:14.5
+target_file_size_base = 15 GiB
+max_bytes_for_level_base = 16 TiB
+max_bytes_for_level_multiplier = 3.3333333333333335
+level0_file_num_compaction_trigger = 17
+level0_slowdown_writes_trigger = 18
+level0_stop_writes_trigger = 19
+soft_pending_compaction_bytes_limit = 20 PiB
+hard_pending_compaction_bytes_limit = 21 PiB
+ttl = 22h0.5s
+disable_auto_compactions = true
+
+[family "sessions"]
+merge_operator = none
+expire_after = 23m
+)";
+
+TEST(OptionsText, EachNameSetsItsOwnField) {
+  const absl::StatusOr<Options> read = Options::FromText(kEveryOption);
+  ASSERT_TRUE(read.ok()) << read.status();
+  const Options& o = *read;
+  EXPECT_EQ(o.ToText(), kEveryOption);
+  int row = 0;
+  for (const bool is_right :
+       {o.wal_recovery_mode == WalRecoveryMode::kAbsolute,
+        o.memory_budget == 1u << 30,
+        o.max_open_files == 100,
+        o.max_background_jobs == 3,
+        o.statistics_level == StatisticsLevel::kOff,
+        o.keep_wal_bytes == 5,
+        o.max_space_bytes == UINT64_MAX,
+        o.max_total_wal_size == 7 << 20,
+        o.max_subcompactions == 8,
+        o.prefix_extractor.length() == 9,
+        o.memtable_rep == MemtableRep::kSkipList,
+        o.block_cache_size == 10u << 20,
+        o.write_buffer_size == 11u << 20,
+        o.max_write_buffer_number == 12,
+        o.block_size == 13 << 10,
+        o.compression.back() == Compression::Zstd(3, 16 << 10),
+        o.target_file_size_base == uint64_t{15} << 30,
+        o.max_bytes_for_level_base == uint64_t{16} << 40,
+        o.max_bytes_for_level_multiplier == 10.0 / 3,
+        o.level0_file_num_compaction_trigger == 17,
+        o.level0_slowdown_writes_trigger == 18,
+        o.level0_stop_writes_trigger == 19,
+        o.soft_pending_compaction_bytes_limit == uint64_t{20} << 50,
+        o.ttl == absl::Hours(22) + absl::Milliseconds(500),
+        o.disable_auto_compactions,
+        o.column_families.at("sessions").expire_after == absl::Minutes(23),
+        o.column_families.at("sessions").block_size == 13 << 10}) {
+    EXPECT_TRUE(is_right) << "row " << row;
+    ++row;
+  }
+}
+
+TEST(OptionsText, ReadsTextAsPeopleSaveIt) {
+  for (const char* const text :
+       {"block_size=8192\nttl=90", "block_size = 8K\rttl = 1m 30s\r",
+        "\xef\xbb\xbf"
+        "block_size = 8 KiB\r\n\r\nttl = 1m30s\r\n",
+        "# \"a comment\n; another\n \tblock_size\t=\t8kib # why\nttl=90s#\n\n",
+        "block_size = 1K\nttl = 1.5m\nblock_size = 8.192 KB"}) {
+    const absl::StatusOr<Options> read = Options::FromText(text);
+    ASSERT_TRUE(read.ok()) << text << read.status();
+    EXPECT_TRUE(read->block_size == 8192 && read->ttl == absl::Seconds(90))
+        << text;
+  }
+  EXPECT_EQ(Options::FromText("")->ToText(), Options().ToText());
+  const auto read = Options::FromText(
+      "[ family  a b ] # why\nttl = 1\n[family \"#\"]\n[family a b]\n");
+  ASSERT_TRUE(read.ok()) << read.status();
+  EXPECT_EQ(read->column_families.at("a b").ttl, absl::Seconds(1));
+  EXPECT_EQ(read->column_families.at("#").ttl, absl::ZeroDuration());
+}
+
+TEST(OptionsText, ANameMayHaveAnyBytes) {
+  Options options;
+  std::string all;
+  for (int byte = 0; byte < 256; ++byte) {
+    all += static_cast<char>(byte);
+    options.column_families[all.substr(all.size() - 1)].block_size = 512;
+  }
+  options.column_families[all + "\\x41\"]"].block_size = 1024;
+  const absl::StatusOr<Options> read = Options::FromText(options.ToText());
+  ASSERT_TRUE(read.ok()) << read.status();
+  EXPECT_EQ(read->column_families.size(), 257u);
+  for (const auto& [name, family] : options.column_families) {
+    EXPECT_EQ(read->column_families.at(name).block_size, family.block_size);
+  }
+}
+
+TEST(OptionsText, RefusesWhatItDoesNotUnderstand) {
+  const struct {
+    std::string text;
+    const char* message;
+  } cases[] = {
+      {"\r\n\r\nwrite_bufer_size = 1M",
+       "line 3: no option \"write_bufer_size\"; the nearest is "
+       "write_buffer_size"},
+      {std::string(100'000, 'x') + "=1", "the nearest is"},
+      {"block_size 4096", "is not NAME = VALUE"},
+      {"block_size =", "block_size takes a size"},
+      {"block_size = -1", "takes a size"},
+      {"block_size = 4 KiB 2", "takes a size"},
+      {std::string("block_size = 4096\0", 18), "takes a size"},
+      {"max_space_bytes = 18446744073709551616", "takes a size"},
+      {"max_space_bytes = 16384 P", "takes a size"},
+      {"max_open_files = 4294967396", "takes a whole number"},
+      {"disable_auto_compactions = maybe", "takes true or false"},
+      {"ttl = 3 days", "takes a time"},
+      {"compression = none,", "takes a list"},
+      {"compression = none,none,none,none,none,none,none,none", "takes a list"},
+      {"filter_policy = bloom", "takes none or bloom:BITS"},
+      {"memtable_rep = hash", "takes tree or skip_list"},
+      {"comparator = test.ByLength", "the one in the base options"},
+      {"compaction_filter_factory = custom", "if the base options have one"},
+      {"clock = system", "only a program can set"},
+      {"[DBOptions]", "is not [family \"NAME\"]"},
+      {"[family \"a]", "is not [family"},
+      {"[family \"\\x4\"]", "is not [family"},
+      {"[family \"\"]", "must have 1 to 1024 bytes"},
+      {"[family default]", "must not name the default one"},
+      {"[family a]\nmax_open_files = 99", "of the whole database"},
+      {"\xff\xfet", "UTF-16"},
+      {"block_size = 1", "block_size must be 512 bytes"},
+      {"max_bytes_for_level_multiplier = nan", "must be 2 to 100"},
+      {"expire_after = -1s", "expire_after must not be negative"},
+      {"expire_after = inf", "expire_after must not be negative or infinite"},
+      {"expire_after = 1\n[family a]\nmerge_operator = lissom.Max",
+       "a: options: expire_after must not be set together with a merge"},
+      {"prefix_extractor = fixed:2M", "prefix_extractor must have a length"},
+  };
+  for (const auto& c : cases) {
+    const absl::Status status = Options::FromText(c.text).status();
+    EXPECT_TRUE(absl::IsInvalidArgument(status)) << c.message;
+    EXPECT_THAT(std::string(status.message()), HasSubstr(c.message));
+  }
+}
+
+TEST(OptionsText, ObjectsOfTheUserComeFromTheBase) {
+  Options base;
+  base.compaction_filter_factory = std::make_shared<NoFilters>();
+  ColumnFamilyOptions& own = base.column_families["own"];
+  own.comparator = std::make_shared<ByLength>();
+  own.compaction_filter_factory = std::make_shared<NoFilters>();
+  Options saved = base;
+  saved.block_size = saved.column_families["own"].block_size = 512;
+  saved.column_families["plain"] = {};
+  const absl::StatusOr<Options> read = Options::FromText(saved.ToText(), base);
+  ASSERT_TRUE(read.ok()) << read.status();
+  EXPECT_EQ(read->ToText(), saved.ToText());
+  EXPECT_TRUE(read->column_families.at("own").compaction_filter_factory ==
+              own.compaction_filter_factory);
+
+  // The filter of the default family must not remove the values of another.
+  own.compaction_filter_factory = nullptr;
+  EXPECT_FALSE(Options::FromText(saved.ToText(), base).ok());
+  EXPECT_THAT(
+      Options::FromText("[family own]\nprefix_extractor = fixed:1", base)
+          .status()
+          .ToString(),
+      HasSubstr("needs one of the two stock comparators"));
+}
+
+TEST(OptionsText, DamagedTextIsRefusedOrGivesValidOptions) {
+  Random random(TestSeed());
+  constexpr std::string_view kBytes = "\"\\#=[]:,. \r\n\xff-9xK";
+  for (int i = 0; i < 300; ++i) {
+    std::string text(kEveryOption);
+    text[random.Uniform(text.size())] = kBytes[random.Uniform(kBytes.size())];
+    if (random.OneIn(2)) text.resize(random.Uniform(text.size()));
+    const absl::StatusOr<Options> read = Options::FromText(text);
+    if (absl::IsInvalidArgument(read.status())) continue;
+    ASSERT_TRUE(read.ok()) << read.status();
+    const absl::StatusOr<Options> again = Options::FromText(read->ToText());
+    ASSERT_TRUE(again.ok() && again->ToText() == read->ToText()) << text;
+  }
+}
+
+}  // namespace
+}  // namespace lissom::options_text_test
