@@ -54,10 +54,16 @@ std::optional<ParsedFileName> ParseFileName(std::string_view name) {
   if (name == "LOCK") return ParsedFileName{FileType::kLock};
   if (name == "LOG" || name == "LOG.old")
     return ParsedFileName{FileType::kInfoLog};
+  if (name == "OPTIONS") return ParsedFileName{FileType::kOptions};
+  if (name == "OPTIONS.tmp") return ParsedFileName{FileType::kOptionsTemp};
   if (Strip(&name, "MANIFEST-", ""))
     return ParseNumbered(FileType::kManifest, name);
   if (Strip(&name, "CURRENT.", ".tmp")) {
     return ParseNumbered(FileType::kCurrentTemp, name);
+  }
+  if (Strip(&name, "BULK.", ".tmp")) {
+    if (!ParseNumber(name).has_value()) return std::nullopt;
+    return ParsedFileName{FileType::kCurrentTemp};
   }
   if (Strip(&name, "", ".sst")) return ParseNumbered(FileType::kTable, name);
   if (Strip(&name, "", ".log")) return ParseNumbered(FileType::kWal, name);
@@ -82,11 +88,20 @@ std::string CurrentTempFileName(const std::string& directory, uint64_t number) {
 std::string ReserveFileName(const std::string& directory) {
   return directory + "/" + std::string(kReserveName);
 }
+std::string BulkTempFileName(const std::string& directory, uint64_t index) {
+  return Numbered(directory, "BULK.", index, ".tmp");
+}
 std::string LockFileName(const std::string& directory) {
   return directory + "/LOCK";
 }
 std::string InfoLogFileName(const std::string& directory) {
   return directory + "/LOG";
+}
+std::string OptionsFileName(const std::string& directory) {
+  return directory + "/OPTIONS";
+}
+std::string OptionsTempFileName(const std::string& directory) {
+  return directory + "/OPTIONS.tmp";
 }
 
 }  // namespace lissom

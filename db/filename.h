@@ -6,8 +6,11 @@
 //   CURRENT             names the valid manifest
 //   CURRENT.000003.tmp  will become CURRENT; obsolete after a crash
 //   CURRENT.000000.tmp  reserves disk space (db/files/disk_reserve.h)
+//   BULK.000001.tmp     will be ingested; obsolete after a crash
 //   LOCK                is locked while the database is open
 //   LOG, LOG.old        the log for the operator
+//   OPTIONS             the options as text, for people and tools
+//   OPTIONS.tmp         will become OPTIONS; obsolete after a crash
 //
 // All numbers come from one counter and have at least six digits. No number is
 // used twice.
@@ -29,7 +32,9 @@ enum class FileType {
   kCurrentTemp,
   kReserve,
   kLock,
-  kInfoLog
+  kInfoLog,
+  kOptions,
+  kOptionsTemp
 };
 
 struct ParsedFileName {
@@ -48,8 +53,14 @@ std::string CurrentTempFileName(const std::string& directory, uint64_t number);
 // No manifest has the number 0. So every release takes the reserve for a file
 // that a crash has left, and removes it at the next open.
 std::string ReserveFileName(const std::string& directory);
+// A table that a program writes in the directory of an open database, to ingest
+// it. Open and Destroy remove it: it is parsed as a kCurrentTemp with the
+// number 0, because `index` is not a file number.
+std::string BulkTempFileName(const std::string& directory, uint64_t index);
 std::string LockFileName(const std::string& directory);
 std::string InfoLogFileName(const std::string& directory);
+std::string OptionsFileName(const std::string& directory);
+std::string OptionsTempFileName(const std::string& directory);
 
 }  // namespace lissom
 

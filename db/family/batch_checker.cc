@@ -59,8 +59,19 @@ absl::Status BatchChecker::CheckFamilies(const WriteBatch& batch,
     }
     if (entry.kind == EntryKind::kMerge) {
       LISSOM_RETURN_IF_ERROR(CheckMerge(*family, merged));
+    } else if (entry.kind == EntryKind::kPutWithExpiry) {
+      LISSOM_RETURN_IF_ERROR(CheckExpiry(*family));
     }
   }
+}
+
+absl::Status BatchChecker::CheckExpiry(const Family& family) {
+  if (family.keyspace().options().merge_operator == nullptr) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(absl::StrCat(
+      "column family ", Escape(family.name),
+      " has a merge_operator, so its values cannot have an expiry"));
 }
 
 absl::Status BatchChecker::CheckMerge(const Family& family,

@@ -1,7 +1,7 @@
 // BatchChecker finds the faults of a batch that only the column families of the
 // database can tell: a family that does not exist, a merge without an operator,
-// a range that ends before it begins, and a comparator that is wrong. It runs
-// on the thread of the writer, before the batch joins the queue.
+// expiry with one, a range that ends before it begins, and a comparator that is
+// wrong. It runs on the thread of the writer, before the batch joins the queue.
 //
 // Threads: thread-safe. It takes no lock.
 #ifndef LISSOM_DB_FAMILY_BATCH_CHECKER_H_
@@ -45,6 +45,10 @@ class BatchChecker {
   // operator.
   static absl::Status CheckMerge(const Family& family,
                                  std::vector<uint32_t>* merged);
+  // For a put with expiry into `family`. kInvalidArgument: it has a merge
+  // operator. Operands have no time, so a result would depend on when they are
+  // folded.
+  static absl::Status CheckExpiry(const Family& family);
   // Returns the number of range deletes in the batch. kInvalidArgument: one of
   // them ends before it begins, or the keys of all of them are too long.
   absl::StatusOr<size_t> CheckRanges(const WriteBatch& batch);

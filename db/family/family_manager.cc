@@ -34,7 +34,7 @@ void FamilyManager::AddExisting(std::vector<FamilyParts> existing) {
     }
     deps_.families.Reclaim();
   }
-  SetLogLimit();
+  SetWriteLimits();
 }
 
 std::shared_ptr<Family> FamilyManager::MakeFamily(FamilyParts parts) {
@@ -59,8 +59,11 @@ std::shared_ptr<Family> FamilyManager::MakeFamily(FamilyParts parts) {
 
 // If there are several families, one of them may keep its changes in memory,
 // and so in the logs, for a long time. So the logs always have a limit then.
-void FamilyManager::SetLogLimit() {
-  const uint64_t limit = deps_.options.max_total_wal_size;
+void FamilyManager::SetWriteLimits() {
+  MutexLock lock(mu_);
+  deps_.writes.set_write_buffer_size(
+      deps_.families.default_keyspace().write_buffer_size());
+  const uint64_t limit = max_total_wal_size_;
   deps_.writes.set_max_wal_bytes(limit == 0 && !deps_.families.others().empty()
                                      ? 2 * MemtableShare(deps_.options)
                                      : limit);
@@ -92,6 +95,7 @@ absl::StatusOr<ColumnFamily> FamilyManager::Create(
     return CreateAsLeader(family);
   }));
   Quietly([this] { deps_.families.Reclaim(); });  // The family exists.
+  if (deps_.on_changed != nullptr) deps_.on_changed();
   return FamilyAccess::HandleOf(family);
 }
 
@@ -116,6 +120,7 @@ absl::Status FamilyManager::Drop(Family& family) {
   deps_.writes.NoteDrop();
   absl::Status status = deps_.lead([&] { return DropAsLeader(family); });
   if (!status.ok()) family.leaving.store(false);  // It still exists.
+  if (status.ok() && deps_.on_changed != nullptr) deps_.on_changed();
   return status;
 }
 
@@ -157,7 +162,7 @@ absl::Status FamilyManager::InstallFamilies(const VersionEdit& edit,
     MutexLock lock(mu_);
     deps_.families.Apply(std::move(change));
   }
-  SetLogLimit();
+  SetWriteLimits();
   return absl::OkStatus();
 }
 

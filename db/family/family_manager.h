@@ -52,12 +52,17 @@ struct FamilyManagerDeps {  // Everything that it may touch.
   std::function<absl::Status(absl::FunctionRef<absl::Status()>)> lead;
   // Called with the mutex held when the tables of a family are gone.
   std::function<void()> on_dropped;
+  // Called without any lock after a family was created or dropped. It throws no
+  // exception. May be null.
+  std::function<void()> on_changed = nullptr;
 };
 
 class FamilyManager {
  public:
   explicit FamilyManager(FamilyManagerDeps deps)
-      : deps_(std::move(deps)), mu_(deps_.mu) {}
+      : deps_(std::move(deps)),
+        mu_(deps_.mu),
+        max_total_wal_size_(deps_.options.max_total_wal_size) {}
 
   // Adds the families that the manifest has, by id. Call it once, before the
   // first write.
@@ -71,9 +76,21 @@ class FamilyManager {
   absl::Status NameFeatures(Features features,
                             std::span<const uint32_t> merged);
 
+  // The current value of this option. Both require that the mutex is held.
+  uint64_t max_total_wal_size() const {
+    mu_.AssertHeld();
+    return max_total_wal_size_;
+  }
+  void set_max_total_wal_size(uint64_t bytes) {
+    mu_.AssertHeld();
+    max_total_wal_size_ = bytes;
+  }
+  // Gives the write path the current limits of the logs and of the default
+  // family's memtable. Requires: the caller is the leader.
+  void SetWriteLimits();
+
  private:
   std::shared_ptr<Family> MakeFamily(FamilyParts parts);
-  void SetLogLimit();
   absl::Status CreateAsLeader(const std::shared_ptr<Family>& family);
   absl::Status DropAsLeader(Family& family);
   absl::Status InstallFamilies(const VersionEdit& edit,
@@ -81,6 +98,7 @@ class FamilyManager {
 
   const FamilyManagerDeps deps_;
   Mutex& mu_;
+  uint64_t max_total_wal_size_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace lissom

@@ -2,13 +2,23 @@
 
 #include <utility>
 
+#include "absl/time/time.h"
+
 namespace lissom {
+namespace {
+
+bool HasExpireAfter(const Keyspace& keyspace) {
+  return keyspace.options().expire_after != absl::ZeroDuration();
+}
+
+}  // namespace
 
 FamilyRegistry::FamilyRegistry(std::shared_ptr<Family> default_family,
                                KeyspaceDeps deps, Ref<const Memtable> memtable)
     : mu_(deps.mu),
       default_family_(std::move(default_family)),
-      default_keyspace_(std::move(deps), std::move(memtable)) {
+      default_keyspace_(std::move(deps), std::move(memtable)),
+      may_expire_(HasExpireAfter(default_keyspace_)) {
   default_family_->Borrow(&default_keyspace_);
   by_id_.Publish(MakeRef<FamilySet>());
 }
@@ -46,6 +56,10 @@ FamilyRegistry::Change FamilyRegistry::Dropping(const Family& family) const {
 
 void FamilyRegistry::Apply(Change change) {
   mu_.AssertHeld();
+  if (change.dropped == nullptr &&
+      HasExpireAfter(change.added.back()->keyspace())) {
+    may_expire_.store(true, std::memory_order_relaxed);
+  }
   by_id_.Publish(std::move(change.next));
   if (change.dropped != nullptr) {
     const auto named = by_name_.extract(change.dropped->name);

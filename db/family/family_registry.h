@@ -56,6 +56,12 @@ class FamilyRegistry {
   // Was CloseReaders called, or is this the copy in a forked child?
   bool closed() { return default_keyspace_.reader().closed(); }
 
+  // Has any family had expire_after since the database was opened?
+  // Thread-safe. Relaxed: it is set before the family is published.
+  bool may_expire() const {
+    return may_expire_.load(std::memory_order_relaxed);
+  }
+
   // The other families. Requires: the caller is inside an EpochGuard.
   const FamilySet& current() const { return *by_id_.current(); }
   // The same in the order of their ids. Requires, like the functions up to
@@ -119,6 +125,7 @@ class FamilyRegistry {
   Mutex& mu_;
   const std::shared_ptr<Family> default_family_;
   Keyspace default_keyspace_;
+  std::atomic<bool> may_expire_;
   // The same families three times. The names are those in the families.
   Published<FamilySet> by_id_;
   List others_;

@@ -61,9 +61,15 @@ void CountCompaction(const CompactionPlan& step, const CompactionResult& result,
     return;
   }
   if (step.removes_inputs) {
-    metrics.Add(Counter::kHiddenTablesRemoved, step.inputs.size());
+    metrics.Add(step.reason == CompactionPlan::Reason::kExpiry
+                    ? Counter::kExpiredTablesRemoved
+                    : Counter::kHiddenTablesRemoved,
+                step.inputs.size());
     return;
   }
+  metrics.Add(Counter::kEntriesExpired, counts.expired);
+  metrics.Add(Counter::kEntriesFiltered, counts.filter_removed);
+  metrics.Add(Counter::kValuesChangedByFilter, counts.filter_changed);
   metrics.AddCompaction(
       {.output_level = step.output_level,
        // Each step reads a part of the inputs. They count with the last step.
@@ -81,6 +87,7 @@ void CountCompaction(const CompactionPlan& step, const CompactionResult& result,
 CompactionManager::CompactionManager(CompactionManagerDeps deps)
     : deps_(std::move(deps)),
       mu_(deps_.state.mu()),
+      max_parts_(deps_.options.max_subcompactions),
       agenda_(deps_.versions, deps_.families),
       job_(
           *deps_.options.executor, Executor::Priority::kLow,
@@ -96,11 +103,13 @@ CompactionScheduler::Moment CompactionManager::Moment() {
   mu_.AssertHeld();
   std::vector<SequenceNumber> snapshots = deps_.snapshots.ForJob();
   const SequenceNumber oldest = snapshots.front();
-  CompactionScheduler::Moment moment = {.now = deps_.options.clock->Monotonic(),
-                                        .wall = deps_.options.clock->Now(),
-                                        .oldest_snapshot = oldest,
-                                        .space = SpaceForCompactions(),
-                                        .snapshots = std::move(snapshots)};
+  CompactionScheduler::Moment moment = {
+      .now = deps_.options.clock->Monotonic(),
+      .wall = deps_.options.clock->Now(),
+      .oldest_snapshot = oldest,
+      .space = SpaceForCompactions(),
+      .snapshots = std::move(snapshots),
+      .expired_by = deps_.snapshots.ExpiredForAll()};
   agenda_.ForEachBusy([&moment](const std::shared_ptr<Family>& family) {
     const CompactionScheduler& compactions = family->keyspace().compactions();
     moment.running += compactions.running();
@@ -191,6 +200,12 @@ void CompactionManager::PokeAll() {
   mu_.AssertHeld();
   agenda_.AddAll();
   job_.Poke();
+}
+
+void CompactionManager::NoteOptions(uint32_t family) {
+  LookAgainAt(family);
+  NoteSpace();
+  NoteShape();
 }
 
 void CompactionManager::CompactAfterTask() {
@@ -331,6 +346,13 @@ void CompactionManager::Measure(const Family& family,
   });
 }
 
+CompactionManager::Settings CompactionManager::SettingsOf(
+    const Family& family) {
+  MutexLock lock(mu_);
+  return {.options = family.keyspace().current_options(),
+          .max_parts = max_parts_};
+}
+
 absl::Status CompactionManager::Compact(Family& family, CompactionPlan& plan,
                                         CompactionEvent& event) {
   constexpr uint64_t kLittleBytes = uint64_t{16} << 20;
@@ -341,8 +363,9 @@ absl::Status CompactionManager::Compact(Family& family, CompactionPlan& plan,
            (flag != nullptr && flag->load(std::memory_order_relaxed));
   };
   FitReadahead(plan, deps_.source.cache->capacity());
-  const size_t bytes = BufferBytes(plan, family.keyspace().options()) *
-                       static_cast<size_t>(deps_.options.max_subcompactions);
+  const Settings settings = SettingsOf(family);
+  const size_t bytes = BufferBytes(plan, settings.options) *
+                       static_cast<size_t>(settings.max_parts);
   CompactionMemory::Request memory(
       static_cast<SharedResources&>(*deps_.options.resources).compactions(),
       bytes, mu_, deps_.state.cv());
@@ -363,15 +386,15 @@ absl::Status CompactionManager::Compact(Family& family, CompactionPlan& plan,
       deps_.reserve.LendSpare(std::min(plan.budget, BytesNeeded(plan)),
                               DiskReserve::Wanted(deps_.writes.wal_bytes()));
   while (true) {
-    LISSOM_ASSIGN_OR_RETURN(const bool done,
-                            CompactStep(family, plan, cancelled, event));
+    LISSOM_ASSIGN_OR_RETURN(
+        const bool done, CompactStep(family, plan, settings, cancelled, event));
     if (done) return absl::OkStatus();
     deps_.cleaner.DeleteObsoleteFiles();  // The next step needs their space.
   }
 }
 
 absl::StatusOr<bool> CompactionManager::CompactStep(
-    Family& family, CompactionPlan& plan,
+    Family& family, CompactionPlan& plan, const Settings& settings,
     const std::function<bool()>& cancelled, CompactionEvent& event) {
   const absl::Duration start = deps_.metrics.Now();
   Keyspace& keyspace = family.keyspace();
@@ -382,11 +405,14 @@ absl::StatusOr<bool> CompactionManager::CompactStep(
           deps_.output.LimitedOutputs(
               keyspace.source(), IoContext::Priority::kCompaction, cancelled),
           {.plan = step,
-           .options = keyspace.options(),
+           .options = settings.options,
            .snapshots = deps_.snapshots.ForJob(),
            .cancelled = cancelled,
-           .max_parts = deps_.options.max_subcompactions,
-           .executor = deps_.options.executor.get()}));
+           .max_parts = settings.max_parts,
+           .executor = deps_.options.executor.get(),
+           .expired_by = deps_.snapshots.ExpireUpTo(step.first_expiry(),
+                                                    step.last_expiry()),
+           .newest_snapshot = deps_.snapshots.Newest()}));
   LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionInstall");
   const absl::Status applied = deps_.output.Apply(result.edit);
   if (!applied.ok()) {
@@ -514,7 +540,8 @@ absl::Status CompactionManager::CompactRange(
     MutexLock lock(mu_);
     agenda_.Add(family.id);
     request = keyspace.compactions().AddManual(owned(begin), owned(end),
-                                               options, keyspace.version());
+                                               options, keyspace.version(),
+                                               deps_.snapshots.ExpiredForAll());
     job_.Poke();
   }
   const OnStop on_stop(options.stop, [&] {

@@ -82,6 +82,24 @@ class CompactionManager {
   void NoteSpace();
   // job().Poke(), after a fresh look at every column family.
   void PokeAll();
+  // The family may have work although its tables are the same: the next
+  // NoteShape asks it. Throws no exception.
+  void LookAgainAt(uint32_t family) {
+    mu_.AssertHeld();
+    agenda_.Add(family);
+  }
+  // The options of the family, or the limit of disk space, have changed. Throws
+  // no exception.
+  void NoteOptions(uint32_t family);
+  // max_subcompactions, for the compactions that begin from now on.
+  int max_parts() const {
+    mu_.AssertHeld();
+    return max_parts_;
+  }
+  void set_max_parts(int parts) {
+    mu_.AssertHeld();
+    max_parts_ = parts;
+  }
   // As in CompactionAgenda. `visit` must not start compactions or call
   // Compacting().
   void VisitStrained(Strain strain, CompactionAgenda::VisitUntil visit) const {
@@ -120,6 +138,14 @@ class CompactionManager {
   void CompactLittle();
 
  private:
+  // The options as they were when a compaction began. It keeps them to its end,
+  // because its memory was reserved for them.
+  struct Settings {
+    ColumnFamilyOptions options;
+    int max_parts = 1;
+  };
+
+  Settings SettingsOf(const Family& family);
   CompactionSpace SpaceForCompactions();
   bool IsDue();
   void AwaitWhatMakesDue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -138,6 +164,7 @@ class CompactionManager {
   // Carries out the first step and removes it from the plan. True: it was the
   // last step.
   absl::StatusOr<bool> CompactStep(Family& family, CompactionPlan& plan,
+                                   const Settings& settings,
                                    const std::function<bool()>& cancelled,
                                    CompactionEvent& event);
   void FinishCompaction(Family& family, const CompactionPlan& plan,
@@ -151,6 +178,7 @@ class CompactionManager {
   std::atomic<uint64_t> steps_{0};
   // Close runs compactions, and only small ones may continue. Relaxed.
   std::atomic<bool> ending_{false};
+  int max_parts_ ABSL_GUARDED_BY(mu_);
   CompactionAgenda agenda_ ABSL_GUARDED_BY(mu_);
   // When a timer will look for tables that have become old enough for a
   // compaction.

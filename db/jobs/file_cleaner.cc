@@ -27,7 +27,12 @@ FileCleaner::FileCleaner(FileCleanerDeps deps)
                       return deps_.state.CallLater(
                           delay, Executor::Priority::kHigh, std::move(call));
                     },
-                .on_due = [this] { job_.RunHere(); }}),
+                .on_due = [this] { job_.RunHere(); },
+                .room_for_logs =
+                    [this](uint64_t kept) {
+                      return deps_.space.RoomForKeptLogs(
+                          deps_.versions, deps_.writes.wal_bytes(), kept);
+                    }}),
       job_(
           *deps_.options.executor, Executor::Priority::kHigh, 1, mu_,
           deps_.state.cv(), [this] { return remover_.is_due(); },
@@ -51,7 +56,8 @@ void FileCleaner::RunJob() {
 
 void FileCleaner::CountSpace() {
   mu_.AssertHeld();
-  deps_.space.CountTables(deps_.versions, remover_.unremoved_bytes());
+  deps_.space.CountTables(
+      deps_.versions, remover_.unremoved_bytes() + deps_.logs.kept().bytes());
   if (const std::optional<double> pressure = deps_.space.LimitPressure()) {
     deps_.writes.throttle().Set(StallCause::kSpaceLimit, *pressure);
   }

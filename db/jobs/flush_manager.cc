@@ -189,10 +189,11 @@ absl::Status FlushManager::FlushToTable(Flushing& flushing, VersionEdit& edit) {
   const auto hurry = [this] {
     return deps_.state.stopping() || hurry_.load(std::memory_order_relaxed);
   };
+  const ColumnFamilyOptions options = keyspace.CopyOfOptions();
   const auto flush = [&] {
     return RunFlush(deps_.output.LimitedOutputs(
                         keyspace.source(), IoContext::Priority::kFlush, hurry),
-                    {.options = keyspace.options(),
+                    {.options = options,
                      .memtables = {sealed.memtable},
                      .snapshots = deps_.snapshots.ForJob(),
                      .version = keyspace.version(),
@@ -229,9 +230,10 @@ absl::Status FlushManager::FlushAllMemory(VersionEdit& edit) {
   }
   absl::Status status = Guarded([&]() -> absl::Status {
     for (auto& [keyspace, memtables] : all) {
+      const ColumnFamilyOptions options = keyspace->CopyOfOptions();
       LISSOM_ASSIGN_OR_RETURN(FlushResult flushed,
                               RunFlush(deps_.output.Outputs(keyspace->source()),
-                                       {.options = keyspace->options(),
+                                       {.options = options,
                                         .memtables = std::move(memtables),
                                         .snapshots = deps_.snapshots.ForJob(),
                                         .version = keyspace->version(),

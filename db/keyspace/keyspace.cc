@@ -16,7 +16,9 @@ Keyspace::Keyspace(KeyspaceDeps deps, Ref<const Memtable> memtable)
       mu_(deps.mu),
       before_new_view_(std::move(deps.before_new_view)),
       active_(std::move(memtable)),
-      compactions_(deps.options),
+      current_options_(deps.options),
+      write_buffer_size_(*deps.options.write_buffer_size),
+      compactions_(current_options_),
       reader_(std::move(deps.reads)) {
   MutexLock lock(mu_);
   Show(versions_.flushed(family()));
@@ -29,17 +31,32 @@ std::shared_ptr<const Version> Keyspace::version() const {
       order_, std::array<Version::Level, Version::kLevels>());
 }
 
+ColumnFamilyOptions Keyspace::CopyOfOptions() const {
+  MutexLock lock(mu_);
+  return current_options_;
+}
+
+void Keyspace::SetOptions(ColumnFamilyOptions options) {
+  mu_.AssertHeld();
+  write_buffer_size_.store(*options.write_buffer_size,
+                           std::memory_order_relaxed);
+  current_options_ = std::move(options);
+}
+
 // --- Limits of the tree -----------------------------------------------------
 
 bool Keyspace::Level0IsFull(const Version& version) const {
-  return std::ssize(version.level(0)) >= options_.level0_stop_writes_trigger;
+  const ColumnFamilyOptions& options = current_options();
+  return !options.disable_auto_compactions &&
+         std::ssize(version.level(0)) >= options.level0_stop_writes_trigger;
 }
 
 std::optional<StallCause> Keyspace::LimitReached(const Version& version) const {
   mu_.AssertHeld();
+  if (current_options_.disable_auto_compactions) return std::nullopt;
   if (Level0IsFull(version)) return StallCause::kLevel0Files;
   if (compactions_.PendingBytes(version) >=
-      options_.hard_pending_compaction_bytes_limit) {
+      current_options_.hard_pending_compaction_bytes_limit) {
     return StallCause::kPendingCompaction;
   }
   return std::nullopt;
@@ -49,15 +66,17 @@ std::optional<StallCause> Keyspace::LimitReached(const Version& version) const {
 // are slowed down to the limit at which they stop.
 Keyspace::Pressure Keyspace::PressureOf(const Version& version) const {
   mu_.AssertHeld();
+  const ColumnFamilyOptions& options = current_options_;
+  if (options.disable_auto_compactions) return {};
   return {
       .level0 =
           WriteThrottle::Pressure(static_cast<double>(version.level(0).size()),
-                                  options_.level0_slowdown_writes_trigger - 1,
-                                  options_.level0_stop_writes_trigger),
+                                  options.level0_slowdown_writes_trigger - 1,
+                                  options.level0_stop_writes_trigger),
       .pending = WriteThrottle::Pressure(
           static_cast<double>(compactions_.PendingBytes(version)),
-          static_cast<double>(options_.soft_pending_compaction_bytes_limit),
-          static_cast<double>(options_.hard_pending_compaction_bytes_limit))};
+          static_cast<double>(options.soft_pending_compaction_bytes_limit),
+          static_cast<double>(options.hard_pending_compaction_bytes_limit))};
 }
 
 // --- Memtables --------------------------------------------------------------
@@ -110,13 +129,13 @@ bool Keyspace::IsFlushedThrough(SequenceNumber sequence) const {
 bool Keyspace::MaySeal() const {
   mu_.AssertHeld();
   return static_cast<int>(sealed_.size()) + 1 <
-         *options_.max_write_buffer_number;
+         *current_options_.max_write_buffer_number;
 }
 
 bool Keyspace::HasRoomFor(size_t bytes) const {
   return bytes + sealed_bytes() <=
-         *options_.write_buffer_size *
-             static_cast<size_t>(*options_.max_write_buffer_number);
+         write_buffer_size() *
+             static_cast<size_t>(*current_options().max_write_buffer_number);
 }
 
 void Keyspace::Seal(SequenceNumber last_sequence, bool has_unlogged,

@@ -18,12 +18,14 @@
 // Invariant: a memtable leaves only when the current version has its table. So
 //   every View has every change. It has each change once, because a merge
 //   operand that it had twice would be applied twice.
-// Threads: the mutex of the owner guards the memtables and the scheduler. The
-//   functions that use them assert that it is held, because clang's analysis
-//   does not know that the owner's mutex is mu_. All others are thread-safe.
+// Threads: the mutex of the owner guards the memtables, the current options and
+//   the scheduler. The functions that use them assert that it is held, because
+//   clang's analysis does not know that the owner's mutex is mu_. All others
+//   are thread-safe.
 #ifndef LISSOM_DB_KEYSPACE_KEYSPACE_H_
 #define LISSOM_DB_KEYSPACE_KEYSPACE_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -76,19 +78,36 @@ class Keyspace {
 
   uint32_t family() const { return source_.family; }  // The id.
   const TableSource& source() const { return source_; }
+  // As they were at the beginning. Use them for what SetOptions cannot change.
   const ColumnFamilyOptions& options() const { return options_; }
+  // The current options, for a job: they may change while it runs. Requires:
+  // the owner's mutex is not held.
+  ColumnFamilyOptions CopyOfOptions() const;
+  // That of the current options.
+  size_t write_buffer_size() const {
+    return write_buffer_size_.load(std::memory_order_relaxed);
+  }
   const KeyOrder& order() const { return order_; }
   Reader& reader() { return reader_; }
   // An empty one if the family was dropped.
   std::shared_ptr<const Version> version() const;
-  // Has level 0 of `version` reached level0_stop_writes_trigger?
-  bool Level0IsFull(const Version& version) const;
 
   // Requires, like the functions below: the owner's mutex is held.
+  const ColumnFamilyOptions& current_options() const {
+    mu_.AssertHeld();
+    return current_options_;
+  }
+  // Throws no exception. Requires: `options` are valid, and have all sizes set.
+  void SetOptions(ColumnFamilyOptions options);
   CompactionScheduler& compactions() {
     mu_.AssertHeld();
     return compactions_;
   }
+  // While compactions are paused the tree has no limits, because writes would
+  // wait for work that does not begin.
+  //
+  // Has level 0 of `version` reached level0_stop_writes_trigger?
+  bool Level0IsFull(const Version& version) const;
   // Which of the limits at which writes stop has `version` reached? nullopt:
   // none.
   std::optional<StallCause> LimitReached(const Version& version) const;
@@ -177,6 +196,8 @@ class Keyspace {
   SequenceNumber sealed_sequence_ ABSL_GUARDED_BY(mu_) = 0;
   // The log of the memtable that should be flushed soon.
   uint64_t requested_log_ ABSL_GUARDED_BY(mu_) = kNoLog;
+  ColumnFamilyOptions current_options_ ABSL_GUARDED_BY(mu_);
+  std::atomic<size_t> write_buffer_size_;  // Relaxed: only a number.
   CompactionScheduler compactions_ ABSL_GUARDED_BY(mu_);
   Reader reader_;  // Only Publish needs mu_.
 };

@@ -10,6 +10,7 @@
 #include "db/filename.h"
 #include "db/files/disk_reserve.h"
 #include "db/files/guarded_files.h"
+#include "db/files/kept_logs.h"
 #include "db/files/new_log.h"
 #include "db/flush/flush_job.h"
 #include "db/open/paths.h"
@@ -24,6 +25,7 @@
 #include "util/info_log.h"
 #include "util/random.h"
 #include "util/status_macros.h"
+#include "util/strings.h"
 
 namespace lissom {
 namespace {
@@ -64,7 +66,10 @@ class Opener {
  public:
   Opener(const Options& options, const std::string& path,
          absl::FunctionRef<void(OpenedDb)> start)
-      : options_(options), path_(WithoutTrailingSlashes(path)), start_(start) {}
+      : given_(options),
+        options_(options),
+        path_(WithoutTrailingSlashes(path)),
+        start_(start) {}
 
   absl::Status Open() {
     LISSOM_RETURN_IF_ERROR(options_.Validate());
@@ -198,6 +203,7 @@ class Opener {
     RecoveredState state;
     if (exists_) {
       LISSOM_ASSIGN_OR_RETURN(state, RecoverState());
+      LISSOM_RETURN_IF_ERROR(CheckExpiry(state));
     } else {
       LISSOM_RETURN_IF_ERROR(ClearUnfinishedCreation());
     }
@@ -247,6 +253,30 @@ class Opener {
         },
         .families_bytes = MemtableShare(options_)};
     return Recover(deps);
+  }
+
+  // A family has either values with expiry or a merge operator.
+  absl::Status CheckExpiry(const RecoveredState& state) const {
+    std::set<uint32_t> expiring;
+    for (const VersionEdit::NewTable& entry : state.manifest.tables) {
+      if (entry.table.first_expiry != 0) expiring.insert(entry.table.family);
+    }
+    for (const TableMetadata& table : state.tables) {
+      if (table.first_expiry != 0) expiring.insert(table.family);
+    }
+    for (const auto& [id, source] : state.sources) {
+      if (!expiring.contains(id) ||
+          FamilyOptionsOf(options_, source->family_name).merge_operator ==
+              nullptr) {
+        continue;
+      }
+      return PathError(
+          ErrorKind::kMergeOperator, path_,
+          absl::StrCat("column family ", Escape(FamilyNameOf(*source)),
+                       " has values with an expiry, and is opened with a merge "
+                       "operator"));
+    }
+    return absl::OkStatus();
   }
 
   // A failed open leaves the database as it was. If a file cannot be removed,
@@ -325,10 +355,14 @@ class Opener {
              .random_seed =
                  options_.random_seed + state.manifest.next_file_number},
             state.manifest, edit, switched));
-    LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<LogWriter> log,
-                            CreateRegisteredLog(*source_, *versions, last,
-                                                *options_.write_buffer_size));
-    std::vector<std::string> unremoved = RemoveObsolete(*versions);
+    const uint64_t abandoned =
+        options_.keep_wal_bytes == 0 ? 0 : last - state.replay.last_applied;
+    LISSOM_ASSIGN_OR_RETURN(
+        std::unique_ptr<LogWriter> log,
+        CreateRegisteredLog(*source_, *versions, last,
+                            *options_.write_buffer_size, abandoned));
+    std::vector<LogFile> kept_logs;
+    std::vector<std::string> unremoved = RemoveObsolete(*versions, &kept_logs);
     options_.info_log->Log(
         LogLevel::kInfo,
         absl::StrCat(exists_ ? "opened" : "created", " ", path_, ": ",
@@ -348,12 +382,15 @@ class Opener {
             .last_sequence = last,
             .has_operands = merged.contains(0),
             .unremoved = std::move(unremoved),
-            .families = std::move(families)});
+            .families = std::move(families),
+            .kept_logs = std::move(kept_logs),
+            .given = given_});
     return absl::OkStatus();
   }
 
   // Returns the files that could not be removed.
-  std::vector<std::string> RemoveObsolete(const VersionSet& versions) {
+  std::vector<std::string> RemoveObsolete(const VersionSet& versions,
+                                          std::vector<LogFile>* kept_logs) {
     NeededFiles needed;
     for (const uint64_t number : versions.LiveTables())
       needed.tables.insert(number);
@@ -362,6 +399,11 @@ class Opener {
     const absl::StatusOr<std::vector<std::string>> names =
         files().ListDirectory(path_);
     if (!names.ok()) return {};  // The next open removes the files.
+    if (options_.keep_wal_bytes > 0) {
+      *kept_logs = FindKeptLogs(files(), path_, *names, needed.min_log_number,
+                                options_.keep_wal_bytes);
+      needed.min_log_number = 0;  // It has removed the other logs.
+    }
     std::vector<std::string> unremoved;
     for (const std::string& name : ObsoleteFiles(*names, needed)) {
       std::string path = absl::StrCat(path_, "/", name);
@@ -375,6 +417,7 @@ class Opener {
     return unremoved;
   }
 
+  const Options& given_;
   Options options_;
   const std::string path_;
   const absl::FunctionRef<void(OpenedDb)> start_;

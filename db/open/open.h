@@ -11,6 +11,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "db/family/family.h"
+#include "db/files/kept_logs.h"
 #include "db/memtable/memtable.h"
 #include "db/version/version_set.h"
 #include "db/wal/log_writer.h"
@@ -30,6 +31,8 @@ struct OpenedDb {
   bool has_operands = false;  // As in FamilyParts, for the default family.
   std::vector<std::string> unremoved;      // Files that could not be removed.
   std::vector<FamilyParts> families = {};  // By id, without the default one.
+  std::vector<LogFile> kept_logs = {};     // For Options::keep_wal_bytes.
+  Options given = {};                      // As the user has passed them.
 };
 
 // Calls `start` as its last step. For the errors see DB::Open. An exception of

@@ -35,6 +35,9 @@ TEST(FileName, IsReadBack) {
       {"LOCK", FileType::kLock, 0},
       {"LOG", FileType::kInfoLog, 0},
       {"LOG.old", FileType::kInfoLog, 0},
+      {"OPTIONS", FileType::kOptions, 0},
+      {"OPTIONS.tmp", FileType::kOptionsTemp, 0},
+      {"BULK.000007.tmp", FileType::kCurrentTemp, 0},
       {"4611686018427387903.sst", FileType::kTable, (uint64_t{1} << 62) - 1},
   };
   for (const auto& c : cases) {
@@ -72,6 +75,8 @@ TEST(FileName, OfAnybodyElseIsNotOurs) {
                            "CURRENT.000003",
                            "LOG.old.old",
                            "LOCK.1",
+                           "OPTIONS-000007",
+                           "BULK.7.tmp",
                            "../000012.sst",
                            "000012.log/",
                            "x/000012.log"}) {
