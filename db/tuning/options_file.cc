@@ -1,0 +1,129 @@
+#include "db/tuning/options_file.h"
+
+#include <array>
+#include <memory>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "db/filename.h"
+#include "util/error.h"
+#include "util/guarded.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+namespace {
+
+constexpr size_t kFamiliesPerChange = 16;
+constexpr const char* kOptionsHeading =
+    "# The options with which this lissom database was last used. It replaces\n"
+    "# this file and never applies it. Options::FromText reads it.\n";
+
+}  // namespace
+
+void OptionsFile::Start() {
+  {
+    MutexLock lock(mu_);
+    NoteChange();
+  }
+  Save(When::kNow);
+}
+
+void OptionsFile::Close() {
+  Quietly([this] {
+    MutexLock lock(mu_);
+    const auto is_idle = [this] {
+      mu_.AssertHeld();
+      return !is_saving_;
+    };
+    if (!is_idle()) deps_.state.Await(is_idle);
+  });
+  Save(When::kAtClose);
+}
+
+void OptionsFile::Save(When when) {
+  bool is_due;
+  {
+    MutexLock lock(mu_);
+    if (is_saving_ || (unsaved_ == 0 && !has_failed_) ||
+        (deps_.state.closing() && when != When::kAtClose)) {
+      return;
+    }
+    is_due = when != When::kSoon ||
+             unsaved_ * kFamiliesPerChange >= deps_.families.others().size();
+    is_saving_ = is_due;
+    if (is_due) unsaved_ = 0;
+  }
+  if (is_due) {
+    const absl::Status status = Guarded(
+        [this] { return Write(kOptionsHeading + deps_.options().ToText()); });
+    Quietly([&] {
+      if (status.ok()) return;
+      deps_.log.Log(
+          LogLevel::kWarning,
+          absl::StrCat("could not save the options: ", PlainText(status)));
+    });
+    MutexLock lock(mu_);
+    has_failed_ = !status.ok();
+    is_saving_ = false;
+    deps_.state.SignalAll();
+  }
+  SetTimer();
+}
+
+void OptionsFile::SetTimer() {
+  {
+    MutexLock lock(mu_);
+    if (unsaved_ == 0 || std::exchange(has_timer_, true)) return;
+  }
+  const auto end_timer = [this] {
+    MutexLock lock(mu_);
+    has_timer_ = false;
+  };
+  bool is_set = false;
+  Quietly([&] {
+    is_set = deps_.state.CallLater(absl::Seconds(1), Executor::Priority::kLow,
+                                   [this, end_timer] {
+                                     end_timer();
+                                     Save(When::kNow);
+                                   });
+  });
+  if (!is_set) end_timer();
+}
+
+// The directory is not synced: the older file is as harmless as this one.
+absl::Status OptionsFile::Write(const std::string& text) {
+  if (FileHas(text)) return absl::OkStatus();
+  const std::string temp = OptionsTempFileName(deps_.path);
+  absl::Status status = Guarded([&]() -> absl::Status {
+    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file,
+                            deps_.files.Create(temp, {}));
+    const std::array<std::string_view, 1> pieces = {text};
+    LISSOM_RETURN_IF_ERROR(file->Append(pieces, {}));
+    LISSOM_RETURN_IF_ERROR(file->Sync({}));
+    LISSOM_RETURN_IF_ERROR(file->Close());
+    return deps_.files.RenameFile(temp, OptionsFileName(deps_.path), {});
+  });
+  // If this fails, too, the next attempt or the next Open removes the file.
+  if (!status.ok()) deps_.files.RemoveFile(temp, {}).IgnoreError();
+  return status;
+}
+
+// Most opens have the same options as the one before, and need no sync.
+bool OptionsFile::FileHas(const std::string& text) {
+  const std::string path = OptionsFileName(deps_.path);
+  const absl::StatusOr<FileInfo> info = deps_.files.GetFileInfo(path);
+  if (!info.ok() || info->type != FileInfo::Type::kFile ||
+      info->size != text.size()) {
+    return false;
+  }
+  const auto file = deps_.files.OpenForRead(path, {});
+  if (!file.ok()) return false;
+  std::string scratch(text.size(), '\0');
+  const absl::StatusOr<std::string_view> bytes =
+      (*file)->Read(0, scratch.size(), scratch.data(), {});
+  return bytes.ok() && *bytes == text;
+}
+
+}  // namespace lissom

@@ -1,0 +1,81 @@
+// OptionsFile keeps the file OPTIONS of an open database up to date. The file
+// is for people and tools. The engine never relies on it, so a failure to write
+// it is only a line in the log; the next change and Close try again.
+//
+//   OPTIONS.tmp: written, synced --> renamed to OPTIONS
+//
+// After a power cut the file is complete, but may be an older one.
+//
+// The file has a section for each column family. If every change wrote it,
+// changing n families would write n * n sections. So it is written at once only
+// when there has been a change for every 16 families, and otherwise a second
+// later.
+//
+// Threads: thread-safe. One thread at a time writes, without a lock; the others
+//   leave their changes to its timer. No function throws an exception.
+#ifndef LISSOM_DB_TUNING_OPTIONS_FILE_H_
+#define LISSOM_DB_TUNING_OPTIONS_FILE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "db/family/family_registry.h"
+#include "db/jobs/db_state.h"
+#include "lissom/file_system.h"
+#include "lissom/logger.h"
+#include "lissom/options.h"
+#include "util/mutex.h"
+
+namespace lissom {
+
+struct OptionsFileDeps {  // Everything that it may touch.
+  FileSystem& files;
+  const std::string& path;
+  Logger& log;
+  DbState& state;
+  const FamilyRegistry& families;
+  // Returns the options to save. Called without the mutex.
+  std::function<Options()> options;
+};
+
+class OptionsFile {
+ public:
+  explicit OptionsFile(OptionsFileDeps deps)
+      : deps_(std::move(deps)), mu_(deps_.state.mu()) {}
+
+  // Call SaveSoon afterwards. Requires: the database's mutex is held. The other
+  // functions require that it is not.
+  void NoteChange() {
+    mu_.AssertHeld();
+    ++unsaved_;
+  }
+  void SaveSoon() { Save(When::kSoon); }
+  // Saves at once, unless the file has these options already.
+  void Start();
+  // Saves what is left. Requires: the database closes, so nothing is written
+  // afterwards.
+  void Close();
+
+ private:
+  enum class When : uint8_t { kSoon, kNow, kAtClose };
+
+  void Save(When when);
+  void SetTimer();
+  absl::Status Write(const std::string& text);
+  bool FileHas(const std::string& text);
+
+  const OptionsFileDeps deps_;
+  Mutex& mu_;
+  size_t unsaved_ ABSL_GUARDED_BY(mu_) = 0;       // Changes.
+  bool has_failed_ ABSL_GUARDED_BY(mu_) = false;  // The last attempt.
+  bool is_saving_ ABSL_GUARDED_BY(mu_) = false;
+  bool has_timer_ ABSL_GUARDED_BY(mu_) = false;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_TUNING_OPTIONS_FILE_H_

@@ -1,0 +1,86 @@
+// Tuner changes the options of an open database, and says which options and
+// tables it has now.
+//
+// A change is parsed, checked and made in one hold of the database's mutex, so
+// it is all or nothing, and two calls cannot combine into options that are not
+// valid. It does not join the queue of writes: it must work while writes are
+// stalled, because it may be what ends the stall. The next leader takes the new
+// limits over (FamilyManager::SetWriteLimits).
+//
+// Threads: thread-safe. The database's mutex must not be held.
+#ifndef LISSOM_DB_TUNING_TUNER_H_
+#define LISSOM_DB_TUNING_TUNER_H_
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "db/family/family_manager.h"
+#include "db/family/family_registry.h"
+#include "db/files/disk_space.h"
+#include "db/jobs/compaction_manager.h"
+#include "db/jobs/db_state.h"
+#include "db/jobs/file_cleaner.h"
+#include "db/tuning/given_options.h"
+#include "db/tuning/options_file.h"
+#include "db/write/write_path.h"
+#include "lissom/db.h"
+
+namespace lissom {
+
+struct TunerDeps {  // Everything that it may touch.
+  Options& given;   // As the user has passed them. The constructor takes them.
+  const Options& options;
+  const std::string& path;
+  DbState& state;
+  WritePath& writes;
+  FamilyRegistry& families;
+  DiskSpace& space;
+  CompactionManager& compactions;
+  FamilyManager& family_manager;
+  FileCleaner& cleaner;
+};
+
+class Tuner {
+ public:
+  using Changes = std::map<std::string, std::string>;
+
+  explicit Tuner(const TunerDeps& deps);
+
+  // As in lissom/db.h.
+  absl::Status SetOptions(const Family& family, const Changes& changes);
+  Options GetOptions();
+  ColumnFamilyOptions GetOptions(const Family& family) {
+    return family.keyspace().CopyOfOptions();
+  }
+  std::vector<LiveTable> GetLiveTables();
+
+  // These keep the file OPTIONS up to date, and throw no exception.
+  void Start() { file_.Start(); }
+  void NoteFamilies();  // One was created or dropped.
+  void Close() { file_.Close(); }
+
+ private:
+  // Sets the current values of the DBOptions that can change.
+  void ReadLimits(DBOptions& options) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Returns the current options of the family with the changes, if it may have
+  // them.
+  absl::StatusOr<Options> Changed(const Family& family,
+                                  const Changes& changes) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Throws no exception.
+  void Apply(const Family& family, Options options)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  Options OptionsToSave();
+
+  const TunerDeps deps_;
+  Mutex& mu_;
+  const GivenOptions given_;
+  OptionsFile file_;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_TUNING_TUNER_H_
