@@ -43,13 +43,8 @@ class CheckpointWriter {
                    const std::string& path)
       : deps_(deps), files_(deps.files), path_(path), state_(std::move(state)) {
     state_.database_id = deps.id;
-    state_.last_sequence = state_.flushed_sequence;
     state_.manifest_number = state_.next_file_number++;
-    // The tables have all changes, so there are no logs.
-    state_.min_log_number = state_.next_file_number;
-    state_.logs.clear();
-    state_.closed_logs.clear();
-    state_.flushed_families.clear();
+    LeaveOutLogs(state_);
   }
 
   absl::Status Write() {
@@ -100,7 +95,7 @@ class CheckpointWriter {
     // Make LOCK durable before any other file. A directory that has neither
     // LOCK nor CURRENT is not one that Destroy removes.
     LISSOM_RETURN_IF_ERROR(files_->SyncDirectory(path_));
-    LISSOM_RETURN_IF_ERROR(SyncParent());
+    LISSOM_RETURN_IF_ERROR(SyncNameOf(*files_, path_));
     LISSOM_RETURN_IF_ERROR(MarkUnfinished());
     LISSOM_SYNC_POINT("Checkpoint:BeforeTables");
     for (const VersionEdit::NewTable& entry : state_.tables) {
@@ -111,17 +106,6 @@ class CheckpointWriter {
       LISSOM_RETURN_IF_ERROR(deps_.add_tables(files_, state_));
     }
     return WriteManifest();
-  }
-
-  // Makes the name of the new directory durable. The process may not be allowed
-  // to read the parent directory. Then the file system that has opened a
-  // directory syncs the whole disk of that directory. So this must be the new
-  // directory, not that of the source.
-  absl::Status SyncParent() {
-    LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<FileSystem> opened,
-                            files_->OpenDirectory(path_));
-    FileSystem& files = opened == nullptr ? *files_ : *opened;
-    return files.SyncDirectory(ParentOf(path_));
   }
 
   absl::Status MarkUnfinished() {
@@ -214,6 +198,23 @@ absl::Status KeepFamilies(std::vector<uint32_t> wanted, ManifestState& state) {
   return state.families.size() + (lacks_default ? 1 : 0) == wanted.size()
              ? absl::OkStatus()
              : DroppedFamilyError();
+}
+
+void LeaveOutLogs(ManifestState& state) {
+  state.last_sequence = state.flushed_sequence;
+  state.min_log_number = state.next_file_number;
+  state.logs.clear();
+  state.closed_logs.clear();
+  state.flushed_families.clear();
+}
+
+// The process may not be allowed to read the parent directory. Then the file
+// system that has opened a directory syncs the whole disk of that directory. So
+// this must be the directory `path`, not that of a database.
+absl::Status SyncNameOf(FileSystem& files, const std::string& path) {
+  LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<FileSystem> opened,
+                          files.OpenDirectory(path));
+  return (opened == nullptr ? files : *opened).SyncDirectory(ParentOf(path));
 }
 
 absl::Status CopyTable(const RandomAccessFile& table, const std::string& from,

@@ -55,6 +55,13 @@ absl::Status CheckCheckpointPath(FileSystem& files, const std::string& path);
 // lacks one of them, because it was dropped.
 absl::Status KeepFamilies(std::vector<uint32_t> wanted, ManifestState& state);
 
+// Makes `state` that of a database without logs, whose tables have all changes
+// up to state.flushed_sequence.
+void LeaveOutLogs(ManifestState& state);
+
+// Makes the name of the directory `path` durable.
+absl::Status SyncNameOf(FileSystem& files, const std::string& path);
+
 // Creates the file `to` with the first `size` bytes of `table`, and syncs it.
 // `from` is the name of the table in errors.
 absl::Status CopyTable(const RandomAccessFile& table, const std::string& from,

@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/checkpoint/checkpoint.h"
+#include "db/filename.h"
 #include "db/jobs/manifest_wait.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -12,6 +13,33 @@ namespace lissom {
 
 absl::StatusOr<uint64_t> Checkpointer::Create(
     const std::string& path, const std::vector<uint32_t>& families) {
+  return WithTables(families, [&](ManifestState state) {
+    return CheckpointTables(std::move(state), path);
+  });
+}
+
+absl::Status Checkpointer::Freeze(FrozenDbUser use) {
+  const TableSource& source = deps_.source;
+  const auto open = [&source](const TableMetadata& table)
+      -> absl::StatusOr<std::shared_ptr<const RandomAccessFile>> {
+    LISSOM_ASSIGN_OR_RETURN(
+        std::unique_ptr<RandomAccessFile> file,
+        source.file_system->OpenForRead(
+            TableFileName(source.directory, table.number), kCheckpointIo));
+    return std::shared_ptr<const RandomAccessFile>(std::move(file));
+  };
+  const auto lend = [&](ManifestState state) {
+    return use({.state = std::move(state),
+                .directory = source.directory,
+                .open = open,
+                .cancelled = [this] { return deps_.families.closed(); }});
+  };
+  return WithTables({}, lend).status();
+}
+
+absl::StatusOr<uint64_t> Checkpointer::WithTables(
+    const std::vector<uint32_t>& families,
+    absl::FunctionRef<absl::Status(ManifestState)> use) {
   LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Pin> pin, FlushAndPin());
   ManifestState state = pin->tables->state;
   // The tables have all changes up to here, so no log is needed.
@@ -22,8 +50,7 @@ absl::StatusOr<uint64_t> Checkpointer::Create(
     if (deps_.state.closing()) return ClosedError();
     ++writing_;
   }
-  const absl::Status status =
-      Guarded([&] { return CheckpointTables(std::move(state), path); });
+  const absl::Status status = Guarded([&] { return use(std::move(state)); });
   // Compactions may have replaced tables meanwhile that only the checkpoint has
   // kept.
   const SequenceNumber sequence = pin->sequence;

@@ -22,6 +22,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "db/checkpoint/frozen_db.h"
 #include "db/family/family_registry.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
@@ -52,6 +53,8 @@ class Checkpointer {
   // none. Returns its last sequence. For the errors see DB::CreateCheckpoint.
   absl::StatusOr<uint64_t> Create(const std::string& path,
                                   const std::vector<uint32_t>& families);
+  // Lends `use` the same state of all families, and returns its result.
+  absl::Status Freeze(FrozenDbUser use);
 
   // Gives the checkpoints whose memtables are flushed their tables. Throws no
   // exception. Requires: no other thread is in this function.
@@ -64,8 +67,8 @@ class Checkpointer {
   // Resume has written all changes up to `sequence` to tables. Requires, like
   // the next one: the mutex is held.
   void NoteRestart(SequenceNumber sequence);
-  // False: a checkpoint is being written. Close waits for it, because it must
-  // remove its files after an error.
+  // False: a checkpoint or a backup is being written. Close waits for it,
+  // because it must remove its files after an error.
   bool idle() const {
     mu_.AssertHeld();
     return writing_ == 0;
@@ -81,6 +84,11 @@ class Checkpointer {
     absl::Status error;
   };
 
+  // Calls `use` with the state of this moment, whose tables stay meanwhile.
+  // Returns its last sequence.
+  absl::StatusOr<uint64_t> WithTables(
+      const std::vector<uint32_t>& families,
+      absl::FunctionRef<absl::Status(ManifestState)> use);
   absl::StatusOr<std::shared_ptr<Pin>> FlushAndPin();
   // If a change waits, waits until no checkpoint waits for a flush.
   void AwaitNoPins() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);

@@ -17,6 +17,12 @@
 namespace lissom {
 namespace {
 
+std::vector<const ReadOnlyTree*> AllTrees(const ReadOnlyState& state) {
+  std::vector<const ReadOnlyTree*> trees = {&state};
+  for (const ReadOnlyTree& tree : state.families) trees.push_back(&tree);
+  return trees;
+}
+
 class ReadOnlyCheckpoint {
  public:
   ReadOnlyCheckpoint(const ReadOnlyCheckpointDeps& deps,
@@ -49,6 +55,16 @@ class ReadOnlyCheckpoint {
          .add_tables = [this](const std::shared_ptr<FileSystem>& files,
                               ManifestState& to) { return Fill(files, to); }},
         std::move(state), path_);
+  }
+
+  // Only writes the memtables of all families.
+  absl::Status WriteMemtables(const std::shared_ptr<FileSystem>& files,
+                              ManifestState& state) {
+    for (const ReadOnlyTree* const tree : AllTrees(deps_.state)) {
+      LISSOM_RETURN_IF_ERROR(
+          AddMemtables(*tree, TargetOf(*tree, files), state));
+    }
+    return absl::OkStatus();
   }
 
  private:
@@ -170,6 +186,43 @@ absl::Status WriteReadOnlyCheckpoint(const ReadOnlyCheckpointDeps& deps,
                                      std::vector<uint32_t> families,
                                      const std::string& path) {
   return ReadOnlyCheckpoint(deps, path).Write(std::move(families));
+}
+
+absl::Status FreezeReadOnly(const ReadOnlyCheckpointDeps& deps,
+                            FrozenDbUser use) {
+  BesideWriterFiles& source = *deps.state.files;
+  const std::string& directory = deps.state.source->directory;
+  ManifestState state = deps.state.manifest;
+  state.flushed_sequence = deps.state.last_sequence;
+  for (const bool open : {false, true}) {
+    for (const ReadOnlyTree* const tree : AllTrees(deps.state)) {
+      for (int level = 0; level < Version::kLevels; ++level) {
+        for (const auto& table : tree->version->level(level)) {
+          const std::string path =
+              TableFileName(directory, table->meta().number);
+          if ((source.KeptTable(path) != nullptr) != open) continue;
+          state.tables.push_back({.level = level, .table = table->meta()});
+        }
+      }
+    }
+  }
+  const auto open = [&](const TableMetadata& table)
+      -> absl::StatusOr<std::shared_ptr<const RandomAccessFile>> {
+    const std::string path = TableFileName(directory, table.number);
+    std::shared_ptr<const RandomAccessFile> file = source.KeptTable(path);
+    if (file != nullptr) return file;
+    LISSOM_ASSIGN_OR_RETURN(file, source.OpenForRead(path, kCheckpointIo));
+    return file;
+  };
+  return use(
+      {.state = std::move(state),
+       .directory = directory,
+       .open = open,
+       .cancelled = deps.cancelled,
+       .add_tables = [&deps](const std::shared_ptr<FileSystem>& files,
+                             const std::string& path, ManifestState& to) {
+         return ReadOnlyCheckpoint(deps, path).WriteMemtables(files, to);
+       }});
 }
 
 }  // namespace lissom

@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "db/checkpoint/frozen_db.h"
 #include "db/recovery/read_only_state.h"
 #include "lissom/options.h"
 
@@ -40,6 +41,11 @@ struct ReadOnlyCheckpointDeps {  // Everything that it may touch.
 absl::Status WriteReadOnlyCheckpoint(const ReadOnlyCheckpointDeps& deps,
                                      std::vector<uint32_t> families,
                                      const std::string& path);
+
+// Lends `use` the state of all families, and returns its result. A table that
+// it opens may be another file of that name: its checksums then fail.
+absl::Status FreezeReadOnly(const ReadOnlyCheckpointDeps& deps,
+                            FrozenDbUser use);
 
 }  // namespace lissom
 
