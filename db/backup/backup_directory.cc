@@ -1,0 +1,202 @@
+#include "db/backup/backup_directory.h"
+
+#include <algorithm>
+#include <charconv>
+#include <string_view>
+
+#include "absl/strings/str_cat.h"
+#include "db/filename.h"
+#include "db/files/guarded_files.h"
+#include "db/open/paths.h"
+#include "lissom/status.h"
+#include "util/error.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+namespace {
+
+// Does the name have the form of BackupContent::StoredName?
+bool IsStoredName(std::string_view name) {
+  constexpr size_t kIdDigits = 32;
+  return name.find_first_not_of("0123456789abcdef") == kIdDigits &&
+         name[kIdDigits] == '-' && name.ends_with(".sst");
+}
+
+}  // namespace
+
+std::string BackupDirectory::BackupPath(uint64_t id) const {
+  return absl::StrCat(path_, "/", absl::Dec(id, absl::kZeroPad6), ".backup");
+}
+
+std::string BackupDirectory::DeletedPath(uint64_t id) const {
+  return absl::StrCat(path_, "/", absl::Dec(id, absl::kZeroPad6), ".deleted");
+}
+
+absl::Status BackupDirectory::Enter(bool create) const {
+  LISSOM_RETURN_IF_ERROR(CheckPath(path_));
+  LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files_->GetFileInfo(path_));
+  if (info.type == FileInfo::Type::kDirectory) {
+    LISSOM_ASSIGN_OR_RETURN(std::vector<std::string> names,
+                            files_->ListDirectory(path_));
+    for (const std::string& name : names) {
+      if (absl::StrCat(path_, "/", name) == tables()) return absl::OkStatus();
+    }
+    std::erase(names, "lost+found");
+    if (!names.empty()) {
+      return PathError(ErrorKind::kForeignFiles, path_,
+                       "is not a directory of backups, and is not empty");
+    }
+  } else if (info.type != FileInfo::Type::kAbsent) {
+    return PathError(ErrorKind::kForeignFiles, path_,
+                     "exists and is not a directory");
+  }
+  if (!create) {
+    return PathError(ErrorKind::kNoDatabase, path_, "no backups there");
+  }
+  LISSOM_RETURN_IF_ERROR(MakeDirectory(*files_, path_).status());
+  LISSOM_RETURN_IF_ERROR(MakeDirectory(*files_, tables()).status());
+  // A power cut must not leave LOCK alone: it would count as a foreign file.
+  return files_->SyncDirectory(path_);
+}
+
+absl::StatusOr<BackupDirectory> BackupDirectory::Lock() const {
+  // Something else may have taken the place of the directory since it was
+  // opened.
+  LISSOM_RETURN_IF_ERROR(Enter(/*create=*/false));
+  absl::StatusOr<std::unique_ptr<FileLock>> lock =
+      files_->LockFile(LockFileName(path_));
+  if (DetailOf(lock.status()).value_or(ErrorDetail{}).kind ==
+      ErrorKind::kLocked) {
+    return WithDetail(
+        absl::FailedPreconditionError(absl::StrCat(
+            path_, ": another call is creating or deleting backups there")),
+        {.kind = ErrorKind::kLocked, .file = LockFileName(path_)});
+  }
+  LISSOM_RETURN_IF_ERROR(lock.status());
+  GuardedDirectory guarded = GuardDirectory(files_, *std::move(lock));
+  BackupDirectory locked(std::move(guarded.files), path_);
+  locked.lock_ = std::move(guarded.lock);
+  return locked;
+}
+
+absl::StatusOr<BackupDirectory::Ids> BackupDirectory::ListIds() const {
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                          files_->ListDirectory(path_));
+  Ids ids;
+  for (const std::string& name : names) {
+    uint64_t id = 0;
+    std::from_chars(name.data(), name.data() + name.size(), id);
+    if (!IsFileNumber(id)) continue;
+    const std::string path = absl::StrCat(path_, "/", name);
+    if (path == BackupPath(id)) {
+      ids.backups.push_back(id);
+    } else if (path == DeletedPath(id)) {
+      ids.deleted.push_back(id);
+    } else {
+      continue;
+    }
+    ids.last = std::max(ids.last, id);
+  }
+  std::sort(ids.backups.begin(), ids.backups.end());
+  return ids;
+}
+
+absl::Status BackupDirectory::NoBackupError(uint64_t id) const {
+  return absl::FailedPreconditionError(
+      absl::StrCat(path_, ": there is no backup ", id));
+}
+
+absl::Status BackupDirectory::Explain(absl::Status status, uint64_t id) const {
+  if (!IsMissingFile(status)) return status;
+  const absl::StatusOr<FileInfo> info = files_->GetFileInfo(BackupPath(id));
+  return info.ok() && info->type == FileInfo::Type::kAbsent ? NoBackupError(id)
+                                                            : status;
+}
+
+absl::Status BackupDirectory::RemoveTemporaries() const {
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                          files_->ListDirectory(tables()));
+  for (const std::string& name : names) {
+    if (TablePath(name) == TemporaryPath() || ParseFileName(name).has_value()) {
+      LISSOM_RETURN_IF_ERROR(files_->RemoveFile(TablePath(name), {}));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status BackupDirectory::Delete(uint64_t id) const {
+  LISSOM_ASSIGN_OR_RETURN(const Ids ids, ListIds());
+  std::vector<uint64_t> others = ids.backups;
+  if (std::erase(others, id) == 0) return NoBackupError(id);
+  const absl::StatusOr<std::set<std::string>> needed = TablesOf(others);
+  // A damaged backup must not keep another damaged one from being deleted.
+  if (!absl::IsDataLoss(needed.status())) {
+    LISSOM_RETURN_IF_ERROR(needed.status());
+  }
+  LISSOM_RETURN_IF_ERROR(RemoveBackups({id}, ids));
+  return needed.ok() ? RemoveTablesExcept(*needed) : absl::OkStatus();
+}
+
+absl::Status BackupDirectory::Purge(size_t keep) const {
+  LISSOM_ASSIGN_OR_RETURN(const Ids ids, ListIds());
+  const auto first_kept = ids.backups.end() - static_cast<ptrdiff_t>(std::min(
+                                                  keep, ids.backups.size()));
+  LISSOM_ASSIGN_OR_RETURN(const std::set<std::string> needed,
+                          TablesOf({first_kept, ids.backups.end()}));
+  // Good backups must not make room for one that cannot be restored.
+  for (const std::string& name : needed) {
+    LISSOM_ASSIGN_OR_RETURN(const FileInfo info,
+                            files_->GetFileInfo(TablePath(name)));
+    if (info.type != FileInfo::Type::kFile) {
+      return MissingFileError(TablePath(name),
+                              "a backup that would stay has this table, and it "
+                              "is gone");
+    }
+  }
+  LISSOM_RETURN_IF_ERROR(RemoveBackups({ids.backups.begin(), first_kept}, ids));
+  return RemoveTablesExcept(needed);
+}
+
+absl::StatusOr<std::set<std::string>> BackupDirectory::TablesOf(
+    const std::vector<uint64_t>& backups) const {
+  std::set<std::string> names;
+  for (const uint64_t id : backups) {
+    LISSOM_ASSIGN_OR_RETURN(const BackupContent content,
+                            ReadBackup(*files_, BackupPath(id), id));
+    for (size_t i = 0; i < content.hashes.size(); ++i) {
+      names.insert(content.StoredName(i));
+    }
+  }
+  return names;
+}
+
+absl::Status BackupDirectory::RemoveBackups(
+    const std::vector<uint64_t>& backups, const Ids& ids) const {
+  for (const uint64_t id : backups) {
+    // A rename needs no space, so this works on a full disk.
+    LISSOM_RETURN_IF_ERROR(
+        id == ids.last ? files_->RenameFile(BackupPath(id), DeletedPath(id), {})
+                       : files_->RemoveFile(BackupPath(id), {}));
+  }
+  // Sync even if nothing was removed: an earlier call may have ended here.
+  LISSOM_RETURN_IF_ERROR(files_->SyncDirectory(path_));
+  for (const uint64_t id : ids.deleted) {
+    if (id == ids.last) continue;
+    LISSOM_RETURN_IF_ERROR(files_->RemoveFile(DeletedPath(id), {}));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status BackupDirectory::RemoveTablesExcept(
+    const std::set<std::string>& needed) const {
+  LISSOM_RETURN_IF_ERROR(RemoveTemporaries());
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                          files_->ListDirectory(tables()));
+  for (const std::string& name : names) {
+    if (!IsStoredName(name) || needed.contains(name)) continue;
+    LISSOM_RETURN_IF_ERROR(files_->RemoveFile(TablePath(name), {}));
+  }
+  return files_->SyncDirectory(tables());
+}
+
+}  // namespace lissom

@@ -1,0 +1,152 @@
+#include "db/backup/backup_file.h"
+
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "util/coding.h"
+#include "util/error.h"
+#include "util/hash.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+namespace {
+
+constexpr std::string_view kBackupMagic = "lissombk";
+constexpr size_t kWord = sizeof(uint64_t);
+constexpr size_t kBackupHeaderBytes = 10 * kWord;
+
+struct OpenedBackup {
+  std::unique_ptr<RandomAccessFile> file;
+  BackupInfo info;
+  uint64_t body_bytes = 0;
+  uint64_t checksum = 0;  // Of the header.
+};
+
+absl::StatusOr<OpenedBackup> OpenBackupFile(FileSystem& files,
+                                            const std::string& path,
+                                            uint64_t id) {
+  LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<RandomAccessFile> file,
+                          files.OpenForRead(path, {}));
+  char scratch[kBackupHeaderBytes];
+  LISSOM_ASSIGN_OR_RETURN(const std::string_view header,
+                          file->Read(0, sizeof scratch, scratch, {}));
+  const auto word = [header](size_t i) {
+    return DecodeFixed64(header.data() + i * kWord);
+  };
+  if (header.size() != sizeof scratch || !header.starts_with(kBackupMagic) ||
+      word(9) != Hash64(header.substr(0, 9 * kWord))) {
+    return CorruptionError(path, 0, "the header of the backup is damaged");
+  }
+  if (word(1) != 0) {
+    return absl::UnimplementedError(
+        absl::StrCat(path, ": a newer lissom has made this backup"));
+  }
+  if (word(2) != id) {
+    return CorruptionError(path, 2 * kWord, "this is another backup");
+  }
+  LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
+  if (word(8) > size || size - word(8) != kBackupHeaderBytes + kWord ||
+      word(5) > word(8) / kWord) {
+    return CorruptionError(path, size, "the file has the wrong size");
+  }
+  return OpenedBackup{
+      .file = std::move(file),
+      .info = {.id = id,
+               .time = absl::FromUnixMicros(static_cast<int64_t>(word(3))),
+               .last_sequence = word(4),
+               .tables = word(5),
+               .bytes = word(6),
+               .copied_bytes = word(7)},
+      .body_bytes = word(8),
+      .checksum = word(9)};
+}
+
+absl::StatusOr<ManifestState> StateOfEdit(std::string_view bytes) {
+  LISSOM_ASSIGN_OR_RETURN(VersionEdit edit, VersionEdit::Decode(bytes));
+  ManifestNumbers numbers;
+  LISSOM_RETURN_IF_ERROR(numbers.Apply(edit));
+  if (!numbers.complete()) return absl::DataLossError("the edit is incomplete");
+  ManifestState state = numbers.ToState();
+  state.tables = std::move(edit.added);
+  return state;
+}
+
+}  // namespace
+
+std::string BackupContent::StoredName(size_t i) const {
+  const TableMetadata& table = state.tables[i].table;
+  return absl::StrCat(absl::Hex(table.id.high, absl::kZeroPad16),
+                      absl::Hex(table.id.low, absl::kZeroPad16), "-",
+                      table.size, "-", absl::Hex(hashes[i], absl::kZeroPad16),
+                      ".sst");
+}
+
+absl::StatusOr<std::string> EncodeBackup(const BackupContent& content) {
+  const VersionEdit edit = SnapshotOf(content.state);
+  if (const absl::Status valid = ManifestNumbers().Apply(edit); !valid.ok()) {
+    return absl::InternalError(valid.message());
+  }
+  LISSOM_ASSIGN_OR_RETURN(const std::string record, EncodeChecked(edit));
+  std::string body;
+  for (const uint64_t hash : content.hashes) AppendFixed64(&body, hash);
+  body += record;
+  const BackupInfo& info = content.info;
+  std::string bytes(kBackupMagic);
+  for (const uint64_t word :
+       {uint64_t{0}, info.id,
+        static_cast<uint64_t>(absl::ToUnixMicros(info.time)),
+        info.last_sequence, info.tables, info.bytes, info.copied_bytes,
+        uint64_t{body.size()}}) {
+    AppendFixed64(&bytes, word);
+  }
+  const uint64_t checksum = Hash64(bytes);
+  AppendFixed64(&bytes, checksum);
+  bytes += body;
+  AppendFixed64(&bytes, Hash64(body, checksum));
+  return bytes;
+}
+
+absl::StatusOr<BackupInfo> ReadBackupInfo(FileSystem& files,
+                                          const std::string& path,
+                                          uint64_t id) {
+  LISSOM_ASSIGN_OR_RETURN(const OpenedBackup opened,
+                          OpenBackupFile(files, path, id));
+  return opened.info;
+}
+
+absl::StatusOr<BackupContent> ReadBackup(FileSystem& files,
+                                         const std::string& path, uint64_t id) {
+  LISSOM_ASSIGN_OR_RETURN(const OpenedBackup opened,
+                          OpenBackupFile(files, path, id));
+  std::string scratch(opened.body_bytes + kWord, '\0');
+  LISSOM_ASSIGN_OR_RETURN(const std::string_view rest,
+                          opened.file->Read(kBackupHeaderBytes, scratch.size(),
+                                            scratch.data(), {}));
+  std::string_view body = rest.substr(0, opened.body_bytes);
+  if (rest.size() != scratch.size() ||
+      DecodeFixed64(rest.data() + body.size()) !=
+          Hash64(body, opened.checksum)) {
+    return CorruptionError(path, kBackupHeaderBytes, "checksum mismatch");
+  }
+  BackupContent content = {.info = opened.info};
+  for (uint64_t i = 0; i < opened.info.tables; ++i) {
+    content.hashes.push_back(DecodeFixed64(body.data()));
+    body.remove_prefix(kWord);
+  }
+  absl::StatusOr<ManifestState> state = StateOfEdit(body);
+  if (absl::IsUnimplemented(state.status())) {
+    return absl::UnimplementedError(
+        absl::StrCat(path, ": ", state.status().message()));
+  }
+  if (!state.ok() || state->tables.size() != content.hashes.size()) {
+    return CorruptionError(path, kBackupHeaderBytes,
+                           "does not describe a database");
+  }
+  content.state = *std::move(state);
+  return content;
+}
+
+}  // namespace lissom

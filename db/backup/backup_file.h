@@ -1,0 +1,49 @@
+// The file of one backup says what the database was, and which stored tables it
+// has. All numbers are fixed64.
+//
+//   header  "lissombk", format version (0), id, time (microseconds since 1970),
+//           last sequence, tables, bytes, copied bytes, size of the body,
+//           XXH3-64 of all these
+//   body    HashOfEnds of each table, in the order of the edit;
+//           the first edit of a manifest (db/FORMAT.md)
+//   end     XXH3-64 of the body, with the checksum of the header as its seed
+//
+// A list of the backups reads only the headers.
+#ifndef LISSOM_DB_BACKUP_BACKUP_FILE_H_
+#define LISSOM_DB_BACKUP_BACKUP_FILE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "db/version/manifest.h"
+#include "lissom/backup.h"
+#include "lissom/file_system.h"
+
+namespace lissom {
+
+struct BackupContent {
+  BackupInfo info = {};
+  ManifestState state = {};
+  std::vector<uint64_t> hashes = {};  // HashOfEnds, for each of state.tables.
+
+  // The name under which table `i` is stored: its id, size and hash. The hash
+  // separates tables of databases that were given the same random seed.
+  std::string StoredName(size_t i) const;
+};
+
+// kInternal: a reader would refuse the content.
+absl::StatusOr<std::string> EncodeBackup(const BackupContent& content);
+
+// kDataLoss: the file is missing or damaged, or is of another backup.
+// kUnimplemented: a newer release wrote it.
+absl::StatusOr<BackupInfo> ReadBackupInfo(FileSystem& files,
+                                          const std::string& path, uint64_t id);
+absl::StatusOr<BackupContent> ReadBackup(FileSystem& files,
+                                         const std::string& path, uint64_t id);
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_BACKUP_BACKUP_FILE_H_

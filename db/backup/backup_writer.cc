@@ -1,0 +1,188 @@
+#include "db/backup/backup_writer.h"
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "db/backup/backup_file.h"
+#include "db/backup/checked_copy.h"
+#include "db/checkpoint/checkpoint.h"
+#include "db/filename.h"
+#include "util/error.h"
+#include "util/guarded.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+namespace {
+
+class BackupWriter {
+ public:
+  BackupWriter(const BackupDirectory& directory, const BackupOptions& options,
+               const FrozenDb& db)
+      : directory_(directory),
+        files_(*directory.files()),
+        options_(options),
+        db_(db) {}
+
+  absl::StatusOr<BackupInfo> Write() {
+    const absl::Status status = Guarded([this] { return Fill(); });
+    if (status.ok()) return content_.info;
+    // What cannot be removed now is removed by the next purge.
+    Quietly([this] { Undo().IgnoreError(); });
+    return status;
+  }
+
+ private:
+  absl::Status Fill() {
+    LISSOM_RETURN_IF_ERROR(directory_.RemoveTemporaries());
+    LISSOM_ASSIGN_OR_RETURN(const BackupDirectory::Ids ids,
+                            directory_.ListIds());
+    content_.info = {
+        .id = ids.last + 1,
+        .time = absl::FromUnixMicros(absl::ToUnixMicros(options_.clock->Now())),
+        .last_sequence = db_.state.flushed_sequence};
+    ManifestState& state = content_.state;
+    state = db_.state;
+    size_t i = 0;
+    for (; i < state.tables.size(); ++i) LISSOM_RETURN_IF_ERROR(Store(i));
+    if (db_.add_tables != nullptr) {
+      LISSOM_RETURN_IF_ERROR(
+          db_.add_tables(directory_.files(), directory_.tables(), state));
+    }
+    for (; i < state.tables.size(); ++i) LISSOM_RETURN_IF_ERROR(Adopt(i));
+    LeaveOutLogs(state);
+    content_.info.tables = state.tables.size();
+    for (const VersionEdit::NewTable& entry : state.tables) {
+      content_.info.bytes += entry.table.size;
+    }
+    return Publish();
+  }
+
+  absl::Status MayGoOn() const {
+    return db_.cancelled() ? ClosedError() : CheckNotStopped(options_);
+  }
+
+  // Stores table `i` of the database, unless it is there already.
+  absl::Status Store(size_t i) {
+    LISSOM_RETURN_IF_ERROR(MayGoOn());
+    const TableMetadata& table = content_.state.tables[i].table;
+    const std::string path = TableFileName(db_.directory, table.number);
+    LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<const RandomAccessFile> file,
+                            db_.open(table));
+    const TableToCopy source = {.file = *file, .path = path, .table = table};
+    LISSOM_ASSIGN_OR_RETURN(const uint64_t hash, HashOfEnds(source));
+    content_.hashes.push_back(hash);
+    absl::Status stored = CheckStored(i);
+    if (!absl::IsDataLoss(stored)) return stored;
+    LISSOM_ASSIGN_OR_RETURN(
+        const std::unique_ptr<WritableFile> copy,
+        files_.Create(directory_.TemporaryPath(), kCheckpointIo));
+    LISSOM_RETURN_IF_ERROR(
+        CopyChecked(source, copy.get(), [this] { return MayGoOn(); }));
+    return GiveName(directory_.TemporaryPath(), i);
+  }
+
+  // kDataLoss: table `i` is not stored, or is damaged.
+  absl::Status CheckStored(size_t i) {
+    const std::string path = directory_.TablePath(content_.StoredName(i));
+    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
+                            files_.OpenForRead(path, kCheckpointIo));
+    const TableToCopy stored = {
+        .file = *file, .path = path, .table = content_.state.tables[i].table};
+    LISSOM_ASSIGN_OR_RETURN(const uint64_t hash, HashOfEnds(stored));
+    if (hash != content_.hashes[i]) {
+      return CorruptionError(path, 0, "the table has other ends");
+    }
+    if (!options_.verify_shared_tables) return absl::OkStatus();
+    return CopyChecked(stored, nullptr, [this] { return MayGoOn(); });
+  }
+
+  // Stores table `i`, which add_tables has written.
+  absl::Status Adopt(size_t i) {
+    const TableMetadata& table = content_.state.tables[i].table;
+    const std::string path = TableFileName(directory_.tables(), table.number);
+    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
+                            files_.OpenForRead(path, kCheckpointIo));
+    LISSOM_ASSIGN_OR_RETURN(
+        const uint64_t hash,
+        HashOfEnds({.file = *file, .path = path, .table = table}));
+    content_.hashes.push_back(hash);
+    return GiveName(path, i);
+  }
+
+  // The file may replace one that other backups have. Then it must stay, even
+  // if this backup fails.
+  absl::Status GiveName(const std::string& from, size_t i) {
+    const std::string to = directory_.TablePath(content_.StoredName(i));
+    LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files_.GetFileInfo(to));
+    if (info.type == FileInfo::Type::kAbsent) added_.push_back(to);
+    content_.info.copied_bytes += content_.state.tables[i].table.size;
+    return files_.RenameFile(from, to, kCheckpointIo);
+  }
+
+  absl::Status Publish() {
+    LISSOM_ASSIGN_OR_RETURN(const std::string encoded, EncodeBackup(content_));
+    const std::string_view bytes = encoded;
+    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file,
+                            files_.Create(directory_.TemporaryPath(), {}));
+    LISSOM_RETURN_IF_ERROR(file->Append({&bytes, 1}, {}));
+    LISSOM_RETURN_IF_ERROR(file->Sync({}));
+    LISSOM_RETURN_IF_ERROR(file->Close());
+    // Sync even if all tables were there: an interrupted call may have stored
+    // them, or made the directory.
+    LISSOM_RETURN_IF_ERROR(files_.SyncDirectory(directory_.tables()));
+    if (content_.info.id == 1) {
+      LISSOM_RETURN_IF_ERROR(files_.SyncDirectory(directory_.path()));
+      LISSOM_RETURN_IF_ERROR(SyncNameOf(files_, directory_.path()));
+    }
+    is_named_ = true;
+    LISSOM_RETURN_IF_ERROR(
+        files_.RenameFile(directory_.TemporaryPath(),
+                          directory_.BackupPath(content_.info.id), {}));
+    return files_.SyncDirectory(directory_.path());
+  }
+
+  absl::Status RemoveIfThere(const std::string& path) {
+    absl::Status status = files_.RemoveFile(path, {});
+    return IsMissingFile(status) ? absl::OkStatus() : status;
+  }
+
+  absl::Status Undo() {
+    if (is_named_) {
+      LISSOM_RETURN_IF_ERROR(
+          RemoveIfThere(directory_.BackupPath(content_.info.id)));
+      LISSOM_RETURN_IF_ERROR(files_.SyncDirectory(directory_.path()));
+    }
+    for (const std::string& path : added_) {
+      LISSOM_RETURN_IF_ERROR(RemoveIfThere(path));
+    }
+    return directory_.RemoveTemporaries();
+  }
+
+  const BackupDirectory& directory_;
+  FileSystem& files_;
+  const BackupOptions& options_;
+  const FrozenDb& db_;
+  BackupContent content_;
+  std::vector<std::string> added_;  // Tables that were not there before.
+  bool is_named_ = false;           // The backup's file may have its name.
+};
+
+}  // namespace
+
+absl::Status CheckNotStopped(const BackupOptions& options) {
+  return options.should_stop != nullptr && options.should_stop()
+             ? absl::CancelledError("the call was asked to stop")
+             : absl::OkStatus();
+}
+
+absl::StatusOr<BackupInfo> WriteBackup(const BackupDirectory& directory,
+                                       const BackupOptions& options,
+                                       const FrozenDb& db) {
+  return BackupWriter(directory, options, db).Write();
+}
+
+}  // namespace lissom

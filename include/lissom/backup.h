@@ -1,0 +1,116 @@
+// BackupEngine keeps backups of databases in one directory (docs/backups.md).
+//
+//   auto backups = lissom::BackupEngine::Open({}, "/mnt/backups");
+//   auto made = (*backups)->CreateBackup(*db);
+//   (*backups)->RestoreBackup(made->id, "/data/restored");
+//
+// Each backup is complete, but a table that several of them have is stored only
+// once. So a new backup writes only the tables that are new. It shares no file
+// with the database.
+//
+// A call that fails or is interrupted, even by a power cut, harms no other
+// backup. A backup is either there and whole, or not there.
+//
+// Threads: thread-safe, and several processes may use one directory. Only one
+//   call at a time can create, delete or purge; another one returns
+//   kFailedPrecondition (ErrorKind::kLocked) at once. The other calls take no
+//   lock and write nothing to the directory.
+// Errors: a call with the id of a backup that does not exist, or that is
+//   deleted meanwhile, returns kFailedPrecondition.
+#ifndef LISSOM_BACKUP_H_
+#define LISSOM_BACKUP_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "lissom/clock.h"
+#include "lissom/export.h"
+#include "lissom/file_system.h"
+
+namespace lissom {
+
+class DB;
+
+struct BackupOptions {
+  // Has the directory of the backups. Null: FileSystem::Posix().
+  std::shared_ptr<FileSystem> file_system = nullptr;
+  std::shared_ptr<Clock> clock = nullptr;  // Null: Clock::System().
+  // Create the directory if it does not exist. Its parent must exist.
+  bool create_if_missing = true;
+  // CreateBackup reads each stored table that it is going to share, and copies
+  // it again if it is damaged. That mends the older backups, too. If this is
+  // off, only its size and its two ends are checked.
+  bool verify_shared_tables = true;
+  // Called now and then while tables are read, in the thread of the call. If it
+  // returns true, the call removes what it has made and returns kCancelled.
+  std::function<bool()> should_stop = nullptr;
+};
+
+struct BackupInfo {
+  uint64_t id = 0;  // 1, 2, 3, ... No id is used twice in a directory.
+  // kDataLoss: the backup's own file is damaged, so the other fields are not
+  // known. Only VerifyBackup looks at the tables.
+  absl::Status status = {};
+  absl::Time time = absl::UnixEpoch();  // When it was begun.
+  uint64_t last_sequence = 0;           // It has all changes up to this one.
+  uint64_t tables = 0;
+  uint64_t bytes = 0;         // Of all its tables, shared or not.
+  uint64_t copied_bytes = 0;  // Of those that had to be written for it.
+};
+
+class LISSOM_EXPORT BackupEngine {
+ public:
+  // kInvalidArgument: `path` has other files and no backups (kForeignFiles), or
+  // there is nothing and create_if_missing is off (kNoDatabase).
+  static absl::StatusOr<std::unique_ptr<BackupEngine>> Open(
+      const BackupOptions& options, const std::string& path);
+  BackupEngine(const BackupEngine&) = delete;
+  BackupEngine& operator=(const BackupEngine&) = delete;
+
+  // Makes a durable backup of all column families at one moment, while writes
+  // go on. It has what DB::CreateCheckpoint would have. `db` may be read-only,
+  // beside a writer in another process. All checksums of a table are verified
+  // while it is copied. kDataLoss: a table of `db` is damaged. kCancelled: `db`
+  // was closed. kUnavailable: see DB::OpenReadOnly.
+  absl::StatusOr<BackupInfo> CreateBackup(DB& db);
+
+  // Oldest first.
+  absl::StatusOr<std::vector<BackupInfo>> ListBackups() const;
+
+  // Reads every byte of a backup. kDataLoss names the first damaged file.
+  absl::Status VerifyBackup(uint64_t id) const;
+
+  // Makes a durable database in `path`, and verifies all that it copies. Null
+  // for `file_system`: that of the backups. kAlreadyExists: `path` exists and
+  // is not an empty directory. kDataLoss: the backup is damaged. After an error
+  // nothing is left in `path`. A power cut may leave an unfinished checkpoint
+  // there, which DB::Open refuses and DB::Destroy removes.
+  absl::Status RestoreBackup(
+      uint64_t id, const std::string& path,
+      const std::shared_ptr<FileSystem>& file_system = nullptr) const;
+
+  // Removes a backup, and the tables that no other one has. As long as the file
+  // of another backup is damaged, all tables stay.
+  absl::Status DeleteBackup(uint64_t id);
+  // Removes all backups but the `keep` newest, and what interrupted calls have
+  // left. kDataLoss, and nothing is removed: the file of one of those that
+  // would stay is damaged, or one of their tables is missing.
+  absl::Status PurgeOldBackups(size_t keep);
+
+ private:
+  BackupEngine(BackupOptions options, std::string path);
+
+  const BackupOptions options_;
+  const std::string path_;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_BACKUP_H_
