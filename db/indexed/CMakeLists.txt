@@ -1,0 +1,7 @@
+# Reads of a batch together with the database.
+lissom_library(indexed
+  SRCS batch_index.cc batch_iterator.cc key_changes.cc
+  COLD indexed_batch.cc
+  DEPS
+    lissom_api lissom::core lissom::family lissom::read lissom::batch lissom::memtable
+    lissom::table lissom::util)

@@ -1,0 +1,213 @@
+#include "db/indexed/batch_index.h"
+
+#include <utility>
+
+#include "db/batch/batch_format.h"
+#include "db/indexed/batch_iterator.h"
+#include "db/indexed/key_changes.h"
+#include "db/memtable/memtable_memory.h"
+#include "util/error.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+namespace {
+
+// Up to these limits a scan of the batch is faster than building an index.
+constexpr size_t kMaxScannedChanges = 16;
+constexpr size_t kMaxScannedBytes = size_t{64} << 10;
+
+absl::Status CheckReadable(const WriteBatch& batch, const Family& family) {
+  if (family.reader().closed()) return ClosedError();
+  const uint64_t database = BatchAccess::DatabaseOf(batch);
+  if (database != 0 && database != family.database) return ForeignFamilyError();
+  return batch.Validate();
+}
+
+absl::Status GetStored(const Reader& reader, const ReadOptions& options,
+                       std::string_view key, ValueOut out) {
+  absl::Status status = out.string != nullptr
+                            ? reader.Get(options, key, out.string)
+                            : reader.Get(options, key, out.pinned);
+  // A dropped family shows nothing, which is no answer.
+  return reader.dropped() ? DroppedFamilyError() : status;
+}
+
+// Copies the value, because the batch may change while the caller has it.
+void CopyValue(std::string_view value, ValueOut out) {
+  if (out.string != nullptr) {
+    out.string->assign(value);
+  } else if (value.size() <= PinnedValue::kInlineBytes) {
+    out.pinned->CopyInline(value);
+  } else {
+    auto* const copy = new std::string(value);
+    out.pinned->Pin(*copy, copy, [](void* owner) {
+      delete static_cast<std::string*>(owner);
+    });
+  }
+}
+
+absl::Status GetChanged(const Reader& reader, const ReadOptions& options,
+                        std::string_view key, const KeyChanges& changes,
+                        ValueOut out) {
+  if (reader.dropped()) return DroppedFamilyError();
+  LISSOM_ASSIGN_OR_RETURN(const ExpiryTime time, reader.TimeOfRead(options));
+  PinnedValue pinned;
+  KeyChanges::Value stored;
+  if (changes.needs_stored()) {
+    absl::Status status = GetStored(reader, options, key, {.pinned = &pinned});
+    if (status.ok()) {
+      stored = pinned.view();
+    } else if (!absl::IsNotFound(status)) {
+      return status;
+    }
+  }
+  std::string folded;
+  LISSOM_ASSIGN_OR_RETURN(
+      const KeyChanges::Value value,
+      changes.Apply(key, stored, reader.iterator_core().merge_operator.get(),
+                    time, &folded));
+  if (!value.has_value()) return absl::NotFoundError("");
+  CopyValue(*value, out);
+  return absl::OkStatus();
+}
+
+void AddChange(Memtable& index, SequenceNumber sequence, EntryKind kind,
+               std::string_view key, std::string_view value) {
+  if (kind == EntryKind::kRangeDelete) {
+    index.AddRangeDelete({{key, value}, sequence});
+  } else {
+    index.Add(sequence, kind, key, value);
+  }
+}
+
+Ref<Memtable> NewIndexFor(const Family& family) {
+  return Memtable::Create(
+      family.reader().iterator_core().order, /*log_number=*/0,
+      std::make_shared<MemtableMemory>(MemtableMemory::Sizes{}, nullptr),
+      MemtableRep::kTree, /*full_bytes=*/0, Arena::Start::kSmall);
+}
+
+}  // namespace
+
+absl::Status BatchIndex::Get(WriteBatch& batch, const Family& family,
+                             const ReadOptions& options, std::string_view key,
+                             ValueOut out) {
+  LISSOM_RETURN_IF_ERROR(CheckReadable(batch, family));
+  const Reader& reader = family.reader();
+  KeyChanges changes;
+  if (key.size() > WriteBatch::kMaxKeyBytes) {
+    return GetStored(reader, options, key, out);  // It refuses the key.
+  }
+  if (batch.Count() <= kMaxScannedChanges &&
+      batch.ByteSize() <= kMaxScannedBytes) {
+    if (BatchAccess::IndexedBytesOf(batch) != bytes_) Clear();
+    LISSOM_RETURN_IF_ERROR(changes.Scan(batch.data(), family.id,
+                                        reader.iterator_core().order, key));
+  } else {
+    LISSOM_ASSIGN_OR_RETURN(const Memtable* const index, Update(batch, family));
+    if (index != nullptr) changes.Find(*index, count_, key);
+  }
+  return changes.empty() ? GetStored(reader, options, key, out)
+                         : GetChanged(reader, options, key, changes, out);
+}
+
+absl::StatusOr<std::unique_ptr<Iterator>> BatchIndex::NewIterator(
+    WriteBatch& batch, DbCore& core, const ReadOptions& options,
+    const ColumnFamily& handle) {
+  LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Family> family,
+                          core.UseFamily(handle));
+  LISSOM_RETURN_IF_ERROR(CheckReadable(batch, *family));
+  LISSOM_ASSIGN_OR_RETURN(const Memtable* const index, Update(batch, *family));
+  if (index == nullptr) return core.NewIterator(options, handle);
+  LISSOM_ASSIGN_OR_RETURN(const ExpiryTime time,
+                          family->reader().TimeOfRead(options));
+  // The family is destroyed first.
+  const auto owners = std::make_shared<
+      std::pair<std::shared_ptr<DbCore>, std::shared_ptr<Family>>>(
+      core.shared_from_this(), family);
+  std::unique_ptr<Iterator> stored = core.NewIterator(options, handle);
+  stored->status().IgnoreError();  // The batch's iterator reports it.
+  return NewBatchIterator(
+      std::move(stored), options,
+      {.reader = std::shared_ptr<const Reader>(owners, &family->reader()),
+       .index = Ref<const Memtable>(index),
+       .sequence = count_,
+       .time = time});
+}
+
+void BatchIndex::Clear() {
+  parts_.clear();
+  bytes_ = memory_bytes_ = 0;
+  count_ = 0;
+}
+
+absl::StatusOr<const Memtable*> BatchIndex::Update(WriteBatch& batch,
+                                                   const Family& family) {
+  // If this call fails half way, the 0 makes the next one begin again.
+  const size_t indexed = std::exchange(BatchAccess::IndexedBytesOf(batch), 0);
+  if (indexed == 0 || indexed != bytes_ || database_ != family.database) {
+    Clear();
+    database_ = family.database;
+    bytes_ = kBatchHeaderBytes;
+  }
+  LISSOM_RETURN_IF_ERROR(AddNewChanges(batch.data(), family));
+  BatchAccess::IndexedBytesOf(batch) = bytes_;
+  const auto part = parts_.find(family.id);
+  return part == parts_.end() ? nullptr : part->second.memtable.get();
+}
+
+absl::Status BatchIndex::AddNewChanges(std::string_view batch,
+                                       const Family& family) {
+  if (const auto part = parts_.find(family.id); part != parts_.end()) {
+    AddPending(batch, family, part->second);
+  }
+  BatchReader reader(batch.substr(bytes_), CountInBatch(batch) - count_);
+  BatchEntry entry;
+  const auto offset_of = [&](std::string_view bytes) {
+    return static_cast<uint32_t>(bytes.empty() ? 0
+                                               : bytes.data() - batch.data());
+  };
+  while (!reader.AtEnd()) {
+    LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
+    if (!more) break;
+    if (entry.kind == EntryKind::kLogData) continue;
+    Part& part = parts_[entry.family];
+    ++count_;
+    if (entry.family == family.id) {
+      if (!part.memtable) part.memtable = NewIndexFor(family);
+      AddChange(*part.memtable, count_, entry.kind, entry.key, entry.value);
+    } else {
+      part.pending.push_back(
+          {.sequence = count_,
+           .key_at = offset_of(entry.key),
+           .key_size = static_cast<uint32_t>(entry.key.size()),
+           .value_at = offset_of(entry.value),
+           .value_size = static_cast<uint32_t>(entry.value.size()),
+           .kind = entry.kind});
+    }
+    Recount(part);
+  }
+  bytes_ = batch.size();
+  return absl::OkStatus();
+}
+
+void BatchIndex::AddPending(std::string_view batch, const Family& family,
+                            Part& part) {
+  if (part.pending.empty()) return;
+  if (!part.memtable) part.memtable = NewIndexFor(family);
+  for (const Pending& change : std::exchange(part.pending, {})) {
+    AddChange(*part.memtable, change.sequence, change.kind,
+              batch.substr(change.key_at, change.key_size),
+              batch.substr(change.value_at, change.value_size));
+  }
+  Recount(part);
+}
+
+void BatchIndex::Recount(Part& part) {
+  memory_bytes_ -= part.bytes;
+  part.bytes = sizeof(Part) + part.pending.capacity() * sizeof(Pending) +
+               (part.memtable ? part.memtable->memory_bytes() : 0);
+  memory_bytes_ += part.bytes;
+}
+
+}  // namespace lissom

@@ -1,0 +1,243 @@
+#include "db/indexed/batch_iterator.h"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "db/indexed/key_changes.h"
+#include "db/read/error_iterator.h"
+#include "db/read/view_sources.h"
+#include "util/check.h"
+#include "util/guarded.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+namespace {
+
+class BatchIterator final : public Iterator {
+ public:
+  BatchIterator(std::unique_ptr<Iterator> stored, const ReadOptions& options,
+                BatchPoint point)
+      : reader_(std::move(point.reader)),
+        core_(reader_->iterator_core()),
+        stored_(std::move(stored)),
+        status_(stored_->status()),
+        bounds_(KeyBoundsOf(core_.order, options)),
+        has_snapshot_(options.snapshot != nullptr),
+        index_(std::move(point.index)),
+        sequence_(point.sequence),
+        time_(point.time),
+        own_(index_->NewIterator()),
+        unread_(!status_.ok()) {}
+  ~BatchIterator() override { ReportUnread(); }
+
+  void SeekToFirst() override {
+    Move([this] {
+      forward_ = true;
+      stored_->SeekToFirst();
+      SeekOwn(std::nullopt);
+    });
+  }
+  void SeekToLast() override {
+    Move([this] {
+      forward_ = false;
+      stored_->SeekToLast();
+      SeekOwn(std::nullopt);
+    });
+  }
+  void Seek(std::string_view target) override {
+    Move([&] { SeekBoth(target, /*forward=*/true); });
+  }
+  void SeekForPrev(std::string_view target) override {
+    Move([&] { SeekBoth(target, /*forward=*/false); });
+  }
+  void Next() override {
+    LISSOM_DCHECK(valid_);
+    Move([this] { Step(/*forward=*/true); });
+  }
+  void Prev() override {
+    LISSOM_DCHECK(valid_);
+    Move([this] { Step(/*forward=*/false); });
+  }
+
+  bool Valid() const override { return valid_; }
+  std::string_view key() const override { return key_; }
+  std::string_view value() override { return value_; }
+  absl::Status PrepareValue() override { return status(); }
+  absl::Status status() const override {
+    unread_ = false;
+    return status_;
+  }
+
+  absl::Status Refresh() override {
+    ReportUnread();
+    valid_ = false;
+    status_ = Guarded([this]() -> absl::Status {
+      LISSOM_RETURN_IF_ERROR(stored_->Refresh());
+      if (!has_snapshot_) time_ = reader_->expiry_clock().Now();
+      return absl::OkStatus();
+    });
+    return status();
+  }
+
+ private:
+  void ReportUnread() {
+    if (!std::exchange(unread_, false)) return;
+    Quietly([this] { ReportUnreadError(&core_, status_); });
+  }
+
+  // Runs `position`, which moves the cursors, and finds the entry to show.
+  void Move(absl::FunctionRef<void()> position) {
+    ReportUnread();
+    valid_ = false;
+    status_ = Guarded([&] {
+      if (!core_.mark.open()) return core_.EndError();
+      position();
+      return FindEntry();
+    });
+    unread_ = !status_.ok();
+    // An error of this iterator takes the place of the other one's.
+    if (unread_) stored_->status().IgnoreError();
+  }
+
+  // Negative if a move in the current direction meets `a` before `b`.
+  int Compare(std::string_view a, std::string_view b) const {
+    return forward_ ? core_.order.CompareUser(a, b)
+                    : core_.order.CompareUser(b, a);
+  }
+  // Does the current direction lead from `key` to no key within the bounds?
+  bool IsBeyond(std::string_view key) const {
+    return forward_ ? bounds_.upper && Compare(key, *bounds_.upper) >= 0
+                    : bounds_.lower && Compare(key, *bounds_.lower) > 0;
+  }
+
+  void SeekBoth(std::string_view target, bool forward) {
+    target_ = target;  // It may point into one of the cursors.
+    forward_ = forward;
+    forward ? stored_->Seek(target_) : stored_->SeekForPrev(target_);
+    SeekOwn(target_);
+  }
+  // nullopt: from the first key in the current direction.
+  void SeekOwn(std::optional<std::string_view> from) {
+    const std::optional<std::string>& bound =
+        forward_ ? bounds_.lower : bounds_.upper;
+    if (bound && (!from || Compare(*from, *bound) <= 0)) {
+      // The lower bound belongs to the keys, and the upper one does not.
+      const InternalKeyView before = {*bound, kBeforeAllVersions};
+      forward_ ? own_->Seek(before) : own_->SeekForPrev(before);
+    } else if (!from) {
+      forward_ ? own_->SeekToFirst() : own_->SeekToLast();
+    } else if (forward_) {
+      own_->Seek({*from, kBeforeAllVersions});
+    } else {
+      own_->SeekForPrev({*from, 0});
+    }
+  }
+
+  void Step(bool forward) {
+    if (forward != forward_) {
+      SeekBoth(key_, forward);
+      own_is_current_ = own_->Valid() && own_->key().user_key == target_;
+      stored_is_current_ = stored_->Valid() && stored_->key() == target_;
+    }
+    LeaveKey();
+  }
+  void LeaveKey() {
+    if (stored_is_current_) forward_ ? stored_->Next() : stored_->Prev();
+    if (!own_is_current_) return;
+    const std::string_view key = own_->key().user_key;  // Lives in the index.
+    forward_ ? own_->Next() : own_->Prev();
+    if (!own_->Valid() || own_->key().user_key != key) return;
+    // No entry has the sequence 0, so this skips all other versions.
+    forward_ ? own_->Seek({key, 0})
+             : own_->SeekForPrev({key, kBeforeAllVersions});
+  }
+
+  // Moves the database's cursor out of the ranges that the batch deletes.
+  void SkipDeletedRanges() {
+    const RangeDeleteTree& ranges = index_->range_deletes();
+    while (!ranges.empty() && stored_->Valid()) {
+      const std::optional<KeyRange> range =
+          ranges.CoveredAround(stored_->key(), {.up_to = sequence_});
+      if (!range.has_value()) return;
+      if (forward_) {
+        stored_->Seek(range->end);
+      } else {
+        stored_->SeekForPrev(range->begin);
+        if (stored_->Valid() && stored_->key() == range->begin) stored_->Prev();
+      }
+    }
+  }
+
+  absl::Status FindEntry() {
+    while (true) {
+      SkipDeletedRanges();
+      const bool has_stored = stored_->Valid();
+      if (!has_stored) LISSOM_RETURN_IF_ERROR(stored_->status());
+      const bool has_own = own_->Valid() && !IsBeyond(own_->key().user_key);
+      if (!has_stored && !has_own) return absl::OkStatus();
+      int c = has_own ? -1 : 1;
+      if (has_own && has_stored) {
+        c = Compare(own_->key().user_key, stored_->key());
+      }
+      own_is_current_ = c <= 0;
+      stored_is_current_ = c >= 0;
+      key_ = own_is_current_ ? own_->key().user_key : stored_->key();
+      LISSOM_ASSIGN_OR_RETURN(const KeyChanges::Value value, CurrentValue());
+      if (value.has_value()) {
+        value_ = *value;
+        valid_ = true;
+        return absl::OkStatus();
+      }
+      LeaveKey();
+    }
+  }
+
+  absl::StatusOr<KeyChanges::Value> CurrentValue() {
+    KeyChanges::Value stored;
+    if (stored_is_current_) {
+      LISSOM_RETURN_IF_ERROR(stored_->PrepareValue());
+      stored = stored_->value();
+    }
+    if (!own_is_current_ || !key_.starts_with(bounds_.prefix)) return stored;
+    changes_.Find(*index_, sequence_, key_);
+    return changes_.Apply(key_, stored, core_.merge_operator.get(), time_,
+                          &folded_);
+  }
+
+  const std::shared_ptr<const Reader> reader_;
+  const IteratorCore& core_;
+  const std::unique_ptr<Iterator> stored_;
+  absl::Status status_;
+  const KeyBounds bounds_;
+  const bool has_snapshot_;
+  const Ref<const Memtable> index_;
+  const SequenceNumber sequence_;
+  ExpiryTime time_;
+  const std::unique_ptr<InternalIterator> own_;
+
+  bool forward_ = true;
+  bool valid_ = false;
+  // Which cursors are at key_.
+  bool own_is_current_ = false;
+  bool stored_is_current_ = false;
+  mutable bool unread_;  // status_ is an error that was not asked for.
+  std::string_view key_;
+  std::string_view value_;
+  std::string target_;
+  std::string folded_;
+  KeyChanges changes_;
+};
+
+}  // namespace
+
+std::unique_ptr<Iterator> NewBatchIterator(std::unique_ptr<Iterator> stored,
+                                           const ReadOptions& options,
+                                           BatchPoint point) {
+  return std::make_unique<BatchIterator>(std::move(stored), options,
+                                         std::move(point));
+}
+
+}  // namespace lissom

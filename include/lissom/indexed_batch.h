@@ -1,0 +1,70 @@
+// IndexedBatch is a WriteBatch that can be read together with a database. A
+// read answers as if the batch had been written on top of the database's
+// current state, or of ReadOptions::snapshot. DB::Write applies it like any
+// other batch; it takes no locks and finds no conflicts (lissom/transaction.h).
+//
+//   lissom::IndexedBatch batch;
+//   batch.DeleteRange("a", "m");
+//   batch.Put("b", "new");
+//   auto it = batch.NewIterator(*db);  // "b", then the keys from "m" on.
+//
+// A read first adds the new changes to an index, which has a copy of them.
+// Errors: those of DB::Get and of WriteBatch::Validate, and kInvalidArgument if
+// the batch has column families of another database.
+// Thread-compatible, and a read counts as a change of the object.
+#ifndef LISSOM_INDEXED_BATCH_H_
+#define LISSOM_INDEXED_BATCH_H_
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "lissom/column_family.h"
+#include "lissom/export.h"
+#include "lissom/iterator.h"
+#include "lissom/options.h"
+#include "lissom/pinned_value.h"
+#include "lissom/write_batch.h"
+
+namespace lissom {
+
+class DB;
+
+class LISSOM_EXPORT IndexedBatch final : public WriteBatch {
+ public:
+  IndexedBatch();
+  ~IndexedBatch();
+  IndexedBatch(const IndexedBatch& other);
+  IndexedBatch& operator=(const IndexedBatch& other);
+  IndexedBatch(IndexedBatch&& other) noexcept;
+  IndexedBatch& operator=(IndexedBatch&& other) noexcept;
+
+  absl::Status Get(DB& db, const ReadOptions& options, std::string_view key,
+                   std::string* value);
+  absl::Status Get(DB& db, const ReadOptions& options, std::string_view key,
+                   PinnedValue* value);
+  absl::Status Get(DB& db, const ReadOptions& options,
+                   const ColumnFamily& family, std::string_view key,
+                   std::string* value);
+  absl::Status Get(DB& db, const ReadOptions& options,
+                   const ColumnFamily& family, std::string_view key,
+                   PinnedValue* value);
+
+  // Never null. The iterator shows the batch as it is now, also after Refresh,
+  // and may outlive it.
+  std::unique_ptr<Iterator> NewIterator(DB& db,
+                                        const ReadOptions& options = {});
+  std::unique_ptr<Iterator> NewIterator(DB& db, const ReadOptions& options,
+                                        const ColumnFamily& family);
+
+ private:
+  struct State;
+  State& state();
+
+  std::unique_ptr<State> state_;  // Null before the first read.
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_INDEXED_BATCH_H_
