@@ -116,6 +116,8 @@ class LockTable {
     absl::Status LockAll(std::span<const LockedKeys> all,
                          absl::Duration timeout = kDefaultLockWait);
     void Release();
+    // For a forked child, in which the mutex may never be released.
+    void Abandon() { may_hold_ = false; }
 
    private:
     friend class LockTable;

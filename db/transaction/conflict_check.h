@@ -1,0 +1,61 @@
+// ConflictCheck is one search for writes after a sequence, over the keys of a
+// transaction in any of its column families.
+//
+// It takes each View when it needs it. So it finds at least the writes that
+// were visible when it was made.
+// Errors: kAborted with the keys, for a conflict; kFailedPrecondition if a
+//   family was dropped; and those of ChangeFinder.
+// Threads: thread-compatible.
+#ifndef LISSOM_DB_TRANSACTION_CONFLICT_CHECK_H_
+#define LISSOM_DB_TRANSACTION_CONFLICT_CHECK_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "db/family/family.h"
+#include "db/read/view.h"
+#include "db/transaction/change_finder.h"
+#include "db/transaction/key_list.h"
+#include "db/transaction/scan_log.h"
+#include "lissom/write_batch.h"
+#include "util/ref_counted.h"
+
+namespace lissom {
+
+// The column families that a transaction has used.
+struct UsedFamilies {
+  Family* default_family = nullptr;
+  std::map<uint32_t, std::shared_ptr<Family>> others = {};
+
+  const Family& Of(uint32_t id) const {
+    return id == 0 ? *default_family : *others.find(id)->second;
+  }
+};
+
+class ConflictCheck {
+ public:
+  ConflictCheck(const UsedFamilies& families, SequenceNumber after)
+      : families_(families), after_(after) {}
+
+  absl::Status OfKey(uint32_t family, std::string_view key);
+  absl::Status OfRange(uint32_t family, const KeyInterval& keys);
+  absl::Status OfKeys(const KeyList& keys);
+  absl::Status OfScans(const ScanLog& scans);
+  // It may leave out keys that are in `checked`.
+  absl::Status OfChanges(const WriteBatch& batch, const KeyList& checked);
+
+ private:
+  absl::Status TakeView(uint32_t family);
+
+  const UsedFamilies& families_;
+  const SequenceNumber after_;
+  uint32_t family_ = 0;  // Of view_.
+  Ref<const View> view_;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_TRANSACTION_CONFLICT_CHECK_H_

@@ -1,0 +1,522 @@
+#include "db/transaction/transaction_impl.h"
+
+#include <atomic>
+#include <new>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "db/batch/batch_format.h"
+#include "db/family/batch_checker.h"
+#include "db/indexed/batch_index.h"
+#include "db/indexed/memory_charge.h"
+#include "db/locks/lock_table.h"
+#include "db/read/error_iterator.h"
+#include "db/submit/submitter.h"
+#include "db/transaction/conflict_check.h"
+#include "db/transaction/key_list.h"
+#include "db/transaction/scan_log.h"
+#include "util/error.h"
+#include "util/fork.h"
+#include "util/guarded.h"
+#include "util/status_macros.h"
+#include "util/sync_point.h"
+
+namespace lissom {
+namespace {
+
+// Up to these limits only the leader checks a commit. What has changed since
+// the snapshot is then nearly always in memory, and a check takes about as long
+// as inserting the keys.
+constexpr size_t kFewKeys = 32;
+constexpr SequenceNumber kFewSequences = 1024;
+
+// One change that the user asks for.
+struct Change {
+  const ColumnFamily* handle = nullptr;  // Null: the default family.
+  EntryKind kind = EntryKind::kPut;
+  std::string_view key = {};
+  std::string_view value = {};  // Or the end of the range.
+  absl::Time expires_at = {};
+};
+
+// Finds what would make the commit refuse the change.
+absl::Status CheckChange(const Family& family, const Change& change) {
+  const bool is_range = change.kind == EntryKind::kRangeDelete;
+  size_t max_value = WriteBatch::kMaxValueBytes;
+  if (is_range) max_value = WriteBatch::kMaxKeyBytes;
+  if (change.kind == EntryKind::kPutWithExpiry) max_value -= kExpiryBytes;
+  if (change.key.size() > WriteBatch::kMaxKeyBytes ||
+      change.value.size() > max_value) {
+    return absl::InvalidArgumentError(
+        "a key is over 1 MiB, or a value over 1 GiB");
+  }
+  if (is_range &&
+      family.keyspace().order().CompareUser(change.key, change.value) > 0) {
+    return absl::InvalidArgumentError(
+        "DeleteRange: the range ends before it begins");
+  }
+  if (change.kind == EntryKind::kMerge) {
+    std::vector<uint32_t> unnamed;
+    return BatchChecker::CheckMerge(family, &unnamed);
+  }
+  return change.kind == EntryKind::kPutWithExpiry
+             ? BatchChecker::CheckExpiry(family)
+             : absl::OkStatus();
+}
+
+// `in` is the handle of the family, or nothing for the default one.
+template <typename... Handle>
+void AddToBatch(const Change& change, WriteBatch& batch, const Handle&... in) {
+  switch (change.kind) {
+    case EntryKind::kPut:
+      return batch.Put(in..., change.key, change.value);
+    case EntryKind::kPutWithExpiry:
+      return batch.PutWithExpiry(in..., change.key, change.value,
+                                 change.expires_at);
+    case EntryKind::kMerge:
+      return batch.Merge(in..., change.key, change.value);
+    case EntryKind::kRangeDelete:
+      return batch.DeleteRange(in..., change.key, change.value);
+    default:
+      return batch.Delete(in..., change.key);
+  }
+}
+
+class TransactionImpl final : public Transaction {
+ public:
+  TransactionImpl(std::shared_ptr<DbCore> core,
+                  const TransactionOptions& options)
+      : core_(std::move(core)),
+        submitter_(core_->submitter()),
+        options_(options),
+        families_{.default_family = core_->default_family().get()},
+        charge_(*core_->batch_bytes()) {
+    failure_ = Guarded([this] { return Begin(); });
+  }
+  ~TransactionImpl() override {
+    if (core_->inherited() && locks_.has_value()) locks_->Abandon();
+    Release();
+  }
+
+  absl::Status Put(std::string_view key, std::string_view value) override {
+    return Apply({nullptr, EntryKind::kPut, key, value});
+  }
+  absl::Status PutWithExpiry(std::string_view key, std::string_view value,
+                             absl::Time expires_at) override {
+    return Apply({nullptr, EntryKind::kPutWithExpiry, key, value, expires_at});
+  }
+  absl::Status Delete(std::string_view key) override {
+    return Apply({nullptr, EntryKind::kDelete, key});
+  }
+  absl::Status DeleteRange(std::string_view begin,
+                           std::string_view end) override {
+    return Apply({nullptr, EntryKind::kRangeDelete, begin, end});
+  }
+  absl::Status Merge(std::string_view key, std::string_view operand) override {
+    return Apply({nullptr, EntryKind::kMerge, key, operand});
+  }
+  absl::Status Put(const ColumnFamily& family, std::string_view key,
+                   std::string_view value) override {
+    return Apply({&family, EntryKind::kPut, key, value});
+  }
+  absl::Status PutWithExpiry(const ColumnFamily& family, std::string_view key,
+                             std::string_view value,
+                             absl::Time expires_at) override {
+    return Apply({&family, EntryKind::kPutWithExpiry, key, value, expires_at});
+  }
+  absl::Status Delete(const ColumnFamily& family,
+                      std::string_view key) override {
+    return Apply({&family, EntryKind::kDelete, key});
+  }
+  absl::Status DeleteRange(const ColumnFamily& family, std::string_view begin,
+                           std::string_view end) override {
+    return Apply({&family, EntryKind::kRangeDelete, begin, end});
+  }
+  absl::Status Merge(const ColumnFamily& family, std::string_view key,
+                     std::string_view operand) override {
+    return Apply({&family, EntryKind::kMerge, key, operand});
+  }
+  absl::Status PutLogData(std::string_view blob) override {
+    return Run([&] {
+      batch_.PutLogData(blob);
+      return FailIfInvalid();
+    });
+  }
+
+  absl::Status Get(const ReadOptions& options, std::string_view key,
+                   std::string* value) override {
+    return Read(options, nullptr, key, {.string = value}, false);
+  }
+  absl::Status Get(const ReadOptions& options, std::string_view key,
+                   PinnedValue* value) override {
+    return Read(options, nullptr, key, {.pinned = value}, false);
+  }
+  absl::Status Get(const ReadOptions& options, const ColumnFamily& family,
+                   std::string_view key, std::string* value) override {
+    return Read(options, &family, key, {.string = value}, false);
+  }
+  absl::Status Get(const ReadOptions& options, const ColumnFamily& family,
+                   std::string_view key, PinnedValue* value) override {
+    return Read(options, &family, key, {.pinned = value}, false);
+  }
+  absl::Status GetForUpdate(const ReadOptions& options, std::string_view key,
+                            std::string* value) override {
+    return Read(options, nullptr, key, {.string = value}, true);
+  }
+  absl::Status GetForUpdate(const ReadOptions& options, std::string_view key,
+                            PinnedValue* value) override {
+    return Read(options, nullptr, key, {.pinned = value}, true);
+  }
+  absl::Status GetForUpdate(const ReadOptions& options,
+                            const ColumnFamily& family, std::string_view key,
+                            std::string* value) override {
+    return Read(options, &family, key, {.string = value}, true);
+  }
+  absl::Status GetForUpdate(const ReadOptions& options,
+                            const ColumnFamily& family, std::string_view key,
+                            PinnedValue* value) override {
+    return Read(options, &family, key, {.pinned = value}, true);
+  }
+  std::unique_ptr<Iterator> NewIterator(const ReadOptions& options) override {
+    return NewIterator(options, core_->DefaultFamily());
+  }
+  std::unique_ptr<Iterator> NewIterator(const ReadOptions& options,
+                                        const ColumnFamily& handle) override;
+
+  absl::Status SetSavePoint() override {
+    return Run([this] {
+      batch_.SetSavePoint();
+      return absl::OkStatus();
+    });
+  }
+  absl::Status RollbackToSavePoint() override {
+    return Run([this] { return batch_.RollbackToSavePoint(); });
+  }
+  absl::Status Commit(const WriteOptions& options) override {
+    absl::Status status = Run([&] { return TryCommit(options); });
+    End();
+    return status;
+  }
+  absl::Status Rollback() override {
+    absl::Status status = Guarded([this] { return CheckNotEnded(); });
+    End();
+    return status;
+  }
+
+ private:
+  bool takes_locks() const { return locks_.has_value(); }
+
+  absl::Status Begin();
+  absl::Status CheckNotEnded() const;
+  // Every call runs through this. It refuses if the transaction is not open.
+  absl::Status Run(absl::FunctionRef<absl::Status()> call);
+  absl::Status Fail(absl::Status status);
+  absl::Status FailIfInvalid();
+  absl::Status NoteConflict(absl::Status conflict) const;
+  void End();
+  void Release();
+
+  absl::StatusOr<const Family*> Use(const ColumnFamily* handle);
+  absl::Status Apply(const Change& change);
+  absl::Status Read(const ReadOptions& options, const ColumnFamily* handle,
+                    std::string_view key, ValueOut out, bool for_update);
+  absl::Status LockKey(const Family& family, std::string_view key);
+  absl::Status Lock(const Family& family, const KeySpan& span);
+  absl::Status TryCommit(const WriteOptions& options);
+  bool IsQuickToCheck() const;
+  absl::Status CheckSince(SequenceNumber after, bool has_changes) const;
+
+  const std::shared_ptr<DbCore> core_;  // First: the rest refers to it.
+  Submitter* const submitter_;          // Null: the database is read-only.
+  const TransactionOptions options_;
+  UsedFamilies families_;
+  std::optional<LockTable::Owner> locks_;  // nullopt: it is optimistic.
+  MemoryCharge charge_;
+  absl::Status failure_;
+  bool ended_ = false;
+  bool has_read_ = false;                     // Other than by GetForUpdate.
+  std::unique_ptr<const Snapshot> snapshot_;  // Null: it is not open.
+  WriteBatch batch_;
+  BatchIndex index_;
+  // Optimistic: the keys of GetForUpdate. With locks: the last keys that were
+  // locked and checked, so that a put after a GetForUpdate does neither again.
+  KeyList claimed_;
+  // With track_reads.
+  KeyList reads_;
+  std::shared_ptr<ScanLog> scans_;  // Null before the first iterator.
+};
+
+absl::Status TransactionImpl::Begin() {
+  if (core_->inherited()) return InheritedError();
+  if (submitter_ == nullptr) {
+    return absl::FailedPreconditionError(
+        "a database that is open for reading only has no transactions");
+  }
+  snapshot_ = core_->reader().GetSnapshot();
+  if (snapshot_ == nullptr) return ClosedError();
+  submitter_->open_transactions().fetch_add(1, std::memory_order_relaxed);
+  charge_.Set(sizeof(*this));
+  if (options_.concurrency == TransactionOptions::Concurrency::kLocks) {
+    locks_.emplace(submitter_->locks(), LockTable::Owner::Kind::kTransaction);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status TransactionImpl::CheckNotEnded() const {
+  if (core_->inherited()) return InheritedError();
+  if (core_->reader().closed()) return ClosedError();
+  return ended_ ? absl::FailedPreconditionError("the transaction has ended")
+                : absl::OkStatus();
+}
+
+absl::Status TransactionImpl::Run(absl::FunctionRef<absl::Status()> call) {
+  absl::Status status = Guarded([&]() -> absl::Status {
+    LISSOM_RETURN_IF_ERROR(CheckNotEnded());
+    return failure_.ok() ? call() : failure_;
+  });
+  if (snapshot_ != nullptr) {
+    charge_.Set(sizeof(*this) + batch_.ByteSize() + index_.memory_bytes() +
+                claimed_.memory_bytes() + reads_.memory_bytes() +
+                (scans_ == nullptr ? 0 : scans_->memory_bytes()));
+  }
+  return status;
+}
+
+// Others need not wait for a transaction that cannot commit any more.
+absl::Status TransactionImpl::Fail(absl::Status status) {
+  failure_ = status;
+  Release();
+  return status;
+}
+
+// The batch has become too large, or there was no memory for a change.
+absl::Status TransactionImpl::FailIfInvalid() {
+  absl::Status status = batch_.Validate();
+  return status.ok() ? status : Fail(std::move(status));
+}
+
+// A write that has failed may have left entries that never become visible.
+// Every new attempt would conflict with them, so the failure is the answer.
+absl::Status TransactionImpl::NoteConflict(absl::Status conflict) const {
+  LISSOM_RETURN_IF_ERROR(submitter_->latched());
+  submitter_->metrics().Add(Counter::kTransactionConflicts);
+  return conflict;
+}
+
+void TransactionImpl::End() {
+  if (core_->inherited()) return;
+  ended_ = true;
+  Release();
+}
+
+void TransactionImpl::Release() {
+  if (snapshot_ == nullptr) return;
+  locks_.reset();
+  snapshot_.reset();
+  submitter_->open_transactions().fetch_sub(1, std::memory_order_relaxed);
+  if (scans_ != nullptr) {
+    scans_->ended = true;
+    std::vector<ScanLog::Range>().swap(scans_->ranges);
+    scans_.reset();
+  }
+  index_.Clear();
+  claimed_.Clear();
+  reads_.Clear();
+  batch_ = WriteBatch();
+  families_.others.clear();
+  charge_.Set(0);
+}
+
+absl::StatusOr<const Family*> TransactionImpl::Use(const ColumnFamily* handle) {
+  if (handle == nullptr) return families_.default_family;
+  const Family* const family = core_->FamilyOf(*handle);
+  if (family == families_.default_family) return family;
+  if (family == nullptr || family->leaving.load(std::memory_order_acquire) ||
+      !families_.others.contains(family->id)) {
+    LISSOM_ASSIGN_OR_RETURN(std::shared_ptr<Family> used,
+                            core_->UseFamily(*handle));
+    families_.others[handle->id()] = std::move(used);
+  }
+  return family;
+}
+
+absl::Status TransactionImpl::Apply(const Change& change) {
+  return Run([&]() -> absl::Status {
+    LISSOM_ASSIGN_OR_RETURN(const Family* const family, Use(change.handle));
+    LISSOM_RETURN_IF_ERROR(CheckChange(*family, change));
+    const bool is_range = change.kind == EntryKind::kRangeDelete;
+    if (is_range && change.key == change.value) return absl::OkStatus();
+    if (takes_locks()) {
+      LISSOM_RETURN_IF_ERROR(
+          is_range ? Lock(*family, {change.key, change.value, true})
+                   : LockKey(*family, change.key));
+    }
+    if (family->id == 0) {
+      AddToBatch(change, batch_);
+    } else {
+      AddToBatch(change, batch_, *change.handle);
+    }
+    return FailIfInvalid();
+  });
+}
+
+absl::Status CheckOwnSnapshot(const ReadOptions& options) {
+  if (options.snapshot == nullptr) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      "a transaction reads its own snapshot: ReadOptions::snapshot must be "
+      "null");
+}
+
+absl::Status TransactionImpl::Read(const ReadOptions& options,
+                                   const ColumnFamily* handle,
+                                   std::string_view key, ValueOut out,
+                                   bool for_update) {
+  absl::Status status = Run([&]() -> absl::Status {
+    LISSOM_ASSIGN_OR_RETURN(const Family* const family, Use(handle));
+    LISSOM_RETURN_IF_ERROR(CheckOwnSnapshot(options));
+    if (key.size() > WriteBatch::kMaxKeyBytes) {
+      return absl::InvalidArgumentError("the key is over 1 MiB");
+    }
+    if (!for_update) {
+      has_read_ = true;
+      if (options_.track_reads) reads_.Add(family->id, key);
+    } else if (takes_locks()) {
+      LISSOM_RETURN_IF_ERROR(LockKey(*family, key));
+    } else {
+      claimed_.Add(family->id, key);
+    }
+    ReadOptions at_snapshot = options;
+    at_snapshot.snapshot = snapshot_.get();
+    return index_.Get(batch_, *family, at_snapshot, key, out);
+  });
+  if (!status.ok() && out.pinned != nullptr) out.pinned->Reset();
+  return status;
+}
+
+std::unique_ptr<Iterator> TransactionImpl::NewIterator(
+    const ReadOptions& options, const ColumnFamily& handle) {
+  std::unique_ptr<Iterator> iterator;
+  absl::Status status = Run([&]() -> absl::Status {
+    LISSOM_ASSIGN_OR_RETURN(const Family* const family, Use(&handle));
+    LISSOM_RETURN_IF_ERROR(CheckOwnSnapshot(options));
+    has_read_ = true;
+    if (options_.track_reads && scans_ == nullptr) {
+      scans_ = std::make_shared<ScanLog>();
+    }
+    ReadOptions at_snapshot = options;
+    at_snapshot.snapshot = snapshot_.get();
+    LISSOM_ASSIGN_OR_RETURN(
+        iterator, index_.NewIterator(batch_, *core_, at_snapshot, handle));
+    if (options_.track_reads) {
+      iterator->status().IgnoreError();  // In case the next line throws.
+      iterator = NewLoggingIterator(std::move(iterator), options, family->id,
+                                    family->keyspace().order(), scans_);
+    }
+    return absl::OkStatus();
+  });
+  if (!status.ok()) return NewErrorIterator(std::move(status));
+  return iterator;
+}
+
+absl::Status TransactionImpl::LockKey(const Family& family,
+                                      std::string_view key) {
+  if (claimed_.HasRecent(family.id, key)) return absl::OkStatus();
+  LISSOM_RETURN_IF_ERROR(Lock(family, {key, key, false}));
+  if (claimed_.size() >= kFewKeys) claimed_.Clear();
+  claimed_.Add(family.id, key);
+  return absl::OkStatus();
+}
+
+// After OK the keys are as in the snapshot, and stay so.
+absl::Status TransactionImpl::Lock(const Family& family, const KeySpan& span) {
+  absl::Status status = submitter_->Lock(
+      *locks_,
+      {.family = family.id, .order = &family.keyspace().order(), .span = span},
+      options_.lock_timeout);
+  if (absl::IsAborted(status)) return Fail(std::move(status));
+  if (!status.ok() ||
+      core_->reader().LatestSequence() == snapshot_->sequence()) {
+    return status;
+  }
+  {
+    ConflictCheck check(families_, snapshot_->sequence());
+    status = span.end_exclusive
+                 ? check.OfRange(family.id, {span.begin, span.end, true})
+                 : check.OfKey(family.id, span.begin);
+  }
+  if (status.ok()) return status;
+  if (core_->reader().closed()) return ClosedError();  // Tables may be gone.
+  if (!absl::IsAborted(status)) return status;
+  if (!options_.move_snapshot || has_read_) {
+    return Fail(NoteConflict(std::move(status)));
+  }
+  // All that it has read is locked, and so is the same in both snapshots.
+  std::unique_ptr<const Snapshot> later = core_->reader().GetSnapshot();
+  if (later == nullptr) return ClosedError();
+  snapshot_ = std::move(later);
+  return absl::OkStatus();
+}
+
+// A transaction without changes is serialisable at its snapshot, whatever has
+// happened to its reads since.
+absl::Status TransactionImpl::CheckSince(SequenceNumber after,
+                                         bool has_changes) const {
+  if (core_->reader().LatestSequence() == after) return absl::OkStatus();
+  ConflictCheck check(families_, after);
+  if (!takes_locks()) {
+    LISSOM_RETURN_IF_ERROR(check.OfKeys(claimed_));
+    LISSOM_RETURN_IF_ERROR(check.OfChanges(batch_, claimed_));
+  }
+  if (!has_changes) return absl::OkStatus();
+  LISSOM_RETURN_IF_ERROR(check.OfKeys(reads_));
+  return scans_ == nullptr ? absl::OkStatus() : check.OfScans(*scans_);
+}
+
+bool TransactionImpl::IsQuickToCheck() const {
+  return scans_ == nullptr &&
+         (BatchAccess::FeaturesOf(batch_) & kRangeDeletes) == 0 &&
+         batch_.Count() + claimed_.size() + reads_.size() <= kFewKeys &&
+         core_->reader().LatestSequence() - snapshot_->sequence() <=
+             kFewSequences;
+}
+
+absl::Status TransactionImpl::TryCommit(const WriteOptions& options) {
+  if (scans_ != nullptr) LISSOM_RETURN_IF_ERROR(scans_->failure);
+  const bool has_changes = batch_.ByteSize() > kBatchHeaderBytes;
+  const bool needs_check =
+      !takes_locks() || reads_.size() != 0 || scans_ != nullptr;
+  SequenceNumber checked = snapshot_->sequence();
+  absl::Status status;
+  if (needs_check && (!has_changes || !IsQuickToCheck())) {
+    // Before the Views: these then have all writes up to this sequence.
+    const SequenceNumber latest = core_->reader().LatestSequence();
+    status = CheckSince(std::exchange(checked, latest), has_changes);
+    if (!status.ok() && core_->reader().closed()) return ClosedError();
+  }
+  if (status.ok() && has_changes) {
+    LISSOM_SYNC_POINT("Transaction:Checked");
+    const auto check_rest = [&] { return CheckSince(checked, true); };
+    const WriteCheck check = check_rest;
+    status = submitter_->Commit(options, batch_,
+                                {.check = needs_check ? &check : nullptr,
+                                 .holds_locks = takes_locks(),
+                                 .lock_timeout = options_.lock_timeout});
+  }
+  if (absl::IsAborted(status)) return NoteConflict(std::move(status));
+  if (status.ok()) submitter_->metrics().Add(Counter::kTransactionsCommitted);
+  return status;
+}
+
+}  // namespace
+
+std::unique_ptr<Transaction> NewTransaction(
+    std::shared_ptr<DbCore> core, const TransactionOptions& options) noexcept {
+  return std::unique_ptr<Transaction>(
+      new (std::nothrow) TransactionImpl(std::move(core), options));
+}
+
+}  // namespace lissom

@@ -1,0 +1,129 @@
+// Transaction reads and changes several keys as one step. It reads the snapshot
+// that it took when it began, together with its own changes. Commit applies the
+// changes atomically; until then they are only in memory.
+//
+//   auto t = db->BeginTransaction();
+//   std::string value;
+//   absl::Status s = t->GetForUpdate({}, "stock", &value);
+//   if (s.ok()) s = t->Put("stock", OneLess(value));
+//   if (s.ok()) s = t->Commit({});  // kAborted: begin again.
+//
+// A conflict is a write of any kind after the snapshot to a key that the
+// transaction changes or reads with GetForUpdate. With track_reads
+// (TransactionOptions) all its reads count. docs/transactions.md has the
+// promises and the limits.
+//
+// Errors of all calls, besides those of the same call of DB:
+// kAborted: a conflict, or waiting for a lock would be a deadlock. The changes
+//   are dropped and the locks released. Later calls return the same status,
+//   until Commit or Rollback has ended the transaction.
+// kDeadlineExceeded: lock_timeout has passed. The call has changed no key, and
+//   the transaction can continue.
+// kFailedPrecondition: it has ended, or the database is read-only.
+// kCancelled: the database was closed.
+//
+// Thread-compatible. It may outlive the DB. Destroying it rolls it back.
+#ifndef LISSOM_TRANSACTION_H_
+#define LISSOM_TRANSACTION_H_
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "lissom/column_family.h"
+#include "lissom/export.h"
+#include "lissom/iterator.h"
+#include "lissom/options.h"
+#include "lissom/pinned_value.h"
+
+namespace lissom {
+
+class LISSOM_EXPORT Transaction {
+ public:
+  virtual ~Transaction() = default;
+  Transaction(const Transaction&) = delete;
+  Transaction& operator=(const Transaction&) = delete;
+
+  // As in DB. A call with a wrong argument changes nothing.
+  virtual absl::Status Put(std::string_view key, std::string_view value) = 0;
+  virtual absl::Status PutWithExpiry(std::string_view key,
+                                     std::string_view value,
+                                     absl::Time expires_at) = 0;
+  virtual absl::Status Delete(std::string_view key) = 0;
+  virtual absl::Status DeleteRange(std::string_view begin,
+                                   std::string_view end) = 0;
+  virtual absl::Status Merge(std::string_view key,
+                             std::string_view operand) = 0;
+  virtual absl::Status Put(const ColumnFamily& family, std::string_view key,
+                           std::string_view value) = 0;
+  virtual absl::Status PutWithExpiry(const ColumnFamily& family,
+                                     std::string_view key,
+                                     std::string_view value,
+                                     absl::Time expires_at) = 0;
+  virtual absl::Status Delete(const ColumnFamily& family,
+                              std::string_view key) = 0;
+  virtual absl::Status DeleteRange(const ColumnFamily& family,
+                                   std::string_view begin,
+                                   std::string_view end) = 0;
+  virtual absl::Status Merge(const ColumnFamily& family, std::string_view key,
+                             std::string_view operand) = 0;
+  // As in WriteBatch.
+  virtual absl::Status PutLogData(std::string_view blob) = 0;
+
+  // As in IndexedBatch. kInvalidArgument: options.snapshot is set.
+  virtual absl::Status Get(const ReadOptions& options, std::string_view key,
+                           std::string* value) = 0;
+  virtual absl::Status Get(const ReadOptions& options, std::string_view key,
+                           PinnedValue* value) = 0;
+  virtual absl::Status Get(const ReadOptions& options,
+                           const ColumnFamily& family, std::string_view key,
+                           std::string* value) = 0;
+  virtual absl::Status Get(const ReadOptions& options,
+                           const ColumnFamily& family, std::string_view key,
+                           PinnedValue* value) = 0;
+  // The iterator shows the changes made before this call. It may outlive the
+  // transaction.
+  virtual std::unique_ptr<Iterator> NewIterator(const ReadOptions& options) = 0;
+  virtual std::unique_ptr<Iterator> NewIterator(const ReadOptions& options,
+                                                const ColumnFamily& family) = 0;
+  std::unique_ptr<Iterator> NewIterator() { return NewIterator(ReadOptions()); }
+
+  // The same as Get, and Commit succeeds only if no other write has changed the
+  // key since the snapshot. This includes a key that does not exist.
+  virtual absl::Status GetForUpdate(const ReadOptions& options,
+                                    std::string_view key,
+                                    std::string* value) = 0;
+  virtual absl::Status GetForUpdate(const ReadOptions& options,
+                                    std::string_view key,
+                                    PinnedValue* value) = 0;
+  virtual absl::Status GetForUpdate(const ReadOptions& options,
+                                    const ColumnFamily& family,
+                                    std::string_view key,
+                                    std::string* value) = 0;
+  virtual absl::Status GetForUpdate(const ReadOptions& options,
+                                    const ColumnFamily& family,
+                                    std::string_view key,
+                                    PinnedValue* value) = 0;
+
+  // As in WriteBatch. A rollback to a save point removes only changes: locks
+  // stay, and so do the reads that Commit checks.
+  virtual absl::Status SetSavePoint() = 0;
+  virtual absl::Status RollbackToSavePoint() = 0;
+
+  // Applies the changes as DB::Write does, and ends the transaction whatever it
+  // returns. Without changes it writes nothing, and checks only the keys of
+  // GetForUpdate.
+  virtual absl::Status Commit(const WriteOptions& options) = 0;
+  absl::Status Commit() { return Commit(WriteOptions()); }
+  // Drops the changes and ends the transaction.
+  virtual absl::Status Rollback() = 0;
+
+ protected:
+  Transaction() = default;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_TRANSACTION_H_
