@@ -46,9 +46,8 @@ struct Change {
 // Finds what would make the commit refuse the change.
 absl::Status CheckChange(const Family& family, const Change& change) {
   const bool is_range = change.kind == EntryKind::kRangeDelete;
-  size_t max_value = WriteBatch::kMaxValueBytes;
-  if (is_range) max_value = WriteBatch::kMaxKeyBytes;
-  if (change.kind == EntryKind::kPutWithExpiry) max_value -= kExpiryBytes;
+  const size_t max_value =
+      is_range ? WriteBatch::kMaxKeyBytes : WriteBatch::kMaxValueBytes;
   if (change.key.size() > WriteBatch::kMaxKeyBytes ||
       change.value.size() > max_value) {
     return absl::InvalidArgumentError(

@@ -1,0 +1,1 @@
+lissom_test(indexed_batch_test DEPS lissom::db)

@@ -1,0 +1,1 @@
+lissom_test(lock_table_test DEPS lissom::locks THREADS)

@@ -1,0 +1,3 @@
+lissom_test(histories_test DEPS lissom::db THREADS_IN Threads)
+lissom_test(transaction_cost_test DEPS lissom::db ALONE)
+lissom_test(transaction_test DEPS lissom::db THREADS_IN Threads)

@@ -1,0 +1,124 @@
+// What transactions cost at n and 10 n, and what they do without memory.
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "gtest/gtest.h"
+#include "tests/db/transaction/small_db.h"
+#include "tests/support/allocation_counter.h"
+
+namespace lissom::transaction_cost_test {
+namespace {
+
+struct CountingOrder final : Comparator {
+  int Compare(std::string_view a, std::string_view b) const override {
+    ++comparisons;
+    return a.compare(b);
+  }
+  std::string_view Name() const override { return "test.Counting"; }
+  mutable uint64_t comparisons = 0;
+};
+
+// Returns the comparisons and allocations for each key. The keys are in one
+// transaction, or each in its own, and all of these are open together.
+uint64_t WorkForEachKey(TransactionOptions kind, int keys, bool apart) {
+  const auto order = std::make_shared<CountingOrder>();
+  Options options;
+  options.comparator = order;
+  SmallDb db(options);
+  kind.track_reads = true;
+  std::vector<std::unique_ptr<Transaction>> open;
+  bool ok = true;
+  const uint64_t allocations = CountAllocations([&] {
+    std::string value;
+    for (int i = 0; i < keys; ++i) {
+      if (apart || i == 0) open.push_back(db->BeginTransaction(kind));
+      Transaction& t = *open.back();
+      const std::string key = std::to_string(100000 + i * 7919 % keys);
+      ok = ok && db->Put({}, "other" + key, "").ok() &&
+           t.DeleteRange(key + "a", key + "b").ok() && t.Put(key, "v").ok() &&
+           t.Get({}, key, &value).ok();
+      t.NewIterator()->Seek(key);
+    }
+    const Metrics metrics = db->GetMetrics();
+    const bool locks = kind.concurrency == kWithLocks.concurrency;
+    EXPECT_EQ(metrics.open_transactions, open.size());
+    EXPECT_EQ(metrics.transaction_locks, locks ? 2u * keys : 0u);
+    EXPECT_GE(metrics.lock_bytes, 100 * metrics.transaction_locks);
+    EXPECT_GE(metrics.indexed_batch_bytes, 100u * keys);
+    for (const auto& t : open) ok = ok && t->Commit().ok();
+  });
+  const Metrics metrics = db->GetMetrics();
+  EXPECT_TRUE(ok);
+  EXPECT_EQ(metrics.open_transactions + metrics.lock_bytes +
+                metrics.indexed_batch_bytes,
+            0u);
+  return (order->comparisons + allocations) / static_cast<uint64_t>(keys);
+}
+
+TEST(TransactionCost, GrowsLittleWithKeysAndOpenTransactions) {
+  for (const TransactionOptions& kind : {kWithLocks, kOptimistically}) {
+    for (const bool apart : {false, true}) {
+      EXPECT_LT(WorkForEachKey(kind, 1000, apart),
+                2 * WorkForEachKey(kind, 100, apart));
+    }
+  }
+}
+
+TEST(TransactionCost, ACheckReadsNoTableThatIsOlderThanTheSnapshot) {
+  SmallDb db;
+  ASSERT_TRUE(db->Put({}, "k", "").ok() && db->Flush().ok());
+  const auto t = db->BeginTransaction(kOptimistically);
+  int tables = 0;
+  SyncPoints::Set("ChangeFinder:Table", [&] { ++tables; });
+  EXPECT_TRUE(t->Put("k", "").ok() && t->DeleteRange("a", "l").ok() &&
+              db->Put({}, "z", "").ok() && t->Commit().ok());
+  EXPECT_EQ(tables, 0);
+}
+
+// Reads and changes four keys. False: a call has failed.
+bool Increment(DB& db, const TransactionOptions& kind, bool scans) {
+  const auto t = db.BeginTransaction(kind);
+  if (t == nullptr) return false;
+  std::string value;
+  for (const char* key : {"a", "b", "c", "d"}) {
+    if (!t->GetForUpdate({}, key, &value).ok() ||
+        !t->Put(key, std::to_string(std::stoi(value) + 1)).ok()) {
+      return false;
+    }
+  }
+  if (scans) {
+    const auto it = t->NewIterator();
+    it->Seek("b");
+    if (!it->status().ok() || !t->DeleteRange("c0", "d").ok()) return false;
+  }
+  return t->Commit().ok();
+}
+
+TEST(TransactionCost, ASmallOneAllocatesLittleAndSurvivesEachFailure) {
+  if (!kCountsAllocations) GTEST_SKIP() << "a sanitizer owns operator new";
+  for (TransactionOptions kind : {kWithLocks, kOptimistically}) {
+    bool failed = true;
+    for (long n = 0; failed; ++n) {
+      SmallDb db;
+      for (const char* key : {"a", "b", "c", "d"}) {
+        ASSERT_TRUE(db->Put({}, key, "0").ok());
+      }
+      ASSERT_TRUE(db->DeleteRange({}, "x", "y").ok());
+      kind.track_reads = false;
+      ASSERT_TRUE(Increment(*db.db, kind, false));
+      EXPECT_LE(CountAllocations([&] { Increment(*db.db, kind, false); }), 14u);
+      kind.track_reads = true;
+      bool ok = false;
+      failed =
+          WithFailingAllocation(n, [&] { ok = Increment(*db.db, kind, true); });
+      EXPECT_EQ(db->Get("a").value() + db->Get("d").value(), ok ? "33" : "22");
+      EXPECT_EQ(db->GetMetrics().transaction_locks, 0u);
+    }
+  }
+}
+
+}  // namespace
+}  // namespace lissom::transaction_cost_test

@@ -1,0 +1,347 @@
+#include "lissom/transaction.h"
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "gtest/gtest.h"
+#include "lissom/compaction_filter.h"
+#include "lissom/merge_operator.h"
+#include "lissom/sst_file.h"
+#include "tests/db/transaction/small_db.h"
+
+namespace lissom::transaction_test {
+namespace {
+
+using Code = absl::StatusCode;
+
+void Must(const absl::Status& status) { EXPECT_TRUE(status.ok()) << status; }
+void Expect(Code code, const absl::Status& status) {
+  EXPECT_EQ(status.code(), code) << status;
+}
+
+absl::Status Ingest(SmallDb& db, std::string_view key, std::string_view end) {
+  const auto file = SstFileWriter::Create(db.options, "/file").value();
+  Must(end.empty() ? file->Put(key, "ingested") : file->DeleteRange(key, end));
+  Must(file->Finish());
+  const std::pair<ColumnFamily, std::string> files[] = {
+      {db->DefaultColumnFamily(), "/file"}};
+  return db->IngestExternalFiles({.move_files = true}, files);
+}
+
+// Removes the value "filtered".
+struct Filters final : CompactionFilterFactory {
+  struct Remover final : CompactionFilter {
+    Decision Filter(std::string_view, std::string_view value,
+                    std::string*) override {
+      return value == "filtered" ? Decision::kRemove : Decision::kKeep;
+    }
+  };
+  std::unique_ptr<CompactionFilter> Create(
+      const CompactionFilter::Context&) override {
+    return std::make_unique<Remover>();
+  }
+};
+
+// Writes to the key `k` or to [k, end), in the way that `how` names.
+void WriteBeside(SmallDb& db, char how, const std::string& k) {
+  const std::string end = k + "0";
+  switch (how) {
+    case 'p':
+      return Must(db->Put({}, k, "put"));
+    case 'f':
+      return Must(db->Put({}, k, "filtered"));
+    case 'd':
+      return Must(db->Delete({}, k));
+    case 'r':
+      return Must(db->DeleteRange({}, k, end));
+    case 'e':
+      return Must(db->PutWithExpiry({}, k, "expired", db.clock->Now()));
+    default:
+      return Must(Ingest(db, k, how == 'i' ? "" : end));
+  }
+}
+
+// A transaction depends on the key "m" in this way, and not on `outside`.
+struct Use {
+  const char* name;
+  const char* outside;
+  void (*use)(Transaction& t);
+};
+std::string scratch;
+const Use kUses[] = {
+    {"put", "l", [](Transaction& t) { t.Put("m", "").IgnoreError(); }},
+    {"range", "n",
+     [](Transaction& t) { t.DeleteRange("c", "n").IgnoreError(); }},
+    {"for update", "n",
+     [](Transaction& t) { t.GetForUpdate({}, "m", &scratch).IgnoreError(); }},
+    {"get", "n",
+     [](Transaction& t) { t.Get({}, "m", &scratch).IgnoreError(); }},
+    {"seek", "k", [](Transaction& t) { t.NewIterator()->Seek("l"); }},
+    {"next", "y",
+     [](Transaction& t) {
+       const auto it = t.NewIterator();
+       it->SeekToFirst();
+       it->Next();
+     }},
+    {"prev", "a",
+     [](Transaction& t) {
+       const auto it = t.NewIterator();
+       it->SeekForPrev("x");
+       it->Prev();
+     }},
+    {"empty prefix", "n",
+     [](Transaction& t) { t.NewIterator({.prefix = "m"})->SeekToLast(); }},
+};
+
+// `place`: the write stays in memory, is flushed, or is compacted. `late`: it
+// comes between the first check of the commit and that of the leader.
+void CheckConflicts(SmallDb& db, TransactionOptions options, char how,
+                    int place, bool late) {
+  options.track_reads = true;
+  for (const Use& use : kUses) {
+    for (const bool inside : {false, true}) {
+      Must(db->DeleteRange({}, "a", "z"));
+      Must(db->Put({}, "b", ""));
+      Must(db->Put({}, "x", ""));
+      const auto t = db->BeginTransaction(options);
+      const auto write = [&] {
+        WriteBeside(db, how, inside ? "m" : use.outside);
+        if (place == 1) Must(db->Flush());
+        if (place == 2) {
+          Must(db->CompactRange({.rewrite_last_level = true}, {}, {}));
+        }
+      };
+      if (!late) write();
+      SyncPoints::Set("Transaction:Checked", [&] {
+        if (late) write();
+      });
+      use.use(*t);
+      t->Put("zz", "").IgnoreError();
+      EXPECT_EQ(t->Commit().code(), inside ? Code::kAborted : Code::kOk)
+          << use.name << ", write " << how << ", place " << place << ", late "
+          << late;
+      SyncPoints::ClearAll();
+    }
+  }
+}
+
+TEST(Transaction, ConflictsWithExactlyTheWritesToItsKeys) {
+  Options options;
+  options.compaction_filter_factory = std::make_shared<Filters>();
+  SmallDb db(options);
+  for (const char how : std::string_view("pfdreiI")) {
+    for (int place = 0; place < 3; ++place) {
+      CheckConflicts(db, kWithLocks, how, place, /*late=*/false);
+      CheckConflicts(db, kOptimistically, how, place, /*late=*/true);
+    }
+  }
+}
+
+TEST(Transaction, ExpiryAndFiltersAreNoConflict) {
+  Options options;
+  options.compaction_filter_factory = std::make_shared<Filters>();
+  options.expire_after = absl::Seconds(5);
+  SmallDb db(options);
+  Must(db->Put({}, "a", "filtered"));
+  Must(db->Put({}, "large", std::string(300000, 'v')));
+  const auto t = db->BeginTransaction(kOptimistically);
+  db.clock->Advance(absl::Seconds(5));
+  Must(db->Put({}, "other", ""));
+  Must(db->CompactRange({.rewrite_last_level = true}, {}, {}));
+  Expect(Code::kNotFound, db->Get("large").status());
+  for (const char* key : {"a", "large"}) {
+    Must(t->GetForUpdate({}, key, &scratch));
+    Must(t->Put(key, "new"));
+  }
+  Must(t->Commit());
+  EXPECT_EQ(db->GetExpiry({}, "a").value(), db.clock->Now() + absl::Seconds(5));
+}
+
+TEST(Transaction, MergesConflictAndAreReadThrough) {
+  Options options;
+  options.merge_operator = MergeOperator::StringAppend(',');
+  SmallDb db(options);
+  Must(db->Put({}, "k", "a"));
+  const auto first = db->BeginTransaction(kOptimistically);
+  const auto second = db->BeginTransaction(kOptimistically);
+  const auto undone = db->BeginTransaction(kOptimistically);
+  Must(undone->SetSavePoint());
+  for (Transaction* t : {first.get(), second.get(), undone.get()}) {
+    Must(t->Merge("k", "b"));
+  }
+  Must(first->GetForUpdate({}, "k", &scratch));
+  EXPECT_EQ(scratch, "a,b");
+  Expect(Code::kInvalidArgument, first->PutWithExpiry("k", "", {}));
+  Must(undone->RollbackToSavePoint());
+  Must(undone->Put("other", ""));
+  Must(first->Commit());
+  Expect(Code::kAborted, second->Commit());
+  Must(undone->Commit());
+  EXPECT_EQ(db->Get("k").value(), "a,b");
+}
+
+TEST(Transaction, AllWritesHonourLocks) {
+  SmallDb db;
+  auto t = db->BeginTransaction();
+  Expect(Code::kNotFound, t->GetForUpdate({}, "k", &scratch));
+  Must(t->DeleteRange("p", "r"));
+  const auto optimistic = db->BeginTransaction(kOptimistically);
+  const auto other = db->BeginTransaction();
+  Must(optimistic->Put("q", ""));
+  for (const absl::Status& status :
+       {db->Put({}, "k", ""), db->Put({}, "q", std::string(300000, 'v')),
+        db->DeleteRange({.timeout = absl::Seconds(1)}, "a", "l"),
+        Ingest(db, "k", ""), optimistic->Commit(), other->Delete("p")}) {
+    Expect(Code::kDeadlineExceeded, status);
+  }
+  Expect(Code::kUnavailable, db->Put({.no_slowdown = true}, "k", ""));
+  EXPECT_EQ(db->LatestSequence(), 0u);
+  Must(db->Put({}, "r", ""));
+  t.reset();
+  Must(other->Delete("p"));
+  Must(other->Commit());
+}
+
+TEST(Transaction, RefusesWrongCallsAndEnds) {
+  SmallDb db;
+  const ColumnFamily family = db->CreateColumnFamily({}, "f").value();
+  const auto snapshot = db->GetSnapshot();
+  const auto t = db->BeginTransaction();
+  for (const absl::Status& status :
+       {t->Put(std::string((1 << 20) + 1, 'k'), ""), t->DeleteRange("b", "a"),
+        t->Merge("k", ""), t->Put(ColumnFamily(), "k", ""),
+        t->RollbackToSavePoint(),
+        t->GetForUpdate({.snapshot = snapshot.get()}, "k", &scratch)}) {
+    Expect(Code::kInvalidArgument, status);
+  }
+  EXPECT_EQ(db->GetMetrics().transaction_locks, 0u);
+  Must(t->Put("k", "v"));
+  Must(t->Put(family, "k", "v"));
+  Must(db->DropColumnFamily(family));
+  Expect(Code::kFailedPrecondition, t->Commit());
+  Expect(Code::kNotFound, db->Get("k").status());
+  Expect(Code::kFailedPrecondition, t->Put("k", "v"));
+  Expect(Code::kFailedPrecondition, t->Rollback());
+
+  const auto aborted = db->BeginTransaction();
+  Must(aborted->Put("a", ""));
+  Must(db->Put({}, "k", ""));
+  Expect(Code::kAborted, aborted->Put("k", ""));
+  Must(db->Put({}, "a", "unlocked"));
+  Expect(Code::kAborted, aborted->Commit());
+
+  const auto late = db->BeginTransaction();
+  Must(late->Put("k", ""));
+  db.db.reset();
+  Expect(Code::kCancelled, late->NewIterator()->status());
+  Expect(Code::kCancelled, late->Commit());
+  const auto read_only = DB::OpenReadOnly(db.options, "/db").value();
+  Expect(Code::kFailedPrecondition, read_only->BeginTransaction()->Commit());
+}
+
+// Counts the waits of threads, so that a test knows when one has begun.
+struct WaitCounter final : Executor {
+  void Schedule(Priority priority, std::function<void()> task) override {
+    pool->Schedule(priority, std::move(task));
+  }
+  void Await(Wait& wait) override {
+    if (counts_here) ++waits;
+    pool->Await(wait);
+  }
+  // Runs `call` in a new thread, and returns when that waits.
+  std::thread RunUntilItWaits(std::function<void()> call) {
+    const int before = waits;
+    std::thread thread([call = std::move(call)] {
+      counts_here = true;
+      call();
+    });
+    while (waits == before) std::this_thread::yield();
+    return thread;
+  }
+
+  static inline thread_local bool counts_here = false;
+  std::atomic<int> waits = 0;
+  const std::shared_ptr<Executor> pool = NewThreadPool();
+};
+
+class TransactionThreads : public testing::Test {
+ protected:
+  static Options With(std::shared_ptr<Executor> executor) {
+    Options options;
+    options.executor = std::move(executor);
+    return options;
+  }
+  // Runs `first`, a write. While that is only in the log, each of the others
+  // runs until it waits.
+  void Overlap(const std::function<void()>& first,
+               const std::vector<std::function<void()>>& others) {
+    std::vector<std::thread> threads;
+    std::atomic<bool> begun = false;
+    SyncPoints::Set("WritePath:Logged", [&] {
+      if (begun.exchange(true)) return;
+      for (const auto& other : others) {
+        threads.push_back(executor_->RunUntilItWaits(other));
+      }
+    });
+    first();
+    for (std::thread& thread : threads) thread.join();
+    SyncPoints::ClearAll();
+  }
+
+  const std::shared_ptr<WaitCounter> executor_ =
+      std::make_shared<WaitCounter>();
+  SmallDb db_{With(executor_), /*threads=*/true};
+};
+
+// The first lock of a database waits for the queue, and later ones for a Pass.
+TEST_F(TransactionThreads, ALockWaitsForAWriteThatSawNone) {
+  for (const char* value : {"first", "later"}) {
+    const auto t = db_->BeginTransaction({.move_snapshot = true});
+    std::string read;
+    Overlap([&] { Must(db_->Put({}, "k", value)); },
+            {[&] { Must(t->GetForUpdate({}, "k", &read)); }});
+    EXPECT_EQ(read, value);
+  }
+}
+
+TEST_F(TransactionThreads, ACommitSeesTheWritesBeforeItInTheQueue) {
+  const auto t = db_->BeginTransaction(kOptimistically);
+  Must(t->Put("k", "second"));
+  Overlap([&] { Must(db_->Put({}, "leader", "")); },
+          {[&] { Must(db_->Put({}, "k", "first")); },
+           [&] { Expect(Code::kAborted, t->Commit()); }});
+  EXPECT_EQ(db_->Get("k").value(), "first");
+}
+
+TEST_F(TransactionThreads, ADeadlockAbortsOneAndReleasesItsLocks) {
+  const auto a = db_->BeginTransaction();
+  const auto b = db_->BeginTransaction();
+  Must(a->Put("a", ""));
+  Must(b->Put("b", ""));
+  std::thread waiter =
+      executor_->RunUntilItWaits([&] { Must(a->Put("b", "")); });
+  Expect(Code::kAborted, b->Put("a", ""));
+  waiter.join();
+  Must(a->Commit());
+}
+
+TEST_F(TransactionThreads, CloseEndsWaitsForLocks) {
+  const auto holder = db_->BeginTransaction();
+  Must(holder->Put("k", ""));
+  std::thread transaction = executor_->RunUntilItWaits(
+      [&] { Expect(Code::kCancelled, db_->BeginTransaction()->Delete("k")); });
+  std::thread write = executor_->RunUntilItWaits(
+      [&] { Expect(Code::kCancelled, db_->Delete({}, "k")); });
+  Must(db_->Close());
+  transaction.join();
+  write.join();
+}
+
+}  // namespace
+}  // namespace lissom::transaction_test
