@@ -1,0 +1,176 @@
+#include "db/repair/log_salvage.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "db/batch/batch_format.h"
+#include "db/filename.h"
+#include "db/flush/flush_job.h"
+#include "util/error.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+
+absl::Status LogSalvage::Survey() {
+  LISSOM_RETURN_IF_ERROR(ReadHeaders());
+  const std::optional<SequenceNumber> first_base =
+      std::exchange(begin_, std::nullopt);
+  LISSOM_RETURN_IF_ERROR(
+      ForEachRecord([this](const LogRecord& record) { return Note(record); }));
+  if (!begin_.has_value()) begin_ = first_base;
+  // The newest log may have no record that would show a gap before it.
+  if (visited_.has_value() && *visited_ < last_ &&
+      !IsAbandoned(*visited_ + 1, last_)) {
+    loss_.Update(absl::DataLossError(
+        absl::StrCat(job_.directory(), ": no log has the sequences ",
+                     *visited_ + 1, " to ", last_)));
+  }
+  last_ = std::max(last_, visited_.value_or(0));
+  return absl::OkStatus();
+}
+
+// Forgets the logs without a header: their checksums depend on it.
+absl::Status LogSalvage::ReadHeaders() {
+  for (const uint64_t number : std::exchange(numbers_, {})) {
+    const absl::StatusOr<std::unique_ptr<LogReader>> reader =
+        LogReader::Open(job_.files(), WalFileName(job_.directory(), number),
+                        LogKind::kWal, number);
+    if (absl::IsDataLoss(reader.status())) {
+      loss_.Update(reader.status());
+      continue;
+    }
+    LISSOM_RETURN_IF_ERROR(reader.status());
+    numbers_.push_back(number);
+    const LogHeader& header = (*reader)->header();
+    const SequenceNumber base = std::min(header.base_sequence, kMaxSequence);
+    if (!begin_.has_value()) begin_ = base;
+    last_ = std::max(last_, base);
+    if (header.abandoned == 0) continue;
+    abandoned_.emplace_back(base - std::min(header.abandoned, base), base);
+  }
+  return absl::OkStatus();
+}
+
+bool LogSalvage::IsAbandoned(SequenceNumber first, SequenceNumber last) const {
+  // The ranges ascend, like the logs.
+  const auto range = std::partition_point(
+      abandoned_.begin(), abandoned_.end(),
+      [last](const auto& sequences) { return sequences.second < last; });
+  return range != abandoned_.end() && range->first < first;
+}
+
+absl::Status LogSalvage::ForEachRecord(Visit visit) {
+  visited_.reset();
+  for (const uint64_t number : numbers_) {
+    LISSOM_ASSIGN_OR_RETURN(
+        const std::unique_ptr<LogReader> reader,
+        LogReader::Open(job_.files(), WalFileName(job_.directory(), number),
+                        LogKind::kWal, number));
+    const absl::Status status = VisitLog(*reader, visit);
+    if (!absl::IsDataLoss(status)) LISSOM_RETURN_IF_ERROR(status);
+    loss_.Update(status);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status LogSalvage::VisitLog(LogReader& reader, Visit visit) {
+  const std::string path =
+      WalFileName(job_.directory(), reader.header().number);
+  LogRecord record;
+  while (true) {
+    const uint64_t offset = reader.offset();
+    LISSOM_ASSIGN_OR_RETURN(bool more, reader.Next(&record));
+    if (!more) {
+      const bool is_bad = reader.end().kind == LogReader::End::Kind::kBad;
+      LISSOM_ASSIGN_OR_RETURN(more, reader.SkipDamage());
+      if (more || is_bad) {
+        loss_.Update(CorruptionError(path, offset, "a record is damaged"));
+      }
+      if (more) continue;
+      return absl::OkStatus();
+    }
+    const absl::Status valid = ValidateBatch(record.payload);
+    if (absl::IsUnimplemented(valid)) LISSOM_RETURN_IF_ERROR(valid);
+    if (!valid.ok() || record.skipped >= record.ordinal ||
+        record.ordinal > kMaxSequence - CountInBatch(record.payload)) {
+      loss_.Update(CorruptionError(path, offset, "a record is malformed"));
+      continue;
+    }
+    if (IsAbandoned(record.ordinal, record.ordinal) ||
+        record.ordinal <= visited_.value_or(0)) {
+      continue;
+    }
+    const SequenceNumber before = record.ordinal - record.skipped - 1;
+    if (visited_.has_value() && *visited_ < before &&
+        !IsAbandoned(*visited_ + 1, before)) {
+      loss_.Update(CorruptionError(path, offset, "records before are missing"));
+    }
+    LISSOM_RETURN_IF_ERROR(visit(record));
+    visited_ = record.ordinal + CountInBatch(record.payload) - 1;
+  }
+}
+
+absl::Status LogSalvage::Note(const LogRecord& record) {
+  if (!begin_.has_value()) begin_ = record.ordinal - record.skipped - 1;
+  LISSOM_ASSIGN_OR_RETURN(BatchReader batch, BatchReader::Open(record.payload));
+  BatchEntry change;
+  for (SequenceNumber sequence = record.ordinal;;) {
+    LISSOM_ASSIGN_OR_RETURN(const bool more, batch.Next(&change));
+    if (!more) return absl::OkStatus();
+    if (change.kind == EntryKind::kLogData) continue;
+    if (change.kind == EntryKind::kIngestMarker) ingestions_.insert(sequence);
+    families_.insert(change.family);
+    ++sequence;
+  }
+}
+
+absl::Status LogSalvage::WriteTables(std::vector<SavedTable>& tables) {
+  // Keeps the range deletes of a memtable within what a flush can write.
+  constexpr size_t kMaxBytes = size_t{1} << 30;
+  const size_t max_bytes =
+      std::min(*job_.options().write_buffer_size, kMaxBytes);
+  ReplayMemtables memtables(job_.state(), job_.sources());
+  LISSOM_RETURN_IF_ERROR(
+      ForEachRecord([&](const LogRecord& record) -> absl::Status {
+        LISSOM_RETURN_IF_ERROR(memtables.Add(record.payload, record.ordinal,
+                                             &job_.state().features));
+        if (memtables.content_bytes() <= max_bytes) return absl::OkStatus();
+        for (ReplayMemtables::Family* const family :
+             memtables.Largest(memtables.content_bytes() - max_bytes / 2)) {
+          LISSOM_RETURN_IF_ERROR(Flush(memtables, *family, tables));
+        }
+        return absl::OkStatus();
+      }));
+  for (auto& [id, family] : memtables.families()) {
+    LISSOM_RETURN_IF_ERROR(Flush(memtables, family, tables));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status LogSalvage::Flush(ReplayMemtables& memtables,
+                               ReplayMemtables::Family& family,
+                               std::vector<SavedTable>& tables) {
+  const Ref<const Memtable> memtable = memtables.Take(family);
+  if (!memtable) return absl::OkStatus();
+  const uint32_t id = family.source->family;
+  const ColumnFamilyOptions options = job_.OptionsOf(id);
+  absl::StatusOr<FlushResult> flushed =
+      RunFlush(job_.OutputsOf(id), {.options = options,
+                                    .memtables = {memtable},
+                                    .snapshots = {memtable->largest_sequence()},
+                                    .syncs_directory = false});
+  // It must not be taken for damage of the log.
+  if (absl::IsDataLoss(flushed.status())) {
+    return absl::InternalError(flushed.status().message());
+  }
+  LISSOM_RETURN_IF_ERROR(flushed.status());
+  if (!flushed->table.has_value()) return absl::OkStatus();
+  tables.push_back({.meta = *std::move(flushed->table),
+                    .from = SavedTable::From::kLogs,
+                    .is_new = true});
+  return absl::OkStatus();
+}
+
+}  // namespace lissom

@@ -1,0 +1,248 @@
+#include "db/repair/lost_directory.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "db/checkpoint/checkpoint.h"
+#include "db/filename.h"
+#include "db/open/paths.h"
+#include "util/error.h"
+#include "util/guarded.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+namespace {
+
+// Every release takes it for a damaged CURRENT of its own.
+constexpr std::string_view kUnfinishedRepair = "lissom unfinished repair\n";
+// In the order of HurtRange::Kind.
+constexpr const char* kKindNames[] = {"lost", "older values", "unconfirmed"};
+
+absl::Status WriteWholeFile(FileSystem& files, const std::string& path,
+                            std::string_view bytes) {
+  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file,
+                          files.Create(path, {}));
+  LISSOM_RETURN_IF_ERROR(file->Append({&bytes, 1}, {}));
+  LISSOM_RETURN_IF_ERROR(file->Sync({}));
+  return file->Close();
+}
+
+absl::StatusOr<std::string> ReadWholeFile(FileSystem& files,
+                                          const std::string& path) {
+  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
+                          files.OpenForRead(path, {}));
+  LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
+  std::string scratch(size, '\0');
+  LISSOM_ASSIGN_OR_RETURN(const std::string_view bytes,
+                          file->Read(0, size, scratch.data(), {}));
+  if (bytes.size() == size) return std::string(bytes);
+  return CorruptionError(path, bytes.size(), "ends too early");
+}
+
+std::string ReportText(const RepairReport& report) {
+  const auto key = [](const std::optional<std::string>& limit) -> std::string {
+    return limit.has_value() ? "\"" + absl::CHexEscape(*limit) + "\"" : "-";
+  };
+  std::string text;
+  for (const HurtRange& range : report.hurt) {
+    absl::StrAppend(&text, kKindNames[static_cast<size_t>(range.kind)], "\t",
+                    absl::CHexEscape(range.family), "\t", key(range.first),
+                    "\t", key(range.last), "\t", absl::CHexEscape(range.reason),
+                    "\n");
+  }
+  for (const std::string& name : report.moved_files) {
+    absl::StrAppend(&text, "moved\t", name, "\n");
+  }
+  return text;
+}
+
+// False: it is not a line of ReportText.
+bool ParseReportLine(absl::string_view line, RepairReport& report) {
+  std::vector<std::string> fields;
+  for (const absl::string_view field : absl::StrSplit(line, '\t')) {
+    if (!absl::CUnescape(field, &fields.emplace_back())) return false;
+  }
+  if (fields.size() == 2 && fields[0] == "moved") {
+    report.moved_files.push_back(fields[1]);
+    return ParseFileName(fields[1]).has_value();
+  }
+  const auto* const kind =
+      std::find(std::begin(kKindNames), std::end(kKindNames), fields[0]);
+  if (fields.size() != 5 || kind == std::end(kKindNames)) return false;
+  const auto key = [](const std::string& field) -> std::optional<std::string> {
+    if (field.size() < 2) return std::nullopt;
+    return field.substr(1, field.size() - 2);
+  };
+  report.hurt.push_back(
+      {.kind = static_cast<HurtRange::Kind>(kind - std::begin(kKindNames)),
+       .family = fields[1],
+       .first = key(fields[2]),
+       .last = key(fields[3]),
+       .reason = fields[4]});
+  return true;
+}
+
+}  // namespace
+
+std::string LostDirectory::Path() const {
+  return absl::StrCat(Root(), "/", absl::Dec(number_, absl::kZeroPad6));
+}
+
+absl::StatusOr<bool> LostDirectory::Exists(const std::string& path) {
+  LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files_.GetFileInfo(path));
+  return info.type != FileInfo::Type::kAbsent;
+}
+
+absl::StatusOr<LostDirectory::Last> LostDirectory::Inspect() {
+  LISSOM_ASSIGN_OR_RETURN(const FileInfo root, files_.GetFileInfo(Root()));
+  if (root.type != FileInfo::Type::kDirectory) return Last::kEnded;
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                          files_.ListDirectory(Root()));
+  for (const std::string& name : names) {
+    uint32_t number = 0;
+    if (!absl::SimpleAtoi(name, &number)) continue;
+    number_ = std::max<uint64_t>(number_, number);
+  }
+  LISSOM_ASSIGN_OR_RETURN(const bool has_new, Exists(NewPath()));
+  if (!has_new) return Last::kEnded;
+  const std::string path = CurrentFileName(database_);
+  LISSOM_ASSIGN_OR_RETURN(const FileInfo current, files_.GetFileInfo(path));
+  if (current.size == kUnfinishedRepair.size()) {
+    LISSOM_ASSIGN_OR_RETURN(const std::string body,
+                            ReadWholeFile(files_, path));
+    if (body == kUnfinishedRepair) return Last::kUnfinished;
+  }
+  LISSOM_ASSIGN_OR_RETURN(const bool has_report, Exists(Path() + "/REPORT"));
+  is_reusable_ = !has_report;
+  return has_report ? Last::kUnreported : Last::kEnded;
+}
+
+absl::StatusOr<std::string> LostDirectory::Begin() {
+  if (is_reusable_) {
+    LISSOM_RETURN_IF_ERROR(RemoveNew());
+  } else {
+    ++number_;
+  }
+  may_abandon_ = true;
+  for (const std::string& path : {Root(), Path(), NewPath()}) {
+    LISSOM_RETURN_IF_ERROR(MakeDirectory(files_, path).status());
+  }
+  return NewPath();
+}
+
+absl::Status LostDirectory::RemoveNew() {
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                          files_.ListDirectory(NewPath()));
+  for (const std::string& name : names) {
+    LISSOM_RETURN_IF_ERROR(files_.RemoveFile(NewPath() + "/" + name, {}));
+  }
+  return files_.RemoveDirectory(NewPath());
+}
+
+void LostDirectory::Abandon() {
+  if (!may_abandon_) return;
+  // What stays is removed by the next repair. Only empty directories go.
+  Quietly([this] {
+    RemoveNew().IgnoreError();
+    files_.RemoveDirectory(Path()).IgnoreError();
+    files_.RemoveDirectory(Root()).IgnoreError();
+  });
+}
+
+absl::Status LostDirectory::Commit(const ManifestState& state,
+                                   const FileId& manifest_id,
+                                   const RepairReport& report) {
+  const VersionEdit edit = SnapshotOf(state);
+  // A manifest that Open would refuse must not be written.
+  LISSOM_RETURN_IF_ERROR(ManifestNumbers().Apply(edit));
+  LISSOM_ASSIGN_OR_RETURN(const std::string record, EncodeChecked(edit));
+  LISSOM_RETURN_IF_ERROR(
+      WriteWholeFile(files_, NewPath() + "/REPORT", ReportText(report)));
+  const std::string current = CurrentFileName(database_);
+  LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files_.GetFileInfo(current));
+  if (info.type == FileInfo::Type::kFile) {
+    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> old,
+                            files_.OpenForRead(current, {}));
+    LISSOM_RETURN_IF_ERROR(CopyTable(*old, current, info.size, files_,
+                                     NewPath() + "/CURRENT.old",
+                                     [] { return false; }));
+  }
+  const std::string mark = NewPath() + "/CURRENT.unfinished";
+  LISSOM_RETURN_IF_ERROR(WriteWholeFile(files_, mark, kUnfinishedRepair));
+  LISSOM_ASSIGN_OR_RETURN(
+      const std::unique_ptr<ManifestWriter> manifest,
+      ManifestWriter::Install(files_, NewPath(), state.manifest_number,
+                              manifest_id, record));
+  LISSOM_RETURN_IF_ERROR(manifest->Close());
+  for (const std::string& path : {Path(), Root(), database_}) {
+    LISSOM_RETURN_IF_ERROR(files_.SyncDirectory(path));
+  }
+  may_abandon_ = false;
+  return files_.RenameFile(mark, current, {});
+}
+
+absl::Status LostDirectory::MoveIfThere(const std::string& from,
+                                        const std::string& to) {
+  LISSOM_ASSIGN_OR_RETURN(const bool exists, Exists(from));
+  return exists ? files_.RenameFile(from, to, {}) : absl::OkStatus();
+}
+
+// After a power cut a file that was moved may have both names. So each step can
+// be repeated.
+absl::StatusOr<RepairReport> LostDirectory::Finish() {
+  const std::string lost = Path() + "/";
+  const std::string fresh = NewPath() + "/";
+  LISSOM_RETURN_IF_ERROR(files_.SyncDirectory(database_));
+  LISSOM_RETURN_IF_ERROR(MoveIfThere(fresh + "REPORT", lost + "REPORT"));
+  LISSOM_RETURN_IF_ERROR(MoveIfThere(fresh + "CURRENT.old", lost + "CURRENT"));
+  LISSOM_ASSIGN_OR_RETURN(const RepairReport report, ReadReport());
+  for (const std::string& name : report.moved_files) {
+    if (name == "CURRENT") continue;
+    LISSOM_RETURN_IF_ERROR(MoveIfThere(database_ + "/" + name, lost + name));
+  }
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                          files_.ListDirectory(NewPath()));
+  for (const std::string& name : names) {
+    if (ParseFileName(name).has_value() && name != "CURRENT") {
+      LISSOM_RETURN_IF_ERROR(
+          files_.RenameFile(fresh + name, database_ + "/" + name, {}));
+    }
+  }
+  LISSOM_RETURN_IF_ERROR(files_.SyncDirectory(Path()));
+  LISSOM_RETURN_IF_ERROR(files_.SyncDirectory(database_));
+  LISSOM_RETURN_IF_ERROR(
+      files_.RenameFile(fresh + "CURRENT", CurrentFileName(database_), {}));
+  return Report();
+}
+
+absl::StatusOr<RepairReport> LostDirectory::Report() {
+  LISSOM_RETURN_IF_ERROR(files_.SyncDirectory(database_));
+  LISSOM_ASSIGN_OR_RETURN(RepairReport report, ReadReport());
+  // If it stays, the next repair only returns the same report again.
+  Quietly([this] {
+    if (RemoveNew().ok()) files_.SyncDirectory(Path()).IgnoreError();
+  });
+  return report;
+}
+
+absl::StatusOr<RepairReport> LostDirectory::ReadReport() {
+  const std::string path = Path() + "/REPORT";
+  LISSOM_ASSIGN_OR_RETURN(const std::string text, ReadWholeFile(files_, path));
+  RepairReport report = {.repaired = true, .lost_directory = Path()};
+  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+    if (line.empty() || ParseReportLine(line, report)) continue;
+    return CorruptionError(path,
+                           static_cast<uint64_t>(line.data() - text.data()),
+                           "is not what a repair writes there");
+  }
+  return report;
+}
+
+}  // namespace lissom

@@ -1,0 +1,391 @@
+#include "db/repair/repair.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "db/batch/batch_format.h"
+#include "db/checkpoint/checkpoint.h"
+#include "db/filename.h"
+#include "db/files/guarded_files.h"
+#include "db/open/open.h"
+#include "db/open/paths.h"
+#include "db/options/family_options.h"
+#include "db/recovery/log_replay.h"
+#include "db/recovery/recovery.h"
+#include "db/repair/log_salvage.h"
+#include "db/repair/lost_directory.h"
+#include "db/repair/manifest_remains.h"
+#include "db/repair/repair_job.h"
+#include "db/repair/table_merge.h"
+#include "db/repair/table_salvage.h"
+#include "db/repair/table_survey.h"
+#include "util/error.h"
+#include "util/guarded.h"
+#include "util/status_macros.h"
+#include "util/strings.h"
+
+namespace lissom {
+namespace {
+
+// The numbers of the files in a directory, ascending.
+struct NumberedFiles {
+  std::vector<uint64_t> tables;
+  std::vector<uint64_t> logs;
+  std::vector<uint64_t> manifests;
+  bool has_current = false;
+  uint64_t next_number = 1;
+};
+
+absl::StatusOr<NumberedFiles> ListNumberedFiles(FileSystem& files,
+                                                const std::string& directory) {
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                          files.ListDirectory(directory));
+  NumberedFiles all;
+  for (const std::string& name : names) {
+    const std::optional<ParsedFileName> file = ParseFileName(name);
+    if (!file.has_value()) continue;
+    if (file->type == FileType::kCurrent) all.has_current = true;
+    if (!IsFileNumber(file->number)) continue;
+    all.next_number = std::max(all.next_number, file->number + 1);
+    if (file->type == FileType::kTable) all.tables.push_back(file->number);
+    if (file->type == FileType::kWal) all.logs.push_back(file->number);
+    if (file->type == FileType::kManifest) {
+      all.manifests.push_back(file->number);
+    }
+  }
+  for (std::vector<uint64_t>* numbers :
+       {&all.tables, &all.logs, &all.manifests}) {
+    std::sort(numbers->begin(), numbers->end());
+  }
+  return all;
+}
+
+absl::Status CheckIsToRepair(FileSystem& files, const std::string& path) {
+  const absl::StatusOr<DirectoryState> state = InspectDirectory(files, path);
+  if (IsMissingFile(state.status())) return absl::OkStatus();
+  LISSOM_RETURN_IF_ERROR(state.status());
+  if (*state != DirectoryState::kDatabase) {
+    return PathError(ErrorKind::kNoDatabase, path, "no database there");
+  }
+  return RefuseOtherEngines(files, path);
+}
+
+class Repairer {
+ public:
+  Repairer(const Options& options, const std::string& path)
+      : job_(options, path), lost_(*options.file_system, path) {}
+
+  absl::StatusOr<RepairReport> Run() {
+    LISSOM_ASSIGN_OR_RETURN(const LostDirectory::Last last, lost_.Inspect());
+    if (last == LostDirectory::Last::kUnfinished) return lost_.Finish();
+    LISSOM_RETURN_IF_ERROR(Examine());
+    if (remains_.damage.ok() && has_levels_ && logs_ == nullptr &&
+        damaged_.empty()) {
+      if (last == LostDirectory::Last::kUnreported) return lost_.Report();
+      return RepairReport{};
+    }
+    const absl::Status status = Guarded([this] { return Rebuild(); });
+    if (status.ok()) return lost_.Finish();
+    lost_.Abandon();
+    return status;
+  }
+
+ private:
+  // Finds out which tables and logs count, and which are damaged. Only reads.
+  absl::Status Examine() {
+    LISSOM_ASSIGN_OR_RETURN(present_,
+                            ListNumberedFiles(job_.files(), job_.directory()));
+    LISSOM_ASSIGN_OR_RETURN(remains_,
+                            ReadManifestRemains(job_.files(), job_.directory(),
+                                                present_.manifests));
+    if (IsUnfinishedCheckpoint(job_.files(), job_.directory())) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          job_.directory(), ": is an unfinished checkpoint or restore"));
+    }
+    ManifestState& known = remains_.state;
+    known.next_file_number =
+        std::max(known.next_file_number, present_.next_number);
+    std::erase_if(present_.logs, [&](uint64_t number) {
+      if (number < known.min_log_number) flushed_logs_.push_back(number);
+      return number < known.min_log_number;
+    });
+    if (remains_.is_whole) LISSOM_RETURN_IF_ERROR(FollowManifest());
+    TableSurvey survey(job_, remains_);
+    if (!has_levels_ || LacksFiles()) {
+      LISSOM_RETURN_IF_ERROR(survey.Read(present_.tables));
+      // If files are gone and there are new ones, the manifest has lost its
+      // last edits.
+      if (survey.HasUnlisted()) has_levels_ = false;
+    }
+    if (!has_levels_ || !log_damage_.ok()) {
+      logs_ = std::make_unique<LogSalvage>(job_, present_.logs);
+      LISSOM_RETURN_IF_ERROR(logs_->Survey());
+    }
+    if (!has_levels_) LISSOM_RETURN_IF_ERROR(FollowSurvey(survey));
+    for (const SavedTable& table : tables_) {
+      const absl::Status status = CheckSavedTable(job_, table);
+      if (!absl::IsDataLoss(status)) LISSOM_RETURN_IF_ERROR(status);
+      if (!status.ok()) damaged_.insert(table.meta.number);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status FollowManifest() {
+    const ManifestState& state = remains_.state;
+    LISSOM_RETURN_IF_ERROR(job_.SetState(state));
+    has_levels_ = VersionsOf(state, job_.sources()).ok();
+    for (const VersionEdit::NewTable& entry : state.tables) {
+      tables_.push_back({.meta = entry.table,
+                         .level = entry.level,
+                         .original = entry.table.number});
+    }
+    log_damage_ = ReplayLogs({.file_system = job_.files(),
+                              .directory = job_.directory(),
+                              .mode = job_.options().wal_recovery_mode,
+                              .manifest = state,
+                              .present = present_.logs},
+                             [](std::string_view batch, SequenceNumber) {
+                               return ValidateBatch(batch);
+                             })
+                      .status();
+    return absl::IsDataLoss(log_damage_) ? absl::OkStatus() : log_damage_;
+  }
+
+  bool LacksFiles() const {
+    return !log_damage_.ok() ||
+           std::any_of(tables_.begin(), tables_.end(),
+                       [this](const SavedTable& table) {
+                         return !std::binary_search(present_.tables.begin(),
+                                                    present_.tables.end(),
+                                                    table.meta.number);
+                       });
+  }
+
+  absl::Status FollowSurvey(TableSurvey& survey) {
+    if (!remains_.has_state && !survey.HasUnlisted() &&
+        !logs_->begin().has_value()) {
+      // Other programs use the same file names.
+      return PathError(ErrorKind::kForeignFiles, job_.directory(),
+                       "no file there can be read as one of lissom");
+    }
+    LISSOM_RETURN_IF_ERROR(job_.SetState(survey.State()));
+    ManifestState& state = job_.state();
+    if (!remains_.has_state) state.database_id = job_.NewFileId();
+    NoteFamiliesOfLogs();
+    tables_ = survey.Choose();
+    // Memtables are flushed oldest first. So a family's tables have all its
+    // changes up to their newest one.
+    std::map<uint32_t, SequenceNumber> flushed;
+    for (const SavedTable& table : tables_) {
+      const TableMetadata& meta = table.meta;
+      state.last_sequence =
+          std::max(state.last_sequence, meta.largest_sequence);
+      if (meta.global_sequence != 0 ||
+          logs_->IsIngestion(meta.largest_sequence)) {
+        continue;
+      }
+      flushed[meta.family] =
+          std::max(flushed[meta.family], meta.largest_sequence);
+    }
+    state.flushed_families.clear();
+    for (const auto& [id, source] : job_.sources()) {
+      state.flushed_families.push_back(
+          {.id = id,
+           .sequence =
+               std::max(flushed[id], FlushedSequence(remains_.state, id))});
+    }
+    // The edits that are lost may have made a log unnecessary.
+    if (IsMissingFile(log_damage_) &&
+        logs_->begin().value_or(kMaxSequence) <= state.last_sequence) {
+      log_damage_ = absl::OkStatus();
+    }
+    job_.Hurt({.kind = HurtRange::Kind::kUnconfirmed,
+               .reason = remains_.damage.ok()
+                             ? "the manifest does not fit the other files"
+                             : std::string(remains_.damage.message())});
+    return absl::OkStatus();
+  }
+
+  // A log has only the id of a family. Without a table its name is not known.
+  void NoteFamiliesOfLogs() {
+    ManifestState& state = job_.state();
+    for (const uint32_t id : logs_->families()) {
+      if (id <= remains_.state.last_family || job_.sources().contains(id)) {
+        continue;
+      }
+      state.last_family = std::max(state.last_family, id);
+      job_.Hurt({.reason = absl::StrCat(
+                     "the logs have changes of column family ", id,
+                     ", which was dropped, or whose name no file has")});
+    }
+  }
+
+  // Writes the new files, up to the point of no return.
+  absl::Status Rebuild() {
+    LISSOM_ASSIGN_OR_RETURN(const std::string directory, lost_.Begin());
+    job_.WriteTo(directory);
+    LISSOM_RETURN_IF_ERROR(SalvageTables());
+    if (logs_ != nullptr) LISSOM_RETURN_IF_ERROR(SalvageLogs());
+    ManifestState& state = job_.state();
+    if (!has_levels_ || !SetTables().ok()) {
+      LISSOM_RETURN_IF_ERROR(MergeFamilies());
+      LISSOM_RETURN_IF_ERROR(SetTables());
+    }
+    LISSOM_RETURN_IF_ERROR(NameMergeOperators());
+    if (state.last_family != 0) state.features |= kColumnFamilies;
+    state.manifest_number = state.next_file_number++;
+    if (logs_ != nullptr) LeaveOutLogs(state);
+    return lost_.Commit(state, job_.NewFileId(),
+                        {.hurt = job_.hurt(), .moved_files = UnusedFiles()});
+  }
+
+  absl::Status SalvageTables() {
+    for (SavedTable& table : std::exchange(tables_, {})) {
+      if (!damaged_.contains(table.meta.number)) {
+        tables_.push_back(std::move(table));
+        continue;
+      }
+      LISSOM_ASSIGN_OR_RETURN(std::vector<TableMetadata> saved,
+                              SalvageTable(job_, table));
+      table.is_new = true;
+      for (TableMetadata& meta : saved) {
+        table.meta = std::move(meta);
+        tables_.push_back(table);
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status SalvageLogs() {
+    // Lost records may have had this many sequences. They are not used again.
+    constexpr SequenceNumber kLostSequences = SequenceNumber{1} << 32;
+    if (has_levels_) NoteFamiliesOfLogs();
+    LISSOM_RETURN_IF_ERROR(logs_->WriteTables(tables_));
+    log_damage_.Update(logs_->loss());
+    if (!log_damage_.ok()) {
+      job_.Hurt({.reason = std::string(log_damage_.message())});
+    }
+    ManifestState& state = job_.state();
+    state.flushed_sequence =
+        std::min(std::max(state.last_sequence, logs_->last_sequence()) +
+                     (log_damage_.ok() ? 0 : kLostSequences),
+                 kMaxSequence);
+    return absl::OkStatus();
+  }
+
+  // kDataLoss: the tables cannot be in their levels.
+  absl::Status SetTables() {
+    ManifestState& state = job_.state();
+    state.tables.clear();
+    for (const SavedTable& table : tables_) {
+      state.tables.push_back({.level = table.level, .table = table.meta});
+    }
+    return VersionsOf(state, job_.sources()).status();
+  }
+
+  absl::Status MergeFamilies() {
+    std::map<uint32_t, std::vector<SavedTable>> by_family;
+    for (SavedTable& table : std::exchange(tables_, {})) {
+      by_family[table.meta.family].push_back(std::move(table));
+    }
+    for (auto& [family, tables] : by_family) {
+      LISSOM_ASSIGN_OR_RETURN(const std::vector<SavedTable> merged,
+                              MergeSavedTables(job_, std::move(tables)));
+      tables_.insert(tables_.end(), merged.begin(), merged.end());
+    }
+    return absl::OkStatus();
+  }
+
+  // Only the manifest had the names of the operators.
+  absl::Status NameMergeOperators() {
+    ManifestState& state = job_.state();
+    for (const SavedTable& table : tables_) {
+      const uint32_t id = table.meta.family;
+      if (table.meta.merge_operands == 0) continue;
+      auto family = std::partition_point(
+          state.families.begin(), state.families.end(),
+          [id](const VersionEdit::Family& its) { return its.id < id; });
+      // The default family may have no entry yet.
+      if (family == state.families.end() || family->id != id) {
+        family = state.families.emplace(family);
+      }
+      state.features |= kMergeOperators;
+      if (!family->merge_operator.empty()) continue;
+      const std::shared_ptr<const MergeOperator>& given =
+          FamilyOptionsOf(job_.options(), family->name).merge_operator;
+      if (given == nullptr) {
+        return PathError(ErrorKind::kMergeOperator, job_.directory(),
+                         absl::StrCat("column family ", Escape(job_.NameOf(id)),
+                                      " has merge operands, and the options "
+                                      "have no merge operator for it"));
+      }
+      family->merge_operator = given->Name();
+    }
+    return absl::OkStatus();
+  }
+
+  // The next Open would remove these files.
+  std::vector<std::string> UnusedFiles() const {
+    std::set<uint64_t> used;
+    for (const SavedTable& table : tables_) used.insert(table.meta.number);
+    std::vector<std::string> names;
+    const auto add = [&](const std::vector<uint64_t>& numbers,
+                         std::string (*name)(const std::string&, uint64_t)) {
+      for (const uint64_t number : numbers) {
+        if (!used.contains(number)) names.push_back(name("", number).substr(1));
+      }
+    };
+    add(present_.tables, TableFileName);
+    if (logs_ != nullptr) {
+      add(flushed_logs_, WalFileName);
+      add(present_.logs, WalFileName);
+    }
+    add(present_.manifests, ManifestFileName);
+    if (present_.has_current) names.emplace_back("CURRENT");
+    return names;
+  }
+
+  RepairJob job_;
+  LostDirectory lost_;
+  NumberedFiles present_;  // Without the logs in flushed_logs_.
+  std::vector<uint64_t> flushed_logs_;
+  ManifestRemains remains_;
+  bool has_levels_ = false;  // The manifest says which tables count, and where.
+  std::vector<SavedTable> tables_;
+  std::set<uint64_t> damaged_;        // Of these.
+  absl::Status log_damage_;           // What Open would say of the logs.
+  std::unique_ptr<LogSalvage> logs_;  // Null: they stay as they are.
+};
+
+}  // namespace
+
+absl::StatusOr<RepairReport> RepairDb(const Options& given,
+                                      const std::string& given_path) {
+  Options options = given;
+  // A repair ignores both, so their combination must not be refused.
+  options.create_if_missing = options.error_if_exists = false;
+  LISSOM_RETURN_IF_ERROR(options.Validate());
+  FillIn(options);
+  const std::string path = WithoutTrailingSlashes(given_path);
+  LISSOM_RETURN_IF_ERROR(CheckPath(path));
+  LISSOM_RETURN_IF_ERROR(CheckIsToRepair(*options.file_system, path));
+  // From here on all steps work in this directory, even if it is moved.
+  LISSOM_ASSIGN_OR_RETURN(std::shared_ptr<FileSystem> opened,
+                          options.file_system->OpenDirectory(path));
+  if (opened != nullptr) options.file_system = std::move(opened);
+  LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<FileLock> lock,
+                          options.file_system->LockFile(LockFileName(path)));
+  const GuardedDirectory guarded =
+      GuardDirectory(options.file_system, std::move(lock));
+  options.file_system = guarded.files;
+  return Repairer(options, path).Run();
+}
+
+}  // namespace lissom

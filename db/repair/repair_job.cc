@@ -1,0 +1,100 @@
+#include "db/repair/repair_job.h"
+
+#include "absl/strings/str_cat.h"
+#include "db/open/open.h"
+#include "db/options/family_options.h"
+#include "db/recovery/replay_memtables.h"
+#include "lissom/comparator.h"
+#include "util/block_cache.h"
+#include "util/error.h"
+#include "util/hash.h"
+#include "util/status_macros.h"
+#include "util/strings.h"
+
+namespace lissom {
+
+absl::StatusOr<KeyOrder> OrderForRepair(const Options& options,
+                                        const std::string& directory,
+                                        const std::string& family,
+                                        const std::string& comparator) {
+  for (const std::shared_ptr<const Comparator>& known :
+       {FamilyOptionsOf(options, family).comparator, BytewiseComparator(),
+        ReverseBytewiseComparator()}) {
+    if (known->Name() == comparator) return KeyOrder(known);
+  }
+  return PathError(ErrorKind::kComparator, directory,
+                   absl::StrCat("column family ",
+                                family.empty() ? "default" : Escape(family),
+                                " has the comparator ", Escape(comparator),
+                                ", which the options lack"));
+}
+
+RepairJob::RepairJob(const Options& options, std::string directory)
+    : options_(options), directory_(std::move(directory)), ids_(0) {}
+
+absl::Status RepairJob::SetState(ManifestState state) {
+  state_ = std::move(state);
+  // The ids differ from all earlier ones, even with a fixed seed.
+  ids_ =
+      Random(Hash64("repair", options_.random_seed + state_.next_file_number));
+  LISSOM_ASSIGN_OR_RETURN(
+      KeyOrder order,
+      OrderForRepair(options_, directory_, "", state_.comparator));
+  // It has no room: no block is needed twice.
+  const auto cache = std::make_shared<BlockCache>(0);
+  const auto source = std::make_shared<const TableSource>(TableSource{
+      .file_system = options_.file_system,
+      .directory = directory_,
+      .order = std::move(order),
+      .cache = cache,
+      .open_tables =
+          std::make_shared<OpenTables>(TableLimits(options_), cache)});
+  LISSOM_ASSIGN_OR_RETURN(
+      sources_,
+      SourcesOfFamilies(state_, source, [this](const VersionEdit::Family& its) {
+        return OrderForRepair(options_, directory_, its.name, its.comparator);
+      }));
+  return absl::OkStatus();
+}
+
+ColumnFamilyOptions RepairJob::OptionsOf(uint32_t family) const {
+  const TableSource& source = *sources_.at(family);
+  ColumnFamilyOptions options = FamilyOptionsOf(options_, source.family_name);
+  options.merge_operator = nullptr;
+  // The order may be another one than the options have.
+  if (!source.order.is_stock()) {
+    options.prefix_extractor = PrefixExtractor::None();
+  }
+  return options;
+}
+
+void RepairJob::WriteTo(const std::string& directory) {
+  for (const auto& [family, source] : sources_) {
+    TableSource target = *source;
+    target.directory = directory;
+    new_sources_[family] =
+        std::make_shared<const TableSource>(std::move(target));
+  }
+}
+
+OutputDeps RepairJob::OutputsOf(uint32_t family) {
+  return {.source = *new_sources_.at(family),
+          .new_file_number = [this] { return state_.next_file_number++; },
+          .new_file_id = [this] { return NewFileId(); },
+          .now = [this] { return options_.clock->Now(); }};
+}
+
+void RepairJob::Hurt(HurtRange::Kind kind, std::string family,
+                     const TableMetadata& table, std::string reason) {
+  Hurt({.kind = kind,
+        .family = std::move(family),
+        .first = table.smallest.user_key,
+        .last = table.largest.user_key,
+        .reason = std::move(reason)});
+}
+
+std::string RepairJob::NameOf(uint32_t family) const {
+  return family == 0 ? "default" : sources_.at(family)->family_name;
+}
+
+}  // namespace lissom

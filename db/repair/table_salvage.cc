@@ -1,0 +1,255 @@
+#include "db/repair/table_salvage.h"
+
+#include <zstd.h>
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "db/filename.h"
+#include "db/flush/flush_job.h"
+#include "table/block_fetcher.h"
+#include "table/data_block_cursor.h"
+#include "table/range_delete_stream.h"
+#include "table/table_iterator.h"
+#include "util/coding.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+namespace {
+
+// Returns the place of the data block that begins at `offset` and ends by
+// `limit`, if its first bytes are right (table/FORMAT.md). kDataLoss: they
+// cannot be.
+absl::StatusOr<BlockHandle> GuessBlockAt(const BlockFetcher& file,
+                                         uint64_t offset, uint64_t limit) {
+  constexpr size_t kHeaderBytes = 24;
+  absl::Status none = file.Error(offset, {.what = "no block begins"});
+  if (limit < offset + kHeaderBytes + kBlockTrailerSize) return none;
+  const uint64_t room =
+      std::min(limit - offset - kBlockTrailerSize, kMaxBlockSize);
+  char header[kHeaderBytes];
+  LISSOM_RETURN_IF_ERROR(
+      file.Read(offset, sizeof header, kRepairReads.io, header));
+  uint64_t stored = 0;
+  uint64_t raw = 0;
+  if (DecodeFixed32(header) == ZSTD_MAGICNUMBER) {
+    raw = ZSTD_getFrameContentSize(header, sizeof header);
+    if (raw > MaxRawSize(room)) return none;
+    std::string frame(std::min(raw, room), '\0');
+    LISSOM_RETURN_IF_ERROR(
+        file.Read(offset, frame.size(), kRepairReads.io, frame.data()));
+    stored = ZSTD_findFrameCompressedSize(frame.data(), frame.size());
+  } else {
+    const uint64_t entries = DecodeFixed32(header + 4);
+    const size_t offset_bytes = (header[0] & 1) != 0 ? 4 : 2;
+    const uint64_t last_at = kHeaderBytes + entries * (1 + offset_bytes);
+    if (last_at + offset_bytes > room) return none;
+    char last[4] = {};
+    LISSOM_RETURN_IF_ERROR(
+        file.Read(offset + last_at, offset_bytes, kRepairReads.io, last));
+    stored = raw = last_at + offset_bytes +
+                   entries * static_cast<uint8_t>(header[1]) +
+                   DecodeFixed32(header + 16) + DecodeFixed32(last);
+  }
+  if (stored > room || raw > MaxRawSize(stored)) return none;
+  return BlockHandle{.offset = offset,
+                     .stored_size = static_cast<uint32_t>(stored),
+                     .raw_size = static_cast<uint32_t>(raw)};
+}
+
+class TableSalvager {
+ public:
+  TableSalvager(RepairJob& job, const SavedTable& table)
+      : job_(job),
+        table_(table.meta),
+        level_(table.level),
+        source_(*job.SourceOf(table)),
+        last_key_(table_.smallest.user_key) {}
+
+  absl::StatusOr<std::vector<TableMetadata>> Run() {
+    absl::StatusOr<std::unique_ptr<TableReader>> reader = OpenTableReader(
+        source_, table_, source_.cache, /*cache_key=*/0, kRepairReads.io);
+    if (!absl::IsDataLoss(reader.status())) {
+      LISSOM_RETURN_IF_ERROR(reader.status());
+    }
+    std::vector<RangeDeleteStream::Source> sources;
+    if (reader.ok()) {
+      sources.emplace_back([&] { return NextRangeDeletes(**reader); });
+    }
+    RangeDeleteStream range_deletes(source_.order, std::move(sources), {});
+    const OutputDeps deps = job_.OutputsOf(table_.family);
+    TableOutput output(deps, OptionsWith(range_deletes));
+    output_ = &output;
+    LISSOM_RETURN_IF_ERROR(reader.ok() ? SaveIndexed(**reader)
+                                       : SaveWithoutTail(reader.status()));
+    if (saved_ < table_.entries) ReportLoss(table_.largest.user_key);
+    return output.Finish(saved_);
+  }
+
+ private:
+  OutputOptions OptionsWith(RangeDeleteStream& range_deletes) const {
+    OutputOptions options =
+        OutputOptionsFor(job_.OptionsOf(table_.family), level_);
+    options.target_bytes = UINT64_MAX;
+    options.max_range_bytes = kMaxRangeBytes;
+    options.range_deletes = &range_deletes;
+    options.smallest_limit =
+        EndLimit{.user_key = table_.smallest.user_key, .inclusive = true};
+    options.largest_limit = EndLimit{.user_key = table_.largest.user_key,
+                                     .inclusive = !table_.largest_exclusive};
+    options.creation_time = table_.creation_time;
+    options.syncs_directory = false;
+    return options;
+  }
+
+  // A source of RangeDeleteStream that leaves out damaged blocks.
+  absl::StatusOr<const RangeDeletes*> NextRangeDeletes(
+      const TableReader& reader) {
+    const TableRangeDeletes& all = reader.range_deletes();
+    while (next_ranges_ < all.blocks()) {
+      const size_t i = next_ranges_++;
+      absl::StatusOr<Ref<const RangeDeleteBlock>> block =
+          all.Fetch(i, kRepairReads);
+      if (block.ok()) {
+        ranges_ = *std::move(block);
+        return &ranges_->set;
+      }
+      if (!absl::IsDataLoss(block.status())) return block.status();
+      const RangeDeletePiece keys = all.KeysOf(i);
+      Report(keys.begin.value_or(table_.smallest.user_key),
+             keys.end.value_or(table_.largest.user_key), block.status());
+    }
+    return nullptr;
+  }
+
+  absl::Status SaveIndexed(const TableReader& reader) {
+    const TableIndex& index = reader.index();
+    for (uint32_t p = 0; p < index.top->count(); ++p) {
+      Ref<const IndexBlock> partition;
+      absl::Status status = index.Partition(p, kRepairReads, &partition);
+      if (absl::IsDataLoss(status)) continue;
+      LISSOM_RETURN_IF_ERROR(status);
+      LISSOM_RETURN_IF_ERROR(
+          SaveUnindexed(*index.fetcher, partition->handle(0).offset));
+      for (uint32_t b = 0; b < partition->count(); ++b) {
+        LISSOM_RETURN_IF_ERROR(SaveBlock(*index.fetcher, partition->handle(b)));
+      }
+    }
+    return SaveUnindexed(*index.fetcher, reader.properties().data_bytes);
+  }
+
+  absl::Status SaveWithoutTail(const absl::Status& damage) {
+    const std::string path = TableFileName(source_.directory, table_.number);
+    absl::StatusOr<std::unique_ptr<RandomAccessFile>> file =
+        source_.file_system->OpenForRead(path, kRepairReads.io);
+    if (absl::IsDataLoss(file.status())) return NoteLoss(file.status());
+    LISSOM_RETURN_IF_ERROR(file.status());
+    if (table_.range_deletes > 0) {
+      Report(table_.smallest.user_key, table_.largest.user_key, damage);
+    }
+    LISSOM_ASSIGN_OR_RETURN(const uint64_t size, (*file)->Size());
+    const BlockFetcher fetcher({.path = path,
+                                .file = *std::move(file),
+                                .id = table_.id,
+                                .file_size = size,
+                                .order = source_.order,
+                                .cache = source_.cache});
+    LISSOM_RETURN_IF_ERROR(SaveUnindexed(fetcher, size));
+    return NoteLoss(damage);
+  }
+
+  // Saves the blocks after the last one up to `limit`, as far as they are good.
+  absl::Status SaveUnindexed(const BlockFetcher& file, uint64_t limit) {
+    while (next_ < limit && saved_ < table_.entries) {
+      const absl::StatusOr<BlockHandle> block =
+          GuessBlockAt(file, next_, limit);
+      if (!block.ok()) return NoteLoss(block.status());
+      LISSOM_RETURN_IF_ERROR(SaveBlock(file, *block));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status SaveBlock(const BlockFetcher& file, const BlockHandle& handle) {
+    next_ = handle.offset + handle.stored_size + kBlockTrailerSize;
+    BlockLoad load;
+    LISSOM_RETURN_IF_ERROR(file.BeginData(handle, &load));
+    BlockLoad* const loads[] = {&load};
+    file.ReadBatch(loads, kRepairReads.io);
+    Ref<const DataBlock> block;
+    const absl::Status read = load.status.ok()
+                                  ? file.FinishData(kRepairReads, load, &block)
+                                  : load.status;
+    if (!read.ok()) return NoteLoss(read);
+    DataBlockCursor cursor(source_.order);
+    cursor.Attach(block.get());
+    for (cursor.SeekToFirst(); cursor.Valid(); cursor.Next()) {
+      InternalKeyView key = cursor.key();
+      // Without the tail the fetcher does not move the sequences.
+      if (table_.global_sequence != 0) {
+        key.trailer = PackTrailer(table_.global_sequence, key.kind());
+      }
+      if (!loss_.ok()) ReportLoss(key.user_key);
+      const bool may_cut = saved_ == 0 || source_.order.CompareUser(
+                                              key.user_key, last_key_) != 0;
+      LISSOM_RETURN_IF_ERROR(output_->Add(key, cursor.value(), may_cut));
+      last_key_.assign(key.user_key);
+      ++saved_;
+    }
+    return absl::OkStatus();
+  }
+
+  // Entries after the last one are lost. Returns `status` if it is no damage.
+  absl::Status NoteLoss(const absl::Status& status) {
+    if (!absl::IsDataLoss(status)) return status;
+    loss_.Update(status);
+    return absl::OkStatus();
+  }
+
+  // The versions of a key can be in two blocks, so both ends count as hurt.
+  void ReportLoss(std::string_view up_to) {
+    loss_.Update(absl::DataLossError(
+        TableFileName(source_.directory, table_.number) + ": lacks entries"));
+    Report(last_key_, up_to, std::exchange(loss_, absl::OkStatus()));
+  }
+
+  void Report(std::string_view first, std::string_view last,
+              const absl::Status& why) {
+    job_.Hurt({.family = job_.NameOf(table_.family),
+               .first = std::string(first),
+               .last = std::string(last),
+               .reason = std::string(why.message())});
+  }
+
+  RepairJob& job_;
+  const TableMetadata& table_;
+  const int level_;
+  const TableSource& source_;
+  TableOutput* output_ = nullptr;
+  uint64_t next_ = 0;     // Where the next data block begins.
+  uint64_t saved_ = 0;    // Entries.
+  std::string last_key_;  // Of the last one; at first the table's smallest.
+  absl::Status loss_;     // Not OK: entries after that one are missing.
+  size_t next_ranges_ = 0;
+  Ref<const RangeDeleteBlock> ranges_;
+};
+
+}  // namespace
+
+absl::Status CheckSavedTable(const RepairJob& job, const SavedTable& table) {
+  const TableSource& source = *job.SourceOf(table);
+  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<TableReader> reader,
+                          OpenTableReader(source, table.meta, source.cache,
+                                          /*cache_key=*/0, kRepairReads.io));
+  return reader->Verify(kRepairReads, [] { return absl::OkStatus(); });
+}
+
+absl::StatusOr<std::vector<TableMetadata>> SalvageTable(
+    RepairJob& job, const SavedTable& table) {
+  return TableSalvager(job, table).Run();
+}
+
+}  // namespace lissom

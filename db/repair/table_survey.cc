@@ -1,0 +1,216 @@
+#include "db/repair/table_survey.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "db/filename.h"
+#include "db/tables/table_check.h"
+#include "table/table_ends.h"
+#include "util/error.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+
+absl::Status TableSurvey::Read(const std::vector<uint64_t>& numbers) {
+  for (const uint64_t number : numbers) {
+    Found& found = found_[number];
+    found.meta.number = number;
+    found.is_left_out = remains_.removed.contains(number);
+    found.damage = ReadTable(number, found);
+    if (!absl::IsDataLoss(found.damage)) LISSOM_RETURN_IF_ERROR(found.damage);
+  }
+  for (const VersionEdit::NewTable& entry : remains_.state.tables) {
+    const auto found = found_.find(entry.table.number);
+    if (found == found_.end()) continue;
+    found->second.meta = entry.table;
+    found->second.is_listed = true;
+  }
+  LeaveOutCompacted();
+  return absl::OkStatus();
+}
+
+absl::Status TableSurvey::ReadTable(uint64_t number, Found& found) {
+  const std::string path = TableFileName(job_.directory(), number);
+  LISSOM_ASSIGN_OR_RETURN(const TableIdentity identity,
+                          ReadTableIdentity(job_.files(), path));
+  const TableProperties& properties = identity.properties;
+  if (properties.family > UINT32_MAX ||
+      (properties.family == 0) != properties.family_name.empty() ||
+      properties.smallest_sequence > properties.largest_sequence) {
+    return CorruptionError(path, identity.size, "has impossible properties");
+  }
+  TableMetadata& meta = found.meta;
+  meta.size = identity.size;
+  meta.id = identity.id;
+  meta.smallest = properties.smallest;
+  meta.largest = properties.largest;
+  meta.largest_exclusive = meta.largest.trailer == kRangeEnd;
+  meta.smallest_sequence = properties.smallest_sequence;
+  meta.largest_sequence = properties.largest_sequence;
+  meta.entries = properties.entries;
+  meta.range_deletes = properties.range_deletes.has_value() ? 1 : 0;
+  meta.family = static_cast<uint32_t>(properties.family);
+  found.family_name = properties.family_name;
+  found.comparator = properties.comparator;
+  found.is_ingested = properties.external;
+  if (properties.replaces.empty()) return absl::OkStatus();
+  std::vector<uint64_t> inputs;
+  inputs.reserve(properties.replaces.size());
+  for (const ReplacedTable& input : properties.replaces) {
+    inputs.push_back(input.number);
+  }
+  inputs_.insert(inputs.begin(), inputs.end());
+  compactions_[inputs].numbers.push_back(number);
+  return absl::OkStatus();
+}
+
+void TableSurvey::LeaveOutCompacted() {
+  const auto is_gone = [this](uint64_t input) {
+    return !found_.contains(input) || remains_.removed.contains(input);
+  };
+  const auto was_installed = [this](uint64_t output) {
+    return found_.at(output).is_listed || inputs_.contains(output) ||
+           remains_.removed.contains(output);
+  };
+  for (auto& [inputs, outputs] : compactions_) {
+    outputs.took_effect = std::any_of(inputs.begin(), inputs.end(), is_gone) ||
+                          std::any_of(outputs.numbers.begin(),
+                                      outputs.numbers.end(), was_installed);
+    for (const uint64_t number :
+         outputs.took_effect ? inputs : outputs.numbers) {
+      const auto found = found_.find(number);
+      if (found == found_.end()) continue;
+      if (outputs.took_effect && !found->second.is_left_out) {
+        found->second.replaced_by = &outputs;
+      }
+      found->second.is_left_out = true;
+    }
+  }
+}
+
+bool TableSurvey::HasUnlisted() const {
+  return std::any_of(found_.begin(), found_.end(), [](const auto& entry) {
+    const Found& table = entry.second;
+    return table.damage.ok() && !table.is_listed && !table.is_left_out;
+  });
+}
+
+ManifestState TableSurvey::State() const {
+  ManifestState state = remains_.state;
+  state.tables.clear();
+  bool has_comparator = remains_.has_state;
+  if (!has_comparator) state.comparator = job_.options().comparator->Name();
+  // A name that was used twice belongs to the later family: the earlier one was
+  // dropped.
+  std::map<std::string, VersionEdit::Family> by_name;
+  for (const VersionEdit::Family& family : state.families) {
+    by_name[family.name] = family;
+  }
+  for (const auto& [number, table] : found_) {
+    if (!table.damage.ok() || table.is_ingested || table.is_listed) continue;
+    const uint32_t id = table.meta.family;
+    if (id == 0 && !std::exchange(has_comparator, true)) {
+      state.comparator = table.comparator;
+    }
+    // The manifest knows whether the families up to its last one exist.
+    if (id <= remains_.state.last_family) continue;
+    state.last_family = std::max(state.last_family, id);
+    VersionEdit::Family& family = by_name[table.family_name];
+    if (family.id >= id) continue;
+    family = {
+        .id = id, .name = table.family_name, .comparator = table.comparator};
+  }
+  std::map<uint32_t, VersionEdit::Family> by_id;
+  for (const auto& [name, family] : by_name) by_id[family.id] = family;
+  state.families.clear();
+  for (const auto& [id, family] : by_id) state.families.push_back(family);
+  return state;
+}
+
+// Can the table be read as one of the family that it names? An ingested file
+// does not say its family, so it is only taken if there never was a choice.
+bool TableSurvey::Fits(const Found& table) const {
+  const TableSource& source = *job_.sources().at(table.meta.family);
+  return table.comparator == source.order.comparator().Name() &&
+         (!table.is_ingested || job_.state().last_family == 0);
+}
+
+std::vector<SavedTable> TableSurvey::Choose() {
+  using Kind = HurtRange::Kind;
+  std::vector<SavedTable> chosen;
+  SequenceNumber ingested = 0;
+  for (const auto& [number, table] : found_) {
+    // Leaves out the tables of dropped families, too.
+    if (!job_.sources().contains(table.meta.family)) continue;
+    if (table.replaced_by != nullptr) CheckReplaced(table);
+    if (table.is_left_out) continue;
+    const std::string path = TableFileName(job_.directory(), number);
+    SavedTable saved = {.meta = table.meta, .original = number};
+    if (table.is_listed) {
+      chosen.push_back(std::move(saved));
+    } else if (!table.damage.ok()) {
+      job_.Hurt({.reason = absl::StrCat(table.damage.message(),
+                                        "; this may also be a table that was "
+                                        "never finished")});
+    } else if (!Fits(table)) {
+      job_.Hurt(Kind::kLost, "", table.meta,
+                path + (table.is_ingested
+                            ? ": was ingested into an unknown column family"
+                            : ": has another comparator than its family"));
+    } else {
+      if (table.is_ingested) {
+        saved.from = SavedTable::From::kIngested;
+        // Among themselves they are in the order of their numbers.
+        ingested += SequencesOf(saved.meta);
+        AssignSequence(ingested, &saved.meta);
+        job_.Hurt(Kind::kOlderValues, job_.NameOf(0), table.meta,
+                  path + ": was ingested, and now is below all other tables");
+      }
+      chosen.push_back(std::move(saved));
+    }
+  }
+  ReportMissing();
+  return chosen;
+}
+
+// An input may also be gone because it was lost. Then its compaction only seems
+// to have taken effect, and has not written all outputs.
+void TableSurvey::CheckReplaced(const Found& input) {
+  if (!input.is_listed && (!input.damage.ok() || input.is_ingested)) return;
+  const KeyOrder& order = job_.sources().at(input.meta.family)->order;
+  bool has_first = false;
+  bool has_last = false;
+  for (const uint64_t number : input.replaced_by->numbers) {
+    const Found& output = found_.at(number);
+    if (output.is_listed || inputs_.contains(number)) return;
+    if (output.meta.family != input.meta.family) continue;
+    has_first |= order.CompareUser(output.meta.smallest.user_key,
+                                   input.meta.smallest.user_key) <= 0;
+    has_last |= order.CompareUser(output.meta.largest.user_key,
+                                  input.meta.largest.user_key) >= 0;
+  }
+  if (has_first && has_last) return;
+  job_.Hurt(HurtRange::Kind::kLost, job_.NameOf(input.meta.family), input.meta,
+            TableFileName(job_.directory(), input.meta.number) +
+                ": was replaced by tables that do not span all its keys; the "
+                "others may just have been deleted");
+}
+
+// After a damaged edit it is usual that tables are gone which the edits before
+// it have added.
+void TableSurvey::ReportMissing() {
+  if (!remains_.is_whole) return;
+  for (const VersionEdit::NewTable& entry : remains_.state.tables) {
+    const TableMetadata& table = entry.table;
+    if (found_.contains(table.number) || inputs_.contains(table.number) ||
+        !job_.sources().contains(table.family)) {
+      continue;
+    }
+    job_.Hurt(HurtRange::Kind::kLost, job_.NameOf(table.family), table,
+              TableFileName(job_.directory(), table.number) +
+                  ": the manifest names this table, and it is gone");
+  }
+}
+
+}  // namespace lissom

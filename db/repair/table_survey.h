@@ -1,0 +1,78 @@
+// TableSurvey finds out which tables of a directory count, if no manifest says
+// so. Inputs and outputs of one compaction must not both count: deleted keys
+// could come back, and merge operands would be applied twice.
+//
+// Each output names the tables that its compaction replaces. Inputs are removed
+// only after the compaction has taken effect. So it has, if one of its inputs
+// is gone, or if one of its outputs has become an input itself. Then the
+// outputs count. Otherwise the inputs do: they are all there, and the outputs
+// may not be.
+//
+// Threads: thread-compatible. It only reads.
+#ifndef LISSOM_DB_REPAIR_TABLE_SURVEY_H_
+#define LISSOM_DB_REPAIR_TABLE_SURVEY_H_
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "db/repair/manifest_remains.h"
+#include "db/repair/repair_job.h"
+
+namespace lissom {
+
+class TableSurvey {
+ public:
+  // Both outlive the survey.
+  TableSurvey(RepairJob& job, const ManifestRemains& remains)
+      : job_(job), remains_(remains) {}
+
+  // Reads what the tables with these numbers say about themselves.
+  absl::Status Read(const std::vector<uint64_t>& numbers);
+  // Does a table count that the manifest does not know?
+  bool HasUnlisted() const;
+
+  // Returns the state of the manifest without its tables, and with the column
+  // families of the tables that count.
+  ManifestState State() const;
+  // Returns the tables that count, and reports what the others may have had.
+  // Requires: the job has State(). Its last_family includes those of the logs.
+  std::vector<SavedTable> Choose();
+
+ private:
+  // The outputs of one compaction.
+  struct Outputs {
+    std::vector<uint64_t> numbers;
+    bool took_effect = false;
+  };
+  struct Found {
+    absl::Status damage;  // Not OK: the file does not say what it is.
+    TableMetadata meta;   // Enough to read the table.
+    std::string family_name;
+    std::string comparator;
+    bool is_ingested = false;
+    bool is_listed = false;  // `meta` is that of the manifest.
+    bool is_left_out = false;
+    const Outputs* replaced_by = nullptr;
+  };
+
+  absl::Status ReadTable(uint64_t number, Found& found);
+  void LeaveOutCompacted();
+  bool Fits(const Found& table) const;
+  void CheckReplaced(const Found& input);
+  void ReportMissing();
+
+  RepairJob& job_;
+  const ManifestRemains& remains_;
+  std::map<uint64_t, Found> found_;
+  std::map<std::vector<uint64_t>, Outputs> compactions_;  // By their inputs.
+  std::set<uint64_t> inputs_;                             // Of all of them.
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_REPAIR_TABLE_SURVEY_H_
