@@ -107,8 +107,10 @@ absl::Status ErrorHandler::RestartInNewFiles() {
   uint64_t log = 0;
   absl::Status status = Guarded([&]() -> absl::Status {
     LISSOM_RETURN_IF_ERROR(deps_.flushes.FlushAllMemory(tables));
-    LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<LogWriter> new_log,
-                            deps_.logs.Create(deps_.writes.last_sequence()));
+    LISSOM_ASSIGN_OR_RETURN(
+        std::unique_ptr<LogWriter> new_log,
+        deps_.logs.CreateAfterFailure(deps_.writes.last_sequence(),
+                                      deps_.writes.visible().load()));
     const LogHeader header = new_log->header();
     log = header.number;
     Ref<Memtable> fresh = deps_.writes.memtable()->Successor(header.number);

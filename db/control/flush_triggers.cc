@@ -93,7 +93,7 @@ void FlushTriggers::FlushIfTablesAreHidden(const WriteBatch& batch) {
       if (keyspace != nullptr && keyspace->active()) {
         tables.version = keyspace->version();
         tables.log_number = keyspace->active()->log_number();
-        tables.worth_a_flush = *keyspace->options().write_buffer_size;
+        tables.worth_a_flush = keyspace->write_buffer_size();
       }
     }
     if (tables.version != nullptr && !tables.is_enough()) tables.Add(keys);
@@ -171,7 +171,7 @@ bool FlushTriggers::Measure(uint32_t family) {
     if (!keyspace->sealed().empty()) unmeasured_.insert(family);
     memtable = keyspace->active();
     version = keyspace->version();
-    worth_a_flush = *keyspace->options().write_buffer_size / 4;
+    worth_a_flush = keyspace->write_buffer_size() / 4;
   }
   const uint64_t hidden = HiddenBytes(
       *memtable, deps_.writes.visible().load(std::memory_order_acquire),

@@ -56,7 +56,7 @@ void MemtableBudget::UpdatePressure() {
   double fill = 0;  // Of the memtables that may not be sealed.
   deps_.queue.ForEachWithMemtables([&](const Keyspace& keyspace) {
     const size_t bytes = keyspace.active_bytes();
-    const double its = part(bytes, *keyspace.options().write_buffer_size);
+    const double its = part(bytes, keyspace.write_buffer_size());
     active_bytes += bytes;
     max_fill = std::max(max_fill, its);
     if (keyspace.family() != 0 && !keyspace.MaySeal()) {

@@ -282,7 +282,7 @@ FamilyMemtable MemtableSealer::BeginMemtable(uint32_t family) {
   Ref<Memtable> memtable = Memtable::Create(
       keyspace->order(), deps_.writes.log_number(),
       deps_.writes.memtable()->memory(), keyspace->options().memtable_rep,
-      *keyspace->options().write_buffer_size, Arena::Start::kSmall);
+      keyspace->write_buffer_size(), Arena::Start::kSmall);
   {
     MutexLock lock(mu_);
     deps_.flushes.queue().NoteMemtable(family);
@@ -290,7 +290,7 @@ FamilyMemtable MemtableSealer::BeginMemtable(uint32_t family) {
   }
   return {.family = family,
           .memtable = std::move(memtable),
-          .write_buffer_size = *keyspace->options().write_buffer_size};
+          .write_buffer_size = keyspace->write_buffer_size()};
 }
 
 }  // namespace lissom

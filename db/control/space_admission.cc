@@ -24,7 +24,8 @@ bool HoldsPut(const WriteBatch& batch,
     const absl::StatusOr<bool> more = reader->Next(&entry);
     if (!more.ok()) return true;
     if (!*more) return false;
-    if ((entry.kind == EntryKind::kPut || entry.kind == EntryKind::kMerge) &&
+    if ((entry.kind == EntryKind::kPut || entry.kind == EntryKind::kMerge ||
+         entry.kind == EntryKind::kPutWithExpiry) &&
         entry.family == family.value_or(entry.family)) {
       return true;
     }
@@ -54,15 +55,38 @@ absl::Status SpaceAdmission::AdmitPut(const WriteBatch& batch, uint64_t bytes,
     return absl::OkStatus();
   }
   if (!has_reserve) LISSOM_RETURN_IF_ERROR(WaitForDisk(bytes, patience));
-  if (IsOverLimit(bytes)) {
-    // While a put waits, compactions run even if they free only little space.
-    puts_waiting_.fetch_add(1, std::memory_order_relaxed);
-    const absl::Status status =
-        Guarded([&] { return WaitForSpace(bytes, patience); });
-    puts_waiting_.fetch_sub(1, std::memory_order_relaxed);
-    LISSOM_RETURN_IF_ERROR(status);
-  }
+  LISSOM_RETURN_IF_ERROR(WaitUnderLimit(bytes, patience));
   return level0_is_full ? WaitForLevel0(batch, patience) : absl::OkStatus();
+}
+
+absl::Status SpaceAdmission::AdmitTables(uint64_t bytes,
+                                         const Keyspaces& keyspaces) {
+  // Small puts may still fit, and keep background work going without an end.
+  constexpr absl::Duration kMaxWait = absl::Seconds(30);
+  if (!deps_.reserve.Hold(ReserveWith(0))) {
+    LISSOM_RETURN_IF_ERROR(WaitForDisk(0, {}));
+  }
+  if (IsOverLimit(bytes)) {
+    if (bytes > deps_.space.limit()) return SpaceLimitError(bytes);
+    const absl::Status status = WaitUnderLimit(
+        bytes, {.deadline = deps_.options.clock->Monotonic() + kMaxWait});
+    LISSOM_RETURN_IF_ERROR(absl::IsDeadlineExceeded(status) ? CheckLimit(bytes)
+                                                            : status);
+  }
+  for (Keyspace* const keyspace : keyspaces) {
+    LISSOM_RETURN_IF_ERROR(WaitForLevel0(*keyspace, {}));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status SpaceAdmission::WaitUnderLimit(uint64_t bytes,
+                                            const Patience& patience) {
+  if (!IsOverLimit(bytes)) return absl::OkStatus();
+  // While a put waits, compactions run even if they free only little space.
+  puts_waiting_.fetch_add(1, std::memory_order_relaxed);
+  absl::Status status = Guarded([&] { return WaitForSpace(bytes, patience); });
+  puts_waiting_.fetch_sub(1, std::memory_order_relaxed);
+  return status;
 }
 
 bool SpaceAdmission::MayFreeSpace() {
@@ -100,6 +124,10 @@ absl::Status SpaceAdmission::WaitForSpace(uint64_t bytes,
       break;
     }
   }
+  return CheckLimit(bytes);
+}
+
+absl::Status SpaceAdmission::CheckLimit(uint64_t bytes) {
   return IsOverLimit(bytes) ? SpaceLimitError(bytes) : absl::OkStatus();
 }
 
@@ -110,7 +138,7 @@ absl::Status SpaceAdmission::SpaceLimitError(uint64_t bytes) {
     MutexLock lock(mu_);
     failure = deps_.compactions.LastError();
   }
-  const uint64_t limit = deps_.options.max_space_bytes;
+  const uint64_t limit = deps_.space.limit();
   const uint64_t used = deps_.space.table_bytes() + deps_.writes.wal_bytes();
   // Would the put fit without the files that could not be removed?
   const bool is_stuck =
@@ -120,8 +148,8 @@ absl::Status SpaceAdmission::SpaceLimitError(uint64_t bytes) {
           "max_space_bytes (", limit, ") is used up: tables and logs have ",
           used, " bytes, and compactions can free none of them. ",
           is_stuck ? "Files that are not needed any more cannot be removed: "
-                   : "Delete something, close iterators that are old, or raise "
-                     "the limit",
+                   : "Delete something, close iterators that are old, end a "
+                     "pause of compactions, or raise the limit",
           is_stuck ? PlainText(deps_.cleaner.remover().last_error()) : "",
           failure.ok() ? "" : ". The last compaction failed: ",
           failure.ok() ? "" : PlainText(failure))),
@@ -278,6 +306,11 @@ absl::Status SpaceAdmission::FlushToMakeRoom(const Patience& patience) {
 // A put would be refused. Perhaps the files that could not be removed can be
 // removed now. True: some of them were.
 bool SpaceAdmission::RetryRemovals() {
+  // Logs that are kept only for readers of changes go first.
+  if (deps_.cleaner.remover().RemoveKeptLogs()) {
+    deps_.cleaner.DeleteObsoleteFiles();
+    return true;
+  }
   const uint64_t before = deps_.cleaner.remover().unremoved_bytes();
   if (before == 0) {
     // Another thread may have removed them, and not counted the space yet.

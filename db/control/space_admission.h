@@ -53,12 +53,18 @@ class SpaceAdmission {
   // queue. Requires: no lock is held.
   absl::Status AdmitPut(const WriteBatch& batch, uint64_t bytes,
                         const Patience& patience, bool level0_is_full);
+  // The same for tables of `bytes` that these families are about to ingest.
+  absl::Status AdmitTables(uint64_t bytes, const Keyspaces& keyspaces);
+  // kResourceExhausted: `bytes` more would exceed max_space_bytes. Does not
+  // wait. Requires: the database's mutex is not held.
+  absl::Status CheckLimit(uint64_t bytes);
   // Does a put wait because max_space_bytes is used up?
   bool puts_wait() const {
     return puts_waiting_.load(std::memory_order_relaxed) > 0;
   }
 
  private:
+  absl::Status WaitUnderLimit(uint64_t bytes, const Patience& patience);
   absl::Status WaitForSpace(uint64_t bytes, const Patience& patience);
   absl::Status WaitForDisk(uint64_t bytes, const Patience& patience);
   absl::Status WaitForLevel0(const WriteBatch& batch, const Patience& patience);

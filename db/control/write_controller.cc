@@ -202,6 +202,10 @@ absl::Status WriteController::SealChanged(const Family* only) {
   std::erase_if(changed, [only](const Keyspace* keyspace) {
     return only != nullptr && keyspace != &only->keyspace();
   });
+  return Seal(changed);
+}
+
+absl::Status WriteController::Seal(const Keyspaces& changed) {
   if (changed.empty()) return absl::OkStatus();
   LISSOM_RETURN_IF_ERROR(WaitForMemtables(changed));
   return deps_.sealer.SealMemtables(changed, /*more=*/false);

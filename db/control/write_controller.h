@@ -57,6 +57,7 @@ class WriteController {
   explicit WriteController(const WriteControllerDeps& deps);
 
   MemtableBudget& budget() { return budget_; }
+  SpaceAdmission& admission() { return admission_; }
   FlushQueue& queue() { return deps_.flushes.queue(); }
 
   // Has level 0 of a column family reached level0_stop_writes_trigger? Relaxed:
@@ -76,6 +77,8 @@ class WriteController {
   // Seals the memtables that have changes: all, or that of one family. Waits
   // until there is room for them.
   absl::Status SealChanged(const Family* only);
+  // The same for these, whose active memtables must have changes.
+  absl::Status Seal(const Keyspaces& changed);
   // Becomes the leader, and does the same for those with a requested flush.
   absl::Status SealRequested();
   // Those with a requested flush whose memtables may be sealed now.
