@@ -1,0 +1,243 @@
+#include "db/ingest/staged_tables.h"
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "db/checkpoint/checkpoint.h"
+#include "db/compaction/part_runner.h"
+#include "db/filename.h"
+#include "db/open/paths.h"
+#include "db/output/covers.h"
+#include "db/sst_file/external_file.h"
+#include "db/tables/table_check.h"
+#include "lissom/sst_file.h"
+#include "util/error.h"
+#include "util/guarded.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+namespace {
+
+// The user knows the source, not the name that it has got in the database.
+absl::Status NamingSource(const absl::Status& status, const std::string& staged,
+                          const std::string& source) {
+  std::optional<ErrorDetail> detail = DetailOf(status);
+  if (!detail.has_value() || detail->file != staged) return status;
+  std::string message(status.message());
+  if (const size_t at = message.find(staged); at != std::string::npos) {
+    message.replace(at, staged.size(), source);
+  }
+  detail->file = source;
+  return WithDetail(absl::Status(status.code(), message), *detail);
+}
+
+// Finds the range deletes of the table that hide whole tables of the family.
+// The covers get their sequences together with the table.
+absl::Status AddCovers(const Keyspace& keyspace, TableMetadata* table) {
+  if (table->range_deletes == 0) return absl::OkStatus();
+  TableMetadata newest = *table;
+  AssignSequence(kMaxSequence - 1, &newest);
+  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<TableReader> reader,
+                          OpenTableReader(keyspace.source(), newest,
+                                          std::make_shared<BlockCache>(0),
+                                          /*cache_key=*/0, kCheckpointIo));
+  LISSOM_ASSIGN_OR_RETURN(
+      const Ref<const RangeDeleteBlock> ranges,
+      reader->range_deletes().FetchAll({.fill_cache = false}));
+  if (!ranges->set.empty()) {
+    table->covers = FindCovers(*keyspace.version(), ranges->set);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+StagedTables::StagedTables(StagedTablesDeps deps, std::span<IngestPart> parts,
+                           bool move)
+    : deps_(std::move(deps)),
+      file_system_(*deps_.source.file_system),
+      parts_(parts),
+      move_(move) {}
+
+StagedTables::~StagedTables() {
+  for (const File& file : files_) {
+    if (file.may_exist)
+      deps_.remover.RemoveUnneeded(TableFileName, file.number);
+  }
+}
+
+absl::StatusOr<uint64_t> StagedTables::Inspect() const {
+  uint64_t bytes = 0;
+  for (const IngestPart& part : parts_) {
+    for (const std::string& path : part.paths) {
+      if (deps_.closed()) return ClosedError();
+      LISSOM_ASSIGN_OR_RETURN(
+          const uint64_t more,
+          InspectFile(path, part.family->keyspace().order()));
+      bytes += more;
+    }
+  }
+  return bytes;
+}
+
+absl::StatusOr<uint64_t> StagedTables::InspectFile(
+    const std::string& path, const KeyOrder& order) const {
+  LISSOM_RETURN_IF_ERROR(CheckPath(path));
+  const absl::StatusOr<TableIdentity> found =
+      ReadTableIdentity(file_system_, path);
+  if (!found.ok() || !found->properties.external ||
+      found->properties.comparator != order.comparator().Name()) {
+    // The whole check fails just as early, and says what is wrong.
+    LISSOM_RETURN_IF_ERROR(CheckExternalFile(file_system_, path, order, [] {
+                             return absl::OkStatus();
+                           }).status());
+    LISSOM_RETURN_IF_ERROR(found.status());
+  }
+  // Moving a table that this database has ingested would remove its file.
+  const std::optional<ParsedFileName> name =
+      ParseFileName(path.substr(path.rfind('/') + 1));
+  if (move_ && name.has_value() && name->type == FileType::kTable) {
+    const absl::StatusOr<TableIdentity> own = ReadTableIdentity(
+        file_system_, TableFileName(deps_.source.directory, name->number));
+    if (!own.ok() && !IsDataLoss(own.status())) return own.status();
+    if (own.ok() && own->id == found->id) {
+      return PathError(ErrorKind::kOther, path,
+                       "is a table of this database, and cannot be moved");
+    }
+  }
+  const TableProperties& properties = found->properties;
+  return properties.entries > properties.tombstones ? found->size : 0;
+}
+
+absl::Status StagedTables::Stage() {
+  for (IngestPart& part : parts_) {
+    const size_t first = part.replace.empty() ? 0 : 1;
+    part.tables.resize(first + part.paths.size());
+    for (size_t i = 0; i < part.tables.size(); ++i) {
+      files_.push_back({.part = &part,
+                        .source = i < first ? nullptr : &part.paths[i - first],
+                        .table = &part.tables[i],
+                        .number = deps_.versions.NewFileNumber()});
+    }
+  }
+  std::atomic<size_t> next{0};  // Relaxed: RunParts orders the results.
+  const auto work = [&](size_t, const std::atomic<bool>& stop) -> absl::Status {
+    const std::function<bool()> cancelled = [&] {
+      return stop.load(std::memory_order_relaxed) || deps_.closed();
+    };
+    while (true) {
+      const size_t i = next.fetch_add(1, std::memory_order_relaxed);
+      if (i >= files_.size()) return absl::OkStatus();
+      if (cancelled()) return ClosedError();
+      LISSOM_RETURN_IF_ERROR(StageFile(files_[i], cancelled));
+    }
+  };
+  const auto threads = static_cast<size_t>(deps_.options.max_background_jobs);
+  LISSOM_RETURN_IF_ERROR(RunParts(deps_.options.executor.get(),
+                                  std::min(threads, files_.size()), work));
+  return file_system_.SyncDirectory(deps_.source.directory);
+}
+
+absl::Status StagedTables::StageFile(File& file,
+                                     const std::function<bool()>& cancelled) {
+  const Keyspace& keyspace = file.part->family->keyspace();
+  const std::string path = TableFileName(deps_.source.directory, file.number);
+  file.may_exist = true;
+  absl::Status made;
+  if (file.source == nullptr) {
+    made = WriteReplace(*file.part, path);
+  } else {
+    const absl::StatusOr<bool> linked =
+        move_ ? Link(*file.source, path) : absl::StatusOr<bool>(false);
+    made = linked.ok() && !*linked ? Copy(*file.source, path, cancelled)
+                                   : linked.status();
+  }
+  if (absl::IsAlreadyExists(made)) file.may_exist = false;  // It is not ours.
+  LISSOM_RETURN_IF_ERROR(made);
+  absl::StatusOr<TableMetadata> checked = CheckExternalFile(
+      file_system_, path, keyspace.order(),
+      [&] { return cancelled() ? ClosedError() : absl::OkStatus(); });
+  if (!checked.ok()) {
+    return NamingSource(checked.status(), path,
+                        file.source == nullptr ? path : *file.source);
+  }
+  TableMetadata& table = *file.table = *std::move(checked);
+  table.number = file.number;
+  table.family = keyspace.family();
+  table.creation_time = static_cast<uint64_t>(
+      std::max<int64_t>(absl::ToUnixSeconds(deps_.options.clock->Now()), 0));
+  return AddCovers(keyspace, &table);
+}
+
+absl::Status StagedTables::WriteReplace(const IngestPart& part,
+                                        const std::string& to) {
+  // Like other deletes, these must succeed on a full disk.
+  const DiskReserve::Loan loan = deps_.reserve.Lend(0);
+  Options options;
+  options.file_system = deps_.source.file_system;
+  options.comparator = part.family->keyspace().options().comparator;
+  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<SstFileWriter> writer,
+                          SstFileWriter::Create(options, to));
+  for (const KeyRange& range : part.replace) {
+    LISSOM_RETURN_IF_ERROR(writer->DeleteRange(range.begin, range.end));
+  }
+  return writer->Finish();
+}
+
+absl::StatusOr<bool> StagedTables::Link(const std::string& from,
+                                        const std::string& to) {
+  const absl::Status linked = file_system_.LinkFile(from, to, kCheckpointIo);
+  if (IsLinkImpossible(linked)) return false;
+  LISSOM_RETURN_IF_ERROR(linked);
+  // SstFileWriter has synced its file, but this may be a copy of that.
+  const absl::Status synced = file_system_.SyncFile(to, kCheckpointIo);
+  if (synced.ok()) return true;
+  if (!absl::IsUnimplemented(synced)) return synced;
+  LISSOM_RETURN_IF_ERROR(file_system_.RemoveFile(to, kCheckpointIo));
+  return false;
+}
+
+absl::Status StagedTables::Copy(const std::string& from, const std::string& to,
+                                const std::function<bool()>& cancelled) {
+  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
+                          file_system_.OpenForRead(from, kCheckpointIo));
+  LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
+  // A copy that cannot fit must not take the space that writes need meanwhile.
+  const uint64_t free =
+      file_system_.FreeBytes(deps_.source.directory).value_or(UINT64_MAX);
+  if (free < size) return ErrnoError(ENOSPC, "copy", from);
+  return CopyTable(*file, from, size, file_system_, to, cancelled);
+}
+
+void StagedTables::RemoveSources() const {
+  if (!move_) return;
+  const auto report = [this](const absl::Status& status) {
+    // A file that was named twice is gone already.
+    if (status.ok() || IsMissingFile(status)) return;
+    deps_.options.info_log->Log(
+        LogLevel::kWarning,
+        absl::StrCat("an ingested file may still have its old name: ",
+                     PlainText(status)));
+  };
+  std::set<std::string> directories;
+  for (const IngestPart& part : parts_) {
+    for (const std::string& path : part.paths) {
+      Quietly([&] {
+        report(file_system_.RemoveFile(path, kCheckpointIo));
+        directories.insert(ParentOf(path));
+      });
+    }
+  }
+  // An old name that came back after a power cut would lead to the database's
+  // table, and the user might write to it.
+  for (const std::string& directory : directories) {
+    Quietly([&] { report(file_system_.SyncDirectory(directory)); });
+  }
+}
+
+}  // namespace lissom

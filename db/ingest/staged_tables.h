@@ -1,0 +1,99 @@
+// StagedTables brings the files of one ingestion into the directory of the
+// database, under the names of new tables:
+//
+//   Inspect: the ends of the sources --> Stage: link or copy, sync, check
+//       --> Release: the manifest owns them --> RemoveSources, if they move
+//
+// It checks the link or the copy, not the source. So the database gets the
+// bytes that were checked, even if the source is replaced meanwhile.
+//
+// Owns: the new files, until Release. The destructor removes them.
+// Threads: thread-compatible. Stage uses free threads of the executor, and each
+//   of them has at most two files open.
+#ifndef LISSOM_DB_INGEST_STAGED_TABLES_H_
+#define LISSOM_DB_INGEST_STAGED_TABLES_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "db/family/family.h"
+#include "db/files/disk_reserve.h"
+#include "db/files/file_remover.h"
+#include "db/version/version_set.h"
+#include "lissom/options.h"
+
+namespace lissom {
+
+// What one ingestion adds to one column family.
+struct IngestPart {
+  std::shared_ptr<Family> family = nullptr;
+  std::vector<KeyRange> replace = {};  // None of them is empty.
+  std::vector<std::string> paths = {};
+  // Set by Stage: a table with the range deletes of `replace`, if there are
+  // any, and then one for each path. They have no sequences yet.
+  std::vector<TableMetadata> tables = {};
+};
+
+struct StagedTablesDeps {  // Everything that it may touch.
+  const Options& options;
+  const TableSource& source;
+  VersionSet& versions;
+  DiskReserve& reserve;
+  FileRemover& remover;
+  std::function<bool()> closed;  // True: Stage ends with kCancelled.
+};
+
+class StagedTables {
+ public:
+  // `parts` outlive this object.
+  StagedTables(StagedTablesDeps deps, std::span<IngestPart> parts, bool move);
+  ~StagedTables();
+  StagedTables(const StagedTables&) = delete;
+  StagedTables& operator=(const StagedTables&) = delete;
+
+  // Refuses most wrong files before anything is written. Returns the bytes of
+  // the files that contain puts. The errors of this function and the next are
+  // those of DB::IngestExternalFiles.
+  absl::StatusOr<uint64_t> Inspect() const;
+  // Afterwards the tables and their names are durable. Call it once.
+  absl::Status Stage();
+  // A manifest may name the tables from now on.
+  void Release() { files_.clear(); }
+  // A failure is only reported in the log. Throws no exception.
+  void RemoveSources() const;
+
+ private:
+  struct File {
+    const IngestPart* part = nullptr;
+    const std::string* source = nullptr;  // Null: the table of `replace`.
+    TableMetadata* table = nullptr;
+    uint64_t number = 0;
+    bool may_exist = false;
+  };
+
+  absl::StatusOr<uint64_t> InspectFile(const std::string& path,
+                                       const KeyOrder& order) const;
+  absl::Status StageFile(File& file, const std::function<bool()>& cancelled);
+  absl::Status WriteReplace(const IngestPart& part, const std::string& to);
+  // False: this file system cannot do it, and `to` does not exist.
+  absl::StatusOr<bool> Link(const std::string& from, const std::string& to);
+  absl::Status Copy(const std::string& from, const std::string& to,
+                    const std::function<bool()>& cancelled);
+
+  const StagedTablesDeps deps_;
+  FileSystem& file_system_;
+  const std::span<IngestPart> parts_;
+  const bool move_;
+  std::vector<File> files_;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_INGEST_STAGED_TABLES_H_

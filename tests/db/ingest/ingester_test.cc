@@ -1,0 +1,317 @@
+// What an ingestion means for reads, and how it meets memtables, compactions
+// and other calls.
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "gtest/gtest.h"
+#include "lissom/transaction.h"
+#include "tests/db/ingest/ingest_world.h"
+#include "tests/support/counting_file_system.h"
+#include "util/sync_point.h"
+
+namespace lissom::ingester_test {
+namespace {
+
+TEST(Ingester, FilesAreNewerThanTheDatabaseAndThanEarlierFiles) {
+  IngestWorld world;
+  for (const char* key : {"a", "b", "c", "d", "e", "f"}) world.Put(key, "0");
+  auto snapshot = world.db->GetSnapshot();
+  world.Must(world.Ingest(
+      {{world.first, world.File("-a c=1 b..d g=1 h=1")},
+       {world.second, world.File("a=2")},
+       {world.first, world.File("e=3 g=3 h..i")}},
+      {.replace = {{world.first, {"e", "g"}}, {world.second, {"a", "a"}}}}));
+  world.Must(world.db->Merge({}, "c", "4"));
+  const std::string now = "c=1+4 d=0 e=3 g=3 |a=2 ";
+  for (int step = 0; step < 2; ++step) {
+    EXPECT_EQ(world.State(), now);
+    EXPECT_EQ(world.db->Get("c").value_or("?"), "1+4");
+    EXPECT_EQ(world.StateOf(*world.db, {.snapshot = snapshot.get()}),
+              "a=0 b=0 c=0 d=0 e=0 f=0 |");
+    EXPECT_EQ(world.StateOf(*DB::OpenReadOnly(world.options, "/db").value()),
+              now);
+    world.Must(world.db->VerifyChecksums());
+    world.Must(world.db->CompactRange({}, std::nullopt, std::nullopt));
+  }
+  EXPECT_EQ(world.db->GetMetrics().ingested_tables, 4u);
+  snapshot.reset();
+  world.Reopen();
+  EXPECT_EQ(world.State(), now);
+}
+
+TEST(Ingester, AMemtableIsFlushedOnlyIfItIsInTheWay) {
+  struct Case {
+    const char* table = "";  // Ingested first.
+    KeyRange deleted = {};
+    const char* file = "";
+    const char* shape = "";
+  };
+  const Case cases[] = {{"z=0", {}, "m=1 n=1", "6:m-n 6:z-z"},
+                        {"z=0", {}, "a=1", "0:a-a 0:a-x 6:z-z"},
+                        {"z=0", {}, "m..x", "6:m-x 6:z-z"},
+                        {"m=0", {}, "m=1", "0:a-x 0:m-m 6:m-m"},
+                        {"z=0", {"c", "m"}, "m=1", "6:m-m 6:z-z"},
+                        {"z=0", {"c", "n"}, "m=1", "0:a-x 0:m-m 6:z-z"},
+                        {"z=0", {"n", "o"}, "m=1 n=1", "0:a-x 0:m-n 6:z-z"}};
+  for (const Case& each : cases) {
+    SCOPED_TRACE(each.shape);
+    IngestWorld world;
+    world.options.disable_auto_compactions = true;
+    world.Reopen();
+    world.Add(each.table);
+    world.Put("a", "0");
+    world.Put("x", "0");
+    world.Must(world.db->DeleteRange({}, each.deleted.begin, each.deleted.end));
+    world.Add(each.file);
+    EXPECT_EQ(world.Shape(), each.shape);
+    // Replay puts changes from before and after the ingestion into one table.
+    world.Must(world.db->Merge({}, "m", "2"));
+    const std::string state = world.State();
+    world.Reopen();
+    world.Must(world.db->CompactRange({}, std::nullopt, std::nullopt));
+    EXPECT_EQ(world.State(), state);
+  }
+}
+
+TEST(Ingester, ItIsDurableAfterWritesWithoutALog) {
+  const auto disk = std::make_shared<MemoryFileSystem>();
+  IngestWorld world(disk);
+  world.Put("a", "logged");
+  world.Must(world.db->Put({.disable_wal = true}, "b", "unlogged"));
+  world.Add("c=1");
+  IngestWorld after(disk->CrashImageNow(CrashPolicy::SyncedOnly()));
+  EXPECT_EQ(after.State(), "a=logged c=1 |");
+  EXPECT_GE(after.db->LatestSequence(), world.db->LatestSequence());
+}
+
+TEST(Ingester, ReplacedTablesAreRemovedUnread) {
+  IngestWorld world;
+  world.Add("b=0 c=0");
+  world.Must(world.Ingest({{world.first, world.File("c=1")}},
+                          {.replace = {{world.first, {"a", "d"}}}}));
+  world.Must(world.db->WaitForIdle());
+  EXPECT_EQ(world.db->GetMetrics().hidden_tables_removed, 1u);
+  EXPECT_EQ(world.State(), "c=1 |");
+}
+
+TEST(Ingester, ItWaitsForLocksAndConflictsWithTransactions) {
+  IngestWorld world;
+  const IngestWorld::Files files = {{world.first, world.File("a=1 c=1")}};
+  auto locking = world.db->BeginTransaction();
+  world.Must(locking->Put("b", "0"));
+  EXPECT_TRUE(absl::IsDeadlineExceeded(world.Ingest(files)));
+  locking.reset();
+  const auto late = world.db->BeginTransaction(
+      {.concurrency = TransactionOptions::Concurrency::kOptimistic});
+  world.Must(late->Put("c", "0"));
+  world.Must(world.Ingest(files));
+  EXPECT_TRUE(absl::IsAborted(late->Commit()));
+}
+
+class CountingOrder final : public Comparator {
+ public:
+  int Compare(std::string_view a, std::string_view b) const override {
+    ++calls;
+    return a.compare(b);
+  }
+  std::string_view Name() const override { return "test.Counting"; }
+  mutable double calls = 0;
+};
+
+// Ingests `count` files over a table of level 0, with few descriptors. Returns
+// the comparisons of keys.
+double CostOfFiles(int count) {
+  const auto disk =
+      std::make_shared<CountingFileSystem>(std::make_shared<MemoryFileSystem>(
+          MemoryFileSystem::Options{.record_operations = false}));
+  IngestWorld world(disk);
+  const auto order = std::make_shared<CountingOrder>();
+  world.options.max_open_files = 30;
+  world.options.disable_auto_compactions = true;
+  world.Reopen();
+  world.options.comparator = order;
+  const ColumnFamily family = *world.db->CreateColumnFamily(world.options, "f");
+  world.Must(world.db->Put({}, family, "0", "0"));
+  world.Must(world.db->Put({}, family, "z", "0"));
+  world.Must(world.db->Flush());
+  IngestWorld::Files files;
+  for (int i = 0; i < count; ++i) {
+    files.emplace_back(family, world.File(absl::StrCat(i * 7 % count, "k=1")));
+  }
+  disk->SetLimit(30);
+  order->calls = 0;
+  world.Must(world.Ingest(files, {.move_files = true}));
+  const double calls = order->calls;
+  int keys = 0;
+  const auto it = world.db->NewIterator({}, family);
+  for (it->SeekToFirst(); it->Valid(); it->Next()) ++keys;
+  EXPECT_EQ(keys, count + 2) << it->status();
+  return calls;
+}
+
+TEST(Ingester, TenTimesAsManyFilesCostLittleMoreEach) {
+  EXPECT_LT(CostOfFiles(1000), 17 * CostOfFiles(100));
+}
+
+TEST(Ingester, ThreadsThatWriteTheSameKeysSeeWholeIngestions) {
+  constexpr int kRounds = 12;
+  IngestWorld world;
+  world.options.executor = nullptr;
+  world.options.clock = Clock::System();
+  world.Reopen();
+  std::atomic<bool> done{false};
+  std::thread writer([&] {
+    while (!done.load()) {
+      world.Put("b", "w");
+      const auto snapshot = world.db->GetSnapshot();
+      const ReadOptions then = {.snapshot = snapshot.get()};
+      std::string in_first;
+      std::string in_second;
+      world.db->Get(then, "a", &in_first).IgnoreError();
+      world.db->Get(then, world.second, "a", &in_second).IgnoreError();
+      EXPECT_EQ(in_first, in_second);
+    }
+  });
+  for (int i = 0; i < kRounds; ++i) {
+    const std::string file = world.File(absl::StrCat("a=", i, " c=", i));
+    world.Must(world.Ingest({{world.first, file}, {world.second, file}}));
+  }
+  done.store(true);
+  writer.join();
+  EXPECT_EQ(world.db->Get("c").value_or("?"), std::to_string(kRounds - 1));
+}
+
+#ifdef LISSOM_CHECKS
+// Runs `action` when the point is passed for the first time.
+class Once {
+ public:
+  Once(const char* point, std::function<void()> action) {
+    SyncPoints::Set(point, [this, action = std::move(action)] {
+      if (!std::exchange(passed_, true)) action();
+    });
+  }
+  ~Once() {
+    SyncPoints::ClearAll();
+    EXPECT_TRUE(passed_);
+  }
+  Once(const Once&) = delete;
+  Once& operator=(const Once&) = delete;
+
+ private:
+  bool passed_ = false;
+};
+
+TEST(Ingester, AReadWithAnOldViewSeesNoLaterWrite) {
+  IngestWorld world;
+  const Once once("Reader:GotView", [&] {
+    world.Add("a=1");
+    world.Must(world.db->Merge({}, "a", "2"));
+  });
+  EXPECT_EQ(world.db->Get("a").value_or("?"), "1+2");
+}
+
+TEST(Ingester, CompactionsKeepWhatASnapshotSeesBeforeItIsVisible) {
+  IngestWorld world;
+  world.options.level0_file_num_compaction_trigger = 1;
+  world.Reopen();
+  world.Add("a=0 b=0");
+  std::unique_ptr<const Snapshot> snapshot;
+  const Once once("Ingester:BeforeVisible", [&] {
+    world.Must(world.db->WaitForIdle());
+    EXPECT_EQ(world.Shape().find("0:"), std::string::npos);
+    snapshot = world.db->GetSnapshot();
+  });
+  world.Must(world.Ingest(
+      {{world.first, world.File("a=1")}, {world.second, world.File("a=1")}},
+      {.replace = {{world.first, {"a", "c"}}}}));
+  EXPECT_EQ(world.StateOf(*world.db, {.snapshot = snapshot.get()}),
+            "a=0 b=0 |");
+  EXPECT_EQ(world.State(), "a=1 |a=1 ");
+}
+
+// The compaction joins a-b and y-z in the last level, over the new key m.
+TEST(Ingester, ATableAndACompactionNeverTakeTheSamePlace) {
+  for (const bool compaction_is_first : {true, false}) {
+    IngestWorld world;
+    for (const char* file : {"a=0", "b=0", "y=0", "z=0"}) {
+      world.Must(world.db->SetOptions({{"disable_auto_compactions", "true"}}));
+      world.Add(file);
+    }
+    const auto compact = [&] {
+      world.Must(world.db->SetOptions({{"disable_auto_compactions", "false"}}));
+      world.Must(world.db->WaitForIdle());
+    };
+    const auto ingest = [&] { world.Add("m=1"); };
+    if (compaction_is_first) {
+      const Once once("CompactionManager:BeforeCompactionInstall", ingest);
+      compact();
+    } else {
+      const Once once("Ingester:Placed", compact);
+      ingest();
+    }
+    world.Must(world.db->WaitForIdle());
+    EXPECT_EQ(world.Shape(), compaction_is_first ? "0:m-m 6:a-z" : "6:a-z");
+    EXPECT_EQ(world.State(), "a=0 b=0 m=1 y=0 z=0 |");
+  }
+}
+
+TEST(Ingester, WritesWaitOnlyInTheThirdAttempt) {
+  IngestWorld world;
+  std::string writes;
+  SyncPoints::Set("FlushManager:BeforeFlushInstall", [&] {
+    writes += world.db->Put({.no_slowdown = true}, "a", "0").ok() ? "+" : "-";
+  });
+  world.Put("a", "0");
+  world.Add("a=1");
+  SyncPoints::ClearAll();
+  EXPECT_EQ(writes, "++-");
+  EXPECT_EQ(world.State(), "a=1 |");
+}
+
+TEST(Ingester, AFamilyThatIsDroppedMeanwhileFailsTheWholeCall) {
+  IngestWorld world;
+  const Once once("Ingester:Staged", [&] {
+    world.Must(world.db->DropColumnFamily(world.second));
+  });
+  EXPECT_TRUE(absl::IsFailedPrecondition(world.Ingest(
+      {{world.first, world.File("a=1")}, {world.second, world.File("a=1")}})));
+  EXPECT_EQ(world.Count("/db", ".sst"), 0u);
+}
+
+TEST(Ingester, ThreadsThatCloseWaitUntilItsFilesAreRemoved) {
+  IngestWorld world;
+  world.options.executor = nullptr;
+  world.options.clock = Clock::System();
+  world.Reopen();
+  std::thread closer;
+  const Once once("Ingester:Staged", [&] {
+    closer = std::thread([&] { world.Must(world.db->Close()); });
+    while (world.db->GetSnapshot() != nullptr) std::this_thread::yield();
+  });
+  EXPECT_TRUE(
+      absl::IsCancelled(world.Ingest({{world.first, world.File("a=1")}})));
+  closer.join();
+  EXPECT_EQ(world.Count("/db", ".sst"), 0u);
+}
+
+TEST(Ingester, ACheckpointThatBeganEarlierDoesNotGetTheTables) {
+  IngestWorld world;
+  world.Put("a", "0");
+  const Once once("Checkpointer:AwaitsPin", [&] { world.Add("m=1"); });
+  world.Must(world.db->CreateCheckpoint({}, "/copy").status());
+  const auto copy = DB::Open(world.options, "/copy").value();
+  EXPECT_EQ(copy->GetLiveTables()->size(), 1u);
+  EXPECT_EQ(world.StateOf(*copy), "a=0 |");
+}
+#endif
+
+}  // namespace
+}  // namespace lissom::ingester_test

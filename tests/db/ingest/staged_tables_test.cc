@@ -1,0 +1,212 @@
+// What happens to the files of an ingestion: wrong ones, moved ones, and all of
+// them after errors and power cuts.
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "gtest/gtest.h"
+#include "tests/db/ingest/ingest_world.h"
+#include "tests/support/small_disk.h"
+#include "util/forwarding_file_system.h"
+
+namespace lissom::staged_tables_test {
+namespace {
+
+using Code = absl::StatusCode;
+
+TEST(StagedTables, BadInputChangesNothing) {
+  const auto disk = std::make_shared<MemoryFileSystem>();
+  IngestWorld world(disk);
+  IngestWorld other;
+  world.Add("a=1");
+  const std::string own = "/db/" + world.db->GetLiveTables()->at(0).file_name;
+  other.Put("b", "2");
+  world.Must(other.db->Flush());
+  const auto& other_disk = static_cast<MemoryFileSystem&>(other.faults->base());
+  world.Must(disk->SetBytes(
+      "/in/table", *other_disk.GetBytes(
+                       "/db/" + other.db->GetLiveTables()->at(0).file_name)));
+  world.Must(disk->SetBytes("/in/text", std::string(200, 'x')));
+  const std::string good = world.File("c=3");
+  const std::string damaged = world.File("d=4");
+  world.Must(disk->FlipBit(damaged, 17));
+  world.options.comparator = ReverseBytewiseComparator();
+  const std::string reversed = world.File("f=1 e=1");
+  const ColumnFamily dropped = *world.db->CreateColumnFamily({}, "dropped");
+  world.Must(world.db->DropColumnFamily(dropped));
+
+  struct Case {
+    ColumnFamily family;
+    std::string path;
+    Code code = Code::kInvalidArgument;
+    KeyRange replace = {"a", "b"};
+    size_t times = 1;
+  };
+  const ColumnFamily& first = world.first;
+  const Case cases[] = {{first, "/in/none"},
+                        {first, "/in"},
+                        {first, ""},
+                        {first, "/in/text"},
+                        {first, "/in/table"},
+                        {first, reversed},
+                        {first, own},
+                        {first, damaged, Code::kDataLoss},
+                        {other.first, good},
+                        {dropped, good, Code::kFailedPrecondition},
+                        {first, good, Code::kInvalidArgument, {"b", "a"}},
+                        {first, good, Code::kInvalidArgument, {"a", "b"}, 66}};
+  const std::vector<std::string> before = disk->Files();
+  const uint64_t sequence = world.db->LatestSequence();
+  for (const Case& each : cases) {
+    IngestWorld::Files files(each.times, {each.family, each.path});
+    files.insert(files.begin(), {world.second, good});
+    const absl::Status status = world.Ingest(
+        files, {.move_files = true, .replace = {{first, each.replace}}});
+    EXPECT_EQ(status.code(), each.code) << each.path << ": " << status;
+    EXPECT_TRUE(!IsDataLoss(status) || DetailOf(status)->file == damaged);
+    EXPECT_EQ(disk->Files(), before) << each.path;
+  }
+  EXPECT_EQ(world.State(), "a=1 |");
+  EXPECT_EQ(world.db->LatestSequence(), sequence);
+}
+
+TEST(StagedTables, ASourceMayChangeAfterItWasCopied) {
+  const auto disk = std::make_shared<MemoryFileSystem>();
+  IngestWorld world(disk);
+  world.Add("a=1");
+  world.Must(disk->SetBytes("/in/1", "other bytes"));
+  world.Must(world.db->VerifyChecksums());
+  EXPECT_EQ(world.State(), "a=1 |");
+}
+
+// A file system that was written before there was SyncFile.
+class OlderFileSystem final : public ForwardingFileSystem {
+ public:
+  using ForwardingFileSystem::ForwardingFileSystem;
+  absl::Status SyncFile(const std::string&, const IoContext&) override {
+    return absl::UnimplementedError("");
+  }
+};
+
+TEST(StagedTables, AMovedFileIsDurableEvenIfItsSourceWasNot) {
+  for (const bool can_sync : {true, false}) {
+    const auto disk = std::make_shared<MemoryFileSystem>();
+    std::shared_ptr<FileSystem> files = disk;
+    if (!can_sync) files = std::make_shared<OlderFileSystem>(disk);
+    IngestWorld world(files);
+    const std::string bytes = *disk->GetBytes(world.File("a=1"));
+    const std::string_view piece = bytes;
+    world.Must(disk->Create("/in/copy", {}).value()->Append({&piece, 1}, {}));
+    world.faults->ResetCounters();
+    world.Must(world.Ingest({{world.first, "/in/copy"}}, {.move_files = true}));
+    EXPECT_EQ(world.faults->bytes_appended(IoContext::Kind::kTable),
+              can_sync ? 0 : bytes.size());
+    IngestWorld after(disk->CrashImageNow(CrashPolicy::SyncedOnly()));
+    EXPECT_EQ(after.State(), "a=1 |");
+    EXPECT_EQ(world.Count("/in", "copy"), 0u);
+  }
+}
+
+// The default family must be flushed for it. The other one keeps its memtable.
+struct TwoFamilies {
+  static constexpr char kBefore[] = "a=0 b=0 |z=0 ";
+  static constexpr char kAfter[] = "b=1 |c=1 z=0 ";
+
+  explicit TwoFamilies(bool move) {
+    files = {{world.first, world.File("b=1")},
+             {world.second, world.File("c=1")}};
+    how = {.move_files = move, .replace = {{world.first, {"a", "c"}}}};
+    world.Must(disk->SyncDirectory("/"));
+    WriteBatch batch;
+    batch.Put("a", "0");
+    batch.Put("b", "0");
+    batch.Put(world.second, "z", "0");
+    world.Must(world.db->Write({}, batch));
+  }
+
+  const std::shared_ptr<MemoryFileSystem> disk =
+      std::make_shared<MemoryFileSystem>();
+  IngestWorld world{disk};
+  IngestWorld::Files files;
+  IngestOptions how;
+};
+
+TEST(StagedTables, APowerCutLeavesAllFilesAndEarlierWritesOrNoFile) {
+  const uint64_t seed = TestSeed();
+  for (const bool move : {false, true}) {
+    TwoFamilies two(move);
+    const size_t begin = two.disk->operation_count();
+    IngestWorld::Must(two.world.Ingest(two.files, two.how));
+    const size_t end = two.disk->operation_count();
+    CrashReplayer replayer(*two.disk);
+    for (size_t n = begin; n <= end; ++n) {
+      replayer.AdvanceTo(n);
+      for (const CrashPolicy& policy :
+           {CrashPolicy::SyncedOnly(), CrashPolicy::Everything(),
+            CrashPolicy::Torn(seed + n)}) {
+        IngestWorld after(replayer.Image(policy));
+        const std::string state = after.State();
+        EXPECT_TRUE(state == two.kAfter ||
+                    (n < end && (state == two.kBefore || state == "|") &&
+                     after.Count("/in") == 2))
+            << state << " at " << n << ", " << ToString(policy);
+        EXPECT_EQ(after.Count("/db", ".sst"),
+                  after.db->GetLiveTables()->size());
+      }
+    }
+  }
+}
+
+TEST(StagedTables, AfterAnErrorAtAnyStepNothingIsAddedAndTheNextCallSucceeds) {
+  for (const bool move : {false, true}) {
+    for (uint64_t skip = 0;; ++skip) {
+      SCOPED_TRACE(skip);
+      TwoFamilies two(move);
+      IngestWorld& world = two.world;
+      const uint64_t fault = world.faults->Arm(
+          {.skip = skip,
+           .error_number = move ? EIO : ENOSPC,
+           .effect = move ? Fault::Effect::kDone : Fault::Effect::kHalf});
+      const absl::Status status = world.Ingest(two.files, two.how);
+      if (world.faults->hits(fault) == 0) break;
+      world.faults->DisarmAll();
+      world.Must(world.db->Resume());
+      if (!status.ok()) {
+        EXPECT_EQ(world.State(), two.kBefore) << status;
+        world.Must(world.Ingest(two.files, two.how));
+      }
+      world.Must(world.db->WaitForIdle());
+      EXPECT_EQ(world.Count("/db", ".sst"), world.db->GetLiveTables()->size());
+      world.Reopen();
+      EXPECT_EQ(world.State(), two.kAfter);
+    }
+  }
+}
+
+TEST(StagedTables, WithoutSpaceFilesAreRefusedButDeletesAreNot) {
+  const std::string value(400 << 10, 'v');
+  for (const bool has_limit : {true, false}) {
+    const auto disk = std::make_shared<SmallDisk>(uint64_t{64} << 20);
+    IngestWorld world(disk);
+    if (has_limit) world.options.max_space_bytes = 700 << 10;
+    world.Reopen();
+    world.Add("a=" + value);
+    world.Put("0", "0");  // The reserve grows.
+    const std::string more = world.File("b=" + value);
+    if (!has_limit) disk->set_capacity(disk->used() + (300 << 10));
+    const absl::Status status = world.Ingest({{world.first, more}});
+    EXPECT_TRUE(absl::IsResourceExhausted(status)) << status;
+    EXPECT_EQ(world.Count("/db", ".sst"), world.db->GetLiveTables()->size());
+    if (!has_limit) disk->set_capacity(disk->used());
+    world.Must(world.Ingest({}, {.replace = {{world.first, {"a", "b"}}}}));
+    world.Must(world.db->WaitForIdle());
+    if (!has_limit) disk->set_capacity(disk->used() + (600 << 10));
+    world.Must(world.Ingest({{world.first, more}}));
+    EXPECT_TRUE(world.State() == "0=0 b=" + value + " |");
+  }
+}
+
+}  // namespace
+}  // namespace lissom::staged_tables_test
