@@ -75,7 +75,7 @@ class Loader {
         batch_records_(flags.batch.value_or(kBatchRecords)),
         batch_bytes_(flags.batch.has_value() ? WriteBatch::kMaxBatchBytes
                                              : kBatchBytes),
-        target_(cli, flags.create) {}
+        target_(cli, flags.create, /*may_ingest=*/!flags.batch.has_value()) {}
 
   absl::Status Run() {
     // With --create, the database is opened only when there is something to
@@ -89,6 +89,9 @@ class Loader {
     }
     ReportRest();
     LISSOM_RETURN_IF_ERROR(WriteBatchOut());
+    if (const absl::Status settled = Settle(); !settled.ok()) {
+      return Stopped(settled);
+    }
     if (read_ < flags_.skip.value_or(0)) {
       return absl::InvalidArgumentError(
           absl::StrCat("--skip ", *flags_.skip, ": the input ends after ",
@@ -252,9 +255,23 @@ class Loader {
     const size_t records = target_.batch().Count();
     const absl::Status written = target_.Write();
     if (!written.ok()) return Stopped(written);
-    loaded_ += records;
-    read_and_written_ = read_;
+    accepted_ += records;
+    read_and_accepted_ = read_;
+    NoteStored();
     return absl::OkStatus();
+  }
+
+  // Stores the batches that the target has only collected so far.
+  absl::Status Settle() {
+    absl::Status status = target_.Settle();
+    NoteStored();
+    return status;
+  }
+
+  void NoteStored() {
+    if (target_.stored() != accepted_) return;
+    loaded_ = accepted_;
+    read_and_written_ = read_and_accepted_;
   }
 
   // Skips a broken record if the user asked for that. Any other error stops the
@@ -268,13 +285,17 @@ class Loader {
     return absl::OkStatus();
   }
 
-  absl::Status CheckSignals() const {
+  absl::Status CheckSignals() {
     const absl::Status status = signals_.Check();
     return status.ok() ? status : Stopped(status);
   }
 
-  // Says how far the load came, and how to go on from there.
-  absl::Status Stopped(const absl::Status& status) const {
+  // Stores the complete batches. Says how far the load came, and how to go on
+  // from there.
+  absl::Status Stopped(const absl::Status& status) {
+    if (const absl::Status settled = Settle(); !settled.ok()) {
+      cli_.Warn(MessageOf(settled));
+    }
     return WithMessage(
         status,
         absl::StrCat(status.message(), "; ",
@@ -295,7 +316,11 @@ class Loader {
   const Signals signals_;
   LoadTarget target_;
   uint64_t read_ = 0;  // Records, with those that were broken or skipped.
-  uint64_t read_and_written_ = 0;  // The same, when the last batch was written.
+  // The same when the target accepted the last batch, and when it accepted the
+  // last one that it has stored.
+  uint64_t read_and_accepted_ = 0;
+  uint64_t read_and_written_ = 0;
+  uint64_t accepted_ = 0;  // The records of these batches.
   uint64_t loaded_ = 0;
   uint64_t skipped_ = 0;
   std::string unshown_;  // The error of the last record, if it was not shown.

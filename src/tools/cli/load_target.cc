@@ -4,17 +4,25 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "util/guarded.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {
 
-// Copies a batch, and gives each entry its column family.
+// Copies a batch, to another one or to a run, and gives each entry its column
+// family.
 class LoadTarget::Router final : public WriteBatch::Handler {
  public:
-  explicit Router(const std::vector<Family*>& owners) : owners_(owners) {}
+  explicit Router(const std::vector<Family*>& owners, LoadRun* run = nullptr)
+      : owners_(owners), run_(run) {}
 
   absl::Status Put(std::string_view key, std::string_view value) override {
-    batch.Put(owners_[next_++]->handle, key, value);
+    const ColumnFamily& family = owners_[next_++]->handle;
+    if (run_ == nullptr) {
+      batch.Put(family, key, value);
+    } else {
+      run_->Put(family, key, value);
+    }
     return absl::OkStatus();
   }
   absl::Status Delete(std::string_view) override {
@@ -25,6 +33,7 @@ class LoadTarget::Router final : public WriteBatch::Handler {
 
  private:
   const std::vector<Family*>& owners_;
+  LoadRun* const run_;
   size_t next_ = 0;
 };
 
@@ -39,7 +48,7 @@ absl::Status LoadTarget::Add(const Record& record) {
   }
   batch_.Put(record.key, record.value);
   owners_.push_back(&family->second);
-  family->second.keys.push_back(record.key);
+  if (!run_.has_value()) family->second.keys.push_back(record.key);
   return absl::OkStatus();
 }
 
@@ -70,6 +79,7 @@ absl::Status LoadTarget::Open() {
 
 absl::Status LoadTarget::Write() {
   if (owners_.empty()) return absl::OkStatus();
+  if (run_.has_value()) return AddToRun();
   Replacements replaced;
   bool only_default = true;
   for (Family* const family : owners_) {
@@ -82,8 +92,39 @@ absl::Status LoadTarget::Write() {
   LISSOM_RETURN_IF_ERROR(
       db_->Write(WriteOptions(), only_default ? batch_ : router.batch));
   replacements_.Add(replaced);
+  stored_ += owners_.size();
+  batch_bytes_ += batch_.ByteSize();
   batch_.Clear();
   owners_.clear();
+  if (may_ingest_ && batch_bytes_ >= LoadRun::kSmallInputBytes) {
+    run_.emplace(*db_, cli_.directory());
+  }
+  return absl::OkStatus();
+}
+
+absl::Status LoadTarget::AddToRun() {
+  Router router(owners_, &*run_);
+  absl::Status added = Guarded([&] { return batch_.Iterate(&router); });
+  if (!added.ok()) {
+    run_->Clear();  // It has a part of the batch.
+    return added;
+  }
+  batch_.Clear();
+  owners_.clear();
+  return run_->is_full() ? Settle() : absl::OkStatus();
+}
+
+absl::Status LoadTarget::Settle() {
+  if (!run_.has_value()) return absl::OkStatus();
+  const uint64_t records = run_->count();
+  Replacements replaced;
+  LISSOM_RETURN_IF_ERROR(run_->Ingest(
+      [&](const ColumnFamily& handle, std::vector<std::string> keys) {
+        Family& family = families_[std::string(handle.name())];
+        replaced.Add(family.counter->Count(std::move(keys)));
+      }));
+  replacements_.Add(replaced);
+  stored_ += records;
   return absl::OkStatus();
 }
 

@@ -4,10 +4,15 @@
 // Nothing is opened or created before Open is called, so a batch can be
 // collected for a database that does not exist yet.
 //
+// Once the input has proved large, whole batches are collected in a LoadRun,
+// and stored together. The database always has the first batches, each one
+// whole.
+//
 // Thread-compatible.
 #ifndef LISSOM_SRC_TOOLS_CLI_LOAD_TARGET_H_
 #define LISSOM_SRC_TOOLS_CLI_LOAD_TARGET_H_
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -17,6 +22,7 @@
 #include "absl/status/status.h"
 #include "lissom/db.h"
 #include "src/tools/cli/command.h"
+#include "src/tools/cli/load_run.h"
 #include "src/tools/cli/record.h"
 #include "src/tools/cli/replacements.h"
 
@@ -25,7 +31,9 @@ namespace lissom::tools {
 class LoadTarget {
  public:
   // With `create`, the database and the families are created if need be.
-  LoadTarget(Cli& cli, bool create) : cli_(cli), create_(create) {}
+  // Without `may_ingest`, each batch is written at once.
+  LoadTarget(Cli& cli, bool create, bool may_ingest)
+      : cli_(cli), create_(create), may_ingest_(may_ingest) {}
 
   // Adds an entry to the batch, or notes a family that the record announces. A
   // record without a family goes to the family of the command line.
@@ -35,12 +43,17 @@ class LoadTarget {
 
   // Opens the database, unless it is open, and the families that Add has seen.
   absl::Status Open();
-  // Writes the batch and begins a new one. Requires: Open came after the last
-  // Add.
+  // Writes the batch, or adds it to the run, and begins a new one. After an
+  // error the batches that were not stored are lost. Requires: Open came after
+  // the last Add.
   absl::Status Write();
-  absl::Status Close();  // Requires: Open has succeeded.
+  // Stores the batches of the run.
+  absl::Status Settle();
+  absl::Status Close();  // Requires: Open has succeeded, and Settle was called.
 
-  // Returns the total over all batches that were written.
+  // The number of records that the database has got.
+  uint64_t stored() const { return stored_; }
+  // Returns the total over these.
   const Replacements& replacements() const { return replacements_; }
 
  private:
@@ -51,14 +64,20 @@ class LoadTarget {
   };
   class Router;
 
+  absl::Status AddToRun();
+
   Cli& cli_;
   const bool create_;
+  const bool may_ingest_;
   std::unique_ptr<DB> db_;
   std::map<std::string, Family> families_;
   std::vector<std::string> unopened_;  // In the order in which they appeared.
   WriteBatch batch_;             // Without families, which may not exist yet.
   std::vector<Family*> owners_;  // The family of each of its entries.
   Replacements replacements_;
+  uint64_t stored_ = 0;
+  uint64_t batch_bytes_ = 0;    // Of those that were written at once.
+  std::optional<LoadRun> run_;  // None: the input is not known to be large.
 };
 
 }  // namespace lissom::tools

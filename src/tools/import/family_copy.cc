@@ -42,13 +42,23 @@ absl::Status FamilyCopy::Add(std::string_view key, std::string_view value) {
   }
   digest_.Add(key, value);
   last_key_ = key;
+  if (written_bytes_ >= LoadRun::kSmallInputBytes) {
+    run_.Put(family_, key, value);
+    return run_.is_full() ? run_.Ingest() : absl::OkStatus();
+  }
   batch_.Put(family_, key, value);
   LISSOM_RETURN_IF_ERROR(batch_.Validate());
-  return batch_.ByteSize() < kImportBatchBytes ? absl::OkStatus() : WriteOut();
+  if (batch_.ByteSize() < kImportBatchBytes) return absl::OkStatus();
+  LISSOM_RETURN_IF_ERROR(WriteOut());
+  if (written_bytes_ < LoadRun::kSmallInputBytes) return absl::OkStatus();
+  // Finish may write the last key. In one table with the first keys it would
+  // overlap all ingested tables, and a compaction would write them again.
+  return db_.Flush({.wait = false}, family_);
 }
 
 absl::Status FamilyCopy::Finish(bool store_operator) {
   LISSOM_RETURN_IF_ERROR(WriteOut());
+  LISSOM_RETURN_IF_ERROR(run_.Ingest());
   if (!store_operator) return absl::OkStatus();
   // The name is stored at the first merge. So merge into the last key, and
   // restore that. Every stock operator accepts this operand.
@@ -67,6 +77,7 @@ absl::Status FamilyCopy::Finish(bool store_operator) {
 absl::Status FamilyCopy::WriteOut() {
   if (batch_.Count() == 0) return batch_.Validate();
   LISSOM_RETURN_IF_ERROR(db_.Write({.disable_wal = true}, batch_));
+  written_bytes_ += batch_.ByteSize();
   batch_.Clear();
   return absl::OkStatus();
 }

@@ -1,6 +1,6 @@
 // FamilyCopy writes the entries of one column family to the new database. It
 // keeps their number and a hash, so that they can be compared with what the
-// database has in the end.
+// database has in the end. After the first entries it has tables ingested.
 //
 // Thread-compatible.
 #ifndef LISSOM_SRC_TOOLS_IMPORT_FAMILY_COPY_H_
@@ -15,6 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "lissom/db.h"
+#include "src/tools/cli/load_run.h"
 
 namespace lissom::tools {
 
@@ -33,8 +34,9 @@ absl::StatusOr<EntryDigest> DigestOf(DB& db, const ColumnFamily& family,
 
 class FamilyCopy {
  public:
-  FamilyCopy(DB& db, ColumnFamily family)
-      : db_(db), family_(std::move(family)) {}
+  // `db` is in `directory`.
+  FamilyCopy(DB& db, std::string directory, ColumnFamily family)
+      : db_(db), family_(std::move(family)), run_(db, std::move(directory)) {}
 
   // kFailedPrecondition: the entry is too large for lissom.
   absl::Status Add(std::string_view key, std::string_view value);
@@ -52,6 +54,8 @@ class FamilyCopy {
   DB& db_;
   const ColumnFamily family_;
   WriteBatch batch_;
+  uint64_t written_bytes_ = 0;  // Of all batches.
+  LoadRun run_;
   std::string last_key_;
   EntryDigest digest_;
 };

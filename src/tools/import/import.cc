@@ -181,7 +181,7 @@ class Importer {
         from.name == kDefaultFamilyName
             ? db.GetColumnFamily(from.name)
             : db.CreateColumnFamily(OptionsOf(from), from.name));
-    FamilyCopy copy(db, family);
+    FamilyCopy copy(db, target_.database(), family);
     absl::Status copied;
     const absl::Status scanned =
         source.Scan(index, [&](std::string_view key, std::string_view value) {

@@ -216,6 +216,17 @@ TEST_F(ImportTest, ASourceMayHaveManyLevels) {
   EXPECT_EQ(Imported(), "default(lissom.Max): a=2\n");
 }
 
+// The import itself reads all entries back and compares them.
+TEST_F(ImportTest, ALargeFamilyIsIngested) {
+  MakeSource({"rocksdb merge_operator=max", "fill 200 100000", "merge z 1"});
+  const auto families = ImportAnew();
+  ASSERT_TRUE(families.ok()) << families.status();
+  EXPECT_EQ(families->at(0).target_keys, 201u);
+  EXPECT_EQ(families->at(0).merge_operator, "lissom.Max");
+  EXPECT_THAT(BytesOf(fs::path(request_.target) / "LOG"),
+              HasSubstr("ingested"));
+}
+
 TEST_F(ImportTest, AnOrderIsKnownWithoutAnOptionsFile) {
   MakeSource({"rocksdb", "family odd own_order", "put a 1"});
   RemoveOptionsFiles();
