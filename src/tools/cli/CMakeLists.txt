@@ -15,9 +15,12 @@ lissom_library(cli_record
     absl::strings nlohmann_json::nlohmann_json)
 
 lissom_library(cli_replacements SRCS replacements.cc DEPS lissom::db absl::status)
+lissom_library(cli_load_run SRCS load_run.cc
+  DEPS lissom::db lissom::filename lissom::util absl::status)
 
 add_executable(lissom_cli)
 lissom_cold_sources(lissom_cli main.cc command.cc checkpoint.cc compact.cc dump.cc dumps.cc
+  backup_verb.cc repair_verb.cc
   entries.cc families.cc format_flags.cc import_verb.cc load.cc load_target.cc man_page.cc merge.cc
   other_families.cc range_flags.cc read_meter.cc report_verb.cc scan.cc server_directory.cc
   shell.cc state.cc state_json.cc verify.cc walk.cc)
@@ -26,7 +29,7 @@ target_compile_definitions(lissom_cli PRIVATE LISSOM_VERSION="${PROJECT_VERSION}
 target_link_libraries(lissom_cli PRIVATE
   lissom::db lissom::util lissom::terminal lissom::cli_record lissom::inspect lissom::report
   lissom::cli_replacements lissom::import lissom::arguments nlohmann_json::nlohmann_json
-  PkgConfig::libedit lissom_flags)
+  lissom::cli_load_run PkgConfig::libedit lissom_flags)
 
 # The program writes its own manual page. If it is built for another machine, it can
 # do that only with an emulator.

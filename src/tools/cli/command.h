@@ -113,6 +113,11 @@ class Cli {
   // --- For verbs, while they run.
 
   const std::string& directory() const { return directory_; }
+  // For a verb that takes the database's directory in a way of its own.
+  void SetDirectory(const std::string& directory) {
+    directory_ = directory;
+    ReadStored();
+  }
   bool hex() const { return hex_; }
   bool json() const { return json_; }
   Output& out() { return out_; }

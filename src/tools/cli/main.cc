@@ -15,11 +15,11 @@ namespace {
 
 // In the order in which --help lists them.
 constexpr void (*kVerbs[])(Cli&) = {
-    AddGet,        AddPut,    AddDelete,   AddMerge,        AddScan,
-    AddLoad,       AddDump,   AddFamilies, AddCreateFamily, AddDropFamily,
-    AddStats,      AddShape,  AddProperty, AddVerify,       AddCompact,
-    AddCheckpoint, AddShell,  AddWalDump,  AddManifestDump, AddTableDump,
-    AddReport,     AddImport,
+    AddGet,          AddPut,       AddDelete,   AddMerge,        AddScan,
+    AddLoad,         AddDump,      AddFamilies, AddCreateFamily, AddDropFamily,
+    AddStats,        AddShape,     AddProperty, AddVerify,       AddCompact,
+    AddCheckpoint,   AddBackup,    AddRepair,   AddShell,        AddWalDump,
+    AddManifestDump, AddTableDump, AddReport,   AddImport,
 };
 
 int Main(int argc, char** argv) {

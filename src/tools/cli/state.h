@@ -15,6 +15,8 @@ void AddProperty(Cli& cli);
 void AddVerify(Cli& cli);
 void AddCompact(Cli& cli);
 void AddCheckpoint(Cli& cli);
+void AddBackup(Cli& cli);
+void AddRepair(Cli& cli);
 void AddFamilies(Cli& cli);
 void AddCreateFamily(Cli& cli);
 void AddDropFamily(Cli& cli);

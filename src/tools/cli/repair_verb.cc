@@ -1,0 +1,95 @@
+// The verb "repair".
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "lissom/repair.h"
+#include "src/tools/cli/state.h"
+#include "src/tools/cli/text.h"
+#include "util/merge_operator.h"
+#include "util/status_macros.h"
+#include "util/strings.h"
+
+namespace lissom::tools {
+namespace {
+
+// `argument` is NAME or FAMILY=NAME.
+absl::Status GiveOperator(const std::string& argument, Options& options) {
+  const size_t equals = FindStockMergeOperator(argument) != nullptr
+                            ? std::string::npos
+                            : argument.find('=');
+  const bool has_family = equals != std::string::npos;
+  const std::string family =
+      has_family ? argument.substr(0, equals) : "default";
+  const std::string name = argument.substr(has_family ? equals + 1 : 0);
+  ColumnFamilyOptions& its =
+      family == "default" ? options : options.column_families[family];
+  its.merge_operator = FindStockMergeOperator(name);
+  if (its.merge_operator != nullptr) return absl::OkStatus();
+  return UsageError(absl::StrCat("--operator: '", ToReadable(name, 64),
+                                 "' is none of lissom's merge operators"));
+}
+
+std::string HurtText(const Cli& cli, const HurtRange& range) {
+  constexpr const char* kKinds[] = {"lost", "older values", "unconfirmed"};
+  std::string keys = "all keys";
+  if (range.first.has_value() && range.last.has_value()) {
+    keys = absl::StrCat("keys from ", cli.Show(*range.first), " to ",
+                        cli.Show(*range.last));
+  }
+  return absl::StrCat(kKinds[static_cast<size_t>(range.kind)], ": ", keys,
+                      range.family.empty()
+                          ? " of any column family"
+                          : " of column family " + ToReadable(range.family),
+                      "\n  ", PrintableText(range.reason), "\n");
+}
+
+absl::Status RunRepair(Cli& cli, const std::vector<std::string>& operators) {
+  Options options = cli.DbOptions();
+  for (const std::string& argument : operators) {
+    LISSOM_RETURN_IF_ERROR(GiveOperator(argument, options));
+  }
+  const absl::StatusOr<RepairReport> report =
+      DB::Repair(options, cli.directory());
+  if (DetailOf(report.status()).value_or(ErrorDetail{}).kind ==
+      ErrorKind::kMergeOperator) {
+    return WithMessage(report.status(),
+                       MessageOf(report.status()) + "; give --operator");
+  }
+  LISSOM_RETURN_IF_ERROR(report.status());
+  if (!report->repaired) {
+    cli.out().Write("No damage. Nothing was changed.\n");
+    return absl::OkStatus();
+  }
+  for (const HurtRange& range : report->hurt) {
+    cli.out().Write(HurtText(cli, range));
+  }
+  cli.out().Write(absl::StrCat(
+      report->hurt.empty() ? "Repaired. No key was hurt."
+                           : "Repaired. All other keys are as they were.",
+      " The old files are in ", PrintableText(report->lost_directory), ".\n"));
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddRepair(Cli& cli) {
+  auto operators = std::make_shared<std::vector<std::string>>();
+  Arguments verb = cli.AddVerb(
+      {.name = "repair",
+       .what = "Save what can be saved of a damaged database, and say which "
+               "keys were hurt.",
+       .footer = "No file is deleted: those that are not used any more are "
+                 "moved to DIR/lost.\nIf it is interrupted, run it again.",
+       .hex = true},
+      [&cli, operators] { return RunRepair(cli, *operators); });
+  verb.AddOption("--operator", *operators,
+                 "The merge operator, if its name was lost with the manifest. "
+                 "FAMILY=NAME gives that of one column family.")
+      .ValueName("NAME");
+}
+
+}  // namespace lissom::tools
