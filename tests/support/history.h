@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "lissom/db.h"
+#include "tests/support/operations/junk_filter.h"
 #include "util/hash.h"
 
 namespace lissom {
@@ -74,7 +75,7 @@ class History {
 
   // The hash of what a database holds now; an error if it cannot be read. Keys
   // of column family "name" count as "name/key", those of the default one as
-  // they are.
+  // they are. Those that JunkFilter removes do not count.
   static absl::StatusOr<uint64_t> HashOf(DB& db) {
     uint64_t hash = 0;
     const absl::Status status =
@@ -105,6 +106,7 @@ class History {
       const std::string prefix = family->id() == 0 ? "" : name + "/";
       const std::unique_ptr<Iterator> it = db.NewIterator({}, *family);
       for (it->SeekToFirst(); it->Valid(); it->Next()) {
+        if (it->key().starts_with(kJunk)) continue;
         visit(prefix + std::string(it->key()), it->value());
       }
       if (!it->status().ok()) return it->status();

@@ -31,6 +31,10 @@ inline uint64_t Scaled(uint64_t full, uint64_t least = 1) {
   return scaled < least ? least : scaled;
 }
 
+// A test that tries every one of many cases tries only each n-th if
+// LISSOM_SCALE is below 100. Returns n.
+inline uint64_t ScaledStride() { return (100 + Scaled(100) - 1) / Scaled(100); }
+
 // A Logger that drops everything.
 class NullLogger final : public Logger {
  public:
