@@ -8,13 +8,12 @@
 #ifndef LISSOM_TESTS_ENGINE_CROSSINGS_H_
 #define LISSOM_TESTS_ENGINE_CROSSINGS_H_
 
-#include <array>
 #include <cinttypes>
-#include <cstddef>
 #include <cstdint>
 #include <cstdio>
-#include <iterator>
 #include <string>
+#include <unordered_map>
+#include <utility>
 #include <vector>
 
 namespace lissom::model {
@@ -63,6 +62,43 @@ enum Fact : Facts {
   // A batch without the log over several families, after a power cut.
   kUndone = 1 << 28,
   kKept = 1 << 29,  // One of the families was flushed before.
+
+  // More about the newest change that the reader sees.
+  kExpiring = Facts{1} << 30,       // It is a put that will expire.
+  kExpired = Facts{1} << 31,        // It is a put that has expired.
+  kIngested = Facts{1} << 32,       // It came with an ingestion.
+  kCommitted = Facts{1} << 33,      // It came with a transaction.
+  kOwnChange = Facts{1} << 34,      // It is in the reader's own batch.
+  kFiltered = Facts{1} << 35,       // A filter has removed or changed it.
+  kRewritten = Facts{1} << 36,      // A compaction came after it.
+  kOlderValue = Facts{1} << 37,     // It has removed a put above another one.
+  kAboveIngested = Facts{1} << 38,  // It merges into an ingested value.
+
+  // More about the change that came next.
+  kHidesExpiry = Facts{1} << 39,
+  kHidesIngestion = Facts{1} << 40,
+
+  // More about the reader.
+  kByPrefix = Facts{1} << 41,
+  kInTransaction = Facts{1} << 42,
+  kByFilter = Facts{1} << 43,  // A compaction with a filter has met the key.
+  kByFollower = Facts{1} << 44,
+  kByFeed = Facts{1} << 45,
+  kRestored = Facts{1} << 46,  // From a backup.
+  kRepaired = Facts{1} << 47,
+  kWithoutManifest = Facts{1} << 48,  // The repair had only the tables.
+  kWithoutOperator = Facts{1} << 49,
+  kClockBack = Facts{1} << 50,  // Its clock is before the expiry again.
+  kPaused = Facts{1} << 51,     // SetOptions has paused the compactions.
+
+  // A transaction and a write that came after its snapshot.
+  kConflict = Facts{1} << 52,
+  kNoConflict = Facts{1} << 53,
+  kWithLocks = Facts{1} << 54,
+  kOptimistic = Facts{1} << 55,
+  kOnlyRead = Facts{1} << 56,  // It has read the key, and not changed it.
+
+  kExpiryRefused = Facts{1} << 57,
 };
 
 struct Crossing {
@@ -126,34 +162,126 @@ inline constexpr Crossing kCrossings[] = {
     {"writes without log, after a reopen", kWithoutLog | kReopened},
     {"a checkpoint beside snapshots", kInCheckpoint | kBesideSnapshot},
     {"a checkpoint opened read-only", kInCheckpoint | kReadOnly},
+    // Expiry.
+    {"a put with expiry above a range delete", kExpiring | kAboveRange},
+    {"an expired put above a range delete", kExpired | kOlderRange},
+    {"an expired put hides an older one, compacted",
+     kExpired | kOlderValue | kRewritten},
+    {"a snapshot older than an expiry, compacted", kHidesExpiry | kCompacted},
+    {"an expired put without log", kExpired | kWithoutLog},
+    {"an expired put, after a reopen", kExpired | kReopened},
+    {"an expired put, with the clock set back", kExpired | kClockBack},
+    {"a put with expiry, in a checkpoint", kExpiring | kInCheckpoint},
+    {"expiry in a family with an operator refuses the batch", kExpiryRefused},
+    // Indexed batches and transactions.
+    {"a reader's own range delete", kOwnChange | kRangeDeleted},
+    {"a reader's own merge into a stored value", kOwnChange | kFolded},
+    {"a reader's own put with expiry", kOwnChange | kExpiring},
+    {"an indexed batch above a snapshot", kOwnChange | kBesideSnapshot},
+    {"a transaction reads its own merge", kInTransaction | kMerged},
+    {"a transaction over families", kCommitted | kWideBatch},
+    {"a transaction without log", kCommitted | kWithoutLog},
+    {"a transaction, in a checkpoint", kCommitted | kInCheckpoint},
+    {"a commit for a dropped family is refused whole",
+     kInTransaction | kDroppedRefused},
+    {"a conflict with locks", kConflict | kWithLocks},
+    {"a conflict without locks", kConflict | kOptimistic},
+    {"a conflict of a range delete", kConflict | kRangeDeleted},
+    {"a conflict with a range delete", kConflict | kHidesRange},
+    {"a conflict of a merge", kConflict | kMerged},
+    {"a conflict with an ingestion", kConflict | kHidesIngestion},
+    {"a conflict with a write that was compacted", kConflict | kCompacted},
+    {"a conflict of a tracked read", kConflict | kOnlyRead},
+    {"an expiry is no conflict", kNoConflict | kHidesExpiry},
+    {"a removal by a filter is no conflict", kNoConflict | kFiltered},
+    // Ingestion.
+    {"files for several families, after a reopen",
+     kIngested | kWideBatch | kReopened},
+    {"an ingested range delete", kIngested | kRangeDeleted},
+    {"an ingested range delete spares the file's own entry",
+     kIngested | kAboveRangeInBatch},
+    {"a merge into an ingested value", kAboveIngested},
+    {"a merge into an ingested value, compacted", kAboveIngested | kRewritten},
+    {"an ingestion, hidden from a snapshot", kHidesIngestion | kByIterator},
+    {"an ingestion, in a checkpoint", kIngested | kInCheckpoint},
+    // Compaction filters.
+    {"a filter's removal hides older values",
+     kFiltered | kAbsent | kOlderValue},
+    {"a filter's result, after a reopen", kFiltered | kReopened},
+    {"a filter's result, in a checkpoint", kFiltered | kInCheckpoint},
+    {"a filter spares what a snapshot sees", kByFilter | kBesideSnapshot},
+    {"a filter is asked about folded merges", kByFilter | kFolded},
+    // Prefix reads.
+    {"a prefix read of a reader's own changes", kByPrefix | kOwnChange},
+    // Followers.
+    {"a follower sees a family made again", kByFollower | kFormer},
+    {"a follower without the merge operator", kByFollower | kWithoutOperator},
+    {"a follower with its clock set back", kByFollower | kExpired | kClockBack},
+    {"a follower's iterator does not catch up", kByFollower | kHidesRange},
 };
+
+// Each of these readers must also meet each of these changes.
+inline constexpr Crossing kReaders[] = {
+    {"a prefix read", kByPrefix},
+    {"a compaction filter", kByFilter},
+    {"a follower", kByFollower},
+    {"a feed", kByFeed},
+    {"a restored backup", kRestored},
+    {"a repaired database", kRepaired},
+    {"a repair without manifest", kWithoutManifest},
+    {"a read while compactions are paused", kPaused}};
+inline constexpr Crossing kChanges[] = {{"a batch over families", kWideBatch},
+                                        {"a range delete", kRangeDeleted},
+                                        {"a merge", kMerged},
+                                        {"a write without log", kWithoutLog},
+                                        {"an expired put", kExpired},
+                                        {"a transaction", kCommitted},
+                                        {"an ingestion", kIngested}};
 
 class CrossingCounts {
  public:
   // An answer with these facts was compared with the model.
-  void Note(Facts facts) {
-    for (size_t i = 0; i < counts_.size(); ++i) {
-      if ((facts & kCrossings[i].facts) == kCrossings[i].facts) ++counts_[i];
-    }
-  }
+  void Note(Facts facts) { ++answers_[facts]; }
 
   void Print() const {
-    for (size_t i = 0; i < counts_.size(); ++i) {
-      std::printf("%9" PRIu64 "  %s\n", counts_[i], kCrossings[i].name);
+    for (const auto& [name, count] : Counts()) {
+      std::printf("%9" PRIu64 "  %s\n", count, name.c_str());
     }
   }
 
   // The names of the crossings without an answer.
   std::vector<std::string> Missing() const {
     std::vector<std::string> names;
-    for (size_t i = 0; i < counts_.size(); ++i) {
-      if (counts_[i] == 0) names.emplace_back(kCrossings[i].name);
+    for (const auto& [name, count] : Counts()) {
+      if (count == 0) names.push_back(name);
     }
     return names;
   }
 
  private:
-  std::array<uint64_t, std::size(kCrossings)> counts_{};
+  std::vector<std::pair<std::string, uint64_t>> Counts() const {
+    std::vector<std::pair<std::string, uint64_t>> counts;
+    for (const Crossing& crossing : kCrossings) {
+      counts.emplace_back(crossing.name, CountOf(crossing.facts));
+    }
+    for (const Crossing& reader : kReaders) {
+      for (const Crossing& change : kChanges) {
+        counts.emplace_back(std::string(reader.name) + " meets " + change.name,
+                            CountOf(reader.facts | change.facts));
+      }
+    }
+    return counts;
+  }
+
+  uint64_t CountOf(Facts wanted) const {
+    uint64_t sum = 0;
+    for (const auto& [facts, count] : answers_) {
+      if ((facts & wanted) == wanted) sum += count;
+    }
+    return sum;
+  }
+
+  std::unordered_map<Facts, uint64_t> answers_;
 };
 
 }  // namespace lissom::model

@@ -5,6 +5,9 @@
 // now(), or what now() was when the snapshot or the iterator was made. Changes
 // that were added since the last EndWrite belong to the next write.
 //
+// What expires when the time passes, and what a compaction filter does, are
+// writes for the model. So a reader at an earlier moment does not see them.
+//
 // Power cuts: the model knows the hash of the state after each write since the
 // last one that is surely durable. A cut must leave one of these states. Writes
 // without the log have states of their own, and so they have keys of their own,
@@ -30,6 +33,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/time/time.h"
 #include "tests/engine/crossings.h"
 #include "tests/support/history.h"
 
@@ -46,6 +50,8 @@ inline constexpr std::array<FamilyKind, 3> kFamilies = {
     {{"default", Merging::kAppend},
      {"largest", Merging::kMax},
      {"plain", Merging::kNone}}};
+inline constexpr size_t kPlain = 2;  // Only its values can expire.
+static_assert(kFamilies[kPlain].merging == Merging::kNone);
 
 inline constexpr std::string_view kUnlogged = "~unlogged~";
 enum class Log : uint8_t { kOn, kOff };
@@ -56,11 +62,12 @@ inline Log LogOf(std::string_view key) {
 // For each family, the sum of the hashes of its entries.
 using State = std::array<uint64_t, kFamilies.size()>;
 
-enum class Kind : uint8_t { kPut, kDelete, kMerge, kRangeDelete };
+enum class Kind : uint8_t { kPut, kDelete, kMerge, kRangeDelete, kExpiry };
 struct Change {
   Kind kind;
   uint64_t write;     // The number of its write.
   std::string value;  // Of a put, or the operand of a merge.
+  absl::Time expires_at;
 };
 using Versions = std::vector<Change>;
 
@@ -90,6 +97,7 @@ struct Family {
 struct Answer {
   std::optional<std::string> value = std::nullopt;
   Facts why = 0;
+  absl::Time expires_at = absl::InfiniteFuture();
 };
 
 class Model {
@@ -131,9 +139,11 @@ class Model {
   // --- Writes
 
   void Add(size_t family, const std::string& key, Kind kind,
-           std::string value = {}) {
-    Add(family, *families_[family]->keys.try_emplace(key).first, kind,
-        std::move(value));
+           std::string value = {},
+           absl::Time expires_at = absl::InfiniteFuture()) {
+    auto& entry = *families_[family]->keys.try_emplace(key).first;
+    Add(family, entry, kind, std::move(value), expires_at);
+    if (expires_at <= time_) Add(family, entry, Kind::kExpiry, {});
   }
   // Requires: `end` does not come before `begin`.
   void DeleteRange(size_t family, std::string_view begin,
@@ -144,9 +154,11 @@ class Model {
       if (it->second.hash != 0) Add(family, *it, Kind::kRangeDelete, {});
     }
   }
-  void EndWrite() {
+  // `origin` is a fact of all its changes.
+  void EndWrite(Facts origin = 0) {
     BeginNextWrite();
-    is_wide_.back() = changed_.size() > 1;
+    origins_.back() = origin;
+    if (changed_.size() > 1) origins_.back() |= kWideBatch;
     changed_.clear();
     for (History& history : histories_) {
       if (history.possible.back() != history.present) {
@@ -154,7 +166,33 @@ class Model {
       }
     }
   }
-  uint64_t now() const { return is_wide_.size() - 1; }
+  uint64_t now() const { return origins_.size() - 1; }
+
+  // Requires: no power cut can undo a change of the keys that expire.
+  void PassTime(absl::Time until) {
+    time_ = until;
+    if (!Exists(kPlain)) return;
+    for (auto& entry : families_[kPlain]->keys) {
+      if (entry.second.versions.back().expires_at > until) continue;
+      Add(kPlain, entry, Kind::kExpiry, {});
+    }
+    EndWrite();
+    NoteDurable(Log::kOn);
+  }
+
+  // Another model with one family, which has its values of `moment`.
+  Model CopyOf(size_t family, uint64_t moment) const {
+    Model copy;
+    copy.Create(family, order(family).is_reverse);
+    const Family& its = *families_[family];
+    for (const auto& [name, key] : its.keys) {
+      const auto value = Fold(its.merging, SeenAt(key.versions, moment));
+      if (value.has_value()) copy.Add(family, name, Kind::kPut, *value);
+    }
+    copy.EndWrite();
+    copy.time_ = time_;
+    return copy;
+  }
 
   // There are no more reads at moments before this one.
   void KeepFrom(uint64_t moment) { oldest_ = moment; }
@@ -179,6 +217,12 @@ class Model {
                   .why = FactsOf(versions, seen) |
                          HiddenFacts(family, versions, seen, moment)};
     if (!answer.value.has_value()) answer.why |= kAbsent;
+    if (seen.begin != seen.end) answer.expires_at = seen.begin->expires_at;
+    if (answer.expires_at != absl::InfiniteFuture()) answer.why |= kExpiring;
+    if (seen.end != versions.begin() &&
+        std::prev(seen.end)->write <= family.compacted) {
+      answer.why |= kRewritten;
+    }
     if (LogOf(key.first) == Log::kOff) answer.why |= kWithoutLog;
     if (family.merging != kFamilies[0].merging) answer.why |= kOtherOperator;
     if (family.former.contains(key.first)) answer.why |= kFormer;
@@ -228,14 +272,16 @@ class Model {
     std::vector<State> possible = {State{}};
   };
 
-  void BeginNextWrite() { is_wide_.push_back(false); }
+  void BeginNextWrite() { origins_.push_back(0); }
 
-  void Add(size_t family, Keys::value_type& entry, Kind kind,
-           std::string value) {
+  void Add(size_t family, Keys::value_type& entry, Kind kind, std::string value,
+           absl::Time expires_at = absl::InfiniteFuture()) {
     constexpr size_t kTrimEvery = 16;
     auto& [name, key] = entry;
-    key.versions.push_back(
-        {.kind = kind, .write = now() + 1, .value = std::move(value)});
+    key.versions.push_back({.kind = kind,
+                            .write = now() + 1,
+                            .value = std::move(value),
+                            .expires_at = expires_at});
     const std::optional<std::string> present =
         Fold(families_[family]->merging, SeenAt(key.versions, now() + 1));
     const uint64_t hash =
@@ -288,8 +334,9 @@ class Model {
   static bool IsRangeDelete(const Change& change) {
     return change.kind == Kind::kRangeDelete;
   }
-  bool IsWide(const Change& change) const {
-    return change.write <= now() && is_wide_[change.write];
+  static bool IsPut(const Change& change) { return change.kind == Kind::kPut; }
+  Facts OriginOf(const Change& change) const {
+    return change.write <= now() ? origins_[change.write] : 0;
   }
 
   Facts FactsOf(const Versions& versions, const Seen& seen) const {
@@ -298,13 +345,19 @@ class Model {
     Facts facts = 0;
     if (IsRangeDelete(newest)) facts |= kRangeDeleted;
     if (newest.kind == Kind::kMerge) facts |= kMerged;
-    if (IsWide(newest)) facts |= kWideBatch;
+    if (newest.kind == Kind::kExpiry) facts |= kExpired;
+    facts |= OriginOf(newest);
+    if (seen.begin == seen.end &&
+        std::count_if(versions.begin(), seen.end, IsPut) > 1) {
+      facts |= kOlderValue;
+    }
     if (newest.write <= opened_) facts |= kReopened;
     if (std::any_of(versions.begin(), std::prev(seen.end), IsRangeDelete)) {
       facts |= kOlderRange;
     }
     if (seen.end - seen.begin > 1) {
       facts |= kFolded;
+      if ((OriginOf(*seen.begin) & kIngested) != 0) facts |= kAboveIngested;
       if (std::prev(seen.end, 2)->write == newest.write) {
         facts |= kFoldedInBatch;
       }
@@ -326,11 +379,13 @@ class Model {
                     const Seen& seen, uint64_t moment) const {
     if (seen.end == versions.end()) return 0;
     Facts facts = 0;
-    if (IsWide(*seen.end)) facts |= kHidesWideBatch;
+    if ((OriginOf(*seen.end) & kWideBatch) != 0) facts |= kHidesWideBatch;
+    if ((OriginOf(*seen.end) & kIngested) != 0) facts |= kHidesIngestion;
     if (family.created > moment) facts |= kOlderThanFamily;
     if (versions.back().write <= family.compacted) facts |= kCompacted;
     if (seen.begin == seen.end) return facts;
     if (seen.end->kind == Kind::kMerge) facts |= kHidesMerge;
+    if (seen.end->kind == Kind::kExpiry) facts |= kHidesExpiry;
     if (std::any_of(seen.end, versions.end(), IsRangeDelete)) {
       facts |= kHidesRange;
     }
@@ -340,11 +395,11 @@ class Model {
   std::array<std::shared_ptr<Family>, kFamilies.size()> families_;
   std::array<FormerKeys, kFamilies.size()> former_;
   std::array<History, 2> histories_;  // By Log.
-  // By the number of a write: did it change several families?
-  std::vector<bool> is_wide_ = {false};
+  std::vector<Facts> origins_ = {0};  // By the number of a write.
   std::set<size_t> changed_;  // The families that the next write changes.
   uint64_t oldest_ = 0;
   uint64_t opened_ = 0;
+  absl::Time time_ = absl::InfinitePast();
 };
 
 }  // namespace lissom::model

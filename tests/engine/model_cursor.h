@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/time/time.h"
 #include "lissom/options.h"
 #include "tests/engine/crossings.h"
 #include "tests/engine/model.h"
@@ -23,14 +24,15 @@ namespace lissom::model {
 
 class Cursor {
  public:
-  // With the bounds of `options`.
+  // With the bounds and the prefix of `options`.
   Cursor(const Model& model, size_t family, uint64_t moment,
          const ReadOptions& options = {})
       : model_(model),
         family_(model.family(family)),
         moment_(moment),
         lower_(options.iterate_lower_bound),
-        upper_(options.iterate_upper_bound) {
+        upper_(options.iterate_upper_bound),
+        prefix_(options.prefix.value_or("")) {
     if (lower_.has_value() && upper_.has_value() && !Before(*lower_, *upper_)) {
       upper_ = lower_;  // No key is within the bounds.
     }
@@ -39,6 +41,7 @@ class Cursor {
   bool Valid() const { return answer_.value.has_value(); }
   const std::string& key() const { return at_->first; }
   const std::string& value() const { return *answer_.value; }
+  absl::Time expires_at() const { return answer_.expires_at; }
   // The facts of each key that the last move has come to or has passed.
   const std::vector<Facts>& passed() const { return passed_; }
 
@@ -92,6 +95,7 @@ class Cursor {
     answer_ = {};
   }
   bool Look(Place place) {
+    if (!place->first.starts_with(prefix_)) return false;
     at_ = place;
     answer_ = model_.Look(*family_, *place, moment_);
     passed_.push_back(answer_.why);
@@ -103,6 +107,7 @@ class Cursor {
   const uint64_t moment_;
   std::optional<std::string> lower_;
   std::optional<std::string> upper_;
+  const std::string prefix_;
   Place at_;
   Answer answer_;
   std::vector<Facts> passed_;

@@ -1,7 +1,9 @@
 // The whole database against a model (model.h): random changes of random keys
 // in three column families, with snapshots, iterators in both directions,
 // reopens, power cuts, checkpoints and read-only databases in between. Families
-// are dropped and created again under their names.
+// are dropped and created again under their names. Changes come in batches,
+// transactions and ingested files; values expire and are filtered; followers,
+// feeds, restored backups and repaired copies must show the same.
 //
 // Each history runs under several sets of options, and must give the same
 // answers. crossings.h lists the combinations of features that must occur.
@@ -11,8 +13,10 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <cstdio>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -22,20 +26,25 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/transaction.h"
 #include "tests/engine/crossings.h"
 #include "tests/engine/key_shapes.h"
 #include "tests/engine/model_cursor.h"
+#include "tests/engine/model_draws.h"
+#include "tests/engine/model_readers.h"
+#include "tests/engine/model_transactions.h"
+#include "tests/engine/model_vanishing.h"
 #include "tests/engine/modelled_db.h"
 #include "tests/engine/option_sets.h"
+#include "tests/support/operations/copy_ways.h"
+#include "tests/support/operations/new_options.h"
+#include "tests/support/operations/operation_counts.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 #include "util/strings.h"
 
 namespace lissom::model::model_test {
 namespace {
-
-constexpr size_t kPlain = 2;
-static_assert(kFamilies[kPlain].merging == Merging::kNone);
 
 // A history of keys of one shape, under one set of options.
 class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
@@ -46,6 +55,8 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   static void TearDownTestSuite() {
     if (answers_.size() < kRuns) return;
     met_.Print();
+    std::printf("%s", counts_.ToString().c_str());
+    EXPECT_EQ(counts_.Missing(), "");
     EXPECT_THAT(met_.Missing(), testing::IsEmpty())
         << "no answer of these kinds was compared";
   }
@@ -54,62 +65,6 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   static uint64_t Seed() {
     static const uint64_t seed = TestSeed();
     return seed;
-  }
-
-  // --- Writes ---
-
-  std::string DrawKey() {
-    std::string key = MakeKey(shape_, random_);
-    return random_.OneIn(6) ? std::string(kUnlogged) + key : key;
-  }
-
-  // Merges a new value, or puts it.
-  void AddValue(WriteBatch& batch, size_t f, const std::string& key,
-                bool merge) {
-    std::string value(
-        random_.OneIn(60) ? random_.Uniform(20000) : random_.Uniform(120),
-        static_cast<char>('a' + random_.Uniform(26)));
-    value += std::to_string(counter_++);
-    db_.Change(batch, f, merge && f != kPlain ? Kind::kMerge : Kind::kPut, key,
-               std::move(value));
-  }
-
-  // Deletes the keys from `begin` on, mostly a few.
-  void AddRangeDelete(WriteBatch& batch, size_t f, const std::string& begin) {
-    std::string end = model().KeyAfter(f, begin, 1 + random_.Uniform(20));
-    if (random_.OneIn(20)) end = DrawKey();
-    // Keys with a log and others must not be in one range.
-    const auto side = [](std::string_view key) {
-      return LogOf(key) == Log::kOff ? 0 : key < kUnlogged ? -1 : 1;
-    };
-    if (side(begin) != side(end) || model().order(f)(end, begin)) end = begin;
-    db_.DeleteRange(batch, f, begin, end);
-  }
-
-  void WriteStep() {
-    WriteOptions options;
-    options.disable_wal = random_.OneIn(6);
-    options.sync = !options.disable_wal && random_.OneIn(50);
-    options.no_slowdown = random_.OneIn(5);
-    if (random_.OneIn(5)) {
-      options.timeout = absl::Microseconds(random_.Uniform(2000));
-    }
-    WriteBatch batch;
-    for (uint64_t i = random_.OneIn(8) ? random_.Uniform(30) : 1; i > 0; --i) {
-      const size_t f = random_.Uniform(kFamilies.size());
-      std::string key = MakeKey(shape_, random_);
-      if (options.disable_wal) key.insert(0, kUnlogged);
-      if (random_.OneIn(40)) {
-        AddRangeDelete(batch, f, key);
-        if (random_.OneIn(2)) continue;
-        AddValue(batch, f, key, random_.OneIn(2));  // It stays.
-      } else if (random_.OneIn(4)) {
-        db_.Change(batch, f, Kind::kDelete, key, "");
-      } else {
-        AddValue(batch, f, key, random_.OneIn(3));
-      }
-    }
-    db_.Write(options, batch);
   }
 
   // --- Reads ---
@@ -126,7 +81,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     ReadOptions options;
     const uint64_t moment = DrawMoment(&options);
     options.fill_cache = !random_.OneIn(4);
-    const std::string key = DrawKey();
+    const std::string key = draws_.Key();
     SCOPED_TRACE(Escape(key));
     if (random_.OneIn(8)) return MultiGetStep(options, moment, key);
     const size_t f = random_.Uniform(kFamilies.size());
@@ -166,11 +121,9 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     ReadOptions options;
     const uint64_t moment = DrawMoment(&options);
     const size_t f = random_.Uniform(kFamilies.size());
-    if (random_.OneIn(3)) options.iterate_lower_bound = DrawKey();
-    if (random_.OneIn(3)) options.iterate_upper_bound = DrawKey();
+    Facts reader = draws_.Narrow(f, &options);
     std::unique_ptr<Iterator> it;
-    Facts reader = kByIterator;
-    if (random_.OneIn(3)) {
+    if (!options.prefix.has_value() && random_.OneIn(3)) {
       auto iterators = db_->NewIterators(options, db_.families());
       ASSERT_TRUE(iterators.ok()) << iterators.status();
       it = std::move((*iterators)[f]);
@@ -178,32 +131,15 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     } else {
       it = db_->NewIterator(options, db_.families()[f]);
     }
-    Cursor expected(model(), f, moment, options);
-    if (random_.OneIn(4)) WriteStep();  // The iterator does not show it.
-    for (uint64_t moves = random_.OneIn(20) ? 1000 : 12;
-         moves > 0 && !HasFatalFailure(); --moves) {
-      Move(*it, expected);
-      db_.Compare(*it, expected, reader);
-    }
+    const Cursor expected(model(), f, moment, options);
+    if (random_.OneIn(4)) draws_.Write();  // The iterator does not show it.
+    draws_.Walk(*it, expected, reader);
   }
 
-  // Moves both in the same way.
-  void Move(Iterator& it, Cursor& expected) {
-    const uint64_t move = random_.Uniform(expected.Valid() ? 20 : 4);
-    if (move == 0) {
-      it.SeekToFirst();
-      expected.SeekToFirst();
-    } else if (move == 1) {
-      it.SeekToLast();
-      expected.SeekToLast();
-    } else if (move < 4) {
-      const std::string target = DrawKey();
-      move == 2 ? it.Seek(target) : it.SeekForPrev(target);
-      move == 2 ? expected.Seek(target) : expected.SeekForPrev(target);
-    } else {
-      move < 12 ? it.Next() : it.Prev();
-      move < 12 ? expected.Next() : expected.Prev();
-    }
+  void IndexedBatchStep() {
+    ReadOptions options;
+    const uint64_t moment = DrawMoment(&options);
+    transactions_.UseIndexedBatch(options, moment);
   }
 
   void SnapshotStep() {
@@ -223,80 +159,99 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   void FlushOne() { ASSERT_EQ(db_->Flush({}, DrawFamily()), absl::OkStatus()); }
   void WaitForIdle() { ASSERT_EQ(db_->WaitForIdle(), absl::OkStatus()); }
 
-  // Afterwards the snapshots read the same as before.
   void Compact() {
     const size_t f = random_.Uniform(kFamilies.size());
-    const ColumnFamily& family = db_.families()[f];
-    const CompactRangeOptions options{.rewrite_last_level = random_.OneIn(2)};
-    ASSERT_EQ(db_->CompactRange(options, family, {}, {}), absl::OkStatus());
-    model().NoteCompacted(f);
+    db_.Compact(f, /*rewrite_last_level=*/random_.OneIn(2));
+    CompareSnapshots(f);
+  }
+
+  // A compaction with a filter, in both families that have one.
+  void Filter() {
+    std::optional<uint64_t> newest;
+    if (!pinned_.empty()) newest = pinned_.back().moment;
+    for (const size_t f : {size_t{0}, kPlain}) {
+      vanishing_.Filter(f, newest);
+      CompareSnapshots(f);
+    }
+    vanishing_.FilterBesideTransaction();
+  }
+
+  // They read the same as before.
+  void CompareSnapshots(size_t f) {
     for (const Pinned& pinned : pinned_) {
-      const std::unique_ptr<Iterator> it =
-          db_->NewIterator({.snapshot = pinned.snapshot.get()}, family);
+      const std::unique_ptr<Iterator> it = db_->NewIterator(
+          {.snapshot = pinned.snapshot.get()}, db_.families()[f]);
       db_.CompareAll(*it, Cursor(model(), f, pinned.moment), random_.OneIn(2),
                      kByIterator);
     }
   }
 
+  void SetOptions() {
+    const bool pause = random_.OneIn(2);
+    for (const ColumnFamily& family : db_.families()) {
+      ASSERT_EQ(SetRandomOptions(db_.target(), family, random_, pause),
+                absl::OkStatus());
+    }
+    db_.NotePaused(pause);
+  }
+
   void Reopen() {
     pinned_.clear();
     db_.Close();
+    db_.set_expire_after(absl::Seconds(random_.OneIn(3) ? 5 : 0));
     if (!HasFatalFailure()) db_.Open();
   }
 
-  // Compares all keys of another database, which has the state of `moment`.
-  void CompareAll(DB& other, uint64_t moment, Facts reader) {
-    if (!pinned_.empty()) reader |= kBesideSnapshot;
-    for (size_t f = 0; f < kFamilies.size(); ++f) {
-      const auto family = other.GetColumnFamily(kFamilies[f].name);
-      ASSERT_TRUE(family.ok()) << family.status();
-      const std::unique_ptr<Iterator> it = other.NewIterator({}, *family);
-      db_.CompareAll(*it, Cursor(model(), f, moment), random_.OneIn(2), reader);
+  // A copy has the present state, and no later write.
+  template <CopyWay kWay>
+  void CompareCopy() {
+    constexpr Facts kCopies[] = {kInCheckpoint, kRestored, kRepaired,
+                                 kWithoutManifest};
+    Facts reader = kCopies[static_cast<size_t>(kWay)];
+    if (kWay == CopyWay::kCheckpoint) {
+      const auto sequence = db_->CreateCheckpoint({}, "/copy");
+      ASSERT_TRUE(sequence.ok()) << sequence.status();
+      ASSERT_EQ(*sequence, db_->LatestSequence());
+      counts_.Add(Operation::kCheckpoint);
+    } else {
+      ASSERT_EQ(CopyBy(kWay, db_.target(), "/copy"), absl::OkStatus());
     }
-  }
-
-  // A checkpoint has the present state, and no later write.
-  void CompareCheckpoint() {
-    const auto sequence = db_->CreateCheckpoint({}, "/copy");
-    ASSERT_TRUE(sequence.ok()) << sequence.status();
-    ASSERT_EQ(*sequence, db_->LatestSequence());
     db_.NoteFlushed();
     const uint64_t moment = model().now();
-    WriteStep();
+    draws_.Write();
     const bool read_only = random_.OneIn(2);
     const Options options = db_.MakeOptions();
     const auto copy = read_only ? DB::OpenReadOnly(options, "/copy")
                                 : DB::Open(options, "/copy");
     ASSERT_TRUE(copy.ok()) << copy.status();
-    Facts reader = kInCheckpoint;
     if (read_only) reader |= kReadOnly;
-    CompareAll(**copy, moment, reader);
+    if (!pinned_.empty()) reader |= kBesideSnapshot;
+    db_.CompareAll(**copy, moment, random_.OneIn(2), reader);
     ASSERT_EQ((*copy)->Close(), absl::OkStatus());
-    ASSERT_EQ(DB::Destroy(options, "/copy"), absl::OkStatus());
+    ASSERT_EQ(RemoveCopy(kWay, options, "/copy"), absl::OkStatus());
   }
 
-  // A read-only database beside the writer lacks nothing, except for writes
-  // without the log that were not flushed.
-  void CompareReadOnly() {
-    const bool is_flushed = random_.OneIn(2);
-    if (is_flushed) db_.Flush();
-    const auto reader = DB::OpenReadOnly(db_.MakeOptions(), "/db");
-    ASSERT_TRUE(reader.ok()) << reader.status();
-    if (is_flushed) return CompareAll(**reader, model().now(), kReadOnly);
-    const ModelledDb::States states = ModelledDb::StatesOf(**reader);
-    EXPECT_EQ(states.logged, model().present(Log::kOn));
-    EXPECT_TRUE(model().IsPossible(Log::kOff, states.unlogged));
+  void CompareReadOnly() { readers_.CompareReadOnly(); }
+  void Follow() {
+    vanishing_.Expire();
+    readers_.Follow();
   }
+  void ReadFeed() { readers_.ReadFeed(); }
 
+  // A family has either a merge operator or expiry.
   void RefuseMerge() {
     WriteBatch batch;
     for (const ColumnFamily& family : db_.families()) {
-      batch.Put(family, DrawKey(), "refused");
+      batch.Put(family, draws_.Key(), "refused");
     }
-    batch.Merge(db_.families()[kPlain], DrawKey(), "refused");
-    const absl::Status status = db_->Write({}, batch);
-    ASSERT_TRUE(absl::IsInvalidArgument(status)) << status;
-    met_.Note(kMergeRefused);
+    WriteBatch expiring = batch;
+    batch.Merge(db_.families()[kPlain], draws_.Key(), "refused");
+    expiring.PutWithExpiry(draws_.Key(), "refused", db_.wall().Now());
+    for (const WriteBatch* refused : {&batch, &expiring}) {
+      const absl::Status status = db_->Write({}, *refused);
+      ASSERT_TRUE(absl::IsInvalidArgument(status)) << status;
+    }
+    met_.Note(kMergeRefused | kExpiryRefused);
   }
 
   // Drops a family and creates it again under its name, perhaps with another
@@ -308,8 +263,16 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     batch.Put(db_.families()[f], "refused", "");
     std::unique_ptr<Iterator> it = db_->NewIterator({}, db_.families()[f]);
     const Cursor expected(model(), f, model().now());
+    const auto transaction = db_->BeginTransaction();
+    ASSERT_EQ(transaction->Put("refused", ""), absl::OkStatus());
+    ASSERT_EQ(transaction->Put(db_.families()[f], "refused", ""),
+              absl::OkStatus());
+    readers_.CatchUp();
     db_.DropFamily(f);
     if (HasFatalFailure()) return;
+    const absl::Status committed = transaction->Commit();
+    ASSERT_TRUE(absl::IsFailedPrecondition(committed)) << committed;
+    met_.Note(kInTransaction | kDroppedRefused);
     db_.CompareAll(*it, expected, random_.OneIn(2),
                    kByIterator | kDroppedFamily);
     it.reset();
@@ -320,6 +283,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
         db_->Write({}, *WriteBatch::FromData(batch.data()));
     ASSERT_TRUE(absl::IsFailedPrecondition(status)) << status;
     met_.Note(kDroppedRefused);
+    readers_.CompareFollower();
   }
 
   // Just before the cut, a batch without the log changes keys whose other
@@ -335,8 +299,9 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     std::array<std::string, kFamilies.size()> keys;
     WriteBatch batch;
     for (size_t f = 0; f < kFamilies.size(); ++f) {
-      keys[f] = MakeKey(shape_, random_);
-      if (model().Exists(f)) AddValue(batch, f, keys[f], /*merge=*/false);
+      keys[f] = draws_.LoggedKey();
+      if (model().Exists(f))
+        db_.Add(batch, draws_.Value(f, keys[f], /*special=*/false));
     }
     db_.Write({}, batch);
     const bool flush = random_.OneIn(2);
@@ -362,10 +327,10 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     WriteBatch batch;
     std::array<std::string, kFamilies.size()> others;
     for (size_t f = 0; f < kFamilies.size(); ++f) {
-      others[f] = MakeKey(shape_, random_);
+      others[f] = draws_.LoggedKey();
       if (!model().Exists(f)) continue;
-      AddRangeDelete(batch, f, keys[f]);
-      AddValue(batch, f, others[f], /*merge=*/true);
+      db_.Add(batch, draws_.RangeDelete(f, keys[f]));
+      db_.Add(batch, draws_.Value(f, others[f], /*special=*/true));
     }
     db_.Write({.disable_wal = true}, batch);
     Facts facts = 0;
@@ -386,13 +351,25 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   // Each kind comes once before any of them comes again.
   void UpkeepStep() {
     using Upkeep = void (ModelTest::*)();
-    static constexpr std::array<Upkeep, 11> kAll = {
-        &ModelTest::Flush,           &ModelTest::FlushOne,
-        &ModelTest::SyncWal,         &ModelTest::WaitForIdle,
-        &ModelTest::Compact,         &ModelTest::Reopen,
-        &ModelTest::CutPower,        &ModelTest::CompareCheckpoint,
-        &ModelTest::CompareReadOnly, &ModelTest::RefuseMerge,
-        &ModelTest::RenewFamily};
+    static constexpr std::array<Upkeep, 18> kAll = {
+        &ModelTest::Flush,
+        &ModelTest::FlushOne,
+        &ModelTest::SyncWal,
+        &ModelTest::WaitForIdle,
+        &ModelTest::Compact,
+        &ModelTest::Reopen,
+        &ModelTest::CutPower,
+        &ModelTest::CompareCopy<CopyWay::kCheckpoint>,
+        &ModelTest::CompareReadOnly,
+        &ModelTest::RefuseMerge,
+        &ModelTest::RenewFamily,
+        &ModelTest::Filter,
+        &ModelTest::SetOptions,
+        &ModelTest::Follow,
+        &ModelTest::ReadFeed,
+        &ModelTest::CompareCopy<CopyWay::kBackup>,
+        &ModelTest::CompareCopy<CopyWay::kRepair>,
+        &ModelTest::CompareCopy<CopyWay::kRepairFromTables>};
     if (upkeep_.empty()) {
       for (size_t i = 0; i < kAll.size(); ++i) upkeep_.push_back(i);
     }
@@ -405,8 +382,12 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   void Step() {
     const uint64_t kind = random_.Uniform(100);
     if (kind < 55) {
-      WriteStep();
-    } else if (kind < 90) {
+      draws_.Write();
+    } else if (kind < 57) {
+      transactions_.UseTransaction();
+    } else if (kind < 58) {
+      random_.OneIn(2) ? IndexedBatchStep() : vanishing_.Expire();
+    } else if (kind < 88) {
       GetStep();
     } else if (kind < 93) {
       WalkStep();
@@ -418,7 +399,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   }
 
   void Run(uint64_t steps) {
-    constexpr uint64_t kUpkeepEvery = 150;
+    constexpr uint64_t kUpkeepEvery = 100;
     model().Create(0, /*is_reverse=*/random_.OneIn(4));
     db_.Open();
     for (size_t f = 1; f < kFamilies.size() && !HasFailure(); ++f) {
@@ -427,6 +408,8 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     for (uint64_t i = 1; i <= steps && !HasFailure(); ++i) {
       SCOPED_TRACE(testing::Message() << "step " << i);
       i % kUpkeepEvery == 0 ? UpkeepStep() : Step();
+      // So that all kinds of upkeep meet what a filter has left.
+      if (i == kUpkeepEvery - 1) Filter();
     }
     pinned_.clear();
     if (!HasFailure()) db_.Close();
@@ -444,6 +427,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
 
   // Of all runs.
   static inline CrossingCounts met_;
+  static inline OperationCounts counts_;
   static inline std::map<std::tuple<int, OptionSet>, uint64_t> answers_;
 
   struct Pinned {
@@ -455,15 +439,18 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   // The history is drawn from these numbers alone, and does not depend on what
   // the database does.
   Random random_{Seed() + static_cast<uint64_t>(shape_)};
-  ModelledDb db_{std::get<1>(GetParam()), random_.Next(), met_};
+  ModelledDb db_{std::get<1>(GetParam()), random_.Next(), met_, counts_};
+  Draws draws_{db_, random_, shape_};
+  TransactionSteps transactions_{db_, draws_, random_};
+  VanishingSteps vanishing_{db_, draws_, random_};
+  ReaderSteps readers_{db_, draws_, random_};
   std::vector<Pinned> pinned_;  // Oldest first.
   std::vector<size_t> upkeep_;  // The kinds that are still to come.
-  uint64_t counter_ = 0;        // Makes values differ.
 };
 
 TEST_P(ModelTest, AnswersLikeTheModel) {
   SCOPED_TRACE(testing::Message() << "LISSOM_SEED=" << Seed());
-  Run(Scaled(9000, 2000));
+  Run(Scaled(5500, 1900));
   if (!HasFailure()) CompareWithOtherRuns();
 }
 

@@ -9,13 +9,16 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "absl/time/time.h"
 #include "gtest/gtest.h"
+#include "lissom/compaction_filter.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/engine/crossings.h"
@@ -23,6 +26,11 @@
 #include "tests/engine/model_cursor.h"
 #include "tests/engine/option_sets.h"
 #include "tests/support/history.h"
+#include "tests/support/operations/batch_changes.h"
+#include "tests/support/operations/operation_counts.h"
+#include "tests/support/operations/target.h"
+#include "tests/support/operations/wall_clock.h"
+#include "tests/support/operations/write_ways.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/hash.h"
@@ -47,12 +55,32 @@ class OwnOrder final : public Comparator {
   const bool is_reverse_;
 };
 
+// It keeps all values, except in a CompactRange while it has a rule.
+class RuleFilter final : public CompactionFilter,
+                         public CompactionFilterFactory {
+ public:
+  std::unique_ptr<CompactionFilter> Create(const Context& context) override {
+    if (rule == nullptr || !context.manual) return nullptr;
+    return std::make_unique<RuleFilter>(*this);
+  }
+  Decision Filter(std::string_view key, std::string_view value,
+                  std::string* new_value) override {
+    return rule(key, value, new_value);
+  }
+
+  std::function<Decision(std::string_view, std::string_view, std::string*)>
+      rule;
+};
+
 class ModelledDb {
  public:
-  // `seed` is for the options and the order of background work. `met` is
+  // `seed` is for the options and the order of background work. The others are
   // borrowed.
-  ModelledDb(OptionSet set, uint64_t seed, CrossingCounts& met)
-      : set_(set), random_(seed), met_(met) {}
+  ModelledDb(OptionSet set, uint64_t seed, CrossingCounts& met,
+             OperationCounts& counts)
+      : set_(set), random_(seed), met_(met), counts_(counts) {
+    model_.PassTime(wall_->Now());
+  }
 
   DB* operator->() { return db_.get(); }
   Model& model() { return model_; }
@@ -60,6 +88,13 @@ class ModelledDb {
   const std::vector<ColumnFamily>& families() const { return families_; }
   void RunTask() { executor_->RunOne(); }
   uint64_t hash_of_answers() const { return answers_; }
+  void Note(Facts facts) { met_.Note(facts | is_paused_); }
+  Target target() { return {*db_, options_, "/scratch", counts_}; }
+  WallClock& wall() { return *wall_; }
+  RuleFilter& filter() { return *filter_; }  // Of all families but the second.
+  void NotePaused(bool is_paused) {
+    is_paused_ = is_paused ? kPaused : Facts{0};
+  }
 
   // --- Opening
 
@@ -69,7 +104,7 @@ class ModelledDb {
     options.file_system = files_;
     options.executor =
         std::make_shared<SimulatedExecutor>(random_.Next(), clock_);
-    options.clock = clock_;
+    options.clock = wall_;
     options.info_log = std::make_shared<NullLogger>();
     options.random_seed = random_.Next() | 1;
     SetSizes(set_, random_, &options);
@@ -82,13 +117,27 @@ class ModelledDb {
       family.comparator = OrderOf(f);
       family.merge_operator = OperatorOf(f);
     }
+    options.keep_wal_bytes = uint64_t{8} << 20;
+    ColumnFamilyOptions& plain =
+        options.column_families[kFamilies[kPlain].name];
+    plain.expire_after = expire_after_;
+    for (ColumnFamilyOptions* family :
+         {&plain, static_cast<ColumnFamilyOptions*>(&options)}) {
+      family->compaction_filter_factory = filter_;
+      family->prefix_extractor = PrefixExtractor::FixedLength(
+          random_.Uniform(random_.OneIn(2) ? 3 : 20));
+    }
     return options;
   }
 
+  // For the family kPlain. Requires: the database is closed.
+  void set_expire_after(absl::Duration time) { expire_after_ = time; }
+
   void Open() {
-    const Options options = MakeOptions();
-    executor_ = static_cast<SimulatedExecutor*>(options.executor.get());
-    absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options, "/db");
+    options_ = MakeOptions();
+    is_paused_ = 0;
+    executor_ = static_cast<SimulatedExecutor*>(options_.executor.get());
+    absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options_, "/db");
     ASSERT_TRUE(db.ok()) << db.status();
     db_ = *std::move(db);
     model_.NoteOpen();
@@ -107,8 +156,9 @@ class ModelledDb {
   void CreateFamily(size_t f, bool is_reverse) {
     model_.Create(f, is_reverse);
     const std::string name = kFamilies[f].name;
+    options_.column_families[name] = MakeOptions().column_families[name];
     const absl::StatusOr<ColumnFamily> family =
-        db_->CreateColumnFamily(MakeOptions().column_families[name], name);
+        db_->CreateColumnFamily(options_.column_families[name], name);
     ASSERT_TRUE(family.ok()) << family.status();
     families_[f] = *family;
   }
@@ -120,38 +170,82 @@ class ModelledDb {
 
   // --- Changes
 
-  // Adds a put, a merge or a delete to the batch and to the model. Write must
-  // follow.
-  void Change(WriteBatch& batch, size_t f, Kind kind, const std::string& key,
-              std::string value) {
-    if (kind == Kind::kPut) {
-      batch.Put(families_[f], key, value);
-    } else if (kind == Kind::kMerge) {
-      batch.Merge(families_[f], key, value);
-    } else {
-      batch.Delete(families_[f], key);
+  // In these functions the field `family` of a change is its place in
+  // kFamilies.
+
+  // Adds a change to a model only.
+  void AddTo(Model& model, BatchChange change,
+             WriteWay way = WriteWay::kBatch) {
+    const size_t f = change.family;
+    switch (change.kind) {
+      case BatchChange::Kind::kDelete:
+        return model.Add(f, change.key, Kind::kDelete);
+      case BatchChange::Kind::kRangeDelete:
+        return model.DeleteRange(f, change.key, change.value);
+      case BatchChange::Kind::kMerge:
+        return model.Add(f, change.key, Kind::kMerge, std::move(change.value));
+      case BatchChange::Kind::kPut:
+        if (HasExpireAfter(f) && way != WriteWay::kIngestion) {
+          change.expires_at = wall_->Now() + expire_after_;
+        }
+        break;
+      case BatchChange::Kind::kExpiring:
+        counts_.Add(Operation::kPutWithExpiry);
     }
-    model_.Add(f, key, kind, std::move(value));
+    model.Add(f, change.key, Kind::kPut, std::move(change.value),
+              change.expires_at);
   }
-  void DeleteRange(WriteBatch& batch, size_t f, const std::string& begin,
-                   const std::string& end) {
-    batch.DeleteRange(families_[f], begin, end);
-    model_.DeleteRange(f, begin, end);
+  bool HasExpireAfter(size_t f) const {
+    return f == kPlain && expire_after_ != absl::ZeroDuration();
+  }
+
+  // Adds a change to the batch and to the model. Write must follow.
+  void Add(WriteBatch& batch, BatchChange change,
+           WriteWay way = WriteWay::kBatch) {
+    change.AddTo(batch, families_[change.family]);
+    AddTo(model_, std::move(change), way);
   }
 
   // If the options refuse the write, it is written without them.
-  void Write(const WriteOptions& options, const WriteBatch& batch) {
-    absl::Status status = db_->Write(options, batch);
+  void Write(const WriteOptions& options, const WriteBatch& batch,
+             WriteWay way = WriteWay::kBatch) {
+    absl::Status status = WriteBy(way, target(), options, batch);
     if ((options.no_slowdown && absl::IsUnavailable(status)) ||
         (options.timeout != absl::InfiniteDuration() &&
          absl::IsDeadlineExceeded(status))) {
       // Nothing was written: otherwise its merges would come twice now.
-      status = db_->Write(
+      status = WriteBy(
+          way, target(),
           {.sync = options.sync, .disable_wal = options.disable_wal}, batch);
     }
     ASSERT_TRUE(status.ok()) << status;
-    model_.EndWrite();
-    if (options.sync) model_.NoteDurable(Log::kOn);
+    const bool is_ingested = way == WriteWay::kIngestion;
+    const bool is_committed =
+        way == WriteWay::kOptimistic || way == WriteWay::kLocks;
+    model_.EndWrite(is_ingested    ? kIngested
+                    : is_committed ? kCommitted
+                                   : Facts{0});
+    if (options.sync || is_ingested) model_.NoteDurable(Log::kOn);
+  }
+  void Write(const BatchChange& change, WriteWay way = WriteWay::kBatch) {
+    WriteBatch batch;
+    Add(batch, change, way);
+    Write({.disable_wal = LogOf(change.key) == Log::kOff}, batch, way);
+  }
+
+  // Lets a second pass. The log is synced first, because the states that a
+  // power cut may leave do not expire in the model.
+  void PassTime() {
+    SyncWal();
+    wall_->Move(absl::Seconds(1));
+    model_.PassTime(wall_->Now());
+  }
+
+  void Compact(size_t f, bool rewrite_last_level) {
+    ASSERT_EQ(db_->CompactRange({.rewrite_last_level = rewrite_last_level},
+                                families_[f], {}, {}),
+              absl::OkStatus());
+    model_.NoteCompacted(f);
   }
 
   void Flush() {
@@ -180,7 +274,7 @@ class ModelledDb {
       ASSERT_TRUE(IsNotFound(status)) << status;
       ASSERT_TRUE(status.message().empty());
     }
-    met_.Note(expected.why | reader);
+    Note(expected.why | reader);
   }
 
   void Compare(Iterator& it, const Cursor& expected, Facts reader) {
@@ -192,7 +286,7 @@ class ModelledDb {
       ASSERT_EQ(it.value(), expected.value()) << Escape(it.key());
       answers_ = Hash64(it.value(), answers_);
     }
-    for (const Facts why : expected.passed()) met_.Note(why | reader);
+    for (const Facts why : expected.passed()) Note(why | reader);
   }
 
   // Compares all keys, forwards or backwards.
@@ -205,6 +299,29 @@ class ModelledDb {
       forward ? expected.Next() : expected.Prev();
       Compare(it, expected, reader);
     }
+  }
+
+  // The same for all families of another database, which has the state of
+  // `moment`.
+  void CompareAll(DB& other, uint64_t moment, bool forward, Facts reader) {
+    for (size_t f = 0; f < kFamilies.size(); ++f) {
+      const auto family = other.GetColumnFamily(kFamilies[f].name);
+      ASSERT_TRUE(family.ok()) << family.status();
+      const std::unique_ptr<Iterator> it = other.NewIterator({}, *family);
+      CompareAll(*it, Cursor(model_, f, moment), forward, reader);
+    }
+  }
+
+  // Reads a key and its expiry, now or at a snapshot of `moment`.
+  void CompareKey(const ReadOptions& options, uint64_t moment, size_t f,
+                  const std::string& key, Facts reader) {
+    const Answer expected = model_.Get(f, key, moment);
+    const auto expiry = db_->GetExpiry(options, families_[f], key);
+    Compare(expiry.status(), expected.value.value_or(""), expected, reader);
+    ASSERT_EQ(expiry.value_or(absl::InfiniteFuture()), expected.expires_at);
+    std::string value;
+    const absl::Status status = db_->Get(options, families_[f], key, &value);
+    Compare(status, value, expected, reader);
   }
 
   // The entries that a database has now: those whose changes have a log, and
@@ -281,19 +398,22 @@ class ModelledDb {
 
   void AddDifference(WriteBatch& batch, size_t f) {
     const std::unique_ptr<Iterator> it = db_->NewIterator({}, families_[f]);
+    const auto id = static_cast<uint32_t>(f);
     Cursor wanted(model_, f, model_.now());
     it->SeekToFirst();
     wanted.SeekToFirst();
     while (it->Valid() || wanted.Valid()) {
       if (!wanted.Valid() ||
           (it->Valid() && model_.order(f)(it->key(), wanted.key()))) {
-        Change(batch, f, Kind::kDelete, std::string(it->key()), "");
+        Add(batch, {BatchChange::Kind::kDelete, id, std::string(it->key())});
         it->Next();
         continue;
       }
       const bool is_there = it->Valid() && it->key() == wanted.key();
       if (!is_there || it->value() != wanted.value()) {
-        Change(batch, f, Kind::kPut, wanted.key(), wanted.value());
+        Add(batch, {f == kPlain ? BatchChange::Kind::kExpiring
+                                : BatchChange::Kind::kPut,
+                    id, wanted.key(), wanted.value(), wanted.expires_at()});
       }
       if (is_there) it->Next();
       wanted.Next();
@@ -304,9 +424,15 @@ class ModelledDb {
   const OptionSet set_;
   Random random_;
   CrossingCounts& met_;
+  OperationCounts& counts_;
   std::shared_ptr<MemoryFileSystem> files_ = std::make_shared<MemoryFileSystem>(
       MemoryFileSystem::Options{.record_operations = false});
   const std::shared_ptr<ManualClock> clock_ = std::make_shared<ManualClock>();
+  const std::shared_ptr<WallClock> wall_ = std::make_shared<WallClock>(clock_);
+  const std::shared_ptr<RuleFilter> filter_ = std::make_shared<RuleFilter>();
+  absl::Duration expire_after_ = absl::ZeroDuration();
+  Facts is_paused_ = 0;
+  Options options_;                        // Of db_.
   SimulatedExecutor* executor_ = nullptr;  // Of db_.
   std::unique_ptr<DB> db_;
   std::vector<ColumnFamily> families_ =
