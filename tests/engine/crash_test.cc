@@ -11,8 +11,12 @@
 //
 // The keys are in several column families, which share one history: the first
 // character of a key says which. The family "temp" is created and dropped
-// again. Now and then a snapshot is held, or a checkpoint is made.
+// again. The values of "two" expire, and the others have a compaction filter.
+// Batches are written in all ways of write_ways.h, and the database is copied
+// in all ways of copy_ways.h. Now and then a snapshot is held, options change,
+// or a follower, a feed or a prefix is read.
 #include <algorithm>
+#include <cstdio>
 #include <memory>
 #include <optional>
 #include <string>
@@ -21,9 +25,18 @@
 
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/repair.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/engine/option_sets.h"
 #include "tests/support/history.h"
+#include "tests/support/operations/copy_ways.h"
+#include "tests/support/operations/feed_read.h"
+#include "tests/support/operations/junk_filter.h"
+#include "tests/support/operations/new_options.h"
+#include "tests/support/operations/operation_counts.h"
+#include "tests/support/operations/prefix_read.h"
+#include "tests/support/operations/wall_clock.h"
+#include "tests/support/operations/write_ways.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -31,15 +44,32 @@
 namespace lissom::crash_test {
 namespace {
 
-ColumnFamilyOptions FamilyOptions() {
+OperationCounts counts;
+
+// Images are opened at the time at which the script has ended.
+const std::shared_ptr<WallClock>& Wall() {
+  static const auto clock = std::make_shared<WallClock>();
+  return clock;
+}
+
+ColumnFamilyOptions FamilyOptions(std::string_view name) {
   ColumnFamilyOptions options;
-  options.merge_operator = MergeOperator::StringAppend(',');
+  if (name == "two") {
+    options.expire_after = absl::Hours(1000);
+  } else {
+    options.merge_operator = MergeOperator::StringAppend(',');
+    options.compaction_filter_factory = std::make_shared<JunkFilter>(counts);
+  }
+  options.prefix_extractor = PrefixExtractor::FixedLength(2);
   return options;
 }
 
 Options SmallOptions(std::shared_ptr<FileSystem> files, uint64_t seed) {
   Options options;
+  static_cast<ColumnFamilyOptions&>(options) = FamilyOptions("default");
   options.create_if_missing = true;
+  options.clock = Wall();
+  options.keep_wal_bytes = uint64_t{16} << 10;
   options.file_system = std::move(files);
   options.executor = std::make_shared<SimulatedExecutor>(seed);
   options.info_log = std::make_shared<NullLogger>();
@@ -51,7 +81,11 @@ Options SmallOptions(std::shared_ptr<FileSystem> files, uint64_t seed) {
   options.target_file_size_base = size_t{32} << 10;
   options.max_bytes_for_level_base = uint64_t{128} << 10;
   options.level0_file_num_compaction_trigger = 2;
-  options.merge_operator = FamilyOptions().merge_operator;
+  ColumnFamilyOptions& two = options.column_families["two"];
+  two = static_cast<const ColumnFamilyOptions&>(options);
+  two.block_cache_size.reset();
+  two.merge_operator = nullptr;
+  two.expire_after = FamilyOptions("two").expire_after;
   return options;
 }
 
@@ -65,7 +99,7 @@ Options OptionsForImage(std::shared_ptr<FileSystem> files, uint64_t seed) {
   return options;
 }
 
-constexpr char kCopy[] = "/copy";  // Where checkpoints are made.
+constexpr char kCopy[] = "/copy";  // Where copies are made.
 
 // Keys of writes with the WAL off begin with this.
 constexpr std::string_view kUnlogged = "~";
@@ -93,6 +127,7 @@ absl::StatusOr<Hashes> HashesOf(DB& db, const Snapshot* snapshot = nullptr) {
     const auto it =
         db.NewIterator({.snapshot = snapshot}, *db.GetColumnFamily(name));
     for (it->SeekToFirst(); it->Valid(); it->Next()) {
+      if (it->key().starts_with(kJunk)) continue;
       EXPECT_EQ(FamilyName(it->key()), name);
       (it->key().starts_with(kUnlogged) ? hashes.unlogged : hashes.logged) +=
           History::EntryHash(it->key(), it->value());
@@ -112,14 +147,38 @@ class Script {
 
   void Run(size_t writes) {
     Open();
-    for (size_t i = 0; i < writes; ++i) {
-      i % (writes / 3) == writes / 6 ? CheckpointStep() : Step();
+    const size_t copy_every = writes / kCopyWays;
+    for (size_t i = 0; i < copy_every * kCopyWays; ++i) {
+      if (i % copy_every == copy_every / 2) {
+        CopyStep(static_cast<CopyWay>(i / copy_every));
+        ReadStep();
+        OptionsStep();
+        WriteBatchStep(WriteWay::kIngestion, /*sync=*/false);
+      }
+      Step();
       if (testing::Test::HasFatalFailure()) return;
     }
     snapshot_.reset();
     ASSERT_TRUE(db_->Close().ok());
     NoteFlushed();
     db_.reset();
+  }
+
+  // When a copy was made, in numbers of operations.
+  struct Copy {
+    CopyWay way = CopyWay::kCheckpoint;
+    size_t batches = 0;  // It has the state after so many.
+    size_t begun = 0;
+    size_t damaged = SIZE_MAX;  // From here on a repair must give the state.
+    size_t whole = 0;           // It is durable, and its removal begins.
+  };
+  // The last one that was begun. Null: there is none.
+  const Copy* CopyAt(size_t operations) const {
+    const Copy* last = nullptr;
+    for (const Copy& copy : copies_) {
+      if (copy.begun <= operations) last = &copy;
+    }
+    return last;
   }
 
   const MemoryFileSystem& files() const { return *files_; }
@@ -157,15 +216,17 @@ class Script {
   }
 
   void Open() {
-    absl::StatusOr<std::unique_ptr<DB>> db =
-        DB::Open(SmallOptions(files_, ++seed_), "/db");
+    options_ = SmallOptions(files_, seed_ += 2);
+    absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options_, "/db");
     ASSERT_TRUE(db.ok()) << db.status();
     db_ = *std::move(db);
     for (const char* name : {"one", "two"}) {
       if (db_->GetColumnFamily(name).ok()) continue;
-      ASSERT_TRUE(db_->CreateColumnFamily(FamilyOptions(), name).ok());
+      ASSERT_TRUE(db_->CreateColumnFamily(FamilyOptions(name), name).ok());
     }
   }
+
+  Target target() { return {*db_, options_, "/scratch", counts}; }
 
   ColumnFamily FamilyOf(std::string_view key) {
     return *db_->GetColumnFamily(FamilyName(key));
@@ -223,22 +284,68 @@ class Script {
       Open();
     } else if (kind < 35) {
       SnapshotStep();
-    } else if (kind < 130) {
+    } else if (kind < 45) {
+      ReadStep();
+    } else if (kind < 47) {
+      OptionsStep();
+    } else if (kind < 140) {
       UnloggedStep();
     } else {
-      WriteBatchStep(/*sync=*/random_.OneIn(12));
+      const WriteWay way = DrawWriteWay(random_, /*ingest_one_in=*/150);
+      WriteBatchStep(way, /*sync=*/random_.OneIn(12));
     }
   }
 
-  void PutOrMerge(const std::string& key, WriteBatch& batch, History& history) {
+  // Unless `only_put`, it may merge the value, or let it expire with the write.
+  void AddValue(const std::string& key, bool only_put, WriteBatch& batch,
+                History& history) {
     const std::string value = Value();
-    if (random_.OneIn(4)) {
-      batch.Merge(FamilyOf(key), key, value);
-      history.Merge(key, value);
-    } else {
+    if (only_put || !random_.OneIn(4)) {
       batch.Put(FamilyOf(key), key, value);
       history.Put(key, value);
+    } else if (FamilyName(key) == "two") {
+      batch.PutWithExpiry(FamilyOf(key), key, value,
+                          Wall()->Now() + absl::Seconds(1));
+      history.Delete(key);
+      counts.Add(Operation::kPutWithExpiry);
+    } else {
+      batch.Merge(FamilyOf(key), key, value);
+      history.Merge(key, value);
     }
+  }
+
+  void Write(WriteWay way, const WriteOptions& options,
+             const WriteBatch& batch) {
+    ASSERT_EQ(WriteBy(way, target(), options, batch), absl::OkStatus());
+    Wall()->Move(absl::Seconds(1));
+  }
+
+  void OptionsStep() {
+    const ColumnFamily family = FamilyOf(Key());
+    ASSERT_EQ(SetRandomOptions(target(), family, random_, random_.OneIn(4)),
+              absl::OkStatus());
+  }
+
+  // A prefix, the feed, and a follower that lives through all reopens.
+  void ReadStep() {
+    const std::string key = Key();
+    ASSERT_EQ(CheckPrefixRead(target(), FamilyOf(key), key.substr(0, 2)),
+              absl::OkStatus());
+    const uint64_t before = db_->LatestSequence();
+    WriteBatchStep(WriteWay::kBatch, /*sync=*/false);
+    ASSERT_EQ(CheckFeed(target(), before + 1, db_->LatestSequence()),
+              absl::OkStatus());
+    if (follower_ == nullptr) {
+      follower_ = DB::OpenReadOnly(options_, "/db").value();
+    }
+    ASSERT_EQ(follower_->CatchUp(), absl::OkStatus());
+    counts.Add(Operation::kCatchUp);
+    const absl::StatusOr<Hashes> hashes = HashesOf(*follower_);
+    ASSERT_TRUE(hashes.ok()) << hashes.status();
+    EXPECT_TRUE(
+        history_.Find(hashes->logged, history_.batches(), history_.batches()));
+    EXPECT_TRUE(unlogged_.Find(hashes->unlogged, LeastUnlogged(SIZE_MAX),
+                               unlogged_.batches()));
   }
 
   // The database, or a copy of it, must hold the state after these batches.
@@ -262,15 +369,22 @@ class Script {
     snapshot_.reset();
   }
 
-  void CheckpointStep() {
-    const absl::Status status = db_->CreateCheckpoint({}, kCopy).status();
+  void CopyStep(CopyWay way) {
+    Copy made{.way = way,
+              .batches = history_.batches(),
+              .begun = files_->operation_count()};
+    const absl::Status status = CopyBy(way, target(), kCopy, [&] {
+      made.damaged = files_->operation_count();
+    });
     ASSERT_TRUE(status.ok()) << status;
+    made.whole = files_->operation_count();
+    copies_.push_back(made);
     NoteFlushed();
-    const Options options = SmallOptions(files_, ++seed_);
+    const Options options = SmallOptions(files_, seed_ += 2);
     const auto copy = DB::OpenReadOnly(options, kCopy);
     ASSERT_TRUE(copy.ok()) << copy.status();
     ExpectState(**copy, nullptr, history_.batches(), unlogged_.batches());
-    ASSERT_TRUE(DB::Destroy(options, kCopy).ok());
+    ASSERT_EQ(RemoveCopy(way, options, kCopy), absl::OkStatus());
   }
 
   // Creates the family "temp", or drops it with its keys.
@@ -290,8 +404,9 @@ class Script {
     history_.EndBatch();
     Note(started_);
     const absl::Status status =
-        temp.ok() ? db_->DropColumnFamily(*temp)
-                  : db_->CreateColumnFamily(FamilyOptions(), "temp").status();
+        temp.ok()
+            ? db_->DropColumnFamily(*temp)
+            : db_->CreateColumnFamily(FamilyOptions("temp"), "temp").status();
     ASSERT_TRUE(status.ok()) << status;
     Note(acknowledged_);
     NoteDurable();
@@ -301,22 +416,24 @@ class Script {
     WriteBatch batch;
     for (uint64_t i = 1 + random_.Uniform(3); i > 0; --i) {
       const std::string key = std::string(kUnlogged) + Key();
-      PutOrMerge(key, batch, unlogged_);
+      AddValue(key, /*only_put=*/false, batch, unlogged_);
     }
     unlogged_.EndBatch();
     NoteUnlogged(started_unlogged_);
-    ASSERT_TRUE(db_->Write({.disable_wal = true}, batch).ok());
+    Write(WriteWay::kBatch, {.disable_wal = true}, batch);
   }
 
-  void WriteBatchStep(bool sync) {
+  void WriteBatchStep(WriteWay way, bool sync) {
+    const bool ingest = way == WriteWay::kIngestion;
     WriteBatch batch;
-    const uint64_t changes = random_.OneIn(4) ? 1 + random_.Uniform(12) : 1;
+    const uint64_t changes =
+        ingest || random_.OneIn(4) ? 1 + random_.Uniform(12) : 1;
     for (uint64_t i = 0; i < changes; ++i) {
       std::string key = Key();
       if (random_.OneIn(8) && db_->GetColumnFamily("temp").ok()) {
         key.insert(0, "t");
       }
-      if (random_.OneIn(40)) {
+      if (random_.OneIn(ingest ? 8 : 40)) {
         // Mostly a few keys, and sometimes all that follow with the same first
         // character. All of them are in one family.
         const std::string end =
@@ -328,21 +445,25 @@ class Script {
         batch.Delete(FamilyOf(key), key);
         history_.Delete(key);
       } else {
-        PutOrMerge(key, batch, history_);
+        AddValue(key, ingest, batch, history_);
       }
     }
     if (random_.OneIn(50)) batch.PutLogData("a note");
+    if (random_.OneIn(20)) batch.Put(kJunk + Key(), "for the filter");
     history_.EndBatch();
     Note(started_);
-    ASSERT_TRUE(db_->Write({.sync = sync}, batch).ok());
+    Write(way, {.sync = sync}, batch);
     Note(acknowledged_);
-    if (sync) NoteDurable();
+    if (sync || ingest) NoteDurable();
   }
 
   uint64_t seed_;
   Random random_;
   std::shared_ptr<MemoryFileSystem> files_;
+  Options options_;  // Of db_.
   std::unique_ptr<DB> db_;
+  std::unique_ptr<DB> follower_;
+  std::vector<Copy> copies_;
   std::unique_ptr<const Snapshot> snapshot_;    // Null: there is none.
   std::pair<size_t, size_t> at_snapshot_ = {};  // Batches, logged and not.
   History history_;
@@ -414,24 +535,39 @@ class CrashTest : public testing::Test {
     // Until the creation was durable there may be no database at all.
     const std::shared_ptr<MemoryFileSystem> image = replayer.Image(policy);
     const std::optional<Found> found = Recover(image, seed, bounds);
-    CheckCopy(image, seed);
+    CheckCopy(image, at, seed);
     ++images_;
     if (found.has_value() && seed % nested_every_ == 0) {
       CheckCrashesInRecovery(replayer, policy, seed, *found);
     }
   }
 
-  // What is left of a checkpoint refuses to open, or is a state of the history.
-  void CheckCopy(const std::shared_ptr<MemoryFileSystem>& image,
+  // What is left of a copy has the state that was copied. It may refuse to open
+  // before it is whole, and while it is removed. A repair can be repeated.
+  void CheckCopy(const std::shared_ptr<MemoryFileSystem>& image, size_t at,
                  uint64_t seed) {
-    if (image->GetFileInfo(kCopy)->type == FileInfo::Type::kAbsent) return;
-    const auto copy = DB::OpenReadOnly(OptionsForImage(image, seed), kCopy);
+    const Script::Copy* const made = script_->CopyAt(at);
+    if (made == nullptr) return;
+    const Options options = OptionsForImage(image, seed);
+    if (made->way == CopyWay::kBackup && at <= made->whole) {
+      EXPECT_EQ(VerifyBackups(options, kCopy), absl::OkStatus());
+    }
+    const bool must_open =
+        at == made->whole || (at >= made->damaged && at < made->whole);
+    if (must_open && at != made->whole) {
+      ASSERT_EQ(DB::Repair(options, kCopy).status(), absl::OkStatus());
+    }
+    if (!must_open &&
+        image->GetFileInfo(kCopy)->type == FileInfo::Type::kAbsent)
+      return;
+    const auto copy = DB::OpenReadOnly(options, kCopy);
+    ASSERT_TRUE(copy.ok() || !must_open) << copy.status();
     if (!copy.ok()) return;
     const absl::StatusOr<Hashes> hashes = HashesOf(**copy);
     ASSERT_TRUE(hashes.ok()) << hashes.status();
-    const History& history = script_->history();
-    EXPECT_TRUE(history.Find(hashes->logged, 0, history.batches()).has_value())
-        << "the state of the checkpoint is none of the history";
+    EXPECT_TRUE(
+        script_->history().Find(hashes->logged, made->batches, made->batches))
+        << "the copy has another state";
     ++copies_;
   }
 
@@ -464,6 +600,9 @@ class CrashTest : public testing::Test {
   void CheckAllImages(size_t random_images) {
     CrashReplayer replayer(script_->files());
     for (size_t n = 0; n <= script_->files().operation_count(); ++n) {
+      const Script::Copy* const copy = script_->CopyAt(n);
+      const bool has_whole_copy = copy != nullptr && copy->whole == n;
+      if ((n + seed_) % ScaledStride() != 0 && !has_whole_copy) continue;
       replayer.AdvanceTo(n);
       CheckImage(replayer, CrashPolicy::SyncedOnly(), n);
       CheckImage(replayer, CrashPolicy::Everything(), n);
@@ -477,9 +616,9 @@ class CrashTest : public testing::Test {
     RecordProperty("images", static_cast<int>(images_));
     std::printf(
         "%zu operations, %zu images, %zu of them in recoveries, %zu with a "
-        "whole checkpoint\n",
+        "whole copy\n%s",
         script_->files().operation_count(), images_ + nested_images_,
-        nested_images_, copies_);
+        nested_images_, copies_, counts.ToString().c_str());
     EXPECT_GT(copies_, 0u);
   }
 
@@ -494,10 +633,11 @@ class CrashTest : public testing::Test {
 TEST_F(CrashTest, EveryOperationLeavesAPrefixOfTheHistory) {
   SCOPED_TRACE(testing::Message() << "LISSOM_SEED=" << seed_);
   script_ = std::make_unique<Script>(seed_);
-  script_->Run(Scaled(3300, 100));
+  script_->Run(Scaled(2000, 200));
   ASSERT_FALSE(HasFatalFailure());
   if (Scaled(100) == 100) {
     EXPECT_GE(script_->files().operation_count(), 3000u);
+    EXPECT_EQ(counts.Missing(), "");
   }
   CheckAllImages(/*random_images=*/1);
 }

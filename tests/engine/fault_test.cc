@@ -7,8 +7,13 @@
 //   its sync failed; and the next open, after a power cut or without one, finds
 //   a prefix that holds everything acknowledged as durable (P1, P3, P7).
 // Each batch changes two column families. The keys of the second one are in the
-// history as "other/key".
+// history as "other/key". Those of the first one expire or are filtered.
+// Batches are written in all ways of write_ways.h. The script also makes a
+// checkpoint, a backup and a repair, changes options, and reads a prefix, a
+// feed and a follower.
+#include <algorithm>
 #include <cerrno>
+#include <cstdio>
 #include <memory>
 #include <optional>
 #include <string>
@@ -17,10 +22,18 @@
 
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/repair.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/engine/option_sets.h"
 #include "tests/support/history.h"
+#include "tests/support/operations/copy_ways.h"
+#include "tests/support/operations/feed_read.h"
+#include "tests/support/operations/junk_filter.h"
+#include "tests/support/operations/new_options.h"
+#include "tests/support/operations/operation_counts.h"
+#include "tests/support/operations/prefix_read.h"
+#include "tests/support/operations/write_ways.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/manual_clock.h"
@@ -31,8 +44,10 @@ namespace {
 
 class FaultyRun {
  public:
-  explicit FaultyRun(uint64_t seed)
+  // `counts` is borrowed.
+  FaultyRun(uint64_t seed, OperationCounts& counts)
       : random_(seed),
+        counts_(counts),
         memory_(std::make_shared<MemoryFileSystem>(
             MemoryFileSystem::Options{.record_operations = false})),
         faulty_(std::make_shared<FaultInjectionFileSystem>(memory_)) {}
@@ -40,6 +55,8 @@ class FaultyRun {
   FaultInjectionFileSystem& faulty() { return *faulty_; }
 
   void Arm(Fault fault) {
+    corrupts_reads_ = fault.effect == Fault::Effect::kCorruptRead ||
+                      fault.effect == Fault::Effect::kShortRead;
     fault.on_hit = [this, op = fault.op](const std::string& path) {
       failed_path_ = path;
       // What a real fsync failure does. Harmless for other operations' paths:
@@ -52,15 +69,24 @@ class FaultyRun {
   // The script: opens twice, writes, syncs, flushes, compacts, copies, reads.
   void Execute() {
     for (int session = 0; session < 2; ++session) {
-      absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(MakeOptions(), "/db");
+      options_ = MakeOptions();
+      absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options_, "/db");
       if (!db.ok()) {
         ExpectPlausible(db.status());
         continue;
       }
       db_ = *std::move(db);
       FindOther();
-      for (int i = 0; i < 110; ++i) {
-        if (session == 1 && i == 60) CheckCheckpoint();
+      for (int i = 0; i < 90; ++i) {
+        if (session == 0 && i == 25)
+          CheckCopy(CopyWay::kRepairFromTables, "/repaired");
+        if (session == 0 && i == 70) CheckCopy(CopyWay::kBackup, "/restored");
+        if (session == 1 && i == 60) CheckCopy(CopyWay::kCheckpoint, "/copy");
+        if (session == 1 && i == 20) {
+          ExpectDoneOrPlausible(SetRandomOptions(
+              target(), db_->DefaultColumnFamily(), random_, /*pause=*/false));
+        }
+        if (i == 10 || i == 85) CheckReaders();
         Step(i);
       }
       CheckReads();
@@ -94,9 +120,17 @@ class FaultyRun {
     options.max_bytes_for_level_base = uint64_t{64} << 10;
     options.level0_file_num_compaction_trigger = 2;
     options.block_cache_size = 0;  // Every read is one.
-    options.merge_operator = MergeOperator::StringAppend(',');
+    options.keep_wal_bytes = uint64_t{64} << 10;
+    options.prefix_extractor = PrefixExtractor::FixedLength(4);
+    options.compaction_filter_factory = std::make_shared<JunkFilter>(counts_);
+    ColumnFamilyOptions& other = options.column_families["other"];
+    other = static_cast<const ColumnFamilyOptions&>(options);
+    other.block_cache_size.reset();
+    other.merge_operator = MergeOperator::StringAppend(',');
     return options;
   }
+
+  Target target() { return {*db_, options_, "/scratch", counts_}; }
 
   // Creates the second column family, unless the fault is in the way.
   void FindOther() {
@@ -115,38 +149,49 @@ class FaultyRun {
   }
 
   void Step(int i) {
-    const bool sync = i % 10 == 0;
+    const WriteWay way = i % 48 == 35 ? WriteWay::kIngestion
+                         : i % 7 < 4  ? static_cast<WriteWay>(i % 7)
+                                      : WriteWay::kBatch;
+    const bool ingest = way == WriteWay::kIngestion;
+    const bool sync = i % 10 == 0 || ingest;
     const bool delete_range = i % 12 == 11;
+    const bool expire = i % 9 == 4;
     const std::string key = "key" + std::to_string(random_.Uniform(60));
     const std::string value = std::to_string(history_.batches()) +
                               std::string(random_.Uniform(2000), 'v');
     WriteBatch batch;
     batch.Put(key, value);
+    if (expire) batch.PutWithExpiry(key, value, absl::FromUnixSeconds(i));
     batch.Put("always", value);
+    batch.Put(kJunk, "for the filter");
     if (has_other_) {
       if (delete_range) batch.DeleteRange(other_, "key2", "key4");
-      batch.Merge(other_, key, std::to_string(i));
+      if (!ingest) batch.Merge(other_, key, std::to_string(i));
     }
     const auto apply_to = [&](History& history) {
-      history.Put(key, value);
+      expire ? history.Delete(key) : history.Put(key, value);
       history.Put("always", value);
       if (!has_other_) return;
       if (delete_range) history.DeleteRange("other/key2", "other/key4");
-      history.Merge("other/" + key, std::to_string(i));
+      if (!ingest) history.Merge("other/" + key, std::to_string(i));
     };
-    const absl::Status status = db_->Write({.sync = sync}, batch);
+    const absl::Status status = WriteBy(way, target(), {.sync = sync}, batch);
     if (status.ok()) {
+      if (expire) counts_.Add(Operation::kPutWithExpiry);
       EXPECT_FALSE(refused_) << "acknowledged after a latched failure";
       apply_to(history_);
       history_.EndBatch();
       if (sync) durable_ = history_.batches();
+    } else if (way != WriteWay::kBatch && !db_->GetMetrics().writes_refused) {
+      // A read or a file to ingest has failed: nothing was written.
+      ExpectPlausible(status);
     } else if (absl::IsResourceExhausted(status) &&
                DetailOf(status)->error_number == 0) {
       // The disk has no room for the reserve: nothing was written.
       EXPECT_FALSE(refused_) << status;
     } else {
       ExpectPlausible(status);
-      if (refused_) {
+      if (refused_ && way == WriteWay::kBatch) {
         EXPECT_TRUE(absl::IsFailedPrecondition(status)) << status;
       }
       refused_ = true;
@@ -167,18 +212,50 @@ class FaultyRun {
     }
   }
 
-  // If the call succeeds, the checkpoint has everything.
-  void CheckCheckpoint() {
-    const absl::Status status = db_->CreateCheckpoint({}, "/copy").status();
-    if (!status.ok()) return ExpectPlausible(status);
-    durable_ = history_.batches();
+  // If the call succeeds, the copy has everything. If it fails, no backup is
+  // harmed, and a repair can be repeated.
+  void CheckCopy(CopyWay way, const std::string& path) {
+    bool is_damaged = false;
+    const absl::Status status =
+        CopyBy(way, target(), path, [&] { is_damaged = true; });
     Options options = MakeOptions();
     options.file_system = memory_;  // Without faults.
-    const auto copy = DB::OpenReadOnly(options, "/copy");
+    if (way == CopyWay::kBackup) {
+      EXPECT_EQ(VerifyBackups(options, path), absl::OkStatus());
+    }
+    if (!status.ok()) {
+      ExpectPlausible(status);
+      // A repair takes wrong bytes for damage, and reports a loss.
+      if (!is_damaged || corrupts_reads_) return;
+      ASSERT_EQ(DB::Repair(options, path).status(), absl::OkStatus());
+    }
+    durable_ = history_.batches();
+    const auto copy = DB::OpenReadOnly(options, path);
     ASSERT_TRUE(copy.ok()) << copy.status();
     const absl::StatusOr<uint64_t> hash = History::HashOf(**copy);
     ASSERT_TRUE(hash.ok()) << hash.status();
-    EXPECT_TRUE(history_.Find(*hash, durable_, durable_));
+    EXPECT_TRUE(history_.Find(*hash, durable_, durable_)) << "in " << path;
+  }
+
+  // A prefix, the feed of the last write, and a follower.
+  void CheckReaders() {
+    ExpectDoneOrPlausible(
+        CheckPrefixRead(target(), db_->DefaultColumnFamily(), "key2"));
+    ExpectDoneOrPlausible(
+        CheckFeed(target(), db_->LatestSequence(), db_->LatestSequence()));
+    if (follower_ == nullptr) {
+      auto opened = DB::OpenReadOnly(options_, "/db");
+      if (!opened.ok()) return ExpectDoneOrPlausible(opened.status());
+      follower_ = *std::move(opened);
+    }
+    const absl::Status status = follower_->CatchUp();
+    if (!status.ok()) return ExpectDoneOrPlausible(status);
+    counts_.Add(Operation::kCatchUp);
+    const absl::StatusOr<uint64_t> hash = History::HashOf(*follower_);
+    if (!hash.ok()) return ExpectDoneOrPlausible(hash.status());
+    // Wrong bytes at the end of a log look like a write that is not finished.
+    EXPECT_TRUE(IsLegal(*hash, corrupts_reads_ ? 0 : history_.batches()))
+        << "in the follower";
   }
 
   absl::StatusOr<std::string> Get(const std::string& key) {
@@ -260,6 +337,12 @@ class FaultyRun {
     EXPECT_TRUE((*db)->Close().ok());
   }
 
+  static void ExpectDoneOrPlausible(const absl::Status& status) {
+    // A follower and a feed take a file that they cannot find for a removed
+    // one.
+    if (!status.ok() && !absl::IsUnavailable(status)) ExpectPlausible(status);
+  }
+
   // An error that a user can make sense of, and never "no such key".
   static void ExpectPlausible(const absl::Status& status) {
     EXPECT_TRUE(absl::IsInternal(status) || absl::IsResourceExhausted(status) ||
@@ -268,11 +351,15 @@ class FaultyRun {
   }
 
   Random random_;
+  OperationCounts& counts_;
   uint64_t sessions_ = 0;
+  bool corrupts_reads_ = false;
   std::shared_ptr<MemoryFileSystem> memory_;
   std::shared_ptr<FaultInjectionFileSystem> faulty_;
   std::string failed_path_;
+  Options options_;  // Of db_.
   std::unique_ptr<DB> db_;
+  std::unique_ptr<DB> follower_;
   ColumnFamily other_;  // If it could be created.
   bool has_other_ = false;
   History history_;                        // Of acknowledged batches.
@@ -293,21 +380,25 @@ class FaultTest : public testing::TestWithParam<Plan> {};
 TEST_P(FaultTest, AtEveryOperation) {
   const uint64_t seed = 7;  // The script is fixed; the fault moves.
   uint64_t operations = 0;
+  OperationCounts counts;
   {
-    FaultyRun run(seed);
+    FaultyRun run(seed, counts);
     run.Execute();
     operations = run.faulty().count(GetParam().op);
     run.CheckRecovery();
     ASSERT_FALSE(HasFailure()) << "without a fault";
+    ASSERT_EQ(counts.Missing(), "");
   }
-  const uint64_t step = std::max<uint64_t>(1, operations / Scaled(300, 10));
+  const uint64_t step =
+      (1 + operations / (2 * std::max<uint64_t>(Scaled(150), 150))) *
+      ScaledStride();
   uint64_t runs = 0;
-  for (uint64_t at = 0; at < operations; at += step) {
+  for (uint64_t at = TestSeed() % step; at < operations; at += step) {
     for (const bool sticky : {false, true}) {
       SCOPED_TRACE(testing::Message()
                    << ToString(GetParam().op) << " number " << at
                    << (sticky ? " and all later ones" : ""));
-      FaultyRun run(seed);
+      FaultyRun run(seed, counts);
       run.Arm({.op = GetParam().op,
                .skip = at,
                .sticky = sticky,
@@ -319,9 +410,9 @@ TEST_P(FaultTest, AtEveryOperation) {
       if (HasFailure()) return;
     }
   }
-  std::printf("%s: %llu operations, %llu runs\n", ToString(GetParam().op),
+  std::printf("%s: %llu operations, %llu runs\n%s", ToString(GetParam().op),
               static_cast<unsigned long long>(operations),
-              static_cast<unsigned long long>(runs));
+              static_cast<unsigned long long>(runs), counts.ToString().c_str());
 }
 
 INSTANTIATE_TEST_SUITE_P(
@@ -336,6 +427,7 @@ INSTANTIATE_TEST_SUITE_P(
                     Plan{FileOp::kCreate, Fault::Effect::kDone, EIO},
                     Plan{FileOp::kRename, Fault::Effect::kNothing, EIO},
                     Plan{FileOp::kRename, Fault::Effect::kDone, EIO},
+                    Plan{FileOp::kLink, Fault::Effect::kDone, EIO},
                     Plan{FileOp::kRemove, Fault::Effect::kNothing, EIO},
                     Plan{FileOp::kClose, Fault::Effect::kNothing, EIO},
                     Plan{FileOp::kTrim, Fault::Effect::kNothing, EIO},

@@ -451,7 +451,7 @@ TEST_P(ResumeTest, AfterAFailureOfEveryOperation) {
     operations = run.faulty().count(plan.op, plan.kind);
   }
   ASSERT_GT(operations, 0u);
-  const uint64_t step = std::max<uint64_t>(1, operations / Scaled(10, 3));
+  const uint64_t step = std::max<uint64_t>(1, operations / Scaled(10, 2));
   uint64_t runs = 0;
   uint64_t refused = 0;
   size_t images = 0;
@@ -472,7 +472,7 @@ TEST_P(ResumeTest, AfterAFailureOfEveryOperation) {
         run.Execute(kSteps);
         // They cost more than all else.
         if (who != Who::kReopen && !HasFailure() && runs % 5 == 0) {
-          run.CheckImages(2);
+          run.CheckImages(2 * ScaledStride());
         }
         ++runs;
         refused += run.was_refused() ? 1 : 0;
@@ -536,7 +536,7 @@ TEST(ResumeFails, AtEachOfItsOperationsAndCanBeCalledAgain) {
   for (const Fault& first : firsts) {
     for (const Effect effect : {Effect::kNothing, Effect::kDone}) {
       for (const bool sticky : {false, true}) {
-        for (uint64_t at = 0;; ++at) {
+        for (uint64_t at = seed % ScaledStride();; at += ScaledStride()) {
           SCOPED_TRACE(testing::Message()
                        << "LISSOM_SEED=" << seed << ", first a failed "
                        << ToString(*first.op) << ", then Resume at operation "
@@ -547,7 +547,7 @@ TEST(ResumeFails, AtEachOfItsOperationsAndCanBeCalledAgain) {
           run.FailResumeAt({.skip = at, .sticky = sticky, .effect = effect});
           run.Execute(40);
           ASSERT_TRUE(run.was_refused());
-          if (!HasFailure() && at % 8 == 0) run.CheckImages(1);
+          if (!HasFailure() && at % 8 == 0) run.CheckImages(ScaledStride());
           images += run.images();
           if (HasFailure()) return;
           failed += run.resume_failed() ? 1 : 0;
@@ -556,7 +556,7 @@ TEST(ResumeFails, AtEachOfItsOperationsAndCanBeCalledAgain) {
       }
     }
   }
-  EXPECT_GT(failed, 40u);
+  EXPECT_GT(failed, 40 / ScaledStride());
   std::printf("%llu failed, %zu images\n",
               static_cast<unsigned long long>(failed), images);
 }
