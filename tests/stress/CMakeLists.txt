@@ -1,12 +1,12 @@
 # A program that runs all kinds of calls at once, for any time; it does not use
 # gtest. ctest only runs it for a few seconds, with and without kills, to see that it
 # works. `./dev stress` is the real test.
-add_executable(lissom_stress lissom_stress.cc curve.cc load.cc oracle.cc
+add_executable(lissom_stress lissom_stress.cc accounts.cc curve.cc load.cc oracle.cc
   picture.cc reads.cc session.cc stress_flags.cc tally.cc temporary_family.cc
   upkeep.cc violation.cc worker.cc writes.cc
   ${PROJECT_SOURCE_DIR}/benchmarks/bench/flag_parser.cc)
 target_link_libraries(lissom_stress PRIVATE
-  lissom::db lissom::util lissom::terminal lissom_flags)
+  lissom::test_operations lissom::util lissom::terminal lissom_flags)
 add_test(NAME stress/lissom_stress COMMAND lissom_stress --duration=5
   --keys=10000 --reopen_every=1 --db=${CMAKE_CURRENT_BINARY_DIR}/stress_db)
 add_test(NAME stress/lissom_stress_kills COMMAND lissom_stress --duration=5

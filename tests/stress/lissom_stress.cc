@@ -32,6 +32,7 @@
 #include "tests/stress/tally.h"
 #include "tests/stress/violation.h"
 #include "util/random.h"
+#include "util/status_macros.h"
 
 namespace lissom::stress {
 namespace {
@@ -144,7 +145,10 @@ absl::Status PrepareDirectory(Flags* flags) {
       std::filesystem::absolute(flags->db, error).lexically_normal();
   flags->db = path.string();
   std::filesystem::create_directories(path.parent_path(), error);
-  return DB::Destroy({}, flags->db);
+  LISSOM_RETURN_IF_ERROR(DB::Destroy({}, flags->db));
+  std::filesystem::remove_all(flags->scratch(), error);
+  std::filesystem::create_directory(flags->scratch(), error);
+  return absl::OkStatus();
 }
 
 int Main(int argc, char** argv) {
@@ -184,11 +188,10 @@ int Main(int argc, char** argv) {
   if (status != 0) return status;
   PrintResult(flags, shared->tally, run.seconds());
   if (!flags.keep) {
-    // A kill may have left a checkpoint.
-    for (const std::string& path : {flags.db, flags.checkpoint()}) {
-      const absl::Status gone = DB::Destroy({}, path);
-      if (!gone.ok()) return Fail(gone.ToString());
-    }
+    const absl::Status gone = DB::Destroy({}, flags.db);
+    if (!gone.ok()) return Fail(gone.ToString());
+    std::error_code error;
+    std::filesystem::remove_all(flags.scratch(), error);
   }
   return 0;
 }

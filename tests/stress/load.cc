@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "tests/stress/accounts.h"
 #include "tests/stress/curve.h"
 #include "tests/stress/reads.h"
 #include "tests/stress/session.h"
@@ -86,7 +87,7 @@ class Load {
     {
       Sampler sampler([this] { curve_->Sample(); });
       if (life_ > 0) CheckAllAndRestart(stage_, *session_.Peek().db);
-      CheckTemporary();
+      CheckOtherFamilies();
       Fill();
       WorkUntil(plan_.seconds);
       CheckEverything();
@@ -158,12 +159,14 @@ class Load {
     session_.Close(/*in_the_midst=*/false);
     session_.Open(0);
     CheckAll(stage_, *session_.Peek().db, least, "a scan after the last open");
-    CheckTemporary();
+    CheckOtherFamilies();
     session_.Close(/*in_the_midst=*/false);
   }
 
-  void CheckTemporary() {
+  void CheckOtherFamilies() {
     TemporaryFamily(stage_, random_).Check(session_.Peek());
+    Judge(stage_, session_.Peek(),
+          CheckAccounts(*session_.Peek().db, "after an open"), "after an open");
   }
 
   const LoadPlan plan_;

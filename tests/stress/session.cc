@@ -5,7 +5,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "tests/stress/accounts.h"
 #include "tests/stress/violation.h"
+#include "tests/support/operations/junk_filter.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 #include "util/strings.h"
@@ -55,6 +57,15 @@ void DrawSmallSizes(Random& random, Options* options) {
       drawn == 0 ? FilterPolicy::None() : FilterPolicy::Bloom(drawn);
 }
 
+// The last step: the expiring family gets a copy of the other options.
+void SetOperators(Options* options) {
+  ColumnFamilyOptions& expiring =
+      options->column_families[kFamilyNames[kExpiringPart]];
+  expiring = static_cast<const ColumnFamilyOptions&>(*options);
+  expiring.block_cache_size.reset();
+  options->merge_operator = Oracle::NewMergeOperator();
+}
+
 std::string OptionsText(const Options& drawn) {
   const Options o = drawn.WithSizes();
   std::string text =
@@ -88,13 +99,23 @@ Families FamiliesOf(DB& db) {
 }
 
 Session::Session(const Flags& flags, Oracle& oracle, Tally& tally)
-    : flags_(flags), oracle_(oracle), tally_(tally) {}
+    : flags_(flags), oracle_(oracle), tally_(tally) {
+  read_only_options_.memory_budget = 8 * kMiB;
+  read_only_options_.info_log = std::make_shared<NullLogger>();
+  SetOperators(&read_only_options_);
+}
 
 Options Session::DrawOptions(uint64_t round) const {
   Random random(flags_.seed * 1000 + round);
   Options options;
   options.create_if_missing = true;
-  options.merge_operator = Oracle::NewMergeOperator();
+  options.keep_wal_bytes = random.Uniform(3) * kMiB;
+  options.prefix_extractor =
+      PrefixExtractor::FixedLength(random.Uniform(3) * 4);
+  if (random.OneIn(2)) {
+    options.compaction_filter_factory =
+        std::make_shared<JunkFilter>(tally_.operations());
+  }
   options.max_background_jobs = 2 + static_cast<int>(random.Uniform(3));
   options.max_subcompactions = 1 + static_cast<int>(random.Uniform(4));
   options.statistics_level = static_cast<StatisticsLevel>(random.Uniform(3));
@@ -107,14 +128,10 @@ Options Session::DrawOptions(uint64_t round) const {
   } else {
     DrawSmallSizes(random, &options);
   }
-  return options;
-}
-
-Options Session::ReadOnlyOptions() const {
-  Options options;
-  options.memory_budget = 8 * kMiB;
-  options.merge_operator = Oracle::NewMergeOperator();
-  options.info_log = std::make_shared<NullLogger>();
+  SetOperators(&options);
+  if (random.OneIn(2)) {
+    options.column_families.begin()->second.expire_after = absl::Hours(10'000);
+  }
   return options;
 }
 
@@ -138,9 +155,14 @@ Lease Session::Next() {
 
 // Creates the families that are missing.
 void Session::PrepareFamilies(DB& db, const Options& options) const {
-  for (const char* name : kFamilyNames) {
+  for (const char* name : {kFamilyNames[1], kFamilyNames[2], kAccounts}) {
     if (db.GetColumnFamily(name).ok()) continue;
-    const absl::Status status = db.CreateColumnFamily(options, name).status();
+    const auto own = options.column_families.find(name);
+    const ColumnFamilyOptions& common = options;
+    const absl::Status status =
+        db.CreateColumnFamily(
+              own != options.column_families.end() ? own->second : common, name)
+            .status();
     if (!status.ok()) {
       Report({"CreateColumnFamily", name, "OK", status.ToString()});
     }

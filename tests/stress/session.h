@@ -22,6 +22,8 @@ namespace lissom::stress {
 
 // The column family of each part of the keys. So a set is in three families.
 using Families = std::array<ColumnFamily, Oracle::kSetKeys>;
+// The family of this part has expiry, and so it has no merge operator.
+inline constexpr uint32_t kExpiringPart = 2;
 // Ends the run if one of them is missing.
 Families FamiliesOf(DB& db);
 
@@ -64,7 +66,7 @@ class Session {
   Lease Peek() const ABSL_LOCKS_EXCLUDED(mu_);
   const Flags& flags() const { return flags_; }
   // Of a reader beside the writer: little memory.
-  Options ReadOnlyOptions() const;
+  const Options& ReadOnlyOptions() const { return read_only_options_; }
 
  private:
   Options DrawOptions(uint64_t round) const;
@@ -75,6 +77,7 @@ class Session {
   const Flags& flags_;
   Oracle& oracle_;
   Tally& tally_;
+  Options read_only_options_;
 
   mutable Mutex mu_;
   CondVar changed_;

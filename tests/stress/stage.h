@@ -11,6 +11,7 @@
 #include "tests/stress/session.h"
 #include "tests/stress/tally.h"
 #include "tests/stress/violation.h"
+#include "tests/support/operations/target.h"
 
 namespace lissom::stress {
 
@@ -23,6 +24,14 @@ struct Stage {
   Clock& clock;
   TemporaryState& temporary;
 };
+
+// `name` is for the temporary files of one worker.
+inline Target TargetOf(const Stage& stage, const Lease& lease,
+                       const std::string& name = "") {
+  return {*lease.db, stage.session.ReadOnlyOptions(),
+          stage.session.flags().scratch() + "/" + name,
+          stage.tally.operations()};
+}
 
 // True if `status` is a close's doing, and may be.
 inline bool IsClose(const Stage& stage, const Lease& lease,

@@ -23,8 +23,8 @@ struct Flags {
   std::string curve;           // A CSV of memory, each second.
   bool keep = false;           // Leave the database behind.
 
-  // Where checkpoints of the database are made.
-  std::string checkpoint() const { return db + ".checkpoint"; }
+  // A directory for copies of the database, and for files to ingest.
+  std::string scratch() const { return db + ".scratch"; }
 };
 
 // kInvalidArgument with what is wrong and the list of flags; kCancelled with

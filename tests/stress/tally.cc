@@ -37,15 +37,17 @@ constexpr std::array<std::string_view, static_cast<size_t>(Count::kCount)>
               "VerifyChecksums",
               "metrics and properties",
               "OpenReadOnly beside the writer",
-              "CreateCheckpoint",
+              "checkpoint, backup or repair",
+              "transfer between accounts",
               "close and reopen",
               "close in the midst of calls",
               "kill -9",
               "writes without the log",
               "range deletes in batches",
               "merges in batches",
-              "checkpoints opened and compared",
+              "copies opened and compared",
               "writes refused, nothing written",
+              "transfers aborted or timed out",
               "writes that a close ended",
               "reads not in memory",
               "reads past their deadline",
@@ -106,7 +108,7 @@ void Tally::NoteMemory(uint64_t bytes) {
 }
 
 std::string Tally::ToString(double seconds) const {
-  std::string text = OperationsText(*this, seconds);
+  std::string text = OperationsText(*this, seconds) + operations_.ToString();
   absl::StrAppend(&text, "flushes ", WithCommas(flushes_), " (",
                   ToAbsl(BytesText(flush_bytes_)), "), compactions ",
                   WithCommas(compactions_), " (read and written ",

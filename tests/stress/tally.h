@@ -10,6 +10,7 @@
 #include <string>
 
 #include "lissom/metrics.h"
+#include "tests/support/operations/operation_counts.h"
 
 namespace lissom::stress {
 
@@ -38,7 +39,8 @@ enum class Count : uint8_t {
   kVerifies,
   kMetrics,
   kReadOnlyOpens,
-  kCheckpoints,
+  kCopies,
+  kTransfers,
   kReopens,
   kRacingCloses,
   kKills,
@@ -46,15 +48,16 @@ enum class Count : uint8_t {
   kUnlogged,         // Writes with disable_wal.
   kRangesInBatches,  // Range deletes.
   kMergesInBatches,
-  kCopiesCompared,  // Checkpoints that were opened and compared.
+  kCopiesCompared,  // Copies that were opened and compared.
   kRefused,         // Writes that no_slowdown or a timeout ended.
-  kInDoubt,         // Writes that a close ended.
-  kNotInMemory,     // Reads that kCacheOnly ended.
-  kLate,            // Reads that their deadline ended.
-  kGaveUp,          // Moves that max_skipped_entries ended.
-  kRecovered,       // Keys looked at after a kill or a reopen.
-  kLostUnlogged,    // Slots that a kill set back, as it may without the log.
-  kKeysChecked,     // Answers compared with the oracle.
+  kAbortedTransfers,
+  kInDoubt,       // Writes that a close ended.
+  kNotInMemory,   // Reads that kCacheOnly ended.
+  kLate,          // Reads that their deadline ended.
+  kGaveUp,        // Moves that max_skipped_entries ended.
+  kRecovered,     // Keys looked at after a kill or a reopen.
+  kLostUnlogged,  // Slots that a kill set back, as it may without the log.
+  kKeysChecked,   // Answers compared with the oracle.
   kBytesWritten,
   kBytesRead,
   kCount,
@@ -68,6 +71,7 @@ class Tally {
   uint64_t Get(Count what) const {
     return counts_[static_cast<size_t>(what)].load(std::memory_order_relaxed);
   }
+  OperationCounts& operations() { return operations_; }
   // All from kPuts to kKills.
   uint64_t Operations() const;
 
@@ -88,6 +92,7 @@ class Tally {
   // Relaxed all of them: they are read when the run has ended, or roughly.
   std::array<std::atomic<uint64_t>, static_cast<size_t>(Count::kCount)>
       counts_{};
+  OperationCounts operations_;
   std::array<Stall, kStallCauses> stalls_{};
   std::atomic<uint64_t> flushes_{0};
   std::atomic<uint64_t> flush_bytes_{0};

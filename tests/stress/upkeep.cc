@@ -6,8 +6,14 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "tests/stress/accounts.h"
 #include "tests/stress/picture.h"
 #include "tests/stress/reads.h"
+#include "tests/support/operations/copy_ways.h"
+#include "tests/support/operations/feed_read.h"
+#include "tests/support/operations/new_options.h"
+#include "tests/support/operations/prefix_read.h"
+#include "util/status_macros.h"
 
 namespace lissom::stress {
 
@@ -121,40 +127,89 @@ bool Upkeep::LookAtNumbers(const Lease& lease) {
 bool Upkeep::OpenReadOnly(const Lease& lease) {
   stage_.tally.Add(Count::kReadOnlyOpens);
   return LookElsewhere(
-      lease, Picture::Least::kKept, "a reader beside the writer", [this] {
+      lease, Picture::Least::kKept, "a reader beside the writer",
+      [this]() -> absl::StatusOr<std::shared_ptr<DB>> {
         return DB::OpenReadOnly(stage_.session.ReadOnlyOptions(),
                                 stage_.session.flags().db);
       });
 }
 
-// One at a time, because all have the same path.
-bool Upkeep::CreateCheckpoint(const Lease& lease) {
-  if (share_.checkpointing.exchange(true)) return true;
-  constexpr std::string_view kOperation = "CreateCheckpoint";
-  const std::string path = stage_.session.flags().checkpoint();
-  const Options options = stage_.session.ReadOnlyOptions();
-  const auto destroy = [&] {
-    const absl::Status status = DB::Destroy(options, path);
-    if (!status.ok()) ReportStatus(kOperation, path, status);
-  };
-  destroy();  // A kill may have left one.
-  stage_.tally.Add(Count::kCheckpoints);
-  const bool goes_on = LookElsewhere(
-      lease, Picture::Least::kFloor, kOperation,
-      [&]() -> absl::StatusOr<std::unique_ptr<DB>> {
-        const auto sequence = lease.db->CreateCheckpoint({}, path);
-        if (!sequence.ok()) return sequence.status();
-        return DB::Open(options, path);
+bool Upkeep::Follow(const Lease& lease) {
+  return LookElsewhere(
+      lease, Picture::Least::kKept, "a follower",
+      [this]() -> absl::StatusOr<std::shared_ptr<DB>> {
+        if (follower_ == nullptr) {
+          LISSOM_ASSIGN_OR_RETURN(
+              follower_, DB::OpenReadOnly(stage_.session.ReadOnlyOptions(),
+                                          stage_.session.flags().db));
+        }
+        LISSOM_RETURN_IF_ERROR(follower_->CatchUp());
+        stage_.tally.operations().Add(Operation::kCatchUp);
+        return follower_;
       });
+}
+
+bool Upkeep::ReadFeed(const Lease& lease) {
+  const uint64_t last = lease.db->LatestSequence();
+  const uint64_t first = last - random_.Uniform(std::min<uint64_t>(last, 5000));
+  const absl::Status status = CheckFeed(TargetOf(stage_, lease), first, last);
+  return absl::IsUnavailable(status) || Judge(stage_, lease, status, "a feed");
+}
+
+bool Upkeep::ReadPrefix(const Lease& lease) {
+  const uint64_t slot = random_.Uniform(stage_.oracle.slots());
+  const auto part =
+      static_cast<uint32_t>(random_.Uniform(stage_.oracle.parts(slot)));
+  const std::string prefix =
+      stage_.oracle.HeadOf({slot, part}).substr(0, 8 + random_.Uniform(2));
+  return Judge(
+      stage_, lease,
+      CheckPrefixRead(TargetOf(stage_, lease), lease.families[part], prefix),
+      "a prefix read");
+}
+
+bool Upkeep::SetOptions(const Lease& lease) {
+  if (share_.setting_options.exchange(true)) return true;
+  const ColumnFamily& family = DrawFamily(lease);
+  const Target target = TargetOf(stage_, lease);
+  // The pause is short, because level 0 has no limit meanwhile.
+  absl::Status status =
+      SetRandomOptions(target, family, random_, /*pause=*/true);
+  if (status.ok()) status = lease.db->Flush({}, family);
+  if (status.ok())
+    status = SetRandomOptions(target, family, random_, /*pause=*/false);
+  share_.setting_options.store(false);
+  return Judge(stage_, lease, status, "SetOptions");
+}
+
+// One at a time, because all have the same paths.
+bool Upkeep::Copy(const Lease& lease) {
+  if (share_.copying.exchange(true)) return true;
+  const uint64_t number = stage_.tally.Get(Count::kCopies) % kCopyWays;
+  const auto way = static_cast<CopyWay>(number);
+  const Target target = TargetOf(stage_, lease);
+  const std::string path = absl::StrCat(target.scratch, "copy", number);
+  const auto remove = [&] {
+    const absl::Status status = RemoveCopy(way, target.options, path);
+    if (!status.ok()) ReportStatus("the removal of a copy", path, status);
+  };
+  remove();  // A kill may have left one.
+  stage_.tally.Add(Count::kCopies);
+  const bool goes_on =
+      LookElsewhere(lease, Picture::Least::kFloor, path,
+                    [&]() -> absl::StatusOr<std::shared_ptr<DB>> {
+                      LISSOM_RETURN_IF_ERROR(CopyBy(way, target, path));
+                      return DB::Open(target.options, path);
+                    });
   if (goes_on) stage_.tally.Add(Count::kCopiesCompared);
-  destroy();
-  share_.checkpointing.store(false);
+  remove();
+  share_.copying.store(false);
   return goes_on;
 }
 
 bool Upkeep::LookElsewhere(
     const Lease& lease, Picture::Least least, std::string_view operation,
-    absl::FunctionRef<absl::StatusOr<std::unique_ptr<DB>>()> open) {
+    absl::FunctionRef<absl::StatusOr<std::shared_ptr<DB>>()> open) {
   const uint64_t singles = stage_.oracle.singles();
   const uint64_t sets = stage_.oracle.slots() - singles;
   const uint64_t first = singles + random_.Uniform(sets);
@@ -184,11 +239,13 @@ bool Upkeep::LookElsewhere(
     if (!status.ok()) ReportStatus(operation, picture.Lower(), status);
     picture.CompareWith(pictures.front(), operation);
   }
-  const absl::Status temporary =
+  absl::Status others =
       CheckTemporaryFamily(stage_.oracle, **db, operation).status();
-  if (!temporary.ok() && !absl::IsUnavailable(temporary)) {
-    ReportStatus(operation, "", temporary);
+  if (others.ok()) others = CheckAccounts(**db, operation);
+  if (!others.ok() && !absl::IsUnavailable(others)) {
+    ReportStatus(operation, "", others);
   }
+  if (*db == follower_) return true;
   if (const absl::Status status = (*db)->Close(); !status.ok()) {
     ReportStatus(operation, "", status);
   }

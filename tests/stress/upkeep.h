@@ -1,11 +1,13 @@
 // Upkeep calls what an operator calls, while the load goes on: flushes, syncs,
 // compactions and their cancelling, checks of all checksums, numbers, a reader
-// beside the writer, checkpoints, column families that come and go.
+// beside the writer, followers, feeds, copies, new options, column families
+// that come and go.
 #ifndef LISSOM_TESTS_STRESS_UPKEEP_H_
 #define LISSOM_TESTS_STRESS_UPKEEP_H_
 
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <stop_token>
 #include <vector>
 
@@ -23,7 +25,8 @@ namespace lissom::stress {
 struct UpkeepShare {
   std::atomic<bool> compacting{false};
   std::atomic<bool> verifying{false};
-  std::atomic<bool> checkpointing{false};
+  std::atomic<bool> copying{false};
+  std::atomic<bool> setting_options{false};
   std::atomic<bool> using_family{false};
   Mutex mu;
   std::stop_source stop ABSL_GUARDED_BY(mu);
@@ -45,13 +48,17 @@ class Upkeep {
   bool Verify(const Lease& lease);
   bool LookAtNumbers(const Lease& lease);
   bool OpenReadOnly(const Lease& lease);
-  bool CreateCheckpoint(const Lease& lease);
+  bool Copy(const Lease& lease);  // A checkpoint, a backup or a repair.
+  bool Follow(const Lease& lease);
+  bool ReadFeed(const Lease& lease);
+  bool ReadPrefix(const Lease& lease);
+  bool SetOptions(const Lease& lease);
 
  private:
   // Looks at a stretch of each part in the database that `open` returns.
   bool LookElsewhere(
       const Lease& lease, Picture::Least least, std::string_view operation,
-      absl::FunctionRef<absl::StatusOr<std::unique_ptr<DB>>()> open);
+      absl::FunctionRef<absl::StatusOr<std::shared_ptr<DB>>()> open);
 
   const ColumnFamily& DrawFamily(const Lease& lease) {
     return lease.families[random_.Uniform(lease.families.size())];
@@ -61,6 +68,7 @@ class Upkeep {
   UpkeepShare& share_;
   Random& random_;
   TemporaryFamily temporary_;
+  std::shared_ptr<DB> follower_;  // It lives through the reopens of the writer.
   std::vector<uint64_t> floors_;
   uint64_t sequence_ = 0;  // The last one seen in sequence_round_.
   uint64_t sequence_round_ = 0;

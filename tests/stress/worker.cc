@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "tests/stress/accounts.h"
+
 namespace lissom::stress {
 namespace {
 
@@ -22,7 +24,12 @@ struct Weights {
   uint64_t compact = 20;  // Rare.
   uint64_t verify = 4;    // Rare.
   uint64_t read_only = 20;
-  uint64_t checkpoint = 10;
+  uint64_t copy = 12;
+  uint64_t follow = 30;
+  uint64_t feed = 30;
+  uint64_t set_options = 20;
+  uint64_t prefix = 3'000;
+  uint64_t transfer = 8'000;
 };
 
 Weights WeightsFor(const Flags& flags) {
@@ -33,7 +40,9 @@ Weights WeightsFor(const Flags& flags) {
   weights.verify /= 2;
   // A second opener has a budget of its own, which would blur the curve.
   weights.read_only = 0;
-  weights.checkpoint = 0;
+  weights.copy = 0;
+  weights.follow = 0;
+  weights.set_options = 0;  // It would change the sizes.
   return weights;
 }
 
@@ -76,7 +85,12 @@ bool Worker::Step(const Lease& lease) {
   if (falls_to(weights.compact)) return upkeep_.CompactRange(lease);
   if (falls_to(weights.verify)) return upkeep_.Verify(lease);
   if (falls_to(weights.read_only)) return upkeep_.OpenReadOnly(lease);
-  if (falls_to(weights.checkpoint)) return upkeep_.CreateCheckpoint(lease);
+  if (falls_to(weights.copy)) return upkeep_.Copy(lease);
+  if (falls_to(weights.follow)) return upkeep_.Follow(lease);
+  if (falls_to(weights.feed)) return upkeep_.ReadFeed(lease);
+  if (falls_to(weights.set_options)) return upkeep_.SetOptions(lease);
+  if (falls_to(weights.prefix)) return upkeep_.ReadPrefix(lease);
+  if (falls_to(weights.transfer)) return Transfer(stage_, lease, random_);
   return reads_.Get(lease);
 }
 

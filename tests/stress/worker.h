@@ -1,10 +1,11 @@
 // Worker is one thread of the load: it draws what to do next, does it to the
 // leased database and has every answer checked.
 //
-//   Writes   Put, Delete, Write: with each option now and then
+//   Writes   Put, Delete, batches in all ways: with each option now and then
+//   Accounts transactions that conflict
 //   Reads    Get, MultiGet, scans; snapshots and iterators that are held
 //   Upkeep   flushes, compactions, checks, numbers, readers beside the writer,
-//            checkpoints, a column family that comes and goes
+//            followers, feeds, copies, options, a family that comes and goes
 #ifndef LISSOM_TESTS_STRESS_WORKER_H_
 #define LISSOM_TESTS_STRESS_WORKER_H_
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/time/time.h"
+#include "tests/support/operations/junk_filter.h"
 
 namespace lissom::stress {
 
@@ -47,22 +48,44 @@ void Writes::AddToBatch(const Families& families, const Step& step) {
         stage_.tally.Add(Count::kRangesInBatches);
       } else if (!are_neighbours_ || random_.OneIn(4)) {
         // If they are neighbours, the range delete of the batch is enough.
-        batch_.Delete(family, key);
+        AddDelete(family, part, key);
       }
     } else {
       stage_.oracle.MakeValue(place, step.revision, &value_);
-      if (random_.OneIn(4)) {
-        batch_.Merge(family, key, value_);
-        stage_.tally.Add(Count::kMergesInBatches);
-      } else {
-        batch_.Put(family, key, value_);
-      }
+      AddValue(family, part, key);
     }
+  }
+}
+
+// The times are so far away that the machine's clock may be corrected.
+void Writes::AddDelete(const ColumnFamily& family, uint32_t part,
+                       const std::string& key) {
+  if (part != kExpiringPart || way_ == WriteWay::kIngestion) {
+    return batch_.Delete(family, key);
+  }
+  batch_.PutWithExpiry(family, key, "expired",
+                       stage_.clock.Now() - absl::Hours(100));
+  stage_.tally.operations().Add(Operation::kPutWithExpiry);
+}
+
+void Writes::AddValue(const ColumnFamily& family, uint32_t part,
+                      const std::string& key) {
+  if (way_ == WriteWay::kIngestion || !random_.OneIn(4)) {
+    batch_.Put(family, key, value_);
+  } else if (part == kExpiringPart) {
+    batch_.PutWithExpiry(family, key, value_,
+                         stage_.clock.Now() + absl::Hours(10'000));
+    stage_.tally.operations().Add(Operation::kPutWithExpiry);
+  } else {
+    batch_.Merge(family, key, value_);
+    batch_.Put(family, kJunk + key, "for the filter");
+    stage_.tally.Add(Count::kMergesInBatches);
   }
 }
 
 WriteOptions Writes::DrawOptions() {
   WriteOptions options;
+  if (way_ == WriteWay::kIngestion) return options;
   if (random_.OneIn(400)) {
     options.sync = true;
   } else if (random_.OneIn(40)) {
@@ -80,7 +103,8 @@ absl::Status Writes::Write(const Lease& lease, const WriteOptions& options) {
   const Step& first = changes_.front();
   const bool alone =
       changes_.size() == 1 && stage_.oracle.parts(first.slot) == 1;
-  if (!alone || are_neighbours_ || random_.OneIn(8)) {
+  if (!alone || are_neighbours_ || way_ != WriteWay::kBatch ||
+      random_.OneIn(8)) {
     batch_.Clear();
     if (are_neighbours_) {
       // In keys, only '_' follows a head.
@@ -91,7 +115,12 @@ absl::Status Writes::Write(const Lease& lease, const WriteOptions& options) {
     for (const Step& step : changes_) AddToBatch(lease.families, step);
     stage_.tally.Add(Count::kBatches);
     stage_.tally.Add(Count::kBytesWritten, batch_.ByteSize());
-    return db.Write(options, batch_);
+    if (way_ != WriteWay::kIngestion) {
+      return WriteBy(way_, TargetOf(stage_, lease), options, batch_);
+    }
+    // No other worker has this slot, so none uses this name.
+    return WriteBy(way_, TargetOf(stage_, lease, std::to_string(first.slot)),
+                   options, batch_);
   }
   const KeyPlace place{first.slot, 0};
   const std::string key = stage_.oracle.KeyOf(place);
@@ -115,9 +144,14 @@ absl::Status Writes::Write(const Lease& lease, const WriteOptions& options) {
 
 bool Writes::Settle(const Lease& lease, const WriteOptions& options,
                     const absl::Status& status) {
-  const bool refused = (absl::IsUnavailable(status) && options.no_slowdown) ||
-                       (absl::IsDeadlineExceeded(status) &&
-                        options.timeout != absl::InfiniteDuration());
+  // No two workers write one key. But an ingestion locks the whole spans of its
+  // files, so it and a transaction may wait for each other.
+  const bool may_wait = way_ >= WriteWay::kOptimistic;
+  const bool refused =
+      (absl::IsUnavailable(status) && options.no_slowdown) ||
+      (absl::IsDeadlineExceeded(status) &&
+       (may_wait || options.timeout != absl::InfiniteDuration())) ||
+      (absl::IsAborted(status) && way_ >= WriteWay::kLocks);
   const bool closed = IsClose(stage_, lease, status);
   if (!status.ok() && !refused && !closed) {
     ReportStatus("a write", stage_.oracle.KeyOf({changes_.front().slot, 0}),
@@ -142,6 +176,7 @@ bool Writes::Change(const Lease& lease) {
   are_neighbours_ = random_.OneIn(30);
   are_neighbours_ ? ClaimNeighbours() : ClaimSome();
   if (changes_.empty()) return true;
+  way_ = DrawWriteWay(random_, /*ingest_one_in=*/4000);
   const WriteOptions options = DrawOptions();
   return Settle(lease, options, Write(lease, options));
 }
@@ -150,6 +185,7 @@ bool Writes::Fill(const Lease& lease, uint64_t slot) {
   if (stage_.oracle.Begun(slot) != 0) return true;
   changes_.clear();
   are_neighbours_ = false;
+  way_ = WriteWay::kBatch;
   Claim(slot);
   if (changes_.empty()) return true;
   return Settle(lease, {}, Write(lease, {}));

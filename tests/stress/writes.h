@@ -9,6 +9,7 @@
 
 #include "lissom/write_batch.h"
 #include "tests/stress/stage.h"
+#include "tests/support/operations/write_ways.h"
 #include "util/random.h"
 
 namespace lissom::stress {
@@ -32,6 +33,10 @@ class Writes {
   void ClaimSome();
   void ClaimNeighbours();
   void AddToBatch(const Families& families, const Step& change);
+  void AddDelete(const ColumnFamily& family, uint32_t part,
+                 const std::string& key);
+  void AddValue(const ColumnFamily& family, uint32_t part,
+                const std::string& key);
   WriteOptions DrawOptions();
   absl::Status Write(const Lease& lease, const WriteOptions& options);
   bool Settle(const Lease& lease, const WriteOptions& options,
@@ -43,6 +48,7 @@ class Writes {
   // The slots of changes_ lie next to each other, and no other slot between
   // them. So a range delete can remove their old values.
   bool are_neighbours_ = false;
+  WriteWay way_ = WriteWay::kBatch;
   WriteBatch batch_;
   std::string value_;
 };
