@@ -41,7 +41,8 @@ function(lissom_product target)
 endfunction()
 
 lissom_product(lissom PARTS util table filename wal memtable batch tables version history output
-  metrics write read flush compaction recovery files keyspace options family open jobs checkpoint control db)
+  metrics write read flush compaction recovery files keyspace options family open jobs checkpoint control
+  core sst_file close tuning locks ingest submit indexed transaction follower backup repair db)
 add_library(lissom::lissom ALIAS lissom)
 target_include_directories(lissom PUBLIC
   $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>

@@ -10,8 +10,11 @@ endforeach()
 foreach(path write read flush compaction recovery files)
   add_subdirectory(${path})
 endforeach()
+# What writable and read-only databases have in common.
+lissom_library(core COLD db_core.cc DEPS lissom_api lissom::family lissom::read lissom::util)
 # Each of these may use the paths, and the folders before it.
-foreach(folder options keyspace family open jobs checkpoint control)
+foreach(folder options sst_file keyspace family open jobs checkpoint control close tuning
+        locks ingest submit indexed transaction follower backup repair)
   add_subdirectory(${folder})
 endforeach()
 
@@ -21,16 +24,15 @@ endforeach()
 lissom_library(db
   SRCS
     db.cc
-    db_write.cc
   COLD
-    db_close.cc
-    db_core.cc
     db_impl.cc
     db_metrics.cc
     metrics_reporter.cc
     read_only_db.cc
   DEPS
-    lissom_api lissom::control lissom::checkpoint lissom::jobs lissom::open lissom::family
+    lissom::repair lissom::backup lissom::follower lissom::transaction lissom::indexed
+    lissom::submit lissom::ingest lissom::locks lissom::tuning lissom::close lissom::core
+    lissom::sst_file lissom_api lissom::control lissom::checkpoint lissom::jobs lissom::open lissom::family
     lissom::options
     lissom::keyspace lissom::write lissom::read lissom::flush lissom::compaction
     lissom::recovery lissom::files lissom::version lissom::output lissom::metrics lissom::batch

@@ -9,6 +9,8 @@
 #include "db/db_impl.h"
 #include "db/open/destroy.h"
 #include "db/read_only_db.h"
+#include "db/repair/repair.h"
+#include "db/transaction/transaction_impl.h"
 #include "lissom/repair.h"
 #include "lissom/transaction.h"
 #include "lissom/update_iterator.h"
@@ -111,6 +113,11 @@ absl::StatusOr<std::vector<std::string>> DB::ListColumnFamilies(
 
 absl::Status DB::Destroy(const Options& options, const std::string& path) {
   return Guarded([&] { return DestroyDb(options, path); });
+}
+
+absl::StatusOr<RepairReport> DB::Repair(const Options& options,
+                                        const std::string& path) {
+  return Guarded([&] { return RepairDb(options, path); });
 }
 
 DB::~DB() {
@@ -231,6 +238,15 @@ absl::Status DB::PutWithExpiry(const WriteOptions& options,
     batch->PutWithExpiry(family, key, value, expires_at);
     return impl_->Write(options, *batch);
   });
+}
+
+std::unique_ptr<Transaction> DB::BeginTransaction(
+    const TransactionOptions& options) {
+  return NewTransaction(impl_, options);
+}
+
+std::unique_ptr<Transaction> DB::BeginTransaction() {
+  return NewTransaction(impl_, {});
 }
 
 absl::Status DB::IngestExternalFiles(const IngestOptions& options,

@@ -9,6 +9,7 @@
 #ifndef LISSOM_DB_DB_CORE_H_
 #define LISSOM_DB_DB_CORE_H_
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -19,6 +20,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/family/family.h"
@@ -31,6 +33,9 @@
 #include "util/fork.h"
 
 namespace lissom {
+
+class Submitter;
+struct FrozenDb;
 
 // kInvalidArgument: the error for a handle of another database.
 absl::Status ForeignFamilyError();
@@ -136,18 +141,26 @@ class DbCore : public std::enable_shared_from_this<DbCore> {
   virtual absl::Status CatchUp() = 0;
   virtual absl::StatusOr<std::unique_ptr<UpdateIterator>> GetUpdatesSince(
       uint64_t sequence) = 0;
+  // Lends the state of this moment to `use`, for a backup.
+  virtual absl::Status Freeze(
+      absl::FunctionRef<absl::Status(const FrozenDb&)> use) = 0;
 
   virtual Logger& log() = 0;
-
- protected:
+  virtual Submitter* submitter() { return nullptr; }  // Null: it is read-only.
   bool closed() const { return reader_->closed(); }
-
-  // A family of this database, whose parts are still missing.
-  std::shared_ptr<Family> NewFamily(uint32_t id, std::string name) const;
   // The derived class sets its parts.
   const std::shared_ptr<Family>& default_family() const {
     return default_family_;
   }
+  // The memory of indexed batches and transactions, which may outlive this
+  // object.
+  const std::shared_ptr<std::atomic<uint64_t>>& batch_bytes() const {
+    return batch_bytes_;
+  }
+
+ protected:
+  // A family of this database, whose parts are still missing.
+  std::shared_ptr<Family> NewFamily(uint32_t id, std::string name) const;
 
   // Set by the constructor of the derived class, which owns the Reader. Every
   // read uses this pointer, so that it takes the shortest way.
@@ -158,6 +171,8 @@ class DbCore : public std::enable_shared_from_this<DbCore> {
   const OpenMark::Users users_;
   const uint64_t number_;
   const std::shared_ptr<Family> default_family_;
+  const std::shared_ptr<std::atomic<uint64_t>> batch_bytes_ =
+      std::make_shared<std::atomic<uint64_t>>(0);
 };
 
 // For the public classes that work on a DB. They must look at inherited().

@@ -5,10 +5,12 @@
 #include <utility>
 
 #include "db/checkpoint/checkpoint.h"
+#include "db/follower/update_feed.h"
 #include "db/jobs/manifest_wait.h"
 #include "db/metrics/properties.h"
 #include "db/open/paths.h"
 #include "db/write/queue_stay.h"
+#include "lissom/update_iterator.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
@@ -48,7 +50,8 @@ DbImpl::DbImpl(OpenedDb parts)
       logs_({.source = *parts_.source,
              .versions = *parts_.versions,
              .reserve = reserve_,
-             .write_buffer_size = *parts_.options.write_buffer_size},
+             .write_buffer_size = *parts_.options.write_buffer_size,
+             .keep_bytes = parts_.options.keep_wal_bytes},
             *parts_.log),
       writes_(std::make_unique<WritePath>(
           WritePathDeps{
@@ -85,7 +88,8 @@ DbImpl::DbImpl(OpenedDb parts)
               .on_family_growth =
                   [this] { controller_.budget().NoteFamilyGrowth(); }},
           parts_.memtable, std::move(parts_.log), parts_.last_sequence)),
-      snapshots_(std::make_shared<SnapshotList>(writes_->visible())),
+      snapshots_(std::make_shared<SnapshotList>(
+          writes_->visible(), OpenMark::Users::kProcess, parts_.options.clock)),
       state_(*parts_.options.executor, *parts_.options.clock),
       families_(default_family(),
                 {.options = parts_.options,
@@ -93,7 +97,7 @@ DbImpl::DbImpl(OpenedDb parts)
                  .mu = state_.mu(),
                  .reads = ReadsOf(parts_.source, parts_.options)},
                 std::move(parts_.memtable)),
-      checker_(families_),
+      locks_(*parts_.options.executor, *parts_.options.clock),
       cleaner_({.options = parts_.options,
                 .source = *parts_.source,
                 .state = state_,
@@ -245,7 +249,44 @@ DbImpl::DbImpl(OpenedDb parts)
                              // A Flush or a CompactRange of the family may
                              // wait.
                              state_.SignalAll();
-                           }}),
+                           },
+                       .on_changed = [this] { tuner_.NoteFamilies(); }}),
+      submitter_({.options = parts_.options,
+                  .database = number(),
+                  .writes = *writes_,
+                  .families = families_,
+                  .metrics = metrics_,
+                  .reserve = reserve_,
+                  .space = space_,
+                  .controller = controller_,
+                  .triggers = triggers_,
+                  .locks = locks_}),
+      ingester_({.core = *this,
+                 .options = parts_.options,
+                 .state = state_,
+                 .versions = *parts_.versions,
+                 .writes = *writes_,
+                 .families = families_,
+                 .metrics = metrics_,
+                 .events = events_,
+                 .reserve = reserve_,
+                 .cleaner = cleaner_,
+                 .output = output_,
+                 .compactions = compactions_,
+                 .checkpointer = checkpointer_,
+                 .flushes = flushes_,
+                 .controller = controller_,
+                 .locks = locks_}),
+      tuner_({.given = parts_.given,
+              .options = parts_.options,
+              .path = parts_.path,
+              .state = state_,
+              .writes = *writes_,
+              .families = families_,
+              .space = space_,
+              .compactions = compactions_,
+              .family_manager = family_manager_,
+              .cleaner = cleaner_}),
       reporter_({.options = parts_.options,
                  .source = *parts_.source,
                  .mu = state_.mu(),
@@ -257,7 +298,43 @@ DbImpl::DbImpl(OpenedDb parts)
                  .logs = logs_,
                  .compactions = compactions_,
                  .flushes = flushes_,
-                 .controller = controller_}) {
+                 .controller = controller_,
+                 .add_more =
+                     [this](Metrics* metrics) {
+                       submitter_.AddMetrics(metrics);
+                       metrics->indexed_batch_bytes = batch_bytes()->load();
+                     }}),
+      closer_({.lock = parts_.lock,
+               .log = *parts_.options.info_log,
+               .state = state_,
+               .versions = *parts_.versions,
+               .writes = *writes_,
+               .families = families_,
+               .events = events_,
+               .logs = logs_,
+               .cleaner = cleaner_,
+               .output = output_,
+               .compactions = compactions_,
+               .flushes = flushes_,
+               .sealer = sealer_,
+               .cancel_calls = [this] { locks_.Close(); },
+               .idle =
+                   [this] {
+                     return JobsAreIdle() && cleaner_.job().idle() &&
+                            checkpointer_.idle() && ingester_.idle();
+                   },
+               .clean_up =
+                   [this] {
+                     reporter_.LogMetrics(/*closing=*/true);
+                     cleaner_.DeleteObsoleteFiles();
+                     reserve_.Leave(ReserveWith(0));
+                     tuner_.Close();
+                   }}) {
+  snapshots_->expiry_clock().Raise(parts_.versions->expired_time());
+  parts_.versions->RecordExpiredTimeOf([snapshots = snapshots_] {
+    return snapshots->expiry_clock().expired_time();
+  });
+  logs_.kept().Adopt(std::move(parts_.kept_logs));
   reader_ = &families_.default_keyspace().reader();
   default_family()->operator_is_named.store(parts_.has_operands);
   family_manager_.AddExisting(std::move(parts_.families));
@@ -282,28 +359,33 @@ void DbImpl::Start() {
   for (const std::string& path : std::exchange(parts_.unremoved, {})) {
     cleaner_.remover().NoteUnremoved(path);
   }
+  // This counts the logs that are kept, and trims them to max_space_bytes.
+  if (parts_.options.keep_wal_bytes != 0) cleaner_.DeleteObsoleteFiles();
   {
     MutexLock lock(state_.mu());
     compactions_.NoteShape();
   }
   reserve_.Fit(ReserveWith(0));
+  tuner_.Start();
 }
 
 ReaderDeps DbImpl::ReadsOf(std::shared_ptr<const TableSource> source,
                            const ColumnFamilyOptions& options) {
   const uint32_t family = source->family;
-  return {.source = std::move(source),
-          .visible = writes_->visible(),
-          .snapshots = snapshots_,
-          .log = parts_.options.info_log,
-          .clock = parts_.options.clock,
-          .delete_obsolete_files = [this] { cleaner_.DeleteObsoleteFiles(); },
-          .metrics = metrics_,
-          .tombstones_skipped =
-              [this, family](uint64_t log) {
-                triggers_.OnTombstonesSkipped(family, log);
-              },
-          .merge_operator = options.merge_operator};
+  return {
+      .source = std::move(source),
+      .visible = writes_->visible(),
+      .snapshots = snapshots_,
+      .log = parts_.options.info_log,
+      .clock = parts_.options.clock,
+      .delete_obsolete_files = [this] { cleaner_.DeleteObsoleteFiles(); },
+      .metrics = metrics_,
+      .tombstones_skipped =
+          [this, family](uint64_t log) {
+            triggers_.OnTombstonesSkipped(family, log);
+          },
+      .merge_operator = options.merge_operator,
+      .has_compaction_filter = options.compaction_filter_factory != nullptr};
 }
 
 std::vector<std::shared_ptr<Family>> DbImpl::OtherFamilies() {
@@ -429,6 +511,49 @@ absl::StatusOr<uint64_t> DbImpl::CreateCheckpoint(
     families.push_back(family.id());
   }
   return checkpointer_.Create(path, families);
+}
+
+absl::Status DbImpl::SetOptions(
+    const ColumnFamily& handle,
+    const std::map<std::string, std::string>& changes) {
+  if (closed()) return ClosedError();
+  LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Family> family,
+                          UseFamily(handle));
+  return tuner_.SetOptions(*family, changes);
+}
+
+absl::StatusOr<Options> DbImpl::GetOptions() {
+  if (closed()) return ClosedError();
+  return tuner_.GetOptions();
+}
+
+absl::StatusOr<ColumnFamilyOptions> DbImpl::GetOptions(
+    const ColumnFamily& handle) {
+  if (closed()) return ClosedError();
+  LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Family> family,
+                          UseFamily(handle));
+  return tuner_.GetOptions(*family);
+}
+
+absl::StatusOr<std::vector<LiveTable>> DbImpl::GetLiveTables() {
+  if (closed()) return ClosedError();
+  return tuner_.GetLiveTables();
+}
+
+absl::Status DbImpl::CatchUp() {
+  if (closed()) return ClosedError();
+  return absl::FailedPreconditionError(
+      "only a database that was opened read-only can catch up");
+}
+
+absl::StatusOr<std::unique_ptr<UpdateIterator>> DbImpl::GetUpdatesSince(
+    uint64_t sequence) {
+  return NewUpdateIterator({.owner = shared_from_this(),
+                            .reader = reader(),
+                            .source = *parts_.source,
+                            .versions = *parts_.versions,
+                            .logs = logs_},
+                           sequence);
 }
 
 bool DbImpl::AnyJobRuns() {

@@ -2,7 +2,8 @@
 // together. It owns them, gives each one what it may touch, and turns each call
 // of the user into calls of the parts, in the right order.
 //
-// The life of a change: WritePath writes it to the WAL and to the memtable.
+// The life of a change: Submitter checks it, and WritePath writes it to the WAL
+// and to the memtable.
 // When the memtable is full, WriteController waits for room and MemtableSealer
 // seals it. FlushManager writes it to a table, VersionSet::Apply makes that
 // durable, and a new View shows the table instead of the memtable.
@@ -16,39 +17,48 @@
 #define LISSOM_DB_DB_IMPL_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/checkpoint/checkpointer.h"
+#include "db/checkpoint/frozen_db.h"
+#include "db/close/closer.h"
 #include "db/control/error_handler.h"
 #include "db/control/flush_triggers.h"
 #include "db/control/memtable_sealer.h"
 #include "db/control/write_controller.h"
 #include "db/db_core.h"
-#include "db/family/batch_checker.h"
 #include "db/family/family_manager.h"
 #include "db/family/family_registry.h"
 #include "db/files/disk_reserve.h"
 #include "db/files/disk_space.h"
 #include "db/files/log_set.h"
+#include "db/ingest/ingester.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
 #include "db/jobs/flush_manager.h"
 #include "db/jobs/job_output.h"
+#include "db/locks/lock_table.h"
 #include "db/memtable/memtable_memory.h"
 #include "db/metrics/event_queue.h"
 #include "db/metrics/metrics_recorder.h"
 #include "db/metrics_reporter.h"
 #include "db/open/open.h"
 #include "db/read/snapshot_list.h"
+#include "db/submit/submitter.h"
+#include "db/tuning/tuner.h"
 #include "db/write/write_path.h"
 #include "lissom/db.h"
+#include "util/error.h"
 
 namespace lissom {
 
@@ -62,11 +72,15 @@ class DbImpl final : public DbCore,
   ~DbImpl() override;
 
   // As in lissom/db.h.
-  absl::Status Close() override;
+  absl::Status Close() override { return closer_.Close(); }
   absl::Status Write(const WriteOptions& options,
-                     const WriteBatch& batch) override;
+                     const WriteBatch& batch) override {
+    return submitter_.Write(options, batch);
+  }
   absl::Status PutLarge(const WriteOptions& options, const ColumnFamily& family,
-                        std::string_view key, std::string_view value) override;
+                        std::string_view key, std::string_view value) override {
+    return submitter_.PutLarge(options, family, key, value);
+  }
   absl::Status Flush(const FlushOptions& options,
                      const ColumnFamily* family) override;
   absl::Status SyncWal() override;
@@ -89,7 +103,26 @@ class DbImpl final : public DbCore,
                                           std::string_view name) override;
   absl::StatusOr<uint64_t> GetIntProperty(const Family* family,
                                           std::string_view name) override;
+  absl::Status Ingest(
+      const IngestOptions& options,
+      std::span<const std::pair<ColumnFamily, std::string>> files) override {
+    return ingester_.Ingest(options, files);
+  }
+  absl::Status SetOptions(
+      const ColumnFamily& family,
+      const std::map<std::string, std::string>& changes) override;
+  absl::StatusOr<Options> GetOptions() override;
+  absl::StatusOr<ColumnFamilyOptions> GetOptions(
+      const ColumnFamily& family) override;
+  absl::StatusOr<std::vector<LiveTable>> GetLiveTables() override;
+  absl::Status CatchUp() override;
+  absl::StatusOr<std::unique_ptr<UpdateIterator>> GetUpdatesSince(
+      uint64_t sequence) override;
+  absl::Status Freeze(FrozenDbUser use) override {
+    return closed() ? ClosedError() : checkpointer_.Freeze(use);
+  }
 
+  Submitter* submitter() override { return &submitter_; }
   Logger& log() override { return *parts_.options.info_log; }
 
  private:
@@ -100,6 +133,7 @@ class DbImpl final : public DbCore,
                      const ColumnFamilyOptions& options);
   void FlushSoon() override { triggers_.FlushSoon(); }
   absl::Status MakeRoom(bool seal, const Patience& patience) override {
+    family_manager_.SetWriteLimits();
     return controller_.MakeRoom(seal, patience);
   }
   // What the reserve should hold if the logs had `bytes` more.
@@ -110,22 +144,6 @@ class DbImpl final : public DbCore,
   // held.
   bool AnyJobRuns();
   bool JobsAreIdle();
-
-  // Writes `request`. `batch` has the same changes, but the value of a large
-  // put may be missing.
-  absl::Status Submit(const WriteOptions& options, const WriteBatch& batch,
-                      WriteRequest& request);
-  // The same for a batch that needs a feature, or was made with handles of
-  // column families.
-  absl::Status SubmitSpecial(const WriteOptions& options,
-                             const WriteBatch& batch, WriteRequest& request);
-  absl::Status WriteToFamilies(const WriteBatch& batch, WriteRequest& request);
-
-  // The steps of Close.
-  bool BeginClose(absl::Status* status);
-  absl::Status FinishClose();
-  absl::Status CloseDurably();
-  absl::Status FlushUnlogged();
 
   OpenedDb parts_;
   MemtableMemory& memtable_memory_;
@@ -138,7 +156,7 @@ class DbImpl final : public DbCore,
   const std::shared_ptr<SnapshotList> snapshots_;
   DbState state_;
   FamilyRegistry families_;
-  BatchChecker checker_;
+  LockTable locks_;
   FileCleaner cleaner_;
   JobOutput output_;
   CompactionManager compactions_;
@@ -149,9 +167,11 @@ class DbImpl final : public DbCore,
   FlushTriggers triggers_;
   ErrorHandler errors_;
   FamilyManager family_manager_;
+  Submitter submitter_;
+  Ingester ingester_;
+  Tuner tuner_;
   MetricsReporter reporter_;
-  // Set when Close has ended.
-  std::optional<absl::Status> close_status_ ABSL_GUARDED_BY(state_.mu());
+  Closer closer_;
 };
 
 }  // namespace lissom

@@ -2,7 +2,8 @@
 # does not exist yet.
 set(examples quickstart batch_and_snapshot scan_prefix custom_comparator
     merge_counter embedded_service read_your_own_options checkpoint
-    column_families)
+    column_families indexed_batch transactions expiry compaction_filter prefix_reads
+    set_options bulk_load backup follower repair)
 if(LISSOM_CLUSTER)
   list(APPEND examples cluster_node cluster_counters)
 endif()

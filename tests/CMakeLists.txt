@@ -3,7 +3,8 @@
 include(declare.cmake)
 foreach(folder support util table db/wal db/memtable db/batch db/tables db/version db/history db/output
         db/metrics db/flush db/compaction db/write db/read db/recovery db/files db/keyspace
-        db/options db/family db/jobs db/checkpoint db/control db engine stress src/testing)
+        db/options db/family db/jobs db/checkpoint db/control db/close db/sst_file db/tuning db/locks
+        db/ingest db/indexed db/transaction db/follower db/backup db/repair db engine stress src/testing)
   add_subdirectory(${folder})
 endforeach()
 if(LISSOM_BUILD_TOOLS)

@@ -2,7 +2,7 @@
 // For each include line that does not, it says what to do instead. The layers
 // (db/README.md describes them):
 //
-//   7 src/   6 db/*.cc   5 db/options/ to db/control/   4 db/<path>/
+//   7 src/   6 db/*.cc   5 db/options/ to db/repair/   4 db/<path>/
 //   3 db/<component>/   2 table/   1 util/   0 include/
 #include <algorithm>
 #include <array>
@@ -28,13 +28,16 @@ const std::set<std::string> kComponents = {
     "version",  "history", "output",   "metrics", "blob"};
 // `files` is a component: it keeps state. But it uses other components, so it
 // is in the layer of the paths, and their rules hold for it, too.
-const std::set<std::string> kPaths = {
-    "write", "read", "flush", "compaction", "recovery", "transaction", "files"};
+const std::set<std::string> kPaths = {"write",      "read",     "flush",
+                                      "compaction", "recovery", "files"};
 // The folders between the paths and the files of db/ itself, from the lowest to
 // the highest. They use several paths, which no path may do, and each may
 // include those before it. DbImpl uses them, and they do not know DbImpl.
 const std::vector<std::string> kAbovePaths = {
-    "options", "keyspace", "family", "open", "jobs", "checkpoint", "control"};
+    "options",     "sst_file", "keyspace",   "family",  "core",
+    "open",        "jobs",     "checkpoint", "control", "close",
+    "tuning",      "locks",    "ingest",     "submit",  "indexed",
+    "transaction", "follower", "backup",     "repair"};
 
 size_t RankAbovePaths(const std::string& name) {
   return std::find(kAbovePaths.begin(), kAbovePaths.end(), name) -
@@ -87,6 +90,7 @@ std::optional<Place> PlaceOf(const std::string& path) {
   const size_t slash = rest.find('/');
   if (slash == std::string::npos) {
     if (StartsWith(rest, "filename.")) return Place{3, "filename", path};
+    if (StartsWith(rest, "db_core.")) return Place{5, "core", path};
     return Place{6, "db", "db/ itself"};
   }
   const std::string name = rest.substr(0, slash);

@@ -152,9 +152,11 @@ class LISSOM_EXPORT DB final {
   // Saves what can be saved of a database that does not open, or whose tables
   // are damaged. It deletes nothing: files that it cannot use go to the
   // directory `lost` in `path`. The report says which ranges of keys were hurt
-  // (lissom/repair.h). A database without damage is left as it is.
-  // kFailedPrecondition: the database is open. kInvalidArgument: there is no
-  // database, or the options lack one of its comparators.
+  // (lissom/repair.h). A database without damage is left as it is. After an
+  // error or a power cut, call it again.
+  // kFailedPrecondition: the database is open, or is an unfinished checkpoint.
+  // kInvalidArgument: there is no database, or the options lack a comparator or
+  // a merge operator that it needs.
   static absl::StatusOr<RepairReport> Repair(const Options& options,
                                              const std::string& path);
 
@@ -233,11 +235,16 @@ class LISSOM_EXPORT DB final {
 
   // Adds tables that SstFileWriter has written (lissom/sst_file.h), all of them
   // or none. Their entries are newer than all earlier writes. When this returns
-  // OK, they are durable, and so are those writes. Every byte is checked first.
-  // Once a database has used this function, versions of lissom without it
-  // refuse to open the database.
-  // kDataLoss: a file is damaged. kInvalidArgument: a file is missing, was not
-  // written by SstFileWriter, or has another order of keys than its family.
+  // OK, they are durable, and so are those writes, except those with
+  // disable_wal. If files of one family overlap, the later one counts; at most
+  // 64 may overlap an earlier one. Every byte is checked first. Once a database
+  // has used this function, versions of lissom without it refuse to open the
+  // database. kDataLoss: a file is damaged. kInvalidArgument: a file is
+  // missing, was not written by SstFileWriter, or has another order of keys
+  // than its family. kResourceExhausted: max_space_bytes or the disk has no
+  // room. After an error that makes the database refuse writes, the files may
+  // be there after a crash, like a write that has failed. kDeadlineExceeded: a
+  // transaction has kept keys of the files locked for 10 seconds.
   absl::Status IngestExternalFiles(const IngestOptions& options,
                                    std::span<const std::string> paths);
   absl::Status IngestExternalFiles(
@@ -406,11 +413,14 @@ class LISSOM_EXPORT DB final {
   // For a database that was opened read-only: makes reads show what its writer
   // has acknowledged since. Iterators and snapshots keep their state. After an
   // error reads show what they showed before. kUnavailable: the writer was
-  // faster; try again. kFailedPrecondition: this database is the writer.
+  // faster; try again. kFailedPrecondition: this database is the writer;
+  // or its files were removed, or replaced by another or an older database.
   absl::Status CatchUp();
   // The batches in the write-ahead logs, beginning with the one that has
   // `sequence` (lissom/update_iterator.h). kUnavailable: the logs no longer
-  // reach back so far; see Options::keep_wal_bytes.
+  // reach back so far; see Options::keep_wal_bytes. kInvalidArgument:
+  // `sequence` is above LatestSequence() + 1. kFailedPrecondition: the database
+  // is read-only.
   absl::StatusOr<std::unique_ptr<UpdateIterator>> GetUpdatesSince(
       uint64_t sequence);
 

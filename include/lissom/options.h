@@ -172,7 +172,8 @@ struct DBOptions {
   std::shared_ptr<ResourceManager> resources;
 
   // Write-ahead logs that recovery no longer needs are kept for
-  // DB::GetUpdatesSince, the newest ones up to this many bytes. 0: none.
+  // DB::GetUpdatesSince, the newest ones, until they have this many bytes. They
+  // count for max_space_bytes, and are removed when space is short. 0: none.
   uint64_t keep_wal_bytes = 0;
 };
 
@@ -370,7 +371,8 @@ struct WriteOptions {
 
   // How long the write may wait until it begins: in the queue, for flushes and
   // compactions, and for disk space. After that it returns kDeadlineExceeded,
-  // and nothing was written.
+  // and nothing was written. A write also waits for keys that a transaction has
+  // locked: for this time, or for 10 seconds if it is infinite.
   absl::Duration timeout = absl::InfiniteDuration();
 };
 
@@ -407,6 +409,10 @@ struct TransactionOptions {
   bool track_reads = false;
   // How long a call waits for a lock. Then it returns kDeadlineExceeded.
   absl::Duration lock_timeout = absl::Seconds(1);
+  // With kLocks: while the transaction has read only with GetForUpdate, a
+  // conflict moves its snapshot to the present instead of aborting it. So
+  // transactions that wait for one key all succeed, one after the other.
+  bool move_snapshot = false;
 };
 
 struct IngestOptions {
