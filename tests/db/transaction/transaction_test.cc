@@ -13,6 +13,7 @@
 #include "lissom/compaction_filter.h"
 #include "lissom/merge_operator.h"
 #include "lissom/sst_file.h"
+#include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/transaction/small_db.h"
 
 namespace lissom::transaction_test {
@@ -161,6 +162,21 @@ TEST(Transaction, ExpiryAndFiltersAreNoConflict) {
   }
   Must(t->Commit());
   EXPECT_EQ(db->GetExpiry({}, "a").value(), db.clock->Now() + absl::Seconds(5));
+}
+
+TEST(Transaction, ATableThatCannotBeReadNeverHidesAConflict) {
+  const auto files = std::make_shared<FaultInjectionFileSystem>(
+      std::make_shared<MemoryFileSystem>());
+  Options options;
+  options.file_system = files;
+  SmallDb db(options);
+  const auto t = db->BeginTransaction();
+  Must(Ingest(db, "k", ""));
+  files->Arm({.op = FileOp::kRead, .sticky = true});
+  Expect(Code::kInternal, t->Put("k", ""));
+  Expect(Code::kInternal, t->DeleteRange("a", "z"));
+  files->DisarmAll();
+  Expect(Code::kAborted, t->Put("k", ""));  // Although it has the lock.
 }
 
 TEST(Transaction, MergesConflictAndAreReadThrough) {
