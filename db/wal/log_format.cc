@@ -1,5 +1,6 @@
 #include "db/wal/log_format.h"
 
+#include <algorithm>
 #include <cstring>
 
 #include "absl/status/status.h"
@@ -27,7 +28,8 @@ constexpr size_t kIdHighAt = 24;
 constexpr size_t kIdLowAt = 32;
 constexpr size_t kBaseAt = 40;
 constexpr size_t kChecksumBytes = 8;
-constexpr size_t kChecksumAt = kLogHeaderBytes - kChecksumBytes;
+constexpr size_t kAbandonedAt = 48;  // Only in a longer header.
+constexpr size_t kLongHeaderBytes = kLogHeaderBytes + 8;
 
 std::string_view Magic(LogKind kind) {
   return kind == LogKind::kWal ? std::string_view("lissomwl", kMagicBytes)
@@ -67,18 +69,20 @@ bool ParsePayload(std::string_view bytes, const LogHeader& header,
 
 EncodedLogHeader EncodeLogHeader(const LogHeader& header) {
   EncodedLogHeader out;
-  out.bytes.fill(0);
+  out.bytes.resize(header.abandoned == 0 ? kLogHeaderBytes : kLongHeaderBytes);
+  const size_t checksum_at = out.bytes.size() - kChecksumBytes;
   char* to = out.bytes.data();
   std::memcpy(to, Magic(header.kind).data(), kMagicBytes);
   EncodeFixed16(to + kVersionAt, kLogVersion);
   EncodeFixed16(to + kMinReaderAt, kLogVersion);
-  EncodeFixed32(to + kLengthAt, kLogHeaderBytes);
+  EncodeFixed32(to + kLengthAt, static_cast<uint32_t>(out.bytes.size()));
   EncodeFixed64(to + kNumberAt, header.number);
   EncodeFixed64(to + kIdHighAt, header.id.high);
   EncodeFixed64(to + kIdLowAt, header.id.low);
   EncodeFixed64(to + kBaseAt, header.base_sequence);
-  out.checksum = FileChecksum(header.id, 0, std::string_view(to, kChecksumAt));
-  EncodeFixed64(to + kChecksumAt, out.checksum);
+  if (header.abandoned != 0) EncodeFixed64(to + kAbandonedAt, header.abandoned);
+  out.checksum = FileChecksum(header.id, 0, std::string_view(to, checksum_at));
+  EncodeFixed64(to + checksum_at, out.checksum);
   return out;
 }
 
@@ -121,6 +125,10 @@ absl::StatusOr<DecodedLogHeader> DecodeLogHeader(std::string_view bytes,
     return CorruptionError(path, kNumberAt,
                            ToStd(absl::StrCat("this is log ", out.header.number,
                                               " under another's name")));
+  }
+  if (out.length >= kLongHeaderBytes) {
+    out.header.abandoned =
+        std::min(DecodeFixed64(from + kAbandonedAt), out.header.base_sequence);
   }
   return out;
 }
@@ -172,6 +180,22 @@ LogBodyVerdict ParseLogBody(std::string_view body, const LogHeader& header,
   }
   if (newer) return LogBodyVerdict::kNewer;
   return has_payload ? LogBodyVerdict::kOk : LogBodyVerdict::kMalformed;
+}
+
+absl::Status LogBodyError(LogBodyVerdict verdict, const std::string& path,
+                          uint64_t offset) {
+  switch (verdict) {
+    case LogBodyVerdict::kOk:
+      return absl::OkStatus();
+    case LogBodyVerdict::kMalformed:
+      return CorruptionError(path, offset, "malformed log record");
+    case LogBodyVerdict::kNewer:
+      break;
+  }
+  return WithDetail(
+      absl::UnimplementedError(absl::StrCat(
+          path, ": log record of a newer lissom at offset ", offset)),
+      {.file = path, .offset = offset});
 }
 
 IoContext LogIoContext(LogKind kind) {

@@ -11,13 +11,13 @@
 #ifndef LISSOM_DB_WAL_LOG_FORMAT_H_
 #define LISSOM_DB_WAL_LOG_FORMAT_H_
 
-#include <array>
 #include <compare>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "lissom/file_system.h"
 #include "table/internal_key.h"
@@ -45,6 +45,10 @@ struct LogHeader {
   // really begins, which shows whether an older log has lost its end. In a
   // manifest: 0.
   SequenceNumber base_sequence = 0;
+  // Only in the first WAL after an Open or a Resume: this many sequences up to
+  // base_sequence belong to writes that failed or were lost, or to changes that
+  // are in no log. Older WALs may have records with them, which do not count.
+  uint64_t abandoned = 0;
 };
 
 struct LogRecord {
@@ -61,12 +65,13 @@ struct LogRecord {
 // The rest of this file is the encoding, which LogWriter and LogReader share.
 
 // The minimum and maximum length of a file header. This version writes the
-// minimum; a newer one may write more. The checksum is always at the end.
+// minimum, and eight bytes more if there are abandoned sequences. A newer one
+// may write more. The checksum is always at the end.
 inline constexpr size_t kLogHeaderBytes = 56;
 inline constexpr size_t kMaxLogHeaderBytes = 4096;
 
 struct EncodedLogHeader {
-  std::array<char, kLogHeaderBytes> bytes;
+  std::string bytes;
   uint64_t checksum = 0;  // Of the header; the chain hash starts with it.
 };
 EncodedLogHeader EncodeLogHeader(const LogHeader& header);
@@ -112,6 +117,9 @@ struct LogBody {
 enum class LogBodyVerdict { kOk, kMalformed, kNewer };
 LogBodyVerdict ParseLogBody(std::string_view body, const LogHeader& header,
                             LogBody* out);
+// The status for that verdict on the record at `offset` of the file `path`.
+absl::Status LogBodyError(LogBodyVerdict verdict, const std::string& path,
+                          uint64_t offset);
 
 // Returns the chain hash after one more record. `checksum` is the whole 64-bit
 // checksum of that record.

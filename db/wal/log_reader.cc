@@ -128,6 +128,7 @@ struct LogReader::Rep {
   std::optional<SyncMark> mark;
   std::optional<SyncMark> record_mark;
   bool ended = false;
+  uint64_t skip_cost = 0;  // What SkipDamage has used of its budget.
   End end;
 
   Rep(FileView f, const DecodedLogHeader& h)
@@ -155,7 +156,13 @@ struct LogReader::Rep {
     std::optional<SyncMark> mark;
     uint64_t largest_ordinal = 0;
     bool any_record = false;
+    bool stops = false;  // At the first record, whose offset is the result.
   };
+  uint64_t ScanBudget() const {
+    return file.size() > UINT64_MAX / kMaxScanFactor
+               ? UINT64_MAX
+               : file.size() * kMaxScanFactor;
+  }
   absl::StatusOr<uint64_t> ScanWindow(uint64_t at, Scan* scan);
   absl::StatusOr<uint64_t> TryRecord(uint64_t at, Scan* scan);
 };
@@ -187,19 +194,9 @@ bool LogReader::Rep::Verify(uint64_t at, std::string_view record,
 // skipped, and it is not the end of the log.
 absl::Status LogReader::Rep::Parse(uint64_t at, std::string_view record,
                                    LogBody* body) const {
-  switch (
-      ParseLogBody(record.substr(kLogRecordHeaderBytes), header.header, body)) {
-    case LogBodyVerdict::kOk:
-      return absl::OkStatus();
-    case LogBodyVerdict::kMalformed:
-      return CorruptionError(file.path(), at, "malformed log record");
-    case LogBodyVerdict::kNewer:
-      break;
-  }
-  return WithDetail(
-      absl::UnimplementedError(absl::StrCat(
-          file.path(), ": log record of a newer lissom at offset ", at)),
-      {.file = file.path(), .offset = at});
+  return LogBodyError(
+      ParseLogBody(record.substr(kLogRecordHeaderBytes), header.header, body),
+      file.path(), at);
 }
 
 // Returns the end of the last byte that is not zero, at or after `from`; `from`
@@ -268,6 +265,10 @@ absl::StatusOr<std::unique_ptr<LogReader>> LogReader::Open(
       new LogReader(std::make_unique<Rep>(std::move(view), header)));
 }
 
+void LogReader::SkipTo(uint64_t offset) {
+  rep_->offset = std::min(offset, rep_->file.size());
+}
+
 absl::StatusOr<bool> LogReader::Next(LogRecord* record) {
   Rep& rep = *rep_;
   if (rep.ended) return false;
@@ -319,7 +320,7 @@ absl::StatusOr<uint64_t> LogReader::Rep::TryRecord(uint64_t at, Scan* scan) {
   scan->any_record = true;
   scan->largest_ordinal = std::max(scan->largest_ordinal, body.record.ordinal);
   if (body.mark > scan->mark) scan->mark = body.mark;
-  return at + *size;
+  return scan->stops ? at : at + *size;
 }
 
 // Checks every tag word in the window that begins at `at`. Returns where the
@@ -334,6 +335,7 @@ absl::StatusOr<uint64_t> LogReader::Rep::ScanWindow(uint64_t at, Scan* scan) {
         tag_bytes(), static_cast<size_t>(at - begin) + kLogTagOffset);
     if (found == std::string_view::npos) break;
     LISSOM_ASSIGN_OR_RETURN(at, TryRecord(begin + found - kLogTagOffset, scan));
+    if (scan->stops && scan->any_record) return at;
     // A record may end after the window.
     if (at - begin + kLogRecordHeaderBytes > n) return at;
   }
@@ -346,9 +348,7 @@ absl::StatusOr<std::optional<SyncMark>> LogReader::ScanForMark(
   Rep& rep = *rep_;
   LISSOM_DCHECK(rep.ended);
   Rep::Scan scan;
-  scan.budget = rep.file.size() > UINT64_MAX / kMaxScanFactor
-                    ? UINT64_MAX
-                    : rep.file.size() * kMaxScanFactor;
+  scan.budget = rep.ScanBudget();
   uint64_t at = rep.end.offset;
   // A body has at least one byte, so no record begins in the last twelve bytes.
   while (rep.file.size() - at > kLogRecordHeaderBytes) {
@@ -357,6 +357,23 @@ absl::StatusOr<std::optional<SyncMark>> LogReader::ScanForMark(
   *largest_ordinal = std::max(*largest_ordinal, scan.largest_ordinal);
   if (scan.any_record) *any_record = true;
   return scan.mark;
+}
+
+absl::StatusOr<bool> LogReader::SkipDamage() {
+  Rep& rep = *rep_;
+  LISSOM_DCHECK(rep.ended);
+  Rep::Scan scan;
+  scan.budget = rep.ScanBudget() - rep.skip_cost;
+  scan.stops = true;
+  uint64_t at = rep.end.offset;
+  while (!scan.any_record && rep.file.size() - at > kLogRecordHeaderBytes) {
+    LISSOM_ASSIGN_OR_RETURN(at, rep.ScanWindow(at, &scan));
+  }
+  rep.skip_cost = rep.ScanBudget() - scan.budget;
+  if (!scan.any_record) return false;
+  rep.offset = at;
+  rep.ended = false;
+  return true;
 }
 
 const LogHeader& LogReader::header() const { return rep_->header.header; }

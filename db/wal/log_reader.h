@@ -37,6 +37,10 @@ class LogReader {
 
   const LogHeader& header() const;
 
+  // Leaves out the records before `offset`. chain_hash means nothing then.
+  // Requires: Next was not called yet.
+  void SkipTo(uint64_t offset);
+
   // Returns true and the next record, or false at the end, whatever the end
   // looks like. The views in the record live until the next call.
   // An I/O error is returned as an error, never as an end. kUnimplemented: the
@@ -71,6 +75,11 @@ class LogReader {
   // reached.
   absl::StatusOr<std::optional<SyncMark>> ScanForMark(uint64_t* largest_ordinal,
                                                       bool* any_record);
+
+  // For a repair: goes on to the first valid record after end().offset, so that
+  // Next returns it. False: there is none. Cost and errors: as for ScanForMark,
+  // for all calls together. Requires: Next returned false.
+  absl::StatusOr<bool> SkipDamage();
 
   // The largest mark in the records that Next returned.
   std::optional<SyncMark> mark() const;
