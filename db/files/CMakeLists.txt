@@ -5,6 +5,7 @@ lissom_library(files
     disk_space.cc
     file_remover.cc
     guarded_files.cc
+    kept_logs.cc
     log_set.cc
     new_log.cc
   DEPS lissom::metrics lissom::version lissom::tables lissom::wal lissom::filename lissom::util)

@@ -41,9 +41,10 @@ void DiskSpace::MeasureFree() {
 }
 
 std::optional<double> DiskSpace::LimitPressure() const {
-  if (limit_ == 0) return std::nullopt;
-  const auto limit = static_cast<double>(limit_);
-  return Pressure(static_cast<double>(table_bytes()), 0.9 * limit, limit);
+  const auto max_bytes = static_cast<double>(limit());
+  if (max_bytes == 0) return std::nullopt;
+  return Pressure(static_cast<double>(table_bytes()), 0.9 * max_bytes,
+                  max_bytes);
 }
 
 void DiskSpace::RefillReserve(uint64_t log_bytes) {
@@ -51,6 +52,25 @@ void DiskSpace::RefillReserve(uint64_t log_bytes) {
   reserve_.Hold(WantedReserve(log_bytes));
   // After a burst of writes, when there were many logs.
   if (reserve_.file_bytes() / 2 > usual) reserve_.Fit(usual);
+}
+
+uint64_t DiskSpace::RoomForKeptLogs(const VersionSet& versions,
+                                    uint64_t log_bytes, uint64_t kept_bytes) {
+  if (kept_bytes == 0) return 0;
+  MeasureFree();
+  const uint64_t tables = versions.TableBytes() + versions.ObsoleteBytes();
+  uint64_t room = UINT64_MAX;
+  if (const uint64_t free = free_bytes_.load(std::memory_order_relaxed);
+      free < UINT64_MAX - kept_bytes) {
+    // Half of what the disk has beyond the needs of the database.
+    room =
+        Without(free + kept_bytes, tables / 8 + WantedReserve(log_bytes)) / 2;
+  }
+  const uint64_t max_bytes = limit();
+  if (max_bytes == 0) return room;
+  // From three quarters of the limit on, compactions work as if space were
+  // short.
+  return std::min(room, Without(max_bytes / 4 * 3, tables + log_bytes));
 }
 
 DiskSpace::ForCompactions DiskSpace::LeftForCompactions(
@@ -75,14 +95,15 @@ DiskSpace::ForCompactions DiskSpace::LeftForCompactions(
                                 0.0, kMaxShortage);
   }
   space.wanted = space.available;
-  if (limit_ == 0) return space;
+  const uint64_t max_bytes = limit();
+  if (max_bytes == 0) return space;
   const uint64_t used = table_bytes() + demand.log_bytes;
-  space.wanted = std::min(space.wanted, Without(limit_, used));
-  const auto limit = static_cast<double>(limit_);
+  space.wanted = std::min(space.wanted, Without(max_bytes, used));
+  const auto high = static_cast<double>(max_bytes);
   space.shortage =
       demand.puts_wait
           ? 1
-          : std::clamp(Pressure(static_cast<double>(used), 0.75 * limit, limit),
+          : std::clamp(Pressure(static_cast<double>(used), 0.75 * high, high),
                        space.shortage, 1.0);
   return space;
 }

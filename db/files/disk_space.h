@@ -5,9 +5,9 @@
 // It counts the tables itself. Calls that need the size of the logs get it as
 // `log_bytes`: the bytes of all logs that are still needed.
 //
-// Threads: thread-safe. Only MeasureFree and RefillReserve do I/O. The numbers
-// may be out of date as soon as they are returned, because writes and
-// background work change them.
+// Threads: thread-safe. Only MeasureFree, RefillReserve and RoomForKeptLogs do
+// I/O. The numbers may be out of date as soon as they are returned, because
+// writes and background work change them.
 #ifndef LISSOM_DB_FILES_DISK_SPACE_H_
 #define LISSOM_DB_FILES_DISK_SPACE_H_
 
@@ -30,7 +30,8 @@ class DiskSpace {
             DiskReserve& reserve);
 
   // Counts the tables of the current versions, the obsolete ones that are not
-  // removed yet, and `unremoved_bytes`: the files that could not be removed.
+  // removed yet, and `unremoved_bytes`: the files that could not be removed,
+  // and kept logs.
   // Call it whenever one of them has changed.
   void CountTables(const VersionSet& versions, uint64_t unremoved_bytes = 0);
   uint64_t table_bytes() const {
@@ -40,9 +41,15 @@ class DiskSpace {
   // Asks the file system how much space is free.
   void MeasureFree();
 
+  // max_space_bytes; 0: there is no limit.
+  uint64_t limit() const { return limit_.load(std::memory_order_relaxed); }
+  void set_limit(uint64_t bytes) {
+    limit_.store(bytes, std::memory_order_relaxed);
+  }
   // Do tables and logs use more than max_space_bytes?
   bool IsOverLimit(uint64_t log_bytes) const {
-    return limit_ != 0 && table_bytes() + log_bytes > limit_;
+    const uint64_t max_bytes = limit();
+    return max_bytes != 0 && table_bytes() + log_bytes > max_bytes;
   }
   // How close the tables are to max_space_bytes: 0 when they use nine tenths of
   // it (and less than 0 below that), 1 when they use all of it. nullopt: there
@@ -58,6 +65,11 @@ class DiskSpace {
   // the removal of the logs that the flush made obsolete: the reserve may need
   // their space. If there is too little space, the next write tries again.
   void RefillReserve(uint64_t log_bytes);
+
+  // How many bytes kept logs (kept_logs.h) may have, so that they neither slow
+  // writes down nor take the space of compactions. They have `kept_bytes` now.
+  uint64_t RoomForKeptLogs(const VersionSet& versions, uint64_t log_bytes,
+                           uint64_t kept_bytes);
 
   struct Demand {
     uint64_t log_bytes = 0;
@@ -75,7 +87,7 @@ class DiskSpace {
 
  private:
   const TableSource& source_;
-  const uint64_t limit_;  // 0: none.
+  std::atomic<uint64_t> limit_;  // Relaxed, like the numbers below.
   const size_t write_buffer_size_;
   DiskReserve& reserve_;
   // Relaxed: they are only numbers, and guard no other data.

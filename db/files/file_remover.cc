@@ -40,13 +40,29 @@ bool FileRemover::RemoveTables() {
 }
 
 void FileRemover::RemoveLogsAndManifests() {
-  for (const uint64_t number :
-       deps_.logs.TakeBelow(deps_.versions.min_log_number())) {
-    RemoveUnneeded(WalFileName, number);
+  const uint64_t needed = deps_.versions.min_log_number();
+  if (deps_.logs.kept().is_on()) {
+    deps_.logs.KeepBelow(needed);
+    TrimKeptLogs(deps_.room_for_logs == nullptr
+                     ? UINT64_MAX
+                     : deps_.room_for_logs(deps_.logs.kept().bytes()));
+  } else {
+    for (const uint64_t number : deps_.logs.TakeBelow(needed)) {
+      RemoveUnneeded(WalFileName, number);
+    }
   }
   for (const uint64_t number : deps_.versions.TakeObsoleteManifests()) {
     RemoveUnneeded(ManifestFileName, number);
   }
+}
+
+bool FileRemover::TrimKeptLogs(uint64_t room) {
+  bool any = false;
+  while (const uint64_t number = deps_.logs.kept().TakeSurplus(room)) {
+    RemoveUnneeded(WalFileName, number);
+    any = true;
+  }
+  return any;
 }
 
 void FileRemover::RemoveUnneeded(NameOfFile& name, uint64_t number) {

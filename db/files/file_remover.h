@@ -2,7 +2,8 @@
 //
 //   a table      when an edit has removed it, and no version, view or iterator
 //                uses it; or when the edit that should have added it has failed
-//   a log        when all its acknowledged changes are in durable tables
+//   a log        when all its acknowledged changes are in durable tables, and
+//                it is not kept for feeds (kept_logs.h)
 //   a manifest   when a newer one has replaced it
 //
 // After a failed edit, no table and no manifest is removed until a Resume has
@@ -55,6 +56,9 @@ struct FileRemoverDeps {  // Everything that removing files may touch.
   std::function<bool(absl::Duration, std::function<void()>)> call_later;
   // Called when another attempt is due.
   std::function<void()> on_due;
+  // Returns how many bytes the kept logs may have; the argument is what they
+  // have now. Null: any number.
+  std::function<uint64_t(uint64_t)> room_for_logs = nullptr;
 };
 
 class FileRemover {
@@ -65,6 +69,9 @@ class FileRemover {
   // True: there were some.
   bool RemoveTables();
   void RemoveLogsAndManifests();
+  // Removes all kept logs, because a write needs their space. True: there were
+  // some.
+  bool RemoveKeptLogs() { return TrimKeptLogs(0); }
 
   // A function of db/filename.h.
   using NameOfFile = std::string(const std::string& directory, uint64_t number);
@@ -95,6 +102,7 @@ class FileRemover {
 
   absl::Status Remove(const std::string& path, IoContext::Kind kind);
   absl::Status TryRemove(const std::string& path, IoContext::Kind kind);
+  bool TrimKeptLogs(uint64_t room);
   bool RetryRemovals();
   std::optional<Unremoved> TakeUnremoved();
   void OnTimer();

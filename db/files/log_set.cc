@@ -11,10 +11,12 @@
 
 namespace lissom {
 
-LogSet::LogSet(const LogSetDeps& deps, LogWriter& first) : deps_(deps) {
+LogSet::LogSet(const LogSetDeps& deps, LogWriter& first)
+    : deps_(deps), kept_(deps.keep_bytes) {
   LetUseReserve(first);
   MutexLock lock(mu_);
-  numbers_.insert(first.header().number);
+  files_[first.header().number] = LogFile::Of(first.header());
+  restarts_.push_back(LogFile::Of(first.header()));
 }
 
 void LogSet::LetUseReserve(LogWriter& log) {
@@ -25,13 +27,33 @@ void LogSet::LetUseReserve(LogWriter& log) {
 }
 
 absl::StatusOr<std::unique_ptr<LogWriter>> LogSet::Create(SequenceNumber base) {
+  return Create(base, 0);
+}
+
+absl::StatusOr<std::unique_ptr<LogWriter>> LogSet::CreateAfterFailure(
+    SequenceNumber base, SequenceNumber acknowledged) {
+  LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<LogWriter> log,
+                          Create(base, base - acknowledged));
+  MutexLock lock(mu_);
+  // An earlier attempt to resume may have said the same.
+  const LogFile file = LogFile::Of(log->header());
+  if (restarts_.size() > 1 && restarts_.back().base == base &&
+      restarts_.back().abandoned == file.abandoned) {
+    restarts_.pop_back();
+  }
+  restarts_.push_back(file);
+  return log;
+}
+
+absl::StatusOr<std::unique_ptr<LogWriter>> LogSet::Create(SequenceNumber base,
+                                                          uint64_t abandoned) {
   const DiskReserve::Loan loan = deps_.reserve.Lend(0);
-  LISSOM_ASSIGN_OR_RETURN(
-      std::unique_ptr<LogWriter> log,
-      CreateLog(deps_.source, deps_.versions, base, deps_.write_buffer_size));
+  LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<LogWriter> log,
+                          CreateLog(deps_.source, deps_.versions, base,
+                                    deps_.write_buffer_size, abandoned));
   LetUseReserve(*log);
   MutexLock lock(mu_);
-  numbers_.insert(log->header().number);
+  files_[log->header().number] = LogFile::Of(log->header());
   return log;
 }
 
@@ -53,7 +75,7 @@ void LogSet::Discard(uint64_t number) {
       WalFileName(deps_.source.directory, number), IoContext{});
   if (!removed.ok()) return;  // TakeBelow will return it.
   MutexLock lock(mu_);
-  numbers_.erase(number);
+  files_.erase(number);
 }
 
 void LogSet::WantNext(SequenceNumber base) {
@@ -113,15 +135,55 @@ std::unique_ptr<LogWriter> LogSet::TakeNext() {
 
 size_t LogSet::count() const {
   MutexLock lock(mu_);
-  return numbers_.size();
+  return files_.size();
 }
 
 std::vector<uint64_t> LogSet::TakeBelow(uint64_t number) {
   MutexLock lock(mu_);
-  const auto end = numbers_.lower_bound(number);
-  std::vector<uint64_t> taken(numbers_.begin(), end);
-  numbers_.erase(numbers_.begin(), end);
+  const auto end = files_.lower_bound(number);
+  std::vector<uint64_t> taken;
+  for (auto it = files_.begin(); it != end; ++it) taken.push_back(it->first);
+  files_.erase(files_.begin(), end);
   return taken;
+}
+
+void LogSet::KeepBelow(uint64_t number) {
+  while (true) {
+    LogFile log;
+    {
+      MutexLock lock(mu_);
+      if (files_.empty() || files_.begin()->first >= number) return;
+      log = files_.begin()->second;
+    }
+    const absl::StatusOr<FileInfo> info = Guarded([&] {
+      return deps_.source.file_system->GetFileInfo(
+          WalFileName(deps_.source.directory, log.number));
+    });
+    log.bytes = info.ok() ? info->size : deps_.write_buffer_size;
+    MutexLock lock(mu_);
+    // Another thread may have been faster.
+    if (!files_.contains(log.number)) continue;
+    kept_.Adopt({log});
+    files_.erase(log.number);
+  }
+}
+
+LogSet::Listing LogSet::ListFrom(uint64_t number) const {
+  Listing listing;
+  MutexLock lock(mu_);
+  kept_.AppendFrom(number, &listing.logs);
+  for (const LogFile& log : listing.logs) {
+    if (log.abandoned != 0 && log.number < restarts_.front().number) {
+      listing.restarts.push_back(log);
+    }
+  }
+  for (auto it = files_.lower_bound(number); it != files_.end(); ++it) {
+    listing.logs.push_back(it->second);
+  }
+  for (const LogFile& log : restarts_) {
+    if (log.number >= number) listing.restarts.push_back(log);
+  }
+  return listing;
 }
 
 }  // namespace lissom

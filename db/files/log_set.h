@@ -18,22 +18,23 @@
 // the set, and its file is removed when the logs before a later one are
 // obsolete.
 //
-// Threads: thread-safe. No file is touched under mu_, and no other lock is
-// taken under it.
+// Threads: thread-safe. No file is touched under mu_, and only the lock of
+// KeptLogs is taken under it.
 #ifndef LISSOM_DB_FILES_LOG_SET_H_
 #define LISSOM_DB_FILES_LOG_SET_H_
 
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/files/disk_reserve.h"
+#include "db/files/kept_logs.h"
 #include "db/version/version_set.h"
 #include "db/wal/log_writer.h"
 #include "util/mutex.h"
@@ -46,6 +47,7 @@ struct LogSetDeps {  // Everything that creating a log may touch.
   // Logs take space from it when the disk is full, also after their creation.
   DiskReserve& reserve;
   size_t write_buffer_size;
+  uint64_t keep_bytes = 0;  // Options::keep_wal_bytes.
 };
 
 class LogSet {
@@ -57,7 +59,10 @@ class LogSet {
   // the file, its name and its header are durable. The manifest does not name
   // it yet.
   absl::StatusOr<std::unique_ptr<LogWriter>> Create(SequenceNumber base);
-  // The same, and the manifest names the log: writes may go into it.
+  // The same for Resume. The writes after `acknowledged` have failed.
+  absl::StatusOr<std::unique_ptr<LogWriter>> CreateAfterFailure(
+      SequenceNumber base, SequenceNumber acknowledged);
+  // Like Create, and the manifest names the log: writes may go into it.
   absl::StatusOr<std::unique_ptr<LogWriter>> CreateRegistered(
       SequenceNumber base);
   // Removes the file of a log of Create that no manifest can name. If that
@@ -80,19 +85,36 @@ class LogSet {
   // The log that CreateNext has created, or null.
   std::unique_ptr<LogWriter> TakeNext();
 
-  // How many log files exist.
+  // How many log files exist, without the kept ones.
   size_t count() const;
   // Takes the logs with smaller numbers out of the set. The caller removes
   // their files.
   std::vector<uint64_t> TakeBelow(uint64_t number);
+  // Moves them to kept() instead. Asks the file system for their sizes.
+  void KeepBelow(uint64_t number);
+  KeptLogs& kept() { return kept_; }
+  const KeptLogs& kept() const { return kept_; }
+
+  // The logs from this number on, also kept ones, in order.
+  struct Listing {
+    std::vector<LogFile> logs;
+    // The logs that Open and Resume have created, even if they are removed, and
+    // kept ones with abandoned sequences.
+    std::vector<LogFile> restarts;
+  };
+  Listing ListFrom(uint64_t number) const;
 
  private:
+  absl::StatusOr<std::unique_ptr<LogWriter>> Create(SequenceNumber base,
+                                                    uint64_t abandoned);
   absl::Status Register(const LogWriter& log, SequenceNumber last_sequence);
   void LetUseReserve(LogWriter& log);
 
   const LogSetDeps deps_;
+  KeptLogs kept_;
   mutable Mutex mu_;
-  std::set<uint64_t> numbers_ ABSL_GUARDED_BY(mu_);  // Of all files.
+  std::map<uint64_t, LogFile> files_ ABSL_GUARDED_BY(mu_);  // By number.
+  std::vector<LogFile> restarts_ ABSL_GUARDED_BY(mu_);      // See Listing.
   // The argument of WantNext, as long as the next log is wanted.
   std::optional<SequenceNumber> next_base_ ABSL_GUARDED_BY(mu_);
   std::unique_ptr<LogWriter> next_ ABSL_GUARDED_BY(mu_);

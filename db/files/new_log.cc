@@ -11,14 +11,16 @@ namespace lissom {
 
 absl::StatusOr<std::unique_ptr<LogWriter>> CreateLog(
     const TableSource& source, VersionSet& versions,
-    SequenceNumber last_sequence, size_t write_buffer_size) {
+    SequenceNumber last_sequence, size_t write_buffer_size,
+    uint64_t abandoned) {
   // A log is about as large as its memtable, and smaller if the entries are
   // small.
   constexpr uint64_t kMaxExpected = uint64_t{64} << 20;
   const LogHeader header{.kind = LogKind::kWal,
                          .number = versions.NewFileNumber(),
                          .id = versions.NewFileId(),
-                         .base_sequence = last_sequence};
+                         .base_sequence = last_sequence,
+                         .abandoned = abandoned};
   const std::string path = WalFileName(source.directory, header.number);
   FileSystem& files = *source.file_system;
   LISSOM_ASSIGN_OR_RETURN(
@@ -46,10 +48,11 @@ absl::Status RegisterLog(VersionSet& versions, const LogWriter& log,
 
 absl::StatusOr<std::unique_ptr<LogWriter>> CreateRegisteredLog(
     const TableSource& source, VersionSet& versions,
-    SequenceNumber last_sequence, size_t write_buffer_size) {
+    SequenceNumber last_sequence, size_t write_buffer_size,
+    uint64_t abandoned) {
   LISSOM_ASSIGN_OR_RETURN(
       std::unique_ptr<LogWriter> log,
-      CreateLog(source, versions, last_sequence, write_buffer_size));
+      CreateLog(source, versions, last_sequence, write_buffer_size, abandoned));
   LISSOM_RETURN_IF_ERROR(RegisterLog(versions, *log, last_sequence));
   return log;
 }

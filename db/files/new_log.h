@@ -4,6 +4,7 @@
 #define LISSOM_DB_FILES_NEW_LOG_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 
 #include "absl/status/status.h"
@@ -14,10 +15,11 @@
 namespace lissom {
 
 // Creates a WAL. When this returns, the file, its name and its header are
-// durable. The manifest does not name it yet.
+// durable. The manifest does not name it yet. For `abandoned` see LogHeader.
 absl::StatusOr<std::unique_ptr<LogWriter>> CreateLog(
     const TableSource& source, VersionSet& versions,
-    SequenceNumber last_sequence, size_t write_buffer_size);
+    SequenceNumber last_sequence, size_t write_buffer_size,
+    uint64_t abandoned = 0);
 
 // Makes the manifest name `log`: from then on its absence is damage.
 absl::Status RegisterLog(VersionSet& versions, const LogWriter& log,
@@ -26,7 +28,8 @@ absl::Status RegisterLog(VersionSet& versions, const LogWriter& log,
 // Does both.
 absl::StatusOr<std::unique_ptr<LogWriter>> CreateRegisteredLog(
     const TableSource& source, VersionSet& versions,
-    SequenceNumber last_sequence, size_t write_buffer_size);
+    SequenceNumber last_sequence, size_t write_buffer_size,
+    uint64_t abandoned = 0);
 
 }  // namespace lissom
 

@@ -1,0 +1,72 @@
+// KeptLogs lists the write-ahead logs that recovery does not need any more, and
+// whose files stay for DB::GetUpdatesSince (Options::keep_wal_bytes).
+//
+// The manifest does not name these logs: they have numbers below its oldest
+// log. So recovery never reads them, and a version of lissom that does not keep
+// logs removes them when it opens the database.
+//
+// Threads: thread-safe. No file is touched under mu_, and no other lock is
+// taken under it.
+#ifndef LISSOM_DB_FILES_KEPT_LOGS_H_
+#define LISSOM_DB_FILES_KEPT_LOGS_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "db/wal/log_format.h"
+#include "lissom/file_system.h"
+#include "util/mutex.h"
+
+namespace lissom {
+
+// What is known of a WAL without reading it.
+struct LogFile {
+  static LogFile Of(const LogHeader& header) {
+    return {.number = header.number,
+            .base = header.base_sequence,
+            .abandoned = header.abandoned};
+  }
+
+  uint64_t number = 0;
+  SequenceNumber base = 0;  // These two are as in LogHeader.
+  uint64_t abandoned = 0;
+  uint64_t bytes = 0;  // Only of a kept log: the size of its file.
+};
+
+// For Open. Returns the logs among `names` that are to be kept, and removes the
+// other ones below `min_log_number`. A log whose header cannot be read is not
+// kept, and neither are those before it.
+std::vector<LogFile> FindKeptLogs(FileSystem& files,
+                                  const std::string& directory,
+                                  const std::vector<std::string>& names,
+                                  uint64_t min_log_number, uint64_t keep_bytes);
+
+class KeptLogs {
+ public:
+  // The newest logs are kept, until they have `keep_bytes`.
+  explicit KeptLogs(uint64_t keep_bytes) : keep_bytes_(keep_bytes) {}
+
+  bool is_on() const { return keep_bytes_ != 0; }
+  uint64_t bytes() const;
+
+  // Adds logs. One that is in the list already is ignored.
+  void Adopt(const std::vector<LogFile>& logs);
+  // Takes the oldest log out of the list if the others have enough bytes, or if
+  // all have more than `room`. Returns its number, or 0. The caller removes the
+  // file.
+  uint64_t TakeSurplus(uint64_t room);
+  // Appends the logs from this number on, in order.
+  void AppendFrom(uint64_t number, std::vector<LogFile>* logs) const;
+
+ private:
+  const uint64_t keep_bytes_;
+  mutable Mutex mu_;
+  std::map<uint64_t, LogFile> logs_ ABSL_GUARDED_BY(mu_);  // By number.
+  uint64_t bytes_ ABSL_GUARDED_BY(mu_) = 0;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_FILES_KEPT_LOGS_H_
