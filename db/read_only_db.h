@@ -1,11 +1,14 @@
 // ReadOnlyDb is a database that was opened read-only. It shows the state at the
-// moment when it was opened. Another process may go on writing to the database.
+// moment when it was opened, or of the last CatchUp. Another process may go on
+// writing to the database.
 //
 // It does not lock the directory, writes nothing to it and has no background
-// work, so forked children can use it, too. Its View never changes. If the
-// writer removes a table, the table stays readable if it is open here. If there
-// were too many tables to open this one, its reads return kUnavailable from
-// then on.
+// work, so forked children can use it, too. If the writer removes a table, the
+// table stays readable if it is open here. If there were too many tables to
+// open this one, its reads return kUnavailable until the next CatchUp.
+//
+// Threads: thread-safe. CatchUp publishes a new FollowerState in one step. All
+// other calls use one such state, and never wait for a CatchUp.
 #ifndef LISSOM_DB_READ_ONLY_DB_H_
 #define LISSOM_DB_READ_ONLY_DB_H_
 
@@ -13,18 +16,25 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/db_core.h"
+#include "db/follower/follower_state.h"
+#include "db/follower/state_follower.h"
 #include "db/metrics/metrics_recorder.h"
 #include "db/read/reader.h"
 #include "db/read/snapshot_list.h"
 #include "db/recovery/read_only_state.h"
+#include "db/tuning/given_options.h"
 #include "lissom/options.h"
+#include "util/mutex.h"
+#include "util/published.h"
 
 namespace lissom {
 
@@ -38,12 +48,20 @@ absl::StatusOr<std::vector<std::string>> ListFamilies(const Options& options,
 
 class ReadOnlyDb final : public DbCore {
  public:
-  // `options.info_log` is set.
-  ReadOnlyDb(const Options& options, ReadOnlyState state);
+  // `options.info_log` is set. `state` was loaded with `deps`.
+  ReadOnlyDb(const Options& given, const Options& options, ReadOnlyDeps deps,
+             ReadOnlyState state);
   ~ReadOnlyDb() override;
 
   absl::Status Close() override;
+  absl::Status CatchUp() override;
   absl::Status VerifyChecksums() override;
+  absl::Status Freeze(
+      absl::FunctionRef<absl::Status(const FrozenDb&)> use) override;
+  absl::StatusOr<Options> GetOptions() override;
+  absl::StatusOr<ColumnFamilyOptions> GetOptions(
+      const ColumnFamily& family) override;
+  absl::StatusOr<std::vector<LiveTable>> GetLiveTables() override;
   absl::StatusOr<uint64_t> CreateCheckpoint(const CheckpointOptions& options,
                                             const std::string& path) override;
   Metrics GetMetrics(const Family* family) override;
@@ -51,13 +69,8 @@ class ReadOnlyDb final : public DbCore {
                                           std::string_view name) override;
   absl::StatusOr<uint64_t> GetIntProperty(const Family* family,
                                           std::string_view name) override;
-  std::vector<std::shared_ptr<Family>> OtherFamilies() override {
-    return families_;
-  }
-  std::shared_ptr<Family> FindFamily(std::string_view name) override {
-    const auto found = index_by_name_.find(name);
-    return found == index_by_name_.end() ? nullptr : families_[found->second];
-  }
+  std::vector<std::shared_ptr<Family>> OtherFamilies() override;
+  std::shared_ptr<Family> FindFamily(std::string_view name) override;
 
   // These do nothing.
   absl::Status Resume() override;
@@ -76,26 +89,49 @@ class ReadOnlyDb final : public DbCore {
                             const ColumnFamily& family,
                             std::optional<std::string_view> begin,
                             std::optional<std::string_view> end) override;
+  absl::Status Ingest(
+      const IngestOptions& options,
+      std::span<const std::pair<ColumnFamily, std::string>> files) override;
+  absl::Status SetOptions(
+      const ColumnFamily& family,
+      const std::map<std::string, std::string>& changes) override;
+  absl::StatusOr<std::unique_ptr<UpdateIterator>> GetUpdatesSince(
+      uint64_t sequence) override;
 
   Logger& log() override { return *log_; }
 
  private:
   absl::Status Refusal() const;
-  ReaderDeps ReadsOf(const ReadOnlyTree& tree);
-  // The trees that the metrics describe: that of `family`, or all.
-  std::vector<const ReadOnlyTree*> TreesOf(const Family* family) const;
+  Ref<const FollowerState> State() const;
+  // For a checkpoint or a backup.
+  ReadOnlyState StateToCopy() const;
+  std::unique_ptr<Reader> NewReader(const ReadOnlyTree& tree);
+  absl::Status CheckMergeOperators(const FollowerState& before,
+                                   const FollowerState& next) const;
+  // `before` is null for the first state.
+  std::shared_ptr<const ShownFamilies> FamiliesOf(const FollowerState& next,
+                                                  const FollowerState* before);
+  void Show(Ref<FollowerState> next);
+  // Of `family`, or of all.
+  Metrics MetricsOf(const FollowerState& state, const Family* family);
   absl::Status VerifyFiles();
   absl::StatusOr<ManifestState> ReadPresentManifest() const;
 
+  const GivenOptions given_;
   const Options options_;
+  const std::shared_ptr<const TableSource> source_;  // Of the default family.
   MetricsRecorder metrics_;
-  const ReadOnlyState state_;
   const std::shared_ptr<Logger> log_;
-  const std::atomic<SequenceNumber> visible_;  // Never changes.
+  // For LatestSequence. Stored with release after its state was published.
+  std::atomic<SequenceNumber> visible_{0};
   const std::shared_ptr<SnapshotList> snapshots_;
-  Reader own_reader_;                                 // reader_ points to it.
-  std::vector<std::shared_ptr<Family>> families_;     // As in state_.
-  std::map<std::string_view, size_t> index_by_name_;  // Into families_.
+  Published<ShownState> shown_;  // A FollowerState.
+  // Close and CatchUp both change it, so one of them sees what the other did
+  // before: Close sees new families, or CatchUp closes them.
+  std::atomic<int> closing_{0};
+  std::unique_ptr<Reader> own_reader_;  // reader_ points to it.
+  Mutex catch_up_mu_;  // Held during I/O. Only CatchUp takes it.
+  StateFollower follower_ ABSL_GUARDED_BY(catch_up_mu_);
 };
 
 }  // namespace lissom

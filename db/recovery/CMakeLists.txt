@@ -6,4 +6,5 @@ lissom_library(recovery
     read_only_state.cc
     recovery.cc
     replay_memtables.cc
+    table_keeper.cc
   DEPS lissom::version lissom::batch lissom::wal lissom::filename lissom::util)

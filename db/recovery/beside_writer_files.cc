@@ -139,15 +139,39 @@ absl::StatusOr<uint64_t> BesideWriterFiles::Freeze(const std::string& path,
   return written;
 }
 
-void BesideWriterFiles::Forget() {
-  frozen_.clear();
-  is_loading_ = false;
-}
+void BesideWriterFiles::Forget() { frozen_.clear(); }
 
 std::shared_ptr<const RandomAccessFile> BesideWriterFiles::KeptTable(
     const std::string& path) const {
+  MutexLock lock(mu_);
   const auto found = kept_.find(path);
   return found == kept_.end() ? nullptr : found->second.lock();
+}
+
+void BesideWriterFiles::NoteTable(
+    const std::string& path,
+    const std::shared_ptr<const RandomAccessFile>& table) {
+  MutexLock lock(mu_);
+  if (kept_.size() >= max_kept_) {
+    std::erase_if(kept_,
+                  [](const auto& kept) { return kept.second.expired(); });
+    max_kept_ = 2 * kept_.size();
+  }
+  // A table that is kept open may be opened again for a moment, to check it.
+  std::weak_ptr<const RandomAccessFile>& kept = kept_[path];
+  if (kept.expired()) kept = table;
+}
+
+std::shared_ptr<BesideWriterFiles> BesideWriterFiles::WithKeptTables(
+    const std::shared_ptr<BesideWriterFiles>& files,
+    const std::vector<std::string>& paths) {
+  auto fixed = std::make_shared<BesideWriterFiles>(files);
+  fixed->notes_tables_ = false;
+  for (const std::string& path : paths) {
+    fixed->held_.push_back(files->KeptTable(path));
+    fixed->NoteTable(path, fixed->held_.back());
+  }
+  return fixed;
 }
 
 absl::StatusOr<std::unique_ptr<RandomAccessFile>>
@@ -169,9 +193,9 @@ BesideWriterFiles::OpenForRead(const std::string& path,
             path, ": the writer has removed this table; open again")),
         {.kind = ErrorKind::kMissingFile, .file = path});
   }
-  if (context.kind == IoContext::Kind::kTable && is_loading_) {
+  if (context.kind == IoContext::Kind::kTable && notes_tables_) {
     std::shared_ptr<const RandomAccessFile> table = *std::move(file);
-    kept_[path] = table;
+    NoteTable(path, table);
     return std::make_unique<KeptHandle>(std::move(table));
   }
   if (context.kind != IoContext::Kind::kWal &&

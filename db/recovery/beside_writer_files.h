@@ -21,9 +21,11 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "lissom/file_system.h"
 #include "util/forwarding_file_system.h"
+#include "util/mutex.h"
 
 namespace lissom {
 
@@ -39,10 +41,15 @@ class BesideWriterFiles final : public ReadOnlyFileSystem {
   // Forgets the frozen content of all files. Files that are already open keep
   // it.
   void Forget();
-  // Returns the file of a table that was opened before Forget and is still
-  // open, or null. It stays readable when the writer removes the table.
+  // Returns the file of a table that is open, or null. It stays readable when
+  // the writer removes the table.
   std::shared_ptr<const RandomAccessFile> KeptTable(
       const std::string& path) const;
+  // Returns a file system like `files` whose KeptTable knows only these tables,
+  // whichever are opened later.
+  static std::shared_ptr<BesideWriterFiles> WithKeptTables(
+      const std::shared_ptr<BesideWriterFiles>& files,
+      const std::vector<std::string>& paths);
 
   // If a log was not frozen before, it is frozen only for the returned file.
   // kUnavailable (kMissingFile): a table is gone; the writer may have removed
@@ -55,9 +62,18 @@ class BesideWriterFiles final : public ReadOnlyFileSystem {
   class FrozenHandle;
   class KeptHandle;
 
+  void NoteTable(const std::string& path,
+                 const std::shared_ptr<const RandomAccessFile>& table);
+
   std::map<std::string, std::shared_ptr<const FrozenFile>> frozen_;
-  bool is_loading_ = true;  // Forget has not been called.
-  std::map<std::string, std::weak_ptr<const RandomAccessFile>> kept_;
+  // WithKeptTables sets these two.
+  bool notes_tables_ = true;
+  std::vector<std::shared_ptr<const RandomAccessFile>> held_;
+  mutable Mutex mu_;  // No other lock is taken under it.
+  std::map<std::string, std::weak_ptr<const RandomAccessFile>> kept_
+      ABSL_GUARDED_BY(mu_);
+  // At this size the closed tables are removed from kept_.
+  size_t max_kept_ ABSL_GUARDED_BY(mu_) = 0;
 };
 
 }  // namespace lissom

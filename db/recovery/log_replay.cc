@@ -184,6 +184,9 @@ class Replay {
       if (!more) break;
       LISSOM_RETURN_IF_ERROR(ApplyRecord(record, number, offset));
       ++records;
+      if (input_.position != nullptr) {
+        *input_.position = {number, reader.header().id, reader.offset()};
+      }
     }
     result_.records += records;
     NoteMark(reader.mark());
@@ -363,6 +366,12 @@ absl::StatusOr<LogReplayResult> ReplayLogs(
                                    SequenceNumber first)>
         apply) {
   return Replay(input, apply).Run();
+}
+
+bool IsIngestMarker(std::string_view batch) {
+  return batch.size() > kBatchHeaderBytes &&
+         (static_cast<uint8_t>(batch[kBatchHeaderBytes]) & kBatchKindMask) ==
+             static_cast<uint8_t>(EntryKind::kIngestMarker);
 }
 
 }  // namespace lissom

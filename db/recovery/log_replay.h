@@ -29,6 +29,13 @@
 
 namespace lissom {
 
+// The end of a record in a WAL.
+struct LogPosition {
+  uint64_t number = 0;
+  FileId id = {};
+  uint64_t offset = 0;
+};
+
 struct LogReplayInput {
   FileSystem& file_system;
   std::string directory;
@@ -36,6 +43,8 @@ struct LogReplayInput {
   const ManifestState& manifest;
   // The numbers of the existing logs from manifest.min_log_number on, sorted.
   std::vector<uint64_t> present;
+  // If it is not null, it is moved behind each record that was applied.
+  LogPosition* position = nullptr;
 };
 
 struct LogReplayResult {
@@ -57,6 +66,15 @@ absl::StatusOr<LogReplayResult> ReplayLogs(
     absl::FunctionRef<absl::Status(std::string_view batch,
                                    SequenceNumber first)>
         apply);
+
+// Is this the record of an ingestion? Its tables come with the manifest.
+bool IsIngestMarker(std::string_view batch);
+// Is it one whose edit came after `manifest`, or never? Then a reader must not
+// go on: the changes after it would be shown without these tables.
+inline bool WaitsForTables(const ManifestState& manifest,
+                           std::string_view batch, SequenceNumber first) {
+  return first > manifest.last_sequence && IsIngestMarker(batch);
+}
 
 }  // namespace lissom
 

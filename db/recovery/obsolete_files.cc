@@ -16,10 +16,12 @@ bool IsNeeded(const ParsedFileName& file, const NeededFiles& needed) {
     case FileType::kManifest:
       return file.number == needed.manifest_number;
     case FileType::kCurrentTemp:
+    case FileType::kOptionsTemp:
     case FileType::kReserve:
       return false;
     case FileType::kCurrent:
     case FileType::kLock:
+    case FileType::kOptions:
     case FileType::kInfoLog:
       return true;
   }

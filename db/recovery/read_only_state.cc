@@ -6,10 +6,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "db/batch/batch_format.h"
 #include "db/filename.h"
 #include "db/recovery/beside_writer_files.h"
 #include "db/recovery/log_replay.h"
 #include "db/recovery/recovery.h"
+#include "db/recovery/table_keeper.h"
 #include "db/version/feature.h"
 #include "db/version/manifest.h"
 #include "db/version/version_builder.h"
@@ -34,7 +36,9 @@ class Attempt {
   absl::StatusOr<ReadOnlyState> Run() {
     LISSOM_RETURN_IF_ERROR(ReadVersion());
     LISSOM_SYNC_POINT("ReadOnly:ManifestRead");
-    LISSOM_RETURN_IF_ERROR(OpenAll());
+    state_.keeper =
+        std::make_shared<TableKeeper>(deps_.open_tables, deps_.limits);
+    LISSOM_RETURN_IF_ERROR(state_.keeper->Keep(Trees()));
     LISSOM_SYNC_POINT("ReadOnly:TablesOpened");
     LISSOM_RETURN_IF_ERROR(FreezeLogs());
     LISSOM_SYNC_POINT("ReadOnly:LogsFrozen");
@@ -82,46 +86,6 @@ class Attempt {
     return trees;
   }
 
-  // Checks that all tables exist, and opens as many of them as allowed.
-  absl::Status OpenAll() {
-    const OpenTableLimits& limits = deps_.limits;
-    size_t left = static_cast<size_t>(std::min<uint64_t>(
-        deps_.open_tables, limits.tables - limits.tables / 4));
-    for (int level = 0; level < Version::kLevels; ++level) {
-      for (const auto& table : TablesOf(level)) {
-        if (left == 0 ||
-            state_.source->open_tables->bytes() > limits.bytes / 4 * 3) {
-          LISSOM_RETURN_IF_ERROR(CheckPresence(table->meta()));
-          continue;
-        }
-        --left;
-        absl::StatusOr<TablePin> opened = table->Pin();
-        if (absl::IsUnavailable(opened.status())) return opened.status();
-        if (absl::IsResourceExhausted(opened.status())) left = 0;
-        if (opened.ok()) state_.kept_open.push_back(*std::move(opened));
-        // Other errors of a table are returned by the reads that need it.
-      }
-    }
-    return absl::OkStatus();
-  }
-
-  Version::Level TablesOf(int level) {
-    Version::Level tables;
-    for (const ReadOnlyTree* const tree : Trees()) {
-      const Version::Level& more = tree->version->level(level);
-      tables.insert(tables.end(), more.begin(), more.end());
-    }
-    return tables;
-  }
-
-  absl::Status CheckPresence(const TableMetadata& table) const {
-    const std::string path = TableFileName(deps_.directory, table.number);
-    LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files_->GetFileInfo(path));
-    if (info.type == FileInfo::Type::kFile) return absl::OkStatus();
-    return MissingFileError(path,
-                            "the manifest names this table, and it is gone");
-  }
-
   absl::Status FreezeLogs() {
     LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                             files_->ListDirectory(deps_.directory));
@@ -141,6 +105,7 @@ class Attempt {
                          {.kind = IoContext::Kind::kWal}));
       ++state_.logs.files;
       state_.logs.bytes += written;
+      state_.log_bytes[number] = written;
       LISSOM_SYNC_POINT("ReadOnly:LogFrozen");
     }
     std::reverse(logs_.begin(), logs_.end());
@@ -168,6 +133,9 @@ class Attempt {
 
   absl::Status Replay() {
     ReplayMemtables memtables(manifest_, sources_);
+    state_.last_sequence = manifest_.flushed_sequence;
+    LogPosition position;
+    bool has_stopped = false;  // At an ingestion.
     LISSOM_ASSIGN_OR_RETURN(
         const LogReplayResult replay,
         ReplayLogs(
@@ -176,8 +144,15 @@ class Attempt {
              // The end of a log that is being written looks torn.
              .mode = WalRecoveryMode::kPointInTime,
              .manifest = manifest_,
-             .present = logs_},
+             .present = logs_,
+             .position = &position},
             [&](std::string_view batch, SequenceNumber first) -> absl::Status {
+              if (!has_stopped && WaitsForTables(manifest_, batch, first)) {
+                has_stopped = true;
+                state_.position = position;
+              }
+              if (has_stopped) return absl::OkStatus();
+              state_.last_sequence = first + CountInBatch(batch) - 1;
               LISSOM_RETURN_IF_ERROR(
                   memtables.Add(batch, first, &log_features_));
               if (memtables.content_bytes() >= deps_.memtable_bytes) {
@@ -186,7 +161,8 @@ class Attempt {
               return absl::OkStatus();
             }));
     KeepMemtables(memtables);
-    state_.last_sequence = replay.last_applied;
+    if (!has_stopped) state_.position = position;
+    state_.is_torn = replay.torn;
     return absl::OkStatus();
   }
 

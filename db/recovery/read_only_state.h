@@ -9,6 +9,8 @@
 #define LISSOM_DB_RECOVERY_READ_ONLY_STATE_H_
 
 #include <cstddef>
+#include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -16,6 +18,7 @@
 #include "absl/status/statusor.h"
 #include "db/memtable/memtable.h"
 #include "db/recovery/beside_writer_files.h"
+#include "db/recovery/log_replay.h"
 #include "db/recovery/replay_memtables.h"
 #include "db/version/version_set.h"
 #include "lissom/file_system.h"
@@ -36,18 +39,21 @@ struct ReadOnlyDeps {
   OrderOfFamily order_of = nullptr;  // See SourcesOfFamilies.
 };
 
+class TableKeeper;  // Both are in table_keeper.h.
+struct KeptVersion;
+
 // The state of one column family.
 struct ReadOnlyTree {
   std::shared_ptr<const TableSource> source;
   std::shared_ptr<const Version> version = nullptr;
   std::vector<Ref<const Memtable>> memtables = {};  // Newest first.
   std::string merge_operator = {};  // Its name; see MergeOperatorOf.
+  std::shared_ptr<const KeptVersion> kept = nullptr;  // Its open tables.
 };
 
 // That of the default family, and of the others.
 struct ReadOnlyState : ReadOnlyTree {
   std::vector<ReadOnlyTree> families;  // By id, without the default one.
-  std::vector<TablePin> kept_open;
   SequenceNumber last_sequence = 0;
   struct Logs {
     uint64_t least = 0;  // Number of the oldest needed log.
@@ -57,6 +63,12 @@ struct ReadOnlyState : ReadOnlyTree {
   std::shared_ptr<BesideWriterFiles> files;  // The file system of the sources.
   // Without its tables, and with the features that the logs need.
   ManifestState manifest;
+
+  // What a follower needs to continue.
+  std::shared_ptr<TableKeeper> keeper;
+  LogPosition position;  // Of the last record in the state, if there is one.
+  std::map<uint64_t, uint64_t> log_bytes;  // Of each log, by number.
+  bool is_torn = false;                    // A torn tail was left out.
 };
 
 // Starts again if files are added or removed while it runs. kDataLoss: a file

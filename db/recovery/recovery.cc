@@ -26,6 +26,8 @@ bool MayBeUnfinishedCreation(const ParsedFileName& file) {
     case FileType::kLock:
     case FileType::kInfoLog:
     case FileType::kCurrentTemp:
+    case FileType::kOptions:
+    case FileType::kOptionsTemp:
       return true;
     case FileType::kManifest:
       return file.number == kFirstManifestNumber;

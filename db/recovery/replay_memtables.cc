@@ -17,24 +17,9 @@ namespace {
 constexpr size_t kChangeHeaderBytes = 12;
 constexpr size_t kMaxFirstChangesBytes = size_t{32} << 10;
 
-void InsertChange(const BatchEntry& change, SequenceNumber sequence,
-                  Memtable& memtable) {
-  if (change.kind == EntryKind::kRangeDelete) {
-    memtable.AddRangeDelete({{change.key, change.value}, sequence});
-  } else {
-    memtable.Add(sequence, change.kind, change.key, change.value);
-  }
-}
-
 // Creates the memtable of the family, and moves its first changes there.
 void MoveToMemtable(ReplayMemtables::Family& family) {
-  family.memtable =
-      Memtable::Create(family.source->order, 0,
-                       std::make_shared<MemtableMemory>(
-                           MemtableMemory::Sizes{.kept = 0}, nullptr),
-                       MemtableRep::kTree, 0,
-                       family.source->family == 0 ? Arena::Start::kMapped
-                                                  : Arena::Start::kSmall);
+  family.memtable = NewReplayMemtable(*family.source);
   family.empty_bytes = family.memtable->memory_bytes();
   std::string changes;
   changes.swap(family.first_changes);
@@ -43,15 +28,33 @@ void MoveToMemtable(ReplayMemtables::Family& family) {
     const size_t key_size = DecodeFixed16(rest.data() + 8);
     const size_t value_size = DecodeFixed16(rest.data() + 10);
     rest.remove_prefix(kChangeHeaderBytes);
-    InsertChange({.kind = TrailerKind(trailer),
-                  .key = rest.substr(0, key_size),
-                  .value = rest.substr(key_size, value_size)},
-                 TrailerSequence(trailer), *family.memtable);
+    InsertReplayed({.kind = TrailerKind(trailer),
+                    .key = rest.substr(0, key_size),
+                    .value = rest.substr(key_size, value_size)},
+                   TrailerSequence(trailer), *family.memtable);
     rest.remove_prefix(key_size + value_size);
   }
 }
 
 }  // namespace
+
+Ref<Memtable> NewReplayMemtable(const TableSource& source) {
+  return Memtable::Create(
+      source.order, 0,
+      std::make_shared<MemtableMemory>(MemtableMemory::Sizes{.kept = 0},
+                                       nullptr),
+      MemtableRep::kTree, 0,
+      source.family == 0 ? Arena::Start::kMapped : Arena::Start::kSmall);
+}
+
+void InsertReplayed(const BatchEntry& change, SequenceNumber sequence,
+                    Memtable& memtable) {
+  if (change.kind == EntryKind::kRangeDelete) {
+    memtable.AddRangeDelete({{change.key, change.value}, sequence});
+  } else {
+    memtable.Add(sequence, change.kind, change.key, change.value);
+  }
+}
 
 absl::StatusOr<FamilySources> SourcesOfFamilies(
     const ManifestState& manifest,
@@ -94,7 +97,7 @@ void ReplayMemtables::AddChange(Family& family, const BatchEntry& change,
     bytes = copies.capacity();
   } else {
     if (!family.memtable) MoveToMemtable(family);
-    InsertChange(change, sequence, *family.memtable);
+    InsertReplayed(change, sequence, *family.memtable);
     bytes = family.memtable->memory_bytes() - family.empty_bytes;
   }
   content_bytes_ -= std::exchange(family.content_bytes, bytes);
@@ -118,7 +121,8 @@ absl::Status ReplayMemtables::Add(std::string_view batch, SequenceNumber first,
     // Memtables are sealed between two batches. So the tables have the whole
     // batch or nothing of it.
     const auto found = families_.find(change.family);
-    if (found != families_.end() && first > found->second.flushed) {
+    if (found != families_.end() && first > found->second.flushed &&
+        change.kind != EntryKind::kIngestMarker) {
       AddChange(found->second, change, sequence);
     }
     ++sequence;

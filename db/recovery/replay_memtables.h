@@ -3,7 +3,7 @@
 //
 // The logs may have changes that the tables of a family already contain,
 // because another family still needs these logs. Such changes are left out, and
-// so are those of families that were dropped.
+// so are those of families that were dropped, and the markers of ingestions.
 //
 // Even an empty memtable needs some KiB. So the first changes of a family are
 // only copied into a string, and thousands of families with few changes need no
@@ -42,6 +42,12 @@ absl::StatusOr<FamilySources> SourcesOfFamilies(
     const ManifestState& manifest,
     const std::shared_ptr<const TableSource>& source,
     const OrderOfFamily& order_of);
+
+// Returns an empty memtable for the replayed changes of a family.
+Ref<Memtable> NewReplayMemtable(const TableSource& source);
+// Adds a change of any kind that memtables have.
+void InsertReplayed(const BatchEntry& change, SequenceNumber sequence,
+                    Memtable& memtable);
 
 class ReplayMemtables {
  public:

@@ -1,0 +1,56 @@
+// TableKeeper opens the tables of a read-only database, and keeps them open. An
+// open file stays readable when the writer removes it.
+//
+// The pins belong to the Version, so a table stays open as long as a View, an
+// iterator or a snapshot has it. All of them together stay within the limit.
+// Threads: thread-compatible. Any thread may release a Version.
+#ifndef LISSOM_DB_RECOVERY_TABLE_KEEPER_H_
+#define LISSOM_DB_RECOVERY_TABLE_KEEPER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <span>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "db/recovery/read_only_state.h"
+#include "db/tables/open_tables.h"
+
+namespace lissom {
+
+struct KeptVersion {
+  struct Pin {
+    TablePin pin;
+    std::shared_ptr<const void> ticket;  // See TableKeeper::ticket_.
+  };
+
+  std::shared_ptr<const Version> version;
+  // Of all its tables, by number. Null: the table is not kept open.
+  std::map<uint64_t, std::shared_ptr<const Pin>> pins = {};
+};
+
+class TableKeeper {
+ public:
+  // See ReadOnlyDeps::open_tables.
+  TableKeeper(size_t max_tables, const OpenTableLimits& limits);
+
+  // Checks that the new tables of the trees exist, and opens as many as
+  // allowed, upper levels first. Sets `kept` of each tree, and makes its
+  // `version` own the pins. The errors say that a table is gone.
+  absl::Status Keep(std::span<ReadOnlyTree* const> trees) const;
+
+ private:
+  absl::StatusOr<std::shared_ptr<const KeptVersion::Pin>> PinOf(
+      const ReadOnlyTree& tree, const TableFile& table, bool* may_open) const;
+
+  const size_t max_tables_;
+  const uint64_t max_bytes_;
+  // Each pin has a copy, so its owners are one more than there are pins.
+  const std::shared_ptr<const void> ticket_ = std::make_shared<int>();
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_RECOVERY_TABLE_KEEPER_H_

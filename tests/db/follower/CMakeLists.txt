@@ -1,0 +1,2 @@
+lissom_test(state_follower_test DEPS lissom::db THREADS)
+lissom_test(update_feed_test DEPS lissom::db)
