@@ -1,0 +1,1 @@
+lissom_test(backup_engine_test DEPS lissom::db lissom::filename)

@@ -1,0 +1,319 @@
+// Backups of whole databases: what they have, what they share, and what damage,
+// errors and power cuts do to them.
+#include <cerrno>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "gtest/gtest.h"
+#include "lissom/backup.h"
+#include "lissom/sst_file.h"
+#include "lissom/testing/fault_injection_file_system.h"
+#include "tests/db/backup/db_on_disk.h"
+#include "tests/support/by_length.h"
+
+namespace lissom::backup_engine_test {
+namespace {
+
+using namespace db_on_disk;  // NOLINT(google-build-using-namespace): helpers.
+using absl::StatusCode;
+using Ids = std::vector<uint64_t>;
+
+std::unique_ptr<BackupEngine> EngineOn(std::shared_ptr<FileSystem> files) {
+  return Must(BackupEngine::Open({.file_system = std::move(files)}, "/b"));
+}
+
+Ids IdsOf(const BackupEngine& engine) {
+  Ids ids;
+  for (const BackupInfo& info : Must(engine.ListBackups())) {
+    ids.push_back(info.id);
+  }
+  return ids;
+}
+
+Content Restored(const BackupEngine& engine, uint64_t id,
+                 Options options = OptionsOn(nullptr)) {
+  options.file_system = std::make_shared<MemoryFileSystem>();
+  Must(engine.RestoreBackup(id, "/restored", options.file_system));
+  return ContentAt(options, "/restored");
+}
+
+// The database and the backups are on two disks.
+class BackupTest : public testing::Test {
+ protected:
+  void AddTable() {
+    PutKeys(*db_, 40 * tables_, 40 * tables_ + 60, Key(tables_) + "th table ");
+    Must(db_->Flush());
+    ++tables_;
+  }
+  BackupInfo Backup() {
+    BackupInfo info = Must(engine_->CreateBackup(*db_));
+    contents_[info.id] = ContentOf(*db_);
+    return info;
+  }
+  std::vector<std::string> Stored() { return FilesWith(*disk_, ".sst"); }
+
+  std::shared_ptr<MemoryFileSystem> home_ =
+      std::make_shared<MemoryFileSystem>();
+  std::shared_ptr<MemoryFileSystem> disk_ =
+      std::make_shared<MemoryFileSystem>();
+  std::shared_ptr<FaultInjectionFileSystem> faulty_ =
+      std::make_shared<FaultInjectionFileSystem>(disk_);
+  std::unique_ptr<DB> db_ = Create(OptionsOn(home_));
+  std::unique_ptr<BackupEngine> engine_ = EngineOn(faulty_);
+  std::map<uint64_t, Content> contents_;
+  int tables_ = 0;
+};
+
+TEST_F(BackupTest, SharesTablesAndDeletesOnlyThoseThatNoOtherBackupHas) {
+  EXPECT_EQ(Backup().tables, 0u);
+  AddTable();
+  const BackupInfo second = Backup();
+  AddTable();
+  const BackupInfo third = Backup();
+  EXPECT_EQ(third.copied_bytes, third.bytes - second.bytes);
+  EXPECT_EQ(third.last_sequence, 120u);
+  Must(db_->CompactRange({}, std::nullopt, std::nullopt));
+  Backup();
+  EXPECT_EQ(Stored().size(), 3u);
+  for (const auto& [id, content] : contents_) {
+    EXPECT_EQ(Restored(*engine_, id), content) << id;
+  }
+  Must(engine_->DeleteBackup(3));
+  EXPECT_EQ(Stored().size(), 2u);
+  EXPECT_EQ(Restored(*engine_, 2), contents_[2]);
+  Must(engine_->PurgeOldBackups(1));
+  EXPECT_EQ(IdsOf(*engine_), Ids{4});
+  Must(engine_->PurgeOldBackups(0));
+  EXPECT_TRUE(Stored().empty());
+  EXPECT_EQ(Backup().id, 5u);
+}
+
+TEST(Backup, HasAllKindsOfDataAlsoBesideAWriter) {
+  for (const bool read_only : {false, true}) {
+    Options options = OptionsOn(std::make_shared<MemoryFileSystem>());
+    options.compression = {Compression::Zstd(1)};
+    options.column_families["odd"].comparator = std::make_shared<ByLength>();
+    const auto db = Create(options);
+    const ColumnFamily odd =
+        Must(db->CreateColumnFamily(options.column_families["odd"], "odd"));
+    const auto file = Must(SstFileWriter::Create(options, "/file"));
+    Must(file->Put("ingested", "value"));
+    Must(file->Finish());
+    Must(db->IngestExternalFiles({}, std::vector<std::string>{"/file"}));
+    PutKeys(*db, 0, 4000, "value");
+    WriteBatch ranges;  // So many that a table divides them.
+    for (int i = 0; i < 3000; i += 2) ranges.DeleteRange(Key(i), Key(i + 1));
+    Must(db->Write({}, ranges));
+    Must(db->Merge({}, "list", "a"));
+    Must(db->Flush());
+    Must(db->Merge({}, "list", "b"));
+    Must(db->PutWithExpiry({}, odd, "gone", "x", absl::FromUnixSeconds(1)));
+    Must(db->Put({}, odd, "large", std::string(1100000, 'x')));
+    Must(db->Put({}, odd, "in the log", "x"));
+    const Content content = ContentOf(*db);
+    const auto reader = Must(DB::OpenReadOnly(options, "/db"));
+    if (read_only) {  // The writer removes the tables that the reader has.
+      Must(db->Put({}, "later", "x"));
+      Must(db->CompactRange({}, std::nullopt, std::nullopt));
+    }
+    const auto engine = EngineOn(options.file_system);
+    Must(engine->CreateBackup(read_only ? *reader : *db));
+    EXPECT_TRUE(Restored(*engine, 1, options) == content) << read_only;
+  }
+}
+
+TEST_F(BackupTest, FindsDamageInEveryPartOfItsFiles) {
+  AddTable();
+  Backup();
+  for (const std::string& path :
+       {Stored()[0], std::string("/b/000001.backup")}) {
+    const size_t size = Must(disk_->GetBytes(path)).size();
+    for (size_t at = 0; at < size; at += 7) {
+      Must(disk_->FlipBit(path, 8 * at));
+      ASSERT_EQ(engine_->VerifyBackup(1).code(), StatusCode::kDataLoss) << at;
+      Must(disk_->FlipBit(path, 8 * at));
+    }
+  }
+  Must(disk_->FlipBit(Stored()[0], 800));
+  const auto before = BytesOf(*disk_);
+  EXPECT_EQ(engine_->RestoreBackup(1, "/new").code(), StatusCode::kDataLoss);
+  EXPECT_TRUE(BytesOf(*disk_) == before);
+}
+
+TEST_F(BackupTest, CopiesADamagedSharedTableAgain) {
+  PutKeys(*db_, 0, 1000, "a table with a middle");
+  const uint64_t bytes = Backup().bytes;
+  const std::string table = Stored()[0];
+  const std::function<absl::Status()> damages[] = {
+      [&] { return disk_->FlipBit(table, 4 * bytes); },
+      [&] { return disk_->Truncate(table, 10); },
+      [&] { return disk_->RemoveFile(table, {}); }};
+  for (const auto& damage : damages) {
+    Must(damage());
+    EXPECT_EQ(Backup().copied_bytes, bytes);
+    Must(engine_->VerifyBackup(1));
+  }
+}
+
+TEST_F(BackupTest, RefusesADamagedTableOfTheDatabase) {
+  AddTable();
+  AddTable();
+  Must(home_->FlipBit(FilesWith(*home_, ".sst").back(), 800));
+  EXPECT_EQ(engine_->CreateBackup(*db_).status().code(), StatusCode::kDataLoss);
+  EXPECT_TRUE(BytesOf(*disk_).empty());
+}
+
+TEST_F(BackupTest, KeepsGoodBackupsWhileANewerOneIsDamaged) {
+  for (int i = 0; i < 3; ++i) {
+    AddTable();
+    Backup();
+  }
+  Must(disk_->FlipBit("/b/000003.backup", 100));
+  Must(disk_->FlipBit("/b/000002.backup", 100));
+  EXPECT_EQ(Must(engine_->ListBackups())[2].status.code(),
+            StatusCode::kDataLoss);
+  EXPECT_EQ(engine_->PurgeOldBackups(1).code(), StatusCode::kDataLoss);
+  Must(engine_->DeleteBackup(3));
+  EXPECT_EQ(Stored().size(), 3u);
+  Must(engine_->DeleteBackup(2));
+  EXPECT_EQ(Stored().size(), 1u);
+  EXPECT_EQ(Restored(*engine_, 1), contents_[1]);
+}
+
+TEST_F(BackupTest, WrongCallsChangeNothing) {
+  AddTable();
+  Backup();
+  const auto before = BytesOf(*disk_);
+  const auto open = [this](const char* path, bool create) {
+    return BackupEngine::Open(
+               {.file_system = home_, .create_if_missing = create}, path)
+        .status();
+  };
+  Must(db_->Close());
+  const std::pair<absl::Status, StatusCode> rows[] = {
+      {engine_->RestoreBackup(1, "/db", home_), StatusCode::kAlreadyExists},
+      {engine_->RestoreBackup(1, "/b"), StatusCode::kAlreadyExists},
+      {engine_->RestoreBackup(1, "/no/parent"), StatusCode::kInvalidArgument},
+      {engine_->RestoreBackup(2, "/new"), StatusCode::kFailedPrecondition},
+      {engine_->VerifyBackup(0), StatusCode::kFailedPrecondition},
+      {engine_->DeleteBackup(2), StatusCode::kFailedPrecondition},
+      {engine_->CreateBackup(*db_).status(), StatusCode::kCancelled},
+      {open("/db", true), StatusCode::kInvalidArgument},
+      {open("/absent", false), StatusCode::kInvalidArgument},
+      {open("", true), StatusCode::kInvalidArgument}};
+  for (const auto& [status, code] : rows)
+    EXPECT_EQ(status.code(), code) << status;
+  EXPECT_TRUE(BytesOf(*disk_) == before);
+}
+
+// should_stop runs in the middle of a call, as another process would.
+TEST_F(BackupTest, AnotherUserCanReadButNotWriteMeanwhile) {
+  AddTable();
+  Backup();
+  AddTable();
+  std::function<bool()> meanwhile = [this] {
+    EXPECT_EQ(engine_->PurgeOldBackups(0).code(),
+              StatusCode::kFailedPrecondition);
+    Must(engine_->VerifyBackup(1));
+    return Stored().size() == 2;
+  };
+  const auto other = Must(BackupEngine::Open(
+      {.file_system = disk_, .should_stop = [&] { return meanwhile(); }},
+      "/b"));
+  AddTable();
+  EXPECT_EQ(other->CreateBackup(*db_).status().code(), StatusCode::kCancelled);
+  EXPECT_EQ(Stored().size(), 1u);
+  Backup();
+  meanwhile = [this] { return !engine_->PurgeOldBackups(0).ok(); };
+  EXPECT_EQ(other->RestoreBackup(2, "/new").code(),
+            StatusCode::kFailedPrecondition);
+  EXPECT_TRUE(FilesWith(*disk_, "/new").empty());
+}
+
+TEST_F(BackupTest, APowerCutLeavesOnlyWholeBackups) {
+  const uint64_t seed = TestSeed();
+  AddTable();
+  Backup();
+  const size_t first_made = disk_->operation_count();
+  AddTable();
+  Must(db_->CompactRange({}, std::nullopt, std::nullopt));
+  Backup();
+  const size_t second_made = disk_->operation_count();
+  Must(engine_->PurgeOldBackups(1));
+  Must(engine_->RestoreBackup(2, "/new"));
+  const size_t end = disk_->operation_count();
+  CrashReplayer replayer(*disk_);
+  for (size_t n = 0; n <= end; ++n) {
+    replayer.AdvanceTo(n);
+    for (const CrashPolicy& policy : PowerCuts(seed + n)) {
+      SCOPED_TRACE(ToString(policy) + " after " + std::to_string(n));
+      const auto image = replayer.Image(policy);
+      const auto engine = EngineOn(image);
+      const Ids ids = IdsOf(*engine);
+      for (const uint64_t id : ids) Must(engine->VerifyBackup(id));
+      ASSERT_GE(ids.empty() ? 0 : ids.back(),
+                uint64_t{n >= first_made} + uint64_t{n >= second_made});
+      const auto restored = DB::OpenReadOnly(OptionsOn(image), "/new");
+      ASSERT_TRUE(restored.ok() ? ContentOf(**restored) == contents_[2]
+                                : n < end);
+      const uint64_t next = Must(engine->CreateBackup(*db_)).id;
+      Must(engine->PurgeOldBackups(1));
+      Must(engine->VerifyBackup(next));
+      ASSERT_EQ(FilesWith(*image, "backup-tables").size(), 1u);
+    }
+  }
+}
+
+TEST_F(BackupTest, AnErrorAtAnyStepHasNoEffect) {
+  AddTable();
+  Backup();
+  AddTable();
+  Must(db_->Put({}, "only in the log", "x"));
+  const auto reader = Must(DB::OpenReadOnly(OptionsOn(home_), "/db"));
+  const auto before = BytesOf(*disk_);
+  for (const bool restores : {false, true}) {
+    for (const auto effect : {Fault::Effect::kNothing, Fault::Effect::kDone}) {
+      for (uint64_t step = 0;; ++step) {
+        const auto disk = disk_->Clone();
+        const auto faulty = std::make_shared<FaultInjectionFileSystem>(disk);
+        const auto engine = EngineOn(faulty);
+        const uint64_t fault =
+            faulty->Arm({.skip = step,
+                         .error_number = step % 2 ? EIO : ENOSPC,
+                         .effect = effect});
+        const absl::Status status =
+            restores ? engine->RestoreBackup(1, "/new")
+                     : engine->CreateBackup(*reader).status();
+        if (faulty->hits(fault) == 0) {
+          Must(status);
+          break;
+        }
+        ASSERT_TRUE(status.ok() || BytesOf(*disk) == before) << status << step;
+        ASSERT_FALSE(absl::IsDataLoss(status)) << status;
+      }
+    }
+  }
+}
+
+TEST_F(BackupTest, ANewBackupCostsTheSameHoweverManyThereAre) {
+  AddTable();
+  const auto reads_after = [this](size_t backups) {
+    while (contents_.size() < backups) Backup();
+    faulty_->ResetCounters();
+    Backup();
+    const uint64_t reads = faulty_->count(FileOp::kRead);
+    Must(engine_->ListBackups());
+    Must(engine_->DeleteBackup(backups));
+    EXPECT_LE(faulty_->count(FileOp::kRead), reads + 3 * (backups + 1));
+    return reads;
+  };
+  const uint64_t few = reads_after(5);
+  EXPECT_EQ(reads_after(50), few);
+}
+
+}  // namespace
+}  // namespace lissom::backup_engine_test

@@ -1,0 +1,1 @@
+lissom_test(repair_test DEPS lissom::db lissom::filename)
