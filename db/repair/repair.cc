@@ -77,6 +77,17 @@ absl::Status CheckIsToRepair(FileSystem& files, const std::string& path) {
   return RefuseOtherEngines(files, path);
 }
 
+// kInvalidArgument: Open would refuse the batch.
+absl::Status CheckLoggedBatch(std::string_view batch, uint32_t last_family) {
+  LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch));
+  for (BatchEntry change; change.family <= last_family;) {
+    LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&change));
+    if (!more) return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(
+      "write batch: it changes a column family that never existed");
+}
+
 class Repairer {
  public:
   Repairer(const Options& options, const std::string& path)
@@ -146,15 +157,16 @@ class Repairer {
                          .level = entry.level,
                          .original = entry.table.number});
     }
-    log_damage_ = ReplayLogs({.file_system = job_.files(),
-                              .directory = job_.directory(),
-                              .mode = job_.options().wal_recovery_mode,
-                              .manifest = state,
-                              .present = present_.logs},
-                             [](std::string_view batch, SequenceNumber) {
-                               return ValidateBatch(batch);
-                             })
-                      .status();
+    log_damage_ =
+        ReplayLogs({.file_system = job_.files(),
+                    .directory = job_.directory(),
+                    .mode = job_.options().wal_recovery_mode,
+                    .manifest = state,
+                    .present = present_.logs},
+                   [&](std::string_view batch, SequenceNumber) {
+                     return CheckLoggedBatch(batch, state.last_family);
+                   })
+            .status();
     return absl::IsDataLoss(log_damage_) ? absl::OkStatus() : log_damage_;
   }
 
