@@ -124,6 +124,59 @@ TEST_F(Guide, WritesDurablyAndInBatches) {
   EXPECT_EQ(Keys(*db), "order/17 user user/ada user/robert user0 ");
 }
 
+TEST_F(Guide, UsesTransactionsExpiryAndIngestion) {
+  ASSERT_EQ(OpenWithUsers(), absl::OkStatus());
+  ExpectOk([&]() -> absl::Status {
+#include "guide/transaction.inc"
+    return s;
+  });
+  ExpectOk([&]() -> absl::Status {
+#include "guide/indexed_batch.inc"
+    EXPECT_TRUE(lissom::IsNotFound(s));
+#include "guide/prefix.inc"
+    return absl::OkStatus();
+  });
+  ExpectOk([&]() -> absl::Status {
+#include "guide/expiry.inc"
+    EXPECT_GT(expiry.value_or(absl::UnixEpoch()), absl::Now());
+    return s;
+  });
+  ExpectOk([&]() -> absl::Status {
+#include "guide/set_options.inc"
+    return s;
+  });
+  ExpectOk([&]() -> absl::Status {
+#include "guide/bulk_load.inc"
+    return s;
+  });
+  EXPECT_EQ(printed(), "user/ada\nuser/bob\n");
+  EXPECT_EQ(Keys(*db),
+            "price/1 price/2 seat/7 session/ada user user/ada user/bob user0 ");
+}
+
+TEST_F(Guide, FollowsBacksUpAndRepairs) {
+  ASSERT_EQ(OpenWithUsers(), absl::OkStatus());
+  ExpectOk([&]() -> absl::Status {
+    const auto follower = lissom::DB::OpenReadOnly(options, path).value();
+    EXPECT_EQ(db->Delete({}, "user"), absl::OkStatus());
+#include "guide/follow.inc"
+    EXPECT_EQ(Keys(*follower), Keys(*db));
+    EXPECT_FALSE(more.value_or(true));
+    return s;
+  });
+  ExpectOk([&]() -> absl::Status {
+#include "guide/backup.inc"
+    return s;
+  });
+  path += ".restored";
+  std::filesystem::remove(path + "/CURRENT");
+  ExpectOk([&]() -> absl::Status {
+#include "guide/repair.inc"
+    EXPECT_EQ(Keys(*lissom::DB::Open(options, path).value()), Keys(*db));
+    return absl::OkStatus();
+  });
+}
+
 TEST_F(Guide, ScansAndDeletesAPrefix) {
   ASSERT_EQ(OpenWithUsers(), absl::OkStatus());
   ExpectOk([&]() -> absl::Status {
@@ -203,7 +256,14 @@ TEST_F(Guide, PrintsStatistics) {
 
 TEST_F(Guide, CutsThePowerAndMakesASyncFail) {
   ExpectOk([&]() -> absl::Status {
+#include "absl/time/clock.h"
 #include "guide/testing.inc"
+#include "lissom/backup.h"
+#include "lissom/indexed_batch.h"
+#include "lissom/repair.h"
+#include "lissom/sst_file.h"
+#include "lissom/transaction.h"
+#include "lissom/update_iterator.h"
     EXPECT_EQ(Keys(**recovered), "synced ");
     EXPECT_FALSE(s.ok());
     return absl::OkStatus();
