@@ -27,6 +27,7 @@
 namespace lissom::bench {
 
 enum class Direction { kForward, kBackward };
+enum class Transactions { kLocks, kOptimistic };
 
 // What a read brought.
 struct Found {
@@ -80,6 +81,24 @@ class Session {
       std::span<const std::string_view> keys) = 0;
 
   virtual absl::StatusOr<std::unique_ptr<Cursor>> NewCursor() = 0;
+
+  // One transaction with snapshot isolation: it gets each key for an update and
+  // puts `value`. False: it had a conflict, and changed nothing.
+  virtual absl::StatusOr<bool> Transact(Transactions /*kind*/,
+                                        std::span<const std::string> /*keys*/,
+                                        std::string_view /*value*/,
+                                        bool /*sync*/) {
+    return absl::UnimplementedError(
+        "transactions are not measured on this engine");
+  }
+};
+
+// Writes a file for Engine::Ingest. The keys ascend.
+class TableWriter {
+ public:
+  virtual ~TableWriter() = default;
+  virtual absl::Status Put(std::string_view key, std::string_view value) = 0;
+  virtual absl::Status Finish() = 0;
 };
 
 // Names and numbers of what an engine has counted, in its own words.
@@ -99,6 +118,21 @@ class Engine {
   // prefix that the engine gives them. kInvalidArgument: there is none.
   virtual absl::StatusOr<std::string> Property(std::string_view name) = 0;
   virtual Counters GetCounters() { return {}; }
+
+  virtual absl::StatusOr<std::unique_ptr<TableWriter>> NewTableWriter(
+      const std::string& /*path*/) {
+    return absl::UnimplementedError("ingestion is not measured on this engine");
+  }
+  // Verifies the checksums of the files, and copies or moves them in.
+  virtual absl::Status Ingest(const std::vector<std::string>& /*paths*/,
+                              bool /*move*/) {
+    return absl::UnimplementedError("ingestion is not measured on this engine");
+  }
+  // Adds a durable backup to those in `directory`.
+  virtual absl::Status Backup(const std::string& /*directory*/) {
+    return absl::UnimplementedError("backups are not measured on this engine");
+  }
+
   // Ends Flush, Settle and CompactAll soon that run in other threads, with
   // kCancelled if they are not done. After it the engine is only to be asked
   // what it has counted, and closed. Idempotent. The default does nothing.

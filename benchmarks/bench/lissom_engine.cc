@@ -4,6 +4,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "lissom/backup.h"
+#include "lissom/sst_file.h"
+#include "lissom/transaction.h"
 #include "util/hash.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -143,6 +146,32 @@ class LissomSession final : public Session {
     return std::make_unique<LissomCursor>(std::move(iterators));
   }
 
+  absl::StatusOr<bool> Transact(Transactions kind,
+                                std::span<const std::string> keys,
+                                std::string_view value, bool sync) override {
+    using Concurrency = TransactionOptions::Concurrency;
+    const std::unique_ptr<Transaction> transaction =
+        db_.BeginTransaction({.concurrency = kind == Transactions::kLocks
+                                                 ? Concurrency::kLocks
+                                                 : Concurrency::kOptimistic});
+    if (transaction == nullptr)
+      return absl::ResourceExhaustedError("out of memory");
+    const absl::Status status = [&] {
+      for (const std::string& key : keys) {
+        const ColumnFamily& family = Family(key);
+        absl::Status read =
+            transaction->GetForUpdate(read_options_, family, key, &value_);
+        if (!read.ok() && !IsNotFound(read)) return read;
+        LISSOM_RETURN_IF_ERROR(transaction->Put(family, key, value));
+      }
+      return transaction->Commit({.sync = sync, .disable_wal = disable_wal_});
+    }();
+    if (status.ok()) return true;
+    if (absl::IsAborted(status) || absl::IsDeadlineExceeded(status))
+      return false;
+    return status;
+  }
+
  private:
   bool one_family() const { return families_.size() == 1; }
   const ColumnFamily& Family(std::string_view key) const {
@@ -209,6 +238,19 @@ Counters CountersOf(const Metrics& m) {
   return counters;
 }
 
+class LissomTableWriter final : public TableWriter {
+ public:
+  explicit LissomTableWriter(std::unique_ptr<SstFileWriter> writer)
+      : writer_(std::move(writer)) {}
+  absl::Status Put(std::string_view key, std::string_view value) override {
+    return writer_->Put(key, value);
+  }
+  absl::Status Finish() override { return writer_->Finish(); }
+
+ private:
+  const std::unique_ptr<SstFileWriter> writer_;
+};
+
 class LissomEngine final : public Engine {
  public:
   LissomEngine(std::unique_ptr<DB> db, Families families,
@@ -234,6 +276,21 @@ class LissomEngine final : public Engine {
     return db_->GetProperty(absl::StrCat("lissom.", ToAbsl(name)));
   }
   Counters GetCounters() override { return CountersOf(db_->GetMetrics()); }
+  absl::StatusOr<std::unique_ptr<TableWriter>> NewTableWriter(
+      const std::string& path) override {
+    LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<SstFileWriter> writer,
+                            SstFileWriter::Create(settings_.options, path));
+    return std::make_unique<LissomTableWriter>(std::move(writer));
+  }
+  absl::Status Ingest(const std::vector<std::string>& paths,
+                      bool move) override {
+    return db_->IngestExternalFiles({.move_files = move}, paths);
+  }
+  absl::Status Backup(const std::string& directory) override {
+    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<BackupEngine> backups,
+                            BackupEngine::Open({}, directory));
+    return backups->CreateBackup(*db_).status();
+  }
   // Its status is not lost: Close returns it again.
   void Interrupt() override { db_->Close().IgnoreError(); }
   absl::Status Close() override { return db_->Close(); }

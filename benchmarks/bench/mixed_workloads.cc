@@ -1,4 +1,6 @@
 // Workloads that read and write.
+#include <algorithm>
+#include <array>
 #include <string>
 #include <vector>
 
@@ -85,6 +87,33 @@ absl::Status UpdateRandom(Worker& worker) {
   return absl::OkStatus();
 }
 
+// The keys are in order, so that locks cannot deadlock. A transaction that had
+// a conflict is repeated, and counts once.
+absl::Status TransactRandom(Worker& worker, Transactions kind) {
+  const Settings& settings = worker.settings;
+  std::array<std::string, 4> keys;
+  uint64_t conflicts = 0;
+  Budget budget(worker, settings.ReadWrites());
+  while (budget.Next() > 0) {
+    for (std::string& key : keys) {
+      key = worker.KeyOf(worker.random.Uniform(settings.num));
+    }
+    std::sort(keys.begin(), keys.end());
+    const std::string_view value = worker.values.Next();
+    const uint64_t bytes = keys.size() * (settings.key_size + value.size());
+    worker.PaceWrite(bytes);
+    for (;; ++conflicts) {
+      LISSOM_ASSIGN_OR_RETURN(
+          const bool committed,
+          worker.session.Transact(kind, keys, value, settings.sync));
+      if (committed) break;
+    }
+    worker.Done(Op::kUpdate, 1, bytes);
+  }
+  worker.message = absl::StrCat("( conflicts:", conflicts, ")");
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 std::vector<Workload> MixedWorkloads() {
@@ -99,6 +128,18 @@ std::vector<Workload> MixedWorkloads() {
       {.name = "updaterandom",
        .help = "get a random key, then put it",
        .run = UpdateRandom},
+      {.name = "locktransaction",
+       .help = "get and put 4 random keys in a transaction with locks",
+       .run =
+           [](Worker& worker) {
+             return TransactRandom(worker, Transactions::kLocks);
+           }},
+      {.name = "optimistictransaction",
+       .help = "the same in an optimistic transaction",
+       .run =
+           [](Worker& worker) {
+             return TransactRandom(worker, Transactions::kOptimistic);
+           }},
   };
 }
 

@@ -24,8 +24,8 @@ target_compile_definitions(lissom_compare_engines PRIVATE
 # What is measured and when, and the processes that do it.
 lissom_library(compare_driver
   SRCS host.cc measure.cc offered_load.cc
-  COLD calibrate.cc child.cc compare.cc compare_flags.cc compare_full.cc
-       compare_reads.cc compare_writes.cc interrupt.cc plan.cc
+  COLD calibrate.cc child.cc compare.cc compare_features.cc compare_flags.cc
+       compare_full.cc compare_reads.cc compare_writes.cc interrupt.cc plan.cc
   DEPS lissom::compare_engines lissom::compare_result lissom::bench_workloads lissom::child_process)
 
 lissom_program(lissom_compare DEPS lissom::compare_driver)

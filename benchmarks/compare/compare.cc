@@ -43,6 +43,9 @@ absl::Status AllParts(const Plan& plan, Bench& bench, Voice& voice,
   if (plan.large_bytes > 0) {
     LISSOM_RETURN_IF_ERROR(CompareLargeValues(bench, voice, result));
   }
+  if (plan.feature_keys > 0) {
+    LISSOM_RETURN_IF_ERROR(CompareFeatures(bench, voice, result));
+  }
   if (plan.beyond_left_bytes == 0) return absl::OkStatus();
   return CompareBeyondMemory(bench, voice, result);
 }

@@ -31,6 +31,7 @@ absl::Status CompareReads(Bench& bench, Voice& voice, Result* result);
 // The parts that only a full comparison has.
 absl::Status CompareYcsb(Bench& bench, Voice& voice, Result* result);
 absl::Status CompareLargeValues(Bench& bench, Voice& voice, Result* result);
+absl::Status CompareFeatures(Bench& bench, Voice& voice, Result* result);
 absl::Status CompareBeyondMemory(Bench& bench, Voice& voice, Result* result);
 
 // The cell of that id; added if it is not there.

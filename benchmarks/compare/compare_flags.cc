@@ -67,10 +67,11 @@ Flag List(std::string name, std::string help,
 
 constexpr uint64_t kMostKeys = 1'000'000'000;
 
-// The last four are those of --full.
+// The last five are those of --full.
 const std::vector<std::string>& PartNames() {
-  static const std::vector<std::string>& names = *new std::vector<std::string>{
-      "write", "read", "latency", "sustained", "ycsb", "large", "beyond"};
+  static const std::vector<std::string>& names =
+      *new std::vector<std::string>{"write", "read",  "latency", "sustained",
+                                    "ycsb",  "large", "beyond",  "features"};
   return names;
 }
 constexpr size_t kPartsOfAll = 3;
@@ -82,8 +83,8 @@ std::vector<Flag> TableOf(CompareFlags& flags) {
   return {
       Switch("quick", "1 M keys, about 3 minutes", mode(Mode::kQuick)),
       Switch("full",
-             "adds 10 minutes of overwriting, YCSB, large values and data "
-             "larger than memory; hours",
+             "adds 10 minutes of overwriting, YCSB, large values, data "
+             "larger than memory, transactions, ingestion and backups; hours",
              mode(Mode::kFull)),
       Switch("ci", "50 k keys: does everything run and agree?",
              mode(Mode::kCi)),
@@ -256,6 +257,7 @@ Plan PlanOf(const CompareFlags& flags) {
     if (!has("sustained")) plan.sustained_seconds = 0;
     if (!has("ycsb")) plan.ycsb_records = 0;
     if (!has("large")) plan.large_bytes = 0;
+    if (!has("features")) plan.feature_keys = 0;
     if (!has("beyond")) plan.beyond_left_bytes = 0;
   }
   return plan;

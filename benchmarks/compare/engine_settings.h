@@ -5,7 +5,10 @@
 #define LISSOM_BENCHMARKS_COMPARE_ENGINE_SETTINGS_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
+
+#include "benchmarks/bench/engine.h"
 
 namespace lissom::bench {
 
@@ -22,6 +25,8 @@ struct EngineSettings {
   bool defaults = false;    // Only path, fresh and cache_size count.
   bool blob_files = false;  // Values apart from keys, where there is such.
   bool tuned = false;       // What its experts would set besides.
+  // RocksDB must be opened for one kind.
+  std::optional<Transactions> transactions = std::nullopt;
 };
 
 }  // namespace lissom::bench

@@ -99,6 +99,16 @@ Settings SettingsOf(const Request& request) {
   return settings;
 }
 
+// The files of "write_tables".
+std::vector<std::string> TablePaths(const Request& request) {
+  constexpr size_t kTables = 8;
+  std::vector<std::string> paths(kTables);
+  for (size_t i = 0; i < kTables; ++i) {
+    paths[i] = absl::StrCat(request.path, "/", i, ".sst");
+  }
+  return paths;
+}
+
 // Operations a second, interval by interval, of workers that are at work.
 void WatchRate(Workers workers, const std::stop_token& stop, double interval,
                std::vector<double>* series) {
@@ -162,6 +172,11 @@ absl::Status Host::Do(const Request& request, Reply* reply) {
     LISSOM_RETURN_IF_ERROR(engine_->Flush());
     return engine_->Settle();
   }
+  if (request.what == "write_tables") return WriteTables(request);
+  if (request.what == "copy_tables" || request.what == "move_tables") {
+    return engine_->Ingest(TablePaths(request), request.what == "move_tables");
+  }
+  if (request.what == "backup") return engine_->Backup(request.path);
   if (request.what == "offer") {
     LISSOM_ASSIGN_OR_RETURN(
         Offered offered,
@@ -189,6 +204,11 @@ absl::Status Host::Open(const Request& request) {
   settings.path = request.path;
   settings.fresh = request.fresh;
   settings.writers = request.threads;
+  if (!request.workload.empty()) {
+    settings.transactions = request.workload == "locktransaction"
+                                ? Transactions::kLocks
+                                : Transactions::kOptimistic;
+  }
   if (request.cache_size > 0) settings.cache_size = request.cache_size;
   if (request.write_buffer_size > 0) {
     settings.write_buffer_size = request.write_buffer_size;
@@ -209,6 +229,27 @@ absl::Status Host::Load(const Request& request, Reply* reply) {
     LISSOM_RETURN_IF_ERROR(WriteOne(worker, worker.KeyOf(shuffle(i))));
   }
   reply->operations = request.keys;
+  return absl::OkStatus();
+}
+
+absl::Status Host::WriteTables(const Request& request) {
+  const Settings settings = SettingsOf(request);
+  Shared shared(settings);
+  const std::unique_ptr<Session> session = engine_->NewSession();
+  Worker worker(*engine_, *session, settings, shared, request.seed);
+  std::error_code ignored;  // The first file reports it.
+  std::filesystem::create_directory(request.path, ignored);
+  const std::vector<std::string> paths = TablePaths(request);
+  uint64_t key = 0;
+  for (size_t i = 0; i < paths.size(); ++i) {
+    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<TableWriter> table,
+                            engine_->NewTableWriter(paths[i]));
+    for (; key < request.keys * (i + 1) / paths.size(); ++key) {
+      LISSOM_RETURN_IF_ERROR(
+          table->Put(worker.KeyOf(key), worker.values.Next()));
+    }
+    LISSOM_RETURN_IF_ERROR(table->Finish());
+  }
   return absl::OkStatus();
 }
 

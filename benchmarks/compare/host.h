@@ -24,6 +24,7 @@ class Host {
   absl::Status Do(const Request& request, Reply* reply);
   absl::Status Open(const Request& request);
   absl::Status Load(const Request& request, Reply* reply);
+  absl::Status WriteTables(const Request& request);
   absl::Status Run(const Request& request, Reply* reply);
   absl::Status Close();
 

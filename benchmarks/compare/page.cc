@@ -133,6 +133,7 @@ std::string RatioSection(const Result& result) {
         {"read", "Reading"},
         {"ycsb", "YCSB"},
         {"large", "Large values"},
+        {"features", "Transactions, ingestion and backups"},
         {"beyond", "Data larger than memory"}}) {
     const std::vector<RatioRow> rows =
         RatioRows(CellsOf(result, group), kAnchor);
@@ -365,7 +366,7 @@ std::string CostSection(const Result& result) {
       CpuFigure(result, "Processor time a write", {"write"}),
       CpuFigure(result, "Processor time a read", {"read"}),
       CpuFigure(result, "Processor time an operation, other workloads",
-                {"ycsb", "large", "beyond"}),
+                {"ycsb", "large", "features", "beyond"}),
       MemoryFigure(result)};
   std::erase(figures, "");
   if (figures.empty()) return "";

@@ -47,6 +47,7 @@ Plan PlanFor(Mode mode) {
       plan.ycsb_records = 1'000'000;
       plan.large_bytes = uint64_t{2} << 30;
       plan.beyond_left_bytes = uint64_t{4} << 30;
+      plan.feature_keys = 4'000'000;
       [[fallthrough]];
     case Mode::kStandard:
       plan.read_keys = 10'000'000;

@@ -44,7 +44,8 @@ struct Plan {
   uint64_t ycsb_records = 0;
   uint64_t large_bytes = 0;  // Of data, at each size of large values.
   uint64_t beyond_left_bytes =
-      0;  // Memory that is left to data larger than it.
+      0;                      // Memory that is left to data larger than it.
+  uint64_t feature_keys = 0;  // That are ingested; transactions use a quarter.
 };
 
 Plan PlanFor(Mode mode);

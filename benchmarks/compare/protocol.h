@@ -20,6 +20,9 @@ struct Request {
   // "run": the workload below, once, or again and again for some seconds.
   // "offer": gets or puts at a fixed load.
   // "settle": until flushes and compactions are done.
+  // "write_tables": all keys, into files in the directory `path`.
+  // "copy_tables", "move_tables": ingests these files.
+  // "backup": into the directory `path`.
   // "close": the database; a process may then open another.
   std::string what;
 
@@ -31,7 +34,8 @@ struct Request {
   uint64_t write_buffer_size = 0;
 
   // --- load, run, offer
-  std::string workload;  // Of offer: "get" or "put".
+  // Of offer: "get" or "put". Of open: the transactions that will run, if any.
+  std::string workload;
   uint64_t keys = 0;
   uint64_t operations = 0;  // Of each thread; 0: as many as keys.
   double seconds = 0;       // 0: the operations say when it ends.

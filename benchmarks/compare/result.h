@@ -36,7 +36,7 @@ struct Sample {
 struct Cell {
   std::string id;     // "readrandom".
   std::string title;  // "Random reads".
-  std::string group;  // "write", "read", "ycsb", "large" or "beyond".
+  std::string group;  // The part: "write", "read", "ycsb", "large", ...
   uint64_t threads = 1;
   std::vector<Sample> samples;
 };

@@ -6,12 +6,18 @@
 #include <rocksdb/iterator.h>
 #include <rocksdb/options.h>
 #include <rocksdb/perf_level.h>
+#include <rocksdb/sst_file_writer.h>
 #include <rocksdb/table.h>
+#include <rocksdb/utilities/backup_engine.h>
+#include <rocksdb/utilities/optimistic_transaction_db.h>
+#include <rocksdb/utilities/transaction.h>
+#include <rocksdb/utilities/transaction_db.h>
 #include <rocksdb/version.h>
 #include <rocksdb/write_batch.h>
 
 #include <chrono>
 #include <cstddef>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <thread>
@@ -148,7 +154,8 @@ class RocksDbCursor final : public Cursor {
 
 class RocksDbSession final : public Session {
  public:
-  explicit RocksDbSession(rocksdb::DB& db) : db_(db) {}
+  RocksDbSession(rocksdb::DB& db, std::optional<Transactions> transactions)
+      : db_(db), transactions_(transactions) {}
 
   void Put(std::string_view key, std::string_view value) override {
     Collected(batch_.Put(ToSlice(key), ToSlice(value)));
@@ -211,7 +218,55 @@ class RocksDbSession final : public Session {
     return std::make_unique<RocksDbCursor>(db_.NewIterator(read_));
   }
 
+  absl::StatusOr<bool> Transact(Transactions kind,
+                                std::span<const std::string> keys,
+                                std::string_view value, bool sync) override {
+    if (transactions_ != kind) {
+      return absl::FailedPreconditionError(
+          "rocksdb was not opened for these transactions");
+    }
+    QuietThread();
+    Begin(kind, sync);
+    rocksdb::ReadOptions read;
+    read.snapshot = transaction_->GetSnapshot();
+    const rocksdb::Status status = [&] {
+      for (const std::string& key : keys) {
+        value_.Reset();
+        rocksdb::Status done = transaction_->GetForUpdate(
+            read, db_.DefaultColumnFamily(), key, &value_);
+        if (done.ok() || done.IsNotFound())
+          done = transaction_->Put(key, ToSlice(value));
+        if (!done.ok()) return done;
+      }
+      return transaction_->Commit();
+    }();
+    if (status.ok()) return true;
+    if (!status.IsBusy() && !status.IsTryAgain() && !status.IsTimedOut())
+      return ToStatus(status);
+    LISSOM_RETURN_IF_ERROR(ToStatus(transaction_->Rollback()));
+    return false;
+  }
+
  private:
+  // Uses the object of the last transaction again, which is the fastest way.
+  void Begin(Transactions kind, bool sync) {
+    rocksdb::WriteOptions write;
+    write.sync = sync;
+    if (kind == Transactions::kLocks) {
+      rocksdb::TransactionOptions options;
+      options.set_snapshot = true;
+      transaction_.reset(
+          static_cast<rocksdb::TransactionDB&>(db_).BeginTransaction(
+              write, options, transaction_.release()));
+    } else {
+      rocksdb::OptimisticTransactionOptions options;
+      options.set_snapshot = true;
+      transaction_.reset(
+          static_cast<rocksdb::OptimisticTransactionDB&>(db_).BeginTransaction(
+              write, options, transaction_.release()));
+    }
+  }
+
   // A thread counts what it does unless it is told not to, as db_bench tells
   // its own. Not in the constructor: that may run in another thread.
   void QuietThread() {
@@ -225,6 +280,8 @@ class RocksDbSession final : public Session {
   }
 
   rocksdb::DB& db_;
+  const std::optional<Transactions> transactions_;
+  std::unique_ptr<rocksdb::Transaction> transaction_;
   bool quiet_ = false;
   const rocksdb::ReadOptions read_;  // Checksums are verified by default.
   rocksdb::WriteBatch batch_;
@@ -235,14 +292,34 @@ class RocksDbSession final : public Session {
   std::vector<rocksdb::Status> statuses_;
 };
 
+class RocksDbTableWriter final : public TableWriter {
+ public:
+  // By default it removes the file from the kernel's cache, which would slow
+  // the ingestion down.
+  explicit RocksDbTableWriter(const rocksdb::Options& options)
+      : writer_(rocksdb::EnvOptions(), options, /*column_family=*/nullptr,
+                /*invalidate_page_cache=*/false) {}
+  absl::Status Open(const std::string& path) {
+    return ToStatus(writer_.Open(path));
+  }
+  absl::Status Put(std::string_view key, std::string_view value) override {
+    return ToStatus(writer_.Put(ToSlice(key), ToSlice(value)));
+  }
+  absl::Status Finish() override { return ToStatus(writer_.Finish()); }
+
+ private:
+  rocksdb::SstFileWriter writer_;
+};
+
 class RocksDbEngine final : public Engine {
  public:
-  explicit RocksDbEngine(rocksdb::DB* db) : db_(db) {}
+  RocksDbEngine(rocksdb::DB* db, std::optional<Transactions> transactions)
+      : db_(db), transactions_(transactions) {}
 
   std::string_view name() const override { return "rocksdb"; }
 
   std::unique_ptr<Session> NewSession() override {
-    return std::make_unique<RocksDbSession>(*db_);
+    return std::make_unique<RocksDbSession>(*db_, transactions_);
   }
 
   absl::Status Flush() override {
@@ -284,6 +361,32 @@ class RocksDbEngine final : public Engine {
         absl::StrCat("rocksdb has no property '", full, "'"));
   }
 
+  absl::StatusOr<std::unique_ptr<TableWriter>> NewTableWriter(
+      const std::string& path) override {
+    auto writer = std::make_unique<RocksDbTableWriter>(db_->GetOptions());
+    LISSOM_RETURN_IF_ERROR(writer->Open(path));
+    return writer;
+  }
+
+  absl::Status Ingest(const std::vector<std::string>& paths,
+                      bool move) override {
+    rocksdb::IngestExternalFileOptions options;
+    options.move_files = move;
+    options.verify_checksums_before_ingest = true;
+    options.verify_checksums_readahead_size = size_t{2} << 20;
+    options.write_global_seqno = false;
+    return ToStatus(db_->IngestExternalFile(paths, options));
+  }
+
+  absl::Status Backup(const std::string& directory) override {
+    rocksdb::BackupEngine* opened = nullptr;
+    LISSOM_RETURN_IF_ERROR(ToStatus(rocksdb::BackupEngine::Open(
+        rocksdb::BackupEngineOptions(directory), db_->GetEnv(), &opened)));
+    const std::unique_ptr<rocksdb::BackupEngine> backups(opened);
+    return ToStatus(
+        backups->CreateNewBackup(db_.get(), /*flush_before_backup=*/true));
+  }
+
   absl::Status Close() override {
     if (db_ == nullptr) return absl::OkStatus();
     const rocksdb::Status status = db_->Close();
@@ -293,7 +396,26 @@ class RocksDbEngine final : public Engine {
 
  private:
   std::unique_ptr<rocksdb::DB> db_;
+  const std::optional<Transactions> transactions_;
 };
+
+rocksdb::Status OpenFor(const EngineSettings& settings,
+                        const rocksdb::Options& options, rocksdb::DB** db) {
+  if (!settings.transactions.has_value())
+    return rocksdb::DB::Open(options, settings.path, db);
+  rocksdb::Status status;
+  if (settings.transactions == Transactions::kLocks) {
+    rocksdb::TransactionDB* opened = nullptr;
+    status = rocksdb::TransactionDB::Open(options, {}, settings.path, &opened);
+    *db = opened;
+  } else {
+    rocksdb::OptimisticTransactionDB* opened = nullptr;
+    status =
+        rocksdb::OptimisticTransactionDB::Open(options, settings.path, &opened);
+    *db = opened;
+  }
+  return status;
+}
 
 }  // namespace
 
@@ -305,9 +427,8 @@ absl::StatusOr<std::unique_ptr<Engine>> OpenRocksDb(
         ToStatus(rocksdb::DestroyDB(settings.path, options)));
   }
   rocksdb::DB* db = nullptr;
-  LISSOM_RETURN_IF_ERROR(
-      ToStatus(rocksdb::DB::Open(options, settings.path, &db)));
-  return std::make_unique<RocksDbEngine>(db);
+  LISSOM_RETURN_IF_ERROR(ToStatus(OpenFor(settings, options, &db)));
+  return std::make_unique<RocksDbEngine>(db, settings.transactions);
 }
 
 std::string RocksDbVersion() {

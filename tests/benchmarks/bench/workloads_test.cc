@@ -73,6 +73,8 @@ TEST(Workloads, EachDoesItsCount) {
       {"readrandomwriterandom", 1000, false,
        "( reads:900 writes:100 total:1000 found:900)"},
       {"updaterandom", 1000, true, "( updates:1000 found:1000)"},
+      {"locktransaction", 1000, true, "( conflicts:0)"},
+      {"optimistictransaction", 1000, true, "( conflicts:0)"},
       {"flush", 1, false},
       {"compact", 1, false},
       {"waitforidle", 1, false},

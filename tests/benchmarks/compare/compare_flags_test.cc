@@ -67,7 +67,7 @@ TEST(CompareFlags, MistakesAreNamed) {
       "some of lissom,rocksdb,leveldb,lmdb,null,lissom-defaults,"
       "rocksdb-defaults,leveldb-defaults,rocksdb-blobs,rocksdb-tuned";
   const std::string parts =
-      "some of write,read,latency,sustained,ycsb,large,beyond";
+      "some of write,read,latency,sustained,ycsb,large,beyond,features";
   const Row rows[] = {
       {{"--fast"}, "unknown flag '--fast'; --help shows those there are"},
       {{"quick"}, "unknown flag 'quick'; --help shows those there are"},

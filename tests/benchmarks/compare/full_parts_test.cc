@@ -152,6 +152,18 @@ TEST_F(FullPartsTest, LargeValuesRunWithBlobFilesToo) {
   EXPECT_GT(RatiosOf(result_.cells[1], kOurs, "rocksdb-blobs").count, 0u);
 }
 
+TEST_F(FullPartsTest, TransactionsIngestionAndBackupsRunOnBothEngines) {
+  plan_.feature_keys = 4000;
+  Bench bench(plan_, LISSOM_COMPARE_PROGRAM, directory_);
+  const absl::Status status = CompareFeatures(bench, voice_, &result_);
+  ASSERT_TRUE(status.ok()) << status;
+  EXPECT_EQ(CellsOf(result_, "features").size(), 6u);
+  for (const Cell& cell : result_.cells) {
+    EXPECT_GT(RatiosOf(cell, kOurs, kAnchor).count, 0u) << cell.id;
+  }
+  EXPECT_TRUE(std::filesystem::is_empty(directory_));
+}
+
 TEST_F(FullPartsTest, SustainedOverwritingHasASeriesAndItsLastThird) {
   plan_.engines = {"lissom", "rocksdb"};
   plan_.sustained_seconds = 3;
