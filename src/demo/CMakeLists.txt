@@ -3,7 +3,7 @@ lissom_library(package_index SRCS package_index.cc
   DEPS lissom_api lissom::child_process lissom::util absl::flat_hash_map absl::strings)
 
 add_executable(lissom_demo)
-lissom_cold_sources(lissom_demo demo.cc demo_kill.cc)
+lissom_cold_sources(lissom_demo demo.cc demo_bank.cc demo_kill.cc killed_child.cc)
 target_link_libraries(lissom_demo PRIVATE
   lissom::db lissom::version lissom::filename lissom::util
   lissom::terminal lissom::child_process lissom::package_index lissom_flags)

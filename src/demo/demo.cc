@@ -3,7 +3,8 @@
 //
 // It loads the index, reopens the database, reads every record back, scans in
 // both directions, reads a snapshot while another thread overwrites everything,
-// and kills a loading process with -9 five times. Nothing may differ or be
+// and kills a loading process with -9 five times. Then it moves money in
+// transactions under more kills, and restores backups. Nothing may differ or be
 // lost.
 //
 // The exit code is 0 only if all checks passed. `./dev demo` runs it.
@@ -27,6 +28,7 @@
 #include "db/filename.h"
 #include "db/version/version_set.h"
 #include "lissom/db.h"
+#include "src/demo/demo_bank.h"
 #include "src/demo/demo_kill.h"
 #include "src/demo/package_index.h"
 #include "src/tools/terminal.h"
@@ -48,8 +50,9 @@ struct Flags {
   std::string dir = "build/demo/db";
   uint64_t kills = 5;
   uint64_t seed = 1;
-  // For the child of RunKills:
+  // For the children of RunKills and RunBank:
   bool child_load = false;
+  bool child_transfer = false;
   uint64_t first = 0;
   uint64_t ack_fd = 0;
 };
@@ -375,6 +378,11 @@ class Demo {
                                   .seed = flags_.seed}));
     steps_.push_back(
         {"recover after kill -9", flags_.kills, kills_.recovery_seconds});
+    LISSOM_ASSIGN_OR_RETURN(bank_, RunBank({.program = program_,
+                                            .input = "",
+                                            .directory = flags_.dir + "/bank",
+                                            .kills = flags_.kills,
+                                            .seed = flags_.seed}));
     return absl::OkStatus();
   }
 
@@ -468,6 +476,11 @@ class Demo {
         WithCommas(kills_.acknowledged).c_str(),
         WithCommas(kills_.lost).c_str(), WithCommas(kills_.in_flight).c_str(),
         HumanSeconds(kills_.recovery_seconds).c_str());
+    std::printf(
+        "%s more kills: %s transfers between %s accounts, none lost or half "
+        "done; %s backups restored, each with the right balances.\n",
+        WithCommas(flags_.kills).c_str(), WithCommas(bank_.transfers).c_str(),
+        WithCommas(bank_.accounts).c_str(), WithCommas(bank_.restored).c_str());
   }
 
   const PackageIndex& index_;
@@ -482,6 +495,7 @@ class Demo {
   Settled loaded_;
   Settled overwritten_;
   KillResult kills_;
+  BankResult bank_;
 };
 
 bool ParseNumber(std::string_view text, uint64_t* number) {
@@ -493,6 +507,7 @@ bool ParseNumber(std::string_view text, uint64_t* number) {
 // Returns false if `argument` is not a known flag.
 bool ParseFlag(std::string_view argument, Flags* flags) {
   if (argument == "--child-load") return flags->child_load = true;
+  if (argument == "--child-transfer") return flags->child_transfer = true;
   const size_t equals = argument.find('=');
   if (equals == std::string_view::npos) return false;
   const std::string_view name = argument.substr(0, equals);
@@ -516,6 +531,10 @@ bool ParseFlag(std::string_view argument, Flags* flags) {
 }
 
 absl::Status Run(const Flags& flags, const std::string& program) {
+  if (flags.child_transfer) {
+    return TransferUntilKilled(flags.dir, flags.first,
+                               static_cast<int>(flags.ack_fd));
+  }
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<const PackageIndex> index,
                           PackageIndex::Read(flags.input));
   if (flags.child_load) {

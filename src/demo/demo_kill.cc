@@ -1,20 +1,14 @@
 #include "src/demo/demo_kill.h"
 
-#include <fcntl.h>
-#include <signal.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <array>
-#include <cerrno>
 #include <charconv>
 #include <memory>
 #include <system_error>
-#include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "lissom/db.h"
-#include "src/tools/child_process.h"
+#include "src/demo/killed_child.h"
 #include "src/tools/terminal.h"
 #include "util/random.h"
 #include "util/status_macros.h"
@@ -55,84 +49,18 @@ absl::StatusOr<uint64_t> WriteNumberOf(const PackageIndex& index,
   return i;
 }
 
-absl::Status SystemError(const char* what) {
-  return absl::InternalError(
-      absl::StrCat(what, ": ", std::generic_category().message(errno)));
-}
-
-class Child {
- public:
-  static absl::StatusOr<Child> Start(const KillOptions& options,
-                                     uint64_t first) {
-    std::array<int, 2> pipe_ends{};
-    if (pipe(pipe_ends.data()) != 0) return SystemError("pipe");
-    const auto [read_end, write_end] = pipe_ends;
-    fcntl(read_end, F_SETFD, FD_CLOEXEC);
-    // The pipe's capacity limits how far the child can get ahead of the parent.
-    fcntl(write_end, F_SETPIPE_SZ, 4096);
-    LISSOM_ASSIGN_OR_RETURN(
-        ChildProcess process,
-        ChildProcess::Start(
-            {.command = {options.program, "--child-load",
-                         absl::StrCat("--ack-fd=", write_end),
-                         absl::StrCat("--first=", first),
-                         absl::StrCat("--input=", options.input),
-                         absl::StrCat("--dir=", options.directory)}}));
-    close(write_end);
-    return Child(std::move(process), read_end);
-  }
-
-  Child(Child&& other) noexcept
-      : process_(std::move(other.process_)),
-        acks_(std::exchange(other.acks_, -1)) {}
-  Child& operator=(Child&&) = delete;
-  ~Child() {
-    if (acks_ >= 0) close(acks_);
-  }
-
-  // Reads the next acknowledgement. Returns false if the child has ended.
-  bool ReadAck(uint64_t* number) {
-    char* const to = reinterpret_cast<char*>(number);
-    size_t have = 0;
-    while (have < sizeof *number) {
-      const ssize_t count = read(acks_, to + have, sizeof *number - have);
-      if (count < 0 && errno == EINTR) continue;
-      if (count <= 0) return false;
-      have += static_cast<size_t>(count);
-    }
-    return true;
-  }
-
-  // Returns true if our signal ended the child.
-  bool Kill() {
-    process_.Signal(SIGKILL);
-    return process_.Await() == 128 + SIGKILL;
-  }
-
- private:
-  Child(ChildProcess process, int acks)
-      : process_(std::move(process)), acks_(acks) {}
-
-  ChildProcess process_;
-  int acks_;
-};
-
 // Lets a child write from `first` on, kills it, and returns the number after
 // the last acknowledged write.
 absl::StatusOr<uint64_t> LoadAndKill(const KillOptions& options, uint64_t first,
                                      uint64_t kill_after) {
-  LISSOM_ASSIGN_OR_RETURN(Child child, Child::Start(options, first));
-  uint64_t next = first;
-  uint64_t number = 0;
-  while (next - first < kill_after && child.ReadAck(&number)) next = number + 1;
-  const bool was_alive = child.Kill();
-  // The pipe still has acknowledgements that were sent before the kill.
-  while (child.ReadAck(&number)) next = number + 1;
-  if (!was_alive) {
-    return absl::InternalError(
-        "the loading child ended by itself; its message stands above");
-  }
-  return next;
+  LISSOM_ASSIGN_OR_RETURN(
+      const std::vector<uint64_t> acknowledged,
+      RunAndKill(
+          {options.program, "--child-load", absl::StrCat("--first=", first),
+           absl::StrCat("--input=", options.input),
+           absl::StrCat("--dir=", options.directory)},
+          kill_after));
+  return first + acknowledged.size();
 }
 
 struct Found {
@@ -211,9 +139,7 @@ absl::Status LoadUntilKilled(const PackageIndex& index,
   for (uint64_t i = first;; ++i) {
     LISSOM_RETURN_IF_ERROR(db->Put(
         WriteOptions(), index.records()[i % count].key, ValueOf(index, i)));
-    if (write(ack_descriptor, &i, sizeof i) != sizeof i) {
-      return SystemError("the pipe to the demo");
-    }
+    LISSOM_RETURN_IF_ERROR(Acknowledge(ack_descriptor, i));
   }
 }
 

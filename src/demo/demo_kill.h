@@ -1,9 +1,8 @@
 // This part of the demo kills a process with -9 while it loads a database. No
 // write that it had acknowledged may be missing afterwards.
 //
-// The child is this program again. It writes the number of each record to a
-// pipe after Put has returned OK; the parent reads a random count of numbers,
-// kills it, opens the database and compares.
+// The child is this program again (killed_child.h). The parent kills it after a
+// random number of records, opens the database and compares.
 #ifndef LISSOM_SRC_DEMO_DEMO_KILL_H_
 #define LISSOM_SRC_DEMO_DEMO_KILL_H_
 
