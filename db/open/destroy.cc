@@ -12,6 +12,7 @@
 #include "db/filename.h"
 #include "db/files/guarded_files.h"
 #include "db/open/open.h"
+#include "db/open/options_heading.h"
 #include "db/open/paths.h"
 #include "db/recovery/recovery.h"
 #include "db/version/manifest.h"
@@ -103,7 +104,11 @@ absl::Status RemoveDatabase(FileSystem& files, const std::string& path,
   // database, so a Destroy that was interrupted can be repeated.
   for (const std::string& name : names) {
     const std::optional<ParsedFileName> file = ParseFileName(name);
-    if (!file.has_value()) {
+    bool is_foreign = !file.has_value();
+    if (file.has_value() && file->type == FileType::kOptions) {
+      LISSOM_ASSIGN_OR_RETURN(is_foreign, HasForeignOptionsFile(files, path));
+    }
+    if (is_foreign) {
       others = true;
     } else if (file->type == FileType::kCurrent) {
       has_current = true;

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "db/filename.h"
+#include "db/open/options_heading.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
@@ -16,9 +17,6 @@ namespace lissom {
 namespace {
 
 constexpr size_t kFamiliesPerChange = 16;
-constexpr const char* kOptionsHeading =
-    "# The options with which this lissom database was last used. It replaces\n"
-    "# this file and never applies it. Options::FromText reads it.\n";
 
 }  // namespace
 
@@ -95,6 +93,13 @@ void OptionsFile::SetTimer() {
 // The directory is not synced: the older file is as harmless as this one.
 absl::Status OptionsFile::Write(const std::string& text) {
   if (FileHas(text)) return absl::OkStatus();
+  LISSOM_ASSIGN_OR_RETURN(const bool is_foreign,
+                          HasForeignOptionsFile(deps_.files, deps_.path));
+  if (is_foreign) {
+    return absl::AlreadyExistsError(
+        "OPTIONS was not written by lissom, or is damaged; remove or rename "
+        "it");
+  }
   const std::string temp = OptionsTempFileName(deps_.path);
   absl::Status status = Guarded([&]() -> absl::Status {
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file,

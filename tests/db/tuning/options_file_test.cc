@@ -123,7 +123,7 @@ TEST_F(OptionsFileTest, APowerCutLeavesACompleteOneOrNone) {
 // Destroy of version 0.2 does not know the file.
 TEST_F(OptionsFileTest, ADirectoryWithOnlyThisFileIsNoDatabaseButMayGetOne) {
   ASSERT_TRUE(memory_->CreateDirectory("/db").ok() &&
-              memory_->SetBytes(kFile, "left").ok());
+              memory_->SetBytes(kFile, "# The options with").ok());
   EXPECT_FALSE(DB::Destroy(options_, "/db").ok());
   Open();
   EXPECT_EQ(Saved().ToText(), options_.ToText());
@@ -134,6 +134,17 @@ TEST_F(OptionsFileTest, ADirectoryWithOnlyThisFileIsNoDatabaseButMayGetOne) {
               memory_->SetBytes("/db/lost/000007.sst", "data").ok() &&
               DB::Destroy(options_, "/db").ok());
   EXPECT_THAT(memory_->Files(), ElementsAre("/db/lost/000007.sst"));
+  Open();
+}
+
+TEST_F(OptionsFileTest, AFileOfTheUserIsLeftAlone) {
+  Open();
+  ASSERT_TRUE(memory_->SetBytes(kFile, "mine").ok());
+  Open();
+  Set({{"ttl", "1h"}});
+  db_.reset();
+  ASSERT_TRUE(DB::Destroy(options_, "/db").ok());
+  EXPECT_EQ(memory_->GetBytes(kFile).value_or("gone"), "mine");
 }
 
 TEST_F(OptionsFileTest, ChangingManyFamiliesWritesLittleForEach) {
