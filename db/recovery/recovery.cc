@@ -153,7 +153,8 @@ absl::StatusOr<DirectoryState> InspectDirectory(FileSystem& file_system,
     }
     if (file.has_value()) {
       if (!MayBeUnfinishedCreation(*file)) ours = name;
-    } else if (name != "lost+found") {
+    } else if (name != "lost+found" && name != "lost") {
+      // Destroy leaves what a repair has put aside in "lost".
       foreign = name;
     }
   }
