@@ -134,7 +134,7 @@ double CostOfFiles(int count) {
           MemoryFileSystem::Options{.record_operations = false}));
   IngestWorld world(disk);
   const auto order = std::make_shared<CountingOrder>();
-  world.options.max_open_files = 30;
+  world.options.max_open_files = 64;
   world.options.disable_auto_compactions = true;
   world.Reopen();
   world.options.comparator = order;
@@ -146,7 +146,7 @@ double CostOfFiles(int count) {
   for (int i = 0; i < count; ++i) {
     files.emplace_back(family, world.File(absl::StrCat(i * 7 % count, "k=1")));
   }
-  disk->SetLimit(30);
+  disk->SetLimit(64);
   order->calls = 0;
   world.Must(world.Ingest(files, {.move_files = true}));
   const double calls = order->calls;

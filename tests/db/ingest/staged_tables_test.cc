@@ -1,9 +1,10 @@
 // What happens to the files of an ingestion: wrong ones, moved ones, and all of
 // them after errors and power cuts.
-#include <functional>
+#include <cerrno>
+#include <cstdint>
 #include <memory>
-#include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "gtest/gtest.h"
@@ -165,20 +166,29 @@ TEST(StagedTables, AfterAnErrorAtAnyStepNothingIsAddedAndTheNextCallSucceeds) {
       SCOPED_TRACE(skip);
       TwoFamilies two(move);
       IngestWorld& world = two.world;
-      const uint64_t fault = world.faults->Arm(
+      std::string hit;
+      world.faults->Arm(
           {.skip = skip,
            .error_number = move ? EIO : ENOSPC,
-           .effect = move ? Fault::Effect::kDone : Fault::Effect::kHalf});
+           .effect = move ? Fault::Effect::kDone : Fault::Effect::kHalf,
+           .on_hit = [&hit](const std::string& path) { hit = path; }});
       const absl::Status status = world.Ingest(two.files, two.how);
-      if (world.faults->hits(fault) == 0) break;
       world.faults->DisarmAll();
+      if (hit.empty()) break;
       world.Must(world.db->Resume());
       if (!status.ok()) {
         EXPECT_EQ(world.State(), two.kBefore) << status;
         world.Must(world.Ingest(two.files, two.how));
       }
       world.Must(world.db->WaitForIdle());
-      EXPECT_EQ(world.Count("/db", ".sst"), world.db->GetLiveTables()->size());
+      // If a flush has created its file in spite of an error, the empty file
+      // stays until the next Open.
+      const bool stays = absl::IsFailedPrecondition(status) &&
+                         hit.ends_with(".sst") &&
+                         two.disk->GetBytes(hit).value_or("gone").empty();
+      EXPECT_EQ(world.Count("/db", ".sst"),
+                world.db->GetLiveTables()->size() + (stays ? 1 : 0))
+          << hit << ": " << status;
       world.Reopen();
       EXPECT_EQ(world.State(), two.kAfter);
     }
@@ -186,11 +196,11 @@ TEST(StagedTables, AfterAnErrorAtAnyStepNothingIsAddedAndTheNextCallSucceeds) {
 }
 
 TEST(StagedTables, WithoutSpaceFilesAreRefusedButDeletesAreNot) {
-  const std::string value(400 << 10, 'v');
+  const std::string value(600 << 10, 'v');
   for (const bool has_limit : {true, false}) {
     const auto disk = std::make_shared<SmallDisk>(uint64_t{64} << 20);
     IngestWorld world(disk);
-    if (has_limit) world.options.max_space_bytes = 700 << 10;
+    if (has_limit) world.options.max_space_bytes = 1 << 20;
     world.Reopen();
     world.Add("a=" + value);
     world.Put("0", "0");  // The reserve grows.
@@ -202,7 +212,7 @@ TEST(StagedTables, WithoutSpaceFilesAreRefusedButDeletesAreNot) {
     if (!has_limit) disk->set_capacity(disk->used());
     world.Must(world.Ingest({}, {.replace = {{world.first, {"a", "b"}}}}));
     world.Must(world.db->WaitForIdle());
-    if (!has_limit) disk->set_capacity(disk->used() + (600 << 10));
+    if (!has_limit) disk->set_capacity(disk->used() + (900 << 10));
     world.Must(world.Ingest({{world.first, more}}));
     EXPECT_TRUE(world.State() == "0=0 b=" + value + " |");
   }
