@@ -26,8 +26,8 @@ Options PrefixOptions(size_t length) {
   options.file_system = std::make_shared<MemoryFileSystem>();
   options.prefix_extractor = PrefixExtractor::FixedLength(length);
   options.level0_file_num_compaction_trigger = 100;
-  options.level0_slowdown_writes_trigger = 100;
-  options.level0_stop_writes_trigger = 100;
+  options.level0_slowdown_writes_trigger = 200;
+  options.level0_stop_writes_trigger = 300;
   return options;
 }
 
