@@ -555,7 +555,11 @@ absl::Status CompactionManager::CompactRange(
            !deps_.writes.latched().ok() || family.reader().dropped();
   });
   if (family.reader().dropped()) return DroppedFamilyError();
-  if (request->done()) return request->status();
+  // A compaction whose edit has failed ends as cancelled. The cause is latched.
+  const bool is_latched = absl::IsCancelled(request->status()) &&
+                          !options.stop.stop_requested() &&
+                          !deps_.writes.latched().ok();
+  if (request->done() && !is_latched) return request->status();
   return deps_.state.closing() ? ClosedError() : deps_.writes.latched();
 }
 
