@@ -106,7 +106,7 @@ class OptionsReader {
   }
 
   const Options& base_;
-  const ColumnFamilyOptions no_objects_;
+  const ColumnFamilyOptions no_objects_ = {};
   Options result_;
   // What the next line may set, and where its objects come from.
   std::vector<OptionField> fields_;
@@ -141,9 +141,9 @@ absl::StatusOr<Options> ReadOptionsText(std::string_view text,
 
 std::string Options::ToText() const {
   Options copy;  // Fields refer to a struct that they may change.
-  static_cast<DBOptions&>(copy) = *this;
+  static_cast<DBOptions&>(copy) = static_cast<const DBOptions&>(*this);
   ColumnFamilyOptions& family = copy;
-  family = *this;
+  family = static_cast<const ColumnFamilyOptions&>(*this);
   std::string text;
   for (const OptionField& field : FieldsOfDatabase(copy)) {
     if (field.is_saved()) AddOptionLine(field, field.Text(), &text);

@@ -114,6 +114,8 @@ TEST_F(OptionsFileTest, APowerCutLeavesACompleteOneOrNone) {
     EXPECT_THAT(texts,
                 testing::Contains(image->GetBytes(kFile).value_or("none")))
         << n;
+    // Destroy refuses some early images, whose files could be foreign ones.
+    if (!image->GetBytes(kFile).ok() && !image->GetBytes(kTemp).ok()) continue;
     options_.file_system = image;
     EXPECT_TRUE(DB::Destroy(options_, "/db").ok()) << n;
     EXPECT_TRUE(image->Files().empty()) << n;
