@@ -1,5 +1,7 @@
 // Removes the manifest of a database, repairs it, and prints the report.
 // Run: repair DIRECTORY
+#include "lissom/repair.h"
+
 #include <filesystem>
 #include <iostream>
 #include <string>

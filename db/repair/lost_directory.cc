@@ -127,8 +127,8 @@ absl::StatusOr<LostDirectory::Last> LostDirectory::Inspect() {
 absl::StatusOr<std::string> LostDirectory::Begin() {
   if (is_reusable_) {
     LISSOM_RETURN_IF_ERROR(RemoveNew());
-  } else {
-    ++number_;
+  } else if (number_ == 0 || !files_.RemoveDirectory(Path()).ok()) {
+    ++number_;  // The last directory is not an empty one.
   }
   may_abandon_ = true;
   for (const std::string& path : {Root(), Path(), NewPath()}) {
@@ -174,8 +174,6 @@ absl::Status LostDirectory::Commit(const ManifestState& state,
                                      NewPath() + "/CURRENT.old",
                                      [] { return false; }));
   }
-  const std::string mark = NewPath() + "/CURRENT.unfinished";
-  LISSOM_RETURN_IF_ERROR(WriteWholeFile(files_, mark, kUnfinishedRepair));
   LISSOM_ASSIGN_OR_RETURN(
       const std::unique_ptr<ManifestWriter> manifest,
       ManifestWriter::Install(files_, NewPath(), state.manifest_number,
@@ -184,41 +182,66 @@ absl::Status LostDirectory::Commit(const ManifestState& state,
   for (const std::string& path : {Path(), Root(), database_}) {
     LISSOM_RETURN_IF_ERROR(files_.SyncDirectory(path));
   }
-  may_abandon_ = false;
-  return files_.RenameFile(mark, current, {});
+  return ReplaceCurrent(kUnfinishedRepair);
 }
 
-absl::Status LostDirectory::MoveIfThere(const std::string& from,
+absl::Status LostDirectory::ReplaceCurrent(std::string_view body) {
+  const std::string temp = CurrentTempFileName(database_, 1);
+  LISSOM_RETURN_IF_ERROR(RemoveIfThere(temp));
+  absl::Status status = WriteWholeFile(files_, temp, body);
+  if (status.ok()) {
+    may_abandon_ = false;
+    status = files_.RenameFile(temp, CurrentFileName(database_), {});
+  }
+  // If this fails, the next open removes the file.
+  if (!status.ok()) files_.RemoveFile(temp, {}).IgnoreError();
+  return status;
+}
+
+absl::Status LostDirectory::RemoveIfThere(const std::string& path) {
+  LISSOM_ASSIGN_OR_RETURN(const bool exists, Exists(path));
+  return exists ? files_.RemoveFile(path, {}) : absl::OkStatus();
+}
+
+// A power cut during a rename from one directory to another may lose both
+// names. So the file keeps its old name, if the system has links.
+absl::Status LostDirectory::LinkIfThere(const std::string& from,
                                         const std::string& to) {
   LISSOM_ASSIGN_OR_RETURN(const bool exists, Exists(from));
-  return exists ? files_.RenameFile(from, to, {}) : absl::OkStatus();
+  if (!exists) return absl::OkStatus();
+  absl::Status linked = files_.LinkFile(from, to, {});
+  if (IsLinkImpossible(linked)) return files_.RenameFile(from, to, {});
+  return absl::IsAlreadyExists(linked) ? absl::OkStatus() : linked;
 }
 
-// After a power cut a file that was moved may have both names. So each step can
-// be repeated.
+// Each step can be repeated.
 absl::StatusOr<RepairReport> LostDirectory::Finish() {
   const std::string lost = Path() + "/";
   const std::string fresh = NewPath() + "/";
+  const std::string home = database_ + "/";
   LISSOM_RETURN_IF_ERROR(files_.SyncDirectory(database_));
-  LISSOM_RETURN_IF_ERROR(MoveIfThere(fresh + "REPORT", lost + "REPORT"));
-  LISSOM_RETURN_IF_ERROR(MoveIfThere(fresh + "CURRENT.old", lost + "CURRENT"));
-  LISSOM_ASSIGN_OR_RETURN(const RepairReport report, ReadReport());
+  LISSOM_RETURN_IF_ERROR(LinkIfThere(fresh + "REPORT", lost + "REPORT"));
+  LISSOM_RETURN_IF_ERROR(LinkIfThere(fresh + "CURRENT.old", lost + "CURRENT"));
+  LISSOM_ASSIGN_OR_RETURN(RepairReport report, ReadReport());
+  std::erase(report.moved_files, "CURRENT");
   for (const std::string& name : report.moved_files) {
-    if (name == "CURRENT") continue;
-    LISSOM_RETURN_IF_ERROR(MoveIfThere(database_ + "/" + name, lost + name));
+    LISSOM_RETURN_IF_ERROR(LinkIfThere(home + name, lost + name));
+  }
+  LISSOM_RETURN_IF_ERROR(files_.SyncDirectory(Path()));
+  for (const std::string& name : report.moved_files) {
+    LISSOM_RETURN_IF_ERROR(RemoveIfThere(home + name));
   }
   LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                           files_.ListDirectory(NewPath()));
   for (const std::string& name : names) {
     if (ParseFileName(name).has_value() && name != "CURRENT") {
-      LISSOM_RETURN_IF_ERROR(
-          files_.RenameFile(fresh + name, database_ + "/" + name, {}));
+      LISSOM_RETURN_IF_ERROR(LinkIfThere(fresh + name, home + name));
     }
   }
-  LISSOM_RETURN_IF_ERROR(files_.SyncDirectory(Path()));
   LISSOM_RETURN_IF_ERROR(files_.SyncDirectory(database_));
-  LISSOM_RETURN_IF_ERROR(
-      files_.RenameFile(fresh + "CURRENT", CurrentFileName(database_), {}));
+  LISSOM_ASSIGN_OR_RETURN(const uint64_t manifest,
+                          ReadCurrent(files_, NewPath()));
+  LISSOM_RETURN_IF_ERROR(ReplaceCurrent(FormatCurrent(manifest)));
   return Report();
 }
 

@@ -21,6 +21,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -63,7 +64,9 @@ class LostDirectory {
   std::string Path() const;
   std::string NewPath() const { return Path() + "/new"; }
   absl::StatusOr<bool> Exists(const std::string& path);
-  absl::Status MoveIfThere(const std::string& from, const std::string& to);
+  absl::Status ReplaceCurrent(std::string_view body);
+  absl::Status RemoveIfThere(const std::string& path);
+  absl::Status LinkIfThere(const std::string& from, const std::string& to);
   absl::Status RemoveNew();
   absl::StatusOr<RepairReport> ReadReport();
 

@@ -86,7 +86,9 @@ class TableSalvager {
     output_ = &output;
     LISSOM_RETURN_IF_ERROR(reader.ok() ? SaveIndexed(**reader)
                                        : SaveWithoutTail(reader.status()));
-    if (saved_ < table_.entries) ReportLoss(table_.largest.user_key);
+    if (saved_ < table_.entries && !(loss_.ok() && has_reported_)) {
+      ReportLoss(table_.largest.user_key);
+    }
     return output.Finish(saved_);
   }
 
@@ -213,6 +215,7 @@ class TableSalvager {
   void ReportLoss(std::string_view up_to) {
     loss_.Update(absl::DataLossError(
         TableFileName(source_.directory, table_.number) + ": lacks entries"));
+    has_reported_ = true;
     Report(last_key_, up_to, std::exchange(loss_, absl::OkStatus()));
   }
 
@@ -233,6 +236,7 @@ class TableSalvager {
   uint64_t saved_ = 0;    // Entries.
   std::string last_key_;  // Of the last one; at first the table's smallest.
   absl::Status loss_;     // Not OK: entries after that one are missing.
+  bool has_reported_ = false;  // Of missing entries.
   size_t next_ranges_ = 0;
   Ref<const RangeDeleteBlock> ranges_;
 };

@@ -239,11 +239,11 @@ TEST_F(RepairTest, SavesTheRecordsAfterADamagedOne) {
 
 TEST_F(RepairTest, TakesTheInputsOrTheOutputsOfACompaction) {
   Must(db_->Close());
-  options_.target_file_size_base = 4096;
+  options_.target_file_size_base = 16 << 10;
   db_ = Create(options_);
   for (const char* operand : {"a", "b", "c"}) {
-    PutKeys(*db_, 0, *operand == 'a' ? 600 : 1, operand);
-    if (*operand == 'c') Must(db_->DeleteRange({}, Key(100), Key(200)));
+    PutKeys(*db_, 0, *operand == 'a' ? 300 : 1, std::string(100, *operand));
+    if (*operand == 'c') Must(db_->DeleteRange({}, Key(100), Key(150)));
     Must(db_->Merge({}, "list", operand));
     Must(db_->Flush());
   }
@@ -324,7 +324,7 @@ TEST_F(RepairTest, NeedsTheComparatorsAndMergeOperators) {
   Close();
   RemoveAll(*disk_, "MANIFEST");
   const auto before = BytesOf(*disk_);
-  const auto error = [this](const Options& options) {
+  const auto error = [](const Options& options) {
     return DetailOf(DB::Repair(options, "/db").status())
         .value_or(ErrorDetail{});
   };
