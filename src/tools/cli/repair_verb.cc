@@ -69,7 +69,7 @@ absl::Status RunRepair(Cli& cli, const std::vector<std::string>& operators) {
   }
   cli.out().Write(absl::StrCat(
       report->hurt.empty() ? "Repaired. No key was hurt."
-                           : "Repaired. All other keys are as they were.",
+                           : "Repaired. Check the keys above.",
       " The old files are in ", PrintableText(report->lost_directory), ".\n"));
   return absl::OkStatus();
 }
