@@ -21,7 +21,7 @@ constexpr bool IsCommonTag(uint8_t tag) {
          kind == EntryKind::kMerge;
 }
 
-bool IsKnownTag(uint8_t tag) {
+bool IsKnownEntry(uint8_t tag, std::string_view body) {
   switch (static_cast<EntryKind>(tag & kBatchKindMask)) {
     case EntryKind::kPut:
     case EntryKind::kDelete:
@@ -35,7 +35,7 @@ bool IsKnownTag(uint8_t tag) {
     case EntryKind::kPutWithExpiry:
       return (tag & kBatchMaySkip) == 0;
     case EntryKind::kIngestMarker:
-      return (tag & (kBatchMaySkip | kBatchHasFamily)) == 0;
+      return (tag & (kBatchMaySkip | kBatchHasFamily)) == 0 && body.empty();
     default:
       return false;
   }
@@ -61,7 +61,7 @@ bool ReadFamily(std::string_view* body, uint32_t* family) {
                                                std::string_view* body,
                                                BatchEntry* entry) {
   const bool has_family = (tag & kBatchHasFamily) != 0;
-  if (!IsKnownTag(tag)) {
+  if (!IsKnownEntry(tag, *body)) {
     if ((tag & kBatchMaySkip) != 0) return false;
     return absl::UnimplementedError(
         "write batch: an entry of a kind that this lissom does not know");

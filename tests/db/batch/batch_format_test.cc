@@ -55,7 +55,11 @@ bool IsRefusal(const absl::Status& status) {
 // What must hold of any bytes: they are refused as one of two codes, or are a
 // batch that reads, counts and copies like one. True if they are a batch.
 bool RefusedOrWhole(std::string_view bytes) {
-  const absl::Status valid = ValidateBatch(bytes);
+  absl::Status valid = ValidateBatch(bytes);
+  // Only a log may have the marker of an ingestion.
+  if ((FeaturesOfBatch(bytes).value_or(0) & kIngestedTables) != 0) {
+    valid = absl::UnimplementedError("a marker");
+  }
   const absl::StatusOr<WriteBatch> batch = WriteBatch::FromData(bytes);
   EXPECT_EQ(valid.code(), batch.status().code());
   if (!valid.ok()) {
