@@ -90,7 +90,6 @@ class BatchIterator final : public Iterator {
 
   // Runs `position`, which moves the cursors, and finds the entry to show.
   void Move(absl::FunctionRef<void()> position) {
-    ReportUnread();
     valid_ = false;
     status_ = Guarded([&] {
       if (!core_.mark.open()) return core_.EndError();
