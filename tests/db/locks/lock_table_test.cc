@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <string_view>
 #include <thread>
 #include <vector>
@@ -37,7 +38,8 @@ class LockTableTest : public testing::Test {
 
   const KeyOrder order_{BytewiseComparator()};
   Blocking executor_;
-  LockTable table_{executor_, *Clock::System()};
+  const std::shared_ptr<Clock> clock_ = Clock::System();
+  LockTable table_{executor_, *clock_};
 };
 
 TEST_F(LockTableTest, GrantsExactlyWhatNoOtherOwnerHas) {

@@ -37,7 +37,7 @@ uint64_t WorkForEachKey(TransactionOptions kind, int keys, bool apart) {
       if (apart || i == 0) open.push_back(db->BeginTransaction(kind));
       Transaction& t = *open.back();
       const std::string key = std::to_string(100000 + i * 7919 % keys);
-      ok = ok && db->Put({}, "other" + key, "").ok() &&
+      ok = ok && db->Put({}, "0" + key, "").ok() &&
            t.DeleteRange(key + "a", key + "b").ok() && t.Put(key, "v").ok() &&
            t.Get({}, key, &value).ok();
       t.NewIterator()->Seek(key);
