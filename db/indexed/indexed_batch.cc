@@ -57,7 +57,7 @@ IndexedBatch::~IndexedBatch() = default;
 // An index stays with its object. The next read builds a new one.
 IndexedBatch::IndexedBatch(const IndexedBatch& other) : WriteBatch(other) {}
 
-IndexedBatch::IndexedBatch(IndexedBatch&& other) noexcept {
+IndexedBatch::IndexedBatch(IndexedBatch&& other) noexcept : WriteBatch() {
   *this = std::move(other);
 }
 
