@@ -166,7 +166,7 @@ Rows IngestRows() {
          return WriteFile(w.options, {"b", "a"});
        },
        kInvalidArgument, "key"},
-      {"a file in another order", Ingest, kInvalidArgument, "comparator",
+      {"a file in another order", Ingest, kInvalidArgument, "is ordered by",
        [](World& w) {
          Options options = w.options;
          options.comparator = ReverseBytewiseComparator();
@@ -209,16 +209,25 @@ void MakeDamagedBackup(World& w) {
   ExpectOk(w.memory->FlipBit(last, 40));
 }
 
-// Each new table seems to be gone before the follower can open it.
+// The writer replaces each new table before the follower can open it.
 Status CatchUpTooSlowly(World& w) {
-  const auto follower = DB::OpenReadOnly(w.options, "/db").value();
+  const auto files = std::make_shared<FaultInjectionFileSystem>(w.memory);
+  Options options = w.options;
+  options.file_system = files;
+  const auto follower = DB::OpenReadOnly(options, "/db").value();
   FlushAll(w);
-  w.files->Arm({.op = FileOp::kOpen,
-                .kind = IoContext::Kind::kTable,
-                .sticky = true,
-                .error_number = ENOENT});
+  files->Arm({.op = FileOp::kOpen,
+              .kind = IoContext::Kind::kTable,
+              .sticky = true,
+              .error_number = ENOENT,
+              .on_hit = [&w](const std::string&) {
+                for (const char* name : {"default", "two"}) {
+                  ExpectOk(w.db->CompactRange({.rewrite_last_level = true},
+                                              FamilyOf(*w.db, name), {}, {}));
+                }
+              }});
   Status status = follower->CatchUp();
-  w.files->DisarmAll();
+  files->DisarmAll();
   EXPECT_EQ(follower->Get("m").value_or("?"), "1,2,3");
   ExpectOk(follower->CatchUp());
   return status;
@@ -250,7 +259,7 @@ Rows UpkeepRows() {
          return Options::FromText("ttl = 1h\ncolour = red\n").status();
        },
        kInvalidArgument, "line 2"},
-      {"a follower that fell behind", CatchUpTooSlowly, kUnavailable, "",
+      {"a follower that fell behind", CatchUpTooSlowly, kUnavailable, "faster",
        nullptr, /*changes_files=*/true},
       {"a feed that fell behind",
        [](World& w) { return w.db->GetUpdatesSince(1).status(); }, kUnavailable,
@@ -303,10 +312,11 @@ void AddFullDiskRows(const Row& good, Rows* rows) {
         ExpectOk(w.db->Resume());
         return status;
       };
-      rows->push_back({absl::StrCat(good.name, " on a full disk: ",
-                                    ToString(op), " ", step),
-                       call, kResourceExhausted, "No space left", good.prepare,
-                       good.changes_files});
+      rows->push_back(
+          {absl::StrCat(good.name, " on a full disk: ", ToString(op), " ",
+                        step),
+           call, kResourceExhausted, "No space left", good.prepare,
+           good.changes_files, /*spends_sequences=*/good.changes_files});
     }
   }
 }

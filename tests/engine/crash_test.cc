@@ -537,7 +537,7 @@ class CrashTest : public testing::Test {
     const std::optional<Found> found = Recover(image, seed, bounds);
     CheckCopy(image, at, seed);
     ++images_;
-    if (found.has_value() && seed % nested_every_ == 0) {
+    if (found.has_value() && images_ % nested_every_ == 0) {
       CheckCrashesInRecovery(replayer, policy, seed, *found);
     }
   }
@@ -620,6 +620,7 @@ class CrashTest : public testing::Test {
         script_->files().operation_count(), images_ + nested_images_,
         nested_images_, copies_, counts.ToString().c_str());
     EXPECT_GT(copies_, 0u);
+    EXPECT_GT(nested_images_, 0u);
   }
 
   const uint64_t seed_ = TestSeed();
@@ -627,7 +628,7 @@ class CrashTest : public testing::Test {
   size_t images_ = 0;
   size_t nested_images_ = 0;
   size_t copies_ = 0;
-  size_t nested_every_ = 200;
+  size_t nested_every_ = 201;  // Odd, so that the policies take turns.
 };
 
 TEST_F(CrashTest, EveryOperationLeavesAPrefixOfTheHistory) {

@@ -42,6 +42,9 @@
 namespace lissom::fault_test {
 namespace {
 
+// Two scripts, because the work grows with the square of their length.
+enum class Script : uint8_t { kWrites, kUpkeep };
+
 class FaultyRun {
  public:
   // `counts` is borrowed.
@@ -67,7 +70,7 @@ class FaultyRun {
   }
 
   // The script: opens twice, writes, syncs, flushes, compacts, copies, reads.
-  void Execute() {
+  void Execute(Script script) {
     for (int session = 0; session < 2; ++session) {
       options_ = MakeOptions();
       absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options_, "/db");
@@ -77,16 +80,9 @@ class FaultyRun {
       }
       db_ = *std::move(db);
       FindOther();
-      for (int i = 0; i < 90; ++i) {
-        if (session == 0 && i == 25)
-          CheckCopy(CopyWay::kRepairFromTables, "/repaired");
-        if (session == 0 && i == 70) CheckCopy(CopyWay::kBackup, "/restored");
+      for (int i = 0; i < (script == Script::kWrites ? 100 : 12); ++i) {
+        if (script == Script::kUpkeep) Upkeep(session, i);
         if (session == 1 && i == 60) CheckCopy(CopyWay::kCheckpoint, "/copy");
-        if (session == 1 && i == 20) {
-          ExpectDoneOrPlausible(SetRandomOptions(
-              target(), db_->DefaultColumnFamily(), random_, /*pause=*/false));
-        }
-        if (i == 10 || i == 85) CheckReaders();
         Step(i);
       }
       CheckReads();
@@ -148,6 +144,17 @@ class FaultyRun {
     }
   }
 
+  void Upkeep(int session, int i) {
+    if (i == 5) CheckReaders();
+    if (i == 7 && session == 0) {
+      ExpectDoneOrPlausible(SetRandomOptions(
+          target(), db_->DefaultColumnFamily(), random_, /*pause=*/false));
+    }
+    if (i == 9 && session == 0) CheckCopy(CopyWay::kBackup, "/restored");
+    if (i == 9 && session == 1)
+      CheckCopy(CopyWay::kRepairFromTables, "/repaired");
+  }
+
   void Step(int i) {
     const WriteWay way = i % 48 == 35 ? WriteWay::kIngestion
                          : i % 7 < 4  ? static_cast<WriteWay>(i % 7)
@@ -183,8 +190,11 @@ class FaultyRun {
       history_.EndBatch();
       if (sync) durable_ = history_.batches();
     } else if (way != WriteWay::kBatch && !db_->GetMetrics().writes_refused) {
-      // A read or a file to ingest has failed: nothing was written.
-      ExpectPlausible(status);
+      // A read or a file to ingest has failed: nothing was written. A file
+      // with wrong bytes may look like a foreign one.
+      if (!(ingest && corrupts_reads_ && absl::IsInvalidArgument(status))) {
+        ExpectPlausible(status);
+      }
     } else if (absl::IsResourceExhausted(status) &&
                DetailOf(status)->error_number == 0) {
       // The disk has no room for the reserve: nothing was written.
@@ -377,42 +387,51 @@ struct Plan {
 
 class FaultTest : public testing::TestWithParam<Plan> {};
 
-TEST_P(FaultTest, AtEveryOperation) {
+void FailEachOperation(const Plan& plan, Script script, uint64_t offset,
+                       OperationCounts& counts) {
   const uint64_t seed = 7;  // The script is fixed; the fault moves.
   uint64_t operations = 0;
-  OperationCounts counts;
   {
     FaultyRun run(seed, counts);
-    run.Execute();
-    operations = run.faulty().count(GetParam().op);
+    run.Execute(script);
+    operations = run.faulty().count(plan.op);
     run.CheckRecovery();
-    ASSERT_FALSE(HasFailure()) << "without a fault";
-    ASSERT_EQ(counts.Missing(), "");
+    ASSERT_FALSE(testing::Test::HasFailure()) << "without a fault";
   }
   const uint64_t step =
-      (1 + operations / (2 * std::max<uint64_t>(Scaled(150), 150))) *
-      ScaledStride();
+      (1 + operations / std::max<uint64_t>(Scaled(400), 400)) * ScaledStride();
   uint64_t runs = 0;
-  for (uint64_t at = TestSeed() % step; at < operations; at += step) {
+  for (uint64_t at = offset % step; at < operations; at += step) {
     for (const bool sticky : {false, true}) {
-      SCOPED_TRACE(testing::Message()
-                   << ToString(GetParam().op) << " number " << at
-                   << (sticky ? " and all later ones" : ""));
+      SCOPED_TRACE(testing::Message() << ToString(plan.op) << " number " << at
+                                      << (sticky ? " and all later ones" : ""));
       FaultyRun run(seed, counts);
-      run.Arm({.op = GetParam().op,
+      run.Arm({.op = plan.op,
                .skip = at,
                .sticky = sticky,
-               .error_number = GetParam().error_number,
-               .effect = GetParam().effect});
-      run.Execute();
+               .error_number = plan.error_number,
+               .effect = plan.effect});
+      run.Execute(script);
       run.CheckRecovery();
       ++runs;
-      if (HasFailure()) return;
+      if (testing::Test::HasFailure()) return;
     }
   }
-  std::printf("%s: %llu operations, %llu runs\n%s", ToString(GetParam().op),
+  std::printf("%s: %llu operations, %llu runs\n", ToString(plan.op),
               static_cast<unsigned long long>(operations),
-              static_cast<unsigned long long>(runs), counts.ToString().c_str());
+              static_cast<unsigned long long>(runs));
+}
+
+TEST_P(FaultTest, AtEveryOperation) {
+  const uint64_t offset = TestSeed();
+  OperationCounts counts;
+  for (const Script script : {Script::kWrites, Script::kUpkeep}) {
+    SCOPED_TRACE(script == Script::kWrites ? "writes" : "upkeep");
+    FailEachOperation(GetParam(), script, offset, counts);
+    if (HasFailure()) return;
+  }
+  std::printf("%s", counts.ToString().c_str());
+  EXPECT_EQ(counts.Missing(), "");
 }
 
 INSTANTIATE_TEST_SUITE_P(

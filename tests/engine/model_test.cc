@@ -257,7 +257,11 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   // Drops a family and creates it again under its name, perhaps with another
   // order. Between the two it must not come back.
   void RenewFamily() {
-    const size_t f = 1 + random_.Uniform(kFamilies.size() - 1);
+    const size_t f = 1 + renewals_++ % (kFamilies.size() - 1);
+    const std::string key = draws_.LoggedKey();
+    db_.Write(draws_.Value(f, key, /*special=*/false));
+    const uint64_t moment = model().now();
+    std::unique_ptr<const Snapshot> snapshot = db_->GetSnapshot();
     WriteBatch batch;
     batch.Put("refused", "");
     batch.Put(db_.families()[f], "refused", "");
@@ -276,14 +280,40 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     db_.CompareAll(*it, expected, random_.OneIn(2),
                    kByIterator | kDroppedFamily);
     it.reset();
-    if (random_.OneIn(2)) random_.OneIn(2) ? Reopen() : CutPower();
+    if (renewals_ % 3 == 0) {
+      snapshot.reset();
+      random_.OneIn(2) ? Reopen() : CutPower();
+    }
     if (HasFatalFailure()) return;
     db_.CreateFamily(f, /*is_reverse=*/random_.OneIn(4));
     const absl::Status status =
         db_->Write({}, *WriteBatch::FromData(batch.data()));
     ASSERT_TRUE(absl::IsFailedPrecondition(status)) << status;
     met_.Note(kDroppedRefused);
+    db_.CompareKey({}, model().now(), f, key, 0);
+    db_.Write(draws_.Value(f, key, /*special=*/true));
+    if (snapshot != nullptr) {
+      db_.CompareKey({.snapshot = snapshot.get()}, moment, f, key, 0);
+    }
     readers_.CompareFollower();
+  }
+
+  // A file replaces a value, and a snapshot lies between two merges into it.
+  void IngestAndMerge() {
+    const std::string key = draws_.LoggedKey();
+    db_.Write(draws_.Value(0, key, /*special=*/false));
+    WriteBatch batch;
+    db_.Add(batch, draws_.RangeDelete(0, key));
+    db_.Add(batch, draws_.Value(0, key, /*special=*/false));
+    db_.Write({}, batch, WriteWay::kIngestion);
+    db_.CompareKey({}, model().now(), 0, key, 0);
+    db_.Write(draws_.Value(0, key, /*special=*/true));
+    const uint64_t moment = model().now();
+    const std::unique_ptr<const Snapshot> snapshot = db_->GetSnapshot();
+    db_.Write(draws_.Value(0, key, /*special=*/true));
+    db_.Compact(0, /*rewrite_last_level=*/false);
+    db_.CompareKey({.snapshot = snapshot.get()}, moment, 0, key, 0);
+    db_.CompareKey({}, model().now(), 0, key, 0);
   }
 
   // Just before the cut, a batch without the log changes keys whose other
@@ -304,7 +334,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
         db_.Add(batch, draws_.Value(f, keys[f], /*special=*/false));
     }
     db_.Write({}, batch);
-    const bool flush = random_.OneIn(2);
+    const bool flush = cuts_++ % 3 == 0;
     if (flush) db_.SyncWal();
     if (policy.kind == CrashPolicy::Kind::kEverything) {
       model().NoteDurable(Log::kOn);
@@ -408,8 +438,12 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     for (uint64_t i = 1; i <= steps && !HasFailure(); ++i) {
       SCOPED_TRACE(testing::Message() << "step " << i);
       i % kUpkeepEvery == 0 ? UpkeepStep() : Step();
-      // So that all kinds of upkeep meet what a filter has left.
-      if (i == kUpkeepEvery - 1) Filter();
+      if (i != kUpkeepEvery - 1) continue;
+      // So that all kinds of upkeep meet what these have left.
+      for (const auto step : {&ModelTest::RenewFamily,
+                              &ModelTest::IngestAndMerge, &ModelTest::Filter}) {
+        if (!HasFailure()) (this->*step)();
+      }
     }
     pinned_.clear();
     if (!HasFailure()) db_.Close();
@@ -446,6 +480,9 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   ReaderSteps readers_{db_, draws_, random_};
   std::vector<Pinned> pinned_;  // Oldest first.
   std::vector<size_t> upkeep_;  // The kinds that are still to come.
+  // Rare cases take turns, so that even short histories have all of them.
+  size_t renewals_ = static_cast<size_t>(shape_);
+  size_t cuts_ = renewals_;
 };
 
 TEST_P(ModelTest, AnswersLikeTheModel) {

@@ -60,7 +60,7 @@ class VanishingSteps {
   // Compacts a family with a filter that removes and changes some values.
   // `snapshot` is the moment of the newest one.
   void Filter(size_t f, std::optional<uint64_t> snapshot) {
-    HideValues(f);
+    HideValues(f, /*expire=*/f == kPlain && !snapshot.has_value());
     db_.Flush();
     const Plan plan = MakePlan(f, snapshot);
     db_.filter().rule = [&](std::string_view key, std::string_view value,
@@ -132,8 +132,9 @@ class VanishingSteps {
 
   absl::Time InASecond() { return db_.wall().Now() + absl::Seconds(1); }
 
-  // Writes one value that a range delete covers, and one that expires.
-  void HideValues(size_t f) {
+  // Writes one value that a range delete covers, and one that expires. (A
+  // filter may see that while a snapshot is older than the expiry.)
+  void HideValues(size_t f, bool expire) {
     const BatchChange range = draws_.RangeDelete(f, draws_.LoggedKey());
     if (range.key != range.value) {
       WriteBatch batch;
@@ -141,7 +142,7 @@ class VanishingSteps {
       db_.Add(batch, range);
       db_.Write({}, batch);
     }
-    if (f != kPlain) return;
+    if (!expire) return;
     db_.Write(
         {What::kExpiring, kPlain, draws_.LoggedKey(), kHidden, InASecond()});
     db_.Flush();

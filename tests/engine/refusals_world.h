@@ -269,6 +269,8 @@ struct Row {
   std::function<void(World&)> prepare = nullptr;
   // The call flushes, compacts or opens, so files change though no key does.
   bool changes_files = false;
+  // It fails after its sequence numbers were taken. They are never used again.
+  bool spends_sequences = false;
 };
 using Rows = std::vector<Row>;
 
@@ -301,12 +303,15 @@ inline void Check(const Row& row) {
   SCOPED_TRACE(row.name);
   World w;
   if (row.prepare != nullptr) row.prepare(w);
-  const State before = StateOf(w, /*with_files=*/!row.changes_files);
+  State before = StateOf(w, /*with_files=*/!row.changes_files);
   const absl::Status status = row.call(w);
   EXPECT_EQ(status.code(), row.code) << status;
   EXPECT_THAT(std::string(status.message()),
               ::testing::ContainsRegex(row.message));
   ASSERT_NE(w.db, nullptr);
+  if (row.spends_sequences) {
+    before["db last sequence"] = absl::StrCat(w.db->LatestSequence());
+  }
   EXPECT_THAT(Differences(before, StateOf(w, !row.changes_files)),
               ::testing::IsEmpty());
   ExpectGoodCallsSucceed(w);

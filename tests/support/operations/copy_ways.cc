@@ -112,8 +112,11 @@ absl::Status DamageAndRepair(bool from_tables, const Target& target,
   LISSOM_ASSIGN_OR_RETURN(const RepairReport report, DB::Repair(options, path));
   if (!report.repaired) return WrongAnswer("the repair has found no damage");
   for (const HurtRange& range : report.hurt) {
-    // A read that returned wrong bytes looks like damage.
     if (range.kind == HurtRange::Kind::kUnconfirmed) continue;
+    // A table between a kept one and the last one is gone. All have the same
+    // values, so the order does not matter.
+    if (from_tables && range.kind == HurtRange::Kind::kOlderValues) continue;
+    // A read that returned wrong bytes looks like damage.
     return absl::DataLossError("the repair reports: " + range.reason);
   }
   if (!from_tables) return absl::OkStatus();

@@ -16,11 +16,12 @@ absl::Status CheckFeed(const Target& target, uint64_t first, uint64_t last,
   for (uint64_t next = first; next <= last;) {
     Update update;
     LISSOM_ASSIGN_OR_RETURN(const bool has_update, feed->Next(&update));
+    if (!has_update) return absl::UnavailableError("the feed ends too early");
     const bool is_batch = update.kind == Update::Kind::kBatch;
     // Only the first update may begin before the sequence that is wanted.
     const bool follows = next == first ? update.first_sequence <= next
                                        : update.first_sequence == next;
-    if (!has_update || !follows || update.next_sequence <= next ||
+    if (!follows || update.next_sequence <= next ||
         update.batch.Count() !=
             (is_batch ? update.next_sequence - update.first_sequence : 0)) {
       return WrongAnswer(absl::StrCat("the feed has ", update.first_sequence,

@@ -14,6 +14,7 @@ namespace lissom {
 
 // Reads the updates that have the sequences `first` to `last`, and appends them
 // to *updates if that is not null. Requires: `last` was acknowledged.
+// kUnavailable: the logs are gone, or one ends with an unfinished record.
 absl::Status CheckFeed(const Target& target, uint64_t first, uint64_t last,
                        std::vector<Update>* updates = nullptr);
 

@@ -132,6 +132,7 @@ absl::Status IngestChanges(const Target& target, const ChangeList& changes) {
     Options options = target.options;
     if (own != target.options.column_families.end()) {
       options.comparator = own->second.comparator;
+      options.prefix_extractor = own->second.prefix_extractor;
     }
     FileContent content(*options.comparator, id, changes);
     if (changes.size() % 3 == 0) {
