@@ -334,6 +334,7 @@ class Merge {
     sum.folded += part.folded;
     sum.bytes_written += part.bytes_written;
     sum.expired += part.expired;
+    sum.last_expired = std::max(sum.last_expired, part.last_expired);
     sum.filter_removed += part.filter_removed;
     sum.filter_changed += part.filter_changed;
   }

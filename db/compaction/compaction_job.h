@@ -43,7 +43,7 @@ struct CompactionInput {
   int max_parts = 1;
   Executor* executor = nullptr;
 
-  // From SnapshotList::ExpireUpTo and Newest. See ValueRules.
+  // From SnapshotList::Expiring and Newest. See ValueRules.
   ExpiryTime expired_by = 0;
   SequenceNumber newest_snapshot = 0;
 };

@@ -98,9 +98,9 @@ absl::Time WhenExpiryIsDue(const TableMetadata& table,
   // search after each of them.
   constexpr absl::Duration kSnapshotPoll = absl::Seconds(10);
   const ExpiryTime due = ExpiryDueAt(table);
-  if (due == kNeverExpires || due <= context.expired_by) {
-    return absl::InfiniteFuture();
-  }
+  // A table that is due gets a timer, too: the clock may go back before its job
+  // begins.
+  if (due == kNeverExpires) return absl::InfiniteFuture();
   const absl::Time time = FromExpiryTime(due);
   return time > context.now ? time : context.now + kSnapshotPoll;
 }

@@ -45,7 +45,7 @@ void ManualCompaction::Settle(const PlanMaker& maker) {
                                       : !Rest(version).empty()) {
       return;
     } else {
-      EndStage();
+      EndStage(version);
     }
   }
 }
@@ -65,14 +65,15 @@ void ManualCompaction::BeginStage(const Version& version) {
   }
 }
 
-void ManualCompaction::EndStage() {
+void ManualCompaction::EndStage(const Version& version) {
   walk_.reset();
   switch (stage_) {
     case Stage::kDown:
       ++level_;
       break;
     case Stage::kRewrite:
-      stage_ = Stage::kJoin;
+      // A table that was moved further down meanwhile has not been rewritten.
+      if (DeepestLevel(version) <= level_) stage_ = Stage::kJoin;
       break;
     case Stage::kJoin:
       done_ = true;

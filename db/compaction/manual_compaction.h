@@ -93,7 +93,7 @@ class ManualCompaction {
   enum class Stage { kDown, kRewrite, kJoin };
 
   void BeginStage(const Version& version);
-  void EndStage();
+  void EndStage(const Version& version);
   void BeginWalk(const Version& version);
   Version::Level Rest(const Version& version) const;
   bool NeedsRewrite(const TableMetadata& table) const;

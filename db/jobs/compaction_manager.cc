@@ -399,6 +399,8 @@ absl::StatusOr<bool> CompactionManager::CompactStep(
   const absl::Duration start = deps_.metrics.Now();
   Keyspace& keyspace = family.keyspace();
   const CompactionPlan step = FirstStep(plan);
+  const SnapshotList::Expiring expiring(deps_.snapshots, step.first_expiry(),
+                                        step.last_expiry());
   LISSOM_ASSIGN_OR_RETURN(
       const CompactionResult result,
       RunCompaction(
@@ -410,9 +412,13 @@ absl::StatusOr<bool> CompactionManager::CompactStep(
            .cancelled = cancelled,
            .max_parts = settings.max_parts,
            .executor = deps_.options.executor.get(),
-           .expired_by = deps_.snapshots.ExpireUpTo(step.first_expiry(),
-                                                    step.last_expiry()),
+           .expired_by = expiring.time(),
            .newest_snapshot = deps_.snapshots.Newest()}));
+  // Only to the expiry of a value: the wall clock may be far ahead for a
+  // moment.
+  deps_.snapshots.expiry_clock().Raise(step.last_expiry() == kNeverExpires
+                                           ? result.counts.last_expired
+                                           : expiring.time());
   LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionInstall");
   const absl::Status applied = deps_.output.Apply(result.edit);
   if (!applied.ok()) {

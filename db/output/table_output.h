@@ -136,6 +136,7 @@ struct OutputCounts {
   uint64_t expired = 0;
   uint64_t filter_removed = 0;
   uint64_t filter_changed = 0;
+  ExpiryTime last_expired = 0;  // The latest time among the expired ones.
 };
 
 struct OutputResult {

@@ -1,5 +1,6 @@
 #include "db/output/value_rules.h"
 
+#include <algorithm>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -35,6 +36,7 @@ absl::Status AddByRules(const ValueRules& rules, const InternalKeyView& key,
   if (expiry == 0) return MalformedExpiryError();
   if (expires && expiry <= rules.expired_by) {
     ++counts.expired;
+    counts.last_expired = std::max(counts.last_expired, expiry);
     return AddRemoval(key, place, output, counts);
   }
   if (rules.filter == nullptr || !(expires || ShowsValue(key.kind())) ||

@@ -36,7 +36,8 @@ std::unique_ptr<const Snapshot> SnapshotList::Take(
   MutexLock lock(mu_);
   // The time comes before the sequence. In the other order, a value that was
   // replaced in between could seem to have expired.
-  const ExpiryTime time = expiry_clock_.NotBefore(now);
+  ExpiryTime time = expiry_clock_.NotBefore(now);
+  for (const ExpiryTime job : job_times_) time = std::max(time, job);
   // Acquire, pairs with the release store of the writer that published it.
   const Point point(
       state ? state->sequence() : visible_.load(std::memory_order_acquire),
@@ -87,14 +88,23 @@ ExpiryTime SnapshotList::ExpiredForAll() {
   return EarliestTime(now);
 }
 
-ExpiryTime SnapshotList::ExpireUpTo(ExpiryTime first, ExpiryTime last) {
-  if (first == 0) return 0;
-  const ExpiryTime now = expiry_clock_.Now();
-  MutexLock lock(mu_);
-  const ExpiryTime time = std::min(EarliestTime(now), last);
-  if (time < first) return 0;
-  expiry_clock_.Raise(time);
-  return time;
+SnapshotList::Expiring::Expiring(SnapshotList& list, ExpiryTime first,
+                                 ExpiryTime last)
+    : list_(list) {
+  if (first == 0) return;
+  const ExpiryTime now = list_.expiry_clock_.Now();
+  MutexLock lock(list_.mu_);
+  const ExpiryTime time = std::min(list_.EarliestTime(now), last);
+  if (time < first) return;
+  list_.job_times_.push_back(time);
+  time_ = time;
+}
+
+SnapshotList::Expiring::~Expiring() {
+  if (time_ == 0) return;
+  MutexLock lock(list_.mu_);
+  std::vector<ExpiryTime>& times = list_.job_times_;
+  times.erase(std::find(times.begin(), times.end(), time_));
 }
 
 bool SnapshotList::Owns(const Snapshot& snapshot) const {

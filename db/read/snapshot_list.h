@@ -11,7 +11,7 @@
 //
 // A snapshot also keeps the time at which it was taken, and sees the values
 // that had not expired then. The same lock makes sure that a snapshot is either
-// known to ExpireUpTo, or has at least the time that this function returned.
+// known to an Expiring job, or has at least the time of that job.
 #ifndef LISSOM_DB_READ_SNAPSHOT_LIST_H_
 #define LISSOM_DB_READ_SNAPSHOT_LIST_H_
 
@@ -60,10 +60,23 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
   // Returns the time up to which values have expired for all readers. Cost: a
   // look at every snapshot, like ForJob.
   ExpiryTime ExpiredForAll();
-  // The same for a job that drops such values. Its inputs expire from `first`
-  // to `last`; 0: they do not. No later reader has an earlier time than the
-  // result, whatever the wall clock does. 0: nothing may be dropped.
-  ExpiryTime ExpireUpTo(ExpiryTime first, ExpiryTime last);
+  // The same for a job that drops such values. While it exists, no new snapshot
+  // has an earlier time, whatever the wall clock does. Before the job installs
+  // its result, it raises the clock to the latest expiry that it has dropped.
+  class Expiring {
+   public:
+    // The inputs of the job expire from `first` to `last`; 0: they do not.
+    Expiring(SnapshotList& list, ExpiryTime first, ExpiryTime last);
+    ~Expiring();
+    Expiring(const Expiring&) = delete;
+    Expiring& operator=(const Expiring&) = delete;
+
+    ExpiryTime time() const { return time_; }  // 0: nothing may be dropped.
+
+   private:
+    SnapshotList& list_;
+    ExpiryTime time_ = 0;
+  };
 
   // Calls `reached` once, when a snapshot is released and no snapshot below
   // `sequence` is left. The thread that releases the snapshot calls it, without
@@ -95,6 +108,7 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
   ExpiryClock expiry_clock_;
   Mutex mu_;  // No other lock is taken under it.
   std::multiset<Point> points_ ABSL_GUARDED_BY(mu_);
+  std::vector<ExpiryTime> job_times_ ABSL_GUARDED_BY(mu_);  // Of Expiring.
   SequenceNumber awaited_ ABSL_GUARDED_BY(mu_) = 0;
   std::function<void()> reached_ ABSL_GUARDED_BY(mu_);  // May be null.
 };

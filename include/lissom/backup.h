@@ -77,7 +77,7 @@ class LISSOM_EXPORT BackupEngine {
   // Makes a durable backup of all column families at one moment, while writes
   // go on. It has what DB::CreateCheckpoint would have. `db` may be read-only,
   // beside a writer in another process. All checksums of a table are verified
-  // while it is copied. kDataLoss: a table of `db` is damaged. kCancelled: `db`
+  // while it is copied. kDataLoss: one of them is damaged. kCancelled: `db`
   // was closed. kUnavailable: see DB::OpenReadOnly.
   absl::StatusOr<BackupInfo> CreateBackup(DB& db);
 

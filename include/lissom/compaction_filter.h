@@ -5,7 +5,8 @@
 // A compaction asks the filter once for each key, about the newest value in its
 // tables. It does not ask about deleted or expired values, about values that a
 // snapshot sees, or about merge operands that it cannot fold into a value. A
-// removed key reads as deleted: no older value comes back.
+// removed key reads as deleted: no older value comes back. While a snapshot is
+// older than its expiry, the filter may be asked about an expired value.
 //
 // Reads show a value until a compaction has come to it. DB::CompactRange passes
 // all values of its range through the filter. Later compactions ask again, also

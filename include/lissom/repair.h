@@ -16,7 +16,7 @@ struct HurtRange {
     // value, and a deleted key may be back.
     kLost,
     // All changes are there, but their order is in doubt. A key may have an
-    // older value or be back, and a merge operand may count twice.
+    // older value, be back or be missing, and a merge operand may count twice.
     kOlderValues,
     // There was no whole manifest. So a table that is gone without a trace, or
     // an outdated one that was not yet removed, may not have been noticed.

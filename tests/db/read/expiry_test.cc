@@ -93,6 +93,19 @@ TEST_F(ExpiringReads, AClockThatGoesBackBringsNoValueBack) {
   }
 }
 
+TEST_F(ExpiringReads, ACompactionWhileTheClockIsFarAheadEndsNoLaterValue) {
+  Open();
+  Put("a", "1", 10);
+  Put("b", "2");
+  Flush();
+  time_->SetNow(At(1'000'000'000));
+  Compact();
+  time_->SetNow(At(0));
+  Put("c", "3", 20);
+  EXPECT_EQ(Scan(), "b=2 c=3 ");
+  EXPECT_EQ(db_->GetMetrics().entries_expired, 1U);
+}
+
 TEST_F(ExpiringReads, AValueThatIsRenewedInTimeIsNeverMissing) {
   Open();
   int64_t until = 10;
