@@ -317,6 +317,11 @@ void CompactionScheduler::Finished(const CompactionPlan& plan,
   running_.erase(at);  // First, because the rest may throw.
   NotePlanEnded();
   if (ended.request != nullptr) ended.request->NoteEnded(status);
+  // No smaller plan can be tried, so the request would repeat this one.
+  if (ended.request != nullptr && ended.budget == 0 &&
+      absl::IsResourceExhausted(status)) {
+    ended.request->Stop(status);
+  }
   if (status.ok()) {
     NoteSuccess(ended);
   } else if (!absl::IsCancelled(status)) {
