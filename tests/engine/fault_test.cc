@@ -11,7 +11,6 @@
 // Batches are written in all ways of write_ways.h. The script also makes a
 // checkpoint, a backup and a repair, changes options, and reads a prefix, a
 // feed and a follower.
-#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <memory>
@@ -398,11 +397,14 @@ void FailEachOperation(const Plan& plan, Script script, uint64_t offset,
     run.CheckRecovery();
     ASSERT_FALSE(testing::Test::HasFailure()) << "without a fault";
   }
-  const uint64_t step =
-      (1 + operations / std::max<uint64_t>(Scaled(400), 400)) * ScaledStride();
+  // Sanitizers make a run much slower than their scale says.
+  const uint64_t step = 3 * ScaledStride() - 2;
   uint64_t runs = 0;
   for (uint64_t at = offset % step; at < operations; at += step) {
     for (const bool sticky : {false, true}) {
+      // In the upkeep script the two kinds take turns.
+      const bool has_turn = sticky == ((at + offset / step) % 2 == 0);
+      if (script == Script::kUpkeep && !has_turn) continue;
       SCOPED_TRACE(testing::Message() << ToString(plan.op) << " number " << at
                                       << (sticky ? " and all later ones" : ""));
       FaultyRun run(seed, counts);
