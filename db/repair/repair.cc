@@ -129,10 +129,10 @@ class Repairer {
     });
     if (remains_.is_whole) LISSOM_RETURN_IF_ERROR(FollowManifest());
     TableSurvey survey(job_, remains_);
-    if (!has_levels_ || LacksFiles()) {
+    if (!has_levels_ || LacksFiles() || lacks_ingestion_) {
       LISSOM_RETURN_IF_ERROR(survey.Read(present_.tables));
-      // If files are gone and there are new ones, the manifest has lost its
-      // last edits.
+      // If files are gone or were ingested, and there are new ones, the
+      // manifest may have lost its last edits.
       if (survey.HasUnlisted()) has_levels_ = false;
     }
     if (!has_levels_ || !log_damage_.ok()) {
@@ -163,7 +163,9 @@ class Repairer {
                     .mode = job_.options().wal_recovery_mode,
                     .manifest = state,
                     .present = present_.logs},
-                   [&](std::string_view batch, SequenceNumber) {
+                   [&](std::string_view batch, SequenceNumber first) {
+                     lacks_ingestion_ |=
+                         first > state.last_sequence && IsIngestMarker(batch);
                      return CheckLoggedBatch(batch, state.last_family);
                    })
             .status();
@@ -213,16 +215,38 @@ class Repairer {
            .sequence =
                std::max(flushed[id], FlushedSequence(remains_.state, id))});
     }
-    // The edits that are lost may have made a log unnecessary.
-    if (IsMissingFile(log_damage_) &&
-        logs_->begin().value_or(kMaxSequence) <= state.last_sequence) {
+    if (IsMissingFile(log_damage_) && AreMissingLogsFlushed()) {
       log_damage_ = absl::OkStatus();
     }
-    job_.Hurt({.kind = HurtRange::Kind::kUnconfirmed,
-               .reason = remains_.damage.ok()
+    std::string reason = remains_.damage.ok()
                              ? "the manifest does not fit the other files"
-                             : std::string(remains_.damage.message())});
+                             : std::string(remains_.damage.message());
+    if (!survey.KnowsDefaultComparator()) {
+      absl::StrAppend(&reason,
+                      "; no file names the comparator of column family "
+                      "default, so it now has that of the options, ",
+                      Escape(state.comparator));
+    }
+    job_.Hurt({.kind = HurtRange::Kind::kUnconfirmed, .reason = reason});
     return absl::OkStatus();
+  }
+
+  // The edits that are lost may have made the oldest logs unnecessary: if the
+  // tables of every family reach the logs that are left.
+  bool AreMissingLogsFlushed() {
+    if (!logs_->begin().has_value()) return false;
+    const std::vector<uint64_t>& present = present_.logs;
+    for (const VersionEdit::LogCreated& log : remains_.state.logs) {
+      if (log.number > present.front() &&
+          !std::binary_search(present.begin(), present.end(), log.number)) {
+        return false;
+      }
+    }
+    SequenceNumber flushed = kMaxSequence;
+    for (const auto& family : job_.state().flushed_families) {
+      flushed = std::min(flushed, family.sequence);
+    }
+    return logs_->begin() <= flushed;
   }
 
   // A log has only the id of a family. Without a table its name is not known.
@@ -370,6 +394,8 @@ class Repairer {
   std::vector<uint64_t> flushed_logs_;
   ManifestRemains remains_;
   bool has_levels_ = false;  // The manifest says which tables count, and where.
+  // A log has the marker of an ingestion that the manifest does not have.
+  bool lacks_ingestion_ = false;
   std::vector<SavedTable> tables_;
   std::set<uint64_t> damaged_;        // Of these.
   absl::Status log_damage_;           // What Open would say of the logs.

@@ -96,6 +96,15 @@ bool TableSurvey::HasUnlisted() const {
   });
 }
 
+bool TableSurvey::KnowsDefaultComparator() const {
+  return remains_.has_state ||
+         std::any_of(found_.begin(), found_.end(), [](const auto& entry) {
+           const Found& table = entry.second;
+           return table.damage.ok() && !table.is_ingested &&
+                  table.meta.family == 0;
+         });
+}
+
 ManifestState TableSurvey::State() const {
   ManifestState state = remains_.state;
   state.tables.clear();
@@ -129,7 +138,7 @@ ManifestState TableSurvey::State() const {
 }
 
 // Can the table be read as one of the family that it names? An ingested file
-// does not say its family, so it is only taken if there never was a choice.
+// does not say its family, so it is only taken if no other family is known.
 bool TableSurvey::Fits(const Found& table) const {
   const TableSource& source = *job_.sources().at(table.meta.family);
   return table.comparator == source.order.comparator().Name() &&
@@ -164,8 +173,11 @@ std::vector<SavedTable> TableSurvey::Choose() {
         // Among themselves they are in the order of their numbers.
         ingested += SequencesOf(saved.meta);
         AssignSequence(ingested, &saved.meta);
-        job_.Hurt(Kind::kOlderValues, job_.NameOf(0), table.meta,
-                  path + ": was ingested, and now is below all other tables");
+        job_.Hurt(
+            Kind::kLost, "", table.meta,
+            path +
+                ": was ingested, perhaps into a column family that no "
+                "file names; it now is below all other tables of default");
       }
       chosen.push_back(std::move(saved));
     }
@@ -198,12 +210,13 @@ void TableSurvey::CheckReplaced(const Found& input) {
 }
 
 // After a damaged edit it is usual that tables are gone which the edits before
-// it have added.
+// it have added. An output that names a missing table as its input is no proof
+// that it has all its keys: the compaction may be unfinished.
 void TableSurvey::ReportMissing() {
   if (!remains_.is_whole) return;
   for (const VersionEdit::NewTable& entry : remains_.state.tables) {
     const TableMetadata& table = entry.table;
-    if (found_.contains(table.number) || inputs_.contains(table.number) ||
+    if (found_.contains(table.number) ||
         !job_.sources().contains(table.family)) {
       continue;
     }

@@ -35,6 +35,8 @@ class TableSurvey {
   absl::Status Read(const std::vector<uint64_t>& numbers);
   // Does a table count that the manifest does not know?
   bool HasUnlisted() const;
+  // False: State() takes the default family's comparator from the options.
+  bool KnowsDefaultComparator() const;
 
   // Returns the state of the manifest without its tables, and with the column
   // families of the tables that count.

@@ -85,6 +85,15 @@ class RepairTest : public testing::Test {
     Close();
   }
 
+  // The files of the open database, without the last edit of its manifest.
+  Disk WithoutLastEdit() {
+    content_ = ContentOf(*db_);
+    Disk disk = disk_->Clone();
+    const std::string path = FilesWith(*disk, "MANIFEST")[0];
+    Must(disk->Truncate(path, Must(disk->GetBytes(path)).size() - 1));
+    return disk;
+  }
+
   // Repairs and checks. Sets changed_ to the number of keys that differ.
   RepairReport Repair(const Disk& disk) {
     const auto before = BytesOf(*disk);
@@ -349,7 +358,7 @@ TEST_F(RepairTest, PlacesIngestedTablesBelowAllOthers) {
   Must(with_manifest->Truncate(table, Must(disk_->GetBytes(table)).size() - 1));
   EXPECT_TRUE(Repair(with_manifest).hurt.empty());
   RemoveAll(*disk_, "MANIFEST");
-  EXPECT_EQ(Count(Repair(disk_), Kind::kOlderValues), 3u);
+  EXPECT_EQ(Count(Repair(disk_), Kind::kLost), 3u);
   EXPECT_EQ(changed_, 1u);
 }
 
@@ -362,6 +371,78 @@ TEST_F(RepairTest, DoesNotGuessTheFamilyOfAnIngestedTable) {
   RemoveAll(*disk_, "MANIFEST");
   Repair(disk_);
   EXPECT_EQ(changed_, 1u);
+}
+
+TEST_F(RepairTest, ReportsAnIngestedTableOfAFamilyThatNoFileNames) {
+  Ingest(Must(db_->CreateColumnFamily({}, "other")), "b", "x");
+  Close();
+  RemoveAll(*disk_, "MANIFEST");
+  EXPECT_TRUE(IsReported(Repair(disk_), {"other", "b"}));
+}
+
+TEST_F(RepairTest, SavesAnIngestionWhoseEditIsCutOff) {
+  Ingest(db_->DefaultColumnFamily(), "k", "x");
+  EXPECT_FALSE(Must(DB::Repair(OptionsOn(disk_->Clone()), "/db")).repaired);
+  EXPECT_TRUE(Repair(WithoutLastEdit()).repaired);
+  EXPECT_EQ(changed_, 0u);
+}
+
+TEST_F(RepairTest, ReportsTheNewestLogMissingAfterAnUnfinishedFlush) {
+  Must(db_->Put({}, "a", "x"));
+  const std::string log = FilesWith(*disk_, ".log").back();
+  const std::string bytes = Must(disk_->GetBytes(log));
+  Must(db_->Flush());
+  Must(db_->Put({}, "b", "x"));
+  const Disk disk = WithoutLastEdit();
+  RemoveAll(*disk, ".log");
+  Must(disk->SetBytes(log, bytes));
+  EXPECT_EQ(Count(Repair(disk), Kind::kLost), 1u);
+  EXPECT_EQ(changed_, 1u);
+}
+
+TEST_F(RepairTest, ReportsTheOldestLogMissingIfOneFamilyNeedsIt) {
+  Must(db_->Put({}, Must(db_->CreateColumnFamily({}, "idle")), "k", "x"));
+  Must(db_->Put({}, "a", "x"));
+  const std::string log = FilesWith(*disk_, ".log").back();
+  Must(db_->Flush({}, db_->DefaultColumnFamily()));
+  Must(db_->Put({}, "b", "x"));
+  const Disk disk = WithoutLastEdit();
+  Must(disk->RemoveFile(log, {}));
+  EXPECT_EQ(Count(Repair(disk), Kind::kLost), 1u);
+  EXPECT_EQ(changed_, 1u);
+}
+
+TEST_F(RepairTest, ReportsAMissingInputOfAnUnfinishedCompaction) {
+  for (const char* value : {"old", "new"}) {
+    PutKeys(*db_, 0, 10, value);
+    Must(db_->Flush());
+  }
+  const Disk disk = disk_->Clone();
+  Must(disk->RemoveFile(FilesWith(*disk, ".sst")[0], {}));
+  Compact();
+  Close();
+  const std::string output = FilesWith(*disk_, ".sst").back();
+  Must(disk->SetBytes(output, Must(disk_->GetBytes(output))));
+  EXPECT_EQ(Count(Repair(disk), Kind::kLost), 1u);
+}
+
+TEST_F(RepairTest, TakesDamageOfAnUnsyncedLogAsTheRecoveryModeDoes) {
+  for (int i = 0; i < 10; ++i) Must(db_->Put({}, Key(i), "value"));
+  content_ = ContentOf(*db_);
+  const Disk disk = disk_->Clone();
+  Must(disk->FlipBit(FilesWith(*disk, ".log").back(), 8 * 110));
+  EXPECT_FALSE(Must(DB::Repair(OptionsOn(disk), "/db")).repaired);
+  options_.wal_recovery_mode = WalRecoveryMode::kTornTailOnly;
+  EXPECT_EQ(Count(Repair(disk), Kind::kLost), 1u);
+  EXPECT_EQ(changed_, 1u);
+}
+
+TEST_F(RepairTest, SaysThatItTakesTheComparatorOfTheOptions) {
+  Must(db_->Put({}, "only in the log", "x"));
+  Close();
+  RemoveAll(*disk_, "MANIFEST");
+  EXPECT_NE(Repair(disk_).hurt.at(0).reason.find("comparator"),
+            std::string::npos);
 }
 
 TEST_F(RepairTest, GivesTheSameResultAfterAPowerCutOrAnErrorAtAnyStep) {
