@@ -70,8 +70,12 @@ class BackupWriter {
     LISSOM_RETURN_IF_ERROR(MayGoOn());
     const TableMetadata& table = content_.state.tables[i].table;
     const std::string path = TableFileName(db_.directory, table.number);
-    LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<const RandomAccessFile> file,
-                            db_.open(table));
+    const auto opened = db_.open(table);
+    // A writer has removed the table. The next attempt uses what this one has
+    // copied, or a large database might never get a backup.
+    if (absl::IsUnavailable(opened.status())) added_.clear();
+    LISSOM_RETURN_IF_ERROR(opened.status());
+    const std::shared_ptr<const RandomAccessFile>& file = *opened;
     const TableToCopy source = {.file = *file, .path = path, .table = table};
     LISSOM_ASSIGN_OR_RETURN(const uint64_t hash, HashOfEnds(source));
     content_.hashes.push_back(hash);
@@ -167,7 +171,7 @@ class BackupWriter {
   const BackupOptions& options_;
   const FrozenDb& db_;
   BackupContent content_;
-  std::vector<std::string> added_;  // Tables that were not there before.
+  std::vector<std::string> added_;  // New tables, which Undo removes.
   bool is_named_ = false;           // The backup's file may have its name.
 };
 

@@ -21,6 +21,7 @@ namespace lissom {
 absl::Status CheckNotStopped(const BackupOptions& options);
 
 // After an error the files that it has added are removed, if that is possible.
+// Its tables stay if a writer has removed a table of `db` (kUnavailable).
 // Requires: `directory` is locked, and `options` have a clock.
 absl::StatusOr<BackupInfo> WriteBackup(const BackupDirectory& directory,
                                        const BackupOptions& options,

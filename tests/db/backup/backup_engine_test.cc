@@ -167,6 +167,27 @@ TEST_F(BackupTest, RefusesADamagedTableOfTheDatabase) {
   EXPECT_TRUE(BytesOf(*disk_).empty());
 }
 
+TEST_F(BackupTest, KeepsItsCopiesIfAWriterHasRemovedATable) {
+  for (int i = 0; i < 141; ++i) {  // The middle one cannot stay open.
+    Must(db_->Put({}, Key(i), "x"));
+    Must(db_->Flush());
+  }
+  const auto home = home_->Clone();
+  Options options = OptionsOn(home);
+  options.max_open_files = 64;
+  const auto reader = Must(DB::OpenReadOnly(options, "/db"));
+  Must(home->RemoveFile(FilesWith(*home, ".sst")[70], {}));
+  EXPECT_EQ(engine_->CreateBackup(*reader).status().code(),
+            StatusCode::kUnavailable);
+  EXPECT_TRUE(IdsOf(*engine_).empty());
+  const auto purged = disk_->Clone();
+  Must(EngineOn(purged)->PurgeOldBackups(1));
+  EXPECT_TRUE(FilesWith(*purged, ".sst").empty());
+  const BackupInfo info = Backup();
+  EXPECT_LT(info.copied_bytes, info.bytes);
+  EXPECT_EQ(Restored(*engine_, info.id), contents_[info.id]);
+}
+
 TEST_F(BackupTest, KeepsGoodBackupsWhileANewerOneIsDamaged) {
   for (int i = 0; i < 3; ++i) {
     AddTable();
