@@ -334,7 +334,7 @@ DbImpl::DbImpl(OpenedDb parts)
   parts_.versions->RecordExpiredTimeOf([snapshots = snapshots_] {
     return snapshots->expiry_clock().expired_time();
   });
-  logs_.kept().Adopt(std::move(parts_.kept_logs));
+  logs_.kept().Adopt(std::exchange(parts_.kept_logs, {}));
   reader_ = &families_.default_keyspace().reader();
   default_family()->operator_is_named.store(parts_.has_operands);
   family_manager_.AddExisting(std::move(parts_.families));

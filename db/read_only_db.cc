@@ -20,6 +20,7 @@
 #include "db/version/version_set.h"
 #include "lissom/status.h"
 #include "lissom/update_iterator.h"
+#include "util/epoch.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/merge_operator.h"
@@ -146,7 +147,7 @@ ReadOnlyDb::ReadOnlyDb(const Options& given, const Options& options,
   default_family()->Borrow(reader_);
   Ref<FollowerState> first = follower_.Show();
   first->families = FamiliesOf(*first, nullptr);
-  Show(std::move(first));
+  Show(first);
 }
 
 ReadOnlyDb::~ReadOnlyDb() {
@@ -156,8 +157,9 @@ ReadOnlyDb::~ReadOnlyDb() {
 }
 
 Ref<const FollowerState> ReadOnlyDb::State() const {
+  const EpochGuard guard;
   return Ref<const FollowerState>(
-      static_cast<const FollowerState*>(shown_.Acquire().get()));
+      static_cast<const FollowerState*>(shown_.current()));
 }
 
 std::unique_ptr<Reader> ReadOnlyDb::NewReader(const ReadOnlyTree& tree) {
@@ -208,7 +210,7 @@ absl::Status ReadOnlyDb::CatchUp() {
         before->families->by_id[i]->reader().Drop();
       }
     }
-    Show(std::move(next));
+    Show(next);
   }
   Quietly([this] {
     shown_.Reclaim();
@@ -273,7 +275,7 @@ std::shared_ptr<const ShownFamilies> ReadOnlyDb::FamiliesOf(
 }
 
 // Throws no exception.
-void ReadOnlyDb::Show(Ref<FollowerState> next) {
+void ReadOnlyDb::Show(const Ref<FollowerState>& next) {
   // The writer's compactions may have dropped what expired by this time.
   snapshots_->expiry_clock().Raise(next->manifest->expired_time);
   shown_.Publish(next);

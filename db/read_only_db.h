@@ -111,7 +111,7 @@ class ReadOnlyDb final : public DbCore {
   // `before` is null for the first state.
   std::shared_ptr<const ShownFamilies> FamiliesOf(const FollowerState& next,
                                                   const FollowerState* before);
-  void Show(Ref<FollowerState> next);
+  void Show(const Ref<FollowerState>& next);
   // Of `family`, or of all.
   Metrics MetricsOf(const FollowerState& state, const Family* family);
   absl::Status VerifyFiles();

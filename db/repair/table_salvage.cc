@@ -84,8 +84,10 @@ class TableSalvager {
     const OutputDeps deps = job_.OutputsOf(table_.family);
     TableOutput output(deps, OptionsWith(range_deletes));
     output_ = &output;
-    LISSOM_RETURN_IF_ERROR(reader.ok() ? SaveIndexed(**reader)
-                                       : SaveWithoutTail(reader.status()));
+    const absl::Status status =
+        reader.ok() ? SaveIndexed(**reader) : SaveWithoutTail(reader.status());
+    output_ = nullptr;
+    LISSOM_RETURN_IF_ERROR(status);
     if (saved_ < table_.entries && !(loss_.ok() && has_reported_)) {
       ReportLoss(table_.largest.user_key);
     }

@@ -51,6 +51,8 @@ struct CommitTerms {
   absl::Duration lock_timeout = absl::InfiniteDuration();  // Otherwise.
 };
 
+// The padding keeps what transactions change away from plain writes.
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding)
 class Submitter {
  public:
   explicit Submitter(const SubmitterDeps& deps);
