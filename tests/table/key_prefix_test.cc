@@ -41,6 +41,7 @@ TEST(KeyPrefix, FiltersRuleOutOnlyAbsentPrefixes) {
       keys.insert(RandomKey(random, 4 + random.Uniform(5)));
     }
     std::vector<TestEntry> entries;
+    entries.reserve(keys.size());
     for (const std::string& key : keys) entries.push_back(Put(key, 7, "value"));
     if (round % 2 == 1) std::reverse(entries.begin(), entries.end());
     const auto table = MustOpen(BuildTable(options, entries));

@@ -103,8 +103,7 @@ TEST(OptionsText, EachNameSetsItsOwnField) {
 TEST(OptionsText, ReadsTextAsPeopleSaveIt) {
   for (const char* const text :
        {"block_size=8192\nttl=90", "block_size = 8K\rttl = 1m 30s\r",
-        "\xef\xbb\xbf"
-        "block_size = 8 KiB\r\n\r\nttl = 1m30s\r\n",
+        "\357\273\277block_size = 8 KiB\r\n\r\nttl = 1m30s\r\n",
         "# \"a comment\n; another\n \tblock_size\t=\t8kib # why\nttl=90s#\n\n",
         "block_size = 1K\nttl = 1.5m\nblock_size = 8.192 KB"}) {
     const absl::StatusOr<Options> read = Options::FromText(text);

@@ -56,7 +56,7 @@ class ExpiryWorld : public ::testing::Test {
   }
 
   // Opens the database on `disk`, or on an empty one.
-  void Open(std::shared_ptr<MemoryFileSystem> disk = nullptr) {
+  void Open(const std::shared_ptr<MemoryFileSystem>& disk = nullptr) {
     db_.reset();
     disk_ = disk != nullptr ? disk : std::make_shared<MemoryFileSystem>();
     files_ = std::make_shared<FaultInjectionFileSystem>(disk_);

@@ -95,6 +95,7 @@ void WriteManifest(MemoryFileSystem& file_system,
 absl::StatusOr<ManifestState> ReadEdits(const std::vector<VersionEdit>& edits) {
   const auto file_system = NewFileSystem();
   std::vector<std::string> encoded;
+  encoded.reserve(edits.size());
   for (const VersionEdit& edit : edits) encoded.push_back(edit.Encode());
   WriteManifest(*file_system, encoded);
   return ReadManifest(*file_system, "/db");
@@ -630,7 +631,7 @@ TEST(Manifest, EveryFlippedBitIsSeenUnlessItIsInTheLastEdit) {
   Sample sample;
   for (size_t bit = 0; bit < sample.bytes.size() * 8; ++bit) {
     std::string flipped = sample.bytes;
-    flipped[bit / 8] ^= static_cast<char>(1 << (bit % 8));
+    flipped[bit / 8] = static_cast<char>(flipped[bit / 8] ^ (1 << (bit % 8)));
     const auto state = sample.Read(flipped);
     if (bit / 8 < sample.ends[1]) {
       const absl::StatusCode code = state.status().code();

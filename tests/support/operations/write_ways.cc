@@ -144,7 +144,7 @@ absl::Status IngestChanges(const Target& target, const ChangeList& changes) {
     files.emplace_back(family, target.scratch + "." + name + ".table");
     LISSOM_RETURN_IF_ERROR(WriteFile(options, files.back().second, content));
   }
-  const absl::Status status = target.db.IngestExternalFiles(ingest, files);
+  absl::Status status = target.db.IngestExternalFiles(ingest, files);
   for (const auto& [family, path] : files) {
     FilesOf(target.options)->RemoveFile(path, {}).IgnoreError();
   }
