@@ -13,10 +13,17 @@
 #include <utility>
 #include <vector>
 
+#include "absl/time/clock.h"
 #include "gtest/gtest.h"
+#include "lissom/backup.h"
 #include "lissom/db.h"
+#include "lissom/indexed_batch.h"
+#include "lissom/repair.h"
+#include "lissom/sst_file.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "lissom/transaction.h"
+#include "lissom/update_iterator.h"
 
 namespace guide_test {
 
@@ -256,14 +263,7 @@ TEST_F(Guide, PrintsStatistics) {
 
 TEST_F(Guide, CutsThePowerAndMakesASyncFail) {
   ExpectOk([&]() -> absl::Status {
-#include "absl/time/clock.h"
 #include "guide/testing.inc"
-#include "lissom/backup.h"
-#include "lissom/indexed_batch.h"
-#include "lissom/repair.h"
-#include "lissom/sst_file.h"
-#include "lissom/transaction.h"
-#include "lissom/update_iterator.h"
     EXPECT_EQ(Keys(**recovered), "synced ");
     EXPECT_FALSE(s.ok());
     return absl::OkStatus();
