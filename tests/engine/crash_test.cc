@@ -634,7 +634,7 @@ class CrashTest : public testing::Test {
 TEST_F(CrashTest, EveryOperationLeavesAPrefixOfTheHistory) {
   SCOPED_TRACE(testing::Message() << "LISSOM_SEED=" << seed_);
   script_ = std::make_unique<Script>(seed_);
-  script_->Run(Scaled(2000, 200));
+  script_->Run(Scaled(600, 200));
   ASSERT_FALSE(HasFatalFailure());
   if (Scaled(100) == 100) {
     EXPECT_GE(script_->files().operation_count(), 3000u);

@@ -134,6 +134,7 @@ void WriteUntilKilled(const Target& target, int pipe, int thread,
             .status());
   }
   std::vector<std::thread> threads;
+  threads.reserve(kThreads);
   for (int t = 0; t < kThreads; ++t) {
     threads.emplace_back([&, t] {
       WriteUntilKilled({**db, options, path + std::to_string(t), Counts()},

@@ -233,7 +233,7 @@ TEST_F(RepairTest, NamesTheKeysOfLostRangeDeletes) {
   Must(db_->Write({}, ranges));
   Must(db_->Flush());
   Close();
-  Must(disk_->FlipBit(FilesWith(*disk_, ".sst").back(), 8 * 5000));
+  Must(disk_->FlipBit(FilesWith(*disk_, ".sst").back(), uint64_t{8} * 5000));
   EXPECT_FALSE(IsReported(Repair(disk_), {"default", Key(2900)}));
   EXPECT_GT(changed_, 0u);
 }
@@ -241,7 +241,7 @@ TEST_F(RepairTest, NamesTheKeysOfLostRangeDeletes) {
 TEST_F(RepairTest, SavesTheRecordsAfterADamagedOne) {
   for (int i = 0; i < 10; ++i) Must(db_->Put({}, Key(i), "value"));
   Close();
-  Must(disk_->FlipBit(FilesWith(*disk_, ".log").back(), 8 * 110));
+  Must(disk_->FlipBit(FilesWith(*disk_, ".log").back(), uint64_t{8} * 110));
   EXPECT_EQ(Count(Repair(disk_), Kind::kLost), 1u);
   EXPECT_EQ(changed_, 1u);
 }
@@ -430,7 +430,7 @@ TEST_F(RepairTest, TakesDamageOfAnUnsyncedLogAsTheRecoveryModeDoes) {
   for (int i = 0; i < 10; ++i) Must(db_->Put({}, Key(i), "value"));
   content_ = ContentOf(*db_);
   const Disk disk = disk_->Clone();
-  Must(disk->FlipBit(FilesWith(*disk, ".log").back(), 8 * 110));
+  Must(disk->FlipBit(FilesWith(*disk, ".log").back(), uint64_t{8} * 110));
   EXPECT_FALSE(Must(DB::Repair(OptionsOn(disk), "/db")).repaired);
   options_.wal_recovery_mode = WalRecoveryMode::kTornTailOnly;
   EXPECT_EQ(Count(Repair(disk), Kind::kLost), 1u);
