@@ -16,7 +16,7 @@
 namespace lissom {
 namespace {
 
-constexpr size_t kFamiliesPerChange = 16;
+constexpr size_t kFewFamilies = 16;
 
 }  // namespace
 
@@ -48,8 +48,8 @@ void OptionsFile::Save(When when) {
         (deps_.state.closing() && when != When::kAtClose)) {
       return;
     }
-    is_due = when != When::kSoon ||
-             unsaved_ * kFamiliesPerChange >= deps_.families.others().size();
+    is_due =
+        when != When::kSoon || deps_.families.others().size() <= kFewFamilies;
     is_saving_ = is_due;
     if (is_due) unsaved_ = 0;
   }

@@ -8,8 +8,8 @@
 //
 // The file has a section for each column family. If every change wrote it,
 // changing n families would write n * n sections. So it is written at once only
-// when there has been a change for every 16 families, and otherwise a second
-// later.
+// if there are at most 16 families. Otherwise a timer writes it a second after
+// the first change.
 //
 // Threads: thread-safe. One thread at a time writes, without a lock; the others
 //   leave their changes to its timer. No function throws an exception.
