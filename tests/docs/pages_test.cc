@@ -202,8 +202,9 @@ Texts Members(const std::string& body) {
         std::min({line.find(" ="), line.find(';'), line.find("//")});
     if (line.find_first_not_of(' ') != 2 || end == 2) continue;
     line = line.substr(0, end);
-    const bool is_function = line.find('(') != kNowhere;
-    if (!is_function) members.push_back(line.substr(line.rfind(' ') + 1));
+    const bool is_function_or_type = line.find_first_of("({}") != kNowhere;
+    if (!is_function_or_type)
+      members.push_back(line.substr(line.rfind(' ') + 1));
   }
   return members;
 }

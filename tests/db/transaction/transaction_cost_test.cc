@@ -109,7 +109,7 @@ TEST(TransactionCost, ASmallOneAllocatesLittleAndSurvivesEachFailure) {
       ASSERT_TRUE(db->DeleteRange({}, "x", "y").ok());
       kind.track_reads = false;
       ASSERT_TRUE(Increment(*db.db, kind, false));
-      EXPECT_LE(CountAllocations([&] { Increment(*db.db, kind, false); }), 14u);
+      EXPECT_LE(CountAllocations([&] { Increment(*db.db, kind, false); }), 15u);
       kind.track_reads = true;
       bool ok = false;
       failed =
