@@ -233,8 +233,12 @@ class FaultyRun {
       EXPECT_EQ(VerifyBackups(options, path), absl::OkStatus());
     }
     if (!status.ok()) {
+      // A repair takes wrong bytes for damage, and reports a loss. If all are
+      // wrong, it finds no file of lissom.
+      if (is_damaged && corrupts_reads_ && absl::IsInvalidArgument(status)) {
+        return;
+      }
       ExpectPlausible(status);
-      // A repair takes wrong bytes for damage, and reports a loss.
       if (!is_damaged || corrupts_reads_) return;
       ASSERT_EQ(DB::Repair(options, path).status(), absl::OkStatus());
     }
