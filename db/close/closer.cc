@@ -11,7 +11,8 @@ namespace lissom {
 // would be lost. Called by the leader when no job runs any more.
 absl::Status Closer::FlushUnlogged() {
   if (!deps_.sealer.HasUnlogged()) return absl::OkStatus();
-  if (const Keyspaces changed = deps_.sealer.ChangedKeyspaces(); !changed.empty()) {
+  if (const Keyspaces changed = deps_.sealer.ChangedKeyspaces();
+      !changed.empty()) {
     LISSOM_RETURN_IF_ERROR(deps_.sealer.SealMemtables(changed, /*more=*/false));
   }
   return deps_.flushes.FlushAllSealed();

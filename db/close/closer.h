@@ -25,7 +25,7 @@
 
 namespace lissom {
 
-struct CloserDeps {  // Everything that it may touch.
+struct CloserDeps {                 // Everything that it may touch.
   std::unique_ptr<FileLock>& lock;  // Close releases it.
   Logger& log;
   DbState& state;
@@ -51,7 +51,8 @@ struct CloserDeps {  // Everything that it may touch.
 
 class Closer {
  public:
-  explicit Closer(CloserDeps deps) : deps_(std::move(deps)), mu_(deps_.state.mu()) {}
+  explicit Closer(CloserDeps deps)
+      : deps_(std::move(deps)), mu_(deps_.state.mu()) {}
 
   // DB::Close.
   absl::Status Close();
