@@ -489,7 +489,7 @@ class CrashTest : public testing::Test {
   };
 
   // Opens the image and returns after how many batches it stands.
-  std::optional<Found> Recover(std::shared_ptr<MemoryFileSystem> image,
+  std::optional<Found> Recover(const std::shared_ptr<MemoryFileSystem>& image,
                                uint64_t seed, const Bounds& bounds) {
     absl::StatusOr<std::unique_ptr<DB>> db =
         DB::Open(OptionsForImage(image, seed), "/db");

@@ -337,7 +337,8 @@ class FaultyRun {
   }
 
   // Opens it with other sizes than it was written with.
-  void CheckImage(std::shared_ptr<MemoryFileSystem> image, size_t least) {
+  void CheckImage(const std::shared_ptr<MemoryFileSystem>& image,
+                  size_t least) {
     Options options = MakeOptions();
     options.file_system = image;
     if (random_.OneIn(3)) SetSizes(OptionSet::kDrawn, random_, &options);
