@@ -49,7 +49,7 @@ namespace {
 // A history of keys of one shape, under one set of options.
 class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
  protected:
-  static constexpr size_t kRuns = 3 * kKeyShapes;
+  static constexpr size_t kRuns = size_t{3} * kKeyShapes;
 
   // Tells which crossings were met, unless only some of the tests ran.
   static void TearDownTestSuite() {

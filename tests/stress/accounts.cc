@@ -21,9 +21,9 @@ absl::Status AddToAccount(Transaction& transaction, const ColumnFamily& family,
                           Random& random, int64_t amount) {
   const std::string key = absl::StrCat("account", random.Uniform(6));
   std::string value;
-  const absl::Status read =
-      random.OneIn(2) ? transaction.GetForUpdate({}, family, key, &value)
-                      : transaction.Get({}, family, key, &value);
+  absl::Status read = random.OneIn(2)
+                          ? transaction.GetForUpdate({}, family, key, &value)
+                          : transaction.Get({}, family, key, &value);
   if (!read.ok() && !IsNotFound(read)) return read;
   const int64_t balance = amount + (read.ok() ? BalanceIn(value) : 0);
   if (balance == 0) return transaction.DeleteRange(family, key, key + "~");
