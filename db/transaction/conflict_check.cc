@@ -1,5 +1,6 @@
 #include "db/transaction/conflict_check.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 
@@ -24,6 +25,20 @@ namespace {
   return absl::AbortedError(absl::StrCat(
       "conflict: ", what, " of column family ", Escape(family.name),
       " was written after the transaction's snapshot"));
+}
+
+// Extends `keys` over `next`, which does not begin earlier. False: there is a
+// gap between them.
+bool ExtendOver(const KeyOrder& order, const KeyInterval& next,
+                KeyInterval& keys) {
+  if (!keys.end.has_value()) return true;
+  if (next.begin && order.CompareUser(*next.begin, *keys.end) > 0) return false;
+  const int c = next.end ? order.CompareUser(*next.end, *keys.end) : 1;
+  if (c > 0 || (c == 0 && !next.end_exclusive)) {
+    keys.end = next.end;
+    keys.end_exclusive = next.end_exclusive;
+  }
+  return true;
 }
 
 }  // namespace
@@ -51,6 +66,30 @@ absl::Status ConflictCheck::OfRange(uint32_t family, const KeyInterval& keys) {
   return changed ? ConflictError(families_.Of(family), keys) : absl::OkStatus();
 }
 
+[[gnu::cold]] absl::Status ConflictCheck::OfLockedRange(
+    uint32_t family, std::string_view begin, std::string_view end,
+    std::unique_ptr<CheckedRange>& checked) {
+  const auto less = [&](std::string_view a, std::string_view b) {
+    return families_.Of(family).keyspace().order().CompareUser(a, b) < 0;
+  };
+  if (checked == nullptr || checked->family != family ||
+      less(end, checked->begin) || less(checked->end, begin)) {
+    LISSOM_RETURN_IF_ERROR(OfRange(family, {begin, end, true}));
+    checked = std::make_unique<CheckedRange>(
+        CheckedRange{family, std::string(begin), std::string(end)});
+    return absl::OkStatus();
+  }
+  if (less(begin, checked->begin)) {
+    LISSOM_RETURN_IF_ERROR(OfRange(family, {begin, checked->begin, true}));
+    checked->begin = begin;
+  }
+  if (less(checked->end, end)) {
+    LISSOM_RETURN_IF_ERROR(OfRange(family, {checked->end, end, true}));
+    checked->end = end;
+  }
+  return absl::OkStatus();
+}
+
 absl::Status ConflictCheck::OfKeys(const KeyList& keys) {
   for (size_t i = 0; i < keys.size(); ++i) {
     LISSOM_RETURN_IF_ERROR(OfKey(keys.family(i), keys.key(i)));
@@ -58,30 +97,58 @@ absl::Status ConflictCheck::OfKeys(const KeyList& keys) {
   return absl::OkStatus();
 }
 
-absl::Status ConflictCheck::OfScans(const ScanLog& scans) {
-  for (const ScanLog::Range& range : scans.ranges) {
-    LISSOM_RETURN_IF_ERROR(OfRange(range.family, range.keys()));
+// Empties `ranges`. A heap, unlike std::sort, stays within the array whatever a
+// comparator answers.
+[[gnu::cold]] absl::Status ConflictCheck::OfRanges(std::vector<Range>& ranges) {
+  const auto order = [this](const Range& range) -> const KeyOrder& {
+    return families_.Of(range.family).keyspace().order();
+  };
+  const auto begins_later = [&](const Range& a, const Range& b) {
+    if (a.family != b.family) return a.family > b.family;
+    return a.keys.begin &&
+           (!b.keys.begin ||
+            order(a).CompareUser(*a.keys.begin, *b.keys.begin) > 0);
+  };
+  std::make_heap(ranges.begin(), ranges.end(), begins_later);
+  while (!ranges.empty()) {
+    Range united = ranges.front();
+    do {
+      std::pop_heap(ranges.begin(), ranges.end(), begins_later);
+      ranges.pop_back();
+    } while (!ranges.empty() && ranges.front().family == united.family &&
+             ExtendOver(order(united), ranges.front().keys, united.keys));
+    LISSOM_RETURN_IF_ERROR(OfRange(united.family, united.keys));
   }
   return absl::OkStatus();
+}
+
+absl::Status ConflictCheck::OfScans(const ScanLog& scans) {
+  std::vector<Range> ranges;
+  ranges.reserve(scans.ranges.size());
+  for (const ScanLog::Range& range : scans.ranges) {
+    ranges.push_back({range.family, range.keys()});
+  }
+  return OfRanges(ranges);
 }
 
 absl::Status ConflictCheck::OfChanges(const WriteBatch& batch,
                                       const KeyList& checked) {
   LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch.data()));
   BatchEntry entry;
+  std::vector<Range> ranges;
   while (!reader.AtEnd()) {
     LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
     if (!more) break;
     if (entry.kind == EntryKind::kRangeDelete) {
-      LISSOM_RETURN_IF_ERROR(OfRange(
-          entry.family,
-          {.begin = entry.key, .end = entry.value, .end_exclusive = true}));
+      ranges.push_back(
+          {entry.family,
+           {.begin = entry.key, .end = entry.value, .end_exclusive = true}});
     } else if (entry.kind != EntryKind::kLogData &&
                !checked.HasRecent(entry.family, entry.key)) {
       LISSOM_RETURN_IF_ERROR(OfKey(entry.family, entry.key));
     }
   }
-  return absl::OkStatus();
+  return ranges.empty() ? absl::OkStatus() : OfRanges(ranges);
 }
 
 }  // namespace lissom

@@ -12,7 +12,9 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "db/family/family.h"
@@ -35,6 +37,13 @@ struct UsedFamilies {
   }
 };
 
+// A range that a transaction has locked, and has then found without a conflict.
+struct CheckedRange {
+  uint32_t family = 0;
+  std::string begin = {};
+  std::string end = {};
+};
+
 class ConflictCheck {
  public:
   ConflictCheck(const UsedFamilies& families, SequenceNumber after)
@@ -42,13 +51,26 @@ class ConflictCheck {
 
   absl::Status OfKey(uint32_t family, std::string_view key);
   absl::Status OfRange(uint32_t family, const KeyInterval& keys);
+  // Leaves out the keys of `checked`, which may be null. After OK that has the
+  // new range, united with the old one unless there is a gap between them. So
+  // a range that grows with each step is not visited again and again.
+  absl::Status OfLockedRange(uint32_t family, std::string_view begin,
+                             std::string_view end,
+                             std::unique_ptr<CheckedRange>& checked);
   absl::Status OfKeys(const KeyList& keys);
+  // These two check the keys of overlapping ranges only once.
   absl::Status OfScans(const ScanLog& scans);
   // It may leave out keys that are in `checked`.
   absl::Status OfChanges(const WriteBatch& batch, const KeyList& checked);
 
  private:
+  struct Range {
+    uint32_t family = 0;
+    KeyInterval keys = {};
+  };
+
   absl::Status TakeView(uint32_t family);
+  absl::Status OfRanges(std::vector<Range>& ranges);
 
   const UsedFamilies& families_;
   const SequenceNumber after_;

@@ -244,6 +244,7 @@ class TransactionImpl final : public Transaction {
   // Optimistic: the keys of GetForUpdate. With locks: the last keys that were
   // locked and checked, so that a put after a GetForUpdate does neither again.
   KeyList claimed_;
+  std::unique_ptr<CheckedRange> checked_range_;  // With locks.
   // With track_reads.
   KeyList reads_;
   std::shared_ptr<ScanLog> scans_;  // Null before the first iterator.
@@ -324,6 +325,7 @@ void TransactionImpl::Release() {
   }
   index_.Clear();
   claimed_.Clear();
+  checked_range_.reset();
   reads_.Clear();
   batch_ = WriteBatch();
   families_.others.clear();
@@ -443,9 +445,9 @@ absl::Status TransactionImpl::Lock(const Family& family, const KeySpan& span) {
   }
   {
     ConflictCheck check(families_, snapshot_->sequence());
-    status = span.end_exclusive
-                 ? check.OfRange(family.id, {span.begin, span.end, true})
-                 : check.OfKey(family.id, span.begin);
+    status = span.end_exclusive ? check.OfLockedRange(family.id, span.begin,
+                                                      span.end, checked_range_)
+                                : check.OfKey(family.id, span.begin);
   }
   if (status.ok()) return status;
   if (core_->reader().closed()) return ClosedError();  // Tables may be gone.
