@@ -315,7 +315,7 @@ absl::Status WriteBatch::RollbackToSavePoint() {
   features_ = point.features;
   flaw_ = point.flaw;
   database_ = point.database;
-  if (point.size < indexed_.bytes) indexed_.bytes = 0;
+  indexed_.bytes = std::min(indexed_.bytes, point.size);
   return absl::OkStatus();
 }
 

@@ -5,7 +5,6 @@
 #include "db/batch/batch_format.h"
 #include "db/indexed/batch_iterator.h"
 #include "db/indexed/key_changes.h"
-#include "db/memtable/memtable_memory.h"
 #include "util/error.h"
 #include "util/status_macros.h"
 
@@ -71,22 +70,6 @@ absl::Status GetChanged(const Reader& reader, const ReadOptions& options,
   return absl::OkStatus();
 }
 
-void AddChange(Memtable& index, SequenceNumber sequence, EntryKind kind,
-               std::string_view key, std::string_view value) {
-  if (kind == EntryKind::kRangeDelete) {
-    index.AddRangeDelete({{key, value}, sequence});
-  } else {
-    index.Add(sequence, kind, key, value);
-  }
-}
-
-Ref<Memtable> NewIndexFor(const Family& family) {
-  return Memtable::Create(
-      family.reader().iterator_core().order, /*log_number=*/0,
-      std::make_shared<MemtableMemory>(MemtableMemory::Sizes{}, nullptr),
-      MemtableRep::kTree, /*full_bytes=*/0, Arena::Start::kSmall);
-}
-
 }  // namespace
 
 absl::Status BatchIndex::Get(WriteBatch& batch, const Family& family,
@@ -104,8 +87,11 @@ absl::Status BatchIndex::Get(WriteBatch& batch, const Family& family,
     LISSOM_RETURN_IF_ERROR(changes.Scan(batch.data(), family.id,
                                         reader.iterator_core().order, key));
   } else {
-    LISSOM_ASSIGN_OR_RETURN(const Memtable* const index, Update(batch, family));
-    if (index != nullptr) changes.Find(*index, count_, key);
+    LISSOM_ASSIGN_OR_RETURN(const ChangeSet* const index,
+                            Update(batch, family));
+    if (index != nullptr) {
+      changes.Collect(index->Find(key), index->DeletedAround(key) != nullptr);
+    }
   }
   return changes.empty() ? GetStored(reader, options, key, out)
                          : GetChanged(reader, options, key, changes, out);
@@ -117,7 +103,7 @@ absl::StatusOr<std::unique_ptr<Iterator>> BatchIndex::NewIterator(
   LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Family> family,
                           core.UseFamily(handle));
   LISSOM_RETURN_IF_ERROR(CheckReadable(batch, *family));
-  LISSOM_ASSIGN_OR_RETURN(const Memtable* const index, Update(batch, *family));
+  LISSOM_ASSIGN_OR_RETURN(const ChangeSet* const index, Update(batch, *family));
   if (index == nullptr) return core.NewIterator(options, handle);
   LISSOM_ASSIGN_OR_RETURN(const ExpiryTime time,
                           family->reader().TimeOfRead(options));
@@ -130,30 +116,47 @@ absl::StatusOr<std::unique_ptr<Iterator>> BatchIndex::NewIterator(
   return NewBatchIterator(
       std::move(stored), options,
       {.reader = std::shared_ptr<const Reader>(owners, &family->reader()),
-       .index = Ref<const Memtable>(index),
-       .sequence = count_,
+       .index = *index,
        .time = time});
 }
 
 void BatchIndex::Clear() {
   parts_.clear();
   bytes_ = memory_bytes_ = 0;
-  count_ = 0;
+  std::vector<Place>().swap(places_);
 }
 
-absl::StatusOr<const Memtable*> BatchIndex::Update(WriteBatch& batch,
-                                                   const Family& family) {
+absl::StatusOr<const ChangeSet*> BatchIndex::Update(WriteBatch& batch,
+                                                    const Family& family) {
   // If this call fails half way, the 0 makes the next one begin again.
   const size_t indexed = std::exchange(BatchAccess::IndexedBytesOf(batch), 0);
-  if (indexed == 0 || indexed != bytes_ || database_ != family.database) {
+  if (indexed == 0 || indexed > bytes_ || database_ != family.database) {
     Clear();
     database_ = family.database;
     bytes_ = kBatchHeaderBytes;
+  } else if (indexed < bytes_) {
+    RollBackTo(indexed);
   }
   LISSOM_RETURN_IF_ERROR(AddNewChanges(batch.data(), family));
   BatchAccess::IndexedBytesOf(batch) = bytes_;
   const auto part = parts_.find(family.id);
-  return part == parts_.end() ? nullptr : part->second.memtable.get();
+  if (part == parts_.end() || part->second.history.steps.empty())
+    return nullptr;
+  return &*part->second.changes;
+}
+
+void BatchIndex::RollBackTo(size_t bytes) {
+  for (; !places_.empty() && places_.back().key_at > bytes;
+       places_.pop_back()) {
+    Part& part = parts_[places_.back().family];
+    if (part.pending.empty()) {
+      part.changes->Undo(part.history);
+    } else {
+      part.pending.pop_back();
+    }
+    Recount(part);
+  }
+  bytes_ = bytes;
 }
 
 absl::Status BatchIndex::AddNewChanges(std::string_view batch,
@@ -161,7 +164,9 @@ absl::Status BatchIndex::AddNewChanges(std::string_view batch,
   if (const auto part = parts_.find(family.id); part != parts_.end()) {
     AddPending(batch, family, part->second);
   }
-  BatchReader reader(batch.substr(bytes_), CountInBatch(batch) - count_);
+  BatchReader reader(
+      batch.substr(bytes_),
+      CountInBatch(batch) - static_cast<uint32_t>(places_.size()));
   BatchEntry entry;
   const auto offset_of = [&](std::string_view bytes) {
     return static_cast<uint32_t>(bytes.empty() ? 0
@@ -172,14 +177,14 @@ absl::Status BatchIndex::AddNewChanges(std::string_view batch,
     if (!more) break;
     if (entry.kind == EntryKind::kLogData) continue;
     Part& part = parts_[entry.family];
-    ++count_;
+    // An empty key, too, points into its entry, or to the end of it.
+    const auto at = static_cast<uint32_t>(entry.key.data() - batch.data());
+    places_.push_back({.key_at = at, .family = entry.family});
     if (entry.family == family.id) {
-      if (!part.memtable) part.memtable = NewIndexFor(family);
-      AddChange(*part.memtable, count_, entry.kind, entry.key, entry.value);
+      AddChange(family, entry.kind, entry.key, entry.value, part);
     } else {
       part.pending.push_back(
-          {.sequence = count_,
-           .key_at = offset_of(entry.key),
+          {.key_at = offset_of(entry.key),
            .key_size = static_cast<uint32_t>(entry.key.size()),
            .value_at = offset_of(entry.value),
            .value_size = static_cast<uint32_t>(entry.value.size()),
@@ -194,19 +199,25 @@ absl::Status BatchIndex::AddNewChanges(std::string_view batch,
 void BatchIndex::AddPending(std::string_view batch, const Family& family,
                             Part& part) {
   if (part.pending.empty()) return;
-  if (!part.memtable) part.memtable = NewIndexFor(family);
   for (const Pending& change : std::exchange(part.pending, {})) {
-    AddChange(*part.memtable, change.sequence, change.kind,
-              batch.substr(change.key_at, change.key_size),
-              batch.substr(change.value_at, change.value_size));
+    AddChange(family, change.kind, batch.substr(change.key_at, change.key_size),
+              batch.substr(change.value_at, change.value_size), part);
   }
   Recount(part);
+}
+
+void BatchIndex::AddChange(const Family& family, EntryKind kind,
+                           std::string_view key, std::string_view value,
+                           Part& part) {
+  const IteratorCore& core = family.reader().iterator_core();
+  if (!part.changes.has_value()) part.changes.emplace(core.order);
+  part.changes->Add(kind, key, value, core.merge_operator.get(), part.history);
 }
 
 void BatchIndex::Recount(Part& part) {
   memory_bytes_ -= part.bytes;
   part.bytes = sizeof(Part) + part.pending.capacity() * sizeof(Pending) +
-               (part.memtable ? part.memtable->memory_bytes() : 0);
+               part.history.memory_bytes();
   memory_bytes_ += part.bytes;
 }
 

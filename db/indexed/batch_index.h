@@ -1,10 +1,9 @@
 // BatchIndex reads a WriteBatch together with a database.
 //
-// The index is a memtable for each column family that is read. The sequence of
-// a change is its place in the batch, so an iterator does not see later ones.
-// A read first adds what is new in the batch. If changes were removed from the
-// batch after they were added here, the index begins again, and iterators keep
-// the old memtables. A Get of a short batch needs no index: it scans the batch.
+// The index is a ChangeSet for each column family that is read, and an iterator
+// has a copy of one. A read first takes back the changes that a rollback has
+// removed from the batch, and adds the new ones. A Get of a short batch needs
+// no index: it scans the batch.
 //
 // All calls must be for the same WriteBatch, and in the process that opened the
 // database. They throw what allocations and comparators throw.
@@ -16,6 +15,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,14 +24,13 @@
 #include "absl/status/statusor.h"
 #include "db/db_core.h"
 #include "db/family/family.h"
-#include "db/memtable/memtable.h"
+#include "db/indexed/change_set.h"
 #include "lissom/column_family.h"
 #include "lissom/iterator.h"
 #include "lissom/options.h"
 #include "lissom/pinned_value.h"
 #include "lissom/write_batch.h"
 #include "table/internal_key.h"
-#include "util/ref_counted.h"
 
 namespace lissom {
 
@@ -51,13 +50,14 @@ class BatchIndex {
       WriteBatch& batch, DbCore& core, const ReadOptions& options,
       const ColumnFamily& handle);
 
-  size_t memory_bytes() const { return memory_bytes_; }
+  size_t memory_bytes() const {
+    return memory_bytes_ + places_.capacity() * sizeof(Place);
+  }
   void Clear();
 
  private:
   // A change of a family that was not read since. Its order may be unknown.
   struct Pending {
-    uint32_t sequence = 0;
     uint32_t key_at = 0;  // In the batch.
     uint32_t key_size = 0;
     uint32_t value_at = 0;
@@ -65,23 +65,32 @@ class BatchIndex {
     EntryKind kind = EntryKind::kPut;
   };
   struct Part {  // Of one family.
-    Ref<Memtable> memtable = nullptr;
-    std::vector<Pending> pending = {};
-    size_t bytes = 0;  // Its share of memory_bytes_.
+    std::optional<ChangeSet> changes = std::nullopt;
+    ChangeSet::History history = {};
+    std::vector<Pending> pending = {};  // They are newer than `changes`.
+    size_t bytes = 0;                   // Its share of memory_bytes_.
+  };
+  struct Place {  // Of a change in the batch.
+    uint32_t key_at = 0;
+    uint32_t family = 0;
   };
 
-  // Returns the memtable of the family. Null: the batch does not change it.
-  absl::StatusOr<const Memtable*> Update(WriteBatch& batch,
-                                         const Family& family);
+  // Returns the changes of the family. Null: the batch has none.
+  absl::StatusOr<const ChangeSet*> Update(WriteBatch& batch,
+                                          const Family& family);
+  void RollBackTo(size_t bytes);
   absl::Status AddNewChanges(std::string_view batch, const Family& family);
   void AddPending(std::string_view batch, const Family& family, Part& part);
+  static void AddChange(const Family& family, EntryKind kind,
+                        std::string_view key, std::string_view value,
+                        Part& part);
   void Recount(Part& part);
 
   std::map<uint32_t, Part> parts_;
-  uint64_t database_ = 0;  // Whose orders the memtables have.
+  uint64_t database_ = 0;  // Whose orders the sets have.
   // How much of the batch was added.
   size_t bytes_ = 0;
-  uint32_t count_ = 0;
+  std::vector<Place> places_;
   size_t memory_bytes_ = 0;
 };
 

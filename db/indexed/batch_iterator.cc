@@ -27,9 +27,7 @@ class BatchIterator final : public Iterator {
         bounds_(KeyBoundsOf(core_.order, options)),
         has_snapshot_(options.snapshot != nullptr),
         index_(std::move(point.index)),
-        sequence_(point.sequence),
         time_(point.time),
-        own_(index_->NewIterator()),
         unread_(!status_.ok()) {}
   ~BatchIterator() override { ReportUnread(); }
 
@@ -124,66 +122,55 @@ class BatchIterator final : public Iterator {
         forward_ ? bounds_.lower : bounds_.upper;
     if (bound && (!from || Compare(*from, *bound) <= 0)) {
       // The lower bound belongs to the keys, and the upper one does not.
-      const InternalKeyView before = {*bound, kBeforeAllVersions};
-      forward_ ? own_->Seek(before) : own_->SeekForPrev(before);
-    } else if (!from) {
-      forward_ ? own_->SeekToFirst() : own_->SeekToLast();
-    } else if (forward_) {
-      own_->Seek({*from, kBeforeAllVersions});
+      own_ = index_.Seek(*bound, forward_, /*inclusive=*/forward_);
     } else {
-      own_->SeekForPrev({*from, 0});
+      own_ = index_.Seek(from, forward_, /*inclusive=*/true);
     }
   }
 
   void Step(bool forward) {
     if (forward != forward_) {
       SeekBoth(key_, forward);
-      own_is_current_ = own_->Valid() && own_->key().user_key == target_;
+      own_is_current_ = own_ != nullptr && own_->key() == target_;
       stored_is_current_ = stored_->Valid() && stored_->key() == target_;
     }
     LeaveKey();
   }
   void LeaveKey() {
     if (stored_is_current_) forward_ ? stored_->Next() : stored_->Prev();
-    if (!own_is_current_) return;
-    const std::string_view key = own_->key().user_key;  // Lives in the index.
-    forward_ ? own_->Next() : own_->Prev();
-    if (!own_->Valid() || own_->key().user_key != key) return;
-    // No entry has the sequence 0, so this skips all other versions.
-    forward_ ? own_->Seek({key, 0})
-             : own_->SeekForPrev({key, kBeforeAllVersions});
+    if (own_is_current_) {
+      own_ = index_.Seek(own_->key(), forward_, /*inclusive=*/false);
+    }
   }
 
-  // Moves the database's cursor out of the ranges that the batch deletes.
-  void SkipDeletedRanges() {
-    const RangeDeleteTree& ranges = index_->range_deletes();
-    while (!ranges.empty() && stored_->Valid()) {
-      const std::optional<KeyRange> range =
-          ranges.CoveredAround(stored_->key(), {.up_to = sequence_});
-      if (!range.has_value()) return;
-      if (forward_) {
-        stored_->Seek(range->end);
-      } else {
-        stored_->SeekForPrev(range->begin);
-        if (stored_->Valid() && stored_->key() == range->begin) stored_->Prev();
-      }
+  // Moves the database's cursor out of a key or range that the batch deletes.
+  // False: it is in none.
+  bool SkipDeleted() {
+    const ChangeSet::Span* const span = index_.DeletedAround(stored_->key());
+    if (span == nullptr) return false;
+    if (!span->last) {
+      forward_ ? stored_->Next() : stored_->Prev();
+    } else if (forward_) {
+      stored_->Seek(span->end());
+    } else {
+      stored_->SeekForPrev(span->begin());
+      if (stored_->Valid() && stored_->key() == span->begin()) stored_->Prev();
     }
+    return true;
   }
 
   absl::Status FindEntry() {
     while (true) {
-      SkipDeletedRanges();
       const bool has_stored = stored_->Valid();
       if (!has_stored) LISSOM_RETURN_IF_ERROR(stored_->status());
-      const bool has_own = own_->Valid() && !IsBeyond(own_->key().user_key);
+      const bool has_own = own_ != nullptr && !IsBeyond(own_->key());
       if (!has_stored && !has_own) return absl::OkStatus();
       int c = has_own ? -1 : 1;
-      if (has_own && has_stored) {
-        c = Compare(own_->key().user_key, stored_->key());
-      }
+      if (has_own && has_stored) c = Compare(own_->key(), stored_->key());
+      if (c >= 0 && SkipDeleted()) continue;
       own_is_current_ = c <= 0;
       stored_is_current_ = c >= 0;
-      key_ = own_is_current_ ? own_->key().user_key : stored_->key();
+      key_ = own_is_current_ ? own_->key() : stored_->key();
       LISSOM_ASSIGN_OR_RETURN(const KeyChanges::Value value, CurrentValue());
       if (value.has_value()) {
         value_ = *value;
@@ -201,7 +188,7 @@ class BatchIterator final : public Iterator {
       stored = stored_->value();
     }
     if (!own_is_current_ || !key_.starts_with(bounds_.prefix)) return stored;
-    changes_.Find(*index_, sequence_, key_);
+    changes_.Collect(own_, /*deleted=*/false);
     return changes_.Apply(key_, stored, core_.merge_operator.get(), time_,
                           &folded_);
   }
@@ -212,10 +199,10 @@ class BatchIterator final : public Iterator {
   absl::Status status_;
   const KeyBounds bounds_;
   const bool has_snapshot_;
-  const Ref<const Memtable> index_;
-  const SequenceNumber sequence_;
+  const ChangeSet index_;
   ExpiryTime time_;
-  const std::unique_ptr<InternalIterator> own_;
+  const IndexedChange* own_ =
+      nullptr;  // The cursor in index_. Null: at its end.
 
   bool forward_ = true;
   bool valid_ = false;

@@ -50,18 +50,17 @@ absl::Status KeyChanges::Scan(std::string_view batch, uint32_t family,
   return absl::OkStatus();
 }
 
-void KeyChanges::Find(const Memtable& index, SequenceNumber sequence,
-                      std::string_view key) {
+void KeyChanges::Collect(const IndexedChange* newest, bool deleted) {
   Clear();
-  LookupKey lookup(key, sequence);
-  Memtable::Entry entry;
-  while (index.Get(lookup, &entry)) {
-    if (!NeedsOlder(entry.kind)) {
-      Replace(entry.kind, entry.value);
-      break;
-    }
-    operands_.push_back(entry.value);
-    lookup.sequence = entry.sequence - 1;
+  const IndexedChange* change = newest;
+  for (; change != nullptr && NeedsOlder(change->kind());
+       change = change->older().get()) {
+    operands_.push_back(change->value());
+  }
+  if (change != nullptr) {
+    Replace(change->kind(), change->value());
+  } else if (deleted) {
+    Replace(EntryKind::kDelete, {});
   }
   std::reverse(operands_.begin(), operands_.end());
 }

@@ -14,7 +14,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "db/memtable/memtable.h"
+#include "db/indexed/change_set.h"
 #include "lissom/merge_operator.h"
 #include "table/internal_key.h"
 
@@ -28,9 +28,9 @@ class KeyChanges {
   // This and the next one replace what was found before.
   absl::Status Scan(std::string_view batch, uint32_t family,
                     const KeyOrder& order, std::string_view key);
-  // Finds the changes up to `sequence` in an index.
-  void Find(const Memtable& index, SequenceNumber sequence,
-            std::string_view key);
+  // Takes them from a ChangeSet. `newest` is the result of its Find, and
+  // `deleted` says that the value of the database is hidden.
+  void Collect(const IndexedChange* newest, bool deleted);
 
   bool empty() const { return !replaces_ && operands_.empty(); }
   bool needs_stored() const { return !replaces_; }

@@ -1,1 +1,2 @@
+lissom_test(batch_index_test DEPS lissom::db)
 lissom_test(indexed_batch_test DEPS lissom::db)

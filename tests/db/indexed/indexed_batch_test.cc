@@ -53,6 +53,7 @@ TEST(IndexedBatch, ReadsWhatTheDatabaseHasAfterItsWrite) {
   IndexedBatch batch;
   WriteBatch& base = batch;  // The index must notice changes through it.
   std::string value;
+  std::unique_ptr<Iterator> open;  // The index shares its nodes with it.
   const auto change = [&] {
     const size_t f = random.Uniform(3);
     const std::string a = AnyKey(random);
@@ -72,6 +73,12 @@ TEST(IndexedBatch, ReadsWhatTheDatabaseHasAfterItsWrite) {
     if (kind == 10) return base.Delete(families[f], a);
     batch.Get(*db.db, {}, families[f], a, &value).IgnoreError();
   };
+  const auto roll_back = [&] {
+    if (!random.OneIn(4)) {
+      open = batch.NewIterator(*db.db, {}, families[random.Uniform(3)]);
+    }
+    base.RollbackToSavePoint().IgnoreError();
+  };
   for (int round = 0; round < 150; ++round) {
     db.clock->Advance(absl::Seconds(1));
     if (random.OneIn(2)) {
@@ -79,9 +86,9 @@ TEST(IndexedBatch, ReadsWhatTheDatabaseHasAfterItsWrite) {
     } else {
       base = WriteBatch();
     }
-    for (uint64_t left = random.Uniform(60); left > 0; --left) {
+    for (uint64_t left = random.Uniform(120); left > 0; --left) {
       if (random.OneIn(12)) base.SetSavePoint();
-      if (random.OneIn(20)) base.RollbackToSavePoint().IgnoreError();
+      if (random.OneIn(12)) roll_back();
       change();
     }
     const std::unique_ptr<const Snapshot> before = db->GetSnapshot();

@@ -3,7 +3,9 @@
 #ifndef LISSOM_TESTS_DB_TRANSACTION_SMALL_DB_H_
 #define LISSOM_TESTS_DB_TRANSACTION_SMALL_DB_H_
 
+#include <cstdint>
 #include <memory>
+#include <string_view>
 
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
@@ -18,6 +20,15 @@ namespace lissom {
 inline constexpr TransactionOptions kWithLocks = {};
 inline constexpr TransactionOptions kOptimistically = {
     .concurrency = TransactionOptions::Concurrency::kOptimistic};
+
+struct CountingOrder final : Comparator {
+  int Compare(std::string_view a, std::string_view b) const override {
+    ++comparisons;
+    return a.compare(b);
+  }
+  std::string_view Name() const override { return "test.Counting"; }
+  mutable uint64_t comparisons = 0;
+};
 
 struct SmallDb {
   // With `threads` it has a pool of threads. Then no wait ends by time.

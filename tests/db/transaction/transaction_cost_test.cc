@@ -2,7 +2,6 @@
 #include <cstdint>
 #include <memory>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "gtest/gtest.h"
@@ -11,15 +10,6 @@
 
 namespace lissom::transaction_cost_test {
 namespace {
-
-struct CountingOrder final : Comparator {
-  int Compare(std::string_view a, std::string_view b) const override {
-    ++comparisons;
-    return a.compare(b);
-  }
-  std::string_view Name() const override { return "test.Counting"; }
-  mutable uint64_t comparisons = 0;
-};
 
 // Returns the comparisons and allocations for each key. The keys are in one
 // transaction, or each in its own, and all of these are open together.
@@ -67,6 +57,72 @@ TEST(TransactionCost, GrowsLittleWithKeysAndOpenTransactions) {
   }
 }
 
+// Returns the comparisons for each step of a queue. Each step has a save point,
+// and deletes and scans a range that contains those of all earlier steps.
+uint64_t WorkForEachStep(TransactionOptions kind, int steps) {
+  const auto order = std::make_shared<CountingOrder>();
+  Options options;
+  options.comparator = order;
+  SmallDb db(options);
+  const auto key = [](int i) { return std::to_string(100000 + i); };
+  bool ok = true;
+  for (int i = 0; i <= steps; ++i) ok = ok && db->Put({}, key(i), "").ok();
+  kind.track_reads = true;
+  const auto t = db->BeginTransaction(kind);
+  ok = ok && db->Put({}, "other", "").ok();  // Now the checks have work.
+  order->comparisons = 0;
+  for (int i = 1; i <= steps; ++i) {
+    ok = ok && t->SetSavePoint().ok() && t->Put(key(i), "v").ok() &&
+         t->DeleteRange(key(0), key(i)).ok();
+    const auto it = t->NewIterator();
+    it->SeekToFirst();
+    ok = ok && it->Valid() && it->key() == key(i) &&
+         (i % 10 != 0 || t->RollbackToSavePoint().ok());
+  }
+  EXPECT_TRUE(ok && t->Commit().ok());
+  return order->comparisons / static_cast<uint64_t>(steps);
+}
+
+TEST(TransactionCost, GrowsLittleWithRollbacksAndOverlappingRanges) {
+  for (const TransactionOptions& kind : {kWithLocks, kOptimistically}) {
+    EXPECT_LT(WorkForEachStep(kind, 1000), 2 * WorkForEachStep(kind, 100));
+  }
+}
+
+// Overlapping ranges are checked together, or only in their new parts.
+TEST(TransactionCost, ChecksExactlyTheKeysOfOverlappingRanges) {
+  Random random(TestSeed());
+  SmallDb db;
+  const ColumnFamily families[] = {db->DefaultColumnFamily(),
+                                   db->CreateColumnFamily({}, "f").value()};
+  const auto key = [](uint64_t i) { return std::to_string(10 + i); };
+  for (int round = 0; round < 600; ++round) {
+    TransactionOptions kind = round % 2 == 0 ? kWithLocks : kOptimistically;
+    kind.track_reads = true;
+    const auto t = db->BeginTransaction(kind);
+    const uint64_t written = random.Uniform(12);
+    ASSERT_TRUE(db->Delete({}, key(written)).ok());
+    bool conflict = false;
+    t->Put("other", "").IgnoreError();  // Commit repeats each error.
+    for (int i = 0; i < 5; ++i) {
+      const size_t f = random.OneIn(4) ? 1 : 0;
+      const uint64_t begin = random.Uniform(12);
+      const uint64_t end = begin + 1 + random.Uniform(4);
+      conflict = conflict || (f == 0 && begin <= written && written < end);
+      if (round % 4 < 2) {
+        t->DeleteRange(families[f], key(begin), key(end)).IgnoreError();
+        continue;
+      }
+      ReadOptions bounds;
+      if (begin != 0) bounds.iterate_lower_bound = key(begin);
+      if (end < 12) bounds.iterate_upper_bound = key(end);
+      const auto it = t->NewIterator(bounds, families[f]);
+      it->SeekToFirst();
+    }
+    ASSERT_EQ(absl::IsAborted(t->Commit()), conflict) << round;
+  }
+}
+
 TEST(TransactionCost, ACheckReadsNoTableThatIsOlderThanTheSnapshot) {
   SmallDb db;
   ASSERT_TRUE(db->Put({}, "k", "").ok() && db->Flush().ok());
@@ -93,6 +149,16 @@ bool Increment(DB& db, const TransactionOptions& kind, bool scans) {
     const auto it = t->NewIterator();
     it->Seek("b");
     if (!it->status().ok() || !t->DeleteRange("c0", "d").ok()) return false;
+    if (!t->SetSavePoint().ok() || !t->DeleteRange("a", "e").ok()) return false;
+    // A read that has failed must not spoil the index for the next one.
+    const auto before = t->NewIterator();
+    before->status().IgnoreError();
+    if (!t->RollbackToSavePoint().ok()) return false;
+    t->NewIterator()->status().IgnoreError();
+    const auto after = t->NewIterator();
+    after->Seek("a");
+    if (!after->status().ok()) return false;
+    EXPECT_TRUE(after->Valid() && after->value() == "3");
   }
   return t->Commit().ok();
 }

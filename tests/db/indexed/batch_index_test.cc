@@ -1,0 +1,148 @@
+// What the reads of an indexed batch cost at n and 10 n changes.
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "gtest/gtest.h"
+#include "lissom/indexed_batch.h"
+#include "lissom/merge_operator.h"
+#include "tests/db/transaction/small_db.h"
+
+namespace lissom::batch_index_test {
+namespace {
+
+struct CountingSum final : MergeOperator {
+  bool FullMerge(const Input& input, std::string* result) const override {
+    int sum = std::stoi(std::string(input.existing.value_or("0")));
+    for (const std::string_view operand : input.operands) {
+      sum += std::stoi(std::string(operand));
+      ++additions;
+    }
+    *result = std::to_string(sum);
+    return true;
+  }
+  bool PartialMerge(std::string_view key,
+                    std::span<const std::string_view> operands,
+                    std::string* result) const override {
+    return FullMerge({.key = key, .operands = operands}, result);
+  }
+  std::string_view Name() const override { return "test.CountingSum"; }
+  mutable uint64_t additions = 0;
+};
+
+std::string Key(int i) { return std::to_string(500000 + i); }
+
+struct Reads {
+  // Keeps the iterator open until the next call.
+  std::string End(bool first) {
+    it = batch.NewIterator(db);
+    first ? it->SeekToFirst() : it->SeekToLast();
+    return it->Valid() ? std::string(it->key()) : it->status().ToString();
+  }
+  std::string Get(std::string_view key) {
+    std::string value;
+    return batch.Get(db, {}, key, &value).ok() ? value : "none";
+  }
+  bool Rollback() { return batch.RollbackToSavePoint().ok(); }
+
+  DB& db;
+  IndexedBatch batch = {};
+  std::unique_ptr<Iterator> it = nullptr;
+};
+
+struct Pattern {
+  const char* name;
+  bool (*step)(Reads& r, int i);  // False: a read had a wrong answer.
+};
+
+constexpr Pattern kPatterns[] = {
+    {"a rollback of every tenth put",
+     [](Reads& r, int i) {
+       r.batch.SetSavePoint();
+       r.batch.Put(Key(i), "v");
+       return r.Get(Key(i)) == "v" && (i % 10 != 9 || r.Rollback());
+     }},
+    {"a queue with range deletes",
+     [](Reads& r, int i) {
+       r.batch.Put(Key(i), "v");
+       r.batch.DeleteRange(Key(0), Key(i));
+       return r.End(true) == Key(i);
+     }},
+    {"a put into a range that is deleted again and again",
+     [](Reads& r, int i) {
+       r.batch.DeleteRange("0", "9");
+       r.batch.Put(Key(i), "v");
+       return r.End(true) == Key(i) && (r.it->Next(), !r.it->Valid());
+     }},
+    {"a queue with deletes, backwards",
+     [](Reads& r, int i) {
+       r.batch.Put(Key(-i), "v");
+       r.batch.Delete(Key(1 - i));
+       return r.End(false) == Key(-i);
+     }},
+    {"a rollback of a wide range delete under an open iterator",
+     [](Reads& r, int i) {
+       r.batch.Put(Key(i), "v");
+       r.batch.DeleteRange(Key(i) + "a", Key(i) + "b");
+       r.batch.SetSavePoint();
+       r.batch.DeleteRange("0", "9");
+       return r.End(true) == "OK" && r.Rollback() && r.Get(Key(0)) == "v" &&
+              (r.it->SeekToLast(), !r.it->Valid());
+     }},
+    {"merges of one key, with rollbacks",
+     [](Reads& r, int i) {
+       r.batch.Merge("sum", "1");
+       r.batch.SetSavePoint();
+       r.batch.Merge("sum", "5");
+       return r.Get("sum") == std::to_string(i + 6) && r.Rollback() &&
+              r.End(true) == "sum" && r.it->value() == std::to_string(i + 1);
+     }},
+    {"a seek to a key before many deleted keys of the database",
+     [](Reads& r, int i) {
+       r.batch.Put("0", "v");
+       r.batch.DeleteRange(Key(i), Key(i) + "a");
+       return r.db.Put({}, Key(i), "").ok() && r.End(true) == "0";
+     }},
+};
+
+uint64_t WorkForEachStep(const Pattern& pattern, int steps) {
+  const auto order = std::make_shared<CountingOrder>();
+  const auto sum = std::make_shared<CountingSum>();
+  Options options;
+  options.comparator = order;
+  options.merge_operator = sum;
+  SmallDb db(options);
+  Reads reads{*db.db};
+  int done = 0;
+  while (done < steps && pattern.step(reads, done)) ++done;
+  EXPECT_EQ(done, steps) << pattern.name;
+  return (order->comparisons + sum->additions) / static_cast<uint64_t>(steps);
+}
+
+TEST(BatchIndex, AStepCostsLittleMoreInALongBatch) {
+  for (const Pattern& pattern : kPatterns) {
+    EXPECT_LT(WorkForEachStep(pattern, 1000), 3 * WorkForEachStep(pattern, 100))
+        << pattern.name;
+  }
+}
+
+TEST(BatchIndex, FreesWhatIsRolledBackAndLongListsOfOperands) {
+  Options options;
+  options.merge_operator = MergeOperator::StringAppend(',');
+  SmallDb db(options);
+  Reads reads{*db.db};
+  reads.batch.SetSavePoint();
+  const std::string operand(40, 'x');
+  for (int i = 0; i < 100000; ++i) reads.batch.Merge("list", operand);
+  ASSERT_EQ(reads.End(true), "list");
+  const uint64_t bytes = db->GetMetrics().indexed_batch_bytes;
+  EXPECT_LT(bytes, 100000u * 300);
+  EXPECT_TRUE(reads.Rollback() && reads.batch.NewIterator(*db.db) != nullptr);
+  EXPECT_LT(db->GetMetrics().indexed_batch_bytes, bytes / 4);
+  EXPECT_EQ(reads.it->value().size(), 100000u * 41 - 1);
+}
+
+}  // namespace
+}  // namespace lissom::batch_index_test
