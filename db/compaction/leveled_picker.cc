@@ -262,16 +262,16 @@ class LeveledPicker {
     const Version::Level& tables = version_->level(level);
     const std::vector<uint64_t> overlaps = OverlappingBytes(level);
     const double entry_bytes = EntryBytes(level + 1);
-    const std::optional<std::string>& last =
-        state_.last_key[static_cast<size_t>(level)];
+    const auto last = state_.last_key.find(level);
     const size_t first =
-        last.has_value()
+        last != state_.last_key.end()
             ? static_cast<size_t>(
                   std::partition_point(
                       tables.begin(), tables.end(),
                       [&](const auto& table) {
                         return version_->order().CompareUser(
-                                   table->meta().largest.user_key, *last) <= 0;
+                                   table->meta().largest.user_key,
+                                   last->second) <= 0;
                       }) -
                   tables.begin())
             : 0;
@@ -492,7 +492,7 @@ std::optional<CompactionPlan> PickLeveledCompaction(
   std::optional<CompactionPlan> plan =
       LeveledPicker(std::move(version), options, context, state).Pick();
   if (plan.has_value() && plan->reason == Reason::kLevelSize) {
-    state.last_key[static_cast<size_t>(plan->start_level)] =
+    state.last_key[plan->start_level] =
         plan->inputs.back()->meta().largest.user_key;
   }
   return plan;

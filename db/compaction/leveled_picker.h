@@ -56,8 +56,8 @@
 #ifndef LISSOM_DB_COMPACTION_LEVELED_PICKER_H_
 #define LISSOM_DB_COMPACTION_LEVELED_PICKER_H_
 
-#include <array>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -81,7 +81,7 @@ struct LeveledPickerState {
   // Damaged tables that a compaction has found. No plan may use them.
   std::set<uint64_t> quarantined;
   // For each level, the largest user key of the last plan that was due by size.
-  std::array<std::optional<std::string>, Version::kLevels> last_key;
+  std::map<int, std::string> last_key;
 };
 
 // What the policy must know besides the tree.

@@ -16,13 +16,13 @@ namespace {
 
 using TablePtr = std::shared_ptr<const TableFile>;
 
-std::string Describe(const TableMetadata& table) {
+[[gnu::cold]] std::string Describe(const TableMetadata& table) {
   return absl::StrCat(table.number, "[", Escape(table.smallest.user_key), "..",
                       Escape(table.largest.user_key), "]");
 }
 
-absl::Status Broken(int level, const TableMetadata& table,
-                    absl::string_view what) {
+[[gnu::cold]] absl::Status Broken(int level, const TableMetadata& table,
+                                  absl::string_view what) {
   return absl::InternalError(
       absl::StrCat("level ", level, ", table ", Describe(table), ": ", what));
 }
@@ -45,8 +45,8 @@ bool EndsAfter(const KeyOrder& order, const TableMetadata& table,
 }
 
 // Checks what must be true of each single table.
-absl::Status CheckTable(const KeyOrder& order, int level,
-                        const TableMetadata& table) {
+[[gnu::cold]] absl::Status CheckTable(const KeyOrder& order, int level,
+                                      const TableMetadata& table) {
   if (order.Compare(table.smallest.view(), table.largest.view()) > 0) {
     return Broken(level, table, "its smallest key comes after its largest");
   }
@@ -78,8 +78,8 @@ bool IsNewer(const TableMetadata& a, const TableMetadata& b) {
 // This goes through the ends of all tables in key order. `open` has the tables
 // whose range includes the current key. Their sequences do not overlap, so a
 // new table is compared with only one of them.
-absl::Status CheckLevel0Sequences(const KeyOrder& order,
-                                  const Version::Level& tables) {
+[[gnu::cold]] absl::Status CheckLevel0Sequences(const KeyOrder& order,
+                                                const Version::Level& tables) {
   // A table, and whether this is its largest key.
   using Pair = std::pair<const TableMetadata*, bool>;
   std::vector<Pair> ends;
@@ -120,7 +120,7 @@ absl::Status CheckLevel0Sequences(const KeyOrder& order,
   return absl::OkStatus();
 }
 
-absl::Status CheckNumbers(
+[[gnu::cold]] absl::Status CheckNumbers(
     const std::array<Version::Level, Version::kLevels>& levels, size_t count) {
   std::vector<uint64_t> numbers;
   numbers.reserve(count);
@@ -161,6 +161,7 @@ Version::Version(KeyOrder order, std::array<Level, kLevels> levels)
     for (const TablePtr& table : levels_[n]) {
       level_bytes_[n] += table->meta().size;
       if (table->meta().range_deletes == 0) continue;
+      range_delete_tables_.resize(kLevels);
       range_delete_tables_[n].push_back(table);
       has_range_deletes_ = true;
     }
@@ -168,7 +169,7 @@ Version::Version(KeyOrder order, std::array<Level, kLevels> levels)
   if (order_.has_heads() && TableCount() > 0) MakeHeads();
 }
 
-void Version::MakeHeads() {
+[[gnu::cold]] void Version::MakeHeads() {
   std::optional<std::string_view> prefix;
   const auto shorten = [&prefix](std::string_view key) {
     if (!prefix.has_value()) prefix = key;
@@ -278,20 +279,20 @@ Version::Tables Version::TablesIn(int level,
   return first < last ? all.subspan(first, last - first) : Tables();
 }
 
-Version::Level Version::Overlapping(int level,
-                                    std::optional<std::string_view> begin,
-                                    std::optional<std::string_view> end) const {
+[[gnu::cold]] Version::Level Version::Overlapping(
+    int level, std::optional<std::string_view> begin,
+    std::optional<std::string_view> end) const {
   return Overlapping(level, begin, end, /*end_exclusive=*/false);
 }
 
-Version::Level Version::Overlapping(int level, const KeySpan& span) const {
+[[gnu::cold]] Version::Level Version::Overlapping(int level,
+                                                  const KeySpan& span) const {
   return Overlapping(level, span.begin, span.end, span.end_exclusive);
 }
 
-Version::Level Version::Overlapping(int level,
-                                    std::optional<std::string_view> begin,
-                                    std::optional<std::string_view> end,
-                                    bool end_exclusive) const {
+[[gnu::cold]] Version::Level Version::Overlapping(
+    int level, std::optional<std::string_view> begin,
+    std::optional<std::string_view> end, bool end_exclusive) const {
   const Level& tables = this->level(level);
   Level result;
   if (level > 0) {
@@ -331,7 +332,8 @@ Version::Level Version::Overlapping(int level,
   return result;
 }
 
-bool Version::OverlapsBelow(int level, const KeySpan& span) const {
+[[gnu::cold]] bool Version::OverlapsBelow(int level,
+                                          const KeySpan& span) const {
   const auto overlaps = [&](const TablePtr& table) {
     return Overlaps(order_, table->meta(), span.begin, span.end,
                     span.end_exclusive);
@@ -348,7 +350,7 @@ bool Version::OverlapsBelow(int level, const KeySpan& span) const {
   return false;
 }
 
-absl::Status Version::CheckInvariants() const {
+[[gnu::cold]] absl::Status Version::CheckInvariants() const {
   for (int n = 0; n < kLevels; ++n) {
     const Level& tables = level(n);
     for (size_t i = 0; i < tables.size(); ++i) {
@@ -370,7 +372,7 @@ absl::Status Version::CheckInvariants() const {
   return CheckNumbers(levels_, TableCount());
 }
 
-std::string Version::DebugString() const {
+[[gnu::cold]] std::string Version::DebugString() const {
   std::string out;
   for (int n = 0; n < kLevels; ++n) {
     if (level(n).empty()) continue;

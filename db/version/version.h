@@ -54,7 +54,8 @@ class Version {
   const KeyOrder& order() const { return order_; }
 
   // The tables of a level that have range deletes, in the order of the level.
-  const Level& range_delete_tables(int n) const {
+  Tables range_delete_tables(int n) const {
+    if (!has_range_deletes_) return {};
     return range_delete_tables_[static_cast<size_t>(n)];
   }
   bool has_range_deletes() const { return has_range_deletes_; }
@@ -131,7 +132,8 @@ class Version {
 
   const KeyOrder order_;
   const std::array<Level, kLevels> levels_;
-  std::array<Level, kLevels> range_delete_tables_;
+  // Of each level. Empty if no table has range deletes.
+  std::vector<Level> range_delete_tables_;
   bool has_range_deletes_ = false;
   std::array<uint64_t, kLevels> level_bytes_{};
   std::string prefix_;  // Of the ends of all tables.

@@ -144,7 +144,7 @@ TEST_F(ColumnFamiliesTest, AFamilyWithoutChangesNeedsAlmostNoMemory) {
     ASSERT_TRUE(family.ok()) << family.status();
     families.push_back(*std::move(family));
   }
-  EXPECT_LT((AllocatedBytes() - before) / kFamilies, 4608u);
+  EXPECT_LT((AllocatedBytes() - before) / kFamilies, 4096u);
   EXPECT_EQ((*db)->GetMetrics().memtables, 1u);
 }
 

@@ -161,7 +161,9 @@ TEST(Version, ATableHasNothingForAnExclusiveEnd) {
   EXPECT_FALSE(version->OverlapsBelow(2, {"b", "c"}));
   EXPECT_TRUE(version->OverlapsBelow(2, {"a", "c"}));
   EXPECT_TRUE(version->has_range_deletes());
-  EXPECT_EQ(ToString(version->range_delete_tables(1)), "1[a-d) 2[d-f)");
+  const Version::Tables tables = version->range_delete_tables(1);
+  EXPECT_EQ(ToString(Version::Level(tables.begin(), tables.end())),
+            "1[a-d) 2[d-f)");
   EXPECT_FALSE(ParseShape("L1: 1[a-d]")->has_range_deletes());
 }
 
