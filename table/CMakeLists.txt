@@ -19,6 +19,7 @@ lissom_library(table
     table_builder.cc
     table_iterator.cc
     table_reader.cc
+    table_verifier.cc
   COLD
     hot_blocks.cc
     key_prefix.cc
@@ -27,5 +28,4 @@ lissom_library(table
     table_ends.cc
     table_in_cache.cc
     table_range_deletes.cc
-    table_verifier.cc
   DEPS lissom::util)

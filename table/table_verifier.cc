@@ -120,7 +120,8 @@ class Verifier {
   const EntryCounts& counts() const { return counts_; }
 
  private:
-  absl::Status Flawed(const BlockHandle& block, const char* what) const {
+  [[gnu::cold]] absl::Status Flawed(const BlockHandle& block,
+                                    const char* what) const {
     return fetcher_.Error(block.offset, {.what = what});
   }
 
@@ -207,7 +208,7 @@ class Verifier {
     return absl::OkStatus();
   }
 
-  absl::Status CheckProperties() const {
+  [[gnu::cold]] absl::Status CheckProperties() const {
     const TableProperties& properties = table_.properties;
     LISSOM_ASSIGN_OR_RETURN(const Ref<const RangeDeleteBlock> ranges,
                             table_.range_deletes.FetchAll(options_));
