@@ -336,13 +336,14 @@ class LISSOM_EXPORT DB final {
   absl::Status SyncWal();
   // Compacts all keys from `begin` to `end`, both included; nullopt: no limit
   // on that side. All entries of the range, including those in memory, move to
-  // the deepest level that contains any of them, so that deleted and
-  // overwritten entries leave the disk. (One exception: entries that only a
-  // snapshot needed may stay in a table that is not merged with any other. Set
-  // rewrite_last_level to remove these too, and to apply a new compression or
-  // filter.) At the end, neighbouring tables that are much smaller than
-  // target_file_size_base are merged. Returns when this is done. Entries that
-  // are written meanwhile may stay in higher levels.
+  // the deepest level that contains any of them, so that deleted, expired and
+  // overwritten entries leave the disk, and all values pass the compaction
+  // filter. (One exception: entries that only a snapshot needed may stay in a
+  // table that is not merged with any other. Set rewrite_last_level to remove
+  // these too, and to apply a new compression or Bloom filter.) At the end,
+  // neighbouring tables that are much smaller than target_file_size_base are
+  // merged. Returns when this is done. Entries that are written meanwhile may
+  // stay in higher levels.
   // kInvalidArgument: `begin` comes after `end`. kCancelled: options.stop
   // requested it, or the database was closed. If a compaction fails, its error
   // is returned.
