@@ -101,8 +101,11 @@ function(lissom_library name)
     CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON)
   # lissom_product joins the objects. With unique symbols the inline data of the
   # standard library in them could not be joined with those of a user's program.
+  # A function's unlikely part stays at its end: in a section of its own it would need
+  # a relocation for each jump, and a second entry in the tables for unwinding.
+  set(flags -fno-gnu-unique -fno-reorder-blocks-and-partition -fno-align-jumps)
   target_compile_options(lissom_${name} PRIVATE
-    $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release>>:-fno-gnu-unique>)
+    "$<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release>>:${flags}>")
   if(BUILD_SHARED_LIBS)
     set_target_properties(lissom_${name} PROPERTIES POSITION_INDEPENDENT_CODE ON)
   endif()

@@ -7,8 +7,8 @@
 
 namespace lissom {
 
-absl::Status FlawError(const std::string& path, uint64_t offset,
-                       const Flaw& flaw) {
+[[gnu::cold]] absl::Status FlawError(const std::string& path, uint64_t offset,
+                                     const Flaw& flaw) {
   if (!flaw.newer) return CorruptionError(path, offset, flaw.what);
   return WithDetail(absl::UnimplementedError(absl::StrCat(
                         path, ": ", flaw.what, " at offset ", offset)),
@@ -31,7 +31,7 @@ bool BlockChecksumHolds(const FileId& id, uint64_t offset,
          DecodeFixed64(bytes.data() + covered);
 }
 
-void Footer::AppendTo(uint64_t offset, std::string* file) const {
+[[gnu::cold]] void Footer::AppendTo(uint64_t offset, std::string* file) const {
   const size_t start = file->size();
   AppendFixed64(file, top.offset);
   AppendFixed32(file, top.stored_size);
@@ -53,8 +53,8 @@ FileId Footer::IdIn(std::string_view bytes) {
           .low = DecodeFixed64(bytes.data() + kIdAt + sizeof(uint64_t))};
 }
 
-Flaw Footer::Decode(const FileId& expected, uint64_t offset,
-                    std::string_view bytes) {
+[[gnu::cold]] Flaw Footer::Decode(const FileId& expected, uint64_t offset,
+                                  std::string_view bytes) {
   if (bytes.size() != kSize) return {.what = "too short for a table"};
   constexpr size_t kCovered = kSize - 2 * sizeof(uint64_t);
   if (DecodeFixed64(bytes.data() + kSize - sizeof(uint64_t)) != kMagic) {

@@ -255,7 +255,8 @@ void IndexBlockBuilder::Add(const InternalKeyView& separator,
   last_.trailer = separator.trailer;
 }
 
-void IndexBlockBuilder::Finish(std::string_view filter, std::string* to) {
+[[gnu::cold]] void IndexBlockBuilder::Finish(std::string_view filter,
+                                             std::string* to) {
   LISSOM_DCHECK(!empty());
   AppendVarint64(to, has_trailers_ ? IndexBlock::kHasTrailers : 0);
   AppendVarint64(to, count_);

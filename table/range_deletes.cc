@@ -217,7 +217,7 @@ void RangeDeletes::AppendTo(std::vector<RangeDelete>* ranges) const {
   }
 }
 
-void RangeDeletes::EncodeTo(std::string* block) const {
+[[gnu::cold]] void RangeDeletes::EncodeTo(std::string* block) const {
   AppendVarint64(block, 0);  // No flags.
   AppendVarint64(block, boundaries_.size());
   std::vector<SequenceNumber> list;
@@ -229,7 +229,7 @@ void RangeDeletes::EncodeTo(std::string* block) const {
   }
 }
 
-void RangeDeletes::EncodeEdgesTo(std::string* block) const {
+[[gnu::cold]] void RangeDeletes::EncodeEdgesTo(std::string* block) const {
   AppendVarint64(block, boundaries_.size());
   for (size_t i = 0; i < boundaries_.size(); ++i) {
     AppendLengthPrefixed(block, KeyOf(i));

@@ -62,7 +62,7 @@ class TableBuilderImpl final : public TableBuilder {
                    std::unique_ptr<WritableFile> file);
 
   absl::Status Add(const InternalKeyView& key, std::string_view value) override;
-  void SetRangeDeletes(RangeDeletes range_deletes) override {
+  [[gnu::cold]] void SetRangeDeletes(RangeDeletes range_deletes) override {
     range_deletes_ = std::move(range_deletes);
   }
   absl::StatusOr<TableSummary> Finish(
@@ -167,9 +167,9 @@ double FilterBits(const FilterPolicy& policy) {
   return bits > 0 ? std::clamp(bits, 1.0, 64.0) : 0;
 }
 
-TableBuilderImpl::TableBuilderImpl(TableBuilderOptions options,
-                                   std::string path,
-                                   std::unique_ptr<WritableFile> file)
+[[gnu::cold]] TableBuilderImpl::TableBuilderImpl(
+    TableBuilderOptions options, std::string path,
+    std::unique_ptr<WritableFile> file)
     : options_(std::move(options)),
       path_(std::move(path)),
       block_size_(
@@ -439,7 +439,7 @@ void TableBuilderImpl::HoldBlock(const InternalKeyView& separator) {
   hashes_.clear();
 }
 
-absl::Status TableBuilderImpl::ReleaseBlocks(bool is_last) {
+[[gnu::cold]] absl::Status TableBuilderImpl::ReleaseBlocks(bool is_last) {
   std::vector<std::string_view> blocks;
   blocks.reserve(held_.size());
   for (const HeldBlock& block : held_) blocks.push_back(block.raw);
@@ -508,7 +508,7 @@ BlockHandle TableBuilderImpl::WriteBlock(std::string_view raw,
 }
 
 // If there are many range deletes, writes their blocks and makes their index.
-absl::Status TableBuilderImpl::DivideRangeDeletes() {
+[[gnu::cold]] absl::Status TableBuilderImpl::DivideRangeDeletes() {
   if (TableRangeDeletes::FitIntoTail(range_deletes_)) return absl::OkStatus();
   const uint64_t begin = offset();
   const auto write = [this](std::string_view block) {
@@ -524,7 +524,7 @@ absl::Status TableBuilderImpl::DivideRangeDeletes() {
 
 // Writes the range deletes, or the index of their blocks. The ends and the
 // sequences of the table include them.
-absl::Status TableBuilderImpl::WriteRangeDeletes(
+[[gnu::cold]] absl::Status TableBuilderImpl::WriteRangeDeletes(
     const std::optional<EndLimit>& largest_limit) {
   if (range_deletes_.empty()) return absl::OkStatus();
   raw_ = std::move(range_delete_index_);
@@ -561,7 +561,7 @@ absl::Status TableBuilderImpl::WriteOut() {
   return absl::OkStatus();
 }
 
-absl::StatusOr<TableSummary> TableBuilderImpl::Finish(
+[[gnu::cold]] absl::StatusOr<TableSummary> TableBuilderImpl::Finish(
     const std::optional<EndLimit>& largest_limit) {
   if (!status_.ok()) return status_;
   if (properties_.entries == 0 || finished_) {
@@ -638,7 +638,7 @@ uint64_t TableBuilderImpl::EstimatedFileSize() const {
 
 }  // namespace
 
-std::unique_ptr<TableBuilder> TableBuilder::Create(
+[[gnu::cold]] std::unique_ptr<TableBuilder> TableBuilder::Create(
     TableBuilderOptions options, std::string path,
     std::unique_ptr<WritableFile> file) {
   return std::make_unique<TableBuilderImpl>(std::move(options), std::move(path),

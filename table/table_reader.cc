@@ -301,7 +301,7 @@ absl::Status TableReaderImpl::Load(const FileId& id, uint64_t tail_size,
   return LoadIndex(&tail);
 }
 
-absl::StatusOr<uint64_t> TableReaderImpl::ApproximateOffset(
+[[gnu::cold]] absl::StatusOr<uint64_t> TableReaderImpl::ApproximateOffset(
     const InternalKeyView& target, const TableReadOptions& options) const {
   const uint32_t p = top_->Find(target, fetcher_.order());
   if (p == top_->count()) return fetcher_.file_size();
@@ -712,7 +712,7 @@ void TableReader::MultiGet(std::span<PointRequest> requests,
   MultiWalk(requests, options).Run();
 }
 
-absl::StatusOr<std::unique_ptr<TableReader>> TableReader::Open(
+[[gnu::cold]] absl::StatusOr<std::unique_ptr<TableReader>> TableReader::Open(
     TableReaderOptions options, std::string path,
     std::unique_ptr<RandomAccessFile> file) {
   LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());

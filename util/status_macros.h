@@ -10,12 +10,25 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
-#define LISSOM_RETURN_IF_ERROR(expr)                \
-  do {                                              \
-    if (absl::Status lissom_status_ = (expr);       \
-        ABSL_PREDICT_FALSE(!lissom_status_.ok())) { \
-      return lissom_status_;                        \
-    }                                               \
+namespace lissom::internal {
+
+// A status that is never destroyed. That is right if it is OK or was moved
+// from, because it then owns nothing. A compiler that optimises for size does
+// not see this, and would call the destructor twice for each
+// LISSOM_RETURN_IF_ERROR.
+union PassedStatus {
+  [[gnu::always_inline]] ~PassedStatus() {}
+  absl::Status status;
+};
+
+}  // namespace lissom::internal
+
+#define LISSOM_RETURN_IF_ERROR(expr)                                       \
+  do {                                                                     \
+    if (::lissom::internal::PassedStatus lissom_passed_{.status = (expr)}; \
+        ABSL_PREDICT_FALSE(!lissom_passed_.status.ok())) {                 \
+      return std::move(lissom_passed_.status);                             \
+    }                                                                      \
   } while (false)
 
 #define LISSOM_MACRO_CONCAT_INNER(a, b) a##b
@@ -30,7 +43,7 @@
   if (ABSL_PREDICT_FALSE(!statusor.ok())) {               \
     return std::move(statusor).status();                  \
   }                                                       \
-  lhs = std::move(statusor).value()
+  lhs = *std::move(statusor)
 // NOLINTEND(bugprone-macro-parentheses)
 
 #endif  // LISSOM_UTIL_STATUS_MACROS_H_

@@ -37,7 +37,7 @@ TableOutput::TableOutput(const OutputDeps& deps, OutputOptions options)
       options_(std::move(options)),
       range_deletes_(deps.source.order) {}
 
-TableOutput::~TableOutput() {
+[[gnu::cold]] TableOutput::~TableOutput() {
   if (finished_) return;
   builder_.reset();  // Closes the file.
   for (const uint64_t number : numbers_) {
@@ -118,7 +118,7 @@ bool TableOutput::ShouldCutBefore(std::string_view user_key) {
          grandparent_bytes_ > MaxGrandparentBytes(options_.target_bytes);
 }
 
-absl::Status TableOutput::StartTable() {
+[[gnu::cold]] absl::Status TableOutput::StartTable() {
   const uint64_t number = deps_.new_file_number();
   const IoContext io = {.kind = IoContext::Kind::kTable,
                         .priority = options_.priority};
@@ -166,7 +166,7 @@ absl::Status TableOutput::StartTable() {
 // table that has only range deletes gets a tombstone for the first key that
 // they cover. It changes nothing: the newest range delete removes that key,
 // too.
-absl::Status TableOutput::StartWithoutEntries(
+[[gnu::cold]] absl::Status TableOutput::StartWithoutEntries(
     const RangeDeletes& range_deletes) {
   LISSOM_RETURN_IF_ERROR(StartTable());
   ++markers_;
@@ -175,7 +175,7 @@ absl::Status TableOutput::StartWithoutEntries(
   return builder_->Add({key, PackTrailer(newest, EntryKind::kDelete)}, {});
 }
 
-absl::Status TableOutput::FinishTable(
+[[gnu::cold]] absl::Status TableOutput::FinishTable(
     std::optional<std::string_view> user_key) {
   std::vector<Cover> covers;
   if (options_.range_deletes != nullptr) {
@@ -215,8 +215,8 @@ uint64_t TableOutput::CreationTime() const {
       std::max<int64_t>(absl::ToUnixSeconds(deps_.now()), 0));
 }
 
-absl::StatusOr<std::vector<TableMetadata>> TableOutput::FinishTables(
-    uint64_t entries) {
+[[gnu::cold]] absl::StatusOr<std::vector<TableMetadata>>
+TableOutput::FinishTables(uint64_t entries) {
   LISSOM_DCHECK(!finished_);
   if (options_.range_deletes != nullptr) {
     LISSOM_RETURN_IF_ERROR(PassRangeDeletes(std::nullopt));
@@ -228,7 +228,7 @@ absl::StatusOr<std::vector<TableMetadata>> TableOutput::FinishTables(
   return std::move(tables_);
 }
 
-absl::StatusOr<std::vector<TableMetadata>> TableOutput::Finish(
+[[gnu::cold]] absl::StatusOr<std::vector<TableMetadata>> TableOutput::Finish(
     uint64_t entries) {
   LISSOM_ASSIGN_OR_RETURN(std::vector<TableMetadata> tables,
                           FinishTables(entries));

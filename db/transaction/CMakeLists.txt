@@ -1,7 +1,7 @@
 # Transactions, and the search for their conflicts.
 lissom_library(transaction
-  SRCS change_finder.cc conflict_check.cc key_list.cc transaction_impl.cc
-  COLD scan_log.cc
+  SRCS change_finder.cc conflict_check.cc key_list.cc
+  COLD scan_log.cc transaction_impl.cc
   DEPS
     lissom_api lissom::indexed lissom::submit lissom::locks lissom::core lissom::family
     lissom::read lissom::batch lissom::version lissom::table lissom::util)

@@ -88,7 +88,7 @@ by_pkg_config "static, moved" "$scratch/moved/usr"
 
 strip --strip-unneeded -o "$scratch/stripped.a" "$(libdir_of "$scratch/moved")/liblissom.a"
 bytes=$(stat -c %s "$scratch/stripped.a")
-((bytes < 4250000)) || fail "the static library, stripped, has $bytes bytes: over 4.25 MB"
+((bytes < 4000000)) || fail "the static library, stripped, has $bytes bytes: over 4 MB"
 printf '  %-50s %d bytes\n' 'static, stripped' "$bytes"
 fakes=$(nm -C "$(libdir_of "$scratch/moved")/liblissom.a" |
   grep -E 'MemoryFileSystem|FaultInjectionFileSystem' || true)
