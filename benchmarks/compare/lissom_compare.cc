@@ -25,6 +25,7 @@
 #include "benchmarks/compare/interrupt.h"
 #include "benchmarks/compare/page.h"
 #include "benchmarks/compare/result.h"
+#include "benchmarks/compare/summary.h"
 #include "util/status_macros.h"
 
 namespace lissom::bench {
@@ -148,6 +149,10 @@ absl::Status RunComparison(const CompareFlags& flags,
               result.label.c_str(),
               static_cast<unsigned long long>(SlicesThrownAway(result)),
               static_cast<unsigned long long>(Slices(result)), result.seconds);
+  for (const EngineFacts& facts : result.engines) {
+    if (!IsPeer(facts.engine)) continue;
+    std::printf("%s %s\n", facts.engine.c_str(), facts.version.c_str());
+  }
   for (const std::string& note : result.notes) {
     std::printf("%s\n", note.c_str());
   }

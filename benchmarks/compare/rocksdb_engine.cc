@@ -1,5 +1,6 @@
 #include "benchmarks/compare/rocksdb_engine.h"
 
+#include <dlfcn.h>
 #include <rocksdb/cache.h>
 #include <rocksdb/db.h>
 #include <rocksdb/filter_policy.h>
@@ -399,10 +400,22 @@ class RocksDbEngine final : public Engine {
   const std::optional<Transactions> transactions_;
 };
 
+rocksdb::Status OpenPlain(const rocksdb::Options& options,
+                          const std::string& path, rocksdb::DB** db) {
+#if ROCKSDB_MAJOR >= 10
+  std::unique_ptr<rocksdb::DB> opened;
+  rocksdb::Status status = rocksdb::DB::Open(options, path, &opened);
+  *db = opened.release();
+  return status;
+#else
+  return rocksdb::DB::Open(options, path, db);
+#endif
+}
+
 rocksdb::Status OpenFor(const EngineSettings& settings,
                         const rocksdb::Options& options, rocksdb::DB** db) {
   if (!settings.transactions.has_value())
-    return rocksdb::DB::Open(options, settings.path, db);
+    return OpenPlain(options, settings.path, db);
   rocksdb::Status status;
   if (settings.transactions == Transactions::kLocks) {
     rocksdb::TransactionDB* opened = nullptr;
@@ -432,9 +445,11 @@ absl::StatusOr<std::unique_ptr<Engine>> OpenRocksDb(
 }
 
 std::string RocksDbVersion() {
-  // Its library asks __assert_fail for help: it is built without NDEBUG.
+  // RocksDB has its class SyncPoint only if it is built without NDEBUG.
+  const bool assertions =
+      dlsym(RTLD_DEFAULT, "_ZN7rocksdb9SyncPoint11GetInstanceEv") != nullptr;
   return rocksdb::GetRocksVersionAsString(/*with_patch=*/true) +
-         " of Debian, assertions on";
+         (assertions ? ", assertions on" : ", assertions off");
 }
 
 }  // namespace lissom::bench
