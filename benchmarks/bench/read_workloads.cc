@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "benchmarks/bench/workload.h"
+#include "benchmarks/bench/zipfian.h"
 #include "util/status_macros.h"
 
 namespace lissom::bench {
@@ -33,6 +34,18 @@ absl::Status ReadMissing(Worker& worker) {
 }
 absl::Status ReadHot(Worker& worker) {
   return Read(worker, (worker.settings.num + 99) / 100, "");
+}
+
+absl::Status ReadZipfian(Worker& worker) {
+  const ScatteredZipfian keys(worker.settings.num);
+  Budget budget(worker, worker.settings.Reads());
+  while (budget.Next() > 0) {
+    worker.PaceReads(1);
+    LISSOM_RETURN_IF_ERROR(
+        ReadOne(worker, worker.KeyOf(keys.Next(worker.random))));
+  }
+  SayFound(worker);
+  return absl::OkStatus();
 }
 
 absl::Status MultiReadRandom(Worker& worker) {
@@ -114,6 +127,9 @@ std::vector<Workload> ReadWorkloads() {
       {.name = "readhot",
        .help = "get random keys of the first hundredth",
        .run = ReadHot},
+      {.name = "readzipfian",
+       .help = "get keys that are as popular as in YCSB",
+       .run = ReadZipfian},
       {.name = "multireadrandom",
        .help = "get random keys, --batch_size of them at once",
        .run = MultiReadRandom},

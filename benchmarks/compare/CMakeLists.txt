@@ -30,7 +30,8 @@ endif()
 lissom_library(compare_driver
   SRCS host.cc measure.cc offered_load.cc
   COLD calibrate.cc child.cc compare.cc compare_features.cc compare_flags.cc
-       compare_full.cc compare_reads.cc compare_writes.cc interrupt.cc plan.cc
+       compare_full.cc compare_reads.cc compare_uncached.cc compare_writes.cc
+       interrupt.cc plan.cc
   DEPS lissom::compare_engines lissom::compare_result lissom::bench_workloads lissom::child_process)
 
 lissom_program(lissom_compare DEPS lissom::compare_driver)

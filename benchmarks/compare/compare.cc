@@ -37,6 +37,9 @@ absl::Status AllParts(const Plan& plan, Bench& bench, Voice& voice,
     LISSOM_RETURN_IF_ERROR(CompareWrites(bench, voice, result));
   }
   if (plan.read) LISSOM_RETURN_IF_ERROR(CompareReads(bench, voice, result));
+  if (plan.uncached_keys > 0) {
+    LISSOM_RETURN_IF_ERROR(CompareUncached(bench, voice, result));
+  }
   if (plan.ycsb_records > 0) {
     LISSOM_RETURN_IF_ERROR(CompareYcsb(bench, voice, result));
   }

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "benchmarks/compare/measure.h"
 #include "benchmarks/compare/plan.h"
 #include "benchmarks/compare/result.h"
@@ -28,11 +29,25 @@ inline constexpr double kEntryBytes = 116;
 absl::Status CompareWrites(Bench& bench, Voice& voice, Result* result);
 // Databases loaded once, asked in turns; then at a fixed load.
 absl::Status CompareReads(Bench& bench, Voice& voice, Result* result);
+// Compressed databases that are many times as large as their caches.
+absl::Status CompareUncached(Bench& bench, Voice& voice, Result* result);
 // The parts that only a full comparison has.
 absl::Status CompareYcsb(Bench& bench, Voice& voice, Result* result);
 absl::Status CompareLargeValues(Bench& bench, Voice& voice, Result* result);
 absl::Status CompareFeatures(Bench& bench, Voice& voice, Result* result);
 absl::Status CompareBeyondMemory(Bench& bench, Voice& voice, Result* result);
+
+// Opens the database in subdirectory `name` again as `loaded` says, so that its
+// memtables are empty, and warms its cache and the kernel's. kInternal: it does
+// not have loaded.keys keys.
+absl::Status ReopenAndWarm(Bench& bench, Child& child, const std::string& name,
+                           const Request& loaded);
+
+// One slice of a cell, on a database of `keys` keys. All engines get the same
+// keys in a round. kInternal: it did not find what the cell says.
+absl::StatusOr<Measured> ReadSlice(Bench& bench, Child& child,
+                                   const ReadCell& cell, uint64_t keys,
+                                   uint64_t round);
 
 // The cell of that id; added if it is not there.
 Cell& CellNamed(Result& result, const std::string& id, const std::string& title,

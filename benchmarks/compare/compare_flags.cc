@@ -69,12 +69,12 @@ constexpr uint64_t kMostKeys = 1'000'000'000;
 
 // The last five are those of --full.
 const std::vector<std::string>& PartNames() {
-  static const std::vector<std::string>& names =
-      *new std::vector<std::string>{"write", "read",  "latency", "sustained",
-                                    "ycsb",  "large", "beyond",  "features"};
+  static const std::vector<std::string>& names = *new std::vector<std::string>{
+      "write", "read",  "latency", "uncached", "sustained",
+      "ycsb",  "large", "beyond",  "features"};
   return names;
 }
-constexpr size_t kPartsOfAll = 3;
+constexpr size_t kPartsOfAll = 4;
 
 std::vector<Flag> TableOf(CompareFlags& flags) {
   const auto mode = [&flags](Mode mode) {
@@ -254,6 +254,7 @@ Plan PlanOf(const CompareFlags& flags) {
     // latency takes a part is theirs.
     plan.read = has("read") || has("latency") || has("sustained");
     plan.latency = has("latency");
+    if (!has("uncached")) plan.uncached_keys = 0;
     if (!has("sustained")) plan.sustained_seconds = 0;
     if (!has("ycsb")) plan.ycsb_records = 0;
     if (!has("large")) plan.large_bytes = 0;

@@ -22,6 +22,17 @@ namespace {
 
 constexpr double kPartOfPeak = 0.7;
 
+absl::Status CheckFound(const ReadCell& cell, const std::string& engine,
+                        const Reply& reply) {
+  if (cell.found_percent < 0 || engine == "null") return absl::OkStatus();
+  const uint64_t wanted =
+      reply.operations * static_cast<uint64_t>(cell.found_percent) / 100;
+  if (reply.found == wanted) return absl::OkStatus();
+  return absl::InternalError(absl::StrCat(
+      engine, ", ", ToAbsl(cell.id), ": found ", reply.found, " of ",
+      reply.operations, " keys, and should have found ", wanted));
+}
+
 class ReadRun {
  public:
   ReadRun(Bench& bench, Voice& voice, Result& result)
@@ -96,30 +107,7 @@ class ReadRun {
            .live_bytes = live,
            .disk_bytes = static_cast<double>(drain.reply.disk_bytes)});
     }
-    return Reopen(child);
-  }
-
-  // With empty memtables, and then with a warm cache.
-  absl::Status Reopen(Child& child) {
-    Request close;
-    close.what = "close";
-    LISSOM_RETURN_IF_ERROR(child.Call(close).status());
-    LISSOM_RETURN_IF_ERROR(
-        bench_.Open(child, NameOf(child.engine()), /*fresh=*/false));
-    Request scan;
-    scan.what = "run";
-    scan.workload = "readseq";
-    scan.keys = plan_.read_keys;
-    LISSOM_ASSIGN_OR_RETURN(const Reply scanned, child.Call(scan));
-    if (scanned.operations != plan_.read_keys) {
-      return absl::InternalError(
-          absl::StrCat(child.engine(), " has ", scanned.operations,
-                       " keys after ", plan_.read_keys, " were loaded"));
-    }
-    scan.workload = "readrandom";
-    scan.seconds = plan_.slice_seconds;
-    scan.operations = plan_.slice_operations;
-    return child.Call(scan).status();
+    return ReopenAndWarm(bench_, child, NameOf(child.engine()), load);
   }
 
   absl::Status Round(const ReadCell& cell, uint64_t round) {
@@ -136,21 +124,10 @@ class ReadRun {
   // True if the machine was busy meanwhile.
   absl::StatusOr<bool> Slice(const ReadCell& cell, const std::string& engine,
                              uint64_t round) {
-    Request request;
-    request.what = "run";
-    request.workload = cell.workload;
-    request.keys = plan_.read_keys;
-    request.seconds = plan_.slice_seconds;
-    request.operations = plan_.slice_operations;
-    request.threads = cell.threads;
-    request.batch_size = cell.batch_size;
-    request.seek_nexts = cell.seek_nexts;
-    request.write_rate_limit = cell.write_rate_limit;
-    request.seed = 7 + 1000 * round;  // The same keys for every engine.
     Child& child = ChildOf(engine);
-    LISSOM_ASSIGN_OR_RETURN(const Measured measured,
-                            bench_.Measure(child, request));
-    LISSOM_RETURN_IF_ERROR(CheckFound(cell, engine, measured.reply));
+    LISSOM_ASSIGN_OR_RETURN(
+        const Measured measured,
+        ReadSlice(bench_, child, cell, plan_.read_keys, round));
     CellNamed(result_, std::string(cell.id), std::string(cell.title), "read",
               cell.threads)
         .samples.push_back(SampleOf(engine, round, measured));
@@ -186,18 +163,6 @@ class ReadRun {
                        whole(asked), "; its reads had less beside them."));
     }
     beside_.clear();
-  }
-
-  static absl::Status CheckFound(const ReadCell& cell,
-                                 const std::string& engine,
-                                 const Reply& reply) {
-    if (cell.found_percent < 0 || engine == "null") return absl::OkStatus();
-    const uint64_t wanted =
-        reply.operations * static_cast<uint64_t>(cell.found_percent) / 100;
-    if (reply.found == wanted) return absl::OkStatus();
-    return absl::InternalError(absl::StrCat(
-        engine, ", ", ToAbsl(cell.id), ": found ", reply.found, " of ",
-        reply.operations, " keys, and should have found ", wanted));
   }
 
   void RememberMemory(const std::string& engine, const Reply& reply) {
@@ -329,6 +294,47 @@ class ReadRun {
 };
 
 }  // namespace
+
+absl::Status ReopenAndWarm(Bench& bench, Child& child, const std::string& name,
+                           const Request& loaded) {
+  Request close;
+  close.what = "close";
+  LISSOM_RETURN_IF_ERROR(child.Call(close).status());
+  LISSOM_RETURN_IF_ERROR(bench.Open(child, name, /*fresh=*/false, loaded));
+  Request scan;
+  scan.what = "run";
+  scan.workload = "readseq";
+  scan.keys = loaded.keys;
+  LISSOM_ASSIGN_OR_RETURN(const Reply scanned, child.Call(scan));
+  if (scanned.operations != loaded.keys) {
+    return absl::InternalError(absl::StrCat(child.engine(), " has ",
+                                            scanned.operations, " keys after ",
+                                            loaded.keys, " were loaded"));
+  }
+  scan.workload = "readrandom";
+  scan.seconds = bench.plan().slice_seconds;
+  scan.operations = bench.plan().slice_operations;
+  return child.Call(scan).status();
+}
+
+absl::StatusOr<Measured> ReadSlice(Bench& bench, Child& child,
+                                   const ReadCell& cell, uint64_t keys,
+                                   uint64_t round) {
+  Request request;
+  request.what = "run";
+  request.workload = cell.workload;
+  request.keys = keys;
+  request.seconds = bench.plan().slice_seconds;
+  request.operations = bench.plan().slice_operations;
+  request.threads = cell.threads;
+  request.batch_size = cell.batch_size;
+  request.seek_nexts = cell.seek_nexts;
+  request.write_rate_limit = cell.write_rate_limit;
+  request.seed = 7 + 1000 * round;  // The same keys for every engine.
+  LISSOM_ASSIGN_OR_RETURN(Measured measured, bench.Measure(child, request));
+  LISSOM_RETURN_IF_ERROR(CheckFound(cell, child.engine(), measured.reply));
+  return measured;
+}
 
 absl::Status CompareReads(Bench& bench, Voice& voice, Result* result) {
   return ReadRun(bench, voice, *result).Go();

@@ -12,6 +12,12 @@
 
 namespace lissom::bench {
 
+enum class Codec {
+  kNone,
+  kFast,  // lissom's default compression; LZ4 for RocksDB.
+  kZstd,  // zstd level 1 for all tables.
+};
+
 struct EngineSettings {
   std::string path;   // A directory of the engine's own; its parent is there.
   bool fresh = true;  // What is there is destroyed first.
@@ -21,10 +27,12 @@ struct EngineSettings {
   uint64_t block_size = 4096;
   uint64_t bloom_bits = 10;
   uint64_t background_jobs = 2;
-  uint64_t writers = 1;     // Threads that will write at once.
-  bool defaults = false;    // Only path, fresh and cache_size count.
-  bool blob_files = false;  // Values apart from keys, where there is such.
-  bool tuned = false;       // What its experts would set besides.
+  uint64_t writers = 1;        // Threads that will write at once.
+  bool defaults = false;       // Only path, fresh and cache_size count.
+  bool blob_files = false;     // Values apart from keys, where there is such.
+  bool tuned = false;          // What its experts would set besides.
+  Codec codec = Codec::kNone;  // Only lissom and RocksDB use it.
+  int level0_trigger = 4;      // The tables in level 0 that start a compaction.
   // RocksDB must be opened for one kind.
   std::optional<Transactions> transactions = std::nullopt;
 };

@@ -1,5 +1,7 @@
 #include "benchmarks/compare/engines.h"
 
+#include <zstd.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <optional>
@@ -34,7 +36,12 @@ absl::StatusOr<std::unique_ptr<Engine>> OpenLissomAlike(
     options.max_write_buffer_number = static_cast<int>(settings.write_buffers);
     options.block_size = settings.block_size;
     options.max_background_jobs = static_cast<int>(settings.background_jobs);
-    options.compression = {Compression::None()};
+    if (settings.codec != Codec::kFast) {
+      options.compression = {settings.codec == Codec::kZstd
+                                 ? Compression::Zstd(1)
+                                 : Compression::None()};
+    }
+    options.level0_file_num_compaction_trigger = settings.level0_trigger;
     options.filter_policy =
         settings.bloom_bits == 0
             ? FilterPolicy::None()
@@ -68,6 +75,7 @@ std::vector<Fact> ParityFacts(std::string_view base,
     facts.push_back({"background threads", "1, fixed"});
     return facts;
   }
+  facts.push_back({"zstd library", ZSTD_versionString()});
   facts.push_back({"memtables", number(settings.write_buffers)});
   facts.push_back({"background jobs", number(settings.background_jobs)});
   if (base == "rocksdb") {

@@ -71,8 +71,7 @@ void ForgetPeakMemory() {
   std::ofstream("/proc/self/clear_refs") << "5";  // See proc(5).
 }
 
-uint64_t DiskBytes(const std::string& path) {
-  uint64_t sum = 0;
+void CountFiles(const std::string& path, Reply* reply) {
   std::error_code error;  // Files may go while they are counted.
   std::filesystem::recursive_directory_iterator entry(path, error);
   for (; !error && entry != std::filesystem::recursive_directory_iterator();
@@ -80,9 +79,10 @@ uint64_t DiskBytes(const std::string& path) {
     std::error_code gone;
     const uint64_t bytes =
         entry->is_regular_file(gone) && !gone ? entry->file_size(gone) : 0;
-    if (!gone) sum += bytes;
+    if (gone) continue;
+    reply->disk_bytes += bytes;
+    if (entry->path().extension() == ".sst") reply->table_bytes += bytes;
   }
-  return sum;
 }
 
 Settings SettingsOf(const Request& request) {
@@ -153,7 +153,7 @@ Reply Host::Handle(const Request& request) {
   if (reply.seconds == 0) reply.seconds = SecondsSince(start);
   reply.cpu_seconds = CpuSeconds() - cpu;
   reply.written_bytes = WrittenBytes() - written;
-  reply.disk_bytes = DiskBytes(opened_.path);
+  CountFiles(opened_.path, &reply);
   reply.peak_memory = PeakMemory();
   return reply;
 }
@@ -204,6 +204,9 @@ absl::Status Host::Open(const Request& request) {
   settings.path = request.path;
   settings.fresh = request.fresh;
   settings.writers = request.threads;
+  if (request.codec == "fast") settings.codec = Codec::kFast;
+  if (request.codec == "zstd") settings.codec = Codec::kZstd;
+  if (request.empty_level0) settings.level0_trigger = 1;
   if (!request.workload.empty()) {
     settings.transactions = request.workload == "locktransaction"
                                 ? Transactions::kLocks
@@ -225,8 +228,12 @@ absl::Status Host::Load(const Request& request, Reply* reply) {
   const std::unique_ptr<Session> session = engine_->NewSession();
   Worker worker(*engine_, *session, settings, shared, request.seed);
   const Shuffle shuffle(request.keys, request.seed);
-  for (uint64_t i = 0; i < request.keys; ++i) {
-    LISSOM_RETURN_IF_ERROR(WriteOne(worker, worker.KeyOf(shuffle(i))));
+  for (uint64_t i = 0; i < request.keys;) {
+    const uint64_t end = std::min(i + request.batch_size, request.keys);
+    do {
+      session->Put(worker.KeyOf(shuffle(i)), worker.values.Next());
+    } while (++i < end);
+    LISSOM_RETURN_IF_ERROR(session->Commit(/*sync=*/false));
   }
   reply->operations = request.keys;
   return absl::OkStatus();

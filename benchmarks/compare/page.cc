@@ -131,6 +131,7 @@ std::string RatioSection(const Result& result) {
   for (const auto& [group, title] :
        {std::pair<std::string_view, std::string_view>{"write", "Writing"},
         {"read", "Reading"},
+        {"uncached", "Reading more than the cache holds"},
         {"ycsb", "YCSB"},
         {"large", "Large values"},
         {"features", "Transactions, ingestion and backups"},
@@ -364,7 +365,7 @@ std::string MemoryFigure(const Result& result) {
 std::string CostSection(const Result& result) {
   std::vector<std::string> figures = {
       CpuFigure(result, "Processor time a write", {"write"}),
-      CpuFigure(result, "Processor time a read", {"read"}),
+      CpuFigure(result, "Processor time a read", {"read", "uncached"}),
       CpuFigure(result, "Processor time an operation, other workloads",
                 {"ycsb", "large", "features", "beyond"}),
       MemoryFigure(result)};

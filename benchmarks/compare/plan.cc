@@ -20,6 +20,8 @@ Plan PlanFor(Mode mode) {
     case Mode::kCi:
       plan.engines = {"lissom", "rocksdb", "leveldb", "lmdb", "null"};
       plan.read_keys = plan.write_keys = 50'000;
+      plan.uncached_keys = 5'000;
+      plan.uncached_cache_size = uint64_t{256} << 10;
       plan.synced_writes = 20;
       plan.rounds = 1;
       plan.slice_operations = 20'000;
@@ -31,7 +33,8 @@ Plan PlanFor(Mode mode) {
       plan.judge_busy = false;
       break;
     case Mode::kQuick:
-      plan.read_keys = plan.write_keys = 1'000'000;
+      plan.read_keys = plan.write_keys = plan.uncached_keys = 1'000'000;
+      plan.uncached_cache_size = uint64_t{8} << 20;
       plan.synced_writes = 2'000;
       plan.rounds = 2;
       plan.slice_seconds = 1;
@@ -52,6 +55,8 @@ Plan PlanFor(Mode mode) {
     case Mode::kStandard:
       plan.read_keys = 10'000'000;
       plan.write_keys = 3'000'000;
+      plan.uncached_keys = 4'000'000;
+      plan.uncached_cache_size = uint64_t{32} << 20;
       plan.synced_writes = 10'000;
       plan.rounds = 5;
       plan.slice_seconds = 2;
@@ -117,6 +122,32 @@ const std::vector<ReadCell>& ReadCells() {
        .workload = "readwhilewriting",
        .write_rate_limit = uint64_t{100'000} * 116,
        .found_percent = 100},
+  };
+  return cells;
+}
+
+const std::vector<ReadCell>& UncachedCells() {
+  static const std::vector<ReadCell>& cells = *new std::vector<ReadCell>{
+      {.id = "uncached_readrandom",
+       .title = "Uncached random reads",
+       .workload = "readrandom",
+       .found_percent = 100},
+      {.id = "uncached_readzipfian",
+       .title = "Uncached zipfian reads",
+       .workload = "readzipfian",
+       .found_percent = 100},
+      {.id = "uncached_multireadrandom",
+       .title = "Uncached reads in batches of 32",
+       .workload = "multireadrandom",
+       .batch_size = 32,
+       .found_percent = 100},
+      {.id = "uncached_seekrandom",
+       .title = "Uncached seeks",
+       .workload = "seekrandom",
+       .found_percent = 100},
+      {.id = "uncached_readseq",
+       .title = "Uncached forward scan",
+       .workload = "readseq"},
   };
   return cells;
 }

@@ -36,6 +36,8 @@ struct Plan {
   bool write = true;
   bool read = true;
   bool latency = true;
+  uint64_t uncached_keys = 0;  // 0: that part is left out.
+  uint64_t uncached_cache_size = 0;
   // Those that only a full comparison has.
   double sustained_seconds = 0;
   uint64_t full_rounds = 3;  // Of the next three parts.
@@ -70,6 +72,7 @@ struct ReadCell {
   int found_percent = -1;
 };
 const std::vector<ReadCell>& ReadCells();
+const std::vector<ReadCell>& UncachedCells();
 
 // Engines of a round, in its order: A B C, then C B A. The first two are in
 // every round, null in the first, others in every second.

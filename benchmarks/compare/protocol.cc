@@ -14,6 +14,8 @@ void Fields(Request& r, Visit visit) {
   visit("fresh", r.fresh);
   visit("cache_size", r.cache_size);
   visit("write_buffer_size", r.write_buffer_size);
+  visit("codec", r.codec);
+  visit("empty_level0", r.empty_level0);
   visit("workload", r.workload);
   visit("keys", r.keys);
   visit("operations", r.operations);
@@ -38,6 +40,7 @@ void Fields(Reply& r, Visit visit) {
   visit("beside_operations", r.beside_operations);
   visit("written_bytes", r.written_bytes);
   visit("disk_bytes", r.disk_bytes);
+  visit("table_bytes", r.table_bytes);
   visit("peak_memory", r.peak_memory);
   visit("series", r.series);
   visit("percentiles", r.percentiles);

@@ -16,7 +16,7 @@ namespace lissom::bench {
 
 struct Request {
   // "open": the engine, with the settings below.
-  // "load": puts all keys, each once, in a random order.
+  // "load": puts all keys, each once, in a random order, in batches.
   // "run": the workload below, once, or again and again for some seconds.
   // "offer": gets or puts at a fixed load.
   // "settle": until flushes and compactions are done.
@@ -32,6 +32,8 @@ struct Request {
   bool fresh = true;
   uint64_t cache_size = 0;
   uint64_t write_buffer_size = 0;
+  std::string codec;  // "fast" or "zstd" (engine_settings.h); empty: none.
+  bool empty_level0 = false;  // A single table there starts a compaction.
 
   // --- load, run, offer
   // Of offer: "get" or "put". Of open: the transactions that will run, if any.
@@ -58,6 +60,7 @@ struct Reply {
   uint64_t beside_operations = 0;  // Of a writer beside, during `seconds`.
   uint64_t written_bytes = 0;      // By write calls, during the request.
   uint64_t disk_bytes = 0;         // That the database takes at the end.
+  uint64_t table_bytes = 0;        // The part of them that is in tables.
   uint64_t peak_memory = 0;        // Of the process, since the last open.
   std::vector<double> series;      // Operations a second.
   std::vector<Percentile> percentiles;

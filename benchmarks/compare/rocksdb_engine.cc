@@ -52,7 +52,13 @@ absl::Status ToStatus(const rocksdb::Status& status) {
 // otherwise than the library does is set here, whichever is the default.
 rocksdb::Options ParityOptions(const EngineSettings& settings) {
   rocksdb::Options options;
-  options.compression = rocksdb::kNoCompression;
+  options.compression = settings.codec == Codec::kFast
+                            ? rocksdb::kLZ4Compression
+                            : rocksdb::kNoCompression;
+  if (settings.codec == Codec::kZstd) {
+    options.compression = rocksdb::kZSTD;
+    options.compression_opts.level = 1;
+  }
   options.write_buffer_size = settings.write_buffer_size;
   options.max_write_buffer_number = static_cast<int>(settings.write_buffers);
   options.min_write_buffer_number_to_merge = 1;
@@ -61,7 +67,7 @@ rocksdb::Options ParityOptions(const EngineSettings& settings) {
   options.target_file_size_base = uint64_t{64} << 20;
   options.max_bytes_for_level_base = uint64_t{256} << 20;
   options.level_compaction_dynamic_level_bytes = true;
-  options.level0_file_num_compaction_trigger = 4;
+  options.level0_file_num_compaction_trigger = settings.level0_trigger;
   options.level0_slowdown_writes_trigger = 20;
   options.level0_stop_writes_trigger = 36;
   options.max_open_files = -1;

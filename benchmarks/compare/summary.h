@@ -32,6 +32,7 @@ struct HeadlineCell {
 };
 inline constexpr HeadlineCell kHeadlineCells[] = {
     {"readrandom", "random reads"},
+    {"uncached_readrandom", "uncached random reads"},
     {"multireadrandom", "reads in batches of 32"},
     {"fillrandom", "random writes"},
     {"seekrandom", "seeks"},

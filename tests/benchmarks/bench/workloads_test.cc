@@ -65,6 +65,7 @@ TEST(Workloads, EachDoesItsCount) {
       {"readrandom", 1000, true, "(1000 of 1000 found)"},
       {"readmissing", 1000, false, "(0 of 1000 found)"},
       {"readhot", 1000, true, "(1000 of 1000 found)"},
+      {"readzipfian", 1000, true, "(1000 of 1000 found)"},
       {"readseq", 1000, true},
       {"readreverse", 1000, true},
       {"seekrandom", 1000, false, "(1000 of 1000 found)"},

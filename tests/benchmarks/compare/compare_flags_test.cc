@@ -44,7 +44,7 @@ TEST(CompareFlags, PartsLeaveOutTheOthers) {
   EXPECT_FALSE(read.write);
   EXPECT_TRUE(read.read);
   EXPECT_FALSE(read.latency);
-  EXPECT_EQ(read.ycsb_records, 0u);
+  EXPECT_EQ(read.ycsb_records + read.uncached_keys, 0u);
   EXPECT_EQ(read.sustained_seconds, 0);
   EXPECT_TRUE(PlanOf(*ParseCompareFlags({"--parts=latency"})).read);
   const Plan full = PlanOf(*ParseCompareFlags({"--full", "--parts=ycsb"}));
@@ -67,7 +67,8 @@ TEST(CompareFlags, MistakesAreNamed) {
       "some of lissom,rocksdb,leveldb,lmdb,null,lissom-defaults,"
       "rocksdb-defaults,leveldb-defaults,rocksdb-blobs,rocksdb-tuned";
   const std::string parts =
-      "some of write,read,latency,sustained,ycsb,large,beyond,features";
+      "some of "
+      "write,read,latency,uncached,sustained,ycsb,large,beyond,features";
   const Row rows[] = {
       {{"--fast"}, "unknown flag '--fast'; --help shows those there are"},
       {{"quick"}, "unknown flag 'quick'; --help shows those there are"},

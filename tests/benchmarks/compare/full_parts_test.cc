@@ -125,6 +125,7 @@ TEST_F(FullPartsTest, AWriterThatIsTooSlowIsNoted) {
 TEST_F(FullPartsTest, EveryEngineThatWasMeasuredHasItsFacts) {
   plan_.engines = {"lissom", "rocksdb"};
   plan_.write = plan_.read = false;
+  plan_.uncached_keys = 0;
   plan_.large_bytes = 1 << 20;  // "rocksdb-blobs" takes part in that.
   Reply reply;
   reply.operations = 1;
@@ -140,6 +141,25 @@ TEST_F(FullPartsTest, EveryEngineThatWasMeasuredHasItsFacts) {
   }
   EXPECT_EQ(names,
             (std::vector<std::string>{"lissom", "rocksdb", "rocksdb-blobs"}));
+}
+
+TEST_F(FullPartsTest, UncachedReadsKeepTheSmallCacheAndTheCodecWhenReopened) {
+  Reply reply;
+  reply.operations = reply.found = plan_.uncached_keys;
+  reply.seconds = 1;
+  Bench bench(plan_, StandIn(reply), directory_);
+  const absl::Status status = CompareUncached(bench, voice_, &result_);
+  ASSERT_TRUE(status.ok()) << status;
+  std::string reopened;
+  for (const Request& request : RequestsToStandIn()) {
+    if (request.what != "open" || request.fresh) continue;
+    EXPECT_EQ(request.cache_size, plan_.uncached_cache_size);
+    if (request.empty_level0)
+      reopened += request.engine + " " + request.codec + "; ";
+  }
+  EXPECT_EQ(reopened,
+            "lissom fast; lissom fast; rocksdb fast; rocksdb fast; "
+            "lissom zstd; lissom zstd; rocksdb zstd; rocksdb zstd; ");
 }
 
 TEST_F(FullPartsTest, LargeValuesRunWithBlobFilesToo) {

@@ -94,9 +94,10 @@ TEST_F(LissomCompareTest, MeasuresAllEnginesAndWritesAllOutputs) {
   ASSERT_TRUE(result.ok()) << result.status();
   EXPECT_EQ(result->mode, "custom");
   EXPECT_EQ(result->lissom_commit, "abc");
-  EXPECT_EQ(result->cells.size(), 17u);
+  EXPECT_EQ(result->cells.size(), 24u);
   for (const Cell& cell : result->cells) {
-    ASSERT_EQ(cell.samples.size(), 5u) << cell.id;
+    ASSERT_EQ(cell.samples.size(), cell.group == "uncached" ? 2u : 5u)
+        << cell.id;
     // The same questions, the same answers: null knows none.
     for (const Sample& sample : cell.samples) {
       EXPECT_GT(sample.value, 0) << cell.id << " " << sample.engine;
@@ -107,6 +108,13 @@ TEST_F(LissomCompareTest, MeasuresAllEnginesAndWritesAllOutputs) {
           << cell.id << " " << sample.engine;
     }
   }
+  // The 566 KiB of keys and values are compressed in all four databases.
+  EXPECT_THAT(outcome.out,
+              testing::ContainsRegex(
+                  "LZ4: lissom [23][0-9.]+ KiB, rocksdb 3[0-9.]+ KiB; "
+                  "with zstd 1: lissom [23][0-9.]+ KiB, rocksdb [23]"));
+  EXPECT_THAT(outcome.out,
+              testing::ContainsRegex("rocksdb [0-9.]+, assertions o"));
   EXPECT_FALSE(result->series.empty());
   EXPECT_EQ(result->latencies.size(), 8u);  // Two operations, four stores.
   EXPECT_THAT(TextOf("r.html"), HasSubstr("</html>"));

@@ -58,9 +58,11 @@ TEST(Plan, TheStandardIsWhatTheProtocolAsksFor) {
 
 TEST(Plan, EveryCellIsAWorkloadAndHasAnIdOfItsOwn) {
   std::set<std::string_view> ids;
-  for (const ReadCell& cell : ReadCells()) {
-    EXPECT_NE(FindWorkload(cell.workload), nullptr) << cell.workload;
-    EXPECT_TRUE(ids.insert(cell.id).second) << cell.id;
+  for (const auto* cells : {&ReadCells(), &UncachedCells()}) {
+    for (const ReadCell& cell : *cells) {
+      EXPECT_NE(FindWorkload(cell.workload), nullptr) << cell.workload;
+      EXPECT_TRUE(ids.insert(cell.id).second) << cell.id;
+    }
   }
   for (const char* name : {"fillsync", "fillseq", "fillrandom", "overwrite",
                            "ycsbload", "ycsba", "ycsbf"}) {
