@@ -93,6 +93,8 @@ std::vector<Flag> TableOf(CompareFlags& flags) {
       Text("json", "a file", "writes all samples", &flags.json),
       Text("html", "a file", "writes the page", &flags.html),
       Text("svg", "a file", "writes the headline's picture", &flags.svg),
+      Text("markdown", "a file", "writes the tables for the manual",
+           &flags.markdown),
       Text("render", "a JSON file", "draws it instead of measuring",
            &flags.render),
       List("engines", "these; the first two in every round", EngineNames(),
@@ -169,7 +171,8 @@ absl::Status CheckTogether(const CompareFlags& flags,
   if (flags.calibrate) {
     std::vector<std::string> others = of_a_comparison;
     std::erase(others, "--read_keys");  // It is of a size, too.
-    others.insert(others.end(), {"--render", "--json", "--html", "--svg"});
+    others.insert(others.end(),
+                  {"--render", "--json", "--html", "--svg", "--markdown"});
     const std::string other = FirstOf(others, arguments);
     if (!other.empty()) {
       return absl::InvalidArgumentError(absl::StrCat(
@@ -187,9 +190,9 @@ absl::Status CheckTogether(const CompareFlags& flags,
       return absl::InvalidArgumentError(
           absl::StrCat("--render draws what was measured, without ", other));
     }
-    if (flags.html.empty() && flags.svg.empty()) {
+    if (flags.html.empty() && flags.svg.empty() && flags.markdown.empty()) {
       return absl::InvalidArgumentError(
-          "--render wants --html=FILE or --svg=FILE to draw to");
+          "--render wants --html=FILE, --svg=FILE or --markdown=FILE");
     }
   }
   for (size_t i = kPartsOfAll; i < PartNames().size(); ++i) {

@@ -18,6 +18,7 @@ struct CompareFlags {
   std::string json;  // Outputs; empty: none.
   std::string html;
   std::string svg;
+  std::string markdown;
   std::string render;  // A JSON file to draw, instead of measuring.
   std::string commit;
   bool quiet = false;

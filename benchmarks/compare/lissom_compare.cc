@@ -98,6 +98,9 @@ absl::Status WriteOutputs(const CompareFlags& flags, const Result& result) {
   if (!flags.svg.empty()) {
     LISSOM_RETURN_IF_ERROR(WriteFile(flags.svg, ToHeadlineSvg(result)));
   }
+  if (!flags.markdown.empty()) {
+    LISSOM_RETURN_IF_ERROR(WriteFile(flags.markdown, ToMarkdown(result)));
+  }
   return absl::OkStatus();
 }
 
@@ -160,7 +163,8 @@ absl::Status RunComparison(const CompareFlags& flags,
     std::printf("WARNING: built with checks; use the release preset.\n");
   }
   LISSOM_RETURN_IF_ERROR(WriteOutputs(flags, result));
-  for (const std::string& file : {flags.json, flags.html, flags.svg}) {
+  for (const std::string& file :
+       {flags.json, flags.html, flags.svg, flags.markdown}) {
     if (!file.empty()) std::printf("written: %s\n", file.c_str());
   }
   return status;

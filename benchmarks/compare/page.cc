@@ -128,14 +128,7 @@ std::string Tiles(const Result& result) {
 
 std::string RatioSection(const Result& result) {
   std::vector<std::string> figures;
-  for (const auto& [group, title] :
-       {std::pair<std::string_view, std::string_view>{"write", "Writing"},
-        {"read", "Reading"},
-        {"uncached", "Reading more than the cache holds"},
-        {"ycsb", "YCSB"},
-        {"large", "Large values"},
-        {"features", "Transactions, ingestion and backups"},
-        {"beyond", "Data larger than memory"}}) {
+  for (const auto& [group, title] : kCellGroups) {
     const std::vector<RatioRow> rows =
         RatioRows(CellsOf(result, group), kAnchor);
     if (rows.empty()) continue;
@@ -342,14 +335,8 @@ std::string MemoryFigure(const Result& result) {
         .label = phase == "write" ? "Writing" : "Reading, cache warm",
         .bars = {}};
     for (const std::string& engine : EnginesIn(result)) {
-      std::vector<double> peaks;
-      for (const Memory& one : result.memory) {
-        if (one.engine == engine && one.phase == phase && engine != "null") {
-          peaks.push_back(one.peak_bytes);
-        }
-      }
-      if (peaks.empty()) continue;
-      const double peak = Median(peaks);
+      const double peak = PeakMemoryOf(result, engine, phase);
+      if (peak == 0) continue;
       group.bars.push_back(
           {engine, peak, BytesText(static_cast<uint64_t>(peak))});
     }

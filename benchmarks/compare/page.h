@@ -1,6 +1,6 @@
 // A Result as something to look at: one HTML page that needs nothing beside
-// itself, the picture for the README, and a table for the terminal. Drawing is
-// apart from measuring: all three come from the JSON alone.
+// itself, the picture for the README, tables for the manual, and a table for
+// the terminal. Drawing is apart from measuring: all come from the JSON alone.
 //
 // Pure functions.
 #ifndef LISSOM_BENCHMARKS_COMPARE_PAGE_H_
@@ -16,6 +16,10 @@ std::string ToHtml(const Result& result);
 
 // The most telling ratios to RocksDB, for light and dark backgrounds.
 std::string ToHeadlineSvg(const Result& result);
+
+// The tables of README.md and docs/performance.md, under headings that name
+// these files. What was not measured has no row.
+std::string ToMarkdown(const Result& result);
 
 // Medians of each cell, and lissom's ratio to each other engine.
 std::string ToText(const Result& result);

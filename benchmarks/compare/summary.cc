@@ -132,4 +132,15 @@ std::vector<AmplificationSummary> AmplificationsOf(const Result& result,
   return sums;
 }
 
+double PeakMemoryOf(const Result& result, std::string_view engine,
+                    std::string_view phase) {
+  std::vector<double> peaks;
+  for (const Memory& one : result.memory) {
+    if (one.engine == engine && one.phase == phase && engine != "null") {
+      peaks.push_back(one.peak_bytes);
+    }
+  }
+  return Median(peaks);
+}
+
 }  // namespace lissom::bench

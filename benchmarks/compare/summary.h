@@ -38,6 +38,20 @@ inline constexpr HeadlineCell kHeadlineCells[] = {
     {"seekrandom", "seeks"},
     {"readseq", "forward scan"}};
 
+// The values of Cell::group, in the order in which they are shown.
+struct CellGroup {
+  std::string_view id;
+  std::string_view title;
+};
+inline constexpr CellGroup kCellGroups[] = {
+    {"write", "Writing"},
+    {"read", "Reading"},
+    {"uncached", "Reading more than the cache holds"},
+    {"ycsb", "YCSB"},
+    {"large", "Large values"},
+    {"features", "Transactions, ingestion and backups"},
+    {"beyond", "Data larger than memory"}};
+
 // Of the cell, ours first, then in the order of their first sample.
 std::vector<std::string> EnginesIn(const Cell& cell);
 std::vector<std::string> EnginesIn(const Result& result);
@@ -69,6 +83,10 @@ struct AmplificationSummary {
 std::vector<AmplificationSummary> AmplificationsOf(const Result& result,
                                                    std::string_view cell);
 std::vector<std::string> AmplifiedCells(const Result& result);
+
+// The median over the rounds, in bytes; 0 for null, or if it was not measured.
+double PeakMemoryOf(const Result& result, std::string_view engine,
+                    std::string_view phase);
 
 }  // namespace lissom::bench
 

@@ -115,6 +115,8 @@ TEST(CompareFlags, MistakesAreNamed) {
        "--calibrate is a measurement of its own, without --render"},
       {{"--calibrate", "--html=a"},
        "--calibrate is a measurement of its own, without --html"},
+      {{"--calibrate", "--markdown=a"},
+       "--calibrate is a measurement of its own, without --markdown"},
       {{"--calibrate", "--rounds=2"},
        "--calibrate is a measurement of its own, without --rounds"},
       {{"--pairs=2"}, "--pairs is --calibrate's: give both"},
@@ -124,7 +126,7 @@ TEST(CompareFlags, MistakesAreNamed) {
       {{"--render=a.json", "--html=b", "--engines=lissom"},
        "--render draws what was measured, without --engines"},
       {{"--render=a.json"},
-       "--render wants --html=FILE or --svg=FILE to draw to"},
+       "--render wants --html=FILE, --svg=FILE or --markdown=FILE"},
   };
   for (const Row& row : rows) {
     EXPECT_EQ(ParseCompareFlags(row.arguments).status(),

@@ -143,10 +143,11 @@ TEST_F(LissomCompareTest, WhatWasLeftOutIsWrittenToo) {
 TEST_F(LissomCompareTest, DrawsWhatWasMeasuredBefore) {
   const Outcome outcome = Run(
       "--render=" LISSOM_TESTDATA "/result.json --html=" + PathOf("a.html") +
-      " --svg=" + PathOf("a.svg"));
+      " --svg=" + PathOf("a.svg") + " --markdown=" + PathOf("a.md"));
   EXPECT_EQ(outcome.exit_code, 0) << outcome.out;
   EXPECT_THAT(TextOf("a.html"), HasSubstr("lissom beside RocksDB and LevelDB"));
   EXPECT_THAT(TextOf("a.svg"), HasSubstr("random reads"));
+  EXPECT_THAT(TextOf("a.md"), HasSubstr("\n| Random reads, 2 threads | "));
 }
 
 TEST_F(LissomCompareTest, HelpIsNoMistake) {

@@ -148,6 +148,53 @@ TEST(Page, TextHasTheMediansAndTheRatios) {
   EXPECT_THAT(text, HasSubstr("Random reads, 2 threads"));
 }
 
+TEST(Page, MarkdownHasTheTablesOfTheManual) {
+  Result result;
+  result.mode = "standard";
+  result.engines = {{"lissom", "1.0", {}},
+                    {"rocksdb", "11.8.1, assertions off", {}}};
+  result.cells = {{"uncached_readrandom", "Misses", "uncached", 1, {}}};
+  const auto add = [&](const char* engine, uint64_t round, double value,
+                       bool busy) {
+    result.cells[0].samples.push_back(
+        {.engine = engine, .round = round, .value = value, .busy = busy});
+  };
+  add("lissom", 0, 1'234'000, false);
+  add("rocksdb", 0, 100'000, false);
+  add("rocksdb-tuned", 0, 2'468'000, true);
+  add("lissom-defaults", 0, 150'000, false);
+  add("null", 0, 9e9, false);
+  add("lissom", 1, 400'000, false);
+  add("rocksdb", 1, 50'000, false);
+  result.latencies = {
+      {"lissom", "get", 70'000, 70'000, 0, {{99.9, 2.5}, {100, 260}}, false}};
+  result.amplifications = {{"rocksdb", "load", 0, 100, 460, 50, 53}};
+  result.memory = {{"lissom", "write", 160 << 20}};
+  const std::string text = ToMarkdown(result);
+  for (const char* part :
+       {"| operations a second | lissom | RocksDB 11.8.1 |\n|---|---|---|\n"
+        "| Random reads, compressed and not cached | 817 k | 75.0 k |\n\n",
+        "- RocksDB 11.8.1, assertions off.\n",
+        " | lissom | RocksDB | ÷ RocksDB | ÷ RocksDB (tuned) "
+        "|\n|---|---|---|---|---|\n"
+        "| Misses | 817 (400–1,230) | 75.0 (50.0–100) | 10.2 (8.0–12.3) | "
+        "**0.50\\*** |\n"
+        "| Misses (defaults) | 150 | 75.0 (50.0–100) | 1.50 | **0.06\\*** "
+        "|\n\n",
+        "| lissom's speed | ÷ RocksDB (tuned) |\n|---|---|\n| Misses | 0.50\\* "
+        "|\n",
+        "| p99.9 | maximum |\n|---|---|---|\n| get, 70.0 k/s: lissom | 2.50 | "
+        "260 |\n",
+        "with the log | RocksDB |\n|---|---|\n| load | 4.60 |\n",
+        "live byte | RocksDB |\n|---|---|\n| load | 1.06 |\n",
+        "| Writing | 160 |\n"}) {
+    EXPECT_THAT(text, HasSubstr(part));
+  }
+  EXPECT_TRUE(text.starts_with("## For README.md"));
+  EXPECT_TRUE(ToMarkdown(Example()).starts_with("**Do not publish"));
+  EXPECT_THAT(ToMarkdown({}), Not(HasSubstr("|")));
+}
+
 TEST(Charts, NumbersHaveThreeDigits) {
   EXPECT_EQ(ShortNumber(0), "0");
   EXPECT_EQ(ShortNumber(0.456), "0.46");
