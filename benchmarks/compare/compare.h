@@ -31,9 +31,10 @@ absl::Status CompareWrites(Bench& bench, Voice& voice, Result* result);
 absl::Status CompareReads(Bench& bench, Voice& voice, Result* result);
 // Compressed databases that are many times as large as their caches.
 absl::Status CompareUncached(Bench& bench, Voice& voice, Result* result);
+// Overwriting values of 4 KiB and of 64 KiB.
+absl::Status CompareLargeValues(Bench& bench, Voice& voice, Result* result);
 // The parts that only a full comparison has.
 absl::Status CompareYcsb(Bench& bench, Voice& voice, Result* result);
-absl::Status CompareLargeValues(Bench& bench, Voice& voice, Result* result);
 absl::Status CompareFeatures(Bench& bench, Voice& voice, Result* result);
 absl::Status CompareBeyondMemory(Bench& bench, Voice& voice, Result* result);
 

@@ -67,7 +67,7 @@ Flag List(std::string name, std::string help,
 
 constexpr uint64_t kMostKeys = 1'000'000'000;
 
-// The last five are those of --full.
+// The last five are those of --full; the standard comparison has `large`, too.
 const std::vector<std::string>& PartNames() {
   static const std::vector<std::string>& names = *new std::vector<std::string>{
       "write", "read",  "latency", "uncached", "sustained",
@@ -81,9 +81,9 @@ std::vector<Flag> TableOf(CompareFlags& flags) {
     return [&flags, mode] { flags.mode = mode; };
   };
   return {
-      Switch("quick", "1 M keys, about 3 minutes", mode(Mode::kQuick)),
+      Switch("quick", "1 M keys, about 4 minutes", mode(Mode::kQuick)),
       Switch("full",
-             "adds 10 minutes of overwriting, YCSB, large values, data "
+             "adds 10 minutes of overwriting, YCSB, data "
              "larger than memory, transactions, ingestion and backups; hours",
              mode(Mode::kFull)),
       Switch("ci", "50 k keys: does everything run and agree?",
@@ -197,6 +197,7 @@ absl::Status CheckTogether(const CompareFlags& flags,
   }
   for (size_t i = kPartsOfAll; i < PartNames().size(); ++i) {
     const std::string& part = PartNames()[i];
+    if (flags.mode == Mode::kStandard && part == "large") continue;
     if (flags.mode != Mode::kFull && Has(flags.parts, part)) {
       return absl::InvalidArgumentError(
           absl::StrCat("--parts=", part, " is a part of --full: give both"));
@@ -239,7 +240,10 @@ std::string CompareHelp() {
 
 Plan PlanOf(const CompareFlags& flags) {
   Plan plan = PlanFor(flags.mode);
-  if (!flags.engines.empty()) plan.engines = plan.ycsb_engines = flags.engines;
+  if (!flags.engines.empty()) {
+    plan.engines = plan.ycsb_engines = flags.engines;
+    plan.readers.clear();
+  }
   plan.altered = flags.read_keys > 0 || flags.write_keys > 0 ||
                  flags.rounds > 0 || flags.slice_seconds > 0;
   if (flags.read_keys > 0) plan.read_keys = flags.read_keys;

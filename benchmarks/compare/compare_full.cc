@@ -116,14 +116,22 @@ absl::Status LargeOf(Bench& bench, Child& child, uint64_t value_size,
   request.workload = "overwrite";
   LISSOM_ASSIGN_OR_RETURN(const Measured run, bench.Measure(child, request));
   LISSOM_ASSIGN_OR_RETURN(const Measured drain, bench.Settle(child));
-  Measured both = run;
-  both.reply.seconds += drain.reply.seconds;
-  both.reply.cpu_seconds += drain.reply.cpu_seconds;
-  both.busy = run.busy || drain.busy;
   const std::string kib = absl::StrCat(value_size >> 10);
-  CellNamed(*result, "overwrite" + kib + "k",
-            "Overwriting values of " + kib + " KiB until settled", "large")
-      .samples.push_back(SampleOf(child.engine(), round, both));
+  const std::string id = "overwrite" + kib + "k";
+  CellNamed(*result, id, "Overwriting values of " + kib + " KiB until settled",
+            "large")
+      .samples.push_back(
+          SampleOf(child.engine(), round, bench.Together(run, drain)));
+  const auto bytes = static_cast<double>(request.keys * (16 + value_size));
+  result->amplifications.push_back(
+      {.engine = child.engine(),
+       .cell = id,
+       .round = round,
+       .put_bytes = bytes,
+       .written_bytes = static_cast<double>(run.reply.written_bytes +
+                                            drain.reply.written_bytes),
+       .live_bytes = bytes,
+       .disk_bytes = static_cast<double>(drain.reply.disk_bytes)});
   return absl::OkStatus();
 }
 
@@ -282,7 +290,8 @@ absl::Status CompareLargeValues(Bench& bench, Voice& voice, Result* result) {
   voice.Part("Large", 2 * rounds * engines.size());
   for (const uint64_t value_size : {uint64_t{4096}, uint64_t{65536}}) {
     for (uint64_t round = 0; round < rounds; ++round) {
-      for (const std::string& engine : RoundOrder(engines, round)) {
+      for (const std::string& engine :
+           RoundOrder(engines, round, bench.plan().others_write_every)) {
         voice.Step(absl::StrCat(value_size >> 10, " KiB, ", engine));
         LISSOM_RETURN_IF_ERROR(
             WithChild(bench, engine, [&](Child& child, const std::string&) {

@@ -49,13 +49,15 @@ class ReadRun {
 
  private:
   absl::Status AllOf() {
-    voice_.Part("Loading", plan_.engines.size());
-    for (const std::string& engine : plan_.engines) {
+    voice_.Part("Loading", engines_.size());
+    for (const std::string& engine : engines_) {
       voice_.Step(engine);
       LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<Child> child,
                               bench_.Start(engine, NameOf(engine)));
       children_.push_back(std::move(child));
-      LISSOM_RETURN_IF_ERROR(Load(*children_.back()));
+      Child& started = *children_.back();
+      const bool is_reader = children_.size() > plan_.engines.size();
+      LISSOM_RETURN_IF_ERROR(is_reader ? LoadReader(started) : Load(started));
     }
     voice_.Part("Reading", ReadCells().size() * plan_.rounds);
     for (const ReadCell& cell : ReadCells()) {
@@ -110,8 +112,26 @@ class ReadRun {
     return ReopenAndWarm(bench_, child, NameOf(child.engine()), load);
   }
 
+  // In batches, which is several times as fast. LMDB gets the keys in order:
+  // that is faster again, and only makes its tree denser.
+  absl::Status LoadReader(Child& child) {
+    Request load;
+    load.what = "load";
+    load.keys = plan_.read_keys;
+    load.batch_size = 1000;
+    load.seed = 42;
+    Request fill = load;
+    fill.what = "run";
+    fill.workload = "fillseq";
+    LISSOM_RETURN_IF_ERROR(
+        child.Call(child.engine() == "lmdb" ? fill : load).status());
+    LISSOM_RETURN_IF_ERROR(bench_.Settle(child).status());
+    return ReopenAndWarm(bench_, child, NameOf(child.engine()), load);
+  }
+
   absl::Status Round(const ReadCell& cell, uint64_t round) {
-    for (const std::string& engine : RoundOrder(plan_.engines, round)) {
+    for (const std::string& engine :
+         RoundOrder(engines_, round, plan_.others_read_every)) {
       LISSOM_ASSIGN_OR_RETURN(const bool busy, Slice(cell, engine, round));
       // Once more: slices are short, and most disturbances too.
       if (busy) {
@@ -199,7 +219,8 @@ class ReadRun {
     voice_.Part("Latency", rounds);
     for (uint64_t round = 0; round < rounds; ++round) {
       voice_.Step(absl::StrCat(operation, ", round ", round + 1));
-      for (const std::string& engine : RoundOrder(plan_.engines, round)) {
+      for (const std::string& engine :
+           RoundOrder(plan_.engines, round, plan_.others_read_every)) {
         if (engine == "null" || engine.find('-') != std::string::npos) continue;
         LISSOM_RETURN_IF_ERROR(Offer(operation, engine, rate, round));
       }
@@ -284,6 +305,7 @@ class ReadRun {
   const Plan& plan_;
   Voice& voice_;
   Result& result_;
+  const std::vector<std::string> engines_ = EnginesThatRead(plan_);
   std::vector<std::unique_ptr<Child>> children_;
   // By the writers beside the reads of a cell, in all undisturbed slices.
   struct Written {

@@ -29,7 +29,7 @@ class UncachedRun {
  public:
   UncachedRun(Bench& bench, Voice& voice, Result& result)
       : bench_(bench), plan_(bench.plan()), voice_(voice), result_(result) {
-    for (const std::string& engine : plan_.engines) {
+    for (const std::string& engine : EnginesThatRead(plan_)) {
       if (engine == kOurs || engine == kAnchor) zstd_engines_.push_back(engine);
       if (engine.starts_with(kOurs) || engine.starts_with(kAnchor)) {
         engines_.push_back(engine);
@@ -120,7 +120,8 @@ class UncachedRun {
   absl::Status Round(const ReadCell& cell,
                      const std::vector<std::string>& engines, const char* codec,
                      uint64_t round) {
-    for (const std::string& engine : RoundOrder(engines, round)) {
+    for (const std::string& engine :
+         RoundOrder(engines, round, plan_.others_read_every)) {
       const std::string name = NameOf(engine, codec);
       Child& child = *std::find_if(databases_.begin(), databases_.end(),
                                    [&name](const Database& database) {

@@ -80,6 +80,7 @@ class WriteRun {
     request.what = "run";
     request.workload = "fillsync";
     request.keys = bench_.plan().synced_writes * 1000;  // It does 1/1000.
+    if (threads > 1) request.keys /= 2;  // Each thread does that many.
     request.threads = threads;
     request.seed = Seed(1);
     LISSOM_ASSIGN_OR_RETURN(const Measured run, bench_.Measure(child, request));
@@ -153,11 +154,12 @@ absl::Status CompareWrites(Bench& bench, Voice& voice, Result* result) {
   const Plan& plan = bench.plan();
   uint64_t steps = 0;
   for (uint64_t round = 0; round < plan.rounds; ++round) {
-    steps += RoundOrder(plan.engines, round).size();
+    steps += RoundOrder(plan.engines, round, plan.others_write_every).size();
   }
   voice.Part("Writing", steps);
   for (uint64_t round = 0; round < plan.rounds; ++round) {
-    for (const std::string& engine : RoundOrder(plan.engines, round)) {
+    for (const std::string& engine :
+         RoundOrder(plan.engines, round, plan.others_write_every)) {
       voice.Step(
           absl::StrCat("round ", round + 1, " of ", plan.rounds, ": ", engine));
       LISSOM_RETURN_IF_ERROR(WriteRun(bench, *result, engine, round).Go());

@@ -46,6 +46,7 @@ Plan PlanFor(Mode mode) {
       plan.engines = {
           "lissom",           "rocksdb",       "leveldb", "lissom-defaults",
           "rocksdb-defaults", "rocksdb-tuned", "null"};
+      plan.readers = {"lmdb"};
       plan.sustained_seconds = 600;
       plan.ycsb_records = 1'000'000;
       plan.large_bytes = uint64_t{2} << 30;
@@ -65,7 +66,21 @@ Plan PlanFor(Mode mode) {
       plan.put_latency_seconds = 30;
       break;
   }
+  if (mode == Mode::kStandard) {
+    // It has all that is published, and spends its time on lissom and RocksDB.
+    plan.engines = {"lissom", "rocksdb", "leveldb"};
+    plan.readers = {"rocksdb-tuned", "lmdb"};
+    plan.others_read_every = 3;  // Once in each order.
+    plan.others_write_every = 5;
+    plan.large_bytes = uint64_t{1} << 30;
+  }
   return plan;
+}
+
+std::vector<std::string> EnginesThatRead(const Plan& plan) {
+  std::vector<std::string> engines = plan.engines;
+  engines.insert(engines.end(), plan.readers.begin(), plan.readers.end());
+  return engines;
 }
 
 std::string NameOf(const Plan& plan) {
@@ -153,11 +168,11 @@ const std::vector<ReadCell>& UncachedCells() {
 }
 
 std::vector<std::string> RoundOrder(const std::vector<std::string>& engines,
-                                    uint64_t round) {
+                                    uint64_t round, uint64_t every) {
   std::vector<std::string> order;
   for (size_t i = 0; i < engines.size(); ++i) {
     const bool now =
-        engines[i] == "null" ? round == 0 : i < 2 || round % 2 == 0;
+        engines[i] == "null" ? round == 0 : i < 2 || round % every == 0;
     if (now) order.push_back(engines[i]);
   }
   if (round % 2 == 1) std::reverse(order.begin(), order.end());

@@ -17,6 +17,12 @@ struct Plan {
   Mode mode = Mode::kStandard;
   bool altered = false;              // Sizes or rounds are not the mode's.
   std::vector<std::string> engines;  // The first two in every round.
+  // Further engines that take part only in the reads. Their loads are not
+  // measured.
+  std::vector<std::string> readers = {};
+  // The engines after the first two take part in one of so many rounds.
+  uint64_t others_read_every = 2;
+  uint64_t others_write_every = 2;
   uint64_t read_keys = 0;
   uint64_t write_keys = 0;
   uint64_t synced_writes = 0;
@@ -38,19 +44,22 @@ struct Plan {
   bool latency = true;
   uint64_t uncached_keys = 0;  // 0: that part is left out.
   uint64_t uncached_cache_size = 0;
+  uint64_t large_bytes = 0;  // Of data, at each size of large values.
   // Those that only a full comparison has.
   double sustained_seconds = 0;
-  uint64_t full_rounds = 3;  // Of the next three parts.
+  uint64_t full_rounds = 3;  // Of ycsb, large and beyond.
   std::vector<std::string> ycsb_engines = {"lissom", "rocksdb", "leveldb",
                                            "lmdb"};
   uint64_t ycsb_records = 0;
-  uint64_t large_bytes = 0;  // Of data, at each size of large values.
   uint64_t beyond_left_bytes =
       0;                      // Memory that is left to data larger than it.
   uint64_t feature_keys = 0;  // That are ingested; transactions use a quarter.
 };
 
 Plan PlanFor(Mode mode);
+
+// The engines, then the readers.
+std::vector<std::string> EnginesThatRead(const Plan& plan);
 
 // The mode's name, or "custom" if the plan was altered: not to be quoted then.
 std::string NameOf(const Plan& plan);
@@ -75,9 +84,9 @@ const std::vector<ReadCell>& ReadCells();
 const std::vector<ReadCell>& UncachedCells();
 
 // Engines of a round, in its order: A B C, then C B A. The first two are in
-// every round, null in the first, others in every second.
+// every round, null in the first, others in one of `every` rounds.
 std::vector<std::string> RoundOrder(const std::vector<std::string>& engines,
-                                    uint64_t round);
+                                    uint64_t round, uint64_t every = 2);
 
 }  // namespace lissom::bench
 

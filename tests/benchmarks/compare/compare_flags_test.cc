@@ -51,6 +51,8 @@ TEST(CompareFlags, PartsLeaveOutTheOthers) {
   EXPECT_FALSE(full.write || full.read);
   EXPECT_GT(full.ycsb_records, 0u);
   EXPECT_EQ(full.large_bytes, 0u);
+  EXPECT_GT(PlanOf(*ParseCompareFlags({"--parts=large"})).large_bytes, 0u);
+  EXPECT_TRUE(PlanOf(*ParseCompareFlags({"--engines=lmdb"})).readers.empty());
 }
 
 TEST(CompareFlags, ServingIsSaidAlone) {
@@ -105,6 +107,8 @@ TEST(CompareFlags, MistakesAreNamed) {
       {{"--parts=read,"}, "--parts wants " + parts + ", not 'read,'"},
       {{"--quick", "--parts=ycsb"},
        "--parts=ycsb is a part of --full: give both"},
+      {{"--ci", "--parts=large"},
+       "--parts=large is a part of --full: give both"},
       {{"--parts=read,beyond"},
        "--parts=beyond is a part of --full: give both"},
       {{"--quick", "--full"}, "--quick, --full and --ci exclude each other"},

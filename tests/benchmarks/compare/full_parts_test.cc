@@ -122,6 +122,18 @@ TEST_F(FullPartsTest, AWriterThatIsTooSlowIsNoted) {
             "second only, not 100,000; its reads had less beside them.");
 }
 
+TEST_F(FullPartsTest, ReadersFindAllKeysButTheirLoadIsNoSample) {
+  plan_.engines = {"lissom"};
+  plan_.readers = PlanFor(Mode::kStandard).readers;
+  plan_.latency = false;
+  Bench bench(plan_, LISSOM_COMPARE_PROGRAM, directory_);
+  const absl::Status status = CompareReads(bench, voice_, &result_);
+  ASSERT_TRUE(status.ok()) << status;
+  for (const Cell& cell : result_.cells) {
+    EXPECT_EQ(EnginesIn(cell).size(), cell.id == "load" ? 1u : 3u) << cell.id;
+  }
+}
+
 TEST_F(FullPartsTest, EveryEngineThatWasMeasuredHasItsFacts) {
   plan_.engines = {"lissom", "rocksdb"};
   plan_.write = plan_.read = false;
@@ -170,6 +182,12 @@ TEST_F(FullPartsTest, LargeValuesRunWithBlobFilesToo) {
   ASSERT_EQ(CellsOf(result_, "large").size(), 2u);
   EXPECT_EQ(EnginesIn(result_.cells[0]).size(), 3u);
   EXPECT_GT(RatiosOf(result_.cells[1], kOurs, "rocksdb-blobs").count, 0u);
+  for (const AmplificationSummary& sum :
+       AmplificationsOf(result_, "overwrite64k")) {
+    EXPECT_GE(sum.write, 1.5) << sum.engine;  // The log, and the flush.
+    EXPECT_GE(sum.space, 1) << sum.engine;
+  }
+  EXPECT_EQ(AmplifiedCells(result_).size(), 2u);
 }
 
 TEST_F(FullPartsTest, TransactionsIngestionAndBackupsRunOnBothEngines) {

@@ -27,6 +27,8 @@ TEST(Plan, OthersTakePartInEverySecondRoundAndNullInOne) {
   EXPECT_EQ(RoundOrder(engines, 0), engines);
   EXPECT_EQ(RoundOrder(engines, 1), (Names{"rocksdb", "lissom"}));
   EXPECT_EQ(RoundOrder(engines, 2), (Names{"lissom", "rocksdb", "leveldb"}));
+  EXPECT_EQ(RoundOrder(engines, 2, 3), (Names{"lissom", "rocksdb"}));
+  EXPECT_EQ(RoundOrder(engines, 3, 3), (Names{"leveldb", "rocksdb", "lissom"}));
 }
 
 TEST(Plan, EveryModeAsksOfEnginesThatThereAre) {
@@ -36,7 +38,7 @@ TEST(Plan, EveryModeAsksOfEnginesThatThereAre) {
     ASSERT_GE(plan.engines.size(), 2u);
     EXPECT_EQ(plan.engines[0], "lissom");
     EXPECT_EQ(plan.engines[1], "rocksdb");
-    for (const std::string& engine : plan.engines) {
+    for (const std::string& engine : EnginesThatRead(plan)) {
       EXPECT_TRUE(std::find(EngineNames().begin(), EngineNames().end(),
                             engine) != EngineNames().end())
           << engine;
