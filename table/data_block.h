@@ -78,6 +78,12 @@ class DataBlock final : public CachedBlock {
   uint32_t BeginFind(const LookupKey& key) const;
   uint32_t EndFind(uint32_t begun, const LookupKey& key) const;
 
+  // Has entry `i` the tag by which Find looks for a key with this hash?
+  bool HasTag(uint32_t i, uint64_t hash) const {
+    return static_cast<uint8_t>(bytes()[DataBlockLayout::kHeaderSize + i]) ==
+           DataBlockLayout::Tag(hash);
+  }
+
   std::string_view prefix() const {
     return {bytes() + prefix_at_, prefix_size_};
   }

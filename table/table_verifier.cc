@@ -22,7 +22,8 @@ uint64_t EndOf(const BlockHandle& handle) {
 
 // Unlike an assignment of a new InternalKey, this uses the memory of *to.
 void CopyKey(const InternalKeyView& key, InternalKey* to) {
-  to->user_key.assign(key.user_key);
+  to->user_key.resize(key.user_key.size());
+  key.user_key.copy(to->user_key.data(), key.user_key.size());
   to->trailer = key.trailer;
 }
 
@@ -171,7 +172,10 @@ class Verifier {
   // The cursor is at entry `i` of `block`.
   absl::Status VisitEntry(const BlockHandle& handle, const DataBlock& block,
                           uint32_t i, const BloomFilterView& filter) {
-    const InternalKeyView key = cursor_.key();
+    // Field by field: one wide load would wait for the cursor's two stores.
+    const InternalKeyView key{
+        {cursor_.key().user_key.data(), cursor_.key().user_key.size()},
+        block.trailer(i)};
     const TableProperties& properties = table_.properties;
     const int c =
         entries_ == 0 ? -1 : order_.CompareUser(last_.user_key, key.user_key);
@@ -180,8 +184,11 @@ class Verifier {
       return Flawed(handle, "keys out of order");
     }
     // A point read, which uses filter and tags, must find the same as a scan.
+    // The keys are in order, so for the first version of a key its tag decides.
     const LookupKey lookup(key.user_key, key.sequence());
-    if (!filter.MayContain(lookup.hash) || block.Find(lookup) != i) {
+    const bool found =
+        c < 0 ? block.HasTag(i, lookup.hash) : block.Find(lookup) == i;
+    if (!found || !filter.MayContain(lookup.hash)) {
       return Flawed(handle, "a key that point reads do not find");
     }
     const uint64_t length = properties.prefix_length;
