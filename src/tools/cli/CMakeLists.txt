@@ -16,7 +16,7 @@ lissom_library(cli_record
 
 lissom_library(cli_replacements SRCS replacements.cc DEPS lissom::db absl::status)
 lissom_library(cli_load_run SRCS load_run.cc
-  DEPS lissom::db lissom::filename lissom::util absl::status)
+  DEPS lissom::db lissom::filename lissom::table lissom::util absl::status)
 
 add_executable(lissom_cli)
 lissom_cold_sources(lissom_cli main.cc command.cc checkpoint.cc compact.cc dump.cc dumps.cc

@@ -4,7 +4,6 @@
 
 #include "db/filename.h"
 #include "lissom/sst_file.h"
-#include "table/internal_key.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 
@@ -51,23 +50,36 @@ absl::Status LoadRun::Ingest(const VisitKeys& visit) {
   return status;
 }
 
+void LoadRun::Sort(const KeyOrder& order, std::vector<Entry>& entries) const {
+  // The puts of one key stay in their order. An empty put takes no bytes, so it
+  // may begin where the next one does.
+  const auto is_before = [&](const Entry& a, const Entry& b) {
+    if (a.head != b.head) return a.head < b.head;
+    const int by_key = order.CompareUser(KeyOf(a), KeyOf(b));
+    if (by_key != 0) return by_key < 0;
+    return std::pair(a.at, a.value_size) < std::pair(b.at, b.value_size);
+  };
+  if (std::is_sorted(entries.begin(), entries.end(), is_before)) return;
+  if (order.has_heads()) {
+    std::string_view common = KeyOf(entries.front());
+    for (const Entry& entry : entries) {
+      const auto end = std::ranges::mismatch(common, KeyOf(entry)).in1;
+      common = {common.begin(), end};
+    }
+    for (Entry& entry : entries) {
+      entry.head = order.Head(KeyOf(entry).substr(common.size()));
+    }
+  }
+  std::sort(entries.begin(), entries.end(), is_before);
+}
+
 absl::Status LoadRun::WriteTable(Part& part, const std::string& path) {
   Options options;
   options.file_system = files_;
   LISSOM_ASSIGN_OR_RETURN(static_cast<ColumnFamilyOptions&>(options),
                           db_.GetOptions(part.family));
-  const KeyOrder order(options.comparator);
-  // The puts of one key stay in their order. An empty put takes no bytes, so it
-  // may begin where the next one does.
-  const auto is_before = [&](const Entry& a, const Entry& b) {
-    const int by_key = order.CompareUser(KeyOf(a), KeyOf(b));
-    if (by_key != 0) return by_key < 0;
-    return std::pair(a.at, a.value_size) < std::pair(b.at, b.value_size);
-  };
   std::vector<Entry>& entries = part.entries;
-  if (!std::is_sorted(entries.begin(), entries.end(), is_before)) {
-    std::sort(entries.begin(), entries.end(), is_before);
-  }
+  Sort(KeyOrder(options.comparator), entries);
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<SstFileWriter> writer,
                           SstFileWriter::Create(options, path));
   for (size_t i = 0; i < entries.size(); ++i) {

@@ -23,6 +23,7 @@
 #include "absl/status/status.h"
 #include "lissom/db.h"
 #include "lissom/file_system.h"
+#include "table/internal_key.h"
 
 namespace lissom::tools {
 
@@ -61,6 +62,7 @@ class LoadRun {
     size_t at = 0;  // Of the key in bytes_. The value follows it.
     uint32_t key_size = 0;
     uint32_t value_size = 0;
+    uint64_t head = 0;  // Decides most comparisons of Sort without the key.
   };
   struct Part {
     ColumnFamily family;
@@ -70,6 +72,7 @@ class LoadRun {
   std::string_view KeyOf(const Entry& entry) const {
     return {bytes_.data() + entry.at, entry.key_size};
   }
+  void Sort(const KeyOrder& order, std::vector<Entry>& entries) const;
   absl::Status WriteTable(Part& part, const std::string& path);
   void Visit(const Part& part, const VisitKeys& visit) const;
 
