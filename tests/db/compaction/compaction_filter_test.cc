@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "db/compaction/compaction_scheduler.h"
+#include "db/version/version_builder.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/transaction.h"
@@ -111,6 +112,54 @@ TEST(FilteredRange, WaitsForThePlansThatBeganBeforeIt) {
   scheduler.Finished(*running, absl::OkStatus(), after, moment);
   EXPECT_EQ(DebugString(scheduler.Next(after, moment).value()),
             "rewrite 3 2 L6");
+}
+
+// Returns a tree with two tables, the first one in level 5. The tables with the
+// numbers 1 and 2 have a value that expires at `expiry`; 0: none does.
+CompactionScheduler::VersionPtr TwoTables(const char* first, int second_level,
+                                          const char* second,
+                                          ExpiryTime expiry) {
+  VersionEdit edit;
+  edit.added.push_back({.level = 5, .table = testing::ParseTable(first)});
+  edit.added.push_back(
+      {.level = second_level, .table = testing::ParseTable(second)});
+  for (VersionEdit::NewTable& added : edit.added) {
+    if (expiry == 0 || added.table.number > 2) continue;
+    added.table.first_expiry = expiry;
+    added.table.last_expiry = kNeverExpires;
+  }
+  const auto source = std::make_shared<const TableSource>(
+      TableSource{nullptr, "/db", KeyOrder(BytewiseComparator()), nullptr});
+  VersionBuilder builder(source, nullptr);
+  EXPECT_TRUE(builder.Apply(edit).ok());
+  return builder.Finish().value();
+}
+
+// A move passes no value through the filter, and drops no expired one.
+TEST(FilteredRange, RewritesATableThatWasMovedDownMeanwhile) {
+  for (const ExpiryTime expiry : {0U, 7U}) {
+    ColumnFamilyOptions options;
+    options.disable_auto_compactions = true;
+    options.target_file_size_base = uint64_t{1} << 20;
+    if (expiry == 0) {
+      options.compaction_filter_factory = std::make_shared<Rules>();
+    }
+    CompactionScheduler scheduler(options);
+    const CompactionScheduler::Moment moment = {.now = absl::ZeroDuration()};
+    const CompactionScheduler::VersionPtr versions[] = {
+        TwoTables("1[a-b]:60M", 5, "2[c-d]", expiry),
+        TwoTables("3[a-b]:60M", 6, "2[c-d]", expiry),
+        TwoTables("3[a-b]:60M", 6, "4[c-d]", expiry)};
+    const auto request = scheduler.AddManual({}, {}, {}, versions[0], expiry);
+    std::string plans;
+    for (size_t i = 0; i < 2 && !request->done(); ++i) {
+      const CompactionPlan plan = scheduler.Next(versions[i], moment).value();
+      plans += DebugString(plan) + "; ";
+      scheduler.Finished(plan, absl::OkStatus(), versions[i + 1], moment);
+    }
+    EXPECT_EQ(plans, "rewrite 1 L5; rewrite 2 L6; ") << expiry;
+    EXPECT_TRUE(request->done() && request->status().ok()) << expiry;
+  }
 }
 
 TEST_F(FilteredDb, ARemovalAboveTheLastLevelShowsNoOlderValue) {

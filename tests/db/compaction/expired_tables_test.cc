@@ -48,6 +48,28 @@ TEST_F(ExpiredTables, AnIdleDatabaseRemovesThemUnreadAlsoAfterAReopen) {
   EXPECT_EQ(TableBytesRead(), read);
 }
 
+TEST_F(ExpiredTables, TheyAreRemovedAlsoIfTheClockGoesBackBeforeTheJobBegins) {
+  for (int tasks = 0;; ++tasks) {
+    time_->SetNow(At(0));
+    Open();
+    Fill(10, 10, 100);
+    Flush();
+    RunTasks();
+    time_->Advance(absl::Seconds(100));
+    // One task is the timer, and a later one is the job.
+    for (int i = 0; i < tasks; ++i) ASSERT_TRUE(executor_->RunOne());
+    if (db_->GetMetrics().tables == 0) {
+      EXPECT_GE(tasks, 2);
+      break;
+    }
+    time_->SetNow(At(50));
+    IdleUntil(99);
+    EXPECT_EQ(db_->GetMetrics().tables, 1u) << tasks;
+    IdleUntil(110);
+    EXPECT_EQ(db_->GetMetrics().tables, 0u) << tasks;
+  }
+}
+
 TEST_F(ExpiredTables, OneThatHidesOlderValuesIsNotJustRemoved) {
   for (const bool older_is_deeper : {false, true}) {
     time_->SetNow(At(0));
