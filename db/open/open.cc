@@ -19,6 +19,7 @@
 #include "db/recovery/obsolete_files.h"
 #include "db/recovery/recovery.h"
 #include "db/version/manifest.h"
+#include "db/wal/log_tail.h"
 #include "lissom/executor.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -303,9 +304,44 @@ class Opener {
     return absl::OkStatus();
   }
 
+  // A crash during a Resume may leave an empty log that no manifest names. Its
+  // header calls the failed writes abandoned, but recovery may have applied
+  // them. If that log were kept, a feed would leave these writes out.
+  absl::Status RemoveLogsOfUnfinishedResumes(const ManifestState& manifest) {
+    if (options_.keep_wal_bytes == 0) return absl::OkStatus();
+    LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                            files().ListDirectory(path_));
+    for (const std::string& name : names) {
+      const std::optional<ParsedFileName> file = ParseFileName(name);
+      if (!file.has_value() || file->type != FileType::kWal ||
+          file->number < manifest.min_log_number) {
+        continue;
+      }
+      const std::string path = WalFileName(path_, file->number);
+      const absl::StatusOr<std::unique_ptr<LogTail>> log =
+          LogTail::Open(files(), path, LogKind::kWal, file->number);
+      if (absl::IsDataLoss(log.status())) continue;  // It has no header.
+      LISSOM_RETURN_IF_ERROR(log.status());
+      // The edit that names such a log says that its base is flushed.
+      const LogHeader& header = (*log)->header();
+      if (header.abandoned == 0 ||
+          header.base_sequence <= manifest.flushed_sequence) {
+        continue;
+      }
+      LogRecord record;
+      LISSOM_ASSIGN_OR_RETURN(const bool has_record, (*log)->Peek(&record));
+      if (has_record || (*log)->has_rest()) continue;
+      LISSOM_RETURN_IF_ERROR(
+          files().RemoveFile(path, LogIoContext(LogKind::kWal)));
+      LISSOM_RETURN_IF_ERROR(files().SyncDirectory(path_));
+    }
+    return absl::OkStatus();
+  }
+
   // Makes the recovered state durable with a new manifest, and begins a log.
   // *switched: the new manifest may be valid, even if this fails.
   absl::Status Install(RecoveredState state, bool* switched) {
+    LISSOM_RETURN_IF_ERROR(RemoveLogsOfUnfinishedResumes(state.manifest));
     const SequenceNumber last = state.replay.last_seen;
     VersionEdit edit;
     edit.needs = state.features;
