@@ -1,11 +1,14 @@
 #include "db/follower/update_feed.h"
 
+#include <algorithm>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "tests/db/follower/writer_world.h"
+#include "tests/support/small_disk.h"
 
 namespace lissom::update_feed_test {
 namespace {
@@ -152,6 +155,181 @@ TEST_F(FeedTest, TailsALogOfAnyLengthAtTheSameCost) {
     EXPECT_EQ(Drain(*feed), absl::StrCat(writer_->LatestSequence(), " "));
     EXPECT_LE(files_->bytes_read(IoContext::Kind::kWal), 8u << 10);
     EXPECT_EQ(files_->count(FileOp::kOpen), 0u);
+  }
+}
+
+// The key of each write is its sequence. So the database itself says what a
+// feed must show.
+class KeptLogsFeed : public FeedTest {
+ protected:
+  WriteBatch BatchOf(uint64_t sequence, const std::string& value) const {
+    WriteBatch batch;
+    batch.Put(absl::StrCat(sequence), value);
+    batch.PutLogData(padding_);
+    return batch;
+  }
+  absl::Status Append(const std::string& value, bool sync = false) {
+    WriteBatch batch = BatchOf(writer_->LatestSequence() + 1, value);
+    return writer_->Write({.sync = sync}, batch);
+  }
+  void Flush() {
+    Ok(writer_->Flush());
+    Ok(writer_->WaitForIdle());
+  }
+
+  // Those that a write may have, and the next one. Recovery skips billions of
+  // sequences after lost records.
+  std::vector<uint64_t> Sequences() const {
+    std::vector<uint64_t> all;
+    const uint64_t latest = writer_->LatestSequence();
+    for (uint64_t n = 1; n <= latest + 1; ++n) {
+      if (n > last_before_cut_) n = std::max(n, latest);
+      all.push_back(n);
+    }
+    return all;
+  }
+  // Is the update the write that the database has, or a gap where it has none?
+  bool Agrees(const Update& update) {
+    for (const uint64_t n : Sequences()) {
+      if (n < update.first_sequence || n >= update.next_sequence) continue;
+      std::string value;
+      const absl::Status status = writer_->Get({}, absl::StrCat(n), &value);
+      const bool agrees =
+          update.kind == Update::Kind::kBatch
+              ? status.ok() && update.batch.data() == BatchOf(n, value).data()
+              : absl::IsNotFound(status);
+      if (!agrees) return false;
+    }
+    return true;
+  }
+  // Checks a feed that must have no gap, and must end with the latest write or
+  // with kUnavailable. Returns true in the first case.
+  bool Reaches(uint64_t next) {
+    const auto feed = writer_->GetUpdatesSince(next);
+    absl::StatusOr<bool> more = true;
+    if (!feed.ok()) more = feed.status();
+    for (Update update; more.ok(); next = update.next_sequence) {
+      more = (*feed)->Next(&update);
+      if (!more.value_or(false)) break;
+      EXPECT_TRUE(update.first_sequence == next && Agrees(update))
+          << "at " << next << ": kind " << static_cast<int>(update.kind);
+    }
+    EXPECT_TRUE(more.ok() ? next == writer_->LatestSequence() + 1
+                          : absl::IsUnavailable(more.status()))
+        << "at " << next << ": " << more.status();
+    return more.ok();
+  }
+  // Checks the feeds from all sequences. Returns the first one that is whole.
+  uint64_t CheckFeeds() {
+    uint64_t first = 0;
+    for (const uint64_t n : Sequences()) {
+      if (Reaches(n) && first == 0) first = n;
+    }
+    return first;
+  }
+
+  // Flushes, a restart, and a failed write that a Resume abandons.
+  void WriteHistory(bool sync) {
+    for (int round = 0; round < 4; ++round) {
+      for (int i = 0; i < 2; ++i) Ok(Append("before", sync));
+      if (round == 1) {
+        Reopen();
+      } else if (round == 2) {
+        files_->Arm({.op = FileOp::kSync, .kind = IoContext::Kind::kWal});
+        EXPECT_FALSE(Append("failed", true).ok());
+        Ok(writer_->Resume());
+      } else {
+        Flush();
+      }
+    }
+  }
+  // Cuts the power at each step of that history. `whole`: no feed may fail.
+  void CutAtEachStep(uint64_t keep, bool sync, bool whole) {
+    const uint64_t seed = TestSeed();
+    options_.keep_wal_bytes = keep;
+    Reopen();
+    const size_t first = memory_->operation_count();
+    WriteHistory(sync);
+    ASSERT_EQ(CheckFeeds() == 1, keep > 9 * padding_.size());
+    last_before_cut_ = writer_->LatestSequence();
+    writer_.reset();
+    CrashReplayer replayer(*memory_);
+    for (size_t cut = first + seed % ScaledStride();
+         cut <= memory_->operation_count(); cut += ScaledStride()) {
+      replayer.AdvanceTo(cut);
+      for (const CrashPolicy& policy :
+           {CrashPolicy::SyncedOnly(), CrashPolicy::Everything(),
+            CrashPolicy::Torn(seed + cut)}) {
+        SCOPED_TRACE(absl::StrCat("cut ", cut, " after ",
+                                  ToString(memory_->operation(cut - 1)), ", ",
+                                  ToString(policy)));
+        options_.file_system = replayer.Image(policy);
+        CheckAfterCut(whole);
+      }
+    }
+  }
+  void CheckAfterCut(bool whole) {
+    Reopen();
+    ASSERT_NE(writer_, nullptr);
+    CheckFeeds();
+    // It may get the sequence of a lost write that a kept log still has.
+    Ok(Append("after"));
+    EXPECT_LE(CheckFeeds(), whole ? 1 : writer_->LatestSequence());
+  }
+
+  std::string padding_ = std::string(3000, 'p');  // Only logs have it.
+  uint64_t last_before_cut_ = UINT64_MAX;
+};
+
+TEST_F(KeptLogsFeed, APowerCutTakesNoSyncedWriteFromIt) {
+  CutAtEachStep(1 << 20, /*sync=*/true, /*whole=*/true);
+}
+
+TEST_F(KeptLogsFeed, APowerCutThatTearsLogsLeavesNoSilentGap) {
+  CutAtEachStep(1 << 20, /*sync=*/false, /*whole=*/false);
+}
+
+TEST_F(KeptLogsFeed, APowerCutWhileLogsAreRemovedLeavesNoSilentGap) {
+  CutAtEachStep(10'000, /*sync=*/false, /*whole=*/false);
+}
+
+TEST_F(KeptLogsFeed, LogsGiveWayOnAFullDisk) {
+  options_.keep_wal_bytes = 1 << 30;
+  options_.write_buffer_size = 64 << 10;
+  padding_.assign(50 << 10, 'p');
+  for (const bool tells : {true, false}) {
+    SCOPED_TRACE(tells ? "free bytes are known" : "free bytes are unknown");
+    const auto disk = std::make_shared<SmallDisk>(1 << 20);
+    disk->set_tells_free_bytes(tells);
+    options_.file_system = disk;
+    Reopen();
+    // More than fits.
+    for (int i = 0; i < 30 && !HasFailure(); ++i) {
+      SCOPED_TRACE(i);
+      Ok(Append("fits"));
+      Flush();
+      EXPECT_TRUE(i != 2 || Reaches(1));
+    }
+    EXPECT_GT(CheckFeeds(), 1u);
+    // Other programs take the rest.
+    disk->set_capacity(disk->used());
+    Reopen();
+    ASSERT_NE(writer_, nullptr);
+    Ok(Append("in the place of kept logs"));
+    CheckFeeds();
+    absl::Status status;
+    for (int i = 0; i < 30 && status.ok(); ++i) {
+      disk->set_capacity(disk->used());
+      status = Append("until nothing is left");
+    }
+    EXPECT_TRUE(absl::IsResourceExhausted(status)) << status;
+    const uint64_t refused = writer_->LatestSequence() + 1;
+    EXPECT_GE(CheckFeeds(), refused - 1);
+    disk->set_capacity(4 << 20);
+    Ok(writer_->Resume());
+    Ok(Append("with space again"));
+    Flush();
+    EXPECT_LE(CheckFeeds(), refused);
   }
 }
 
