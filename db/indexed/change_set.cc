@@ -3,11 +3,20 @@
 #include <algorithm>
 #include <new>
 
+#include "util/check.h"
 #include "util/hash.h"
 #include "util/merge_operator.h"
+#include "util/random.h"
 
 namespace lissom {
 namespace {
+
+// A hash of a counter is random enough. Its seed is secret, or chosen keys
+// could make a list of the tree. With checks it is fixed, so that tests repeat.
+uint32_t PriorityOf(uint64_t count) {
+  static const uint64_t seed = kChecksOn ? 0 : SystemSeed();
+  return static_cast<uint32_t>(Hash64("", seed + count));
+}
 
 using ChangeTree = Ref<ChangeSet::Node>;
 
@@ -158,8 +167,7 @@ void ChangeSet::Replace(Ref<Node>& tree, Span span, bool inserts,
   Ref<Node> node;
   if (inserts) {
     node = MakeRef<Node>();
-    // A hash of a counter is random enough, and repeats in each run.
-    node->priority = static_cast<uint32_t>(Hash64("", ++history.nodes_made));
+    node->priority = PriorityOf(++history.nodes_made);
     node->span = span;
   }
   Ref<Node> replaced = Exchange(tree, span, std::move(node));
