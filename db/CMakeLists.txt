@@ -4,7 +4,7 @@
 # describes both.
 lissom_library(filename COLD filename.cc DEPS lissom::util)
 
-foreach(component wal memtable batch tables version history output metrics)
+foreach(component wal memtable batch tables blob version history output metrics)
   add_subdirectory(${component})
 endforeach()
 foreach(path write read flush compaction recovery files)

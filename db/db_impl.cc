@@ -51,7 +51,8 @@ DbImpl::DbImpl(OpenedDb parts)
              .versions = *parts_.versions,
              .reserve = reserve_,
              .write_buffer_size = *parts_.options.write_buffer_size,
-             .keep_bytes = parts_.options.keep_wal_bytes},
+             .keep_bytes = parts_.options.keep_wal_bytes,
+             .map = parts_.options.map_wal},
             *parts_.log),
       writes_(std::make_unique<WritePath>(
           WritePathDeps{

@@ -42,6 +42,9 @@ void AddTargets(const Version& version, const ColumnFamilyOptions& options,
 void AddTree(const Metrics& one, Metrics* sum) {
   sum->tables += one.tables;
   sum->table_bytes += one.table_bytes;
+  sum->blob_files += one.blob_files;
+  sum->blob_file_bytes += one.blob_file_bytes;
+  sum->dead_blob_bytes += one.dead_blob_bytes;
   sum->range_deletes += one.range_deletes;
   sum->estimated_live_bytes += one.estimated_live_bytes;
   sum->estimated_keys += one.estimated_keys;

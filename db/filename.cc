@@ -66,12 +66,16 @@ std::optional<ParsedFileName> ParseFileName(std::string_view name) {
     return ParsedFileName{FileType::kCurrentTemp};
   }
   if (Strip(&name, "", ".sst")) return ParseNumbered(FileType::kTable, name);
+  if (Strip(&name, "", ".blob")) return ParseNumbered(FileType::kBlob, name);
   if (Strip(&name, "", ".log")) return ParseNumbered(FileType::kWal, name);
   return std::nullopt;
 }
 
 std::string TableFileName(const std::string& directory, uint64_t number) {
   return Numbered(directory, "", number, ".sst");
+}
+std::string BlobFileName(const std::string& directory, uint64_t number) {
+  return Numbered(directory, "", number, ".blob");
 }
 std::string WalFileName(const std::string& directory, uint64_t number) {
   return Numbered(directory, "", number, ".log");

@@ -1,6 +1,7 @@
 // The names of the files in the directory of a database:
 //
 //   000012.sst          a table
+//   000013.blob         a blob file: values that tables refer to
 //   000007.log          a WAL
 //   MANIFEST-000003     a manifest
 //   CURRENT             names the valid manifest
@@ -34,7 +35,8 @@ enum class FileType {
   kLock,
   kInfoLog,
   kOptions,
-  kOptionsTemp
+  kOptionsTemp,
+  kBlob
 };
 
 struct ParsedFileName {
@@ -46,6 +48,7 @@ struct ParsedFileName {
 std::optional<ParsedFileName> ParseFileName(std::string_view name);
 
 std::string TableFileName(const std::string& directory, uint64_t number);
+std::string BlobFileName(const std::string& directory, uint64_t number);
 std::string WalFileName(const std::string& directory, uint64_t number);
 std::string ManifestFileName(const std::string& directory, uint64_t number);
 std::string CurrentFileName(const std::string& directory);

@@ -9,7 +9,6 @@
 #include "db/checkpoint/checkpoint.h"
 #include "db/checkpoint/read_only_checkpoint.h"
 #include "db/db_metrics.h"
-#include "db/filename.h"
 #include "db/metrics/properties.h"
 #include "db/open/open.h"
 #include "db/open/paths.h"
@@ -26,6 +25,7 @@
 #include "util/merge_operator.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
+#include "db/recovery/data_files.h"
 
 namespace lissom {
 namespace {
@@ -173,8 +173,8 @@ std::unique_ptr<Reader> ReadOnlyDb::NewReader(const ReadOnlyTree& tree) {
       .metrics = metrics_,
       .users = OpenMark::Users::kChildrenToo,
       .merge_operator = OperatorFor(options_, tree),
-      // No results of merges are cached: a CatchUp may change what is
-      // under an operand, by a filter or by writes without the log.
+      // The Views have their own caches for the results of merges, because a
+      // CatchUp may change what is under an operand.
       .has_compaction_filter = true,
       .shown = &shown_});
   // For states that do not have this family.
@@ -416,11 +416,9 @@ absl::Status ReadOnlyDb::VerifyFiles() {
   // needs no check. But a missing table that the manifest still names was not
   // replaced.
   LISSOM_ASSIGN_OR_RETURN(const ManifestState state, ReadPresentManifest());
-  for (const VersionEdit::NewTable& named : state.tables) {
-    if (gone.contains(named.table.number)) {
-      return MissingFileError(
-          TableFileName(source_->directory, named.table.number),
-          "the manifest names this table, and it is gone");
+  for (const DataFile& named : DataFilesOf(state.tables)) {
+    if (gone.contains(named.number)) {
+      return GoneFileError(named.PathIn(source_->directory));
     }
   }
   return absl::OkStatus();

@@ -5,7 +5,8 @@
 // It does not lock the directory, writes nothing to it and has no background
 // work, so forked children can use it, too. If the writer removes a table, the
 // table stays readable if it is open here. If there were too many tables to
-// open this one, its reads return kUnavailable until the next CatchUp.
+// open this one, its reads return kUnavailable until the next CatchUp. The same
+// is true for blob files.
 //
 // Threads: thread-safe. CatchUp publishes a new FollowerState in one step. All
 // other calls use one such state, and never wait for a CatchUp.

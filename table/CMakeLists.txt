@@ -1,6 +1,7 @@
 # Tables (immutable sorted files), and the iterator that merges several of them.
 lissom_library(table
   SRCS
+    blob_reference.cc
     block_dictionary.cc
     block_fetcher.cc
     bloom_filter.cc

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "table/blob_reference.h"
 #include "table/internal_key.h"
 
 namespace lissom {
@@ -21,9 +22,9 @@ class EntryCounts {
       last_ = kNeverExpires;
       ++merge_operands_;
     } else if (kind == EntryKind::kPutWithExpiry) {
-      const ExpiryTime time = ExpiryOf(value);
-      first_ = first_ == 0 ? time : std::min(first_, time);
-      last_ = std::max(last_, time);
+      AddExpiry(ExpiryOf(value));
+    } else if (kind == EntryKind::kBlobReference) {
+      AddReference(value);
     }
   }
 
@@ -34,6 +35,19 @@ class EntryCounts {
   ExpiryTime last_expiry() const { return first_ == 0 ? 0 : last_; }
 
  private:
+  void AddExpiry(ExpiryTime time) {
+    first_ = first_ == 0 ? time : std::min(first_, time);
+    last_ = std::max(last_, time);
+  }
+  [[gnu::noinline]] void AddReference(std::string_view value) {
+    BlobReference reference;
+    if (reference.Decode(value) && reference.expiry != 0) {
+      AddExpiry(reference.expiry);
+    } else {
+      last_ = kNeverExpires;
+    }
+  }
+
   uint64_t merge_operands_ = 0;
   ExpiryTime first_ = 0;
   ExpiryTime last_ = 0;

@@ -36,7 +36,7 @@ enum class EntryKind : uint8_t {
   kSingleDelete = 2,   // Reserved.
   kRangeDelete = 3,    // Memtables and tables keep them apart from entries.
   kMerge = 4,          // The value is a merge operand.
-  kBlobReference = 5,  // Reserved.
+  kBlobReference = 5,  // Only in tables: see blob_reference.h.
   kPutWithExpiry = 6,  // An ExpiryTime follows the value.
   kLogData = 7,        // Only in batches and logs; has no sequence.
   kPrepare = 8,        // Reserved.
@@ -45,10 +45,12 @@ enum class EntryKind : uint8_t {
   kIngestMarker = 11,  // Only in logs: an ingestion has this sequence.
 };
 
-// True if memtables and tables can contain entries of this kind.
+// True if tables can contain entries of this kind. So can memtables, except for
+// kBlobReference, which no batch has.
 constexpr bool IsStoredKind(EntryKind kind) {
   return kind == EntryKind::kPut || kind == EntryKind::kDelete ||
-         kind == EntryKind::kMerge || kind == EntryKind::kPutWithExpiry;
+         kind == EntryKind::kMerge || kind == EntryKind::kPutWithExpiry ||
+         kind == EntryKind::kBlobReference;
 }
 
 // A time in microseconds since 1970. A value has expired from its time on. No

@@ -30,6 +30,7 @@ enum Tag : uint64_t {
   kPrefixExtractor = 32,  // Its kind and its length, both varints.
   kReplaces = 34,         // For each table a varint number, and its id.
   kExternal = 36,
+  kBlobFiles = 37,
 };
 
 constexpr uint64_t kFixedLengthExtractor = 1;
@@ -160,6 +161,10 @@ void TableProperties::AppendTo(std::string* to) const {
   PutExtractor(to, prefix_length);
   PutReplaced(to, replaces);
   if (external) PutNumber(to, kExternal, 1);
+  if (blob_files.empty()) return;
+  std::string uses;
+  AppendBlobUses(blob_files, &uses);
+  PutBytes(to, kBlobFiles, uses);
 }
 
 void TableProperties::ShiftSequences(uint64_t shift) {
@@ -249,6 +254,9 @@ Flaw TableProperties::Decode(std::string_view bytes) {
       case kExternal:
         good = GetNumber(field, &number);
         external = number != 0;
+        break;
+      case kBlobFiles:
+        good = DecodeBlobUses(field, &blob_files);
         break;
       default:
         if (tag % 2 == 1) {

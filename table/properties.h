@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "table/blob_reference.h"
 #include "table/bloom_filter.h"
 #include "table/format.h"
 #include "table/internal_key.h"
@@ -55,6 +56,7 @@ struct TableProperties {
   // For repairs. TableReader does not keep them.
   std::vector<ReplacedTable> replaces = {};
   bool external = false;  // Written by SstFileWriter.
+  std::vector<BlobUse> blob_files = {};  // Those that its references name.
 
   void AppendTo(std::string* to) const;
   // If the file says that an unknown filter may be ignored, `filter` is kNone.

@@ -65,6 +65,9 @@ class TableBuilderImpl final : public TableBuilder {
   [[gnu::cold]] void SetRangeDeletes(RangeDeletes range_deletes) override {
     range_deletes_ = std::move(range_deletes);
   }
+  void SetBlobFiles(std::span<const BlobUse> uses) override {
+    properties_.blob_files.assign(uses.begin(), uses.end());
+  }
   absl::StatusOr<TableSummary> Finish(
       const std::optional<EndLimit>& largest_limit) override;
   uint64_t EstimatedFileSize() const override;
@@ -196,7 +199,8 @@ absl::Status TableBuilderImpl::CheckEntry(const InternalKeyView& key,
                                           std::string_view value) {
   if (finished_) return absl::InternalError("Add after Finish");
   if (!IsStoredKind(key.kind()) || key.sequence() > kMaxSequence ||
-      (key.kind() == EntryKind::kPutWithExpiry && ExpiryOf(value) == 0)) {
+      (key.kind() == EntryKind::kPutWithExpiry && ExpiryOf(value) == 0) ||
+      (key.kind() == EntryKind::kBlobReference && !BlobReference().Decode(value))) {
     return absl::InternalError(
         absl::StrCat(path_, ": a table cannot hold ", DebugString(key)));
   }
@@ -625,7 +629,8 @@ TableSummary TableBuilderImpl::Summary(uint64_t tail_at) const {
           .codec = static_cast<uint8_t>(properties_.codec),
           .filter_id = static_cast<uint8_t>(properties_.filter),
           .first_expiry = counts_.first_expiry(),
-          .last_expiry = counts_.last_expiry()};
+          .last_expiry = counts_.last_expiry(),
+          .blob_files = properties_.blob_files};
 }
 
 uint64_t TableBuilderImpl::EstimatedFileSize() const {

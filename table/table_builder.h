@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -75,6 +76,7 @@ struct TableSummary {
   uint8_t filter_id = 0;
   ExpiryTime first_expiry = 0;  // See EntryCounts.
   ExpiryTime last_expiry = 0;
+  std::vector<BlobUse> blob_files = {};
 };
 
 class TableBuilder {
@@ -94,6 +96,8 @@ class TableBuilder {
 
   // Adds range deletes to the table. Call it at most once, before Finish.
   virtual void SetRangeDeletes(RangeDeletes range_deletes) = 0;
+  // Names the files of its blob references. Call it before Finish.
+  virtual void SetBlobFiles(std::span<const BlobUse> /*uses*/) {}
 
   // Writes the rest, syncs and closes the file. The caller must sync the
   // directory. `largest_limit` is the limit for the largest end (table_ends.h).

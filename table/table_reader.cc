@@ -102,6 +102,7 @@ class TableReaderImpl final : public TableReader {
   size_t memory_bytes() const override {
     constexpr size_t kFileBytes = 512;  // Estimate for descriptor and path.
     return sizeof(*this) + kFileBytes + range_deletes_.memory_bytes() +
+           properties_.blob_files.capacity() * sizeof(BlobUse) +
            top_->charge() + FilterPlaces::BytesFor(top_->count()) +
            (index_.single ? index_.single->charge() : 0) +
            (fetcher_.dictionary() != nullptr

@@ -200,6 +200,9 @@ class Verifier {
     if (key.kind() == EntryKind::kPutWithExpiry && ExpiryOf(value) == 0) {
       return Flawed(handle, "a put with expiry has no time");
     }
+    if (key.kind() == EntryKind::kBlobReference && !blob_uses_.Add(value)) {
+      return Flawed(handle, "a reference that the properties do not cover");
+    }
     if (properties.external && !IsExternalEntry(properties, key, value)) {
       return Flawed(handle, "an entry that a file to ingest cannot have");
     }
@@ -235,7 +238,7 @@ class Verifier {
         properties.raw_key_bytes == key_bytes_ &&
         properties.raw_value_bytes == value_bytes_ &&
         properties.data_blocks == blocks_ &&
-        properties.data_bytes == next_data_ &&
+        properties.data_bytes == next_data_ && blob_uses_.IsComplete() &&
         AreEndsOf(order_, properties.smallest, properties.largest, smallest_,
                   largest_, extent)) {
       return absl::OkStatus();
@@ -264,6 +267,7 @@ class Verifier {
   SequenceNumber oldest_ = kMaxSequence;
   SequenceNumber newest_ = 0;
   EntryCounts counts_;
+  BlobUseCheck blob_uses_{table_.properties.blob_files};
 };
 
 }  // namespace

@@ -1,7 +1,7 @@
 # The folders of the tests are those of the sources. Each test is one line in the
 # CMakeLists.txt of its folder.
 include(declare.cmake)
-foreach(folder support util table db/wal db/memtable db/batch db/tables db/version db/history db/output
+foreach(folder support util table db/wal db/memtable db/batch db/tables db/blob db/version db/history db/output
         db/metrics db/flush db/compaction db/write db/read db/recovery db/files db/keyspace
         db/options db/family db/jobs db/checkpoint db/control db/close db/sst_file db/tuning db/locks
         db/ingest db/indexed db/transaction db/follower db/backup db/repair db engine stress src/testing)

@@ -56,6 +56,10 @@ const std::vector<std::string> kClusterFolders = {
 const std::set<std::pair<std::string, std::string>> kComponentMayUse = {
     {"batch", "memtable"},   // A batch is inserted there.
     {"batch", "version"},    // Its header feature.h: what the changes need.
+    {"blob", "tables"},      // Blob files are opened and closed like tables.
+    {"version", "blob"},     // A Version has the blob files of its tables.
+    {"output", "blob"},      // Large values are written there.
+    {"metrics", "blob"},     // Properties describe the blob files, too.
     {"version", "tables"},   // It says which ones are on which level.
     {"version", "wal"},      // A manifest is a log.
     {"output", "history"},   // It says which entries a compaction keeps.

@@ -15,11 +15,11 @@
 namespace lissom {
 namespace {
 
-// Does the name have the form of BackupContent::StoredName?
+// Does the name have the form of StoredFile::Name?
 bool IsStoredName(std::string_view name) {
   constexpr size_t kIdDigits = 32;
   return name.find_first_not_of("0123456789abcdef") == kIdDigits &&
-         name[kIdDigits] == '-' && name.ends_with(".sst");
+         name[kIdDigits] == '-' && (name.ends_with(".sst") || name.ends_with(".blob"));
 }
 
 }  // namespace
@@ -149,8 +149,7 @@ absl::Status BackupDirectory::Purge(size_t keep) const {
                             files_->GetFileInfo(TablePath(name)));
     if (info.type != FileInfo::Type::kFile) {
       return MissingFileError(TablePath(name),
-                              "a backup that would stay has this table, and it "
-                              "is gone");
+                              absl::StrCat("a backup that would stay has this ", DataFileNoun(name), ", and it is gone"));
     }
   }
   LISSOM_RETURN_IF_ERROR(RemoveBackups({ids.backups.begin(), first_kept}, ids));
@@ -163,9 +162,7 @@ absl::StatusOr<std::set<std::string>> BackupDirectory::TablesOf(
   for (const uint64_t id : backups) {
     LISSOM_ASSIGN_OR_RETURN(const BackupContent content,
                             ReadBackup(*files_, BackupPath(id), id));
-    for (size_t i = 0; i < content.hashes.size(); ++i) {
-      names.insert(content.StoredName(i));
-    }
+    for (const StoredFile& file : content.files) names.insert(file.Name());
   }
   return names;
 }

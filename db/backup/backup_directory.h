@@ -3,7 +3,7 @@
 //
 //   000007.backup    a backup (backup_file.h); it exists when it has this name
 //   000009.deleted   was the newest backup; it keeps its id from being reused
-//   backup-tables/   the tables of all backups, each under its StoredName
+//   backup-tables/   the tables and blob files of all backups (StoredFile)
 //   backup-tables/new.tmp, 000012.sst   are being written, or were left
 //   LOCK             is locked during a call that changes the directory
 //

@@ -8,7 +8,6 @@
 #include "db/checkpoint/checkpoint.h"
 #include "db/checkpoint/frozen_db.h"
 #include "db/db_core.h"
-#include "db/filename.h"
 #include "db/open/paths.h"
 #include "lissom/backup.h"
 #include "util/error.h"
@@ -20,15 +19,14 @@
 namespace lissom {
 namespace {
 
-// Verifies the tables of a backup, and copies them into the directory `path` of
+// Verifies the files of a backup, and copies them into the directory `path` of
 // `target`. Null: it only verifies.
 absl::Status ReadStoredTables(const BackupDirectory& directory,
                               const BackupOptions& options,
                               const BackupContent& content, FileSystem* target,
                               const std::string& path) {
-  for (size_t i = 0; i < content.state.tables.size(); ++i) {
-    const TableMetadata& table = content.state.tables[i].table;
-    const std::string stored = directory.TablePath(content.StoredName(i));
+  for (const StoredFile& its : content.files) {
+    const std::string stored = directory.TablePath(its.Name());
     LISSOM_ASSIGN_OR_RETURN(
         const std::unique_ptr<RandomAccessFile> file,
         directory.files()->OpenForRead(stored, kCheckpointIo));
@@ -36,10 +34,10 @@ absl::Status ReadStoredTables(const BackupDirectory& directory,
     if (target != nullptr) {
       LISSOM_ASSIGN_OR_RETURN(
           copy,
-          target->Create(TableFileName(path, table.number), kCheckpointIo));
+          target->Create(its.data.PathIn(path), kCheckpointIo));
     }
     LISSOM_RETURN_IF_ERROR(
-        CopyChecked({.file = *file, .path = stored, .table = table}, copy.get(),
+        CopyChecked({.file = *file, .path = stored, .table = its.data}, copy.get(),
                     [&options] { return CheckNotStopped(options); }));
   }
   return absl::OkStatus();

@@ -40,7 +40,8 @@ absl::StatusOr<OpenedBackup> OpenBackupFile(FileSystem& files,
       word(9) != Hash64(header.substr(0, 9 * kWord))) {
     return CorruptionError(path, 0, "the header of the backup is damaged");
   }
-  if (word(1) != 0) {
+  const uint64_t blob_files = word(1) >> 32;
+  if (static_cast<uint32_t>(word(1)) != 0) {
     return absl::UnimplementedError(
         absl::StrCat(path, ": a newer lissom has made this backup"));
   }
@@ -49,7 +50,7 @@ absl::StatusOr<OpenedBackup> OpenBackupFile(FileSystem& files,
   }
   LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
   if (word(8) > size || size - word(8) != kBackupHeaderBytes + kWord ||
-      word(5) > word(8) / kWord) {
+      word(5) > word(8) / kWord || blob_files > word(8) / kWord - word(5)) {
     return CorruptionError(path, size, "the file has the wrong size");
   }
   return OpenedBackup{
@@ -59,7 +60,7 @@ absl::StatusOr<OpenedBackup> OpenBackupFile(FileSystem& files,
                .last_sequence = word(4),
                .tables = word(5),
                .bytes = word(6),
-               .copied_bytes = word(7)},
+               .copied_bytes = word(7), .blob_files = blob_files},
       .body_bytes = word(8),
       .checksum = word(9)};
 }
@@ -76,12 +77,11 @@ absl::StatusOr<ManifestState> StateOfEdit(std::string_view bytes) {
 
 }  // namespace
 
-std::string BackupContent::StoredName(size_t i) const {
-  const TableMetadata& table = state.tables[i].table;
-  return absl::StrCat(absl::Hex(table.id.high, absl::kZeroPad16),
-                      absl::Hex(table.id.low, absl::kZeroPad16), "-",
-                      table.size, "-", absl::Hex(hashes[i], absl::kZeroPad16),
-                      ".sst");
+std::string StoredFile::Name() const {
+  return absl::StrCat(absl::Hex(data.id.high, absl::kZeroPad16),
+                      absl::Hex(data.id.low, absl::kZeroPad16), "-",
+                      data.size, "-", absl::Hex(hash, absl::kZeroPad16),
+                      data.is_blob ? ".blob" : ".sst");
 }
 
 absl::StatusOr<std::string> EncodeBackup(const BackupContent& content) {
@@ -91,12 +91,12 @@ absl::StatusOr<std::string> EncodeBackup(const BackupContent& content) {
   }
   LISSOM_ASSIGN_OR_RETURN(const std::string record, EncodeChecked(edit));
   std::string body;
-  for (const uint64_t hash : content.hashes) AppendFixed64(&body, hash);
+  for (const StoredFile& file : content.files) AppendFixed64(&body, file.hash);
   body += record;
   const BackupInfo& info = content.info;
   std::string bytes(kBackupMagic);
   for (const uint64_t word :
-       {uint64_t{0}, info.id,
+       {info.blob_files << 32, info.id,
         static_cast<uint64_t>(absl::ToUnixMicros(info.time)),
         info.last_sequence, info.tables, info.bytes, info.copied_bytes,
         uint64_t{body.size()}}) {
@@ -132,18 +132,20 @@ absl::StatusOr<BackupContent> ReadBackup(FileSystem& files,
     return CorruptionError(path, kBackupHeaderBytes, "checksum mismatch");
   }
   BackupContent content = {.info = opened.info};
-  for (uint64_t i = 0; i < opened.info.tables; ++i) {
-    content.hashes.push_back(DecodeFixed64(body.data()));
-    body.remove_prefix(kWord);
-  }
-  absl::StatusOr<ManifestState> state = StateOfEdit(body);
+  const uint64_t count = opened.info.tables + opened.info.blob_files;
+  absl::StatusOr<ManifestState> state = StateOfEdit(body.substr(count * kWord));
   if (absl::IsUnimplemented(state.status())) {
     return absl::UnimplementedError(
         absl::StrCat(path, ": ", state.status().message()));
   }
-  if (!state.ok() || state->tables.size() != content.hashes.size()) {
+  const std::vector<DataFile> all = state.ok() ? DataFilesOf(state->tables) : std::vector<DataFile>();
+  if (!state.ok() || all.size() != count) {
     return CorruptionError(path, kBackupHeaderBytes,
                            "does not describe a database");
+  }
+  for (const DataFile& data : all) {
+    content.files.push_back({.data = data, .hash = DecodeFixed64(body.data())});
+    body.remove_prefix(kWord);
   }
   content.state = *std::move(state);
   return content;

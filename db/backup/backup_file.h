@@ -1,10 +1,10 @@
-// The file of one backup says what the database was, and which stored tables it
-// has. All numbers are fixed64.
+// The file of one backup says what the database was, and which stored tables
+// and blob files it has. Numbers are fixed64, except for the first two.
 //
-//   header  "lissombk", format version (0), id, time (microseconds since 1970),
-//           last sequence, tables, bytes, copied bytes, size of the body,
-//           XXH3-64 of all these
-//   body    HashOfEnds of each table, in the order of the edit;
+//   header  "lissombk", format version (0, fixed32), blob files (fixed32), id,
+//           time (microseconds since 1970), last sequence, tables, bytes,
+//           copied bytes, size of the body, XXH3-64 of all these
+//   body    HashOfEnds of each file, in the order of DataFilesOf;
 //           the first edit of a manifest (db/FORMAT.md)
 //   end     XXH3-64 of the body, with the checksum of the header as its seed
 //
@@ -12,7 +12,6 @@
 #ifndef LISSOM_DB_BACKUP_BACKUP_FILE_H_
 #define LISSOM_DB_BACKUP_BACKUP_FILE_H_
 
-#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -21,17 +20,23 @@
 #include "db/version/manifest.h"
 #include "lissom/backup.h"
 #include "lissom/file_system.h"
+#include "db/recovery/data_files.h"
 
 namespace lissom {
+
+struct StoredFile {
+  DataFile data = {};
+  uint64_t hash = 0;  // HashOfEnds.
+
+  // The name under which the file is stored: its id, size and hash. The hash
+  // separates files of databases that were given the same random seed.
+  std::string Name() const;
+};
 
 struct BackupContent {
   BackupInfo info = {};
   ManifestState state = {};
-  std::vector<uint64_t> hashes = {};  // HashOfEnds, for each of state.tables.
-
-  // The name under which table `i` is stored: its id, size and hash. The hash
-  // separates tables of databases that were given the same random seed.
-  std::string StoredName(size_t i) const;
+  std::vector<StoredFile> files = {};  // For DataFilesOf(state.tables).
 };
 
 // kInternal: a reader would refuse the content.

@@ -1,6 +1,8 @@
 #include "db/backup/backup_writer.h"
 
 #include <cstddef>
+#include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -10,7 +12,6 @@
 #include "db/backup/backup_file.h"
 #include "db/backup/checked_copy.h"
 #include "db/checkpoint/checkpoint.h"
-#include "db/filename.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
@@ -46,17 +47,19 @@ class BackupWriter {
         .last_sequence = db_.state.flushed_sequence};
     ManifestState& state = content_.state;
     state = db_.state;
-    size_t i = 0;
-    for (; i < state.tables.size(); ++i) LISSOM_RETURN_IF_ERROR(Store(i));
+    LISSOM_RETURN_IF_ERROR(StoreAll());
     if (db_.add_tables != nullptr) {
       LISSOM_RETURN_IF_ERROR(
           db_.add_tables(directory_.files(), directory_.tables(), state));
     }
-    for (; i < state.tables.size(); ++i) LISSOM_RETURN_IF_ERROR(Adopt(i));
+    for (size_t i = db_.state.tables.size(); i < state.tables.size(); ++i) {
+      LISSOM_RETURN_IF_ERROR(Adopt(DataFileOf(state.tables[i].table)));
+    }
     LeaveOutLogs(state);
-    content_.info.tables = state.tables.size();
-    for (const VersionEdit::NewTable& entry : state.tables) {
-      content_.info.bytes += entry.table.size;
+    for (const DataFile& data : DataFilesOf(state.tables)) {
+      content_.files.push_back({.data = data, .hash = hashes_.at(data.number)});
+      ++(data.is_blob ? content_.info.blob_files : content_.info.tables);
+      content_.info.bytes += data.size;
     }
     return Publish();
   }
@@ -65,65 +68,76 @@ class BackupWriter {
     return db_.cancelled() ? ClosedError() : CheckNotStopped(options_);
   }
 
-  // Stores table `i` of the database, unless it is there already.
-  absl::Status Store(size_t i) {
+  // Files that another process may remove come first.
+  absl::Status StoreAll() {
+    const std::vector<DataFile> all = DataFilesOf(db_.state.tables);
+    for (const bool may_vanish : {true, false}) {
+      for (const DataFile& data : all) {
+        if ((db_.may_vanish != nullptr && db_.may_vanish(data)) == may_vanish) {
+          LISSOM_RETURN_IF_ERROR(Store(data));
+        }
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  // Stores a file of the database, unless it is there already.
+  absl::Status Store(const DataFile& data) {
     LISSOM_RETURN_IF_ERROR(MayGoOn());
-    const TableMetadata& table = content_.state.tables[i].table;
-    const std::string path = TableFileName(db_.directory, table.number);
-    const auto opened = db_.open(table);
-    // A writer has removed the table. The next attempt uses what this one has
+    const std::string path = data.PathIn(db_.directory);
+    const auto opened = db_.open(data);
+    // A writer has removed the file. The next attempt uses what this one has
     // copied, or a large database might never get a backup.
     if (absl::IsUnavailable(opened.status())) added_.clear();
     LISSOM_RETURN_IF_ERROR(opened.status());
     const std::shared_ptr<const RandomAccessFile>& file = *opened;
-    const TableToCopy source = {.file = *file, .path = path, .table = table};
+    const TableToCopy source = {.file = *file, .path = path, .table = data};
     LISSOM_ASSIGN_OR_RETURN(const uint64_t hash, HashOfEnds(source));
-    content_.hashes.push_back(hash);
-    absl::Status stored = CheckStored(i);
+    hashes_[data.number] = hash;
+    absl::Status stored = CheckStored({data, hash});
     if (!absl::IsDataLoss(stored)) return stored;
     LISSOM_ASSIGN_OR_RETURN(
         const std::unique_ptr<WritableFile> copy,
         files_.Create(directory_.TemporaryPath(), kCheckpointIo));
     LISSOM_RETURN_IF_ERROR(
         CopyChecked(source, copy.get(), [this] { return MayGoOn(); }));
-    return GiveName(directory_.TemporaryPath(), i);
+    return GiveName(directory_.TemporaryPath(), {data, hash});
   }
 
-  // kDataLoss: table `i` is not stored, or is damaged.
-  absl::Status CheckStored(size_t i) {
-    const std::string path = directory_.TablePath(content_.StoredName(i));
+  // kDataLoss: the file is not stored, or is damaged.
+  absl::Status CheckStored(const StoredFile& its) {
+    const std::string path = directory_.TablePath(its.Name());
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
                             files_.OpenForRead(path, kCheckpointIo));
     const TableToCopy stored = {
-        .file = *file, .path = path, .table = content_.state.tables[i].table};
+        .file = *file, .path = path, .table = its.data};
     LISSOM_ASSIGN_OR_RETURN(const uint64_t hash, HashOfEnds(stored));
-    if (hash != content_.hashes[i]) {
-      return CorruptionError(path, 0, "the table has other ends");
+    if (hash != its.hash) {
+      return CorruptionError(path, 0, "the file has other ends");
     }
     if (!options_.verify_shared_tables) return absl::OkStatus();
     return CopyChecked(stored, nullptr, [this] { return MayGoOn(); });
   }
 
-  // Stores table `i`, which add_tables has written.
-  absl::Status Adopt(size_t i) {
-    const TableMetadata& table = content_.state.tables[i].table;
-    const std::string path = TableFileName(directory_.tables(), table.number);
+  // Stores a table that add_tables has written.
+  absl::Status Adopt(const DataFile& data) {
+    const std::string path = data.PathIn(directory_.tables());
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
                             files_.OpenForRead(path, kCheckpointIo));
     LISSOM_ASSIGN_OR_RETURN(
         const uint64_t hash,
-        HashOfEnds({.file = *file, .path = path, .table = table}));
-    content_.hashes.push_back(hash);
-    return GiveName(path, i);
+        HashOfEnds({.file = *file, .path = path, .table = data}));
+    hashes_[data.number] = hash;
+    return GiveName(path, {data, hash});
   }
 
   // The file may replace one that other backups have. Then it must stay, even
   // if this backup fails.
-  absl::Status GiveName(const std::string& from, size_t i) {
-    const std::string to = directory_.TablePath(content_.StoredName(i));
+  absl::Status GiveName(const std::string& from, const StoredFile& its) {
+    const std::string to = directory_.TablePath(its.Name());
     LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files_.GetFileInfo(to));
     if (info.type == FileInfo::Type::kAbsent) added_.push_back(to);
-    content_.info.copied_bytes += content_.state.tables[i].table.size;
+    content_.info.copied_bytes += its.data.size;
     return files_.RenameFile(from, to, kCheckpointIo);
   }
 
@@ -171,6 +185,7 @@ class BackupWriter {
   const BackupOptions& options_;
   const FrozenDb& db_;
   BackupContent content_;
+  std::map<uint64_t, uint64_t> hashes_;  // Of the stored files, by number.
   std::vector<std::string> added_;  // New tables, which Undo removes.
   bool is_named_ = false;           // The backup's file may have its name.
 };

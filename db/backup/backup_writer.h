@@ -6,6 +6,7 @@
 //
 // A stored table has its name only when it is complete. So the tables that a
 // power cut leaves are used by the next backup, or removed by the next purge.
+// Blob files are stored like tables.
 #ifndef LISSOM_DB_BACKUP_BACKUP_WRITER_H_
 #define LISSOM_DB_BACKUP_BACKUP_WRITER_H_
 

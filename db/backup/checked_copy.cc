@@ -5,7 +5,6 @@
 #include <string_view>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "db/checkpoint/checkpoint.h"
 #include "lissom/comparator.h"
 #include "table/format.h"
@@ -16,17 +15,16 @@
 #include "util/hash.h"
 #include "util/ref_counted.h"
 #include "util/status_macros.h"
+#include "db/blob/blob_format.h"
 
 namespace lissom {
 namespace {
 
 absl::Status CheckSizeOf(const TableToCopy& from) {
   LISSOM_ASSIGN_OR_RETURN(const uint64_t size, from.file.Size());
-  if (size == from.table.size && size >= Footer::kSize) return absl::OkStatus();
-  return CorruptionError(
-      from.path, std::min(size, from.table.size),
-      absl::StrCat("the table has ", size, " bytes and should have ",
-                   from.table.size));
+  const uint64_t min_size = from.table.is_blob ? kBlobHeaderBytes : Footer::kSize;
+  if (size == from.table.size && size >= min_size) return absl::OkStatus();
+  return from.table.SizeError(from.path, size);
 }
 
 // The result is valid until `buffer` changes.
@@ -40,6 +38,8 @@ absl::StatusOr<std::string_view> ReadExactly(const TableToCopy& from,
   if (bytes.size() == size) return bytes;
   return CorruptionError(from.path, offset + bytes.size(), "ends too early");
 }
+
+constexpr uint64_t kCopyStepBytes = uint64_t{1} << 20;
 
 // Reads the indexes to learn where the blocks are. Then it passes all blocks in
 // the order of the file, the indexes again: what is written is what was
@@ -167,7 +167,6 @@ class CheckedCopier {
   }
 
   absl::Status Pass(const BlockHandle& block) {
-    constexpr uint64_t kStepBytes = uint64_t{1} << 20;
     LISSOM_RETURN_IF_ERROR(CheckPlace(block));
     if (block.offset != next_) {
       return CorruptionError(from_.path, block.offset,
@@ -175,7 +174,7 @@ class CheckedCopier {
     }
     next_ += block.stored_size + kBlockTrailerSize;
     ends_.push_back(next_);
-    return next_ - done_ < kStepBytes ? absl::OkStatus() : Drain();
+    return next_ - done_ < kCopyStepBytes ? absl::OkStatus() : Drain();
   }
 
   // Reads, checks and writes the blocks that were passed.
@@ -205,10 +204,30 @@ class CheckedCopier {
   std::string index_bytes_;
 };
 
+absl::Status CopyBlobFile(const TableToCopy& from, WritableFile* copy,
+                          absl::FunctionRef<absl::Status()> may_go_on) {
+  const DataFile& data = from.table;
+  uint64_t next_step = 0;
+  LISSOM_RETURN_IF_ERROR(CheckBlobFile(
+      {.file = from.file,
+       .path = from.path,
+       .info = {.number = data.number, .size = data.size, .id = data.id},
+       .io = kCheckpointIo},
+      copy, [&](const BlobReference& record, std::string_view) {
+        if (record.offset < next_step) return absl::OkStatus();
+        next_step = record.offset + kCopyStepBytes;
+        return may_go_on();
+      }));
+  if (copy == nullptr) return absl::OkStatus();
+  LISSOM_RETURN_IF_ERROR(copy->Sync(kCheckpointIo));
+  return copy->Close();
+}
+
 }  // namespace
 
 absl::Status CopyChecked(const TableToCopy& from, WritableFile* copy,
                          absl::FunctionRef<absl::Status()> may_go_on) {
+  if (from.table.is_blob) return CopyBlobFile(from, copy, may_go_on);
   return CheckedCopier(from, copy, may_go_on).Run();
 }
 

@@ -1,7 +1,8 @@
 // CopyChecked copies a table and verifies the checksum of every block in the
 // same pass. Blocks fill the file, so no byte is left unchecked. It neither
 // decompresses blocks nor compares keys, so it needs no comparator, and is
-// nearly as fast as a plain copy.
+// nearly as fast as a plain copy. It does the same with the records of a blob
+// file.
 #ifndef LISSOM_DB_BACKUP_CHECKED_COPY_H_
 #define LISSOM_DB_BACKUP_CHECKED_COPY_H_
 
@@ -11,7 +12,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "db/tables/table_file.h"
+#include "db/recovery/data_files.h"
 #include "lissom/file_system.h"
 
 namespace lissom {
@@ -19,7 +20,7 @@ namespace lissom {
 struct TableToCopy {
   const RandomAccessFile& file;
   const std::string& path;     // For errors.
-  const TableMetadata& table;  // What the file should be.
+  const DataFile& table;  // What the file should be.
 };
 
 // Appends the table to `copy`, and syncs and closes that. Null: it only

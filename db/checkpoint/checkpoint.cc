@@ -19,6 +19,7 @@
 #include "util/status_macros.h"
 #include "util/strings.h"
 #include "util/sync_point.h"
+#include "db/recovery/data_files.h"
 
 namespace lissom {
 namespace {
@@ -98,9 +99,9 @@ class CheckpointWriter {
     LISSOM_RETURN_IF_ERROR(SyncNameOf(*files_, path_));
     LISSOM_RETURN_IF_ERROR(MarkUnfinished());
     LISSOM_SYNC_POINT("Checkpoint:BeforeTables");
-    for (const VersionEdit::NewTable& entry : state_.tables) {
+    for (const DataFile& file : DataFilesOf(state_.tables)) {
       if (deps_.cancelled()) return ClosedError();
-      LISSOM_RETURN_IF_ERROR(AddTable(entry.table));
+      LISSOM_RETURN_IF_ERROR(AddFile(file));
     }
     if (deps_.add_tables != nullptr) {
       LISSOM_RETURN_IF_ERROR(deps_.add_tables(files_, state_));
@@ -112,14 +113,14 @@ class CheckpointWriter {
     return MarkUnfinishedCheckpoint(*files_, path_, state_.manifest_number);
   }
 
-  absl::Status AddTable(const TableMetadata& table) {
-    const std::string from = TableFileName(deps_.source, table.number);
-    const std::string to = TableFileName(path_, table.number);
+  absl::Status AddFile(const DataFile& data) {
+    const std::string from = data.PathIn(deps_.source);
+    const std::string to = data.PathIn(path_);
     absl::Status linked = files_->LinkFile(from, to, kCheckpointIo);
     if (!IsLinkImpossible(linked)) return linked;
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
                             files_->OpenForRead(from, kCheckpointIo));
-    return CopyTable(*file, from, table.size, *files_, to, deps_.cancelled);
+    return CopyTable(*file, from, data.size, *files_, to, deps_.cancelled);
   }
 
   // Makes the names of the tables durable, too, before CURRENT names the

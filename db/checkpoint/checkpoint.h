@@ -1,6 +1,7 @@
 // WriteCheckpoint makes a second database out of the tables of an open one, for
 // DB::CreateCheckpoint. It gives each table a second name, a hard link. If the
-// system cannot link a table, it copies the table.
+// system cannot link a table, it copies the table. The blob files of these
+// tables are treated in the same way.
 //
 //   directory, LOCK --> CURRENT says "unfinished checkpoint"
 //                   --> tables, manifest --> CURRENT names the manifest

@@ -2,7 +2,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/checkpoint/checkpoint.h"
-#include "db/filename.h"
 #include "db/jobs/manifest_wait.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -20,12 +19,12 @@ absl::StatusOr<uint64_t> Checkpointer::Create(
 
 absl::Status Checkpointer::Freeze(FrozenDbUser use) {
   const TableSource& source = deps_.source;
-  const auto open = [&source](const TableMetadata& table)
+  const auto open = [&source](const DataFile& data)
       -> absl::StatusOr<std::shared_ptr<const RandomAccessFile>> {
     LISSOM_ASSIGN_OR_RETURN(
         std::unique_ptr<RandomAccessFile> file,
         source.file_system->OpenForRead(
-            TableFileName(source.directory, table.number), kCheckpointIo));
+            data.PathIn(source.directory), kCheckpointIo));
     return std::shared_ptr<const RandomAccessFile>(std::move(file));
   };
   const auto lend = [&](ManifestState state) {

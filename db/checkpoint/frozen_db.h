@@ -13,23 +13,27 @@
 #include "absl/status/statusor.h"
 #include "db/version/manifest.h"
 #include "lissom/file_system.h"
+#include "db/recovery/data_files.h"
 
 namespace lissom {
 
 struct FrozenDb {
   // Its tables and those of add_tables have all changes up to flushed_sequence,
-  // and no later ones. Tables that another process may remove come first.
+  // and no later ones.
   ManifestState state;
   std::string directory;  // Of the tables, for messages.
   std::function<absl::StatusOr<std::shared_ptr<const RandomAccessFile>>(
-      const TableMetadata&)>
+      const DataFile&)>
       open;
   std::function<bool()> cancelled;  // True: the database was closed.
   // Writes the changes that are only in memory to new tables in a directory,
-  // and adds these to a copy of `state`. Null: there are no such changes.
+  // and adds these to a copy of `state`. They have no blob files. Null: there
+  // are no such changes.
   std::function<absl::Status(const std::shared_ptr<FileSystem>& files,
                              const std::string& directory, ManifestState&)>
       add_tables = nullptr;
+  // May another process remove the file before it is opened? Null: never.
+  std::function<bool(const DataFile&)> may_vanish = nullptr;
 };
 
 using FrozenDbUser = absl::FunctionRef<absl::Status(const FrozenDb&)>;

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "db/checkpoint/checkpoint.h"
-#include "db/filename.h"
 #include "db/flush/flush_job.h"
 #include "db/options/family_options.h"
 #include "util/block_cache.h"
@@ -13,6 +12,9 @@
 #include "util/hash.h"
 #include "util/random.h"
 #include "util/status_macros.h"
+#include "db/recovery/data_files.h"
+#include "db/blob/blob_format.h"
+#include "absl/functional/function_ref.h"
 
 namespace lissom {
 namespace {
@@ -72,8 +74,9 @@ class ReadOnlyCheckpoint {
                     ManifestState& state) {
     for (const bool open : {false, true}) {
       for (const ReadOnlyTree* const tree : trees_) {
-        LISSOM_RETURN_IF_ERROR(
-            AddTables(*tree, open, TargetOf(*tree, files), state));
+        const TableSource target = TargetOf(*tree, files);
+        LISSOM_RETURN_IF_ERROR(AddTables(*tree, open, target, state));
+        LISSOM_RETURN_IF_ERROR(AddBlobFiles(*tree, open, target));
       }
     }
     for (const ReadOnlyTree* const tree : trees_) {
@@ -93,56 +96,86 @@ class ReadOnlyCheckpoint {
     return target;
   }
 
+  // kDataLoss: in this directory, the name of the file stands for another one.
+  using CheckIdentity = absl::FunctionRef<absl::Status(const TableSource&)>;
+
+  bool IsKept(const DataFile& file) const {
+    return deps_.state.files->KeptTable(
+               file.PathIn(deps_.state.source->directory)) != nullptr;
+  }
+
   // Adds the tables of `tree` that are kept open, or the others.
   absl::Status AddTables(const ReadOnlyTree& tree, bool open,
                          const TableSource& target, ManifestState& state) {
     for (int level = 0; level < Version::kLevels; ++level) {
       for (const auto& table : tree.version->level(level)) {
         const TableMetadata& meta = table->meta();
-        const std::string from =
-            TableFileName(tree.source->directory, meta.number);
-        std::shared_ptr<const RandomAccessFile> file =
-            deps_.state.files->KeptTable(from);
-        if ((file != nullptr) != open) continue;
-        if (deps_.cancelled()) return ClosedError();
-        LISSOM_ASSIGN_OR_RETURN(const bool linked, Link(from, meta, target));
-        if (!linked) {
-          if (!open) {
-            LISSOM_ASSIGN_OR_RETURN(
-                file, deps_.state.files->OpenForRead(from, kCheckpointIo));
-            LISSOM_RETURN_IF_ERROR(CheckIdentity(*tree.source, meta));
-          }
-          LISSOM_RETURN_IF_ERROR(
-              CopyTable(*file, from, meta.size, *target.file_system,
-                        TableFileName(path_, meta.number), deps_.cancelled));
-        }
+        if (IsKept(DataFileOf(meta)) != open) continue;
+        const auto check = [&](const TableSource& source) {
+          return OpenTableReader(source, meta, no_cache_, /*cache_key=*/0,
+                                 kCheckpointIo)
+              .status();
+        };
+        LISSOM_RETURN_IF_ERROR(AddFile(tree, DataFileOf(meta), target, check));
         state.tables.push_back({.level = level, .table = meta});
       }
     }
     return absl::OkStatus();
   }
 
-  // False: there is no link, so the table must be copied.
-  absl::StatusOr<bool> Link(const std::string& from, const TableMetadata& table,
-                            const TableSource& target) const {
+  // The same for its blob files.
+  absl::Status AddBlobFiles(const ReadOnlyTree& tree, bool open,
+                            const TableSource& target) {
+    for (const BlobSet::Entry& blob : tree.version->blobs().files()) {
+      const DataFile data = DataFileOf(blob.file->info());
+      if (IsKept(data) != open) continue;
+      const auto check = [&](const TableSource& source) -> absl::Status {
+        const std::string path = data.PathIn(source.directory);
+        LISSOM_ASSIGN_OR_RETURN(
+            const std::unique_ptr<RandomAccessFile> file,
+            source.file_system->OpenForRead(path, kCheckpointIo));
+        return CheckBlobIdentity({.file = *file,
+                                  .path = path,
+                                  .info = blob.file->info(),
+                                  .io = kCheckpointIo});
+      };
+      LISSOM_RETURN_IF_ERROR(AddFile(tree, data, target, check));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status AddFile(const ReadOnlyTree& tree, const DataFile& data,
+                       const TableSource& target, CheckIdentity check) const {
+    if (deps_.cancelled()) return ClosedError();
+    const std::string from = data.PathIn(tree.source->directory);
+    const std::string to = data.PathIn(path_);
+    LISSOM_ASSIGN_OR_RETURN(const bool linked, Link(from, to, target, check));
+    if (linked) return absl::OkStatus();
+    std::shared_ptr<const RandomAccessFile> file =
+        deps_.state.files->KeptTable(from);
+    if (file == nullptr) {
+      LISSOM_ASSIGN_OR_RETURN(
+          file, deps_.state.files->OpenForRead(from, kCheckpointIo));
+      LISSOM_RETURN_IF_ERROR(check(*tree.source));
+    }
+    return CopyTable(*file, from, data.size, *target.file_system, to,
+                     deps_.cancelled);
+  }
+
+  // False: there is no link, so the file must be copied.
+  static absl::StatusOr<bool> Link(const std::string& from,
+                                   const std::string& to,
+                                   const TableSource& target,
+                                   CheckIdentity check) {
     FileSystem& files = *target.file_system;
-    const std::string to = TableFileName(path_, table.number);
     absl::Status status = files.LinkFile(from, to, kCheckpointIo);
     if (IsLinkImpossible(status) || IsMissingFile(status)) return false;
     LISSOM_RETURN_IF_ERROR(status);
-    status = CheckIdentity(target, table);
+    status = check(target);
     if (status.ok()) return true;
     if (!absl::IsDataLoss(status)) return status;
     LISSOM_RETURN_IF_ERROR(files.RemoveFile(to, kCheckpointIo));
     return false;
-  }
-
-  // kDataLoss: the file with the name of `table` is not that table.
-  absl::Status CheckIdentity(const TableSource& source,
-                             const TableMetadata& table) const {
-    return OpenTableReader(source, table, no_cache_, /*cache_key=*/0,
-                           kCheckpointIo)
-        .status();
   }
 
   absl::Status AddMemtables(const ReadOnlyTree& tree, const TableSource& target,
@@ -154,6 +187,7 @@ class ReadOnlyCheckpoint {
     // Operands stay as they are. The operator that this process was given need
     // not be the one that the manifest names.
     options.merge_operator = nullptr;
+    options.min_blob_size = 0;  // See FrozenDb::add_tables.
     LISSOM_ASSIGN_OR_RETURN(
         FlushResult flushed,
         RunFlush({.source = target,
@@ -194,21 +228,16 @@ absl::Status FreezeReadOnly(const ReadOnlyCheckpointDeps& deps,
   const std::string& directory = deps.state.source->directory;
   ManifestState state = deps.state.manifest;
   state.flushed_sequence = deps.state.last_sequence;
-  for (const bool open : {false, true}) {
-    for (const ReadOnlyTree* const tree : AllTrees(deps.state)) {
-      for (int level = 0; level < Version::kLevels; ++level) {
-        for (const auto& table : tree->version->level(level)) {
-          const std::string path =
-              TableFileName(directory, table->meta().number);
-          if ((source.KeptTable(path) != nullptr) != open) continue;
-          state.tables.push_back({.level = level, .table = table->meta()});
-        }
+  for (const ReadOnlyTree* const tree : AllTrees(deps.state)) {
+    for (int level = 0; level < Version::kLevels; ++level) {
+      for (const auto& table : tree->version->level(level)) {
+        state.tables.push_back({.level = level, .table = table->meta()});
       }
     }
   }
-  const auto open = [&](const TableMetadata& table)
+  const auto open = [&](const DataFile& data)
       -> absl::StatusOr<std::shared_ptr<const RandomAccessFile>> {
-    const std::string path = TableFileName(directory, table.number);
+    const std::string path = data.PathIn(directory);
     std::shared_ptr<const RandomAccessFile> file = source.KeptTable(path);
     if (file != nullptr) return file;
     LISSOM_ASSIGN_OR_RETURN(file, source.OpenForRead(path, kCheckpointIo));
@@ -222,7 +251,8 @@ absl::Status FreezeReadOnly(const ReadOnlyCheckpointDeps& deps,
        .add_tables = [&deps](const std::shared_ptr<FileSystem>& files,
                              const std::string& path, ManifestState& to) {
          return ReadOnlyCheckpoint(deps, path).WriteMemtables(files, to);
-       }});
+       },
+.may_vanish = [&](const DataFile& data) { return source.KeptTable(data.PathIn(directory)) == nullptr; }});
 }
 
 }  // namespace lissom

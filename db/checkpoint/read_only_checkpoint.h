@@ -9,7 +9,8 @@
 // database keeps its tables open, up to a limit. The others are taken first.
 //
 // No lock says that the files of the source are still the same ones. So each
-// table that is found by its name must have the id that the manifest had.
+// table that is found by its name must have the id that the manifest had. All
+// this is true for blob files, too.
 //
 // Threads: any number of threads may call it for one state, which it only
 // reads.

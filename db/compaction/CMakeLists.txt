@@ -1,6 +1,7 @@
 # Decides which tables to merge next, and merges them.
 lissom_library(compaction
   COLD
+    blob_picker.cc
     compaction.cc
     compaction_job.cc
     compaction_memory.cc

@@ -148,6 +148,20 @@ uint64_t CompactionPlan::input_entries() const {
   return entries;
 }
 
+uint64_t CompactionPlan::moved_blob_bytes() const {
+  if (is_only_an_edit()) return 0;
+  uint64_t bytes = 0;
+  for (const auto* tables : {&inputs, &overlapping}) {
+    for (const auto& table : *tables) {
+      const TableMetadata& meta = table->meta();
+      bytes += limits_blob_files
+                   ? meta.blob_bytes
+                   : BlobBytesIn(meta.blob_files, emptied_blob_files);
+    }
+  }
+  return bytes;
+}
+
 ExpiryTime CompactionPlan::first_expiry() const {
   if (is_only_an_edit() && (trivial_move || reason != Reason::kExpiry))
     return 0;
@@ -226,6 +240,8 @@ std::string_view ReasonName(CompactionPlan::Reason reason) {
       return "range-delete";
     case CompactionPlan::Reason::kExpiry:
       return "expiry";
+    case CompactionPlan::Reason::kBlobGarbage:
+      return "blob-garbage";
   }
   return "unknown";
 }

@@ -38,6 +38,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "db/version/version.h"
@@ -55,6 +56,7 @@ struct CompactionPlan {
     kSpace,        // Disk space is short, and this plan frees some.
     kRangeDelete,  // Range deletes hide the tables, or much of them.
     kExpiry,       // The values of the tables have expired, or many of them.
+    kBlobGarbage,  // The tables refer to blob files that are mostly dead.
   };
 
   std::shared_ptr<const Version> version;
@@ -86,12 +88,21 @@ struct CompactionPlan {
   // reaches its full throughput.
   size_t readahead_bytes = size_t{1} << 20;
 
+  // Blob files, ascending. The values that the tables have in the former move
+  // out of them (blob_picker.h). Those in the latter are not read, even for a
+  // merge operator or a filter.
+  std::vector<uint64_t> emptied_blob_files;
+  std::vector<uint64_t> damaged_blob_files;
+  // Any value may move, so that a new table refers to few blob files.
+  bool limits_blob_files = false;
+
   bool stays_in_level() const { return start_level == output_level; }
   // True if the plan reads and writes no tables.
   bool is_only_an_edit() const { return trivial_move || removes_inputs; }
   bool is_step() const { return begin.has_value() || end.has_value(); }
-  uint64_t input_bytes() const;    // Of inputs and overlapping.
-  uint64_t input_entries() const;  // Of inputs and overlapping.
+  uint64_t input_bytes() const;       // Of inputs and overlapping.
+  uint64_t input_entries() const;     // Of inputs and overlapping.
+  uint64_t moved_blob_bytes() const;  // An upper limit.
   // The earliest first_expiry and the latest last_expiry of the tables that the
   // plan merges or finds expired. 0: they have no puts with expiry.
   ExpiryTime first_expiry() const;

@@ -165,6 +165,10 @@ OutputOptions OutputOptionsOf(const CompactionInput& input) {
   options.creation_time = OldestCreationTime(plan);
   options.version = plan.version;
   options.replaces = ReplacedBy(plan);
+  options.blobs.files = &plan.version->blobs();
+  options.blobs.emptied = plan.emptied_blob_files;
+  options.blobs.damaged = plan.damaged_blob_files;
+  if (plan.limits_blob_files) options.blobs.max_files = kMaxBlobFilesOfTable;
   options.fill_cache = IsMuchCached({plan.inputs, plan.overlapping});
   // In level 0 the number of tables counts, so one table is better than
   // several. Small tables must also be merged into one table. Otherwise the
@@ -333,6 +337,8 @@ class Merge {
     sum.obsolete_tombstones += part.obsolete_tombstones;
     sum.folded += part.folded;
     sum.bytes_written += part.bytes_written;
+    sum.blob_bytes_written += part.blob_bytes_written;
+    sum.blob_bytes_read += part.blob_bytes_read;
     sum.expired += part.expired;
     sum.last_expired = std::max(sum.last_expired, part.last_expired);
     sum.filter_removed += part.filter_removed;

@@ -39,6 +39,7 @@ size_t BufferBytes(const CompactionPlan& plan,
                   TotalBytes(plan.inputs)) +
          std::min(readahead, TotalBytes(plan.overlapping)) +
          std::clamp(plan.input_bytes(), kMinOutputBytes, kMaxOutputBytes) +
+         (options.min_blob_size == 0 ? 0 : 2 * BlobWriter::kWriteBytes) +
          2 * DictionarySampleBytes(CompressionOf(options, plan.output_level));
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "db/compaction/blob_picker.h"
 #include "db/compaction/expired_tables.h"
 #include "db/compaction/hidden_tables.h"
 #include "db/compaction/space_picker.h"
@@ -64,6 +65,11 @@ std::optional<CompactionPlan> CompactionScheduler::Next(
   CompactionPlan& plan = choice->plan;
   LISSOM_DCHECK(CheckPlan(plan).ok());
   plan.id = last_id_ + 1;
+  if (!version->blobs().empty()) LimitBlobFiles(plan, SpaceLeft(moment));
+  if (choice->request == nullptr) {  // The caller of a request gets the error.
+    plan.damaged_blob_files.assign(state_.quarantined.begin(),
+                                   state_.quarantined.end());
+  }
   Running running;
   running.measures = plan.measures_inputs;
   if (!running.measures) running.claims.Add(version->order(), plan);
@@ -138,11 +144,13 @@ std::optional<CompactionScheduler::Choice> CompactionScheduler::Choose(
                         ComputeLevelTargets(*version, options_).base_level,
                         state_.quarantined, claims);
   std::optional<CompactionPlan> plan;
-  // If disk space is short, a plan that frees much space comes before the plan
-  // that is due, unless level 0 is long.
-  if (space.shortage > 0 &&
-      std::ssize(version->level(0)) < options_.level0_slowdown_writes_trigger) {
-    plan = PickForSpace(maker, space);
+  // If disk space is short, or blob files waste much, a plan that frees space
+  // comes before the plan that is due, unless level 0 is long.
+  if (std::ssize(version->level(0)) < options_.level0_slowdown_writes_trigger) {
+    if (space.shortage > 0) plan = PickForSpace(maker, space);
+    if (!plan.has_value() && IsBlobGarbageUrgent(*version)) {
+      plan = PickBlobGarbage(maker, space, state_.quarantined);
+    }
     if (plan.has_value()) return Choice{.plan = *std::move(plan)};
   }
   plan = PickLeveledCompaction(version, options_, ContextOf(moment, claims),
@@ -153,13 +161,15 @@ std::optional<CompactionScheduler::Choice> CompactionScheduler::Choose(
     if (!due.has_value()) due = std::move(choice);
   }
   // Usually the search ends here. The rest is for a due plan that does not fit,
-  // for short disk space, and for a long level 0 that nothing else makes
-  // shorter.
+  // for dead values in blob files, for short disk space, and for a long level 0
+  // that nothing else makes shorter.
   const bool level0_is_stuck =
       running_.empty() &&
       std::ssize(version->level(0)) >=
           options_.level0_file_num_compaction_trigger + kLevel0Patience;
   if (due.has_value()) space.shortage = 1;
+  plan = PickBlobGarbage(maker, space, state_.quarantined);
+  if (plan.has_value()) return Choice{.plan = *std::move(plan)};
   if (space.shortage <= 0 && !level0_is_stuck) return ChooseUnmeasured(version);
   plan = PickForSpace(maker, space);
   if (!plan.has_value() && level0_is_stuck) {
@@ -357,14 +367,15 @@ void CompactionScheduler::NoteFailure(const absl::Status& status,
   error_ = WithDetail(status, detail);
 }
 
-// If `status` names a damaged table that is not in quarantine yet, puts it
-// there and returns true.
+// If `status` names a damaged table or blob file that is not in quarantine yet,
+// puts it there and returns true.
 bool CompactionScheduler::QuarantineDamaged(const absl::Status& status) {
   const std::optional<ErrorDetail> detail = DetailOf(status);
   if (!absl::IsDataLoss(status) || !detail.has_value()) return false;
   const std::string name = detail->file.substr(detail->file.rfind('/') + 1);
   const std::optional<ParsedFileName> file = ParseFileName(name);
-  return file.has_value() && file->type == FileType::kTable &&
+  return file.has_value() &&
+         (file->type == FileType::kTable || file->type == FileType::kBlob) &&
          state_.quarantined.insert(file->number).second;
 }
 
@@ -379,7 +390,7 @@ std::shared_ptr<const ManualCompaction> CompactionScheduler::AddManual(
   const bool filters = options_.compaction_filter_factory != nullptr;
   auto request = std::make_shared<ManualCompaction>(
       std::move(begin), std::move(end), options.rewrite_last_level || filters,
-      expired_by, filters ? last_id_ : 0);
+      expired_by, filters ? last_id_ : 0, options_.min_blob_size == 0);
   if (options.stop.stop_requested()) {
     request->Stop(absl::CancelledError("the compaction was stopped"));
     return request;

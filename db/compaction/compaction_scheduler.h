@@ -17,7 +17,9 @@
 // else is done. Otherwise they would be merged with the range deletes. So are
 // tables that have expired as a whole (expired_tables.h).
 // If nothing else is due, tables with range deletes are measured
-// (hidden_bytes.h), which may make them due.
+// (hidden_bytes.h), which may make them due. Dead values in blob files are
+// collected after the plans of the leveled policy, or before them if there are
+// very many (blob_picker.h).
 //
 // While `disable_auto_compactions` is set, only requests for ranges run.
 //
@@ -25,7 +27,8 @@
 // 1, 2, 4 ... 256 s. If the disk had no space, they wait for at most 8 s, and
 // the next plan is smaller. If the compaction has found a damaged table, they
 // do not wait, because that would not help. The table is put in quarantine
-// instead. Requests for ranges do not wait: their caller gets the error.
+// instead. So is a damaged blob file: references to it are then copied unread.
+// Requests for ranges do not wait: their caller gets the error.
 //
 // Threads: the mutex of the owner protects the scheduler.
 //

@@ -25,7 +25,7 @@ uint64_t LeastBudget(const CompactionPlan& plan) {
   for (const auto& table : plan.overlapping) {
     largest = std::max(largest, table->meta().size);
   }
-  return TotalBytes(plan.inputs) + largest;
+  return TotalBytes(plan.inputs) + plan.moved_blob_bytes() + largest;
 }
 
 // Returns the bytes that the plan writes if each of its tombstones hides one of
@@ -88,7 +88,8 @@ CompactionPlan WithInputs(CompactionPlan plan, size_t count) {
 }  // namespace
 
 uint64_t BytesNeeded(const CompactionPlan& plan) {
-  return plan.is_only_an_edit() ? 0 : plan.input_bytes();
+  return plan.is_only_an_edit() ? 0
+                                : plan.input_bytes() + plan.moved_blob_bytes();
 }
 
 std::optional<CompactionPlan> FitPlan(const CompactionPlan& plan,
@@ -108,7 +109,7 @@ std::optional<CompactionPlan> FitPlan(const CompactionPlan& plan,
 
 std::optional<CompactionPlan> TryPlan(const CompactionPlan& plan,
                                       const CompactionSpace& space) {
-  const uint64_t hoped_for = HopedForBytes(plan);
+  const uint64_t hoped_for = HopedForBytes(plan) + plan.moved_blob_bytes();
   if (hoped_for > space.available / 2) return std::nullopt;
   CompactionPlan whole = plan;
   whole.budget = hoped_for;
@@ -118,7 +119,7 @@ std::optional<CompactionPlan> TryPlan(const CompactionPlan& plan,
 CompactionPlan FirstStep(const CompactionPlan& plan) {
   CompactionPlan step = plan;
   if (BytesNeeded(plan) <= plan.budget || !MayUseSteps(plan)) return step;
-  uint64_t bytes = TotalBytes(plan.inputs);
+  uint64_t bytes = TotalBytes(plan.inputs) + plan.moved_blob_bytes();
   size_t count = 0;
   for (const auto& table : plan.overlapping) {
     bytes += table->meta().size;

@@ -88,7 +88,7 @@ class HiddenSample {
           continue;
         }
         touched_.push_back(table.get());
-        bytes_ += static_cast<double>(table->meta().size);
+        bytes_ += SizeOf(touched_.size() - 1);
       }
     }
   }
@@ -120,7 +120,8 @@ class HiddenSample {
 
  private:
   double SizeOf(size_t table) const {
-    return static_cast<double>(touched_[table]->meta().size);
+    const TableMetadata& meta = touched_[table]->meta();
+    return static_cast<double>(meta.size + meta.blob_bytes);
   }
 
   bool Touches(const TableMetadata& table) const {

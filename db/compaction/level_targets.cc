@@ -13,7 +13,7 @@ LevelTargets ComputeLevelTargets(const Version& version,
   uint64_t largest = 0;
   int first_nonempty = kLastLevel;
   for (int n = kLastLevel; n >= 1; --n) {
-    largest = std::max(largest, version.LevelBytes(n));
+    largest = std::max(largest, version.LevelWeight(n));
     if (!version.level(n).empty()) first_nonempty = n;
   }
   const auto base_bytes = static_cast<double>(options.max_bytes_for_level_base);
@@ -48,17 +48,17 @@ uint64_t CompactionDebt(const Version& version,
   double arriving = 0;  // Bytes that come into the next level from above.
   const auto count = static_cast<int>(version.level(0).size());
   if (count > 0 && count >= options.level0_file_num_compaction_trigger) {
-    arriving = static_cast<double>(version.LevelBytes(0));
+    arriving = static_cast<double>(version.LevelWeight(0));
     // Usually level 0 overlaps the whole base level.
     debt =
-        arriving + static_cast<double>(version.LevelBytes(targets.base_level));
+        arriving + static_cast<double>(version.LevelWeight(targets.base_level));
   }
   for (int n = targets.base_level; n < kLastLevel; ++n) {
-    const double bytes = static_cast<double>(version.LevelBytes(n)) + arriving;
+    const double bytes = static_cast<double>(version.LevelWeight(n)) + arriving;
     const auto target =
         static_cast<double>(targets.bytes[static_cast<size_t>(n)]);
     arriving = std::max(bytes - target, 0.0);
-    const auto below = static_cast<double>(version.LevelBytes(n + 1));
+    const auto below = static_cast<double>(version.LevelWeight(n + 1));
     if (arriving > 0) debt += arriving * (1 + below / bytes);
   }
   return static_cast<uint64_t>(debt);

@@ -150,13 +150,13 @@ class LeveledPicker {
   Amount RemainingIn(int level) const {
     const Version::Level& tables = version_->level(level);
     Amount amount = {.count = tables.size(),
-                     .bytes = version_->LevelBytes(level)};
+                     .bytes = version_->LevelWeight(level)};
     const std::set<uint64_t>& leaving = context_.claims.leaving;
     if (leaving.empty()) return amount;
     for (const auto& table : tables) {
       if (!leaving.contains(table->meta().number)) continue;
       --amount.count;
-      amount.bytes -= table->meta().size;
+      amount.bytes -= table->meta().weight();
     }
     return amount;
   }

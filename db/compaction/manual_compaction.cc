@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "db/compaction/blob_picker.h"
 #include "lissom/status.h"
 #include "util/check.h"
 
@@ -26,12 +27,14 @@ uint64_t LargestNumber(const Version& version) {
 ManualCompaction::ManualCompaction(std::optional<std::string> begin,
                                    std::optional<std::string> end,
                                    bool rewrite_last_level,
-                                   ExpiryTime expired_by, uint64_t after_plan)
+                                   ExpiryTime expired_by, uint64_t after_plan,
+                                   bool empties_all_blob_files)
     : begin_(std::move(begin)),
       end_(std::move(end)),
       rewrite_last_level_(rewrite_last_level),
       expired_by_(expired_by),
-      after_plan_(after_plan) {}
+      after_plan_(after_plan),
+      empties_all_blob_files_(empties_all_blob_files) {}
 
 void ManualCompaction::Settle(const PlanMaker& maker) {
   const Version& version = maker.version();
@@ -76,6 +79,9 @@ void ManualCompaction::EndStage(const Version& version) {
       if (DeepestLevel(version) <= level_) stage_ = Stage::kJoin;
       break;
     case Stage::kJoin:
+      stage_ = Stage::kCollect;
+      break;
+    case Stage::kCollect:
       done_ = true;
       break;
   }
@@ -88,6 +94,10 @@ void ManualCompaction::BeginWalk(const Version& version) {
         std::max(walk_->last_sequence, table->meta().largest_sequence);
   }
   const Version::Level tables = version.Overlapping(level_, begin_, end_);
+  if (stage_ == Stage::kCollect) {
+    walk_->blob_files =
+        BlobFilesToEmpty(version, tables, empties_all_blob_files_);
+  }
   if (tables.empty()) {
     walk_->all_taken = true;
   } else {
@@ -122,7 +132,9 @@ Version::Level ManualCompaction::Rest(const Version& version) const {
             order.CompareUser(meta.smallest.user_key, *walk_->after) <
                 (walk_->after_exclusive ? 0 : 1)) ||
            order.CompareUser(meta.smallest.user_key, walk_->end) > 0 ||
-           (stage_ == Stage::kRewrite && !NeedsRewrite(meta));
+           (stage_ == Stage::kRewrite && !NeedsRewrite(meta)) ||
+           (stage_ == Stage::kCollect &&
+            BlobBytesIn(meta.blob_files, walk_->blob_files) == 0);
   });
   return tables;
 }
@@ -164,17 +176,18 @@ std::optional<CompactionPlan> ManualCompaction::Want(
   if (stage_ == Stage::kJoin) {
     return maker.Stay(Reason::kSmallTables, level_, std::move(rest));
   }
-  if (stage_ == Stage::kRewrite) {
-    return maker.Stay(Reason::kManual, level_, ChunkToRewrite(maker, rest));
-  }
-  return ChunkDown(maker, std::move(rest));
+  if (stage_ == Stage::kDown) return ChunkDown(maker, std::move(rest));
+  CompactionPlan plan =
+      maker.Stay(Reason::kManual, level_, ChunkToRewrite(maker, rest));
+  plan.emptied_blob_files = walk_->blob_files;
+  return plan;
 }
 
 CompactionPlan ManualCompaction::ChunkDown(const PlanMaker& maker,
                                            Version::Level rest) const {
   CompactionPlan plan = maker.Down(Reason::kManual, level_, {rest[0]});
   if (plan.trivial_move) {
-    maker.WidenMove(plan, TotalBytes(rest));
+    maker.WidenMove(plan, TotalWeight(rest));
     return plan;
   }
   for (size_t count = 2; count <= rest.size(); ++count) {
@@ -195,9 +208,9 @@ Version::Level ManualCompaction::ChunkToRewrite(
   auto at = std::find(tables.begin(), tables.end(), rest[0]);
   LISSOM_DCHECK(at != tables.end());
   Version::Level chunk = {rest[0]};
-  uint64_t bytes = rest[0]->meta().size;
+  uint64_t bytes = rest[0]->meta().weight();
   for (size_t i = 1; i < rest.size() && *++at == rest[i]; ++i) {
-    bytes += rest[i]->meta().size;
+    bytes += rest[i]->meta().weight();
     if (bytes > maker.MaxExpandedBytes()) break;
     chunk.push_back(rest[i]);
   }

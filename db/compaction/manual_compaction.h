@@ -14,6 +14,9 @@
 //               are older than the request.
 //   join        Neighbours in the deepest level that are much smaller than a
 //               table should be are merged into one table.
+//   collect     Tables of the deepest level are written again if that frees a
+//               blob file with dead bytes. If min_blob_size is 0, all their
+//               values come back from blob files.
 // Each stage runs once and handles each key once. So the request ends, however
 // much is written meanwhile.
 //
@@ -30,6 +33,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "db/compaction/compaction.h"
@@ -45,7 +49,8 @@ class ManualCompaction {
   // `after_plan`: see below.
   ManualCompaction(std::optional<std::string> begin,
                    std::optional<std::string> end, bool rewrite_last_level,
-                   ExpiryTime expired_by = 0, uint64_t after_plan = 0);
+                   ExpiryTime expired_by = 0, uint64_t after_plan = 0,
+                   bool empties_all_blob_files = false);
 
   // True if nothing is left to do and no plan of the request is running.
   bool done() const { return done_; }
@@ -87,10 +92,11 @@ class ManualCompaction {
     bool after_exclusive = false;
     // Level 0: tables that have only newer changes do not belong to the stage.
     SequenceNumber last_sequence = 0;
-    bool all_taken = false;  // True if no table is left.
+    bool all_taken = false;            // True if no table is left.
+    std::vector<uint64_t> blob_files;  // Those that the last stage empties.
   };
 
-  enum class Stage { kDown, kRewrite, kJoin };
+  enum class Stage { kDown, kRewrite, kJoin, kCollect };
 
   void BeginStage(const Version& version);
   void EndStage(const Version& version);
@@ -108,6 +114,7 @@ class ManualCompaction {
   const bool rewrite_last_level_;
   const ExpiryTime expired_by_;
   const uint64_t after_plan_;
+  const bool empties_all_blob_files_;
   const std::shared_ptr<std::atomic<bool>> cancelled_ =
       std::make_shared<std::atomic<bool>>(false);
 

@@ -42,6 +42,12 @@ uint64_t TotalBytes(const Version::Level& tables) {
   return bytes;
 }
 
+uint64_t TotalWeight(const Version::Level& tables) {
+  uint64_t weight = 0;
+  for (const auto& table : tables) weight += table->meta().weight();
+  return weight;
+}
+
 void Claims::Add(const KeyOrder& order, const CompactionPlan& plan) {
   for (const auto& table : plan.inputs) {
     tables.insert(table->meta().number);
@@ -165,7 +171,7 @@ size_t PlanMaker::EndOfSmallRun(int level, size_t first) const {
   const uint64_t below_limit =
       MaxGrandparentBytes(options_.target_file_size_base);
   const Version::Level& tables = version_->level(level);
-  uint64_t bytes = tables[first]->meta().size;
+  uint64_t bytes = tables[first]->meta().weight();
   // The tails do not count: they may be large without many range deletes. If
   // the result is divided because of them, its tables have these bytes.
   uint64_t range_bytes = tables[first]->meta().range_delete_bytes;
@@ -191,7 +197,7 @@ size_t PlanMaker::EndOfSmallRun(int level, size_t first) const {
   };
   size_t end = first;
   while (spans_little(tables[end]->meta()) && ++end < tables.size()) {
-    bytes += tables[end]->meta().size;
+    bytes += tables[end]->meta().weight();
     range_bytes += tables[end]->meta().range_delete_bytes;
     if (bytes > limit || range_bytes >= kMaxMergedRangeBytes) break;
   }
@@ -266,14 +272,14 @@ void PlanMaker::WidenMove(CompactionPlan& plan, uint64_t most_bytes) const {
   const Version::Level& tables = version_->level(plan.start_level);
   const auto at = std::find(tables.begin(), tables.end(), plan.inputs[0]);
   LISSOM_DCHECK(at != tables.end());
-  uint64_t bytes = TotalBytes(plan.inputs);
+  uint64_t bytes = TotalWeight(plan.inputs);
   // Below level 0, add the tables with the next keys. In level 0, add the next
   // newer tables, because the older ones were already considered.
   const ptrdiff_t step = plan.start_level == 0 ? -1 : 1;
   for (ptrdiff_t i = at - tables.begin() + step;
        i >= 0 && i < std::ssize(tables); i += step) {
     const auto& table = tables[static_cast<size_t>(i)];
-    bytes += table->meta().size;
+    bytes += table->meta().weight();
     if (bytes > most_bytes || !WidenMoveBy(plan, table)) break;
   }
   FindGrandparents(plan);

@@ -33,6 +33,7 @@ std::optional<KeySpan> RangeOf(const KeyOrder& order, const Version::Level& a,
                                const Version::Level& b = {});
 
 uint64_t TotalBytes(const Version::Level& tables);
+uint64_t TotalWeight(const Version::Level& tables);  // TableMetadata::weight.
 
 // Merges within level 0 and merges of small tables should write one table. But
 // too many range deletes divide it (kMaxTableRangeBytes), and then the same
@@ -94,7 +95,8 @@ class PlanMaker {
   // Returns the plan that rewrites `inputs` in their level.
   CompactionPlan Stay(CompactionPlan::Reason reason, int level,
                       Version::Level inputs) const;
-  // Adds more tables of the start level to a move, up to `most_bytes` in total.
+  // Adds more tables of the start level to a move, up to a weight of
+  // `most_bytes`.
   void WidenMove(CompactionPlan& plan, uint64_t most_bytes) const;
 
   // Finds neighbours in `level`, from its table `first` on, that together are

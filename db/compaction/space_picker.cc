@@ -40,13 +40,16 @@ Candidate Judge(const Version& version, int level,
                    std::find(hidden.begin(), hidden.end(), table) + 1);
     }
     double bytes = 0;
+    double with_blobs = 0;
     double entries = 0;
     for (const auto& below : hidden) {
       bytes += static_cast<double>(below->meta().size);
+      with_blobs +=
+          static_cast<double>(below->meta().size + below->meta().blob_bytes);
       entries += static_cast<double>(below->meta().entries);
     }
     if (bytes == 0) continue;
-    freed += std::min(bytes, hiding * bytes / std::max(entries, 1.0));
+    freed += std::min(with_blobs, hiding * with_blobs / std::max(entries, 1.0));
     if (n == level || std::exchange(is_next, false)) written += bytes;
   }
   return {

@@ -43,7 +43,7 @@ void TablesToFree::Add(const KeyRange& keys) {
           meta.EndsBefore(order, keys.end);
       if (is_within && numbers.insert(meta.number).second &&
           CoverOf(*version, meta) == nullptr) {
-        bytes += meta.size;
+        bytes += meta.size + meta.blob_bytes;
       }
     }
   }

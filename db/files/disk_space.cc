@@ -16,6 +16,11 @@ double Pressure(double value, double low, double high) {
   return high > low ? (value - low) / (high - low) : 0;
 }
 
+uint64_t DataFileBytes(const VersionSet& versions) {
+  return versions.TableBytes() + versions.BlobFileBytes() +
+         versions.ObsoleteBytes();
+}
+
 }  // namespace
 
 DiskSpace::DiskSpace(const TableSource& source, const Options& options,
@@ -27,9 +32,8 @@ DiskSpace::DiskSpace(const TableSource& source, const Options& options,
 
 void DiskSpace::CountTables(const VersionSet& versions,
                             uint64_t unremoved_bytes) {
-  table_bytes_.store(
-      versions.TableBytes() + versions.ObsoleteBytes() + unremoved_bytes,
-      std::memory_order_relaxed);
+  table_bytes_.store(DataFileBytes(versions) + unremoved_bytes,
+                     std::memory_order_relaxed);
 }
 
 void DiskSpace::MeasureFree() {
@@ -58,7 +62,7 @@ uint64_t DiskSpace::RoomForKeptLogs(const VersionSet& versions,
                                     uint64_t log_bytes, uint64_t kept_bytes) {
   if (kept_bytes == 0) return 0;
   MeasureFree();
-  const uint64_t tables = versions.TableBytes() + versions.ObsoleteBytes();
+  const uint64_t tables = DataFileBytes(versions);
   uint64_t room = UINT64_MAX;
   if (const uint64_t free = free_bytes_.load(std::memory_order_relaxed);
       free < UINT64_MAX - kept_bytes) {

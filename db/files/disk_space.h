@@ -2,8 +2,9 @@
 // use (max_space_bytes), and how much is free. From this it derives how large
 // the reserve should be (disk_reserve.h), and how much compactions may write.
 //
-// It counts the tables itself. Calls that need the size of the logs get it as
-// `log_bytes`: the bytes of all logs that are still needed.
+// It counts the tables itself, and blob files as tables. Calls that need the
+// size of the logs get it as `log_bytes`: the bytes of all logs that are still
+// needed.
 //
 // Threads: thread-safe. Only MeasureFree, RefillReserve and RoomForKeptLogs do
 // I/O. The numbers may be out of date as soon as they are returned, because

@@ -36,7 +36,9 @@ bool FileRemover::RemoveTables() {
       deps_.events.Post(EventKind::kTableDeleted, std::move(event));
     });
   }
-  return any || !tables.empty();
+  const std::vector<uint64_t> blobs = deps_.versions.TakeObsoleteBlobFiles();
+  for (const uint64_t number : blobs) RemoveUnneeded(BlobFileName, number);
+  return any || !tables.empty() || !blobs.empty();
 }
 
 void FileRemover::RemoveLogsAndManifests() {

@@ -2,11 +2,12 @@
 //
 //   a table      when an edit has removed it, and no version, view or iterator
 //                uses it; or when the edit that should have added it has failed
+//   a blob file  likewise, when no version in use has a table that refers to it
 //   a log        when all its acknowledged changes are in durable tables, and
 //                it is not kept for feeds (kept_logs.h)
 //   a manifest   when a newer one has replaced it
 //
-// After a failed edit, no table and no manifest is removed until a Resume has
+// After a failed edit, only logs are removed until a Resume has
 // succeeded.
 //
 // If a file cannot be removed, each later call of RemoveTables tries again. At
@@ -65,8 +66,8 @@ class FileRemover {
  public:
   explicit FileRemover(FileRemoverDeps deps) : deps_(std::move(deps)) {}
 
-  // Removes the obsolete tables, and files that could not be removed before.
-  // True: there were some.
+  // Removes the obsolete tables and blob files, and files that could not be
+  // removed before. True: there were some.
   bool RemoveTables();
   void RemoveLogsAndManifests();
   // Removes all kept logs, because a write needs their space. True: there were

@@ -13,13 +13,14 @@ namespace lissom {
 
 LogSet::LogSet(const LogSetDeps& deps, LogWriter& first)
     : deps_(deps), kept_(deps.keep_bytes) {
-  LetUseReserve(first);
+  Configure(first);
   MutexLock lock(mu_);
   files_[first.header().number] = LogFile::Of(first.header());
   restarts_.push_back(LogFile::Of(first.header()));
 }
 
-void LogSet::LetUseReserve(LogWriter& log) {
+void LogSet::Configure(LogWriter& log) {
+  if (deps_.map) log.AllowMapping();
   log.OnFullDisk([&reserve = deps_.reserve](
                      uint64_t bytes, absl::FunctionRef<absl::Status()> take) {
     return reserve.GiveTo(bytes, take);
@@ -51,7 +52,7 @@ absl::StatusOr<std::unique_ptr<LogWriter>> LogSet::Create(SequenceNumber base,
   LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<LogWriter> log,
                           CreateLog(deps_.source, deps_.versions, base,
                                     deps_.write_buffer_size, abandoned));
-  LetUseReserve(*log);
+  Configure(*log);
   MutexLock lock(mu_);
   files_[log->header().number] = LogFile::Of(log->header());
   return log;

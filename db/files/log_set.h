@@ -48,6 +48,7 @@ struct LogSetDeps {  // Everything that creating a log may touch.
   DiskReserve& reserve;
   size_t write_buffer_size;
   uint64_t keep_bytes = 0;  // Options::keep_wal_bytes.
+  bool map = false;         // Options::map_wal.
 };
 
 class LogSet {
@@ -108,7 +109,7 @@ class LogSet {
   absl::StatusOr<std::unique_ptr<LogWriter>> Create(SequenceNumber base,
                                                     uint64_t abandoned);
   absl::Status Register(const LogWriter& log, SequenceNumber last_sequence);
-  void LetUseReserve(LogWriter& log);
+  void Configure(LogWriter& log);
 
   const LogSetDeps deps_;
   KeptLogs kept_;

@@ -5,14 +5,17 @@
 #include <utility>
 
 #include "db/output/cache_use.h"
+#include "lissom/status.h"
 #include "table/merging_iterator.h"
 #include "table/range_delete_stream.h"
 #include "util/status_macros.h"
 
 namespace lissom {
+namespace {
 
-absl::StatusOr<FlushResult> RunFlush(const OutputDeps& deps,
-                                     const FlushInput& input) {
+absl::StatusOr<FlushResult> FlushOnce(const OutputDeps& deps,
+                                      const FlushInput& input,
+                                      size_t min_blob_size) {
   std::vector<std::unique_ptr<InternalIterator>> sources;
   std::vector<RangeDelete> range_deletes;
   uint64_t entries = 0;
@@ -32,6 +35,7 @@ absl::StatusOr<FlushResult> RunFlush(const OutputDeps& deps,
   options.target_bytes = std::numeric_limits<uint64_t>::max();
   options.max_range_bytes = input.max_range_bytes;
   options.syncs_directory = input.syncs_directory;
+  options.blobs.min_size = min_blob_size;
   options.priority = IoContext::Priority::kFlush;
   options.fill_cache = input.version != nullptr && IsMuchCached(*input.version);
   const RangeDeletes ranges =
@@ -58,6 +62,22 @@ absl::StatusOr<FlushResult> RunFlush(const OutputDeps& deps,
     result.table = std::move(written.tables.front());
     written.tables.erase(written.tables.begin());
     result.more_tables = std::move(written.tables);
+  }
+  return result;
+}
+
+}  // namespace
+
+absl::StatusOr<FlushResult> RunFlush(const OutputDeps& deps,
+                                     const FlushInput& input) {
+  const size_t min_blob_size = input.options.min_blob_size;
+  absl::StatusOr<FlushResult> result = FlushOnce(deps, input, min_blob_size);
+  // The disk reserve is only as large as tables need. Values take more space
+  // apart, for their records and references.
+  if (min_blob_size != 0 &&
+      DetailOf(result.status()).value_or(ErrorDetail{}).kind ==
+          ErrorKind::kNoSpace) {
+    return FlushOnce(deps, input, 0);
   }
   return result;
 }

@@ -60,8 +60,9 @@ struct FlushResult {
   OutputCounts counts;
 };
 
-// Writes the tables, which are durable when this returns. After an error no
-// file is left, and the memtables are unchanged.
+// Writes the tables and their blob files, which are durable when this returns.
+// If the disk is too full for blob files, the values stay in the tables. After
+// an error no file is left, and the memtables are unchanged.
 absl::StatusOr<FlushResult> RunFlush(const OutputDeps& deps,
                                      const FlushInput& input);
 

@@ -4,9 +4,9 @@
 #include <string>
 #include <utility>
 
-#include "db/filename.h"
 #include "db/follower/followed_memtables.h"
 #include "db/recovery/table_keeper.h"
+#include "db/recovery/data_files.h"
 
 namespace lissom {
 
@@ -40,7 +40,8 @@ ReadOnlyState FollowerState::ToCopy() const {
     }
     for (const auto& [number, pin] : tree.kept->pins) {
       if (pin == nullptr) continue;
-      kept.push_back(TableFileName(tree.source->directory, number));
+      const DataFile file = {.number = number, .is_blob = pin->pin.blob_file() != nullptr};
+ kept.push_back(file.PathIn(tree.source->directory));
     }
   }
   state.last_sequence = last_sequence;

@@ -12,6 +12,7 @@
 #include "util/status_macros.h"
 #include "util/strings.h"
 #include "util/sync_point.h"
+#include "db/recovery/data_files.h"
 
 namespace lissom {
 namespace {
@@ -55,7 +56,12 @@ Ref<FollowerState> StateFollower::Show() {
       if (tree.shown == nullptr) {
         auto shown = std::make_shared<ShownTree>(ShownTree{tree.tables});
         shown->memtables = tree.memtables.NewestFirst();
-        shown->view = MakeRef<const View>(shown->memtables, shown->version);
+        if (tree.folds == nullptr && !shown->merge_operator.empty() &&
+            deps_.cache != nullptr) {
+          tree.folds = std::make_shared<FoldCache>(deps_.cache);
+        }
+        shown->view =
+            MakeRef<const View>(shown->memtables, shown->version, tree.folds);
         shown->is_growing = tree.memtables.is_growing();
         tree.shown = std::move(shown);
       }
@@ -80,7 +86,8 @@ absl::Status StateFollower::Advance() {
   std::string last_failure;
   for (int i = 0; i < kRounds; ++i) {
     failure = RunRound();
-    if (!absl::IsDataLoss(failure) && !absl::IsUnavailable(failure)) {
+    if (!absl::IsDataLoss(failure) && !absl::IsUnavailable(failure) &&
+        !absl::IsFailedPrecondition(failure)) {
       return failure;
     }
     // The writer makes an edit before it removes a file. So if the next round
@@ -88,8 +95,7 @@ absl::Status StateFollower::Advance() {
     std::string this_failure = absl::StrCat(Progress(), failure.message());
     if (this_failure == last_failure) {
       if (!IsMissingFile(failure) || absl::IsDataLoss(failure)) return failure;
-      return MissingFileError(DetailOf(failure).value_or(ErrorDetail{}).file,
-                              "the manifest names this table, and it is gone");
+      return GoneFileError(DetailOf(failure).value_or(ErrorDetail{}).file);
     }
     last_failure = std::move(this_failure);
   }
@@ -259,9 +265,12 @@ StateFollower::OpenLogs() {
                       WalFileName(deps_.directory, log->number), LogKind::kWal,
                       log->number));
     const bool is_current = log->number == position_.number;
-    if (tail->header().id != log->id ||
-        (is_current && !tail->MoveTo(position_.offset))) {
+    if (tail->header().id != log->id) {
       return RecordError(*tail, "this is another log of this name");
+    }
+    // A power cut has taken back records that were read here.
+    if (is_current && !tail->MoveTo(position_.offset)) {
+      return ReplacedDatabaseError(deps_.directory);
     }
     log_bytes_.emplace(log->number, tail->offset());
     if (!is_current && tails.empty()) {

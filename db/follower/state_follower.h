@@ -25,6 +25,7 @@
 #include "db/follower/followed_memtables.h"
 #include "db/follower/follower_state.h"
 #include "db/follower/manifest_news.h"
+#include "db/read/fold_cache.h"
 #include "db/recovery/read_only_state.h"
 #include "db/recovery/table_keeper.h"
 #include "db/wal/log_tail.h"
@@ -50,6 +51,9 @@ class StateFollower {
     ReadOnlyTree tables = {};  // Without memtables.
     FollowedMemtables memtables = {};
     std::shared_ptr<const ShownTree> shown = nullptr;  // Null: out of date.
+    // The results of merges. New tables may change what is under an operand, by
+    // a filter or by writes without the log. So Adopt does not carry it over.
+    std::shared_ptr<FoldCache> folds = nullptr;
   };
   using Trees = std::map<uint32_t, Tree>;  // By id.
 

@@ -49,12 +49,18 @@ inline bool Removes(SequenceNumber range_delete,
 }
 
 // `kind` is that of the newest visible version of a key. Returns true if the
-// key has the value of this version. If not, ask Expires and NeedsOlder.
+// key has the value of this version. If not, ask the functions below.
 constexpr bool ShowsValue(EntryKind kind) { return kind == EntryKind::kPut; }
 
 // Has the key the value of this version only until its time (ExpiryOf)?
 constexpr bool Expires(EntryKind kind) {
   return kind == EntryKind::kPutWithExpiry;
+}
+
+// Is this version a put whose value is in a blob file? It may expire, too: its
+// reference says when.
+constexpr bool IsApart(EntryKind kind) {
+  return kind == EntryKind::kBlobReference;
 }
 
 // Does the value also depend on older versions? False for a tombstone: the key

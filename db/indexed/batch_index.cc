@@ -111,7 +111,10 @@ absl::StatusOr<std::unique_ptr<Iterator>> BatchIndex::NewIterator(
   const auto owners = std::make_shared<
       std::pair<std::shared_ptr<DbCore>, std::shared_ptr<Family>>>(
       core.shared_from_this(), family);
-  std::unique_ptr<Iterator> stored = core.NewIterator(options, handle);
+  // Values that the batch replaces or deletes are not read from blob files.
+  ReadOptions unprepared = options;
+  unprepared.allow_unprepared_value = true;
+  std::unique_ptr<Iterator> stored = core.NewIterator(unprepared, handle);
   stored->status().IgnoreError();  // The batch's iterator reports it.
   return NewBatchIterator(
       std::move(stored), options,

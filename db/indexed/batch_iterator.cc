@@ -26,6 +26,7 @@ class BatchIterator final : public Iterator {
         status_(stored_->status()),
         bounds_(KeyBoundsOf(core_.order, options)),
         has_snapshot_(options.snapshot != nullptr),
+        allows_unprepared_(options.allow_unprepared_value),
         index_(std::move(point.index)),
         time_(point.time),
         unread_(!status_.ok()) {}
@@ -52,18 +53,24 @@ class BatchIterator final : public Iterator {
     Move([&] { SeekBoth(target, /*forward=*/false); });
   }
   void Next() override {
-    LISSOM_DCHECK(valid_);
-    Move([this] { Step(/*forward=*/true); });
+    LISSOM_DCHECK(valid_ || allows_unprepared_);
+    if (valid_) Move([this] { Step(/*forward=*/true); });
   }
   void Prev() override {
-    LISSOM_DCHECK(valid_);
-    Move([this] { Step(/*forward=*/false); });
+    LISSOM_DCHECK(valid_ || allows_unprepared_);
+    if (valid_) Move([this] { Step(/*forward=*/false); });
   }
 
   bool Valid() const override { return valid_; }
   std::string_view key() const override { return key_; }
-  std::string_view value() override { return value_; }
-  absl::Status PrepareValue() override { return status(); }
+  std::string_view value() override {
+    if (unprepared_) Prepare();
+    return value_;
+  }
+  absl::Status PrepareValue() override {
+    if (unprepared_) Prepare();
+    return status();
+  }
   absl::Status status() const override {
     unread_ = false;
     return status_;
@@ -71,7 +78,7 @@ class BatchIterator final : public Iterator {
 
   absl::Status Refresh() override {
     ReportUnread();
-    valid_ = false;
+    valid_ = unprepared_ = false;
     status_ = Guarded([this]() -> absl::Status {
       LISSOM_RETURN_IF_ERROR(stored_->Refresh());
       if (!has_snapshot_) time_ = reader_->expiry_clock().Now();
@@ -86,9 +93,17 @@ class BatchIterator final : public Iterator {
     Quietly([this] { ReportUnreadError(&core_, status_); });
   }
 
+  void Prepare() {
+    unprepared_ = false;
+    status_ = stored_->PrepareValue();
+    valid_ = status_.ok();
+    unread_ = !valid_;
+    if (valid_) value_ = stored_->value();
+  }
+
   // Runs `position`, which moves the cursors, and finds the entry to show.
   void Move(absl::FunctionRef<void()> position) {
-    valid_ = false;
+    valid_ = unprepared_ = false;
     status_ = Guarded([&] {
       if (!core_.mark.open()) return core_.EndError();
       position();
@@ -182,13 +197,19 @@ class BatchIterator final : public Iterator {
   }
 
   absl::StatusOr<KeyChanges::Value> CurrentValue() {
+    const bool has_own = own_is_current_ && key_.starts_with(bounds_.prefix);
+    if (has_own) changes_.Collect(own_, /*deleted=*/false);
+    const bool is_changed = has_own && !changes_.empty();
     KeyChanges::Value stored;
-    if (stored_is_current_) {
+    if (stored_is_current_ && !is_changed && allows_unprepared_) {
+      unprepared_ = true;
+      return KeyChanges::Value(std::string_view());
+    }
+    if (stored_is_current_ && (!is_changed || changes_.needs_stored())) {
       LISSOM_RETURN_IF_ERROR(stored_->PrepareValue());
       stored = stored_->value();
     }
-    if (!own_is_current_ || !key_.starts_with(bounds_.prefix)) return stored;
-    changes_.Collect(own_, /*deleted=*/false);
+    if (!is_changed) return stored;
     return changes_.Apply(key_, stored, core_.merge_operator.get(), time_,
                           &folded_);
   }
@@ -199,13 +220,15 @@ class BatchIterator final : public Iterator {
   absl::Status status_;
   const KeyBounds bounds_;
   const bool has_snapshot_;
+  const bool allows_unprepared_;
   const ChangeSet index_;
   ExpiryTime time_;
-  const IndexedChange* own_ =
-      nullptr;  // The cursor in index_. Null: at its end.
+  // The cursor in index_. Null: at its end.
+  const IndexedChange* own_ = nullptr;
 
   bool forward_ = true;
   bool valid_ = false;
+  bool unprepared_ = false;  // The value is that of stored_, and not loaded.
   // Which cursors are at key_.
   bool own_is_current_ = false;
   bool stored_is_current_ = false;

@@ -67,6 +67,8 @@ void CountCompaction(const CompactionPlan& step, const CompactionResult& result,
                 step.inputs.size());
     return;
   }
+  metrics.Add(Counter::kBlobBytesWritten, counts.blob_bytes_written);
+  metrics.Add(Counter::kBlobBytesRead, counts.blob_bytes_read);
   metrics.Add(Counter::kEntriesExpired, counts.expired);
   metrics.Add(Counter::kEntriesFiltered, counts.filter_removed);
   metrics.Add(Counter::kValuesChangedByFilter, counts.filter_changed);
@@ -356,7 +358,8 @@ CompactionManager::Settings CompactionManager::SettingsOf(
 absl::Status CompactionManager::Compact(Family& family, CompactionPlan& plan,
                                         CompactionEvent& event) {
   constexpr uint64_t kLittleBytes = uint64_t{16} << 20;
-  const bool is_little = plan.input_bytes() <= kLittleBytes;
+  const bool is_little =
+      plan.input_bytes() + plan.moved_blob_bytes() <= kLittleBytes;
   const auto cancelled = [this, &family, is_little, flag = plan.cancelled] {
     return family.reader().dropped() || deps_.state.stopping() ||
            (ending_.load(std::memory_order_relaxed) && !is_little) ||

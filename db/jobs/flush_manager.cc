@@ -79,6 +79,10 @@ absl::Status FlushManager::FlushOldest() {
   const absl::Duration end = deps_.metrics.Now();
   for (Flushing& flushed : group) flushed.event.time = end - flushed.start;
   if (status.ok()) {
+    for (const VersionEdit::NewTable& added : edit.added) {
+      deps_.metrics.Add(Counter::kBlobBytesWritten,
+                        added.table.own_blob_bytes());
+    }
     deps_.writes.ReleaseLogsBelow(*edit.min_log_number);
     MutexLock lock(mu_);
     queue_.NoteFlushed(last_sequence);

@@ -117,7 +117,7 @@ absl::Status JobOutput::AddTables(FlushResult flushed, VersionEdit& edit) {
     if (status.ok()) {
       edit.added.push_back({.level = 0, .table = std::move(table)});
     } else {
-      deps_.remover.RemoveUnneeded(TableFileName, table.number);
+      RemoveFilesOf(table);
     }
   };
   add(*flushed.table);
@@ -151,7 +151,14 @@ void JobOutput::TellOfTable(const VersionEdit::NewTable& added, uint64_t job,
 
 void JobOutput::RemoveTables(const VersionEdit& edit) {
   for (const VersionEdit::NewTable& added : edit.added) {
-    deps_.remover.RemoveUnneeded(TableFileName, added.table.number);
+    RemoveFilesOf(added.table);
+  }
+}
+
+void JobOutput::RemoveFilesOf(const TableMetadata& table) {
+  deps_.remover.RemoveUnneeded(TableFileName, table.number);
+  if (const BlobFileInfo* const blob = table.own_blob_file()) {
+    deps_.remover.RemoveUnneeded(BlobFileName, blob->number);
   }
 }
 

@@ -58,10 +58,11 @@ class JobOutput {
   // Posts the event of a table that is installed. Throws no exception.
   void TellOfTable(const VersionEdit::NewTable& added, uint64_t job,
                    const Family& family);
-  // Removes the new tables of an edit that no manifest can have.
+  // Removes the new files of an edit that no manifest can have.
   void RemoveTables(const VersionEdit& edit);
 
  private:
+  void RemoveFilesOf(const TableMetadata& table);
   // A merge operator has failed in a flush or a compaction.
   void ReportMergeFailure(const absl::Status& failure,
                           const TableSource& source);

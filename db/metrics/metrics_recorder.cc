@@ -196,7 +196,9 @@ void MetricsRecorder::ReadCounters(Metrics* metrics) const {
        &metrics->ingested_tables,
        &metrics->ingested_bytes,
        &metrics->catch_ups,
-       &metrics->prefix_filter_useful};
+       &metrics->prefix_filter_useful,
+       &metrics->blob_bytes_written,
+       &metrics->blob_bytes_read};
   for (size_t i = 0; i < values.size(); ++i) {
     *values[i] = Sum(static_cast<Counter>(i));
   }

@@ -66,6 +66,8 @@ enum class Counter : uint8_t {
   kIngestedBytes,
   kCatchUps,
   kPrefixFilterUseful,
+  kBlobBytesWritten,
+  kBlobBytesRead,
   kLevelHits,  // The first of one for each level: LevelHits(level).
 };
 inline constexpr size_t kCounters =

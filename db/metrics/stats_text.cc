@@ -157,6 +157,13 @@ std::string FeaturesText(const Metrics& m) {
     absl::StrAppend(&text, "filtered    ", Counted(m.entries_filtered, "value"),
                     " removed, ", m.values_changed_by_filter, " changed\n");
   }
+  if (m.blob_files + m.blob_bytes_written > 0) {
+    absl::StrAppend(&text, "blobs       ", BytesText(m.blob_file_bytes), " in ",
+                    Counted(m.blob_files, "file"), ", ",
+                    BytesText(m.dead_blob_bytes), " dead; ",
+                    BytesText(m.blob_bytes_written), " written, ",
+                    BytesText(m.blob_bytes_read), " read\n");
+  }
   if (m.ingestions > 0) {
     absl::StrAppend(&text, "ingested    ", Counted(m.ingested_tables, "table"),
                     ", ", BytesText(m.ingested_bytes), "\n");
@@ -303,9 +310,14 @@ std::string ShapeText(const Metrics& metrics) {
     text += BarLine(absl::StrCat("L", i), level.bytes, largest, words);
   }
   absl::StrAppend(&text, Counted(metrics.tables, "table"), ", ",
-                  BytesText(metrics.table_bytes), ", about ",
-                  BytesText(metrics.estimated_live_bytes), " of it live, ",
-                  Counted(metrics.estimated_keys, "key"), "\n");
+                  BytesText(metrics.table_bytes));
+  if (metrics.blob_files > 0) {
+    absl::StrAppend(&text, ", and ", Counted(metrics.blob_files, "blob file"),
+                    ", ", BytesText(metrics.blob_file_bytes));
+  }
+  absl::StrAppend(&text, ", about ", BytesText(metrics.estimated_live_bytes),
+                  " of it live, ", Counted(metrics.estimated_keys, "key"),
+                  "\n");
   return text;
 }
 

@@ -13,10 +13,15 @@ bool IsCovered(const Version& version, int level, const TableMetadata& table) {
          version.OverlapsBelow(level + 1, SpanOf(table));
 }
 
+uint64_t BytesWithBlobs(const TableMetadata& table) {
+  return table.size + table.blob_bytes;
+}
+
 uint64_t LiveBytesOfSorted(const Version& version, int level) {
   uint64_t bytes = 0;
   for (const auto& table : version.level(level)) {
-    if (!IsCovered(version, level, table->meta())) bytes += table->meta().size;
+    if (IsCovered(version, level, table->meta())) continue;
+    bytes += BytesWithBlobs(table->meta());
   }
   return bytes;
 }
@@ -43,7 +48,7 @@ uint64_t LiveBytesOfLevel0(const Version& version) {
       bytes += largest_of_knot;
       largest_of_knot = 0;
     }
-    largest_of_knot = std::max(largest_of_knot, meta.size);
+    largest_of_knot = std::max(largest_of_knot, BytesWithBlobs(meta));
     if (!joins || order.CompareUser(meta.largest.user_key, end_of_knot) > 0) {
       end_of_knot = meta.largest.user_key;
     }
@@ -58,6 +63,9 @@ void SetTreeMetrics(const Version& version, Metrics* metrics) {
   metrics->tables = 0;
   metrics->table_bytes = 0;
   metrics->range_deletes = 0;
+  metrics->blob_files = version.blobs().files().size();
+  metrics->blob_file_bytes = version.blobs().file_bytes();
+  metrics->dead_blob_bytes = version.blobs().dead_bytes();
   metrics->estimated_live_bytes = LiveBytesOfLevel0(version);
   uint64_t entries = 0;
   uint64_t tombstones = 0;

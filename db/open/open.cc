@@ -1,8 +1,10 @@
 #include "db/open/open.h"
 
 #include <algorithm>
+#include <initializer_list>
 #include <optional>
 #include <set>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -16,6 +18,7 @@
 #include "db/open/paths.h"
 #include "db/open/resources.h"
 #include "db/options/family_options.h"
+#include "db/recovery/data_files.h"
 #include "db/recovery/obsolete_files.h"
 #include "db/recovery/recovery.h"
 #include "db/version/manifest.h"
@@ -284,9 +287,10 @@ class Opener {
   // the next successful open removes it.
   void RemoveMadeTables() {
     for (const uint64_t number : made_tables_) {
-      files()
-          .RemoveFile(TableFileName(path_, number), IoContext{})
-          .IgnoreError();
+      // The number may be that of a blob file instead.
+      if (IsMissingFile(files().RemoveFile(TableFileName(path_, number), {}))) {
+        files().RemoveFile(BlobFileName(path_, number), {}).IgnoreError();
+      }
     }
     made_tables_.clear();
   }
@@ -398,7 +402,8 @@ class Opener {
         CreateRegisteredLog(*source_, *versions, last,
                             *options_.write_buffer_size, abandoned));
     std::vector<LogFile> kept_logs;
-    std::vector<std::string> unremoved = RemoveObsolete(*versions, &kept_logs);
+    std::vector<std::string> unremoved = RemoveObsolete(
+        *versions, {state.manifest.tables, edit.added}, &kept_logs);
     options_.info_log->Log(
         LogLevel::kInfo,
         absl::StrCat(exists_ ? "opened" : "created", " ", path_, ": ",
@@ -424,12 +429,17 @@ class Opener {
     return absl::OkStatus();
   }
 
-  // Returns the files that could not be removed.
-  std::vector<std::string> RemoveObsolete(const VersionSet& versions,
-                                          std::vector<LogFile>* kept_logs) {
+  // `tables` are those of `versions`. Returns the files that could not be
+  // removed.
+  std::vector<std::string> RemoveObsolete(
+      const VersionSet& versions,
+      std::initializer_list<std::span<const VersionEdit::NewTable>> tables,
+      std::vector<LogFile>* kept_logs) {
     NeededFiles needed;
-    for (const uint64_t number : versions.LiveTables())
-      needed.tables.insert(number);
+    for (const std::span<const VersionEdit::NewTable> some : tables) {
+      for (const DataFile& file : DataFilesOf(some))
+        needed.tables.insert(file.number);
+    }
     needed.min_log_number = versions.min_log_number();
     needed.manifest_number = versions.manifest_number();
     const absl::StatusOr<std::vector<std::string>> names =
@@ -461,7 +471,7 @@ class Opener {
   std::unique_ptr<FileLock> lock_;
   std::shared_ptr<const TableSource> source_;
   DeferredLog deferred_log_;
-  std::vector<uint64_t> made_tables_;  // Created by the recovery.
+  std::vector<uint64_t> made_tables_;  // Of the recovery, with blob files.
 };
 
 }  // namespace

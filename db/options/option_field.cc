@@ -258,6 +258,7 @@ std::vector<OptionField> FieldsOfFamily(ColumnFamilyOptions& options) {
       {"hard_pending_compaction_bytes_limit",
        &o.hard_pending_compaction_bytes_limit, kTunable},
       {"ttl", &o.ttl, kTunable},
+      {"min_blob_size", &o.min_blob_size, kTunable},
       {"disable_auto_compactions", &o.disable_auto_compactions, kTunable}};
 }
 

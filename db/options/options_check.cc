@@ -113,7 +113,7 @@ void CheckMemory(const Options& options, Faults& faults) {
              "max_write_buffer_number, plus block_cache_size");
 }
 
-// Expiry and prefixes.
+// Expiry, prefixes and blob files.
 void CheckFeatures(const ColumnFamilyOptions& options, Faults& faults) {
   const absl::Duration life = options.expire_after;
   faults.Add(life >= absl::ZeroDuration() && life < absl::InfiniteDuration(),
@@ -126,6 +126,9 @@ void CheckFeatures(const ColumnFamilyOptions& options, Faults& faults) {
   faults.Add(prefix == 0 || options.comparator == nullptr ||
                  KeyOrder(options.comparator).is_stock(),
              "prefix_extractor", "needs one of the two stock comparators");
+  faults.Add(options.min_blob_size == 0 ||
+                 Within(options.min_blob_size, size_t{16}, kGiB),
+             "min_blob_size", "must be 0, or 16 bytes to 1 GiB");
 }
 
 // Adds the faults of all families in `column_families` to `own`, which says

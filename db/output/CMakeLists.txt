@@ -1,6 +1,7 @@
 # Writes a sorted stream of entries to tables that are ready to be installed.
 lissom_library(output
   SRCS
+    blob_output.cc
     deeper_levels.cc
     entry_filter.cc
     expiry_profile.cc
@@ -9,4 +10,4 @@ lissom_library(output
     value_rules.cc
   COLD cache_use.cc covers.cc limited_file.cc
   DEPS
-    lissom::history lissom::tables lissom::version lissom::table lissom::filename lissom::util)
+    lissom::blob lissom::history lissom::tables lissom::version lissom::table lissom::filename lissom::util)

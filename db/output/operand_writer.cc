@@ -31,7 +31,8 @@ absl::Status OperandWriter::Fold(const InternalKeyView& version,
   if (ShowsValue(last.kind())) base = value;
   bool is_written = false;
   LISSOM_RETURN_IF_ERROR(WriteChain([&](const Source& source) {
-    return WriteOnto(source, base, &is_written);
+    return IsApart(last.kind()) ? WriteOntoBlob(source, value, &is_written)
+                                : WriteOnto(source, base, &is_written);
   }));
   if (is_written) {
     ++counts_.folded;  // The base itself.
@@ -92,6 +93,20 @@ absl::Status OperandWriter::WriteOnto(const Source& source,
     output_.ReportMergeFailure(value.status());
   }
   return WriteOperands(source, /*fold=*/false);
+}
+
+// The same for a base in a blob file. If it cannot be read, because its file is
+// known to be damaged, the operands stay.
+absl::Status OperandWriter::WriteOntoBlob(const Source& source,
+                                          std::string_view encoded,
+                                          bool* is_written) {
+  BlobReference reference;
+  if (!reference.Decode(encoded)) return MalformedBlobReferenceError();
+  if (reference.expiry != 0) return WriteOnto(source, std::nullopt, is_written);
+  LISSOM_ASSIGN_OR_RETURN(const Ref<const BlobValue> base,
+                          output_.blobs().Load(reference));
+  return base ? WriteOnto(source, base->value(), is_written)
+              : WriteOperands(source, /*fold=*/true);
 }
 
 // Writes the parts of the chain. With `fold` each becomes one operand if the

@@ -69,6 +69,8 @@ class OperandWriter {
   absl::Status WriteOnto(const Source& source,
                          std::optional<std::string_view> base,
                          bool* is_written);
+  absl::Status WriteOntoBlob(const Source& source, std::string_view encoded,
+                             bool* is_written);
   absl::Status WriteOperands(const Source& source, bool fold);
   absl::Status Write(SequenceNumber sequence, EntryKind kind,
                      std::string_view value);

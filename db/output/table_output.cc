@@ -29,25 +29,38 @@ OutputOptions OutputOptionsFor(const ColumnFamilyOptions& options, int level) {
   output.target_bytes = options.target_file_size_base;
   output.merge_operator = options.merge_operator.get();
   output.prefix_extractor = options.prefix_extractor;
+  // A value stays in its blob file, whichever level its key is in.
+  output.blobs = {.min_size = options.min_blob_size,
+                  .compression = CompressionOf(options, Version::kLevels - 1)};
   return output;
 }
 
 TableOutput::TableOutput(const OutputDeps& deps, OutputOptions options)
     : deps_(deps),
       options_(std::move(options)),
-      range_deletes_(deps.source.order) {}
+      range_deletes_(deps.source.order),
+      large_bytes_(options_.blobs.min_size == 0 ? SIZE_MAX
+                                                : options_.blobs.min_size),
+      blobs_(options_.blobs, [this] { return StartBlobFile(); }) {}
 
 [[gnu::cold]] TableOutput::~TableOutput() {
   if (finished_) return;
   builder_.reset();  // Closes the file.
-  for (const uint64_t number : numbers_) {
+  blobs_.Abandon();
+  RemoveFiles(numbers_, TableFileName);
+  RemoveFiles(blob_numbers_, BlobFileName);
+}
+
+[[gnu::cold]] void TableOutput::RemoveFiles(
+    const std::vector<uint64_t>& numbers,
+    std::string (&name)(const std::string&, uint64_t)) {
+  for (const uint64_t number : numbers) {
     // If this fails, the next open removes the file, because no Version has it.
     // A destructor must not throw.
     Quietly([&] {
-      const std::string path = TableFileName(deps_.source.directory, number);
-      const absl::Status removed = deps_.source.file_system->RemoveFile(
-          path,
-          {.kind = IoContext::Kind::kTable, .priority = options_.priority});
+      const std::string path = name(deps_.source.directory, number);
+      const absl::Status removed =
+          deps_.source.file_system->RemoveFile(path, io());
       if (!removed.ok() && deps_.on_unremoved != nullptr) {
         deps_.on_unremoved(path);
       }
@@ -66,18 +79,38 @@ absl::Status TableOutput::Add(const InternalKeyView& key,
     }
   }
   if (builder_ == nullptr) LISSOM_RETURN_IF_ERROR(StartTable());
-  if (Expires(key.kind())) [[unlikely]]
-    NoteExpiry(key, value);
+  if (Expires(key.kind()) || IsApart(key.kind()) ||
+      value.size() >= large_bytes_) [[unlikely]] {
+    return AddUnusual(key, value);
+  }
   return builder_->Add(key, value);
 }
 
-[[gnu::noinline]] void TableOutput::NoteExpiry(const InternalKeyView& key,
-                                               std::string_view value) {
+[[gnu::noinline]] absl::Status TableOutput::AddUnusual(
+    const InternalKeyView& key, std::string_view value) {
+  return blobs_.Add(key.kind(), value,
+                    [&](EntryKind kind, std::string_view stored) {
+                      const InternalKeyView entry = {
+                          key.user_key, PackTrailer(key.sequence(), kind)};
+                      NoteExpiry(entry, stored);
+                      return builder_->Add(entry, stored);
+                    });
+}
+
+void TableOutput::NoteExpiry(const InternalKeyView& key,
+                             std::string_view value) {
+  ExpiryTime expiry = Expires(key.kind()) ? ExpiryOf(value) : 0;
+  uint64_t bytes = key.user_key.size() + value.size();
+  if (BlobReference reference; IsApart(key.kind()) && reference.Decode(value)) {
+    expiry = reference.expiry;
+    bytes += reference.record_bytes();
+  }
+  if (expiry == 0) return;
   if (expiries_ == nullptr) {
     expiries_ = std::make_unique<ExpiryProfile>(
         deps_.now == nullptr ? 0 : ToExpiryTime(deps_.now()));
   }
-  expiries_->Add(ExpiryOf(value), key.user_key.size() + value.size());
+  expiries_->Add(expiry, bytes);
 }
 
 // Goes on to `user_key` in the range deletes. Ends a table between two of them
@@ -111,31 +144,44 @@ bool TableOutput::ShouldCutBefore(std::string_view user_key) {
     ++grandparent_;
   }
   if (builder_ == nullptr) return false;
-  const uint64_t size = builder_->EstimatedFileSize();
+  const uint64_t size =
+      builder_->EstimatedFileSize() + BlobWeight(blobs_.table_bytes());
   const bool at_boundary = grandparent_bytes_ != passed_before;
   return size >= options_.target_bytes ||
          (at_boundary && size >= options_.target_bytes / 2) ||
          grandparent_bytes_ > MaxGrandparentBytes(options_.target_bytes);
 }
 
-[[gnu::cold]] absl::Status TableOutput::StartTable() {
-  const uint64_t number = deps_.new_file_number();
-  const IoContext io = {.kind = IoContext::Kind::kTable,
-                        .priority = options_.priority};
-  std::string path = TableFileName(deps_.source.directory, number);
+[[gnu::cold]] absl::StatusOr<std::unique_ptr<WritableFile>>
+TableOutput::CreateFile(const std::string& path, uint64_t number,
+                        std::vector<uint64_t>& made) {
   // The number is in the list first, because Create may throw after it has made
   // the file.
-  numbers_.push_back(number);
-  absl::StatusOr<std::unique_ptr<WritableFile>> created =
-      deps_.source.file_system->Create(path, io);
-  if (!created.ok()) {
-    numbers_.pop_back();
-    return std::move(created).status();
-  }
-  std::unique_ptr<WritableFile> file = *std::move(created);
-  if (deps_.may_append != nullptr) {
-    file = NewLimitedFile(std::move(file), deps_.may_append);
-  }
+  made.push_back(number);
+  absl::StatusOr<std::unique_ptr<WritableFile>> file =
+      deps_.source.file_system->Create(path, io());
+  if (!file.ok()) made.pop_back();
+  if (!file.ok() || deps_.may_append == nullptr) return file;
+  return NewLimitedFile(*std::move(file), deps_.may_append);
+}
+
+[[gnu::cold]] absl::StatusOr<std::unique_ptr<BlobWriter>>
+TableOutput::StartBlobFile() {
+  const uint64_t number = deps_.new_file_number();
+  LISSOM_ASSIGN_OR_RETURN(
+      std::unique_ptr<WritableFile> file,
+      CreateFile(BlobFileName(deps_.source.directory, number), number,
+                 blob_numbers_));
+  return std::make_unique<BlobWriter>(std::move(file), number,
+                                      deps_.new_file_id(),
+                                      options_.blobs.compression, io());
+}
+
+[[gnu::cold]] absl::Status TableOutput::StartTable() {
+  const uint64_t number = deps_.new_file_number();
+  std::string path = TableFileName(deps_.source.directory, number);
+  LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<WritableFile> file,
+                          CreateFile(path, number, numbers_));
   id_ = deps_.new_file_id();
   std::optional<EndLimit> smallest_limit = options_.smallest_limit;
   if (!tables_.empty()) {
@@ -150,7 +196,7 @@ bool TableOutput::ShouldCutBefore(std::string_view user_key) {
                                 .block_size = options_.block_size,
                                 .compression = options_.compression,
                                 .filter_policy = options_.filter_policy,
-                                .io = io,
+                                .io = io(),
                                 .smallest_limit = smallest_limit,
                                 .family = deps_.source.family,
                                 .family_name = deps_.source.family_name,
@@ -192,13 +238,17 @@ bool TableOutput::ShouldCutBefore(std::string_view user_key) {
   }
   std::optional<EndLimit> limit = options_.largest_limit;
   if (user_key.has_value()) limit = EndLimit{.user_key = *user_key};
+  // A repair trusts a finished table, so its blob file must be durable first.
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<BlobUse> uses,
+                          blobs_.FinishTable());
+  builder_->SetBlobFiles(uses);
   LISSOM_ASSIGN_OR_RETURN(TableSummary summary, builder_->Finish(limit));
   builder_.reset();
   tables_.push_back(TableMetadataOf(numbers_.back(), id_, std::move(summary)));
   if (const auto expiries = std::move(expiries_); expiries != nullptr) {
     TableMetadata& table = tables_.back();
-    table.expiry_due =
-        expiries->Due(table.raw_key_bytes + table.raw_value_bytes);
+    table.expiry_due = expiries->Due(table.raw_key_bytes +
+                                     table.raw_value_bytes + table.blob_bytes);
   }
   tables_.back().creation_time = CreationTime();
   tables_.back().family = deps_.source.family;
@@ -362,9 +412,11 @@ void CountOutput(OutputCounts& counts) {
                        counts.obsolete_tombstones - counts.folded;
 }
 
-void CountBytes(OutputResult& result) {
+void CountBytes(TableOutput& output, OutputResult& result) {
+  result.counts.blob_bytes_read = output.blobs().bytes_read();
   for (const TableMetadata& table : result.tables) {
     result.counts.bytes_written += table.size;
+    result.counts.blob_bytes_written += table.own_blob_bytes();
   }
 }
 
@@ -378,7 +430,7 @@ absl::StatusOr<OutputResult> MergePart(const PartInput& input,
   CountOutput(result.counts);
   LISSOM_ASSIGN_OR_RETURN(result.tables,
                           output.FinishTables(result.counts.entries_out));
-  CountBytes(result);
+  CountBytes(output, result);
   return result;
 }
 
@@ -402,7 +454,7 @@ absl::StatusOr<OutputResult> MergeToTables(const MergeInput& input,
   CountOutput(result.counts);
   LISSOM_ASSIGN_OR_RETURN(result.tables,
                           output.Finish(result.counts.entries_out));
-  CountBytes(result);
+  CountBytes(output, result);
   return result;
 }
 

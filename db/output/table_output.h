@@ -4,7 +4,7 @@
 //
 // A table ends only between two user keys, so the versions of a key are never
 // in two tables of a level. It ends
-// - at the target size;
+// - at the target size, towards which values in blob files count (BlobWeight);
 // - where a table of the level below the output (a *grandparent*) ends, if the
 //   new table has at least half its target size. Then later compactions overlap
 //   fewer tables;
@@ -37,6 +37,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "db/output/blob_output.h"
 #include "db/output/entry_filter.h"
 #include "db/output/expiry_profile.h"
 #include "db/output/limited_file.h"
@@ -110,6 +111,7 @@ struct OutputOptions {
   // The tables that the same edit removes, for repairs. Each new table names
   // all.
   std::vector<ReplacedTable> replaces = {};
+  BlobOutputOptions blobs = {};
 };
 
 // Returns the options for tables of `level`.
@@ -130,7 +132,9 @@ struct OutputCounts {
   uint64_t shadowed = 0;             // Versions that no reader can see.
   uint64_t obsolete_tombstones = 0;  // Tombstones that hide nothing any more.
   uint64_t folded = 0;               // They are part of a newer version now.
-  uint64_t bytes_written = 0;        // Sizes of the files.
+  uint64_t bytes_written = 0;        // Sizes of the tables.
+  uint64_t blob_bytes_written = 0;
+  uint64_t blob_bytes_read = 0;
   // What ValueRules have done. These entries also count as written, or as
   // obsolete tombstones.
   uint64_t expired = 0;
@@ -153,8 +157,8 @@ class TableOutput {
   TableOutput& operator=(const TableOutput&) = delete;
 
   // Appends an entry. `may_cut`: a new table may begin here, because no entry
-  // of the same user key came before. After an error the output must be
-  // destroyed.
+  // of the same user key came before. The value may go into a blob file
+  // (blob_output.h). After an error the output must be destroyed.
   absl::Status Add(const InternalKeyView& key, std::string_view value,
                    bool may_cut);
 
@@ -171,6 +175,7 @@ class TableOutput {
   absl::StatusOr<std::vector<TableMetadata>> FinishTables(uint64_t entries);
   void Release() { finished_ = true; }
 
+  BlobOutput& blobs() { return blobs_; }
   const KeyOrder& order() const { return deps_.source.order; }
   const MergeOperator* merge_operator() const {
     return options_.merge_operator;
@@ -181,6 +186,15 @@ class TableOutput {
 
  private:
   absl::Status StartTable();
+  absl::StatusOr<std::unique_ptr<WritableFile>> CreateFile(
+      const std::string& path, uint64_t number, std::vector<uint64_t>& made);
+  absl::StatusOr<std::unique_ptr<BlobWriter>> StartBlobFile();
+  void RemoveFiles(const std::vector<uint64_t>& numbers,
+                   std::string (&name)(const std::string&, uint64_t));
+  IoContext io() const {
+    return {.kind = IoContext::Kind::kTable, .priority = options_.priority};
+  }
+  absl::Status AddUnusual(const InternalKeyView& key, std::string_view value);
   void NoteExpiry(const InternalKeyView& key, std::string_view value);
   absl::Status StartWithoutEntries(const RangeDeletes& range_deletes);
   absl::Status PassRangeDeletes(std::optional<std::string_view> user_key);
@@ -194,8 +208,9 @@ class TableOutput {
   const OutputOptions options_;
   std::shared_ptr<CacheFiller> filler_;    // For builder_, with fill_cache.
   std::unique_ptr<TableBuilder> builder_;  // Of the current table, or null.
-  std::vector<uint64_t> numbers_;  // Of all files; the last is the current one.
-  FileId id_;                      // Of the current table.
+  std::vector<uint64_t>
+      numbers_;  // Of all tables; the last is the current one.
+  FileId id_;    // Of the current table.
   std::vector<TableMetadata> tables_;        // Finished.
   RangeDeletesBuilder range_deletes_;        // Of the current table.
   std::unique_ptr<ExpiryProfile> expiries_;  // The same. Null: there are none.
@@ -203,6 +218,10 @@ class TableOutput {
   size_t grandparent_ = 0;  // The first that does not end before the last key.
   uint64_t grandparent_bytes_ = 0;  // Of those that the current table passed.
   bool finished_ = false;
+  // Smaller values of plain puts go right into the table.
+  const size_t large_bytes_;
+  std::vector<uint64_t> blob_numbers_;  // Of all new blob files.
+  BlobOutput blobs_;
 };
 
 // The input of a merge, and the number of entries that it must have.

@@ -10,6 +10,7 @@
 #include "lissom/status.h"
 #include "lissom/write_batch.h"
 #include "util/coding.h"
+#include "util/status_macros.h"
 #include "util/strings.h"
 
 namespace lissom {
@@ -26,36 +27,28 @@ absl::Status AddRemoval(const InternalKeyView& key, const EntryPlace& place,
       place.may_cut);
 }
 
-}  // namespace
-
-absl::Status AddByRules(const ValueRules& rules, const InternalKeyView& key,
-                        std::string_view value, const EntryPlace& place,
-                        TableOutput& output, OutputCounts& counts) {
-  const bool expires = Expires(key.kind());
-  const ExpiryTime expiry = expires ? ExpiryOf(value) : kNeverExpires;
-  if (expiry == 0) return MalformedExpiryError();
-  if (expires && expiry <= rules.expired_by) {
-    ++counts.expired;
-    counts.last_expired = std::max(counts.last_expired, expiry);
-    return AddRemoval(key, place, output, counts);
-  }
-  if (rules.filter == nullptr || !(expires || ShowsValue(key.kind())) ||
-      !place.is_newest || key.sequence() <= rules.newest_snapshot) {
-    return output.Add(key, value, place.may_cut);
-  }
+// Asks the filter about an entry, whose value is `bare` for the user. `expiry`
+// is 0 if it has none.
+absl::Status AddFiltered(CompactionFilter& filter, const InternalKeyView& key,
+                         std::string_view value, std::string_view bare,
+                         ExpiryTime expiry, const EntryPlace& place,
+                         TableOutput& output, OutputCounts& counts) {
   std::string changed;
-  switch (rules.filter->Filter(
-      key.user_key, expires ? WithoutExpiry(value) : value, &changed)) {
+  switch (filter.Filter(key.user_key, bare, &changed)) {
     case CompactionFilter::Decision::kKeep:
       return output.Add(key, value, place.may_cut);
     case CompactionFilter::Decision::kRemove:
       ++counts.filter_removed;
       return AddRemoval(key, place, output, counts);
-    case CompactionFilter::Decision::kChangeValue:
+    case CompactionFilter::Decision::kChangeValue: {
       if (changed.size() > WriteBatch::kMaxValueBytes) break;
       ++counts.filter_changed;
-      if (expires) AppendFixed64(&changed, expiry);
-      return output.Add(key, changed, place.may_cut);
+      if (expiry != 0) AppendFixed64(&changed, expiry);
+      const EntryKind kind =
+          expiry != 0 ? EntryKind::kPutWithExpiry : EntryKind::kPut;
+      return output.Add({key.user_key, PackTrailer(key.sequence(), kind)},
+                        changed, place.may_cut);
+    }
   }
   return WithDetail(
       absl::InternalError(absl::StrCat(
@@ -63,6 +56,39 @@ absl::Status AddByRules(const ValueRules& rules, const InternalKeyView& key,
           "over 1 GiB for key '",
           Escape(key.user_key), "'")),
       {.kind = ErrorKind::kCallback, .key = std::string(key.user_key)});
+}
+
+}  // namespace
+
+absl::Status AddByRules(const ValueRules& rules, const InternalKeyView& key,
+                        std::string_view value, const EntryPlace& place,
+                        TableOutput& output, OutputCounts& counts) {
+  const bool is_apart = IsApart(key.kind());
+  BlobReference reference;
+  if (is_apart && !reference.Decode(value))
+    return MalformedBlobReferenceError();
+  const bool expires = Expires(key.kind());
+  const ExpiryTime expiry = expires ? ExpiryOf(value) : reference.expiry;
+  if (expires && expiry == 0) return MalformedExpiryError();
+  if (expiry != 0 && expiry <= rules.expired_by) {
+    ++counts.expired;
+    counts.last_expired = std::max(counts.last_expired, expiry);
+    return AddRemoval(key, place, output, counts);
+  }
+  if (rules.filter == nullptr ||
+      !(expires || is_apart || ShowsValue(key.kind())) || !place.is_newest ||
+      key.sequence() <= rules.newest_snapshot) {
+    return output.Add(key, value, place.may_cut);
+  }
+  std::string_view bare = expires ? WithoutExpiry(value) : value;
+  Ref<const BlobValue> loaded;
+  if (is_apart) {
+    LISSOM_ASSIGN_OR_RETURN(loaded, output.blobs().Load(reference));
+    if (!loaded) return output.Add(key, value, place.may_cut);
+    bare = loaded->value();
+  }
+  return AddFiltered(*rules.filter, key, value, bare, expiry, place, output,
+                     counts);
 }
 
 }  // namespace lissom

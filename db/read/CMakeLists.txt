@@ -1,8 +1,10 @@
 lissom_library(read
   SRCS
+    blob_reader.cc
     db_iterator.cc
     entry_run.cc
     error_iterator.cc
+    merged_entry.cc
     merged_lookup.cc
     point_lookup.cc
     range_delete_iterator.cc
@@ -12,5 +14,5 @@ lissom_library(read
     view_sources.cc
   COLD fold_cache.cc long_chain.cc range_size.cc skipped_tombstones.cc verify_tables.cc
   DEPS
-    lissom::filename lissom::history lissom::memtable lissom::metrics lissom::version
+    lissom::blob lissom::filename lissom::history lissom::memtable lissom::metrics lissom::version
     lissom::table lissom::util)

@@ -8,11 +8,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "db/history/operand_run.h"
 #include "db/history/visibility.h"
+#include "db/read/blob_reader.h"
 #include "db/read/entry_run.h"
-#include "db/read/long_chain.h"
+#include "db/read/merged_entry.h"
 #include "db/read/range_delete_iterator.h"
+#include "db/read/seek_timer.h"
 #include "db/read/skipped_tombstones.h"
 #include "db/read/table_options.h"
 #include "db/read/view_range_deletes.h"
@@ -34,23 +35,6 @@ constexpr int kStepsBeforeSeek = 8;
 // skipped entries.
 constexpr uint64_t kStepsPerLook = 256;
 
-// Sorts after every entry of its key, except one with sequence 0 and kind 0. No
-// database contains such an entry, because sequences begin at 1.
-constexpr uint64_t kAfterAllVersions = 0;
-
-// Counts a seek. Also measures its time if the seek was chosen as a sample.
-class SeekTimer {
- public:
-  explicit SeekTimer(MetricsRecorder* metrics) {
-    if (metrics == nullptr) return;
-    metrics->Add(Counter::kSeeks);
-    timer_.emplace(*metrics, Operation::kSeek);
-  }
-
- private:
-  std::optional<LatencyTimer> timer_;
-};
-
 class DbIterator final : public Iterator {
  public:
   DbIterator(std::shared_ptr<IteratorCore> core,
@@ -61,6 +45,7 @@ class DbIterator final : public Iterator {
         bounds_(KeyBoundsOf(core_->order, options)),
         table_options_(ScanOptionsOf(options, core_->clock.get())),
         has_deadline_(table_options_.clock != nullptr),
+        allows_unprepared_(options.allow_unprepared_value),
         max_skipped_(options.max_skipped_entries == 0
                          ? std::numeric_limits<uint64_t>::max()
                          : options.max_skipped_entries) {
@@ -133,18 +118,17 @@ class DbIterator final : public Iterator {
   }
 
   void Next() override {
-    LISSOM_DCHECK(valid_);
+    LISSOM_DCHECK(WasValid());
     Guard([&] {
       if (!BeginMove()) return;
       ++moves_;
       valid_ = RunForward();
-      if (valid_) return;
-      if (!copied_) key_.assign(inner_.key().user_key);
+      if (valid_ || !KeepKey()) return;
       if (reverse_) {
         // inner_ may be before the shown key, or not valid. Move it behind all
         // entries of this key.
         inner_.Seek({key_, kAfterAllVersions});
-      } else if (!copied_) {
+      } else if (shown_ != Shown::kCopy) {
         inner_.Next();
       }
       FindNextVisible(/*skip_current=*/true);
@@ -152,16 +136,15 @@ class DbIterator final : public Iterator {
   }
 
   void Prev() override {
-    LISSOM_DCHECK(valid_);
+    LISSOM_DCHECK(WasValid());
     Guard([&] {
       if (!BeginMove()) return;
       ++moves_;
       valid_ = RunBackward();
-      if (valid_) return;
-      if (!copied_) key_.assign(inner_.key().user_key);
+      if (valid_ || !KeepKey()) return;
       if (!reverse_) {
         inner_.SeekForPrev({key_, kBeforeAllVersions});
-      } else if (!copied_) {
+      } else if (shown_ == Shown::kInner) {
         // A run was at the only entry of this key.
         inner_.Prev();
       }
@@ -172,17 +155,21 @@ class DbIterator final : public Iterator {
   bool Valid() const override { return valid_; }
 
   std::string_view key() const override {
-    LISSOM_DCHECK(valid_);
-    return copied_ ? std::string_view(key_) : inner_.key().user_key;
+    LISSOM_DCHECK(WasValid());
+    return shown_ != Shown::kInner ? std::string_view(key_)
+                                   : inner_.key().user_key;
   }
 
   std::string_view value() override {
-    LISSOM_DCHECK(valid_);
-    return copied_ ? std::string_view(value_) : inner_.value();
+    LISSOM_DCHECK(WasValid());
+    if (shown_ == Shown::kInner) return inner_.value();
+    return shown_ == Shown::kCopy ? std::string_view(value_) : PreparedBlob();
   }
 
-  // In this version, the value is always loaded already.
-  absl::Status PrepareValue() override { return status(); }
+  absl::Status PrepareValue() override {
+    if (shown_ == Shown::kBlob) PreparedBlob();
+    return status();
+  }
 
   absl::Status status() const override {
     error_read_ = true;
@@ -204,6 +191,22 @@ class DbIterator final : public Iterator {
   }
 
  private:
+  // Where the key and the value are: in inner_; in key_ and value_; or in key_
+  // and blob_.
+  enum class Shown : uint8_t { kInner, kCopy, kBlob };
+
+  // A caller of value() does not notice at once that the blob was not read.
+  bool WasValid() const {
+    return valid_ || (shown_ == Shown::kBlob && allows_unprepared_);
+  }
+
+  // Puts the key that is shown into key_. False: its blob could not be read.
+  bool KeepKey() {
+    if (shown_ != Shown::kInner) return status_.ok();
+    key_.assign(inner_.key().user_key);
+    return true;
+  }
+
   void Released(bool ends) {
     // If this throws, the files that it would have deleted stay until the next
     // job.
@@ -216,7 +219,8 @@ class DbIterator final : public Iterator {
   // locked these objects, so they are never destroyed.
   void LeaveToParent() {
     KeepForever(std::make_tuple(core_, std::move(refresh_), std::move(inner_),
-                                std::move(pins_), std::move(point_)));
+                                std::move(pins_), std::move(point_),
+                                std::move(blob_)));
   }
 
   // Adds the moves to the metrics. Called only at the next seek and at the end,
@@ -285,6 +289,7 @@ class DbIterator final : public Iterator {
     run_.End();
     inner_ = EntryCursor();
     pins_.clear();
+    blob_ = {};
   }
 
   // After Close an error says nothing about the database: the next process or
@@ -294,6 +299,12 @@ class DbIterator final : public Iterator {
     valid_ = false;
     status_ = core_->mark.open() ? std::move(status) : core_->EndError();
     error_read_ = false;
+  }
+
+  bool Check(absl::Status status) {
+    if (status.ok()) return true;
+    Fail(std::move(status));
+    return false;
   }
 
   // Prepares a move. If the database was closed or the deadline has passed,
@@ -311,11 +322,8 @@ class DbIterator final : public Iterator {
   // Counts a step. At every kStepsPerLook-th step it reads the clock. If the
   // deadline has passed, sets the error and returns false.
   bool LookAtClock() {
-    if (++steps_ % kStepsPerLook != 0) return true;
-    absl::Status status = CheckDeadline(table_options_);
-    if (status.ok()) return true;
-    Fail(std::move(status));
-    return false;
+    return ++steps_ % kStepsPerLook != 0 ||
+           Check(CheckDeadline(table_options_));
   }
 
   // Counts an entry that is not shown. If this move has skipped too many
@@ -370,7 +378,7 @@ class DbIterator final : public Iterator {
   // Moves to the next key by a step of run_, and begins a run if there is none.
   // False: nothing has changed, and the move must be done without a run.
   bool RunForward() {
-    if (reverse_ || copied_) return false;
+    if (reverse_ || shown_ != Shown::kInner) return false;
     if (!run_.active()) {
       if (!run_.Promising()) return false;
       LentCursor lent = inner_.Lend(/*forward=*/true);
@@ -389,7 +397,7 @@ class DbIterator final : public Iterator {
     if (!reverse_) return false;
     if (!run_.active() && !BeginRunBackward()) return false;
     if (run_.Prev(inner_.mutable_entry())) {
-      copied_ = false;
+      shown_ = Shown::kInner;
       return true;
     }
     run_.End();
@@ -414,7 +422,7 @@ class DbIterator final : public Iterator {
   void FindNextVisible(bool skip_current) {
     run_.End();
     reverse_ = false;
-    copied_ = false;
+    shown_ = Shown::kInner;
     sought_.reset();
     bool skip = skip_current;     // Skip the entries of key_?
     bool ordered = skip_current;  // Is an entry before key_ an error?
@@ -463,8 +471,8 @@ class DbIterator final : public Iterator {
         valid_ = TakeMergedValue();
         return;
       }
-      if (Expires(entry.kind())) {
-        valid_ = IsUnexpired();
+      if (IsApart(entry.kind()) || Expires(entry.kind())) {
+        valid_ = TakeSpecialPut(entry.kind());
         if (valid_ || !status_.ok()) return;
       }
       if (!SkipTombstone()) return;
@@ -483,7 +491,7 @@ class DbIterator final : public Iterator {
   void FindPrevVisible(bool before_current) {
     run_.End();
     reverse_ = true;
-    copied_ = true;
+    shown_ = Shown::kCopy;
     sought_.reset();
     for (bool ordered = before_current; inner_.Valid(); ordered = true) {
       const std::string_view next = inner_.key().user_key;
@@ -498,7 +506,7 @@ class DbIterator final : public Iterator {
       if (!status_.ok()) return;
       if (!inner_.status().ok()) break;
       if (found) {
-        valid_ = true;
+        valid_ = shown_ != Shown::kBlob || allows_unprepared_ || LoadBlob();
         return;
       }
     }
@@ -578,58 +586,59 @@ class DbIterator final : public Iterator {
   // operand. Requires: inner_ is at this operand. Moves it forward through the
   // older versions. After an error, sets the status and returns false.
   [[gnu::noinline]] bool TakeMergedValue() {
-    copied_ = true;
-    OperandRun run(core_->merge_operator.get());
-    do {
-      if (!HasRoom(run)) return TakeLongChain(run.operands().front().sequence);
-      run.Add(inner_.key().sequence(), inner_.value());
-      if (has_deadline_ && !LookAtClock()) return false;
-      inner_.Next();
-    } while (inner_.Valid() && inner_.key().user_key == key_ &&
-             NeedsOlder(inner_.key().kind()));
-    std::optional<std::string_view> base;
-    if (inner_.Valid()) {
-      if (inner_.key().user_key == key_ && ShowsValue(inner_.key().kind())) {
-        base = inner_.value();
-      }
-    } else if (absl::Status status = inner_.status(); !status.ok()) {
-      Fail(std::move(status));
-      return false;
-    }
-    absl::StatusOr<std::string> value = run.FoldOnto(key_, base);
-    if (!value.ok()) {
-      Fail(std::move(value).status());
-      return false;
-    }
-    value_ = *std::move(value);
-    return true;
+    shown_ = Shown::kCopy;
+    return Check(FoldMergedEntry(
+        {inner_, key_, *core_, *point_.view, table_options_, reverse_},
+        [this] { return LookAtClock() ? absl::OkStatus() : status_; },
+        &value_));
   }
 
-  // Does the same if there are many operands. `newest` is the first of them.
-  // Going backwards, the caller must seek afterwards.
-  bool TakeLongChain(SequenceNumber newest) {
-    absl::StatusOr<Ref<const FoldedValue>> folded =
-        FoldLongChain({.versions = inner_.iterator(),
-                       .key = key_,
-                       .newest = newest,
-                       .merge_operator = core_->merge_operator.get(),
-                       .cache = core_->folds.get()},
-                      table_options_);
-    if (!folded.ok()) {
-      Fail(std::move(folded).status());
-      return false;
-    }
-    value_.assign((*folded)->value());
-    if (!reverse_) inner_.Seek({key_, kAfterAllVersions});
-    return true;
-  }
-
-  // Copies the value of the current version, which has this kind. Returns false
-  // if it is a tombstone or has expired.
+  // Copies the value or the reference of the current version, which has this
+  // kind. Returns false if it is a tombstone or has expired.
   bool TakeValue(EntryKind kind) {
-    if (!ShowsValue(kind) && !(Expires(kind) && IsUnexpired())) return false;
+    if (!ShowsValue(kind) && !(Expires(kind) && IsUnexpired())) {
+      return IsApart(kind) && TakeReference();
+    }
+    shown_ = Shown::kCopy;
     value_.assign(inner_.value());
     return true;
+  }
+
+  // Requires: inner_ is at a value that is apart. Returns false if that has
+  // expired, and after an error, which it sets.
+  [[gnu::noinline]] bool TakeReference() {
+    if (!blob_.MoveTo(inner_.value())) {
+      return Check(MalformedBlobReferenceError());
+    }
+    if (blob_.expiry() != kNeverExpires &&
+        core_->expiry_clock->HasExpired(blob_.expiry(), point_.time)) {
+      return false;
+    }
+    shown_ = Shown::kBlob;
+    if (!reverse_) key_.assign(inner_.key().user_key);
+    return true;
+  }
+
+  // After an error, sets the status and returns false.
+  [[gnu::noinline]] bool LoadBlob() {
+    return Check(core_->mark.open() ? blob_.Load({*point_.view, table_options_,
+                                                  core_->metrics})
+                                    : core_->EndError());
+  }
+
+  [[gnu::noinline]] std::string_view PreparedBlob() {
+    if (valid_ && !blob_.is_loaded()) {
+      Guard([&] { LoadBlob(); });
+      // So Next and Prev begin no run, and find the error.
+      if (!valid_) reverse_ = false;
+    }
+    return blob_.value();
+  }
+
+  // Going forwards, shows a put that is apart or has an expiry, if it can.
+  bool TakeSpecialPut(EntryKind kind) {
+    if (Expires(kind)) return IsUnexpired();
+    return TakeReference() && (allows_unprepared_ || LoadBlob());
   }
 
   // Requires: inner_ is at a put with expiry, and has moved since the last
@@ -637,19 +646,13 @@ class DbIterator final : public Iterator {
   // true. After an error, sets the status and returns false.
   [[gnu::noinline]] bool IsUnexpired() {
     const ExpiryTime expiry = ExpiryOf(inner_.value());
-    if (expiry == 0) {
-      Fail(MalformedExpiryError());
-      return false;
-    }
+    if (expiry == 0) return Check(MalformedExpiryError());
     if (core_->expiry_clock->HasExpired(expiry, point_.time)) return false;
     inner_.mutable_entry()->value = WithoutExpiry(inner_.value());
     return true;
   }
 
-  void TakeInnerStatus() {
-    absl::Status status = inner_.status();
-    if (!status.ok()) Fail(std::move(status));
-  }
+  void TakeInnerStatus() { Check(inner_.status()); }
 
   void ReportUnreadError() {
     if (!error_read_) lissom::ReportUnreadError(core_.get(), status_);
@@ -660,6 +663,7 @@ class DbIterator final : public Iterator {
   const KeyBounds bounds_;
   const TableReadOptions table_options_;
   const bool has_deadline_;
+  const bool allows_unprepared_;
   const uint64_t max_skipped_;
 
   ReadPoint point_;
@@ -670,8 +674,8 @@ class DbIterator final : public Iterator {
   EntryRun run_{core_->order};  // In a block of inner_.
   bool valid_ = false;
   bool reverse_ = false;
-  bool copied_ = false;  // Are key_ and value_ what is shown?
-  std::string key_;      // If not: the key to skip.
+  Shown shown_ = Shown::kInner;
+  std::string key_;  // With kInner: the key to skip.
   std::string value_;
   absl::Status status_;
   mutable bool error_read_ = true;
@@ -680,6 +684,7 @@ class DbIterator final : public Iterator {
   uint64_t tombstones_ = 0;  // Tombstones skipped in all moves.
   uint64_t steps_ = 0;  // Moves and skipped entries, if there is a deadline.
   std::optional<InternalKey> sought_;  // Last target of SeekOn in this search.
+  ShownBlob blob_;
 };
 
 }  // namespace

@@ -12,6 +12,8 @@
 //   merged    A forward move has found merge operands. inner_ is at an older
 //             version of the key that is shown, or after this key. The key and
 //             its value are copied.
+//   apart     As forward or reverse, but the value is in a blob file. The key
+//             and the reference are copied, and the value may be read later.
 // If a key has many versions, the iterator steps over a few of them and then
 // seeks past the rest, in both directions.
 //

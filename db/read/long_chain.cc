@@ -15,10 +15,12 @@ namespace {
 
 // Adds the operands to `operands`, down to the first other version, or to the
 // one whose value *known has. Resets *known if the walk does not come to it.
-// Returns the value before the operands, which may point into the iterator.
+// Returns the value before the operands, which may point into the iterator
+// or *blob.
 absl::StatusOr<std::optional<std::string_view>> WalkChain(
     const LongChain& chain, const TableReadOptions& options,
-    OperandChain& operands, Ref<const FoldedValue>* known) {
+    OperandChain& operands, Ref<const FoldedValue>* known,
+    Ref<const BlobValue>* blob) {
   constexpr uint64_t kOperandsPerLook = 256;  // At the clock.
   InternalIterator& it = chain.versions;
   std::optional<std::string_view> base;
@@ -28,6 +30,10 @@ absl::StatusOr<std::optional<std::string_view>> WalkChain(
       break;
     }
     if (ShowsValue(version.kind())) base = it.value();
+    if (IsApart(version.kind())) {
+      LISSOM_ASSIGN_OR_RETURN(*blob, chain.blobs.ReadBase(it.value()));
+      if (*blob) base = (*blob)->value();
+    }
     if (!NeedsOlder(version.kind())) break;
     if (*known && (*known)->sequence() == version.sequence()) {
       return (*known)->value();
@@ -52,8 +58,9 @@ absl::StatusOr<Ref<const FoldedValue>> FoldLongChain(
   }
   if (known && known->sequence() == chain.newest) return known;
   OperandChain operands(chain.merge_operator, kReadStepBytes);
+  Ref<const BlobValue> blob;
   LISSOM_ASSIGN_OR_RETURN(const std::optional<std::string_view> base,
-                          WalkChain(chain, options, operands, &known));
+                          WalkChain(chain, options, operands, &known, &blob));
   if (operands.count() == 0 || operands.newest() != chain.newest) {
     return absl::DataLossError("the keys of a table are out of order");
   }

@@ -11,6 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "db/history/operand_run.h"
+#include "db/read/blob_reader.h"
 #include "db/read/fold_cache.h"
 #include "lissom/merge_operator.h"
 #include "table/internal_iterator.h"
@@ -31,6 +32,7 @@ inline bool HasRoom(const OperandRun& run) {
 
 struct LongChain {
   InternalIterator& versions;  // Has all versions of the key.
+  const BlobReader& blobs;     // Of the same View.
   std::string_view key;        // Must not point into `versions`.
   SequenceNumber newest = 0;   // The newest operand that the reader sees.
   // The newest range delete over the key that the reader sees. 0: there is
@@ -41,8 +43,8 @@ struct LongChain {
 };
 
 // Returns the value of the key. Afterwards the next move of chain.versions must
-// be a seek. Errors: those of the iterator and of OperandRun::FoldOnto, and
-// kDeadlineExceeded. Requires: the caller is in no epoch.
+// be a seek. Errors: those of the iterator, `blobs` and OperandRun::FoldOnto,
+// and kDeadlineExceeded. Requires: the caller is in no epoch.
 absl::StatusOr<Ref<const FoldedValue>> FoldLongChain(
     const LongChain& chain, const TableReadOptions& options);
 

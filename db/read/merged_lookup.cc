@@ -9,6 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "db/history/operand_run.h"
+#include "db/read/blob_reader.h"
 #include "db/read/long_chain.h"
 #include "db/read/view_range_deletes.h"
 #include "db/read/view_sources.h"
@@ -73,7 +74,7 @@ absl::StatusOr<SequenceNumber> NewestRangeDelete(
 absl::StatusOr<Ref<const FoldedValue>> LookupLongChain(
     const View& view, const LookupKey& key, SequenceNumber newest,
     TableReadOptions options, const MergeOperator* merge_operator,
-    FoldCache* cache) {
+    FoldCache* cache, const BlobReader& blobs) {
   options.auto_readahead = true;
   std::vector<TablePin> pins;
   LISSOM_ASSIGN_OR_RETURN(
@@ -82,6 +83,7 @@ absl::StatusOr<Ref<const FoldedValue>> LookupLongChain(
   LISSOM_ASSIGN_OR_RETURN(const SequenceNumber removed_by,
                           NewestRangeDelete(view, key, options));
   return FoldLongChain({.versions = *it,
+                        .blobs = blobs,
                         .key = key.user_key,
                         .newest = newest,
                         .removed_by = removed_by,
@@ -95,9 +97,11 @@ absl::StatusOr<Ref<const FoldedValue>> LookupLongChain(
 absl::Status MergedLookup(ReadView& view, const LookupKey& key,
                           const TableReadOptions& options,
                           const MergeOperator* merge_operator,
-                          LookupResult* result, FoldCache* cache) {
+                          LookupResult* result, FoldCache* cache,
+                          MetricsRecorder* metrics) {
   const SequenceNumber newest = result->operand_sequence;
   LISSOM_DCHECK(newest != 0);
+  const BlobReader blobs(*view, options, metrics);
   OperandRun run(merge_operator);
   LookupKey older = key;
   absl::Status status;
@@ -106,14 +110,18 @@ absl::Status MergedLookup(ReadView& view, const LookupKey& key,
     older.sequence = std::exchange(result->operand_sequence, 0) - 1;
     status = PointLookup(view, older, options, result);
     // For operands, a put with expiry is a tombstone (visibility.h).
-    if (std::exchange(result->expires, false)) result->operand_sequence = 0;
+    if (std::exchange(result->expires, false)) {
+      result->operand_sequence = 0;
+      result->apart = false;
+    }
+    if (result->apart) status = blobs.Resolve(view, result);
   } while (result->operand_sequence != 0 && HasRoom(run));
   if (std::exchange(result->operand_sequence, 0) != 0) {
     run.Clear();
     LISSOM_ASSIGN_OR_RETURN(
         const Ref<const FoldedValue> folded, view.OutsideEpoch([&] {
           return LookupLongChain(*view, key, newest, options, merge_operator,
-                                 cache);
+                                 cache, blobs);
         }));
     SetValue(folded->value(), *folded, result);
     return absl::OkStatus();

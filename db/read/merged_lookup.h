@@ -6,6 +6,7 @@
 #define LISSOM_DB_READ_MERGED_LOOKUP_H_
 
 #include "absl/status/status.h"
+#include "db/metrics/metrics_recorder.h"
 #include "db/read/fold_cache.h"
 #include "db/read/point_lookup.h"
 #include "db/read/view.h"
@@ -17,13 +18,14 @@ namespace lissom {
 
 // Continues a PointLookup of `key` that has set result->operand_sequence, in
 // the same `view`. Sets *result to the value, which result->pin keeps. To call
-// the operator, it leaves the epoch of `view`. Errors: those of PointLookup and
-// of OperandRun::FoldOnto. `merge_operator` may be null, as there, and so may
-// `cache`.
+// the operator, it leaves the epoch of `view`. Errors: those of PointLookup,
+// BlobReader and OperandRun::FoldOnto. `merge_operator` may be null, as there,
+// and so may `cache` and `metrics`.
 absl::Status MergedLookup(ReadView& view, const LookupKey& key,
                           const TableReadOptions& options,
                           const MergeOperator* merge_operator,
-                          LookupResult* result, FoldCache* cache = nullptr);
+                          LookupResult* result, FoldCache* cache = nullptr,
+                          MetricsRecorder* metrics = nullptr);
 
 }  // namespace lissom
 

@@ -3,6 +3,7 @@
 #include <array>
 #include <utility>
 
+#include "db/blob/blob_set.h"
 #include "db/history/visibility.h"
 #include "util/check.h"
 
@@ -22,8 +23,15 @@ absl::Status NotFound() {
       return MalformedExpiryError();
     }
     result->expires = true;
+  } else if (IsApart(entry.kind)) {
+    BlobReference reference;
+    if (entry.sequence == 0 || !reference.Decode(entry.value)) {
+      return MalformedBlobReferenceError();
+    }
+    result->apart = true;
+    result->expires = reference.expiry != 0;
   }
-  if (NeedsOlder(entry.kind) || Expires(entry.kind)) {
+  if (NeedsOlder(entry.kind) || Expires(entry.kind) || IsApart(entry.kind)) {
     // Sequences begin at 1. As operand_sequence, 0 would say that there is no
     // operand.
     if (entry.sequence == 0) {
@@ -353,15 +361,27 @@ absl::Status PointLookup(ReadView& read_view, const LookupKey& key,
 absl::Status TakeUnlessExpired(ExpiryClock& clock, ExpiryTime time,
                                LookupResult* result) {
   result->operand_sequence = 0;
-  if (clock.HasExpired(ExpiryOf(result->value), time)) return NotFound();
-  result->value = WithoutExpiry(result->value);
+  if (clock.HasExpired(PendingExpiry(*result), time)) return NotFound();
+  if (!result->apart) result->value = WithoutExpiry(result->value);
   return absl::OkStatus();
 }
 
 ExpiryTime ExpiryOfResult(const LookupResult& result) {
   if (!result.expires) return kNeverExpires;
+  if (result.apart) return PendingExpiry(result);
   // The time still follows the value in the memory of its owner.
   return ExpiryOf({result.value.data(), result.value.size() + kExpiryBytes});
+}
+
+ExpiryTime PendingExpiry(const LookupResult& result) {
+  return result.apart ? ReferenceOfResult(result).expiry
+                      : ExpiryOf(result.value);
+}
+
+BlobReference ReferenceOfResult(const LookupResult& result) {
+  BlobReference reference;
+  reference.Decode(result.value);  // TakeOther has checked it.
+  return reference;
 }
 
 void PointLookups(ReadView& read_view, std::span<LookupRequest> requests,

@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "db/history/expiry_clock.h"
 #include "db/read/view.h"
+#include "table/blob_reference.h"
 #include "table/internal_key.h"
 #include "table/table_reader.h"
 
@@ -26,7 +27,7 @@ struct LookupResult {
   Ref<const RefCounted> pin = nullptr;  // Set if nothing else keeps `owner`.
   // Not 0: the newest version of the key is a merge operand with this sequence,
   // and `value` is the operand. Its status is kNotFound, because this is no
-  // value yet: see merged_lookup.h. Also set if `expires` is.
+  // value yet: see merged_lookup.h. Also set if `expires` or `apart` is.
   SequenceNumber operand_sequence = 0;
 
   // How the lookup went, for the metrics. Also set if no value was found.
@@ -39,6 +40,9 @@ struct LookupResult {
   // The newest version is a put with expiry, and `value` ends with its time.
   // Its status is kNotFound until TakeUnlessExpired has looked at it.
   bool expires = false;
+  // The newest version is a put whose value is in a blob file, and `value` is
+  // the reference, with the time if it expires. See BlobReader::Resolve.
+  bool apart = false;
 };
 
 // Returns OK and sets *result; kNotFound, without a message, if the key does
@@ -49,11 +53,16 @@ absl::Status PointLookup(ReadView& view, const LookupKey& key,
                          const TableReadOptions& options, LookupResult* result);
 
 // Ends a lookup that has set result->expires, for a reader at `time`. Returns
-// kNotFound, or OK; then result->value is the user's value.
+// kNotFound, or OK; then result->value is the user's value, unless it is apart.
 absl::Status TakeUnlessExpired(ExpiryClock& clock, ExpiryTime time,
                                LookupResult* result);
-// Returns when the value of a lookup that has ended with OK expires.
+// Returns when the value of a lookup that has ended with OK expires. Requires:
+// if it is apart, it was not resolved.
 ExpiryTime ExpiryOfResult(const LookupResult& result);
+// The same for a lookup that has set result.expires, and has not ended yet.
+ExpiryTime PendingExpiry(const LookupResult& result);
+// Requires: result.apart.
+BlobReference ReferenceOfResult(const LookupResult& result);
 
 // One of several lookups that are made together.
 struct LookupRequest {

@@ -41,7 +41,7 @@ class RangeMeasure {
   }
 
  private:
-  // Estimates how many bytes of `table` are in the range.
+  // Estimates how many bytes of `table` and of its blobs are in the range.
   absl::StatusOr<uint64_t> SizeIn(const TableFile& table) const {
     const TableMetadata& meta = table.meta();
     // In level 0 other tables may have led to this one.
@@ -54,7 +54,7 @@ class RangeMeasure {
     const bool whole_front =
         order_.CompareUser(range_.begin, meta.smallest.user_key) <= 0;
     const bool whole_back = meta.EndsBefore(order_, range_.end);
-    if (whole_front && whole_back) return meta.size;
+    if (whole_front && whole_back) return meta.size + meta.blob_bytes;
     LISSOM_ASSIGN_OR_RETURN(const TablePin reader, table.Pin(options_));
     uint64_t begin = 0;
     uint64_t end = meta.size;
@@ -68,7 +68,11 @@ class RangeMeasure {
           end, reader->ApproximateOffset({range_.end, kBeforeAllVersions},
                                          options_));
     }
-    return std::max(begin, end) - begin;
+    const uint64_t bytes = std::max(begin, end) - begin;
+    const double share =
+        static_cast<double>(bytes) / static_cast<double>(meta.size);
+    return bytes +
+           static_cast<uint64_t>(share * static_cast<double>(meta.blob_bytes));
   }
 
   // Do newer range deletes cover all keys of the range that the table may have?

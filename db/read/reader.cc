@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "db/read/blob_reader.h"
 #include "db/read/merged_lookup.h"
 #include "db/read/range_size.h"
 #include "db/read/table_options.h"
@@ -152,19 +153,25 @@ void Reader::Settle(absl::Status& status) const {
 
 [[gnu::noinline]] absl::Status Reader::FinishLookup(
     ReadView& view, const LookupKey& key, const TableReadOptions& options,
-    const ReadOptions& read, LookupResult* result) const {
+    const ReadOptions& read, LookupResult* result, Wanted wanted) const {
   ExpiryTime time = 0;
-  const auto finish = [&](ReadView& in, const LookupKey& found) {
-    return result->expires
-               ? TakeUnlessExpired(expiry_clock(), time, result)
-               : MergedLookup(in, found, options, deps_.merge_operator.get(),
-                              result, core_->folds.get());
+  const auto finish = [&](ReadView& in,
+                          const LookupKey& found) -> absl::Status {
+    if (result->expires) {
+      LISSOM_RETURN_IF_ERROR(TakeUnlessExpired(expiry_clock(), time, result));
+    } else if (!result->apart) {
+      return MergedLookup(in, found, options, deps_.merge_operator.get(),
+                          result, (*in).folds(core_->folds.get()),
+                          &deps_.metrics);
+    }
+    if (!result->apart || wanted == Wanted::kExpiry) return absl::OkStatus();
+    return BlobReader(*in, options, &deps_.metrics).Resolve(in, result);
   };
   if (!result->expires) return finish(view, key);
   time = read.snapshot != nullptr ? SnapshotList::TimeOf(*read.snapshot)
                                   : expiry_clock().Now();
   if (read.snapshot != nullptr || deps_.shown != nullptr ||
-      ExpiryOf(result->value) > time ||
+      PendingExpiry(*result) > time ||
       (IsCurrent(*view) && LatestSequence() == key.sequence)) {
     return finish(view, key);
   }
@@ -182,14 +189,14 @@ void Reader::Settle(absl::Status& status) const {
   });
 }
 
-template <typename Use>
+template <Reader::Wanted kWanted, typename Use>
 [[gnu::always_inline]] inline absl::Status Reader::LookupIn(
     ReadView& view, const LookupKey& key, const TableReadOptions& options,
     const ReadOptions& read, MetricsRecorder::Local& metrics, Use use) const {
   LookupResult result;
   absl::Status status = PointLookup(view, key, options, &result);
   if (result.operand_sequence != 0) [[unlikely]] {
-    status = FinishLookup(view, key, options, read, &result);
+    status = FinishLookup(view, key, options, read, &result, kWanted);
   }
   Count(metrics, status, result);
   if (!status.ok()) {
@@ -200,7 +207,7 @@ template <typename Use>
   return absl::OkStatus();
 }
 
-template <typename Use>
+template <Reader::Wanted kWanted, typename Use>
 [[gnu::always_inline]] inline absl::Status Reader::Lookup(
     const ReadOptions& options, std::string_view key, Use use) const {
   if (closed()) return ClosedError();
@@ -214,9 +221,9 @@ template <typename Use>
   LISSOM_SYNC_POINT("Reader:GotView");
   LISSOM_ASSIGN_OR_RETURN(const SequenceNumber sequence,
                           ReadSequence(options, view));
-  return LookupIn(view, LookupKey(key, sequence),
-                  TableOptionsOf(options, deps_.clock.get()), options, metrics,
-                  use);
+  return LookupIn<kWanted>(view, LookupKey(key, sequence),
+                           TableOptionsOf(options, deps_.clock.get()), options,
+                           metrics, use);
 }
 
 absl::Status Reader::Get(const ReadOptions& options, std::string_view key,
@@ -239,9 +246,9 @@ absl::Status Reader::Get(const ReadOptions& options, std::string_view key,
 [[gnu::cold]] absl::StatusOr<absl::Time> Reader::GetExpiry(
     const ReadOptions& options, std::string_view key) const {
   ExpiryTime expiry = kNeverExpires;
-  LISSOM_RETURN_IF_ERROR(Lookup(options, key, [&](const LookupResult& result) {
-    expiry = ExpiryOfResult(result);
-  }));
+  LISSOM_RETURN_IF_ERROR(Lookup<Wanted::kExpiry>(
+      options, key,
+      [&](const LookupResult& result) { expiry = ExpiryOfResult(result); }));
   return FromExpiryTime(expiry);
 }
 
@@ -290,7 +297,7 @@ absl::StatusOr<bool> Reader::LookupAll(const ReadOptions& options,
           keys[begin + i].substr(0, WriteBatch::kMaxKeyBytes + 1), sequence);
     }
     PointLookups(view, std::span(requests).first(count), table_options);
-    uint32_t merged = 0;  // Bit i: key i has merge operands.
+    uint32_t left = 0;  // Bit i: key i has merge operands, or is apart.
     for (size_t i = 0; i < count; ++i) {
       PinnedValue& value = values[begin + i];
       absl::Status& status = statuses[begin + i];
@@ -307,10 +314,13 @@ absl::StatusOr<bool> Reader::LookupAll(const ReadOptions& options,
           return false;
         }
         status = TakeUnlessExpired(expiry_clock(), time, &requests[i].result);
+        if (status.ok() && requests[i].result.apart) {
+          left |= uint32_t{1} << i;
+          continue;
+        }
         if (status.ok()) HandOut(requests[i].result, &value);
       } else if (requests[i].result.operand_sequence != 0) {
-        merged |= uint32_t{1} << i;
-        requests[i].result = {};
+        left |= uint32_t{1} << i;
         continue;
       }
       Count(metrics, status, requests[i].result);
@@ -318,16 +328,61 @@ absl::StatusOr<bool> Reader::LookupAll(const ReadOptions& options,
     }
     // These come last, because they may end the epoch in which the other values
     // were found.
-    for (; merged != 0; merged &= merged - 1) {
-      const auto i = static_cast<size_t>(__builtin_ctz(merged));
-      statuses[begin + i] =
-          LookupIn(view, requests[i].key, table_options, options, metrics,
-                   [&](const LookupResult& result) {
-                     HandOut(result, &values[begin + i]);
-                   });
+    if (left != 0) {
+      FinishBatch(view,
+                  {requests, values.subspan(begin), statuses.subspan(begin)},
+                  left, table_options, options, metrics);
     }
   }
   return true;
+}
+
+[[gnu::noinline]] void Reader::FinishBatch(
+    ReadView& view, const Batch& batch, uint32_t left,
+    const TableReadOptions& options, const ReadOptions& read,
+    MetricsRecorder::Local& metrics) const {
+  uint32_t apart = 0;
+  for (uint32_t rest = left; rest != 0; rest &= rest - 1) {
+    const auto i = static_cast<size_t>(__builtin_ctz(rest));
+    if (batch.requests[i].result.apart) {
+      apart |= uint32_t{1} << i;
+    } else {
+      batch.requests[i].result = {};
+    }
+  }
+  if (apart != 0) FinishBlobs(view, batch, apart, options, metrics);
+  for (uint32_t merged = left & ~apart; merged != 0; merged &= merged - 1) {
+    const auto i = static_cast<size_t>(__builtin_ctz(merged));
+    batch.statuses[i] = LookupIn(
+        view, batch.requests[i].key, options, read, metrics,
+        [&](const LookupResult& result) { HandOut(result, &batch.values[i]); });
+  }
+}
+
+void Reader::FinishBlobs(ReadView& view, const Batch& batch, uint32_t apart,
+                         const TableReadOptions& options,
+                         MetricsRecorder::Local& metrics) const {
+  std::array<BlobRead, TableReader::kMaxRequests> reads;
+  size_t count = 0;
+  for (uint32_t rest = apart; rest != 0; rest &= rest - 1) {
+    const auto i = static_cast<size_t>(__builtin_ctz(rest));
+    reads[count++].reference = ReferenceOfResult(batch.requests[i].result);
+  }
+  const BlobReader blobs(*view, options, &deps_.metrics);
+  view.OutsideEpoch(
+      [&] { return blobs.Read(std::span(reads).first(count)), 0; });
+  for (size_t n = 0; apart != 0; apart &= apart - 1, ++n) {
+    const auto i = static_cast<size_t>(__builtin_ctz(apart));
+    absl::Status& status = batch.statuses[i];
+    status = std::move(reads[n].status);
+    if (closed()) Settle(status);
+    if (status.ok()) {
+      HandOut({.value = reads[n].value->value(), .owner = reads[n].value.get()},
+              &batch.values[i]);
+    }
+    Count(metrics, status, batch.requests[i].result);
+    batch.requests[i].result = {};
+  }
 }
 
 std::unique_ptr<Iterator> Reader::NewIterator(const ReadOptions& options,

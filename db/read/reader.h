@@ -22,6 +22,7 @@
 #define LISSOM_DB_READ_READER_H_
 
 #include <atomic>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <set>
@@ -141,22 +142,41 @@ class Reader {
   }
 
  private:
+  // With kExpiry a value that is apart is not read.
+  enum class Wanted : uint8_t { kValue, kExpiry };
+  // The keys of a MultiGet that are looked up together, and their results.
+  struct Batch {
+    std::span<LookupRequest> requests;
+    std::span<PinnedValue> values;
+    std::span<absl::Status> statuses;
+  };
+
   // Looks up `key`. If it has a value, calls use(result) inside the epoch of
   // the lookup.
-  template <typename Use>
+  template <Wanted kWanted = Wanted::kValue, typename Use>
   absl::Status Lookup(const ReadOptions& options, std::string_view key,
                       Use use) const;
   // Does the same in a given view.
-  template <typename Use>
+  template <Wanted kWanted = Wanted::kValue, typename Use>
   absl::Status LookupIn(ReadView& view, const LookupKey& key,
                         const TableReadOptions& options,
                         const ReadOptions& read,
                         MetricsRecorder::Local& metrics, Use use) const;
-  // Continues a lookup that has found an operand or a put with expiry.
+  // Continues a lookup that has found an operand, a put with expiry or a
+  // value that is apart.
   absl::Status FinishLookup(ReadView& view, const LookupKey& key,
                             const TableReadOptions& options,
-                            const ReadOptions& read,
-                            LookupResult* result) const;
+                            const ReadOptions& read, LookupResult* result,
+                            Wanted wanted) const;
+  // Ends the requests of a batch that have found an operand or a value that is
+  // apart: bit i of `left` stands for request i. Leaves the epoch.
+  void FinishBatch(ReadView& view, const Batch& batch, uint32_t left,
+                   const TableReadOptions& options, const ReadOptions& read,
+                   MetricsRecorder::Local& metrics) const;
+  // Does that for those that are apart. Their reads overlap.
+  void FinishBlobs(ReadView& view, const Batch& batch, uint32_t apart,
+                   const TableReadOptions& options,
+                   MetricsRecorder::Local& metrics) const;
   // Does the work of MultiGet. False: it must begin again.
   absl::StatusOr<bool> LookupAll(const ReadOptions& options,
                                  std::span<const std::string_view> keys,

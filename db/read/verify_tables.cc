@@ -42,7 +42,7 @@ absl::Status CompareWithManifest(const std::string& path,
   if (said.entries == found.entries && said.tombstones == found.tombstones &&
       said.range_deletes == range_deletes &&
       AreTrue(said.covers, ranges->set) && said.smallest == found.smallest &&
-      said.largest == found.largest &&
+      said.largest == found.largest && said.blob_files == found.blob_files &&
       // A file of SstFileWriter does not know its family.
       (found.external || said.family == found.family) &&
       said.first_expiry == counts.first_expiry() &&
@@ -52,6 +52,20 @@ absl::Status CompareWithManifest(const std::string& path,
     return absl::OkStatus();
   }
   return CorruptionError(path, 0, "the table does not match the manifest");
+}
+
+absl::Status VerifyBlobFiles(const BlobSet& blobs,
+                             absl::FunctionRef<absl::Status()> may_go_on,
+                             std::set<uint64_t>* gone) {
+  for (const BlobSet::Entry& entry : blobs.files()) {
+    absl::Status status = entry.file->Verify(kVerify, may_go_on);
+    if (gone != nullptr && IsMissingFile(status)) {
+      gone->insert(entry.number);
+    } else if (!status.ok()) {
+      return status;
+    }
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -80,7 +94,7 @@ absl::Status VerifyTables(const TableSource& source, const Version& version,
           *reader, counts));
     }
   }
-  return absl::OkStatus();
+  return VerifyBlobFiles(version.blobs(), may_go_on, gone);
 }
 
 }  // namespace lissom

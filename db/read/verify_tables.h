@@ -1,4 +1,4 @@
-// VerifyTables reads all tables of a Version from their files. This is what
+// VerifyTables reads all tables and blob files of a Version. This is what
 // DB::VerifyChecksums does in addition to checking the manifest.
 #ifndef LISSOM_DB_READ_VERIFY_TABLES_H_
 #define LISSOM_DB_READ_VERIFY_TABLES_H_
@@ -19,7 +19,7 @@ namespace lissom {
 //
 // Requires: the caller holds `version`, so that its files are not deleted. If
 // another process may delete them, pass `gone`. It gets the numbers of the
-// missing tables, and these do not count as damage.
+// missing files, and these do not count as damage.
 absl::Status VerifyTables(const TableSource& source, const Version& version,
                           absl::FunctionRef<absl::Status()> may_go_on,
                           std::set<uint64_t>* gone = nullptr);

@@ -27,22 +27,33 @@
 
 namespace lissom {
 
+class FoldCache;
+
 class View final : public RefCounted {
  public:
   // `memtables`: newest first, the active one at the front. There may be none,
   // except in the default column family.
   View(std::vector<Ref<const Memtable>> memtables,
-       std::shared_ptr<const Version> version)
-      : memtables_(std::move(memtables)), version_(std::move(version)) {}
+       std::shared_ptr<const Version> version,
+       std::shared_ptr<FoldCache> folds = nullptr)
+      : memtables_(std::move(memtables)),
+        version_(std::move(version)),
+        folds_(std::move(folds)) {}
 
   const std::vector<Ref<const Memtable>>& memtables() const {
     return memtables_;
   }
   const Version& version() const { return *version_; }
+  // Returns the cache for the merges of this View: its own, or else `shared`.
+  // Only Views of a read-only database have their own (db/follower).
+  FoldCache* folds(FoldCache* shared) const {
+    return folds_ != nullptr ? folds_.get() : shared;
+  }
 
  private:
   const std::vector<Ref<const Memtable>> memtables_;
   const std::shared_ptr<const Version> version_;
+  const std::shared_ptr<FoldCache> folds_;
 };
 
 using ViewHolder = Published<View>;

@@ -1,6 +1,7 @@
 lissom_library(recovery
   COLD
     beside_writer_files.cc
+    data_files.cc
     log_replay.cc
     obsolete_files.cc
     read_only_state.cc

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "util/error.h"
 #include "util/status_macros.h"
+#include "db/recovery/data_files.h"
 
 namespace lissom {
 namespace {
@@ -190,7 +191,7 @@ BesideWriterFiles::OpenForRead(const std::string& path,
     }
     return WithDetail(
         absl::UnavailableError(absl::StrCat(
-            path, ": the writer has removed this table; open again")),
+            path, ": the writer has removed this ", DataFileNoun(path), "; open again")),
         {.kind = ErrorKind::kMissingFile, .file = path});
   }
   if (context.kind == IoContext::Kind::kTable && notes_tables_) {

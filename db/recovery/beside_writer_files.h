@@ -13,6 +13,9 @@
 // Freeze the newest log first. What it says about older logs (sync marks, the
 // sequence at which it begins) is then also true for their frozen content.
 //
+// Blob files are opened as tables, and all that is said of tables here is true
+// for them.
+//
 // Threads: call Freeze and Forget before other threads use the object. The
 // other functions are thread-safe.
 #ifndef LISSOM_DB_RECOVERY_BESIDE_WRITER_FILES_H_

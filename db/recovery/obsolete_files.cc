@@ -10,6 +10,7 @@ namespace {
 bool IsNeeded(const ParsedFileName& file, const NeededFiles& needed) {
   switch (file.type) {
     case FileType::kTable:
+    case FileType::kBlob:
       return needed.tables.contains(file.number);
     case FileType::kWal:
       return file.number >= needed.min_log_number;

@@ -19,6 +19,7 @@
 #include "util/status_macros.h"
 #include "util/strings.h"
 #include "util/sync_point.h"
+#include "db/recovery/data_files.h"
 
 namespace lissom {
 namespace {
@@ -233,8 +234,7 @@ auto ReadBesideWriter(FileSystem& files, const std::string& directory,
     if (before == after || IsUnfinishedCheckpoint(files, directory)) {
       if (!absl::IsUnavailable(failure)) return failure;
       const std::string file = DetailOf(failure).value_or(ErrorDetail{}).file;
-      return MissingFileError(file,
-                              "the manifest names this table, and it is gone");
+      return GoneFileError(file);
     }
   }
   if (!IsMissingFile(failure)) return failure;

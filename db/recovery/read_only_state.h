@@ -33,8 +33,8 @@ struct ReadOnlyDeps {
   size_t memtable_bytes = size_t{64} << 20;
   OpenTableLimits limits = {};
   // This many tables, but at most three quarters of what `limits` allow, are
-  // opened at once and stay open, those of the upper levels first. An open file
-  // stays readable when the writer removes it.
+  // opened at once and stay open, those of the upper levels first, and blob
+  // files last. An open file stays readable when the writer removes it.
   size_t open_tables = 4096;
   OrderOfFamily order_of = nullptr;  // See SourcesOfFamilies.
 };

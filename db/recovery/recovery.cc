@@ -14,6 +14,7 @@
 #include "util/status_macros.h"
 #include "util/strings.h"
 #include "util/sync_point.h"
+#include "db/recovery/data_files.h"
 
 namespace lissom {
 namespace {
@@ -36,21 +37,16 @@ bool MayBeUnfinishedCreation(const ParsedFileName& file) {
   }
 }
 
-// Checks that every table of the manifest exists and has the right size.
-absl::Status CheckTables(FileSystem& file_system, const std::string& directory,
-                         const ManifestState& manifest) {
-  for (const VersionEdit::NewTable& entry : manifest.tables) {
-    const std::string path = TableFileName(directory, entry.table.number);
+// Checks that every data file of the manifest exists and has the right size.
+absl::Status CheckDataFiles(FileSystem& file_system,
+                            const std::string& directory,
+                            const ManifestState& manifest) {
+  for (const DataFile& file : DataFilesOf(manifest.tables)) {
+    const std::string path = file.PathIn(directory);
     LISSOM_ASSIGN_OR_RETURN(const FileInfo info, file_system.GetFileInfo(path));
-    if (info.type == FileInfo::Type::kAbsent) {
-      return MissingFileError(path,
-                              "the manifest names this table, and it is gone");
-    }
-    if (info.type != FileInfo::Type::kFile || info.size != entry.table.size) {
-      return CorruptionError(
-          path, std::min(info.size, entry.table.size),
-          absl::StrCat("the table has ", info.size, " bytes and should have ",
-                       entry.table.size));
+    if (info.type == FileInfo::Type::kAbsent) return GoneFileError(path);
+    if (info.type != FileInfo::Type::kFile || info.size != file.size) {
+      return file.SizeError(path, info.size);
     }
   }
   return absl::OkStatus();
@@ -218,7 +214,7 @@ absl::StatusOr<RecoveredState> Recover(const RecoveryDeps& deps) {
   LISSOM_ASSIGN_OR_RETURN(
       state.sources,
       SourcesOfFamilies(state.manifest, deps.source, deps.order_of));
-  LISSOM_RETURN_IF_ERROR(CheckTables(file_system, directory, state.manifest));
+  LISSOM_RETURN_IF_ERROR(CheckDataFiles(file_system, directory, state.manifest));
 
   LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                           file_system.ListDirectory(directory));

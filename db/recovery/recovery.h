@@ -1,11 +1,12 @@
 // Recovery reads the files of a database, and returns the state from which the
 // database continues. It finds out what the directory contains, reads CURRENT
-// and the manifest, checks that every table exists, and replays the logs into
-// tables.
+// and the manifest, checks that every table and blob file exists, and replays
+// the logs into tables.
 //
-// It writes only tables, with new numbers. The old state stays complete until
-// the caller switches CURRENT to a manifest that names these tables. So after a
-// crash during a recovery, the next one starts again from the old state (P7).
+// It writes only tables and their blob files, with new numbers. The old state
+// stays complete until the caller switches CURRENT to a manifest that names
+// them. So after a crash during a recovery, the next one starts again from the
+// old state (P7).
 #ifndef LISSOM_DB_RECOVERY_RECOVERY_H_
 #define LISSOM_DB_RECOVERY_RECOVERY_H_
 
@@ -63,7 +64,7 @@ struct RecoveryDeps {
   Logger& log;
   // Writes a memtable to a table of level 0. `source` is that of its column
   // family. `version` has the family's tables of the manifest; it may be null
-  // if the memtable has no range deletes. The number of the new table comes
+  // if the memtable has no range deletes. The numbers of new files come
   // from `new_number`.
   std::function<absl::StatusOr<std::optional<TableMetadata>>(
       const TableSource& source, const Ref<const Memtable>& memtable,
@@ -84,8 +85,8 @@ struct RecoveredState {
   LogReplayResult replay;
 };
 
-// Recovers the database in the directory. If that fails, it leaves only tables,
-// which the next open removes. kInvalidArgument: the database has another
+// Recovers the database in the directory. If that fails, it leaves only files
+// that the next open removes. kInvalidArgument: the database has another
 // comparator or merge operator.
 absl::StatusOr<RecoveredState> Recover(const RecoveryDeps& deps);
 

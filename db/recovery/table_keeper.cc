@@ -5,8 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "db/filename.h"
-#include "util/error.h"
 #include "util/status_macros.h"
 
 namespace lissom {
@@ -23,8 +21,14 @@ absl::Status TableKeeper::Keep(std::span<ReadOnlyTree* const> trees) const {
     for (size_t i = 0; i < trees.size(); ++i) {
       for (const auto& table : trees[i]->version->level(level)) {
         LISSOM_ASSIGN_OR_RETURN(kept[i].pins[table->meta().number],
-                                PinOf(*trees[i], *table, &may_open));
+                                PinOf(*trees[i], DataFileOf(table->meta()), [&table] { return table->Pin(); }, &may_open));
       }
+    }
+  }
+  for (size_t i = 0; i < trees.size(); ++i) {
+    for (const BlobSet::Entry& blob : trees[i]->version->blobs().files()) {
+      LISSOM_ASSIGN_OR_RETURN(kept[i].pins[blob.number],
+                              PinOf(*trees[i], DataFileOf(blob.file->info()), [&blob] { return blob.file->Pin(); }, &may_open));
     }
   }
   for (size_t i = 0; i < trees.size(); ++i) {
@@ -41,8 +45,8 @@ absl::Status TableKeeper::Keep(std::span<ReadOnlyTree* const> trees) const {
 }
 
 absl::StatusOr<std::shared_ptr<const KeptVersion::Pin>> TableKeeper::PinOf(
-    const ReadOnlyTree& tree, const TableFile& table, bool* may_open) const {
-  const uint64_t number = table.meta().number;
+    const ReadOnlyTree& tree, const DataFile& file, absl::FunctionRef<absl::StatusOr<TablePin>()> open, bool* may_open) const {
+  const uint64_t number = file.number;
   const bool is_new = tree.kept == nullptr || !tree.kept->pins.contains(number);
   std::shared_ptr<const KeptVersion::Pin> pin;
   if (!is_new) pin = tree.kept->pins.at(number);
@@ -50,7 +54,7 @@ absl::StatusOr<std::shared_ptr<const KeptVersion::Pin>> TableKeeper::PinOf(
   const TableSource& source = *tree.source;
   if (*may_open && static_cast<size_t>(ticket_.use_count()) <= max_tables_ &&
       source.open_tables->bytes() <= max_bytes_) {
-    absl::StatusOr<TablePin> opened = table.Pin();
+    absl::StatusOr<TablePin> opened = open();
     if (absl::IsUnavailable(opened.status())) return opened.status();
     if (absl::IsResourceExhausted(opened.status())) *may_open = false;
     // Other errors of a table are returned by the reads that need it.
@@ -59,12 +63,11 @@ absl::StatusOr<std::shared_ptr<const KeptVersion::Pin>> TableKeeper::PinOf(
         KeptVersion::Pin{*std::move(opened), ticket_});
   }
   if (!is_new) return pin;
-  const std::string path = TableFileName(source.directory, number);
+  const std::string path = file.PathIn(source.directory);
   LISSOM_ASSIGN_OR_RETURN(const FileInfo info,
                           source.file_system->GetFileInfo(path));
   if (info.type == FileInfo::Type::kFile) return pin;
-  return MissingFileError(path,
-                          "the manifest names this table, and it is gone");
+  return GoneFileError(path);
 }
 
 }  // namespace lissom

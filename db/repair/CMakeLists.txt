@@ -1,6 +1,7 @@
 # Saves what can be saved of a damaged database.
 lissom_library(repair
   COLD
+    blob_salvage.cc
     log_salvage.cc
     lost_directory.cc
     manifest_remains.cc

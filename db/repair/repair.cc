@@ -17,8 +17,10 @@
 #include "db/open/open.h"
 #include "db/open/paths.h"
 #include "db/options/family_options.h"
+#include "db/recovery/data_files.h"
 #include "db/recovery/log_replay.h"
 #include "db/recovery/recovery.h"
+#include "db/repair/blob_salvage.h"
 #include "db/repair/log_salvage.h"
 #include "db/repair/lost_directory.h"
 #include "db/repair/manifest_remains.h"
@@ -37,6 +39,7 @@ namespace {
 // The numbers of the files in a directory, ascending.
 struct NumberedFiles {
   std::vector<uint64_t> tables;
+  std::vector<uint64_t> blobs;
   std::vector<uint64_t> logs;
   std::vector<uint64_t> manifests;
   bool has_current = false;
@@ -55,13 +58,14 @@ absl::StatusOr<NumberedFiles> ListNumberedFiles(FileSystem& files,
     if (!IsFileNumber(file->number)) continue;
     all.next_number = std::max(all.next_number, file->number + 1);
     if (file->type == FileType::kTable) all.tables.push_back(file->number);
+    if (file->type == FileType::kBlob) all.blobs.push_back(file->number);
     if (file->type == FileType::kWal) all.logs.push_back(file->number);
     if (file->type == FileType::kManifest) {
       all.manifests.push_back(file->number);
     }
   }
   for (std::vector<uint64_t>* numbers :
-       {&all.tables, &all.logs, &all.manifests}) {
+       {&all.tables, &all.blobs, &all.logs, &all.manifests}) {
     std::sort(numbers->begin(), numbers->end());
   }
   return all;
@@ -130,7 +134,7 @@ class Repairer {
     if (remains_.is_whole) LISSOM_RETURN_IF_ERROR(FollowManifest());
     TableSurvey survey(job_, remains_);
     if (!has_levels_ || LacksFiles() || lacks_ingestion_) {
-      LISSOM_RETURN_IF_ERROR(survey.Read(present_.tables));
+      LISSOM_RETURN_IF_ERROR(survey.Read(present_.tables, present_.blobs));
       // If files are gone or were ingested, and there are new ones, the
       // manifest may have lost its last edits.
       if (survey.HasUnlisted()) has_levels_ = false;
@@ -140,10 +144,17 @@ class Repairer {
       LISSOM_RETURN_IF_ERROR(logs_->Survey());
     }
     if (!has_levels_) LISSOM_RETURN_IF_ERROR(FollowSurvey(survey));
+    return FindDamagedTables();
+  }
+
+  // A table with a damaged blob file must be written again, too.
+  absl::Status FindDamagedTables() {
     for (const SavedTable& table : tables_) {
       const absl::Status status = CheckSavedTable(job_, table);
       if (!absl::IsDataLoss(status)) LISSOM_RETURN_IF_ERROR(status);
-      if (!status.ok()) damaged_.insert(table.meta.number);
+      LISSOM_ASSIGN_OR_RETURN(const bool has_values,
+                              blobs_.AreWhole(table.meta));
+      if (!status.ok() || !has_values) damaged_.insert(table.meta.number);
     }
     return absl::OkStatus();
   }
@@ -173,13 +184,12 @@ class Repairer {
   }
 
   bool LacksFiles() const {
-    return !log_damage_.ok() ||
-           std::any_of(tables_.begin(), tables_.end(),
-                       [this](const SavedTable& table) {
-                         return !std::binary_search(present_.tables.begin(),
-                                                    present_.tables.end(),
-                                                    table.meta.number);
-                       });
+    for (const DataFile& file : DataFilesOf(remains_.state.tables)) {
+      const std::vector<uint64_t>& all =
+          file.is_blob ? present_.blobs : present_.tables;
+      if (!std::binary_search(all.begin(), all.end(), file.number)) return true;
+    }
+    return !log_damage_.ok();
   }
 
   absl::Status FollowSurvey(TableSurvey& survey) {
@@ -289,7 +299,7 @@ class Repairer {
         continue;
       }
       LISSOM_ASSIGN_OR_RETURN(std::vector<TableMetadata> saved,
-                              SalvageTable(job_, table));
+                              SalvageTable(job_, blobs_, table));
       table.is_new = true;
       for (TableMetadata& meta : saved) {
         table.meta = std::move(meta);
@@ -368,9 +378,11 @@ class Repairer {
   }
 
   // The next Open would remove these files.
-  std::vector<std::string> UnusedFiles() const {
+  std::vector<std::string> UnusedFiles() {
     std::set<uint64_t> used;
-    for (const SavedTable& table : tables_) used.insert(table.meta.number);
+    for (const DataFile& file : DataFilesOf(job_.state().tables)) {
+      used.insert(file.number);
+    }
     std::vector<std::string> names;
     const auto add = [&](const std::vector<uint64_t>& numbers,
                          std::string (*name)(const std::string&, uint64_t)) {
@@ -379,6 +391,7 @@ class Repairer {
       }
     };
     add(present_.tables, TableFileName);
+    add(present_.blobs, BlobFileName);
     if (logs_ != nullptr) {
       add(flushed_logs_, WalFileName);
       add(present_.logs, WalFileName);
@@ -389,6 +402,7 @@ class Repairer {
   }
 
   RepairJob job_;
+  BlobSalvage blobs_{job_};
   LostDirectory lost_;
   NumberedFiles present_;  // Without the logs in flushed_logs_.
   std::vector<uint64_t> flushed_logs_;

@@ -3,7 +3,7 @@
 //   lock --> manifest whole and up to date? --yes--> its tables
 //                                           --no---> those that a survey
 //                                           chooses
-//        --> read every table and log; nothing damaged: return
+//        --> read every table, blob file and log; nothing damaged: return
 //        --> salvage tables and logs --> merge, if the levels are not known
 //        --> exchange the files
 //

@@ -61,6 +61,7 @@ ColumnFamilyOptions RepairJob::OptionsOf(uint32_t family) const {
   const TableSource& source = *sources_.at(family);
   ColumnFamilyOptions options = FamilyOptionsOf(options_, source.family_name);
   options.merge_operator = nullptr;
+  options.min_blob_size = 0;
   // The order may be another one than the options have.
   if (!source.order.is_stock()) {
     options.prefix_extractor = PrefixExtractor::None();

@@ -63,7 +63,8 @@ class RepairJob {
   absl::Status SetState(ManifestState state);
   ManifestState& state() { return state_; }
   const FamilySources& sources() const { return sources_; }
-  // Without a merge operator: a repair leaves operands as they are.
+  // Without a merge operator: a repair leaves operands as they are. Without
+  // min_blob_size: it writes only tables.
   ColumnFamilyOptions OptionsOf(uint32_t family) const;
 
   // New tables are written to this directory. Requires: the state is final,

@@ -12,6 +12,7 @@
 #include "table/merging_iterator.h"
 #include "table/range_delete_stream.h"
 #include "util/status_macros.h"
+#include "db/blob/blob_set.h"
 
 namespace lissom {
 namespace {
@@ -54,13 +55,13 @@ class SavedTableMerger {
  public:
   // With `lowest`, all entries get the lowest sequence.
   SavedTableMerger(RepairJob& job, const std::vector<SavedTable>& tables,
-                   bool lowest)
+                   const BlobSet& blobs, bool lowest)
       : job_(job),
         family_(tables.front().meta.family),
         order_(job.SourceOf(tables.front())->order),
         lowest_(lowest),
         deps_(job.OutputsOf(family_)),
-        output_(deps_, LastLevelOptions(job.OptionsOf(family_))) {
+        output_(deps_, LastLevelOptions(job.OptionsOf(family_), blobs)) {
     MakeRuns(tables);
   }
 
@@ -104,9 +105,10 @@ class SavedTableMerger {
     bool is_complete = false;  // Older versions do not show.
   };
 
-  static OutputOptions LastLevelOptions(const ColumnFamilyOptions& family) {
+  static OutputOptions LastLevelOptions(const ColumnFamilyOptions& family, const BlobSet& blobs) {
     OutputOptions options = OutputOptionsFor(family, Version::kLevels - 1);
     options.syncs_directory = false;
+    options.blobs.files = &blobs;
     return options;
   }
 
@@ -216,8 +218,13 @@ absl::Status MergeInto(RepairJob& job, const std::vector<SavedTable>& tables,
                        SavedTable::From from, std::vector<SavedTable>& merged) {
   if (tables.empty()) return absl::OkStatus();
   const bool lowest = from == SavedTable::From::kIngested;
+  std::vector<const TableMetadata*> all;
+  all.reserve(tables.size());
+  for (const SavedTable& table : tables) all.push_back(&table.meta);
+  // New tables refer to the old blob files, too.
+  LISSOM_ASSIGN_OR_RETURN(const BlobSet blobs, BlobSet().With(job.sources().at(all.front()->family), {}, all));
   LISSOM_ASSIGN_OR_RETURN(std::vector<TableMetadata> written,
-                          SavedTableMerger(job, tables, lowest).Run());
+                          SavedTableMerger(job, tables, blobs, lowest).Run());
   for (TableMetadata& table : written) {
     merged.push_back({.meta = std::move(table),
                       .level = Version::kLevels - 1,

@@ -4,7 +4,8 @@
 // changes than one above it, for other keys. But sequences never change. So the
 // versions of each key are ordered by them, and what a reader sees is written
 // to tables of the last level. Range deletes and tombstones are applied and
-// dropped. Merge operands are not folded, so no operator is needed.
+// dropped. Merge operands are not folded, so no operator is needed. Values in
+// blob files stay there.
 //
 // Unlike a compaction it may meet one change twice. It takes it once, and
 // reports the older table: that should have been removed.

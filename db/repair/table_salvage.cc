@@ -17,6 +17,7 @@
 #include "table/table_iterator.h"
 #include "util/coding.h"
 #include "util/status_macros.h"
+#include "db/blob/blob_set.h"
 
 namespace lissom {
 namespace {
@@ -63,8 +64,8 @@ absl::StatusOr<BlockHandle> GuessBlockAt(const BlockFetcher& file,
 
 class TableSalvager {
  public:
-  TableSalvager(RepairJob& job, const SavedTable& table)
-      : job_(job),
+  TableSalvager(RepairJob& job, BlobSalvage& blobs, const SavedTable& table)
+      : job_(job), blobs_(blobs),
         table_(table.meta),
         level_(table.level),
         source_(*job.SourceOf(table)),
@@ -81,6 +82,8 @@ class TableSalvager {
       sources.emplace_back([&] { return NextRangeDeletes(**reader); });
     }
     RangeDeleteStream range_deletes(source_.order, std::move(sources), {});
+    const TableMetadata* const tables[] = {&table_};
+    LISSOM_ASSIGN_OR_RETURN(blob_files_, BlobSet().With(job_.sources().at(table_.family), {}, tables));
     const OutputDeps deps = job_.OutputsOf(table_.family);
     TableOutput output(deps, OptionsWith(range_deletes));
     output_ = &output;
@@ -107,6 +110,7 @@ class TableSalvager {
                                      .inclusive = !table_.largest_exclusive};
     options.creation_time = table_.creation_time;
     options.syncs_directory = false;
+    options.blobs.files = &blob_files_;
     return options;
   }
 
@@ -199,11 +203,40 @@ class TableSalvager {
       if (!loss_.ok()) ReportLoss(key.user_key);
       const bool may_cut = saved_ == 0 || source_.order.CompareUser(
                                               key.user_key, last_key_) != 0;
-      LISSOM_RETURN_IF_ERROR(output_->Add(key, cursor.value(), may_cut));
+      LISSOM_RETURN_IF_ERROR(SaveEntry(key, cursor.value(), may_cut));
       last_key_.assign(key.user_key);
       ++saved_;
     }
     return absl::OkStatus();
+  }
+
+  absl::Status SaveEntry(InternalKeyView key, std::string_view value,
+                         bool may_cut) {
+    const absl::Status rescued = key.kind() == EntryKind::kBlobReference
+                                     ? blobs_.Rescue(table_, key, value)
+                                     : absl::OkStatus();
+    if (absl::IsDataLoss(rescued)) {
+      ReportLostValue(key.user_key, rescued);
+      key.trailer = PackTrailer(key.sequence(), EntryKind::kDelete);
+      value = {};
+    } else {
+      LISSOM_RETURN_IF_ERROR(rescued);
+    }
+    return output_->Add(key, value, may_cut);
+  }
+
+  // Neighbours share a range. To limit its memory, a long report gets only one
+  // more range for each table.
+  void ReportLostValue(std::string_view key, const absl::Status& why) {
+    constexpr size_t kMaxRanges = 10000;
+    std::vector<HurtRange>& hurt = job_.hurt();
+    if (lost_values_.has_value() &&
+        (hurt[*lost_values_].last == last_key_ || hurt.size() >= kMaxRanges)) {
+      hurt[*lost_values_].last = key;
+      return;
+    }
+    lost_values_ = hurt.size();
+    Report(key, key, why);
   }
 
   // Entries after the last one are lost. Returns `status` if it is no damage.
@@ -230,6 +263,7 @@ class TableSalvager {
   }
 
   RepairJob& job_;
+  BlobSalvage& blobs_;
   const TableMetadata& table_;
   const int level_;
   const TableSource& source_;
@@ -239,6 +273,8 @@ class TableSalvager {
   std::string last_key_;  // Of the last one; at first the table's smallest.
   absl::Status loss_;     // Not OK: entries after that one are missing.
   bool has_reported_ = false;  // Of missing entries.
+  BlobSet blob_files_;
+  std::optional<size_t> lost_values_;  // The index of their last HurtRange.
   size_t next_ranges_ = 0;
   Ref<const RangeDeleteBlock> ranges_;
 };
@@ -254,8 +290,8 @@ absl::Status CheckSavedTable(const RepairJob& job, const SavedTable& table) {
 }
 
 absl::StatusOr<std::vector<TableMetadata>> SalvageTable(
-    RepairJob& job, const SavedTable& table) {
-  return TableSalvager(job, table).Run();
+    RepairJob& job, BlobSalvage& blobs, const SavedTable& table) {
+  return TableSalvager(job, blobs, table).Run();
 }
 
 }  // namespace lissom

@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/repair/repair_job.h"
+#include "db/repair/blob_salvage.h"
 
 namespace lissom {
 
@@ -19,9 +20,11 @@ absl::Status CheckSavedTable(const RepairJob& job, const SavedTable& table);
 
 // Writes what can be read of `table` to new tables, which can take its place in
 // its level. Reports the keys between the entries that it has saved wherever
-// something is missing, and those of range deletes that are lost.
+// something is missing, and those of range deletes that are lost. A value that
+// its blob file has lost is reported, and becomes a tombstone: it must go on
+// hiding the older values of its key.
 absl::StatusOr<std::vector<TableMetadata>> SalvageTable(
-    RepairJob& job, const SavedTable& table);
+    RepairJob& job, BlobSalvage& blobs, const SavedTable& table);
 
 }  // namespace lissom
 

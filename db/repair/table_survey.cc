@@ -12,7 +12,7 @@
 
 namespace lissom {
 
-absl::Status TableSurvey::Read(const std::vector<uint64_t>& numbers) {
+absl::Status TableSurvey::Read(const std::vector<uint64_t>& numbers, const std::vector<uint64_t>& blobs) {
   for (const uint64_t number : numbers) {
     Found& found = found_[number];
     found.meta.number = number;
@@ -26,7 +26,7 @@ absl::Status TableSurvey::Read(const std::vector<uint64_t>& numbers) {
     found->second.meta = entry.table;
     found->second.is_listed = true;
   }
-  LeaveOutCompacted();
+  LeaveOutCompacted(blobs);
   return absl::OkStatus();
 }
 
@@ -51,6 +51,8 @@ absl::Status TableSurvey::ReadTable(uint64_t number, Found& found) {
   meta.entries = properties.entries;
   meta.range_deletes = properties.range_deletes.has_value() ? 1 : 0;
   meta.family = static_cast<uint32_t>(properties.family);
+  meta.blob_files = properties.blob_files;
+  meta.blob_bytes = BlobBytesOf(meta.blob_files);
   found.family_name = properties.family_name;
   found.comparator = properties.comparator;
   found.is_ingested = properties.external;
@@ -65,7 +67,25 @@ absl::Status TableSurvey::ReadTable(uint64_t number, Found& found) {
   return absl::OkStatus();
 }
 
-void TableSurvey::LeaveOutCompacted() {
+// Requires: all inputs exist.
+bool TableSurvey::HasFreedBlobFile(const std::vector<uint64_t>& inputs, const Outputs& outputs, const std::vector<uint64_t>& blobs) const {
+  std::set<uint64_t> gone;
+  for (const uint64_t input : inputs) {
+    for (const BlobUse& use : found_.at(input).meta.blob_files) {
+      if (!std::binary_search(blobs.begin(), blobs.end(), use.file.number)) {
+        gone.insert(use.file.number);
+      }
+    }
+  }
+  for (const uint64_t output : outputs.numbers) {
+    for (const BlobUse& use : found_.at(output).meta.blob_files) {
+      gone.erase(use.file.number);
+    }
+  }
+  return !gone.empty();
+}
+
+void TableSurvey::LeaveOutCompacted(const std::vector<uint64_t>& blobs) {
   const auto is_gone = [this](uint64_t input) {
     return !found_.contains(input) || remains_.removed.contains(input);
   };
@@ -76,7 +96,7 @@ void TableSurvey::LeaveOutCompacted() {
   for (auto& [inputs, outputs] : compactions_) {
     outputs.took_effect = std::any_of(inputs.begin(), inputs.end(), is_gone) ||
                           std::any_of(outputs.numbers.begin(),
-                                      outputs.numbers.end(), was_installed);
+                                      outputs.numbers.end(), was_installed) || HasFreedBlobFile(inputs, outputs, blobs);
     for (const uint64_t number :
          outputs.took_effect ? inputs : outputs.numbers) {
       const auto found = found_.find(number);

@@ -6,7 +6,8 @@
 // only after the compaction has taken effect. So it has, if one of its inputs
 // is gone, or if one of its outputs has become an input itself. Then the
 // outputs count. Otherwise the inputs do: they are all there, and the outputs
-// may not be.
+// may not be. A blob file that is gone counts like an input, if only inputs
+// refer to it.
 //
 // Threads: thread-compatible. It only reads.
 #ifndef LISSOM_DB_REPAIR_TABLE_SURVEY_H_
@@ -31,8 +32,9 @@ class TableSurvey {
   TableSurvey(RepairJob& job, const ManifestRemains& remains)
       : job_(job), remains_(remains) {}
 
-  // Reads what the tables with these numbers say about themselves.
-  absl::Status Read(const std::vector<uint64_t>& numbers);
+  // Reads what the tables with these numbers say about themselves. `blobs` are
+  // the numbers of the blob files that exist, ascending.
+  absl::Status Read(const std::vector<uint64_t>& numbers, const std::vector<uint64_t>& blobs);
   // Does a table count that the manifest does not know?
   bool HasUnlisted() const;
   // False: State() takes the default family's comparator from the options.
@@ -63,7 +65,8 @@ class TableSurvey {
   };
 
   absl::Status ReadTable(uint64_t number, Found& found);
-  void LeaveOutCompacted();
+  bool HasFreedBlobFile(const std::vector<uint64_t>& inputs, const Outputs& outputs, const std::vector<uint64_t>& blobs) const;
+  void LeaveOutCompacted(const std::vector<uint64_t>& blobs);
   bool Fits(const Found& table) const;
   void CheckReplaced(const Found& input);
   void ReportMissing();

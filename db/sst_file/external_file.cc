@@ -54,7 +54,8 @@ absl::StatusOr<TableMetadata> CheckExternalFile(
   LISSOM_ASSIGN_OR_RETURN(const TableIdentity identity,
                           ReadTableIdentity(file_system, path));
   const TableProperties& properties = identity.properties;
-  if (!properties.external) {
+  // With a list of blob files it would make the database depend on these.
+  if (!properties.external || !properties.blob_files.empty()) {
     return NotExternal(path,
                        "is a table of a database, not a file of SstFileWriter");
   }

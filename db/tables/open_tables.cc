@@ -115,7 +115,7 @@ void OpenTables::Show(TablePlace& place, const Ref<const OpenTable>& table) {
     place.before->next = place.next->before = &place;
   }
   ++shown_;
-  place.reader.store(&table->reader(), std::memory_order_release);
+  place.reader.store(table->reader(), std::memory_order_release);
   place.table.store(table.get(), std::memory_order_release);
 }
 

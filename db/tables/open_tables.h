@@ -99,14 +99,19 @@ class OpenTable final : public RefCounted {
       : slot_(std::move(slot)),
         share_(std::move(share)),
         reader_(std::move(reader)) {}
+  // An open blob file counts as a table, and has no reader.
+  OpenTable(TableSlot slot, std::unique_ptr<RandomAccessFile> blob_file)
+      : slot_(std::move(slot)), blob_file_(std::move(blob_file)) {}
 
-  const TableReader& reader() const { return *reader_; }
+  const TableReader* reader() const { return reader_.get(); }
+  const RandomAccessFile* blob_file() const { return blob_file_.get(); }
   uint64_t bytes() const { return slot_.bytes(); }
 
  private:
   const TableSlot slot_;          // Destroyed last.
-  const CacheReservation share_;  // Reserves its memory in the block cache.
+  const CacheReservation share_ = {};  // Reserves its memory in the block cache.
   const std::unique_ptr<const TableReader> reader_;
+  const std::unique_ptr<RandomAccessFile> blob_file_;
 };
 
 // Keeps a table open. Thread-compatible.
@@ -116,7 +121,10 @@ class TablePin {
   explicit TablePin(Ref<const OpenTable> table) : table_(std::move(table)) {}
 
   const TableReader* get() const {
-    return table_ ? &table_->reader() : nullptr;
+    return table_ ? table_->reader() : nullptr;
+  }
+  const RandomAccessFile* blob_file() const {
+    return table_ ? table_->blob_file() : nullptr;
   }
   const TableReader* operator->() const { return get(); }
 

@@ -18,18 +18,12 @@ size_t MetadataBytes(const TableMetadata& table) {
   constexpr size_t kInLists = 128;
   size_t bytes = sizeof(TableFile) + kInLists +
                  table.smallest.user_key.capacity() +
-                 table.largest.user_key.capacity();
+                 table.largest.user_key.capacity() +
+                 table.blob_files.capacity() * sizeof(BlobUse);
   for (const Cover& cover : table.covers) {
     bytes += sizeof(Cover) + cover.begin.capacity() + cover.end.capacity();
   }
   return bytes;
-}
-
-// Did the call fail because descriptors or memory ran out? Closing tables frees
-// both.
-bool LacksResources(const absl::Status& status) {
-  const std::optional<ErrorDetail> detail = DetailOf(status);
-  return detail.has_value() && detail->kind == ErrorKind::kNoResources;
 }
 
 std::shared_ptr<BlockCache> CacheOf(const TableSource* source) {
@@ -43,6 +37,11 @@ uint64_t CacheKeyOf(const TableSource* source, const CacheFiller* filler) {
 }
 
 }  // namespace
+
+bool LacksResources(const absl::Status& status) {
+  const std::optional<ErrorDetail> detail = DetailOf(status);
+  return detail.has_value() && detail->kind == ErrorKind::kNoResources;
+}
 
 TableMetadata TableMetadataOf(uint64_t number, const FileId& id,
                               TableSummary summary) {
@@ -67,6 +66,8 @@ TableMetadata TableMetadataOf(uint64_t number, const FileId& id,
   table.filter_id = summary.filter_id;
   table.first_expiry = summary.first_expiry;
   table.last_expiry = summary.last_expiry;
+  table.blob_files = std::move(summary.blob_files);
+  table.blob_bytes = BlobBytesOf(table.blob_files);
   return table;
 }
 

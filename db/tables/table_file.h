@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "db/tables/open_tables.h"
 #include "lissom/file_system.h"
+#include "table/blob_reference.h"
 #include "table/internal_key.h"
 #include "table/table_reader.h"
 #include "util/block_cache.h"
@@ -36,6 +37,12 @@ struct Cover {
 };
 
 inline constexpr uint64_t kHiddenByRangeDelete = 1000;
+
+// How much values in blob files add to the weight of a table. If they added
+// nothing, a few tiny tables would stand for all data, and each compaction
+// would concern all of it. They do not count in full, because a compaction that
+// only carries references spends its time on syncs, one or two for each table.
+constexpr uint64_t BlobWeight(uint64_t blob_bytes) { return blob_bytes / 4; }
 
 // The blocks of a new table that were put into the cache while it was written.
 // The TableFile takes them over. They are not in the manifest, so they do not
@@ -76,14 +83,15 @@ struct TableMetadata {
   // When the oldest entry was flushed, in seconds since 1970. 0: unknown. Only
   // used to choose compactions.
   uint64_t creation_time = 0;
-  std::vector<uint64_t> blob_files;  // Reserved.
-  uint32_t family = 0;               // The id of its column family.
-  std::vector<Cover> covers;         // Only guides compactions.
+  std::vector<BlobUse> blob_files;  // Those that its references name.
+  uint32_t family = 0;              // The id of its column family.
+  std::vector<Cover> covers;        // Only guides compactions.
   FilledBlocks filled = {};
   ExpiryTime first_expiry = 0;  // See EntryCounts.
   ExpiryTime last_expiry = 0;
   // When so much has expired that a compaction is due. 0: never.
   ExpiryTime expiry_due = 0;
+  uint64_t blob_bytes = 0;  // Always BlobBytesOf(blob_files).
   friend bool operator==(const TableMetadata&, const TableMetadata&) = default;
 
   // For choosing compactions: how many entries the table probably hides in
@@ -91,6 +99,20 @@ struct TableMetadata {
   // known, and kHiddenByRangeDelete stands for it.
   uint64_t Hides() const {
     return tombstones + kHiddenByRangeDelete * range_deletes;
+  }
+
+  // The size by which levels become due and tables end (BlobWeight).
+  uint64_t weight() const { return size + BlobWeight(blob_bytes); }
+
+  // The blob file that was written together with the table, or null. Only this
+  // one is younger than the table.
+  const BlobFileInfo* own_blob_file() const {
+    return !blob_files.empty() && blob_files.back().file.number > number
+               ? &blob_files.back().file
+               : nullptr;
+  }
+  uint64_t own_blob_bytes() const {
+    return own_blob_file() == nullptr ? 0 : own_blob_file()->size;
   }
 
   // Are all keys of the table before `user_key`?
@@ -131,6 +153,10 @@ std::shared_ptr<const TableSource> SourceForFamily(const TableSource& source,
 absl::StatusOr<std::unique_ptr<TableReader>> OpenTableReader(
     const TableSource& source, const TableMetadata& table,
     std::shared_ptr<BlockCache> cache, uint64_t cache_key, const IoContext& io);
+
+// Did a call fail because descriptors or memory ran out? Closing tables frees
+// both.
+bool LacksResources(const absl::Status& status);
 
 // Returns how many skipped tombstones cost reads about as much time as a
 // compaction that writes `entries` entries. Skipping a tombstone and the entry

@@ -20,7 +20,12 @@ void AddLiveTables(const Version& version, std::string_view family_name,
                          .smallest_key = meta.smallest.user_key,
                          .largest_key = meta.largest.user_key,
                          .smallest_sequence = meta.smallest_sequence,
-                         .largest_sequence = meta.largest_sequence});
+                         .largest_sequence = meta.largest_sequence,
+                         .blob_bytes = meta.blob_bytes});
+      for (const BlobUse& use : meta.blob_files) {
+        tables->back().blob_files.push_back(
+            BlobFileName("", use.file.number).substr(1));
+      }
     }
   }
 }

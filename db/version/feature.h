@@ -16,11 +16,12 @@ inline constexpr Features kRangeDeletes = 2;
 inline constexpr Features kColumnFamilies = 4;
 inline constexpr Features kExpiry = 8;
 inline constexpr Features kIngestedTables = 16;
+inline constexpr Features kBlobFiles = 32;
 
 // The features that this version has. It refuses databases that use others.
 inline constexpr Features kSupportedFeatures = kMergeOperators | kRangeDeletes |
                                                kColumnFamilies | kExpiry |
-                                               kIngestedTables;
+                                               kIngestedTables | kBlobFiles;
 
 // Not a feature of the database: a write merges into a column family, and the
 // manifest does not name the family's merge operator yet. The leader names it
@@ -35,7 +36,7 @@ struct FeatureName {
 inline constexpr FeatureName kFeatureNames[] = {
     {kMergeOperators, "merge operators"}, {kRangeDeletes, "range deletes"},
     {kColumnFamilies, "column families"}, {kExpiry, "expiry"},
-    {kIngestedTables, "ingested tables"},
+    {kIngestedTables, "ingested tables"}, {kBlobFiles, "blob files"},
 };
 
 }  // namespace lissom

@@ -261,13 +261,17 @@ absl::Status ManifestNumbers::CheckTable(const TableMetadata& table) const {
         "table ", table.number, " was ingested at sequence ",
         table.global_sequence, " and has sequences that contradict this"));
   }
-  // These fields are reserved. If they were ignored, reads would return wrong
-  // results.
+  if (!table.blob_files.empty() &&
+      table.blob_files.back().file.number >= common_.next_file_number) {
+    return absl::DataLossError(
+        absl::StrCat("table ", table.number,
+                     " refers to a blob file with an unused number"));
+  }
+  // Other kinds are reserved. Reads would return wrong results.
   const auto is_known = [](const InternalKey& end) {
     return end.trailer == kRangeEnd || IsStoredKind(TrailerKind(end.trailer));
   };
-  if (!table.blob_files.empty() || !is_known(table.smallest) ||
-      !is_known(table.largest)) {
+  if (!is_known(table.smallest) || !is_known(table.largest)) {
     return absl::UnimplementedError(absl::StrCat(
         "table ", table.number, " needs a newer lissom to be read"));
   }

@@ -1,6 +1,6 @@
 // Version says which tables are in which level at one moment. It is immutable.
 // Readers keep it alive with a shared_ptr. The file of a table exists as long
-// as a Version has the table.
+// as a Version has the table, and so do the blob files that it refers to.
 //
 //   level 0: newest table first (by largest sequence, then number); tables may
 //     overlap
@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "db/blob/blob_set.h"
 #include "db/tables/table_file.h"
 #include "util/search.h"
 
@@ -43,12 +44,18 @@ class Version {
   using Level = std::vector<std::shared_ptr<const TableFile>>;
   using Tables = std::span<const std::shared_ptr<const TableFile>>;
 
-  Version(KeyOrder order, std::array<Level, kLevels> levels);
+  // `blobs` has the files that the tables refer to.
+  Version(KeyOrder order, std::array<Level, kLevels> levels, BlobSet blobs = {});
 
   const Level& level(int n) const { return levels_[static_cast<size_t>(n)]; }
   uint64_t LevelBytes(int n) const {
     return level_bytes_[static_cast<size_t>(n)];
   }
+  // The sum of TableMetadata::weight, by which a level becomes due.
+  uint64_t LevelWeight(int n) const {
+    return level_weights_[static_cast<size_t>(n)];
+  }
+  const BlobSet& blobs() const { return blobs_; }
   size_t TableCount() const;
   uint64_t TableBytes() const;
   const KeyOrder& order() const { return order_; }
@@ -140,6 +147,8 @@ class Version {
   uint32_t used_levels_ = 0;
   // Of each level. Empty if there are no tables, or the order has no heads.
   std::vector<Heads> heads_;
+  std::array<uint64_t, kLevels> level_weights_{};
+  const BlobSet blobs_;
 };
 
 // Each Get calls these two, so they are inline.

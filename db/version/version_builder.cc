@@ -71,6 +71,7 @@ VersionBuilder::VersionBuilder(std::shared_ptr<const TableSource> source,
                                const Version* base)
     : source_(std::move(source)) {
   if (base == nullptr) return;
+  blobs_ = base->blobs();
   for (size_t n = 0; n < levels_.size(); ++n) {
     levels_[n] = base->level(static_cast<int>(n));
   }
@@ -120,12 +121,27 @@ absl::Status VersionBuilder::Apply(const TableChanges& changes) {
   for (size_t n = 0; n < levels_.size(); ++n) {
     if (grew[n]) SortLevel(static_cast<int>(n), source_->order, &levels_[n]);
   }
+  return ApplyToBlobs(all_removed, changes);
+}
+
+absl::Status VersionBuilder::ApplyToBlobs(const RemovedTables& removed,
+                                          const TableChanges& changes) {
+  std::vector<const TableMetadata*> ended;
+  std::vector<const TableMetadata*> begun;
+  for (const auto& [number, table] : removed) {
+    if (table->meta().blob_bytes > 0) ended.push_back(&table->meta());
+  }
+  for (const VersionEdit::NewTable* const added : changes.added) {
+    if (added->table.blob_bytes > 0) begun.push_back(&added->table);
+  }
+  if (ended.empty() && begun.empty()) return absl::OkStatus();
+  LISSOM_ASSIGN_OR_RETURN(blobs_, blobs_.With(source_, ended, begun));
   return absl::OkStatus();
 }
 
 absl::StatusOr<std::shared_ptr<const Version>> VersionBuilder::Finish() {
-  auto version =
-      std::make_shared<const Version>(source_->order, std::move(levels_));
+  auto version = std::make_shared<const Version>(
+      source_->order, std::move(levels_), std::move(blobs_));
   LISSOM_RETURN_IF_ERROR(version->CheckInvariants());
   return version;
 }

@@ -64,8 +64,13 @@ class VersionBuilder {
   absl::StatusOr<std::shared_ptr<const Version>> Finish();
 
  private:
+  absl::Status ApplyToBlobs(
+      const std::map<uint64_t, std::shared_ptr<const TableFile>>& removed,
+      const TableChanges& changes);
+
   const std::shared_ptr<const TableSource> source_;
   std::array<Version::Level, Version::kLevels> levels_;
+  BlobSet blobs_;
 };
 
 // Replaces the Version of each family in `changes` by the next one. A family

@@ -58,7 +58,7 @@ constexpr uint8_t kTableRawValueBytes = May(14);
 constexpr uint8_t kTableCodec = May(15);
 constexpr uint8_t kTableFilterId = May(16);
 constexpr uint8_t kTableTemperature = May(17);
-constexpr uint8_t kTableBlobFile = Must(18);
+constexpr uint8_t kTableBlobFiles = Must(18);
 constexpr uint8_t kTableCreationTime = May(19);
 constexpr uint8_t kTableFamily = Must(20);
 constexpr uint8_t kTableRangeDeletes = Must(21);
@@ -144,8 +144,10 @@ void AppendTable(std::string* to, const TableMetadata& table) {
   AppendNumberUnlessZero(to, kTableTemperature, table.temperature);
   AppendNumberUnlessZero(to, kTableCreationTime, table.creation_time);
   AppendNumberUnlessZero(to, kTableMergeOperands, table.merge_operands);
-  for (const uint64_t blob_file : table.blob_files) {
-    AppendNumber(to, kTableBlobFile, blob_file);
+  if (!table.blob_files.empty()) {
+    std::string uses;
+    AppendBlobUses(table.blob_files, &uses);
+    AppendField(to, kTableBlobFiles, uses);
   }
   AppendNumberUnlessZero(to, kTableFamily, table.family);
   AppendNumberUnlessZero(to, kTableRangeDeletes, table.range_deletes);
@@ -305,6 +307,12 @@ bool ReadCover(std::string_view bytes, Cover* to) {
   return to->oldest <= to->newest && to->newest <= kMaxSequence;
 }
 
+bool ReadBlobFiles(std::string_view bytes, TableMetadata* to) {
+  if (!DecodeBlobUses(bytes, &to->blob_files)) return false;
+  to->blob_bytes = BlobBytesOf(to->blob_files);
+  return IsFileNumber(to->blob_files.back().file.number);
+}
+
 // Reads one field of a table. False: the value is malformed. nullopt: the tag
 // is unknown.
 std::optional<bool> ReadTableField(uint8_t tag, std::string_view value,
@@ -348,8 +356,8 @@ std::optional<bool> ReadTableField(uint8_t tag, std::string_view value,
       return ReadNumber(value, &to->creation_time);
     case kTableMergeOperands:
       return ReadNumber(value, &to->merge_operands);
-    case kTableBlobFile:
-      return ReadFileNumber(value, &to->blob_files.emplace_back());
+    case kTableBlobFiles:
+      return ReadBlobFiles(value, to);
     case kTableFamily:
       return ReadNumber(value, &to->family);
     case kTableRangeDeletes:
@@ -402,7 +410,7 @@ absl::Status ReadTable(std::string_view bytes, VersionEdit::NewTable* to) {
       continue;
     }
     const bool twice =
-        (seen & Bit(tag)) != 0 && tag != kTableBlobFile && tag != kTableCover;
+        (seen & Bit(tag)) != 0 && tag != kTableCover;
     if (!*valid || twice) return Malformed("table", tag);
     seen |= Bit(tag);
   }
@@ -518,6 +526,7 @@ Features VersionEdit::FeaturesOfFields() const {
   Features features = expired_time != 0 ? kExpiry : 0;
   for (const NewTable& table : added) {
     if (table.table.first_expiry != 0) features |= kExpiry;
+    if (!table.table.blob_files.empty()) features |= kBlobFiles;
     if (table.table.global_sequence == 0) continue;
     features |= kIngestedTables;
     // No write has named them.

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
 #include "db/version/manifest.h"
+#include "db/version/retired_files.h"
 #include "db/version/version_builder.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -68,21 +69,6 @@ absl::StatusOr<Step> Take(const FamilySources& sources, ManifestNumbers numbers,
 }  // namespace
 
 struct VersionSet::Rep {
-  // A table that an edit has removed. Its file may be deleted when nothing
-  // holds the TableFile any more. An iterator may still hold it when no Version
-  // does: it can hold only the tables of a level, and open one of them late.
-  struct Retired {
-    uint64_t number;
-    uint64_t bytes;
-    std::weak_ptr<const TableFile> table;
-    std::shared_ptr<const TableSource> source;
-  };
-  // A table that a failed edit would have added.
-  struct Orphan {
-    uint64_t number;
-    std::shared_ptr<const TableSource> source;  // Null: it is gone already.
-  };
-
   Rep(Deps d, std::atomic<uint64_t>& counter)
       : deps(std::move(d)),
         next_file_number(counter),
@@ -114,9 +100,6 @@ struct VersionSet::Rep {
   absl::Status StartManifest(const Step& step, uint64_t number, bool* switched)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
   void Show(Step step) ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
-  std::vector<Retired> RetiredBy(const VersionEdit& edit,
-                                 const FamilyVersions& old)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
   absl::Status Close() ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
   void Latch(const absl::Status& cause) ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
   FamilyVersions CurrentTrees();
@@ -145,6 +128,7 @@ struct VersionSet::Rep {
   Mutex mu;
   FamilyVersions trees ABSL_GUARDED_BY(mu);
   uint64_t table_bytes ABSL_GUARDED_BY(mu) = 0;  // Of `trees`.
+  uint64_t blob_file_bytes ABSL_GUARDED_BY(mu) = 0;
   size_t table_count ABSL_GUARDED_BY(mu) = 0;
   // The leader of the writes adds a family, and must not wait for an edit of a
   // job. So the next edit moves these to `sources`.
@@ -157,16 +141,15 @@ struct VersionSet::Rep {
   Features features ABSL_GUARDED_BY(mu) = 0;
   uint64_t min_log_number ABSL_GUARDED_BY(mu) = 0;
   uint64_t manifest_number ABSL_GUARDED_BY(mu) = 0;
-  std::vector<Retired> retired ABSL_GUARDED_BY(mu);
+  RetiredFiles retired ABSL_GUARDED_BY(mu);
   // Versions that are not current any more, and may still be in use.
   std::vector<std::weak_ptr<const Version>> replaced ABSL_GUARDED_BY(mu);
   std::vector<uint64_t> obsolete_manifests ABSL_GUARDED_BY(mu);
   // An edit failed, but it may be durable. The next open may find the state
   // before or after that edit. So no file is obsolete until Resume succeeds.
   bool failed ABSL_GUARDED_BY(mu) = false;
-  // The tables of failed edits, and the manifests that may or may not be valid.
-  // They are obsolete when another manifest has become valid.
-  std::vector<Orphan> orphans ABSL_GUARDED_BY(mu);
+  // The manifests that may or may not be valid. Like the files of failed edits,
+  // they are obsolete when another manifest has become valid.
   std::vector<uint64_t> orphan_manifests ABSL_GUARDED_BY(mu);
   Random random ABSL_GUARDED_BY(mu);
 };
@@ -306,21 +289,12 @@ absl::Status VersionSet::Rep::Resume(const VersionEdit& edit, bool* switched) {
   return absl::OkStatus();
 }
 
-// Remembers the tables that a failed edit would have added. Tables that the
-// edit only moved are still in the current Version, and are not obsolete.
+// Remembers the files that a failed edit would have added.
 void VersionSet::Rep::NoteOrphans(const VersionEdit& edit) {
   Quietly([&] {
     apply_mu.AssertHeld();
-    std::set<uint64_t> removed;
-    for (const auto& table : edit.removed) removed.insert(table.number);
     MutexLock lock(mu);
-    for (const VersionEdit::NewTable& added : edit.added) {
-      const uint64_t number = added.table.number;
-      if (removed.contains(number)) continue;
-      const auto source = sources.find(added.table.family);
-      orphans.push_back(
-          {number, source == sources.end() ? nullptr : source->second});
-    }
+    retired.AddOrphans(edit, sources);
   });
 }
 
@@ -448,30 +422,6 @@ absl::Status VersionSet::Rep::StartManifest(const Step& step, uint64_t number,
   return absl::OkStatus();
 }
 
-// Returns the tables of `old` that `edit` removes, or whose family it drops.
-std::vector<VersionSet::Rep::Retired> VersionSet::Rep::RetiredBy(
-    const VersionEdit& edit, const FamilyVersions& old) {
-  std::set<uint64_t> gone;
-  for (const auto& table : edit.removed) gone.insert(table.number);
-  for (const auto& table : edit.added) {
-    gone.erase(table.table.number);  // It only moved.
-  }
-  std::vector<Retired> tables;
-  if (gone.empty() && edit.dropped_families.empty()) return tables;
-  const std::set<uint32_t> dropped(edit.dropped_families.begin(),
-                                   edit.dropped_families.end());
-  for (const auto& [family, tree] : old) {
-    for (int n = 0; n < Version::kLevels; ++n) {
-      for (const auto& table : tree->level(n)) {
-        const TableMetadata& meta = table->meta();
-        if (!gone.contains(meta.number) && !dropped.contains(family)) continue;
-        tables.push_back({meta.number, meta.size, table, sources[family]});
-      }
-    }
-  }
-  return tables;
-}
-
 // Makes the state after a durable edit visible to all readers.
 void VersionSet::Rep::Show(Step step) {
   // First do everything that may throw. If this function failed in the middle,
@@ -480,7 +430,8 @@ void VersionSet::Rep::Show(Step step) {
   // The old Versions are destroyed after mu was released. They may be the last
   // owners of some tables, and closing files takes time.
   const FamilyVersions old = TreesNamedBy(step.edit);
-  std::vector<Retired> gone = RetiredBy(step.edit, old);
+  std::vector<RetiredFiles::File> gone =
+      RetiredFiles::RemovedBy(step.edit, old, step.trees, sources);
   std::map<uint32_t, SequenceNumber> flushed = step.numbers.flushed_families();
   std::set<uint32_t> dropped(step.edit.dropped_families.begin(),
                              step.edit.dropped_families.end());
@@ -489,12 +440,12 @@ void VersionSet::Rep::Show(Step step) {
   MutexLock lock(mu);
   std::erase_if(replaced, [](const auto& tree) { return tree.expired(); });
   replaced.reserve(replaced.size() + old.size());
-  retired.reserve(retired.size() + gone.size());
+  retired.Add(std::move(gone));
 
   // Nothing can fail from here on.
-  for (Retired& table : gone) retired.push_back(std::move(table));
   for (const auto& [family, tree] : old) {
     table_bytes -= tree->TableBytes();
+    blob_file_bytes -= tree->blobs().file_bytes();
     table_count -= tree->TableCount();
     const auto next = step.trees.find(family);
     if (next == step.trees.end() || next->second != tree) {
@@ -504,6 +455,7 @@ void VersionSet::Rep::Show(Step step) {
   }
   for (const auto& [family, tree] : step.trees) {
     table_bytes += tree->TableBytes();
+    blob_file_bytes += tree->blobs().file_bytes();
     table_count += tree->TableCount();
   }
   trees.merge(step.trees);
@@ -608,6 +560,11 @@ uint64_t VersionSet::TableBytes() const {
   return rep_->table_bytes;
 }
 
+uint64_t VersionSet::BlobFileBytes() const {
+  MutexLock lock(rep_->mu);
+  return rep_->blob_file_bytes;
+}
+
 size_t VersionSet::TableCount() const {
   MutexLock lock(rep_->mu);
   return rep_->table_count;
@@ -689,10 +646,9 @@ std::vector<uint64_t> VersionSet::LiveTables() const {
         live.push_back(table->meta().number);
       }
     }
+    for (const auto& blob : tree->blobs().files()) live.push_back(blob.number);
   }
-  for (const Rep::Retired& table : rep_->retired) {
-    if (!table.table.expired()) live.push_back(table.number);
-  }
+  rep_->retired.AppendInUse(&live);
   std::sort(live.begin(), live.end());
   return live;
 }
@@ -706,45 +662,27 @@ size_t VersionSet::LiveVersions() const {
 }
 
 uint64_t VersionSet::ObsoleteBytes() const {
-  uint64_t bytes = 0;
   MutexLock lock(rep_->mu);
-  for (const Rep::Retired& table : rep_->retired) bytes += table.bytes;
-  return bytes;
+  return rep_->retired.bytes();
 }
 
 std::set<uint32_t> VersionSet::FamiliesWithObsoleteTables() const {
-  std::set<uint32_t> families;
   MutexLock lock(rep_->mu);
-  for (const Rep::Retired& table : rep_->retired) {
-    families.insert(table.source->family);
-  }
-  return families;
+  return rep_->retired.families();
 }
 
 std::vector<uint64_t> VersionSet::TakeObsoleteTables(
     std::vector<std::shared_ptr<const TableSource>>* sources) {
-  std::vector<uint64_t> obsolete;
-  std::vector<std::shared_ptr<const TableSource>> ignored;
-  if (sources == nullptr) sources = &ignored;
-  sources->clear();
+  if (sources != nullptr) sources->clear();
   MutexLock lock(rep_->mu);
-  if (rep_->failed) return obsolete;
-  // Reserve memory first. If push_back threw an exception, erase_if would leave
-  // elements without their tables, which would then look unused.
-  obsolete.reserve(rep_->retired.size() + rep_->orphans.size());
-  sources->reserve(obsolete.capacity());
-  const auto take = [&](const auto& table) {
-    obsolete.push_back(table.number);
-    sources->push_back(table.source);
-  };
-  std::erase_if(rep_->retired, [&take](const Rep::Retired& table) {
-    if (!table.table.expired()) return false;
-    take(table);
-    return true;
-  });
-  for (const Rep::Orphan& table : rep_->orphans) take(table);
-  rep_->orphans.clear();
-  return obsolete;
+  if (rep_->failed) return {};
+  return rep_->retired.TakeUnused(/*blobs=*/false, sources);
+}
+
+std::vector<uint64_t> VersionSet::TakeObsoleteBlobFiles() {
+  MutexLock lock(rep_->mu);
+  if (rep_->failed) return {};
+  return rep_->retired.TakeUnused(/*blobs=*/true, nullptr);
 }
 
 std::vector<uint64_t> VersionSet::TakeObsoleteManifests() {

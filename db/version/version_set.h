@@ -95,12 +95,13 @@ class VersionSet {
   // The sizes of all tables in the current Versions.
   uint64_t TableBytes() const;
   size_t TableCount() const;
+  uint64_t BlobFileBytes() const;  // Of their blob files.
   // Returns the families that got another Version, were created or were dropped
   // since the last call. The first call returns all. Throws no exception.
   std::set<uint32_t> TakeChangedFamilies();
 
   // What the manifest describes, and the Versions with the same tables. As long
-  // as the caller holds the Versions, the files of these tables stay.
+  // as the caller holds the Versions, these tables and their blob files stay.
   struct Pinned {
     std::vector<std::shared_ptr<const Version>> versions;
     ManifestState state;
@@ -117,14 +118,15 @@ class VersionSet {
   uint64_t min_log_number() const;
   uint64_t manifest_number() const;
 
-  // The tables in use: those of the current Versions, and removed ones that a
-  // Version or an iterator still holds.
+  // The tables and blob files in use: those of the current Versions, and
+  // removed ones that a Version or an iterator still holds.
   std::vector<uint64_t> LiveTables() const;
   // The number of Versions in use, including the current ones.
   size_t LiveVersions() const;
-  // The bytes of tables that edits have removed, and whose files still exist.
+  // The bytes of tables and blob files that edits have removed, and that still
+  // exist.
   uint64_t ObsoleteBytes() const;
-  // The families of these tables, including dropped ones.
+  // The families of these files, including dropped ones.
   std::set<uint32_t> FamiliesWithObsoleteTables() const;
   // Returns the tables that edits have removed and that no Version in use has
   // any more. Each is returned once: the caller deletes the files.
@@ -133,6 +135,8 @@ class VersionSet {
   // finished.
   std::vector<uint64_t> TakeObsoleteTables(
       std::vector<std::shared_ptr<const TableSource>>* sources = nullptr);
+  // The same for blob files.
+  std::vector<uint64_t> TakeObsoleteBlobFiles();
   // Returns the manifests that a newer one has replaced. Each is returned once.
   std::vector<uint64_t> TakeObsoleteManifests();
 

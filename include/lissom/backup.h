@@ -6,7 +6,7 @@
 //
 // Each backup is complete, but a table that several of them have is stored only
 // once. So a new backup writes only the tables that are new. It shares no file
-// with the database.
+// with the database. Blob files (min_blob_size) are treated like tables.
 //
 // A call that fails or is interrupted, even by a power cut, harms no other
 // backup. A backup is either there and whole, or not there.
@@ -61,8 +61,9 @@ struct BackupInfo {
   absl::Time time = absl::UnixEpoch();  // When it was begun.
   uint64_t last_sequence = 0;           // It has all changes up to this one.
   uint64_t tables = 0;
-  uint64_t bytes = 0;         // Of all its tables, shared or not.
+  uint64_t bytes = 0;         // Of all its files, shared or not.
   uint64_t copied_bytes = 0;  // Of those that had to be written for it.
+  uint64_t blob_files = 0;
 };
 
 class LISSOM_EXPORT BackupEngine {

@@ -89,6 +89,10 @@ struct LiveTable {
   std::string largest_key;
   uint64_t smallest_sequence = 0;
   uint64_t largest_sequence = 0;
+  // The blob files that have values of this table (min_blob_size), and the
+  // bytes of these values in them. Several tables may name the same file.
+  std::vector<std::string> blob_files = {};
+  uint64_t blob_bytes = 0;
 };
 
 class LISSOM_EXPORT DB final {
@@ -455,7 +459,7 @@ class LISSOM_EXPORT DB final {
                                           std::string_view name) const;
   absl::StatusOr<uint64_t> GetIntProperty(const ColumnFamily& family,
                                           std::string_view name) const;
-  // Reads the manifest and every block of every table from the files, not from
+  // Reads the manifest, every table and every blob file from the disk, not from
   // the cache. Checks the checksums, the order of the keys, and whether the
   // files agree with each other. It checks the tables that exist when it is
   // called, but not the write-ahead logs. kDataLoss: the first error, with file

@@ -14,8 +14,8 @@
 // LISSOM_CHECKS abort. This does not apply to kCancelled, because the database
 // may be closed at any time.
 // Lifetime: the memory and the files that the iterator shows are kept as long
-// as it lives. After the database was closed, the current entry stays readable,
-// and every move ends with kCancelled.
+// as it lives. After the database was closed, the current entry stays readable
+// if its value was loaded, and every move ends with kCancelled.
 // Threads: thread-compatible; iterators are independent of each other.
 #ifndef LISSOM_ITERATOR_H_
 #define LISSOM_ITERATOR_H_
@@ -51,7 +51,10 @@ class LISSOM_EXPORT Iterator {
   virtual std::string_view value() = 0;
 
   // Loads a value that was not read yet, so that value() cannot fail. After an
-  // error the iterator is not Valid.
+  // error the iterator is not Valid. Only iterators with
+  // ReadOptions::allow_unprepared_value need this call. If it is left out,
+  // value() loads the value. If that fails, value() is empty, status() has the
+  // error, and the iterator is not Valid until the next seek.
   virtual absl::Status PrepareValue() = 0;
 
   // The error of the last move; OK if it only reached the end of the range.

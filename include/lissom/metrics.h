@@ -159,7 +159,8 @@ struct Metrics {
   uint64_t table_bytes = 0;     // Size of all current tables.
   uint64_t range_deletes = 0;   // In tables. They may be divided into pieces.
   uint64_t obsolete_bytes = 0;  // Size of tables that only old readers need.
-  // An estimate of how large all tables would be after a full compaction.
+  // An estimate of how large all tables and blob files would be after a full
+  // compaction.
   uint64_t estimated_live_bytes = 0;
   uint64_t estimated_keys = 0;  // Including those in memtables.
   uint64_t open_tables = 0;
@@ -222,18 +223,26 @@ struct Metrics {
   // Gauge: column families with disable_auto_compactions.
   uint64_t paused_families = 0;
 
+  // --- Blob files (min_blob_size). The figures for tables do not include them.
+  uint64_t blob_bytes_written = 0;  // By flushes and compactions.
+  uint64_t blob_bytes_read = 0;     // From the files, also by compactions.
+  // Gauges, of the current files.
+  uint64_t blob_files = 0;
+  uint64_t blob_file_bytes = 0;
+  uint64_t dead_blob_bytes = 0;  // Their values to which no table refers.
+
   const StallMetrics& stall(StallCause cause) const {
     return stalls[static_cast<size_t>(cause)];
   }
 
-  // Bytes that flushes and compactions wrote to tables, for each byte of
-  // batches. The write-ahead log is not included; it adds about 1. 0 before the
-  // first write. Tables that Open makes from logs are not counted.
+  // Bytes that flushes and compactions wrote to tables and blob files, for
+  // each byte of batches. The write-ahead log is not included; it adds about 1.
+  // 0 before the first write. Files that Open makes from logs are not counted.
   double WriteAmplification() const;
   // The same, including the write-ahead log.
   double WriteAmplificationWithWal() const;
-  // Bytes of tables for each live byte, an estimate: 1 is ideal. 0 if there are
-  // no tables.
+  // Bytes of tables and blob files for each live byte, an estimate: 1 is ideal.
+  // 0 if there are no tables.
   double SpaceAmplification() const;
   // Bytes of keys and values for each byte of tables. 0 if there are no tables.
   double CompressionRatio() const;
@@ -254,14 +263,17 @@ inline double LevelMetrics::CompressionRatio() const {
   return internal::Ratio(raw_bytes, bytes);
 }
 inline double Metrics::WriteAmplification() const {
-  return internal::Ratio(flush_bytes + compaction_written_bytes, bytes_written);
+  return internal::Ratio(
+      flush_bytes + compaction_written_bytes + blob_bytes_written,
+      bytes_written);
 }
 inline double Metrics::WriteAmplificationWithWal() const {
-  return internal::Ratio(wal_bytes + flush_bytes + compaction_written_bytes,
-                         bytes_written);
+  return internal::Ratio(
+      wal_bytes + flush_bytes + compaction_written_bytes + blob_bytes_written,
+      bytes_written);
 }
 inline double Metrics::SpaceAmplification() const {
-  return internal::Ratio(table_bytes, estimated_live_bytes);
+  return internal::Ratio(table_bytes + blob_file_bytes, estimated_live_bytes);
 }
 inline double Metrics::CompressionRatio() const {
   uint64_t raw = 0;

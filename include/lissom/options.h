@@ -268,6 +268,12 @@ struct ColumnFamilyOptions {
   // Compactions do not begin by themselves; CompactRange still works. Set it
   // with DB::SetOptions to pause them.
   bool disable_auto_compactions = false;
+
+  // Flushes and compactions store values of at least this size in blob files,
+  // apart from their keys, so that later compactions need not rewrite them
+  // (docs/large-values.md). 16 bytes to 1 GiB; 0: all values stay in tables.
+  // Releases without this option cannot open a database that has used it.
+  size_t min_blob_size = 0;
 };
 
 struct LISSOM_EXPORT Options : DBOptions, ColumnFamilyOptions {
@@ -346,6 +352,11 @@ struct ReadOptions {
   // bounds. See also prefix_extractor. kInvalidArgument: the family has a
   // comparator of your own.
   std::optional<std::string> prefix = std::nullopt;
+
+  // An iterator reads a value from a blob file (min_blob_size) only when
+  // Iterator::PrepareValue asks for it, and not when it moves. So a walk over
+  // keys reads no blob, except for values that have merge operands.
+  bool allow_unprepared_value = false;
 };
 
 // The keys k with begin <= k < end.

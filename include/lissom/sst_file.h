@@ -32,6 +32,7 @@ class LISSOM_EXPORT SstFileWriter {
   // Creates the file. Of `options` it uses file_system, comparator, block_size,
   // filter_policy, prefix_extractor and the last element of compression. The
   // comparator must be that of the column family that will get the file.
+  // All values are stored in the file, whatever min_blob_size says.
   // kAlreadyExists: `path` exists. kInvalidArgument: an option is wrong, or the
   // directory does not exist.
   static absl::StatusOr<std::unique_ptr<SstFileWriter>> Create(

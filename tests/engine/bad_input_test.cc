@@ -138,7 +138,17 @@ Rows ChangeRows() {
          options.expire_after = absl::Hours(1);
          return w.db->CreateColumnFamily(options, "fresh").status();
        },
-       kInvalidArgument, "expire_after"}};
+       kInvalidArgument, "expire_after"},
+      {"a family whose min_blob_size is below the size of a reference",
+       [](World& w) {
+         ColumnFamilyOptions options;
+         options.min_blob_size = 1;
+         return w.db->CreateColumnFamily(options, "fresh").status();
+       },
+       kInvalidArgument, "min_blob_size"},
+      {"a min_blob_size above the largest value",
+       [](World& w) { return w.db->SetOptions({{"min_blob_size", "2 GiB"}}); },
+       kInvalidArgument, "min_blob_size"}};
 }
 
 // --- Files to ingest

@@ -12,6 +12,7 @@
 // The keys are in several column families, which share one history: the first
 // character of a key says which. The family "temp" is created and dropped
 // again. The values of "two" expire, and the others have a compaction filter.
+// Large values are in blob files, as long as the options say so.
 // Batches are written in all ways of write_ways.h, and the database is copied
 // in all ways of copy_ways.h. Now and then a snapshot is held, options change,
 // or a follower, a feed or a prefix is read.
@@ -61,6 +62,7 @@ ColumnFamilyOptions FamilyOptions(std::string_view name) {
     options.compaction_filter_factory = std::make_shared<JunkFilter>(counts);
   }
   options.prefix_extractor = PrefixExtractor::FixedLength(2);
+  if (name != "one") options.min_blob_size = 250;
   return options;
 }
 

@@ -99,6 +99,10 @@ enum Fact : Facts {
   kOnlyRead = Facts{1} << 56,  // It has read the key, and not changed it.
 
   kExpiryRefused = Facts{1} << 57,
+
+  // The last put that the reader sees, or passes, went to a blob file.
+  kApart = Facts{1} << 58,
+  kUnprepared = Facts{1} << 59,  // The iterator loads values on demand.
 };
 
 struct Crossing {
@@ -218,6 +222,26 @@ inline constexpr Crossing kCrossings[] = {
     {"a follower without the merge operator", kByFollower | kWithoutOperator},
     {"a follower with its clock set back", kByFollower | kExpired | kClockBack},
     {"a follower's iterator does not catch up", kByFollower | kHidesRange},
+    // Values in blob files.
+    {"a range delete above a blob", kApart | kRangeDeleted},
+    {"a merge into a blob", kApart | kFolded},
+    {"an iterator merges into a blob", kApart | kFolded | kByIterator},
+    {"a blob that only a snapshot sees, compacted", kApart | kCompacted},
+    {"a blob without log, after a reopen", kApart | kWithoutLog | kReopened},
+    {"a blob that will expire", kApart | kExpiring},
+    {"a blob that has expired", kApart | kExpired},
+    {"a large ingested value, compacted", kApart | kIngested},
+    {"a blob of a transaction", kApart | kCommitted},
+    {"a blob, in a read of several families", kApart | kOverFamilies},
+    {"a blob, loaded on demand", kApart | kUnprepared},
+    {"a blob of a dropped family", kApart | kDroppedFamily},
+    {"a blob, in a checkpoint", kApart | kInCheckpoint},
+    {"a blob, read-only", kApart | kReadOnly},
+    {"a blob, in a follower", kApart | kByFollower},
+    {"a blob, in a restored backup", kApart | kRestored},
+    {"a blob, in a repaired database", kApart | kRepaired},
+    {"a blob, after a repair without manifest", kApart | kWithoutManifest},
+    {"a compaction filter meets a blob", kApart | kByFilter},
 };
 
 // Each of these readers must also meet each of these changes.

@@ -35,6 +35,7 @@ Options DamageOptions(std::shared_ptr<FileSystem> files, uint64_t seed) {
   options.compression = {Compression::None(), Compression::Zstd(1),
                          Compression::Zstd(1, 1024)};
   options.level0_file_num_compaction_trigger = 3;
+  options.min_blob_size = 250;
   return options;
 }
 
@@ -42,8 +43,8 @@ std::string BaseName(const std::string& path) {
   return path.substr(path.rfind('/') + 1);
 }
 
-// A database with everything in it: tables in several levels, a log, a manifest
-// with several edits; closed cleanly or as kill -9 leaves it.
+// A database with everything in it: tables in several levels, blob files, a
+// log, a manifest with several edits; closed cleanly or as kill -9 leaves it.
 class Victim {
  public:
   Victim(uint64_t seed, bool clean) : random_(seed), clean_(clean) {
@@ -127,7 +128,7 @@ class DamageTest : public testing::TestWithParam<bool> {
     // Kinds of files in turn, so that the one CURRENT gets its share.
     const FileType kind = std::vector<FileType>{
         FileType::kTable, FileType::kWal, FileType::kManifest,
-        FileType::kCurrent}[random_.Uniform(4)];
+        FileType::kCurrent, FileType::kBlob}[random_.Uniform(5)];
     std::vector<std::string> of_kind;
     for (const std::string& path : targets) {
       if (ParseFileName(BaseName(path))->type == kind) of_kind.push_back(path);
@@ -262,7 +263,7 @@ TEST_P(DamageTest, IsSeenOrHarmless) {
   SCOPED_TRACE(testing::Message() << "LISSOM_SEED=" << seed_);
   victim_ = std::make_unique<Victim>(seed_, GetParam());
   ASSERT_FALSE(HasFailure());
-  const uint64_t damages = Scaled(2500, 50);
+  const uint64_t damages = Scaled(3125, 60);
   for (uint64_t i = 0; i < damages && !HasFailure(); ++i) {
     const std::shared_ptr<MemoryFileSystem> files = victim_->Copy();
     const std::string what = Damage(*files);

@@ -7,7 +7,8 @@
 //   its sync failed; and the next open, after a power cut or without one, finds
 //   a prefix that holds everything acknowledged as durable (P1, P3, P7).
 // Each batch changes two column families. The keys of the second one are in the
-// history as "other/key". Those of the first one expire or are filtered.
+// history as "other/key". Those of the first one expire or are filtered, and
+// its largest values are in blob files.
 // Batches are written in all ways of write_ways.h. The script also makes a
 // checkpoint, a backup and a repair, changes options, and reads a prefix, a
 // feed and a follower.
@@ -122,6 +123,7 @@ class FaultyRun {
     other = static_cast<const ColumnFamilyOptions&>(options);
     other.block_cache_size.reset();
     other.merge_operator = MergeOperator::StringAppend(',');
+    options.min_blob_size = 1500;
     return options;
   }
 

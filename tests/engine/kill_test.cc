@@ -1,7 +1,7 @@
 // kill -9 of a real process under load, again and again, on real files: every
 // acknowledged write is there afterwards (P2), batches are whole (P4), also in
-// two column families, with range deletes, merges and expiry, and in all ways
-// of write_ways.h and copy_ways.h.
+// two column families, with range deletes, merges, expiry and blob files, and
+// in all ways of write_ways.h and copy_ways.h.
 //
 // The child writes with four threads and reports each acknowledged batch
 // through a pipe; the parent kills it after a random number of reports. Until
@@ -57,6 +57,7 @@ Options KillOptions() {
   options.level0_file_num_compaction_trigger = 2;
   options.keep_wal_bytes = uint64_t{256} << 10;
   options.prefix_extractor = PrefixExtractor::FixedLength(3);
+  options.min_blob_size = 200;  // Until the child changes it in one family.
   options.compaction_filter_factory = std::make_shared<JunkFilter>(Counts());
   options.column_families["other"] =
       static_cast<const ColumnFamilyOptions&>(options);

@@ -92,7 +92,12 @@ struct Family {
   uint64_t created = 0;
   uint64_t compacted = 0;  // Changes up to this write are in merged tables.
   Merging merging = Merging::kNone;
+  // The writes after which a flush has put large values into blob files.
+  std::vector<uint64_t> blob_flushes = {};
 };
+
+// Values of this size are large.
+inline constexpr size_t kLargeValueBytes = 64;
 
 struct Answer {
   std::optional<std::string> value = std::nullopt;
@@ -198,6 +203,9 @@ class Model {
   void KeepFrom(uint64_t moment) { oldest_ = moment; }
   void NoteOpen() { opened_ = now(); }
   void NoteCompacted(size_t family) { families_[family]->compacted = now(); }
+  void NoteBlobFlush(size_t family) {
+    families_[family]->blob_flushes.push_back(now());
+  }
 
   // --- Answers
 
@@ -223,6 +231,7 @@ class Model {
         std::prev(seen.end)->write <= family.compacted) {
       answer.why |= kRewritten;
     }
+    if (IsApart(family, versions, seen)) answer.why |= kApart;
     if (LogOf(key.first) == Log::kOff) answer.why |= kWithoutLog;
     if (family.merging != kFamilies[0].merging) answer.why |= kOtherOperator;
     if (family.former.contains(key.first)) answer.why |= kFormer;
@@ -373,6 +382,23 @@ class Model {
       }
     }
     return facts;
+  }
+
+  // Has the last put of `seen` come into a blob file before the next change?
+  bool IsApart(const Family& family, const Versions& versions,
+               const Seen& seen) const {
+    const auto put = std::find_if(std::make_reverse_iterator(seen.end),
+                                  versions.rend(), IsPut);
+    if (put == versions.rend() || put->value.size() < kLargeValueBytes) {
+      return false;
+    }
+    if ((OriginOf(*put) & kIngested) != 0 && put->write > family.compacted) {
+      return false;
+    }
+    const auto flush = std::lower_bound(family.blob_flushes.begin(),
+                                        family.blob_flushes.end(), put->write);
+    return flush != family.blob_flushes.end() &&
+           (put.base() == versions.end() || *flush < put.base()->write);
   }
 
   Facts HiddenFacts(const Family& family, const Versions& versions,

@@ -123,11 +123,15 @@ class Draws {
     const uint64_t one_in = by_prefix ? 8 : 3;
     if (random_.OneIn(one_in)) options->iterate_lower_bound = Key();
     if (random_.OneIn(one_in)) options->iterate_upper_bound = Key();
-    if (!by_prefix) return kByIterator;
+    options->allow_unprepared_value = random_.OneIn(2);
+    const Facts reader =
+        kByIterator |
+        (options->allow_unprepared_value ? kUnprepared : Facts{0});
+    if (!by_prefix) return reader;
     const std::string key = Key();
     options->prefix = key.substr(0, random_.Uniform(key.size() + 1));
     db_.target().counts.Add(Operation::kPrefixRead);
-    return kByIterator | kByPrefix;
+    return reader | kByPrefix;
   }
 
   // Moves an iterator at random, and compares each position.

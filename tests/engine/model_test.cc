@@ -2,8 +2,9 @@
 // in three column families, with snapshots, iterators in both directions,
 // reopens, power cuts, checkpoints and read-only databases in between. Families
 // are dropped and created again under their names. Changes come in batches,
-// transactions and ingested files; values expire and are filtered; followers,
-// feeds, restored backups and repaired copies must show the same.
+// transactions and ingested files; values expire, are filtered and go to blob
+// files; followers, feeds, restored backups and repaired copies must show the
+// same.
 //
 // Each history runs under several sets of options, and must give the same
 // answers. crossings.h lists the combinations of features that must occur.
@@ -191,6 +192,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     for (const ColumnFamily& family : db_.families()) {
       ASSERT_EQ(SetRandomOptions(db_.target(), family, random_, pause),
                 absl::OkStatus());
+      db_.KeepBlobsOn(family);
     }
     db_.NotePaused(pause);
   }
@@ -446,7 +448,10 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
       }
     }
     pinned_.clear();
-    if (!HasFailure()) db_.Close();
+    if (HasFailure()) return;
+    EXPECT_TRUE(!db_.always_has_blobs() || db_->GetMetrics().blob_files > 0);
+    EXPECT_EQ(db_->VerifyChecksums(), absl::OkStatus());
+    db_.Close();
   }
 
   // Under all sets of options the history has the same answers.

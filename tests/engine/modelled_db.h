@@ -96,6 +96,15 @@ class ModelledDb {
     is_paused_ = is_paused ? kPaused : Facts{0};
   }
 
+  // Under the other sets of options, only SetOptions turns blob files on.
+  bool always_has_blobs() const { return set_ == OptionSet::kDrawn; }
+  void KeepBlobsOn(const ColumnFamily& family) {
+    if (!always_has_blobs()) return;
+    ASSERT_EQ(db_->SetOptions(
+                  family, {{"min_blob_size", std::to_string(DrawBlobSize())}}),
+              absl::OkStatus());
+  }
+
   // --- Opening
 
   Options MakeOptions() {
@@ -108,6 +117,7 @@ class ModelledDb {
     options.info_log = std::make_shared<NullLogger>();
     options.random_seed = random_.Next() | 1;
     SetSizes(set_, random_, &options);
+    if (always_has_blobs()) options.min_blob_size = DrawBlobSize();
     options.comparator = OrderOf(0);
     options.merge_operator = OperatorOf(0);
     for (size_t f = 1; f < kFamilies.size(); ++f) {
@@ -246,11 +256,15 @@ class ModelledDb {
                                 families_[f], {}, {}),
               absl::OkStatus());
     model_.NoteCompacted(f);
+    if (always_has_blobs()) model_.NoteBlobFlush(f);
   }
 
   void Flush() {
     ASSERT_EQ(db_->Flush(), absl::OkStatus());
     NoteFlushed();
+    for (size_t f = 0; f < kFamilies.size() && always_has_blobs(); ++f) {
+      if (model_.Exists(f)) model_.NoteBlobFlush(f);
+    }
   }
   void SyncWal() {
     ASSERT_EQ(db_->SyncWal(), absl::OkStatus());
@@ -283,6 +297,10 @@ class ModelledDb {
     if (it.Valid()) {
       ASSERT_TRUE(it.key() == expected.key())
           << Escape(it.key()) << " instead of " << Escape(expected.key());
+      // Without this call value() loads the value.
+      if (expected.value().size() % 2 == 0) {
+        ASSERT_EQ(it.PrepareValue(), absl::OkStatus());
+      }
       ASSERT_EQ(it.value(), expected.value()) << Escape(it.key());
       answers_ = Hash64(it.value(), answers_);
     }
@@ -366,6 +384,8 @@ class ModelledDb {
   }
 
  private:
+  size_t DrawBlobSize() { return kLargeValueBytes >> random_.Uniform(3); }
+
   std::shared_ptr<const Comparator> OrderOf(size_t f) const {
     const bool is_reverse = model_.Exists(f) && model_.order(f).is_reverse;
     if (set_ == OptionSet::kLarge && f == 1) {

@@ -52,6 +52,7 @@ inline void SetDrawnSizes(Random& random, Options* options) {
   if (random.OneIn(2)) {
     options->max_total_wal_size = uint64_t{64} << (10 + random.Uniform(5));
   }
+  if (random.OneIn(2)) options->min_blob_size = size_t{16} << random.Uniform(6);
 }
 
 inline void SetSmallSizes(Options* options) {

@@ -395,7 +395,7 @@ class ResumingRun {
       logs += file->type == FileType::kWal;
       manifests += file->type == FileType::kManifest;
       EXPECT_NE(file->type, FileType::kCurrentTemp);
-      if (file->type == FileType::kTable) {
+      if (file->type == FileType::kTable || file->type == FileType::kBlob) {
         EXPECT_TRUE(after.contains(name)) << name << " was left over";
       }
     }

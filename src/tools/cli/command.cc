@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <iterator>
 #include <new>
+#include <set>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -21,6 +22,7 @@
 #include "absl/strings/string_view.h"
 #include "lissom/comparator.h"
 #include "src/tools/cli/man_page.h"
+#include "src/tools/cli/saved_options.h"
 #include "src/tools/cli/server_directory.h"
 #include "src/tools/cli/signals.h"
 #include "src/tools/cli/text.h"
@@ -35,6 +37,7 @@ namespace {
 constexpr char kVersion[] = "lissom " LISSOM_VERSION;
 constexpr char kUsagePayload[] = "lissom/cli/usage";
 constexpr char kDefaultFamily[] = "default";
+constexpr size_t kGuessedBlobSize = 4096;  // See Cli::BlobSizeOf.
 
 constexpr char kExamples[] =
     "Examples:\n"
@@ -297,6 +300,9 @@ Arguments Cli::AddVerb(const VerbInfo& info,
     AddNumber(verb, "--bloom-bits", bloom_bits_,
               "Filter bits a key of the tables that this writes; 0: no filter "
               "(default: 10).");
+    AddNumber(verb, "--min-blob-size", min_blob_size_,
+              "Store values of at least this many bytes in blob files; 0: none "
+              "(default: as the database was last used).");
   }
   return verb;
 }
@@ -410,6 +416,11 @@ absl::Status Cli::RunVerb() {
     return UsageError(
         absl::StrCat("--bloom-bits: ", *bloom_bits_, " is over ", kMostBits));
   }
+  const uint64_t apart = min_blob_size_.value_or(0);
+  if (apart != 0 && (apart < 16 || apart > uint64_t{1} << 30)) {
+    return UsageError(absl::StrCat("--min-blob-size: ", apart,
+                                   " is neither 0 nor from 16 bytes to 1 GiB"));
+  }
   ReadStored();
   return run_();
 }
@@ -468,11 +479,29 @@ void Cli::ReadStored() {
   const absl::StatusOr<ManifestState> manifest =
       ReadManifestBesideWriter(*FileSystem::Posix(), directory_);
   if (!manifest.ok()) return;  // The verb will find out what is wrong.
+  std::set<uint32_t> apart;
+  for (const VersionEdit::NewTable& entry : manifest->tables) {
+    if (!entry.table.blob_files.empty()) apart.insert(entry.table.family);
+  }
   for (const VersionEdit::Family& family : manifest->families) {
-    stored_[family.name] = {family.comparator, family.merge_operator};
+    stored_[family.name] = {family.comparator, family.merge_operator,
+                            apart.contains(family.id)};
   }
   stored_.erase("");  // The default family has no name in the manifest.
-  stored_[kDefaultFamily] = {manifest->comparator, MergeOperatorOf(*manifest)};
+  stored_[kDefaultFamily] = {manifest->comparator, MergeOperatorOf(*manifest),
+                             apart.contains(0)};
+  saved_blob_sizes_ = SavedBlobSizes(*FileSystem::Posix(), directory_);
+}
+
+std::optional<size_t> Cli::BlobSizeOf(const std::string& name) const {
+  if (min_blob_size_.has_value() && (!one_family_ || name == family_)) {
+    return *min_blob_size_;
+  }
+  const auto saved = saved_blob_sizes_.find(name);
+  if (saved != saved_blob_sizes_.end()) return saved->second;
+  const auto stored = stored_.find(name);
+  if (stored == stored_.end() || !stored->second.has_blob_files) return 0;
+  return std::nullopt;
 }
 
 Options Cli::DbOptions() const {
@@ -504,6 +533,7 @@ ColumnFamilyOptions Cli::FamilyOptions(const std::string& name) const {
   if (compression_.has_value()) {
     options.compression = {*CompressionOf(*compression_)};
   }
+  options.min_blob_size = BlobSizeOf(name).value_or(kGuessedBlobSize);
   if (bloom_bits_.has_value()) {
     options.filter_policy =
         *bloom_bits_ == 0 ? FilterPolicy::None()
@@ -569,6 +599,15 @@ absl::StatusOr<std::unique_ptr<DB>> Cli::OpenToWrite(const ToWrite& how) const {
   absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options, directory_);
   if (db.ok() && changes_keys_ && !force_) {
     LISSOM_RETURN_IF_ERROR(CheckNotOfServer(**db, directory_));
+  }
+  const auto is_guessed = [this](const auto& family) {
+    return !BlobSizeOf(family.first).has_value();
+  };
+  if (db.ok() && std::any_of(stored_.begin(), stored_.end(), is_guessed)) {
+    Warn(
+        absl::StrCat("there are blob files, but no saved options; "
+                     "min_blob_size is now ",
+                     kGuessedBlobSize));
   }
   if (db.ok() || how.create) return db;
   // The message names an option of the library that this program does not have.

@@ -32,6 +32,7 @@
 #ifndef LISSOM_SRC_TOOLS_CLI_COMMAND_H_
 #define LISSOM_SRC_TOOLS_CLI_COMMAND_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -86,7 +87,8 @@ struct VerbInfo {
   bool hex = false;      // --hex: keys and values are shown and given in hex.
   bool escapes = false;  // -e, --escapes: they may be given with \xNN.
   bool json = false;     // --json.
-  // --compression and --bloom-bits, for a verb that writes tables that stay.
+  // --compression, --bloom-bits and --min-blob-size, for a verb that writes
+  // tables that stay.
   bool tables = false;
   // The verb changes keys, or adds a family. OpenToWrite refuses the directory
   // of a server, unless the flag --force is given.
@@ -123,8 +125,9 @@ class Cli {
   Output& out() { return out_; }
 
   // Returns the options for opening the database, from --comparator,
-  // --compression and --bloom-bits. Existing column families get the comparator
-  // and the merge operator that the database names, if these are built in.
+  // --compression, --bloom-bits and --min-blob-size. Existing column families
+  // get the comparator and the merge operator that the database names, if these
+  // are built in, and their saved min_blob_size.
   Options DbOptions() const;
 
   // The column family that the verb works on: --family, or the default one.
@@ -196,6 +199,9 @@ class Cli {
   void ReadStored();
   absl::Status ReadFamilyName();  // Applies --escapes to it.
   ColumnFamilyOptions FamilyOptions(const std::string& name) const;
+  // Nullopt: the family has blob files, and neither the flag nor the file
+  // OPTIONS has its size.
+  std::optional<size_t> BlobSizeOf(const std::string& name) const;
   // Returns what the user can do about `status`, to be appended to its message.
   // The result may be empty.
   std::string Advice(const absl::Status& status,
@@ -216,11 +222,14 @@ class Cli {
   struct Stored {
     std::string comparator;
     std::string merge_operator;
+    bool has_blob_files = false;
   };
   std::map<std::string, Stored> stored_;
+  std::map<std::string, size_t> saved_blob_sizes_;
   std::map<std::string, std::string> new_orders_;  // See SetOrderIfNew.
   std::optional<std::string> compression_;
   std::optional<uint64_t> bloom_bits_;
+  std::optional<uint64_t> min_blob_size_;
   bool hex_ = false;
   bool escapes_ = false;
   bool json_ = false;

@@ -26,17 +26,6 @@ struct CompactFlags {
   bool rewrite = false;
 };
 
-std::string SizeText(const Metrics& metrics) {
-  return absl::StrCat(WithCommas(metrics.tables),
-                      metrics.tables == 1 ? " table of " : " tables of ",
-                      BytesText(metrics.table_bytes));
-}
-
-std::string SizeJson(const Metrics& metrics) {
-  return absl::StrCat("{\"tables\":", metrics.tables,
-                      ",\"table_bytes\":", metrics.table_bytes, "}");
-}
-
 // Lets everything through and counts what compactions write.
 class WrittenBytes final : public RateLimiter {
  public:
@@ -125,8 +114,10 @@ absl::Status Compact(Cli& cli, const CompactFlags& flags) {
   double total = 0;
   for (const ColumnFamily& family : families) {
     LISSOM_ASSIGN_OR_RETURN(const Metrics its, db->GetMetrics(family));
-    total += static_cast<double>(BytesToWrite(its, flags.rewrite)) *
-             ShareOf(*db, family, bounds, its.table_bytes);
+    // Each value in a blob file is written at most once.
+    const uint64_t apart = its.blob_file_bytes - its.dead_blob_bytes;
+    total += static_cast<double>(BytesToWrite(its, flags.rewrite) + apart) *
+             ShareOf(*db, family, bounds, its.table_bytes + apart);
   }
   std::stop_source stop;
   LISSOM_RETURN_IF_ERROR(Watched(
@@ -147,11 +138,11 @@ absl::Status Compact(Cli& cli, const CompactFlags& flags) {
       }));
   const Metrics after = db->GetMetrics();
   if (cli.json()) {
-    cli.out().Write(absl::StrCat("{\"before\":", SizeJson(before),
-                                 ",\"after\":", SizeJson(after), "}\n"));
+    cli.out().Write(absl::StrCat("{\"before\":{", FilesJson(before),
+                                 "},\"after\":{", FilesJson(after), "}}\n"));
   } else {
-    cli.out().Write(absl::StrCat("Now ", SizeText(after), ", before ",
-                                 SizeText(before), ".\n"));
+    cli.out().Write(absl::StrCat("Now ", FilesText(after), ", before ",
+                                 FilesText(before), ".\n"));
   }
   return db->Close();
 }

@@ -9,6 +9,7 @@
 #include "src/tools/inspect/table_dump.h"
 #include "src/tools/inspect/wal_dump.h"
 #include "util/status_macros.h"
+#include "src/tools/inspect/blob_dump.h"
 
 namespace lissom::tools {
 namespace {
@@ -28,6 +29,11 @@ LineSink Lines(Cli& cli) {
 struct WalFlags {
   std::string path;
   bool keys = false;
+  bool values = false;
+};
+
+struct BlobFlags {
+  std::string path;
   bool values = false;
 };
 
@@ -128,6 +134,25 @@ void AddTableDump(Cli& cli) {
                "Check everything that the table says of itself.");
   AddRange(verb, flags->range);
   AddLimit(verb, flags->range);
+}
+
+void AddBlobDump(Cli& cli) {
+  auto flags = std::make_shared<BlobFlags>();
+  Arguments verb = cli.AddVerb(
+      {.name = "blob-dump",
+       .what = "Show and verify the records of a blob file.",
+       .footer = "Their keys are in the tables: see table-dump --entries.",
+       .database = false,
+       .hex = true,
+       .json = true},
+      [&cli, flags] {
+        LineSink sink = Lines(cli);
+        return DumpBlobFile(*FileSystem::Posix(), flags->path,
+                            {.style = StyleOf(cli), .values = flags->values},
+                            sink);
+      });
+  verb.AddOption("FILE", flags->path, "A blob file.").Required();
+  verb.AddFlag("--values", flags->values, "Show each value.");
 }
 
 }  // namespace lissom::tools

@@ -9,6 +9,7 @@ namespace lissom::tools {
 void AddWalDump(Cli& cli);       // "wal-dump PATH"
 void AddManifestDump(Cli& cli);  // "manifest-dump PATH"
 void AddTableDump(Cli& cli);     // "table-dump FILE"
+void AddBlobDump(Cli& cli);      // "blob-dump FILE"
 
 }  // namespace lissom::tools
 

@@ -134,7 +134,9 @@ absl::Status DeleteWithin(DB& db, const ColumnFamily& family,
   // A prefix of 0xFF has no upper bound, and in the reverse order the bounds of
   // a prefix have the maximum length of a key. So use the first and the last
   // existing key as bounds.
-  const std::unique_ptr<Iterator> it = db.NewIterator(bounds, family);
+  ReadOptions keys = bounds;
+  keys.allow_unprepared_value = true;
+  const std::unique_ptr<Iterator> it = db.NewIterator(keys, family);
   it->SeekToFirst();
   if (!it->Valid()) return it->status();
   const std::string first(it->key());

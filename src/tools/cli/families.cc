@@ -70,7 +70,8 @@ absl::Status CreateFamily(Cli& cli) {
 }
 
 absl::Status CheckIsEmpty(DB& db, const ColumnFamily& family) {
-  const std::unique_ptr<Iterator> it = db.NewIterator(ReadOptions(), family);
+  const std::unique_ptr<Iterator> it =
+      db.NewIterator({.allow_unprepared_value = true}, family);
   it->SeekToFirst();
   if (!it->Valid()) return it->status();
   return absl::FailedPreconditionError(

@@ -73,6 +73,7 @@ absl::Status LoadTarget::Open() {
     Family& family = families_[name];
     LISSOM_ASSIGN_OR_RETURN(family.handle, handle);
     family.counter.emplace(*db_, family.handle, cli_.OrderOf(name));
+    may_ingest_ = may_ingest_ && LoadRun::Suits(*db_, family.handle);
   }
   return absl::OkStatus();
 }

@@ -31,7 +31,8 @@ namespace lissom::tools {
 class LoadTarget {
  public:
   // With `create`, the database and the families are created if need be.
-  // Without `may_ingest`, each batch is written at once.
+  // Without `may_ingest`, or with a family that stores values apart, each batch
+  // is written at once.
   LoadTarget(Cli& cli, bool create, bool may_ingest)
       : cli_(cli), create_(create), may_ingest_(may_ingest) {}
 
@@ -68,7 +69,7 @@ class LoadTarget {
 
   Cli& cli_;
   const bool create_;
-  const bool may_ingest_;
+  bool may_ingest_;
   std::unique_ptr<DB> db_;
   std::map<std::string, Family> families_;
   std::vector<std::string> unopened_;  // In the order in which they appeared.

@@ -15,7 +15,8 @@ void Replacements::Add(const Replacements& other) {
 ReplacementCounter::ReplacementCounter(DB& db, ColumnFamily family,
                                        std::shared_ptr<const Comparator> order)
     : db_(db), family_(std::move(family)), order_(std::move(order)) {
-  const std::unique_ptr<Iterator> it = db_.NewIterator(ReadOptions(), family_);
+  const std::unique_ptr<Iterator> it =
+      db_.NewIterator({.allow_unprepared_value = true}, family_);
   it->SeekToLast();
   if (it->Valid()) last_key_.emplace(it->key());
   knows_last_key_ = it->status().ok();

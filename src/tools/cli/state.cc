@@ -54,21 +54,21 @@ LiveData LiveDataOf(const Cli& cli, DB& db, const ColumnFamily& family,
         ManifestState manifest,
         ReadManifestBesideWriter(*FileSystem::Posix(), cli.directory()));
     LISSOM_RETURN_IF_ERROR(KeepFamily(cli.family(), &manifest));
-    return MeasureLiveData(db, family, *cli.order(), manifest.tables);
+    return MeasureLiveData(
+        db, family, *cli.order(),
+        {*FileSystem::Posix(), cli.directory(), manifest.tables});
   };
-  return measure().value_or(LiveData{.keys = metrics.estimated_keys,
-                                     .bytes = metrics.estimated_live_bytes,
-                                     .file_bytes = metrics.table_bytes,
-                                     .exact = false});
+  return measure().value_or(
+      LiveData{.keys = metrics.estimated_keys,
+               .bytes = metrics.estimated_live_bytes,
+               .file_bytes = metrics.table_bytes + metrics.blob_file_bytes,
+               .exact = false});
 }
 
 // "2,001 keys in 1 table of 19.0 KiB", and what of it is no longer needed.
 std::string Summary(const Metrics& metrics, const LiveData& live) {
   if (metrics.tables == 0) return KeysText(live) + ", no tables yet\n";
-  std::string text =
-      absl::StrCat(KeysText(live), " in ", WithCommas(metrics.tables),
-                   metrics.tables == 1 ? " table of " : " tables of ",
-                   BytesText(metrics.table_bytes));
+  std::string text = absl::StrCat(KeysText(live), " in ", FilesText(metrics));
   constexpr double kWorthIt = 0.01;
   if (live.DeadShare() >= kWorthIt) {
     absl::StrAppend(&text, "; ", live.exact ? "" : "about ",
@@ -153,6 +153,26 @@ absl::Status Property(Cli& cli, const PropertyFlags& flags) {
 }
 
 }  // namespace
+
+std::string FilesText(const Metrics& metrics) {
+  std::string text =
+      absl::StrCat(WithCommas(metrics.tables),
+                   metrics.tables == 1 ? " table of " : " tables of ",
+                   BytesText(metrics.table_bytes));
+  if (metrics.blob_files == 0) return text;
+  return absl::StrCat(
+      text, " and ", WithCommas(metrics.blob_files),
+      metrics.blob_files == 1 ? " blob file of " : " blob files of ",
+      BytesText(metrics.blob_file_bytes));
+}
+
+std::string FilesJson(const Metrics& metrics) {
+  std::string json = absl::StrCat("\"tables\":", metrics.tables,
+                                  ",\"table_bytes\":", metrics.table_bytes);
+  if (metrics.blob_files == 0) return json;
+  return absl::StrCat(json, ",\"blob_files\":", metrics.blob_files,
+                      ",\"blob_file_bytes\":", metrics.blob_file_bytes);
+}
 
 void AddStats(Cli& cli) {
   cli.AddVerb({.name = "stats",

@@ -21,6 +21,11 @@ void AddFamilies(Cli& cli);
 void AddCreateFamily(Cli& cli);
 void AddDropFamily(Cli& cli);
 
+// "2 tables of 19.0 KiB", and " and 1 blob file of 4.0 MiB" if there are any.
+std::string FilesText(const Metrics& metrics);
+// The same as members of a JSON object, without braces.
+std::string FilesJson(const Metrics& metrics);
+
 // DB::CreateCheckpoint. After a signal it is kCancelled, and `db` is closed.
 absl::Status MakeCheckpoint(DB& db, const std::string& copy);
 

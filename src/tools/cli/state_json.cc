@@ -100,6 +100,11 @@ Json Numbers(const Metrics& m) {
       {"writes_stopped", m.writes_stopped},
       {"delayed_write_rate", m.delayed_write_rate},
       {"writes_refused", m.writes_refused},
+      {"blob_bytes_written", m.blob_bytes_written},
+      {"blob_bytes_read", m.blob_bytes_read},
+      {"blob_files", m.blob_files},
+      {"blob_file_bytes", m.blob_file_bytes},
+      {"dead_blob_bytes", m.dead_blob_bytes},
       {"write_amplification", m.WriteAmplification()},
       {"write_amplification_with_wal", m.WriteAmplificationWithWal()},
       {"space_amplification", m.SpaceAmplification()},
@@ -182,13 +187,18 @@ std::string ShapeJson(const Metrics& metrics, const LiveData& live) {
                       {"target_bytes", m.target_bytes},
                       {"score", m.score}});
   }
-  return TextOf({{"levels", levels},
+  Json json = {{"levels", levels},
                  {"tables", metrics.tables},
                  {"table_bytes", metrics.table_bytes},
                  {"memtable_entries", metrics.memtable_entries},
                  {"estimated_keys", live.keys},
                  {"estimated_live_bytes", live.bytes},
-                 {"base_level", metrics.base_level}});
+                 {"base_level", metrics.base_level}};
+  if (metrics.blob_files != 0) {
+ json["blob_files"] = metrics.blob_files;
+ json["blob_file_bytes"] = metrics.blob_file_bytes;
+}
+  return TextOf(json);
 }
 
 std::string PropertyJson(const std::string& name, uint64_t value) {

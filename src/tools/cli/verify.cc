@@ -44,7 +44,7 @@ absl::Status VerifyOnce(const Cli& cli, Metrics* metrics) {
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db,
                           DB::OpenReadOnly(options, cli.directory()));
   *metrics = db->GetMetrics();
-  progress->Begin(metrics->table_bytes);
+  progress->Begin(metrics->table_bytes + metrics->blob_file_bytes);
   absl::Status status = db->VerifyChecksums();
   progress->End();
   return status;
@@ -56,15 +56,12 @@ absl::Status Verify(Cli& cli) {
       RetryUnavailable([&] { return VerifyOnce(cli, &metrics); }));
   if (cli.json()) {
     cli.out().Write(
-        absl::StrCat("{\"damage\":false,\"tables\":", metrics.tables,
-                     ",\"table_bytes\":", metrics.table_bytes,
+        absl::StrCat("{\"damage\":false,", FilesJson(metrics),
                      ",\"entries_in_logs\":", metrics.memtable_entries, "}\n"));
     return absl::OkStatus();
   }
   cli.out().Write(absl::StrCat(
-      "No damage: ", WithCommas(metrics.tables),
-      metrics.tables == 1 ? " table of " : " tables of ",
-      BytesText(metrics.table_bytes),
+      "No damage: ", FilesText(metrics),
       "; entries in logs: ", WithCommas(metrics.memtable_entries), ".\n"));
   return absl::OkStatus();
 }

@@ -10,8 +10,10 @@ absl::Status Walk(DB& db, const WalkOptions& options,
                   absl::FunctionRef<absl::Status(
                       std::string_view key, std::string_view value, bool* more)>
                       visit) {
+  ReadOptions read = options.read;
+  read.allow_unprepared_value = !options.needs_value;
   const std::unique_ptr<Iterator> it =
-      db.NewIterator(options.read, options.family);
+      db.NewIterator(read, options.family);
   bool more = true;
   uint64_t count = 0;
   if (options.limit > 0) {

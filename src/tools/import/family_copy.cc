@@ -42,7 +42,7 @@ absl::Status FamilyCopy::Add(std::string_view key, std::string_view value) {
   }
   digest_.Add(key, value);
   last_key_ = key;
-  if (written_bytes_ >= LoadRun::kSmallInputBytes) {
+  if (may_ingest_ && written_bytes_ >= LoadRun::kSmallInputBytes) {
     run_.Put(family_, key, value);
     return run_.is_full() ? run_.Ingest() : absl::OkStatus();
   }
@@ -50,7 +50,9 @@ absl::Status FamilyCopy::Add(std::string_view key, std::string_view value) {
   LISSOM_RETURN_IF_ERROR(batch_.Validate());
   if (batch_.ByteSize() < kImportBatchBytes) return absl::OkStatus();
   LISSOM_RETURN_IF_ERROR(WriteOut());
-  if (written_bytes_ < LoadRun::kSmallInputBytes) return absl::OkStatus();
+  if (!may_ingest_ || written_bytes_ < LoadRun::kSmallInputBytes) {
+    return absl::OkStatus();
+  }
   // Finish may write the last key. In one table with the first keys it would
   // overlap all ingested tables, and a compaction would write them again.
   return db_.Flush({.wait = false}, family_);

@@ -36,7 +36,10 @@ class FamilyCopy {
  public:
   // `db` is in `directory`.
   FamilyCopy(DB& db, std::string directory, ColumnFamily family)
-      : db_(db), family_(std::move(family)), run_(db, std::move(directory)) {}
+      : db_(db),
+        family_(std::move(family)),
+        may_ingest_(LoadRun::Suits(db, family_)),
+        run_(db, std::move(directory)) {}
 
   // kFailedPrecondition: the entry is too large for lissom.
   absl::Status Add(std::string_view key, std::string_view value);
@@ -53,6 +56,7 @@ class FamilyCopy {
 
   DB& db_;
   const ColumnFamily family_;
+  const bool may_ingest_;
   WriteBatch batch_;
   uint64_t written_bytes_ = 0;  // Of all batches.
   LoadRun run_;

@@ -48,6 +48,8 @@ std::string KindName(EntryKind kind) {
       return "note";
     case EntryKind::kPutWithExpiry:
       return "put with expiry";
+    case EntryKind::kBlobReference:
+      return "blob reference";
     case EntryKind::kIngestMarker:
       return "ingestion";
     default:
@@ -66,6 +68,17 @@ ExpiryTime TakeExpiry(EntryKind kind, std::string_view* value) {
   const ExpiryTime time = ExpiryOf(*value);
   if (time != 0) *value = WithoutExpiry(*value);
   return time;
+}
+
+std::string Shown(const BlobUse& use) {
+  return absl::StrCat("blob file ", use.file.number, ", ", use.bytes, " of ",
+                      use.file.size, " bytes, id ", Shown(use.file.id));
+}
+
+std::string BlobUseJson(JsonLine line, const BlobUse& use) {
+  line.Add("blob_file", use.file.number).Add("bytes", use.file.size);
+  line.Add("used_bytes", use.bytes).Add("id", Shown(use.file.id));
+  return std::move(line).Finish();
 }
 
 std::string Counted(uint64_t count, std::string_view noun) {

@@ -19,6 +19,7 @@
 #include "table/internal_key.h"
 #include "util/file_id.h"
 #include "util/json_line.h"
+#include "table/blob_reference.h"
 
 namespace lissom::tools {
 
@@ -62,6 +63,11 @@ std::string ShownTime(ExpiryTime time);
 // Removes the time from the value of a put with expiry, and returns it. 0: the
 // entry has another kind, or no time.
 ExpiryTime TakeExpiry(EntryKind kind, std::string_view* value);
+
+// "blob file 13, 1016 of 2072 bytes, id ...".
+std::string Shown(const BlobUse& use);
+// Adds the same facts to `line`, and finishes it.
+std::string BlobUseJson(JsonLine line, const BlobUse& use);
 
 // "1 change", "3 changes".
 std::string Counted(uint64_t count, std::string_view noun);

@@ -218,6 +218,12 @@ class ManifestDump {
       absl::StrAppend(&text, ", expires from ", ShownTime(t.first_expiry),
                       " to ", ShownTime(t.last_expiry));
     }
+    if (!t.blob_files.empty()) {
+      absl::StrAppend(&text, ", ", t.blob_bytes, " bytes in blob files");
+    }
+    for (const BlobUse& use : t.blob_files) {
+      absl::StrAppend(&text, " ", use.file.number);
+    }
     return text;
   }
 
@@ -323,6 +329,11 @@ class ManifestDump {
     }
     if (t.expiry_due != 0) line.Add("expiry_due", ShownTime(t.expiry_due));
     sink_(std::move(line).Finish());
+    for (const BlobUse& use : t.blob_files) {
+      JsonLine refers = Line("refers_to");
+      refers.Add("table", t.number);
+      sink_(BlobUseJson(std::move(refers), use));
+    }
   }
 
   // Shows how the manifest ends, by the same rules as ReadManifest.

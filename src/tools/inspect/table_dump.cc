@@ -122,6 +122,7 @@ class TableDump {
       row("replaces",
           absl::StrCat("table ", table.number, ", id ", Shown(table.id)));
     }
+    for (const BlobUse& use : p.blob_files) row("refers to", Shown(use));
   }
 
   void TableAsJson(const TableProperties& p) const {
@@ -153,6 +154,11 @@ class TableDump {
       replaces.Add("type", "replaces").Add("table", table.number);
       replaces.Add("id", Shown(table.id));
       sink_(std::move(replaces).Finish());
+    }
+    for (const BlobUse& use : p.blob_files) {
+      JsonLine refers;
+      refers.Add("type", "refers_to");
+      sink_(BlobUseJson(std::move(refers), use));
     }
   }
 
@@ -331,7 +337,26 @@ class TableDump {
                        range.sequence));
   }
 
+  void ShowReference(const InternalKeyView& key, const BlobReference& to) const {
+    if (json()) {
+      JsonLine line;
+      line.Add("type", "entry");
+      AddKey(line, "key", key);
+      line.Add("blob_file", to.file).Add("offset", to.offset);
+      line.Add("bytes", to.stored_size).Add("raw_bytes", to.size);
+      if (to.expiry != 0) line.Add("expires", ShownTime(to.expiry));
+      return sink_(std::move(line).Finish());
+    }
+    sink_(absl::StrCat("  ", KeyText(key), " to ", Counted(to.size, "byte"),
+                       " in blob file ", to.file, " at offset ", to.offset,
+                       to.expiry == 0 ? "" : ", expires " + ShownTime(to.expiry)));
+  }
+
   void ShowEntry(const InternalKeyView& key, std::string_view value) const {
+    BlobReference reference;
+    if (key.kind() == EntryKind::kBlobReference && reference.Decode(value)) {
+      return ShowReference(key, reference);
+    }
     const bool has_value = key.kind() != EntryKind::kDelete;
     const ExpiryTime expiry = TakeExpiry(key.kind(), &value);
     if (json()) {

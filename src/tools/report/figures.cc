@@ -8,6 +8,7 @@
 #include "src/tools/report/html.h"
 #include "src/tools/report/sections.h"
 #include "util/strings.h"
+#include "db/recovery/data_files.h"
 
 namespace lissom::tools {
 namespace {
@@ -65,6 +66,19 @@ std::string ShortCount(uint64_t count) {
   const double millions = static_cast<double>(count) / 1e6;
   if (millions < 1000) return Decimal(millions) + " M";
   return Decimal(millions / 1000) + " G";
+}
+
+// Empty if there are no blob files.
+std::string BlobTile(const ManifestState& manifest) {
+  uint64_t files = 0;
+  uint64_t bytes = 0;
+  for (const DataFile& file : DataFilesOf(manifest.tables)) {
+    if (!file.is_blob) continue;
+    ++files;
+    bytes += file.size;
+  }
+  if (files == 0) return "";
+  return Tile(BytesText(bytes), files == 1 ? "in 1 blob file" : "in " + Commas(files) + " blob files");
 }
 
 std::string LevelRow(size_t n, const LevelFigures& level, uint64_t most_bytes,
@@ -132,6 +146,7 @@ std::string Tiles(const ReportData& data) {
   html += Tile(
       BytesText(all.bytes),
       all.tables == 1 ? "in 1 table" : "in " + Commas(all.tables) + " tables");
+  html += BlobTile(data.manifest);
   if (data.inside.has_value() && data.inside->live.has_value()) {
     const LiveData& live = *data.inside->live;
     html += Tile((live.exact ? "" : "≈ ") + ShortCount(live.keys),

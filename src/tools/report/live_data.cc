@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "db/blob/blob_format.h"
+#include "db/recovery/data_files.h"
 #include "lissom/clock.h"
 #include "src/tools/terminal.h"
 #include "util/status_macros.h"
@@ -44,7 +46,7 @@ absl::StatusOr<Sample> ReadFrom(DB& db, const ColumnFamily& family,
   return sample;
 }
 
-// Returns distinct keys in order, with about equal bytes of tables between
+// Returns distinct keys in order, with about equal bytes of files between
 // neighbours. The last one is the last key of all tables.
 std::vector<std::string> Starts(std::span<const NewTable> tables,
                                 const Comparator& order, size_t count) {
@@ -53,7 +55,7 @@ std::vector<std::string> Starts(std::span<const NewTable> tables,
   uint64_t total = 0;
   for (const NewTable& table : tables) {
     sorted.push_back(&table.table);
-    total += table.table.size;
+    total += table.table.size + table.table.blob_bytes;
     if (order.Compare(last->largest.user_key, table.table.largest.user_key) <
         0) {
       last = &table.table;
@@ -76,7 +78,7 @@ std::vector<std::string> Starts(std::span<const NewTable> tables,
       starts.push_back(table->smallest.user_key);
       wanted = passed + step;
     }
-    passed += table->size;
+    passed += table->size + table->blob_bytes;
   }
   if (order.Compare(starts.back(), last->largest.user_key) < 0) {
     starts.push_back(last->largest.user_key);
@@ -86,6 +88,45 @@ std::vector<std::string> Starts(std::span<const NewTable> tables,
 
 uint64_t Scaled(uint64_t value, double factor) {
   return static_cast<uint64_t>(std::round(static_cast<double>(value) * factor));
+}
+
+// Returns the bytes of values for each byte of the blob files among `all`. No
+// metadata says it, so this reads the first records of some of the files, about
+// `max_bytes` in all. The bytes of references are subtracted, because tables
+// count them as values. Errors are left to the reads of the database.
+double BlobCompressionRatio(const FamilyFiles& stored,
+                            std::vector<DataFile> all, uint64_t max_bytes) {
+  std::erase_if(all, [](const DataFile& file) { return !file.is_blob; });
+  constexpr uint64_t kBytesOfFile = uint64_t{1} << 20;
+  const size_t step = all.size() / (max_bytes / kBytesOfFile + 1) + 1;
+  double values = 0;  // Both are scaled to the sizes of the files.
+  double records = 0;
+  uint64_t spent = 0;
+  for (size_t i = 0; i < all.size() && spent <= max_bytes; i += step) {
+    const std::string path = all[i].PathIn(stored.directory);
+    const auto file = stored.files.OpenForRead(path, {});
+    if (!file.ok()) continue;
+    uint64_t raw = 0;
+    uint64_t read = 0;
+    const BlobFileInfo info = {all[i].number, all[i].size, all[i].id};
+    CheckBlobFile({.file = **file, .path = path, .info = info}, nullptr,
+                  [&](const BlobReference& record, std::string_view) {
+                    std::string reference;
+                    record.AppendTo(&reference);
+                    raw += record.size -
+                           std::min<size_t>(record.size, reference.size());
+                    read += record.record_bytes();
+                    return read < kBytesOfFile ? absl::OkStatus()
+                                               : absl::CancelledError();
+                  })
+        .IgnoreError();
+    if (read == 0) continue;
+    spent += read;
+    const auto size = static_cast<double>(info.size);
+    records += size;
+    values += size * static_cast<double>(raw) / static_cast<double>(read);
+  }
+  return records == 0 ? 1 : values / records;
 }
 
 // Estimates what is live in a database that is too large to be read.
@@ -158,18 +199,25 @@ double LiveData::DeadShare() const {
 
 absl::StatusOr<LiveData> MeasureLiveData(DB& db, const ColumnFamily& family,
                                          const Comparator& order,
-                                         std::span<const NewTable> tables,
+                                         const FamilyFiles& stored,
                                          const LiveDataLimits& limits) {
   LiveData live;
-  uint64_t raw_bytes = 0;  // Of the keys and values in all tables.
-  for (const NewTable& table : tables) {
-    live.file_bytes += table.table.size;
-    raw_bytes += table.table.raw_key_bytes + table.table.raw_value_bytes;
+  const std::span<const NewTable> tables = stored.tables;
+  const std::vector<DataFile> all = DataFilesOf(tables);
+  for (const DataFile& file : all) live.file_bytes += file.size;
+  const double ratio = BlobCompressionRatio(stored, all, limits.file_bytes / 4);
+  // Without the dead records of blob files.
+  uint64_t used_bytes = (all.size() - tables.size()) * kBlobHeaderBytes;
+  uint64_t raw_bytes = 0;  // Of the keys and values in these bytes.
+  for (const NewTable& entry : tables) {
+    const TableMetadata& table = entry.table;
+    used_bytes += table.size + table.blob_bytes;
+    raw_bytes += table.raw_key_bytes + table.raw_value_bytes +
+                 Scaled(table.blob_bytes, ratio);
   }
-  const double file_share = raw_bytes == 0
-                                ? 0
-                                : static_cast<double>(live.file_bytes) /
-                                      static_cast<double>(raw_bytes);
+  const double file_share = raw_bytes == 0 ? 0
+                                           : static_cast<double>(used_bytes) /
+                                                 static_cast<double>(raw_bytes);
   ReadOptions options;
   options.fill_cache = false;
   options.readahead_size = size_t{256} << 10;
@@ -189,7 +237,8 @@ absl::StatusOr<LiveData> MeasureLiveData(DB& db, const ColumnFamily& family,
   }
   live.keys = sum.keys;
   // Assume the average compression ratio.
-  live.bytes = std::min(live.file_bytes, Scaled(sum.bytes, file_share));
+  live.bytes =
+      std::min({live.file_bytes, used_bytes, Scaled(sum.bytes, file_share)});
   return live;
 }
 

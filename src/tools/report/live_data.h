@@ -16,13 +16,14 @@
 #include "absl/time/time.h"
 #include "db/version/version_edit.h"
 #include "lissom/db.h"
+#include "lissom/file_system.h"
 
 namespace lissom::tools {
 
 struct LiveData {
   uint64_t keys = 0;        // Includes keys that are only in logs.
   uint64_t bytes = 0;       // The live part of file_bytes.
-  uint64_t file_bytes = 0;  // Of all tables.
+  uint64_t file_bytes = 0;  // Of all tables and blob files.
   bool exact = true;        // False: estimated from samples.
 
   // 0 to 1: what compactions could remove.
@@ -35,12 +36,18 @@ struct LiveDataLimits {
   absl::Duration time = absl::Seconds(2);
 };
 
-// `order` and `tables`: those of the family. Returns errors of reading as they
+struct FamilyFiles {
+  FileSystem& files;
+  const std::string& directory;
+  std::span<const VersionEdit::NewTable> tables;
+};
+
+// `order` and `stored`: those of the family. Returns errors of reading as they
 // are; kDeadlineExceeded: not even one sample could be read in time.
-absl::StatusOr<LiveData> MeasureLiveData(
-    DB& db, const ColumnFamily& family, const Comparator& order,
-    std::span<const VersionEdit::NewTable> tables,
-    const LiveDataLimits& limits = {});
+absl::StatusOr<LiveData> MeasureLiveData(DB& db, const ColumnFamily& family,
+                                         const Comparator& order,
+                                         const FamilyFiles& stored,
+                                         const LiveDataLimits& limits = {});
 
 // "2,001 keys", "about 1,200,000 keys".
 std::string KeysText(const LiveData& live);

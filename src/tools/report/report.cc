@@ -120,11 +120,12 @@ std::vector<ReportData::Other> OthersThan(const std::string& name,
 uint64_t BytesOfTables(const ReportData::Other& family) {
   uint64_t bytes = 0;
   for (const VersionEdit::NewTable& added : family.tables)
-    bytes += added.table.size;
+    bytes += added.table.size + added.table.blob_bytes;
   return bytes;
 }
 
 ReportData::Inside LookInto(DB& db, const Options& options,
+                            const std::string& directory,
                             const ReportData::Other& family,
                             const LiveDataLimits& limits) {
   ReportData::Inside inside;
@@ -135,9 +136,13 @@ ReportData::Inside LookInto(DB& db, const Options& options,
     const ColumnFamilyOptions& its = FamilyOptionsOf(options, family.name);
     if (family.has_operands && its.merge_operator == nullptr)
       return absl::OkStatus();
+    const std::shared_ptr<FileSystem> files = options.file_system != nullptr
+                                                  ? options.file_system
+                                                  : FileSystem::Posix();
     LISSOM_ASSIGN_OR_RETURN(
         inside.live,
-        MeasureLiveData(db, handle, *its.comparator, family.tables, limits));
+        MeasureLiveData(db, handle, *its.comparator,
+                        {*files, directory, family.tables}, limits));
     return absl::OkStatus();
   }();
   return inside;
@@ -146,6 +151,7 @@ ReportData::Inside LookInto(DB& db, const Options& options,
 // kUnavailable: a writer has removed a table, and a new opening may help. All
 // other errors are findings.
 absl::Status LookIntoOthers(DB& db, const Options& options,
+                            const std::string& directory,
                             std::vector<ReportData::Other>& others) {
   // A writer may have dropped some since the manifest was read.
   std::erase_if(others, [&db](const ReportData::Other& other) {
@@ -162,7 +168,7 @@ absl::Status LookIntoOthers(DB& db, const Options& options,
     limits.file_bytes =
         kMinBytes +
         static_cast<uint64_t>(share * static_cast<double>(limits.file_bytes));
-    other.inside = LookInto(db, options, other, limits);
+    other.inside = LookInto(db, options, directory, other, limits);
     if (absl::IsUnavailable(other.inside->status)) return other.inside->status;
   }
   return absl::OkStatus();
@@ -237,9 +243,9 @@ void LookInside(const Options& options, ReportData* data) {
   const absl::Status status = RetryUnavailable([&]() -> absl::Status {
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db,
                             DB::OpenReadOnly(options, data->directory));
-    data->inside = LookInto(*db, options, drawn, {});
+    data->inside = LookInto(*db, options, data->directory, drawn, {});
     if (absl::IsUnavailable(data->inside->status)) return data->inside->status;
-    return LookIntoOthers(*db, options, data->others);
+    return LookIntoOthers(*db, options, data->directory, data->others);
   });
   const std::optional<ErrorDetail> detail = DetailOf(status);
   if (detail.has_value() && detail->kind == ErrorKind::kComparator) return;

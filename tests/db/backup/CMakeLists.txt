@@ -1,1 +1,2 @@
 lissom_test(backup_engine_test DEPS lissom::db lissom::filename)
+lissom_test(blob_files_test DEPS lissom::db)

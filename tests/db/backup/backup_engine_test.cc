@@ -320,6 +320,39 @@ TEST_F(BackupTest, AnErrorAtAnyStepHasNoEffect) {
   }
 }
 
+TEST_F(BackupTest, AnErrorAtAnyStepOfAPurgeLeavesOnlyWholeBackups) {
+  for (int i = 0; i < 4; ++i) {
+    AddTable();
+    if (i != 1) Must(db_->CompactRange({}, std::nullopt, std::nullopt));
+    Backup();
+    if (i == 2) Must(engine_->DeleteBackup(3));  // Leaves a marker.
+  }
+  for (const size_t keep : {size_t{0}, size_t{1}}) {
+    const auto purged = disk_->Clone();
+    Must(EngineOn(purged)->PurgeOldBackups(keep));
+    for (const auto effect : {Fault::Effect::kNothing, Fault::Effect::kDone}) {
+      for (uint64_t step = 0, hits = 1; hits != 0; ++step) {
+        SCOPED_TRACE(step);
+        const auto disk = disk_->Clone();
+        const auto faulty = std::make_shared<FaultInjectionFileSystem>(disk);
+        const auto engine = EngineOn(faulty);
+        const uint64_t fault = faulty->Arm({.skip = step, .effect = effect});
+        const absl::Status status = engine->PurgeOldBackups(keep);
+        hits = faulty->hits(fault);
+        faulty->DisarmAll();
+        ASSERT_FALSE(absl::IsDataLoss(status)) << status;
+        ASSERT_TRUE(!status.ok() || disk->Files() == purged->Files());
+        const auto cut = disk->CrashImageNow(CrashPolicy::RandomSubset(step));
+        for (const auto& left : {EngineOn(disk), EngineOn(cut)}) {
+          for (const uint64_t id : IdsOf(*left)) Must(left->VerifyBackup(id));
+        }
+        Must(engine->PurgeOldBackups(keep));
+        ASSERT_EQ(disk->Files(), purged->Files());
+      }
+    }
+  }
+}
+
 TEST_F(BackupTest, ANewBackupCostsTheSameHoweverManyThereAre) {
   AddTable();
   const auto reads_after = [this](size_t backups) {

@@ -1,2 +1,3 @@
 lissom_test(state_follower_test DEPS lissom::db THREADS)
 lissom_test(update_feed_test DEPS lissom::db)
+lissom_test(state_follower_memory_test DEPS lissom::db ALONE)

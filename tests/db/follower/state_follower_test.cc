@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "tests/db/follower/writer_world.h"
+#include "util/forwarding_file_system.h"
 #include "util/random.h"
 
 namespace lissom::state_follower_test {
@@ -167,6 +168,106 @@ TEST_F(FollowerTest, FollowsAResumeAndWritesWithoutTheLog) {
   Ok(writer_->Resume());
   Put("c");
   EXPECT_EQ(CaughtUp(), "a=1 b=1 c=1 ");
+}
+
+class CountingAppend final : public MergeOperator {
+ public:
+  bool FullMerge(const Input& input, std::string* result) const override {
+    folded += input.operands.size();
+    result->assign(input.existing.value_or(""));
+    for (const std::string_view operand : input.operands) *result += operand;
+    return true;
+  }
+  std::string_view Name() const override { return "test.CountingAppend"; }
+
+  mutable size_t folded = 0;
+};
+
+TEST_F(FollowerTest, CachesMergesUntilTheValueUnderThemMayHaveChanged) {
+  const auto counting = std::make_shared<CountingAppend>();
+  options_.merge_operator = counting;
+  Reopen();
+  Follow();
+  Put("a", "logged");
+  Ok(writer_->Put({.disable_wal = true}, "a", "unlogged"));
+  // The flush of the two puts is still to come.
+  Ok(writer_->Flush({.wait = false}));
+  const std::string operands(100, 'x');
+  for (size_t i = 0; i < operands.size(); ++i) Ok(writer_->Merge({}, "a", "x"));
+  EXPECT_EQ(CaughtUp(), "a=logged" + operands + " ");
+  Ok(writer_->Merge({}, "a", "y"));
+  counting->folded = 0;
+  EXPECT_EQ(CaughtUp(), "a=logged" + operands + "y ");
+  EXPECT_EQ(*follower_->Get("a"), "logged" + operands + "y");
+  EXPECT_EQ(counting->folded, 2u);  // Each read has folded only the new one.
+  const auto snapshot = follower_->GetSnapshot();
+  Ok(writer_->WaitForIdle());
+  EXPECT_EQ(CaughtUp(), "a=unlogged" + operands + "y ");
+  EXPECT_EQ(Dump(*follower_, snapshot.get()), "a=logged" + operands + "y ");
+}
+
+// The disk of another machine, whose power can fail while the follower runs.
+class RemoteDisk final : public ForwardingFileSystem {
+ public:
+  explicit RemoteDisk(const std::shared_ptr<FileSystem>& first)
+      : ForwardingFileSystem(first), now(first) {}
+  absl::StatusOr<std::unique_ptr<RandomAccessFile>> OpenForRead(
+      const std::string& path, const IoContext& context) override {
+    return now->OpenForRead(path, context);
+  }
+  absl::StatusOr<FileInfo> GetFileInfo(const std::string& path) override {
+    return now->GetFileInfo(path);
+  }
+
+  std::shared_ptr<FileSystem> now;
+};
+
+// The follower has seen writes that the power cut takes back, and the writer
+// then gives their sequences and file numbers to others.
+TEST_F(FollowerTest, ShowsTheWritersStateOrRefusesAfterAPowerCutAtAnyStep) {
+  const uint64_t seed = TestSeed();
+  options_.min_blob_size = 64;
+  Reopen();
+  const size_t begin = memory_->operation_count();
+  for (const char c : {'x', 'y'}) {
+    Put("apart", std::string(100, c));
+    Ok(writer_->Merge({}, "list", std::string(1, c)));
+    if (c == 'x') Ok(writer_->Flush());
+  }
+  writer_.reset();
+  CrashReplayer replayer(*memory_);
+  size_t followed = 0;
+  for (size_t n = begin; n <= memory_->operation_count(); ++n) {
+    replayer.AdvanceTo(n);
+    for (const CrashPolicy& policy :
+         {CrashPolicy::SyncedOnly(), CrashPolicy::Torn(seed + n)}) {
+      SCOPED_TRACE(ToString(policy) + " after " + std::to_string(n));
+      const auto remote = std::make_shared<RemoteDisk>(
+          replayer.Image(CrashPolicy::Everything()));
+      options_.file_system = remote;
+      const auto follower = *DB::OpenReadOnly(options_, "/db");
+      std::string shown = Dump(*follower);
+      const auto follow = [&](const std::string& expected) {
+        const absl::Status status = follower->CatchUp();
+        EXPECT_TRUE(status.ok() || absl::IsFailedPrecondition(status))
+            << status;
+        if (status.ok()) shown = expected;
+        EXPECT_EQ(Dump(*follower), shown);
+        return status.ok();
+      };
+      options_.file_system = remote->now = replayer.Image(policy);
+      follow(shown);
+      Reopen();
+      for (int i = 0; i < 3; ++i) {
+        Put("apart", std::string(100, 'z') + std::to_string(i));
+        Ok(writer_->Merge({}, "list", "z"));
+        if (i > 0) Ok(writer_->Flush());
+        if (n % 2 == 0 || i == 2) followed += follow(Dump(*writer_)) ? 1 : 0;
+      }
+      writer_.reset();
+    }
+  }
+  EXPECT_GT(followed, 0u);
 }
 
 TEST_F(FollowerTest, ValuesExpireByItsClockOrByTheManifest) {

@@ -42,6 +42,9 @@ class PropertiesTest : public ::testing::Test {
 };
 
 TEST_F(PropertiesTest, Numbers) {
+  metrics_.blob_files = 51;
+  metrics_.blob_file_bytes = 52 * kMiB;
+  metrics_.dead_blob_bytes = 13 * kMiB;
   const std::vector<std::pair<std::string, uint64_t>> rows = {
       {"num-files-at-level0", 2},
       {"num-files-at-level1", 0},
@@ -53,6 +56,9 @@ TEST_F(PropertiesTest, Numbers) {
       {"live-sst-files-size", 9016 * kMiB},
       {"obsolete-sst-files-size", 11 * kMiB},
       {"total-sst-files-size", 9027 * kMiB},
+      {"num-blob-files", 51},
+      {"live-blob-file-size", 52 * kMiB},
+      {"live-blob-file-garbage-size", 13 * kMiB},
       {"num-live-versions", 7},
       {"num-open-tables", 4},
       {"estimate-table-readers-mem", 3 * kMiB},

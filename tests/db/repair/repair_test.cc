@@ -447,19 +447,36 @@ TEST_F(RepairTest, SaysThatItTakesTheComparatorOfTheOptions) {
 
 TEST_F(RepairTest, GivesTheSameResultAfterAPowerCutOrAnErrorAtAnyStep) {
   const uint64_t seed = TestSeed();
+  Must(db_->SetOptions({{"min_blob_size", "64"}}));
   PutKeys(*db_, 0, 80, "value");
+  PutKeys(*db_, 77, 80, std::string(100, 'b'));
   Must(db_->Flush());
   Must(db_->Merge({}, "list", "a"));
   Close();
   Must(disk_->FlipBit(FilesWith(*disk_, ".sst")[0], 800));
-  for (const bool has_manifest : {true, false}) {
-    if (!has_manifest) RemoveAll(*disk_, "MANIFEST");
+  Must(disk_->FlipBit(FilesWith(*disk_, ".blob")[0], 800));
+  for (const int round : {0, 1, 2}) {
+    if (round == 1) RemoveAll(*disk_, "MANIFEST");
+    const auto faulty_on = [round](const Disk& disk) {
+      auto faulty = std::make_shared<FaultInjectionFileSystem>(disk);
+      if (round == 2) {  // This file system has no hard links.
+        faulty->Arm(
+            {.op = FileOp::kLink, .sticky = true, .error_number = EPERM});
+      }
+      return faulty;
+    };
     const Disk whole = disk_->Clone();
-    const RepairReport report = Must(DB::Repair(OptionsOn(whole), "/db"));
+    const auto counted = faulty_on(whole);
+    const RepairReport report = Must(DB::Repair(OptionsOn(counted), "/db"));
+    uint64_t calls = 0;
+    for (size_t op = 0; op < kFileOpCount; ++op) {
+      calls += counted->count(static_cast<FileOp>(op));
+    }
     const size_t steps = whole->operation_count();
     const Content repaired = ContentAt(OptionsOn(whole), "/db");
     const auto finish = [&](const Disk& disk) {
-      const RepairReport again = Must(DB::Repair(OptionsOn(disk), "/db"));
+      const RepairReport again =
+          Must(DB::Repair(OptionsOn(faulty_on(disk)), "/db"));
       EXPECT_TRUE(!again.repaired || again.hurt == report.hurt);
       for (const std::string& name : report.moved_files) {
         EXPECT_EQ(Must(disk->GetBytes("/db/lost/000001/" + name)),
@@ -470,21 +487,115 @@ TEST_F(RepairTest, GivesTheSameResultAfterAPowerCutOrAnErrorAtAnyStep) {
     CrashReplayer replayer(*whole);
     for (size_t n = 0; n <= steps; ++n) {
       replayer.AdvanceTo(n);
-      for (const CrashPolicy& policy : PowerCuts(seed + n)) {
+      // Without links, a torn rename may lose both names of a file.
+      for (const CrashPolicy& policy :
+           round == 2 ? std::vector{CrashPolicy::SyncedOnly()}
+                      : PowerCuts(seed + n)) {
         ASSERT_TRUE(finish(replayer.Image(policy))) << n << ToString(policy);
       }
     }
-    for (uint64_t step = 0;; ++step) {
+    for (uint64_t step = 0; step < calls; ++step) {
       const Disk disk = disk_->Clone();
-      const auto faulty = std::make_shared<FaultInjectionFileSystem>(disk);
-      const uint64_t fault =
-          faulty->Arm({.skip = step, .error_number = step % 2 ? EIO : ENOSPC});
+      const auto faulty = faulty_on(disk);
+      faulty->Arm({.skip = step, .error_number = step % 2 ? EIO : ENOSPC});
       const auto result = DB::Repair(OptionsOn(faulty), "/db");
-      if (faulty->hits(fault) == 0) break;
       ASSERT_TRUE(!result.ok() || result->hurt == report.hurt) << step;
       ASSERT_TRUE(finish(disk)) << step << result.status();
     }
   }
+}
+
+class BlobRepairTest : public RepairTest {
+ protected:
+  BlobRepairTest() {
+    Must(db_->Close());
+    options_.min_blob_size = 64;
+    options_.compression = {Compression::Zstd(1)};
+    db_ = Create(options_);
+    PutKeys(*db_, 0, 20, std::string(100, 'o'));
+    Compact();
+    PutKeys(*db_, 5, 15, std::string(100, 'n'));
+    Must(db_->Put({}, Key(10), "in the table"));
+    Must(db_->Merge({}, Key(1), "operand"));
+    Must(db_->Flush());
+  }
+};
+
+TEST_F(BlobRepairTest, KeepsWholeBlobFilesWithoutAManifest) {
+  PutKeys(*db_, 18, 22, std::string(100, 'l'));
+  Close();
+  EXPECT_FALSE(Repair(disk_->Clone()).repaired);
+  const std::vector<std::string> blobs = FilesWith(*disk_, "/db/0", ".blob");
+  Must(disk_->SetBytes("/db/000099.blob", "no table refers to it"));
+  ExpectExactWithoutManifest(disk_);
+  EXPECT_EQ(FilesWith(*disk_, "/db/0", ".blob"), blobs);
+}
+
+TEST_F(BlobRepairTest, LosesOnlyTheValuesThatAreHitAndShowsNoOlderOnes) {
+  Close();
+  const std::string blob = FilesWith(*disk_, ".blob").back();
+  const size_t size = Must(disk_->GetBytes(blob)).size();
+  struct Row {
+    char how;  // Flip, cut or remove.
+    size_t at;
+    size_t lost_keys;
+    size_t ranges;
+  };
+  for (const Row& row : {Row{'f', 10, 0, 0}, Row{'f', 50, 1, 1},
+                         Row{'c', size - 1, 1, 1}, Row{'r', 0, 9, 2}}) {
+    for (const bool has_manifest : {true, false}) {
+      SCOPED_TRACE(row.how + std::to_string(row.at));
+      const Disk disk = disk_->Clone();
+      Must(row.how == 'f'   ? disk->FlipBit(blob, 8 * row.at)
+           : row.how == 'c' ? disk->Truncate(blob, row.at)
+                            : disk->RemoveFile(blob, {}));
+      if (!has_manifest) RemoveAll(*disk, "MANIFEST");
+      EXPECT_EQ(Count(Repair(disk), Kind::kLost), row.ranges);
+      EXPECT_EQ(changed_, row.lost_keys);
+      EXPECT_EQ(ContentAt(OptionsOn(disk), "/db").size(), 20 - row.lost_keys);
+    }
+  }
+}
+
+TEST_F(BlobRepairTest, KeepsTheValuesAndTheExpiryThatItSaves) {
+  ColumnFamilyOptions apart;
+  apart.min_blob_size = 64;
+  options_.column_families["expiring"] = apart;
+  const ColumnFamily family = Must(db_->CreateColumnFamily(apart, "expiring"));
+  const absl::Time time = absl::UnixEpoch() + absl::Hours(2000000);
+  Must(db_->PutWithExpiry({}, family, "k", std::string(100, 'e'), time));
+  Must(db_->Flush());
+  Close();
+  for (const std::string& blob : FilesWith(*disk_, ".blob")) {
+    Must(disk_->FlipBit(blob, 0));
+  }
+  EXPECT_TRUE(Repair(disk_).hurt.empty());
+  db_ = Create(options_);
+  EXPECT_EQ(
+      Must(db_->GetExpiry({}, Must(db_->GetColumnFamily("expiring")), "k")),
+      time);
+}
+
+// A crash may leave the inputs of a compaction without their blob files.
+TEST_F(BlobRepairTest, TakesTheInputsOrTheOutputsOfACompaction) {
+  // No file is left partly dead, so one compaction is enough.
+  PutKeys(*db_, 0, 20, std::string(100, 'x'));
+  Must(db_->Flush());
+  content_ = ContentOf(*db_);
+  const Disk inputs = disk_->Clone();
+  Compact();
+  const Disk disk = disk_->Clone();
+  ASSERT_FALSE(disk->GetBytes(FilesWith(*inputs, ".blob")[0]).ok());
+  for (const std::string& path : FilesWith(*inputs, ".sst")) {
+    Must(disk->SetBytes(path, Must(inputs->GetBytes(path))));
+  }
+  const Disk outdated = disk->Clone();
+  ExpectExactWithoutManifest(disk);
+  // The same if the manifest has lost the edit of the compaction.
+  const std::string manifest = FilesWith(*inputs, "MANIFEST")[0];
+  Must(outdated->SetBytes(manifest, Must(inputs->GetBytes(manifest))));
+  Repair(outdated);
+  EXPECT_EQ(changed_, 0u);
 }
 
 TEST_F(RepairTest, ReadsEachTableAFixedNumberOfTimes) {

@@ -33,6 +33,19 @@ std::string Forged(const std::vector<TestEntry>& entries,
   return *BuildTable(options, entries, ranges).bytes;
 }
 
+std::string ForgedWithBlobFile() {
+  TableBuilderOptions options = BuilderOptions();
+  options.external = true;
+  std::string bytes;
+  const auto builder = TableBuilder::Create(
+      options, "part", std::make_unique<StringWritableFile>(&bytes));
+  const BlobUse use = {.file = {.number = 7, .size = 200}, .bytes = 100};
+  builder->SetBlobFiles({&use, 1});
+  EXPECT_TRUE(builder->Add(Put("a", 2, "v").key.view(), "v").ok() &&
+              builder->Finish().ok());
+  return bytes;
+}
+
 TEST(ExternalFile, OthersAreRefused) {
   struct Unsorted final : Comparator {
     int Compare(std::string_view a, std::string_view b) const override {
@@ -48,7 +61,10 @@ TEST(ExternalFile, OthersAreRefused) {
   const std::string good = Forged({Put("a", 2, "v")}, {{{"a", "c"}, 1}});
   ASSERT_TRUE(CheckBytes(good).ok());
   const std::string foreign[] = {
-      "", std::string(500, 'x'), good.substr(0, good.size() - 1),
+      "",
+      std::string(500, 'x'),
+      good.substr(0, good.size() - 1),
+      ForgedWithBlobFile(),
       *BuildTable(BuilderOptions(), {Put("a", 2, "v")}).bytes,
       Forged({Put("a", 2, "v")}, {},
              BuilderOptions(ReverseBytewiseComparator()))};

@@ -424,12 +424,11 @@ TEST(Manifest, FirstEditMustSayEverything) {
 // Passing over these would give wrong answers.
 TEST(Manifest, TablesThatNeedMoreThanWeCanAreUnimplemented) {
   const std::function<void(TableMetadata&)> changes[] = {
-      [](TableMetadata& t) { t.blob_files = {5}; },
       [](TableMetadata& t) {
         t.largest.trailer = PackTrailer(70, EntryKind::kRangeDelete);
       },
       [](TableMetadata& t) {
-        t.smallest.trailer = PackTrailer(79, EntryKind::kBlobReference);
+        t.smallest.trailer = PackTrailer(79, EntryKind::kSingleDelete);
       },
   };
   for (const auto& change : changes) {

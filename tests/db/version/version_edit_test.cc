@@ -66,7 +66,12 @@ TableMetadata RandomTable(Random& random) {
   table.filter_id = static_cast<uint8_t>(random.Next());
   table.temperature = static_cast<uint8_t>(random.Next());
   table.creation_time = RandomNumber(random);
-  while (random.OneIn(3)) table.blob_files.push_back(RandomFileNumber(random));
+  for (uint64_t blob = 0; random.OneIn(3);) {
+    blob += 1 + random.Uniform(1000);
+    table.blob_files.push_back({{blob, 5000, {random.Next(), random.Next()}},
+                                1 + random.Uniform(4960)});
+  }
+  table.blob_bytes = BlobBytesOf(table.blob_files);
   table.family = RandomFamily(random);
   if (random.OneIn(4)) table.first_expiry = RandomNumber(random);
   if (random.OneIn(4)) table.last_expiry = RandomNumber(random);
@@ -327,12 +332,18 @@ TEST(VersionEdit, SingleFieldsMayNotComeTwice) {
   }
   EXPECT_EQ(CodeOf(WithTableField(Field(kMust | 1, Varint(8)))),
             absl::StatusCode::kDataLoss);
-  // Statistics neither; a table may refer to many blob files.
+  // Statistics neither, nor the list of blob files, which must ascend.
   const std::string codec = Field(15, Varint(1));
   EXPECT_EQ(CodeOf(WithTableField(codec)), absl::StatusCode::kOk);
   EXPECT_EQ(CodeOf(WithTableField(codec + codec)), absl::StatusCode::kDataLoss);
-  const std::string blob = Field(kMust | 18, Varint(1));
-  EXPECT_EQ(CodeOf(WithTableField(blob + blob)), absl::StatusCode::kOk);
+  const std::string use =
+      Varint(1) + Varint(99) + std::string(16, 'i') + Varint(59);
+  const std::string blob = Field(kMust | 18, use);
+  EXPECT_EQ(CodeOf(WithTableField(blob)), absl::StatusCode::kOk);
+  for (const std::string& bad :
+       {blob + blob, Field(kMust | 18, use + use), Field(kMust | 18, "")}) {
+    EXPECT_EQ(CodeOf(WithTableField(bad)), absl::StatusCode::kDataLoss);
+  }
 }
 
 TEST(VersionEdit, MalformedFieldsAreRefused) {

@@ -48,7 +48,7 @@ class LiveDataTest : public ::testing::Test {
     EXPECT_TRUE(manifest.ok()) << manifest.status();
     const auto live =
         MeasureLiveData(*db_, db_->DefaultColumnFamily(), *options_.comparator,
-                        manifest->tables, limits);
+                        {*files_, "/db", manifest->tables}, limits);
     EXPECT_TRUE(live.ok()) << live.status();
     return live.value_or(LiveData{});
   }
@@ -86,6 +86,26 @@ TEST_F(LiveDataTest, OverwrittenAndDeletedKeysAreNotCounted) {
   live = Measure();  // The deletes are in the log only.
   EXPECT_EQ(KeysText(live), "1 key");
   EXPECT_NEAR(live.DeadShare(), 1, 0.01);
+}
+
+TEST_F(LiveDataTest, CountsCompressedBlobFilesByTheirSizes) {
+  ASSERT_TRUE(
+      db_->SetOptions({{"min_blob_size", "64"}, {"compression", "zstd:1"}})
+          .ok());
+  for (int round = 0; round < 4; ++round) {
+    for (int i = 0; i < 20; ++i) {
+      std::string value(20'000, 'v');
+      for (size_t at = 0; at < 2000; ++at) {
+        value[at] = static_cast<char>(random_.Next());
+      }
+      ASSERT_TRUE(db_->Put({}, Key(i), value).ok());
+    }
+    ASSERT_TRUE(db_->Flush().ok());
+  }
+  const LiveData live = Measure();
+  EXPECT_GT(live.file_bytes, 160'000u);
+  EXPECT_LT(live.file_bytes, 320'000u);
+  EXPECT_NEAR(live.DeadShare(), 0.75, 0.02);
 }
 
 TEST_F(LiveDataTest, OfManyTablesSamplesAreRead) {

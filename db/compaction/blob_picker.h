@@ -1,0 +1,55 @@
+// Picks compactions that free the dead bytes of blob files
+// (db/blob/blob_set.h). The functions here do no I/O.
+//
+// A file is freed by *emptying* it: each table that refers to it is rewritten,
+// and the live values move to the blob file of the new table. This is due when
+// a column family has more dead bytes than tables and live values together.
+// Then the files with the largest share of dead bytes are emptied, several at a
+// time, because the same tables usually refer to all of them. A file is emptied
+// only if more than half of it is dead, so this writes less than it frees. The
+// shorter the disk space is, the fewer dead bytes are needed.
+//
+// No state is kept between the plans: a file from which values have moved is
+// deader than before, so it is chosen again. Repeated plans come to an end,
+// because each one moves a value into a file without dead bytes, or takes a
+// table out of level 0.
+#ifndef LISSOM_DB_COMPACTION_BLOB_PICKER_H_
+#define LISSOM_DB_COMPACTION_BLOB_PICKER_H_
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "db/compaction/compaction.h"
+#include "db/compaction/fit_plan.h"
+#include "db/compaction/plan_maker.h"
+#include "db/version/version.h"
+
+namespace lissom {
+
+// Returns a plan that is free and fits, if one is due. Files in `quarantined`
+// are left alone. Cost: constant if none is due; otherwise it looks at all blob
+// files and their uses.
+std::optional<CompactionPlan> PickBlobGarbage(
+    const PlanMaker& maker, const CompactionSpace& space,
+    const std::set<uint64_t>& quarantined);
+
+// Have the dead bytes grown so far that their plans should come before those
+// that are due by size? Otherwise steady writes would leave them no turn.
+bool IsBlobGarbageUrgent(const Version& version);
+
+// Lets a plan that fits move values so that its tables refer to at most
+// kMaxBlobFilesOfTable files, and adds these to its budget. It does so only if
+// its tables have that many, and the disk has ample room: a longer list costs
+// only memory.
+void LimitBlobFiles(CompactionPlan& plan, const CompactionSpace& space);
+
+// For CompactRange: returns the files that have dead bytes and that only
+// `tables` refer to, ascending. With `all`, every file that these refer to.
+std::vector<uint64_t> BlobFilesToEmpty(const Version& version,
+                                       const Version::Level& tables, bool all);
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_COMPACTION_BLOB_PICKER_H_

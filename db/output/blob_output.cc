@@ -1,0 +1,141 @@
+#include "db/output/blob_output.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "db/blob/blob_format.h"
+#include "db/history/visibility.h"
+#include "lissom/write_batch.h"
+#include "util/coding.h"
+#include "util/page_buffer.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+namespace {
+
+constexpr TableReadOptions kReadsOfBlobs = {
+    .fill_cache = false,
+    .io = {.kind = IoContext::Kind::kTable,
+           .priority = IoContext::Priority::kCompaction}};
+
+bool ListsFile(std::span<const uint64_t> files, uint64_t number) {
+  return std::binary_search(files.begin(), files.end(), number);
+}
+
+}  // namespace
+
+BlobOutput::BlobOutput(const BlobOutputOptions& options, NewWriter new_writer)
+    : options_(options), new_writer_(std::move(new_writer)) {}
+
+absl::Status BlobOutput::Add(EntryKind kind, std::string_view value,
+                             AddEntry add) {
+  if (IsApart(kind)) return AddReference(value, add);
+  const ExpiryTime expiry = Expires(kind) ? ExpiryOf(value) : 0;
+  const std::string_view bare = expiry != 0 ? WithoutExpiry(value) : value;
+  if ((expiry == 0 && !ShowsValue(kind)) || !IsLarge(bare.size()) ||
+      bare.size() > WriteBatch::kMaxValueBytes) {
+    return add(kind, value);
+  }
+  LISSOM_RETURN_IF_ERROR(OpenWriter());
+  return AddWritten(writer_->Add(bare), expiry, add);
+}
+
+absl::StatusOr<const BlobFile*> BlobOutput::FileOf(
+    const BlobReference& reference) const {
+  if (options_.files == nullptr) return MalformedBlobReferenceError();
+  return options_.files->FileOf(reference);
+}
+
+absl::Status BlobOutput::AddReference(std::string_view value, AddEntry add) {
+  BlobReference reference;
+  if (!reference.Decode(value)) return MalformedBlobReferenceError();
+  LISSOM_ASSIGN_OR_RETURN(const BlobFile* const file, FileOf(reference));
+  const size_t i = BlobUseIndex(uses_, reference.file);
+  if (i == uses_.size() || uses_[i].file.number != reference.file) {
+    // One place stays free for the table's own file.
+    if ((uses_.size() + 1 >= options_.max_files ||
+         ListsFile(options_.emptied, reference.file)) &&
+        !ListsFile(options_.damaged, reference.file)) {
+      return Move(*file, reference, add);
+    }
+    uses_.insert(uses_.begin() + static_cast<ptrdiff_t>(i),
+                 BlobUse{.file = file->info()});
+  }
+  uses_[i].bytes += reference.record_bytes();
+  table_bytes_ += reference.record_bytes();
+  return add(EntryKind::kBlobReference, value);
+}
+
+absl::Status BlobOutput::Move(const BlobFile& file,
+                              const BlobReference& reference, AddEntry add) {
+  LISSOM_ASSIGN_OR_RETURN(const TablePin pin, file.Pin(kReadsOfBlobs));
+  PageBuffer record;
+  LISSOM_ASSIGN_OR_RETURN(const std::string_view stored,
+                          ReadBlobRecord({.file = *pin.blob_file(),
+                                          .path = file.path(),
+                                          .info = file.info(),
+                                          .io = kReadsOfBlobs.io},
+                                         reference, &record));
+  bytes_read_ += reference.record_bytes();
+  if (IsLarge(reference.size)) {
+    LISSOM_RETURN_IF_ERROR(OpenWriter());
+    return AddWritten(writer_->AddStored(stored, reference.size),
+                      reference.expiry, add);
+  }
+  // The expiry follows the value. In a record the checksum makes room for it.
+  PageBuffer inflated;
+  char* value = record.data() + kBlobSizesBytes;
+  if (reference.is_compressed()) {
+    inflated.Resize(reference.size + sizeof(ExpiryTime));
+    value = inflated.data();
+    LISSOM_RETURN_IF_ERROR(InflateBlob(file.path(), reference, stored, value));
+  }
+  if (reference.expiry == 0)
+    return add(EntryKind::kPut, {value, reference.size});
+  EncodeFixed64(value + reference.size, reference.expiry);
+  return add(EntryKind::kPutWithExpiry,
+             {value, reference.size + sizeof(ExpiryTime)});
+}
+
+absl::Status BlobOutput::OpenWriter() {
+  if (writer_ == nullptr) {
+    LISSOM_ASSIGN_OR_RETURN(writer_, new_writer_());
+  }
+  return absl::OkStatus();
+}
+
+absl::Status BlobOutput::AddWritten(absl::StatusOr<BlobReference> written,
+                                    ExpiryTime expiry, AddEntry add) {
+  LISSOM_RETURN_IF_ERROR(written.status());
+  written->expiry = expiry;
+  table_bytes_ += written->record_bytes();
+  encoded_.clear();
+  written->AppendTo(&encoded_);
+  return add(EntryKind::kBlobReference, encoded_);
+}
+
+absl::StatusOr<std::vector<BlobUse>> BlobOutput::FinishTable() {
+  if (writer_ != nullptr) {
+    LISSOM_RETURN_IF_ERROR(writer_->Finish());
+    const BlobFileInfo& own = writer_->info();  // It has the largest number.
+    uses_.push_back({.file = own, .bytes = own.size - kBlobHeaderBytes});
+    writer_.reset();
+  }
+  table_bytes_ = 0;
+  return std::exchange(uses_, {});
+}
+
+absl::StatusOr<Ref<const BlobValue>> BlobOutput::Load(
+    const BlobReference& reference) {
+  LISSOM_ASSIGN_OR_RETURN(const BlobFile* const file, FileOf(reference));
+  BlobRead read = {.reference = reference};
+  if (!ListsFile(options_.damaged, reference.file)) {
+    BlobRead* const reads[] = {&read};
+    file->Load(reads, kReadsOfBlobs);
+    LISSOM_RETURN_IF_ERROR(read.status);
+    bytes_read_ += reference.record_bytes();
+  }
+  return std::move(read.value);
+}
+
+}  // namespace lissom

@@ -1,0 +1,102 @@
+// BlobOutput is the part of a TableOutput that deals with blob files (db/blob).
+//
+//   a large value     goes into the blob file of the current table, and the
+//                     table gets a reference
+//   a reference       is copied, and its value is not read, unless the value
+//                     has to move
+//   a moved value     keeps its sequence. It goes into the blob file of the
+//                     current table if it is large, and otherwise into the
+//                     table.
+//
+// A value moves if the caller wants to empty its file, or if the table would
+// refer to too many files. Without that limit every table of a large tree would
+// list the files of all flushes.
+//
+// Errors: those of the files. After an error it must be destroyed.
+// Threads: thread-compatible.
+#ifndef LISSOM_DB_OUTPUT_BLOB_OUTPUT_H_
+#define LISSOM_DB_OUTPUT_BLOB_OUTPUT_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "db/blob/blob_set.h"
+#include "db/blob/blob_writer.h"
+#include "lissom/options.h"
+#include "table/blob_reference.h"
+#include "table/internal_key.h"
+
+namespace lissom {
+
+// For BlobOutputOptions::max_files.
+inline constexpr size_t kMaxBlobFilesOfTable = 128;
+
+// What it points to must outlive the output. Lists of files ascend.
+struct BlobOutputOptions {
+  size_t min_size = 0;  // Of a large value. 0: no blob file is written.
+  Compression compression = Compression::None();
+  const BlobSet* files = nullptr;  // Has those that the references name.
+  std::span<const uint64_t> emptied = {};  // Their values move.
+  std::span<const uint64_t> damaged = {};  // Their values are never read.
+  size_t max_files =
+      SIZE_MAX;  // That a table refers to, unless they are damaged.
+};
+
+class BlobOutput {
+ public:
+  using NewWriter =
+      std::function<absl::StatusOr<std::unique_ptr<BlobWriter>>()>;
+  using AddEntry =
+      absl::FunctionRef<absl::Status(EntryKind kind, std::string_view value)>;
+
+  BlobOutput(const BlobOutputOptions& options, NewWriter new_writer);
+
+  // Calls `add` with what the table gets for an entry of any kind.
+  absl::Status Add(EntryKind kind, std::string_view value, AddEntry add);
+  // Makes the blob file of the current table durable, if it has one. Returns
+  // the files that the table refers to, and goes on to the next table.
+  absl::StatusOr<std::vector<BlobUse>> FinishTable();
+  // Closes the current file, so that it can be removed.
+  void Abandon() { writer_.reset(); }
+
+  // Returns a value for a merge operator or a filter. Null: its file is known
+  // to be damaged, and the caller must keep the reference.
+  absl::StatusOr<Ref<const BlobValue>> Load(const BlobReference& reference);
+
+  // Of the records that the current table refers to.
+  uint64_t table_bytes() const { return table_bytes_; }
+  uint64_t bytes_read() const { return bytes_read_; }
+
+ private:
+  bool IsLarge(size_t size) const {
+    return options_.min_size != 0 && size >= options_.min_size;
+  }
+  absl::StatusOr<const BlobFile*> FileOf(const BlobReference& reference) const;
+  absl::Status AddReference(std::string_view value, AddEntry add);
+  absl::Status Move(const BlobFile& file, const BlobReference& reference,
+                    AddEntry add);
+  absl::Status OpenWriter();
+  absl::Status AddWritten(absl::StatusOr<BlobReference> written,
+                          ExpiryTime expiry, AddEntry add);
+
+  const BlobOutputOptions options_;
+  const NewWriter new_writer_;
+  std::unique_ptr<BlobWriter> writer_;  // Of the current table, or null.
+  std::vector<BlobUse> uses_;           // The same, without writer_'s file.
+  uint64_t table_bytes_ = 0;
+  uint64_t bytes_read_ = 0;
+  std::string encoded_;  // Scratch: a reference.
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_OUTPUT_BLOB_OUTPUT_H_

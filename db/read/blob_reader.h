@@ -1,0 +1,78 @@
+// How reads get the values that are apart (db/blob). BlobReader reads them for
+// one call, and ShownBlob is the one at which an iterator is.
+//
+// Lifetime: the caller holds the View in which it found a reference, because
+//   only that keeps the blob file. A value that was read needs nothing.
+// Threads: thread-compatible.
+#ifndef LISSOM_DB_READ_BLOB_READER_H_
+#define LISSOM_DB_READ_BLOB_READER_H_
+
+#include <span>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "db/blob/blob_set.h"
+#include "db/metrics/metrics_recorder.h"
+#include "db/read/point_lookup.h"
+#include "db/read/view.h"
+#include "table/blob_reference.h"
+#include "table/table_reader.h"
+#include "util/ref_counted.h"
+
+namespace lissom {
+
+// Borrows its arguments. Errors: those of BlobSet::Read.
+class BlobReader {
+ public:
+  // `metrics` may be null.
+  BlobReader(const View& view, const TableReadOptions& options,
+             MetricsRecorder* metrics)
+      : files_(view.version().blobs()), options_(options), metrics_(metrics) {}
+
+  // Requires for these three: the caller is in no epoch.
+  void Read(std::span<BlobRead> reads) const;
+  absl::StatusOr<Ref<const BlobValue>> Read(
+      const BlobReference& reference) const;
+  // Returns the value onto which merge operands are folded, if the version
+  // before them is the reference `stored`. Null: it has an expiry, and so is a
+  // tombstone for them (visibility.h).
+  absl::StatusOr<Ref<const BlobValue>> ReadBase(std::string_view stored) const;
+
+  // Ends a lookup in `view` that has set result->apart: puts the value in place
+  // of the reference. Leaves the epoch unless the value is in the cache.
+  absl::Status Resolve(ReadView& view, LookupResult* result) const;
+
+ private:
+  void Count(const BlobRead& read) const;
+
+  const BlobSet& files_;
+  const TableReadOptions& options_;
+  MetricsRecorder* const metrics_;
+};
+
+class ShownBlob {
+ public:
+  // Releases the value before. False: `stored` is malformed.
+  bool MoveTo(std::string_view stored) {
+    value_.reset();
+    return reference_.Decode(stored);
+  }
+  ExpiryTime expiry() const {
+    return reference_.expiry == 0 ? kNeverExpires : reference_.expiry;
+  }
+  bool is_loaded() const { return static_cast<bool>(value_); }
+  absl::Status Load(const BlobReader& reader);
+  // Empty until it is loaded.
+  std::string_view value() const {
+    return value_ ? value_->value() : std::string_view();
+  }
+
+ private:
+  BlobReference reference_;
+  Ref<const BlobValue> value_ = nullptr;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_READ_BLOB_READER_H_

@@ -1,0 +1,98 @@
+#include "db/version/retired_files.h"
+
+#include <utility>
+
+namespace lissom {
+
+std::vector<RetiredFiles::File> RetiredFiles::RemovedBy(
+    const VersionEdit& edit, const FamilyVersions& old,
+    const FamilyVersions& next, const FamilySources& sources) {
+  std::set<uint64_t> gone;
+  for (const auto& table : edit.removed) gone.insert(table.number);
+  for (const auto& table : edit.added) {
+    gone.erase(table.table.number);  // It only moved.
+  }
+  std::vector<File> files;
+  if (gone.empty() && edit.dropped_families.empty()) return files;
+  const std::set<uint32_t> dropped(edit.dropped_families.begin(),
+                                   edit.dropped_families.end());
+  for (const auto& [family, tree] : old) {
+    const bool is_dropped = dropped.contains(family);
+    const std::shared_ptr<const TableSource>& source = sources.at(family);
+    for (int n = 0; n < Version::kLevels; ++n) {
+      for (const auto& table : tree->level(n)) {
+        const TableMetadata& meta = table->meta();
+        if (!is_dropped && !gone.contains(meta.number)) continue;
+        files.push_back({meta.number, meta.size, false, table, source});
+      }
+    }
+    for (const BlobSet::Entry& blob : tree->blobs().files()) {
+      if (!is_dropped &&
+          next.at(family)->blobs().Find(blob.number) != nullptr) {
+        continue;
+      }
+      files.push_back(
+          {blob.number, blob.file->info().size, true, blob.file, source});
+    }
+  }
+  return files;
+}
+
+void RetiredFiles::Add(std::vector<File> files) {
+  removed_.reserve(removed_.size() + files.size());
+  for (File& file : files) removed_.push_back(std::move(file));
+}
+
+void RetiredFiles::AddOrphans(const VersionEdit& edit,
+                              const FamilySources& sources) {
+  std::set<uint64_t> removed;
+  for (const auto& table : edit.removed) removed.insert(table.number);
+  for (const VersionEdit::NewTable& added : edit.added) {
+    if (removed.contains(added.table.number)) continue;
+    const auto source = sources.find(added.table.family);
+    orphans_.push_back(
+        {.number = added.table.number,
+         .source = source == sources.end() ? nullptr : source->second});
+    if (const BlobFileInfo* const blob = added.table.own_blob_file()) {
+      orphans_.push_back({.number = blob->number, .is_blob = true});
+    }
+  }
+}
+
+void RetiredFiles::AppendInUse(std::vector<uint64_t>* numbers) const {
+  for (const File& file : removed_) {
+    if (!file.object.expired()) numbers->push_back(file.number);
+  }
+}
+
+uint64_t RetiredFiles::bytes() const {
+  uint64_t bytes = 0;
+  for (const File& file : removed_) bytes += file.bytes;
+  return bytes;
+}
+
+std::set<uint32_t> RetiredFiles::families() const {
+  std::set<uint32_t> families;
+  for (const File& file : removed_) families.insert(file.source->family);
+  return families;
+}
+
+std::vector<uint64_t> RetiredFiles::TakeUnused(
+    bool blobs, std::vector<std::shared_ptr<const TableSource>>* sources) {
+  // Reserve memory first. If push_back threw an exception, erase_if would leave
+  // elements without their objects, which would then look unused.
+  std::vector<uint64_t> unused;
+  unused.reserve(removed_.size() + orphans_.size());
+  if (sources != nullptr) sources->reserve(sources->size() + unused.capacity());
+  for (std::vector<File>* const files : {&removed_, &orphans_}) {
+    std::erase_if(*files, [&](const File& file) {
+      if (file.is_blob != blobs || !file.object.expired()) return false;
+      unused.push_back(file.number);
+      if (sources != nullptr) sources->push_back(file.source);
+      return true;
+    });
+  }
+  return unused;
+}
+
+}  // namespace lissom
