@@ -136,9 +136,10 @@ const std::vector<Door>& Doors() {
        {"pthread_create", "thrd_create", "fork", "vfork", "posix_spawn",
         "clone", "system", "popen"},
        {"std::thread::_M_start_thread"}},
-      {"anonymous memory: belongs to util/mapping and those who give it back",
+      {"mappings: belong to util/mapping, those who give them back, and "
+       "FileWindow",
        {"arena.cc", "block_memory.cc", "mapping.cc", "page_buffer.cc",
-        "pages_ahead.cc"},
+        "pages_ahead.cc", "posix_window.cc"},
        {"mmap", "mmap64", "munmap", "mremap", "madvise", "mlock", "brk",
         "sbrk"},
        {}},

@@ -36,6 +36,7 @@ lissom_library(util
     posix_descriptor.cc
     posix_file_lock.cc
     posix_file_system.cc
+    posix_window.cc
     rate_limiter.cc
     spin.cc
     sync_point.cc
@@ -48,5 +49,6 @@ lissom_library(util
 if(LISSOM_BUILD_TESTS)
   set_source_files_properties(arena.cc background_thread.cc block_memory.cc clock.cc mapping.cc
     mutex.cc on_stop.cc page_buffer.cc pages_ahead.cc posix_descriptor.cc posix_file.cc
-    posix_file_lock.cc posix_file_system.cc random.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+    posix_file_lock.cc posix_file_system.cc posix_window.cc random.cc
+    PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endif()

@@ -1,4 +1,5 @@
 // Reads and writes files with plain system calls: pread, pwritev, fdatasync.
+// After AllowMapping, small appends are stores into a FileWindow.
 #include "util/posix_file.h"
 
 #include <fcntl.h>
@@ -11,8 +12,10 @@
 #include <climits>
 #include <utility>
 
+#include "absl/base/attributes.h"
 #include "util/error.h"
 #include "util/file_limit.h"
+#include "util/posix_window.h"
 #include "util/status_macros.h"
 
 namespace lissom {
@@ -80,28 +83,28 @@ class PosixWritableFile final : public WritableFile {
 
   absl::Status Append(std::span<const std::string_view> pieces,
                       const IoContext& context) override {
+    const bool is_small =
+        maps_ && pieces.size() == 1 && pieces[0].size() <= kMaxStoredBytes;
+    if (is_small && size_ + pieces[0].size() < window_.end()) {
+      window_.Store(size_, pieces[0]);
+      size_ += pieces[0].size();
+      return absl::OkStatus();
+    }
     // Writes at size_ and not at the end of the file, because Allocate moves
     // the end.
     uint64_t at = size_;
-    while (!pieces.empty()) {
-      iovec vector[kMaxPieces];
-      const size_t taken = std::min(pieces.size(), kMaxPieces);
-      int count = 0;
-      for (std::string_view piece : pieces.first(taken)) {
-        if (piece.empty()) continue;
-        vector[count].iov_base = const_cast<char*>(piece.data());
-        vector[count].iov_len = piece.size();
-        ++count;
-      }
-      LISSOM_RETURN_IF_ERROR(WriteAll(vector, count, &at));
-      pieces = pieces.subspan(taken);
-    }
+    LISSOM_RETURN_IF_ERROR(WritePieces(pieces, &at));
     size_ = at;
     if (context.kind == IoContext::Kind::kTable) StartWriteBack();
+    if (is_small && size_ >= next_window_) MoveWindow();
     return absl::OkStatus();
   }
 
   absl::Status Sync(const IoContext&) override {
+    // After a sync each store would fault, which is slower than a write. So the
+    // file is mapped again only if no further sync comes soon.
+    window_.Unmap();
+    next_window_ = size_ + FileWindow::kBytes;
     // Not retried, not even after EINTR: a second fsync may report success for
     // pages that the first one lost. fdatasync also writes the length.
     if (::fdatasync(file_.get()) < 0) {
@@ -116,6 +119,7 @@ class PosixWritableFile final : public WritableFile {
     size = std::min(size, ProcessFileSizeLimit());
     if (size == 0) return absl::OkStatus();
     const int error = Reserve(static_cast<off_t>(size));
+    if (error == 0) reserved_ = std::max(reserved_, size);
     if (error == 0 || error == EINTR || error == EOPNOTSUPP ||
         error == EINVAL || error == ENOSYS) {
       return absl::OkStatus();
@@ -129,6 +133,8 @@ class PosixWritableFile final : public WritableFile {
   }
 
   absl::Status TrimToSize(const IoContext&) override {
+    window_.Unmap();
+    reserved_ = 0;
     const int result = RetryInterrupted(
         [&] { return ::ftruncate(file_.get(), static_cast<off_t>(size_)); });
     if (result < 0) return ErrnoError(errno, "ftruncate", path_, size_);
@@ -136,13 +142,43 @@ class PosixWritableFile final : public WritableFile {
   }
 
   absl::Status Close() override {
+    window_.Unmap();
     const int error = file_.Close();
     return error == 0 ? absl::OkStatus() : ErrnoError(error, "close", path_);
+  }
+
+  void AllowMapping() override {
+    maps_ = FileWindow::IsSafeFor(file_.get());
+    next_window_ = 0;
   }
 
  private:
   static constexpr size_t kMaxPieces = IOV_MAX;  // 1024: 16 KiB of stack.
   static constexpr uint64_t kWriteBackStep = uint64_t{1} << 20;
+  // For more bytes, preparing their pages costs more than a system call.
+  static constexpr size_t kMaxStoredBytes = 2048;
+
+  // Maps the reserved space that follows the appended bytes. After a failure,
+  // appends are written until they reach the next window, so the write that
+  // needs the space reports the error.
+  ABSL_ATTRIBUTE_NOINLINE void MoveWindow() {
+    static constexpr char kZeros[1024] = {};
+    window_.Unmap();
+    const uint64_t end = std::min(
+        reserved_, size_ - size_ % FileWindow::kBytes + FileWindow::kBytes);
+    if (end <= size_) return;
+    next_window_ = end;
+    // Writing zeros first puts the pages into the kernel's cache faster than
+    // faults do, and it fails if the file system accepts no more writes.
+    std::string_view zeros[FileWindow::kBytes / sizeof kZeros];
+    uint64_t left = end - size_;
+    for (std::string_view& piece : zeros) {
+      piece = {kZeros, std::min<size_t>(left, sizeof kZeros)};
+      left -= piece.size();
+    }
+    uint64_t at = size_;
+    if (WritePieces(zeros, &at).ok()) window_.Map(file_.get(), end);
+  }
 
   // Calls fallocate and returns 0 or an errno. Mode 0: the length grows now, so
   // that later syncs need not write it. If signals interrupt the call, it is
@@ -168,6 +204,25 @@ class PosixWritableFile final : public WritableFile {
     written_back_ = size_;
   }
 
+  // Writes the pieces at *at and advances *at.
+  absl::Status WritePieces(std::span<const std::string_view> pieces,
+                           uint64_t* at) {
+    while (!pieces.empty()) {
+      iovec vector[kMaxPieces];
+      const size_t taken = std::min(pieces.size(), kMaxPieces);
+      int count = 0;
+      for (std::string_view piece : pieces.first(taken)) {
+        if (piece.empty()) continue;
+        vector[count].iov_base = const_cast<char*>(piece.data());
+        vector[count].iov_len = piece.size();
+        ++count;
+      }
+      LISSOM_RETURN_IF_ERROR(WriteAll(vector, count, at));
+      pieces = pieces.subspan(taken);
+    }
+    return absl::OkStatus();
+  }
+
   // Writes all pieces of the vector at *at and advances *at. Changes the
   // vector.
   absl::Status WriteAll(iovec* vector, int count, uint64_t* at) {
@@ -179,7 +234,11 @@ class PosixWritableFile final : public WritableFile {
         return ErrnoError(EFBIG, "write", path_, *at);
       }
       const ssize_t n = RetryInterrupted([&] {
-        return ::pwritev(file_.get(), vector, count, static_cast<off_t>(*at));
+        // The kernel has less to do for pwrite.
+        const auto offset = static_cast<off_t>(*at);
+        return count == 1 ? ::pwrite(file_.get(), vector->iov_base,
+                                     vector->iov_len, offset)
+                          : ::pwritev(file_.get(), vector, count, offset);
       });
       if (n < 0) return ErrnoError(errno, "write", path_, *at);
       // Nothing was written, but there is no error: trying again might never
@@ -206,6 +265,10 @@ class PosixWritableFile final : public WritableFile {
   Descriptor file_;
   uint64_t written_back_ = 0;  // Written, or being written, to the device.
   uint64_t size_limit_ = ProcessFileSizeLimit();  // As it was last read.
+  uint64_t reserved_ = 0;  // The disk has space for the bytes before this.
+  bool maps_ = false;
+  FileWindow window_;         // It never begins after size_.
+  uint64_t next_window_ = 0;  // No window is mapped before size_ reaches this.
 };
 
 }  // namespace

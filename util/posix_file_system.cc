@@ -57,8 +57,11 @@ class PosixFileSystem final : public FileSystem {
   }
 
   absl::StatusOr<std::unique_ptr<WritableFile>> Create(
-      const std::string& path, const IoContext&) override {
-    Descriptor file = Open(Find(path), O_WRONLY | O_CREAT | O_EXCL);
+      const std::string& path, const IoContext& context) override {
+    // A log may be mapped, which needs both kinds of access.
+    const int access =
+        context.kind == IoContext::Kind::kWal ? O_RDWR : O_WRONLY;
+    Descriptor file = Open(Find(path), access | O_CREAT | O_EXCL);
     if (!file.open()) return ErrnoError(errno, "create", path);
     return NewPosixWriter(path, std::move(file));
   }

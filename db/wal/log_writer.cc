@@ -202,6 +202,8 @@ absl::StatusOr<std::unique_ptr<LogWriter>> LogWriter::Create(
   return std::unique_ptr<LogWriter>(new LogWriter(std::move(rep)));
 }
 
+void LogWriter::AllowMapping() { rep_->file->AllowMapping(); }
+
 void LogWriter::OnFullDisk(FreeSpace free_space) {
   rep_->free_space = std::move(free_space);
   // Create may have failed to reserve space. Try again at the next write.

@@ -43,6 +43,9 @@ class LogWriter {
   // the log reserves space in advance.
   void OnFullDisk(FreeSpace free_space);
 
+  // Lets the file store later records through a mapping (Options::map_wal).
+  void AllowMapping();
+
   // Collects a record. Copies the payload, unless it is large (above 64 KiB):
   // then it must live until Write. `mark` is the newest mark that is known. It
   // is written only if it differs from the last one written, or if that one is

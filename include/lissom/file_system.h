@@ -113,6 +113,11 @@ class LISSOM_EXPORT WritableFile {
 
   virtual absl::Status Close() = 0;
 
+  // A hint (Options::map_wal): later appends may store their bytes through a
+  // shared memory mapping of the space that Allocate has reserved. What Append
+  // and Sync promise must still hold. The default does nothing.
+  virtual void AllowMapping();
+
   uint64_t size() const { return size_; }  // Bytes appended so far.
 
  protected:

@@ -1,0 +1,192 @@
+// Options::map_wal, on the machine's files.
+#include <fcntl.h>
+#include <sys/resource.h>
+
+#include <csignal>
+#include <fstream>
+#include <iterator>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "absl/strings/str_cat.h"
+#include "gtest/gtest.h"
+#include "lissom/backup.h"
+#include "lissom/db.h"
+#include "lissom/update_iterator.h"
+#include "tests/support/in_child.h"
+#include "tests/support/temporary_directory.h"
+#include "util/posix_descriptor.h"
+#include "util/posix_window.h"
+
+namespace lissom::mapped_log_test {
+namespace {
+
+constexpr IoContext kWal{.kind = IoContext::Kind::kWal};
+constexpr int kWrites = 1500;  // They fill several windows.
+
+std::string Contents(const std::string& path) {
+  std::ifstream in(path, std::ios::binary);
+  return {std::istreambuf_iterator<char>(in), {}};
+}
+
+// Mostly small, of every length; a few are too large for the mapping.
+std::string Value(int i) {
+  std::string value = absl::StrCat(i);
+  value.resize(i % 400 == 200 ? 70'000 : i % 300, static_cast<char>(i | 1));
+  return value;
+}
+
+// Returns how many writes were acknowledged before the first failure.
+int Fill(DB& db) {
+  int i = 0;
+  while (i < kWrites && db.Put({}, absl::StrCat(i), Value(i)).ok()) ++i;
+  return i;
+}
+
+// Returns how many of those writes are there, from the first one on.
+int Found(DB& db) {
+  int i = 0;
+  while (db.Get(absl::StrCat(i)).value_or("missing") == Value(i)) ++i;
+  return i;
+}
+
+class MappedLog : public testing::Test {
+ protected:
+  void SetUp() override {
+    const Descriptor directory(::open(directory_.path().c_str(), O_RDONLY));
+    if (!FileWindow::IsSafeFor(directory.get())) {
+      GTEST_SKIP() << "files in " << directory_.path() << " are not mapped";
+    }
+    options_.create_if_missing = true;
+    options_.memory_budget = 64 << 20;
+    options_.map_wal = true;
+  }
+
+  std::string Path(const char* name) const {
+    return absl::StrCat(directory_.path(), "/", name);
+  }
+  bool IsMapped() const {
+    return Contents("/proc/self/maps").find(name_) != std::string::npos;
+  }
+  std::unique_ptr<DB> Open(const char* name) {
+    return DB::Open(options_, Path(name)).value();
+  }
+  void CreateFile() {
+    file_ = FileSystem::Posix()->Create(Path("f"), kWal).value();
+    file_->AllowMapping();
+  }
+  void Append(int first, int end) {
+    for (int i = first; i < end; ++i) {
+      const std::string value = Value(i);
+      const std::string_view piece = value;
+      ASSERT_TRUE(file_->Append({&piece, 1}, kWal).ok());
+      appended_ += value;
+    }
+  }
+
+  const std::string name_ = "lissom_mapped_log";
+  const TemporaryDirectory directory_{name_};
+  Options options_;
+  std::unique_ptr<WritableFile> file_;
+  std::string appended_;
+};
+
+TEST_F(MappedLog, OnlyReservedSpaceIsMapped) {
+  CreateFile();
+  Append(0, 100);
+  EXPECT_FALSE(IsMapped());
+  ASSERT_TRUE(file_->Allocate(200'001, kWal).ok());
+  Append(100, 300);
+  EXPECT_TRUE(IsMapped());
+  EXPECT_TRUE(Contents(Path("f")) ==
+              appended_ + std::string(200'001 - appended_.size(), '\0'));
+  Append(300, kWrites);
+  EXPECT_FALSE(IsMapped());
+  EXPECT_TRUE(Contents(Path("f")) == appended_);
+}
+
+// Allocate does this when the disk is full. A store would then raise SIGBUS.
+TEST_F(MappedLog, AppendsContinueAfterTheSpaceWasGivenBack) {
+  CreateFile();
+  ASSERT_TRUE(file_->Allocate(1 << 20, kWal).ok());
+  Append(0, 10);
+  ASSERT_TRUE(file_->TrimToSize(kWal).ok());
+  Append(10, kWrites);
+  EXPECT_TRUE(Contents(Path("f")) == appended_);
+}
+
+TEST_F(MappedLog, AFileThatIsSyncedOftenIsNotMapped) {
+  CreateFile();
+  ASSERT_TRUE(file_->Allocate(1 << 20, kWal).ok());
+  Append(0, 10);
+  ASSERT_TRUE(file_->Sync(kWal).ok());
+  Append(10, 100);
+  EXPECT_FALSE(IsMapped());
+  Append(100, kWrites);
+  EXPECT_TRUE(IsMapped());
+  ASSERT_TRUE(file_->Close().ok());
+  EXPECT_FALSE(IsMapped());
+  EXPECT_TRUE(Contents(Path("f")).starts_with(appended_));
+}
+
+TEST_F(MappedLog, TheOptionDecidesForEveryLog) {
+  for (const bool map : {Options().map_wal, true}) {
+    options_.map_wal = map;
+    const std::unique_ptr<DB> db = Open("db");
+    for (int log = 0; log < 2; ++log) {
+      ASSERT_TRUE(db->Put({}, "a", "b").ok());
+      EXPECT_EQ(IsMapped(), map);
+      ASSERT_TRUE(db->Flush().ok());
+    }
+    ASSERT_TRUE(db->Close().ok());
+    EXPECT_FALSE(IsMapped());
+  }
+  EXPECT_FALSE(Options().map_wal);
+}
+
+TEST_F(MappedLog, WritesSurviveAKill) {
+  const auto write_and_die = [&] {
+    const std::unique_ptr<DB> db = Open("db");
+    return Fill(*db) == kWrites && IsMapped() ? std::raise(SIGKILL) : 1;
+  };
+  ASSERT_EQ(InChild(write_and_die), -1);
+  options_.map_wal = false;
+  options_.wal_recovery_mode = WalRecoveryMode::kAbsolute;
+  EXPECT_EQ(Found(*Open("db")), kWrites);
+}
+
+TEST_F(MappedLog, ALogThatCannotGrowFailsTheWriteAndLosesNothing) {
+  const auto write_until_full = [&] {
+    const std::unique_ptr<DB> db = Open("db");
+    const rlimit limit = {.rlim_cur = 150'000, .rlim_max = 150'000};
+    if (::setrlimit(RLIMIT_FSIZE, &limit) != 0) return 0;
+    ::_exit(Fill(*db) / 10);  // Without closing the database.
+  };
+  const int acknowledged = 10 * InChild(write_until_full);
+  EXPECT_GT(acknowledged, 500);
+  EXPECT_LT(acknowledged, kWrites);
+  EXPECT_GE(Found(*Open("db")), acknowledged);
+}
+
+TEST_F(MappedLog, FollowersFeedsCheckpointsAndBackupsHaveEveryWrite) {
+  const std::unique_ptr<DB> db = Open("db");
+  const auto follower = DB::OpenReadOnly(options_, Path("db")).value();
+  const auto feed = db->GetUpdatesSince(1).value();
+  ASSERT_EQ(Fill(*db), kWrites);
+  ASSERT_TRUE(follower->CatchUp().ok());
+  EXPECT_EQ(Found(*follower), kWrites);
+  int updates = 0;
+  for (Update update; feed->Next(&update).value();) ++updates;
+  EXPECT_EQ(updates, kWrites);
+
+  ASSERT_TRUE(db->CreateCheckpoint({}, Path("checkpoint")).ok());
+  EXPECT_EQ(Found(*Open("checkpoint")), kWrites);
+  const auto backups = BackupEngine::Open({}, Path("backups")).value();
+  const uint64_t id = backups->CreateBackup(*db).value().id;
+  ASSERT_TRUE(backups->RestoreBackup(id, Path("restored")).ok());
+  EXPECT_EQ(Found(*Open("restored")), kWrites);
+}
+
+}  // namespace
+}  // namespace lissom::mapped_log_test
