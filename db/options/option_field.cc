@@ -274,6 +274,7 @@ std::vector<OptionField> FieldsOfDatabase(Options& options) {
       {"max_background_jobs", &o.max_background_jobs},
       {"statistics_level", &o.statistics_level},
       {"keep_wal_bytes", &o.keep_wal_bytes},
+      {"map_wal", &o.map_wal},
       {"max_space_bytes", &o.max_space_bytes, kTunable},
       {"max_total_wal_size", &o.max_total_wal_size, kTunable},
       {"max_subcompactions", &o.max_subcompactions, kTunable},

@@ -175,6 +175,14 @@ struct DBOptions {
   // DB::GetUpdatesSince, the newest ones, until they have this many bytes. They
   // count for max_space_bytes, and are removed when space is short. 0: none.
   uint64_t keep_wal_bytes = 0;
+
+  // Small writes go into the write-ahead log through a memory mapping, without
+  // a system call. They survive the end of the process all the same, and synced
+  // writes are as durable. But an I/O error of the disk, or another program
+  // that shortens the log, can then end the process with SIGBUS instead of
+  // failing a write. Only ext4, XFS and tmpfs are mapped; elsewhere this has no
+  // effect.
+  bool map_wal = false;
 };
 
 struct ColumnFamilyOptions {

@@ -124,8 +124,10 @@ void WriteUntilKilled(const Target& target, int pipe, int thread,
 }
 
 [[noreturn]] void RunChild(const std::string& path, int pipe,
-                           const std::vector<uint64_t>& first, CopyWay way) {
-  const Options options = KillOptions();
+                           const std::vector<uint64_t>& first, CopyWay way,
+                           bool map_wal) {
+  Options options = KillOptions();
+  options.map_wal = map_wal;
   absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options, path);
   ExitUnlessOk(db.status());
   if (!(*db)->GetColumnFamily("other").ok()) {
@@ -171,10 +173,11 @@ class KillTest : public testing::Test {
     for (const uint64_t acknowledged : acknowledged_)
       first.push_back(acknowledged + 1);
     Counts();  // Before the fork.
+    map_wal_ = !map_wal_;
     const pid_t child = fork();
     if (child == 0) {
       close(ends[0]);
-      RunChild(root_ + "/db", ends[1], first, way);
+      RunChild(root_ + "/db", ends[1], first, way, map_wal_);
     }
     close(ends[1]);
     Report report;
@@ -268,6 +271,7 @@ class KillTest : public testing::Test {
   std::string root_;
   std::vector<uint64_t> acknowledged_ = std::vector<uint64_t>(kThreads, 0);
   uint64_t total_ = 0;
+  bool map_wal_ = false;  // Of the last child.
 };
 
 TEST_F(KillTest, AcknowledgedWritesSurviveKill9) {

@@ -75,7 +75,8 @@ std::string OptionsText(const Options& drawn) {
                    ToAbsl(BytesText(*o.memory_budget)), ", tables ",
                    ToAbsl(BytesText(o.target_file_size_base)), ", blocks ",
                    o.block_size, ", jobs ", o.max_background_jobs, ", parts ",
-                   o.max_subcompactions, ", blobs from ", o.min_blob_size, ", zstd");
+                   o.max_subcompactions, ", blobs from ", o.min_blob_size,
+                   o.map_wal ? ", mapped log" : "", ", zstd");
   for (const Compression& c : o.compression) {
     absl::StrAppend(&text, " ", c.enabled() ? absl::StrCat(c.level()) : "off");
   }
@@ -124,6 +125,7 @@ Options Session::DrawOptions(uint64_t round) const {
     options.compression.push_back(DrawCompression(random));
   }
   if (random.OneIn(2)) options.min_blob_size = size_t{32} << random.Uniform(8);
+  options.map_wal = random.OneIn(2);
   if (flags_.memory_budget != 0) {
     options.memory_budget = flags_.memory_budget;
   } else {

@@ -30,6 +30,7 @@ max_open_files = 100
 max_background_jobs = 3
 statistics_level = off
 keep_wal_bytes = 5
+map_wal = true
 max_space_bytes = 18446744073709551615
 max_total_wal_size = 7 MiB
 max_subcompactions = 8
@@ -75,6 +76,7 @@ TEST(OptionsText, EachNameSetsItsOwnField) {
         o.max_background_jobs == 3,
         o.statistics_level == StatisticsLevel::kOff,
         o.keep_wal_bytes == 5,
+        o.map_wal,
         o.max_space_bytes == UINT64_MAX,
         o.max_total_wal_size == 7 << 20,
         o.max_subcompactions == 8,
