@@ -93,7 +93,12 @@ class PosixWritableFile final : public WritableFile {
     // Writes at size_ and not at the end of the file, because Allocate moves
     // the end.
     uint64_t at = size_;
-    LISSOM_RETURN_IF_ERROR(WritePieces(pieces, &at));
+    if (pieces.size() == 1 && !pieces[0].empty()) {
+      iovec one = {const_cast<char*>(pieces[0].data()), pieces[0].size()};
+      LISSOM_RETURN_IF_ERROR(WriteAll(&one, 1, &at));
+    } else {
+      LISSOM_RETURN_IF_ERROR(WritePieces(pieces, &at));
+    }
     size_ = at;
     if (context.kind == IoContext::Kind::kTable) StartWriteBack();
     if (is_small && size_ >= next_window_) MoveWindow();
@@ -205,8 +210,8 @@ class PosixWritableFile final : public WritableFile {
   }
 
   // Writes the pieces at *at and advances *at.
-  absl::Status WritePieces(std::span<const std::string_view> pieces,
-                           uint64_t* at) {
+  ABSL_ATTRIBUTE_NOINLINE absl::Status WritePieces(
+      std::span<const std::string_view> pieces, uint64_t* at) {
     while (!pieces.empty()) {
       iovec vector[kMaxPieces];
       const size_t taken = std::min(pieces.size(), kMaxPieces);
@@ -225,7 +230,8 @@ class PosixWritableFile final : public WritableFile {
 
   // Writes all pieces of the vector at *at and advances *at. Changes the
   // vector.
-  absl::Status WriteAll(iovec* vector, int count, uint64_t* at) {
+  ABSL_ATTRIBUTE_ALWAYS_INLINE absl::Status WriteAll(iovec* vector, int count,
+                                                     uint64_t* at) {
     while (count > 0) {
       // A write that begins at the process's limit for file sizes causes a
       // signal that ends the process. A write that crosses the limit is cut
