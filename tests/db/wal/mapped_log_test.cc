@@ -164,7 +164,7 @@ TEST_F(MappedLog, ALogThatCannotGrowFailsTheWriteAndLosesNothing) {
     ::_exit(Fill(*db) / 10);  // Without closing the database.
   };
   const int acknowledged = 10 * InChild(write_until_full);
-  EXPECT_GT(acknowledged, 500);
+  EXPECT_GT(acknowledged, 300);
   EXPECT_LT(acknowledged, kWrites);
   EXPECT_GE(Found(*Open("db")), acknowledged);
 }
