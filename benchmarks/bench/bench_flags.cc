@@ -1,5 +1,6 @@
 #include "benchmarks/bench/bench_flags.h"
 
+#include <algorithm>
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
@@ -119,6 +120,12 @@ std::vector<Flag> DatabaseFlags(Flags& f) {
        "bytes yet to compact at which writes wait"},
       {"max_total_wal_size", &f.max_total_wal_size, 0, kMaxBytes,
        "bytes of logs that have the memtable flushed; 0: no limit"},
+      {"map_wal", &f.map_wal, 0, 1, "write the log through a memory mapping"},
+      {"enable_blob_files", &f.enable_blob_files, 0, 1,
+       "store values apart from their keys"},
+      {"min_blob_size", &f.min_blob_size, 0, 1 << 30,
+       "bytes of the smallest value that is stored apart; less than 16 means "
+       "16"},
       {"num_column_families", &f.num_column_families, 1, 10000,
        "column families that the keys are divided among"},
       {"open_files", &f.open_files, 64, kMaxFiles,
@@ -163,13 +170,16 @@ std::vector<FixedFlag> FixedFlags() {
       {"compaction_style", "0", "compactions are leveled"},
       {"disable_auto_compactions", "false",
        "there is no database without compactions"},
+      {"enable_blob_garbage_collection", "true",
+       "blob files are always collected"},
       {"enable_pipelined_write", "false",
        "a group is inserted before the next one is logged"},
       {"inplace_update_support", "false", "a memtable keeps every version"},
       {"level_compaction_dynamic_level_bytes", "true",
        "the levels' sizes derive from the last one's"},
       {"mmap_read", "false", "files are read with system calls"},
-      {"mmap_write", "false", "files are written with system calls"},
+      {"mmap_write", "false",
+       "tables are written with system calls; --map_wal maps the log"},
       {"multiread_batched", "true",
        "multireadrandom reads each batch with one call"},
       {"num_levels", "7", "there are seven levels"},
@@ -264,6 +274,10 @@ absl::Status ParseFlags(int argc, const char* const* argv, Flags* flags) {
                                               : "--compression_level",
         " needs --compression_type=zstd or default"));
   }
+  if (flags->min_blob_size > 0 && !flags->enable_blob_files) {
+    return absl::InvalidArgumentError(
+        "--min_blob_size needs --enable_blob_files");
+  }
   if (flags->stats_per_interval > 0 && flags->stats_interval_seconds == 0) {
     return absl::InvalidArgumentError(
         "--stats_per_interval needs --stats_interval_seconds");
@@ -322,6 +336,10 @@ absl::StatusOr<LissomSettings> DatabaseOf(const Flags& f) {
   options.hard_pending_compaction_bytes_limit =
       f.hard_pending_compaction_bytes_limit;
   options.max_total_wal_size = f.max_total_wal_size;
+  options.map_wal = f.map_wal;
+  if (f.enable_blob_files) {
+    options.min_blob_size = std::max<uint64_t>(f.min_blob_size, 16);
+  }
   options.merge_operator = MergeOperator::Max();  // For mergerandom.
   if (f.open_files.has_value()) {
     options.max_open_files = static_cast<int>(*f.open_files);

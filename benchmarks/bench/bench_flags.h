@@ -55,6 +55,9 @@ struct Flags {
   uint64_t num_column_families = 1;
   std::optional<uint64_t> open_files;
   uint64_t rate_limiter_bytes_per_sec = 0;  // 0: no limit.
+  bool enable_blob_files = false;
+  uint64_t min_blob_size = 0;
+  bool map_wal = Options().map_wal;
   bool disable_wal = false;
   bool verify_checksum = true;
 

@@ -118,6 +118,9 @@ class Engine {
   // prefix that the engine gives them. kInvalidArgument: there is none.
   virtual absl::StatusOr<std::string> Property(std::string_view name) = 0;
   virtual Counters GetCounters() { return {}; }
+  // The bytes of logs and data that it has written since it was opened. Only an
+  // engine that can write through a mapping must count them.
+  virtual uint64_t BytesWritten() { return 0; }
 
   virtual absl::StatusOr<std::unique_ptr<TableWriter>> NewTableWriter(
       const std::string& /*path*/) {

@@ -229,6 +229,8 @@ Counters CountersOf(const Metrics& m) {
       {"lissom.compactions", m.compactions},
       {"lissom.compact.read.bytes", m.compaction_read_bytes},
       {"lissom.compact.write.bytes", m.compaction_written_bytes},
+      {"lissom.blob.write.bytes", m.blob_bytes_written},
+      {"lissom.blob.read.bytes", m.blob_bytes_read},
   };
   for (size_t cause = 0; cause < kStallCauses; ++cause) {
     const std::string_view name = StallCauseName(StallCause(cause));
@@ -276,6 +278,11 @@ class LissomEngine final : public Engine {
     return db_->GetProperty(absl::StrCat("lissom.", ToAbsl(name)));
   }
   Counters GetCounters() override { return CountersOf(db_->GetMetrics()); }
+  uint64_t BytesWritten() override {
+    const Metrics m = db_->GetMetrics();
+    return m.wal_bytes + m.flush_bytes + m.compaction_written_bytes +
+           m.blob_bytes_written;
+  }
   absl::StatusOr<std::unique_ptr<TableWriter>> NewTableWriter(
       const std::string& path) override {
     LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<SstFileWriter> writer,

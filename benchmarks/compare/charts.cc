@@ -131,9 +131,11 @@ std::string ChartStyle() {
     const char* dark;
     const char* dash;
   };
-  constexpr std::array<Look, 9> kLooks = {{
+  constexpr std::array<Look, 11> kLooks = {{
       {"lissom", "#0b6e4f", "#3ecf9a", "none"},
       {"lissom-defaults", "#56a98b", "#1f8a63", "2 3"},
+      {"lissom-blobs", "#064531", "#8ff0c9", "9 3 2 3"},
+      {"lissom-mapped", "#0b7f8a", "#45d3e0", "5 2"},
       {"rocksdb", "#c2571a", "#f0935a", "7 4"},
       {"rocksdb-defaults", "#d99a6c", "#a8643a", "2 3"},
       {"rocksdb-blobs", "#8c3d10", "#ffb98a", "9 3 2 3"},

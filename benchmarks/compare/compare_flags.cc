@@ -243,6 +243,7 @@ Plan PlanOf(const CompareFlags& flags) {
   if (!flags.engines.empty()) {
     plan.engines = plan.ycsb_engines = flags.engines;
     plan.readers.clear();
+    plan.writers.clear();
   }
   plan.altered = flags.read_keys > 0 || flags.write_keys > 0 ||
                  flags.rounds > 0 || flags.slice_seconds > 0;

@@ -284,8 +284,8 @@ absl::Status CompareYcsb(Bench& bench, Voice& voice, Result* result) {
 }
 
 absl::Status CompareLargeValues(Bench& bench, Voice& voice, Result* result) {
-  const std::vector<std::string> engines = {"lissom", "rocksdb",
-                                            "rocksdb-blobs"};
+  const std::vector<std::string> engines = {"lissom-blobs", "rocksdb-blobs",
+                                            "lissom", "rocksdb"};
   const uint64_t rounds = bench.plan().full_rounds;
   voice.Part("Large", 2 * rounds * engines.size());
   for (const uint64_t value_size : {uint64_t{4096}, uint64_t{65536}}) {

@@ -154,12 +154,11 @@ absl::Status CompareWrites(Bench& bench, Voice& voice, Result* result) {
   const Plan& plan = bench.plan();
   uint64_t steps = 0;
   for (uint64_t round = 0; round < plan.rounds; ++round) {
-    steps += RoundOrder(plan.engines, round, plan.others_write_every).size();
+    steps += WriteOrder(plan, round).size();
   }
   voice.Part("Writing", steps);
   for (uint64_t round = 0; round < plan.rounds; ++round) {
-    for (const std::string& engine :
-         RoundOrder(plan.engines, round, plan.others_write_every)) {
+    for (const std::string& engine : WriteOrder(plan, round)) {
       voice.Step(
           absl::StrCat("round ", round + 1, " of ", plan.rounds, ": ", engine));
       LISSOM_RETURN_IF_ERROR(WriteRun(bench, *result, engine, round).Go());

@@ -30,6 +30,7 @@ struct EngineSettings {
   uint64_t writers = 1;        // Threads that will write at once.
   bool defaults = false;       // Only path, fresh and cache_size count.
   bool blob_files = false;     // Values apart from keys, where there is such.
+  bool mapped_log = false;     // lissom's map_wal.
   bool tuned = false;          // What its experts would set besides.
   Codec codec = Codec::kNone;  // Only lissom and RocksDB use it.
   int level0_trigger = 4;      // The tables in level 0 that start a compaction.

@@ -24,6 +24,8 @@ namespace {
 constexpr std::string_view kDefaults = "-defaults";
 constexpr std::string_view kBlobs = "-blobs";
 constexpr std::string_view kTuned = "-tuned";
+constexpr std::string_view kMapped = "-mapped";
+constexpr size_t kMinBlobBytes = 1024;  // Below the values of the part `large`.
 
 absl::StatusOr<std::unique_ptr<Engine>> OpenLissomAlike(
     const EngineSettings& settings) {
@@ -42,6 +44,8 @@ absl::StatusOr<std::unique_ptr<Engine>> OpenLissomAlike(
                                  : Compression::None()};
     }
     options.level0_file_num_compaction_trigger = settings.level0_trigger;
+    if (settings.blob_files) options.min_blob_size = kMinBlobBytes;
+    if (settings.mapped_log) options.map_wal = true;
     options.filter_policy =
         settings.bloom_bits == 0
             ? FilterPolicy::None()
@@ -78,6 +82,10 @@ std::vector<Fact> ParityFacts(std::string_view base,
   facts.push_back({"zstd library", ZSTD_versionString()});
   facts.push_back({"memtables", number(settings.write_buffers)});
   facts.push_back({"background jobs", number(settings.background_jobs)});
+  if (settings.mapped_log) facts.push_back({"map_wal", "true"});
+  if (base == "lissom" && settings.blob_files) {
+    facts.push_back({"min_blob_size", number(kMinBlobBytes)});
+  }
   if (base == "rocksdb") {
     facts.push_back({"index and filters", "held by readers, charged to cache"});
     facts.push_back({"level_compaction_dynamic_level_bytes", "true"});
@@ -106,6 +114,7 @@ std::string VersionOf(std::string_view base) {
 std::string_view BaseOf(std::string_view name, EngineSettings& settings) {
   settings.defaults = name.ends_with(kDefaults);
   settings.blob_files = name.ends_with(kBlobs);
+  settings.mapped_log = name.ends_with(kMapped);
   settings.tuned = name.ends_with(kTuned);
   return name.substr(0, name.find('-'));
 }
@@ -123,7 +132,9 @@ const std::vector<std::string>& EngineNames() {
                                     "rocksdb-defaults",
                                     "leveldb-defaults",
                                     "rocksdb-blobs",
-                                    "rocksdb-tuned"};
+                                    "rocksdb-tuned",
+                                    "lissom-blobs",
+                                    "lissom-mapped"};
   return names;
 }
 

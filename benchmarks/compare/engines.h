@@ -15,8 +15,9 @@
 namespace lissom::bench {
 
 // "lissom", "rocksdb", "leveldb", "lmdb" and "null"; "-defaults" behind one of
-// the first three: with the settings that it has by itself; "rocksdb-blobs":
-// with values in files of their own.
+// the first three: with the settings that it has by itself; "-blobs" behind one
+// of the first two: with values in files of their own; "rocksdb-tuned": with
+// its options for fast reads; "lissom-mapped": with a mapped log.
 const std::vector<std::string>& EngineNames();
 
 // kInvalidArgument: there is no such engine.

@@ -61,8 +61,7 @@ uint64_t NumberIn(const char* path, std::string_view name) {
   return 0;
 }
 
-// What write calls have been given. No engine here writes through a mapping.
-uint64_t WrittenBytes() { return NumberIn("/proc/self/io", "wchar:"); }
+uint64_t BytesOfWriteCalls() { return NumberIn("/proc/self/io", "wchar:"); }
 uint64_t PeakMemory() { return NumberIn("/proc/self/status", "VmHWM:") * 1024; }
 
 // From here on the peak is what comes, and not what a closed database took.
@@ -143,6 +142,14 @@ void WatchRate(Workers workers, const std::stop_token& stop, double interval,
 
 Host::~Host() { Close().IgnoreError(); }  // The process is about to end.
 
+// Write calls miss a mapped log, and the engine's count misses its small files
+// and unfinished tables. Both run from the open, so the larger one is nearer.
+uint64_t Host::WrittenBytes() const {
+  const uint64_t by_calls = BytesOfWriteCalls() - written_before_open_;
+  return engine_ == nullptr ? by_calls
+                            : std::max(by_calls, engine_->BytesWritten());
+}
+
 Reply Host::Handle(const Request& request) {
   Reply reply;
   const uint64_t written = WrittenBytes();
@@ -152,7 +159,7 @@ Reply Host::Handle(const Request& request) {
   if (!status.ok()) reply.error = std::string(status.message());
   if (reply.seconds == 0) reply.seconds = SecondsSince(start);
   reply.cpu_seconds = CpuSeconds() - cpu;
-  reply.written_bytes = WrittenBytes() - written;
+  reply.written_bytes = std::max(WrittenBytes(), written) - written;
   CountFiles(opened_.path, &reply);
   reply.peak_memory = PeakMemory();
   return reply;
@@ -217,6 +224,7 @@ absl::Status Host::Open(const Request& request) {
     settings.write_buffer_size = request.write_buffer_size;
   }
   ForgetPeakMemory();
+  written_before_open_ = BytesOfWriteCalls();
   LISSOM_ASSIGN_OR_RETURN(engine_, OpenEngine(request.engine, settings));
   opened_ = request;
   return absl::OkStatus();

@@ -3,6 +3,7 @@
 #ifndef LISSOM_BENCHMARKS_COMPARE_HOST_H_
 #define LISSOM_BENCHMARKS_COMPARE_HOST_H_
 
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -27,9 +28,11 @@ class Host {
   absl::Status WriteTables(const Request& request);
   absl::Status Run(const Request& request, Reply* reply);
   absl::Status Close();
+  uint64_t WrittenBytes() const;  // Since the last open.
 
   std::unique_ptr<Engine> engine_;
-  Request opened_;  // How the engine was opened last.
+  Request opened_;                    // How the engine was opened last.
+  uint64_t written_before_open_ = 0;  // By the write calls of the process.
 };
 
 // Handles what comes over `socket` until the other side has gone.

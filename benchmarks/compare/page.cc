@@ -297,8 +297,8 @@ std::string BytesSection(const Result& result) {
   }
   if (write.empty()) return "";
   return absl::StrCat(
-      "<h2>Amplification</h2>\n<p>Less is better. Written: bytes of all write "
-      "calls of the process until it has settled, log included, a byte of keys "
+      "<h2>Amplification</h2>\n<p>Less is better. Written: bytes that the "
+      "process wrote until it had settled, log included, a byte of keys "
       "and values put. Disk: bytes of the directory, settled, a byte of keys "
       "and values that can be read.</p>\n",
       Pair({Figure("Bytes written a byte put",

@@ -54,6 +54,7 @@ Plan PlanFor(Mode mode) {
       plan.feature_keys = 4'000'000;
       [[fallthrough]];
     case Mode::kStandard:
+      plan.writers = {"lissom-mapped"};
       plan.read_keys = 10'000'000;
       plan.write_keys = 3'000'000;
       plan.uncached_keys = 4'000'000;
@@ -176,6 +177,14 @@ std::vector<std::string> RoundOrder(const std::vector<std::string>& engines,
     if (now) order.push_back(engines[i]);
   }
   if (round % 2 == 1) std::reverse(order.begin(), order.end());
+  return order;
+}
+
+std::vector<std::string> WriteOrder(const Plan& plan, uint64_t round) {
+  std::vector<std::string> order =
+      RoundOrder(plan.engines, round, plan.others_write_every);
+  order.insert(round % 2 == 0 ? order.end() : order.begin(),
+               plan.writers.begin(), plan.writers.end());
   return order;
 }
 

@@ -20,6 +20,8 @@ struct Plan {
   // Further engines that take part only in the reads. Their loads are not
   // measured.
   std::vector<std::string> readers = {};
+  // Further engines that take part only in the writes, in every round.
+  std::vector<std::string> writers = {};
   // The engines after the first two take part in one of so many rounds.
   uint64_t others_read_every = 2;
   uint64_t others_write_every = 2;
@@ -87,6 +89,8 @@ const std::vector<ReadCell>& UncachedCells();
 // every round, null in the first, others in one of `every` rounds.
 std::vector<std::string> RoundOrder(const std::vector<std::string>& engines,
                                     uint64_t round, uint64_t every = 2);
+// The same for the writes of a plan, with its writers.
+std::vector<std::string> WriteOrder(const Plan& plan, uint64_t round);
 
 }  // namespace lissom::bench
 

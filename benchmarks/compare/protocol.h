@@ -58,11 +58,11 @@ struct Reply {
   double cpu_seconds = 0;  // Of the process, during the request.
   uint64_t found = 0;
   uint64_t beside_operations = 0;  // Of a writer beside, during `seconds`.
-  uint64_t written_bytes = 0;      // By write calls, during the request.
-  uint64_t disk_bytes = 0;         // That the database takes at the end.
-  uint64_t table_bytes = 0;        // The part of them that is in tables.
-  uint64_t peak_memory = 0;        // Of the process, since the last open.
-  std::vector<double> series;      // Operations a second.
+  uint64_t written_bytes = 0;  // During the request, unless it opens or closes.
+  uint64_t disk_bytes = 0;     // That the database takes at the end.
+  uint64_t table_bytes = 0;    // The part of them that is in tables.
+  uint64_t peak_memory = 0;    // Of the process, since the last open.
+  std::vector<double> series;  // Operations a second.
   std::vector<Percentile> percentiles;
 };
 

@@ -77,7 +77,7 @@ struct Amplification {
   std::string cell;
   uint64_t round = 0;
   double put_bytes = 0;
-  double written_bytes = 0;  // By the engine's system calls, log included.
+  double written_bytes = 0;  // By the engine, log included.
   double live_bytes = 0;     // Of keys and values that can be read.
   double disk_bytes = 0;     // Of its directory, settled.
 };

@@ -122,6 +122,7 @@ std::vector<Mistake> Mistakes() {
        "--sync and --disable_wal contradict each other"},
       {{"--min_level_to_compress=2"},
        "--min_level_to_compress needs --compression_type=zstd"},
+      {{"--min_blob_size=100"}, "--min_blob_size needs --enable_blob_files"},
       {{"--compression_level=3"},
        "--compression_level needs --compression_type=zstd or default"},
       {{"--compression_max_dict_bytes=4096"},
@@ -238,6 +239,16 @@ TEST(BenchFlags, MinusOneTurnsCacheAndFilterOffAsInDbBench) {
   const auto off = DatabaseOf(Parsed({"--cache_size=-1", "--bloom_bits=-1"}));
   EXPECT_EQ(off->options.block_cache_size, 0U);
   EXPECT_EQ(off->options.filter_policy.bits_per_key(), 0);
+}
+
+TEST(BenchFlags, BlobFilesAndTheMappedLogAreTurnedOn) {
+  const auto size = [](const std::vector<const char*>& arguments) {
+    return DatabaseOf(Parsed(arguments))->options.min_blob_size;
+  };
+  EXPECT_EQ(size({}), 0U);
+  EXPECT_EQ(size({"--enable_blob_files"}), 16U);
+  EXPECT_EQ(size({"--enable_blob_files", "--min_blob_size=900"}), 900U);
+  EXPECT_TRUE(DatabaseOf(Parsed({"--map_wal"}))->options.map_wal);
 }
 
 TEST(BenchFlags, AnAgeThatNothingReachesIsNone) {

@@ -67,7 +67,8 @@ TEST(CompareFlags, MistakesAreNamed) {
   };
   const std::string engines =
       "some of lissom,rocksdb,leveldb,lmdb,null,lissom-defaults,"
-      "rocksdb-defaults,leveldb-defaults,rocksdb-blobs,rocksdb-tuned";
+      "rocksdb-defaults,leveldb-defaults,rocksdb-blobs,rocksdb-tuned,lissom-"
+      "blobs,lissom-mapped";
   const std::string parts =
       "some of "
       "write,read,latency,uncached,sustained,ycsb,large,beyond,features";

@@ -224,7 +224,8 @@ TEST(Engines, AnUnknownNameIsRefusedWithThoseThereAre) {
             absl::InvalidArgumentError(
                 "there is no engine 'wiredtiger'; there are: lissom, rocksdb, "
                 "leveldb, lmdb, null, lissom-defaults, rocksdb-defaults, "
-                "leveldb-defaults, rocksdb-blobs, rocksdb-tuned"));
+                "leveldb-defaults, rocksdb-blobs, rocksdb-tuned, lissom-blobs, "
+                "lissom-mapped"));
 }
 
 TEST(Engines, AnEngineThatCannotOpenSaysSo) {

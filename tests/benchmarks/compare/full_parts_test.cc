@@ -151,8 +151,8 @@ TEST_F(FullPartsTest, EveryEngineThatWasMeasuredHasItsFacts) {
     EXPECT_FALSE(facts.version.empty()) << facts.engine;
     EXPECT_FALSE(facts.settings.empty()) << facts.engine;
   }
-  EXPECT_EQ(names,
-            (std::vector<std::string>{"lissom", "rocksdb", "rocksdb-blobs"}));
+  EXPECT_EQ(names, (std::vector<std::string>{"lissom", "lissom-blobs",
+                                             "rocksdb-blobs", "rocksdb"}));
 }
 
 TEST_F(FullPartsTest, UncachedReadsKeepTheSmallCacheAndTheCodecWhenReopened) {
@@ -180,8 +180,9 @@ TEST_F(FullPartsTest, LargeValuesRunWithBlobFilesToo) {
   const absl::Status status = CompareLargeValues(bench, voice_, &result_);
   ASSERT_TRUE(status.ok()) << status;
   ASSERT_EQ(CellsOf(result_, "large").size(), 2u);
-  EXPECT_EQ(EnginesIn(result_.cells[0]).size(), 3u);
-  EXPECT_GT(RatiosOf(result_.cells[1], kOurs, "rocksdb-blobs").count, 0u);
+  EXPECT_EQ(EnginesIn(result_.cells[0]).size(), 4u);
+  EXPECT_GT(RatiosOf(result_.cells[1], "lissom-blobs", "rocksdb-blobs").count,
+            2u);
   for (const AmplificationSummary& sum :
        AmplificationsOf(result_, "overwrite64k")) {
     EXPECT_GE(sum.write, 1.5) << sum.engine;  // The log, and the flush.

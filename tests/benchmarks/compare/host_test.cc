@@ -74,6 +74,16 @@ TEST_F(HostTest, LoadsEachKeyOnceAndFindsAll) {
   EXPECT_EQ(host_.Handle(Of("run", "readmissing")).found, 0u);
 }
 
+TEST_F(HostTest, CountsTheBytesOfAMappedLogOnce) {
+  Request open = Open();
+  open.engine = "lissom-mapped";
+  open.write_buffer_size = 4 << 20;  // Nothing is flushed.
+  ASSERT_EQ(host_.Handle(open).error, "");
+  const uint64_t bytes = host_.Handle(Of("load")).written_bytes;
+  EXPECT_GT(bytes, 2000u * 116);
+  EXPECT_LT(bytes, 2000u * 116 * 3 / 2);
+}
+
 TEST_F(HostTest, TellsHowMuchWasWrittenBesideReads) {
   host_.Handle(Open());
   host_.Handle(Of("load"));

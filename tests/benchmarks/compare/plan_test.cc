@@ -31,6 +31,12 @@ TEST(Plan, OthersTakePartInEverySecondRoundAndNullInOne) {
   EXPECT_EQ(RoundOrder(engines, 3, 3), (Names{"leveldb", "rocksdb", "lissom"}));
 }
 
+TEST(Plan, WritersTakePartInEveryRound) {
+  const Plan plan = PlanFor(Mode::kStandard);
+  EXPECT_EQ(WriteOrder(plan, 1), (Names{"lissom-mapped", "rocksdb", "lissom"}));
+  EXPECT_EQ(WriteOrder(plan, 2), (Names{"lissom", "rocksdb", "lissom-mapped"}));
+}
+
 TEST(Plan, EveryModeAsksOfEnginesThatThereAre) {
   for (const Mode mode :
        {Mode::kCi, Mode::kQuick, Mode::kStandard, Mode::kFull}) {
