@@ -3,13 +3,15 @@
 #include "util/check.h"
 #include "util/mutex.h"
 #include "util/prefetch.h"
+#include "util/search.h"
 #include "util/spin.h"
 #include "util/sync_point.h"
 
 namespace lissom {
 
 EntryList::EntryList(const KeyOrder& order, Arena& arena, MemtableRep rep)
-    : nodes_(order, arena) {
+    : nodes_(order, arena),
+      has_stock_tree_(order.is_stock() && rep != MemtableRep::kSkipList) {
   const Arena::Ref leaf = nodes_.NewNode();
   if (rep == MemtableRep::kSkipList) {
     towers_.emplace(nodes_, leaf);
@@ -104,7 +106,58 @@ bool EntryList::AddToLeaf(NodeStore::Place& place, Arena::Ref entry,
   return false;
 }
 
-void EntryList::Insert(Arena::Ref entry, Mutex* shared) {
+// The same as Append, for InsertAlone. Requires: there is a tail.
+inline bool EntryList::AppendAlone(Arena::Ref entry,
+                                   const StoredEntry& stored) {
+  SlotNode& tail = *tail_.load(std::memory_order_relaxed);
+  const SlotNode::OwnOrder own = tail.own_order();
+  if (own.count() == kSlots) return false;
+  const StoredEntry& last =
+      *nodes_.EntryAt(tail.RefOf(own.at[own.count() - 1]));
+  if (nodes_.order().Compare(last.key(), stored.key()) >= 0) return false;
+  tail.AddOwnSlot(own, own.count(),
+                  nodes_.StockHead(stored.user_key(), tail.prefix_size), entry);
+  return true;
+}
+
+// The usual insert. No other thread changes nodes, so it copies no order and
+// checks no version.
+void EntryList::InsertAlone(Arena::Ref entry) {
+  const StoredEntry& stored = *nodes_.EntryAt(entry);
+  if (tail_.load(std::memory_order_relaxed) != nullptr &&
+      AppendAlone(entry, stored)) {
+    return;
+  }
+  EntryTree::Path path;
+  SlotNode& leaf = *tree_->FindOwnPath(stored, &path);
+  const SlotNode::OwnOrder own = leaf.own_order();
+  if (own.count() == kSlots) return FinishInsert(entry, path);
+  const uint64_t head = nodes_.StockHead(stored.user_key(), leaf.prefix_size);
+  const size_t index = leaf.CountBelow(own.at, head);
+  SlotNode* tail = nullptr;
+  if (index == own.count()) {
+    if (leaf.Upper() == Arena::kNull) tail = &leaf;
+  } else if (leaf.heads[own.at[index]] == head) {
+    // Usually this is an older version of the key, and comes after the entry.
+    const StoredEntry& next = *nodes_.EntryAt(leaf.RefOf(own.at[index]));
+    if (!SameBytes(next.user_key(), stored.user_key()) ||
+        next.trailer > stored.trailer) {
+      return FinishInsert(entry, path);
+    }
+  }
+  leaf.AddOwnSlot(own, index, head, entry);
+  SetTail(tail);
+}
+
+// Continues InsertAlone if the leaf is full, or keys must be compared in it.
+[[gnu::noinline]] void EntryList::FinishInsert(Arena::Ref entry,
+                                               EntryTree::Path& path) {
+  if (AddToLeaf(path.leaf, entry, /*shared=*/false)) return;
+  tree_->CompletePath(&path);
+  SplitLeaf(*tree_, entry, path);
+}
+
+void EntryList::InsertAny(Arena::Ref entry, Mutex* shared) {
   if (Append(entry, shared != nullptr)) return;
   if (tree_.has_value()) {
     InsertBy(*tree_, entry, shared);

@@ -58,7 +58,10 @@ class EntryList {
   // `shared` is null if no other thread inserts at the same time. Otherwise all
   // of them pass the same mutex, which also protects the arena. It is locked
   // only where a leaf is split.
-  void Insert(Arena::Ref entry, Mutex* shared = nullptr);
+  void Insert(Arena::Ref entry, Mutex* shared = nullptr) {
+    if (shared == nullptr && has_stock_tree_) return InsertAlone(entry);
+    InsertAny(entry, shared);
+  }
 
   // Returns the first entry that is not before `target` if it has the same user
   // key, else nullptr. Cost: O(log n), even if all keys have the same head.
@@ -104,6 +107,10 @@ class EntryList {
 
   void SetTail(SlotNode* tail);
   bool Append(Arena::Ref entry, bool shared);
+  bool AppendAlone(Arena::Ref entry, const StoredEntry& stored);
+  void InsertAlone(Arena::Ref entry);
+  void InsertAny(Arena::Ref entry, Mutex* shared);
+  void FinishInsert(Arena::Ref entry, EntryTree::Path& path);
   template <typename Index>
   void InsertBy(Index& index, Arena::Ref entry, Mutex* shared);
   bool AddToLeaf(NodeStore::Place& place, Arena::Ref entry, bool shared);
@@ -112,6 +119,7 @@ class EntryList {
   void LinkLeaves(Arena::Ref old, const NodeStore::Split& split);
 
   NodeStore nodes_;
+  const bool has_stock_tree_;  // The order is built in, and tree_ is the index.
   // The index: one of these two.
   std::optional<EntryTree> tree_;
   std::optional<EntryTowers> towers_;

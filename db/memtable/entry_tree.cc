@@ -75,6 +75,19 @@ void EntryTree::FindPath(const InternalKeyView& key, Path* path) const {
   path->leaf.ref = ref;
 }
 
+uint32_t EntryTree::SearchChild(const SlotNode& node,
+                                const StoredEntry& stored) const {
+  return IndexFor(node, node.ReadSlots(), stored.key());
+}
+
+void EntryTree::CompletePath(Path* path) const {
+  for (uint32_t level = 0; level < path->levels; ++level) {
+    NodeStore::Place& place = path->inner[level];
+    place.node = nodes_.NodeAt(place.ref);
+    place.node->ReadSlots(&place.slots);
+  }
+}
+
 size_t EntryTree::PrepareAdd(Arena::Ref /*entry*/, Path& path) {
   uint32_t full = 0;
   while (full < path.levels &&
@@ -143,7 +156,7 @@ void EntryTree::AddRoot(Arena::Ref left, Arena::Ref right) {
   const Arena::Ref ref = nodes_.NewNode();
   SlotNode* root = nodes_.NodeAt(ref);
   root->level = nodes_.NodeAt(left)->level + 1;
-  Slots slots = {};
+  Slots slots = root->ReadSlots();
   root->AddSlot(slots, 0, 0, left);
   root->AddSlot(slots, 1,
                 nodes_.HeadOfLower(*nodes_.NodeAt(right), root->prefix_size),

@@ -25,10 +25,12 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 
 #include "db/memtable/node_store.h"
 #include "table/internal_key.h"
 #include "util/arena.h"
+#include "util/search.h"
 
 namespace lissom {
 
@@ -53,6 +55,12 @@ class EntryTree {
   const SlotNode* FindLeaf(const InternalKeyView& key) const;
   const SlotNode* EdgeLeaf(bool last) const;
 
+  // A faster FindPath for a thread that is the only writer. Returns the leaf.
+  // It sets only the references and indexes, and CompletePath sets the rest.
+  // Requires: the order is built in.
+  SlotNode* FindOwnPath(const StoredEntry& stored, Path* path) const;
+  void CompletePath(Path* path) const;
+
   // Returns the most bytes that Add allocates in the arena, without padding.
   // Add throws nothing if there is room for them. `path` is that of `entry`.
   size_t PrepareAdd(Arena::Ref entry, Path& path);
@@ -66,6 +74,7 @@ class EntryTree {
  private:
   uint32_t IndexFor(const SlotNode& node, const Slots& slots,
                     const InternalKeyView& key) const;
+  uint32_t SearchChild(const SlotNode& node, const StoredEntry& stored) const;
   Arena::Ref ChildAt(const SlotNode& node, const Slots& slots,
                      uint32_t index) const;
   void AddChild(Path& path, uint32_t level, const NodeStore::Split& halves);
@@ -78,6 +87,44 @@ class EntryTree {
   // Release when it is set, acquire in searches.
   std::atomic<Arena::Ref> root_;
 };
+
+inline SlotNode* EntryTree::FindOwnPath(const StoredEntry& stored,
+                                        Path* path) const {
+  const NodeStore& nodes = nodes_;
+  const Arena& arena = nodes.arena();
+  const auto node_at = [&arena](Arena::Ref ref) {
+    return reinterpret_cast<SlotNode*>(arena.Resolve(ref));
+  };
+  const std::string_view user_key = stored.user_key();
+  Arena::Ref ref = root_.load(std::memory_order_relaxed);
+  SlotNode* node = node_at(ref);
+  path->levels = node->level;
+  for (NodeStore::Place* place = path->inner.data() + path->levels;
+       place != path->inner.data();) {
+    const uint8_t* const at = node->own_order().at;
+    size_t index = 0;
+    bool found = false;
+    if (node->edge_sample == Arena::kNull ||
+        HasPrefix(user_key, {nodes.EntryAt(node->edge_sample)->bytes(),
+                             node->prefix_size})) {
+      const uint64_t head = nodes.StockHead(user_key, node->prefix_size);
+      index = node->CountBelow(at + 1, head);
+      // After the last position comes the first, which can only cause a search.
+      found = node->heads[at[(index + 1) % SlotNode::kSlots]] != head;
+    }
+    if (!found) [[unlikely]] {
+      index = SearchChild(*node, stored);
+    }
+    --place;
+    place->ref = ref;
+    place->index = static_cast<uint32_t>(index);
+    ref = node->RefOf(at[index]);
+    node = node_at(ref);
+    node->Prefetch();
+  }
+  path->leaf.ref = ref;
+  return node;
+}
 
 }  // namespace lissom
 

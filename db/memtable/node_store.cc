@@ -11,17 +11,14 @@ bool IsOnEdge(const SlotNode& node) {
 
 }  // namespace
 
-uint64_t NodeStore::HeadOf(Arena::Ref entry, uint32_t prefix_size) const {
-  if (entry == Arena::kNull || !order_.has_heads()) return 0;
-  std::string_view key = EntryAt(entry)->user_key();
-  LISSOM_DCHECK(key.size() >= prefix_size);
-  key.remove_prefix(prefix_size);
-  return order_.Head(key);
-}
-
 Arena::Ref NodeStore::NewNode() {
   const Arena::Ref ref = arena_.Allocate(sizeof(SlotNode), alignof(SlotNode));
-  new (arena_.Resolve(ref)) SlotNode();
+  SlotNode* const node = new (arena_.Resolve(ref)) SlotNode();
+  for (auto& word : node->order[0]) {
+    word.store(uint64_t{0x0101010101010101} * SlotNode::kPadding,
+               std::memory_order_relaxed);
+  }
+  node->heads[SlotNode::kPadding] = UINT64_MAX;
   return ref;
 }
 
@@ -32,12 +29,17 @@ NodeStore::Items NodeStore::ItemsWith(const Place& place, const Item& added,
   const SlotNode& node = *place.node;
   const uint32_t at = place.index + (node.level > 0 ? 1 : 0);
   Items items;
-  for (uint32_t i = 0; i < place.slots.count; ++i) {
-    const uint32_t slot = place.slots.at[i];
-    const Arena::Ref ref = node.RefOf(slot);
-    items[i < at ? i : i + 1] = {node.heads[slot], ref, Arena::kNull};
-  }
+  const auto copy = [&](size_t begin, size_t end, Item* to) {
+    for (size_t i = begin; i < end; ++i) {
+      const size_t slot = place.slots.at[i];
+      const Arena::Ref ref = node.RefOf(slot);
+      to[i] = {node.heads[slot], ref, ref};
+    }
+  };
+  copy(0, at, items.data());
   items[at] = added;
+  copy(at, place.slots.count, items.data() + 1);
+  if (node.level == 0) return items;
   if (replaced != Arena::kNull) items[place.index].ref = replaced;
   for (Item& item : std::span(items).first(place.slots.count + 1)) {
     item.fence = FenceOf(node, item.ref);
@@ -135,10 +137,11 @@ Arena::Ref NodeStore::MakeNode(const SlotNode& old, Arena::Ref lower,
   node->level = old.level;
   Slots slots;
   slots.count = static_cast<uint32_t>(items.size());
-  for (uint32_t i = 0; i < kSlots; ++i) slots.at[i] = static_cast<uint8_t>(i);
+  slots.at.fill(SlotNode::kPadding);
   const bool same_heads =
       prefix_size == old.prefix_size && old.edge_sample == Arena::kNull;
-  for (uint32_t i = 0; i < slots.count; ++i) {
+  for (size_t i = 0; i < items.size(); ++i) {
+    slots.at[i] = static_cast<uint8_t>(i);
     node->heads[i] =
         same_heads ? items[i].head : HeadOf(items[i].fence, prefix_size);
     node->refs[i].store(items[i].ref, std::memory_order_relaxed);
@@ -154,6 +157,10 @@ bool NodeStore::CheckSlots(const SlotNode& node) const {
   if (node.prefix_size > 0 && node.edge_sample == Arena::kNull &&
       IsOnEdge(node)) {
     return false;
+  }
+  for (uint32_t i = slots.count; i < kSlots; ++i) {
+    if (slots.at[i] != SlotNode::kPadding) return false;
+    if (node.heads[SlotNode::kPadding] != UINT64_MAX) return false;
   }
   Arena::Ref previous = Arena::kNull;
   for (uint32_t i = 0; i < slots.count; ++i) {

@@ -18,6 +18,7 @@
 #include "table/internal_key.h"
 #include "util/arena.h"
 #include "util/check.h"
+#include "util/coding.h"
 
 namespace lissom {
 
@@ -46,12 +47,14 @@ class NodeStore {
 
   // `arena` must outlive the store.
   NodeStore(const KeyOrder& order, Arena& arena)
-      : order_(order), arena_(arena) {}
+      : order_(order),
+        arena_(arena),
+        head_mask_(order.is_stock() ? order.Head({}) : 0) {}
   NodeStore(const NodeStore&) = delete;
   NodeStore& operator=(const NodeStore&) = delete;
 
   const KeyOrder& order() const { return order_; }
-  Arena& arena() { return arena_; }
+  Arena& arena() const { return arena_; }
 
   SlotNode* NodeAt(Arena::Ref ref) const {
     return reinterpret_cast<SlotNode*>(arena_.Resolve(ref));
@@ -63,7 +66,26 @@ class NodeStore {
   Arena::Ref FenceOf(const SlotNode& node, Arena::Ref ref) const {
     return node.level == 0 ? ref : NodeAt(ref)->lower;
   }
-  uint64_t HeadOf(Arena::Ref entry, uint32_t prefix_size) const;
+  uint64_t HeadOf(Arena::Ref entry, uint32_t prefix_size) const {
+    if (entry == Arena::kNull) return 0;
+    std::string_view key = EntryAt(entry)->user_key();
+    LISSOM_DCHECK(key.size() >= prefix_size);
+    if (order_.is_stock()) return StockHead(key, prefix_size);
+    key.remove_prefix(prefix_size);
+    return order_.Head(key);
+  }
+  // The same without a branch for the length. Requires: the order is built in,
+  // and `key` is that of a StoredEntry.
+  uint64_t StockHead(std::string_view key, size_t prefix_size) const {
+    LISSOM_DCHECK(key.size() >= prefix_size);
+    // Loads the eight bytes that end where the head ends. If the key is short,
+    // the first of them belong to the entry's sizes.
+    const size_t bytes = std::min<size_t>(key.size() - prefix_size, 8);
+    const uint64_t word =
+        __builtin_bswap64(DecodeFixed64(key.data() + prefix_size + bytes - 8));
+    const size_t half_shift = 32 - 4 * bytes;  // A shift by 64 is undefined.
+    return (word << half_shift << half_shift) ^ head_mask_;
+  }
   // Returns the head of the lower fence after a prefix of this size. Requires:
   // the fence is not kNull.
   uint64_t HeadOfLower(const SlotNode& node, uint32_t prefix_size) const {
@@ -110,6 +132,7 @@ class NodeStore {
 
   const KeyOrder order_;
   Arena& arena_;
+  const uint64_t head_mask_;  // The reverse order inverts the bits of a head.
 };
 
 // Returns how many bytes two keys share at their beginning.

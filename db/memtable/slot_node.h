@@ -6,9 +6,10 @@
 // Idea: most of the time of a read goes into cache misses. So a node consists
 //   of a few adjacent cache lines, which are fetched together:
 //
-//     line 0     version, fences, prefix size, level, next, previous, edge
-//     sample line 1     order A (32 bytes), order B (32 bytes) line 2-5
-//     heads[32] line 6-7   refs[32]
+//     line 0     version, fences, prefix size, level, neighbours, edge sample
+//     line 1     order A (32 bytes), order B (32 bytes)
+//     line 2-5   heads[32]
+//     line 6-7   refs[32]
 //
 // Changes: slots are filled from the first to the last. Only the *order*, a
 //   list of slot numbers, is sorted. The writer fills a free slot, writes the
@@ -18,6 +19,9 @@
 //   A writer that is suspended in the middle of an insert delays no reader. The
 //   slots of a leaf that are in a copied order never change, so a reader may
 //   keep the copy.
+// Padding: the unused positions of an order name the last slot, whose head is
+//   the largest number until the slot is filled. So a thread that is the only
+//   writer can search all 32 positions in place (OwnOrder), without the count.
 //
 // Fences: the lower fence of a node is the smallest entry that it may contain.
 //   The upper fence is the lower fence of its right neighbour.
@@ -53,6 +57,7 @@ struct Slots {
 
 struct alignas(64) SlotNode {
   static constexpr uint32_t kSlots = 32;
+  static constexpr uint8_t kPadding = kSlots - 1;
 
   // (How many orders were published) << 8 | kLocked | (slots in the order). Bit
   // 8 says which of the two orders is in use. Release when an order is
@@ -118,14 +123,7 @@ struct alignas(64) SlotNode {
   // Publishes `slots` as the new order.
   void WriteSlots(const Slots& slots) {
     const uint64_t now = version.load(std::memory_order_relaxed);
-    auto& to = order[(now >> 8 & 1) ^ 1];
-    ForEachWord([&](size_t i) {
-      uint64_t word;
-      std::memcpy(&word, slots.at.data() + i * sizeof word, sizeof word);
-      to[i].store(word, std::memory_order_release);
-    });
-    version.store(((now >> 8) + 1) << 8 | slots.count,
-                  std::memory_order_release);
+    Publish(slots.at.data(), (now / kOneOrder + 1) * kOneOrder | slots.count);
   }
 
   // Adds a slot. `slots` is the present order; the new slot gets position
@@ -140,6 +138,44 @@ struct alignas(64) SlotNode {
     WriteSlots(slots);
   }
 
+  // The next three are for a thread that is the only one that changes nodes.
+
+  // The order in use, without a copy. It is valid until the node changes.
+  struct OwnOrder {
+    const uint8_t* at;
+    uint64_t version;
+    uint32_t count() const { return version & (kLocked - 1); }
+  };
+  OwnOrder own_order() const {
+    const uint64_t now = version.load(std::memory_order_relaxed);
+    return {reinterpret_cast<const uint8_t*>(this) + OffsetOfOrder(now), now};
+  }
+  // Returns how many of the 31 slots from `at` on have a head below `head`.
+  // `at` is the first or second position of an OwnOrder. Two steps without
+  // branches: the loads of each step do not wait for each other.
+  size_t CountBelow(const uint8_t* at, uint64_t head) const {
+    size_t below = 0;
+    for (uint32_t i = 3; i < kSlots - 1; i += 4) below += heads[at[i]] < head;
+    below *= 4;
+    at += below;
+    for (uint32_t i = 0; i < 3; ++i) below += heads[at[i]] < head;
+    return below;
+  }
+  // The same as AddSlot.
+  void AddOwnSlot(const OwnOrder& own, size_t index, uint64_t head,
+                  Arena::Ref ref) {
+    const uint32_t slot = own.count();
+    // Copies of a fixed size need no call. The second one reads past the order,
+    // but not past the node, and these bytes are not published.
+    uint8_t moved[2 * kSlots];
+    std::memcpy(moved, own.at, kSlots);
+    std::memcpy(moved + index + 1, own.at + index, kSlots);
+    moved[index] = static_cast<uint8_t>(slot);
+    heads[slot] = head;
+    refs[slot].store(ref, std::memory_order_release);
+    Publish(moved, own.version + kOneOrder + 1);
+  }
+
   Arena::Ref RefOf(uint32_t slot) const {
     return refs[slot].load(std::memory_order_acquire);
   }
@@ -148,6 +184,22 @@ struct alignas(64) SlotNode {
   void Prefetch() const { PrefetchLines(this, sizeof(SlotNode)); }
 
  private:
+  static constexpr uint64_t kOneOrder = 0x100;  // In `version`.
+
+  static size_t OffsetOfOrder(uint64_t version) {
+    return offsetof(SlotNode, order) +
+           (version & kOneOrder) / (kOneOrder / kSlots);
+  }
+  void Publish(const uint8_t* at, uint64_t next_version) {
+    auto& to = order[next_version >> 8 & 1];
+    ForEachWord([&](size_t i) {
+      uint64_t word;
+      std::memcpy(&word, at + i * sizeof word, sizeof word);
+      to[i].store(word, std::memory_order_release);
+    });
+    version.store(next_version, std::memory_order_release);
+  }
+
   // Calls visit(i) for each word of an order. This is not a loop, because g++
   // does not unroll loops with atomics.
   template <typename Visit>
