@@ -1,6 +1,7 @@
 #include "db/wal/log_writer.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstring>
 #include <optional>
 #include <span>
@@ -42,6 +43,15 @@ char* EncodeSkipped(char* to, uint64_t skipped) {
   return EncodeVarint64(to, skipped);
 }
 
+// The same as VarintLength, without a loop: 37 / 256 is a little above 1 / 7.
+size_t QuickVarintLength(uint64_t value) {
+  return (static_cast<size_t>(std::bit_width(value | 1)) + 6) * 37 / 256;
+}
+
+[[gnu::noinline]] void RefuseLongRecord(absl::Status* status) {
+  *status = absl::InvalidArgumentError("a log record holds less than four GiB");
+}
+
 }  // namespace
 
 struct LogWriter::Rep {
@@ -70,7 +80,9 @@ struct LogWriter::Rep {
   FreeSpace free_space;
 
   // The collected records. The buffer and the vectors keep their capacity.
-  std::string buffer;
+  std::unique_ptr<char[]> buffer;
+  size_t capacity = 0;
+  size_t buffered = 0;
   std::vector<Borrowed> borrowed;
   uint64_t borrowed_bytes = 0;
   std::vector<std::string_view> pieces;
@@ -84,18 +96,17 @@ struct LogWriter::Rep {
         context(LogIoContext(h.kind)),
         file(std::move(f)) {}
 
-  uint64_t end_of_collected() const {
-    return size + buffer.size() + borrowed_bytes;
-  }
+  uint64_t end_of_collected() const { return size + buffered + borrowed_bytes; }
 
   absl::Status WriteHeader();
   void AllocateFor(uint64_t end);
+  void GrowBuffer(size_t more);
   char* EncodeMark(char* to, const SyncMark& mark, uint64_t offset);
   // Collects a payload without copying it: `a` and `b`, which may be empty,
   // follow `own`, the end of the buffer. Returns the checksum of all three.
   uint64_t Borrow(std::string_view own, std::string_view a, std::string_view b,
                   uint64_t offset);
-  void FillPieces();
+  absl::Status AppendPieces();
   absl::Status CloseFile();
 };
 
@@ -110,7 +121,7 @@ absl::Status LogWriter::Rep::WriteHeader() {
 }
 
 // Reserves disk space for the bytes up to `end` and for later ones.
-void LogWriter::Rep::AllocateFor(uint64_t end) {
+[[gnu::noinline]] void LogWriter::Rep::AllocateFor(uint64_t end) {
   uint64_t target =
       end + std::clamp(end, kMinAllocationStep,
                        std::max(expected_size / 4, kMinAllocationStep));
@@ -130,13 +141,19 @@ void LogWriter::Rep::AllocateFor(uint64_t end) {
   allocated = absl::IsResourceExhausted(status) && free_space ? end : target;
 }
 
-char* LogWriter::Rep::EncodeMark(char* to, const SyncMark& mark,
-                                 uint64_t offset) {
+[[gnu::noinline]] void LogWriter::Rep::GrowBuffer(size_t more) {
+  const size_t wanted = std::max(buffered + more, 2 * capacity);
+  auto larger = std::make_unique_for_overwrite<char[]>(wanted);
+  std::copy_n(buffer.get(), buffered, larger.get());
+  buffer = std::move(larger);
+  capacity = wanted;
+}
+
+[[gnu::noinline]] char* LogWriter::Rep::EncodeMark(char* to,
+                                                   const SyncMark& mark,
+                                                   uint64_t offset) {
   // {0, 0} means that nothing is known to be durable. It is not written.
-  if (mark == SyncMark{} ||
-      (mark == last_mark && offset - last_mark_offset < kMarkDistance)) {
-    return to;
-  }
+  if (mark == SyncMark{}) return to;
   last_mark = mark;
   last_mark_offset = offset;
   const uint64_t numbers_back = header.number - mark.log_number;
@@ -146,24 +163,30 @@ char* LogWriter::Rep::EncodeMark(char* to, const SyncMark& mark,
   return EncodeVarint64(EncodeVarint64(to, numbers_back), mark.offset);
 }
 
-void LogWriter::Rep::FillPieces() {
+// Appends the buffer with the borrowed payloads in their places.
+[[gnu::noinline]] absl::Status LogWriter::Rep::AppendPieces() {
+  const std::string_view own(buffer.get(), buffered);
   pieces.clear();
   size_t from = 0;
   for (const Borrowed& b : borrowed) {
-    pieces.push_back(std::string_view(buffer).substr(from, b.position - from));
+    pieces.push_back(own.substr(from, b.position - from));
     pieces.push_back(b.payload);
     from = b.position;
   }
-  if (from < buffer.size()) {
-    pieces.push_back(std::string_view(buffer).substr(from));
-  }
+  if (from < own.size()) pieces.push_back(own.substr(from));
+  LISSOM_RETURN_IF_ERROR(file->Append(pieces, context));
+  borrowed.clear();
+  borrowed_bytes = 0;
+  return absl::OkStatus();
 }
 
-uint64_t LogWriter::Rep::Borrow(std::string_view own, std::string_view a,
-                                std::string_view b, uint64_t offset) {
+[[gnu::noinline]] uint64_t LogWriter::Rep::Borrow(std::string_view own,
+                                                  std::string_view a,
+                                                  std::string_view b,
+                                                  uint64_t offset) {
   for (const std::string_view piece : {a, b}) {
     if (piece.empty()) continue;
-    borrowed.push_back({buffer.size(), piece});
+    borrowed.push_back({buffered, piece});
     borrowed_bytes += piece.size();
   }
   const std::string_view all[] = {own, a, b};
@@ -178,7 +201,8 @@ absl::Status LogWriter::Rep::CloseFile() {
   if (synced_size != size) synced_size = size;  // Others may be reading it.
   LISSOM_RETURN_IF_ERROR(file->Close());
   file.reset();
-  std::string().swap(buffer);
+  buffer.reset();
+  capacity = 0;
   return absl::OkStatus();
 }
 
@@ -213,40 +237,42 @@ void LogWriter::OnFullDisk(FreeSpace free_space) {
 void LogWriter::Add(const LogRecord& record, const SyncMark& mark) {
   Rep& rep = *rep_;
   if (!rep.status.ok()) return;
-  const uint64_t offset = rep.end_of_collected();
-  const uint64_t above_base = record.ordinal - rep.header.base_sequence;
   const uint64_t payload_bytes =
       record.payload.size() + record.payload_end.size();
-  const uint64_t field_bytes = VarintLength(above_base) + payload_bytes;
-
-  char head[kMaxRecordHead];
+  const size_t copied =
+      record.payload.size() <= kMaxCopiedPayload ? record.payload.size() : 0;
+  if (kMaxRecordHead + copied > rep.capacity - rep.buffered) {
+    rep.GrowBuffer(kMaxRecordHead + copied);
+  }
+  const uint64_t offset = rep.end_of_collected();
+  const uint64_t above_base = record.ordinal - rep.header.base_sequence;
+  char* const head = rep.buffer.get() + rep.buffered;
   char* to = head + kLogRecordHeaderBytes;
-  to = EncodeSkipped(rep.EncodeMark(to, mark, offset), record.skipped);
+  if (mark != rep.last_mark || offset - rep.last_mark_offset >= kMarkDistance) {
+    to = rep.EncodeMark(to, mark, offset);
+  }
+  to = EncodeSkipped(to, record.skipped);
   *to++ = static_cast<char>(kLogFieldPayload);
-  to = EncodeVarint64(EncodeVarint64(to, field_bytes), above_base);
+  to = EncodeVarint64(to, QuickVarintLength(above_base) + payload_bytes);
+  to = EncodeVarint64(to, above_base);
   const size_t head_bytes = static_cast<size_t>(to - head);
   const uint64_t body_bytes =
       head_bytes - kLogRecordHeaderBytes + payload_bytes;
   if (payload_bytes > kMaxLogBodyBytes || body_bytes > kMaxLogBodyBytes) {
-    rep.status =
-        absl::InvalidArgumentError("a log record holds less than four GiB");
-    return;
+    return RefuseLongRecord(&rep.status);
   }
   EncodeFixed32(head + 4, static_cast<uint32_t>(body_bytes));
   EncodeFixed32(head + kLogTagOffset, rep.tag_word);
+  rep.buffered += head_bytes + copied;
+  if (copied != 0) std::memcpy(to, record.payload.data(), copied);
 
-  const bool copy = record.payload.size() <= kMaxCopiedPayload;
-  const size_t start = rep.buffer.size();
-  rep.buffer.append(head, head_bytes);
-  if (copy) rep.buffer.append(record.payload);
   // The checksum covers everything that follows it.
-  const auto own = std::string_view(rep.buffer).substr(start + 4);
-  const uint64_t checksum =
-      copy && record.payload_end.empty()
-          ? FileChecksum(rep.header.id, offset, own)
-          : rep.Borrow(own, copy ? std::string_view() : record.payload,
-                       record.payload_end, offset);
-  EncodeFixed32(rep.buffer.data() + start, static_cast<uint32_t>(checksum));
+  const std::string_view own(head + 4, head_bytes - 4 + copied);
+  const uint64_t checksum = copied == payload_bytes
+                                ? FileChecksum(rep.header.id, offset, own)
+                                : rep.Borrow(own, record.payload.substr(copied),
+                                             record.payload_end, offset);
+  EncodeFixed32(head, static_cast<uint32_t>(checksum));
   rep.chain = ExtendLogChain(rep.chain, checksum);
 }
 
@@ -255,15 +281,15 @@ absl::Status LogWriter::Write() {
   if (!rep.status.ok()) return rep.status;
   const uint64_t end = rep.end_of_collected();
   if (end == rep.size) return absl::OkStatus();
-  if (rep.expected_size > 0 && end > rep.allocated) rep.AllocateFor(end);
-  rep.FillPieces();
-  rep.status = rep.file->Append(rep.pieces, rep.context);
-  if (!rep.status.ok()) return rep.status;
+  if (end > rep.allocated && rep.expected_size > 0) rep.AllocateFor(end);
+  const std::string_view own(rep.buffer.get(), rep.buffered);
+  absl::Status status = rep.borrowed_bytes == 0
+                            ? rep.file->Append({&own, 1}, rep.context)
+                            : rep.AppendPieces();
+  if (!status.ok()) return rep.status = std::move(status);
   rep.size = end;
   rep.written_chain = rep.chain;
-  rep.buffer.clear();
-  rep.borrowed.clear();
-  rep.borrowed_bytes = 0;
+  rep.buffered = 0;
   return absl::OkStatus();
 }
 
