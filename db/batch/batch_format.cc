@@ -220,8 +220,9 @@ namespace {
 // A template, so that most batches, which change only the default family, call
 // no function for each change.
 template <typename MemtableOfFamily>
-absl::Status InsertInto(std::string_view bytes, SequenceNumber first,
-                        MemtableOfFamily memtable_of) {
+[[gnu::noinline]] absl::Status InsertInto(std::string_view bytes,
+                                          SequenceNumber first,
+                                          MemtableOfFamily memtable_of) {
   constexpr bool kTakesRanges =
       std::is_same_v<decltype(memtable_of(uint32_t{0})), Memtable*>;
   LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(bytes));
@@ -229,8 +230,13 @@ absl::Status InsertInto(std::string_view bytes, SequenceNumber first,
   SequenceNumber sequence = first;
   // AtEnd saves every second call of Next for batches with one change.
   while (!reader.AtEnd()) {
-    LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
-    if (!more) break;
+    if (reader.NextSmallPut(&entry.key, &entry.value)) {
+      entry.kind = EntryKind::kPut;
+      entry.family = 0;
+    } else {
+      LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
+      if (!more) break;
+    }
     const bool is_stored = IsStoredKind(entry.kind);
     if (!is_stored && entry.kind != EntryKind::kRangeDelete) {
       if (entry.kind == EntryKind::kIngestMarker) ++sequence;
@@ -252,6 +258,17 @@ absl::Status InsertInto(std::string_view bytes, SequenceNumber first,
 
 absl::Status InsertBatch(std::string_view bytes, SequenceNumber first,
                          Memtable& memtable) {
+  // Most batches are one small put.
+  if (bytes.size() >= kBatchHeaderBytes && bytes[0] == kBatchVersion) {
+    BatchReader reader(bytes.substr(kBatchHeaderBytes), CountInBatch(bytes));
+    std::string_view key;
+    std::string_view value;
+    if (reader.count() == 1 && reader.NextSmallPut(&key, &value) &&
+        reader.AtEnd()) {
+      memtable.Add(first, EntryKind::kPut, key, value);
+      return absl::OkStatus();
+    }
+  }
   return InsertInto(bytes, first, [&memtable](uint32_t) { return &memtable; });
 }
 

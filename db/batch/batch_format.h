@@ -65,6 +65,10 @@ class BatchReader {
   // entry is malformed or exceeds a limit, or the count in the header is wrong.
   // kUnimplemented: the entry is unknown and must not be skipped.
   absl::StatusOr<bool> Next(BatchEntry* entry);
+  // A shortcut for the most common entry: a put into the default family whose
+  // key has less than 128 bytes, and whose body less than 16 KiB. Returns false
+  // and reads nothing if the next entry is another one, or Next would fail.
+  bool NextSmallPut(std::string_view* key, std::string_view* value);
   // True: nothing is left, so Next would return false.
   bool AtEnd() const { return rest_.empty() && left_ == 0; }
 
@@ -75,6 +79,32 @@ class BatchReader {
   uint32_t count_;
   uint32_t left_;
 };
+
+inline bool BatchReader::NextSmallPut(std::string_view* key,
+                                      std::string_view* value) {
+  const auto byte = [this](size_t at) -> size_t {
+    return static_cast<uint8_t>(rest_[at]);
+  };
+  if (rest_.size() < 3 || left_ == 0 ||
+      byte(0) != static_cast<size_t>(EntryKind::kPut)) {
+    return false;
+  }
+  size_t begin = 2;  // Of the body.
+  size_t body = byte(1);
+  if (body >= 0x80) {
+    if (byte(2) >= 0x80) return false;
+    body += (byte(2) << 7) - 0x80;
+    ++begin;
+  }
+  if (body == 0 || begin + body > rest_.size()) return false;
+  const size_t key_size = byte(begin);
+  if (key_size >= 0x80 || key_size >= body) return false;
+  *key = {rest_.data() + begin + 1, key_size};
+  *value = {key->data() + key_size, body - 1 - key_size};
+  rest_.remove_prefix(begin + body);
+  --left_;
+  return true;
+}
 
 // Returns the number of changes. Requires: `bytes` are a batch.
 inline uint32_t CountInBatch(std::string_view bytes) {

@@ -50,12 +50,13 @@ struct StoredEntry {
     entry->key_size = static_cast<uint32_t>(key.user_key.size());
     entry->value_size = static_cast<uint32_t>(value.size());
     char* out = reinterpret_cast<char*>(entry + 1);
-    if (!key.user_key.empty()) {
-      std::memcpy(out, key.user_key.data(), key.user_key.size());
+    size_t first_bytes = key.user_key.size();
+    if (key.user_key.data() + first_bytes == value.data()) {
+      first_bytes += value.size();  // In a batch the value follows the key.
+    } else if (!value.empty()) {
+      std::memcpy(out + first_bytes, value.data(), value.size());
     }
-    if (!value.empty()) {
-      std::memcpy(out + key.user_key.size(), value.data(), value.size());
-    }
+    if (first_bytes != 0) std::memcpy(out, key.user_key.data(), first_bytes);
   }
 };
 static_assert(sizeof(StoredEntry) == 16);
