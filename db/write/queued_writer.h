@@ -7,6 +7,7 @@
 #include <cstddef>
 
 #include "absl/status/status.h"
+#include "db/batch/batch_format.h"
 #include "db/write/batch_insert.h"
 #include "db/write/queue_stay.h"
 #include "db/write/write_path.h"
@@ -33,6 +34,28 @@ struct WritePath::Writer {
 
   void Call() { called.store(true, std::memory_order_release); }
 };
+
+inline bool WritePath::MustWait(const WriteRequest& request) const {
+  const size_t filled = memtable_->memory_bytes();
+  return need_room_.load(std::memory_order_relaxed) ||
+         last_memtable_.load(std::memory_order_relaxed) || throttle_.active() ||
+         filled >= next_growth_ ||
+         request.memtable_bytes() > most_filled_ - filled ||
+         (logs_over_limit() && logs_are_full()) || UsesNewFeature(request);
+}
+
+inline absl::Status WritePath::InsertRequest(const WriteRequest& request,
+                                             SequenceNumber first) {
+  if (request.drops != 0) [[unlikely]] {
+    return InsertIntoFamilies(request, first);
+  }
+  if (request.large_value.empty()) {
+    return InsertBatch(request.batch, first, *memtable_);
+  }
+  InsertLargePut(request.batch, request.large_value, first,
+                 [this](uint32_t) { return memtable_.get(); });
+  return absl::OkStatus();
+}
 
 // Returns the next size to report of a memtable that has `bytes`: after an
 // eighth more, and at least `least_step`.

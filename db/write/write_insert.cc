@@ -51,17 +51,8 @@ absl::Status WritePath::InsertGroup(Writer& first, Writer& last,
     return InsertTogether(first, last, sequence, sharing);
   }
   for (Writer* writer = &first;; writer = writer->next) {
-    const WriteRequest& request = writer->request;
-    if (request.drops != 0) [[unlikely]] {
-      LISSOM_RETURN_IF_ERROR(InsertIntoFamilies(request, sequence + 1));
-    } else if (request.large_value.empty()) {
-      LISSOM_RETURN_IF_ERROR(
-          InsertBatch(request.batch, sequence + 1, *memtable_));
-    } else {
-      InsertLargePut(request.batch, request.large_value, sequence + 1,
-                     [this](uint32_t) { return memtable_.get(); });
-    }
-    sequence += request.count;
+    LISSOM_RETURN_IF_ERROR(InsertRequest(writer->request, sequence + 1));
+    sequence += writer->request.count;
     if (writer == &last) break;
   }
   LISSOM_DCHECK(sequence == last_sequence_);

@@ -52,6 +52,7 @@ WritePath::WritePath(WritePathDeps deps, Ref<Memtable> memtable,
                      std::unique_ptr<LogWriter> log,
                      SequenceNumber last_sequence)
     : deps_(std::move(deps)),
+      stand_in_(std::make_unique<Writer>(no_request_)),
       log_number_(log->header().number),
       write_buffer_size_(deps_.write_buffer_size),
       most_filled_(MostFilled(write_buffer_size_)),
@@ -65,12 +66,10 @@ WritePath::WritePath(WritePathDeps deps, Ref<Memtable> memtable,
 
 WritePath::~WritePath() = default;
 
-absl::Status WritePath::Write(const WriteRequest& request) {
+absl::Status WritePath::WriteInQueue(const WriteRequest& request) {
   Writer writer(request);
   MutexLock lock(mu_);
-  if ((request.drops != 0 &&
-       request.drops != drops_.load(std::memory_order_relaxed)) ||
-      (requires_locks() && !request.honours_locks)) {
+  if (IsOutOfDate(request) || (requires_locks() && !request.honours_locks)) {
     return absl::AbortedError("");
   }
   if (!Join(writer)) return writer.status;
@@ -88,7 +87,7 @@ absl::Status WritePath::Write(const WriteRequest& request) {
   if (status.ok()) {
     last = &GatherGroup(writer);
     MutexUnlock unlock(mu_);
-    status = Commit(writer, *last);
+    status = CommitGroup(writer, *last);
   }
   Leave(*last, status);
   return status;
@@ -110,6 +109,7 @@ bool WritePath::TryRunExclusive(absl::FunctionRef<absl::Status()> action) {
   WriteRequest request;
   Writer writer(request, /*is_exclusive=*/true);
   MutexLock lock(mu_);
+  CloseGate();
   if (front_ != nullptr) {
     seal_wanted_.store(true, std::memory_order_relaxed);
     NeedRoom();
@@ -137,7 +137,24 @@ absl::Status WritePath::LeadExclusive(
   return status;
 }
 
+void WritePath::CloseGate() {
+  if (gate_.load(std::memory_order_relaxed) == Gate::kClosed ||
+      gate_.exchange(Gate::kClosed, std::memory_order_acquire) == Gate::kOpen) {
+    return;
+  }
+  LISSOM_DCHECK(front_ == nullptr);
+  stand_in_->next = nullptr;
+  front_ = back_ = stand_in_.get();
+}
+
+void WritePath::RemoveStandIn() {
+  MutexLock lock(mu_);
+  LISSOM_DCHECK(front_ == stand_in_.get());
+  Leave(*stand_in_, absl::OkStatus());
+}
+
 bool WritePath::Join(Writer& writer) {
+  CloseGate();
   if (back_ == nullptr) {
     front_ = &writer;
   } else {
@@ -245,6 +262,9 @@ void WritePath::Leave(Writer& last, const absl::Status& status) {
   }
   if (front_ == nullptr) {
     back_ = nullptr;
+    if (refusal_.ok() && !requires_locks()) {
+      gate_.store(Gate::kOpen, std::memory_order_release);
+    }
   } else {
     front_->Call();
   }
@@ -283,15 +303,6 @@ bool WritePath::MustSeal(const WriteRequest& request) const {
          (request.memtable_bytes() > most_filled_ - filled &&
           request.drops == 0 && !memtable_->empty()) ||
          (family_memtables_.empty() && logs_are_full());
-}
-
-bool WritePath::MustWait(const WriteRequest& request) const {
-  const size_t filled = memtable_->memory_bytes();
-  return need_room_.load(std::memory_order_relaxed) ||
-         last_memtable_.load(std::memory_order_relaxed) || throttle_.active() ||
-         filled >= next_growth_ ||
-         request.memtable_bytes() > most_filled_ - filled || logs_are_full() ||
-         UsesNewFeature(request);
 }
 
 void WritePath::set_write_buffer_size(size_t bytes) {
@@ -474,6 +485,7 @@ void WritePath::NoteDrop() {
 
 void WritePath::RequireLocks() {
   MutexLock lock(mu_);
+  CloseGate();
   requires_locks_.store(true, std::memory_order_relaxed);
 }
 
@@ -489,71 +501,7 @@ void WritePath::NoteOlderLogs() {
   older_log_bytes_.store(bytes, std::memory_order_relaxed);
 }
 
-// --- Commit -----------------------------------------------------------------
-
-absl::Status WritePath::Commit(Writer& first, Writer& last) {
-  const SequenceNumber before = last_sequence_;
-  absl::Status status = Guarded([&] { return AppendGroup(first, last); });
-  if (status.ok()) {
-    LISSOM_SYNC_POINT("WritePath:Logged");
-    status = Guarded([&] { return InsertGroup(first, last, before); });
-    if (!status.ok()) half_inserted_.store(true, std::memory_order_relaxed);
-  }
-  if (!status.ok()) {
-    // The group, or a part of it, may be in the log. Only recovery can find
-    // out, so no later write may follow it in this log.
-    Latch(status);
-    return status;
-  }
-  visible_.store(last_sequence_, std::memory_order_release);
-  return absl::OkStatus();
-}
-
-absl::Status WritePath::AppendGroup(Writer& first, Writer& last) {
-  bool sync = false;
-  uint64_t count = 0;
-  size_t bytes = 0;
-  for (Writer* writer = &first;; writer = writer->next) {
-    count += writer->request.count;
-    bytes += writer->request.bytes();
-    sync = sync || writer->request.sync;
-    if (writer == &last) break;
-  }
-  // Check this before anything is added to the log, because the log must write
-  // everything that was added.
-  if (count > kMaxSequence - last_sequence_) {
-    return absl::InternalError("sequence numbers are used up");
-  }
-  if (throttle_.active()) throttle_.Charge(bytes);
-  for (Writer* writer = &first;; writer = writer->next) {
-    const WriteRequest& request = writer->request;
-    if (request.disable_wal) {
-      unlogged_ += request.count;
-      // Of other batches, InsertIntoFamilies knows which families they change.
-      if (request.drops == 0) memtable_has_unlogged_ = true;
-    } else {
-      log_->Add({.ordinal = last_sequence_ + 1,
-                 .payload = request.batch,
-                 .skipped = std::exchange(unlogged_, 0),
-                 .payload_end = request.large_value},
-                mark_);
-    }
-    last_sequence_ += request.count;
-    if (writer == &last) break;
-  }
-  const uint64_t before = log_->size();
-  LISSOM_RETURN_IF_ERROR(log_->Write());
-  const uint64_t size = log_->size();
-  log_bytes_.store(size, std::memory_order_relaxed);
-  if (deps_.metrics != nullptr && size != before) {
-    MetricsRecorder::Local metrics = deps_.metrics->local();
-    metrics.Add(Counter::kWalWrites);
-    metrics.Add(Counter::kWalBytes, size - before);
-  }
-  if (!sync) return absl::OkStatus();
-  first.stay.Begin(this);  // SyncLogs may wait for a flush that syncs a log.
-  return SyncLogs();
-}
+// --- Logs -------------------------------------------------------------------
 
 absl::Status WritePath::SyncLog(LogWriter& log, Then then) {
   const auto sync = [&] {
@@ -647,6 +595,7 @@ void WritePath::Latch(const absl::Status& cause) {
   {
     MutexLock lock(mu_);
     if (!refusal_.ok()) return;
+    CloseGate();
     // First set a status without a message. It needs no memory, so writes are
     // refused even if LatchedError throws.
     refusal_ = absl::Status(absl::StatusCode::kFailedPrecondition, "");

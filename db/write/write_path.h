@@ -16,6 +16,9 @@
 // latches: no later write is acknowledged, and the sequences of the group are
 // never used again (P6).
 //
+// A write without sync that finds no other writer, and has nothing to wait for,
+// skips the queue and its mutex. It leads a group of one (write_commit.cc).
+//
 // Work that must not run at the same time as a write (sealing the memtable,
 // syncing, closing, resuming) becomes the leader itself: RunExclusive.
 //
@@ -334,7 +337,8 @@ class WritePath {
   // Is any writer in the queue? The leader is in it, too.
   bool busy() const {
     MutexLock lock(mu_);
-    return front_ != nullptr;
+    return front_ != nullptr ||
+           gate_.load(std::memory_order_acquire) == Gate::kTaken;
   }
 
   // Bytes of the logs that are needed. Thread-safe.
@@ -348,6 +352,17 @@ class WritePath {
 
  private:
   struct Writer;
+
+  absl::Status WriteInQueue(const WriteRequest& request);
+  bool IsOutOfDate(const WriteRequest& request) const {
+    return request.drops != 0 &&
+           request.drops != drops_.load(std::memory_order_relaxed);
+  }
+  // Makes later writes use the queue. If a write has skipped it and is still
+  // running, puts stand_in_ into the queue as the leader.
+  void CloseGate() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void ReleaseGate() ABSL_LOCKS_EXCLUDED(mu_);
+  void RemoveStandIn() ABSL_LOCKS_EXCLUDED(mu_);
 
   // Adds `writer` to the queue and waits. Returns true when it is the leader.
   // Returns false when it is done: its group has ended, or it has left the
@@ -380,7 +395,14 @@ class WritePath {
   }
   absl::Status NameFeatures(const WriteRequest& request);
 
-  absl::Status Commit(Writer& first, Writer& last);
+  template <typename Append, typename Insert>
+  absl::Status Commit(Append append, Insert insert);
+  absl::Status CommitGroup(Writer& first, Writer& last);
+  absl::Status CommitAlone(const WriteRequest& request);
+  absl::Status BeginAppend(uint64_t count, size_t bytes);
+  void AddToLog(const WriteRequest& request);
+  absl::Status WriteLog();
+  absl::Status InsertRequest(const WriteRequest& request, SequenceNumber first);
   absl::Status AppendGroup(Writer& first, Writer& last);
   absl::Status InsertGroup(Writer& first, Writer& last,
                            SequenceNumber sequence);
@@ -417,6 +439,18 @@ class WritePath {
   // Protects the queue. No other lock is taken under it, except in Await.
   mutable Mutex mu_;
   CondVar cv_;
+  // The way past the queue.
+  //
+  //   open <--Write, ReleaseGate--> taken
+  //   open, taken --CloseGate--> closed --Leave--> open
+  //
+  // It is closed while the queue has a writer, writes are refused, or locks are
+  // required. It is closed and opened again only under mu_. Release when it
+  // opens, acquire when it is taken or closed: the members of the leader.
+  enum class Gate : uint8_t { kOpen, kTaken, kClosed };
+  std::atomic<Gate> gate_{Gate::kOpen};
+  const WriteRequest no_request_;
+  const std::unique_ptr<Writer> stand_in_;
   Writer* front_ ABSL_GUARDED_BY(mu_) = nullptr;
   Writer* back_ ABSL_GUARDED_BY(mu_) = nullptr;
   // OK, or why writes are refused: a latched error, or kCancelled after

@@ -156,7 +156,7 @@ TEST_F(ForkTest, AChildMayDestroyWhatItHasInherited) {
       return 0;
     });
   });
-  EXPECT_TRUE(db_->Put({}, "c", "1").ok());
+  EXPECT_TRUE(db_->Put({.sync = true}, "c", "1").ok());  // It uses the queue.
   SyncPoints::ClearAll();
   EXPECT_EQ(result, 0);
   it->Next();

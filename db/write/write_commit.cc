@@ -1,0 +1,145 @@
+// The part of WritePath that commits: a group from the queue, or a single write
+// that has skipped the queue.
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+
+#include "db/write/queued_writer.h"
+#include "db/write/write_path.h"
+#include "util/guarded.h"
+#include "util/status_macros.h"
+#include "util/sync_point.h"
+
+namespace lissom {
+
+template <typename Append, typename Insert>
+inline absl::Status WritePath::Commit(Append append, Insert insert) {
+  absl::Status status = Guarded([&]() -> absl::Status {
+    const SequenceNumber before = last_sequence_;
+    LISSOM_RETURN_IF_ERROR(append());
+    LISSOM_SYNC_POINT("WritePath:Logged");
+    absl::Status inserted = Guarded([&] { return insert(before); });
+    if (!inserted.ok()) half_inserted_.store(true, std::memory_order_relaxed);
+    return inserted;
+  });
+  if (status.ok()) [[likely]] {
+    visible_.store(last_sequence_, std::memory_order_release);
+  } else {
+    // The group, or a part of it, may be in the log. Only recovery can find
+    // out, so no later write may follow it in this log.
+    Latch(status);
+  }
+  return status;
+}
+
+// Call this before anything is added to the log, because the log must write
+// everything that was added.
+inline absl::Status WritePath::BeginAppend(uint64_t count, size_t bytes) {
+  if (count > kMaxSequence - last_sequence_) {
+    return absl::InternalError("sequence numbers are used up");
+  }
+  if (throttle_.active()) throttle_.Charge(bytes);
+  return absl::OkStatus();
+}
+
+inline void WritePath::AddToLog(const WriteRequest& request) {
+  if (request.disable_wal) {
+    unlogged_ += request.count;
+    // Of other batches, InsertIntoFamilies knows which families they change.
+    if (request.drops == 0) memtable_has_unlogged_ = true;
+  } else {
+    log_->Add({.ordinal = last_sequence_ + 1,
+               .payload = request.batch,
+               .skipped = std::exchange(unlogged_, 0),
+               .payload_end = request.large_value},
+              mark_);
+  }
+  last_sequence_ += request.count;
+}
+
+[[gnu::always_inline]] inline absl::Status WritePath::WriteLog() {
+  const uint64_t before = log_->size();
+  LISSOM_RETURN_IF_ERROR(log_->Write());
+  const uint64_t size = log_->size();
+  log_bytes_.store(size, std::memory_order_relaxed);
+  if (deps_.metrics != nullptr && size != before) {
+    MetricsRecorder::Local metrics = deps_.metrics->local();
+    metrics.Add(Counter::kWalWrites);
+    metrics.Add(Counter::kWalBytes, size - before);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status WritePath::AppendGroup(Writer& first, Writer& last) {
+  bool sync = false;
+  uint64_t count = 0;
+  size_t bytes = 0;
+  for (Writer* writer = &first;; writer = writer->next) {
+    count += writer->request.count;
+    bytes += writer->request.bytes();
+    sync = sync || writer->request.sync;
+    if (writer == &last) break;
+  }
+  LISSOM_RETURN_IF_ERROR(BeginAppend(count, bytes));
+  for (Writer* writer = &first;; writer = writer->next) {
+    AddToLog(writer->request);
+    if (writer == &last) break;
+  }
+  LISSOM_RETURN_IF_ERROR(WriteLog());
+  if (!sync) return absl::OkStatus();
+  first.stay.Begin(this);  // SyncLogs may wait for a flush that syncs a log.
+  return SyncLogs();
+}
+
+absl::Status WritePath::CommitGroup(Writer& first, Writer& last) {
+  return Commit(
+      [&] { return AppendGroup(first, last); },
+      [&](SequenceNumber before) { return InsertGroup(first, last, before); });
+}
+
+inline void WritePath::ReleaseGate() {
+  Gate taken = Gate::kTaken;
+  if (gate_.compare_exchange_strong(taken, Gate::kOpen,
+                                    std::memory_order_release,
+                                    std::memory_order_relaxed)) {
+    LISSOM_SYNC_POINT("WritePath:Left");
+  } else {
+    RemoveStandIn();
+  }
+}
+
+// Requires: this thread has taken the gate.
+inline absl::Status WritePath::CommitAlone(const WriteRequest& request) {
+  absl::Status status = Commit(
+      [&]() -> absl::Status {
+        LISSOM_RETURN_IF_ERROR(BeginAppend(request.count, request.bytes()));
+        AddToLog(request);
+        return WriteLog();
+      },
+      [&](SequenceNumber before) {
+        return InsertRequest(request, before + 1);
+      });
+  ReleaseGate();
+  return status;
+}
+
+absl::Status WritePath::Write(const WriteRequest& request) {
+  // The load comes first, so that a closed gate costs no locked instruction.
+  Gate gate = gate_.load(std::memory_order_relaxed);
+  if (request.sync || gate != Gate::kOpen ||
+      !gate_.compare_exchange_strong(gate, Gate::kTaken,
+                                     std::memory_order_acquire,
+                                     std::memory_order_relaxed)) {
+    return WriteInQueue(request);
+  }
+  LISSOM_SYNC_POINT("WritePath:Joined");
+  // A drop that is noted after this check waits for this write.
+  if (IsOutOfDate(request) || MustWait(request)) [[unlikely]] {
+    ReleaseGate();
+    return WriteInQueue(request);
+  }
+  return CommitAlone(request);
+}
+
+}  // namespace lissom

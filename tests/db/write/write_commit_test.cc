@@ -1,0 +1,95 @@
+// A write that has skipped the queue, and what comes while it runs.
+#include <functional>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "tests/db/write/write_path_world.h"
+
+namespace lissom::write_commit_test {
+namespace {
+
+using ::testing::ElementsAre;
+
+class WriteCommitTest : public WritePathTest {
+ protected:
+  WriteCommitTest() { EXPECT_TRUE(Write(Puts({"first"})).ok()); }
+
+  // Writes one key, and calls `meanwhile` in the middle of its insert.
+  absl::Status WriteWhile(const std::function<void()>& meanwhile) {
+    bool called = false;
+    comparator_->hook = [&] {
+      if (!std::exchange(called, true)) meanwhile();
+    };
+    absl::Status status = Write(Puts({"alone"}));
+    for (std::thread& thread : threads_) thread.join();
+    threads_.clear();
+    comparator_->hook = nullptr;
+    EXPECT_TRUE(called);
+    return status;
+  }
+  // Returns when the call waits in the queue.
+  void Queue(const Call& call) {
+    const int waits = executor_.waits();
+    threads_.emplace_back([call] { EXPECT_TRUE(call().ok()); });
+    executor_.UntilWaits(waits + 1);
+  }
+
+  std::vector<std::thread> threads_;
+};
+
+TEST_F(WriteCommitTest, LaterWritersWaitForItAndFormAGroup) {
+  for (SequenceNumber round = 0; round < 2; ++round) {
+    files_.ResetCounters();
+    const auto meanwhile = [&] {
+      Queue(Writing(Puts({"a"})));
+      Queue(Writing(Puts({"b"}), /*sync=*/true));
+      EXPECT_EQ(appends(), 1u);
+    };
+    EXPECT_TRUE(WriteWhile(meanwhile).ok());
+    EXPECT_EQ(appends(), 2u);
+    EXPECT_FALSE(path_->busy());
+  }
+  EXPECT_THAT(OrdinalsIn(kFirstLog), ElementsAre(1, 2, 3, 4, 5, 6, 7));
+}
+
+TEST_F(WriteCommitTest, NoExclusiveActionRunsBesideIt) {
+  const auto look = [&] {
+    EXPECT_EQ(visible(), 2u);
+    return absl::OkStatus();
+  };
+  const auto meanwhile = [&] {
+    EXPECT_TRUE(path_->busy());
+    EXPECT_FALSE(path_->TryRunExclusive(look));
+    Queue([&] { return path_->RunExclusive(look); });
+  };
+  EXPECT_TRUE(WriteWhile(meanwhile).ok());
+}
+
+TEST_F(WriteCommitTest, AFailureMeanwhileRefusesOnlyLaterWrites) {
+  const absl::Status cause = absl::InternalError("a flush failed");
+  EXPECT_TRUE(WriteWhile([&] { path_->Latch(cause); }).ok());
+  EXPECT_FALSE(path_->busy());
+  ExpectLatched(cause);
+}
+
+TEST_F(WriteCommitTest, NoLaterWriteIgnoresRequiredLocks) {
+  EXPECT_TRUE(WriteWhile([&] { path_->RequireLocks(); }).ok());
+  EXPECT_TRUE(absl::IsAborted(Write(Puts({"a"}))));
+  Start();
+  path_->RequireLocks();
+  EXPECT_TRUE(absl::IsAborted(Write(Puts({"a"}))));
+}
+
+TEST_F(WriteCommitTest, AFailedInsertLatchesAndShowsNothing) {
+  const absl::Status status = WriteWhile([] { throw 7; });
+  EXPECT_EQ(status.code(), absl::StatusCode::kInternal);
+  EXPECT_EQ(visible(), 1u);
+  EXPECT_FALSE(path_->resumable());
+  ExpectLatched(status);
+}
+
+}  // namespace
+}  // namespace lissom::write_commit_test
