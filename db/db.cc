@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "db/batch/batch_format.h"
 #include "db/db_impl.h"
 #include "db/open/destroy.h"
 #include "db/read_only_db.h"
@@ -29,17 +30,16 @@ namespace {
 // write gets a batch of its own.
 class SingleBatch {
  public:
-  SingleBatch() : batch_(taken_ ? own_.emplace() : OfThread()) {
-    taken_ = true;
+  SingleBatch() : SingleBatch(Uncleared()) { batch_.Clear(); }
+  // A batch with this put.
+  SingleBatch(std::string_view key, std::string_view value)
+      : SingleBatch(Uncleared()) {
+    BatchAccess::AssignPut(batch_, key, value);
   }
   ~SingleBatch() {
     if (own_.has_value()) return;
     constexpr size_t kKeepBytes = size_t{1} << 20;
-    if (batch_.ByteSize() > kKeepBytes) {
-      batch_ = WriteBatch();
-    } else {
-      batch_.Clear();
-    }
+    if (batch_.data().size() > kKeepBytes) batch_ = WriteBatch();
     taken_ = false;
   }
   SingleBatch(const SingleBatch&) = delete;
@@ -49,6 +49,12 @@ class SingleBatch {
   WriteBatch* operator->() { return &batch_; }
 
  private:
+  struct Uncleared {};
+  explicit SingleBatch(Uncleared)
+      : batch_(taken_ ? own_.emplace() : OfThread()) {
+    taken_ = true;
+  }
+
   static WriteBatch& OfThread() {
     thread_local WriteBatch batch;
     return batch;
@@ -141,8 +147,7 @@ absl::Status DB::Put(const WriteOptions& options, std::string_view key,
     if (value.size() >= DbCore::kLargeValueBytes) {
       return impl_->PutLarge(options, impl_->DefaultFamily(), key, value);
     }
-    SingleBatch batch;
-    batch->Put(key, value);
+    SingleBatch batch(key, value);
     return impl_->Write(options, *batch);
   });
 }

@@ -159,6 +159,10 @@ struct BatchAccess {
   static size_t& IndexedBytesOf(WriteBatch& batch) {
     return batch.indexed_.bytes;
   }
+  // The same as Clear and Put, but faster for a small put. It may also throw
+  // std::bad_alloc; the batch is unchanged then.
+  static void AssignPut(WriteBatch& batch, std::string_view key,
+                        std::string_view value);
   // Makes *out a copy of `in`, without its save points, in which the plain puts
   // of each family expire at expiry_of(family). 0: they stay plain. If *out
   // would be too large, or memory runs out, out->Validate() says so.
@@ -167,6 +171,30 @@ struct BatchAccess {
       absl::FunctionRef<ExpiryTime(uint32_t family)> expiry_of,
       WriteBatch* out);
 };
+
+inline void BatchAccess::AssignPut(WriteBatch& batch, std::string_view key,
+                                   std::string_view value) {
+  // A string fills new bytes with zeros, which would cost more for large ones.
+  constexpr size_t kMaxValue = 1024;
+  if (key.size() >= 0x80 || value.size() > kMaxValue) {
+    batch.Clear();
+    return batch.Put(key, value);
+  }
+  const size_t body = 1 + key.size() + value.size();
+  const size_t size = kBatchHeaderBytes + (body < 0x80 ? 2 : 3) + body;
+  if (batch.rep_.size() != size) batch.rep_.resize(size);
+  batch.save_points_.clear();
+  batch.features_ = 0;
+  batch.flaw_ = WriteBatch::Flaw::kNone;
+  batch.database_ = 0;
+  batch.indexed_.bytes = 0;
+  char* to = batch.rep_.data();
+  EncodeFixed32(to + 1, 1);
+  to[kBatchHeaderBytes] = static_cast<char>(EntryKind::kPut);
+  to = EncodeVarint64(to + kBatchHeaderBytes + 1, body);
+  *to++ = static_cast<char>(key.size());
+  value.copy(to + key.copy(to, key.size()), value.size());
+}
 
 // The same for a ColumnFamily.
 struct FamilyAccess {

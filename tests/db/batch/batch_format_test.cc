@@ -52,9 +52,29 @@ bool IsRefusal(const absl::Status& status) {
   return absl::IsInvalidArgument(status) || absl::IsUnimplemented(status);
 }
 
+// Does NextSmallPut read what Next reads, or nothing, at every entry?
+bool ShortcutAgrees(std::string_view bytes) {
+  absl::StatusOr<BatchReader> reader = BatchReader::Open(bytes);
+  for (bool more = reader.ok(); more;) {
+    BatchReader shortcut = *reader;
+    BatchEntry put;
+    BatchEntry entry;
+    const bool is_small = shortcut.NextSmallPut(&put.key, &put.value);
+    more = reader->Next(&entry).value_or(false);
+    if (!is_small) continue;
+    if (!more || entry.kind != put.kind || entry.family != 0 ||
+        entry.key != put.key || entry.value != put.value) {
+      return false;
+    }
+    *reader = shortcut;
+  }
+  return true;
+}
+
 // What must hold of any bytes: they are refused as one of two codes, or are a
 // batch that reads, counts and copies like one. True if they are a batch.
 bool RefusedOrWhole(std::string_view bytes) {
+  EXPECT_TRUE(ShortcutAgrees(bytes));
   absl::Status valid = ValidateBatch(bytes);
   // Only a log may have the marker of an ingestion.
   if ((FeaturesOfBatch(bytes).value_or(0) & kIngestedTables) != 0) {
@@ -148,6 +168,24 @@ TEST(BatchFormat, EveryFlippedBitIsRefusedOrAnotherBatch) {
     }
   }
   EXPECT_GT(refused, kBatchHeaderBytes * 8);
+}
+
+TEST(BatchFormat, AssignPutMakesTheBytesOfPutInAnyBatch) {
+  WriteBatch assigned;
+  for (const size_t key_size : {0, 1, 126, 127, 128}) {
+    for (const size_t value_size : {0, 126, 1, 127, 1024, 1025, 16382, 16383}) {
+      const std::string key(key_size, 'k');
+      const std::string value(value_size, 'v');
+      WriteBatch expected;
+      expected.Put(key, value);
+      assigned.Merge("a", "b");
+      BatchAccess::AssignPut(assigned, key, value);
+      EXPECT_TRUE(assigned.data() == expected.data() &&
+                  BatchAccess::IsPlain(assigned) &&
+                  RefusedOrWhole(assigned.data()))
+          << key_size << " " << value_size;
+    }
+  }
 }
 
 TEST(BatchFormat, RandomBytesNeverCrash) {
