@@ -14,22 +14,30 @@
 namespace lissom {
 
 template <typename Append, typename Insert>
-inline absl::Status WritePath::Commit(Append append, Insert insert) {
-  absl::Status status = Guarded([&]() -> absl::Status {
-    const SequenceNumber before = last_sequence_;
-    LISSOM_RETURN_IF_ERROR(append());
-    LISSOM_SYNC_POINT("WritePath:Logged");
-    absl::Status inserted = Guarded([&] { return insert(before); });
-    if (!inserted.ok()) half_inserted_.store(true, std::memory_order_relaxed);
-    return inserted;
-  });
+[[gnu::always_inline]] inline absl::Status WritePath::Commit(Append append,
+                                                             Insert insert) {
+  const SequenceNumber before = last_sequence_;
+  bool is_logged = false;
+  absl::Status status;
+  // Not Guarded: g++ does not inline it here, which costs 20 instructions.
+  try {
+    status = append();
+    is_logged = status.ok();
+    if (is_logged) {
+      LISSOM_SYNC_POINT("WritePath:Logged");
+      status = insert(before);
+    }
+  } catch (...) {
+    status = StatusOfException();
+  }
   if (status.ok()) [[likely]] {
     visible_.store(last_sequence_, std::memory_order_release);
-  } else {
-    // The group, or a part of it, may be in the log. Only recovery can find
-    // out, so no later write may follow it in this log.
-    Latch(status);
+    return status;
   }
+  if (is_logged) half_inserted_.store(true, std::memory_order_relaxed);
+  // The group, or a part of it, may be in the log. Only recovery can find out,
+  // so no later write may follow it in this log.
+  Latch(status);
   return status;
 }
 
