@@ -7,6 +7,7 @@
 #include <cstring>
 #include <new>
 
+#include "absl/base/attributes.h"
 #include "util/check.h"
 #include "util/mapping.h"
 
@@ -67,11 +68,17 @@ Arena::Ref Arena::Allocate(size_t bytes, size_t alignment) {
   LISSOM_DCHECK(alignment >= kUnit && alignment <= kPageBytes);
   LISSOM_DCHECK(start_ == Start::kMapped ||
                 alignment <= static_cast<size_t>(kHeapChunkAlignment));
-  size_t at = RoundUp(current_used_, alignment);
+  // Not inline, so that the usual call need not save any register.
+  const auto in_new_chunk = [](Arena& arena, size_t size, size_t unit)
+                                ABSL_ATTRIBUTE_NOINLINE {
+                                  if (size > kLargeBytes)
+                                    return arena.AllocateLarge(size);
+                                  arena.AddChunk(RoundUp(size, kUnit) + unit);
+                                  return arena.Allocate(size, unit);
+                                };
+  const size_t at = RoundUp(current_used_, alignment);
   if (at > current_size_ || bytes > current_size_ - at) {
-    if (bytes > kLargeBytes) return AllocateLarge(bytes);
-    AddChunk(RoundUp(bytes, kUnit) + alignment);
-    at = RoundUp(current_used_, alignment);
+    return in_new_chunk(*this, bytes, alignment);
   }
   // The size of a chunk is a multiple of the unit, so the rounded end is
   // inside.

@@ -90,8 +90,10 @@ absl::Status Submitter::Write(const WriteOptions& options,
       [[unlikely]] {
     return SubmitAny(options, batch, nullptr);
   }
-  WriteRequest request{.batch = batch.data(),
-                       .count = CountInBatch(batch.data())};
+  // With initialisers g++ clears all of it first, with a slow instruction.
+  WriteRequest request;
+  request.batch = batch.data();
+  request.count = CountInBatch(batch.data());
   return Submit(options, batch, request, nullptr);
 }
 
