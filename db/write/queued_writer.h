@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstddef>
+#include <cstdint>
 
 #include "absl/status/status.h"
 #include "db/batch/batch_format.h"
@@ -32,6 +33,12 @@ struct WritePath::Writer {
   std::atomic<bool> called{false};
   BatchInsert insert;
 
+  // Returns how many writers there are from this one to `last`.
+  uint32_t CountUpTo(const Writer& last) const {
+    uint32_t count = 1;
+    for (const Writer* at = this; at != &last; at = at->next) ++count;
+    return count;
+  }
   void Call() { called.store(true, std::memory_order_release); }
 };
 

@@ -73,6 +73,9 @@ absl::Status WritePath::WriteInQueue(const WriteRequest& request) {
     return absl::AbortedError("");
   }
   if (!Join(writer)) return writer.status;
+  const bool gathers = request.sync && !request.patience.no_slowdown &&
+                       request.patience.deadline == absl::InfiniteDuration();
+  if (gathers) gathering_.Await(mu_);
   absl::Status status = CopyError(refusal_);
   if (status.ok() && MustWait(request)) {
     writer.stay.Begin(this);
@@ -89,6 +92,7 @@ absl::Status WritePath::WriteInQueue(const WriteRequest& request) {
     MutexUnlock unlock(mu_);
     status = CommitGroup(writer, *last);
   }
+  if (gathers && status.ok()) gathering_.NoteGroup(writer.CountUpTo(*last));
   Leave(*last, status);
   return status;
 }
@@ -161,6 +165,7 @@ bool WritePath::Join(Writer& writer) {
     back_->next = &writer;
   }
   back_ = &writer;
+  gathering_.NoteJoin();
   LISSOM_SYNC_POINT("WritePath:Joined");
   if (front_ == &writer) return true;
   writer.stay.Begin(this);

@@ -54,6 +54,7 @@
 #include "db/metrics/metrics_recorder.h"
 #include "db/version/feature.h"
 #include "db/wal/log_writer.h"
+#include "db/write/sync_gathering.h"
 #include "db/write/write_throttle.h"
 #include "lissom/clock.h"
 #include "lissom/executor.h"
@@ -453,6 +454,7 @@ class WritePath {
   const std::unique_ptr<Writer> stand_in_;
   Writer* front_ ABSL_GUARDED_BY(mu_) = nullptr;
   Writer* back_ ABSL_GUARDED_BY(mu_) = nullptr;
+  SyncGathering gathering_ ABSL_GUARDED_BY(mu_){deps_.clock};
   // OK, or why writes are refused: a latched error, or kCancelled after
   // CloseLogs.
   absl::Status refusal_ ABSL_GUARDED_BY(mu_);
