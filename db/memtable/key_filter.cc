@@ -40,7 +40,8 @@ void KeyFilter::Begin(const EntryList& list, Arena& arena) {
   EntryList::Cursor cursor(list);
   for (cursor.SeekToFirst(); cursor.entry() != nullptr; cursor.Next()) {
     LISSOM_SYNC_POINT("KeyFilter:AddOldKey");
-    AddTo(all, KeyHash(cursor.entry()->user_key()), /*shared=*/false);
+    const uint64_t hash = KeyHash(cursor.entry()->user_key());
+    AddTo(all[IndexOf(hash)], hash, /*shared=*/false);
   }
   words_.store(all, std::memory_order_release);
 }

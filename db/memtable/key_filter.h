@@ -38,8 +38,17 @@ class KeyFilter {
 
   // These require begun(). `hash` is the KeyHash of a user key. `shared`: other
   // threads may add keys at the same time.
-  void Prefetch(uint64_t hash) const { PrefetchLine(&words()[IndexOf(hash)]); }
-  void Add(uint64_t hash, bool shared) { AddTo(words(), hash, shared); }
+  void Add(uint64_t hash, bool shared) {
+    AddAfter(hash, shared, [] {});
+  }
+  // Calls `first` while the word is fetched. If that throws, adds nothing.
+  template <typename First>
+  void AddAfter(uint64_t hash, bool shared, First first) {
+    Word& word = words()[IndexOf(hash)];
+    PrefetchLine(&word);
+    first();
+    AddTo(word, hash, shared);
+  }
 
   bool MayContain(uint64_t hash) const {
     const Word* const all = words();
@@ -61,8 +70,7 @@ class KeyFilter {
     };
     return bit(0) | bit(1) | bit(2) | bit(3);
   }
-  void AddTo(Word* all, uint64_t hash, bool shared) const {
-    Word& word = all[IndexOf(hash)];
+  static void AddTo(Word& word, uint64_t hash, bool shared) {
     const uint64_t before = word.load(std::memory_order_relaxed);
     const uint64_t bits = BitsOf(hash);
     // Readers of a key that is written again and again keep its cache line.

@@ -50,10 +50,8 @@ struct Memtable::Rep {
   // Adds an entry that is in the arena. `shared`: as for EntryList::Insert.
   void Insert(Arena::Ref entry, std::string_view user_key, Mutex* shared) {
     if (!filter.begun()) return list.Insert(entry, shared);
-    const uint64_t hash = KeyHash(user_key);
-    filter.Prefetch(hash);
-    list.Insert(entry, shared);
-    filter.Add(hash, shared != nullptr);
+    filter.AddAfter(KeyHash(user_key), shared != nullptr,
+                    [&] { list.Insert(entry, shared); });
   }
 
   // Requires: no other thread inserts.

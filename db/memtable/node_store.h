@@ -9,7 +9,9 @@
 
 #include <algorithm>
 #include <array>
+#include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <span>
 #include <string_view>
 
@@ -78,13 +80,16 @@ class NodeStore {
   // and `key` is that of a StoredEntry.
   uint64_t StockHead(std::string_view key, size_t prefix_size) const {
     LISSOM_DCHECK(key.size() >= prefix_size);
+    // Factors that shift by 0 to 8 bytes. A shift by 64 bits is undefined.
+    static constexpr uint64_t kShift[] = {1,          1ULL << 8,  1ULL << 16,
+                                          1ULL << 24, 1ULL << 32, 1ULL << 40,
+                                          1ULL << 48, 1ULL << 56, 0};
     // Loads the eight bytes that end where the head ends. If the key is short,
     // the first of them belong to the entry's sizes.
-    const size_t bytes = std::min<size_t>(key.size() - prefix_size, 8);
-    const uint64_t word =
-        __builtin_bswap64(DecodeFixed64(key.data() + prefix_size + bytes - 8));
-    const size_t half_shift = 32 - 4 * bytes;  // A shift by 64 is undefined.
-    return (word << half_shift << half_shift) ^ head_mask_;
+    const auto begin = static_cast<ptrdiff_t>(prefix_size);
+    const ptrdiff_t from = std::min<ptrdiff_t>(begin, std::ssize(key) - 8);
+    const uint64_t word = __builtin_bswap64(DecodeFixed64(key.data() + from));
+    return (word * kShift[begin - from]) ^ head_mask_;
   }
   // Returns the head of the lower fence after a prefix of this size. Requires:
   // the fence is not kNull.
