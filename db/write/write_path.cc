@@ -73,7 +73,10 @@ absl::Status WritePath::WriteInQueue(const WriteRequest& request) {
     return absl::AbortedError("");
   }
   if (!Join(writer)) return writer.status;
-  const bool gathers = request.sync && !request.patience.no_slowdown &&
+  // Writes with checks, and large ones, would wait for others that cannot join.
+  const bool gathers = request.sync && request.check == nullptr &&
+                       request.bytes() <= kSmallBatchBytes &&
+                       !request.patience.no_slowdown &&
                        request.patience.deadline == absl::InfiniteDuration();
   if (gathers) gathering_.Await(mu_);
   absl::Status status = CopyError(refusal_);

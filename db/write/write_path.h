@@ -437,7 +437,8 @@ class WritePath {
 
   const WritePathDeps deps_;
 
-  // Protects the queue. No other lock is taken under it, except in Await.
+  // Protects the queue. No other lock is taken under it, except in Await. The
+  // short wait of gathering_ reads the clock under it, and runs no tasks.
   mutable Mutex mu_;
   CondVar cv_;
   // The way past the queue.
