@@ -162,6 +162,9 @@ OutputOptions OutputOptionsOf(const CompactionInput& input) {
   const CompactionPlan& plan = input.plan;
   OutputOptions options = OutputOptionsFor(input.options, plan.output_level);
   options.grandparents = plan.grandparents;
+  // The base level has room for only a few tables. Smaller ones let compactions
+  // take just its densest ranges. Deeper levels have enough tables for that.
+  if (plan.start_level == 0) options.boundary_divisor = 6;
   options.creation_time = OldestCreationTime(plan);
   options.version = plan.version;
   options.replaces = ReplacedBy(plan);

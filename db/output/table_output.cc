@@ -148,7 +148,8 @@ bool TableOutput::ShouldCutBefore(std::string_view user_key) {
       builder_->EstimatedFileSize() + BlobWeight(blobs_.table_bytes());
   const bool at_boundary = grandparent_bytes_ != passed_before;
   return size >= options_.target_bytes ||
-         (at_boundary && size >= options_.target_bytes / 2) ||
+         (at_boundary &&
+          size >= options_.target_bytes / options_.boundary_divisor) ||
          grandparent_bytes_ > MaxGrandparentBytes(options_.target_bytes);
 }
 

@@ -6,8 +6,8 @@
 // in two tables of a level. It ends
 // - at the target size, towards which values in blob files count (BlobWeight);
 // - where a table of the level below the output (a *grandparent*) ends, if the
-//   new table has at least half its target size. Then later compactions overlap
-//   fewer tables;
+//   new table has at least half its target size (`boundary_divisor`). Then
+//   later compactions overlap fewer tables;
 // - before it overlaps grandparents of more than ten times the target size,
 //   because one day it will have to be merged with all of them;
 // - if its range deletes would need too much memory.
@@ -89,6 +89,8 @@ struct OutputOptions {
   // there should be only one.
   size_t max_range_bytes = kMaxTableRangeBytes;
   Version::Level grandparents;  // Sorted, not overlapping; may be empty.
+  // A table ends with a grandparent if it has target_bytes divided by this.
+  uint64_t boundary_divisor = 2;
   // Written to the tables. Used until these are finished. Null: there are none.
   RangeDeleteStream* range_deletes = nullptr;
   // With range deletes: they may hide whole tables of this version (covers.h).

@@ -82,6 +82,7 @@ class TableOutputTest : public ::testing::Test {
                                      const std::string& grandparents = "") {
     OutputOptions options;
     options.target_bytes = target_bytes;
+    options.boundary_divisor = boundary_divisor_;
     if (!grandparents.empty()) {
       options.grandparents =
           testing::ParseShape("L3: " + grandparents)->level(3);
@@ -114,6 +115,7 @@ class TableOutputTest : public ::testing::Test {
     return entries;
   }
 
+  uint64_t boundary_divisor_ = OutputOptions().boundary_divisor;
   const std::shared_ptr<MemoryFileSystem> disk_ =
       std::make_shared<MemoryFileSystem>();
   const std::shared_ptr<FailingFileSystem> failing_ =
@@ -180,6 +182,10 @@ TEST_F(TableOutputTest, PrefersToEndWhereAGrandparentEnds) {
   // Only if the cut lies between two keys of the output, whichever they are.
   EXPECT_EQ(Ends(Merge(Letters("abcdgh"), 30, "1[a-b]:1B 2[c-f]:1B 3[g-z]:1B")),
             "a..d g..h");
+  boundary_divisor_ = 3;
+  EXPECT_EQ(
+      Ends(Merge(Letters("abcdefgh"), 30, "1[a-b]:1B 2[c-c]:1B 3[d-z]:1B")),
+      "a..b c..h");
 }
 
 TEST_F(TableOutputTest, EndsBeforeItOverlapsTenTargetsOfGrandparents) {
