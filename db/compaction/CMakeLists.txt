@@ -17,6 +17,7 @@ lissom_library(compaction
     part_runner.cc
     plan_maker.cc
     plan_parts.cc
+    shortcuts.cc
     space_picker.cc
   DEPS lissom::output lissom::memtable lissom::version lissom::filename
     lissom::table lissom::util)

@@ -1,6 +1,7 @@
 #include "db/compaction/compaction.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
@@ -60,10 +61,11 @@ bool LeavesTables(const CompactionPlan& plan) {
   return taken < plan.inputs.size();
 }
 
-// Returns the tables of the output level that the plan must merge. If one of
-// them extends beyond an end of the step, returns none.
-Version::Level Overlapped(const CompactionPlan& plan) {
-  Version::Level tables = Within(*plan.version, plan.output_level, plan.inputs);
+// Are `taken` the tables of `level` that the plan must merge with the tables
+// `above`? False also if one of those extends beyond an end of the step.
+bool TakesOverlapped(const CompactionPlan& plan, const Version::Level& above,
+                     int level, const Version::Level& taken) {
+  Version::Level tables = Within(*plan.version, level, above);
   const KeyOrder& order = plan.version->order();
   const auto begins_before = [&order](const TableMetadata& table,
                                       const std::optional<std::string>& key) {
@@ -84,7 +86,27 @@ Version::Level Overlapped(const CompactionPlan& plan) {
     return begins_before(table, plan.begin) ||
            (plan.end.has_value() && !begins_before(table, plan.end));
   });
-  return is_cut ? Version::Level() : tables;
+  return !is_cut && tables == taken;
+}
+
+bool TakesOverlapped(const CompactionPlan& plan) {
+  if (plan.passed == 0) {
+    return TakesOverlapped(plan, plan.inputs, plan.output_level,
+                           plan.overlapping);
+  }
+  if (plan.passed > plan.overlapping.size() ||
+      plan.output_level < plan.start_level + 2) {
+    return false;
+  }
+  const auto lower =
+      plan.overlapping.begin() + static_cast<ptrdiff_t>(plan.passed);
+  Version::Level above(plan.overlapping.begin(), lower);
+  if (!TakesOverlapped(plan, plan.inputs, plan.output_level - 1, above)) {
+    return false;
+  }
+  above.insert(above.end(), plan.inputs.begin(), plan.inputs.end());
+  return TakesOverlapped(plan, above, plan.output_level,
+                         {lower, plan.overlapping.end()});
 }
 
 absl::Status Broken(const CompactionPlan& plan, absl::string_view what) {
@@ -196,7 +218,7 @@ absl::Status CheckPlan(const CompactionPlan& plan) {
   if (plan.stays_in_level()) return CheckStay(plan);
   // Between two steps an ingestion may add tables to these levels. They share
   // no key with the inputs.
-  for (int n = plan.start_level + 1; n < plan.output_level; ++n) {
+  for (int n = plan.start_level + 1; n < plan.LevelOfOverlapping(0); ++n) {
     if (!plan.begin.has_value() && !plan.version->level(n).empty()) {
       return Broken(plan, absl::StrCat("passes by tables of level ", n));
     }
@@ -210,7 +232,7 @@ absl::Status CheckPlan(const CompactionPlan& plan) {
   if (!plan.begin.has_value() && LeavesTables(plan)) {
     return Broken(plan, "leaves tables of its range in the start level");
   }
-  if (Overlapped(plan) != plan.overlapping) {
+  if (!TakesOverlapped(plan)) {
     return Broken(plan, "does not take what it overlaps in the output level");
   }
   if (plan.trivial_move && (plan.is_step() || !plan.overlapping.empty() ||
@@ -257,12 +279,12 @@ std::string DebugString(const CompactionPlan& plan) {
     absl::StrAppend(&out, " ", table->meta().number);
   }
   absl::StrAppend(&out, " L", plan.start_level);
-  if (!plan.overlapping.empty()) {
-    absl::StrAppend(&out, " +");
-    for (const auto& table : plan.overlapping) {
-      absl::StrAppend(&out, " ", table->meta().number);
+  for (size_t i = 0; i < plan.overlapping.size(); ++i) {
+    absl::StrAppend(&out, i == 0 || i == plan.passed ? " + " : " ",
+                    plan.overlapping[i]->meta().number);
+    if (i + 1 == plan.passed || i + 1 == plan.overlapping.size()) {
+      absl::StrAppend(&out, " L", plan.LevelOfOverlapping(i));
     }
-    absl::StrAppend(&out, " L", plan.output_level);
   }
   if (!plan.stays_in_level()) absl::StrAppend(&out, " -> L", plan.output_level);
   return out;

@@ -28,6 +28,8 @@
 // of its own that merges a range of keys, and it is installed before the next
 // step begins. The inputs leave their level with the last step. Until then the
 // merged entries are in both levels, which does not change what reads find.
+// The step of a shortcut (shortcuts.h) passes the base level: it merges all
+// tables that this level has in its range, too, and writes into the next one.
 #ifndef LISSOM_DB_COMPACTION_COMPACTION_H_
 #define LISSOM_DB_COMPACTION_COMPACTION_H_
 
@@ -77,6 +79,18 @@ struct CompactionPlan {
   std::optional<std::string> end;
   uint64_t merged_entries = 0;  // Input entries that earlier steps have read.
 
+  // A range of keys that is compacted into the level below the output level.
+  struct Shortcut {
+    std::optional<std::string> begin;  // As those of a step.
+    std::optional<std::string> end;
+    Version::Level tables;  // All that it overlaps there.
+  };
+  // Those that are left, in the order of their keys. Only a step can run.
+  std::vector<Shortcut> shortcuts;
+  // In the step of a shortcut, `overlapping` begins with this many tables of
+  // the level above the output level. 0 in all other plans.
+  size_t passed = 0;
+
   // Set by the scheduler: the disk space that the plan may use in addition to
   // its tables, the plan's id, and a flag that cancels it, or null. The flag is
   // relaxed: if it is seen late, only work is wasted.
@@ -100,6 +114,10 @@ struct CompactionPlan {
   // True if the plan reads and writes no tables.
   bool is_only_an_edit() const { return trivial_move || removes_inputs; }
   bool is_step() const { return begin.has_value() || end.has_value(); }
+  // Returns the level of overlapping[index].
+  int LevelOfOverlapping(size_t index) const {
+    return index < passed ? output_level - 1 : output_level;
+  }
   uint64_t input_bytes() const;       // Of inputs and overlapping.
   uint64_t input_entries() const;     // Of inputs and overlapping.
   uint64_t moved_blob_bytes() const;  // An upper limit.

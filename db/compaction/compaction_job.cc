@@ -79,7 +79,7 @@ class CountingIterator final : public InternalIterator {
 // Returns an iterator over all entries of the plan's tables, in order. Tables
 // of level 0 overlap, so each of them is a source of its own. The tables of a
 // deeper level are one source. If the plan is a step, `overlapping_entries`
-// counts the entries that come from the output level.
+// counts the entries that come from `overlapping`.
 std::unique_ptr<InternalIterator> NewInputIterator(
     const CompactionPlan& plan, uint64_t& overlapping_entries) {
   const TableReadOptions options = {
@@ -99,8 +99,11 @@ std::unique_ptr<InternalIterator> NewInputIterator(
   } else {
     sources.push_back(NewLevelIterator(order, plan.inputs, options));
   }
-  if (!plan.overlapping.empty()) {
-    sources.push_back(NewLevelIterator(order, plan.overlapping, options));
+  const Version::Tables overlapping = plan.overlapping;
+  for (const Version::Tables tables :
+       {overlapping.first(plan.passed), overlapping.subspan(plan.passed)}) {
+    if (tables.empty()) continue;
+    sources.push_back(NewLevelIterator(order, tables, options));
     if (plan.is_step()) {
       sources.back() = std::make_unique<CountingIterator>(
           order, std::move(sources.back()), overlapping_entries);
@@ -118,10 +121,11 @@ VersionEdit EditOf(const CompactionPlan& plan,
                             .number = table->meta().number,
                             .family = table->meta().family});
   }
-  for (const auto& table : plan.overlapping) {
-    edit.removed.push_back({.level = plan.output_level,
-                            .number = table->meta().number,
-                            .family = table->meta().family});
+  for (size_t i = 0; i < plan.overlapping.size(); ++i) {
+    const TableMetadata& table = plan.overlapping[i]->meta();
+    edit.removed.push_back({.level = plan.LevelOfOverlapping(i),
+                            .number = table.number,
+                            .family = table.family});
   }
   for (TableMetadata& table : tables) {
     edit.added.push_back(
@@ -164,7 +168,7 @@ OutputOptions OutputOptionsOf(const CompactionInput& input) {
   options.grandparents = plan.grandparents;
   // The base level has room for only a few tables. Smaller ones let compactions
   // take just its densest ranges. Deeper levels have enough tables for that.
-  if (plan.start_level == 0) options.boundary_divisor = 6;
+  if (plan.start_level == 0 && plan.passed == 0) options.boundary_divisor = 6;
   options.creation_time = OldestCreationTime(plan);
   options.version = plan.version;
   options.replaces = ReplacedBy(plan);

@@ -18,11 +18,17 @@ size_t SourcesInStartLevel(const CompactionPlan& plan) {
   return plan.start_level == 0 ? plan.inputs.size() : 1;
 }
 
+// A shortcut reads one more level.
+size_t SourcesBelow(const CompactionPlan& plan) {
+  return plan.shortcuts.empty() ? 1 : 2;
+}
+
 }  // namespace
 
 void FitReadahead(CompactionPlan& plan, size_t cache_bytes) {
   constexpr size_t kMinBytes = size_t{128} << 10;
-  const size_t share = cache_bytes / 8 / (SourcesInStartLevel(plan) + 1);
+  const size_t share =
+      cache_bytes / 8 / (SourcesInStartLevel(plan) + SourcesBelow(plan));
   plan.readahead_bytes =
       std::min(plan.readahead_bytes, std::max(share, kMinBytes));
 }
@@ -34,13 +40,23 @@ size_t BufferBytes(const CompactionPlan& plan,
   constexpr uint64_t kMinOutputBytes = uint64_t{1} << 20;
   constexpr uint64_t kMaxOutputBytes = uint64_t{4} << 20;
   const uint64_t readahead = plan.readahead_bytes;
+  size_t samples =
+      DictionarySampleBytes(CompressionOf(options, plan.output_level));
+  uint64_t deeper = 0;
+  for (const CompactionPlan::Shortcut& shortcut : plan.shortcuts) {
+    deeper = std::max(deeper, TotalBytes(shortcut.tables));
+    samples = std::max(samples, DictionarySampleBytes(CompressionOf(
+                                    options, plan.output_level + 1)));
+  }
   // A builder holds the samples, and copies them once to make the dictionary.
   return std::min(SourcesInStartLevel(plan) * readahead,
                   TotalBytes(plan.inputs)) +
          std::min(readahead, TotalBytes(plan.overlapping)) +
-         std::clamp(plan.input_bytes(), kMinOutputBytes, kMaxOutputBytes) +
+         std::min(readahead, deeper) +
+         std::clamp(plan.input_bytes() + deeper, kMinOutputBytes,
+                    kMaxOutputBytes) +
          (options.min_blob_size == 0 ? 0 : 2 * BlobWriter::kWriteBytes) +
-         2 * DictionarySampleBytes(CompressionOf(options, plan.output_level));
+         2 * samples;
 }
 
 CompactionMemory::Request::Request(CompactionMemory& memory, size_t bytes,

@@ -7,6 +7,7 @@
 #include "db/compaction/blob_picker.h"
 #include "db/compaction/expired_tables.h"
 #include "db/compaction/hidden_tables.h"
+#include "db/compaction/shortcuts.h"
 #include "db/compaction/space_picker.h"
 #include "db/filename.h"
 #include "util/check.h"
@@ -63,6 +64,13 @@ std::optional<CompactionPlan> CompactionScheduler::Next(
     return std::nullopt;
   }
   CompactionPlan& plan = choice->plan;
+  // A request may be waiting for the tables that a shortcut would take.
+  if (moment.allows_shortcuts && plan.start_level == 0 && requests_.empty()) {
+    const Claims claims = AllClaims();
+    AddShortcuts(PlanMaker(version, options_, plan.output_level,
+                           state_.quarantined, claims),
+                 options_, SpaceLeft(moment).wanted, plan);
+  }
   LISSOM_DCHECK(CheckPlan(plan).ok());
   plan.id = last_id_ + 1;
   if (!version->blobs().empty()) LimitBlobFiles(plan, SpaceLeft(moment));

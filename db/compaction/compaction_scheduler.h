@@ -21,6 +21,9 @@
 // collected after the plans of the leveled policy, or before them if there are
 // very many (blob_picker.h).
 //
+// A plan for level 0 gets shortcuts (shortcuts.h) if the disk has room for
+// them.
+//
 // While `disable_auto_compactions` is set, only requests for ranges run.
 //
 // Failures (P6): after a failed compaction, all automatic compactions wait, for
@@ -81,6 +84,9 @@ class CompactionScheduler {
     uint64_t running_budget = 0;
     // SnapshotList::ExpiredForAll. 0: unknown; then expired values stay.
     ExpiryTime expired_by = 0;
+    // May a plan have shortcuts (shortcuts.h)? It then takes longer, and runs
+    // in one thread.
+    bool allows_shortcuts = false;
   };
 
   // `options` must outlive the scheduler.

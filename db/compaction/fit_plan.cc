@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "db/compaction/plan_maker.h"
+#include "db/compaction/shortcuts.h"
 
 namespace lissom {
 namespace {
@@ -117,6 +118,7 @@ std::optional<CompactionPlan> TryPlan(const CompactionPlan& plan,
 }
 
 CompactionPlan FirstStep(const CompactionPlan& plan) {
+  if (!plan.shortcuts.empty()) return StepWithShortcuts(plan);
   CompactionPlan step = plan;
   if (BytesNeeded(plan) <= plan.budget || !MayUseSteps(plan)) return step;
   uint64_t bytes = TotalBytes(plan.inputs) + plan.moved_blob_bytes();
@@ -138,9 +140,11 @@ CompactionPlan AfterStep(CompactionPlan plan, const CompactionPlan& step,
   plan.version = std::move(version);
   plan.begin = step.end;
   plan.merged_entries += merged_entries;
+  const size_t merged = step.passed > 0 ? step.passed : step.overlapping.size();
   plan.overlapping.erase(
       plan.overlapping.begin(),
-      plan.overlapping.begin() + std::ssize(step.overlapping));
+      plan.overlapping.begin() + static_cast<ptrdiff_t>(merged));
+  if (step.passed > 0) plan.shortcuts.erase(plan.shortcuts.begin());
   return plan;
 }
 

@@ -56,7 +56,8 @@ std::optional<CompactionPlan> TryPlan(const CompactionPlan& plan,
                                       const CompactionSpace& space);
 
 // Returns the first step of the plan, as large as the budget allows. Returns
-// the whole plan if that fits, or if the plan must not be divided.
+// the whole plan if that fits, or if the plan must not be divided. A plan
+// with shortcuts is divided where they begin and end.
 CompactionPlan FirstStep(const CompactionPlan& plan);
 
 // Returns the rest of `plan` after `step`. Requires: `step` was installed and

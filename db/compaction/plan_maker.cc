@@ -22,6 +22,22 @@ bool Meet(const KeyOrder& order, const KeySpan& range,
              (range.end_exclusive ? 0 : 1);
 }
 
+// Returns the keys that the plan may write: the range of all its tables.
+KeySpan WrittenRange(const KeyOrder& order, const CompactionPlan& plan) {
+  KeySpan range = *RangeOf(order, plan.inputs, plan.overlapping);
+  for (const CompactionPlan::Shortcut& shortcut : plan.shortcuts) {
+    for (const auto& table : shortcut.tables) {
+      Extend(order, table->meta(), &range);
+    }
+  }
+  return range;
+}
+
+// Returns the deepest level into which the plan writes.
+int DeepestOutput(const CompactionPlan& plan) {
+  return plan.output_level + (plan.shortcuts.empty() ? 0 : 1);
+}
+
 }  // namespace
 
 std::optional<KeySpan> RangeOf(const KeyOrder& order, const Version::Level& a,
@@ -58,18 +74,24 @@ void Claims::Add(const KeyOrder& order, const CompactionPlan& plan) {
   for (const auto& table : plan.overlapping) {
     tables.insert(table->meta().number);
   }
+  for (const CompactionPlan::Shortcut& shortcut : plan.shortcuts) {
+    for (const auto& table : shortcut.tables) {
+      tables.insert(table->meta().number);
+    }
+  }
   if (plan.removes_inputs) return;
   if (plan.output_level == 0) {
     level0_merge = true;
     return;
   }
   if (plan.start_level == 0) level0_down = true;
-  const std::optional<KeySpan> range =
-      RangeOf(order, plan.inputs, plan.overlapping);
-  outputs.push_back({.level = plan.output_level,
-                     .begin = std::string(range->begin),
-                     .end = std::string(range->end),
-                     .end_exclusive = range->end_exclusive});
+  const KeySpan range = WrittenRange(order, plan);
+  for (int n = plan.output_level; n <= DeepestOutput(plan); ++n) {
+    outputs.push_back({.level = n,
+                       .begin = std::string(range.begin),
+                       .end = std::string(range.end),
+                       .end_exclusive = range.end_exclusive});
+  }
 }
 
 PlanMaker::PlanMaker(std::shared_ptr<const Version> version,
@@ -218,12 +240,12 @@ bool PlanMaker::IsFree(const CompactionPlan& plan) const {
   if (plan.output_level == 0) return !claims_.level0_merge;
   if (plan.start_level == 0 && claims_.level0_down) return false;
   const KeyOrder& order = version_->order();
-  const std::optional<KeySpan> range =
-      RangeOf(order, plan.inputs, plan.overlapping);
+  const KeySpan range = WrittenRange(order, plan);
   return std::none_of(claims_.outputs.begin(), claims_.outputs.end(),
                       [&](const Claims::Output& output) {
-                        return output.level == plan.output_level &&
-                               Meet(order, *range, output);
+                        return output.level >= plan.output_level &&
+                               output.level <= DeepestOutput(plan) &&
+                               Meet(order, range, output);
                       });
 }
 

@@ -8,7 +8,8 @@
 // its output level can only move deeper, and those above it can move no deeper
 // than to this level. Another plan that writes into its range would need one of
 // its tables. Level 0 has no ranges. Only one plan at a time takes tables out
-// of it, and only one merges tables within it.
+// of it, and only one merges tables within it. A plan with shortcuts reserves
+// its whole range in both levels into which it writes.
 #ifndef LISSOM_DB_COMPACTION_PLAN_MAKER_H_
 #define LISSOM_DB_COMPACTION_PLAN_MAKER_H_
 
@@ -98,6 +99,8 @@ class PlanMaker {
   // Adds more tables of the start level to a move, up to a weight of
   // `most_bytes`.
   void WidenMove(CompactionPlan& plan, uint64_t most_bytes) const;
+  // Sets the grandparents of the plan.
+  void FindGrandparents(CompactionPlan& plan) const;
 
   // Finds neighbours in `level`, from its table `first` on, that together are
   // much smaller than one table should be. Returns the index after the last of
@@ -120,7 +123,6 @@ class PlanMaker {
   Version::Level Below(int level, const Version::Level& a,
                        const Version::Level& b) const;
   void ExpandInputs(CompactionPlan& plan) const;
-  void FindGrandparents(CompactionPlan& plan) const;
   bool MayMove(const TableMetadata& table, int output_level) const;
   bool WidenMoveBy(CompactionPlan& plan,
                    const std::shared_ptr<const TableFile>& table) const;

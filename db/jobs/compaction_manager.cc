@@ -39,6 +39,12 @@ CompactionEvent EventOf(const CompactionPlan& plan, uint64_t job,
       event.inputs.push_back(table->meta().number);
     }
   }
+  for (const CompactionPlan::Shortcut& shortcut : plan.shortcuts) {
+    event.read_bytes += TotalBytes(shortcut.tables);
+    for (const auto& table : shortcut.tables) {
+      event.inputs.push_back(table->meta().number);
+    }
+  }
   return event;
 }
 
@@ -111,7 +117,10 @@ CompactionScheduler::Moment CompactionManager::Moment() {
       .oldest_snapshot = oldest,
       .space = SpaceForCompactions(),
       .snapshots = std::move(snapshots),
-      .expired_by = deps_.snapshots.ExpiredForAll()};
+      .expired_by = deps_.snapshots.ExpiredForAll(),
+      // Steps have no parts, and Close waits only for small compactions.
+      .allows_shortcuts =
+          max_parts_ == 1 && !ending_.load(std::memory_order_relaxed)};
   agenda_.ForEachBusy([&moment](const std::shared_ptr<Family>& family) {
     const CompactionScheduler& compactions = family->keyspace().compactions();
     moment.running += compactions.running();

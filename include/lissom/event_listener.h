@@ -69,7 +69,8 @@ struct FlushEvent {
 };
 
 // A compaction merges tables of `start_level` and `output_level` into new
-// tables of `output_level`.
+// tables of `output_level`. One of level 0 may also merge some ranges with the
+// level below that, and write them there: TableEvent has each table's level.
 struct CompactionEvent {
   uint64_t job = 0;         // As in FlushEvent.
   std::string reason = {};  // "level0-count", "level-size", "manual", ...
@@ -85,7 +86,8 @@ struct CompactionEvent {
   uint64_t entries_in = 0;
   uint64_t entries_out = 0;
   absl::Duration time = absl::ZeroDuration();
-  absl::Status status = absl::OkStatus();  // Not OK: nothing was changed.
+  // Not OK: the inputs of `start_level` are still there.
+  absl::Status status = absl::OkStatus();
 
   std::string family = {};  // Set in both.
 };

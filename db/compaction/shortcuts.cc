@@ -1,0 +1,207 @@
+#include "db/compaction/shortcuts.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "db/compaction/level_targets.h"
+
+namespace lissom {
+namespace {
+
+// A range of keys that cannot be divided without cutting a table of the base
+// level or of the next level. It ends where the next segment begins.
+struct Segment {
+  std::string_view begin;
+  size_t first_lower = 0;    // Its tables of the next level, as indexes of the
+  size_t end_lower = 0;      // plan's grandparents.
+  uint64_t upper_bytes = 0;  // In the base level.
+  uint64_t lower_bytes = 0;  // In the next level.
+  bool is_usable = true;
+  bool is_chosen = false;
+};
+
+std::vector<Segment> SegmentsOf(const PlanMaker& maker,
+                                const CompactionPlan& plan) {
+  const KeyOrder& order = plan.version->order();
+  const Version::Level& upper = plan.overlapping;
+  const Version::Level& lower = plan.grandparents;
+  std::vector<Segment> segments;
+  const TableMetadata* furthest = nullptr;  // The table that ends last.
+  for (size_t u = 0, l = 0; u < upper.size() || l < lower.size();) {
+    const bool is_upper =
+        l == lower.size() ||
+        (u < upper.size() &&
+         order.CompareUser(upper[u]->meta().smallest.user_key,
+                           lower[l]->meta().smallest.user_key) < 0);
+    const TableFile& table = is_upper ? *upper[u] : *lower[l];
+    const TableMetadata& meta = table.meta();
+    if (furthest == nullptr ||
+        furthest->EndsBefore(order, meta.smallest.user_key)) {
+      segments.push_back({.begin = meta.smallest.user_key, .first_lower = l});
+      furthest = &meta;
+    } else if (!meta.EndsBefore(order, furthest->largest.user_key)) {
+      furthest = &meta;
+    }
+    Segment& segment = segments.back();
+    ++(is_upper ? u : l);
+    (is_upper ? segment.upper_bytes : segment.lower_bytes) += meta.size;
+    segment.end_lower = l;
+    // A merge reads the range deletes of only one level below its inputs.
+    if (meta.range_deletes > 0 || !maker.IsFree(table)) {
+      segment.is_usable = false;
+    }
+  }
+  return segments;
+}
+
+// If a plan ends between two steps, entries stay in two levels. That must not
+// happen to merge operands, or to values that a filter has changed in one copy.
+// The budget of a shortcut has no bytes of blob files.
+// While level 0 is long, writes may soon wait for its tables to leave, and they
+// leave sooner without shortcuts.
+bool MayHaveShortcuts(const CompactionPlan& plan,
+                      const ColumnFamilyOptions& options) {
+  return plan.reason == CompactionPlan::Reason::kLevel0Count &&
+         !plan.overlapping.empty() && plan.output_level < kLastLevel &&
+         options.compaction_filter_factory == nullptr &&
+         plan.version->blobs().empty() &&
+         2 * std::ssize(plan.version->level(0)) <=
+             options.level0_slowdown_writes_trigger &&
+         std::none_of(plan.inputs.begin(), plan.inputs.end(),
+                      [](const auto& table) {
+                        const TableMetadata& meta = table->meta();
+                        return meta.merge_operands + meta.range_deletes > 0;
+                      });
+}
+
+// Returns the bytes that the inputs will have in the base level, which may be
+// compressed in another way.
+double ArrivingBytes(const CompactionPlan& plan) {
+  uint64_t entries = 0;
+  for (const auto& table : plan.overlapping) entries += table->meta().entries;
+  const double in_proportion =
+      static_cast<double>(plan.input_entries() - entries) *
+      static_cast<double>(TotalBytes(plan.overlapping)) /
+      static_cast<double>(std::max<uint64_t>(entries, 1));
+  return std::min(in_proportion, static_cast<double>(TotalBytes(plan.inputs)));
+}
+
+// Chooses segments with at most `max_bytes` in the next level. The metadata do
+// not say where the keys of level 0 are, or how many of them the base level has
+// already. So a wrong guess must cost little: the level has to be near its
+// target, and a segment as dense as the level is then on average.
+void ChooseSegments(const CompactionPlan& plan,
+                    const ColumnFamilyOptions& options, uint64_t max_bytes,
+                    std::vector<Segment>& segments) {
+  const auto target =
+      static_cast<double>(ComputeLevelTargets(*plan.version, options)
+                              .bytes[static_cast<size_t>(plan.output_level)]);
+  const auto bytes =
+      static_cast<double>(plan.version->LevelBytes(plan.output_level));
+  if (bytes < target / 2) return;
+  std::vector<std::pair<double, size_t>> by_overlap;
+  for (size_t i = 0; i < segments.size(); ++i) {
+    if (!segments[i].is_usable || segments[i].upper_bytes == 0) continue;
+    const double overlap = static_cast<double>(segments[i].lower_bytes) /
+                           static_cast<double>(segments[i].upper_bytes);
+    if (overlap > options.max_bytes_for_level_multiplier) continue;
+    by_overlap.emplace_back(overlap, i);
+  }
+  std::sort(by_overlap.begin(), by_overlap.end());
+  const double arriving = ArrivingBytes(plan);
+  const auto all_bytes = static_cast<double>(TotalBytes(plan.overlapping) +
+                                             TotalBytes(plan.grandparents));
+  double excess = bytes + arriving - target;
+  for (const auto& [overlap, index] : by_overlap) {
+    Segment& segment = segments[index];
+    if (excess <= 0 || segment.lower_bytes > max_bytes) break;
+    segment.is_chosen = true;
+    max_bytes -= segment.lower_bytes;
+    // The new keys are probably spread as the old ones are.
+    const auto upper = static_cast<double>(segment.upper_bytes);
+    excess -= upper + arriving *
+                          (upper + static_cast<double>(segment.lower_bytes)) /
+                          all_bytes;
+  }
+}
+
+// Makes shortcuts of the chosen segments.
+void TakeChosen(const std::vector<Segment>& segments, uint64_t target_bytes,
+                CompactionPlan& plan) {
+  // Neighbours share a step, because each step leaves a small table. But the
+  // old tables of a step stay on the disk until it ends.
+  constexpr uint64_t kMaxTargetsInStep = 4;
+  // The plan must not keep tables as grandparents that a step has replaced.
+  const Version::Level lower = std::exchange(plan.grandparents, {});
+  for (size_t i = 0; i < segments.size(); ++i) {
+    const Segment& segment = segments[i];
+    if (segment.is_chosen) {
+      if (i == 0 || !segments[i - 1].is_chosen ||
+          TotalBytes(plan.shortcuts.back().tables) + segment.lower_bytes >
+              kMaxTargetsInStep * target_bytes) {
+        plan.shortcuts.emplace_back();
+        if (i > 0) plan.shortcuts.back().begin = segment.begin;
+      }
+      plan.shortcuts.back().end.reset();
+      if (i + 1 < segments.size()) {
+        plan.shortcuts.back().end = segments[i + 1].begin;
+      }
+      plan.budget += segment.lower_bytes;
+    }
+    Version::Level& tables =
+        segment.is_chosen ? plan.shortcuts.back().tables : plan.grandparents;
+    for (size_t l = segment.first_lower; l < segment.end_lower; ++l) {
+      tables.push_back(lower[l]);
+    }
+  }
+}
+
+}  // namespace
+
+void AddShortcuts(const PlanMaker& maker, const ColumnFamilyOptions& options,
+                  uint64_t max_budget, CompactionPlan& plan) {
+  if (!MayHaveShortcuts(plan, options) || max_budget < plan.input_bytes()) {
+    return;
+  }
+  CompactionPlan wider = plan;
+  // The plan may have lost inputs since its grandparents were found.
+  maker.FindGrandparents(wider);
+  std::vector<Segment> segments = SegmentsOf(maker, wider);
+  ChooseSegments(
+      wider, options,
+      std::min(max_budget - plan.input_bytes(), maker.MaxExpandedBytes()),
+      segments);
+  TakeChosen(segments, options.target_file_size_base, wider);
+  if (!wider.shortcuts.empty() && maker.IsFree(wider)) plan = std::move(wider);
+}
+
+CompactionPlan StepWithShortcuts(const CompactionPlan& plan) {
+  const CompactionPlan::Shortcut& next = plan.shortcuts.front();
+  const bool is_shortcut = next.begin == plan.begin;
+  const Version& version = *plan.version;
+  CompactionPlan step = plan;
+  step.shortcuts.clear();
+  step.end = is_shortcut ? next.end : next.begin;
+  while (
+      step.end.has_value() && !step.overlapping.empty() &&
+      !step.overlapping.back()->meta().EndsBefore(version.order(), *step.end)) {
+    step.overlapping.pop_back();
+  }
+  if (!is_shortcut) return step;
+  step.passed = step.overlapping.size();
+  step.overlapping.insert(step.overlapping.end(), next.tables.begin(),
+                          next.tables.end());
+  step.grandparents.clear();
+  if (++step.output_level < kLastLevel) {
+    step.grandparents = version.Overlapping(
+        step.output_level + 1,
+        *RangeOf(version.order(), step.inputs, step.overlapping));
+  }
+  return step;
+}
+
+}  // namespace lissom
