@@ -260,9 +260,11 @@ absl::Status BlockFetcher::FinishData(const TableReadOptions& options,
   }
   Ref<const DataBlock> result(std::move(load.data));
   // Only verified blocks enter the cache: later readers do not verify again.
-  if (options.fill_cache && options.verify_checksums) {
-    result = Downcast<DataBlock>(
-        source_.cache->Insert(DataKey(key_, handle), result));
+  // A compaction fills the cache only with the successors of hot blocks.
+  const BlockKey key = DataKey(key_, handle);
+  if (options.fill_cache && options.verify_checksums &&
+      (IsForCompaction(options) || source_.cache->Admits(key))) {
+    result = Downcast<DataBlock>(source_.cache->Insert(key, result));
   }
   *block = std::move(result);
   return absl::OkStatus();

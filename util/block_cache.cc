@@ -24,6 +24,10 @@ constexpr size_t kBytesBeforeReclaim = size_t{2} << 20;
 // not wait until every block has had its rounds.
 constexpr int kMostSpared = 64;
 
+// So many blocks that leave the small queue can change whether a shard admits
+// blocks at their first miss.
+constexpr int kMaxBalance = 32;
+
 // Combines both halves of the product, so that every bit of the result depends
 // on every bit of `v`.
 uint64_t Mix(uint64_t v) {
@@ -61,11 +65,12 @@ void BlockSlots::FetchBlock(size_t slot) const {
 
 // A hash table of tagged pointers to blocks. The pointer for a key is in the
 // bucket of the key or in the neighbour of that bucket, which is in the same
-// pair of cache lines. The table also remembers evicted blocks: each element of
-// gone_ has 32 bits of the hash of the last evicted block that belongs there.
+// pair of cache lines. The table also remembers blocks that were evicted or not
+// admitted: each element of gone_ has 31 bits of the hash of the last one that
+// belongs there, and a bit that says whether it was evicted.
 //
-// Any thread may read without a lock. Only one thread writes at a time, under
-// the lock of the shard.
+// Any thread may read without a lock. Only one thread writes the buckets at a
+// time, under the lock of the shard. gone_ is only a hint, and needs no lock.
 class BlockCache::Table final : public RefCounted {
  public:
   // Returns null if there is no memory.
@@ -132,19 +137,30 @@ class BlockCache::Table final : public RefCounted {
   }
 
   void NoteGone(uint64_t hash) {
-    gone_[GonePlace(hash)] = static_cast<uint32_t>(hash >> 32);
+    gone_[GonePlace(hash)].store(NoteOf(hash), std::memory_order_relaxed);
   }
   // Was this block evicted recently? Also forgets it.
   bool WentLately(uint64_t hash) {
-    uint32_t& note = gone_[GonePlace(hash)];
-    if (note != static_cast<uint32_t>(hash >> 32)) return false;
-    note = 0;
+    std::atomic<uint32_t>& note = gone_[GonePlace(hash)];
+    if (note.load(std::memory_order_relaxed) != NoteOf(hash)) return false;
+    note.store(0, std::memory_order_relaxed);
     return true;
+  }
+  void FetchNote(uint64_t hash) const { PrefetchLine(&gone_[GonePlace(hash)]); }
+  // Was this block missed or evicted recently? If not, remembers this miss.
+  bool SeenLately(uint64_t hash) const {
+    std::atomic<uint32_t>& note = gone_[GonePlace(hash)];
+    if ((note.load(std::memory_order_relaxed) | kEvicted) == NoteOf(hash)) {
+      return true;
+    }
+    note.store(NoteOf(hash) & ~kEvicted, std::memory_order_relaxed);
+    return false;
   }
 
  private:
   static constexpr size_t kSlots = 8;
   static constexpr int kPointerBits = 48;
+  static constexpr uint32_t kEvicted = 1;
 
   struct alignas(64) Bucket {
     std::atomic<uint64_t> slots[kSlots] = {};
@@ -153,7 +169,7 @@ class BlockCache::Table final : public RefCounted {
   explicit Table(size_t buckets)
       : mask_(buckets - 1),
         buckets_(new (std::nothrow) Bucket[buckets]),
-        gone_(new (std::nothrow) uint32_t[buckets * kSlots]()) {
+        gone_(new (std::nothrow) std::atomic<uint32_t>[buckets * kSlots]()) {
     LISSOM_DCHECK(std::has_single_bit(buckets) && buckets > 1);
   }
 
@@ -167,6 +183,9 @@ class BlockCache::Table final : public RefCounted {
     constexpr uint64_t kMask = (uint64_t{1} << kPointerBits) - 1;
     // NOLINTNEXTLINE(performance-no-int-to-ptr): a tagged pointer.
     return reinterpret_cast<const CachedBlock*>(word & kMask);
+  }
+  static uint32_t NoteOf(uint64_t hash) {
+    return static_cast<uint32_t>(hash >> 32) | kEvicted;
   }
   size_t GonePlace(uint64_t hash) const { return hash & (slots() - 1); }
 
@@ -184,7 +203,7 @@ class BlockCache::Table final : public RefCounted {
 
   const size_t mask_;
   const std::unique_ptr<Bucket[]> buckets_;
-  const std::unique_ptr<uint32_t[]> gone_;
+  const std::unique_ptr<std::atomic<uint32_t>[]> gone_;
 };
 
 // Blocks in the order in which they were added.
@@ -240,8 +259,16 @@ class alignas(64) BlockCache::Shard {
   // Evicts blocks that no longer fit.
   void SetCapacity(size_t bytes, const CachedBlock** evicted) {
     MutexLock lock(mu_);
+    if (bytes > capacity_) SetSelective(false);
     capacity_ = bytes;
     MakeRoom(0, evicted);
+  }
+
+  bool Admits(uint64_t hash) const {
+    if (!selective_.load(std::memory_order_relaxed)) return true;
+    const EpochGuard guard;
+    const Table* table = table_.load(std::memory_order_acquire);
+    return table == nullptr || table->SeenLately(hash);
   }
 
   const CachedBlock* Find(const Key& key, uint64_t hash) const {
@@ -249,7 +276,10 @@ class alignas(64) BlockCache::Shard {
     // complete. A replaced table is retired, like a block, so readers may still
     // use it.
     const Table* table = table_.load(std::memory_order_acquire);
-    return table == nullptr ? nullptr : table->Find(key, hash);
+    if (table == nullptr) return nullptr;
+    const CachedBlock* const block = table->Find(key, hash);
+    if (block == nullptr) table->FetchNote(hash);  // For Admits or Insert.
+    return block;
   }
 
   // If there is a block for the key already, returns it with a reference for
@@ -265,6 +295,7 @@ class alignas(64) BlockCache::Shard {
     }
     if (charge > capacity_) return nullptr;
     MakeRoom(charge, evicted);
+    SetSelective(*evicted != nullptr && balance_ < 0);
     Add(key, hash, block, rank, retired);
     return nullptr;
   }
@@ -309,7 +340,9 @@ class alignas(64) BlockCache::Shard {
   const CachedBlock* Erase(const Key& key, uint64_t hash) {
     MutexLock lock(mu_);
     const CachedBlock* block = Find(key, hash);
-    if (block != nullptr) Remove(block);
+    if (block == nullptr) return nullptr;
+    Remove(block);
+    SetSelective(false);
     return block;
   }
 
@@ -368,13 +401,21 @@ class alignas(64) BlockCache::Shard {
         ++spared;
         continue;
       }
-      if (from_small) owner_->NoteGone(HashOf(block->key_));
+      if (from_small) {
+        owner_->NoteGone(HashOf(block->key_));
+        balance_ = std::max(balance_ - 1, -kMaxBalance);
+      }
       Evict(block, evicted);
       spared = 0;
     }
   }
 
+  void SetSelective(bool selective) {
+    selective_.store(selective, std::memory_order_relaxed);
+  }
+
   void Promote(const CachedBlock* block) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    balance_ = std::min(balance_ + 1, kMaxBalance);
     small_.Remove(block);
     block->uses_.store(0, std::memory_order_relaxed);
     block->renewals_ = CachedBlock::kMaxRenewals;
@@ -425,6 +466,10 @@ class alignas(64) BlockCache::Shard {
   mutable Mutex mu_;
   size_t capacity_ ABSL_GUARDED_BY(mu_) = 0;
   std::atomic<const Table*> table_{nullptr};
+  // The shard is full, and balance_ is negative. Relaxed: only a hint.
+  std::atomic<bool> selective_{false};
+  // Blocks that left the small queue with a hit, minus those without one.
+  int balance_ ABSL_GUARDED_BY(mu_) = kMaxBalance;
   Ref<Table> owner_ ABSL_GUARDED_BY(mu_);  // Owns *table_.
   size_t count_ ABSL_GUARDED_BY(mu_) = 0;
   Queue small_ ABSL_GUARDED_BY(mu_);
@@ -528,6 +573,11 @@ void BlockCache::Link(const Key& key, const Ref<BlockSlots>& slots,
 void BlockCache::Renew(const Key& key, uint8_t renewals) {
   const uint64_t hash = HashOf(key);
   ShardOf(hash).Renew(key, hash, renewals);
+}
+
+bool BlockCache::Admits(const Key& key) {
+  const uint64_t hash = HashOf(key);
+  return ShardOf(hash).Admits(hash);
 }
 
 bool BlockCache::InsertIfRoom(const Key& key, const CachedBlock& block,

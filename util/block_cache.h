@@ -18,6 +18,10 @@
 //   while: if one of them is inserted again, it goes to the main queue at once.
 //   So a scan, which reads each block once, does not change the main queue. In
 //   the main queue each hit gives a block another round, up to three.
+// Admission: to keep a block costs about a microsecond, mostly in waits for
+//   memory. So while most blocks leave the small queue without a hit, a full
+//   cache admits a block only at its second miss. The first miss is remembered
+//   like an eviction. When most blocks are hit again, it admits all of them.
 // Slow readers: while a thread stays inside an EpochGuard, for this cache or
 //   anything else, evicted blocks are not freed. If they take an eighth of the
 //   capacity, new blocks are not kept, so that no more need to be evicted.
@@ -184,6 +188,10 @@ class BlockCache final {
     EpochGuard guard;
     return Ref<const CachedBlock>(Find(key));
   }
+
+  // Should a reader insert this data block, which it has just missed? If not,
+  // the cache remembers the miss. Takes no lock.
+  bool Admits(const Key& key);
 
   // Adds `block` to the cache if it fits, and evicts other blocks for it.
   // Returns `block`. If the cache has a block for `key` already, because two

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "table/hot_blocks.h"
 #include "table/table_reader.h"
 #include "tests/table/table_testing.h"
 #include "util/epoch.h"
@@ -174,6 +175,27 @@ TEST_F(TableIoTest, AScanBackwardsReadsAheadBackwards) {
   EXPECT_EQ(first->first + first->second, std::prev(first)->first);
   // Nothing is read twice but what lies where two windows meet.
   EXPECT_LT(asked_.bytes(), table_.bytes->size() * 5 / 4);
+}
+
+TEST_F(TableIoTest, AFullCacheKeepsABlockFromItsSecondMissOn) {
+  const std::shared_ptr<BlockCache> cache = NewCache(300 << 10);
+  const auto reader = Open(cache);
+  // Each Get is for another block.
+  for (int i = 0; i < kEntries; i += 20) Get(*reader, Key(i), {}).IgnoreError();
+  EXPECT_LT(cache->counters().evictions, 200u);  // Of 1,000 misses.
+  std::vector<size_t> reads;
+  for (int i = 0; i < 3; ++i) {
+    asked_ = {};
+    ASSERT_TRUE(Get(*reader, Key(kEntries - 30), {}).value_or(false));
+    reads.push_back(asked_.reads.size());
+  }
+  EXPECT_THAT(reads, ElementsAre(1, 1, 0));
+
+  // The successors of hot blocks are kept at once.
+  const std::string key = Key(kEntries - 50);
+  const HotBlock hot = {.first_key = key, .last_key = key, .renewals = 1};
+  ASSERT_TRUE(CacheSuccessors(*reader, hot).ok());
+  EXPECT_TRUE(Get(*reader, key, {.cache_only = true}).value_or(false));
 }
 
 TEST_F(TableIoTest, SeeksReadABlockEach) {

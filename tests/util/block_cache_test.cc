@@ -155,6 +155,51 @@ TEST(BlockCache, WhatComesBackSoonStays) {
   EXPECT_FALSE(cache.Lookup({1, 50}));
 }
 
+// Reads `count` blocks of `file`, each `times` times in a row, as a table does.
+// Returns how many it has inserted.
+uint64_t ReadBlocks(BlockCache& cache, uint64_t file, uint64_t count,
+                    int times) {
+  uint64_t inserted = 0;
+  for (uint64_t i = 0; i < count * times; ++i) {
+    const BlockCache::Key key = {file, i / times};
+    if (cache.Lookup(key) || !cache.Admits(key)) continue;
+    cache.Insert(key, Block(key, 100));
+    ++inserted;
+  }
+  return inserted;
+}
+
+TEST(BlockCache, AdmitsAtTheSecondMissWhileNewBlocksAreNotHit) {
+  BlockCache cache(10'000);
+  EXPECT_EQ(ReadBlocks(cache, 1, 100, 1), 100u);  // There is room.
+  EXPECT_LT(ReadBlocks(cache, 2, 1000, 1), 70u);
+  EXPECT_EQ(ReadBlocks(cache, 3, 10'000, 1), 0u);
+  EXPECT_FALSE(cache.Admits({4, 0}));
+  EXPECT_TRUE(cache.Admits({4, 0}));
+  EXPECT_EQ(ReadBlocks(cache, 6, 10, 2), 10u);
+  EXPECT_TRUE(cache.Lookup({6, 9}));
+}
+
+// Such as Gets in the order of the keys, which would read each block twice.
+TEST(BlockCache, AdmitsAtTheFirstMissAgainWhenNewBlocksAreHit) {
+  BlockCache cache(10'000);
+  ReadBlocks(cache, 1, 1000, 1);
+  ReadBlocks(cache, 2, 300, 3);
+  const uint64_t before = cache.counters().misses;
+  ReadBlocks(cache, 3, 1000, 3);
+  EXPECT_EQ(cache.counters().misses - before, 1000u);
+}
+
+TEST(BlockCache, AdmitsAtTheFirstMissWhenItGetsRoom) {
+  BlockCache cache(10'000);
+  cache.Reserve(1000);
+  ReadBlocks(cache, 1, 1000, 1);
+  cache.Release(1000);
+  EXPECT_EQ(ReadBlocks(cache, 2, 100, 1), 11u);  // The last one evicts.
+  ASSERT_TRUE(cache.Erase({2, 10}));
+  EXPECT_EQ(ReadBlocks(cache, 3, 100, 1), 2u);
+}
+
 TEST(BlockCache, AnIndexNeedNotProveItself) {
   BlockCache cache(10'000);
   cache.Insert({9, 0}, Block({9, 0}, 100), BlockCache::Rank::kIndex);
