@@ -108,17 +108,16 @@ struct BlockMemory::Slab {
 struct BlockMemory::Class {
   Mutex mu;
   Slab* first ABSL_GUARDED_BY(mu) = nullptr;  // Filled first.
-  Slab* last ABSL_GUARDED_BY(mu) = nullptr;
 
-  void Append(Slab* slab) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) {
-    slab->next = nullptr;
-    slab->previous = last;
-    (last == nullptr ? first : last->next) = slab;
-    last = slab;
+  void Prepend(Slab* slab) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) {
+    slab->previous = nullptr;
+    slab->next = first;
+    if (first != nullptr) first->previous = slab;
+    first = slab;
   }
   void Remove(Slab* slab) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) {
     (slab->previous == nullptr ? first : slab->previous->next) = slab->next;
-    (slab->next == nullptr ? last : slab->next->previous) = slab->previous;
+    if (slab->next != nullptr) slab->next->previous = slab->previous;
   }
 };
 
@@ -238,7 +237,7 @@ void* BlockMemory::Allocate(size_t bytes) {
     slab = TakeSlab();
     if (slab == nullptr) return nullptr;
     *slab = Slab{.owner = this, .which = which, .fresh = kRoom / kSizes[which]};
-    of.Append(slab);
+    of.Prepend(slab);
     AddRef();
   }
   ++slab->live;
@@ -287,7 +286,9 @@ void BlockMemory::FreeFrom(Slab* slab, void* object) {
   if (!Lock(of.mu)) return;
   const bool was_full = slab->full();
   slab->free = ::new (object) Slab::FreeObject{slab->free};
-  if (was_full) of.Append(slab);
+  // The next object is this one again. If it was used only for a moment, it is
+  // still in the processor's caches.
+  if (was_full) of.Prepend(slab);
   const bool empty = --slab->live == 0;
   if (empty) of.Remove(slab);
   of.mu.Unlock();

@@ -13,6 +13,7 @@
 #include <latch>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "gtest/gtest.h"
@@ -145,6 +146,22 @@ TEST_F(BlockMemoryTest, ASlabIsFilledToItsEnd) {
   for (const Object& object : objects) {
     EXPECT_TRUE(Holds(object));
     BlockMemory::Free(object.at);
+  }
+}
+
+TEST_F(BlockMemoryTest, AnObjectThatWasJustFreedIsTheNextOne) {
+  std::vector<void*> objects(200);
+  for (void*& object : objects) object = memory_->Allocate(4096);
+  // The first slab is full, and the last one has room.
+  void* const place = std::exchange(objects[0], nullptr);
+  BlockMemory::Free(place);
+  for (int i = 0; i < 3; ++i) {
+    void* const again = memory_->Allocate(4096);
+    EXPECT_EQ(again, place);
+    BlockMemory::Free(again);
+  }
+  for (void* object : objects) {
+    if (object != nullptr) BlockMemory::Free(object);
   }
 }
 
