@@ -35,6 +35,19 @@ uint32_t MatchTags(const char* tags, uint8_t tag) {
 #endif
 }
 
+// Is each of the `count` + 1 offsets of two bytes at least `min_step` larger
+// than the one before? It has no early exit, so the compiler uses vectors.
+bool OffsetsRise(const char* offsets, size_t count, uint16_t min_step) {
+  uint16_t faults = 0;
+  for (size_t i = 0; i < count; ++i) {
+    const uint16_t begin = DecodeFixed16(offsets + 2 * i);
+    const uint16_t end = DecodeFixed16(offsets + 2 * i + 2);
+    faults |= end < begin ? 1 : 0;
+    faults |= static_cast<uint16_t>(end - begin) < min_step ? 1 : 0;
+  }
+  return faults == 0;
+}
+
 }  // namespace
 
 Ref<DataBlock> DataBlock::Allocate(size_t size, BlockMemory* memory) {
@@ -114,6 +127,11 @@ Flaw DataBlock::CheckEntries(size_t size) const {
   if (offset(0) != 0 || offset(count_) != size) {
     return {.what = "data block entries do not fill it"};
   }
+  if (equal_suffixes_ && !wide_offsets_ && suffix_size_ <= UINT16_MAX &&
+      OffsetsRise(bytes() + offsets_at_, count_,
+                  static_cast<uint16_t>(suffix_size_))) {
+    return {};
+  }
   for (uint32_t i = 0; i < count_; ++i) {
     const size_t begin = offset(i);
     const size_t end = offset(i + 1);
@@ -134,7 +152,13 @@ Flaw DataBlock::CheckEntries(size_t size) const {
 
 Flaw DataBlock::CheckTrailers() const {
   constexpr uint64_t kMaxTrailer = PackTrailer(kMaxSequence, EntryKind{0xff});
-  const uint32_t distinct = trailer_width_ == 0 ? 1 : count_;
+  // One trailer stands for all if they have the same kind, and their width
+  // allows no sequence that is too large.
+  const bool alike =
+      trailer_width_ == 0 ||
+      (trailer_shift_ == 8 && trailer_width_ < 6 &&
+       trailer_base_ <= kMaxTrailer - (uint64_t{256} << 8 * trailer_width_));
+  const uint32_t distinct = alike ? 1 : count_;
   for (uint32_t i = 0; i < distinct; ++i) {
     const uint64_t t = trailer(i);
     if (t < trailer_base_ || t > kMaxTrailer) return {.what = "bad sequence"};

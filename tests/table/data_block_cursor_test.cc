@@ -16,6 +16,43 @@
 namespace lissom::data_block_cursor_test {
 namespace {
 
+// Keys of one length and one kind are checked in another way than others.
+TEST(DataBlock, FindsEachWrongOffsetAndSequenceAmongEqualEntries) {
+  constexpr size_t kCount = 37;
+  constexpr size_t kEntryBytes = 5;
+  DataBlockBuilder builder;
+  for (size_t i = 0; i < kCount; ++i) {
+    const std::string key = std::to_string(10 + i);
+    builder.Add({key, PackTrailer(1 + i, EntryKind::kPut)}, 0, "val");
+  }
+  std::string whole;
+  builder.Finish(&whole);
+  // Parses the block with the lowest `width` bytes of `value` at `at`.
+  const auto flaw_with = [&](size_t at, size_t width, uint64_t value) {
+    const Ref<DataBlock> block = DataBlock::Allocate(whole.size());
+    std::copy(whole.begin(), whole.end(), block->mutable_data());
+    for (size_t i = 0; i < width; ++i) {
+      block->mutable_data()[at + i] = static_cast<char>(value >> 8 * i);
+    }
+    const Flaw flaw = block->Parse(whole.size());
+    return std::string(flaw ? flaw.what : "");
+  };
+  for (size_t i = 1; i < kCount; ++i) {
+    const size_t at = DataBlockLayout::kHeaderSize + kCount + 2 * i;
+    EXPECT_EQ(flaw_with(at, 2, i * kEntryBytes + 3), "");
+    EXPECT_EQ(flaw_with(at, 2, i * kEntryBytes + 4),
+              "key longer than its entry");
+    EXPECT_EQ(flaw_with(at, 2, 0x8000), "bad entry offset");
+  }
+  const auto with_base = [&](SequenceNumber sequence, EntryKind kind) {
+    return flaw_with(8, 8, PackTrailer(sequence, kind));
+  };
+  EXPECT_EQ(with_base(kMaxSequence - kCount + 1, EntryKind::kPut), "");
+  EXPECT_EQ(with_base(kMaxSequence - kCount + 2, EntryKind::kPut),
+            "bad sequence");
+  EXPECT_EQ(with_base(1, EntryKind{0x77}), "entry of an unknown kind");
+}
+
 TEST(DataBlockCursor, SeeksLikeASortedList) {
   Random random(TestSeed());
   for (const std::shared_ptr<const Comparator>& comparator :
