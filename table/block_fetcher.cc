@@ -258,14 +258,14 @@ absl::Status BlockFetcher::FinishData(const TableReadOptions& options,
     flaw.newer = flaw.newer && options.verify_checksums;
     return Error(handle.offset, flaw);
   }
-  Ref<const DataBlock> result(std::move(load.data));
   // Only verified blocks enter the cache: later readers do not verify again.
   // A compaction fills the cache only with the successors of hot blocks.
   const BlockKey key = DataKey(key_, handle);
-  if (options.fill_cache && options.verify_checksums &&
-      (IsForCompaction(options) || source_.cache->Admits(key))) {
-    result = Downcast<DataBlock>(source_.cache->Insert(key, result));
-  }
+  const bool keep = options.fill_cache && options.verify_checksums &&
+                    (IsForCompaction(options) || source_.cache->Admits(key));
+  if (!keep) load.data->ForgoHeads();
+  Ref<const DataBlock> result(std::move(load.data));
+  if (keep) result = Downcast<DataBlock>(source_.cache->Insert(key, result));
   *block = std::move(result);
   return absl::OkStatus();
 }

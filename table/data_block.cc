@@ -243,7 +243,7 @@ void DataBlock::FetchHeads() const {
 }
 
 const uint32_t* DataBlock::MakeHeads(const KeyOrder& order) const {
-  if (!order.has_heads()) return nullptr;
+  if (forgoes_heads_ || !order.has_heads()) return nullptr;
   auto* made = new (std::nothrow) uint32_t[count_];
   if (made == nullptr) return nullptr;
   for (uint32_t i = 0; i < count_; ++i) {

@@ -65,6 +65,10 @@ class DataBlock final : public CachedBlock {
   // `sequence_shift` is added to all its sequences, modulo 2^56.
   Flaw Parse(size_t size, uint64_t sequence_shift = 0);
 
+  // For a block that is not cached: heads would cost more than they save. Call
+  // this before the block is shared.
+  void ForgoHeads() { forgoes_heads_ = true; }
+
   size_t charge() const override;
   uint32_t count() const { return count_; }
 
@@ -113,8 +117,8 @@ class DataBlock final : public CachedBlock {
   }
 
   // The upper halves of the heads of all suffixes. The first call computes
-  // them. Null: `order` has no heads, or there is no memory for them. Requires:
-  // `order` is the order of the table.
+  // them. Null: `order` has no heads, the block forgoes them, or there is no
+  // memory for them. Requires: `order` is the order of the table.
   const uint32_t* heads(const KeyOrder& order) const {
     const uint32_t* heads = heads_.load(std::memory_order_acquire);
     return heads != nullptr ? heads : MakeHeads(order);
@@ -201,6 +205,7 @@ class DataBlock final : public CachedBlock {
   bool wide_offsets_ = false;
   const bool pooled_;  // Allocated from a BlockMemory.
   bool equal_suffixes_ = false;
+  bool forgoes_heads_ = false;
   const uint32_t room_;
   // Release when MakeHeads stores them, acquire when they are read.
   mutable std::atomic<const uint32_t*> heads_{nullptr};

@@ -63,6 +63,7 @@ TEST(DataBlockCursor, SeeksLikeASortedList) {
       const std::string prefix(random.Uniform(3) * 10, 'p');
       const std::vector<InternalKey> keys = RandomKeys(random, order, prefix);
       const Ref<DataBlock> block = BlockOf(keys);
+      if (round % 4 == 0) block->ForgoHeads();
       DataBlockCursor cursor(order);
       cursor.Attach(block.get());
       for (int seek = 0; seek < 50; ++seek) {

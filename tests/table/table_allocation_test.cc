@@ -71,6 +71,24 @@ TEST(TableAllocation, AWarmSeekAllocatesNothingButTheIterator) {
   }
 }
 
+TEST(TableAllocation, ASeekMakesNoHeadsForABlockThatIsNotKept) {
+  std::vector<TestEntry> entries;
+  for (const char* key : {"a", "c", "e"}) {
+    entries.push_back({InternalKey(key, PackTrailer(5, EntryKind::kPut)), "v"});
+  }
+  const TestTable table = BuildTable(BuilderOptions(), entries);
+  for (const bool kept : {false, true}) {
+    const auto reader = MustOpen(table);
+    const auto it = reader->NewIterator({.fill_cache = kept});
+    it->SeekToFirst();
+    const unsigned long allocations = CountAllocations([&] {
+      it->Seek({"b", SeekTrailer(kMaxSequence)});
+    });
+    EXPECT_EQ(it->key().user_key, "c");
+    EXPECT_EQ(allocations, kept && kCountsAllocations ? 1u : 0u);
+  }
+}
+
 TEST(TableAllocation, AddingAllocatesByTheBlockNotByTheEntry) {
   std::string bytes;
   bytes.reserve(32 << 20);
