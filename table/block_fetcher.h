@@ -129,6 +129,15 @@ class BlockFetcher {
   absl::Status OpenBlock(const BlockHandle& handle, std::string_view bytes,
                          std::string_view* content) const;
 
+  // As IndexBlock::BeginFind. If the cache may lack the block, this also
+  // prefetches what is needed to read it.
+  IndexBlock::Search BeginFind(const IndexBlock& partition,
+                               const InternalKeyView& target) const {
+    const IndexBlock::Search search = partition.BeginFind(target, order());
+    if (source_.cache->has_evicted()) partition.FetchHandles(search);
+    return search;
+  }
+
   // Finds or reads data block `i` of `index`, for a short use. If it was in the
   // cache, *block is valid until the caller's EpochGuard ends. Otherwise *own
   // is set and keeps it alive. Requires: the caller is inside an EpochGuard.

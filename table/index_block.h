@@ -115,6 +115,15 @@ class IndexBlock final : public CachedBlock {
   uint32_t EndFind(const Search& search, const InternalKeyView& target,
                    const KeyOrder& order) const;
 
+  // Prefetches the handles of the blocks that `search` probably ends at. Only a
+  // read that misses the cache needs one.
+  void FetchHandles(const Search& search) const {
+    constexpr size_t kBytes = kMinGroupSize * sizeof(BlockHandle);
+    for (const size_t at : {size_t{0}, kBytes / 2, kBytes - 1}) {
+      PrefetchLine(handles_ + search.begin, at);
+    }
+  }
+
   // Estimates which share of the keys of block `i`, from 0 to 1, is before the
   // target of `search`. It assumes that keys are evenly spaced between the two
   // separators. nullopt: the heads do not tell. Requires: EndFind has returned

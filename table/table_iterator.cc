@@ -133,7 +133,7 @@ absl::Status TableIterator::LoadValue(std::string_view* value) {
 [[gnu::noinline]] bool TableIterator::EnterPartition(
     const InternalKeyView& target) {
   if (!LoadPartition(*sought_)) return false;
-  search_ = partition_->BeginFind(target, index_.fetcher->order());
+  search_ = index_.fetcher->BeginFind(*partition_, target);
   return true;
 }
 

@@ -419,7 +419,7 @@ inline bool TableReaderImpl::MayContain(uint32_t partition_at,
   Walk walk;
   walk.partition_at = partition_at;
   walk.partition = &partition;
-  walk.search = partition.BeginFind(key.seek_key(), fetcher_.order());
+  walk.search = fetcher_.BeginFind(partition, key.seek_key());
   walk.block_at =
       partition.EndFind(walk.search, key.seek_key(), fetcher_.order());
   LISSOM_RETURN_IF_ERROR(CheckBlockAt(walk));
@@ -530,8 +530,8 @@ class MultiWalk {
         request.result.ruled_out = true;
         return false;
       }
-      walk.search = walk.partition->BeginFind(request.key->seek_key(),
-                                              table.fetcher_.order());
+      walk.search =
+          table.fetcher_.BeginFind(*walk.partition, request.key->seek_key());
       return true;
     });
   }

@@ -636,6 +636,7 @@ void BlockCache::RetireEvicted(const CachedBlock* chain) {
     ++count;
   }
   counters_.Add(kEvictions, count);
+  if (!has_evicted()) has_evicted_.store(true, std::memory_order_relaxed);
   // A moving average. The blocks that are waiting are assumed to have this
   // size.
   constexpr size_t kWeightOfOlder = 7;

@@ -245,6 +245,10 @@ class BlockCache final {
     if (lent_.exchange(bytes, std::memory_order_acq_rel) != bytes) SetRoom();
   }
 
+  // Has it ever been too small for the blocks that were read?
+  bool has_evicted() const {
+    return has_evicted_.load(std::memory_order_relaxed);
+  }
   size_t capacity() const { return capacity_; }
   size_t usage() const;  // Bytes charged.
   struct Counters {
@@ -296,7 +300,8 @@ class BlockCache final {
   const size_t capacity_;
   const Ref<BlockMemory> memory_ = MakeRef<BlockMemory>(capacity_);
   const bool direct_;
-  size_t shard_count_;               // A power of two.
+  std::atomic<bool> has_evicted_{false};  // Relaxed: only a hint.
+  size_t shard_count_;                    // A power of two.
   std::atomic<size_t> reserved_{0};  // Relaxed: SetRoom follows each change.
   std::atomic<size_t> lent_{0};      // Likewise.
   std::atomic<size_t> sharers_{0};   // Relaxed: only a count.

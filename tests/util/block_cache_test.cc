@@ -104,7 +104,9 @@ TEST(BlockCache, EvictsWhatNobodyAskedFor) {
   BlockCache cache(300);
   for (uint64_t i = 0; i < 3; ++i) cache.Insert({1, i}, Block({1, i}, 100));
   cache.Lookup({1, 0});
+  EXPECT_FALSE(cache.has_evicted());
   cache.Insert({1, 3}, Block({1, 3}, 200));
+  EXPECT_TRUE(cache.has_evicted());
   EXPECT_TRUE(cache.Lookup({1, 0}));
   EXPECT_FALSE(cache.Lookup({1, 1}));
   EXPECT_FALSE(cache.Lookup({1, 2}));
