@@ -48,6 +48,8 @@ const std::vector<Door>& Doors() {
         "preadv",
         "pwritev",
         "preadv64",
+        "preadv2",
+        "preadv64v2",
         "pwritev64",
         "fsync",
         "fdatasync",

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <climits>
 #include <utility>
@@ -45,22 +46,29 @@ class PosixRandomAccessFile final : public RandomAccessFile {
     return std::string_view(scratch, done);
   }
 
-  // Lets the kernel start to read all ranges before we wait for the first one.
+  // Takes ranges from the kernel's cache until one is not there. Lets the
+  // kernel start to read all the others before we wait for the first one.
   void ReadBatch(std::span<ReadRequest> requests,
                  const IoContext& context) const override {
+    while (!requests.empty() && ReadIfCached(requests.front())) {
+      requests = requests.subspan(1);
+    }
     if (requests.size() > 1) {
       for (const ReadRequest& request : requests) {
-        Prefetch(request.offset, request.size, context);
+        Advise(request.offset, request.size);
       }
     }
     RandomAccessFile::ReadBatch(requests, context);
   }
 
+  // The advice for a block costs a third as much as reading it from the
+  // kernel's cache. So it is left out while the file seems to be there.
   void Prefetch(uint64_t offset, uint64_t size,
                 const IoContext&) const override {
-    // A hint, so its result does not matter.
-    (void)::posix_fadvise(file_.get(), static_cast<off_t>(offset),
-                          static_cast<off_t>(size), POSIX_FADV_WILLNEED);
+    if (size > kSmallRead ||
+        cached_in_a_row_.load(std::memory_order_relaxed) < kSeemsCached) {
+      Advise(offset, size);
+    }
   }
 
   absl::StatusOr<uint64_t> Size() const override {
@@ -72,8 +80,36 @@ class PosixRandomAccessFile final : public RandomAccessFile {
   }
 
  private:
+  static constexpr uint64_t kSmallRead = 16 << 10;
+  static constexpr int kSeemsCached = 32;
+
+  void Advise(uint64_t offset, uint64_t size) const {
+    // A hint, so its result does not matter.
+    (void)::posix_fadvise(file_.get(), static_cast<off_t>(offset),
+                          static_cast<off_t>(size), POSIX_FADV_WILLNEED);
+  }
+
+  // Returns false if that needs the disk, or fails for any reason. Some kernels
+  // and file systems cannot do it at all. Read then reports real errors.
+  bool ReadIfCached(ReadRequest& request) const {
+    const iovec to = {.iov_base = request.scratch, .iov_len = request.size};
+    const bool done =
+        request.offset <= static_cast<uint64_t>(INT64_MAX) &&
+        ::preadv2(file_.get(), &to, 1, static_cast<off_t>(request.offset),
+                  RWF_NOWAIT) == static_cast<ssize_t>(request.size);
+    const int before = cached_in_a_row_.load(std::memory_order_relaxed);
+    const int now = done ? std::min(before + 1, kSeemsCached) : 0;
+    if (now != before) cached_in_a_row_.store(now, std::memory_order_relaxed);
+    if (!done) return false;
+    request.result = {request.scratch, request.size};
+    request.status = absl::OkStatus();
+    return true;
+  }
+
   const std::string path_;
   const Descriptor file_;
+  // How many of the last reads of batches needed no disk. Relaxed: only a hint.
+  mutable std::atomic<int> cached_in_a_row_{0};
 };
 
 class PosixWritableFile final : public WritableFile {

@@ -2,6 +2,7 @@
 #include <fcntl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -28,6 +29,17 @@
 #include "util/manual_clock.h"
 #include "util/posix_file_lock.h"
 #include "util/sync_point.h"
+
+namespace {
+std::atomic<int> advice_calls{0};
+}  // namespace
+
+// Takes the place of the C library's in this program. Advice has no effect that
+// a test could miss.
+extern "C" int posix_fadvise(int, off_t, off_t, int) noexcept {
+  ++advice_calls;
+  return 0;
+}
 
 namespace lissom::posix_file_system_test {
 namespace {
@@ -145,6 +157,46 @@ TEST_F(PosixFileSystemTest, ServesABatchOfReads) {
   EXPECT_TRUE(requests[0].status.ok());
   EXPECT_EQ(requests[0].result, "89");
   EXPECT_EQ(requests[1].result, "2345");
+}
+
+bool CanReadWithoutWaiting(const std::string& path) {
+  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  char byte = 0;
+  const iovec to = {.iov_base = &byte, .iov_len = 1};
+  const bool can = ::preadv2(file, &to, 1, 0, RWF_NOWAIT) == 1;
+  ::close(file);
+  return can;
+}
+
+TEST_F(PosixFileSystemTest, GivesNoAdviceForWhatTheKernelHas) {
+  // Not closed or synced, so the kernel does not drop the page meanwhile.
+  const auto writer = Create("f");
+  ASSERT_TRUE(Append(*writer, std::string(40, 'x')).ok());
+  if (!CanReadWithoutWaiting(Path("f"))) GTEST_SKIP() << "no RWF_NOWAIT";
+  auto reader = *fs_->OpenForRead(Path("f"), kTable);
+  // Reads a batch of single bytes, and then prefetches one.
+  const auto advice_for = [&](size_t begin, size_t end) {
+    std::string bytes(end, '-');
+    std::vector<ReadRequest> requests(end - begin);
+    for (size_t i = begin; i < end; ++i) {
+      requests[i - begin].offset = i;
+      requests[i - begin].size = 1;
+      requests[i - begin].scratch = &bytes[i];
+    }
+    advice_calls = 0;
+    reader->ReadBatch(requests, kContext);
+    for (const ReadRequest& request : requests) {
+      EXPECT_EQ(request.result, request.offset < 40 ? "x" : "");
+    }
+    reader->Prefetch(0, 1, kContext);
+    return advice_calls.load();
+  };
+  EXPECT_EQ(advice_for(0, 4), 1);  // Too few reads to tell.
+  EXPECT_EQ(advice_for(0, 40), 0);
+  reader->Prefetch(0, 1 << 20, kContext);
+  EXPECT_EQ(advice_calls, 1);
+  // What is behind the end is not in the kernel's cache either.
+  EXPECT_EQ(advice_for(38, 43), 3 + 1);
 }
 
 // A file-size limit is the one way here to make the kernel write only a part.
