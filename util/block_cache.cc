@@ -264,8 +264,13 @@ class alignas(64) BlockCache::Shard {
     MakeRoom(0, evicted);
   }
 
-  bool Admits(uint64_t hash) const {
+  bool Admits(uint64_t hash) {
     if (!selective_.load(std::memory_order_relaxed)) return true;
+    // Two blocks that are read in turn may overwrite each other's note each
+    // time. So a few blocks get in without one, and always different ones.
+    constexpr uint64_t kOneIn = 32;
+    const uint64_t turn = turns_.fetch_add(1, std::memory_order_relaxed);
+    if (Mix(hash ^ Mix(turn)) % kOneIn == 0) return true;
     const EpochGuard guard;
     const Table* table = table_.load(std::memory_order_acquire);
     return table == nullptr || table->SeenLately(hash);
@@ -468,6 +473,7 @@ class alignas(64) BlockCache::Shard {
   std::atomic<const Table*> table_{nullptr};
   // The shard is full, and balance_ is negative. Relaxed: only a hint.
   std::atomic<bool> selective_{false};
+  std::atomic<uint64_t> turns_{0};  // Of Admits. Relaxed: only for variety.
   // Blocks that left the small queue with a hit, minus those without one.
   int balance_ ABSL_GUARDED_BY(mu_) = kMaxBalance;
   Ref<Table> owner_ ABSL_GUARDED_BY(mu_);  // Owns *table_.

@@ -20,8 +20,9 @@
 //   the main queue each hit gives a block another round, up to three.
 // Admission: to keep a block costs about a microsecond, mostly in waits for
 //   memory. So while most blocks leave the small queue without a hit, a full
-//   cache admits a block only at its second miss. The first miss is remembered
-//   like an eviction. When most blocks are hit again, it admits all of them.
+//   cache admits most blocks only at their second miss. The first miss is
+//   remembered like an eviction. When most blocks are hit again, it admits all
+//   of them.
 // Slow readers: while a thread stays inside an EpochGuard, for this cache or
 //   anything else, evicted blocks are not freed. If they take an eighth of the
 //   capacity, new blocks are not kept, so that no more need to be evicted.

@@ -174,12 +174,19 @@ uint64_t ReadBlocks(BlockCache& cache, uint64_t file, uint64_t count,
 TEST(BlockCache, AdmitsAtTheSecondMissWhileNewBlocksAreNotHit) {
   BlockCache cache(10'000);
   EXPECT_EQ(ReadBlocks(cache, 1, 100, 1), 100u);  // There is room.
-  EXPECT_LT(ReadBlocks(cache, 2, 1000, 1), 70u);
-  EXPECT_EQ(ReadBlocks(cache, 3, 10'000, 1), 0u);
-  EXPECT_FALSE(cache.Admits({4, 0}));
-  EXPECT_TRUE(cache.Admits({4, 0}));
-  EXPECT_EQ(ReadBlocks(cache, 6, 10, 2), 10u);
-  EXPECT_TRUE(cache.Lookup({6, 9}));
+  EXPECT_LT(ReadBlocks(cache, 2, 10'000, 1), 500u);
+  EXPECT_EQ(ReadBlocks(cache, 3, 10, 2), 10u);
+  EXPECT_TRUE(cache.Lookup({3, 9}));
+}
+
+// Some of the blocks overwrite each other's notes in every round.
+TEST(BlockCache, AdmitsAllBlocksOfALoopInTheEnd) {
+  BlockCache cache(100'000);
+  ReadBlocks(cache, 1, 2000, 1);
+  for (int round = 0; round < 300; ++round) ReadBlocks(cache, 2, 300, 1);
+  const uint64_t before = cache.counters().misses;
+  ReadBlocks(cache, 2, 300, 1);
+  EXPECT_EQ(cache.counters().misses, before);
 }
 
 // Such as Gets in the order of the keys, which would read each block twice.
@@ -197,9 +204,9 @@ TEST(BlockCache, AdmitsAtTheFirstMissWhenItGetsRoom) {
   cache.Reserve(1000);
   ReadBlocks(cache, 1, 1000, 1);
   cache.Release(1000);
-  EXPECT_EQ(ReadBlocks(cache, 2, 100, 1), 11u);  // The last one evicts.
+  EXPECT_EQ(ReadBlocks(cache, 2, 11, 1), 11u);  // The last one evicts.
   ASSERT_TRUE(cache.Erase({2, 10}));
-  EXPECT_EQ(ReadBlocks(cache, 3, 100, 1), 2u);
+  EXPECT_EQ(ReadBlocks(cache, 3, 2, 1), 2u);
 }
 
 TEST(BlockCache, AnIndexNeedNotProveItself) {
