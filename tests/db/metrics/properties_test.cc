@@ -158,7 +158,7 @@ TEST_F(PropertiesTest, EveryNameInTheListIsAnswered) {
     EXPECT_TRUE(Text(name).ok()) << name;
     EXPECT_EQ(Int(name).ok(), kind == "number") << name;
   }
-  EXPECT_EQ(count, 47);
+  EXPECT_EQ(count, 50);
 }
 
 TEST_F(PropertiesTest, AnUnknownNameGetsTheNearest) {
