@@ -162,12 +162,11 @@ class DbIterator final : public Iterator {
 
   std::string_view value() override {
     LISSOM_DCHECK(WasValid());
-    if (shown_ == Shown::kInner) return inner_.value();
-    return shown_ == Shown::kCopy ? std::string_view(value_) : PreparedBlob();
+    return shown_ == Shown::kInner ? inner_.value() : OwnValue();
   }
 
   absl::Status PrepareValue() override {
-    if (shown_ == Shown::kBlob) PreparedBlob();
+    if (shown_ == Shown::kBlob) OwnValue();
     return status();
   }
 
@@ -626,7 +625,8 @@ class DbIterator final : public Iterator {
                                     : core_->EndError());
   }
 
-  [[gnu::noinline]] std::string_view PreparedBlob() {
+  [[gnu::noinline]] std::string_view OwnValue() {
+    if (shown_ == Shown::kCopy) return value_;
     if (valid_ && !blob_.is_loaded()) {
       Guard([&] { LoadBlob(); });
       // So Next and Prev begin no run, and find the error.
