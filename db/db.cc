@@ -126,7 +126,7 @@ absl::StatusOr<RepairReport> DB::Repair(const Options& options,
   return Guarded([&] { return RepairDb(options, path); });
 }
 
-DB::~DB() {
+[[gnu::cold]] DB::~DB() {
   if (impl_->inherited()) return;
   const absl::Status status = Close();
   if (status.ok()) return;
@@ -254,8 +254,8 @@ std::unique_ptr<Transaction> DB::BeginTransaction() {
   return NewTransaction(impl_, {});
 }
 
-absl::Status DB::IngestExternalFiles(const IngestOptions& options,
-                                     std::span<const std::string> paths) {
+[[gnu::cold]] absl::Status DB::IngestExternalFiles(
+    const IngestOptions& options, std::span<const std::string> paths) {
   return Forward(*impl_, [&] {
     std::vector<std::pair<ColumnFamily, std::string>> files;
     files.reserve(paths.size());
@@ -594,7 +594,8 @@ absl::Status DB::DropColumnFamily(const ColumnFamily& family) {
   return Forward(*impl_, [&] { return impl_->DropColumnFamily(family); });
 }
 
-absl::StatusOr<ColumnFamily> DB::GetColumnFamily(std::string_view name) const {
+[[gnu::cold]] absl::StatusOr<ColumnFamily> DB::GetColumnFamily(
+    std::string_view name) const {
   return Forward(*impl_, [&]() -> absl::StatusOr<ColumnFamily> {
     if (name == kDefaultFamilyName) return impl_->DefaultFamily();
     const std::shared_ptr<Family> family = impl_->FindFamily(name);
@@ -606,7 +607,7 @@ absl::StatusOr<ColumnFamily> DB::GetColumnFamily(std::string_view name) const {
 
 ColumnFamily DB::DefaultColumnFamily() const { return impl_->DefaultFamily(); }
 
-std::vector<std::string> DB::ColumnFamilyNames() const {
+[[gnu::cold]] std::vector<std::string> DB::ColumnFamilyNames() const {
   std::vector<std::string> names;
   if (impl_->inherited()) return names;
   Quietly([&] {  // Out of memory: the list is shorter.

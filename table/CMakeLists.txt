@@ -2,7 +2,6 @@
 lissom_library(table
   SRCS
     blob_reference.cc
-    block_dictionary.cc
     block_fetcher.cc
     bloom_filter.cc
     cache_filler.cc
@@ -22,6 +21,7 @@ lissom_library(table
     table_reader.cc
     table_verifier.cc
   COLD
+    block_dictionary.cc
     hot_blocks.cc
     key_prefix.cc
     lone_entry.cc

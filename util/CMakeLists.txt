@@ -8,7 +8,6 @@ lissom_library(util
     comparator.cc
     compression.cc
     epoch.cc
-    error.cc
     hash.cc
     mapping.cc
     merge_operator.cc
@@ -21,6 +20,7 @@ lissom_library(util
   COLD
     background_thread.cc
     clock.cc
+    error.cc
     executor.cc
     file_id.cc
     file_limit.cc

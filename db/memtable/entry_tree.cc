@@ -8,8 +8,9 @@
 namespace lissom {
 
 // Returns the index of the child that has the place of `key`.
-inline uint32_t EntryTree::IndexFor(const SlotNode& node, const Slots& slots,
-                                    const InternalKeyView& key) const {
+[[gnu::always_inline]] inline uint32_t EntryTree::IndexFor(
+    const SlotNode& node, const Slots& slots,
+    const InternalKeyView& key) const {
   if (node.edge_sample != Arena::kNull) {
     const std::string_view sample =
         nodes_.EntryAt(node.edge_sample)->user_key();

@@ -43,8 +43,8 @@ bool LacksResources(const absl::Status& status) {
   return detail.has_value() && detail->kind == ErrorKind::kNoResources;
 }
 
-TableMetadata TableMetadataOf(uint64_t number, const FileId& id,
-                              TableSummary summary) {
+[[gnu::cold]] TableMetadata TableMetadataOf(uint64_t number, const FileId& id,
+                                            TableSummary summary) {
   TableMetadata table;
   table.number = number;
   table.size = summary.file_size;
@@ -98,10 +98,9 @@ TableFile::~TableFile() {
   source_->open_tables->SubtractMetadata(share_.bytes());
 }
 
-std::shared_ptr<const TableSource> SourceForFamily(const TableSource& source,
-                                                   uint32_t family,
-                                                   std::string name,
-                                                   KeyOrder order) {
+[[gnu::cold]] std::shared_ptr<const TableSource> SourceForFamily(
+    const TableSource& source, uint32_t family, std::string name,
+    KeyOrder order) {
   return std::make_shared<const TableSource>(
       TableSource{.file_system = source.file_system,
                   .directory = source.directory,

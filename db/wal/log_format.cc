@@ -86,10 +86,9 @@ EncodedLogHeader EncodeLogHeader(const LogHeader& header) {
   return out;
 }
 
-absl::StatusOr<DecodedLogHeader> DecodeLogHeader(std::string_view bytes,
-                                                 const std::string& path,
-                                                 LogKind kind,
-                                                 uint64_t number) {
+[[gnu::cold]] absl::StatusOr<DecodedLogHeader> DecodeLogHeader(
+    std::string_view bytes, const std::string& path, LogKind kind,
+    uint64_t number) {
   if (bytes.size() < kLogHeaderBytes) {
     return CorruptionError(path, bytes.size(),
                            "the log ends within its header");
@@ -182,8 +181,9 @@ LogBodyVerdict ParseLogBody(std::string_view body, const LogHeader& header,
   return has_payload ? LogBodyVerdict::kOk : LogBodyVerdict::kMalformed;
 }
 
-absl::Status LogBodyError(LogBodyVerdict verdict, const std::string& path,
-                          uint64_t offset) {
+[[gnu::cold]] absl::Status LogBodyError(LogBodyVerdict verdict,
+                                        const std::string& path,
+                                        uint64_t offset) {
   switch (verdict) {
     case LogBodyVerdict::kOk:
       return absl::OkStatus();

@@ -248,7 +248,7 @@ absl::StatusOr<LogReader::End::Kind> LogReader::Rep::JudgeTail() {
 LogReader::LogReader(std::unique_ptr<Rep> rep) : rep_(std::move(rep)) {}
 LogReader::~LogReader() = default;
 
-absl::StatusOr<std::unique_ptr<LogReader>> LogReader::Open(
+[[gnu::cold]] absl::StatusOr<std::unique_ptr<LogReader>> LogReader::Open(
     FileSystem& file_system, const std::string& path, LogKind kind,
     uint64_t number) {
   const IoContext context = LogIoContext(kind);

@@ -168,8 +168,8 @@ class LISSOM_EXPORT WriteBatch {
     uint32_t family = 0;
   };
 
-  // How many bytes of rep_ are still as an IndexedBatch has them in its index. A
-  // copy has no index.
+  // How many bytes of rep_ are still as an IndexedBatch has them in its index.
+  // A copy has no index.
   struct Indexed {
     Indexed() = default;
     Indexed(const Indexed&) {}
