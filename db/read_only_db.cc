@@ -14,6 +14,7 @@
 #include "db/open/paths.h"
 #include "db/open/resources.h"
 #include "db/options/family_options.h"
+#include "db/recovery/data_files.h"
 #include "db/recovery/recovery.h"
 #include "db/tuning/live_tables.h"
 #include "db/version/version_set.h"
@@ -25,7 +26,6 @@
 #include "util/merge_operator.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
-#include "db/recovery/data_files.h"
 
 namespace lissom {
 namespace {
@@ -163,20 +163,20 @@ Ref<const FollowerState> ReadOnlyDb::State() const {
 }
 
 std::unique_ptr<Reader> ReadOnlyDb::NewReader(const ReadOnlyTree& tree) {
-  auto reader = std::make_unique<Reader>(ReaderDeps{
-      .source = tree.source,
-      .visible = visible_,
-      .snapshots = snapshots_,
-      .log = log_,
-      .clock = options_.clock,
-      .delete_obsolete_files = {},
-      .metrics = metrics_,
-      .users = OpenMark::Users::kChildrenToo,
-      .merge_operator = OperatorFor(options_, tree),
-      // The Views have their own caches for the results of merges, because a
-      // CatchUp may change what is under an operand.
-      .has_compaction_filter = true,
-      .shown = &shown_});
+  auto reader = std::make_unique<Reader>(
+      ReaderDeps{.source = tree.source,
+                 .visible = visible_,
+                 .snapshots = snapshots_,
+                 .log = log_,
+                 .clock = options_.clock,
+                 .delete_obsolete_files = {},
+                 .metrics = metrics_,
+                 .users = OpenMark::Users::kChildrenToo,
+                 .merge_operator = OperatorFor(options_, tree),
+                 // The Views have their own caches for the results of merges,
+                 // because a CatchUp may change what is under an operand.
+                 .has_compaction_filter = true,
+                 .shown = &shown_});
   // For states that do not have this family.
   reader->Publish(Ref<const View>(
       new View({}, std::make_shared<const Version>(

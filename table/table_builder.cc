@@ -200,7 +200,8 @@ absl::Status TableBuilderImpl::CheckEntry(const InternalKeyView& key,
   if (finished_) return absl::InternalError("Add after Finish");
   if (!IsStoredKind(key.kind()) || key.sequence() > kMaxSequence ||
       (key.kind() == EntryKind::kPutWithExpiry && ExpiryOf(value) == 0) ||
-      (key.kind() == EntryKind::kBlobReference && !BlobReference().Decode(value))) {
+      (key.kind() == EntryKind::kBlobReference &&
+       !BlobReference().Decode(value))) {
     return absl::InternalError(
         absl::StrCat(path_, ": a table cannot hold ", DebugString(key)));
   }

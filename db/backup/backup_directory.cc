@@ -19,7 +19,8 @@ namespace {
 bool IsStoredName(std::string_view name) {
   constexpr size_t kIdDigits = 32;
   return name.find_first_not_of("0123456789abcdef") == kIdDigits &&
-         name[kIdDigits] == '-' && (name.ends_with(".sst") || name.ends_with(".blob"));
+         name[kIdDigits] == '-' &&
+         (name.ends_with(".sst") || name.ends_with(".blob"));
 }
 
 }  // namespace
@@ -148,8 +149,10 @@ absl::Status BackupDirectory::Purge(size_t keep) const {
     LISSOM_ASSIGN_OR_RETURN(const FileInfo info,
                             files_->GetFileInfo(TablePath(name)));
     if (info.type != FileInfo::Type::kFile) {
-      return MissingFileError(TablePath(name),
-                              absl::StrCat("a backup that would stay has this ", DataFileNoun(name), ", and it is gone"));
+      return MissingFileError(
+          TablePath(name),
+          absl::StrCat("a backup that would stay has this ", DataFileNoun(name),
+                       ", and it is gone"));
     }
   }
   LISSOM_RETURN_IF_ERROR(RemoveBackups({ids.backups.begin(), first_kept}, ids));

@@ -33,12 +33,11 @@ absl::Status ReadStoredTables(const BackupDirectory& directory,
     std::unique_ptr<WritableFile> copy;
     if (target != nullptr) {
       LISSOM_ASSIGN_OR_RETURN(
-          copy,
-          target->Create(its.data.PathIn(path), kCheckpointIo));
+          copy, target->Create(its.data.PathIn(path), kCheckpointIo));
     }
-    LISSOM_RETURN_IF_ERROR(
-        CopyChecked({.file = *file, .path = stored, .table = its.data}, copy.get(),
-                    [&options] { return CheckNotStopped(options); }));
+    LISSOM_RETURN_IF_ERROR(CopyChecked(
+        {.file = *file, .path = stored, .table = its.data}, copy.get(),
+        [&options] { return CheckNotStopped(options); }));
   }
   return absl::OkStatus();
 }

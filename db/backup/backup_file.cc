@@ -60,7 +60,8 @@ absl::StatusOr<OpenedBackup> OpenBackupFile(FileSystem& files,
                .last_sequence = word(4),
                .tables = word(5),
                .bytes = word(6),
-               .copied_bytes = word(7), .blob_files = blob_files},
+               .copied_bytes = word(7),
+               .blob_files = blob_files},
       .body_bytes = word(8),
       .checksum = word(9)};
 }
@@ -79,8 +80,8 @@ absl::StatusOr<ManifestState> StateOfEdit(std::string_view bytes) {
 
 std::string StoredFile::Name() const {
   return absl::StrCat(absl::Hex(data.id.high, absl::kZeroPad16),
-                      absl::Hex(data.id.low, absl::kZeroPad16), "-",
-                      data.size, "-", absl::Hex(hash, absl::kZeroPad16),
+                      absl::Hex(data.id.low, absl::kZeroPad16), "-", data.size,
+                      "-", absl::Hex(hash, absl::kZeroPad16),
                       data.is_blob ? ".blob" : ".sst");
 }
 
@@ -138,7 +139,8 @@ absl::StatusOr<BackupContent> ReadBackup(FileSystem& files,
     return absl::UnimplementedError(
         absl::StrCat(path, ": ", state.status().message()));
   }
-  const std::vector<DataFile> all = state.ok() ? DataFilesOf(state->tables) : std::vector<DataFile>();
+  const std::vector<DataFile> all =
+      state.ok() ? DataFilesOf(state->tables) : std::vector<DataFile>();
   if (!state.ok() || all.size() != count) {
     return CorruptionError(path, kBackupHeaderBytes,
                            "does not describe a database");

@@ -17,10 +17,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "db/recovery/data_files.h"
 #include "db/version/manifest.h"
 #include "lissom/backup.h"
 #include "lissom/file_system.h"
-#include "db/recovery/data_files.h"
 
 namespace lissom {
 

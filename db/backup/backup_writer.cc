@@ -109,8 +109,7 @@ class BackupWriter {
     const std::string path = directory_.TablePath(its.Name());
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
                             files_.OpenForRead(path, kCheckpointIo));
-    const TableToCopy stored = {
-        .file = *file, .path = path, .table = its.data};
+    const TableToCopy stored = {.file = *file, .path = path, .table = its.data};
     LISSOM_ASSIGN_OR_RETURN(const uint64_t hash, HashOfEnds(stored));
     if (hash != its.hash) {
       return CorruptionError(path, 0, "the file has other ends");
@@ -186,8 +185,8 @@ class BackupWriter {
   const FrozenDb& db_;
   BackupContent content_;
   std::map<uint64_t, uint64_t> hashes_;  // Of the stored files, by number.
-  std::vector<std::string> added_;  // New tables, which Undo removes.
-  bool is_named_ = false;           // The backup's file may have its name.
+  std::vector<std::string> added_;       // New tables, which Undo removes.
+  bool is_named_ = false;                // The backup's file may have its name.
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "db/blob/blob_format.h"
 #include "db/checkpoint/checkpoint.h"
 #include "lissom/comparator.h"
 #include "table/format.h"
@@ -15,14 +16,14 @@
 #include "util/hash.h"
 #include "util/ref_counted.h"
 #include "util/status_macros.h"
-#include "db/blob/blob_format.h"
 
 namespace lissom {
 namespace {
 
 absl::Status CheckSizeOf(const TableToCopy& from) {
   LISSOM_ASSIGN_OR_RETURN(const uint64_t size, from.file.Size());
-  const uint64_t min_size = from.table.is_blob ? kBlobHeaderBytes : Footer::kSize;
+  const uint64_t min_size =
+      from.table.is_blob ? kBlobHeaderBytes : Footer::kSize;
   if (size == from.table.size && size >= min_size) return absl::OkStatus();
   return from.table.SizeError(from.path, size);
 }

@@ -19,8 +19,8 @@ namespace lissom {
 
 struct TableToCopy {
   const RandomAccessFile& file;
-  const std::string& path;     // For errors.
-  const DataFile& table;  // What the file should be.
+  const std::string& path;  // For errors.
+  const DataFile& table;    // What the file should be.
 };
 
 // Appends the table to `copy`, and syncs and closes that. Null: it only

@@ -13,13 +13,13 @@
 #include "db/open/destroy.h"
 #include "db/open/paths.h"
 #include "db/read/reader.h"
+#include "db/recovery/data_files.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/random.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 #include "util/sync_point.h"
-#include "db/recovery/data_files.h"
 
 namespace lissom {
 namespace {

@@ -11,9 +11,9 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "db/recovery/data_files.h"
 #include "db/version/manifest.h"
 #include "lissom/file_system.h"
-#include "db/recovery/data_files.h"
 
 namespace lissom {
 

@@ -4,17 +4,17 @@
 #include <memory>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
+#include "db/blob/blob_format.h"
 #include "db/checkpoint/checkpoint.h"
 #include "db/flush/flush_job.h"
 #include "db/options/family_options.h"
+#include "db/recovery/data_files.h"
 #include "util/block_cache.h"
 #include "util/error.h"
 #include "util/hash.h"
 #include "util/random.h"
 #include "util/status_macros.h"
-#include "db/recovery/data_files.h"
-#include "db/blob/blob_format.h"
-#include "absl/functional/function_ref.h"
 
 namespace lissom {
 namespace {
@@ -248,11 +248,15 @@ absl::Status FreezeReadOnly(const ReadOnlyCheckpointDeps& deps,
        .directory = directory,
        .open = open,
        .cancelled = deps.cancelled,
-       .add_tables = [&deps](const std::shared_ptr<FileSystem>& files,
-                             const std::string& path, ManifestState& to) {
-         return ReadOnlyCheckpoint(deps, path).WriteMemtables(files, to);
-       },
-.may_vanish = [&](const DataFile& data) { return source.KeptTable(data.PathIn(directory)) == nullptr; }});
+       .add_tables =
+           [&deps](const std::shared_ptr<FileSystem>& files,
+                   const std::string& path, ManifestState& to) {
+             return ReadOnlyCheckpoint(deps, path).WriteMemtables(files, to);
+           },
+       .may_vanish =
+           [&](const DataFile& data) {
+             return source.KeptTable(data.PathIn(directory)) == nullptr;
+           }});
 }
 
 }  // namespace lissom

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "db/follower/followed_memtables.h"
-#include "db/recovery/table_keeper.h"
 #include "db/recovery/data_files.h"
+#include "db/recovery/table_keeper.h"
 
 namespace lissom {
 
@@ -40,8 +40,9 @@ ReadOnlyState FollowerState::ToCopy() const {
     }
     for (const auto& [number, pin] : tree.kept->pins) {
       if (pin == nullptr) continue;
-      const DataFile file = {.number = number, .is_blob = pin->pin.blob_file() != nullptr};
- kept.push_back(file.PathIn(tree.source->directory));
+      const DataFile file = {.number = number,
+                             .is_blob = pin->pin.blob_file() != nullptr};
+      kept.push_back(file.PathIn(tree.source->directory));
     }
   }
   state.last_sequence = last_sequence;

@@ -6,13 +6,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
+#include "db/recovery/data_files.h"
 #include "db/recovery/log_replay.h"
 #include "db/version/version_builder.h"
 #include "util/error.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 #include "util/sync_point.h"
-#include "db/recovery/data_files.h"
 
 namespace lissom {
 namespace {

@@ -8,9 +8,8 @@
 namespace lissom {
 
 // Returns the index of the child that has the place of `key`.
-[[gnu::always_inline]] inline uint32_t EntryTree::IndexFor(
-    const SlotNode& node, const Slots& slots,
-    const InternalKeyView& key) const {
+inline uint32_t EntryTree::IndexFor(const SlotNode& node, const Slots& slots,
+                                    const InternalKeyView& key) const {
   if (node.edge_sample != Arena::kNull) {
     const std::string_view sample =
         nodes_.EntryAt(node.edge_sample)->user_key();
@@ -36,7 +35,8 @@ inline Arena::Ref EntryTree::ChildAt(const SlotNode& node, const Slots& slots,
   return now == slots.version ? ref : Arena::kNull;
 }
 
-const SlotNode* EntryTree::FindLeaf(const InternalKeyView& key) const {
+[[gnu::flatten]] const SlotNode* EntryTree::FindLeaf(
+    const InternalKeyView& key) const {
   const SlotNode* node = nodes_.NodeAt(root_.load(std::memory_order_acquire));
   while (node->level > 0) {
     const Slots slots = node->ReadSlots();

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "db/recovery/data_files.h"
 #include "util/error.h"
 #include "util/status_macros.h"
-#include "db/recovery/data_files.h"
 
 namespace lissom {
 namespace {
@@ -189,10 +189,10 @@ BesideWriterFiles::OpenForRead(const std::string& path,
         !IsMissingFile(file.status())) {
       return file;
     }
-    return WithDetail(
-        absl::UnavailableError(absl::StrCat(
-            path, ": the writer has removed this ", DataFileNoun(path), "; open again")),
-        {.kind = ErrorKind::kMissingFile, .file = path});
+    return WithDetail(absl::UnavailableError(
+                          absl::StrCat(path, ": the writer has removed this ",
+                                       DataFileNoun(path), "; open again")),
+                      {.kind = ErrorKind::kMissingFile, .file = path});
   }
   if (context.kind == IoContext::Kind::kTable && notes_tables_) {
     std::shared_ptr<const RandomAccessFile> table = *std::move(file);

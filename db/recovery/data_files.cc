@@ -49,9 +49,9 @@ const char* DataFileNoun(const std::string& path) {
 }
 
 absl::Status GoneFileError(const std::string& path) {
-  return MissingFileError(path,
-                          absl::StrCat("the manifest names this ",
-                                       DataFileNoun(path), ", and it is gone"));
+  return MissingFileError(
+      path, absl::StrCat("the manifest names this ", DataFileNoun(path),
+                         ", and it is gone"));
 }
 
 }  // namespace lissom

@@ -9,6 +9,7 @@
 #include "db/batch/batch_format.h"
 #include "db/filename.h"
 #include "db/recovery/beside_writer_files.h"
+#include "db/recovery/data_files.h"
 #include "db/recovery/log_replay.h"
 #include "db/recovery/recovery.h"
 #include "db/recovery/table_keeper.h"
@@ -19,7 +20,6 @@
 #include "util/status_macros.h"
 #include "util/strings.h"
 #include "util/sync_point.h"
-#include "db/recovery/data_files.h"
 
 namespace lissom {
 namespace {

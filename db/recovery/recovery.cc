@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "db/batch/batch_format.h"
 #include "db/filename.h"
+#include "db/recovery/data_files.h"
 #include "db/version/version_builder.h"
 #include "lissom/write_batch.h"
 #include "table/format.h"
@@ -14,7 +15,6 @@
 #include "util/status_macros.h"
 #include "util/strings.h"
 #include "util/sync_point.h"
-#include "db/recovery/data_files.h"
 
 namespace lissom {
 namespace {
@@ -214,7 +214,8 @@ absl::StatusOr<RecoveredState> Recover(const RecoveryDeps& deps) {
   LISSOM_ASSIGN_OR_RETURN(
       state.sources,
       SourcesOfFamilies(state.manifest, deps.source, deps.order_of));
-  LISSOM_RETURN_IF_ERROR(CheckDataFiles(file_system, directory, state.manifest));
+  LISSOM_RETURN_IF_ERROR(
+      CheckDataFiles(file_system, directory, state.manifest));
 
   LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                           file_system.ListDirectory(directory));

@@ -20,15 +20,21 @@ absl::Status TableKeeper::Keep(std::span<ReadOnlyTree* const> trees) const {
   for (int level = 0; level < Version::kLevels; ++level) {
     for (size_t i = 0; i < trees.size(); ++i) {
       for (const auto& table : trees[i]->version->level(level)) {
-        LISSOM_ASSIGN_OR_RETURN(kept[i].pins[table->meta().number],
-                                PinOf(*trees[i], DataFileOf(table->meta()), [&table] { return table->Pin(); }, &may_open));
+        LISSOM_ASSIGN_OR_RETURN(
+            kept[i].pins[table->meta().number],
+            PinOf(
+                *trees[i], DataFileOf(table->meta()),
+                [&table] { return table->Pin(); }, &may_open));
       }
     }
   }
   for (size_t i = 0; i < trees.size(); ++i) {
     for (const BlobSet::Entry& blob : trees[i]->version->blobs().files()) {
-      LISSOM_ASSIGN_OR_RETURN(kept[i].pins[blob.number],
-                              PinOf(*trees[i], DataFileOf(blob.file->info()), [&blob] { return blob.file->Pin(); }, &may_open));
+      LISSOM_ASSIGN_OR_RETURN(
+          kept[i].pins[blob.number],
+          PinOf(
+              *trees[i], DataFileOf(blob.file->info()),
+              [&blob] { return blob.file->Pin(); }, &may_open));
     }
   }
   for (size_t i = 0; i < trees.size(); ++i) {
@@ -45,7 +51,8 @@ absl::Status TableKeeper::Keep(std::span<ReadOnlyTree* const> trees) const {
 }
 
 absl::StatusOr<std::shared_ptr<const KeptVersion::Pin>> TableKeeper::PinOf(
-    const ReadOnlyTree& tree, const DataFile& file, absl::FunctionRef<absl::StatusOr<TablePin>()> open, bool* may_open) const {
+    const ReadOnlyTree& tree, const DataFile& file,
+    absl::FunctionRef<absl::StatusOr<TablePin>()> open, bool* may_open) const {
   const uint64_t number = file.number;
   const bool is_new = tree.kept == nullptr || !tree.kept->pins.contains(number);
   std::shared_ptr<const KeptVersion::Pin> pin;

@@ -1,5 +1,5 @@
-// TableKeeper opens the tables and blob files of a read-only database, and keeps
-// them open. An open file stays readable when the writer removes it.
+// TableKeeper opens the tables and blob files of a read-only database, and
+// keeps them open. An open file stays readable when the writer removes it.
 //
 // The pins belong to the Version, so a table stays open as long as a View, an
 // iterator or a snapshot has it. All of them together stay within the limit.
@@ -13,12 +13,12 @@
 #include <memory>
 #include <span>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "db/recovery/data_files.h"
 #include "db/recovery/read_only_state.h"
 #include "db/tables/open_tables.h"
-#include "db/recovery/data_files.h"
-#include "absl/functional/function_ref.h"
 
 namespace lissom {
 
@@ -29,7 +29,8 @@ struct KeptVersion {
   };
 
   std::shared_ptr<const Version> version;
-  // Of all its tables and blob files, by number. Null: the file is not kept open.
+  // Of all its tables and blob files, by number. Null: the file is not kept
+  // open.
   std::map<uint64_t, std::shared_ptr<const Pin>> pins = {};
 };
 
@@ -39,13 +40,14 @@ class TableKeeper {
   TableKeeper(size_t max_tables, const OpenTableLimits& limits);
 
   // Checks that the new files of the trees exist, and opens as many as allowed:
-  // upper levels first, blob files last. Sets `kept` of each tree, and makes its
-  // `version` own the pins. The errors say that a file is gone.
+  // upper levels first, blob files last. Sets `kept` of each tree, and makes
+  // its `version` own the pins. The errors say that a file is gone.
   absl::Status Keep(std::span<ReadOnlyTree* const> trees) const;
 
  private:
   absl::StatusOr<std::shared_ptr<const KeptVersion::Pin>> PinOf(
-      const ReadOnlyTree& tree, const DataFile& file, absl::FunctionRef<absl::StatusOr<TablePin>()> open, bool* may_open) const;
+      const ReadOnlyTree& tree, const DataFile& file,
+      absl::FunctionRef<absl::StatusOr<TablePin>()> open, bool* may_open) const;
 
   const size_t max_tables_;
   const uint64_t max_bytes_;

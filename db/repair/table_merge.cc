@@ -7,12 +7,12 @@
 #include <string_view>
 #include <utility>
 
+#include "db/blob/blob_set.h"
 #include "db/filename.h"
 #include "db/version/level_iterator.h"
 #include "table/merging_iterator.h"
 #include "table/range_delete_stream.h"
 #include "util/status_macros.h"
-#include "db/blob/blob_set.h"
 
 namespace lissom {
 namespace {
@@ -105,7 +105,8 @@ class SavedTableMerger {
     bool is_complete = false;  // Older versions do not show.
   };
 
-  static OutputOptions LastLevelOptions(const ColumnFamilyOptions& family, const BlobSet& blobs) {
+  static OutputOptions LastLevelOptions(const ColumnFamilyOptions& family,
+                                        const BlobSet& blobs) {
     OutputOptions options = OutputOptionsFor(family, Version::kLevels - 1);
     options.syncs_directory = false;
     options.blobs.files = &blobs;
@@ -222,7 +223,9 @@ absl::Status MergeInto(RepairJob& job, const std::vector<SavedTable>& tables,
   all.reserve(tables.size());
   for (const SavedTable& table : tables) all.push_back(&table.meta);
   // New tables refer to the old blob files, too.
-  LISSOM_ASSIGN_OR_RETURN(const BlobSet blobs, BlobSet().With(job.sources().at(all.front()->family), {}, all));
+  LISSOM_ASSIGN_OR_RETURN(
+      const BlobSet blobs,
+      BlobSet().With(job.sources().at(all.front()->family), {}, all));
   LISSOM_ASSIGN_OR_RETURN(std::vector<TableMetadata> written,
                           SavedTableMerger(job, tables, blobs, lowest).Run());
   for (TableMetadata& table : written) {

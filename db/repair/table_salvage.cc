@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "db/blob/blob_set.h"
 #include "db/filename.h"
 #include "db/flush/flush_job.h"
 #include "table/block_fetcher.h"
@@ -17,7 +18,6 @@
 #include "table/table_iterator.h"
 #include "util/coding.h"
 #include "util/status_macros.h"
-#include "db/blob/blob_set.h"
 
 namespace lissom {
 namespace {
@@ -65,7 +65,8 @@ absl::StatusOr<BlockHandle> GuessBlockAt(const BlockFetcher& file,
 class TableSalvager {
  public:
   TableSalvager(RepairJob& job, BlobSalvage& blobs, const SavedTable& table)
-      : job_(job), blobs_(blobs),
+      : job_(job),
+        blobs_(blobs),
         table_(table.meta),
         level_(table.level),
         source_(*job.SourceOf(table)),
@@ -83,7 +84,9 @@ class TableSalvager {
     }
     RangeDeleteStream range_deletes(source_.order, std::move(sources), {});
     const TableMetadata* const tables[] = {&table_};
-    LISSOM_ASSIGN_OR_RETURN(blob_files_, BlobSet().With(job_.sources().at(table_.family), {}, tables));
+    LISSOM_ASSIGN_OR_RETURN(
+        blob_files_,
+        BlobSet().With(job_.sources().at(table_.family), {}, tables));
     const OutputDeps deps = job_.OutputsOf(table_.family);
     TableOutput output(deps, OptionsWith(range_deletes));
     output_ = &output;

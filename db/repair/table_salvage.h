@@ -10,8 +10,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "db/repair/repair_job.h"
 #include "db/repair/blob_salvage.h"
+#include "db/repair/repair_job.h"
 
 namespace lissom {
 

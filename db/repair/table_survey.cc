@@ -12,7 +12,8 @@
 
 namespace lissom {
 
-absl::Status TableSurvey::Read(const std::vector<uint64_t>& numbers, const std::vector<uint64_t>& blobs) {
+absl::Status TableSurvey::Read(const std::vector<uint64_t>& numbers,
+                               const std::vector<uint64_t>& blobs) {
   for (const uint64_t number : numbers) {
     Found& found = found_[number];
     found.meta.number = number;
@@ -68,7 +69,9 @@ absl::Status TableSurvey::ReadTable(uint64_t number, Found& found) {
 }
 
 // Requires: all inputs exist.
-bool TableSurvey::HasFreedBlobFile(const std::vector<uint64_t>& inputs, const Outputs& outputs, const std::vector<uint64_t>& blobs) const {
+bool TableSurvey::HasFreedBlobFile(const std::vector<uint64_t>& inputs,
+                                   const Outputs& outputs,
+                                   const std::vector<uint64_t>& blobs) const {
   std::set<uint64_t> gone;
   for (const uint64_t input : inputs) {
     for (const BlobUse& use : found_.at(input).meta.blob_files) {
@@ -96,7 +99,8 @@ void TableSurvey::LeaveOutCompacted(const std::vector<uint64_t>& blobs) {
   for (auto& [inputs, outputs] : compactions_) {
     outputs.took_effect = std::any_of(inputs.begin(), inputs.end(), is_gone) ||
                           std::any_of(outputs.numbers.begin(),
-                                      outputs.numbers.end(), was_installed) || HasFreedBlobFile(inputs, outputs, blobs);
+                                      outputs.numbers.end(), was_installed) ||
+                          HasFreedBlobFile(inputs, outputs, blobs);
     for (const uint64_t number :
          outputs.took_effect ? inputs : outputs.numbers) {
       const auto found = found_.find(number);

@@ -34,7 +34,8 @@ class TableSurvey {
 
   // Reads what the tables with these numbers say about themselves. `blobs` are
   // the numbers of the blob files that exist, ascending.
-  absl::Status Read(const std::vector<uint64_t>& numbers, const std::vector<uint64_t>& blobs);
+  absl::Status Read(const std::vector<uint64_t>& numbers,
+                    const std::vector<uint64_t>& blobs);
   // Does a table count that the manifest does not know?
   bool HasUnlisted() const;
   // False: State() takes the default family's comparator from the options.
@@ -65,7 +66,9 @@ class TableSurvey {
   };
 
   absl::Status ReadTable(uint64_t number, Found& found);
-  bool HasFreedBlobFile(const std::vector<uint64_t>& inputs, const Outputs& outputs, const std::vector<uint64_t>& blobs) const;
+  bool HasFreedBlobFile(const std::vector<uint64_t>& inputs,
+                        const Outputs& outputs,
+                        const std::vector<uint64_t>& blobs) const;
   void LeaveOutCompacted(const std::vector<uint64_t>& blobs);
   bool Fits(const Found& table) const;
   void CheckReplaced(const Found& input);

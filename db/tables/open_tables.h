@@ -108,8 +108,9 @@ class OpenTable final : public RefCounted {
   uint64_t bytes() const { return slot_.bytes(); }
 
  private:
-  const TableSlot slot_;          // Destroyed last.
-  const CacheReservation share_ = {};  // Reserves its memory in the block cache.
+  const TableSlot slot_;  // Destroyed last.
+  const CacheReservation share_ =
+      {};  // Reserves its memory in the block cache.
   const std::unique_ptr<const TableReader> reader_;
   const std::unique_ptr<RandomAccessFile> blob_file_;
 };
@@ -120,9 +121,7 @@ class TablePin {
   TablePin() = default;
   explicit TablePin(Ref<const OpenTable> table) : table_(std::move(table)) {}
 
-  const TableReader* get() const {
-    return table_ ? table_->reader() : nullptr;
-  }
+  const TableReader* get() const { return table_ ? table_->reader() : nullptr; }
   const RandomAccessFile* blob_file() const {
     return table_ ? table_->blob_file() : nullptr;
   }

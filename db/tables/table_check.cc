@@ -95,7 +95,7 @@ absl::StatusOr<TableSummary> SummaryOf(const TableReader& table, uint64_t size,
                       .filter_id = static_cast<uint8_t>(properties.filter),
                       .first_expiry = counts.first_expiry(),
                       .last_expiry = counts.last_expiry(),
- .blob_files = properties.blob_files};
+                      .blob_files = properties.blob_files};
 }
 
 }  // namespace

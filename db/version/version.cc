@@ -154,8 +154,11 @@ void Extend(const KeyOrder& order, const TableMetadata& table, KeySpan* span) {
   }
 }
 
-Version::Version(KeyOrder order, std::array<Level, kLevels> levels, BlobSet blobs)
-    : order_(std::move(order)), levels_(std::move(levels)), blobs_(std::move(blobs)) {
+Version::Version(KeyOrder order, std::array<Level, kLevels> levels,
+                 BlobSet blobs)
+    : order_(std::move(order)),
+      levels_(std::move(levels)),
+      blobs_(std::move(blobs)) {
   for (size_t n = 0; n < levels_.size(); ++n) {
     if (!levels_[n].empty()) used_levels_ |= uint32_t{1} << n;
     for (const TablePtr& table : levels_[n]) {

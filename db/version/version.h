@@ -45,7 +45,8 @@ class Version {
   using Tables = std::span<const std::shared_ptr<const TableFile>>;
 
   // `blobs` has the files that the tables refer to.
-  Version(KeyOrder order, std::array<Level, kLevels> levels, BlobSet blobs = {});
+  Version(KeyOrder order, std::array<Level, kLevels> levels,
+          BlobSet blobs = {});
 
   const Level& level(int n) const { return levels_[static_cast<size_t>(n)]; }
   uint64_t LevelBytes(int n) const {

@@ -409,8 +409,7 @@ absl::Status ReadTable(std::string_view bytes, VersionEdit::NewTable* to) {
       LISSOM_RETURN_IF_ERROR(SkipUnknown("table", tag));
       continue;
     }
-    const bool twice =
-        (seen & Bit(tag)) != 0 && tag != kTableCover;
+    const bool twice = (seen & Bit(tag)) != 0 && tag != kTableCover;
     if (!*valid || twice) return Malformed("table", tag);
     seen |= Bit(tag);
   }

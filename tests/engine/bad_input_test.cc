@@ -147,7 +147,9 @@ Rows ChangeRows() {
        },
        kInvalidArgument, "min_blob_size"},
       {"a min_blob_size above the largest value",
-       [](World& w) { return w.db->SetOptions({{"min_blob_size", "2 GiB"}}); },
+       [](World& w) {
+         return w.db->SetOptions({{"min_blob_size", "2 GiB"}});
+       },
        kInvalidArgument, "min_blob_size"}};
 }
 

@@ -15,10 +15,10 @@
 #include "src/tools/cli/state.h"
 #include "src/tools/cli/text.h"
 #include "src/tools/inspect/beside_writer.h"
+#include "src/tools/inspect/dump.h"
 #include "util/json_line.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
-#include "src/tools/inspect/dump.h"
 
 namespace lissom::tools {
 namespace {
@@ -87,7 +87,7 @@ void PrintBackup(Cli& cli, const BackupInfo& info) {
           .Add("tables", info.tables)
           .Add("bytes", info.bytes)
           .Add("copied_bytes", info.copied_bytes);
- if (info.blob_files != 0) line.Add("blob_files", info.blob_files);
+      if (info.blob_files != 0) line.Add("blob_files", info.blob_files);
     }
     cli.out().Write(std::move(line).Finish() + "\n");
   } else if (!info.status.ok()) {
@@ -95,8 +95,10 @@ void PrintBackup(Cli& cli, const BackupInfo& info) {
   } else {
     cli.out().Write(absl::StrCat(
         info.id, "\t", time, "\tsequence ", info.last_sequence, "\t",
-        Counted(info.tables, "table"), info.blob_files == 0 ? "" : " and " + Counted(info.blob_files, "blob file"), " of ",
-        BytesText(info.bytes), "\t", BytesText(info.copied_bytes),
+        Counted(info.tables, "table"),
+        info.blob_files == 0 ? ""
+                             : " and " + Counted(info.blob_files, "blob file"),
+        " of ", BytesText(info.bytes), "\t", BytesText(info.copied_bytes),
         " copied\n"));
   }
 }

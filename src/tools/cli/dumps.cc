@@ -5,11 +5,11 @@
 
 #include "lissom/file_system.h"
 #include "src/tools/cli/range_flags.h"
+#include "src/tools/inspect/blob_dump.h"
 #include "src/tools/inspect/manifest_dump.h"
 #include "src/tools/inspect/table_dump.h"
 #include "src/tools/inspect/wal_dump.h"
 #include "util/status_macros.h"
-#include "src/tools/inspect/blob_dump.h"
 
 namespace lissom::tools {
 namespace {

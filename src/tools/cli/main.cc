@@ -19,7 +19,7 @@ constexpr void (*kVerbs[])(Cli&) = {
     AddLoad,         AddDump,      AddFamilies, AddCreateFamily, AddDropFamily,
     AddStats,        AddShape,     AddProperty, AddVerify,       AddCompact,
     AddCheckpoint,   AddBackup,    AddRepair,   AddShell,        AddWalDump,
-    AddManifestDump, AddTableDump, AddBlobDump, AddReport,   AddImport,
+    AddManifestDump, AddTableDump, AddBlobDump, AddReport,       AddImport,
 };
 
 int Main(int argc, char** argv) {

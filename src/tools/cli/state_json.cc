@@ -188,16 +188,16 @@ std::string ShapeJson(const Metrics& metrics, const LiveData& live) {
                       {"score", m.score}});
   }
   Json json = {{"levels", levels},
-                 {"tables", metrics.tables},
-                 {"table_bytes", metrics.table_bytes},
-                 {"memtable_entries", metrics.memtable_entries},
-                 {"estimated_keys", live.keys},
-                 {"estimated_live_bytes", live.bytes},
-                 {"base_level", metrics.base_level}};
+               {"tables", metrics.tables},
+               {"table_bytes", metrics.table_bytes},
+               {"memtable_entries", metrics.memtable_entries},
+               {"estimated_keys", live.keys},
+               {"estimated_live_bytes", live.bytes},
+               {"base_level", metrics.base_level}};
   if (metrics.blob_files != 0) {
- json["blob_files"] = metrics.blob_files;
- json["blob_file_bytes"] = metrics.blob_file_bytes;
-}
+    json["blob_files"] = metrics.blob_files;
+    json["blob_file_bytes"] = metrics.blob_file_bytes;
+  }
   return TextOf(json);
 }
 

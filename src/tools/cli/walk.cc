@@ -12,8 +12,7 @@ absl::Status Walk(DB& db, const WalkOptions& options,
                       visit) {
   ReadOptions read = options.read;
   read.allow_unprepared_value = !options.needs_value;
-  const std::unique_ptr<Iterator> it =
-      db.NewIterator(read, options.family);
+  const std::unique_ptr<Iterator> it = db.NewIterator(read, options.family);
   bool more = true;
   uint64_t count = 0;
   if (options.limit > 0) {

@@ -16,10 +16,10 @@
 
 #include "absl/status/status.h"
 #include "lissom/file_system.h"
+#include "table/blob_reference.h"
 #include "table/internal_key.h"
 #include "util/file_id.h"
 #include "util/json_line.h"
-#include "table/blob_reference.h"
 
 namespace lissom::tools {
 

@@ -337,7 +337,8 @@ class TableDump {
                        range.sequence));
   }
 
-  void ShowReference(const InternalKeyView& key, const BlobReference& to) const {
+  void ShowReference(const InternalKeyView& key,
+                     const BlobReference& to) const {
     if (json()) {
       JsonLine line;
       line.Add("type", "entry");
@@ -347,9 +348,10 @@ class TableDump {
       if (to.expiry != 0) line.Add("expires", ShownTime(to.expiry));
       return sink_(std::move(line).Finish());
     }
-    sink_(absl::StrCat("  ", KeyText(key), " to ", Counted(to.size, "byte"),
-                       " in blob file ", to.file, " at offset ", to.offset,
-                       to.expiry == 0 ? "" : ", expires " + ShownTime(to.expiry)));
+    sink_(absl::StrCat(
+        "  ", KeyText(key), " to ", Counted(to.size, "byte"), " in blob file ",
+        to.file, " at offset ", to.offset,
+        to.expiry == 0 ? "" : ", expires " + ShownTime(to.expiry)));
   }
 
   void ShowEntry(const InternalKeyView& key, std::string_view value) const {

@@ -4,11 +4,11 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "db/recovery/data_files.h"
 #include "db/version/version.h"
 #include "src/tools/report/html.h"
 #include "src/tools/report/sections.h"
 #include "util/strings.h"
-#include "db/recovery/data_files.h"
 
 namespace lissom::tools {
 namespace {
@@ -78,7 +78,9 @@ std::string BlobTile(const ManifestState& manifest) {
     bytes += file.size;
   }
   if (files == 0) return "";
-  return Tile(BytesText(bytes), files == 1 ? "in 1 blob file" : "in " + Commas(files) + " blob files");
+  return Tile(BytesText(bytes), files == 1
+                                    ? "in 1 blob file"
+                                    : "in " + Commas(files) + " blob files");
 }
 
 std::string LevelRow(size_t n, const LevelFigures& level, uint64_t most_bytes,
