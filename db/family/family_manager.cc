@@ -91,7 +91,8 @@ absl::StatusOr<ColumnFamily> FamilyManager::Create(
         deps_.source, last + 1, std::string(name), KeyOrder(sized.comparator));
     family = MakeFamily({.name = std::string(name),
                          .options = std::move(sized),
-                         .source = std::move(source)});
+                         .source = source});
+    deps_.versions.AddFamily(std::move(source));
     return CreateAsLeader(family);
   }));
   Quietly([this] { deps_.families.Reclaim(); });  // The family exists.
@@ -101,8 +102,6 @@ absl::StatusOr<ColumnFamily> FamilyManager::Create(
 
 absl::Status FamilyManager::CreateAsLeader(
     const std::shared_ptr<Family>& family) {
-  deps_.versions.AddFamily(
-      std::make_shared<const TableSource>(family->keyspace().source()));
   VersionEdit edit;
   edit.needs = kColumnFamilies;
   edit.families.push_back(Describe(*family));
