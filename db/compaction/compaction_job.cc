@@ -191,6 +191,25 @@ OutputOptions OutputOptionsOf(const CompactionInput& input) {
   return options;
 }
 
+// Returns the sequence up to which the user's filter gets no values. A shortcut
+// that was interrupted leaves copies of level 0's entries below the base level.
+// If the filter removed only the upper one, a scan would show the lower one.
+SequenceNumber NewestUnfiltered(const CompactionInput& input,
+                                const KeySpan& range) {
+  const CompactionPlan& plan = input.plan;
+  SequenceNumber newest = input.newest_snapshot;
+  if (input.options.compaction_filter_factory == nullptr ||
+      plan.start_level != 0) {
+    return newest;
+  }
+  for (int n = plan.output_level + 1; n < Version::kLevels; ++n) {
+    for (const auto& table : plan.version->Overlapping(n, range)) {
+      newest = std::max(newest, table->meta().largest_sequence);
+    }
+  }
+  return newest;
+}
+
 // Merges the parts of one plan.
 class Merge {
  public:
@@ -204,6 +223,7 @@ class Merge {
             input.plan,
             input.plan.is_step() ? 1 : static_cast<size_t>(input.max_parts),
             options_.target_bytes)),
+        unfiltered_(NewestUnfiltered(input, range_)),
         parts_(cuts_.size() + 1) {}
 
   size_t count() const { return parts_.size(); }
@@ -224,7 +244,7 @@ class Merge {
                           },
                       .rules = {.expired_by = input_.expired_by,
                                 .filter = user_filter.get(),
-                                .newest_snapshot = input_.newest_snapshot}};
+                                .newest_snapshot = unfiltered_}};
     if (index > 0) part.begin = cuts_[index - 1];
     if (index < cuts_.size()) part.end = cuts_[index];
     InputRangeDeletes ranges(plan, input_.snapshots, part.begin, part.end);
@@ -357,6 +377,7 @@ class Merge {
   const OutputOptions options_;
   const KeySpan range_;  // Of all tables of the plan.
   const std::vector<std::string> cuts_;
+  const SequenceNumber unfiltered_;
   std::vector<Part> parts_;
   uint64_t overlapping_entries_ = 0;  // Only for a step, which has one part.
 };

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -16,6 +17,7 @@
 #include "db/compaction/fit_plan.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "lissom/compaction_filter.h"
 #include "tests/db/compaction/compaction_job_world.h"
 #include "tests/support/allocated_bytes.h"
 #include "tests/support/counting_file_system.h"
@@ -134,6 +136,24 @@ TEST_F(CompactionJob, KeepsATombstoneAboveADeeperTable) {
   ASSERT_TRUE(result.ok()) << result.status();
   Apply(result->edit);
   EXPECT_THAT(world_.Read(level(5)), ElementsAre(Tombstone("b", 8)));
+}
+
+TEST_F(CompactionJob, FiltersNoEntryOfWhichAShortcutMayHaveLeftACopy) {
+  struct RemovesAll final : CompactionFilter, CompactionFilterFactory {
+    Decision Filter(std::string_view, std::string_view, std::string*) override {
+      return Decision::kRemove;
+    }
+    std::unique_ptr<CompactionFilter> Create(const Context&) override {
+      return std::make_unique<RemovesAll>();
+    }
+  };
+  options_.compaction_filter_factory = std::make_shared<RemovesAll>();
+  level(0) = {world_.Make({Put("a", 8, "v"), Put("b", 9, "v")}, options_)};
+  level(6) = {world_.Make({Put("a", 8, "v"), Put("c", 2, "v")}, options_)};
+  const auto result = Run(PlanOf(0, 5, level(0)), {});
+  ASSERT_TRUE(result.ok()) << result.status();
+  EXPECT_THAT(SortedOutput(*result),
+              ElementsAre(Put("a", 8, "v"), Tombstone("b", 9)));
 }
 
 TEST_F(CompactionJob, OfObsoleteTombstonesAloneMakesNoTable) {
