@@ -31,19 +31,37 @@ size_t IndexIn(const BlobSet& blobs, const BlobUse& use) {
                              blobs.files().data());
 }
 
+// Returns `quarantined` and the files that cannot be emptied now, because a
+// table that refers to them is damaged or too large for the disk.
+std::set<uint64_t> StuckFiles(const Version& version,
+                              const CompactionSpace& space,
+                              const std::set<uint64_t>& quarantined) {
+  std::set<uint64_t> stuck = quarantined;
+  for (int n = 0; n < Version::kLevels; ++n) {
+    for (const auto& table : version.level(n)) {
+      const TableMetadata& meta = table->meta();
+      if (meta.size <= space.available && !quarantined.contains(meta.number)) {
+        continue;
+      }
+      for (const BlobUse& use : meta.blob_files) stuck.insert(use.file.number);
+    }
+  }
+  return stuck;
+}
+
 // Returns the indexes of the files to empty next, the deadest first. Together
 // they free a quarter of the dead bytes, and at least what rewriting all tables
 // would cost. None is deleted before its last value has moved, so the disk must
 // have room for all their live values.
 std::vector<size_t> DeadestFiles(const Version& version, double least_ratio,
                                  const CompactionSpace& space,
-                                 const std::set<uint64_t>& quarantined) {
+                                 const std::set<uint64_t>& stuck) {
   const std::vector<BlobSet::Entry>& files = version.blobs().files();
   std::vector<std::pair<double, size_t>> found;
   for (size_t i = 0; i < files.size(); ++i) {
     const double ratio = DeadRatio(files[i].dead_bytes(), files[i].live_bytes);
     if (ratio > least_ratio && files[i].live_bytes <= space.available &&
-        !quarantined.contains(files[i].number)) {
+        !stuck.contains(files[i].number)) {
       found.emplace_back(-ratio, i);
     }
   }
@@ -94,8 +112,8 @@ std::optional<CompactionPlan> PickBlobGarbage(
   const BlobSet& blobs = version.blobs();
   std::vector<size_t> ranks(blobs.files().size(), SIZE_MAX);
   std::vector<uint64_t> files;
-  for (const size_t i :
-       DeadestFiles(version, least_ratio, space, quarantined)) {
+  for (const size_t i : DeadestFiles(version, least_ratio, space,
+                                     StuckFiles(version, space, quarantined))) {
     ranks[i] = files.size();
     files.push_back(blobs.files()[i].number);
   }

@@ -1,3 +1,4 @@
+lissom_test(blob_picker_test DEPS lissom::compaction lissom::test_support)
 lissom_test(compaction_filter_test DEPS lissom::db lissom::compaction lissom::test_support)
 lissom_test(compaction_job_random_test DEPS lissom::compaction THREADS_IN Threads)
 lissom_test(compaction_job_test DEPS lissom::compaction)
