@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "lissom/comparator.h"
 #include "tests/support/shape.h"
 
 namespace lissom::blob_picker_test {
@@ -18,7 +19,11 @@ namespace {
 
 // Table 1 has a tenth of blob file 11, and table 2 half of file 12.
 std::shared_ptr<const Version> TwoTablesWithDeadValues() {
-  const auto source = std::make_shared<TableSource>();
+  const auto source = std::make_shared<const TableSource>(
+      TableSource{.file_system = nullptr,
+                  .directory = "/db",
+                  .order = KeyOrder(BytewiseComparator()),
+                  .cache = nullptr});
   const auto table = [&](std::string_view text, uint64_t live) {
     TableMetadata meta = testing::ParseTable(text);
     meta.blob_files = {
