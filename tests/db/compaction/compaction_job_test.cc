@@ -150,7 +150,7 @@ TEST_F(CompactionJob, FiltersNoEntryOfWhichAShortcutMayHaveLeftACopy) {
   options_.compaction_filter_factory = std::make_shared<RemovesAll>();
   level(0) = {world_.Make({Put("a", 8, "v"), Put("b", 9, "v")}, options_)};
   level(6) = {world_.Make({Put("a", 8, "v"), Put("c", 2, "v")}, options_)};
-  const auto result = Run(PlanOf(0, 5, level(0)), {});
+  const auto result = Run(PlanOf(0, 5, level(0)), {10});
   ASSERT_TRUE(result.ok()) << result.status();
   EXPECT_THAT(SortedOutput(*result),
               ElementsAre(Put("a", 8, "v"), Tombstone("b", 9)));
