@@ -165,7 +165,7 @@ class PosixWritableFile final : public WritableFile {
         error == EINVAL || error == ENOSYS) {
       return absl::OkStatus();
     }
-    const absl::Status status = ErrnoError(error, "fallocate", path_, size);
+    absl::Status status = ErrnoError(error, "fallocate", path_, size);
     // Some file systems keep the space that they had reserved before the disk
     // was full, and others need it now. If the trim fails, too, the file is
     // only larger than necessary.
@@ -294,8 +294,8 @@ class PosixWritableFile final : public WritableFile {
         --count;
       }
       // The limit may have been lowered: read it again.
-      if (count > 0) size_limit_ = 0;
-      if (left > 0) {
+      if (count > 0) {
+        size_limit_ = 0;
         vector->iov_base = static_cast<char*>(vector->iov_base) + left;
         vector->iov_len -= left;
       }

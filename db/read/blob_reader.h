@@ -55,9 +55,10 @@ class ShownBlob {
  public:
   // Releases the value before. False: `stored` is malformed.
   bool MoveTo(std::string_view stored) {
-    value_.reset();
+    Release();
     return reference_.Decode(stored);
   }
+  void Release() { value_.reset(); }
   ExpiryTime expiry() const {
     return reference_.expiry == 0 ? kNeverExpires : reference_.expiry;
   }

@@ -288,7 +288,7 @@ class DbIterator final : public Iterator {
     run_.End();
     inner_ = EntryCursor();
     pins_.clear();
-    blob_ = {};
+    blob_.Release();
   }
 
   // After Close an error says nothing about the database: the next process or

@@ -205,7 +205,8 @@ class DamageTest : public testing::TestWithParam<bool> {
     EXPECT_NE(detail->offset, ErrorDetail::kNoOffset) << status;
   }
 
-  void CheckAnswers(std::shared_ptr<MemoryFileSystem> files, uint64_t seed) {
+  void CheckAnswers(const std::shared_ptr<MemoryFileSystem>& files,
+                    uint64_t seed) {
     absl::StatusOr<std::unique_ptr<DB>> db =
         DB::Open(DamageOptions(files, seed), "/db");
     if (!db.ok()) {

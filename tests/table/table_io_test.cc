@@ -290,6 +290,13 @@ TEST_F(TableIoTest, ScansWithWindowsShowWhatOthersDo) {
 
 // --- Batches ----------------------------------------------------------------
 
+std::vector<LookupKey> KeysOf(const std::vector<std::string>& texts) {
+  std::vector<LookupKey> keys;
+  keys.reserve(texts.size());
+  for (const std::string& text : texts) keys.emplace_back(text, kMaxSequence);
+  return keys;
+}
+
 // The keys' values, by MultiGet over `readers` in turn.
 std::vector<PointRequest> MultiGet(
     const std::vector<const TableReader*>& readers,
@@ -305,10 +312,9 @@ std::vector<PointRequest> MultiGet(
 
 TEST_F(TableIoTest, MultiGetReadsMissingBlocksInABatch) {
   const auto reader = Open();
-  std::vector<std::string> texts;
-  for (int i = 0; i < 20; ++i) texts.push_back(Key(i * 1000));
-  std::vector<LookupKey> keys;
-  for (const std::string& text : texts) keys.emplace_back(text, kMaxSequence);
+  std::vector<std::string> texts(20);
+  for (int i = 0; i < 20; ++i) texts[i] = Key(i * 1000);
+  const std::vector<LookupKey> keys = KeysOf(texts);
   const EpochGuard guard;
   const auto requests = MultiGet({reader.get()}, keys, {});
   for (size_t i = 0; i < keys.size(); ++i) {
@@ -328,8 +334,7 @@ TEST_F(TableIoTest, MultiGetReadsMissingBlocksInABatch) {
 TEST_F(TableIoTest, KeysOfOneBlockShareItsRead) {
   const auto reader = Open();
   std::vector<std::string> texts = {Key(0), Key(1), Key(2), Key(1)};
-  std::vector<LookupKey> keys;
-  for (const std::string& text : texts) keys.emplace_back(text, kMaxSequence);
+  const std::vector<LookupKey> keys = KeysOf(texts);
   for (const bool fill_cache : {false, true}) {
     asked_ = {};
     const EpochGuard guard;
@@ -348,10 +353,9 @@ TEST_F(TableIoTest, OtherFilesAreAskedToBeginWhileOneIsRead) {
   Asked asked_other;
   const auto first = Open();
   const auto second = Open(other, asked_other, NewCache());
-  std::vector<std::string> texts;
-  for (int i = 0; i < 10; ++i) texts.push_back(Key(i * 90));
-  std::vector<LookupKey> keys;
-  for (const std::string& text : texts) keys.emplace_back(text, kMaxSequence);
+  std::vector<std::string> texts(10);
+  for (int i = 0; i < 10; ++i) texts[i] = Key(i * 90);
+  const std::vector<LookupKey> keys = KeysOf(texts);
   const EpochGuard guard;
   const auto requests = MultiGet({first.get(), second.get()}, keys, {});
   for (const PointRequest& request : requests) EXPECT_TRUE(request.found);
@@ -365,8 +369,7 @@ TEST_F(TableIoTest, AFailedReadOfABatchConcernsItsKeysAlone) {
   (*damaged)[100] = static_cast<char>((*damaged)[100] ^ 1);  // Block 0.
   const auto reader = *OpenTable(table_, damaged);
   std::vector<std::string> texts = {Key(0), Key(5000), Key(1)};
-  std::vector<LookupKey> keys;
-  for (const std::string& text : texts) keys.emplace_back(text, kMaxSequence);
+  const std::vector<LookupKey> keys = KeysOf(texts);
   const EpochGuard guard;
   const auto requests = MultiGet({reader.get()}, keys, {});
   EXPECT_TRUE(absl::IsDataLoss(requests[0].status)) << requests[0].status;
@@ -403,8 +406,7 @@ TEST_F(TableIoTest, AShortReadOfABatchConcernsItsKeyAlone) {
   ASSERT_TRUE(reader.ok()) << reader.status();
   ASSERT_TRUE(Get(**reader, Key(5000), {}).ok());  // Has its partition loaded.
   std::vector<std::string> texts = {Key(4900), Key(5100)};
-  std::vector<LookupKey> keys;
-  for (const std::string& text : texts) keys.emplace_back(text, kMaxSequence);
+  const std::vector<LookupKey> keys = KeysOf(texts);
   const EpochGuard guard;
   const auto requests = MultiGet({reader->get()}, keys, {});
   EXPECT_TRUE(requests[0].found) << requests[0].status;
@@ -437,8 +439,7 @@ TEST_F(TableIoTest, FromTheCacheOnlyMultiGetAnswersWhatItCan) {
   ASSERT_TRUE(*Get(*reader, Key(7), {}));
   asked_ = {};
   std::vector<std::string> texts = {Key(3000), Key(7), Key(19'999)};
-  std::vector<LookupKey> keys;
-  for (const std::string& text : texts) keys.emplace_back(text, kMaxSequence);
+  const std::vector<LookupKey> keys = KeysOf(texts);
   const EpochGuard guard;
   const auto requests = MultiGet({reader.get()}, keys, {.cache_only = true});
   EXPECT_TRUE(absl::IsUnavailable(requests[0].status)) << requests[0].status;

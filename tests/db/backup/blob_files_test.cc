@@ -20,7 +20,8 @@ using absl::StatusCode;
 Options ApartOn(std::shared_ptr<FileSystem> files) {
   Options options = OptionsOn(std::move(files));
   options.min_blob_size = 64;
-  options.column_families["other"] = options;
+  options.column_families["other"] =
+      static_cast<const ColumnFamilyOptions&>(options);
   return options;
 }
 

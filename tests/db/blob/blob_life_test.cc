@@ -137,7 +137,8 @@ TEST_F(BlobLifeTest, AnErrorAtEachStepLosesNothingAndLeavesNoFile) {
 
 TEST_F(BlobLifeTest, ADamagedFileFailsOneCompactionAndIsThenLeftAlone) {
   Put(0, 20, 'a');
-  Must(disk_->FlipBit(Blobs()[0], 8 * 60));  // In the value of the first key.
+  Must(disk_->FlipBit(Blobs()[0],
+                      uint64_t{8} * 60));  // In the value of the first key.
   Must(db_->Merge({}, Key(0), "operand"));
   for (int round = 0; round < 12; ++round) {
     PutKeys(*db_, 1, 20, "small");

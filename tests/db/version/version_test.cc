@@ -4,6 +4,7 @@
 #include <set>
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "db/version/version_builder.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -242,7 +243,8 @@ TEST(Version, HeadsChangeNoAnswer) {
       text += " " + std::to_string(++number) + "[" + *end++;
       text += "-" + *end++ + (random.OneIn(3) ? ")*1" : "]");
     }
-    const auto version = ParseShape("L0:" + text + "\nL3:" + text, order);
+    const auto version =
+        ParseShape(absl::StrCat("L0:", text, "\nL3:", text), order);
     for (int i = 0; i < 50; ++i) {
       const std::string key = FewLetters(random, prefix);
       const Version::Target target = version->TargetOf(key);
