@@ -188,7 +188,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   }
 
   void SetOptions() {
-    const bool pause = random_.OneIn(2);
+    const bool pause = random_.OneIn(2) || !std::exchange(has_paused_, true);
     for (const ColumnFamily& family : db_.families()) {
       ASSERT_EQ(SetRandomOptions(db_.target(), family, random_, pause),
                 absl::OkStatus());
@@ -488,6 +488,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   // Rare cases take turns, so that even short histories have all of them.
   size_t renewals_ = static_cast<size_t>(shape_);
   size_t cuts_ = renewals_;
+  bool has_paused_ = false;
 };
 
 TEST_P(ModelTest, AnswersLikeTheModel) {
