@@ -103,7 +103,9 @@ function(lissom_library name)
   # standard library in them could not be joined with those of a user's program.
   # A function's unlikely part stays at its end: in a section of its own it would need
   # a relocation for each jump, and a second entry in the tables for unwinding.
-  set(flags -fno-gnu-unique -fno-reorder-blocks-and-partition -fno-align-jumps)
+  # A constant that the linker may merge with others would need a symbol of its own.
+  set(flags -fno-gnu-unique -fno-reorder-blocks-and-partition -fno-align-jumps
+    -fno-merge-constants)
   target_compile_options(lissom_${name} PRIVATE
     "$<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release>>:${flags}>")
   if(BUILD_SHARED_LIBS)
