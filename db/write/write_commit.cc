@@ -3,7 +3,6 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <utility>
 
 #include "db/write/queued_writer.h"
 #include "db/write/write_path.h"
@@ -53,30 +52,13 @@ inline absl::Status WritePath::BeginAppend(uint64_t count, size_t bytes) {
 
 inline void WritePath::AddToLog(const WriteRequest& request) {
   if (request.disable_wal) {
-    unlogged_ += request.count;
+    logs_.Skip(request.count);
     // Of other batches, InsertIntoFamilies knows which families they change.
     if (request.drops == 0) memtable_has_unlogged_ = true;
   } else {
-    log_->Add({.ordinal = last_sequence_ + 1,
-               .payload = request.batch,
-               .skipped = std::exchange(unlogged_, 0),
-               .payload_end = request.large_value},
-              mark_);
+    logs_.Add(last_sequence_ + 1, request.batch, request.large_value);
   }
   last_sequence_ += request.count;
-}
-
-[[gnu::always_inline]] inline absl::Status WritePath::WriteLog() {
-  const uint64_t before = log_->size();
-  LISSOM_RETURN_IF_ERROR(log_->Write());
-  const uint64_t size = log_->size();
-  log_bytes_.store(size, std::memory_order_relaxed);
-  if (deps_.metrics != nullptr && size != before) {
-    MetricsRecorder::Local metrics = deps_.metrics->local();
-    metrics.Add(Counter::kWalWrites);
-    metrics.Add(Counter::kWalBytes, size - before);
-  }
-  return absl::OkStatus();
 }
 
 absl::Status WritePath::AppendGroup(Writer& first, Writer& last) {
@@ -94,7 +76,7 @@ absl::Status WritePath::AppendGroup(Writer& first, Writer& last) {
     AddToLog(writer->request);
     if (writer == &last) break;
   }
-  LISSOM_RETURN_IF_ERROR(WriteLog());
+  LISSOM_RETURN_IF_ERROR(logs_.Write());
   if (!sync) return absl::OkStatus();
   first.stay.Begin(this);  // SyncLogs may wait for a flush that syncs a log.
   return SyncLogs();
@@ -123,7 +105,7 @@ inline absl::Status WritePath::CommitAlone(const WriteRequest& request) {
       [&]() -> absl::Status {
         LISSOM_RETURN_IF_ERROR(BeginAppend(request.count, request.bytes()));
         AddToLog(request);
-        return WriteLog();
+        return logs_.Write();
       },
       [&](SequenceNumber before) {
         return InsertRequest(request, before + 1);

@@ -1,98 +1,132 @@
-// The part of WritePath that syncs and closes its logs, and logs ingestions.
+#include "db/write/write_logs.h"
+
 #include <algorithm>
 #include <deque>
 #include <memory>
-#include <string>
+#include <string_view>
 #include <utility>
 
 #include "db/batch/batch_format.h"
-#include "db/write/write_path.h"
-#include "util/error.h"
+#include "util/check.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 #include "util/sync_point.h"
 
 namespace lissom {
+namespace {
 
-absl::Status WritePath::LogIngestion(uint32_t sequences) {
-  if (sequences > kMaxSequence - last_sequence_) {
-    return absl::InternalError("sequence numbers are used up");
-  }
-  const std::string marker = IngestMarkerBatch(sequences);
-  absl::Status status = Guarded([&] {
-    const SequenceNumber first = last_sequence_ + 1;
-    last_sequence_ += sequences;
-    log_->Add({.ordinal = first,
-               .payload = marker,
-               .skipped = std::exchange(unlogged_, 0)},
-              mark_);
-    return log_->Write();
-  });
-  log_bytes_.store(log_->size(), std::memory_order_relaxed);
-  if (status.ok()) return SyncLogs();
-  Latch(status);
+// A batch without changes. It is the payload of a record that only says which
+// sequences were skipped.
+constexpr std::string_view kEmptyBatch("\0\0\0\0\0", kBatchHeaderBytes);
+
+}  // namespace
+
+WriteLogs::WriteLogs(const WriteLogsDeps& deps, std::unique_ptr<LogWriter> log)
+    : deps_(deps),
+      log_(std::move(log)),
+      mark_{log_->header().number, log_->synced_size()},
+      current_bytes_(log_->size()) {}
+
+WriteLogs::~WriteLogs() = default;
+
+absl::Status WriteLogs::WriteMarker(SequenceNumber first,
+                                    std::string_view batch) {
+  Add(first, batch);
+  absl::Status status = log_->Write();
+  current_bytes_.store(log_->size(), std::memory_order_relaxed);
+  return status;
+}
+
+absl::Status WriteLogs::End(SequenceNumber next) {
+  return skipped_ == 0 ? absl::OkStatus() : WriteMarker(next, kEmptyBatch);
+}
+
+void WriteLogs::SwitchTo(std::unique_ptr<LogWriter> log) {
+  LISSOM_DCHECK(skipped_ == 0);
+  // Set this before CountOlder, so that no log is counted twice.
+  current_bytes_.store(log->size(), std::memory_order_relaxed);
+  std::shared_ptr<LogWriter> ended = std::exchange(log_, std::move(log));
+  MutexLock lock(mu_);
+  // If the memtable of the old log was flushed already, the log is released,
+  // and perhaps no later call would close it. Then it is closed at the end of
+  // this function, after the lock is released.
+  if (!IsReleased(*ended)) older_.push_back(std::move(ended));
+  CountOlder();
+  // mark_ stays as it is: the records of the new log repeat how far the old log
+  // is durable.
+}
+
+void WriteLogs::Restart(std::unique_ptr<LogWriter> log) {
+  log_ = std::move(log);
+  current_bytes_.store(log_->size(), std::memory_order_relaxed);
+  mark_ = {log_->header().number, log_->synced_size()};
+  skipped_ = 0;
+  // Declared before the lock, so that the logs are closed after it is released.
+  std::deque<std::shared_ptr<LogWriter>> closed;
+  MutexLock lock(mu_);
+  closed.swap(older_);
+  CountOlder();
+}
+
+absl::Status WriteLogs::SyncLog(LogWriter& log, Then then) {
+  const auto sync = [&] {
+    return then == Then::kClose ? log.Close() : log.Sync();
+  };
+  if (deps_.metrics == nullptr) return sync();
+  const LatencyTimer timer(*deps_.metrics, Operation::kWalSync);
+  absl::Status status = sync();
+  if (status.ok()) deps_.metrics->Add(Counter::kWalSyncs);
   return status;
 }
 
 // Syncs the oldest log before the current one and below `below` that is not
 // durable, and returns it. Null: there is none.
-absl::StatusOr<std::shared_ptr<LogWriter>> WritePath::SyncOldestLog(
-    uint64_t below, Then then) {
+absl::StatusOr<std::shared_ptr<LogWriter>> WriteLogs::SyncOldest(uint64_t below,
+                                                                 Then then) {
   std::shared_ptr<LogWriter> log;
   {
     MutexLock lock(mu_);
     const auto may_begin = [this] {
       mu_.AssertHeld();
-      return !syncs_older_log_;
+      return !syncs_older_;
     };
-    if (!may_begin()) Await(deps_.executor, mu_, cv_, may_begin);
-    const auto found = std::find_if(
-        older_logs_.begin(), older_logs_.end(), [&](const auto& older) {
+    if (!may_begin()) Await(deps_.executor, mu_, older_synced_, may_begin);
+    const auto found =
+        std::find_if(older_.begin(), older_.end(), [&](const auto& older) {
           mu_.AssertHeld();
           return !IsReleased(*older) && older->synced_size() != older->size();
         });
-    if (found == older_logs_.end() || (*found)->header().number >= below) {
+    if (found == older_.end() || (*found)->header().number >= below) {
       return log;
     }
     log = *found;
-    syncs_older_log_ = true;
+    syncs_older_ = true;
   }
   LISSOM_SYNC_POINT("WritePath:BeforeOlderSync");
   const absl::Status status = Guarded([&] { return SyncLog(*log, then); });
   MutexLock lock(mu_);
-  syncs_older_log_ = false;
-  cv_.SignalAll();
+  syncs_older_ = false;
+  older_synced_.SignalAll();
   if (!status.ok()) return status;
   return log;
 }
 
-absl::Status WritePath::SyncEndedLogs(uint64_t number) {
-  {
-    // A memtable may be flushed before the leader that has sealed it has
-    // switched to the next log.
-    MutexLock lock(mu_);
-    const auto has_ended = [this, number] {
-      mu_.AssertHeld();
-      return log_number_ >= number || !refusal_.ok();
-    };
-    if (!has_ended()) Await(deps_.executor, mu_, cv_, has_ended);
-    if (log_number_ < number) return CopyForThread(refusal_);
-  }
+absl::Status WriteLogs::SyncEnded(uint64_t number) {
   while (true) {
     LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<LogWriter> log,
-                            SyncOldestLog(number, Then::kClose));
-    if (log == nullptr) return CloseSyncedLogs(number);
+                            SyncOldest(number, Then::kClose));
+    if (log == nullptr) return CloseSynced(number);
   }
 }
 
 // Closes the logs that were durable already. The leader does not use their
 // files any more, so it need not wait for this.
-absl::Status WritePath::CloseSyncedLogs(uint64_t below) {
+absl::Status WriteLogs::CloseSynced(uint64_t below) {
   while (true) {
     std::shared_ptr<LogWriter> log;
     {
       MutexLock lock(mu_);
-      for (const std::shared_ptr<LogWriter>& older : older_logs_) {
+      for (const std::shared_ptr<LogWriter>& older : older_) {
         if (older->header().number >= below) break;
         if (IsReleased(*older) || older->closed()) continue;
         log = older;
@@ -104,12 +138,12 @@ absl::Status WritePath::CloseSyncedLogs(uint64_t below) {
   }
 }
 
-absl::Status WritePath::TrySyncLogs() {
+absl::Status WriteLogs::Sync() {
   // Oldest first, so that a prefix of the writes survives a power cut between
   // two syncs.
   while (true) {
     LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<LogWriter> log,
-                            SyncOldestLog(UINT64_MAX, Then::kKeepOpen));
+                            SyncOldest(UINT64_MAX, Then::kKeepOpen));
     if (log == nullptr) break;
     mark_ = {log->header().number, log->synced_size()};
   }
@@ -121,14 +155,12 @@ absl::Status WritePath::TrySyncLogs() {
   return deps_.lock == nullptr ? absl::OkStatus() : deps_.lock->CheckInPlace();
 }
 
-absl::Status WritePath::CloseLogs(
-    absl::FunctionRef<void(const LogWriter&)> visit) {
-  CloseReleasedLogs();
+absl::Status WriteLogs::Close(absl::FunctionRef<void(const LogWriter&)> visit) {
+  CloseReleased();
   std::deque<std::shared_ptr<LogWriter>> older_logs;
   {
     MutexLock lock(mu_);
-    if (refusal_.ok()) refusal_ = ClosedError();
-    older_logs = older_logs_;
+    older_logs = older_;
   }
   for (const std::shared_ptr<LogWriter>& log : older_logs) {
     if (!log->closed()) LISSOM_RETURN_IF_ERROR(log->Close());
@@ -137,6 +169,35 @@ absl::Status WritePath::CloseLogs(
   LISSOM_RETURN_IF_ERROR(log_->Close());
   visit(*log_);
   return absl::OkStatus();
+}
+
+void WriteLogs::ReleaseBelow(uint64_t number) {
+  MutexLock lock(mu_);
+  release_below_ = number;
+  CountOlder();
+}
+
+void WriteLogs::CloseReleased() {
+  for (;;) {
+    // Declared before the lock, so that the log is closed after it is released.
+    std::shared_ptr<LogWriter> released;
+    MutexLock lock(mu_);
+    if (older_.empty() || !IsReleased(*older_.front())) return;
+    released = std::move(older_.front());
+    older_.pop_front();
+  }
+}
+
+bool WriteLogs::IsReleased(const LogWriter& log) const {
+  return log.header().number < release_below_;
+}
+
+void WriteLogs::CountOlder() {
+  uint64_t bytes = 0;
+  for (const auto& log : older_) {
+    if (!IsReleased(*log)) bytes += log->size();
+  }
+  older_bytes_.store(bytes, std::memory_order_relaxed);
 }
 
 }  // namespace lissom

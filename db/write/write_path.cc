@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <new>
+#include <string>
 #include <utility>
 
 #include "db/batch/batch_format.h"
-#include "db/wal/log_format.h"
 #include "db/write/queued_writer.h"
 #include "util/check.h"
 #include "util/error.h"
@@ -23,10 +23,6 @@ namespace {
 // megabytes of others.
 constexpr size_t kMaxGroupBytes = size_t{1} << 20;
 constexpr size_t kSmallBatchBytes = size_t{128} << 10;
-
-// A batch without changes. It is the payload of a record that only says which
-// sequences were skipped.
-constexpr std::string_view kEmptyBatch("\0\0\0\0\0", kBatchHeaderBytes);
 
 // A batch may fill a memtable to one and a half times `write_buffer_size`. A
 // larger batch gets a memtable of its own.
@@ -58,9 +54,11 @@ WritePath::WritePath(WritePathDeps deps, Ref<Memtable> memtable,
       most_filled_(MostFilled(write_buffer_size_)),
       unnamed_features_(~deps_.features | kHasCheck),
       memtable_(std::move(memtable)),
-      log_(std::move(log)),
+      logs_({.executor = deps_.executor,
+             .lock = deps_.lock,
+             .metrics = deps_.metrics},
+            std::move(log)),
       last_sequence_(last_sequence),
-      mark_{log_->header().number, log_->synced_size()},
       max_wal_bytes_(deps_.max_wal_bytes),
       visible_(last_sequence) {}
 
@@ -299,7 +297,8 @@ WritePath::Writer& WritePath::GatherGroup(Writer& leader) {
 // --- Room -------------------------------------------------------------------
 
 bool WritePath::logs_are_full() const {
-  return logs_over_limit() && log_->size() >= max_wal_bytes_ / kLeastLogShare &&
+  return logs_over_limit() &&
+         logs_.current().size() >= max_wal_bytes_ / kLeastLogShare &&
          (!memtable_->empty() || !family_memtables_.empty());
 }
 
@@ -469,23 +468,6 @@ bool WritePath::stopped() const {
   return stalled_.has_value();
 }
 
-void WritePath::ReleaseLogsBelow(uint64_t number) {
-  MutexLock lock(mu_);
-  release_below_ = number;
-  NoteOlderLogs();
-}
-
-void WritePath::CloseReleasedLogs() {
-  for (;;) {
-    // Declared before the lock, so that the log is closed after it is released.
-    std::shared_ptr<LogWriter> released;
-    MutexLock lock(mu_);
-    if (older_logs_.empty() || !IsReleased(*older_logs_.front())) return;
-    released = std::move(older_logs_.front());
-    older_logs_.pop_front();
-  }
-}
-
 void WritePath::NoteDrop() {
   MutexLock lock(mu_);
   drops_.fetch_add(1, std::memory_order_release);
@@ -497,67 +479,50 @@ void WritePath::RequireLocks() {
   requires_locks_.store(true, std::memory_order_relaxed);
 }
 
-bool WritePath::IsReleased(const LogWriter& log) const {
-  return log.header().number < release_below_;
-}
-
-void WritePath::NoteOlderLogs() {
-  uint64_t bytes = 0;
-  for (const auto& log : older_logs_) {
-    if (!IsReleased(*log)) bytes += log->size();
-  }
-  older_log_bytes_.store(bytes, std::memory_order_relaxed);
-}
-
 // --- Logs -------------------------------------------------------------------
-
-absl::Status WritePath::SyncLog(LogWriter& log, Then then) {
-  const auto sync = [&] {
-    return then == Then::kClose ? log.Close() : log.Sync();
-  };
-  if (deps_.metrics == nullptr) return sync();
-  const LatencyTimer timer(*deps_.metrics, Operation::kWalSync);
-  absl::Status status = sync();
-  if (status.ok()) deps_.metrics->Add(Counter::kWalSyncs);
-  return status;
-}
 
 void WritePath::TakeSequence() {
   ++last_sequence_;
-  ++unlogged_;
+  logs_.Skip(1);
   visible_.store(last_sequence_, std::memory_order_release);
 }
 
-absl::Status WritePath::EndLog() {
-  if (unlogged_ == 0) return absl::OkStatus();
-  // The next log begins after the sequences that are in no log. This record
-  // says that they were skipped.
-  absl::Status status = Guarded([this] {
-    log_->Add({.ordinal = last_sequence_ + 1,
-               .payload = kEmptyBatch,
-               .skipped = std::exchange(unlogged_, 0)},
-              mark_);
-    return log_->Write();
-  });
+// Runs `step`, which uses the logs, and latches its failure.
+[[gnu::noinline]] absl::Status WritePath::Latching(
+    absl::FunctionRef<absl::Status()> step) {
+  absl::Status status = Guarded(step);
   if (!status.ok()) Latch(status);
   return status;
 }
 
-void WritePath::SwitchTo(Ref<Memtable> memtable,
-                         std::unique_ptr<LogWriter> log) {
-  LISSOM_DCHECK(unlogged_ == 0);
-  // Set this before NoteOlderLogs, so that no log is counted twice.
-  log_bytes_.store(log->size(), std::memory_order_relaxed);
-  std::shared_ptr<LogWriter> ended = std::exchange(log_, std::move(log));
+absl::Status WritePath::SyncLogs() {
+  return Latching([this] { return logs_.Sync(); });
+}
+
+[[gnu::cold]] absl::Status WritePath::LogIngestion(uint32_t sequences) {
+  if (sequences > kMaxSequence - last_sequence_) {
+    return absl::InternalError("sequence numbers are used up");
+  }
+  const std::string marker = IngestMarkerBatch(sequences);
+  const SequenceNumber first = last_sequence_ + 1;
+  last_sequence_ += sequences;
+  LISSOM_RETURN_IF_ERROR(
+      Latching([&] { return logs_.WriteMarker(first, marker); }));
+  return SyncLogs();
+}
+
+absl::Status WritePath::EndLog() {
+  return Latching([this] { return logs_.End(last_sequence_ + 1); });
+}
+
+[[gnu::cold]] void WritePath::SwitchTo(Ref<Memtable> memtable,
+                                       std::unique_ptr<LogWriter> log) {
+  // First, so that SyncEndedLogs finds the old log when it sees the new number.
+  logs_.SwitchTo(std::move(log));
   {
     MutexLock lock(mu_);
-    // If the memtable of the old log was flushed already, the log is released,
-    // and perhaps no later call would close it. Then it is closed at the end of
-    // this function.
-    if (!IsReleased(*ended)) older_logs_.push_back(std::move(ended));
-    NoteOlderLogs();
-    log_number_ = log_->header().number;
-    cv_.SignalAll();  // For SyncEndedLogs.
+    log_number_ = log_number();
+    cv_.SignalAll();
   }
   if (memtable.get() != memtable_.get()) {
     memtable_->CountMemory();
@@ -565,38 +530,47 @@ void WritePath::SwitchTo(Ref<Memtable> memtable,
     memtable_has_unlogged_ = false;
     next_growth_ = 0;
   }
-  // mark_ stays as it is: the records of the new log repeat how far the old log
-  // is durable.
 }
 
-void WritePath::Restart(Ref<Memtable> memtable,
-                        std::unique_ptr<LogWriter> log) {
-  log_ = std::move(log);
-  log_bytes_.store(log_->size(), std::memory_order_relaxed);
-  mark_ = {log_->header().number, log_->synced_size()};
+[[gnu::cold]] absl::Status WritePath::SyncEndedLogs(uint64_t number) {
+  {
+    // A memtable may be flushed before the leader that has sealed it has
+    // switched to the next log.
+    MutexLock lock(mu_);
+    const auto has_ended = [this, number] {
+      mu_.AssertHeld();
+      return log_number_ >= number || !refusal_.ok();
+    };
+    if (!has_ended()) Await(deps_.executor, mu_, cv_, has_ended);
+    if (log_number_ < number) return CopyForThread(refusal_);
+  }
+  return logs_.SyncEnded(number);
+}
+
+[[gnu::cold]] void WritePath::Restart(Ref<Memtable> memtable,
+                                      std::unique_ptr<LogWriter> log) {
   memtable_ = std::move(memtable);
   memtable_has_unlogged_ = false;
   next_growth_ = 0;
   family_memtables_.clear();
   set_family_bytes(0);
   empty_family_bytes_ = next_family_growth_ = 0;
-  unlogged_ = 0;
   // No entry has a sequence of the failed writes, so readers may see all
   // sequences up to the last one that was used.
   visible_.store(last_sequence_, std::memory_order_release);
-  // Declared before the lock, so that the logs are closed after it is released.
-  std::deque<std::shared_ptr<LogWriter>> closed;
+  logs_.Restart(std::move(log));
   MutexLock lock(mu_);
-  closed.swap(older_logs_);
-  NoteOlderLogs();
-  log_number_ = log_->header().number;
+  log_number_ = log_number();
   if (!absl::IsCancelled(refusal_)) refusal_ = absl::OkStatus();
 }
 
-absl::Status WritePath::SyncLogs() {
-  absl::Status status = Guarded([this] { return TrySyncLogs(); });
-  if (!status.ok()) Latch(status);
-  return status;
+[[gnu::cold]] absl::Status WritePath::CloseLogs(
+    absl::FunctionRef<void(const LogWriter&)> visit) {
+  {
+    MutexLock lock(mu_);
+    if (refusal_.ok()) refusal_ = ClosedError();
+  }
+  return logs_.Close(visit);
 }
 
 void WritePath::Latch(const absl::Status& cause) {

@@ -26,6 +26,9 @@
 // not wait any longer, unless a leader has already added it to a group. So a
 // leader that waits for background work must say so, with Stall or NoteStall.
 //
+// WriteLogs has the logs. WritePath decides when they are written and synced,
+// and latches their failures.
+//
 // The default column family always has an active memtable, and most writes
 // change only that one. Each other family has a memtable from its first change
 // on, until the memtable is sealed.
@@ -38,7 +41,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -55,6 +57,7 @@
 #include "db/version/feature.h"
 #include "db/wal/log_writer.h"
 #include "db/write/sync_gathering.h"
+#include "db/write/write_logs.h"
 #include "db/write/write_throttle.h"
 #include "lissom/clock.h"
 #include "lissom/executor.h"
@@ -249,7 +252,7 @@ class WritePath {
   size_t empty_family_bytes() const { return empty_family_bytes_; }
   // The memtable of this family was sealed, or the family was dropped.
   void ForgetMemtable(uint32_t family);
-  uint64_t log_number() const { return log_->header().number; }
+  uint64_t log_number() const { return logs_.current().header().number; }
   // Do the logs have more bytes than they should?
   bool logs_over_limit() const {
     return max_wal_bytes_ != 0 && wal_bytes() >= max_wal_bytes_;
@@ -307,10 +310,9 @@ class WritePath {
   absl::Status SyncEndedLogs(uint64_t number) ABSL_LOCKS_EXCLUDED(mu_);
   // Releases the logs below `number`: they are not needed any more, because
   // their changes are in durable tables. Thread-safe.
-  void ReleaseLogsBelow(uint64_t number);
-  // Closes the released logs. This may take a while: closing the last handle of
-  // a removed file frees its pages, which takes 6 ms for 64 MiB. Thread-safe.
-  void CloseReleasedLogs() ABSL_LOCKS_EXCLUDED(mu_);
+  void ReleaseLogsBelow(uint64_t number) { logs_.ReleaseBelow(number); }
+  // Closes the released logs, which may take milliseconds. Thread-safe.
+  void CloseReleasedLogs() ABSL_LOCKS_EXCLUDED(mu_) { logs_.CloseReleased(); }
 
   // Ends all waits for the throttle, because the database is being closed.
   // Thread-safe.
@@ -343,10 +345,7 @@ class WritePath {
   }
 
   // Bytes of the logs that are needed. Thread-safe.
-  uint64_t wal_bytes() const {
-    return log_bytes_.load(std::memory_order_relaxed) +
-           older_log_bytes_.load(std::memory_order_relaxed);
-  }
+  uint64_t wal_bytes() const { return logs_.bytes(); }
 
   // The last sequence that readers may see.
   const std::atomic<SequenceNumber>& visible() const { return visible_; }
@@ -402,7 +401,6 @@ class WritePath {
   absl::Status CommitAlone(const WriteRequest& request);
   absl::Status BeginAppend(uint64_t count, size_t bytes);
   void AddToLog(const WriteRequest& request);
-  absl::Status WriteLog();
   absl::Status InsertRequest(const WriteRequest& request, SequenceNumber first);
   absl::Status AppendGroup(Writer& first, Writer& last);
   absl::Status InsertGroup(Writer& first, Writer& last,
@@ -423,17 +421,8 @@ class WritePath {
   void set_family_bytes(size_t bytes) {
     family_bytes_.store(bytes, std::memory_order_relaxed);
   }
-  absl::Status TrySyncLogs();
-  enum class Then : uint8_t { kKeepOpen, kClose };
-  absl::Status SyncLog(LogWriter& log, Then then);
-  absl::StatusOr<std::shared_ptr<LogWriter>> SyncOldestLog(uint64_t below,
-                                                           Then then)
-      ABSL_LOCKS_EXCLUDED(mu_);
-  absl::Status CloseSyncedLogs(uint64_t below) ABSL_LOCKS_EXCLUDED(mu_);
+  absl::Status Latching(absl::FunctionRef<absl::Status()> step);
   void UpdateThrottle();
-  bool IsReleased(const LogWriter& log) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void NoteOlderLogs() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   const WritePathDeps deps_;
 
@@ -462,14 +451,8 @@ class WritePath {
   // Set while the leader waits.
   std::optional<StallCause> stalled_ ABSL_GUARDED_BY(mu_);
   bool throttling_ended_ ABSL_GUARDED_BY(mu_) = false;
-  // The logs before the current one, oldest first. Those below release_below_
-  // are released. A thread that uses one of the others holds a shared_ptr to
-  // it, because the log may be released meanwhile.
-  std::deque<std::shared_ptr<LogWriter>> older_logs_ ABSL_GUARDED_BY(mu_);
-  uint64_t release_below_ ABSL_GUARDED_BY(mu_) = 0;
-  uint64_t log_number_ ABSL_GUARDED_BY(mu_);  // Of log_.
-  // A thread syncs one of the older logs. Only one at a time may do so.
-  bool syncs_older_log_ ABSL_GUARDED_BY(mu_) = false;
+  // The number of the current log, for SyncEndedLogs.
+  uint64_t log_number_ ABSL_GUARDED_BY(mu_);
   // Begins at 1. Changes under mu_.
   std::atomic<uint64_t> drops_{1};
   std::atomic<bool> requires_locks_{false};  // Changes under mu_, too.
@@ -479,11 +462,8 @@ class WritePath {
   size_t most_filled_;         // Bytes up to which a batch may fill a memtable.
   Features unnamed_features_;  // Those that the manifest does not name yet.
   Ref<Memtable> memtable_;
-  std::unique_ptr<LogWriter> log_;
+  WriteLogs logs_;  // Some of its functions are for other threads, too.
   SequenceNumber last_sequence_;  // The last one that was used.
-  SyncMark mark_;                 // How far the logs are durable.
-  // Sequences after the last record of the log. They are in no log.
-  uint64_t unlogged_ = 0;
   bool memtable_has_unlogged_ = false;
   std::vector<FamilyMemtable> family_memtables_;
   size_t empty_family_bytes_ = 0;
@@ -495,12 +475,8 @@ class WritePath {
   size_t next_growth_ = 0;  // Memtable size at which on_growth is called.
   WriteThrottle throttle_;
 
-  // Bytes of the current log, which only the leader sets. Relaxed, like the
-  // next two: exact values are not needed.
-  std::atomic<uint64_t> log_bytes_{0};
-  std::atomic<size_t> family_bytes_{0};  // Only the leader sets it, too.
-  // Bytes of the older logs that are needed.
-  std::atomic<uint64_t> older_log_bytes_{0};
+  // Only the leader sets it. Relaxed: the exact value is not needed.
+  std::atomic<size_t> family_bytes_{0};
 
   // Release in Commit and Restart, acquire in readers. Every read loads it. So
   // it is in another cache line than the members above, which a commit changes

@@ -1,0 +1,150 @@
+// WriteLogs has the open logs of a WritePath: the current one, which gets the
+// records, and the older ones, until their changes are in durable tables.
+//
+//   current --SwitchTo--> older --ReleaseBelow--> released --CloseReleased-->
+//
+// Invariants: logs are synced oldest first, so a power cut leaves a prefix of
+//   the writes. A released log is not synced, and its bytes do not count. The
+//   mark in a record never names bytes that are not durable. Sequences that are
+//   in no log are named by the next record, at the latest by End.
+// Errors: after one, no record may be added until Restart. The caller sees to
+//   that; this class does not latch.
+// Threads: the functions from current() to Close are for the leader of the
+//   write queue, the others for any thread. mu_ protects the list of the older
+//   logs. It is never held during I/O, and a write without sync does not take
+//   it. Do not call with the mutex of the queue held, except for bytes().
+// Owns: the logs.
+#ifndef LISSOM_DB_WRITE_WRITE_LOGS_H_
+#define LISSOM_DB_WRITE_WRITE_LOGS_H_
+
+#include <atomic>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "db/metrics/metrics_recorder.h"
+#include "db/wal/log_format.h"
+#include "db/wal/log_writer.h"
+#include "lissom/executor.h"
+#include "lissom/file_system.h"
+#include "table/internal_key.h"
+#include "util/mutex.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+
+struct WriteLogsDeps {  // As in WritePathDeps.
+  Executor& executor;
+  const FileLock* lock = nullptr;
+  MetricsRecorder* metrics = nullptr;
+};
+
+class WriteLogs {
+ public:
+  // Requires: the header of `log` is durable, as for all later logs.
+  WriteLogs(const WriteLogsDeps& deps, std::unique_ptr<LogWriter> log);
+  ~WriteLogs();
+
+  const LogWriter& current() const { return *log_; }
+  // The next `sequences` belong to changes that are in no log.
+  void Skip(uint64_t sequences) { skipped_ += sequences; }
+  // Collects the record of a batch that begins with the sequence `first`. Its
+  // bytes are `batch` and then `large_value`, and must live until Write.
+  void Add(SequenceNumber first, std::string_view batch,
+           std::string_view large_value = {}) {
+    log_->Add({.ordinal = first,
+               .payload = batch,
+               .skipped = std::exchange(skipped_, 0),
+               .payload_end = large_value},
+              mark_);
+  }
+  // Appends the collected records to the current log, and counts the write.
+  absl::Status Write();
+  // Appends a record that no user has written. The metrics do not count it.
+  absl::Status WriteMarker(SequenceNumber first, std::string_view batch);
+  // Ends the current log. If sequences were skipped after its last record, one
+  // more record says so. `next` is the first sequence that is not used.
+  absl::Status End(SequenceNumber next);
+  // Makes `log` the current log. The old one is kept until it is released,
+  // because a later Sync must include it. Requires: End was called.
+  void SwitchTo(std::unique_ptr<LogWriter> log) ABSL_LOCKS_EXCLUDED(mu_);
+  // Makes `log` the only log. The others are closed without a sync.
+  void Restart(std::unique_ptr<LogWriter> log) ABSL_LOCKS_EXCLUDED(mu_);
+  // Makes all written records durable, and then checks that the directory is
+  // still in its place. May wait in the executor while SyncEnded syncs a log.
+  absl::Status Sync() ABSL_LOCKS_EXCLUDED(mu_);
+  // Syncs, trims and closes every log that is not released, oldest first. Calls
+  // `visit` for each one when its length and hash are final.
+  absl::Status Close(absl::FunctionRef<void(const LogWriter&)> visit)
+      ABSL_LOCKS_EXCLUDED(mu_);
+
+  // Syncs the older logs below `number`, oldest first, and closes their files.
+  // One thread at a time may call it, and not during Restart or Close.
+  absl::Status SyncEnded(uint64_t number) ABSL_LOCKS_EXCLUDED(mu_);
+  // Releases the logs below `number`; the current one only after SwitchTo.
+  void ReleaseBelow(uint64_t number) ABSL_LOCKS_EXCLUDED(mu_);
+  // Closes the released logs. This may take a while: closing the last handle of
+  // a removed file frees its pages, which takes 6 ms for 64 MiB.
+  void CloseReleased() ABSL_LOCKS_EXCLUDED(mu_);
+  // Bytes of the logs that are not released.
+  uint64_t bytes() const {
+    return current_bytes_.load(std::memory_order_relaxed) +
+           older_bytes_.load(std::memory_order_relaxed);
+  }
+
+ private:
+  enum class Then : uint8_t { kKeepOpen, kClose };
+  absl::Status SyncLog(LogWriter& log, Then then);
+  absl::StatusOr<std::shared_ptr<LogWriter>> SyncOldest(uint64_t below,
+                                                        Then then)
+      ABSL_LOCKS_EXCLUDED(mu_);
+  absl::Status CloseSynced(uint64_t below) ABSL_LOCKS_EXCLUDED(mu_);
+  bool IsReleased(const LogWriter& log) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void CountOlder() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
+  const WriteLogsDeps deps_;
+
+  // Only the leader uses these three.
+  std::unique_ptr<LogWriter> log_;
+  SyncMark mark_;         // How far the logs are durable.
+  uint64_t skipped_ = 0;  // Sequences after the last record.
+
+  // The size of log_, which only the leader sets. Relaxed, like the next one:
+  // other threads do not need exact values.
+  std::atomic<uint64_t> current_bytes_;
+  std::atomic<uint64_t> older_bytes_{0};  // Changes under mu_.
+
+  Mutex mu_;  // No other lock is taken under it, except in Await.
+  CondVar older_synced_;
+  // The logs before the current one, oldest first. Those below release_below_
+  // are released. A thread that uses one of the others holds a shared_ptr to
+  // it, because the log may be released meanwhile.
+  std::deque<std::shared_ptr<LogWriter>> older_ ABSL_GUARDED_BY(mu_);
+  uint64_t release_below_ ABSL_GUARDED_BY(mu_) = 0;
+  // A thread syncs one of the older logs. Only one at a time may do so.
+  bool syncs_older_ ABSL_GUARDED_BY(mu_) = false;
+};
+
+[[gnu::always_inline]] inline absl::Status WriteLogs::Write() {
+  LISSOM_RETURN_IF_ERROR(log_->Write());
+  const uint64_t size = log_->size();
+  const uint64_t bytes = size - current_bytes_.load(std::memory_order_relaxed);
+  current_bytes_.store(size, std::memory_order_relaxed);
+  if (deps_.metrics != nullptr && bytes != 0) {
+    MetricsRecorder::Local metrics = deps_.metrics->local();
+    metrics.Add(Counter::kWalWrites);
+    metrics.Add(Counter::kWalBytes, bytes);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_WRITE_WRITE_LOGS_H_

@@ -1,0 +1,141 @@
+// WriteLogs alone. write_path_test has what a write makes of it.
+#include "db/write/write_logs.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "tests/db/write/write_path_world.h"
+#include "util/sync_point.h"
+
+namespace lissom::write_logs_test {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+
+constexpr auto kClose = MemoryOperation::Kind::kClose;
+
+// The logs 1, 2 and 3 have a record each that is not durable.
+class WriteLogsTest : public WritePathTest {
+ protected:
+  WriteLogsTest() {
+    for (const uint64_t next : {2, 3}) {
+      Append();
+      logs_.SwitchTo(NewLog(next, 0));
+    }
+    Append();
+    begin_ = disk_->operation_count();
+  }
+
+  void Append() {
+    logs_.Add(next_++, batch_.data());
+    EXPECT_TRUE(logs_.Write().ok());
+  }
+  void Skip(uint64_t sequences) {
+    logs_.Skip(sequences);
+    next_ += sequences;
+  }
+  uint64_t BytesOf(uint64_t log) const { return ReadLog(log).end.offset; }
+  static std::string Name(uint64_t log) { return WalFileName(kDirectory, log); }
+
+  const WriteBatch batch_ = Puts({"a"});
+  WriteLogs logs_{{.executor = executor_}, NewLog(1, 0)};
+  SequenceNumber next_ = 1;
+  size_t begin_ = 0;
+};
+
+TEST_F(WriteLogsTest, SyncsEachNeededLogOnceOldestFirst) {
+  logs_.ReleaseBelow(2);
+  ASSERT_TRUE(logs_.Sync().ok());
+  ASSERT_TRUE(logs_.Sync().ok());
+  EXPECT_THAT(SyncsSince(begin_), ElementsAre(Name(2), Name(3)));
+}
+
+TEST_F(WriteLogsTest, AMarkNamesOnlyWhatIsDurable) {
+  EXPECT_EQ(ReadLog(3).mark, (SyncMark{1, kLogHeaderBytes}));
+  ASSERT_TRUE(logs_.Sync().ok());
+  const SyncMark synced{3, BytesOf(3)};
+  Append();
+  EXPECT_EQ(ReadLog(3).mark, synced);
+}
+
+TEST_F(WriteLogsTest, CountsTheBytesOfTheLogsThatAreNotReleased) {
+  EXPECT_EQ(logs_.bytes(), BytesOf(1) + BytesOf(2) + BytesOf(3));
+  logs_.ReleaseBelow(100);
+  EXPECT_EQ(logs_.bytes(), BytesOf(3));
+  ASSERT_TRUE(logs_.WriteMarker(next_, batch_.data()).ok());
+  EXPECT_EQ(logs_.bytes(), BytesOf(3));
+  EXPECT_EQ(WriteLogs({.executor = executor_}, NewLog(4, 0)).bytes(),
+            kLogHeaderBytes);
+}
+
+TEST_F(WriteLogsTest, SkippedSequencesAreNamedOnce) {
+  Skip(2);
+  Append();
+  Skip(5);
+  ASSERT_TRUE(logs_.End(next_).ok());
+  ASSERT_TRUE(logs_.End(next_).ok());
+  const std::vector<TestRecord> records = ReadLog(3).records;
+  ASSERT_THAT(OrdinalsIn(3), ElementsAre(3, 6, 12));
+  EXPECT_EQ(records[1].skipped, 2u);
+  EXPECT_EQ(records[2].skipped, 5u);
+}
+
+TEST_F(WriteLogsTest, ARestartForgetsTheOldLogsAndWhatTheySkipped) {
+  Skip(2);
+  logs_.Restart(NewLog(4, 0));
+  EXPECT_THAT(SyncsSince(begin_), ElementsAre(Name(4)));
+  EXPECT_EQ(PathsSince(begin_, kClose).size(), 3u);
+  EXPECT_EQ(logs_.bytes(), kLogHeaderBytes);
+  Append();
+  EXPECT_EQ(ReadLog(4).records.at(0).skipped, 0u);
+  EXPECT_EQ(ReadLog(4).mark, (SyncMark{4, kLogHeaderBytes}));
+}
+
+TEST_F(WriteLogsTest, OnlyReleasedLogsAreClosed) {
+  logs_.ReleaseBelow(2);
+  EXPECT_THAT(PathsSince(begin_, kClose), IsEmpty());
+  logs_.CloseReleased();
+  EXPECT_THAT(PathsSince(begin_, kClose), ElementsAre(Name(1)));
+}
+
+TEST_F(WriteLogsTest, CloseAlsoVisitsTheLogsThatAFlushHasClosed) {
+  ASSERT_TRUE(logs_.SyncEnded(2).ok());
+  EXPECT_THAT(PathsSince(begin_, kClose), ElementsAre(Name(1)));
+  std::vector<uint64_t> visited;
+  const auto visit = [&](const LogWriter& log) {
+    visited.push_back(log.header().number);
+  };
+  ASSERT_TRUE(logs_.Close(visit).ok());
+  EXPECT_THAT(visited, ElementsAre(1, 2, 3));
+  EXPECT_THAT(SyncsSince(begin_), ElementsAre(Name(1), Name(2), Name(3)));
+}
+
+#ifdef LISSOM_CHECKS
+TEST_F(WriteLogsTest, ASyncWaitsForAFlushThatSyncsAnOlderLog) {
+  std::thread leader;
+  bool begun = false;
+  SyncPoints::Set("WritePath:BeforeOlderSync", [&] {
+    if (begun) return;
+    begun = true;
+    leader = std::thread([&] {
+      Append();  // This does not wait.
+      EXPECT_TRUE(logs_.Sync().ok());
+    });
+    executor_.UntilWaits(1);
+    EXPECT_THAT(SyncsSince(begin_), IsEmpty());
+  });
+  EXPECT_TRUE(logs_.SyncEnded(2).ok());
+  leader.join();
+  SyncPoints::ClearAll();
+  EXPECT_THAT(SyncsSince(begin_), ElementsAre(Name(1), Name(2), Name(3)));
+}
+#endif
+
+}  // namespace
+}  // namespace lissom::write_logs_test
