@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "util/guarded.h"
+#include "util/sync_point.h"
 
 namespace lissom {
 namespace {
@@ -28,6 +29,7 @@ void SyncGathering::Await(Mutex& mu) {
     return;
   }
   ++waits_;
+  LISSOM_SYNC_POINT("SyncGathering:Wait");
   // Once, and in real time: the wait must end even if the clock stands still,
   // and an early end does no harm.
   complete_.WaitFor(mu, std::min(until_ - begun_, kMaxGathering));

@@ -1,4 +1,5 @@
-// A write that has skipped the queue, and what comes while it runs.
+// A write that has skipped the queue, and what comes while it runs; and which
+// leaders wait for other writers before they commit.
 #include <functional>
 #include <thread>
 #include <utility>
@@ -7,6 +8,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/db/write/write_path_world.h"
+#include "util/sync_point.h"
 
 namespace lissom::write_commit_test {
 namespace {
@@ -90,6 +92,32 @@ TEST_F(WriteCommitTest, AFailedInsertLatchesAndShowsNothing) {
   EXPECT_FALSE(path_->resumable());
   ExpectLatched(status);
 }
+
+#ifdef LISSOM_CHECKS
+TEST_F(WriteCommitTest, ASyncedWriteWithACheckDoesNotWaitForOtherWriters) {
+  const auto pass = [] { return absl::OkStatus(); };
+  const WriteCheck check = pass;
+  const WriteBatch batch = Puts({"a"});
+  const Call synced = Writing(batch, /*sync=*/true);
+  comparator_->hook = [&] { clock_.Advance(absl::Milliseconds(1)); };
+  for (const bool has_check : {false, true}) {
+    Start();
+    // The second group is timed. The next leader expects its two writers back.
+    Queued({synced, synced});
+    Queued({synced, synced});
+    WriteRequest request = RequestOf(batch, /*sync=*/true);
+    if (has_check) {
+      request.check = &check;
+      request.features = kHasCheck;
+    }
+    int waits = 0;
+    SyncPoints::Set("SyncGathering:Wait", [&] { ++waits; });
+    EXPECT_TRUE(Write(request).ok());
+    SyncPoints::ClearAll();
+    EXPECT_EQ(waits, has_check ? 0 : 1);
+  }
+}
+#endif
 
 }  // namespace
 }  // namespace lissom::write_commit_test
