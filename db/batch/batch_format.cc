@@ -258,17 +258,6 @@ template <typename MemtableOfFamily>
 
 absl::Status InsertBatch(std::string_view bytes, SequenceNumber first,
                          Memtable& memtable) {
-  // Most batches are one small put.
-  if (bytes.size() >= kBatchHeaderBytes && bytes[0] == kBatchVersion) {
-    BatchReader reader(bytes.substr(kBatchHeaderBytes), CountInBatch(bytes));
-    std::string_view key;
-    std::string_view value;
-    if (reader.count() == 1 && reader.NextSmallPut(&key, &value) &&
-        reader.AtEnd()) {
-      memtable.Add(first, EntryKind::kPut, key, value);
-      return absl::OkStatus();
-    }
-  }
   return InsertInto(bytes, first, [&memtable](uint32_t) { return &memtable; });
 }
 

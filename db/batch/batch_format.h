@@ -111,6 +111,18 @@ inline uint32_t CountInBatch(std::string_view bytes) {
   return DecodeFixed32(bytes.data() + 1);
 }
 
+// Is the batch one put that NextSmallPut reads, and nothing else? Most are.
+inline bool IsOneSmallPut(std::string_view bytes, std::string_view* key,
+                          std::string_view* value) {
+  if (bytes.size() < kBatchHeaderBytes || bytes[0] != kBatchVersion ||
+      CountInBatch(bytes) != 1) {
+    return false;
+  }
+  bytes.remove_prefix(kBatchHeaderBytes);
+  BatchReader reader(bytes, 1);
+  return reader.NextSmallPut(key, value) && reader.AtEnd();
+}
+
 // Appends what an entry has before its body of `body_bytes`: the tag, the
 // length, and the family unless it is 0.
 inline void AppendEntryTag(std::string* to, EntryKind kind, uint32_t family,
@@ -193,7 +205,15 @@ inline void BatchAccess::AssignPut(WriteBatch& batch, std::string_view key,
   to[kBatchHeaderBytes] = static_cast<char>(EntryKind::kPut);
   to = EncodeVarint64(to + kBatchHeaderBytes + 1, body);
   *to++ = static_cast<char>(key.size());
-  value.copy(to + key.copy(to, key.size()), value.size());
+  if (key.size() >= 8 && key.size() <= 16) {
+    // The first and the last eight bytes, which may overlap, need no call.
+    const size_t last = key.size() - 8;
+    EncodeFixed64(to, DecodeFixed64(key.data()));
+    EncodeFixed64(to + last, DecodeFixed64(key.data() + last));
+  } else {
+    key.copy(to, key.size());
+  }
+  value.copy(to + key.size(), value.size());
 }
 
 // The same for a ColumnFamily.

@@ -106,28 +106,26 @@ bool EntryList::AddToLeaf(NodeStore::Place& place, Arena::Ref entry,
   return false;
 }
 
-// The same as Append, for InsertAlone. Requires: there is a tail.
-inline bool EntryList::AppendAlone(Arena::Ref entry,
-                                   const StoredEntry& stored) {
+// The same as Append for the only writer, but it inserts the entry elsewhere if
+// it must. Requires: there is a tail.
+void EntryList::AppendAlone(Arena::Ref entry) {
+  const StoredEntry& stored = *nodes_.EntryAt(entry);
   SlotNode& tail = *tail_.load(std::memory_order_relaxed);
   const SlotNode::OwnOrder own = tail.own_order();
-  if (own.count() == kSlots) return false;
+  if (own.count() == kSlots) return InsertAlone(entry);
   const StoredEntry& last =
       *nodes_.EntryAt(tail.RefOf(own.at[own.count() - 1]));
-  if (nodes_.order().Compare(last.key(), stored.key()) >= 0) return false;
+  if (nodes_.order().Compare(last.key(), stored.key()) >= 0) {
+    return InsertAlone(entry);
+  }
   tail.AddOwnSlot(own, own.count(),
                   nodes_.StockHead(stored.user_key(), tail.prefix_size), entry);
-  return true;
 }
 
 // The usual insert. No other thread changes nodes, so it copies no order and
 // checks no version.
 void EntryList::InsertAlone(Arena::Ref entry) {
   const StoredEntry& stored = *nodes_.EntryAt(entry);
-  if (tail_.load(std::memory_order_relaxed) != nullptr &&
-      AppendAlone(entry, stored)) {
-    return;
-  }
   EntryTree::Path path;
   SlotNode& leaf = *tree_->FindOwnPath(stored, &path);
   const SlotNode::OwnOrder own = leaf.own_order();

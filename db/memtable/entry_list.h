@@ -59,8 +59,10 @@ class EntryList {
   // of them pass the same mutex, which also protects the arena. It is locked
   // only where a leaf is split.
   void Insert(Arena::Ref entry, Mutex* shared = nullptr) {
-    if (shared == nullptr && has_stock_tree_) return InsertAlone(entry);
-    InsertAny(entry, shared);
+    if (shared != nullptr || !has_stock_tree_) return InsertAny(entry, shared);
+    if (tail_.load(std::memory_order_relaxed) != nullptr)
+      return AppendAlone(entry);
+    InsertAlone(entry);
   }
 
   // Returns the first entry that is not before `target` if it has the same user
@@ -107,7 +109,7 @@ class EntryList {
 
   void SetTail(SlotNode* tail);
   bool Append(Arena::Ref entry, bool shared);
-  bool AppendAlone(Arena::Ref entry, const StoredEntry& stored);
+  void AppendAlone(Arena::Ref entry);
   void InsertAlone(Arena::Ref entry);
   void InsertAny(Arena::Ref entry, Mutex* shared);
   void FinishInsert(Arena::Ref entry, EntryTree::Path& path);

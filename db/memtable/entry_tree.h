@@ -30,7 +30,6 @@
 #include "db/memtable/node_store.h"
 #include "table/internal_key.h"
 #include "util/arena.h"
-#include "util/search.h"
 
 namespace lissom {
 
@@ -105,14 +104,14 @@ inline SlotNode* EntryTree::FindOwnPath(const StoredEntry& stored,
     size_t index = 0;
     bool found = false;
     if (node->edge_sample == Arena::kNull ||
-        HasPrefix(user_key, {nodes.EntryAt(node->edge_sample)->bytes(),
-                             node->prefix_size})) {
+        nodes.HasEdgePrefix(*node, user_key)) {
       const uint64_t head = nodes.StockHead(user_key, node->prefix_size);
       index = node->CountBelow(at + 1, head);
       // After the last position comes the first, which can only cause a search.
       found = node->heads[at[(index + 1) % SlotNode::kSlots]] != head;
     }
-    if (!found) [[unlikely]] {
+    // So rare that the call should save registers, and not the loop.
+    if (__builtin_expect_with_probability(!found, 1, 0.002)) {
       index = SearchChild(*node, stored);
     }
     --place;

@@ -53,7 +53,7 @@ class KeyFilter {
   bool MayContain(uint64_t hash) const {
     const Word* const all = words();
     if (all == nullptr) return true;
-    const uint64_t bits = BitsOf(hash);
+    const uint64_t bits = WithBits(0, hash);
     return (all[IndexOf(hash)].load(std::memory_order_relaxed) & bits) == bits;
   }
 
@@ -64,21 +64,24 @@ class KeyFilter {
 
   Word* words() const { return words_.load(std::memory_order_acquire); }
   size_t IndexOf(uint64_t hash) const { return (hash >> 32) * count_ >> 32; }
-  static uint64_t BitsOf(uint64_t hash) {
-    const auto bit = [hash](int i) {
-      return uint64_t{1} << (hash >> 6 * i & 63);
-    };
-    return bit(0) | bit(1) | bit(2) | bit(3);
+  // Returns `word` with the four bits of a key set.
+  static uint64_t WithBits(uint64_t word, uint64_t hash) {
+    for (int i = 0; i < 4; ++i) {
+      word |= uint64_t{1} << (hash >> 6 * i & 63);
+      // No instruction. It makes g++ set each bit with one, instead of three.
+      asm("" : "+r"(word));
+    }
+    return word;
   }
   static void AddTo(Word& word, uint64_t hash, bool shared) {
     const uint64_t before = word.load(std::memory_order_relaxed);
-    const uint64_t bits = BitsOf(hash);
+    const uint64_t after = WithBits(before, hash);
     // Readers of a key that is written again and again keep its cache line.
-    if ((before & bits) == bits) return;
+    if (after == before) return;
     if (shared) {
-      word.fetch_or(bits, std::memory_order_relaxed);
+      word.fetch_or(after, std::memory_order_relaxed);
     } else {
-      word.store(before | bits, std::memory_order_relaxed);
+      word.store(after, std::memory_order_relaxed);
     }
   }
 

@@ -166,13 +166,14 @@ void Memtable::NoteUse() {
   }
 }
 
-void Memtable::Add(SequenceNumber sequence, EntryKind kind,
-                   std::string_view user_key, std::string_view value) {
-  LISSOM_DCHECK(sequence >= largest_sequence());
-  const Arena::Ref entry = StoredEntry::Write(
-      *rep_->arena, {user_key, PackTrailer(sequence, kind)}, value);
-  rep_->Insert(entry, user_key, /*shared=*/nullptr);
-  rep_->Note(1, sequence);
+void Memtable::AddEntry(uint64_t trailer, std::string_view user_key,
+                        std::string_view value) {
+  LISSOM_DCHECK(TrailerSequence(trailer) >= largest_sequence());
+  Rep& rep = *rep_;
+  const Arena::Ref entry =
+      StoredEntry::Write(*rep.arena, {user_key, trailer}, value);
+  rep.Insert(entry, user_key, /*shared=*/nullptr);
+  rep.Note(1, TrailerSequence(trailer));
   NoteUse();
 }
 

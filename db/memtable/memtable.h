@@ -54,7 +54,9 @@ class Memtable final : public RefCounted {
   // decrease, and no internal key is added twice. If it throws std::bad_alloc,
   // the memtable has not changed.
   void Add(SequenceNumber sequence, EntryKind kind, std::string_view user_key,
-           std::string_view value);
+           std::string_view value) {
+    AddEntry(PackTrailer(sequence, kind), user_key, value);
+  }
 
   // Adds the entries of one batch while other threads add those of other
   // batches.
@@ -139,6 +141,9 @@ class Memtable final : public RefCounted {
            MemtableRep rep, size_t full_bytes);
   ~Memtable() override;
 
+  // Add with so few arguments that all of them are passed in registers.
+  void AddEntry(uint64_t trailer, std::string_view user_key,
+                std::string_view value);
   void NoteUse();
 
   std::atomic<uint64_t> log_number_;  // Relaxed: it guards no other data.

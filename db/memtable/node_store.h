@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <iterator>
@@ -91,6 +92,24 @@ class NodeStore {
     const uint64_t word = __builtin_bswap64(DecodeFixed64(key.data() + from));
     return (word * kShift[begin - from]) ^ head_mask_;
   }
+  // Does `key` begin with the prefix of `node`? This needs no call, so a loop
+  // around it keeps its registers. Requires: the node has an edge_sample, and
+  // `key` is that of a StoredEntry.
+  bool HasEdgePrefix(const SlotNode& node, std::string_view key) const {
+    const char* const sample = EntryAt(node.edge_sample)->bytes();
+    const auto difference_before = [&](size_t end) {
+      return DecodeFixed64(key.data() + end - 8) ^
+             DecodeFixed64(sample + end - 8);
+    };
+    size_t end = node.prefix_size;
+    LISSOM_DCHECK(end > 0);
+    if (key.size() < end) return false;
+    for (; end > 8; end -= 8) {
+      if (difference_before(end) != 0) return false;
+    }
+    // As in StockHead, the first of these bytes may be the entry's sizes.
+    return difference_before(end) >> (64 - 8 * end) == 0;
+  }
   // Returns the head of the lower fence after a prefix of this size. Requires:
   // the fence is not kNull.
   uint64_t HeadOfLower(const SlotNode& node, uint32_t prefix_size) const {
@@ -144,6 +163,12 @@ class NodeStore {
 inline uint32_t SharedPrefix(std::string_view a, std::string_view b) {
   const size_t size = std::min(a.size(), b.size());
   size_t i = 0;
+  for (; i + 8 <= size; i += 8) {
+    const uint64_t difference =
+        DecodeFixed64(a.data() + i) ^ DecodeFixed64(b.data() + i);
+    if (difference != 0)
+      return static_cast<uint32_t>(i + std::countr_zero(difference) / 8);
+  }
   while (i < size && a[i] == b[i]) ++i;
   return static_cast<uint32_t>(i);
 }

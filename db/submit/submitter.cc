@@ -90,8 +90,8 @@ absl::Status Submitter::Write(const WriteOptions& options,
       [[unlikely]] {
     return SubmitAny(options, batch, nullptr);
   }
-  // With initialisers g++ clears all of it first, with a slow instruction.
-  WriteRequest request;
+  // g++ would clear a new one with a slow instruction, so this copies one.
+  WriteRequest request = blank_;
   request.batch = batch.data();
   request.count = CountInBatch(batch.data());
   return Submit(options, batch, request, nullptr);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <cstring>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -46,10 +45,6 @@ char* EncodeSkipped(char* to, uint64_t skipped) {
 // The same as VarintLength, without a loop: 37 / 256 is a little above 1 / 7.
 size_t QuickVarintLength(uint64_t value) {
   return (static_cast<size_t>(std::bit_width(value | 1)) + 6) * 37 / 256;
-}
-
-[[gnu::noinline]] void RefuseLongRecord(absl::Status* status) {
-  *status = absl::InvalidArgumentError("a log record holds less than four GiB");
 }
 
 }  // namespace
@@ -97,8 +92,37 @@ struct LogWriter::Rep {
         file(std::move(f)) {}
 
   uint64_t end_of_collected() const { return size + buffered + borrowed_bytes; }
+  bool HasRoomFor(size_t copied) const {
+    return kMaxRecordHead + copied <= capacity - buffered;
+  }
+  // Must the next record have the mark?
+  bool IsDue(const SyncMark& mark) const {
+    return mark != last_mark ||
+           end_of_collected() - last_mark_offset >= kMarkDistance;
+  }
+  // Completes the record at `head` up to its payload, and returns where that
+  // begins. The other fields end at `to`. The checksum comes later.
+  char* EncodeHead(char* head, char* to, uint64_t ordinal,
+                   uint64_t payload_bytes) const {
+    const uint64_t above_base = ordinal - header.base_sequence;
+    *to++ = static_cast<char>(kLogFieldPayload);
+    to = EncodeVarint64(to, QuickVarintLength(above_base) + payload_bytes);
+    to = EncodeVarint64(to, above_base);
+    const auto fields = static_cast<size_t>(to - head) - kLogRecordHeaderBytes;
+    EncodeFixed32(head + 4, static_cast<uint32_t>(fields + payload_bytes));
+    EncodeFixed32(head + kLogTagOffset, tag_word);
+    return to;
+  }
+  // The checksum covers everything that follows it.
+  void SetChecksum(char* head, uint64_t checksum) {
+    EncodeFixed32(head, static_cast<uint32_t>(checksum));
+    chain = ExtendLogChain(chain, checksum);
+  }
 
   absl::Status WriteHeader();
+  // Add itself collects the usual record, which is small and has only a
+  // payload. This function collects all others.
+  void CollectAny(const LogRecord& record, const SyncMark& mark);
   void AllocateFor(uint64_t end);
   void GrowBuffer(size_t more);
   char* EncodeMark(char* to, const SyncMark& mark, uint64_t offset);
@@ -141,7 +165,7 @@ absl::Status LogWriter::Rep::WriteHeader() {
   allocated = absl::IsResourceExhausted(status) && free_space ? end : target;
 }
 
-[[gnu::noinline]] void LogWriter::Rep::GrowBuffer(size_t more) {
+void LogWriter::Rep::GrowBuffer(size_t more) {
   const size_t wanted = std::max(buffered + more, 2 * capacity);
   auto larger = std::make_unique_for_overwrite<char[]>(wanted);
   std::copy_n(buffer.get(), buffered, larger.get());
@@ -149,9 +173,8 @@ absl::Status LogWriter::Rep::WriteHeader() {
   capacity = wanted;
 }
 
-[[gnu::noinline]] char* LogWriter::Rep::EncodeMark(char* to,
-                                                   const SyncMark& mark,
-                                                   uint64_t offset) {
+char* LogWriter::Rep::EncodeMark(char* to, const SyncMark& mark,
+                                 uint64_t offset) {
   // {0, 0} means that nothing is known to be durable. It is not written.
   if (mark == SyncMark{}) return to;
   last_mark = mark;
@@ -180,10 +203,8 @@ absl::Status LogWriter::Rep::WriteHeader() {
   return absl::OkStatus();
 }
 
-[[gnu::noinline]] uint64_t LogWriter::Rep::Borrow(std::string_view own,
-                                                  std::string_view a,
-                                                  std::string_view b,
-                                                  uint64_t offset) {
+uint64_t LogWriter::Rep::Borrow(std::string_view own, std::string_view a,
+                                std::string_view b, uint64_t offset) {
   for (const std::string_view piece : {a, b}) {
     if (piece.empty()) continue;
     borrowed.push_back({buffered, piece});
@@ -191,6 +212,34 @@ absl::Status LogWriter::Rep::WriteHeader() {
   }
   const std::string_view all[] = {own, a, b};
   return FileChecksum(header.id, offset, std::span(all));
+}
+
+[[gnu::noinline]] void LogWriter::Rep::CollectAny(const LogRecord& record,
+                                                  const SyncMark& mark) {
+  const uint64_t payload_bytes =
+      record.payload.size() + record.payload_end.size();
+  const size_t copied =
+      record.payload.size() <= kMaxCopiedPayload ? record.payload.size() : 0;
+  if (!HasRoomFor(copied)) GrowBuffer(kMaxRecordHead + copied);
+  const uint64_t offset = end_of_collected();
+  char* const head = buffer.get() + buffered;
+  char* to = head + kLogRecordHeaderBytes;
+  if (IsDue(mark)) to = EncodeMark(to, mark, offset);
+  to = EncodeSkipped(to, record.skipped);
+  to = EncodeHead(head, to, record.ordinal, payload_bytes);
+  const size_t head_bytes = static_cast<size_t>(to - head);
+  if (payload_bytes > kMaxLogBodyBytes - (head_bytes - kLogRecordHeaderBytes)) {
+    status =
+        absl::InvalidArgumentError("a log record holds less than four GiB");
+    return;
+  }
+  buffered += head_bytes + copied;
+  record.payload.copy(to, copied);
+  const std::string_view own(head + 4, head_bytes - 4 + copied);
+  SetChecksum(head, copied == payload_bytes
+                        ? FileChecksum(header.id, offset, own)
+                        : Borrow(own, record.payload.substr(copied),
+                                 record.payload_end, offset));
 }
 
 absl::Status LogWriter::Rep::CloseFile() {
@@ -237,43 +286,21 @@ void LogWriter::OnFullDisk(FreeSpace free_space) {
 void LogWriter::Add(const LogRecord& record, const SyncMark& mark) {
   Rep& rep = *rep_;
   if (!rep.status.ok()) return;
-  const uint64_t payload_bytes =
-      record.payload.size() + record.payload_end.size();
-  const size_t copied =
-      record.payload.size() <= kMaxCopiedPayload ? record.payload.size() : 0;
-  if (kMaxRecordHead + copied > rep.capacity - rep.buffered) {
-    rep.GrowBuffer(kMaxRecordHead + copied);
+  const size_t bytes = record.payload.size();
+  if (bytes > kMaxCopiedPayload || !record.payload_end.empty() ||
+      record.skipped != 0 || !rep.HasRoomFor(bytes) || rep.IsDue(mark))
+      [[unlikely]] {
+    return rep.CollectAny(record, mark);
   }
-  const uint64_t offset = rep.end_of_collected();
-  const uint64_t above_base = record.ordinal - rep.header.base_sequence;
   char* const head = rep.buffer.get() + rep.buffered;
-  char* to = head + kLogRecordHeaderBytes;
-  if (mark != rep.last_mark || offset - rep.last_mark_offset >= kMarkDistance) {
-    to = rep.EncodeMark(to, mark, offset);
-  }
-  to = EncodeSkipped(to, record.skipped);
-  *to++ = static_cast<char>(kLogFieldPayload);
-  to = EncodeVarint64(to, QuickVarintLength(above_base) + payload_bytes);
-  to = EncodeVarint64(to, above_base);
-  const size_t head_bytes = static_cast<size_t>(to - head);
-  const uint64_t body_bytes =
-      head_bytes - kLogRecordHeaderBytes + payload_bytes;
-  if (payload_bytes > kMaxLogBodyBytes || body_bytes > kMaxLogBodyBytes) {
-    return RefuseLongRecord(&rep.status);
-  }
-  EncodeFixed32(head + 4, static_cast<uint32_t>(body_bytes));
-  EncodeFixed32(head + kLogTagOffset, rep.tag_word);
-  rep.buffered += head_bytes + copied;
-  if (copied != 0) std::memcpy(to, record.payload.data(), copied);
-
-  // The checksum covers everything that follows it.
-  const std::string_view own(head + 4, head_bytes - 4 + copied);
-  const uint64_t checksum = copied == payload_bytes
-                                ? FileChecksum(rep.header.id, offset, own)
-                                : rep.Borrow(own, record.payload.substr(copied),
-                                             record.payload_end, offset);
-  EncodeFixed32(head, static_cast<uint32_t>(checksum));
-  rep.chain = ExtendLogChain(rep.chain, checksum);
+  const uint64_t offset = rep.end_of_collected();
+  char* const to =
+      rep.EncodeHead(head, head + kLogRecordHeaderBytes, record.ordinal, bytes);
+  const size_t size = static_cast<size_t>(to - head) + bytes;
+  rep.buffered += size;
+  std::copy_n(record.payload.data(), bytes, to);
+  rep.SetChecksum(head, FileChecksum(rep.header.id, offset,
+                                     std::string_view(head + 4, size - 4)));
 }
 
 absl::Status LogWriter::Write() {

@@ -6,6 +6,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 
 #include "absl/status/status.h"
 #include "db/batch/batch_format.h"
@@ -51,16 +52,15 @@ inline bool WritePath::MustWait(const WriteRequest& request) const {
          (logs_over_limit() && logs_are_full()) || UsesNewFeature(request);
 }
 
-inline absl::Status WritePath::InsertRequest(const WriteRequest& request,
-                                             SequenceNumber first) {
-  if (request.drops != 0) [[unlikely]] {
-    return InsertIntoFamilies(request, first);
+[[gnu::always_inline]] inline absl::Status WritePath::InsertRequest(
+    const WriteRequest& request, SequenceNumber first) {
+  std::string_view key;
+  std::string_view value;
+  if (request.drops != 0 || !request.large_value.empty() ||
+      !IsOneSmallPut(request.batch, &key, &value)) [[unlikely]] {
+    return InsertAny(request, first);
   }
-  if (request.large_value.empty()) {
-    return InsertBatch(request.batch, first, *memtable_);
-  }
-  InsertLargePut(request.batch, request.large_value, first,
-                 [this](uint32_t) { return memtable_.get(); });
+  memtable_->Add(first, EntryKind::kPut, key, value);
   return absl::OkStatus();
 }
 

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "absl/base/attributes.h"
 #include "db/write/queued_writer.h"
 #include "db/write/write_path.h"
 #include "util/guarded.h"
@@ -17,18 +18,17 @@ template <typename Append, typename Insert>
                                                              Insert insert) {
   const SequenceNumber before = last_sequence_;
   bool is_logged = false;
-  absl::Status status;
   // Not Guarded: g++ does not inline it here, which costs 20 instructions.
-  try {
-    status = append();
-    is_logged = status.ok();
-    if (is_logged) {
+  absl::Status status = [&]() ABSL_ATTRIBUTE_ALWAYS_INLINE -> absl::Status {
+    try {
+      LISSOM_RETURN_IF_ERROR(append());
+      is_logged = true;
       LISSOM_SYNC_POINT("WritePath:Logged");
-      status = insert(before);
+      return insert(before);
+    } catch (...) {
+      return StatusOfException();
     }
-  } catch (...) {
-    status = StatusOfException();
-  }
+  }();
   if (status.ok()) [[likely]] {
     visible_.store(last_sequence_, std::memory_order_release);
     return status;
@@ -100,7 +100,8 @@ inline void WritePath::ReleaseGate() {
 }
 
 // Requires: this thread has taken the gate.
-inline absl::Status WritePath::CommitAlone(const WriteRequest& request) {
+[[gnu::always_inline]] inline absl::Status WritePath::CommitAlone(
+    const WriteRequest& request) {
   absl::Status status = Commit(
       [&]() -> absl::Status {
         LISSOM_RETURN_IF_ERROR(BeginAppend(request.count, request.bytes()));

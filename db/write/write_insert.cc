@@ -118,6 +118,17 @@ void WritePath::AwaitInsert(Writer& leader, Writer& writer) {
   }
 }
 
+absl::Status WritePath::InsertAny(const WriteRequest& request,
+                                  SequenceNumber first) {
+  if (request.drops != 0) return InsertIntoFamilies(request, first);
+  if (request.large_value.empty()) {
+    return InsertBatch(request.batch, first, *memtable_);
+  }
+  InsertLargePut(request.batch, request.large_value, first,
+                 [this](uint32_t) { return memtable_.get(); });
+  return absl::OkStatus();
+}
+
 absl::Status WritePath::InsertIntoFamilies(const WriteRequest& request,
                                            SequenceNumber first) {
   changed_families_.clear();

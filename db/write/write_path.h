@@ -413,6 +413,7 @@ class WritePath {
   void WakeInserters(Writer& first, Writer& last) ABSL_LOCKS_EXCLUDED(mu_);
   void RunInsert(Writer& writer) ABSL_LOCKS_EXCLUDED(mu_);
   void AwaitInsert(Writer& leader, Writer& writer) ABSL_LOCKS_EXCLUDED(mu_);
+  absl::Status InsertAny(const WriteRequest& request, SequenceNumber first);
   absl::Status InsertIntoFamilies(const WriteRequest& request,
                                   SequenceNumber first);
   std::vector<FamilyMemtable>::iterator PlaceOf(uint32_t family);
