@@ -3,8 +3,8 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <utility>
 
+#include "absl/base/attributes.h"
 #include "db/write/queued_writer.h"
 #include "db/write/write_path.h"
 #include "util/guarded.h"
@@ -18,18 +18,17 @@ template <typename Append, typename Insert>
                                                              Insert insert) {
   const SequenceNumber before = last_sequence_;
   bool is_logged = false;
-  absl::Status status;
   // Not Guarded: g++ does not inline it here, which costs 20 instructions.
-  try {
-    status = append();
-    is_logged = status.ok();
-    if (is_logged) {
+  absl::Status status = [&]() ABSL_ATTRIBUTE_ALWAYS_INLINE -> absl::Status {
+    try {
+      LISSOM_RETURN_IF_ERROR(append());
+      is_logged = true;
       LISSOM_SYNC_POINT("WritePath:Logged");
-      status = insert(before);
+      return insert(before);
+    } catch (...) {
+      return StatusOfException();
     }
-  } catch (...) {
-    status = StatusOfException();
-  }
+  }();
   if (status.ok()) [[likely]] {
     visible_.store(last_sequence_, std::memory_order_release);
     return status;
@@ -53,30 +52,13 @@ inline absl::Status WritePath::BeginAppend(uint64_t count, size_t bytes) {
 
 inline void WritePath::AddToLog(const WriteRequest& request) {
   if (request.disable_wal) {
-    unlogged_ += request.count;
+    logs_.Skip(request.count);
     // Of other batches, InsertIntoFamilies knows which families they change.
     if (request.drops == 0) memtable_has_unlogged_ = true;
   } else {
-    log_->Add({.ordinal = last_sequence_ + 1,
-               .payload = request.batch,
-               .skipped = std::exchange(unlogged_, 0),
-               .payload_end = request.large_value},
-              mark_);
+    logs_.Add(last_sequence_ + 1, request.batch, request.large_value);
   }
   last_sequence_ += request.count;
-}
-
-[[gnu::always_inline]] inline absl::Status WritePath::WriteLog() {
-  const uint64_t before = log_->size();
-  LISSOM_RETURN_IF_ERROR(log_->Write());
-  const uint64_t size = log_->size();
-  log_bytes_.store(size, std::memory_order_relaxed);
-  if (deps_.metrics != nullptr && size != before) {
-    MetricsRecorder::Local metrics = deps_.metrics->local();
-    metrics.Add(Counter::kWalWrites);
-    metrics.Add(Counter::kWalBytes, size - before);
-  }
-  return absl::OkStatus();
 }
 
 absl::Status WritePath::AppendGroup(Writer& first, Writer& last) {
@@ -94,7 +76,7 @@ absl::Status WritePath::AppendGroup(Writer& first, Writer& last) {
     AddToLog(writer->request);
     if (writer == &last) break;
   }
-  LISSOM_RETURN_IF_ERROR(WriteLog());
+  LISSOM_RETURN_IF_ERROR(logs_.Write());
   if (!sync) return absl::OkStatus();
   first.stay.Begin(this);  // SyncLogs may wait for a flush that syncs a log.
   return SyncLogs();
@@ -118,12 +100,13 @@ inline void WritePath::ReleaseGate() {
 }
 
 // Requires: this thread has taken the gate.
-inline absl::Status WritePath::CommitAlone(const WriteRequest& request) {
+[[gnu::always_inline]] inline absl::Status WritePath::CommitAlone(
+    const WriteRequest& request) {
   absl::Status status = Commit(
       [&]() -> absl::Status {
         LISSOM_RETURN_IF_ERROR(BeginAppend(request.count, request.bytes()));
         AddToLog(request);
-        return WriteLog();
+        return logs_.Write();
       },
       [&](SequenceNumber before) {
         return InsertRequest(request, before + 1);
