@@ -12,6 +12,7 @@ lissom_library(table
     index_block.cc
     internal_key.cc
     merging_iterator.cc
+    multi_get.cc
     range_delete_tree.cc
     range_delete_stream.cc
     range_deletes.cc

@@ -13,6 +13,7 @@
 #include "table/filter_places.h"
 #include "table/format.h"
 #include "table/index_block.h"
+#include "table/indexed_table.h"
 #include "table/properties.h"
 #include "table/table_iterator.h"
 #include "table/table_verifier.h"
@@ -33,10 +34,10 @@ constexpr uint64_t kTailGuess = 16 << 10;
 // A hint for the size of the tail is ignored if it is larger than this.
 constexpr uint64_t kMaxTail = 16 << 20;
 
-class TableReaderImpl final : public TableReader {
+class TableReaderImpl final : public IndexedTable {
  public:
   TableReaderImpl(BlockFetcher::Source source, const IoContext& io)
-      : fetcher_(std::move(source)), io_(io), range_deletes_(fetcher_) {}
+      : IndexedTable(std::move(source)), io_(io), range_deletes_(fetcher_) {}
   ~TableReaderImpl() override {
     // Release needs memory if this thread never had an EpochGuard. If there is
     // none, cached blocks keep the slots of the index in memory.
@@ -94,7 +95,6 @@ class TableReaderImpl final : public TableReader {
     }
   }
   bool IsCachedAt(uint64_t offset) const override;
-  const TableIndex& index() const override { return index_; }
   const TableRangeDeletes& range_deletes() const override {
     return range_deletes_;
   }
@@ -118,22 +118,7 @@ class TableReaderImpl final : public TableReader {
     std::string other;
   };
 
-  // The state of a point read. If a step finds that the key is not in the
-  // table, the pointer that it should set is null.
-  struct Walk {
-    uint32_t partition_at = 0;
-    uint32_t block_at = 0;
-    const IndexBlock* partition = nullptr;
-    const DataBlock* block = nullptr;
-    IndexBlock::Search search;  // For the block, in the partition.
-    uint32_t begun = 0;         // The result of DataBlock::BeginFind.
-    Ref<const IndexBlock> own_partition;
-    Ref<const DataBlock> own_block;
-  };
-  friend class MultiWalk;
-  absl::Status CheckBlockAt(const Walk& walk) const;
   void FetchLikelyEntry(const Walk& walk) const;
-  static bool ReadEntry(const LookupKey& key, Walk* walk, PointResult* result);
 
   absl::Status ReadTail(uint64_t size, Tail* tail) const;
   absl::Status CheckHandle(const BlockHandle& handle, uint64_t named_at,
@@ -145,13 +130,8 @@ class TableReaderImpl final : public TableReader {
   absl::Status LoadRangeDeletes(Tail* tail);
   absl::Status LoadIndex(Tail* tail);
 
-  // Each Get reads the end of fetcher_ and the next three members. So they are
-  // next to each other, in few cache lines.
-  BlockFetcher fetcher_;
-  Ref<IndexBlock> top_;
-  TableIndex index_;
-  FilterPlaces filter_places_;
-  const IoContext io_;  // Of Load.
+  FilterPlaces filter_places_;  // First, because each Get reads it.
+  const IoContext io_;          // Of Load.
   Footer footer_;
   TableProperties properties_;
   TableRangeDeletes range_deletes_;
@@ -339,13 +319,6 @@ bool TableReaderImpl::IsCachedAt(uint64_t offset) const {
          fetcher_.PeekData(choose(*partition)) != nullptr;
 }
 
-// Checks that the search in the partition has found a block.
-inline absl::Status TableReaderImpl::CheckBlockAt(const Walk& walk) const {
-  if (walk.block_at < walk.partition->count()) return absl::OkStatus();
-  return fetcher_.Error(top_->handle(walk.partition_at).offset,
-                        {.what = "partition ends before the top index says"});
-}
-
 // Prefetches the lines of the block where the key probably is. Batches and
 // seeks do without this, because they have other work while they wait.
 inline void TableReaderImpl::FetchLikelyEntry(const Walk& walk) const {
@@ -356,22 +329,6 @@ inline void TableReaderImpl::FetchLikelyEntry(const Walk& walk) const {
   if (block == nullptr || !share.has_value()) return;
   index_.EstimateFor(partition).ForEntry(
       *share, [block](size_t offset) { DataBlock::FetchByte(block, offset); });
-}
-
-// Reads the answer from the block. No other block can contain it: see
-// index_block.h. Requires: walk->begun is set.
-inline bool TableReaderImpl::ReadEntry(const LookupKey& key, Walk* walk,
-                                       PointResult* result) {
-  const DataBlock& block = *walk->block;
-  const uint32_t i = block.EndFind(walk->begun, key);
-  if (i == block.count()) return false;
-  const uint64_t trailer = block.trailer(i);
-  result->kind = TrailerKind(trailer);
-  result->sequence = TrailerSequence(trailer);
-  result->value = block.entry(i).value;
-  result->owner = walk->block;
-  result->pin = std::move(walk->own_block);
-  return true;
 }
 
 [[gnu::always_inline]] inline uint32_t TableReaderImpl::BeginGet(
@@ -436,239 +393,6 @@ absl::StatusOr<bool> TableReaderImpl::Get(const LookupKey& key,
   return EndGet(BeginGet(key), key, options, result);
 }
 
-// The point reads of one call. See TableReader::MultiGet.
-class MultiWalk {
- public:
-  MultiWalk(std::span<PointRequest> requests, const TableReadOptions& options)
-      : requests_(requests), options_(options), count_(requests.size()) {
-    for (size_t n = 0; n < count_; ++n) alive_[n] = static_cast<uint8_t>(n);
-  }
-
-  // Each step prefetches what the next one reads.
-  void Run() {
-    ChoosePartitions();
-    FindPartitions();
-    if (missing_ != 0) LoadMissing(/*partitions=*/true);
-    AskFilters();
-    ChooseBlocks();
-    FindBlocks();
-    if (missing_ != 0) LoadMissing(/*partitions=*/false);
-    ForEach([](auto&, auto& request, auto& walk) {
-      walk.begun = walk.block->BeginFind(*request.key);
-      return true;
-    });
-    ForEach([](auto&, auto& request, auto& walk) {
-      request.found =
-          TableReaderImpl::ReadEntry(*request.key, &walk, &request.result);
-      return false;
-    });
-  }
-
- private:
-  using Walk = TableReaderImpl::Walk;
-  static constexpr size_t kMax = TableReader::kMaxRequests;
-  using Set = uint32_t;  // Of requests: bit i is for request i.
-  static_assert(kMax <= 32);
-
-  // A block that is being read. Several requests may wait for it.
-  struct Load {
-    const TableReaderImpl* table = nullptr;
-    size_t first = 0;  // The first request that waits for it.
-    BlockLoad block = {};
-  };
-
-  const TableReaderImpl& TableOf(size_t i) const {
-    return static_cast<const TableReaderImpl&>(*requests_[i].table);
-  }
-
-  // Calls step(table, request, walk) for each active request. A request is no
-  // longer active if its step returns false.
-  template <typename Step>
-  void ForEach(Step step) {
-    size_t left = 0;
-    for (size_t n = 0; n < count_; ++n) {
-      const uint8_t i = alive_[n];
-      if (step(TableOf(i), requests_[i], walks_[i])) alive_[left++] = i;
-    }
-    count_ = left;
-  }
-
-  void Miss(const PointRequest& request) {
-    missing_ |= Set{1} << (&request - requests_.data());
-  }
-
-  void ChoosePartitions() {
-    ForEach([](auto& table, auto& request, auto& walk) {
-      const IndexBlock& top = *table.top_;
-      walk.partition_at =
-          top.Find(request.key->seek_key(), table.fetcher_.order());
-      if (walk.partition_at == top.count()) return false;
-      top.FetchBlock(walk.partition_at);
-      return true;
-    });
-  }
-
-  void FindPartitions() {
-    ForEach([this](auto& table, auto& request, auto& walk) {
-      walk.partition = table.index_.single.get();
-      if (walk.partition == nullptr) {
-        walk.partition =
-            table.fetcher_.FindPartition(*table.top_, walk.partition_at);
-      }
-      if (walk.partition == nullptr) {
-        Miss(request);
-      } else {
-        walk.partition->filter().Prefetch(request.key->hash);
-      }
-      return true;
-    });
-  }
-
-  void AskFilters() {
-    ForEach([](auto& table, auto& request, auto& walk) {
-      if (!walk.partition->filter().MayContain(request.key->hash)) {
-        request.result.ruled_out = true;
-        return false;
-      }
-      walk.search =
-          table.fetcher_.BeginFind(*walk.partition, request.key->seek_key());
-      return true;
-    });
-  }
-
-  void ChooseBlocks() {
-    ForEach([](auto& table, auto& request, auto& walk) {
-      walk.block_at = walk.partition->EndFind(
-          walk.search, request.key->seek_key(), table.fetcher_.order());
-      request.status = table.CheckBlockAt(walk);
-      if (!request.status.ok()) return false;
-      walk.partition->FetchBlock(walk.block_at);
-      return true;
-    });
-  }
-
-  void FindBlocks() {
-    ForEach([this](auto& table, auto& request, auto& walk) {
-      walk.block = table.fetcher_.Find(*walk.partition, walk.block_at);
-      if (walk.block == nullptr) Miss(request);
-      return true;
-    });
-  }
-
-  const BlockHandle& HandleOf(size_t i, bool partition) const {
-    return partition ? TableOf(i).top_->handle(walks_[i].partition_at)
-                     : walks_[i].partition->handle(walks_[i].block_at);
-  }
-
-  // Reads the blocks that the requests in missing_ wait for. A request ends if
-  // its block cannot be read. This function is not inlined, because only the
-  // few calls that do I/O need its large stack frame.
-  [[gnu::noinline]] void LoadMissing(bool partitions) {
-    std::array<Load, kMax> loads;
-    std::array<uint8_t, kMax> load_of;  // By request.
-    const absl::Status may = CheckMayRead(options_);
-    size_t count = 0;
-    for (Set left = missing_; left != 0; left &= left - 1) {
-      const auto i = static_cast<size_t>(__builtin_ctz(left));
-      requests_[i].status = may;
-      if (may.ok()) load_of[i] = Place(i, partitions, loads, &count);
-    }
-    if (may.ok()) Read(std::span(loads).first(count));
-    for (Set left = missing_; left != 0; left &= left - 1) {
-      const auto i = static_cast<size_t>(__builtin_ctz(left));
-      if (!may.ok()) continue;
-      Load& load = loads[load_of[i]];
-      if (load.first == i && load.block.status.ok()) {
-        load.block.status = Finish(i, partitions, load.block);
-      }
-      requests_[i].status = load.block.status;
-      if (load.first != i && load.block.status.ok()) {
-        Share(walks_[load.first], partitions, walks_[i]);
-      }
-    }
-    missing_ = 0;
-    ForEach([](auto&, auto& request, auto&) { return request.status.ok(); });
-  }
-
-  // Returns the index of the load for the block that request `i` waits for. If
-  // request `i` is the first one that waits for it, this begins the load.
-  uint8_t Place(size_t i, bool partitions, std::array<Load, kMax>& loads,
-                size_t* count) const {
-    const BlockHandle& handle = HandleOf(i, partitions);
-    const TableReaderImpl& table = TableOf(i);
-    for (size_t n = 0; n < *count; ++n) {
-      if (loads[n].table == &table &&
-          loads[n].block.handle.offset == handle.offset) {
-        return static_cast<uint8_t>(n);
-      }
-    }
-    Load& load = loads[*count];
-    load.table = &table;
-    load.first = i;
-    load.block.status = partitions
-                            ? table.fetcher_.BeginIndex(handle, &load.block)
-                            : table.fetcher_.BeginData(handle, &load.block);
-    return static_cast<uint8_t>((*count)++);
-  }
-
-  // Reads all blocks, with one batch for each file. Before the first file is
-  // read, the other files are asked to prefetch their blocks.
-  void Read(std::span<Load> loads) const {
-    std::array<BlockLoad*, kMax> batch;
-    std::array<bool, kMax> done{};
-    for (size_t n = 0; n < loads.size(); ++n) {
-      done[n] = !loads[n].block.status.ok();
-      if (!done[n] && loads[n].table != loads[0].table) {
-        loads[n].table->fetcher_.Prefetch(loads[n].block, options_.io);
-      }
-    }
-    for (size_t n = 0; n < loads.size(); ++n) {
-      size_t size = 0;
-      for (size_t m = n; m < loads.size(); ++m) {
-        if (done[m] || loads[m].table != loads[n].table) continue;
-        done[m] = true;
-        batch[size++] = &loads[m].block;
-      }
-      if (size == 0) continue;
-      loads[n].table->fetcher_.ReadBatch(std::span(batch).first(size),
-                                         options_.io);
-    }
-  }
-
-  absl::Status Finish(size_t i, bool partitions, BlockLoad& load) {
-    const TableReaderImpl& table = TableOf(i);
-    Walk& walk = walks_[i];
-    absl::Status status;
-    if (partitions) {
-      status = table.fetcher_.FinishIndex(options_, table.index_.filter, load,
-                                          &walk.own_partition);
-      walk.partition = walk.own_partition.get();
-    } else {
-      status = table.fetcher_.FinishData(options_, load, &walk.own_block);
-      walk.block = walk.own_block.get();
-    }
-    return status;
-  }
-
-  static void Share(const Walk& from, bool partitions, Walk& to) {
-    if (partitions) {
-      to.own_partition = from.own_partition;
-      to.partition = from.partition;
-    } else {
-      to.own_block = from.own_block;
-      to.block = from.block;
-    }
-  }
-
-  const std::span<PointRequest> requests_;
-  const TableReadOptions& options_;
-  std::array<Walk, kMax> walks_;
-  // The active requests: the first count_ elements.
-  std::array<uint8_t, kMax> alive_;
-  size_t count_;
-  Set missing_ = 0;  // Requests whose next block is not in memory.
-};
-
 }  // namespace
 
 absl::Status TableReader::GetFirst(std::span<const TableReader* const> tables,
@@ -705,12 +429,6 @@ absl::Status TableReader::GetFirst(std::span<const TableReader* const> tables,
   }
   asked->answered = tables.size();
   return absl::OkStatus();
-}
-
-void TableReader::MultiGet(std::span<PointRequest> requests,
-                           const TableReadOptions& options) {
-  LISSOM_DCHECK(requests.size() <= kMaxRequests);
-  MultiWalk(requests, options).Run();
 }
 
 [[gnu::cold]] absl::StatusOr<std::unique_ptr<TableReader>> TableReader::Open(
