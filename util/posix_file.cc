@@ -62,13 +62,22 @@ class PosixRandomAccessFile final : public RandomAccessFile {
   }
 
   // The advice for a block costs a third as much as reading it from the
-  // kernel's cache. So it is left out while the file seems to be there.
+  // kernel's cache. So it is left out while the file seems to be there. Read
+  // does not tell whether it has waited, so some calls try to read one byte.
   void Prefetch(uint64_t offset, uint64_t size,
                 const IoContext&) const override {
-    if (size > kSmallRead ||
+    if (size >= kLargeRead ||
         cached_in_a_row_.load(std::memory_order_relaxed) < kSeemsCached) {
       Advise(offset, size);
     }
+    // The offset chooses them, because threads would contend for a counter.
+    if (offset * kGoldenRatio > UINT64_MAX / kCallsPerProbe) return;
+    char byte = 0;
+    ReadRequest probe;
+    probe.offset = offset + size / 2;
+    probe.size = 1;
+    probe.scratch = &byte;
+    ReadIfCached(probe, kWeightOfProbe);
   }
 
   absl::StatusOr<uint64_t> Size() const override {
@@ -80,8 +89,11 @@ class PosixRandomAccessFile final : public RandomAccessFile {
   }
 
  private:
-  static constexpr uint64_t kSmallRead = 16 << 10;
+  static constexpr uint64_t kLargeRead = 1 << 20;
   static constexpr int kSeemsCached = 32;
+  static constexpr uint64_t kCallsPerProbe = 8;
+  static constexpr int kWeightOfProbe = 4;  // It counts as so many reads.
+  static constexpr uint64_t kGoldenRatio = 0x9e3779b97f4a7c15;  // Mixes bits.
 
   void Advise(uint64_t offset, uint64_t size) const {
     // A hint, so its result does not matter.
@@ -91,14 +103,14 @@ class PosixRandomAccessFile final : public RandomAccessFile {
 
   // Returns false if that needs the disk, or fails for any reason. Some kernels
   // and file systems cannot do it at all. Read then reports real errors.
-  bool ReadIfCached(ReadRequest& request) const {
+  bool ReadIfCached(ReadRequest& request, int weight = 1) const {
     const iovec to = {.iov_base = request.scratch, .iov_len = request.size};
     const bool done =
         request.offset <= static_cast<uint64_t>(INT64_MAX) &&
         ::preadv2(file_.get(), &to, 1, static_cast<off_t>(request.offset),
                   RWF_NOWAIT) == static_cast<ssize_t>(request.size);
     const int before = cached_in_a_row_.load(std::memory_order_relaxed);
-    const int now = done ? std::min(before + 1, kSeemsCached) : 0;
+    const int now = done ? std::min(before + weight, kSeemsCached) : 0;
     if (now != before) cached_in_a_row_.store(now, std::memory_order_relaxed);
     if (!done) return false;
     request.result = {request.scratch, request.size};
@@ -108,7 +120,8 @@ class PosixRandomAccessFile final : public RandomAccessFile {
 
   const std::string path_;
   const Descriptor file_;
-  // How many of the last reads of batches needed no disk. Relaxed: only a hint.
+  // How many of the last calls of ReadIfCached needed no disk, by their
+  // weights. Relaxed: only a hint.
   mutable std::atomic<int> cached_in_a_row_{0};
 };
 

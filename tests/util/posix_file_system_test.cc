@@ -199,6 +199,22 @@ TEST_F(PosixFileSystemTest, GivesNoAdviceForWhatTheKernelHas) {
   EXPECT_EQ(advice_for(38, 43), 3 + 1);
 }
 
+TEST_F(PosixFileSystemTest, PrefetchAloneLearnsWhatTheKernelHas) {
+  const auto writer = Create("f");
+  ASSERT_TRUE(Append(*writer, std::string(1000, 'x')).ok());
+  if (!CanReadWithoutWaiting(Path("f"))) GTEST_SKIP() << "no RWF_NOWAIT";
+  auto reader = *fs_->OpenForRead(Path("f"), kTable);
+  const auto advice_for = [&](uint64_t begin, uint64_t end) {
+    advice_calls = 0;
+    for (uint64_t i = begin; i < end; ++i) reader->Prefetch(i, 1, kContext);
+    return advice_calls.load();
+  };
+  EXPECT_EQ(advice_for(0, 30), 30);
+  EXPECT_LT(advice_for(30, 100), 70);
+  EXPECT_EQ(advice_for(100, 1000), 0);
+  EXPECT_GT(advice_for(1000, 1100), 80);  // Behind the end, so not cached.
+}
+
 // A file-size limit is the one way here to make the kernel write only a part.
 TEST_F(PosixFileSystemTest, AWriteCutShortGoesOnAndReportsTheError) {
   auto file = Create("f");
