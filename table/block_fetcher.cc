@@ -125,6 +125,7 @@ absl::Status BlockFetcher::ReadThrough(uint64_t offset, size_t size,
       return Read(offset, size, io, to);
     }
     ahead.Grow();
+    ahead.fresh = true;
   }
   std::memcpy(to, ahead.bytes.data() + (offset - ahead.offset), size);
   return absl::OkStatus();
@@ -196,6 +197,12 @@ absl::Status BlockFetcher::BeginIndex(const BlockHandle& handle,
   load->stored = AllocateBytes(load->size);
   if (load->stored == nullptr) return OutOfMemory(handle.offset);
   return absl::OkStatus();
+}
+
+void BlockFetcher::Prefetch(const BlockHandle& handle,
+                            const TableReadOptions& options) const {
+  if (!CheckMayRead(options).ok()) return;
+  Prefetch(handle.offset, handle.stored_size + kBlockTrailerSize, options.io);
 }
 
 void BlockFetcher::ReadBatch(std::span<BlockLoad* const> loads,

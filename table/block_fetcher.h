@@ -52,6 +52,8 @@ struct ReadaheadBuffer {
   size_t window = 0;  // Bytes to read; 0: no window.
   uint64_t offset = 0;
   PageBuffer bytes;
+  // Set when a window is read. A scan clears it when it requests the next one.
+  bool fresh = false;
 
   bool Holds(uint64_t at, size_t size) const {
     return at >= offset && at - offset + size <= bytes.size();
@@ -261,6 +263,9 @@ class BlockFetcher {
   void Prefetch(const BlockLoad& load, const IoContext& io) const {
     source_.file->Prefetch(load.handle.offset, load.size, io);
   }
+  // The same for any block. Does nothing if `options` forbid I/O.
+  void Prefetch(const BlockHandle& handle,
+                const TableReadOptions& options) const;
 
   // Returns kDataLoss, or kUnimplemented if the flaw is a newer format.
   absl::Status Error(uint64_t offset, const Flaw& flaw) const;

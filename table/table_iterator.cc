@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <cstring>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "table/lone_entry.h"
 #include "util/check.h"
+#include "util/epoch.h"
 #include "util/status_macros.h"
 
 namespace lissom {
@@ -15,6 +17,10 @@ namespace {
 // A scan passes a block of a few large entries in less time than memory needs
 // to answer. So it prefetches this many of them, not only the next one.
 constexpr uint32_t kLargeBlocksAhead = 2;
+
+// A scan that has not come to a window of this size is likely to end soon, so
+// it does not request the next one.
+constexpr size_t kWindowOfLongScan = 2 * ReadaheadBuffer::kFirstWindow;
 
 }  // namespace
 
@@ -62,6 +68,75 @@ void TableIterator::FetchPartitionsAhead(uint32_t p) const {
   if (last.offset < from) return;
   index_.fetcher->Prefetch(from, last.offset - from + last.stored_size,
                            options_.io);
+}
+
+// Returns the offset in the file beyond which a scan in this direction needs no
+// data block.
+[[gnu::cold]] uint64_t TableIterator::EndOfScan(bool forward) const {
+  // Data blocks fill the file up to the first partition.
+  const uint64_t data_end = index_.top->handle(0).offset;
+  const std::string* const bound =
+      forward ? options_.upper_bound : options_.lower_bound;
+  if (bound == nullptr) return forward ? data_end : 0;
+  const InternalKeyView target = {*bound, kBeforeAllVersions};
+  const uint32_t p = index_.top->Find(target, index_.fetcher->order());
+  if (p == index_.top->count()) return data_end;
+  Ref<const IndexBlock> partition = partition_;
+  // After an error nothing is requested. The scan reports it if it gets there.
+  if (p != partition_index_ &&
+      !index_.Partition(p, options_, &partition).ok()) {
+    return forward ? 0 : data_end;
+  }
+  const BlockHandle& last = partition->handle(
+      std::min(partition->Find(target, index_.fetcher->order()),
+               partition->count() - 1));
+  return forward ? last.offset + last.stored_size + kBlockTrailerSize
+                 : last.offset;
+}
+
+// Requests the window after the one that was just read, so that the disk works
+// while the scan does.
+[[gnu::cold]] void TableIterator::RequestNextWindow(bool forward) {
+  readahead_.fresh = false;
+  if (readahead_.bytes.size() < kWindowOfLongScan ||
+      options_.io.priority != IoContext::Priority::kForeground ||
+      !CheckMayRead(options_).ok()) {
+    return;
+  }
+  std::optional<uint64_t>& end = ends_[forward ? 1 : 0];
+  if (!end.has_value()) end = EndOfScan(forward);
+  const uint64_t window = readahead_.window;
+  uint64_t from = readahead_.offset + readahead_.bytes.size();
+  uint64_t to = std::min(from + window, *end);
+  if (!forward) {
+    to = readahead_.offset;
+    from = std::max(to - std::min(to, window), *end);
+  }
+  if (from < to) index_.fetcher->Prefetch(from, to - from, options_.io);
+}
+
+// Partitions are not in the windows. Without this a scan would wait for each.
+[[gnu::cold]] void TableIterator::RequestNextPartition(bool forward) const {
+  const std::optional<uint64_t>& end = ends_[forward ? 1 : 0];
+  // Before the first partition this wraps around, to a number that is too
+  // large.
+  const uint32_t p = forward ? partition_index_ + 1 : partition_index_ - 1;
+  if (!end.has_value() || p >= index_.top->count()) return;
+  const BlockHandle& last =
+      partition_->handle(forward ? partition_->count() - 1 : 0);
+  if (forward ? last.offset + last.stored_size + kBlockTrailerSize < *end
+              : last.offset > *end) {
+    RequestPartition(p);
+  }
+}
+
+[[gnu::noinline]] void TableIterator::RequestPartition(uint32_t p) const {
+  const BlockHandle& handle = index_.top->handle(p);
+  {
+    const EpochGuard guard;
+    if (index_.fetcher->PeekPartition(handle) != nullptr) return;
+  }
+  index_.fetcher->Prefetch(handle, options_);
 }
 
 bool TableIterator::LoadBlock(uint32_t b) {
@@ -160,6 +235,8 @@ absl::Status TableIterator::LoadValue(std::string_view* value) {
 
 bool TableIterator::ScanBlock(uint32_t b, bool forward) {
   if (!LoadBlock(b)) return false;
+  if (readahead_.fresh) [[unlikely]]
+    RequestNextWindow(forward);
   const bool large =
       block_->FetchLargeEntries(forward ? 0 : block_->count() - 1, forward);
   FetchBlockAhead(large ? kLargeBlocksAhead : 1, forward);
@@ -197,8 +274,9 @@ bool TableIterator::NextBlock() {
   }
   cursor_.Detach();
   const uint32_t next = partition_index_ + 1;
-  return next < index_.top->count() && LoadPartition(next) &&
-         ScanBlock(0, /*forward=*/true);
+  if (next == index_.top->count() || !LoadPartition(next)) return false;
+  if (readahead_.window != 0) RequestNextPartition(/*forward=*/true);
+  return ScanBlock(0, /*forward=*/true);
 }
 
 bool TableIterator::PrevBlock() {
@@ -206,9 +284,10 @@ bool TableIterator::PrevBlock() {
     return ScanBlock(block_index_ - 1, /*forward=*/false);
   }
   cursor_.Detach();
-  if (partition_index_ == 0) return false;
-  return LoadPartition(partition_index_ - 1) &&
-         ScanBlock(partition_->count() - 1, /*forward=*/false);
+  if (partition_index_ == 0 || !LoadPartition(partition_index_ - 1))
+    return false;
+  if (readahead_.window != 0) RequestNextPartition(/*forward=*/false);
+  return ScanBlock(partition_->count() - 1, /*forward=*/false);
 }
 
 void TableIterator::SeekToFirst() {

@@ -8,6 +8,7 @@
 #ifndef LISSOM_TABLE_TABLE_ITERATOR_H_
 #define LISSOM_TABLE_TABLE_ITERATOR_H_
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -109,6 +110,12 @@ class TableIterator final : public InternalIterator {
   void FetchBlockAhead(uint32_t distance, bool forward) const;
   void LeaveLargeValue();
 
+  // These ask the file to begin reading what will be needed soon.
+  void RequestNextWindow(bool forward);
+  void RequestNextPartition(bool forward) const;
+  void RequestPartition(uint32_t p) const;
+  uint64_t EndOfScan(bool forward) const;
+
   void Reset();
   bool Fail(absl::Status status);
 
@@ -128,6 +135,8 @@ class TableIterator final : public InternalIterator {
   bool scans_ = false;              // Was the cursor lent since the last seek?
   DataBlockCursor cursor_;
   ReadaheadBuffer readahead_;
+  // The results of EndOfScan backwards and forwards, once they were needed.
+  std::array<std::optional<uint64_t>, 2> ends_;
   absl::Status status_;
 };
 

@@ -70,6 +70,11 @@ struct TableReadOptions {
   // clock must outlive the iterators.
   Clock* clock = nullptr;
   IoContext io = {.kind = IoContext::Kind::kTable};
+  // The user keys from which and before which the caller of an iterator needs
+  // entries. They only limit what is requested ahead. Null: there is no limit.
+  // They must outlive the iterators.
+  const std::string* lower_bound = nullptr;
+  const std::string* upper_bound = nullptr;
 };
 
 // OK if a call may do I/O now, otherwise kUnavailable or kDeadlineExceeded.

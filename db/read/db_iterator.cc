@@ -43,7 +43,7 @@ class DbIterator final : public Iterator {
       : core_(std::move(core)),
         refresh_(std::move(refresh)),
         bounds_(KeyBoundsOf(core_->order, options)),
-        table_options_(ScanOptionsOf(options, core_->clock.get())),
+        table_options_(ScanOptionsOf(options, bounds_, core_->clock.get())),
         has_deadline_(table_options_.clock != nullptr),
         allows_unprepared_(options.allow_unprepared_value),
         max_skipped_(options.max_skipped_entries == 0

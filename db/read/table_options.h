@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "db/read/view_sources.h"
 #include "lissom/clock.h"
 #include "lissom/options.h"
 #include "table/table_reader.h"
@@ -22,13 +23,15 @@ inline TableReadOptions TableOptionsOf(const ReadOptions& options,
       .io = {.kind = IoContext::Kind::kTable, .deadline = options.deadline}};
 }
 
-// The same for an iterator.
+// The same for an iterator. `bounds` outlive the result.
 inline TableReadOptions ScanOptionsOf(const ReadOptions& options,
-                                      Clock* clock) {
+                                      const KeyBounds& bounds, Clock* clock) {
   constexpr size_t kMostReadahead = size_t{16} << 20;
   TableReadOptions result = TableOptionsOf(options, clock);
   result.readahead_bytes = std::min(options.readahead_size, kMostReadahead);
   result.auto_readahead = options.readahead_size == 0;
+  if (bounds.lower.has_value()) result.lower_bound = &*bounds.lower;
+  if (bounds.upper.has_value()) result.upper_bound = &*bounds.upper;
   return result;
 }
 

@@ -31,7 +31,21 @@ struct Asked {
   std::vector<size_t> batches;                     // Sizes of ReadBatch calls.
   std::vector<uint64_t> prefetched;                // Offsets.
   std::vector<absl::Duration> deadlines;           // Of reads.
+  std::vector<uint64_t> prefetched_ends;
+  size_t waits = 0;  // Reads whose middle was not prefetched.
 
+  bool WasPrefetched(uint64_t at) const {
+    for (size_t i = 0; i < prefetched.size(); ++i) {
+      if (prefetched[i] <= at && at < prefetched_ends[i]) return true;
+    }
+    return false;
+  }
+  size_t prefetched_bytes() const {
+    size_t sum = 0;
+    for (size_t i = 0; i < prefetched.size(); ++i)
+      sum += prefetched_ends[i] - prefetched[i];
+    return sum;
+  }
   size_t bytes() const {
     size_t sum = 0;
     for (const auto& [offset, size] : reads) sum += size;
@@ -49,6 +63,7 @@ class WatchedFile final : public RandomAccessFile {
       const IoContext& context) const override {
     asked_.reads.emplace_back(offset, size);
     asked_.deadlines.push_back(context.deadline);
+    if (!asked_.WasPrefetched(offset + size / 2)) ++asked_.waits;
     return file_.Read(offset, size, scratch, context);
   }
   void ReadBatch(std::span<ReadRequest> requests,
@@ -56,8 +71,10 @@ class WatchedFile final : public RandomAccessFile {
     asked_.batches.push_back(requests.size());
     RandomAccessFile::ReadBatch(requests, context);
   }
-  void Prefetch(uint64_t offset, uint64_t, const IoContext&) const override {
+  void Prefetch(uint64_t offset, uint64_t size,
+                const IoContext&) const override {
     asked_.prefetched.push_back(offset);
+    asked_.prefetched_ends.push_back(offset + size);
   }
   absl::StatusOr<uint64_t> Size() const override { return file_.Size(); }
 
@@ -175,6 +192,54 @@ TEST_F(TableIoTest, AScanBackwardsReadsAheadBackwards) {
   EXPECT_EQ(first->first + first->second, std::prev(first)->first);
   // Nothing is read twice but what lies where two windows meet.
   EXPECT_LT(asked_.bytes(), table_.bytes->size() * 5 / 4);
+}
+
+// Moves over `count` entries from one end of the table.
+void Scan(const TableReader& reader, const TableReadOptions& options,
+          bool forward, int count) {
+  const auto it = reader.NewIterator(options);
+  forward ? it->SeekToFirst() : it->SeekToLast();
+  for (int i = 0; i < count; ++i) {
+    ASSERT_TRUE(it->Valid());
+    forward ? it->Next() : it->Prev();
+  }
+}
+
+TEST_F(TableIoTest, ALongScanRequestsWindowsAndPartitionsBeforeItReadsThem) {
+  for (const bool forward : {true, false}) {
+    Scan(*Open(), {.auto_readahead = true}, forward, kEntries);
+    EXPECT_GT(asked_.reads.size(), 18u);
+    // Two partitions, three blocks and two windows.
+    EXPECT_LE(asked_.waits, 7u) << forward;
+    EXPECT_LT(asked_.prefetched_bytes(), table_.bytes->size());
+  }
+}
+
+TEST_F(TableIoTest, AShortScanAndACompactionRequestNoWindow) {
+  Scan(*Open(), {.auto_readahead = true}, /*forward=*/true, 100);
+  EXPECT_THAT(asked_.prefetched, IsEmpty());
+  Scan(*Open(),
+       {.auto_readahead = true,
+        .io = {.priority = IoContext::Priority::kCompaction}},
+       /*forward=*/true, kEntries);
+  EXPECT_THAT(asked_.prefetched, IsEmpty());
+}
+
+TEST_F(TableIoTest, AScanRequestsNothingBeyondItsBounds) {
+  const size_t entry_bytes = table_.bytes->size() / kEntries;
+  for (int count = 1000; count < kEntries; count += 1700) {
+    for (const bool forward : {true, false}) {
+      const std::string bound = Key(forward ? count : kEntries - count);
+      Scan(*Open(),
+           {.auto_readahead = true,
+            .lower_bound = forward ? nullptr : &bound,
+            .upper_bound = forward ? &bound : nullptr},
+           forward, count);
+      EXPECT_LT(asked_.prefetched_bytes(), count * entry_bytes) << count;
+      EXPECT_GT(asked_.prefetched_bytes() + (70 << 10), count * entry_bytes)
+          << count;
+    }
+  }
 }
 
 TEST_F(TableIoTest, AFullCacheKeepsABlockFromItsSecondMissOn) {
