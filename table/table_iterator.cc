@@ -139,6 +139,21 @@ void TableIterator::FetchPartitionsAhead(uint32_t p) const {
   index_.fetcher->Prefetch(handle, options_);
 }
 
+[[gnu::noinline]] void TableIterator::RequestBlock(uint32_t b) const {
+  const BlockHandle& handle = partition_->handle(b);
+  // With a window of a given size, the block would be a second read of the
+  // disk.
+  if ((block_ && block_index_ == b) || options_.readahead_bytes != 0 ||
+      readahead_.Holds(handle.offset, handle.stored_size)) {
+    return;
+  }
+  {
+    const EpochGuard guard;
+    if (index_.fetcher->PeekData(handle) != nullptr) return;
+  }
+  index_.fetcher->Prefetch(handle, options_);
+}
+
 bool TableIterator::LoadBlock(uint32_t b) {
   if (!block_ || block_index_ != b) {
     cursor_.Detach();
@@ -193,15 +208,21 @@ absl::Status TableIterator::LoadValue(std::string_view* value) {
 }
 
 // The next four functions are steps of a seek. They are not inline, because
-// PrepareSeek would then save the registers of all steps in each of them.
+// PrepareSeek would then save the registers of all steps in each of them. A
+// block that is missing is requested one step before it is read, so that the
+// tables of a merge wait for the disk together.
 
 [[gnu::noinline]] bool TableIterator::ChoosePartition(
     const InternalKeyView& target) {
   Reset();
   const uint32_t p = index_.top->Find(target, index_.fetcher->order());
   if (p == index_.top->count()) return true;
-  index_.top->FetchBlock(p);
   sought_ = p;
+  if (const void* const cached = index_.top->AddressOf(p)) {
+    CachedBlock::FetchAhead(cached);
+  } else if (!index_.single && !(partition_ && partition_index_ == p)) {
+    RequestPartition(p);
+  }
   return true;
 }
 
@@ -221,8 +242,12 @@ absl::Status TableIterator::LoadValue(std::string_view* value) {
         index_.top->handle(partition_index_).offset,
         {.what = "partition ends before the top index says"}));
   }
-  partition_->FetchBlock(b);
   sought_ = b;
+  if (const void* const cached = partition_->AddressOf(b)) {
+    CachedBlock::FetchAhead(cached);
+  } else {
+    RequestBlock(b);
+  }
   return true;
 }
 

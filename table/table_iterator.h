@@ -114,6 +114,7 @@ class TableIterator final : public InternalIterator {
   void RequestNextWindow(bool forward);
   void RequestNextPartition(bool forward) const;
   void RequestPartition(uint32_t p) const;
+  void RequestBlock(uint32_t b) const;
   uint64_t EndOfScan(bool forward) const;
 
   void Reset();

@@ -12,6 +12,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "table/hot_blocks.h"
+#include "table/merging_iterator.h"
 #include "table/table_reader.h"
 #include "tests/table/table_testing.h"
 #include "util/epoch.h"
@@ -32,7 +33,8 @@ struct Asked {
   std::vector<uint64_t> prefetched;                // Offsets.
   std::vector<absl::Duration> deadlines;           // Of reads.
   std::vector<uint64_t> prefetched_ends;
-  size_t waits = 0;  // Reads whose middle was not prefetched.
+  std::string order;  // A letter for each Read and Prefetch.
+  size_t waits = 0;   // Reads whose middle was not prefetched.
 
   bool WasPrefetched(uint64_t at) const {
     for (size_t i = 0; i < prefetched.size(); ++i) {
@@ -61,6 +63,7 @@ class WatchedFile final : public RandomAccessFile {
   absl::StatusOr<std::string_view> Read(
       uint64_t offset, size_t size, char* scratch,
       const IoContext& context) const override {
+    asked_.order += 'r';
     asked_.reads.emplace_back(offset, size);
     asked_.deadlines.push_back(context.deadline);
     if (!asked_.WasPrefetched(offset + size / 2)) ++asked_.waits;
@@ -73,6 +76,7 @@ class WatchedFile final : public RandomAccessFile {
   }
   void Prefetch(uint64_t offset, uint64_t size,
                 const IoContext&) const override {
+    asked_.order += 'p';
     asked_.prefetched.push_back(offset);
     asked_.prefetched_ends.push_back(offset + size);
   }
@@ -350,6 +354,33 @@ TEST_F(TableIoTest, ScansWithWindowsShowWhatOthersDo) {
       }
       ASSERT_EQ(plain->Valid(), ahead->Valid());
     }
+  }
+}
+
+// --- Seeks ------------------------------------------------------------------
+
+TEST_F(TableIoTest, ASeekRequestsTheBlocksOfAllTablesBeforeItReadsOne) {
+  std::vector<std::unique_ptr<TableReader>> readers(3);
+  for (auto& reader : readers) reader = Open();
+  const auto seek = [&](int key, const TableReadOptions& options) {
+    std::vector<std::unique_ptr<InternalIterator>> sources;
+    sources.reserve(readers.size());
+    for (const auto& reader : readers)
+      sources.push_back(reader->NewIterator(options));
+    const auto it =
+        NewMergingIterator(table_.options.order, std::move(sources));
+    asked_ = {};
+    it->Seek({Key(key), SeekTrailer(kMaxSequence)});
+    return it->Valid();
+  };
+  EXPECT_TRUE(seek(5000, {}));
+  EXPECT_EQ(asked_.order, "ppprrrppprrr");  // Partitions, then data blocks.
+  EXPECT_EQ(asked_.waits, 0u);
+  EXPECT_TRUE(seek(5000, {}));
+  EXPECT_EQ(asked_.order, "");
+  for (const int key : {5020, 15'000}) {
+    EXPECT_FALSE(seek(key, {.cache_only = true}));
+    EXPECT_EQ(asked_.order, "");
   }
 }
 
