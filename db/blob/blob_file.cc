@@ -168,10 +168,23 @@ void BlobFile::Load(std::span<BlobRead* const> reads,
   }
   if (count == 0) return;
   const RandomAccessFile& file = *pin->blob_file();
-  file.ReadBatch(std::span(requests).first(count), options.io);
+  if (count == 1) {
+    // A batch would take a value that was requested ahead as a sign that the
+    // file needs no such requests. The default of ReadBatch only calls Read.
+    file.RandomAccessFile::ReadBatch(std::span(requests).first(1), options.io);
+  } else {
+    file.ReadBatch(std::span(requests).first(count), options.io);
+  }
   for (size_t i = 0; i < count; ++i) {
     loadings[i].read->status = Finish(file, requests[i], options, loadings[i]);
   }
+}
+
+void BlobFile::Prefetch(uint64_t offset, uint64_t size,
+                        const TableReadOptions& options) const {
+  const TablePin pin = PinOpen();
+  if (pin.blob_file() == nullptr || !CheckMayRead(options).ok()) return;
+  pin.blob_file()->Prefetch(offset, size, options.io);
 }
 
 absl::Status BlobFile::Verify(

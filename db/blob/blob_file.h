@@ -82,6 +82,10 @@ class BlobFile {
   // and puts them there if the options say so.
   void Load(std::span<BlobRead* const> reads,
             const TableReadOptions& options) const;
+  // Asks the file system to begin reading these bytes. Does nothing if the file
+  // is not open, or if the options forbid I/O.
+  void Prefetch(uint64_t offset, uint64_t size,
+                const TableReadOptions& options) const;
 
   // Opens the file if it is not open, and keeps it open as long as the pin
   // lives. TablePin::blob_file() returns it.

@@ -113,6 +113,13 @@ void BlobSet::Read(std::span<BlobRead> reads,
     return std::pair(a->reference.file, a->reference.offset) <
            std::pair(b->reference.file, b->reference.offset);
   });
+  // The other files begin their reads before we wait for the first one.
+  for (const BlobRead* const read : missed) {
+    const BlobReference& reference = read->reference;
+    if (reference.file == missed.front()->reference.file) continue;
+    Find(reference.file)
+        ->file->Prefetch(reference.offset, reference.record_bytes(), options);
+  }
   for (std::span<BlobRead* const> rest = missed; !rest.empty();) {
     const uint64_t number = rest[0]->reference.file;
     size_t count = 1;

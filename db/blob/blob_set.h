@@ -57,7 +57,7 @@ class BlobSet {
   absl::StatusOr<const BlobFile*> FileOf(const BlobReference& reference) const;
 
   // Gets any number of values, from the cache or else from their files. The
-  // reads of one file overlap. Errors: those of FileOf and of BlobFile, for
+  // reads of open files overlap. Errors: those of FileOf and of BlobFile, for
   // each value by itself. Expiry is the caller's concern. Requires: the caller
   // is outside of any EpochGuard, unless options.cache_only is set.
   void Read(std::span<BlobRead> reads, const TableReadOptions& options) const;
