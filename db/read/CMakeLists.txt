@@ -1,5 +1,6 @@
 lissom_library(read
   SRCS
+    blob_readahead.cc
     blob_reader.cc
     db_iterator.cc
     entry_run.cc

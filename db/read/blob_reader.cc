@@ -1,5 +1,6 @@
 #include "db/read/blob_reader.h"
 
+#include <memory>
 #include <utility>
 
 #include "util/status_macros.h"
@@ -54,8 +55,26 @@ absl::Status BlobReader::Resolve(ReadView& view, LookupResult* result) const {
   return absl::OkStatus();
 }
 
-absl::Status ShownBlob::Load(const BlobReader& reader) {
-  LISSOM_ASSIGN_OR_RETURN(value_, reader.Read(reference_));
+absl::Status ShownBlob::Load(const BlobReader& reader, EntryCursor* scan,
+                             bool forward) {
+  BlobRead read = {.reference = reference_};
+  reader.Read(std::span(&read, 1));
+  if (!read.status.ok()) return std::move(read.status);
+  value_ = std::move(read.value);
+  if (!read.from_file || scan == nullptr || !scan->Valid())
+    return absl::OkStatus();
+  if (!scanning_ || forward_ != forward) {
+    scanning_ = true;
+    forward_ = forward;
+    ahead_.reset();
+  } else if (const DataBlockCursor* const cursor = scan->Lend(forward).cursor) {
+    if (ahead_ == nullptr) ahead_ = std::make_unique<BlobReadahead>();
+    ahead_->Advance({.files = reader.files_,
+                     .order = reader.order_,
+                     .options = reader.options_,
+                     .forward = forward},
+                    *cursor);
+  }
   return absl::OkStatus();
 }
 

@@ -7,6 +7,7 @@
 #ifndef LISSOM_DB_READ_BLOB_READER_H_
 #define LISSOM_DB_READ_BLOB_READER_H_
 
+#include <memory>
 #include <span>
 #include <string_view>
 
@@ -14,9 +15,11 @@
 #include "absl/status/statusor.h"
 #include "db/blob/blob_set.h"
 #include "db/metrics/metrics_recorder.h"
+#include "db/read/blob_readahead.h"
 #include "db/read/point_lookup.h"
 #include "db/read/view.h"
 #include "table/blob_reference.h"
+#include "table/internal_iterator.h"
 #include "table/table_reader.h"
 #include "util/ref_counted.h"
 
@@ -28,7 +31,10 @@ class BlobReader {
   // `metrics` may be null.
   BlobReader(const View& view, const TableReadOptions& options,
              MetricsRecorder* metrics)
-      : files_(view.version().blobs()), options_(options), metrics_(metrics) {}
+      : files_(view.version().blobs()),
+        order_(view.version().order()),
+        options_(options),
+        metrics_(metrics) {}
 
   // Requires for these three: the caller is in no epoch.
   void Read(std::span<BlobRead> reads) const;
@@ -44,9 +50,12 @@ class BlobReader {
   absl::Status Resolve(ReadView& view, LookupResult* result) const;
 
  private:
+  friend class ShownBlob;
+
   void Count(const BlobRead& read) const;
 
   const BlobSet& files_;
+  const KeyOrder& order_;
   const TableReadOptions& options_;
   MetricsRecorder* const metrics_;
 };
@@ -63,7 +72,12 @@ class ShownBlob {
     return reference_.expiry == 0 ? kNeverExpires : reference_.expiry;
   }
   bool is_loaded() const { return static_cast<bool>(value_); }
-  absl::Status Load(const BlobReader& reader);
+  // If `scan` is not null, the values that come next in it are requested, from
+  // the second value on that is not in the cache. Requires: `forward` is the
+  // direction of its last move.
+  absl::Status Load(const BlobReader& reader, EntryCursor* scan, bool forward);
+  // Call this at a seek, after which the iterator may read only one value.
+  void EndScan() { scanning_ = false; }
   // Empty until it is loaded.
   std::string_view value() const {
     return value_ ? value_->value() : std::string_view();
@@ -72,6 +86,9 @@ class ShownBlob {
  private:
   BlobReference reference_;
   Ref<const BlobValue> value_ = nullptr;
+  bool scanning_ = false;  // A value came from a file since EndScan.
+  bool forward_ = true;    // The direction at that value.
+  std::unique_ptr<BlobReadahead> ahead_;  // Null until a scan needs it.
 };
 
 }  // namespace lissom

@@ -363,6 +363,7 @@ class DbIterator final : public Iterator {
   bool BeginSeek() {
     if (!BeginMove()) return false;
     CountMoves();
+    blob_.EndScan();
     status_ = absl::OkStatus();
     if (!inner_.has_iterator()) {
       if (point_.view) {
@@ -481,7 +482,7 @@ class DbIterator final : public Iterator {
       steps = 0;
       inner_.Next();
     }
-    TakeInnerStatus();
+    Check(inner_.status());
   }
 
   // Searches backwards for the next key to show. Requires: inner_ is at the
@@ -509,7 +510,7 @@ class DbIterator final : public Iterator {
         return;
       }
     }
-    TakeInnerStatus();
+    Check(inner_.status());
   }
 
   // Moves backwards through the versions of key_, from the oldest to the
@@ -620,9 +621,9 @@ class DbIterator final : public Iterator {
 
   // After an error, sets the status and returns false.
   [[gnu::noinline]] bool LoadBlob() {
-    return Check(core_->mark.open() ? blob_.Load({*point_.view, table_options_,
-                                                  core_->metrics})
-                                    : core_->EndError());
+    if (!core_->mark.open()) return Check(core_->EndError());
+    return Check(blob_.Load({*point_.view, table_options_, core_->metrics},
+                            allows_unprepared_ ? nullptr : &inner_, !reverse_));
   }
 
   [[gnu::noinline]] std::string_view OwnValue() {
@@ -651,8 +652,6 @@ class DbIterator final : public Iterator {
     inner_.mutable_entry()->value = WithoutExpiry(inner_.value());
     return true;
   }
-
-  void TakeInnerStatus() { Check(inner_.status()); }
 
   void ReportUnreadError() {
     if (!error_read_) lissom::ReportUnreadError(core_.get(), status_);

@@ -1,4 +1,5 @@
 // What reads of a database request from its files before they need it.
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -98,6 +99,19 @@ class ReadRequests : public ExpiryWorld {
     blobs_ = {};
   }
 
+  // Reads up to `max` values from one end, and returns how many it has read.
+  int Walk(const ReadOptions& options, bool forward, int max = 1'000'000) {
+    blobs_ = counted_->tables = {};
+    const auto it = db_->NewIterator(options);
+    int count = 0;
+    forward ? it->SeekToFirst() : it->SeekToLast();
+    while (it->Valid() && !it->value().empty() && ++count < max) {
+      forward ? it->Next() : it->Prev();
+    }
+    Ok(it->status());
+    return count;
+  }
+
   const std::shared_ptr<CountedFiles> counted_ =
       std::make_shared<CountedFiles>(std::make_shared<MemoryFileSystem>());
   Counts& blobs_ = counted_->blobs;
@@ -114,6 +128,61 @@ TEST_F(ReadRequests, AMultiGetRequestsTheValuesOfAllOtherFiles) {
   for (const absl::Status& status : statuses) Ok(status);
   EXPECT_EQ(blobs_.requested_bytes, 4 * kRecord);
   EXPECT_EQ(blobs_.waits, 2u);  // The batch of the first file.
+}
+
+TEST_F(ReadRequests, AScanRequestsEachValueOnceBeforeItReadsIt) {
+  Fill(3000, 3);
+  for (const bool forward : {true, false}) {
+    EXPECT_EQ(Walk({}, forward), 3000);
+    EXPECT_LT(blobs_.waits, 40u) << forward;  // About one for each block.
+    EXPECT_LE(blobs_.requested_bytes, 3000 * kRecord);
+    EXPECT_LT(blobs_.requests.size(), 400u);  // Neighbours are joined.
+  }
+}
+
+TEST_F(ReadRequests, RequestsOfAScanGrowWithItAndEndAtItsBounds) {
+  Fill(1000, 1);
+  for (const bool forward : {true, false}) {
+    for (const int count : {1, 3, 10, 100}) {
+      Walk({}, forward, count);
+      const int ahead = std::min(2 * (count - 1), 32);
+      EXPECT_LE(blobs_.requested_bytes, (count - 1 + ahead) * kRecord) << count;
+    }
+    EXPECT_EQ(
+        Walk({.iterate_lower_bound = Key(10), .iterate_upper_bound = Key(60)},
+             forward),
+        50);
+    EXPECT_EQ(blobs_.requested_bytes, 48 * kRecord) << forward;
+  }
+}
+
+TEST_F(ReadRequests, AScanRequestsAtMostAMebibyteAhead) {
+  constexpr uint64_t kLarge = 200 << 10;
+  Fill(40, 1, kLarge);
+  Walk({}, /*forward=*/true, 20);
+  EXPECT_GT(blobs_.requested_bytes, 18 * kLarge);
+  EXPECT_LT(blobs_.requested_bytes, 18 * kLarge + (1 << 20));
+}
+
+TEST_F(ReadRequests, SeeksAndUnpreparedValuesRequestNoValue) {
+  Fill(100, 1);
+  EXPECT_EQ(Walk({.allow_unprepared_value = true}, /*forward=*/true), 100);
+  const auto it = db_->NewIterator({});
+  for (int i = 0; i < 100; i += 10) it->Seek(Key(i));
+  EXPECT_EQ(blobs_.waits, 110u);
+  EXPECT_EQ(blobs_.requested_bytes, 0u);
+}
+
+TEST_F(ReadRequests, TablesKnowTheBoundsOfAnIterator) {
+  Fill(4000, 1, kSize - 1);
+  for (const bool forward : {true, false}) {
+    EXPECT_EQ(Walk({.iterate_lower_bound = Key(1000),
+                    .iterate_upper_bound = Key(2000)},
+                   forward),
+              1000);
+    EXPECT_GT(counted_->tables.requested_bytes, 700 * kSize);
+    EXPECT_LT(counted_->tables.requested_bytes, 1000 * kSize);
+  }
 }
 
 }  // namespace
