@@ -108,12 +108,13 @@ absl::Status BlockFetcher::FillWindow(uint64_t offset, size_t size,
   return status;
 }
 
-absl::Status BlockFetcher::ReadThrough(uint64_t offset, size_t size,
-                                       const IoContext& io,
-                                       ReadaheadBuffer* readahead,
-                                       char* to) const {
-  if (readahead == nullptr) return Read(offset, size, io, to);
-  ReadaheadBuffer& ahead = *readahead;
+// Returns the stored block in the window, which it may read first. Null: the
+// block must be read alone.
+const char* BlockFetcher::InWindow(const BlockHandle& handle,
+                                   const IoContext& io,
+                                   ReadaheadBuffer& ahead) const {
+  const uint64_t offset = handle.offset;
+  const size_t size = handle.stored_size + kBlockTrailerSize;
   ahead.Note(offset, size);
   if (!ahead.Holds(offset, size)) {
     // If the window cannot be read, the block alone may still be readable. So
@@ -122,13 +123,12 @@ absl::Status BlockFetcher::ReadThrough(uint64_t offset, size_t size,
     // most of the window would be a second copy of the block in memory.
     if (ahead.window <= (size >= kLargeEntryBytes ? 4 * size : size) ||
         !FillWindow(offset, size, io, ahead).ok()) {
-      return Read(offset, size, io, to);
+      return nullptr;
     }
     ahead.Grow();
     ahead.fresh = true;
   }
-  std::memcpy(to, ahead.bytes.data() + (offset - ahead.offset), size);
-  return absl::OkStatus();
+  return ahead.bytes.data() + (offset - ahead.offset);
 }
 
 // `bytes` are the stored block and its trailer.
@@ -181,7 +181,7 @@ absl::Status BlockFetcher::BeginData(const BlockHandle& handle,
       DataBlock::Allocate(compressed ? size_t{handle.raw_size} : load->size,
                           &source_.cache->memory());
   if (!load->data) return OutOfMemory(handle.offset);
-  if (!compressed) return absl::OkStatus();
+  if (!compressed || load->in_window != nullptr) return absl::OkStatus();
   load->stored = AllocateBytes(load->size);
   if (load->stored == nullptr) return OutOfMemory(handle.offset);
   return absl::OkStatus();
@@ -228,17 +228,18 @@ void BlockFetcher::ReadBatch(std::span<BlockLoad* const> loads,
   }
 }
 
-absl::Status BlockFetcher::Inflate(const BlockLoad& load, char* to) const {
+absl::Status BlockFetcher::Inflate(BlockLoad& load) const {
   const BlockHandle& handle = load.handle;
   const bool needs_dictionary =
-      static_cast<Codec>(load.stored[handle.stored_size]) ==
+      static_cast<Codec>(load.from()[handle.stored_size]) ==
       Codec::kZstdDictionary;
   if (needs_dictionary && dictionary_ == nullptr) {
     return Error(handle.offset,
                  {.what = "block needs a dictionary that the table has not"});
   }
   const absl::Status status =
-      Decompress({load.stored.get(), handle.stored_size}, handle.raw_size, to,
+      Decompress({load.from(), handle.stored_size}, handle.raw_size,
+                 load.data->mutable_data(),
                  needs_dictionary ? dictionary_.get() : nullptr);
   if (absl::IsResourceExhausted(status)) {
     return OutOfMemory(handle.offset);
@@ -253,11 +254,11 @@ absl::Status BlockFetcher::FinishData(const TableReadOptions& options,
                                       BlockLoad& load,
                                       Ref<const DataBlock>* block) const {
   const BlockHandle& handle = load.handle;
-  const bool compressed = load.stored != nullptr;
-  LISSOM_RETURN_IF_ERROR(CheckTrailer(handle.offset, {load.to(), load.size},
+  const bool compressed = handle.raw_size != handle.stored_size;
+  LISSOM_RETURN_IF_ERROR(CheckTrailer(handle.offset, {load.from(), load.size},
                                       compressed, options.verify_checksums));
   if (compressed) {
-    LISSOM_RETURN_IF_ERROR(Inflate(load, load.data->mutable_data()));
+    LISSOM_RETURN_IF_ERROR(Inflate(load));
     load.stored.reset();
   }
   if (Flaw flaw = load.data->Parse(handle.raw_size, sequence_shift_)) {
@@ -301,10 +302,18 @@ absl::Status BlockFetcher::LoadData(const IndexBlock& index, uint32_t i,
                                     ReadaheadBuffer* readahead,
                                     Ref<const DataBlock>* block) const {
   LISSOM_RETURN_IF_ERROR(CheckMayRead(options));
+  const BlockHandle& handle = index.handle(i);
+  const char* const in_window =
+      readahead != nullptr ? InWindow(handle, options.io, *readahead) : nullptr;
   BlockLoad load;
-  LISSOM_RETURN_IF_ERROR(BeginData(index.handle(i), &load));
-  LISSOM_RETURN_IF_ERROR(ReadThrough(load.handle.offset, load.size, options.io,
-                                     readahead, load.to()));
+  if (handle.raw_size != handle.stored_size) load.in_window = in_window;
+  LISSOM_RETURN_IF_ERROR(BeginData(handle, &load));
+  if (in_window == nullptr) {
+    LISSOM_RETURN_IF_ERROR(
+        Read(handle.offset, load.size, options.io, load.to()));
+  } else if (load.in_window == nullptr) {
+    std::memcpy(load.to(), in_window, load.size);
+  }
   return FinishData(options, load, block);
 }
 

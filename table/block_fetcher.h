@@ -82,12 +82,14 @@ struct ReadaheadBuffer {
 struct BlockLoad {
   BlockHandle handle;
   Ref<DataBlock> data = nullptr;  // Null: an index block.
-  // The stored bytes. Null: they are read directly into `data`.
+  // The stored bytes. Null: they are in a window, or read directly into `data`.
   std::unique_ptr<char[]> stored = nullptr;
-  size_t size = 0;           // With the trailer.
-  absl::Status status = {};  // The result of ReadBatch.
+  const char* in_window = nullptr;  // Only of a compressed block.
+  size_t size = 0;                  // With the trailer.
+  absl::Status status = {};         // The result of ReadBatch.
 
   char* to() { return stored != nullptr ? stored.get() : data->mutable_data(); }
+  const char* from() { return in_window != nullptr ? in_window : to(); }
 };
 
 class BlockFetcher {
@@ -294,13 +296,13 @@ class BlockFetcher {
   absl::Status LoadIndex(const IndexBlock& top, uint32_t i, FilterId filter,
                          const TableReadOptions& options,
                          Ref<const IndexBlock>* block) const;
-  absl::Status ReadThrough(uint64_t offset, size_t size, const IoContext& io,
-                           ReadaheadBuffer* readahead, char* to) const;
+  const char* InWindow(const BlockHandle& handle, const IoContext& io,
+                       ReadaheadBuffer& ahead) const;
   absl::Status CheckTrailer(uint64_t offset, std::string_view bytes,
                             bool compressed, bool verify) const;
   absl::Status FillWindow(uint64_t offset, size_t size, const IoContext& io,
                           ReadaheadBuffer& ahead) const;
-  absl::Status Inflate(const BlockLoad& load, char* to) const;
+  absl::Status Inflate(BlockLoad& load) const;
 
   uint64_t sequence_shift_ = 0;
   const Source source_;
