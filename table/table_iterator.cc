@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <cstring>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "table/lone_entry.h"
 #include "util/check.h"
+#include "util/epoch.h"
 #include "util/status_macros.h"
 
 namespace lissom {
@@ -15,6 +17,10 @@ namespace {
 // A scan passes a block of a few large entries in less time than memory needs
 // to answer. So it prefetches this many of them, not only the next one.
 constexpr uint32_t kLargeBlocksAhead = 2;
+
+// A scan that has not come to a window of this size is likely to end soon, so
+// it does not request the next one.
+constexpr size_t kWindowOfLongScan = 2 * ReadaheadBuffer::kFirstWindow;
 
 }  // namespace
 
@@ -62,6 +68,90 @@ void TableIterator::FetchPartitionsAhead(uint32_t p) const {
   if (last.offset < from) return;
   index_.fetcher->Prefetch(from, last.offset - from + last.stored_size,
                            options_.io);
+}
+
+// Returns the offset in the file beyond which a scan in this direction needs no
+// data block.
+[[gnu::cold]] uint64_t TableIterator::EndOfScan(bool forward) const {
+  // Data blocks fill the file up to the first partition.
+  const uint64_t data_end = index_.top->handle(0).offset;
+  const std::string* const bound =
+      forward ? options_.upper_bound : options_.lower_bound;
+  if (bound == nullptr) return forward ? data_end : 0;
+  const InternalKeyView target = {*bound, kBeforeAllVersions};
+  const uint32_t p = index_.top->Find(target, index_.fetcher->order());
+  if (p == index_.top->count()) return data_end;
+  Ref<const IndexBlock> partition = partition_;
+  // After an error nothing is requested. The scan reports it if it gets there.
+  if (p != partition_index_ &&
+      !index_.Partition(p, options_, &partition).ok()) {
+    return forward ? 0 : data_end;
+  }
+  const BlockHandle& last = partition->handle(
+      std::min(partition->Find(target, index_.fetcher->order()),
+               partition->count() - 1));
+  return forward ? last.offset + last.stored_size + kBlockTrailerSize
+                 : last.offset;
+}
+
+// Requests the window after the one that was just read, so that the disk works
+// while the scan does.
+[[gnu::cold]] void TableIterator::RequestNextWindow(bool forward) {
+  readahead_.fresh = false;
+  if (readahead_.bytes.size() < kWindowOfLongScan ||
+      options_.io.priority != IoContext::Priority::kForeground ||
+      !CheckMayRead(options_).ok()) {
+    return;
+  }
+  std::optional<uint64_t>& end = ends_[forward ? 1 : 0];
+  if (!end.has_value()) end = EndOfScan(forward);
+  const uint64_t window = readahead_.window;
+  uint64_t from = readahead_.offset + readahead_.bytes.size();
+  uint64_t to = std::min(from + window, *end);
+  if (!forward) {
+    to = readahead_.offset;
+    from = std::max(to - std::min(to, window), *end);
+  }
+  if (from < to) index_.fetcher->Prefetch(from, to - from, options_.io);
+}
+
+// Partitions are not in the windows. Without this a scan would wait for each.
+[[gnu::cold]] void TableIterator::RequestNextPartition(bool forward) const {
+  const std::optional<uint64_t>& end = ends_[forward ? 1 : 0];
+  // Before the first partition this wraps around, to a number that is too
+  // large.
+  const uint32_t p = forward ? partition_index_ + 1 : partition_index_ - 1;
+  if (!end.has_value() || p >= index_.top->count()) return;
+  const BlockHandle& last =
+      partition_->handle(forward ? partition_->count() - 1 : 0);
+  if (forward ? last.offset + last.stored_size + kBlockTrailerSize < *end
+              : last.offset > *end) {
+    RequestPartition(p);
+  }
+}
+
+[[gnu::noinline]] void TableIterator::RequestPartition(uint32_t p) const {
+  const BlockHandle& handle = index_.top->handle(p);
+  {
+    const EpochGuard guard;
+    if (index_.fetcher->PeekPartition(handle) != nullptr) return;
+  }
+  index_.fetcher->Prefetch(handle, options_);
+}
+
+[[gnu::noinline]] void TableIterator::RequestBlock(uint32_t b) const {
+  const BlockHandle& handle = partition_->handle(b);
+  // With a window of a given size, the block would be a second read of the
+  // disk.
+  if ((block_ && block_index_ == b) || options_.readahead_bytes != 0 ||
+      readahead_.Holds(handle.offset, handle.stored_size)) {
+    return;
+  }
+  {
+    const EpochGuard guard;
+    if (index_.fetcher->PeekData(handle) != nullptr) return;
+  }
+  index_.fetcher->Prefetch(handle, options_);
 }
 
 bool TableIterator::LoadBlock(uint32_t b) {
@@ -118,15 +208,21 @@ absl::Status TableIterator::LoadValue(std::string_view* value) {
 }
 
 // The next four functions are steps of a seek. They are not inline, because
-// PrepareSeek would then save the registers of all steps in each of them.
+// PrepareSeek would then save the registers of all steps in each of them. A
+// block that is missing is requested one step before it is read, so that the
+// tables of a merge wait for the disk together.
 
 [[gnu::noinline]] bool TableIterator::ChoosePartition(
     const InternalKeyView& target) {
   Reset();
   const uint32_t p = index_.top->Find(target, index_.fetcher->order());
   if (p == index_.top->count()) return true;
-  index_.top->FetchBlock(p);
   sought_ = p;
+  if (const void* const cached = index_.top->AddressOf(p)) {
+    CachedBlock::FetchAhead(cached);
+  } else if (!index_.single && !(partition_ && partition_index_ == p)) {
+    RequestPartition(p);
+  }
   return true;
 }
 
@@ -146,8 +242,12 @@ absl::Status TableIterator::LoadValue(std::string_view* value) {
         index_.top->handle(partition_index_).offset,
         {.what = "partition ends before the top index says"}));
   }
-  partition_->FetchBlock(b);
   sought_ = b;
+  if (const void* const cached = partition_->AddressOf(b)) {
+    CachedBlock::FetchAhead(cached);
+  } else {
+    RequestBlock(b);
+  }
   return true;
 }
 
@@ -160,6 +260,8 @@ absl::Status TableIterator::LoadValue(std::string_view* value) {
 
 bool TableIterator::ScanBlock(uint32_t b, bool forward) {
   if (!LoadBlock(b)) return false;
+  if (readahead_.fresh) [[unlikely]]
+    RequestNextWindow(forward);
   const bool large =
       block_->FetchLargeEntries(forward ? 0 : block_->count() - 1, forward);
   FetchBlockAhead(large ? kLargeBlocksAhead : 1, forward);
@@ -197,8 +299,9 @@ bool TableIterator::NextBlock() {
   }
   cursor_.Detach();
   const uint32_t next = partition_index_ + 1;
-  return next < index_.top->count() && LoadPartition(next) &&
-         ScanBlock(0, /*forward=*/true);
+  if (next == index_.top->count() || !LoadPartition(next)) return false;
+  if (readahead_.window != 0) RequestNextPartition(/*forward=*/true);
+  return ScanBlock(0, /*forward=*/true);
 }
 
 bool TableIterator::PrevBlock() {
@@ -206,9 +309,10 @@ bool TableIterator::PrevBlock() {
     return ScanBlock(block_index_ - 1, /*forward=*/false);
   }
   cursor_.Detach();
-  if (partition_index_ == 0) return false;
-  return LoadPartition(partition_index_ - 1) &&
-         ScanBlock(partition_->count() - 1, /*forward=*/false);
+  if (partition_index_ == 0 || !LoadPartition(partition_index_ - 1))
+    return false;
+  if (readahead_.window != 0) RequestNextPartition(/*forward=*/false);
+  return ScanBlock(partition_->count() - 1, /*forward=*/false);
 }
 
 void TableIterator::SeekToFirst() {
