@@ -1,5 +1,6 @@
 // How blob files are written, emptied and deleted in a whole database.
 #include <algorithm>
+#include <cerrno>
 #include <map>
 #include <memory>
 #include <string>
@@ -7,8 +8,10 @@
 
 #include "gtest/gtest.h"
 #include "lissom/testing/fault_injection_file_system.h"
+#include "lissom/transaction.h"
 #include "tests/db/backup/db_on_disk.h"
 #include "tests/support/small_disk.h"
+#include "util/manual_clock.h"
 #include "util/random.h"
 
 namespace lissom::blob_life_test {
@@ -88,6 +91,81 @@ TEST_F(BlobLifeTest, AFileStaysAsLongAsAnIteratorOrItsFamily) {
   Must(db_->DropColumnFamily(other));
   Must(db_->WaitForIdle());
   EXPECT_EQ(Blobs().size(), 1u);
+}
+
+TEST_F(BlobLifeTest, AFileStaysUntilACheckpointHasCopiedIt) {
+  const Content content = Prepare();
+  Must(db_->Flush());
+  const std::vector<std::string> before = Blobs();
+  const auto replace_all = [&](const std::string&) {
+    Put(0, 8, 'c');
+    Must(CompactAll(*db_));
+    EXPECT_EQ(Blobs().size(), before.size() + 1);
+  };
+  faulty_->Arm(
+      {.op = FileOp::kLink, .error_number = EXDEV, .on_hit = replace_all});
+  Must(db_->CreateCheckpoint({}, "/copy"));
+  Must(db_->WaitForIdle());
+  EXPECT_EQ(FilesWith(*disk_, "/db/", ".blob").size(), 1u);
+  EXPECT_EQ(ContentAt(ApartOn(disk_), "/copy"), content);
+}
+
+TEST_F(BlobLifeTest, AValueThatMovesIsNoChangeForSnapshotsAndTransactions) {
+  Prepare();
+  const std::string first = Blobs().at(0);
+  const auto transaction = db_->BeginTransaction();
+  Put(1, 2, 'c');
+  Must(CompactAll(*db_));
+  ASSERT_NE(Blobs().at(0), first);
+  std::string value;
+  Must(transaction->Get({}, Key(1), &value));
+  EXPECT_EQ(value, std::string(500, 'a') + Key(1));
+  Must(transaction->GetForUpdate({}, Key(0), &value));
+  Must(transaction->Put(Key(0), value + "more"));
+  Must(transaction->Commit());
+}
+
+TEST_F(BlobLifeTest, ExpiryAndRangeDeletesFreeFilesWithoutReadingThem) {
+  for (const bool by_expiry : {true, false}) {
+    const auto clock = std::make_shared<ManualClock>();
+    db_.reset();
+    disk_ = std::make_shared<MemoryFileSystem>();
+    Options options = ApartOn(disk_);
+    options.clock = clock;
+    options.executor = std::make_shared<SimulatedExecutor>(1, clock);
+    options.merge_operator = nullptr;
+    if (by_expiry) options.expire_after = absl::Hours(1);
+    db_ = Create(options);
+    for (int i = 0; i < 500; i += 100) Put(i, i + 100, 'a');
+    Must(db_->WaitForIdle());
+    EXPECT_EQ(Blobs().size(), 5u);
+    clock->Advance(absl::Hours(24));
+    if (!by_expiry) Must(db_->DeleteRange({}, Key(0), Key(500)));
+    Put(500, 501, 'b');
+    Must(db_->WaitForIdle());
+    EXPECT_EQ(Blobs().size(), 1u) << by_expiry;
+    EXPECT_EQ(db_->GetMetrics().blob_bytes_read, 0u);
+    EXPECT_EQ(ContentOf(*db_).size(), 1u);
+  }
+}
+
+TEST_F(BlobLifeTest, WithoutTheOptionFilesAreStillReadAndEmptied) {
+  const Content content = Prepare();
+  Must(db_->Close());
+  Options options = ApartOn(disk_);
+  options.min_blob_size = 0;
+  const std::vector<std::string> before = Blobs();
+  EXPECT_EQ(ContentOf(*Must(DB::OpenReadOnly(options, "/db"))), content);
+  db_ = Create(options);
+  EXPECT_EQ(Blobs(), before);
+  // The first file is mostly dead after these, and is emptied into a table.
+  for (int i = 0; i < 4; ++i) {
+    Must(db_->Put({}, Key(7), content.rbegin()->second));
+    Must(db_->Flush());
+  }
+  Must(db_->WaitForIdle());
+  EXPECT_TRUE(Blobs().empty());
+  EXPECT_EQ(ContentOf(*db_), content);
 }
 
 TEST_F(BlobLifeTest, APowerCutAtEachStepLosesNothingAndLeavesNoFile) {
