@@ -1,3 +1,4 @@
+lissom_test(blob_reference_test DEPS lissom::table)
 lissom_test(cache_filler_test DEPS lissom::table)
 lissom_test(data_block_cursor_test DEPS lissom::table)
 lissom_test(entry_estimate_test DEPS lissom::table)

@@ -7,6 +7,8 @@
 #include "db/blob/blob_writer.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
+#include "util/coding.h"
+#include "util/file_id.h"
 
 namespace lissom::blob_format_test {
 namespace {
@@ -69,28 +71,17 @@ TEST_F(BlobFormatTest, EveryChangedByteAndEveryCutIsDataLoss) {
   }
 }
 
-TEST(BlobReference, OnlyWhatAWriterCanHaveMadeIsDecodedAndCovered) {
-  const BlobUse use = {.file = {.number = 7, .size = 100}, .bytes = 36};
-  const struct {
-    BlobReference reference;
-    bool decodes, is_covered;
-  } cases[] = {
-      {{7, 40, 20, 20}, true, true},        {{7, 64, 20, 99, 5}, true, true},
-      {{7, 65, 20, 20}, true, false},  // Beyond the end.
-      {{7, 39, 20, 20}, true, false},  // In the header.
-      {{7, 40, 21, 21}, true, false},  // More than the list says.
-      {{6, 40, 20, 20}, true, false},       {{0, 40, 20, 20}, false, false},
-      {{7, 40, 0, 0}, false, false},        {{7, 40, 20, 19}, false, false},
-      {{7, 40, 20, 1 << 30}, false, false},
-  };
-  for (const auto& c : cases) {
-    std::string bytes;
-    c.reference.AppendTo(&bytes);
-    EXPECT_EQ(BlobReference().Decode(bytes), c.decodes) << &c - cases;
-    EXPECT_FALSE(BlobReference().Decode(bytes + "x"));
-    BlobUseCheck check({&use, 1});
-    EXPECT_EQ(check.Add(bytes), c.is_covered) << &c - cases;
-    EXPECT_EQ(check.IsComplete(), c.is_covered) << &c - cases;
+TEST_F(BlobFormatTest, OnlyAHeaderThatAsksForANewerReaderIsRefused) {
+  Write({"value"}, Compression::None());
+  const std::string good = *files_.GetBytes(path_);
+  for (const size_t field : {24, 28}) {  // The version, the min reader version.
+    std::string bytes = good;
+    bytes[field] = 1;
+    EncodeFixed64(&bytes[32], FileChecksum(info_.id, 0, bytes.substr(0, 32)));
+    ASSERT_TRUE(files_.SetBytes(path_, bytes).ok());
+    EXPECT_EQ(Read().status().code(), field == 24
+                                          ? absl::StatusCode::kOk
+                                          : absl::StatusCode::kUnimplemented);
   }
 }
 

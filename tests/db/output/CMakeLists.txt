@@ -1,3 +1,4 @@
+lissom_test(blob_output_test DEPS lissom::output)
 lissom_test(covers_test DEPS lissom::output lissom::test_support)
 lissom_test(deeper_levels_test DEPS lissom::output lissom::test_support)
 lissom_test(entry_filter_test DEPS lissom::output COMPUTES)
