@@ -3,7 +3,7 @@
 set(examples quickstart batch_and_snapshot scan_prefix custom_comparator
     merge_counter embedded_service read_your_own_options checkpoint
     column_families indexed_batch transactions expiry compaction_filter prefix_reads
-    set_options bulk_load backup follower repair)
+    set_options large_values bulk_load backup follower repair)
 if(LISSOM_CLUSTER)
   list(APPEND examples cluster_node cluster_counters)
 endif()

@@ -153,6 +153,12 @@ TEST_F(Guide, UsesTransactionsExpiryAndIngestion) {
     return s;
   });
   ExpectOk([&]() -> absl::Status {
+#include "guide/large_values.inc"
+    if (s.ok()) s = db->Flush();
+    EXPECT_EQ(db->GetMetrics().blob_files, 1u);
+    return s;
+  });
+  ExpectOk([&]() -> absl::Status {
 #include "guide/bulk_load.inc"
     return s;
   });
