@@ -191,24 +191,44 @@ OutputOptions OutputOptionsOf(const CompactionInput& input) {
   return options;
 }
 
-// Returns the sequence up to which the user's filter gets no values. A shortcut
-// that was interrupted leaves copies of level 0's entries below the base level.
+// Keeps values from the user's filter if a table below the output level may
+// have the same entry. A plan that ended between two steps leaves such copies.
 // If the filter removed only the upper one, a scan would show the lower one.
-SequenceNumber NewestUnfiltered(const CompactionInput& input,
-                                const KeySpan& range) {
-  const CompactionPlan& plan = input.plan;
-  SequenceNumber newest = input.newest_snapshot;
-  if (input.options.compaction_filter_factory == nullptr ||
-      plan.start_level != 0) {
-    return newest;
+// The filter gets the value when it is merged with that table.
+class CopyGuard final : public CompactionFilter {
+ public:
+  // `filter` may be null. Then this object must not be used.
+  CopyGuard(const CompactionPlan& plan, const InternalIterator& entries,
+            CompactionFilter* filter)
+      : plan_(plan), entries_(entries), filter_(filter) {}
+
+  // The input is at the entry of this value, unless the value was folded from
+  // operands. Such a value has no copy, so both answers are right for it.
+  Decision Filter(std::string_view key, std::string_view value,
+                  std::string* new_value) override {
+    return entries_.Valid() && entries_.key().user_key == key &&
+                   MayLieDeeper(key, entries_.key().sequence())
+               ? Decision::kKeep
+               : filter_->Filter(key, value, new_value);
   }
-  for (int n = plan.output_level + 1; n < Version::kLevels; ++n) {
-    for (const auto& table : plan.version->Overlapping(n, range)) {
-      newest = std::max(newest, table->meta().largest_sequence);
+
+ private:
+  bool MayLieDeeper(std::string_view key, SequenceNumber sequence) const {
+    const Version& version = *plan_.version;
+    const Version::Target target = version.TargetOf(key);
+    for (int n = plan_.output_level + 1; n < Version::kLevels; ++n) {
+      const TableFile* const table = version.TableFor(n, target);
+      if (table != nullptr && sequence <= table->meta().largest_sequence) {
+        return true;
+      }
     }
+    return false;
   }
-  return newest;
-}
+
+  const CompactionPlan& plan_;
+  const InternalIterator& entries_;
+  CompactionFilter* const filter_;
+};
 
 // Merges the parts of one plan.
 class Merge {
@@ -223,7 +243,6 @@ class Merge {
             input.plan,
             input.plan.is_step() ? 1 : static_cast<size_t>(input.max_parts),
             options_.target_bytes)),
-        unfiltered_(NewestUnfiltered(input, range_)),
         parts_(cuts_.size() + 1) {}
 
   size_t count() const { return parts_.size(); }
@@ -234,6 +253,7 @@ class Merge {
     const std::unique_ptr<InternalIterator> entries =
         NewInputIterator(plan, overlapping_entries_);
     const std::unique_ptr<CompactionFilter> user_filter = NewUserFilter();
+    CopyGuard guard(plan, *entries, user_filter.get());
     PartInput part = {.entries = *entries,
                       .begin = plan.begin,
                       .end = plan.end,
@@ -243,8 +263,8 @@ class Merge {
                                    IsCancelled();
                           },
                       .rules = {.expired_by = input_.expired_by,
-                                .filter = user_filter.get(),
-                                .newest_snapshot = unfiltered_}};
+                                .filter = user_filter ? &guard : nullptr,
+                                .newest_snapshot = input_.newest_snapshot}};
     if (index > 0) part.begin = cuts_[index - 1];
     if (index < cuts_.size()) part.end = cuts_[index];
     InputRangeDeletes ranges(plan, input_.snapshots, part.begin, part.end);
@@ -377,7 +397,6 @@ class Merge {
   const OutputOptions options_;
   const KeySpan range_;  // Of all tables of the plan.
   const std::vector<std::string> cuts_;
-  const SequenceNumber unfiltered_;
   std::vector<Part> parts_;
   uint64_t overlapping_entries_ = 0;  // Only for a step, which has one part.
 };

@@ -138,22 +138,38 @@ TEST_F(CompactionJob, KeepsATombstoneAboveADeeperTable) {
   EXPECT_THAT(world_.Read(level(5)), ElementsAre(Tombstone("b", 8)));
 }
 
-TEST_F(CompactionJob, FiltersNoEntryOfWhichAShortcutMayHaveLeftACopy) {
-  struct RemovesAll final : CompactionFilter, CompactionFilterFactory {
-    Decision Filter(std::string_view, std::string_view, std::string*) override {
-      return Decision::kRemove;
-    }
-    std::unique_ptr<CompactionFilter> Create(const Context&) override {
-      return std::make_unique<RemovesAll>();
-    }
-  };
+struct RemovesAll final : CompactionFilter, CompactionFilterFactory {
+  Decision Filter(std::string_view, std::string_view, std::string*) override {
+    return Decision::kRemove;
+  }
+  std::unique_ptr<CompactionFilter> Create(const Context&) override {
+    return std::make_unique<RemovesAll>();
+  }
+};
+
+TEST_F(CompactionJob, FiltersNoEntryOfWhichAStepMayHaveLeftACopy) {
   options_.compaction_filter_factory = std::make_shared<RemovesAll>();
-  level(0) = {world_.Make({Put("a", 8, "v"), Put("b", 9, "v")}, options_)};
   level(6) = {world_.Make({Put("a", 8, "v"), Put("c", 2, "v")}, options_)};
+  for (const int start : {0, 4}) {
+    level(start) = {
+        world_.Make({Put("a", 8, "v"), Put("b", 9, "v")}, options_)};
+    const auto result = Run(PlanOf(start, 5, level(start)), {10});
+    ASSERT_TRUE(result.ok()) << result.status();
+    EXPECT_THAT(SortedOutput(*result),
+                ElementsAre(Put("a", 8, "v"), Tombstone("b", 9)));
+    level(start).clear();
+  }
+}
+
+// For a CompactRange of "a" or "z" this would be the last compaction.
+TEST_F(CompactionJob, FiltersOldEntriesBesideANewerTableBelow) {
+  options_.compaction_filter_factory = std::make_shared<RemovesAll>();
+  level(0) = {world_.Make({Put("b", 9, "v")}, options_)};
+  level(5) = {world_.Make({Put("a", 1, "v"), Put("z", 2, "v")}, options_)};
+  level(6) = {world_.Make({Put("m", 5, "v")}, options_)};
   const auto result = Run(PlanOf(0, 5, level(0)), {10});
   ASSERT_TRUE(result.ok()) << result.status();
-  EXPECT_THAT(SortedOutput(*result),
-              ElementsAre(Put("a", 8, "v"), Tombstone("b", 9)));
+  EXPECT_THAT(SortedOutput(*result), IsEmpty());
 }
 
 TEST_F(CompactionJob, OfObsoleteTombstonesAloneMakesNoTable) {

@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -334,6 +335,37 @@ TEST_F(ShortcutDb, SurvivesAnErrorOfEachOperation) {
     RunTasks();
     ASSERT_TRUE(IsRight()) << n;
     ASSERT_EQ(db_->GetMetrics().levels[0].tables, 0u) << n;
+  }
+}
+
+struct RemovesSevens final : CompactionFilter, CompactionFilterFactory {
+  Decision Filter(std::string_view, std::string_view value,
+                  std::string*) override {
+    return value[0] == '7' ? Decision::kRemove : Decision::kKeep;
+  }
+  std::unique_ptr<CompactionFilter> Create(const Context&) override {
+    return std::make_unique<RemovesSevens>();
+  }
+};
+
+// The tree gets another level, so the upper copies of entries meet the filter
+// twice before they meet the lower ones.
+TEST_F(ShortcutDb, GetsAndScansAgreeIfAFilterComesAfterAnInterruption) {
+  Open(BeforeAShortcut());
+  CrashReplayer replayer(*disk_);
+  const size_t first = disk_->operation_count();
+  Settle();
+  options_.compaction_filter_factory = std::make_shared<RemovesSevens>();
+  options_.max_bytes_for_level_base = 20 << 10;
+  for (size_t n = first, last = disk_->operation_count(); n <= last; n += 3) {
+    replayer.AdvanceTo(n);
+    Open(replayer.Image(CrashPolicy::SyncedOnly()));
+    Settle();
+    const std::unique_ptr<Iterator> it = db_->NewIterator();
+    for (it->SeekToFirst(); it->Valid(); it->Next()) {
+      ASSERT_EQ(Get(it->key()), it->value()) << n;
+    }
+    Ok(it->status());
   }
 }
 
