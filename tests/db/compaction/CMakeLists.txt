@@ -14,5 +14,6 @@ target_compile_definitions(db_compaction_leveled_picker_test PRIVATE
 lissom_test(part_runner_test DEPS lissom::compaction THREADS)
 lissom_test(plan_maker_test DEPS lissom::compaction lissom::test_support)
 lissom_test(plan_parts_test DEPS lissom::compaction lissom::test_support)
+lissom_test(shortcuts_random_test DEPS lissom::db)
 lissom_test(shortcuts_test DEPS lissom::db lissom::compaction lissom::test_support)
 lissom_test(space_picker_test DEPS lissom::compaction lissom::test_support)
