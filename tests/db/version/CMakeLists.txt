@@ -1,5 +1,6 @@
 lissom_test(level_iterator_test DEPS lissom::version lissom::output)
 lissom_test(manifest_test DEPS lissom::version lissom::test_support)
+lissom_test(retired_files_test DEPS lissom::version lissom::test_support)
 lissom_test(version_edit_test DEPS lissom::version lissom::test_support)
 lissom_test(version_set_crash_test DEPS lissom::version lissom::test_support)
 lissom_test(version_set_resume_test DEPS lissom::version lissom::test_support)

@@ -13,3 +13,6 @@ lissom_test(text_test DEPS lissom::cli_text)
 lissom_test(record_test DEPS lissom::cli_record lissom::util)
 lissom_test(files_test DEPS lissom::cli_text)
 lissom_test(replacements_test DEPS lissom::cli_replacements lissom::testing THREADS)
+lissom_test(saved_options_test DEPS lissom::db lissom::filename lissom::testing)
+target_sources(src_tools_cli_saved_options_test PRIVATE
+  ${PROJECT_SOURCE_DIR}/src/tools/cli/saved_options.cc)

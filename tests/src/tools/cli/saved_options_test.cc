@@ -1,0 +1,47 @@
+// What the command line takes from the file OPTIONS.
+#include "src/tools/cli/saved_options.h"
+
+#include <cstddef>
+#include <map>
+#include <string>
+
+#include "db/filename.h"
+#include "db/open/options_heading.h"
+#include "gtest/gtest.h"
+#include "lissom/testing/memory_file_system.h"
+
+namespace lissom::tools::saved_options_test {
+namespace {
+
+using Sizes = std::map<std::string, size_t>;
+
+Sizes SizesIn(const std::string& text) {
+  MemoryFileSystem files;
+  EXPECT_TRUE(files.CreateDirectory("/db").ok());
+  EXPECT_TRUE(files.SetBytes(OptionsFileName("/db"), text).ok());
+  return SavedBlobSizes(files, "/db");
+}
+
+TEST(SavedBlobSizes, AreReadBesideObjectsThatOnlyTheUsersProgramHas) {
+  EXPECT_EQ(SizesIn(std::string(kOptionsHeading) + "comparator = my.Order\n"
+                                                   "min_blob_size = 16\n"
+                                                   "[family \"other\"]\n"
+                                                   "merge_operator = my.Sum\n"
+                                                   "min_blob_size = 0\n"),
+            (Sizes{{"default", 16}, {"other", 0}}));
+}
+
+TEST(SavedBlobSizes, AreUnknownIfTheFileIsMissingDamagedOrForeign) {
+  MemoryFileSystem empty;
+  EXPECT_EQ(SavedBlobSizes(empty, "/db"), Sizes{});
+  const std::string heading = kOptionsHeading;
+  for (const std::string& text :
+       {std::string("# Not by lissom.\nmin_blob_size = 16\n"),
+        heading + "min_blob_size = 16",  // It may have been 1600.
+        heading + "min_blob_size = many\n", heading + "block_size = 4096\n"}) {
+    EXPECT_EQ(SizesIn(text), Sizes{}) << text;
+  }
+}
+
+}  // namespace
+}  // namespace lissom::tools::saved_options_test
