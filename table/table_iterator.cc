@@ -61,7 +61,7 @@ bool TableIterator::LoadPartition(uint32_t p) {
 // Compactions need all partitions, so the file system reads four at once.
 void TableIterator::FetchPartitionsAhead(uint32_t p) const {
   constexpr uint32_t kCount = 4;
-  if (p % kCount != 0) return;
+  if (p % kCount != 0 || !CheckMayRead(options_).ok()) return;
   const uint32_t end = std::min(p + kCount, index_.top->count());
   const uint64_t from = index_.top->handle(p).offset;
   const BlockHandle last = index_.top->handle(end - 1);

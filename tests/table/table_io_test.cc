@@ -528,6 +528,10 @@ TEST_F(TableIoTest, FromTheCacheOnlyNothingIsRead) {
   it->SeekToFirst();
   EXPECT_TRUE(it->Valid());
   EXPECT_THAT(asked_.reads, IsEmpty());
+
+  reader->NewIterator({.readahead_bytes = 64 << 10, .cache_only = true})
+      ->SeekToFirst();
+  EXPECT_EQ(asked_.order, "");
 }
 
 TEST_F(TableIoTest, FromTheCacheOnlyMultiGetAnswersWhatItCan) {
