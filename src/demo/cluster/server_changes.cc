@@ -1,10 +1,12 @@
 #include "src/demo/cluster/server_changes.h"
 
 #include <cstdint>
+#include <filesystem>
 #include <memory>
 #include <numeric>
 #include <span>
 #include <string>
+#include <system_error>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -21,6 +23,7 @@
 #include "src/demo/cluster/redis_client.h"
 #include "src/demo/cluster/stored_copies.h"
 #include "src/demo/cluster/wait_until.h"
+#include "src/member/disk_use.h"
 #include "src/tools/terminal.h"
 #include "util/status_macros.h"
 
@@ -90,7 +93,7 @@ absl::StatusOr<uint64_t> AwaitSpare(size_t spare, bool is_used,
       const std::unique_ptr<RedisClient> client,
       RedisClient::Connect(cluster.servers().address(spare)));
   uint64_t copies = 0;
-  LISSOM_RETURN_IF_ERROR(WaitUntil(
+  const absl::Status status = WaitUntil(
       is_used ? "the spare is taken in" : "the spare is released",
       absl::Minutes(2), [&]() -> absl::StatusOr<bool> {
         meanwhile();
@@ -100,8 +103,45 @@ absl::StatusOr<uint64_t> AwaitSpare(size_t spare, bool is_used,
         copies = CountCopies(*map, spare);
         return map->servers[spare - 1].KeepsData() == is_used &&
                cluster::CountOpenMoves(*map) == 0;
-      }));
-  return copies;
+      });
+  if (status.ok()) return copies;
+  const RedisClient::Reply servers = client->Ask({"LISSOM", "STATUS", "TEXT"});
+  if (!servers.ok()) return status;
+  return absl::Status(status.code(), absl::StrCat(status.message(), "\n",
+                                                  servers->value_or("")));
+}
+
+// How full the disk of the servers is. 0: the system does not say.
+int DiskPercent(const CheckedCluster& cluster) {
+  std::error_code error;
+  const std::filesystem::space_info space =
+      std::filesystem::space(cluster.servers().directories().back(), error);
+  if (error) return 0;
+  return DiskUseOf(
+             {.used = space.capacity - space.free, .free = space.available})
+      .disk_percent;
+}
+
+absl::Status ReleaseSpare(CheckedCluster& cluster) {
+  // Whatever their flags are, servers release no spare if their disks would
+  // then be over 90 % full.
+  constexpr int kNearlyFullPercent = 85;
+  const size_t spare = cluster.servers().numbers().back();
+  if (const int percent = DiskPercent(cluster); percent >= kNearlyFullPercent) {
+    PrintFact("the load falls",
+              absl::StrCat("the spare stays, because this machine's disk is ",
+                           percent, " % full"));
+    LISSOM_RETURN_IF_ERROR(
+        Administer({"LISSOM", "WEIGHT", absl::StrCat(spare), "1"}, cluster));
+    return AwaitSettled(cluster);
+  }
+  const Progress progress("the load falls", 0);
+  LISSOM_ASSIGN_OR_RETURN(const uint64_t copies,
+                          AwaitSpare(spare, /*is_used=*/false, cluster, [] {}));
+  PrintFact("the load falls", absl::StrCat("the spare is released; after ",
+                                           HumanSeconds(progress.seconds()),
+                                           " it has ", copies, " copies"));
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -187,9 +227,11 @@ absl::Status LeaveCluster(size_t number, CheckedCluster& cluster) {
 }
 
 // The disk of this machine may be nearly full, which is not the point here.
+// The load is an average over three seconds, and moving data raises it. With a
+// shorter wait, the moves of a release could get the spare taken in again.
 std::vector<std::string> QuickScalingFlags() {
-  return {"--scale-up-load=15", "--scale-up-after=2s", "--scale-down-load=5",
-          "--scale-down-after=2s", "--scale-up-disk=100"};
+  return {"--scale-up-load=15", "--scale-up-after=6s", "--scale-down-load=5",
+          "--scale-down-after=6s", "--scale-up-disk=100"};
 }
 
 absl::Status ScaleByLoad(CheckedCluster& cluster) {
@@ -213,14 +255,7 @@ absl::Status ScaleByLoad(CheckedCluster& cluster) {
   }
   cluster.ReportWrites("  meanwhile", writers);
   LISSOM_RETURN_IF_ERROR(cluster.EndWriters(writers));
-  const Progress progress("the load falls", 0);
-  LISSOM_ASSIGN_OR_RETURN(const uint64_t copies,
-                          AwaitSpare(cluster.servers().numbers().back(),
-                                     /*is_used=*/false, cluster, [] {}));
-  PrintFact("the load falls", absl::StrCat("the spare is released; after ",
-                                           HumanSeconds(progress.seconds()),
-                                           " it has ", copies, " copies"));
-  return absl::OkStatus();
+  return ReleaseSpare(cluster);
 }
 
 }  // namespace lissom::tools

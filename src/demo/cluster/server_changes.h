@@ -34,7 +34,8 @@ absl::Status LeaveCluster(size_t number, CheckedCluster& cluster);
 // The flags with which servers react to load within seconds.
 std::vector<std::string> QuickScalingFlags();
 // A spare joins. It gets data while the load is high, and gives them back when
-// the clients have stopped. Requires: all servers have QuickScalingFlags.
+// the clients have stopped, unless the disk is nearly full. Requires: all
+// servers have QuickScalingFlags.
 absl::Status ScaleByLoad(CheckedCluster& cluster);
 
 }  // namespace lissom::tools
