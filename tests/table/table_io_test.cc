@@ -529,7 +529,7 @@ TEST_F(TableIoTest, FromTheCacheOnlyNothingIsRead) {
   EXPECT_TRUE(it->Valid());
   EXPECT_THAT(asked_.reads, IsEmpty());
 
-  reader->NewIterator({.readahead_bytes = 64 << 10, .cache_only = true})
+  reader->NewIterator({.cache_only = true, .readahead_bytes = 64 << 10})
       ->SeekToFirst();
   EXPECT_EQ(asked_.order, "");
 }
