@@ -135,7 +135,7 @@ TEST_F(PosixFileLockTest, AForkedChildIsRefusedAndLeavesTheLockAlone) {
               return IsLocked(fs_->LockFile(Path("LOCK")).status()) ? 0 : 2;
             }),
             0);
-  // The child's end let go of nothing either.
+  // The lock is still held after the child has exited.
   EXPECT_EQ(InChild([&] {
               return IsLocked(fs_->LockFile(Path("LOCK")).status()) ? 0 : 1;
             }),
@@ -279,12 +279,12 @@ TEST_F(PosixFileLockTest, AReplacedLockFileIsLockedAnew) {
   auto second = fs_->LockFile(Path("LOCK"));  // A new file, not the old lock.
   ASSERT_TRUE(second.ok()) << second.status();
   EXPECT_TRUE(IsLocked(fs_->LockFile(Path("LOCK")).status()));
-  lock.reset();  // Must let go of its own file only.
+  lock.reset();  // This must unlock only its own file.
   EXPECT_TRUE(IsLocked(fs_->LockFile(Path("LOCK")).status()));
 }
 
-// Others delete the file all the time; whoever gets a lock while nobody deletes
-// must have locked the file that the path names.
+// Other threads delete the file all the time. A lock that is taken between two
+// deletions must be on the file that the path names.
 TEST_F(PosixFileLockTest, LockersAndDeletersRace) {
   std::atomic<bool> stop = false;
   std::thread deleter([&] {

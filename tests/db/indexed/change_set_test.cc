@@ -128,7 +128,7 @@ TEST(ChangeSet, StaysBalancedForSortedKeys) {
   std::_Exit(static_cast<int>(hash % 251));
 }
 
-// Whoever knows the priorities can choose keys that make a list of the tree.
+// With known priorities, an attacker could choose keys that unbalance the tree.
 TEST(ChangeSet, HasAnotherShapeInEachProcessUnlessChecksAreOn) {
   GTEST_FLAG_SET(death_test_style, "threadsafe");  // A new program, no copy.
   std::set<int> shapes;
