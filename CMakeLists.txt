@@ -3,7 +3,11 @@
 # (db/README.md, "The folders"). Users link lissom::lissom. `./dev` is the script
 # that builds, tests and measures.
 cmake_minimum_required(VERSION 3.25)
-project(lissom VERSION 0.2.0 LANGUAGES CXX
+file(STRINGS include/lissom/version.h lissom_numbers REGEX "^#define LISSOM_VERSION_[A-Z]+ [0-9]+$")
+string(REGEX MATCHALL "[0-9]+" lissom_numbers "${lissom_numbers}")
+list(JOIN lissom_numbers "." lissom_numbers)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS include/lissom/version.h)
+project(lissom VERSION ${lissom_numbers} LANGUAGES CXX
         DESCRIPTION "Embeddable log-structured merge storage library")
 
 option(LISSOM_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})

@@ -29,6 +29,7 @@ lissom_library(util
     guarded.cc
     info_log.cc
     json_line.cc
+    library_version.cc
     memory_limit.cc
     on_stop.cc
     page_buffer.cc

@@ -13,7 +13,5 @@ lissom_library(bench_report
        repeat.cc text_report.cc
   DEPS lissom::bench_engine lissom::bench_workloads absl::str_format
        nlohmann_json::nlohmann_json)
-target_compile_definitions(lissom_bench_report
-  PRIVATE LISSOM_VERSION="${PROJECT_VERSION}")
 add_executable(lissom_bench lissom_bench.cc)
 target_link_libraries(lissom_bench PRIVATE lissom::bench_report lissom_flags)

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "benchmarks/bench/report.h"
+#include "lissom/version.h"
 #include "util/strings.h"
 
 namespace lissom::bench {

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "benchmarks/bench/report.h"
+#include "lissom/version.h"
 
 namespace lissom::bench {
 namespace {

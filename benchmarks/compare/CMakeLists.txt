@@ -18,8 +18,6 @@ lissom_library(compare_engines
   SRCS engines.cc leveldb_engine.cc lmdb_engine.cc null_engine.cc rocksdb_engine.cc
   DEPS lissom::bench_engine lissom::compare_result
        ${LISSOM_ROCKSDB} ${LISSOM_LEVELDB} ${LISSOM_LMDB} ${CMAKE_DL_LIBS})
-target_compile_definitions(lissom_compare_engines PRIVATE
-  LISSOM_VERSION_TEXT="${PROJECT_VERSION}")
 # Only the adapter sees that folder, which may have other headers too, such as zstd's.
 if(NOT LISSOM_ROCKSDB_INCLUDE IN_LIST CMAKE_CXX_IMPLICIT_INCLUDE_DIRECTORIES)
   set_source_files_properties(rocksdb_engine.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON

@@ -15,6 +15,7 @@
 #include "benchmarks/compare/null_engine.h"
 #include "benchmarks/compare/rocksdb_engine.h"
 #include "lissom/db.h"
+#include "lissom/version.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -103,7 +104,7 @@ std::vector<Fact> ParityFacts(std::string_view base,
 }
 
 std::string VersionOf(std::string_view base) {
-  if (base == "lissom") return LISSOM_VERSION_TEXT;
+  if (base == "lissom") return LISSOM_VERSION;
   if (base == "rocksdb") return RocksDbVersion();
   if (base == "leveldb") return LevelDbVersion();
   if (base == "lmdb") return LmdbVersion();

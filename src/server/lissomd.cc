@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "lissom/clock.h"
 #include "lissom/logger.h"
+#include "lissom/version.h"
 #include "src/server/lissomd_options.h"
 #include "src/server/lissomd_server.h"
 #include "src/server/process.h"

@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "lissom/version.h"
 #include "src/server/configuration.h"
 #include "src/tools/arguments.h"
 #include "util/status_macros.h"

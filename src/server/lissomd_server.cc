@@ -6,6 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "lissom/version.h"
 #include "src/member/cluster_status.h"
 #include "src/member/status_text.h"
 #include "src/net/links/link_fault.h"

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "lissom/version.h"
 #include "src/server/process.h"
 
 namespace lissom::server {

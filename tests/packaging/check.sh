@@ -115,6 +115,13 @@ done
 by_find_package shared "$scratch/shared"
 by_pkg_config shared "$scratch/shared"
 
+# The soname has the major and the minor version, which pkg-config reports, too.
+version=$(PKG_CONFIG_PATH=$(libdir_of "$scratch/shared")/pkgconfig pkg-config --modversion lissom)
+for library in "$(libdir_of "$scratch/shared")"/liblissom*.so; do
+  [[ $(readelf -d "$library") == *"[${library##*/}.${version%.*}]"* ]] ||
+    fail "the soname of $library is not that of version $version"
+done
+
 # Of ours, a shared library shows only what a public header declares.
 for library in "$(libdir_of "$scratch/shared")"/liblissom*.so; do
   shown=$(nm -DC --defined-only "$library" |

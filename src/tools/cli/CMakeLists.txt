@@ -25,7 +25,6 @@ lissom_cold_sources(lissom_cli main.cc command.cc checkpoint.cc compact.cc dump.
   other_families.cc range_flags.cc read_meter.cc report_verb.cc saved_options.cc scan.cc server_directory.cc
   shell.cc state.cc state_json.cc verify.cc walk.cc)
 set_target_properties(lissom_cli PROPERTIES OUTPUT_NAME lissom)
-target_compile_definitions(lissom_cli PRIVATE LISSOM_VERSION="${PROJECT_VERSION}")
 target_link_libraries(lissom_cli PRIVATE
   lissom::db lissom::util lissom::terminal lissom::cli_record lissom::inspect lissom::report
   lissom::cli_replacements lissom::import lissom::arguments nlohmann_json::nlohmann_json

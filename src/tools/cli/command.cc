@@ -21,6 +21,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "lissom/comparator.h"
+#include "lissom/version.h"
 #include "src/tools/cli/man_page.h"
 #include "src/tools/cli/saved_options.h"
 #include "src/tools/cli/server_directory.h"

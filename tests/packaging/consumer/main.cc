@@ -21,6 +21,7 @@
 #include "lissom/rate_limiter.h"
 #include "lissom/snapshot.h"
 #include "lissom/status.h"
+#include "lissom/version.h"
 #include "lissom/write_batch.h"
 
 namespace {
@@ -35,6 +36,10 @@ class Backwards : public lissom::Comparator {
 };
 
 absl::Status Run(const std::string& path) {
+  if (lissom::LibraryVersion() != LISSOM_VERSION ||
+      lissom::LibraryVersionNumber() != LISSOM_VERSION_NUMBER) {
+    return absl::InternalError("the library and its headers differ");
+  }
   lissom::Options options;
   options.create_if_missing = true;
   options.comparator = std::make_shared<Backwards>();

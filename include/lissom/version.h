@@ -1,0 +1,47 @@
+// The version of lissom. The macros say which headers a program is compiled
+// with, and the functions which library it runs with. The two can differ if
+// the library is shared.
+//
+//   #if LISSOM_VERSION_NUMBER >= LISSOM_MAKE_VERSION(0, 4, 0)
+//
+// Releases before 0.4.0 lack this header: ask __has_include. Until 1.0 a new
+// minor version may change the binary interface, and so has a new soname.
+#ifndef LISSOM_VERSION_H_
+#define LISSOM_VERSION_H_
+
+#include <string_view>
+
+#include "lissom/export.h"
+
+// The build reads the version from these three lines.
+#define LISSOM_VERSION_MAJOR 0
+#define LISSOM_VERSION_MINOR 4
+#define LISSOM_VERSION_PATCH 0
+
+// A later version has a larger number. 1.2.3 is 1002003.
+#define LISSOM_MAKE_VERSION(major, minor, patch) \
+  (1000000 * (major) + 1000 * (minor) + (patch))
+#define LISSOM_VERSION_NUMBER                                     \
+  LISSOM_MAKE_VERSION(LISSOM_VERSION_MAJOR, LISSOM_VERSION_MINOR, \
+                      LISSOM_VERSION_PATCH)
+
+// A string literal such as "1.2.3".
+#define LISSOM_VERSION                                             \
+  LISSOM_INTERNAL_JOIN(LISSOM_VERSION_MAJOR, LISSOM_VERSION_MINOR, \
+                       LISSOM_VERSION_PATCH)
+#define LISSOM_INTERNAL_JOIN(major, minor, patch) \
+  LISSOM_INTERNAL_QUOTE(major)                    \
+  "." LISSOM_INTERNAL_QUOTE(minor) "." LISSOM_INTERNAL_QUOTE(patch)
+#define LISSOM_INTERNAL_QUOTE(number) #number
+
+namespace lissom {
+
+// Returns the library's LISSOM_VERSION. The text lives as long as the library.
+LISSOM_EXPORT std::string_view LibraryVersion();
+
+// Returns the library's LISSOM_VERSION_NUMBER.
+LISSOM_EXPORT int LibraryVersionNumber();
+
+}  // namespace lissom
+
+#endif  // LISSOM_VERSION_H_
