@@ -1,22 +1,15 @@
 // Databases that released versions wrote open whole. The samples are in
-// tests/testdata/released: format-0 is of version 0.1.0, format-0.2 of 0.2.0.
-// Never write them again; a new release adds a folder.
-//
-// A line of digests.txt describes one column family:
-//
-//   database entries scan gets [probes family order merge_operator]
-//
-// scan, gets and probes are hashes. They were computed from a model of what was
-// written, not from the answers of the database.
+// tests/testdata/released, whose README describes them and their digests.txt.
 #include <cstdint>
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <map>
 #include <memory>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/escaping.h"
@@ -25,7 +18,11 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "gtest/gtest.h"
+#include "lissom/backup.h"
 #include "lissom/db.h"
+#include "lissom/update_iterator.h"
+#include "tests/support/temporary_directory.h"
+#include "util/status_macros.h"
 
 namespace lissom::released_data_test {
 namespace {
@@ -38,6 +35,11 @@ class ListHash {
   void Add(std::string_view text) {
     for (int shift = 0; shift < 64; shift += 8) AddByte(text.size() >> shift);
     for (const char byte : text) AddByte(static_cast<uint8_t>(byte));
+  }
+  void AddExpiry(absl::Time time) {
+    Add(time == absl::InfiniteFuture()
+            ? "never"
+            : absl::StrCat(absl::ToUnixMicros(time)));
   }
   std::string Hex() const { return absl::StrFormat("%016x", hash_); }
 
@@ -57,10 +59,27 @@ class ShorterFirst final : public Comparator {
   std::string_view Name() const override { return "released.ByLength"; }
 };
 
+// The wall clock stands still, but waits end as usual.
+class StoppedClock final : public Clock {
+ public:
+  explicit StoppedClock(absl::Time now) : now_(now) {}
+  absl::Time Now() override { return now_; }
+  absl::Duration Monotonic() override { return Clock::System()->Monotonic(); }
+
+ private:
+  const absl::Time now_;
+};
+
+// A line of digests.txt.
+struct Family {
+  std::vector<std::string> figures;  // Entries, scan, gets, and perhaps probes.
+  std::map<std::string, std::string> fields = {};  // Those with a name.
+  bool has_prefixes = false;  // Keys with one prefix are neighbours.
+};
+
 struct Sample {
   Options options;
-  // By the name of the family: entries, scan, gets, and perhaps probes.
-  std::map<std::string, std::vector<std::string>> figures;
+  std::map<std::string, Family> families;
 };
 
 void Configure(const std::string& order, const std::string& merge,
@@ -86,7 +105,7 @@ std::map<std::string, Sample> SamplesIn(const fs::path& folder) {
     if (words.size() == 4) {  // Version 0.1.0 had no column families.
       Configure(words[0] == "reverse-order" ? "reverse" : "bytewise", "none",
                 sample.options);
-      sample.figures["default"] = {words[1], words[2], words[3]};
+      sample.families["default"].figures = {words[1], words[2], words[3]};
       continue;
     }
     std::string name;
@@ -95,7 +114,18 @@ std::map<std::string, Sample> SamplesIn(const fs::path& folder) {
     Configure(words.at(6), words.at(7),
               name == "default" ? sample.options
                                 : sample.options.column_families[name]);
-    sample.figures[name] = {words[1], words[2], words[3], words[4]};
+    Family& family = sample.families[name];
+    family.figures = {words[1], words[2], words[3], words[4]};
+    family.has_prefixes = words[6] != "by-length";
+    for (size_t i = 8; i < words.size(); ++i) {
+      const size_t sign = words[i].find('=');
+      family.fields[words[i].substr(0, sign)] = words[i].substr(sign + 1);
+    }
+    if (family.fields.contains("feed")) sample.options.keep_wal_bytes = 1 << 30;
+    if (family.fields.contains("now")) {
+      sample.options.clock = std::make_shared<StoppedClock>(
+          absl::FromUnixSeconds(std::stoll(family.fields["now"])));
+    }
   }
   return samples;
 }
@@ -130,23 +160,233 @@ std::vector<std::string> FiguresOf(DB& db, const ColumnFamily& family,
   return figures;
 }
 
-void ExpectWhole(const absl::StatusOr<std::unique_ptr<DB>>& opened,
-                 const Sample& sample, bool compact_first = false) {
+std::string HashOfExpiries(DB& db, const ColumnFamily& family) {
+  ListHash hash;
+  const std::unique_ptr<Iterator> it = db.NewIterator({}, family);
+  for (it->SeekToFirst(); it->Valid(); it->Next()) {
+    const absl::StatusOr<absl::Time> expiry =
+        db.GetExpiry({}, family, it->key());
+    EXPECT_EQ(expiry.status(), absl::OkStatus());
+    hash.AddExpiry(expiry.value_or(absl::InfinitePast()));
+  }
+  return hash.Hex();
+}
+
+using Entries = std::vector<std::pair<std::string, std::string>>;
+
+Entries Scan(DB& db, const ColumnFamily& family, const ReadOptions& options) {
+  Entries entries;
+  const std::unique_ptr<Iterator> it = db.NewIterator(options, family);
+  for (it->SeekToFirst(); it->Valid(); it->Next()) {
+    entries.emplace_back(it->key(), it->value());
+  }
+  EXPECT_EQ(it->status(), absl::OkStatus());
+  return entries;
+}
+
+// Scans backwards and scans of prefixes must agree with a whole scan. The
+// prefixes are shorter than those in the filters, as long, and longer.
+void ExpectScansAgree(DB& db, const ColumnFamily& family, bool has_prefixes) {
+  const Entries all = Scan(db, family, {});
+  const std::unique_ptr<Iterator> it = db.NewIterator({}, family);
+  it->SeekToLast();
+  for (auto entry = all.rbegin(); entry != all.rend(); ++entry, it->Prev()) {
+    ASSERT_TRUE(it->Valid());
+    ASSERT_EQ(it->key(), entry->first);
+    ASSERT_EQ(it->value(), entry->second);
+  }
+  EXPECT_FALSE(it->Valid());
+  if (!has_prefixes) return;
+  for (int i = 0; i < 4000; i += 41) {
+    const std::string prefix =
+        absl::StrFormat("user%08d", i).substr(0, 9 + i % 4);
+    Entries expected;
+    for (const auto& entry : all) {
+      if (entry.first.starts_with(prefix)) expected.push_back(entry);
+    }
+    ASSERT_EQ(Scan(db, family, {.prefix = prefix}), expected) << prefix;
+  }
+}
+
+// Hashes the kind, family, key and value of each change.
+class ChangeHash final : public WriteBatch::Handler {
+ public:
+  using Text = std::string_view;
+
+  absl::Status Add(Text kind, uint32_t family = 0, Text key = "",
+                   Text value = "") {
+    hash_.Add(kind);
+    hash_.Add(absl::StrCat(family));
+    hash_.Add(key);
+    hash_.Add(value);
+    return absl::OkStatus();
+  }
+  std::string Hex() const { return hash_.Hex(); }
+
+  absl::Status Put(Text key, Text value) override {
+    return PutCF(0, key, value);
+  }
+  absl::Status Delete(Text key) override { return DeleteCF(0, key); }
+  absl::Status DeleteRange(Text begin, Text end) override {
+    return DeleteRangeCF(0, begin, end);
+  }
+  absl::Status Merge(Text key, Text operand) override {
+    return MergeCF(0, key, operand);
+  }
+  absl::Status PutWithExpiry(Text key, Text value, absl::Time expiry) override {
+    return PutWithExpiryCF(0, key, value, expiry);
+  }
+  absl::Status PutCF(uint32_t family, Text key, Text value) override {
+    return Add("put", family, key, value);
+  }
+  absl::Status DeleteCF(uint32_t family, Text key) override {
+    return Add("delete", family, key);
+  }
+  absl::Status DeleteRangeCF(uint32_t family, Text begin, Text end) override {
+    return Add("range", family, begin, end);
+  }
+  absl::Status MergeCF(uint32_t family, Text key, Text operand) override {
+    return Add("merge", family, key, operand);
+  }
+  absl::Status PutWithExpiryCF(uint32_t family, Text key, Text value,
+                               absl::Time expiry) override {
+    hash_.AddExpiry(expiry);
+    return PutCF(family, key, value);
+  }
+
+ private:
+  ListHash hash_;
+};
+
+// Returns the hash of the feed from its start, or the text of an error.
+std::string HashOfFeed(DB& db) {
+  const auto feed = db.GetUpdatesSince(1);
+  if (!feed.ok()) return feed.status().ToString();
+  ChangeHash hash;
+  for (Update update;;) {
+    const absl::StatusOr<bool> found = (*feed)->Next(&update);
+    if (!found.ok()) return found.status().ToString();
+    if (!*found) return hash.Hex();
+    if (update.kind == Update::Kind::kNotLogged) continue;
+    absl::Status status =
+        hash.Add(update.kind == Update::Kind::kBatch ? "batch" : "ingestion");
+    status.Update(update.batch.Iterate(&hash));
+    if (!status.ok()) return status.ToString();
+  }
+}
+
+// Returns options in the notation of the field `saved`.
+std::string Describe(const Options& db, const ColumnFamilyOptions& family) {
+  std::string text = absl::StrCat(
+      "keep_wal_bytes:", db.keep_wal_bytes, ",map_wal:", db.map_wal ? 1 : 0,
+      ",max_space_bytes:", db.max_space_bytes,
+      ",write_buffer_size:", family.write_buffer_size.value_or(0),
+      ",block_size:", family.block_size,
+      ",min_blob_size:", family.min_blob_size,
+      ",prefix:", family.prefix_extractor.length(),
+      ",bloom:", family.filter_policy.bits_per_key(),
+      ",ttl:", absl::ToInt64Seconds(family.ttl),
+      ",expire_after:", absl::ToInt64Seconds(family.expire_after),
+      ",multiplier:", family.max_bytes_for_level_multiplier,
+      ",paused:", family.disable_auto_compactions ? 1 : 0,
+      ",order:", std::string(family.comparator->Name()), ",operator:");
+  text += family.merge_operator ? family.merge_operator->Name() : "none";
+  text += ",compression";
+  for (const Compression& level : family.compression) {
+    text += level.enabled() ? absl::StrCat(":", level.level(), "/",
+                                           level.dictionary_bytes())
+                            : ":none";
+  }
+  return text;
+}
+
+void ExpectSavedOptions(const fs::path& path, const Sample& sample) {
+  std::ostringstream text;
+  text << std::ifstream(path / "OPTIONS").rdbuf();
+  for (const auto& [name, family] : sample.families) {
+    if (!family.fields.contains("saved")) continue;
+    const absl::StatusOr<Options> saved =
+        Options::FromText(text.str(), sample.options);
+    ASSERT_EQ(saved.status(), absl::OkStatus());
+    const auto own = saved->column_families.find(name);
+    EXPECT_EQ(
+        Describe(*saved,
+                 own == saved->column_families.end() ? *saved : own->second),
+        family.fields.at("saved"));
+  }
+}
+
+enum class Opening : uint8_t { kReadOnly, kWritable, kCompacted };
+
+void ExpectWhole(const std::string& path, const Sample& sample,
+                 Opening opening) {
+  const absl::StatusOr<std::unique_ptr<DB>> opened =
+      opening == Opening::kReadOnly ? DB::OpenReadOnly(sample.options, path)
+                                    : DB::Open(sample.options, path);
   ASSERT_EQ(opened.status(), absl::OkStatus());
   DB& db = **opened;
-  EXPECT_EQ(db.ColumnFamilyNames().size(), sample.figures.size());
-  for (const auto& [name, figures] : sample.figures) {
+  EXPECT_EQ(db.ColumnFamilyNames().size(), sample.families.size());
+  for (const auto& [name, expected] : sample.families) {
+    SCOPED_TRACE(name);
     const absl::StatusOr<ColumnFamily> family = db.GetColumnFamily(name);
     ASSERT_EQ(family.status(), absl::OkStatus());
-    if (compact_first) {
+    if (opening == Opening::kCompacted) {
       EXPECT_EQ(db.CompactRange({.rewrite_last_level = true}, *family,
                                 std::nullopt, std::nullopt),
                 absl::OkStatus());
     }
-    EXPECT_EQ(FiguresOf(db, *family, figures.size() == 4), figures) << name;
+    const bool has_probes = expected.figures.size() == 4;
+    EXPECT_EQ(FiguresOf(db, *family, has_probes), expected.figures);
+    if (opening == Opening::kReadOnly) {
+      ExpectScansAgree(db, *family, expected.has_prefixes);
+    }
+    if (expected.fields.contains("expiries")) {
+      EXPECT_EQ(HashOfExpiries(db, *family), expected.fields.at("expiries"));
+    }
+    if (expected.fields.contains("feed") && opening != Opening::kReadOnly) {
+      EXPECT_EQ(HashOfFeed(db), expected.fields.at("feed"));
+    }
   }
   EXPECT_EQ(db.VerifyChecksums(), absl::OkStatus());
   EXPECT_EQ(db.Close(), absl::OkStatus());
+}
+
+// Restores backup `id` after it has deleted the other one, with which it shares
+// files.
+absl::Status Restore(const std::string& backups, uint64_t id,
+                     const std::string& path) {
+  LISSOM_ASSIGN_OR_RETURN(
+      const std::unique_ptr<BackupEngine> engine,
+      BackupEngine::Open({.create_if_missing = false}, backups));
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<BackupInfo> listed,
+                          engine->ListBackups());
+  EXPECT_EQ(listed.size(), 2);
+  for (const BackupInfo& backup : listed) {
+    LISSOM_RETURN_IF_ERROR(backup.status);
+    if (backup.id != id)
+      LISSOM_RETURN_IF_ERROR(engine->DeleteBackup(backup.id));
+  }
+  LISSOM_RETURN_IF_ERROR(engine->PurgeOldBackups(1));
+  LISSOM_RETURN_IF_ERROR(engine->VerifyBackup(id));
+  return engine->RestoreBackup(id, path);
+}
+
+// Ingests the files that the sample names. They are in `folder`.
+absl::Status Ingest(const fs::path& folder, const Sample& sample,
+                    const std::string& path) {
+  for (const auto& [name, expected] : sample.families) {
+    if (!expected.fields.contains("ingest")) continue;
+    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db,
+                            DB::Open(sample.options, path));
+    LISSOM_ASSIGN_OR_RETURN(const ColumnFamily family,
+                            db->GetColumnFamily(name));
+    // An ingestion may link the file, so it gets a copy, too.
+    const std::string file = path + "-" + expected.fields.at("ingest");
+    fs::copy(folder / expected.fields.at("ingest"), file);
+    const std::pair<ColumnFamily, std::string> files[] = {{family, file}};
+    LISSOM_RETURN_IF_ERROR(db->IngestExternalFiles({}, files));
+  }
+  return absl::OkStatus();
 }
 
 void ExpectAllWhole(const std::string& format, size_t databases) {
@@ -155,19 +395,32 @@ void ExpectAllWhole(const std::string& format, size_t databases) {
   EXPECT_EQ(samples.size(), databases);
   for (const auto& [name, sample] : samples) {
     SCOPED_TRACE(name);
-    std::string copy = testing::TempDir() + "/lissom_released_XXXXXX";
-    ASSERT_NE(::mkdtemp(copy.data()), nullptr);
-    fs::copy(folder / name, copy);
-    ExpectWhole(DB::OpenReadOnly(sample.options, copy), sample);
-    ExpectWhole(DB::Open(sample.options, copy), sample);
-    ExpectWhole(DB::Open(sample.options, copy), sample, /*compact_first=*/true);
-    fs::remove_all(copy);
+    const TemporaryDirectory scratch("released_data_test");
+    const std::string path = scratch.path() + "/db";
+    const size_t at = name.find('@');
+    if (at == std::string::npos) {
+      fs::copy(folder / name, path, fs::copy_options::recursive);
+    } else {
+      const std::string backups = scratch.path() + "/backups";
+      fs::copy(folder / name.substr(0, at), backups,
+               fs::copy_options::recursive);
+      ASSERT_EQ(Restore(backups, std::stoull(name.substr(at + 1)), path),
+                absl::OkStatus());
+    }
+    ExpectSavedOptions(path, sample);  // A writable open replaces the file.
+    ASSERT_EQ(Ingest(folder, sample, path), absl::OkStatus());
+    for (const Opening opening :
+         {Opening::kReadOnly, Opening::kWritable, Opening::kCompacted}) {
+      ExpectWhole(path, sample, opening);
+    }
   }
 }
 
 TEST(ReleasedData, OfVersion010OpenWhole) { ExpectAllWhole("format-0", 6); }
 
 TEST(ReleasedData, OfVersion020OpenWhole) { ExpectAllWhole("format-0.2", 11); }
+
+TEST(ReleasedData, OfVersion030OpenWhole) { ExpectAllWhole("format-0.3", 14); }
 
 }  // namespace
 }  // namespace lissom::released_data_test
