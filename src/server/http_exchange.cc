@@ -1,128 +1,147 @@
 #include "src/server/http_exchange.h"
 
-#include <httplib.h>
-#include <sys/types.h>
-
+#include <algorithm>
+#include <array>
 #include <cstddef>
-#include <exception>
-#include <utility>
+#include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "util/strings.h"
 
 namespace lissom::server {
 namespace {
 
-// Reads a request from memory, and collects the response.
-class HttpBytes final : public httplib::Stream {
- public:
-  explicit HttpBytes(std::string_view input) : input_(input) {}
+// Of the request line and of the header Authorization, with the line's end.
+constexpr size_t kMaxHttpLineBytes = 8192;
 
-  bool is_readable() const override { return true; }
-  bool is_writable() const override { return true; }
-  ssize_t read(char* to, size_t size) override {
-    const size_t copied = input_.copy(to, size);
-    input_.remove_prefix(copied);
-    return static_cast<ssize_t>(copied);
-  }
-  ssize_t write(const char* from, size_t size) override {
-    output_.append(from, size);
-    return static_cast<ssize_t>(size);
-  }
-  void get_remote_ip_and_port(std::string& /*ip*/,
-                              int& /*port*/) const override {}
-  void get_local_ip_and_port(std::string& /*ip*/,
-                             int& /*port*/) const override {}
-  socket_t socket() const override { return 0; }
+bool IsHttpMethod(absl::string_view word) {
+  constexpr std::array kMethods = {"CONNECT", "DELETE", "GET",  "HEAD",
+                                   "OPTIONS", "PATCH",  "POST", "PRI",
+                                   "PUT",     "TRACE"};
+  return std::ranges::find(kMethods, word) != kMethods.end();
+}
 
-  std::string TakeOutput() { return std::move(output_); }
-
- private:
-  std::string_view input_;
-  std::string output_;
-};
-
-// Returns the request line and the only header that counts. The library would
-// act on others: its compression takes a second for a large page, and it parses
-// ranges with a recursive regular expression, which can overflow the stack.
-std::string WithoutOtherHeaders(std::string_view head) {
-  std::string kept;
-  for (const absl::string_view line : absl::StrSplit(ToAbsl(head), '\n')) {
-    if (kept.empty() || absl::StartsWithIgnoreCase(line, "Authorization:")) {
-      absl::StrAppend(&kept, line, "\n");
+// A % without two hexadecimal digits stands for itself.
+std::string DecodeHttpPath(absl::string_view target) {
+  absl::string_view rest = target.substr(0, target.find_first_of("?#"));
+  std::string path;
+  while (!rest.empty()) {
+    int byte = 0;
+    if (rest.size() >= 3 && rest[0] == '%' && absl::ascii_isxdigit(rest[1]) &&
+        absl::ascii_isxdigit(rest[2]) &&
+        absl::SimpleHexAtoi(rest.substr(1, 2), &byte)) {
+      path += static_cast<char>(byte);
+      rest.remove_prefix(3);
+    } else {
+      path += rest[0];
+      rest.remove_prefix(1);
     }
   }
-  return kept + "\r\n";
+  return path;
 }
 
-HttpRequest HttpRequestOf(const httplib::Request& request) {
-  HttpRequest result = {.path = request.path};
-  constexpr char kScheme[] = "Basic ";
-  const std::string header = request.get_header_value("Authorization");
+// Returns the first such line without its line feed, or "" if there is none.
+absl::string_view AuthorizationLine(absl::string_view head) {
+  for (const absl::string_view line : absl::StrSplit(head, '\n')) {
+    if (absl::StartsWithIgnoreCase(line, "Authorization:") &&
+        absl::EndsWith(line, "\r")) {
+      return line;
+    }
+  }
+  return {};
+}
+
+void SetHttpCredentials(absl::string_view line, HttpRequest& request) {
+  constexpr absl::string_view kScheme = "Basic ";
+  if (line.empty()) return;
+  const absl::string_view value =
+      absl::StripAsciiWhitespace(line.substr(line.find(':') + 1));
   std::string both;
-  if (!absl::StartsWithIgnoreCase(header, kScheme) ||
-      !absl::Base64Unescape(header.substr(sizeof(kScheme) - 1), &both)) {
-    return result;
+  if (!absl::StartsWithIgnoreCase(value, kScheme) ||
+      !absl::Base64Unescape(value.substr(kScheme.size()), &both)) {
+    return;
   }
   if (const size_t colon = both.find(':'); colon != std::string::npos) {
-    result.user = both.substr(0, colon);
-    result.password = both.substr(colon + 1);
+    request.user = both.substr(0, colon);
+    request.password = both.substr(colon + 1);
   }
-  return result;
 }
 
-void SetHttpResponse(const HttpResponse& from, httplib::Response& to) {
-  to.status = from.status;
-  to.set_content(from.body, from.type);
-  to.set_header("Cache-Control", "no-store");
-  to.set_header("X-Content-Type-Options", "nosniff");
-  to.set_header("Content-Security-Policy",
-                "default-src 'none'; style-src 'unsafe-inline'; img-src data:");
-  if (from.status == 401) {
-    to.set_header("WWW-Authenticate",
-                  R"(Basic realm="lissom", charset="UTF-8")");
+HttpResponse HttpResponseTo(absl::string_view head,
+                            const HttpHandler& handler) {
+  absl::string_view line = head.substr(0, head.find('\n'));
+  if (line.size() >= kMaxHttpLineBytes) return {414, "the path is too long\n"};
+  const bool has_end = absl::ConsumeSuffix(&line, "\r");
+  const std::vector<absl::string_view> words =
+      absl::StrSplit(line, ' ', absl::SkipEmpty());
+  const absl::string_view authorization = AuthorizationLine(head);
+  if (!has_end || words.size() != 3 || !IsHttpMethod(words[0]) ||
+      (words[2] != "HTTP/1.1" && words[2] != "HTTP/1.0") ||
+      authorization.size() >= kMaxHttpLineBytes) {
+    return {400, "this is not a valid request of HTTP/1.1\n"};
   }
-  if (from.status == 405) to.set_header("Allow", "GET, HEAD");
+  if (words[0] != "GET" && words[0] != "HEAD") {
+    return {405, "nothing can be changed through HTTP\n"};
+  }
+  HttpRequest request = {.path = DecodeHttpPath(words[1])};
+  SetHttpCredentials(authorization, request);
+  try {
+    return handler(request);
+  } catch (...) {
+    return {500, "the server has no memory for the answer\n"};
+  }
 }
 
-class HttpParser final : public httplib::Server {
- public:
-  explicit HttpParser(const HttpHandler& handler) {
-    // This runs before the library would read a body.
-    set_pre_routing_handler([&handler](const httplib::Request& request,
-                                       httplib::Response& response) {
-      const bool reads = request.method == "GET" || request.method == "HEAD";
-      SetHttpResponse(
-          reads ? handler(HttpRequestOf(request))
-                : HttpResponse{405, "nothing can be changed through HTTP\n"},
-          response);
-      return HandlerResponse::Handled;
-    });
-    set_exception_handler([](const httplib::Request& /*request*/,
-                             httplib::Response& response,
-                             const std::exception_ptr& /*exception*/) {
-      SetHttpResponse({500, "the server has no memory for the answer\n"},
-                      response);
-    });
+// The protocol allows an empty reason.
+const char* HttpReason(int status) {
+  switch (status) {
+    case 200:
+      return "OK";
+    case 400:
+      return "Bad Request";
+    case 401:
+      return "Unauthorized";
+    case 404:
+      return "Not Found";
+    case 405:
+      return "Method Not Allowed";
+    case 414:
+      return "URI Too Long";
+    case 500:
+      return "Internal Server Error";
+    case 503:
+      return "Service Unavailable";
+    default:
+      return "";
   }
-
-  void Process(HttpBytes& bytes) {
-    bool is_closed = false;
-    process_request(bytes, /*close_connection=*/true, is_closed,
-                    [](httplib::Request& /*request*/) {});
-  }
-};
+}
 
 }  // namespace
 
 std::string AnswerHttp(std::string_view head, const HttpHandler& handler) {
-  const std::string request = WithoutOtherHeaders(head);
-  HttpBytes bytes(request);
-  HttpParser(handler).Process(bytes);
-  return bytes.TakeOutput();
+  const HttpResponse response = HttpResponseTo(ToAbsl(head), handler);
+  std::string bytes = absl::StrCat("HTTP/1.1 ", response.status, " ",
+                                   HttpReason(response.status), "\r\n");
+  if (response.status == 405) bytes += "Allow: GET, HEAD\r\n";
+  absl::StrAppend(
+      &bytes,
+      "Cache-Control: no-store\r\nConnection: close\r\nContent-Length: ",
+      response.body.size(),
+      "\r\nContent-Security-Policy: default-src 'none'; "
+      "style-src 'unsafe-inline'; img-src data:\r\nContent-Type: ",
+      response.type, "\r\n");
+  if (response.status == 401) {
+    bytes += "WWW-Authenticate: Basic realm=\"lissom\", charset=\"UTF-8\"\r\n";
+  }
+  bytes += "X-Content-Type-Options: nosniff\r\n\r\n";
+  if (!head.starts_with("HEAD ")) bytes += response.body;
+  return bytes;
 }
 
 }  // namespace lissom::server

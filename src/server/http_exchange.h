@@ -1,8 +1,5 @@
-// Turns the bytes of one HTTP request into those of its response, with
-// cpp-httplib. It knows no socket.
-//
-// The library's own server is not used. It limits neither the number of headers
-// nor the time of a whole request, and each connection occupies a thread.
+// Turns the bytes of one HTTP request into those of its response. It knows no
+// socket. Of a request it reads the first line and the header Authorization.
 #ifndef LISSOM_SRC_SERVER_HTTP_EXCHANGE_H_
 #define LISSOM_SRC_SERVER_HTTP_EXCHANGE_H_
 

@@ -123,6 +123,46 @@ TEST_F(HttpTest, HeadersDoNotChangeTheResponse) {
   }
 }
 
+TEST_F(HttpTest, AResponseHasTheseBytes) {
+  const std::string head =
+      "HTTP/1.1 200 OK\r\nCache-Control: no-store\r\nConnection: close\r\n"
+      "Content-Length: 5\r\nContent-Security-Policy: default-src 'none'; "
+      "style-src 'unsafe-inline'; img-src data:\r\n"
+      "Content-Type: text/plain; charset=utf-8\r\n"
+      "X-Content-Type-Options: nosniff\r\n\r\n";
+  EXPECT_EQ(Answer(Get("/live")), head + "live\n");
+  EXPECT_EQ(Answer("HEAD /live HTTP/1.1\r\n\r\n"), head);
+}
+
+TEST_F(HttpTest, APathIsDecodedOnce) {
+  const auto path_of = [](const std::string& target) {
+    std::string path;
+    AnswerHttp(Get(target), [&path](const HttpRequest& request) {
+      path = request.path;
+      return HttpResponse{};
+    });
+    return path;
+  };
+  EXPECT_EQ(path_of("/a%2Fb%ff+%2541"), "/a/b\xff+%41");
+  EXPECT_EQ(path_of("/%zz%-1%4"), "/%zz%-1%4");
+  EXPECT_EQ(path_of("/%"), "/%");
+  EXPECT_EQ(path_of("/a%3f?b"), "/a?");
+  EXPECT_EQ(path_of("/a#b?c"), "/a");
+}
+
+TEST_F(HttpTest, AMalformedFirstLineIsRefused) {
+  for (const std::string line :
+       {"", "GET", "GET /live", "GET /live HTTP/2", "GET /live HTTP/1.1 x",
+        "get /live HTTP/1.1", "GET /live HTTP/1.1\nHost: x"}) {
+    EXPECT_THAT(Answer(line + "\r\n\r\n"), StartsWith("HTTP/1.1 400")) << line;
+  }
+  const std::string too_long(8192, 'a');
+  EXPECT_THAT(Answer(Get("/" + too_long)), StartsWith("HTTP/1.1 414"));
+  EXPECT_THAT(Answer(Get("/live", As(too_long))), StartsWith("HTTP/1.1 400"));
+  EXPECT_THAT(Answer("PUT /live HTTP/1.1\r\n\r\n"),
+              HasSubstr("\r\nAllow: GET, HEAD\r\n"));
+}
+
 TEST_F(HttpTest, AFailureOfTheHandlerIsAnError) {
   EXPECT_THAT(AnswerHttp(Get("/"),
                          [](const HttpRequest&) -> HttpResponse {
