@@ -233,7 +233,8 @@ std::string EncodeRefusal(const absl::Status& why, std::string_view map) {
 
 std::string EncodeMessages(std::span<Message>* rest) {
   Arena arena;
-  auto* const frame = Arena::CreateMessage<proto::Frame>(&arena);
+  // No function of Arena puts the fields there in all versions of protobuf.
+  proto::Frame* const frame = proto::Frame::default_instance().New(&arena);
   proto::Messages* const messages = frame->mutable_messages();
   size_t size = 0;
   do {
