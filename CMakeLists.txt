@@ -15,25 +15,19 @@ option(LISSOM_BUILD_BENCHMARKS "Build the benchmarks" ${PROJECT_IS_TOP_LEVEL})
 option(LISSOM_BUILD_TOOLS "Build the programs lissom and lissom_demo" ${PROJECT_IS_TOP_LEVEL})
 option(LISSOM_BUILD_EXAMPLES "Build the examples" ${PROJECT_IS_TOP_LEVEL})
 option(LISSOM_CLUSTER "Build the cluster layer: lissom::cluster and lissomd" OFF)
+option(LISSOM_REQUIRE_SERVER "Fail if a library is missing that LISSOM_CLUSTER needs" OFF)
 option(LISSOM_INSTALL "Have `cmake --install` install lissom" ${PROJECT_IS_TOP_LEVEL})
 option(BUILD_SHARED_LIBS "Build lissom as a shared library" OFF)
 option(LISSOM_CHECKS "Debug checks (LISSOM_DCHECK, sync points, invariants after every install)" OFF)
 option(LISSOM_BATCHES "Compile the sources of each library and program as one source" ON)
-# Only `./dev` turns this on, because a warning of a newer compiler must not stop
-# the build of a user or a packager.
+# Only CI and the checks of `./dev` turn this on, because a warning of a newer compiler
+# must not stop the build of a user or a packager.
 option(LISSOM_WERROR "Warnings are errors" OFF)
 set(LISSOM_SANITIZE "" CACHE STRING "Sanitizers for every target: 'address;undefined' or 'thread'")
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/cmake")
 include(lissom)
-
-if(NOT TARGET absl::status)  # A parent project may have its own Abseil.
-  find_package(absl REQUIRED)
-endif()
-find_package(PkgConfig REQUIRED)
-find_package(Threads REQUIRED)
-pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash)
-pkg_check_modules(zstd REQUIRED IMPORTED_TARGET libzstd)
+include(dependencies)
 include(precompiled)
 
 add_subdirectory(include)

@@ -44,6 +44,7 @@ function(lissom_precompiled name)
   endif()
   # The compilations of a target wait for custom targets, but not for objects.
   add_custom_target(${name}_ready DEPENDS ${result})
+  add_dependencies(${name}_ready ${name})  # make does not infer it from the file.
   set_target_properties(${name} PROPERTIES LISSOM_USE "${use}")
 endfunction()
 

@@ -8,6 +8,10 @@ if(NOT LISSOM_SANITIZE)
     LISSOM_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 endif()
 
+if(NOT LISSOM_SANITIZE)
+  add_test(NAME systems/dev_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/systems/dev_test.sh)
+endif()
+
 # The library's static libraries, whichever folders exist.
 set(libraries)
 set(folders util table db src/testing)

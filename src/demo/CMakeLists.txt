@@ -11,6 +11,6 @@ target_link_libraries(lissom_demo PRIVATE
 set_target_properties(lissom_demo PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/src/tools)
 
-if(LISSOM_CLUSTER)
+if(LISSOM_SERVER)
   add_subdirectory(cluster)
 endif()

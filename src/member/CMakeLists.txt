@@ -7,7 +7,6 @@ lissom_library(member
     cluster_scan.cc
     member_metrics.cc overview.cc prometheus.cc settling.cc status_page.cc
   DEPS lissom::cluster_node lissom::cluster_restore lissom::commands lissom::links)
-find_package(nlohmann_json REQUIRED)
 target_link_libraries(lissom_member PRIVATE nlohmann_json::nlohmann_json)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # With -O3 GCC 12 sees it in options that are moved.

@@ -15,11 +15,9 @@ target_link_libraries(lissom_server PRIVATE PkgConfig::openssl)
 target_link_libraries(lissom_server PUBLIC lissom::scripts)
 target_link_libraries(lissom_server PUBLIC Threads::Threads)
 
-# HTTP. Only http_exchange.cc includes cpp-httplib.
-pkg_check_modules(httplib REQUIRED IMPORTED_TARGET cpp-httplib)
+# The status page, the probes and the metrics.
 lissom_library(http COLD http_exchange.cc http_port.cc http_routes.cc
   DEPS lissom::server lissom::sockets)
-target_link_libraries(lissom_http PRIVATE PkgConfig::httplib)
 
 # The program lissomd. All but its main function is a library, for the tests.
 lissom_library(lissomd_parts

@@ -11,7 +11,6 @@ lissom_library(terminal SRCS terminal.cc DEPS absl::strings absl::str_format)
 # The only source that includes CLI11. lissomd needs it, which is also built for
 # the tests alone.
 if(LISSOM_BUILD_TOOLS OR (LISSOM_CLUSTER AND LISSOM_BUILD_TESTS))
-  find_package(CLI11 REQUIRED)
   lissom_library(arguments COLD arguments.cc DEPS absl::status)
   target_link_libraries(lissom_arguments PRIVATE CLI11::CLI11)
 endif()

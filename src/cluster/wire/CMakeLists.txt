@@ -2,8 +2,6 @@
 lissom_library(cluster_wire SRCS message.cc DEPS lissom::cluster_map lissom::cluster_record)
 
 # What protoc makes of cluster.proto. Its code is not ours, so it gets no warnings.
-pkg_check_modules(protobuf REQUIRED IMPORTED_TARGET GLOBAL protobuf-lite)
-find_program(LISSOM_PROTOC protoc REQUIRED)
 set(generated ${PROJECT_BINARY_DIR}/src/cluster/wire/cluster.pb)
 add_custom_command(OUTPUT ${generated}.cc ${generated}.h
   COMMAND ${LISSOM_PROTOC} --proto_path=${PROJECT_SOURCE_DIR} --cpp_out=${PROJECT_BINARY_DIR}

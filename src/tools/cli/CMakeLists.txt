@@ -1,7 +1,4 @@
 # `lissom`, the command line program. No other program uses the libraries here.
-find_package(nlohmann_json REQUIRED)
-pkg_check_modules(libedit REQUIRED IMPORTED_TARGET libedit)
-
 lissom_library(cli_text
   SRCS text.cc output.cc
   COLD new_file.cc signals.cc words.cc
