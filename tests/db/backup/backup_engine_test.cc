@@ -296,9 +296,27 @@ TEST_F(BackupTest, AnErrorAtAnyStepHasNoEffect) {
   Must(db_->Put({}, "only in the log", "x"));
   const auto reader = Must(DB::OpenReadOnly(OptionsOn(home_), "/db"));
   const auto before = BytesOf(*disk_);
+  contents_[2] = ContentOf(*db_);
+  // A call that succeeds has done all its work, and that work is durable.
+  const auto expect_done = [this](const MemoryFileSystem& disk, bool restores) {
+    for (const auto& left :
+         {disk.Clone(), disk.CrashImageNow(CrashPolicy::SyncedOnly())}) {
+      const auto engine = EngineOn(left);
+      ASSERT_EQ(IdsOf(*engine), (restores ? Ids{1} : Ids{1, 2}));
+      EXPECT_EQ(Restored(*engine, 1), contents_[1]);
+      if (restores) {
+        EXPECT_EQ(ContentAt(OptionsOn(left), "/new"), contents_[1]);
+      } else {
+        EXPECT_EQ(Restored(*engine, 2), contents_[2]);
+      }
+    }
+  };
   for (const bool restores : {false, true}) {
     for (const auto effect : {Fault::Effect::kNothing, Fault::Effect::kDone}) {
+      int failures = 0;
       for (uint64_t step = 0;; ++step) {
+        SCOPED_TRACE(testing::Message()
+                     << (restores ? "restore" : "backup") << ", step " << step);
         const auto disk = disk_->Clone();
         const auto faulty = std::make_shared<FaultInjectionFileSystem>(disk);
         const auto engine = EngineOn(faulty);
@@ -309,13 +327,18 @@ TEST_F(BackupTest, AnErrorAtAnyStepHasNoEffect) {
         const absl::Status status =
             restores ? engine->RestoreBackup(1, "/new")
                      : engine->CreateBackup(*reader).status();
-        if (faulty->hits(fault) == 0) {
-          Must(status);
-          break;
+        if (status.ok()) {
+          expect_done(*disk, restores);
+          ASSERT_FALSE(HasFailure());
+          if (faulty->hits(fault) == 0) break;
+          continue;
         }
-        ASSERT_TRUE(status.ok() || BytesOf(*disk) == before) << status << step;
+        ++failures;
+        ASSERT_EQ(faulty->hits(fault), 1u) << status;
+        ASSERT_TRUE(BytesOf(*disk) == before) << status;
         ASSERT_FALSE(absl::IsDataLoss(status)) << status;
       }
+      EXPECT_GE(failures, 10);
     }
   }
 }

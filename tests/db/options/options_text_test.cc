@@ -215,16 +215,25 @@ TEST(OptionsText, ObjectsOfTheUserComeFromTheBase) {
 TEST(OptionsText, DamagedTextIsRefusedOrGivesValidOptions) {
   Random random(TestSeed());
   constexpr std::string_view kBytes = "\"\\#=[]:,. \r\n\xff-9xK";
-  for (int i = 0; i < 300; ++i) {
+  int valid = 0;
+  int refused = 0;
+  for (int i = 0; i < 600; ++i) {
     std::string text(kEveryOption);
     text[random.Uniform(text.size())] = kBytes[random.Uniform(kBytes.size())];
     if (random.OneIn(2)) text.resize(random.Uniform(text.size()));
     const absl::StatusOr<Options> read = Options::FromText(text);
-    if (absl::IsInvalidArgument(read.status())) continue;
+    if (absl::IsInvalidArgument(read.status())) {
+      ++refused;
+      continue;
+    }
     ASSERT_TRUE(read.ok()) << read.status();
+    ++valid;
     const absl::StatusOr<Options> again = Options::FromText(read->ToText());
-    ASSERT_TRUE(again.ok() && again->ToText() == read->ToText()) << text;
+    ASSERT_TRUE(again.ok()) << again.status() << text;
+    ASSERT_EQ(again->ToText(), read->ToText()) << text;
   }
+  EXPECT_GE(valid, 5);  // About 30 are usual.
+  EXPECT_GE(refused, 300);
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 #include "src/net/sockets/lookup.h"
 
 #include <atomic>
+#include <chrono>
 #include <future>
 #include <memory>
 #include <string>
@@ -38,14 +39,16 @@ TEST(Lookup, ANameIsResolvedAtEachAttempt) {
 
 TEST(Lookup, ASlowNameHoldsUpNeitherOtherLinksNorTheEnd) {
   std::promise<void> answer;
+  const auto asked = std::make_shared<std::promise<void>>();
+  const std::future<void> first_question = asked->get_future();
   const auto questions = std::make_shared<std::atomic<int>>(0);
   {
     TestServer three(3);
     TestServer one(1, 0, {},
-                   [questions, late = answer.get_future().share(),
+                   [asked, questions, late = answer.get_future().share(),
                     other = AddressOf(three.port())](const std::string& name) {
                      if (name == "slow:1") {
-                       ++*questions;
+                       if (++*questions == 1) asked->set_value();
                        late.wait();
                      }
                      return Resolve(other);
@@ -55,13 +58,15 @@ TEST(Lookup, ASlowNameHoldsUpNeitherOtherLinksNorTheEnd) {
     map.servers[2].address = "fast:1";
     three.Start(MapOf({one.port()}));
     one.Start(map);
+    ASSERT_EQ(first_question.wait_for(std::chrono::minutes(1)),
+              std::future_status::ready);
     one.SendUntilReceived(three, 1);
     for (int attempt = 1; attempt <= 2; ++attempt) {
       one.transport.Reconnect();
       one.receiver.AwaitLostLinks(2, attempt);
       one.transport.Hurry();
     }
-    EXPECT_LE(*questions, 1);
+    EXPECT_EQ(*questions, 1);
   }
   answer.set_value();
 }
