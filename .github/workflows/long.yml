@@ -1,0 +1,54 @@
+# The stages of .ci/long, each on a machine of its own.
+name: long
+
+on:
+  schedule:
+    - cron: '0 2 * * 0'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  stages:
+    runs-on: ubuntu-latest
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        run: echo "names=$(.ci/long --list | jq -R . | jq -s -c .)" >>"$GITHUB_OUTPUT"
+
+  stage:
+    needs: stages
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: ${{ fromJSON(needs.stages.outputs.names) }}
+    container:
+      image: debian:12
+      # Some stages mount file systems and make network namespaces.
+      options: --init --privileged
+    steps:
+      - name: Install git
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends bzip2 ca-certificates git
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0  # The stage "releases" builds earlier commits.
+      - if: startsWith(matrix.stage, 'conda-') || matrix.stage == 'workflows'
+        uses: mamba-org/setup-micromamba@v2
+      - run: .ci/long "$STAGE"
+        env:
+          STAGE: ${{ matrix.stage }}
+      - name: Keep the record, so that a maintainer can commit it
+        uses: actions/upload-artifact@v4
+        with:
+          name: passed-${{ matrix.stage }}
+          path: .ci/passed/${{ matrix.stage }}
+          include-hidden-files: true
+          if-no-files-found: ignore
