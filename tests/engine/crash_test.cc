@@ -636,9 +636,12 @@ class CrashTest : public testing::Test {
 TEST_F(CrashTest, EveryOperationLeavesAPrefixOfTheHistory) {
   SCOPED_TRACE(testing::Message() << "LISSOM_SEED=" << seed_);
   script_ = std::make_unique<Script>(seed_);
-  script_->Run(Scaled(600, 200));
+  const uint64_t writes = Scaled(600, 200);
+  std::printf("a script of %llu writes\n",
+              static_cast<unsigned long long>(writes));
+  script_->Run(writes);
   ASSERT_FALSE(HasFatalFailure());
-  if (Scaled(100) == 100) {
+  if (Scaled(100) >= 100) {
     EXPECT_GE(script_->files().operation_count(), 3000u);
     EXPECT_EQ(counts.Missing(), "");
   }

@@ -45,6 +45,11 @@ namespace {
 // Two scripts, because the work grows with the square of their length.
 enum class Script : uint8_t { kWrites, kUpkeep };
 
+// The writes in each of the two sessions of a script.
+int WritesOf(Script script) {
+  return script == Script::kWrites ? static_cast<int>(Scaled(100, 100)) : 12;
+}
+
 class FaultyRun {
  public:
   // `counts` is borrowed.
@@ -71,6 +76,7 @@ class FaultyRun {
 
   // The script: opens twice, writes, syncs, flushes, compacts, copies, reads.
   void Execute(Script script) {
+    const int writes = WritesOf(script);
     for (int session = 0; session < 2; ++session) {
       options_ = MakeOptions();
       absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options_, "/db");
@@ -80,7 +86,7 @@ class FaultyRun {
       }
       db_ = *std::move(db);
       FindOther();
-      for (int i = 0; i < (script == Script::kWrites ? 100 : 12); ++i) {
+      for (int i = 0; i < writes; ++i) {
         if (script == Script::kUpkeep) Upkeep(session, i);
         if (session == 1 && i == 60) CheckCopy(CopyWay::kCheckpoint, "/copy");
         Step(i);
@@ -406,12 +412,14 @@ void FailEachOperation(const Plan& plan, Script script, uint64_t offset,
   }
   // Sanitizers make a run much slower than their scale says.
   const uint64_t step = 3 * ScaledStride() - 2;
+  // In the upkeep script the two kinds of faults take turns, unless
+  // LISSOM_SCALE asks for more than usual.
+  const bool takes_turns = script == Script::kUpkeep && Scaled(100) <= 100;
   uint64_t runs = 0;
   for (uint64_t at = offset % step; at < operations; at += step) {
     for (const bool sticky : {false, true}) {
-      // In the upkeep script the two kinds take turns.
       const bool has_turn = sticky == ((at + offset / step) % 2 == 0);
-      if (script == Script::kUpkeep && !has_turn) continue;
+      if (takes_turns && !has_turn) continue;
       SCOPED_TRACE(testing::Message() << ToString(plan.op) << " number " << at
                                       << (sticky ? " and all later ones" : ""));
       FaultyRun run(seed, counts);
@@ -426,7 +434,8 @@ void FailEachOperation(const Plan& plan, Script script, uint64_t offset,
       if (testing::Test::HasFailure()) return;
     }
   }
-  std::printf("%s: %llu operations, %llu runs\n", ToString(plan.op),
+  std::printf("%s: 2 x %d writes, %llu operations, %llu runs\n",
+              ToString(plan.op), WritesOf(script),
               static_cast<unsigned long long>(operations),
               static_cast<unsigned long long>(runs));
 }

@@ -8,7 +8,7 @@
 //
 // Each history runs under several sets of options, and must give the same
 // answers. crossings.h lists the combinations of features that must occur.
-// LISSOM_SEED replays a run; LISSOM_SCALE shortens it.
+// LISSOM_SEED replays a run; LISSOM_SCALE sets its length.
 #include "tests/engine/model.h"
 
 #include <array>
@@ -52,10 +52,14 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
  protected:
   static constexpr size_t kRuns = size_t{3} * kKeyShapes;
 
+  static uint64_t Steps() { return Scaled(5500, 1900); }
+
   // Tells which crossings were met, unless only some of the tests ran.
   static void TearDownTestSuite() {
     if (answers_.size() < kRuns) return;
     met_.Print();
+    std::printf("%zu runs of %llu steps\n", kRuns,
+                static_cast<unsigned long long>(Steps()));
     std::printf("%s", counts_.ToString().c_str());
     EXPECT_EQ(counts_.Missing(), "");
     EXPECT_THAT(met_.Missing(), testing::IsEmpty())
@@ -493,7 +497,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
 
 TEST_P(ModelTest, AnswersLikeTheModel) {
   SCOPED_TRACE(testing::Message() << "LISSOM_SEED=" << Seed());
-  Run(Scaled(5500, 1900));
+  Run(Steps());
   if (!HasFailure()) CompareWithOtherRuns();
 }
 
