@@ -1,15 +1,20 @@
 #!/usr/bin/env bash
-# Three servers are upgraded in turn while clients write. One goes back and forth while
-# --keep-level is set. Then the level rises, and no acknowledged write may be missing.
+# Three servers are upgraded in turn while clients write, and no acknowledged write may be
+# missing in the end.
 #
-#   tests/cluster/tasks/upgrade.sh LISSOMD [LISSOMD_OF_RELEASE_0.2.0]
+#   tests/cluster/tasks/upgrade.sh LISSOMD [LISSOMD_OF_AN_EARLIER_RELEASE]
 #
-# Without the old program, the new one with --keep-level stands for it, and no server goes back.
+# From 0.2.0, one server goes back and forth while --keep-level is set. Then the level rises,
+# and the old program is refused. From 0.3.0 the level stays, so servers can go back at any time.
+#
+# ctest gives no old program, and the new one with --keep-level stands for it. That tests the
+# manual's commands and the rise of the level, but not that two releases understand each
+# other. tests/releases/check.sh runs this script with the real releases.
 old=(lissomd --keep-level)
-pause=0.1 writers=1
+has_old=0 pause=0.1 writers=1
 if (($# > 1)); then
   old=("$(readlink -f -- "$2")")
-  pause=0.01 writers=3
+  has_old=1 pause=0.01 writers=3
 fi
 # shellcheck source=tests/cluster/tasks/lib.sh
 source "$(dirname -- "$0")/lib.sh"
@@ -48,6 +53,62 @@ status_of() { redis-cli -p "710$1" LISSOM STATUS | tr -d ' \n'; }
 has_keys() { [[ $(sed 's/^/GET /' keys | redis-cli -p "710$1") == "$(cut -d: -f2 keys)" ]]; }
 has_counted() { [ "$(redis-cli -p "710$1" GET counter)" -ge "$(sort -n counts | tail -n 1)" ]; }
 
+go_back() {  # go_back N
+  stop "$1"
+  start_old "$1" --servers "$servers"
+  await prints OK redis-cli -p "710$1" LISSOM WAIT 1000
+  await_writes
+}
+
+upgrade_to_a_higher_level() {
+  upgrade 1 --keep-level
+  await_writes
+  upgrade 2
+  await_writes
+  await prints '"level_held_back_by":[1,3]' status_of 2
+  upgrade 3
+  await_writes
+  await prints '"level_held_back_by":[1]' status_of 2
+
+  if ((has_old)); then
+    go_back 2
+    upgrade 2
+    await_writes
+  fi
+  expect '"level":1' status_of 3
+
+  upgrade 1
+  for n in 1 2 3; do await prints '"level":2' status_of "$n"; done
+  await_writes
+
+  if ((has_old)); then
+    stop 3
+    expect 'written by a later version' "${old[@]}" --dir server3 --listen "$host:7103"
+    start 3
+    start_old 4 --join "$host:7101"
+    await grep -q 'written by a later version' server4.log
+    stop 4
+    start 4 --join "$host:7101"
+    await prints OK redis-cli -p 7104 LISSOM WAIT 1000
+    await_writes
+  fi
+}
+
+upgrade_at_the_same_level() {
+  for n in 1 2 3; do await prints '"level":2' status_of "$n"; done
+  for n in 1 2 3; do
+    upgrade "$n"
+    await_writes
+  done
+  go_back 2
+  start_old 4 --join "$host:7101"
+  await prints OK redis-cli -p 7104 LISSOM WAIT 1000
+  await_writes
+  upgrade 2
+  await_writes
+  await has_counted 4
+}
+
 for n in 1 2 3; do start_old "$n" --servers "$servers" --partitions 64; done
 await_ready 1 2 3
 touch keys counts
@@ -58,39 +119,10 @@ for ((w = 0; w < writers; ++w)); do
 done
 await_writes
 
-upgrade 1 --keep-level
-await_writes
-upgrade 2
-await_writes
-await prints '"level_held_back_by":[1,3]' status_of 2
-upgrade 3
-await_writes
-await prints '"level_held_back_by":[1]' status_of 2
-
-if (($# > 1)); then
-  stop 2
-  start_old 2 --servers "$servers"
-  await prints OK redis-cli -p 7102 LISSOM WAIT 1000
-  await_writes
-  upgrade 2
-  await_writes
-fi
-expect '"level":1' status_of 3
-
-upgrade 1
-for n in 1 2 3; do await prints '"level":2' status_of "$n"; done
-await_writes
-
-if (($# > 1)); then
-  stop 3
-  expect 'written by a later version' "${old[@]}" --dir server3 --listen "$host:7103"
-  start 3
-  start_old 4 --join "$host:7101"
-  await grep -q 'written by a later version' server4.log
-  stop 4
-  start 4 --join "$host:7101"
-  await prints OK redis-cli -p 7104 LISSOM WAIT 1000
-  await_writes
+if ((has_old)) && prints --keep-level "${old[@]}" --help; then
+  upgrade_at_the_same_level
+else
+  upgrade_to_a_higher_level
 fi
 
 touch enough

@@ -1,0 +1,49 @@
+#!/usr/bin/env bash
+# Builds the programs lissom and lissomd of an earlier release from this repository's
+# history, and leaves them in DIR. It does nothing if they are there already.
+#
+#   tests/releases/build.sh COMMIT DIR
+#
+# They are not optimised. 0.2.0 needs Asio (libasio-dev).
+# CMAKE_BUILD_PARALLEL_LEVEL limits the number of compilers.
+set -euo pipefail
+if [[ $# != 2 ]]; then
+  echo "usage: $0 COMMIT DIR" >&2
+  exit 2
+fi
+repository=$(cd "$(dirname "$0")/../.." && pwd)
+commit=$1
+mkdir -p "$2"
+cd "$2"
+if [[ -x lissom && -x lissomd && $(cat commit 2>/dev/null) == "$commit" ]]; then exit 0; fi
+
+if ! git -C "$repository" cat-file -e "$commit^{commit}"; then
+  echo "This clone lacks the commit $commit. Run: git fetch --unshallow" >&2
+  exit 1
+fi
+if [[ $(cat commit 2>/dev/null) != "$commit" ]]; then
+  rm -rf source lissom lissomd
+  mkdir source
+  git -C "$repository" archive "$commit" | tar -x -C source
+  echo "$commit" >commit
+fi
+
+# Without optimisation, most of the time goes into reading these headers again and again.
+flags=(-O0 -w -DNDEBUG)
+if [[ ! -f common.h.gch ]]; then
+  printf '#include <%s>\n' algorithm atomic chrono condition_variable deque filesystem \
+    functional map memory mutex optional set span sstream string thread variant vector \
+    absl/container/flat_hash_map.h absl/container/flat_hash_set.h \
+    absl/container/inlined_vector.h absl/status/statusor.h absl/strings/str_cat.h \
+    absl/strings/str_format.h absl/strings/str_join.h absl/strings/str_split.h \
+    absl/synchronization/mutex.h absl/time/clock.h >common.h
+  g++ -std=c++20 "${flags[@]}" -x c++-header common.h -o common.h.gch
+fi
+batches=
+[[ -e source/cmake/batches.cmake ]] || batches=$repository/tests/releases/batches_0.2.0.cmake
+cmake -S source -B source/build -G Ninja -DCMAKE_CXX_COMPILER=g++ -DCMAKE_BUILD_TYPE=None \
+  ${batches:+"-DCMAKE_PROJECT_INCLUDE=$batches"} \
+  -DCMAKE_CXX_FLAGS="${flags[*]} -include $PWD/common.h -fpch-preprocess" -DLISSOM_CLUSTER=ON \
+  -DLISSOM_BUILD_TESTS=OFF -DLISSOM_BUILD_BENCHMARKS=OFF -DLISSOM_BUILD_EXAMPLES=OFF
+cmake --build source/build --target lissomd lissom_cli -- -k 0
+cp source/build/src/tools/cli/lissom source/build/src/server/lissomd .

@@ -1,0 +1,152 @@
+#!/usr/bin/env bash
+# Tries today's programs together with the real releases 0.2.0 and 0.3.0:
+#
+#   tests/releases/check.sh LISSOM LISSOMD WORKDIR
+#
+# - Each of the three reads and changes a database that another one wrote.
+# - 0.2.0 refuses newer features by their names, and leaves the data as they are.
+# - Clusters of each release are upgraded under load.
+#
+# The releases are built in WORKDIR (build.sh), where a later run finds them again.
+set -euo pipefail
+if [[ $# != 3 ]]; then
+  echo "usage: $0 LISSOM LISSOMD WORKDIR" >&2
+  exit 2
+fi
+here=$(cd "$(dirname -- "$0")" && pwd)
+mkdir -p "$3"
+work=$(cd "$3" && pwd)
+declare -A cli=([main]=$(readlink -f -- "$1") [0.2.0]=$work/0.2.0/lissom [0.3.0]=$work/0.3.0/lissom)
+new_server=$(readlink -f -- "$2")
+
+"$here/build.sh" 4cce767 "$work/0.2.0"
+"$here/build.sh" 2b468e7 "$work/0.3.0"
+
+# shellcheck source=tests/cluster/tasks/lib.sh
+source "$here/../cluster/tasks/lib.sh" "$new_server"
+export LC_ALL=C
+
+as() {  # as VERSION ARGUMENT... runs that version of lissom, and shows stderr only if it fails.
+  "${cli[$1]}" "${@:2}" 2>stderr || fail "lissom $*: $(<stderr)"
+}
+
+# records FIRST LAST BYTES prints keys and values in their order, separated by a tab.
+records() {
+  awk -v first="$1" -v last="$2" -v bytes="$3" 'BEGIN {
+    for (i = first; i <= last; ++i) {
+      for (value = i "."; length(value) < bytes;) value = value value
+      printf "key%06d\t%s\n", i, substr(value, 1, bytes)
+    }
+  }'
+}
+
+has() {  # has VERSION DATABASE FILE [OPTION...]
+  as "$1" dump "$2" --format tsv "${@:4}" >dumped
+  cmp dumped "$3" || fail "$1 does not find the entries of $3 in $2"
+}
+
+# The features of 0.2.0: compressed tables, a log, range deletes, merges, column families.
+# The files *.tsv say what the database must have.
+write_plain() {  # write_plain VERSION DATABASE
+  records 1 3000 100 | as "$1" load "$2" --create --format tsv --compression zstd
+  as "$1" create-family "$2" reversed --comparator reverse-bytewise
+  records 1 500 30 | as "$1" load "$2" --family reversed --format tsv
+  as "$1" delete "$2" --from key000100 --to key000200
+  as "$1" compact "$2" --compression zstd
+  records 2001 3500 40 | as "$1" load "$2" --format tsv
+  as "$1" delete "$2" --from key003001 --to key003101
+  as "$1" delete "$2" key000001
+  as "$1" merge "$2" list otter --operator lissom.StringAppend:2c
+  as "$1" merge "$2" list stoat
+} >/dev/null
+{
+  records 2 99 100
+  records 200 2000 100
+  records 2001 3000 40
+  records 3101 3500 40
+  printf 'list\totter,stoat\n'
+} >plain.tsv
+records 1 500 30 | tac >reversed.tsv
+
+# Reads a copy of the database, and again after it has rewritten all tables.
+opens_whole() {  # opens_whole VERSION DATABASE FILE
+  rm -rf copy
+  cp -r "$2" copy
+  has "$1" copy "$3"
+  as "$1" verify copy
+  as "$1" compact copy --rewrite
+  has "$1" copy "$3"
+  as "$1" verify copy
+} >/dev/null
+
+# LOG is the text for operators, in which a refused open may be noted.
+checksums() { find "$1" -type f ! -name 'LOG' ! -name 'LOG.old' -exec cksum {} + | sort; }
+
+is_refused() {  # is_refused DATABASE FEATURE
+  local before words status
+  before=$(checksums "$1")
+  for words in "get $1 key000002" "put $1 otter urchins" "compact $1" "verify $1"; do
+    status=0
+    # shellcheck disable=SC2086  # These are the words of a command.
+    "${cli[0.2.0]}" $words >refusal 2>&1 || status=$?
+    [[ $status == 3 && $(<refusal) == *"newer lissom: the database uses"*"$2"* ]] ||
+      fail "0.2.0 must refuse $2, but '$words' ended with $status: $(<refusal)"
+  done
+  [[ $(checksums "$1") == "$before" ]] || fail "0.2.0 has changed $1"
+  echo "0.2.0 refuses $1 because of $2, and changes nothing"
+}
+
+for writer in 0.2.0 0.3.0 main; do write_plain "$writer" "plain-$writer"; done
+for pair in '0.2.0 main' '0.3.0 main' 'main 0.2.0' 'main 0.3.0'; do
+  read -r writer reader <<<"$pair"
+  opens_whole "$reader" "plain-$writer" plain.tsv
+  has "$reader" copy reversed.tsv --family reversed
+  mv copy back
+  opens_whole "$writer" back plain.tsv
+  rm -r back
+  echo "$reader opens a database of $writer, and $writer opens it again"
+done
+
+# The features of 0.3.0. `load` ingests what comes after the first 16 MiB.
+records 1 2200 8000 >ingested.tsv
+records 1 300 2000 >blobs.tsv
+for pair in '0.3.0 main' 'main 0.3.0'; do
+  read -r writer reader <<<"$pair"
+  as "$writer" load "ingested-$writer" ingested.tsv --create >/dev/null
+  as "$writer" load "blobs-$writer" blobs.tsv --create --min-blob-size 1000 >/dev/null
+  as "$writer" compact "blobs-$writer" >/dev/null
+  as "$writer" backup create "backups-$writer" "blobs-$writer" >/dev/null
+  # The command line cannot write values that expire, so it rewrites those of a sample.
+  cp -r "$source_dir/tests/testdata/released/format-0.3/expiry-killed" "expiry-$writer"
+  as 0.3.0 dump "expiry-$writer" --format tsv >expiry.tsv
+  [[ $(wc -l <expiry.tsv) == 177 ]] || fail "the sample with expiry must have 177 entries"
+  as "$writer" compact "expiry-$writer" --rewrite >/dev/null
+
+  is_refused "ingested-$writer" 'ingested tables'
+  is_refused "blobs-$writer" 'blob files'
+  is_refused "expiry-$writer" expiry
+  for name in ingested blobs expiry; do opens_whole "$reader" "$name-$writer" "$name.tsv"; done
+  as "$reader" backup restore "backups-$writer" "restored-$writer" >/dev/null
+  opens_whole "$reader" "restored-$writer" blobs.tsv
+  echo "$reader opens ingested tables, blob files, expiry and a backup of $writer"
+done
+
+# 0.2.0 must open a server's database to see its level. So files change, but no entry may.
+start 1
+await_ready 1
+await prints '"level": 2' redis-cli -p 7101 LISSOM STATUS
+await prints 1 redis-cli -p 7101 HSET otter eats urchins
+stop 1
+as main dump server1 --format ldb >server.before
+expect 'written by a later version' timeout 60 "$work/0.2.0/lissomd" --dir server1 --listen "$host:7101"
+as main dump server1 --format ldb >server.after
+cmp server.before server.after || fail "0.2.0 has changed the entries of a server at level 2"
+start 1
+await prints urchins redis-cli -p 7101 HGET otter eats
+stop 1
+echo "0.2.0 refuses the directory of a server at level 2, and changes no entry"
+
+for release in 0.2.0 0.3.0; do
+  printf 'upgrade from %s: ' "$release"
+  bash "$here/../cluster/tasks/upgrade.sh" "$new_server" "$work/$release/lissomd"
+done
