@@ -1,7 +1,9 @@
 #include "table/data_block.h"
 
-#ifdef __SSE2__
+#if defined(__SSE2__)
 #include <emmintrin.h>
+#elif defined(__AARCH64EL__) && defined(__ARM_NEON)
+#include <arm_neon.h>
 #endif
 
 #include <algorithm>
@@ -19,8 +21,22 @@ namespace {
 constexpr size_t kTagsAt = DataBlockLayout::kHeaderSize;
 constexpr uint32_t kTagStep = 16;
 
-// Compares the 16 tags at `tags` with `tag`. Bit i of the result is set if tag
-// i is equal. Reads 16 bytes.
+// MatchTags compares the 16 tags at `tags` with `tag`, and returns 0 if none is
+// equal. It reads 16 bytes. For any other result, FirstMatch returns the index
+// of the first equal tag.
+#if defined(__AARCH64EL__) && defined(__ARM_NEON)
+// NEON cannot collect one bit of each byte. A narrowing shift collects four.
+uint64_t MatchTags(const char* tags, uint8_t tag) {
+  const uint8x16_t all = vld1q_u8(reinterpret_cast<const uint8_t*>(tags));
+  const uint8x16_t equal = vceqq_u8(all, vdupq_n_u8(tag));
+  const uint8x8_t nibbles = vshrn_n_u16(vreinterpretq_u16_u8(equal), 4);
+  return vget_lane_u64(vreinterpret_u64_u8(nibbles), 0);
+}
+
+uint32_t FirstMatch(uint64_t match) {
+  return static_cast<uint32_t>(__builtin_ctzll(match)) / 4;
+}
+#else
 uint32_t MatchTags(const char* tags, uint8_t tag) {
 #ifdef __SSE2__
   const __m128i all = _mm_loadu_si128(reinterpret_cast<const __m128i*>(tags));
@@ -34,6 +50,11 @@ uint32_t MatchTags(const char* tags, uint8_t tag) {
   return match;
 #endif
 }
+
+uint32_t FirstMatch(uint32_t match) {
+  return static_cast<uint32_t>(__builtin_ctz(match));
+}
+#endif
 
 // Is each of the `count` + 1 offsets of two bytes at least `min_step` larger
 // than the one before? It has no early exit, so the compiler uses vectors.
@@ -179,10 +200,10 @@ bool DataBlock::KeyIs(uint32_t i, std::string_view user_key) const {
 uint32_t DataBlock::NextWithTag(uint32_t from, uint64_t hash) const {
   const uint8_t tag = DataBlockLayout::Tag(hash);
   for (uint32_t at = from; at < count_; at += kTagStep) {
-    const uint32_t match = MatchTags(bytes() + kTagsAt + at, tag);
+    const auto match = MatchTags(bytes() + kTagsAt + at, tag);
     if (match == 0) continue;
     // A match behind the last tag is in the offsets or the slack.
-    return std::min(at + static_cast<uint32_t>(__builtin_ctz(match)), count_);
+    return std::min(at + FirstMatch(match), count_);
   }
   return count_;
 }
