@@ -117,7 +117,9 @@ bool WritePath::TryRunExclusive(absl::FunctionRef<absl::Status()> action) {
   CloseGate();
   if (front_ != nullptr) {
     seal_wanted_.store(true, std::memory_order_relaxed);
-    NeedRoom();
+    // Release, pairs with the acquire in Admit, which does not hold mu_. A
+    // leader that took only the second flag would not come back for the first.
+    need_room_.store(true, std::memory_order_release);
     return false;
   }
   Join(writer);
@@ -358,7 +360,8 @@ void WritePath::UpdateThrottle() {
 
 absl::Status WritePath::Admit(const WriteRequest& request) {
   const bool grown = memtable_->memory_bytes() >= next_growth_ && NoteGrowth();
-  const bool asked = need_room_.exchange(false, std::memory_order_relaxed);
+  // Acquire, pairs with the release in TryRunExclusive: seal_wanted_ is seen.
+  const bool asked = need_room_.exchange(false, std::memory_order_acquire);
   const bool wanted = seal_wanted_.exchange(false, std::memory_order_relaxed);
   const bool seal =
       MustSeal(request) || ((grown || wanted) && !memtable_->empty());
