@@ -14,6 +14,9 @@
 namespace lissom {
 namespace {
 
+// The unit in which mapped memory is counted, whatever the size of a page. So a
+// memtable holds the same entries on every machine. Larger pages do no harm:
+// each chunk is a whole mapping, and the system rounds its length up.
 constexpr size_t kPageBytes = 4096;
 constexpr std::align_val_t kHeapChunkAlignment{64};
 size_t RoundUp(size_t bytes, size_t to) { return (bytes + to - 1) & ~(to - 1); }
