@@ -101,7 +101,9 @@ TEST_F(FileWindowTest, PagesThatTheKernelCannotProvideAreNotMapped) {
 
 TEST_F(FileWindowTest, IsSafeOnlyForKnownFileSystems) {
   const Descriptor in_tmpfs(::memfd_create("f", MFD_CLOEXEC));
-  const Descriptor in_proc(::open("/proc/self/maps", O_RDONLY | O_CLOEXEC));
+  // Not a file of /proc/self: qemu-user replaces some by copies in memory.
+  const Descriptor in_proc(::open("/proc/version", O_RDONLY | O_CLOEXEC));
+  ASSERT_GE(in_proc.get(), 0);
   EXPECT_TRUE(FileWindow::IsSafeFor(in_tmpfs.get()));
   EXPECT_FALSE(FileWindow::IsSafeFor(in_proc.get()));
   EXPECT_FALSE(FileWindow::IsSafeFor(-1));

@@ -1,0 +1,209 @@
+#!/bin/bash
+# Builds lissom for arm64 and tests it under qemu-user, on Debian for another processor.
+#
+#   tests/systems/arm64.sh WORKDIR NATIVE_LISSOM_CLI
+#
+# 1. The tests of util and table, the engine's model and the released databases run with
+#    pages of 4 KiB. Those that map memory or files run with pages of 16 and 64 KiB, too.
+# 2. The same database is written by the program `lissom` of this machine and by that for
+#    arm64. Each must read and change the other's, and their blocks must be equal.
+#
+# Emulation does not show errors of memory order, and says nothing about speed. With larger
+# pages, qemu reports their size and aligns mappings to it, but it still accepts calls
+# with addresses that are only multiples of 4 KiB.
+#
+# It needs the packages g++-aarch64-linux-gnu and qemu-user. It downloads the libraries
+# for arm64 into WORKDIR from the sources that apt knows, and installs nothing.
+#
+#   LISSOM_JOBS, LISSOM_SCALE   as in ./dev
+#   LISSOM_ARM64_FLAGS          the optimisation (default: -O2)
+set -euo pipefail
+
+fail() {
+  echo "arm64.sh: $*" >&2
+  exit 1
+}
+
+[[ $# == 2 ]] || fail "usage: arm64.sh WORKDIR NATIVE_LISSOM_CLI"
+[[ -x $2 ]] || fail "$2 is not a program"
+for program in aarch64-linux-gnu-g++ qemu-aarch64; do
+  command -v $program >/dev/null ||
+    fail "$program is missing: install g++-aarch64-linux-gnu and qemu-user"
+done
+here=$(dirname "$(realpath "$0")")
+work=$(realpath -m "$1")
+native_cli=$(realpath "$2")
+root=$work/root
+build=$work/build
+jobs=${LISSOM_JOBS:-$(nproc)}
+
+step() { echo "== $* (after $SECONDS s)"; }
+
+# Unpacks the arm64 libraries into $root. apt gets lists, a cache and an empty set of
+# installed packages of its own, so the packages of this machine stay as they are.
+make_root() {
+  local packages=(libc6-dev libabsl-dev libzstd-dev libxxhash-dev libcli11-dev
+    nlohmann-json3-dev libedit-dev libgtest-dev libgmock-dev)
+  if [[ -f $root/packages && $(<"$root/packages") == "${packages[*]}" ]]; then return; fi
+  local state=$work/apt
+  rm -rf "$state" "$root"
+  mkdir -p "$state/lists/partial" "$state/cache/archives/partial" "$root"
+  touch "$state/status"
+  # The hooks of an update work on the machine's own cache.
+  printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success >"$state/apt.conf"
+  local apt=(apt-get -qq -c "$state/apt.conf"
+    -o APT::Architecture=arm64 -o APT::Architectures=arm64 -o "APT::Sandbox::User=$(id -un)"
+    -o "Dir::State=$state" -o "Dir::State::status=$state/status" -o "Dir::Cache=$state/cache")
+  "${apt[@]}" update
+  "${apt[@]}" install --yes --download-only --no-install-recommends "${packages[@]}"
+  local package link
+  for package in "$state"/cache/archives/*.deb; do dpkg-deb --extract "$package" "$root"; done
+  # An absolute link would lead out of the directory.
+  find "$root" -type l -lname '/*' -print0 | while IFS= read -r -d '' link; do
+    ln -sfnr "$root$(readlink "$link")" "$link"
+  done
+  echo "${packages[*]}" >"$root/packages"
+}
+
+compile() {
+  cmake -S "$here/../.." -B "$build" -G Ninja --log-level=WARNING \
+    --toolchain "$here/arm64.cmake" -DARM64_ROOT="$root" \
+    -DCMAKE_BUILD_TYPE=RelWithDebInfo -DCMAKE_CXX_FLAGS_RELWITHDEBINFO="${LISSOM_ARM64_FLAGS:--O2}" \
+    -DLISSOM_CHECKS=ON -DLISSOM_WERROR=ON -DLISSOM_INSTALL=OFF \
+    -DLISSOM_BUILD_BENCHMARKS=OFF -DLISSOM_BUILD_EXAMPLES=OFF
+  cmake --build "$build" -j "$jobs" --target tests/util/all tests/table/all \
+    engine_model_test engine_released_data_test lissom_cli
+}
+
+# --- Tests ---------------------------------------------------------------------------
+
+# Two tests cannot pass under qemu-user, whatever processor it emulates. It chooses the
+# addresses of mappings itself, and it ignores MADV_POPULATE_WRITE.
+need_a_kernel=Mapping.NeighboursMergeDownwardsAndUpwards
+need_a_kernel+=:FileWindowTest.PagesThatTheKernelCannotProvideAreNotMapped
+
+run_tests() {
+  GTEST_FILTER=-$need_a_kernel \
+    ctest --test-dir "$build" -j "$jobs" --output-on-failure --no-tests=error -R "$1"
+}
+
+# Prints the size of a page, as a program under the emulator sees it.
+page_bytes() {
+  qemu-aarch64 -L "$root" -E LD_SHOW_AUXV=1 "$build/src/tools/cli/lissom" --version |
+    awk '$1 == "AT_PAGESZ:" { print $2 }'
+}
+
+# The program of ctest would have all tests of its folder, so this one has only its file.
+run_engine_test() {
+  qemu-aarch64 -L "$root" "$build/tests/engine/engine_$1" --gtest_brief=1
+}
+
+# --- Databases that change the processor ---------------------------------------------
+
+native() { "$native_cli" "$@"; }
+arm64() { qemu-aarch64 -L "$root" "$build/src/tools/cli/lissom" "$@"; }
+
+# records FIRST STEP VERSION prints keys and values in the order of the keys. They have
+# bytes above 127, because char is signed on x86 and unsigned on arm64. Each 50th value is
+# large enough for a blob file, and for the vector form of the checksum.
+records() {
+  awk -v first="$1" -v step="$2" -v version="$3" 'BEGIN {
+    split("a z \303\244 \342\202\254", letters, " ")
+    for (i = first; i < 8000; i += step) {
+      value = version
+      for (n = i % 50 == 0 ? 300 : i % 7; n > 0; --n) value = value letters[n % 4 + 1] (i * n % 1009)
+      printf "%s%05d\t%s\n", letters[int(i / 2000) + 1], i, value
+    }
+  }'
+}
+
+# Prints the records that remain if those of later files replace those of earlier ones.
+newest() {
+  awk -F '\t' '{ line[$1] = $0 } END { for (key in line) print line[key] }' "$@" | sort
+}
+
+# write PROGRAM DIR OPTION... leaves tables, and newer values that are only in the log.
+write() {
+  local program=$1 directory=$2
+  shift 2
+  $program load "$directory" first.tsv --create "$@"
+  $program compact "$directory" --rewrite "$@"
+  sed 's/^/put /' second.tsv | $program shell "$directory"
+  $program wal-dump "$directory" --values | grep -c second >/dev/null ||
+    fail "$directory has no log to replay"
+}
+
+# expect PROGRAM DIR RECORDS: a scan reads all blocks, and Gets use the filters and tags.
+expect() {
+  $1 verify "$2"
+  $1 scan "$2" | cmp - "$3" || fail "a scan of $2 by $1 differs"
+  cut -f1 "$3" | sed 's/^/get /' | $1 shell "$2" --read-only | cmp - <(cut -f2 "$3") ||
+    fail "the Gets of $2 by $1 differ"
+}
+
+# The checksums and the properties depend on a table's random id. All else must be equal.
+blocks() {
+  local table
+  for table in "$1"/*.sst; do
+    native table-dump "$table" --json |
+      sed -nE 's/.*"kind":"(data|partition|top index)","offset":([0-9]+),"bytes":([0-9]+).*/\2 \3/p' |
+      while read -r offset bytes; do
+        dd if="$table" iflag=skip_bytes,count_bytes skip="$offset" count="$bytes" bs=64K status=none
+      done
+  done
+}
+
+# exchange NAME OPTION...
+exchange() {
+  local name=$1 writer reader
+  shift
+  for writer in native arm64; do
+    write $writer "$name-$writer" "$@"
+    blocks "$name-$writer" >"$name-$writer.blocks"
+  done
+  [[ -s $name-native.blocks ]] || fail "$name has no blocks"
+  cmp "$name-native.blocks" "$name-arm64.blocks" || fail "the blocks of $name differ"
+  for writer in native arm64; do
+    if [[ $writer == native ]]; then reader=arm64; else reader=native; fi
+    expect $reader "$name-$writer" written.tsv
+    $reader load "$name-$writer" third.tsv "$@"
+    $reader compact "$name-$writer" "$@"
+    expect $writer "$name-$writer" changed.tsv
+  done
+}
+
+exchange_all() (
+  export LC_ALL=C
+  rm -rf "$work/databases"
+  mkdir "$work/databases"
+  cd "$work/databases"
+  records 0 1 first >first.tsv
+  records 0 25 second >second.tsv
+  records 0 3 third >third.tsv
+  newest first.tsv second.tsv >written.tsv
+  newest written.tsv third.tsv >changed.tsv
+  exchange plain --compression none --bloom-bits 10
+  exchange compressed --compression zstd --bloom-bits 16
+  QEMU_PAGESIZE=65536 exchange blobs --compression zstd --min-blob-size 500
+  compgen -G 'blobs-arm64/*.blob' >/dev/null || fail "no blob file was written"
+)
+
+step "libraries for arm64"
+make_root
+step "build"
+compile
+step "tests with pages of 4 KiB"
+run_tests '^(util|table)/'
+run_engine_test model_test
+run_engine_test released_data_test
+for page in 16 64; do
+  step "tests with pages of $page KiB"
+  export QEMU_PAGESIZE=$((page * 1024))
+  [[ $(page_bytes) == "$QEMU_PAGESIZE" ]] || fail "this qemu cannot change the size of a page"
+  run_tests '^util/(arena|block_cache|block_memory|mapping|memory_limit|page_buffer|pages_ahead|posix_)'
+  run_engine_test released_data_test
+done
+unset QEMU_PAGESIZE
+step "databases that change the processor"
+exchange_all
+step "arm64 has passed"
