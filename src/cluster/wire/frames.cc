@@ -68,7 +68,10 @@ std::string Encode(const proto::Frame& frame) {
   LISSOM_DCHECK(size <= kMaxFrameBytes);
   std::string bytes(kHeaderBytes + size, '\0');
   char* const body = bytes.data() + kHeaderBytes;
-  frame.SerializeWithCachedSizesToArray(reinterpret_cast<uint8_t*>(body));
+  auto* const begin = reinterpret_cast<uint8_t*>(body);
+  [[maybe_unused]] const uint8_t* const end =
+      frame.SerializeWithCachedSizesToArray(begin);
+  LISSOM_DCHECK(end == begin + size);
   EncodeFixed32(bytes.data(), static_cast<uint32_t>(size));
   EncodeFixed32(bytes.data() + sizeof(uint32_t), Checksum({body, size}));
   return bytes;
