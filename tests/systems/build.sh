@@ -17,7 +17,7 @@ root=$(readlink -f -- "$(dirname -- "${BASH_SOURCE[0]}")/../..")
 build=$(readlink -m -- "$1")
 shift
 jobs=${LISSOM_JOBS:-$(nproc)}
-tested=(util table db engine)
+tested='(util|table|db|engine)/'
 
 fail() {
   echo "FAILED: $*" >&2
@@ -90,7 +90,7 @@ mkdir "$build/smoke"
 try_command_line
 try_server
 
-for folder in "${tested[@]}"; do compile "tests/$folder/all"; done
+mapfile -t folders < <(ninja -C "$build" -t targets all | grep -oE "^tests/$tested([a-z_]+/)*all:" | tr -d :)
+compile "${folders[@]}"
 echo "warnings: $(grep -c ': warning: ' "$build/compile.log" || true)"
-ctest --test-dir "$build" -j "$jobs" --output-on-failure --no-tests=error --no-label-summary \
-  -R "^($(IFS='|' && echo "${tested[*]}"))/"
+ctest --test-dir "$build" -j "$jobs" --output-on-failure --no-tests=error --no-label-summary -R "^$tested"
