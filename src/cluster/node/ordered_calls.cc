@@ -29,6 +29,7 @@ void OrderedCalls::Run(Worker& worker, Time now, Output* output) {
   constexpr absl::Duration kLongestTurn = absl::Milliseconds(5);
   constexpr size_t kCallsPerLook = 8;
   partitions_.clear();
+  alone_count_ = 0;
   TakeAnswers(output);
   if (queue_.empty()) return;
   const Time end = clock_.Monotonic() + kLongestTurn;
@@ -65,6 +66,7 @@ void OrderedCalls::RunCall(Worker& worker, Time now, const Batch& batch,
     std::optional<absl::StatusOr<Reply>> reply =
         worker.RunAlone(now, partition, call.command);
     if (reply.has_value()) {
+      ++alone_count_;
       return AddResult(batch.sink, call.tag, only_reads, *std::move(reply));
     }
   }

@@ -47,6 +47,8 @@ class OrderedCalls {
   void Run(Worker& worker, Time now, Output* output);
   // The partition of each call that ran in this turn.
   std::span<const PartitionNumber> partitions() const { return partitions_; }
+  // How many of them Worker::RunAlone has run.
+  size_t alone_count() const { return alone_count_; }
   // The turn is committed.
   void Deliver() { results_.Deliver(); }
   // The worker has ended. Ends all calls: those that may have written with
@@ -80,6 +82,7 @@ class OrderedCalls {
   std::map<uint64_t, Blocked> blocked_;  // By stream.
   ResultGroups results_;
   std::vector<PartitionNumber> partitions_;
+  size_t alone_count_ = 0;
   // The numbers of the other calls of clients never come so far.
   uint64_t last_call_number_ = uint64_t{1} << 63;
 };

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <span>
 #include <string>
 #include <utility>
 #include <variant>
@@ -12,6 +11,7 @@
 #include "src/cluster/calls/eventual_command.h"
 #include "src/cluster/map/hash_slot.h"
 #include "src/cluster/node/copy_of.h"
+#include "src/cluster/node/worker_turn.h"
 #include "src/cluster/store/db_store.h"
 #include "src/cluster/wire/body_size.h"
 #include "util/background_thread.h"
@@ -298,6 +298,11 @@ absl::Status WorkerThread::RunWorker() {
                  .on_leader = parts_.on_leader},
                 seed_ ^ start, parts_.ledger);
   had_worker_ = true;
+  const auto send_early = [this](std::vector<Outgoing> answers) {
+    Send(std::move(answers));
+    results_.Deliver();
+  };
+  const TurnParts turn = {worker, store, ordered_, parts_.sync, send_early};
   for (std::optional<Work> work = std::exchange(left_, {}); work.has_value();
        work = TakeWork(worker.NextTimer())) {
     if (gauge_ != nullptr) worker.CheckReplicas(parts_.vitals->doubts());
@@ -306,10 +311,9 @@ absl::Status WorkerThread::RunWorker() {
     const Time now = parts_.clock.Monotonic();
     Output output;
     worker.SetWallClock(WallClockMs());
-    const size_t taken = AnswerBeforeSync(worker, store, now, &*work, &output);
-    worker.Step(now, std::span(work->events).subspan(taken), work->links,
-                &output);
-    ordered_.Run(worker, now, &output);
+    RunUntilCommit(turn,
+                   {now, work->events, work->links, work->new_map != nullptr},
+                   &output);
     Send(std::move(output.requests));
     if (output.newer_map.has_value()) parts_.on_newer_map(*output.newer_map);
     if (absl::Status status = store.Commit(); !status.ok()) {
@@ -330,32 +334,6 @@ absl::Status WorkerThread::RunWorker() {
   }
   MutexLock lock(mu_);
   return stopped_ ? absl::OkStatus() : std::move(interruption_);
-}
-
-// Messages that finish calls seldom store anything. If they come first, their
-// answers need not wait for the sync of the others. The worker may get any
-// message late, so the others may be overtaken.
-size_t WorkerThread::AnswerBeforeSync(Worker& worker, const Store& store,
-                                      Time now, Work* work, Output* output) {
-  if (!parts_.sync || work->new_map != nullptr || !work->links.empty() ||
-      !ordered_.idle())
-    return 0;
-  std::vector<Event>& events = work->events;
-  const auto rest = std::stable_partition(
-      events.begin(), events.end(), [](const Event& event) {
-        const Body& body = event.message.body;
-        return std::holds_alternative<cluster::Done>(body) ||
-               std::holds_alternative<Found>(body) ||
-               std::holds_alternative<ClientAnswer>(body);
-      });
-  const std::span<const Event> results(events.begin(), rest);
-  if (results.empty()) return 0;
-  worker.TakeMessages(now, results, output);
-  if (!store.has_changes()) {
-    Send(std::exchange(output->answers, {}));
-    results_.Deliver();
-  }
-  return results.size();
 }
 
 void WorkerThread::Report(CaughtUp caught_up) {

@@ -1,7 +1,8 @@
 // WorkerThread runs one worker of a server in a thread of its own.
 //
 //   wait    for messages, calls, or the worker's next timer
-//   step    requests to other servers leave at once
+//   step    requests to other servers leave at once, and so do answers that
+//           depend on no write of this turn (worker_turn.h)
 //   commit  one batch for everything that the turn has written
 //   answer  other servers and clients
 //
@@ -155,9 +156,6 @@ class WorkerThread {
   std::shared_ptr<const Map> TakeMap();
   // Waits for work until `timer`. nullopt: it is stopped or interrupted.
   std::optional<Work> TakeWork(Time timer);
-  // Moves some events to the front, takes them, and returns their number.
-  size_t AnswerBeforeSync(Worker& worker, const Store& store, Time now,
-                          Work* work, Output* output);
   void Report(CaughtUp caught_up);
   void NoteRetired();
   uint64_t WallClockMs() const;

@@ -2,6 +2,7 @@
 // controls. This server is an owner of the key, and another one is its leader.
 #include "src/cluster/node/worker_thread.h"
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <deque>
@@ -11,6 +12,7 @@
 #include <new>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "gtest/gtest.h"
@@ -20,13 +22,15 @@
 #include "tests/support/allocation_counter.h"
 #include "tests/support/test_env.h"
 #include "util/manual_clock.h"
+#include "util/sync_point.h"
 
 namespace lissom::cluster::worker_thread_test {
 namespace {
 
 constexpr size_t kMebibyte = size_t{1} << 20;
 
-// Keeps the calls that were handed on, and the answers to those of others.
+// Keeps the calls that were handed on, the answers to those of others, and the
+// remaining messages.
 class FakeTransport final : public Transport {
  public:
   bool Send(ServerNumber to, std::vector<Message> messages) override {
@@ -43,8 +47,9 @@ class FakeTransport final : public Transport {
       const bool is_call = std::holds_alternative<ClientCall>(message.body);
       const bool is_answer = std::holds_alternative<Refused>(message.body) ||
                              std::holds_alternative<ClientAnswer>(message.body);
-      if (!is_call && !is_answer) continue;
-      (is_call ? calls_ : answers_)
+      (is_call     ? calls_
+       : is_answer ? answers_
+                   : others_)
           .push_back({.to = to, .message = std::move(message)});
     }
     changed_.SignalAll();
@@ -74,8 +79,26 @@ class FakeTransport final : public Transport {
   }
   Outgoing NextCall() { return TakeNext(&calls_); }
   Outgoing NextAnswer() { return TakeNext(&answers_); }
+  // These two are for the remaining messages.
+  template <typename Type>
+  bool HasSent() {
+    MutexLock lock(mu_);
+    return std::any_of(others_.begin(), others_.end(), Is<Type>);
+  }
+  // Drops the messages before it.
+  template <typename Type>
+  Message NextTo(ServerNumber server) {
+    while (true) {
+      Outgoing next = TakeNext(&others_);
+      if (next.to == server && Is<Type>(next)) return std::move(next.message);
+    }
+  }
 
  private:
+  template <typename Type>
+  static bool Is(const Outgoing& sent) {
+    return std::holds_alternative<Type>(sent.message.body);
+  }
   Outgoing TakeNext(std::deque<Outgoing>* messages) {
     MutexLock lock(mu_);
     while (messages->empty()) changed_.Wait(mu_);
@@ -89,8 +112,9 @@ class FakeTransport final : public Transport {
   bool held_ ABSL_GUARDED_BY(mu_) = false;
   bool sending_ ABSL_GUARDED_BY(mu_) = false;
   int failures_ ABSL_GUARDED_BY(mu_) = 0;
-  std::deque<Outgoing> calls_;    // Guarded by mu_, like answers_.
+  std::deque<Outgoing> calls_;    // Guarded by mu_, like the next two.
   std::deque<Outgoing> answers_;  // To calls of other servers.
+  std::deque<Outgoing> others_;
 };
 
 class WaitingLogger final : public Logger {
@@ -288,6 +312,211 @@ TEST_F(WorkerThreadTest, AServerThatStartsWithAFullDiskForwardsCalls) {
   Receive(transport_.NextCall().message.call, ClientAnswer{Reply{.number = 1}});
   EXPECT_EQ(reply.get()->number, 1);
 }
+
+// --- Answers and the sync ----------------------------------------------------
+
+#ifdef LISSOM_CHECKS
+
+template <typename Value>
+bool IsReady(const std::future<Value>& future) {
+  return future.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+}
+
+// Takes the result of one call of CallAll.
+class OneResult final : public ResultSink {
+ public:
+  void Take(std::vector<TaggedResult> results) override {
+    reply_.set_value(std::move(results[0].reply));
+  }
+  std::future<absl::StatusOr<Reply>> reply() { return reply_.get_future(); }
+
+ private:
+  std::promise<absl::StatusOr<Reply>> reply_;
+};
+
+// What AnswerBeforeSync lets leave while the sync of a turn is held, and what
+// it does not.
+class AnswerBeforeSyncTest : public WorkerThreadTest {
+ protected:
+  using Future = std::future<absl::StatusOr<Reply>>;
+
+  void TearDown() override {
+    EndSync();
+    worker_.reset();
+    SyncPoints::ClearAll();
+  }
+
+  void Restart(WorkerThread::Parts parts) {
+    worker_.reset();
+    worker_ = std::make_unique<WorkerThread>(std::move(parts), /*seed=*/1);
+  }
+  // All that `send` gives the worker is in one turn, because it runs at the end
+  // of the turn before.
+  void InOneTurn(const std::function<void()>& send) {
+    Call(absl::ZeroDuration(), "", send).wait();
+  }
+  // The same. Returns when the sync of that turn has begun. It lasts until
+  // EndSync.
+  void HoldSyncOf(const std::function<void()>& send) {
+    InOneTurn([this, &send] {
+      SyncPoints::Set("WritePath:BeforeSync", [this] {
+        MutexLock lock(mu_);
+        syncs_ = true;
+        changed_.SignalAll();
+        while (!may_end_) changed_.Wait(mu_);
+      });
+      send();
+    });
+    MutexLock lock(mu_);
+    while (!syncs_) changed_.Wait(mu_);
+  }
+  void EndSync() {
+    MutexLock lock(mu_);
+    may_end_ = true;
+    changed_.SignalAll();
+  }
+
+  Future CallInOrder(Command::Kind kind, std::string value = "") {
+    const auto sink = std::make_shared<OneResult>();
+    Future reply = sink->reply();
+    worker_->CallAll(
+        {{.tag = {},
+          .command = {.kind = kind, .key = "k", .value = std::move(value)},
+          .timeout = absl::Hours(1),
+          .alone = true}},
+        sink);
+    return reply;
+  }
+  // The leader sends a write, and then its answer to a forwarded call.
+  void ReceiveWriteAndAnswer(CallId forwarded) {
+    const Ballot ballot = {.epoch = map_->partitions[partition_].epoch(),
+                           .round = 1,
+                           .server = leader_,
+                           .start = 1};
+    Receive({1, 1},
+            Write{.key = "k", .record = {.stamp = {ballot, 1}, .value = "v"}});
+    Receive(forwarded, ClientAnswer{Reply{.number = 1}});
+  }
+  // Checks that a turn which also has `change` answers nothing early.
+  void ExpectNoEarlyAnswerWith(const std::function<void()>& change) {
+    Future reply = Call(absl::Hours(1));
+    const CallId call = transport_.NextCall().message.call;
+    HoldSyncOf([&] {
+      ReceiveWriteAndAnswer(call);
+      change();
+    });
+    EXPECT_FALSE(IsReady(reply));
+    EndSync();
+    EXPECT_EQ(reply.get()->number, 1);
+  }
+
+ private:
+  Mutex mu_;
+  CondVar changed_;
+  bool syncs_ ABSL_GUARDED_BY(mu_) = false;
+  bool may_end_ ABSL_GUARDED_BY(mu_) = false;
+};
+
+// The leader has made the result durable, so it need not wait for this server.
+TEST_F(AnswerBeforeSyncTest, AResultLeavesButNoAcknowledgementAndNoRead) {
+  Future reply = Call(absl::Hours(1));
+  const CallId call = transport_.NextCall().message.call;
+  HoldSyncOf([&] {
+    ReceiveWriteAndAnswer(call);
+    Receive({1, 2}, Read{.key = "k", .ballot = {}});
+  });
+  EXPECT_TRUE(IsReady(reply));
+  ASSERT_FALSE(transport_.HasSent<Done>());
+  ASSERT_FALSE(transport_.HasSent<Found>());
+  EndSync();
+  EXPECT_EQ(transport_.NextTo<Done>(leader_).call, (CallId{1, 1}));
+  const Message found = transport_.NextTo<Found>(leader_);
+  EXPECT_EQ(std::get<Found>(found.body).record.value, "v");
+}
+
+// This server leads. When its first write is done it stores the second one.
+TEST_F(AnswerBeforeSyncTest, NothingLeavesIfAResultHasStoredSomething) {
+  WorkerThread::Parts parts = Parts();
+  std::swap(parts.self, leader_);  // Receive now speaks for the second owner.
+  Restart(std::move(parts));
+  worker_->GainLink(leader_);
+  Future first = Call(absl::Hours(1), "first");
+  Receive(transport_.NextTo<Promise>(leader_).call, Done());
+  const CallId write = transport_.NextTo<Write>(leader_).call;
+  Future second = Call(absl::Hours(1), "second");
+  HoldSyncOf([&] { Receive(write, Done()); });
+  EXPECT_FALSE(IsReady(first));
+  EXPECT_FALSE(IsReady(second));
+  EndSync();
+  EXPECT_TRUE(first.get().ok());
+  Receive(transport_.NextTo<Write>(leader_).call, Done());
+  EXPECT_TRUE(second.get().ok());
+}
+
+TEST_F(AnswerBeforeSyncTest, NothingLeavesInATurnWithANewMap) {
+  auto next = std::make_shared<Map>(*map_);
+  ++next->version;
+  ExpectNoEarlyAnswerWith([&] { worker_->Adopt(next); });
+}
+
+TEST_F(AnswerBeforeSyncTest, NothingLeavesInATurnWithAChangedLink) {
+  const ServerNumber third = map_->partitions[partition_].owners()[2];
+  ExpectNoEarlyAnswerWith([&] { worker_->GainLink(third); });
+}
+
+// Only OrderedCalls knows who waits for it.
+TEST_F(AnswerBeforeSyncTest, TheResultOfAnOrderedCallIsNotLost) {
+  Future reply = CallInOrder(Command::Kind::kSet);
+  const CallId call = transport_.NextCall().message.call;
+  HoldSyncOf([&] { ReceiveWriteAndAnswer(call); });
+  EXPECT_FALSE(IsReady(reply));
+  EndSync();
+  InOneTurn([] {});
+  ASSERT_TRUE(IsReady(reply));
+  EXPECT_EQ(reply.get()->number, 1);
+}
+
+// There is no wait to save, so the answers of a turn leave together.
+TEST_F(AnswerBeforeSyncTest, WithoutSyncsNothingLeavesBeforeTheCommit) {
+  WorkerThread::Parts parts = Parts();
+  parts.sync = false;
+  Restart(std::move(parts));
+  worker_->GainLink(leader_);
+  absl::Status stored;
+  Future reply = Call(absl::Hours(1), "", [this, &stored] {
+    std::string record;
+    stored = db_->Get({}, RecordKey("k"), &record);
+  });
+  const CallId call = transport_.NextCall().message.call;
+  InOneTurn([&] { ReceiveWriteAndAnswer(call); });
+  reply.wait();
+  EXPECT_EQ(stored, absl::OkStatus());
+}
+
+// Both usual and ordered calls end in the turn in which they begin.
+TEST_F(AnswerBeforeSyncTest, ASingleServerAnswersNoWriteAndNoReadOfIt) {
+  WorkerThread::Parts parts = Parts();
+  parts.map = std::make_shared<const Map>(
+      *FixedMap({.addresses = {"a"}, .copies = 1, .partitions = 64}));
+  parts.self = 1;
+  Restart(std::move(parts));
+  ASSERT_TRUE(Call(absl::Hours(1), "old").get().ok());
+  std::vector<Future> replies;
+  HoldSyncOf([&] {
+    replies.push_back(Call(absl::Hours(1), "usual"));
+    replies.push_back(Call(absl::Hours(1), "", nullptr, Command::Kind::kGet));
+    replies.push_back(CallInOrder(Command::Kind::kSet, "ordered"));
+    replies.push_back(CallInOrder(Command::Kind::kGet));
+  });
+  for (const Future& reply : replies) EXPECT_FALSE(IsReady(reply));
+  EndSync();
+  EXPECT_TRUE(replies[0].get().ok());
+  EXPECT_EQ(replies[1].get()->value, "usual");
+  EXPECT_TRUE(replies[2].get().ok());
+  EXPECT_EQ(replies[3].get()->value, "ordered");
+}
+
+#endif  // LISSOM_CHECKS
 
 // --- Without memory ----------------------------------------------------------
 
