@@ -23,7 +23,12 @@ cluster::DiskUse DiskUseOf(const DiskBytes& bytes) {
       PercentOfBytes(bytes.data, static_cast<double>(bytes.limit));
   const double size = static_cast<double>(bytes.used) +
                       static_cast<double>(bytes.free.value_or(0));
-  if (!bytes.free.has_value() || of_limit > PercentOfBytes(bytes.used, size)) {
+  // Other programs' files do not matter while they leave the database all the
+  // room that its limit allows.
+  const bool limit_comes_first =
+      bytes.limit != 0 && bytes.data + bytes.free.value_or(0) >= bytes.limit;
+  if (!bytes.free.has_value() || limit_comes_first ||
+      of_limit > PercentOfBytes(bytes.used, size)) {
     return {.disk_percent = of_limit, .data_percent = of_limit};
   }
   return {.disk_percent = PercentOfBytes(bytes.used, size),

@@ -106,5 +106,14 @@ TEST(DiskUse, IsThatOfTheFileSystemOrOfAFullerLimit) {
   EXPECT_EQ(DiskUseOf({.data = 10}).disk_percent, 0);
 }
 
+TEST(DiskUse, IsThatOfTheLimitWhileTheFileSystemHasRoomForIt) {
+  DiskBytes bytes = {.data = 10, .limit = 50, .used = 960, .free = 40};
+  EXPECT_EQ(DiskUseOf(bytes).disk_percent, 20);
+  EXPECT_EQ(DiskUseOf(bytes).data_percent, 20);
+  bytes.limit = 51;
+  EXPECT_EQ(DiskUseOf(bytes).disk_percent, 96);
+  EXPECT_EQ(DiskUseOf(bytes).data_percent, 1);
+}
+
 }  // namespace
 }  // namespace lissom::alarms_test
