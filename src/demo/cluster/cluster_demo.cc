@@ -125,11 +125,13 @@ absl::Status Run(const Flags& flags) {
                           NumericAddress::Parse(flags.listen));
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<const PackageIndex> index,
                           PackageIndex::Read(flags.input));
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> scaling,
+                          QuickScalingFlags(flags.directory));
   CheckedCluster cluster({.lissomd = flags.lissomd,
                           .directory = flags.directory,
                           .first = first,
                           .servers = 5,
-                          .flags = QuickScalingFlags()});
+                          .flags = scaling});
   LISSOM_RETURN_IF_ERROR(RunSteps(*index, flags, cluster));
   std::printf("%s acknowledged writes, missing: 0\n",
               WithCommas(cluster.acknowledged()).c_str());

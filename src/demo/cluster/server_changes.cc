@@ -23,7 +23,6 @@
 #include "src/demo/cluster/redis_client.h"
 #include "src/demo/cluster/stored_copies.h"
 #include "src/demo/cluster/wait_until.h"
-#include "src/member/disk_use.h"
 #include "src/tools/terminal.h"
 #include "util/status_macros.h"
 
@@ -111,30 +110,8 @@ absl::StatusOr<uint64_t> AwaitSpare(size_t spare, bool is_used,
                                                   servers->value_or("")));
 }
 
-// How full the disk of the servers is. 0: the system does not say.
-int DiskPercent(const CheckedCluster& cluster) {
-  std::error_code error;
-  const std::filesystem::space_info space =
-      std::filesystem::space(cluster.servers().directories().back(), error);
-  if (error) return 0;
-  return DiskUseOf(
-             {.used = space.capacity - space.free, .free = space.available})
-      .disk_percent;
-}
-
 absl::Status ReleaseSpare(CheckedCluster& cluster) {
-  // Whatever their flags are, servers release no spare if their disks would
-  // then be over 90 % full.
-  constexpr int kNearlyFullPercent = 85;
   const size_t spare = cluster.servers().numbers().back();
-  if (const int percent = DiskPercent(cluster); percent >= kNearlyFullPercent) {
-    PrintFact("the load falls",
-              absl::StrCat("the spare stays, because this machine's disk is ",
-                           percent, " % full"));
-    LISSOM_RETURN_IF_ERROR(
-        Administer({"LISSOM", "WEIGHT", absl::StrCat(spare), "1"}, cluster));
-    return AwaitSettled(cluster);
-  }
   const Progress progress("the load falls", 0);
   LISSOM_ASSIGN_OR_RETURN(const uint64_t copies,
                           AwaitSpare(spare, /*is_used=*/false, cluster, [] {}));
@@ -226,12 +203,26 @@ absl::Status LeaveCluster(size_t number, CheckedCluster& cluster) {
   });
 }
 
-// The disk of this machine may be nearly full, which is not the point here.
 // The load is an average over three seconds, and moving data raises it. With a
 // shorter wait, the moves of a release could get the spare taken in again.
-std::vector<std::string> QuickScalingFlags() {
-  return {"--scale-up-load=15", "--scale-up-after=6s", "--scale-down-load=5",
-          "--scale-down-after=6s", "--scale-up-disk=100"};
+//
+// No spare is released while the disks are nearly full, as that of this machine
+// may be. So the servers get a limit for which the disk has room, even when
+// they have all written their data. They then measure their use against it.
+absl::StatusOr<std::vector<std::string>> QuickScalingFlags(
+    const std::string& directory) {
+  std::error_code error;
+  std::filesystem::create_directories(directory, error);
+  std::filesystem::space_info space = {};
+  if (!error) space = std::filesystem::space(directory, error);
+  if (error) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("cannot create ", directory, ": ", error.message()));
+  }
+  return std::vector<std::string>{
+      "--scale-up-load=15", "--scale-up-after=6s", "--scale-down-load=5",
+      "--scale-down-after=6s",
+      absl::StrCat("--max-disk=", space.available / 4)};
 }
 
 absl::Status ScaleByLoad(CheckedCluster& cluster) {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "src/demo/cluster/checked_cluster.h"
 #include "src/demo/cluster/redis_client.h"
 
@@ -31,11 +32,13 @@ absl::Status ReplaceServer(size_t number, CheckedCluster& cluster);
 // The server transfers its data to the others, and then exits.
 absl::Status LeaveCluster(size_t number, CheckedCluster& cluster);
 
-// The flags with which servers react to load within seconds.
-std::vector<std::string> QuickScalingFlags();
+// The flags with which servers react to load within seconds, however full
+// the disk of `directory` is. Creates that directory.
+absl::StatusOr<std::vector<std::string>> QuickScalingFlags(
+    const std::string& directory);
+
 // A spare joins. It gets data while the load is high, and gives them back when
-// the clients have stopped, unless the disk is nearly full. Requires: all
-// servers have QuickScalingFlags.
+// the clients have stopped. Requires: all servers have QuickScalingFlags.
 absl::Status ScaleByLoad(CheckedCluster& cluster);
 
 }  // namespace lissom::tools

@@ -16,7 +16,6 @@
 namespace lissom::tools::cluster_demo_test {
 namespace {
 
-using ::testing::AnyOf;
 using ::testing::HasSubstr;
 
 // Runs it with servers at the ports from 7101 on. Returns its exit code.
@@ -50,8 +49,7 @@ TEST(ClusterDemo, LosesNothing) {
               HasSubstr("512 copies of partitions; the minimum is 512"));
   EXPECT_THAT(output, HasSubstr("exit code 0, and has 0 records"));
   EXPECT_THAT(output, HasSubstr("spare server 7 is taken in"));
-  EXPECT_THAT(output, AnyOf(HasSubstr("the spare is released"),
-                            HasSubstr("stays, because this machine's disk")));
+  EXPECT_THAT(output, HasSubstr("the spare is released"));
   EXPECT_THAT(output, HasSubstr("3 new servers from"));
   EXPECT_THAT(output, HasSubstr(" acknowledged writes, missing: 0\n"));
 }
