@@ -12,6 +12,8 @@
 //   lissom_sim --sweeps                     # tombstones are removed meanwhile
 //   lissom_sim --voters --spares            # spares come and go
 //   lissom_sim --changes --backups          # the cluster pauses for backups
+//   lissom_sim --servers=1 --alone          # the short path of one server
+//   lissom_sim --servers=1 --alone --early  # another bug that must be found
 //   lissom_sim --all                        # each seed draws its features
 //   lissom_sim --lasting=link               # calls go on while a fault lasts
 //
@@ -42,6 +44,8 @@ struct Flags {
   bool sweeps = false;
   bool spares = false;
   bool backups = false;
+  bool alone = false;
+  bool early = false;
   bool all = false;
   std::string lasting = "nothing";
   uint64_t level = kMaxLevel;
@@ -72,6 +76,9 @@ bench::FlagTable TableOf(Flags& f) {
           {"spares", &f.spares, 0, 1,
            "they come and go with the load; needs --voters"},
           {"backups", &f.backups, 0, 1, "the cluster pauses for them"},
+          {"alone", &f.alone, 0, 1,
+           "calls take the short path until others join; needs --servers=1"},
+          {"early", &f.early, 0, 1, "a bug: answers leave before the commit"},
           {"all", &f.all, 0, 1, "each seed draws its own servers and features"},
           {"lasting", &f.lasting, 1, 0, "the only fault, which never ends",
            "nothing|link|pauses|worker|death"},
@@ -108,7 +115,9 @@ SimulationOptions OptionsOf(const Flags& flags, uint64_t seed) {
           .sweeps = flags.sweeps,
           .upgrades = flags.upgrades,
           .spares = flags.spares,
-          .backups = flags.backups};
+          .backups = flags.backups,
+          .alone = flags.alone,
+          .answers_early = flags.early};
 }
 
 int Run(const Flags& flags) {
@@ -122,6 +131,8 @@ int Run(const Flags& flags) {
     sum.refused += result.refused;
     sum.unknown += result.unknown;
     sum.kills += result.kills;
+    sum.power_cuts += result.power_cuts;
+    sum.paths.Add(result.paths);
     sum.maps += result.maps;
     sum.swept += result.swept;
     sum.spares.taken_in += result.spares.taken_in;
@@ -130,11 +141,9 @@ int Run(const Flags& flags) {
     sum.server_seconds += result.server_seconds;
     sum.backups += result.backups;
     sum.refused_directories += result.refused_directories;
-    // Without a rule other things go wrong, too: only an answer counts.
-    if (result.error.empty() ||
-        (flags.without != "nothing" && !result.wrong_history)) {
-      continue;
-    }
+    // With a planted bug other things go wrong, too: only an answer counts.
+    const bool has_bug = flags.without != "nothing" || flags.early;
+    if (result.error.empty() || (has_bug && !result.wrong_history)) continue;
     Print(absl::StrCat(result.error, "\nAfter ", i + 1,
                        " runs. To see it again:\n  ", CommandOf(options)));
     return 1;
@@ -142,12 +151,15 @@ int Run(const Flags& flags) {
   const double hours = static_cast<double>(servers * flags.seconds) / 3600;
   Print(absl::StrCat(
       flags.seeds, " runs, all right: ", sum.answered, " calls answered, ",
-      sum.refused, " refused, ", sum.unknown, " unknown; ", sum.kills,
-      " kills, ", sum.maps, " maps, ", sum.refused_directories,
-      " old directories refused, ", sum.swept, " tombstones swept; ",
-      sum.spares.taken_in, " spares taken in, ", sum.spares.released,
-      " released, ", sum.spares.replaced, " servers replaced by spares; ",
-      sum.backups, " pauses for backups; ",
+      sum.refused, " refused, ", sum.unknown, " unknown; ",
+      sum.paths.before_sync, " answered before the sync, ", sum.paths.ordered,
+      " run in order, ", sum.paths.alone, " of these on the short path; ",
+      sum.kills, " kills, ", sum.power_cuts, " of these power cuts, ", sum.maps,
+      " maps, ", sum.refused_directories, " old directories refused, ",
+      sum.swept, " tombstones swept; ", sum.spares.taken_in,
+      " spares taken in, ", sum.spares.released, " released, ",
+      sum.spares.replaced, " servers replaced by spares; ", sum.backups,
+      " pauses for backups; ",
       absl::StrFormat("%.1f server-hours of the first servers, %.1f of all",
                       hours, static_cast<double>(sum.server_seconds) / 3600)));
   return 0;
@@ -173,6 +185,7 @@ int Main(int argc, char** argv) {
       flags.level < kSecondLevel && !flags.upgrades) {
     bad = "sweeps, spares and backups need level 2, or --upgrades";
   }
+  if (flags.alone && flags.servers != 1) bad = "--alone needs --servers=1";
   if (flags.spares && !flags.voters) bad = "--spares needs --voters";
   if (flags.upgrades && (!flags.voters || flags.level != kFirstLevel)) {
     bad = "--upgrades needs --voters and --level=1";

@@ -53,5 +53,14 @@ INSTANTIATE_TEST_SUITE_P(
         Bug{.rule = Rule::kB6, .clients = 7}, Bug{.rule = Rule::kV1}),
     [](const auto& info) { return ToString(info.param.rule); });
 
+TEST(AnswersBeforeTheCommit, AreFoundOnASingleServer) {
+  for (uint64_t seed = 1; seed <= 100; ++seed) {
+    const SimulationOptions options = {
+        .seed = seed, .servers = 1, .alone = true, .answers_early = true};
+    if (Simulation(options).Run().wrong_history) return;
+  }
+  FAIL() << "the simulator found no wrong answer";
+}
+
 }  // namespace
 }  // namespace lissom::cluster::planted_bug_test

@@ -125,6 +125,39 @@ TEST_F(ScenarioTest, CutOffLeader) {
   EXPECT_TRUE(absl::IsUnavailable(set.status())) << set.status();
 }
 
+// The leader's last write reaches an owner only after that owner has taken the
+// partition over, so it is refused there. No link breaks, and no client uses
+// the key again: only the new leader has a reason to compare the copies.
+TEST_F(ScenarioTest, AnOwnerGetsTheLastWriteOfTheLeaderThatItHasReplaced) {
+  const ServerNumber leader = owners_[0];
+  const ServerNumber next = owners_[1];
+  cluster_.RunUntil(now() + absl::Seconds(30));
+  // One slow answer delays all later messages on its link.
+  const PartitionNumber partition =
+      cluster_.map().PartitionOf(HashSlotOf(kKey));
+  cluster_.network().latency = absl::Seconds(5);
+  cluster_.server(leader).Receive(
+      {.from = next,
+       .message = {.partition = partition,
+                   .epoch = cluster_.map().partitions[partition].epoch(),
+                   .call = {},
+                   .body = Read{.key = kKey, .ballot = {}}}});
+  cluster_.RunUntil(now() + absl::Milliseconds(1));
+  cluster_.network() = Network();
+  EXPECT_EQ(cluster_.CallAndWait(leader, Increment())->number, 2);
+  EXPECT_NE(cluster_.FindUnequalCopy(), "");
+
+  cluster_.server(leader).PauseUntil(now() + absl::Seconds(5));
+  const Command other_key = {.key = "{" + kKey + "}", .value = ""};
+  absl::StatusOr<Reply> read;
+  for (int i = 0; i < 2 && !read.ok(); ++i) {
+    read = cluster_.CallAndWait(next, other_key);
+  }
+  ASSERT_TRUE(read.ok()) << read.status();
+  cluster_.RunUntil(now() + absl::Seconds(30));
+  EXPECT_EQ(cluster_.FindUnequalCopy(), "");
+}
+
 // Two writes have reached one owner each, and the later one was computed
 // without the earlier. While its owner is away, the others compare their
 // copies. If they spread the earlier one as it is, clients read it, and then

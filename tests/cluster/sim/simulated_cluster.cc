@@ -67,7 +67,7 @@ void SimulatedCluster::AddServer() {
       world_,
       SimulatedServer::Options{
           .number = number,
-          .workers = 1 + world_.random.Uniform(2),
+          .workers = options_.orders_calls ? 1 : 1 + world_.random.Uniform(2),
           .sync_time = absl::Microseconds(400),
           .hash_seed = options_.seed,
           .left_out = options_.left_out,
@@ -89,7 +89,9 @@ void SimulatedCluster::AddServer() {
                                                                  newer.version);
               },
           .sweep_interval = options_.sweep_interval,
-          .is_spare = map_->servers[number - 1].weight == 0},
+          .is_spare = map_->servers[number - 1].weight == 0,
+          .orders_calls = options_.orders_calls,
+          .answers_early = options_.answers_early},
       [this, number](Outgoing&& out) { return Send(number, std::move(out)); }));
   controls_.push_back(nullptr);
   Start(number);

@@ -58,6 +58,9 @@ class SimulatedCluster {
     FeatureLevel level = kMaxLevel;
     absl::Duration sweep_interval = absl::InfiniteDuration();  // With voters.
     ScalingOptions scaling = {};                               // With voters.
+    // See SimulatedServer::Options. With the first, servers have one worker.
+    bool orders_calls = false;
+    bool answers_early = false;
   };
 
   explicit SimulatedCluster(const Options& options);

@@ -2,9 +2,14 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <deque>
 #include <optional>
 #include <utility>
+#include <variant>
 
+#include "src/cluster/node/key_access.h"
+#include "src/cluster/node/node_keys.h"
+#include "src/cluster/node/worker_turn.h"
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/store/stored_map.h"
 #include "src/commands/request.h"
@@ -50,6 +55,39 @@ std::shared_ptr<const Map> WithoutRule(std::shared_ptr<const Map> map,
 }
 
 }  // namespace
+
+// The connections of the clients whose calls keep their order. There are few,
+// so that calls often wait behind others.
+class SimulatedServer::Streams final : public ResultSink {
+ public:
+  explicit Streams(SimulatedServer& server) : server_(server) {}
+
+  CallTag Begin(CallId call) {
+    constexpr uint64_t kStreams = 3;
+    const uint64_t stream = server_.world_.random.Uniform(kStreams);
+    open_[stream].push_back(call);
+    return {.stream = stream, .number = call.number};
+  }
+
+  void Take(std::vector<TaggedResult> results) override {
+    for (TaggedResult& result : results) {
+      std::deque<CallId>& open = open_[result.tag.stream];
+      if (open.empty() || open.front().number != result.tag.number) {
+        return server_.world_.Fail("a call has overtaken one of its stream");
+      }
+      const CallId call = open.front();
+      open.pop_front();
+      server_.send_(
+          {.to = 0,
+           .message = {.call = call,
+                       .body = ClientAnswer{std::move(result.reply)}}});
+    }
+  }
+
+ private:
+  SimulatedServer& server_;
+  std::map<uint64_t, std::deque<CallId>> open_;  // By stream.
+};
 
 SimulatedServer::SimulatedServer(World& world, Options options, Send send)
     : world_(world),
@@ -143,6 +181,9 @@ absl::Status SimulatedServer::BeginWorker(size_t index, bool has_links) {
                     .left_out = options_.left_out,
                     .run_request = commands::RunRequest},
       world_.random.Next(), ledger_);
+  worker.first_map = map_;
+  worker.ordered = std::make_unique<OrderedCalls>(*map_, *world_.clock);
+  worker.streams = std::make_shared<Streams>(*this);
   WakeAt(index, world_.now());
   return absl::OkStatus();
 }
@@ -158,6 +199,8 @@ void SimulatedServer::EndWorker(size_t index) {
                        .body = ClientAnswer{
                            absl::UnknownError("the disk has failed")}}});
   }
+  worker.ordered->Fail(absl::UnavailableError("the disk has failed"),
+                       absl::UnknownError("the disk has failed"));
   options_.on_reconnect();
   if (vitals_ != nullptr) vitals_->GaugeOf(index).NoteFailure(had_full_disk_);
   if (had_full_disk_) return BeginForwarder(index);
@@ -193,7 +236,7 @@ void SimulatedServer::InterruptWorkers() {
   for (size_t index = 0; index < workers_.size(); ++index) {
     if (workers_[index].worker == nullptr) continue;
     workers_[index].is_interrupted = true;
-    workers_[index].has_map = true;  // It needs another turn.
+    workers_[index].needs_turn = true;
     WakeAt(index, world_.now());
   }
 }
@@ -222,7 +265,7 @@ void SimulatedServer::ForwardTurn(size_t index) {
   worker.forwarder->Step(world_.now(), std::exchange(worker.inbox, {}),
                          std::exchange(worker.links, {}), &output);
   SendRequests(index, output);
-  SendAnswers(index, output);
+  SendAnswers(index, std::move(output.answers));
   if (!worker.forwarder->done()) {
     return WakeAt(index, worker.inbox.empty() ? worker.forwarder->NextTimer()
                                               : world_.now());
@@ -246,8 +289,8 @@ void SimulatedServer::SendRequests(size_t index, Output& output) {
   }
 }
 
-void SimulatedServer::SendAnswers(size_t index, Output& output) {
-  for (Outgoing& answer : output.answers) {
+void SimulatedServer::SendAnswers(size_t index, std::vector<Outgoing> answers) {
+  for (Outgoing& answer : answers) {
     if (answer.to == 0) workers_[index].clients.erase(answer.message.call);
     send_(std::move(answer));
   }
@@ -279,7 +322,7 @@ void SimulatedServer::Retire() {
   for (size_t index = 0; index < workers_.size(); ++index) {
     if (workers_[index].worker == nullptr) continue;
     workers_[index].worker->Retire();
-    workers_[index].has_map = true;  // It needs another turn.
+    workers_[index].needs_turn = true;
     WakeAt(index, world_.now());
   }
 }
@@ -321,10 +364,27 @@ void SimulatedServer::Receive(Event event) {
                              absl::UnavailableError("there is no worker")}}});
       return;
     }
+    // A real server makes usual calls meanwhile, too.
+    if (options_.orders_calls && worker.worker != nullptr &&
+        HasOneServer(*map_) && !world_.random.OneIn(4)) {
+      return ReceiveInOrder(std::move(event.message));
+    }
     worker.clients[message.call] = message.partition;
   }
   worker.inbox.push_back(std::move(event));
   WakeAt(index, world_.now());
+}
+
+void SimulatedServer::ReceiveInOrder(Message call) {
+  const WorkerOfServer& worker = workers_[0];
+  ClientCall& request = std::get<ClientCall>(call.body);
+  const TaggedCall tagged = {.tag = worker.streams->Begin(call.call),
+                             .command = std::move(request.command),
+                             .timeout = request.timeout,
+                             .alone = true};
+  worker.ordered->Add(
+      {{.calls = {tagged}, .sink = worker.streams, .arrived = world_.now()}});
+  WakeAt(0, world_.now());
 }
 
 void SimulatedServer::LoseLink(ServerNumber server) {
@@ -368,11 +428,32 @@ void SimulatedServer::BeginTurn(size_t index) {
   worker.in_turn = true;
   worker.worker->SetWallClock(wall_ms());
   if (vitals_ != nullptr) worker.worker->CheckReplicas(vitals_->doubts());
-  worker.has_map = false;
+  worker.needs_turn = false;
+  const auto send_early = [this, index](std::vector<Outgoing> answers) {
+    for (const Outgoing& answer : answers) {
+      if (answer.to == 0) ++world_.paths.before_sync;
+    }
+    SendAnswers(index, std::move(answers));
+  };
+  // A client that gets an early answer may call again at once.
+  std::vector<Event> events = std::exchange(worker.inbox, {});
   Output& output = worker.output;
-  worker.worker->Step(world_.now(), worker.inbox,
-                      std::exchange(worker.links, {}), &output);
-  worker.inbox.clear();
+  RunUntilCommit({.worker = *worker.worker,
+                  .store = *worker.store,
+                  .ordered = *worker.ordered,
+                  .sync = true,
+                  .send_early = send_early},
+                 {.now = world_.now(),
+                  .events = events,
+                  .links = std::exchange(worker.links, {}),
+                  .has_new_map = std::exchange(worker.has_map, false)},
+                 &output);
+  world_.paths.ordered += worker.ordered->partitions().size();
+  world_.paths.alone += worker.ordered->alone_count();
+  if (options_.answers_early) {
+    worker.ordered->Deliver();
+    SendAnswers(index, std::exchange(output.answers, {}));
+  }
   SendRequests(index, output);
   if (output.newer_map.has_value()) options_.on_newer_map(*output.newer_map);
   After(world_.Delay(options_.sync_time / 4, options_.sync_time),
@@ -402,7 +483,8 @@ void SimulatedServer::Commit(size_t index) {
 void SimulatedServer::EndTurn(size_t index) {
   WorkerOfServer& worker = workers_[index];
   Output output = std::exchange(worker.output, {});
-  SendAnswers(index, output);
+  worker.ordered->Deliver();
+  SendAnswers(index, std::move(output.answers));
   if (vitals_ != nullptr) {
     vitals_->GaugeOf(index).NoteTurn({}, options_.sync_time / 2,
                                      worker.worker->health(), output.conflicts);
@@ -415,8 +497,9 @@ void SimulatedServer::EndTurn(size_t index) {
                   [](const WorkerOfServer& each) { return each.is_empty; });
   if (caught_up != CaughtUp()) options_.on_caught_up(caught_up);
   worker.in_turn = false;
-  const bool idle =
-      worker.inbox.empty() && worker.links.empty() && !worker.has_map;
+  const bool idle = worker.inbox.empty() && worker.links.empty() &&
+                    !worker.has_map && !worker.needs_turn &&
+                    !worker.ordered->can_run();
   WakeAt(index, idle ? worker.worker->NextTimer() : world_.now());
 }
 

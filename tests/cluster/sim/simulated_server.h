@@ -3,7 +3,7 @@
 // the events of one loop, so that the simulator can stop it between any two
 // steps.
 //
-//   begin of a turn   Step; requests leave
+//   begin of a turn   RunUntilCommit; early answers and requests leave
 //   a moment later    Commit
 //   then              answers leave, unless a pause was planned for that point
 #ifndef LISSOM_TESTS_CLUSTER_SIM_SIMULATED_SERVER_H_
@@ -25,6 +25,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "src/cluster/calls/timers.h"
 #include "src/cluster/node/node_options.h"
+#include "src/cluster/node/ordered_calls.h"
 #include "src/cluster/node/vitals.h"
 #include "src/cluster/store/numbers.h"
 #include "src/cluster/worker/forwarder.h"
@@ -56,6 +57,10 @@ class SimulatedServer {
     std::function<void(const Output::NewerMap&)> on_newer_map;
     absl::Duration sweep_interval = absl::InfiniteDuration();
     bool is_spare = false;
+    // While its map has no other server, most calls go through OrderedCalls.
+    // Requires: it has one worker.
+    bool orders_calls = false;
+    bool answers_early = false;  // A planted bug: no answer awaits the commit.
   };
 
   // The clocks by which keys expire differ by less than this.
@@ -167,11 +172,16 @@ class SimulatedServer {
   void GainLink(ServerNumber server);
 
  private:
+  class Streams;
+
   struct WorkerOfServer {
     std::unique_ptr<FaultyStore> store;
-    std::unique_ptr<Worker> worker;        // Null after a failed commit.
-    std::unique_ptr<Forwarder> forwarder;  // In its place on a full disk.
-    LinkChanges forwarder_links;           // All that the forwarder has seen.
+    std::unique_ptr<Worker> worker;         // Null after a failed commit.
+    std::shared_ptr<const Map> first_map;   // `ordered` refers to it.
+    std::unique_ptr<OrderedCalls> ordered;  // Null if `worker` is.
+    std::shared_ptr<Streams> streams;       // Null if `worker` is.
+    std::unique_ptr<Forwarder> forwarder;   // In its place on a full disk.
+    LinkChanges forwarder_links;            // All that the forwarder has seen.
     bool is_interrupted = false;
     uint64_t start = 0;
     std::map<CallId, PartitionNumber> clients;  // Calls that are not answered.
@@ -181,6 +191,7 @@ class SimulatedServer {
     bool in_turn = false;
     bool is_empty = false;  // See CaughtUp.
     bool has_map = false;   // That it does not act under yet.
+    bool needs_turn = false;
     bool has_retired = false;
     Time hangs_until = absl::ZeroDuration();
     Time next_wake = absl::InfiniteDuration();
@@ -192,6 +203,7 @@ class SimulatedServer {
   void WakeAt(size_t index, Time when);
   template <typename Change>
   void ChangeLinks(Change change);
+  void ReceiveInOrder(Message call);
   void BeginTurn(size_t index);
   void Commit(size_t index);
   void EndTurn(size_t index);
@@ -201,7 +213,7 @@ class SimulatedServer {
   void ForwardTurn(size_t index);
   void AwaitRoom(size_t index);
   void SendRequests(size_t index, Output& output);
-  void SendAnswers(size_t index, Output& output);
+  void SendAnswers(size_t index, std::vector<Outgoing> answers);
 
   World& world_;
   const Options options_;

@@ -98,7 +98,9 @@ Simulation::Simulation(const SimulationOptions& options)
                                                  : absl::InfiniteDuration(),
                 .scaling = options.spares ? SimulatedSpares::QuickScaling(
                                                 SparesReplace(options))
-                                          : ScalingOptions()}),
+                                          : ScalingOptions(),
+                .orders_calls = options.alone,
+                .answers_early = options.answers_early}),
       random_(cluster_.world().random),
       // Two partitions with two keys each. A server with two workers has one of
       // these partitions in each worker.
@@ -145,6 +147,7 @@ SimulationResult Simulation::Run() {
   if (sweeps_.has_value()) result_.swept = sweeps_->CountRemoved();
   if (spares_.has_value()) result_.spares = spares_->Count();
   if (backups_.has_value()) result_.backups = backups_->pause_count();
+  result_.paths = world.paths;
   result_.maps = cluster_.map().version;
   result_.error = FindWrongHistory();
   result_.wrong_history = !result_.error.empty();
@@ -337,7 +340,9 @@ void Simulation::KillNearCommit(ServerNumber number) {
 void Simulation::KillForAWhile(ServerNumber number) {
   if (!cluster_.is_up(number) || cluster_.restored() != 0) return;
   ++result_.kills;
-  cluster_.Kill(number, /*power_cut=*/random_.OneIn(2));
+  const bool power_cut = random_.OneIn(2);
+  if (power_cut) ++result_.power_cuts;
+  cluster_.Kill(number, power_cut);
   World& world = cluster_.world();
   world.After(DrawOutage(absl::Milliseconds(1), absl::Seconds(3)),
               [this, number] { cluster_.Start(number); });

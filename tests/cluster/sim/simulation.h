@@ -48,6 +48,7 @@ struct SimulationResult {
   uint64_t refused = 0;   // that certainly wrote nothing,
   uint64_t unknown = 0;   // and those of which nobody knows.
   uint64_t kills = 0;
+  uint64_t power_cuts = 0;           // Among the kills.
   uint64_t maps = 0;                 // That followed each other.
   uint64_t refused_directories = 0;  // Old copies.
   uint64_t checked_calls = 0;        // By LastingFault.
@@ -56,6 +57,7 @@ struct SimulationResult {
   // While the faults last, of all servers that the map has at each moment.
   uint64_t server_seconds = 0;
   uint64_t backups = 0;  // Pauses for them.
+  PathCounts paths = {};
 };
 
 class Simulation {

@@ -18,6 +18,8 @@ SimulationOptions DrawOptions(uint64_t seed, absl::Duration length) {
   options.upgrades = options.voters && random.OneIn(2);
   if (options.upgrades) options.level = kFirstLevel;
   options.backups = random.OneIn(2);
+  options.alone = random.OneIn(6);
+  if (options.alone) options.servers = 1;
   return options;
 }
 
@@ -32,7 +34,8 @@ std::string CommandOf(const SimulationOptions& options) {
       " --lasting=", ToString(options.lasting),
       options.sweeps ? " --sweeps" : "", " --level=", options.level,
       options.upgrades ? " --upgrades" : "", options.spares ? " --spares" : "",
-      options.backups ? " --backups" : "",
+      options.backups ? " --backups" : "", options.alone ? " --alone" : "",
+      options.answers_early ? " --early" : "",
       " --without=", ToString(options.left_out));
 }
 

@@ -34,6 +34,9 @@ struct SimulationOptions {
   bool upgrades = false;  // The level rises. Requires: voters, kFirstLevel.
   bool spares = false;    // See SimulatedSpares. Requires: voters.
   bool backups = false;   // See SimulatedBackups.
+  // The short path of a server that is alone. Requires: one server at first.
+  bool alone = false;
+  bool answers_early = false;  // A planted bug: no answer awaits the commit.
 };
 
 // A run with faults and with a combination of all features, which depends on

@@ -26,6 +26,7 @@ TEST(Simulation, WhateverFailsAnswersHaveAnOrder) {
   const uint64_t seed = TestSeed();
   uint64_t answered = 0;
   uint64_t failed = 0;
+  uint64_t before_sync = 0;
   for (uint64_t i = 0; i < Scaled(100, /*least=*/30) && !HasFailure(); ++i) {
     const SimulationResult result =
         RunAndCheck({.seed = seed + i,
@@ -33,10 +34,43 @@ TEST(Simulation, WhateverFailsAnswersHaveAnOrder) {
                      .level = i % 3 == 0 ? kFirstLevel : kMaxLevel});
     answered += result.answered;
     failed += result.refused + result.unknown;
+    before_sync += result.paths.before_sync;
   }
+  EXPECT_GT(before_sync, 0u);
   // A store that answers nothing is never wrong. Usually four of five calls
   // are answered.
   EXPECT_GT(answered, failed);
+}
+
+// In some runs servers join, while calls still wait in their streams.
+TEST(SingleServerSimulation, WhateverFailsAnswersHaveAnOrder) {
+  const uint64_t seed = TestSeed();
+  PathCounts paths;
+  uint64_t kills = 0;
+  uint64_t power_cuts = 0;
+  for (uint64_t i = 0; i < Scaled(40, /*least=*/24) && !HasFailure(); ++i) {
+    const SimulationResult result = RunAndCheck({.seed = seed + i,
+                                                 .servers = 1,
+                                                 .changes = i % 4 == 1,
+                                                 .values = i % 3 == 0,
+                                                 .alone = true});
+    paths.Add(result.paths);
+    kills += result.kills;
+    power_cuts += result.power_cuts;
+  }
+  EXPECT_GT(paths.alone, 0u);
+  EXPECT_GT(paths.ordered, paths.alone);
+  EXPECT_GT(power_cuts, 0u);
+  EXPECT_GT(kills, power_cuts);
+}
+
+TEST(SingleServerSimulation, IsDrawnAmongAllFeatures) {
+  int count = 0;
+  for (uint64_t seed = 1; seed <= 40; ++seed) {
+    if (DrawOptions(seed, absl::Seconds(1)).alone) ++count;
+  }
+  EXPECT_GT(count, 0);
+  EXPECT_LT(count, 20);
 }
 
 TEST(EventualSimulation, WithoutFaultsEveryCallIsAnswered) {

@@ -141,6 +141,38 @@ TEST_F(VersionScenarioTest, ALaterWriteOutlivesASetThatIsUnderWay) {
   EXPECT_THAT(Read(first).values, ElementsAre("late"));
 }
 
+// The first answer that the SET gets says that a later write has replaced it.
+// That write is on fewer owners than the SET has asked for.
+TEST_F(VersionScenarioTest, ASetThatWasReplacedStillWaitsForItsCopies) {
+  const ServerNumber first = owners_[0];
+  const ServerNumber second = owners_[1];
+  const ServerNumber third = owners_[2];
+  const std::string nothing = Read(first).context;
+  const Time now = cluster_.world().now();
+  cluster_.Cut(first, third, now + kLong);
+  cluster_.Cut(second, third, now + kLong);
+  cluster_.Cut(second, first, now + absl::Milliseconds(50));
+  std::optional<absl::Status> status;
+  cluster_.Call(first, Set("early", nothing, Level::kAll),
+                [&status](const absl::StatusOr<Reply>& reply) {
+                  status = reply.status();
+                });
+  Wait(absl::Milliseconds(10));
+  const Reply seen = Read(second, /*copies=*/1);
+  EXPECT_THAT(seen.values, ElementsAre("early"));
+  Call(second, Set("late", seen.context, /*copies=*/1));
+  Wait(absl::Seconds(1));
+  EXPECT_TRUE(cluster_.server(third).Records().empty());
+  EXPECT_EQ(status, std::nullopt);
+  cluster_.EndCuts();
+  for (int i = 0; i < 1000 && !status.has_value(); ++i) {
+    Wait(absl::Milliseconds(1));
+  }
+  EXPECT_EQ(status, absl::OkStatus());
+  EXPECT_EQ(cluster_.server(third).Records().size(), 1u);
+  EXPECT_THAT(Read(third).values, ElementsAre("late"));
+}
+
 TEST_F(VersionScenarioTest, AContextReplacesWhatItsReaderHasSeen) {
   const std::string nothing = Read(owners_[0]).context;
   const std::string left = Call(owners_[0], Set("left", nothing)).context;

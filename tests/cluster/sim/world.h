@@ -18,6 +18,19 @@
 
 namespace lissom::cluster {
 
+// How many calls of clients took the paths that most calls do not take.
+struct PathCounts {
+  uint64_t before_sync = 0;  // AnswerBeforeSync has answered them.
+  uint64_t ordered = 0;      // OrderedCalls has run them,
+  uint64_t alone = 0;        // and these of them with Worker::RunAlone.
+
+  void Add(const PathCounts& other) {
+    before_sync += other.before_sync;
+    ordered += other.ordered;
+    alone += other.alone;
+  }
+};
+
 struct World {
   explicit World(uint64_t seed)
       : random(seed),
@@ -45,6 +58,7 @@ struct World {
   const std::shared_ptr<ManualClock> clock;
   const std::shared_ptr<SimulatedExecutor> executor;
   EventQueue events;
+  PathCounts paths;
 };
 
 }  // namespace lissom::cluster
