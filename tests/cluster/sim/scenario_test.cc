@@ -148,12 +148,13 @@ TEST_F(ScenarioTest, AnOwnerGetsTheLastWriteOfTheLeaderThatItHasReplaced) {
   EXPECT_NE(cluster_.FindUnequalCopy(), "");
 
   cluster_.server(leader).PauseUntil(now() + absl::Seconds(5));
-  const Command other_key = {.key = "{" + kKey + "}", .value = ""};
-  absl::StatusOr<Reply> read;
-  for (int i = 0; i < 2 && !read.ok(); ++i) {
-    read = cluster_.CallAndWait(next, other_key);
+  Command other_key = Increment();
+  other_key.key = "{" + kKey + "}";
+  absl::StatusOr<Reply> written;
+  for (int i = 0; i < 2 && !written.ok(); ++i) {
+    written = cluster_.CallAndWait(next, other_key);
   }
-  ASSERT_TRUE(read.ok()) << read.status();
+  ASSERT_TRUE(written.ok()) << written.status();
   cluster_.RunUntil(now() + absl::Seconds(30));
   EXPECT_EQ(cluster_.FindUnequalCopy(), "");
 }
