@@ -83,7 +83,15 @@ absl::StatusOr<uint8_t> ParseRights(std::string_view list) {
 std::string FromHex(const std::string& hex, size_t bytes) {
   const bool is_hex = hex.size() == 2 * bytes &&
                       std::all_of(hex.begin(), hex.end(), absl::ascii_isxdigit);
-  return is_hex ? absl::HexStringToBytes(hex) : "";
+  if (!is_hex) return "";
+  // No form of absl::HexStringToBytes suits both old and new versions.
+  std::string result;
+  for (size_t at = 0; at < hex.size(); at += 2) {
+    int byte = 0;
+    if (!absl::SimpleHexAtoi(hex.substr(at, 2), &byte)) return "";
+    result += static_cast<char>(byte);
+  }
+  return result;
 }
 
 std::optional<User::Hash> ParseHash(const std::string& text) {
