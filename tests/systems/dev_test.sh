@@ -55,11 +55,9 @@ dev 0 -- test
 shows -DLISSOM_WERROR=OFF
 lacks LISSOM_REQUIRE_SERVER
 
-for variable in CI=true LISSOM_WERROR=ON; do
-  dev 0 "$variable" -- build
-  shows "-DLISSOM_WERROR=ON -DLISSOM_REQUIRE_SERVER=ON"
-done
-dev 0 CI=true LISSOM_WERROR=OFF -- build
+dev 0 LISSOM_WERROR=ON -- build
+shows "-DLISSOM_WERROR=ON -DLISSOM_REQUIRE_SERVER=ON"
+dev 0 CI=true -- build  # A user's own CI sets this, too.
 shows -DLISSOM_WERROR=OFF
 dev 1 LISSOM_WERROR=maybe -- build
 shows "is ON or OFF"
