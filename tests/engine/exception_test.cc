@@ -30,6 +30,11 @@
 namespace lissom::exception_test {
 namespace {
 
+// The distance between two calls that throw: `usual` at the scale 100.
+long Stride(uint64_t usual) {
+  return static_cast<long>(std::max<uint64_t>(1, usual * 100 / Scaled(100)));
+}
+
 // Throws at a chosen call, once or from then on.
 class Bomb {
  public:
@@ -348,10 +353,9 @@ void ThrowEverywhere(
 }
 
 TEST(Exception, OfAComparatorIsAnErrorOfTheCall) {
-  ThrowEverywhere(static_cast<long>(10'000 / Scaled(1000)),
-                  [](ScriptedRun& run, Bomb& bomb) {
-                    run.Use(std::make_shared<ThrowingComparator>(bomb));
-                  });
+  ThrowEverywhere(Stride(10), [](ScriptedRun& run, Bomb& bomb) {
+    run.Use(std::make_shared<ThrowingComparator>(bomb));
+  });
 }
 
 TEST(Exception, OfAnExecutorIsAnErrorOfTheCall) {
@@ -400,7 +404,7 @@ TEST(Exception, OfAFileSystemIsAnErrorOfTheCall) {
 
 TEST(Exception, MemoryThatRunsOutIsAnErrorOfTheCall) {
   if (!kCountsAllocations) GTEST_SKIP() << "a sanitizer owns operator new";
-  const long stride = static_cast<long>(700 / Scaled(100));
+  const long stride = Stride(7);
   for (long n = 0;; n += 1 + n % 3 + n * stride / 700) {
     SCOPED_TRACE(testing::Message() << "allocation " << n);
     Bomb none;
@@ -482,8 +486,7 @@ TEST(Exception, NoKeyComesBackIfThereIsNoMemoryForRangeDeletes) {
     if (i % 2 == 0) deletes.DeleteRange(keys[i], keys[i + 1]);
   }
   bool failed = true;
-  for (long n = 0; failed && !HasFailure();
-       n += static_cast<long>(500 / Scaled(100))) {
+  for (long n = 0; failed && !HasFailure(); n += Stride(5)) {
     SCOPED_TRACE(testing::Message() << "allocation " << n);
     options.executor = std::make_shared<SimulatedExecutor>(1);
     const std::unique_ptr<DB> db = DB::Open(options, path).value();
