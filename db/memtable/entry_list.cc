@@ -286,11 +286,12 @@ void EntryList::Cursor::SeekToLast() {
 void EntryList::Cursor::Seek(const InternalKeyView& target) {
   Enter(list_->FindLeaf(target));
   const uint32_t index = list_->nodes_.Search<false>(*leaf_, slots_, 0, target);
-  if (index < slots_.count) {
-    Show(index);
-  } else {
-    EnterNext();
-  }
+  if (index < slots_.count) return Show(index);
+  EnterNext();
+  // If the leaf was the last one, the list may have grown at its end since the
+  // index was read. The new entries need not be after the target.
+  const KeyOrder& order = list_->nodes_.order();
+  while (entry_ != nullptr && order.Compare(entry_->key(), target) < 0) Next();
 }
 
 void EntryList::Cursor::SeekForPrev(const InternalKeyView& target) {

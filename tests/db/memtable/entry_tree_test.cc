@@ -412,6 +412,25 @@ TEST_P(EntryListTest, FindsEveryEntryInTheMiddleOfASplit) {
   }
 }
 
+// A new leaf is linked before the index knows it. A seek that comes to it by
+// that link must not show an earlier key, which a transaction would take for a
+// conflict in its range.
+TEST_P(EntryListTest, ASeekInTheMiddleOfASplitDoesNotEndBeforeItsTarget) {
+  Grove grove(BytewiseComparator(), GetParam());
+  uint64_t splits = 0;
+  SyncPoints::Set("EntryList:BetweenHalves", [&] {
+    ++splits;
+    EntryList::Cursor cursor(grove.list());
+    cursor.Seek({"after all", SeekTrailer(1)});
+    EXPECT_EQ(cursor.entry(), nullptr) << DebugString(cursor.entry()->key());
+  });
+  for (uint64_t i = 1; i <= 1000 && !HasFailure(); ++i) {
+    grove.Insert(Format("%08d", i), i);
+  }
+  SyncPoints::ClearAll();
+  EXPECT_GE(splits, 20u);
+}
+
 // Only a sleep lets a holder run whose priority is lower.
 TEST_P(EntryListTest, AWriterSleepsWhileTheHolderOfItsLeafIsSuspended) {
   const KeyOrder order(BytewiseComparator());
