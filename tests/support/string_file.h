@@ -48,10 +48,8 @@ class StringReadFile final : public RandomAccessFile {
                                         char* scratch,
                                         const IoContext&) const override {
     if (reads_ != nullptr) ++*reads_;
-    if (offset >= bytes_->size()) return std::string_view(scratch, 0);
-    const size_t n = std::min<size_t>(size, bytes_->size() - offset);
-    std::memcpy(scratch, bytes_->data() + offset, n);
-    return std::string_view(scratch, n);
+    const size_t from = std::min<uint64_t>(offset, bytes_->size());
+    return std::string_view(scratch, bytes_->copy(scratch, size, from));
   }
   absl::StatusOr<uint64_t> Size() const override { return bytes_->size(); }
 

@@ -14,6 +14,7 @@ namespace lissom {
 
 // LISSOM_SEED if it is set, else a fresh seed; printed either way.
 inline uint64_t TestSeed() {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no test changes the environment.
   const char* given = std::getenv("LISSOM_SEED");
   const uint64_t seed =
       given != nullptr ? std::strtoull(given, nullptr, 0) : SystemSeed();
@@ -24,6 +25,7 @@ inline uint64_t TestSeed() {
 
 // `full` scaled by LISSOM_SCALE percent (100 if unset), at least `least`.
 inline uint64_t Scaled(uint64_t full, uint64_t least = 1) {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no test changes the environment.
   const char* given = std::getenv("LISSOM_SCALE");
   const uint64_t percent =
       given != nullptr ? std::strtoull(given, nullptr, 0) : 100;

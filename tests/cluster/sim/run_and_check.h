@@ -9,7 +9,7 @@ namespace lissom::cluster {
 
 // Fails if something was not right.
 inline SimulationResult RunAndCheck(const SimulationOptions& options) {
-  const SimulationResult result = Simulation(options).Run();
+  SimulationResult result = Simulation(options).Run();
   EXPECT_EQ(result.error, "") << "To see it again:\n  " << CommandOf(options);
   return result;
 }
