@@ -42,6 +42,8 @@ if(PROJECT_IS_TOP_LEVEL AND LISSOM_BUILD_TOOLS)
   lissom_need(lissom_missing nlohmann_json_FOUND "nlohmann-json, for the programs (Debian: nlohmann-json3-dev)")
   pkg_check_modules(libedit IMPORTED_TARGET libedit)
   lissom_need(lissom_missing libedit_FOUND "libedit, for the programs (Debian: libedit-dev)")
+  find_package(Iconv QUIET)  # A part of the C library on some systems, but not on all.
+  lissom_need(lissom_missing Iconv_FOUND "iconv, for the programs (Debian: libc6-dev)")
 endif()
 
 set(lissom_cluster_missing)

@@ -9,7 +9,7 @@ lissom_library(cli_record
     record_json.cc row.cc text_source.cc
   COLD binary_files.cc
   DEPS lissom::cli_text lissom_api lissom::util absl::status absl::statusor
-    absl::strings nlohmann_json::nlohmann_json)
+    absl::strings nlohmann_json::nlohmann_json Iconv::Iconv)
 
 lissom_library(cli_replacements SRCS replacements.cc DEPS lissom::db absl::status)
 lissom_library(cli_load_run SRCS load_run.cc
