@@ -13,6 +13,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <set>
 #include <vector>
 
@@ -88,7 +89,7 @@ class FlushQueue {
  private:
   const std::vector<Seal>& seals() const {
     mu_.AssertHeld();
-    return seals_;
+    return std::cref(seals_);  // See Keyspace::current_options.
   }
 
   Mutex& mu_;

@@ -92,16 +92,18 @@ class Keyspace {
   // An empty one if the family was dropped.
   std::shared_ptr<const Version> version() const;
 
-  // Requires, like the functions below: the owner's mutex is held.
+  // Requires, like the functions below: the owner's mutex is held. With
+  // std::cref, clang checks the lock here. For a plain reference it checks the
+  // lock after the return, where it has forgotten AssertHeld.
   const ColumnFamilyOptions& current_options() const {
     mu_.AssertHeld();
-    return current_options_;
+    return std::cref(current_options_);
   }
   // Throws no exception. Requires: `options` are valid, and have all sizes set.
   void SetOptions(ColumnFamilyOptions options);
   CompactionScheduler& compactions() {
     mu_.AssertHeld();
-    return compactions_;
+    return std::ref(compactions_);
   }
   // While compactions are paused the tree has no limits, because writes would
   // wait for work that does not begin.
@@ -116,7 +118,7 @@ class Keyspace {
   // Null: no change came since the last Seal.
   const Ref<const Memtable>& active() const {
     mu_.AssertHeld();
-    return active_;
+    return std::cref(active_);
   }
   size_t active_bytes() const;
   bool active_is_empty() const;
@@ -131,7 +133,7 @@ class Keyspace {
   // Newest first. Memtables are flushed oldest first, so the last one is next.
   const std::vector<Sealed>& sealed() const {
     mu_.AssertHeld();
-    return sealed_;
+    return std::cref(sealed_);
   }
   // All changes in the active memtable are newer than this sequence.
   SequenceNumber sealed_sequence() const {
