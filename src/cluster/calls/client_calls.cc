@@ -130,17 +130,17 @@ void ClientCalls::Forward(CallId id) {
   forwarded_.erase(call.forwarded_as);
   const Destination to = FindServer(call);
   if (turn_.IsSilent(to.server, call.partition)) {
-    // No server can take the call now, so it is tried again soon. If it is
-    // never sent, it has certainly written nothing.
-    constexpr absl::Duration kRetry = absl::Milliseconds(25);
-    call.away = false;
     for (const ServerNumber owner : turn_.partition(call.partition).owners()) {
       TrySilentServer(owner, call);
     }
-    waiting_.emplace(call.partition, id);
-    call.retry =
-        turn_.timers.At(turn_.now + kRetry, [this, id] { Forward(id); });
-    return;
+    return Postpone(it);
+  }
+  // A failed attempt to open the first link is reported as a broken link, which
+  // would leave the write in doubt. If the link never opens, the unanswered
+  // probe makes the server silent.
+  if (!turn_.peers.HasLink(to.server) && !MayRepeat(call)) {
+    TrySilentServer(to.server, call);
+    return Postpone(it);
   }
   call.forwarded_as = turn_.NextCall();
   call.away = true;
@@ -162,6 +162,17 @@ void ClientCalls::Forward(CallId id) {
   if (MayRepeat(call) && !call.command.reserves) {
     ForwardAt(turn_.now + 2 * Peers::kMinTimeout, id);
   }
+}
+
+// No server can take the call now, so it is tried again soon. If it is never
+// sent, it has certainly written nothing.
+void ClientCalls::Postpone(Calls::iterator it) {
+  constexpr absl::Duration kRetry = absl::Milliseconds(25);
+  const CallId id = it->first;
+  Call& call = it->second;
+  call.away = false;
+  waiting_.emplace(call.partition, id);
+  call.retry = turn_.timers.At(turn_.now + kRetry, [this, id] { Forward(id); });
 }
 
 void ClientCalls::ForwardAt(Time when, CallId id) {

@@ -99,6 +99,7 @@ class ClientCalls {
   ServerNumber NearestReplica(PartitionNumber partition) const;
   void RunRead(Calls::iterator it, const StrongRecord& record);
   void Forward(CallId id);
+  void Postpone(Calls::iterator it);
   // Forwards the call at `when`, unless it was answered or forwarded by then.
   void ForwardAt(Time when, CallId id);
   Destination FindServer(const Call& call) const;

@@ -3,6 +3,7 @@
 // tests/cluster/sim.
 #include "src/cluster/worker/worker.h"
 
+#include <algorithm>
 #include <limits>
 #include <memory>
 #include <optional>
@@ -35,12 +36,12 @@ class WorkerTest : public testing::Test {
   }
 
   // What was committed stays.
-  void Restart() {
+  void Restart(bool has_links = true) {
     worker_.reset();
     store_ = std::make_unique<MapStore>(disk_);
-    worker_ = std::make_unique<Worker>(
-        *store_, WorkerOptions{.self = self_, .map = map_, .start = ++start_},
-        1);
+    const WorkerOptions options = {
+        .self = self_, .map = map_, .start = ++start_, .has_links = has_links};
+    worker_ = std::make_unique<Worker>(*store_, options, 1);
   }
 
   Event EventOf(ServerNumber from, CallId call, Body body, Epoch epoch = 1) {
@@ -560,17 +561,37 @@ TEST_F(WorkerTest, AnAnswerWaitsForALink) {
 // This server has just started: it has a link from the second one, and none to
 // it.
 TEST_F(WorkerTest, AnAnswerWaitsForTheFirstLink) {
-  worker_ = std::make_unique<Worker>(
-      *store_,
-      WorkerOptions{
-          .self = self_, .map = map_, .start = ++start_, .has_links = false},
-      1);
+  Restart(/*has_links=*/false);
   Promote(third_);
   const ClientCall call = {
       .command = {.kind = Kind::kIncrement, .key = "k", .value = ""},
       .timeout = absl::Seconds(2)};
   EXPECT_TRUE(Take(second_, {7, 100}, call).empty());
   The<Refused>(Step({}, {.opened = {second_}}));
+}
+
+// A server refuses the links of a new one until it has the new map.
+TEST_F(WorkerTest, ARefusedFirstLinkLeavesNoWriteInDoubt) {
+  Restart(/*has_links=*/false);
+  Promote(second_);
+  EXPECT_TRUE(Only<ClientCall>(Call(Kind::kIncrement)).empty());
+  const LinkChanges second_attempt = {.broken = {second_}, .opened = {second_}};
+  EXPECT_TRUE(Only<ClientAnswer>(Step({}, second_attempt)).empty());
+  const std::vector<Outgoing> calls =
+      Only<ClientCall>(Wait(absl::Milliseconds(25)));
+  ASSERT_EQ(calls.size(), 1u);
+  EXPECT_EQ(calls[0].to, second_);
+}
+
+TEST_F(WorkerTest, AWriteDoesNotWaitForALinkThatNeverOpens) {
+  Restart(/*has_links=*/false);
+  Promote(second_);
+  Step({}, {.opened = {third_}});
+  EXPECT_TRUE(Only<Promise>(Call(Kind::kIncrement)).empty());
+  // The leader is silent now, so this server begins to replace it.
+  const std::vector<Outgoing> out = Wait(2 * Peers::kMinTimeout);
+  EXPECT_TRUE(std::ranges::any_of(
+      out, [this](const Outgoing& each) { return each.to == third_; }));
 }
 
 TEST_F(WorkerTest, ACallWithoutTimeLeftIsNotBegun) {
