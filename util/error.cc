@@ -90,13 +90,15 @@ absl::Status WithDetail(absl::Status status, const ErrorDetail& detail) {
         });
     status = std::move(printable);
   }
-  status.SetPayload(
-      kPayloadUrl,
-      absl::Cord(absl::StrCat("kind=", static_cast<int>(detail.kind),
-                              " severity=", static_cast<int>(detail.severity),
-                              " errno=", detail.error_number, " offset=",
-                              static_cast<int64_t>(detail.offset),  // -1: none.
-                              " file=", detail.file)));
+  // The Cord copies it. The constructor that moves a string has another symbol
+  // since clang 18 than in an Abseil that GCC has built, and would not link.
+  const std::string fields =
+      absl::StrCat("kind=", static_cast<int>(detail.kind),
+                   " severity=", static_cast<int>(detail.severity),
+                   " errno=", detail.error_number, " offset=",
+                   static_cast<int64_t>(detail.offset),  // -1: none.
+                   " file=", detail.file);
+  status.SetPayload(kPayloadUrl, absl::Cord(fields));
   if (detail.key.empty()) {
     status.ErasePayload(kKeyUrl);
   } else {
@@ -229,7 +231,8 @@ absl::Status CopyForThread(const absl::Status& status) {
 #ifdef LISSOM_TSAN
   absl::Status copy(status.code(), std::string(status.message()));
   status.ForEachPayload([&](absl::string_view url, const absl::Cord& payload) {
-    copy.SetPayload(url, absl::Cord(std::string(payload)));
+    const std::string bytes(payload);
+    copy.SetPayload(url, absl::Cord(bytes));
   });
   return copy;
 #else
