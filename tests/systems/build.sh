@@ -6,7 +6,7 @@
 #   build.sh BUILD_DIRECTORY [CMAKE_ARGUMENT...]
 #
 # CXX names the compiler, and LISSOM_JOBS limits the processes that run at once.
-# Warnings are counted and do not stop it, as in a user's build.
+# With LISSOM_WERROR=ON, as in .ci/long, a warning stops it.
 set -euo pipefail
 
 if (($# == 0)); then
@@ -34,7 +34,7 @@ print_versions() {
 }
 
 compile() {  # compile TARGET...
-  ninja -C "$build" -j "$jobs" -k 0 "$@" | tee -a "$build/compile.log"
+  ninja -C "$build" -j "$jobs" -k 0 "$@"
 }
 
 try_command_line() {
@@ -82,8 +82,8 @@ try_server() (
 print_versions
 cmake -S "$root" -B "$build" -G Ninja -DCMAKE_BUILD_TYPE=RelWithDebInfo \
   -DCMAKE_CXX_FLAGS_RELWITHDEBINFO=-O1 -DLISSOM_CHECKS=ON -DLISSOM_CLUSTER=ON \
-  -DLISSOM_REQUIRE_SERVER=ON -DLISSOM_BUILD_BENCHMARKS=OFF "$@"
-: >"$build/compile.log"
+  -DLISSOM_REQUIRE_SERVER=ON -DLISSOM_BUILD_BENCHMARKS=OFF \
+  -DLISSOM_WERROR="${LISSOM_WERROR:-OFF}" "$@"
 compile lissom lissom_cli lissomd
 rm -rf "$build/smoke"
 mkdir "$build/smoke"
@@ -92,5 +92,4 @@ try_server
 
 mapfile -t folders < <(ninja -C "$build" -t targets all | grep -oE "^tests/$tested([a-z_]+/)*all:" | tr -d :)
 compile "${folders[@]}"
-echo "warnings: $(grep -c ': warning: ' "$build/compile.log" || true)"
 ctest --test-dir "$build" -j "$jobs" --output-on-failure --no-tests=error --no-label-summary -R "^$tested"
