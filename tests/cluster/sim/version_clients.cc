@@ -36,6 +36,10 @@ Level VersionClients::DrawLevel() {
   return level;
 }
 
+size_t VersionClients::Copies(const std::string& name, int level) const {
+  return keys_.at(name).history.CountOf(CopiesOf(level, owners()), owners());
+}
+
 std::string VersionClients::DrawKey() {
   constexpr size_t kMaxCalls = 60;
   std::string& name = names_[random_.Uniform(names_.size())];
@@ -59,12 +63,14 @@ void VersionClients::Call(ServerNumber number, Done done) {
 void VersionClients::Read(ServerNumber number, const std::string& name,
                           Done done) {
   const Command command = CommandOf(Command::Kind::kGet, name);
-  VersionRead read = {.begin = Moment(),
-                      .copies = CopiesOf(command.level.read, owners())};
   cluster_.Call(number, command,
-                [this, name, read,
+                [this, name, begin = Moment(), level = command.level.read,
                  done = std::move(done)](const absl::StatusOr<Reply>& reply) {
-                  if (reply.ok()) TakeRead(name, read, *reply);
+                  if (reply.ok()) {
+                    TakeRead(name,
+                             {.begin = begin, .copies = Copies(name, level)},
+                             *reply);
+                  }
                   done(reply.status());
                 });
 }
@@ -127,7 +133,7 @@ void VersionClients::TakePut(const std::string& name, VersionPut put,
   Key& key = keys_.at(name);
   if (reply.ok()) {
     put.end = Moment();
-    put.copies = reply->has_fallback ? 0 : CopiesOf(write_level, owners());
+    put.copies = reply->has_fallback ? 0 : Copies(name, write_level);
     key.contexts.push_back({.context = reply->context,
                             .values = put.seen,
                             .read_at = put.seen_at,
@@ -151,7 +157,8 @@ std::string VersionClients::ReadAll() {
     number = cluster_.NextUp(number);
     Command command = CommandOf(Command::Kind::kGet, name);
     command.level = {.read = Level::kAll, .strict = true};
-    const VersionRead read = {.begin = Moment(), .copies = owners() + 1};
+    const VersionRead read = {.begin = Moment(),
+                              .copies = key.history.owners() + 1};
     const absl::StatusOr<Reply> reply = cluster_.CallAndWait(number, command);
     if (!reply.ok()) {
       return absl::StrCat("after all faults have ended, server ", number,

@@ -49,6 +49,9 @@ class VersionClients {
   size_t owners() const {
     return cluster_.map().partitions[0].replicas().size();
   }
+  // What a call with this quorum, which ends now, counts as in the key's
+  // history.
+  size_t Copies(const std::string& name, int level) const;
   Level DrawLevel();
   std::string DrawKey();
   Command CommandOf(Command::Kind kind, const std::string& name);
