@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/cluster/calls/eventual_command.h"
+#include "src/cluster/map/hash_slot.h"
 
 namespace lissom::cluster {
 
@@ -21,23 +22,29 @@ Command VersionClients::CommandOf(Command::Kind kind, const std::string& name) {
   command.kind = kind;
   command.key = name;
   command.database = Database::kEventual;
-  command.level = DrawLevel();
+  command.level = DrawLevel(OwnersOf(name));
   command.all_versions = kind == Command::Kind::kGet;
   command.time_ms = random_.Uniform(1000);
   return command;
 }
 
-Level VersionClients::DrawLevel() {
+size_t VersionClients::OwnersOf(const std::string& name) const {
+  const Map& map = cluster_.map();
+  return map.partitions[map.PartitionOf(HashSlotOf(name))].replicas().size();
+}
+
+Level VersionClients::DrawLevel(size_t owners) {
   Level level;
   level.strict = random_.OneIn(2);
   if (random_.OneIn(2)) return level;
-  level.read = static_cast<int>(1 + random_.Uniform(owners()));
-  level.write = static_cast<int>(1 + random_.Uniform(owners()));
+  level.read = static_cast<int>(1 + random_.Uniform(owners));
+  level.write = static_cast<int>(1 + random_.Uniform(owners));
   return level;
 }
 
 size_t VersionClients::Copies(const std::string& name, int level) const {
-  return keys_.at(name).history.CountOf(CopiesOf(level, owners()), owners());
+  const size_t owners = OwnersOf(name);
+  return keys_.at(name).history.CountOf(CopiesOf(level, owners), owners);
 }
 
 std::string VersionClients::DrawKey() {
@@ -45,8 +52,9 @@ std::string VersionClients::DrawKey() {
   std::string& name = names_[random_.Uniform(names_.size())];
   const auto it = keys_.find(name);
   if (it != keys_.end() && it->second.calls >= kMaxCalls) name += "'";
-  Key& key = keys_.try_emplace(name, Key{.history = VersionHistory(owners())})
-                 .first->second;
+  Key& key =
+      keys_.try_emplace(name, Key{.history = VersionHistory(OwnersOf(name))})
+          .first->second;
   ++key.calls;
   return name;
 }
