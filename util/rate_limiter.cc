@@ -85,7 +85,7 @@ class TokenBucket final : public RateLimiter {
   }
 
   absl::Status SetBytesPerSecond(uint64_t bytes_per_second) override {
-    const absl::Status status = CheckRate(bytes_per_second);
+    absl::Status status = CheckRate(bytes_per_second);
     if (!status.ok()) return status;
     if (!mark_.open()) return InheritedError();
     const absl::Duration now = clock_->Monotonic();

@@ -63,6 +63,7 @@ void BackgroundJob::Run() {
     goes_on = false;
     try {
       if (MayStart()) {
+        // NOLINTNEXTLINE(clang-analyzer-deadcode.DeadStores): Schedule throws.
         goes_on = true;  // Unless the executor accepts another task.
         Schedule();
         goes_on = false;

@@ -477,6 +477,7 @@ TEST_F(ColumnFamiliesTest, AHandleOutlivesItsDatabase) {
   const ColumnFamily posts = Create("posts");
   ASSERT_TRUE(db_->DropColumnFamily(posts).ok());
   db_.reset();
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): it is tested.
   const ColumnFamily copy = users;
   EXPECT_EQ(copy.name(), "users");
   EXPECT_EQ(copy, users);

@@ -124,6 +124,7 @@ TEST_F(ConcurrencyTest, EveryReadIsRightUnderEverythingAtOnce) {
   std::atomic<bool> done{false};
   std::atomic<uint64_t> reads{0};
   std::vector<std::thread> readers;
+  readers.reserve(kReaders);
   for (int r = 0; r < kReaders; ++r) {
     readers.emplace_back([&, r] {
       Random random(seed + 100 + static_cast<uint64_t>(r));
@@ -149,6 +150,7 @@ TEST_F(ConcurrencyTest, EveryReadIsRightUnderEverythingAtOnce) {
     });
   }
   std::vector<std::thread> writers;
+  writers.reserve(kWriters);
   for (int w = 0; w < kWriters; ++w) {
     writers.emplace_back(
         [&, w] { Write(w, rounds, seed + static_cast<uint64_t>(w)); });
@@ -166,6 +168,7 @@ TEST_F(ConcurrencyTest, EveryReadIsRightUnderEverythingAtOnce) {
 TEST_F(ConcurrencyTest, CloseRacesWithEverything) {
   const uint64_t seed = TestSeed();
   std::vector<std::thread> threads;
+  threads.reserve(4);
   for (int t = 0; t < 4; ++t) {
     threads.emplace_back([&, t] {
       Random random(seed + static_cast<uint64_t>(t));

@@ -261,6 +261,7 @@ TEST_F(LimitsTest, EightWritersShareSyncs) {
     while (queued.load() < active.load()) std::this_thread::yield();
   });
   std::vector<std::thread> writers;
+  writers.reserve(kWriters);
   for (int w = 0; w < kWriters; ++w) {
     writers.emplace_back([&, w] {
       for (uint64_t i = 0; i < kWrites; ++i) {

@@ -33,7 +33,7 @@ absl::Status OpenWith(World& w, const std::string& family,
   w.Close();
   State before;
   AddFiles(*w.memory, "/db", before);
-  const absl::Status status = w.Open(wrong);
+  absl::Status status = w.Open(wrong);
   State after;
   AddFiles(*w.memory, "/db", after);
   EXPECT_THAT(Differences(before, after), IsEmpty());
@@ -243,7 +243,7 @@ Rows MergingJobRows() {
        FlushAll},
       {"CreateCheckpoint",
        [](World& w) {
-         const absl::Status made = w.db->CreateCheckpoint({}, kCopy).status();
+         absl::Status made = w.db->CreateCheckpoint({}, kCopy).status();
          ExpectOk(DB::Destroy(w.options, kCopy));
          return made;
        },

@@ -256,7 +256,7 @@ Rows NameRows() {
        StatusCode::kFailedPrecondition, "was dropped"},
       {"Refresh: the family was dropped",
        [](World& w) {
-         const absl::Status status = w.iterator->Refresh();
+         absl::Status status = w.iterator->Refresh();
          w.iterator->SeekToFirst();
          EXPECT_TRUE(w.iterator->Valid()) << "it continues as before";
          return status;
@@ -438,7 +438,7 @@ absl::Status CheckpointOnFullDisk(World& w, const std::string& directory,
   step.fault.path_contains = directory;
   step.fault.error_number = ENOSPC;
   const uint64_t fault = w.files->Arm(step.fault);
-  const absl::Status status = w.db->CreateCheckpoint({}, kCopy).status();
+  absl::Status status = w.db->CreateCheckpoint({}, kCopy).status();
   EXPECT_GT(w.files->hits(fault), 0u) << "there is no such step";
   w.files->DisarmAll();
   ExpectOk(w.db->Resume());

@@ -205,7 +205,7 @@ inline void AddFiles(MemoryFileSystem& files, const std::string& directory,
   const auto names = files.ListDirectory(directory + "/");
   ASSERT_TRUE(names.ok()) << names.status();
   for (const std::string& name : *names) {
-    const std::string path = directory + "/" + name;
+    const std::string path = absl::StrCat(directory, "/", name);
     // It has no contents, and may grow before a write is refused.
     if (path == ReserveFileName(directory)) continue;
     if (files.GetFileInfo(path)->type == FileInfo::Type::kDirectory) {
@@ -229,7 +229,8 @@ inline void AddDatabase(DB& db, const std::string& name, State& state) {
   for (const std::string& family : families) {
     const auto it = db.NewIterator({}, FamilyOf(db, family));
     for (it->SeekToFirst(); it->Valid(); it->Next()) {
-      state[name + " " + family + " " + std::string(it->key())] = it->value();
+      state[absl::StrCat(name, " ", family, " ", std::string(it->key()))] =
+          it->value();
     }
     ExpectOk(it->status());
   }

@@ -79,7 +79,7 @@ TEST(RunParts, SharesThePartsWithWhoeverComes) {
     Notes notes;
     std::vector<size_t> ended;
     EXPECT_TRUE(RunParts(&executor, 6, [&](size_t part, const auto&) {
-                  const absl::Status status = notes.Run(part);
+                  absl::Status status = notes.Run(part);
                   while (random.OneIn(2) && executor.RunOne()) {
                   }
                   ended.push_back(part);

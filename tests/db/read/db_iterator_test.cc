@@ -323,6 +323,7 @@ TEST_F(DbIteratorTest, LeavesAKeyWithManyVersionsBySeeking) {
 // The 10,000 keys from k10000 on, at sequence 1.
 std::vector<TestEntry> ManyPuts() {
   std::vector<TestEntry> entries;
+  entries.reserve(10'000);
   for (int i = 0; i < 10'000; ++i) {
     entries.push_back(Put(absl::StrCat("k", 10'000 + i), 1, "old"));
   }
@@ -351,10 +352,11 @@ TEST_F(DbIteratorTest, PassesAnyNumberOfKeysUnderARangeDelete) {
 // 10,008. Then one of other keys, at 30,000.
 std::vector<TestEntry> ManyRangeDeletes() {
   std::vector<TestEntry> ranges;
+  ranges.reserve(10'000);
   for (int i = 0; i < 9'999; ++i) {
     ranges.push_back(RangeDeletion(absl::StrCat("k", 10'000 + i),
                                    absl::StrCat("k", 10'001 + i),
-                                   static_cast<SequenceNumber>(10 + i)));
+                                   10 + static_cast<SequenceNumber>(i)));
   }
   ranges.push_back(RangeDeletion("x", "y", 30'000));
   return ranges;

@@ -143,7 +143,7 @@ TEST_F(MergedLookupTest, ARangeDeleteEndsTheOperands) {
     std::vector<TestEntry> operands;
     std::string expected;
     for (int i = 0; i < count; ++i) {
-      const auto sequence = static_cast<SequenceNumber>(10 + i);
+      const auto sequence = 10 + static_cast<SequenceNumber>(i);
       operands.push_back(Operand("k", sequence, absl::StrCat(i)));
       absl::StrAppend(&expected, i == 0 ? "" : ",", i);
     }

@@ -136,6 +136,7 @@ TEST(ViewHolder, ReadersNeverGoBackInTime) {
   std::atomic<bool> stop{false};
   std::atomic<int> violations{0};
   std::vector<std::thread> readers;
+  readers.reserve(2);
   for (int i = 0; i < 2; ++i) {
     readers.emplace_back([&, keeps = i == 0] {
       uint64_t last = 0;

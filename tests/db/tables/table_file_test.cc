@@ -92,6 +92,7 @@ TEST_F(TableFileTest, TakesItsBlocksAlong) {
   for (const int count : {3, 100'000}) {  // The latter: several partitions.
     SCOPED_TRACE(count);
     std::vector<TestEntry> entries;
+    entries.reserve(count);
     for (int i = 0; i < count; ++i) {
       entries.push_back(Put(absl::StrCat("key", 100'000 + i), 1, "value"));
     }
