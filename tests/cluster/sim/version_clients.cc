@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/cluster/calls/eventual_command.h"
+#include "src/cluster/map/hash_slot.h"
 
 namespace lissom::cluster {
 
@@ -21,19 +22,29 @@ Command VersionClients::CommandOf(Command::Kind kind, const std::string& name) {
   command.kind = kind;
   command.key = name;
   command.database = Database::kEventual;
-  command.level = DrawLevel();
+  command.level = DrawLevel(OwnersOf(name));
   command.all_versions = kind == Command::Kind::kGet;
   command.time_ms = random_.Uniform(1000);
   return command;
 }
 
-Level VersionClients::DrawLevel() {
+size_t VersionClients::OwnersOf(const std::string& name) const {
+  const Map& map = cluster_.map();
+  return map.partitions[map.PartitionOf(HashSlotOf(name))].replicas().size();
+}
+
+Level VersionClients::DrawLevel(size_t owners) {
   Level level;
   level.strict = random_.OneIn(2);
   if (random_.OneIn(2)) return level;
-  level.read = static_cast<int>(1 + random_.Uniform(owners()));
-  level.write = static_cast<int>(1 + random_.Uniform(owners()));
+  level.read = static_cast<int>(1 + random_.Uniform(owners));
+  level.write = static_cast<int>(1 + random_.Uniform(owners));
   return level;
+}
+
+size_t VersionClients::Copies(const std::string& name, int level) const {
+  const size_t owners = OwnersOf(name);
+  return keys_.at(name).history.CountOf(CopiesOf(level, owners), owners);
 }
 
 std::string VersionClients::DrawKey() {
@@ -41,8 +52,9 @@ std::string VersionClients::DrawKey() {
   std::string& name = names_[random_.Uniform(names_.size())];
   const auto it = keys_.find(name);
   if (it != keys_.end() && it->second.calls >= kMaxCalls) name += "'";
-  Key& key = keys_.try_emplace(name, Key{.history = VersionHistory(owners())})
-                 .first->second;
+  Key& key =
+      keys_.try_emplace(name, Key{.history = VersionHistory(OwnersOf(name))})
+          .first->second;
   ++key.calls;
   return name;
 }
@@ -59,12 +71,14 @@ void VersionClients::Call(ServerNumber number, Done done) {
 void VersionClients::Read(ServerNumber number, const std::string& name,
                           Done done) {
   const Command command = CommandOf(Command::Kind::kGet, name);
-  VersionRead read = {.begin = Moment(),
-                      .copies = CopiesOf(command.level.read, owners())};
   cluster_.Call(number, command,
-                [this, name, read,
+                [this, name, begin = Moment(), level = command.level.read,
                  done = std::move(done)](const absl::StatusOr<Reply>& reply) {
-                  if (reply.ok()) TakeRead(name, read, *reply);
+                  if (reply.ok()) {
+                    TakeRead(name,
+                             {.begin = begin, .copies = Copies(name, level)},
+                             *reply);
+                  }
                   done(reply.status());
                 });
 }
@@ -127,7 +141,7 @@ void VersionClients::TakePut(const std::string& name, VersionPut put,
   Key& key = keys_.at(name);
   if (reply.ok()) {
     put.end = Moment();
-    put.copies = reply->has_fallback ? 0 : CopiesOf(write_level, owners());
+    put.copies = reply->has_fallback ? 0 : Copies(name, write_level);
     key.contexts.push_back({.context = reply->context,
                             .values = put.seen,
                             .read_at = put.seen_at,
@@ -151,7 +165,8 @@ std::string VersionClients::ReadAll() {
     number = cluster_.NextUp(number);
     Command command = CommandOf(Command::Kind::kGet, name);
     command.level = {.read = Level::kAll, .strict = true};
-    const VersionRead read = {.begin = Moment(), .copies = owners() + 1};
+    const VersionRead read = {.begin = Moment(),
+                              .copies = key.history.owners() + 1};
     const absl::StatusOr<Reply> reply = cluster_.CallAndWait(number, command);
     if (!reply.ok()) {
       return absl::StrCat("after all faults have ended, server ", number,

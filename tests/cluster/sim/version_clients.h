@@ -46,10 +46,12 @@ class VersionClients {
   };
 
   uint64_t Moment() { return ++moments_; }
-  size_t owners() const {
-    return cluster_.map().partitions[0].replicas().size();
-  }
-  Level DrawLevel();
+  // N. While a small cluster grows, it differs between partitions.
+  size_t OwnersOf(const std::string& name) const;
+  // What a call with this quorum, which ends now, counts as in the key's
+  // history.
+  size_t Copies(const std::string& name, int level) const;
+  Level DrawLevel(size_t owners);
   std::string DrawKey();
   Command CommandOf(Command::Kind kind, const std::string& name);
 

@@ -8,6 +8,13 @@
 
 namespace lissom::cluster {
 
+// New owners get their copies from a majority, so majorities still overlap.
+// With an even N, a majority would also be taken to overlap with a half.
+size_t VersionHistory::CountOf(size_t copies, size_t present_owners) const {
+  if (present_owners == owners_) return copies;
+  return 2 * copies > present_owners && owners_ % 2 == 1 ? owners_ / 2 + 1 : 0;
+}
+
 // For all calls that have an owner in common with one that reached `copies`.
 void VersionHistory::Note(size_t copies, uint64_t end, Moments* moments) const {
   for (size_t other = 0; other < moments->size(); ++other) {
@@ -72,7 +79,7 @@ std::string VersionHistory::FindErrorOf(const VersionPut& put) const {
   const Moments gone = GoneSince(put);
   for (const VersionRead& read : reads_) {
     const bool shown = read.values.contains(put.number);
-    if (shown && gone[read.copies] < read.begin) {
+    if (shown && gone.at(read.copies) < read.begin) {
       return absl::StrCat(put.number, " came back at ", read.begin);
     }
     if (!shown && !put.deletes && known[read.copies] < read.begin &&

@@ -58,6 +58,11 @@ class VersionHistory {
  public:
   explicit VersionHistory(size_t owners) : owners_(owners) {}
 
+  size_t owners() const { return owners_; }
+  // What `copies` counts as here, for a call that ended when the key had
+  // `present_owners`. They grow with a cluster that has begun too small.
+  size_t CountOf(size_t copies, size_t present_owners) const;
+
   void Add(VersionPut put) { puts_.push_back(std::move(put)); }
   void Add(VersionRead read) { reads_.push_back(std::move(read)); }
 

@@ -49,6 +49,14 @@ TEST(VersionHistory, AnAcknowledgedPutIsThereUntilAWriterHasSeenIt) {
   EXPECT_EQ(ErrorOf(Put(1, 10), Plain(2, 20), Read(30, {2})), "");
 }
 
+TEST(VersionHistory, OnlyMajoritiesOverlapWhenTheOwnersGrow) {
+  const VersionHistory history(kOwners);
+  EXPECT_EQ(history.CountOf(1, kOwners), 1u);
+  EXPECT_EQ(history.CountOf(2, 5), 0u);
+  EXPECT_EQ(history.CountOf(3, 5), 2u);
+  EXPECT_EQ(VersionHistory(1).CountOf(5, 5), 1u);
+}
+
 TEST(VersionHistory, WhatWasReplacedDoesNotComeBack) {
   EXPECT_THAT(ErrorOf(Put(1, 10), Put(2, 20, {1}), Read(30, {1, 2})),
               HasSubstr("1 came back"));

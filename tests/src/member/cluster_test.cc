@@ -403,7 +403,7 @@ TEST(Cluster, GrowsFromOneServerAndOutlivesIt) {
     servers.push_back(Open(options.back()));
     ASSERT_NE(servers.back(), nullptr);
     ASSERT_TRUE(servers.back()->WaitUntilReady(kDeadline).ok());
-    ASSERT_TRUE(servers.back()->Put("k", "v", kLongTimeout).ok());
+    ASSERT_EQ(servers.back()->Put("k", "v", kLongTimeout), absl::OkStatus());
   }
   EXPECT_TRUE(servers[3]->WaitUntilSettled(kDeadline).ok());
   EXPECT_THAT(servers[3]->DescribeJson(),
