@@ -48,6 +48,7 @@ BENCHMARK(BM_Log_Append)->ArgName("group")->Arg(1)->Arg(32);
 
 // And with the system call, into a file in the directory TMPDIR (or /tmp)?
 void BM_Log_AppendFile(benchmark::State& state) {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing changes the environment.
   const char* directory = std::getenv("TMPDIR");
   const std::string path =
       std::string(directory != nullptr ? directory : "/tmp") +

@@ -164,6 +164,7 @@ BENCHMARK(BM_Table_Scan)
 // A table into memory. level 100: not compressed.
 void BM_Table_Build(benchmark::State& state) {
   std::vector<std::string> keys;
+  keys.reserve(300'000);
   for (uint64_t i = 0; i < 300'000; ++i) keys.push_back(Key(2 * i));
   const Compression compression =
       state.range(0) == 100

@@ -68,7 +68,7 @@ TEST(BlockDictionary, IsNotMadeOfLessThanEightTimesItsSize) {
   auto blocks = BlocksOf(AlikeEntries(1000), 500);
   size_t total = 0;
   size_t count = 0;
-  while (total < 8 * 1024) total += blocks[count++].size();
+  while (total < size_t{8} * 1024) total += blocks[count++].size();
   blocks.resize(count);
   EXPECT_NE(Make(kSmall, blocks), "");
   blocks.pop_back();

@@ -39,7 +39,7 @@ TEST(LoneEntry, IsWhatTheBlockBuilderMakes) {
       builder.Finish(&expected);
       std::string block;
       AppendLoneEntry(internal, KeyHash(key), value_size, &block);
-      EXPECT_TRUE(block + key + value == expected)
+      EXPECT_TRUE(block.append(key).append(value) == expected)
           << key_size << " " << value_size;
     }
   }
@@ -85,7 +85,7 @@ std::vector<TestEntry> MixedEntries(bool random) {
   std::vector<TestEntry> entries;
   for (int i = 0; i < 40; ++i) {
     const std::string key = "key" + std::to_string(100 + i / 2);
-    const size_t size = i % 3 == 0   ? kLargeEntryBytes + 1000 * i
+    const size_t size = i % 3 == 0   ? kLargeEntryBytes + size_t{1000} * i
                         : i % 7 == 0 ? 0
                                      : 10 * i;
     entries.push_back(
@@ -104,7 +104,7 @@ class PlacesFile final : public WritableFile {
   absl::Status Append(std::span<const std::string_view> pieces,
                       const IoContext& io) override {
     for (const std::string_view piece : pieces) places_->insert(piece.data());
-    const absl::Status status = file_.Append(pieces, io);
+    absl::Status status = file_.Append(pieces, io);
     size_ = file_.size();
     return status;
   }

@@ -1,6 +1,5 @@
 #include "table/merging_iterator.h"
 
-#include <cstdlib>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -8,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/test_env.h"
 #include "tests/table/vector_iterator.h"
 #include "util/random.h"
 
@@ -35,11 +35,6 @@ std::vector<TestEntry> Forward(InternalIterator& it) {
   std::vector<TestEntry> all;
   for (it.SeekToFirst(); it.Valid(); it.Next()) all.push_back(Here(it));
   return all;
-}
-
-uint64_t Seed() {
-  const char* seed = std::getenv("LISSOM_SEED");
-  return seed == nullptr ? 20261121 : std::strtoull(seed, nullptr, 10);
 }
 
 TEST(MergingIterator, OfNothingIsEmpty) {
@@ -155,7 +150,7 @@ TEST(MergingIterator, SkipsInASingleSource) {
 class MergingIteratorModel : public testing::TestWithParam<int> {
  protected:
   MergingIteratorModel()
-      : random_(Seed() + static_cast<uint64_t>(GetParam())) {}
+      : random_(TestSeed() + static_cast<uint64_t>(GetParam())) {}
 
   std::string RandomKey() {
     // Shared prefixes longer than a head, short keys, bytes of 0 and 255.
@@ -186,7 +181,6 @@ class MergingIteratorModel : public testing::TestWithParam<int> {
 };
 
 TEST_P(MergingIteratorModel, WalksLikeASortedVector) {
-  SCOPED_TRACE(absl::StrCat("LISSOM_SEED=", Seed()));
   const KeyOrder order(GetParam() % 2 == 0 ? BytewiseComparator()
                                            : ReverseBytewiseComparator());
   const Runs runs = RandomRuns();

@@ -18,6 +18,7 @@ namespace {
 
 std::vector<TestEntry> SmallEntries() {
   std::vector<TestEntry> entries;
+  entries.reserve(24);
   for (int i = 0; i < 24; ++i) {
     entries.push_back(
         {InternalKey(

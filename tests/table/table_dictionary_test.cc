@@ -10,6 +10,7 @@
 #include "table/block_dictionary.h"
 #include "table/format.h"
 #include "table/properties.h"
+#include "tests/support/flip_bit.h"
 #include "tests/table/table_testing.h"
 
 namespace lissom::table_dictionary_test {
@@ -269,8 +270,7 @@ TEST(TableDictionary, TheOneOfAnotherTableIsDataLossOrTheSame) {
     std::string content = bytes->substr(place.offset, place.stored_size);
     for (uint64_t flips = 1 + random.Uniform(3); flips > 0; --flips) {
       const size_t span = random.OneIn(4) ? content.size() : 160;
-      content[random.Uniform(span)] ^=
-          static_cast<char>(1 << random.Uniform(8));
+      FlipRandomBit(content[random.Uniform(span)], random);
     }
     SealBlock(table.options.id, place.offset, Codec::kNone, 0, &content);
     bytes->replace(place.offset, content.size(), content);
@@ -290,7 +290,7 @@ TEST(TableDictionary, ADamagedBlockIsFoundWithoutItsChecksumToo) {
   for (int round = 0; round < 1500; ++round) {
     auto bytes = std::make_shared<std::string>(*table.bytes);
     const size_t at = random.Uniform(Tail(table).properties.data_bytes);
-    (*bytes)[at] ^= static_cast<char>(1 << random.Uniform(8));
+    FlipRandomBit((*bytes)[at], random);
     const auto reader = OpenTable(table, bytes);
     ASSERT_TRUE(reader.ok());
     for (const bool verify : {true, false}) {

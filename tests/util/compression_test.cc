@@ -2,22 +2,18 @@
 
 #include <zstd.h>
 
-#include <cstdlib>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "gtest/gtest.h"
 #include "lissom/status.h"
+#include "tests/support/flip_bit.h"
+#include "tests/support/test_env.h"
 #include "util/random.h"
 
 namespace lissom::compression_test {
 namespace {
-
-uint64_t Seed() {
-  const char* text = std::getenv("LISSOM_SEED");
-  return text != nullptr ? std::strtoull(text, nullptr, 10) : SystemSeed();
-}
 
 std::string SomeText(Random& random, size_t size) {
   std::string text;
@@ -129,7 +125,7 @@ TEST(Compression, RefusesWhatIsNotExactlyOneFrame) {
 }
 
 TEST(Compression, SurvivesEveryCutAndRandomDamage) {
-  const uint64_t seed = Seed();
+  const uint64_t seed = TestSeed();
   SCOPED_TRACE("LISSOM_SEED=" + std::to_string(seed));
   Random random(seed);
   const std::string text = SomeText(random, 2000);
@@ -142,8 +138,7 @@ TEST(Compression, SurvivesEveryCutAndRandomDamage) {
   for (int i = 0; i < 20000; ++i) {
     std::string damaged = small;
     for (uint64_t flips = 1 + random.Uniform(4); flips > 0; --flips) {
-      damaged[random.Uniform(damaged.size())] ^=
-          static_cast<char>(1 << random.Uniform(8));
+      FlipRandomBit(damaged[random.Uniform(damaged.size())], random);
     }
     std::string back(text.size(), '\0');  // Any result, but within bounds.
     const absl::Status status = DecompressGuarded(damaged, &back);
@@ -250,7 +245,7 @@ TEST(Dictionary, RefusesBytesThatAreNone) {
 
 // Any bytes do, as long as nothing is read or written out of bounds.
 TEST(Dictionary, SurvivesRandomDamageToItselfAndToFrames) {
-  const uint64_t seed = Seed();
+  const uint64_t seed = TestSeed();
   SCOPED_TRACE("LISSOM_SEED=" + std::to_string(seed));
   Random random(seed);
   const std::string good = SomeDictionary(random, 2048);
@@ -264,11 +259,10 @@ TEST(Dictionary, SurvivesRandomDamageToItselfAndToFrames) {
     for (uint64_t flips = random.Uniform(3); flips > 0; --flips) {
       // Mostly the statistics at its front.
       const size_t span = random.OneIn(4) ? bytes.size() : 160;
-      bytes[random.Uniform(span)] ^= static_cast<char>(1 << random.Uniform(8));
+      FlipRandomBit(bytes[random.Uniform(span)], random);
     }
     for (uint64_t flips = random.Uniform(3); flips > 0; --flips) {
-      frame[random.Uniform(frame.size())] ^=
-          static_cast<char>(1 << random.Uniform(8));
+      FlipRandomBit(frame[random.Uniform(frame.size())], random);
     }
     const auto dictionary = DecompressionDictionary::Create(bytes);
     if (!dictionary.ok()) {
@@ -309,6 +303,7 @@ TEST(Compression, WorksWhileItsThreadEnds) {
 
 TEST(Compression, ServesManyThreads) {
   std::vector<std::thread> threads;
+  threads.reserve(4);
   for (int t = 0; t < 4; ++t) {
     threads.emplace_back([t] {
       Random random(static_cast<uint64_t>(t));

@@ -265,6 +265,7 @@ class Stress {
 TEST(Epoch, NoReaderEverMeetsADroppedObject) {
   Stress stress;
   std::vector<std::thread> readers;
+  readers.reserve(3);
   for (int i = 0; i < 3; ++i) readers.emplace_back([&] { stress.Read(); });
   stress.Write(std::chrono::milliseconds(1500));
   for (std::thread& reader : readers) reader.join();
@@ -285,6 +286,7 @@ TEST(Epoch, ReadersUseObjectsWithoutOwningThem) {
   current.store(owner.get());
   std::atomic<bool> stop{false};
   std::vector<std::thread> readers;
+  readers.reserve(2);
   for (int i = 0; i < 2; ++i) {
     readers.emplace_back([&] {
       while (!stop.load(std::memory_order_relaxed)) {

@@ -264,6 +264,7 @@ TEST(ThreadPool, TakesTasksFromManyThreads) {
   std::atomic<int> ran{0};
   auto pool = Executor::NewThreadPool();
   std::vector<std::thread> threads;
+  threads.reserve(4);
   for (int t = 0; t < 4; ++t) {
     threads.emplace_back([&, t] {
       for (int i = 0; i < 1000; ++i) {
@@ -448,6 +449,7 @@ TEST(ThreadPool, TakesTimersFromManyThreads) {
   Gate all;
   auto pool = Executor::NewThreadPool(2);
   std::vector<std::thread> threads;
+  threads.reserve(4);
   for (int t = 0; t < 4; ++t) {
     threads.emplace_back([&, t] {
       for (int i = 0; i < 100; ++i) {

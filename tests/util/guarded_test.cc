@@ -18,7 +18,7 @@ absl::Status StatusOfThrowing(const Thrown& thrown) {
 
 TEST(Guarded, GivesWhatTheBodyGives) {
   EXPECT_TRUE(Guarded([] { return absl::OkStatus(); }).ok());
-  const absl::Status error = absl::DataLossError("x");
+  absl::Status error = absl::DataLossError("x");
   EXPECT_EQ(Guarded([&] { return error; }), error);
   EXPECT_EQ(Guarded([] { return absl::StatusOr<int>(7); }).value(), 7);
 }

@@ -116,6 +116,7 @@ TEST_F(InfoLogTest, EndsHalfALineBeforeTheNext) {
 TEST_F(InfoLogTest, LinesOfManyThreadsDoNotMix) {
   const auto log = Open();
   std::vector<std::thread> threads;
+  threads.reserve(4);
   for (int t = 0; t < 4; ++t) {
     threads.emplace_back([&] {
       for (int i = 0; i < 100; ++i) log->Log(LogLevel::kInfo, "message");

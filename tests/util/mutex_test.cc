@@ -25,6 +25,7 @@ struct Counter {
 TEST(Mutex, ExcludesOthers) {
   Counter counter;
   std::vector<std::thread> threads;
+  threads.reserve(4);
   for (int t = 0; t < 4; ++t) {
     threads.emplace_back([&] {
       for (int i = 0; i < 10'000; ++i) {

@@ -70,11 +70,12 @@ TEST(PinnedValue, MovesThePinAlong) {
   EXPECT_EQ(first.released, 1);
   EXPECT_EQ(second.released, 0);
   EXPECT_EQ(a.view().data(), second.bytes.data());
+  // NOLINTNEXTLINE(*-use-after-move,*.Move): it is empty.
   EXPECT_EQ(b.view(), "");
   PinnedValue c(std::move(a));
   EXPECT_EQ(c.view().data(), second.bytes.data());
   b.Reset();
-  a.Reset();
+  a.Reset();  // NOLINT(bugprone-use-after-move): it is empty.
   EXPECT_EQ(second.released, 0);
   c.Reset();
   EXPECT_EQ(second.released, 1);
@@ -86,6 +87,7 @@ TEST(PinnedValue, MovesInlineBytesIntoItself) {
     PinnedValue from;
     from.CopyInline("inline");
     to = std::move(from);
+    // NOLINTNEXTLINE(*-use-after-move,*.Move): it is empty.
     EXPECT_EQ(from.view(), "");
     from.CopyInline("XXXXXX");
   }

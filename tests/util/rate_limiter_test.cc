@@ -291,6 +291,7 @@ TEST_F(RateLimiterTest, ManyMayAskAtOnce) {
   const auto limiter = New();
   std::atomic<uint64_t> bytes{0};
   std::vector<std::thread> threads;
+  threads.reserve(4);
   for (int t = 0; t < 4; ++t) {
     threads.emplace_back([&, t] {
       Random random(static_cast<uint64_t>(t));

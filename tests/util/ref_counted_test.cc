@@ -39,6 +39,7 @@ TEST(Ref, MovesWithoutCounting) {
   int alive = 0;
   Ref<Base> a = MakeRef<Base>(&alive);
   Ref<Base> b = std::move(a);
+  // NOLINTNEXTLINE(*-use-after-move,*.Move): it is empty.
   EXPECT_EQ(a.get(), nullptr);
   EXPECT_TRUE(b);
   b = nullptr;
@@ -49,8 +50,11 @@ TEST(Ref, SurvivesAssignmentToItself) {
   int alive = 0;
   Ref<Base> a = MakeRef<Base>(&alive);
   const Ref<Base>& same = a;
+  const Base* const object = a.get();
   a = same;
-  EXPECT_EQ(alive, 1);
+  ASSERT_EQ(alive, 1);
+  // NOLINTNEXTLINE(*.NewDelete): the analyzer cannot count the owners.
+  EXPECT_TRUE(object->HasOneOwner());
   EXPECT_TRUE(a);
 }
 
@@ -69,6 +73,7 @@ TEST(RefCounted, TakesPartInPins) {
   void* pin = static_cast<RefCounted*>(a.get());
   a.reset();
   EXPECT_EQ(alive, 1);
+  // NOLINTNEXTLINE(*.NewDelete): the analyzer cannot count the owners.
   RefCounted::UnrefOwner(pin);
   EXPECT_EQ(alive, 0);
 }
@@ -78,9 +83,11 @@ TEST(RefCounted, CountsFromManyThreads) {
   {
     const Ref<Base> shared = MakeRef<Base>(&alive);
     std::vector<std::thread> threads;
+    threads.reserve(4);
     for (int t = 0; t < 4; ++t) {
       threads.emplace_back([mine = shared] {
         for (int i = 0; i < 10'000; ++i) {
+          // NOLINTNEXTLINE(performance-*): the copy is what is tested.
           const Ref<Base> copy = mine;
           ASSERT_TRUE(copy);
         }

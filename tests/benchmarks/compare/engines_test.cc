@@ -81,6 +81,7 @@ class EngineTest : public testing::TestWithParam<std::string> {
   // All questions that the interface has, of every key there may be.
   void ExpectSameAsModel() {
     std::vector<std::string> keys;
+    keys.reserve(3000);
     for (uint64_t i = 0; i < 3000; ++i) keys.push_back(KeyOf(i));
     for (const std::string& key : keys) {
       const auto found = session_->Get(key);

@@ -80,13 +80,13 @@ TEST(WriteBatch, WhatWasMovedFromIsEmptyAndReady) {
       WriteBatch moved(std::move(from));
       to = std::move(moved);
     }
-    // NOLINTBEGIN(bugprone-use-after-move): the contract says what is left.
+    // NOLINTBEGIN(*-use-after-move,*.Move): the contract says what is left.
     EXPECT_EQ(from.data(), WriteBatch().data());
     EXPECT_TRUE(from.Validate().ok());
     EXPECT_FALSE(from.RollbackToSavePoint().ok());
     from.Put("b", "2");
     EXPECT_EQ(LinesOf(from), std::vector<std::string>{"P\"b\"=\"2\""});
-    // NOLINTEND(bugprone-use-after-move)
+    // NOLINTEND(*-use-after-move,*.Move)
     EXPECT_FALSE(to.Validate().ok()) << "what was wrong moves along";
     ASSERT_TRUE(to.RollbackToSavePoint().ok());
     EXPECT_TRUE(to.Validate().ok());
@@ -382,7 +382,7 @@ TEST(WriteBatch, KnowsWhichFeaturesItsChangesNeed) {
   EXPECT_EQ(features(other), kMergeOperators);
   const WriteBatch moved = std::move(other);
   EXPECT_EQ(features(moved), kMergeOperators);
-  // NOLINTNEXTLINE(bugprone-use-after-move): it is empty.
+  // NOLINTNEXTLINE(*-use-after-move,*.Move): it is empty.
   EXPECT_EQ(features(other), 0u);
   ASSERT_TRUE(batch.RollbackToSavePoint().ok());
   EXPECT_EQ(features(batch), 0u) << "the merge is gone";

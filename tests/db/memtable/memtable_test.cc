@@ -364,6 +364,7 @@ TEST(Memtable, ReadersSeeAllThatWasAddedBeforeWhileOneWrites) {
   Ref<Memtable> memtable = Memtable::Create(order, 1);
   std::atomic<uint64_t> visible{0};
   std::vector<std::thread> readers;
+  readers.reserve(3);
   for (uint64_t i = 0; i < 3; ++i) {
     readers.emplace_back([&, i] {
       ReadWhileWriting(*memtable, order, visible, kEntries, seed + i);

@@ -7,6 +7,7 @@
 #include <sstream>
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "tests/db/wal/log_test_util.h"
 #include "util/random.h"
 
@@ -33,7 +34,7 @@ std::vector<std::string> HexLines(std::string_view bytes) {
       line += buffer;
       text += c >= 0x20 && c < 0x7f ? row[i] : '.';
     }
-    lines.push_back(line + "  |" + text + "|");
+    lines.push_back(absl::StrCat(line, "  |", text, "|"));
   }
   return lines;
 }
@@ -62,6 +63,7 @@ TEST(LogFormat, ARecordOfTheReferenceWorkloadCostsAtMost24Bytes) {
   header.base_sequence = 5'000'000'000;
   std::vector<TestRecord> records;
   uint64_t ordinal = header.base_sequence;
+  records.reserve(3000);
   for (int i = 0; i < 3000; ++i) records.push_back({++ordinal, payload, {}});
   // Steady: no news of what is durable, so a mark every 32 KiB.
   for (TestRecord& r : records) r.mark = {7, 1000};

@@ -324,6 +324,7 @@ TEST(LogReader, DoesNotAllocateForALengthBeyondTheEnd) {
 
 TEST(LogReader, TakesNoIoErrorForAnEnd) {
   std::vector<TestRecord> records;
+  records.reserve(20);
   for (uint64_t i = 0; i < 20; ++i) {
     records.push_back(
         {42 + i, std::string(100'000 + 40'000 * (i % 5), 'p'), {7, 60 + i}});
@@ -368,6 +369,7 @@ TEST(LogReader, ReturnsAPrefixWhateverTheDamage) {
   SCOPED_TRACE("LISSOM_SEED=" + std::to_string(seed));
   Random random(seed);
   std::vector<TestRecord> records;
+  records.reserve(30);
   for (uint64_t i = 0; i < 30; ++i) {
     records.push_back(
         {42 + i, RandomBytes(random, random.Uniform(60)), {7, 60 + i}});

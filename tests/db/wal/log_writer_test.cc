@@ -82,6 +82,7 @@ TEST(LogWriter, WritesAMarkWhereItIsNewsAndEvery32KiB) {
   std::vector<TestRecord> records;
   const std::string payload(1000, 'p');
   uint64_t ordinal = 41;
+  records.reserve(3);
   for (int i = 0; i < 3; ++i) records.push_back({++ordinal, payload, {}});
   for (int i = 0; i < 200; ++i) {
     records.push_back({++ordinal, payload, {6, 5000}});

@@ -272,6 +272,7 @@ TEST_F(FaultInjectionFileSystemTest, IsArmedWhileInUse) {
   std::atomic<bool> stop = false;
   std::atomic<uint64_t> failures = 0;
   std::vector<std::thread> threads;
+  threads.reserve(3);
   for (int t = 0; t < 3; ++t) {
     threads.emplace_back([&, t] {
       auto file = *fs_.Create(absl::StrCat("/", t), kWal);

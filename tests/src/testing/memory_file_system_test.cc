@@ -34,6 +34,7 @@ using WritablePtr = std::unique_ptr<WritableFile>;
 using FsPtr = std::shared_ptr<MemoryFileSystem>;
 
 uint64_t BaseSeed() {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no test changes the environment.
   const char* given = std::getenv("LISSOM_SEED");
   return given != nullptr ? std::strtoull(given, nullptr, 10) : 1;
 }
@@ -266,6 +267,7 @@ TEST_F(MemoryFileSystemTest, ACloneGoesItsOwnWay) {
 
 TEST_F(MemoryFileSystemTest, ThreadsMayShareIt) {
   std::vector<std::thread> threads;
+  threads.reserve(4);
   for (int t = 0; t < 4; ++t) {
     threads.emplace_back([this, t] {
       for (int i = 0; i < 100; ++i) {
