@@ -1,9 +1,11 @@
-# lissom_test(coding_test DEPS ... [ALONE] [COMPUTES] [THREADS] [TIMEOUT s]) declares the
-# tests of <name>.cc in this folder. ctest names them after the file's path below tests/,
-# as in util/coding_test.
+# lissom_test(coding_test DEPS ... [ALONE] [COMPUTES] [LONG] [THREADS] [TIMEOUT s]) declares
+# the tests of <name>.cc in this folder. ctest names them after the file's path below
+# tests/, as in util/coding_test.
 #
 #   ALONE     The file needs a program of its own: it forks, or replaces operator new.
 #   COMPUTES  Most of its time is spent in its own code, which is therefore optimised.
+#   LONG      It takes minutes, so only `ctest -C long` runs it, as .ci/long does. The
+#             sanitizers always run it, because they scale it down.
 #   THREADS   It starts threads, or has the library or another program start them. Only
 #             these tests run under the thread sanitizer. Any other fails if it starts one.
 #   THREADS_IN word...
@@ -15,7 +17,7 @@
 # util_coding_test. Definitions, libraries and dependencies that are added to that
 # target hold for the shared program, too.
 function(lissom_test name)
-  cmake_parse_arguments(arg "ALONE;COMPUTES;THREADS" "TIMEOUT" "DEPS;THREADS_IN" ${ARGN})
+  cmake_parse_arguments(arg "ALONE;COMPUTES;LONG;THREADS" "TIMEOUT" "DEPS;THREADS_IN" ${ARGN})
   cmake_path(RELATIVE_PATH CMAKE_CURRENT_SOURCE_DIR
              BASE_DIRECTORY ${PROJECT_SOURCE_DIR}/tests OUTPUT_VARIABLE folder)
   string(REGEX REPLACE "^\\./" "" folder ${folder}/)
@@ -46,9 +48,13 @@ function(lissom_test name)
   endif()
   set(test ${folder}${name})
   set(command ${program} --gtest_brief=1 --file=${name}.cc)
+  set(only_with)
+  if(arg_LONG AND NOT LISSOM_SANITIZE)
+    set(only_with CONFIGURATIONS long)
+  endif()
   if(arg_THREADS_IN)
     list(JOIN arg_THREADS_IN "*:*" words)
-    add_test(NAME ${test}.threads COMMAND ${command} --gtest_filter=*${words}*)
+    add_test(NAME ${test}.threads ${only_with} COMMAND ${command} --gtest_filter=*${words}*)
     set_tests_properties(${test}.threads PROPERTIES LABELS threads TIMEOUT ${arg_TIMEOUT})
     if("thread" IN_LIST LISSOM_SANITIZE)
       return()
@@ -56,10 +62,10 @@ function(lissom_test name)
     list(APPEND command --gtest_filter=-*${words}*)
   endif()
   if(arg_THREADS)
-    add_test(NAME ${test} COMMAND ${command})
+    add_test(NAME ${test} ${only_with} COMMAND ${command})
     set_tests_properties(${test} PROPERTIES LABELS threads)
   else()
-    add_test(NAME ${test} COMMAND ${command} --no_threads)
+    add_test(NAME ${test} ${only_with} COMMAND ${command} --no_threads)
   endif()
   set_tests_properties(${test} PROPERTIES TIMEOUT ${arg_TIMEOUT})
   if(arg_COMPUTES OR arg_TIMEOUT GREATER 300)

@@ -10,10 +10,11 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(lissom_cluster_simulation PRIVATE -Wno-maybe-uninitialized)
 endif()
 foreach(test changing_simulation data_center failover health_scenario history level_rise
-        long_simulation scenario simulation spares_simulation sweep_simulation
+        scenario simulation spares_simulation sweep_simulation
         value_history value_simulation version_history version_scenario)
   lissom_test(${test}_test DEPS lissom::cluster_simulation COMPUTES TIMEOUT 900)
 endforeach()
+lissom_test(long_simulation_test DEPS lissom::cluster_simulation COMPUTES LONG TIMEOUT 900)
 # It runs code that is broken on purpose, until the simulator notices. The other tests
 # give the sanitizers the right code.
 if(NOT LISSOM_SANITIZE)
