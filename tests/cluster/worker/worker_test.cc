@@ -3,7 +3,6 @@
 // tests/cluster/sim.
 #include "src/cluster/worker/worker.h"
 
-#include <algorithm>
 #include <limits>
 #include <memory>
 #include <optional>
@@ -588,10 +587,24 @@ TEST_F(WorkerTest, AWriteDoesNotWaitForALinkThatNeverOpens) {
   Promote(second_);
   Step({}, {.opened = {third_}});
   EXPECT_TRUE(Only<Promise>(Call(Kind::kIncrement)).empty());
-  // The leader is silent now, so this server begins to replace it.
-  const std::vector<Outgoing> out = Wait(2 * Peers::kMinTimeout);
-  EXPECT_TRUE(std::ranges::any_of(
-      out, [this](const Outgoing& each) { return each.to == third_; }));
+  // The leader stays silent, so this server replaces it. The third one agrees
+  // to everything.
+  std::vector<Outgoing> out;
+  for (int step = 0; step < 300 && Only<ClientAnswer>(out).empty(); ++step) {
+    std::vector<Event> answers;
+    for (const Outgoing& each : out) {
+      if (each.to != third_) continue;
+      const bool reads = std::holds_alternative<Read>(each.message.body);
+      answers.push_back(EventOf(third_, each.message.call,
+                                reads ? Body(Found()) : Body(Done())));
+    }
+    now_ += absl::Milliseconds(10);
+    out = Step(answers);
+    EXPECT_TRUE(Only<ClientCall>(out).empty());
+  }
+  const ClientAnswer answer = The<ClientAnswer>(out);
+  ASSERT_TRUE(answer.reply.ok()) << answer.reply.status();
+  EXPECT_EQ(answer.reply->number, 1);
 }
 
 TEST_F(WorkerTest, ACallWithoutTimeLeftIsNotBegun) {
