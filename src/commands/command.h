@@ -52,6 +52,7 @@ enum class Split : uint8_t {
   kOk,
 };
 
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the order of a row.
 struct Command {
   std::string_view name;  // "get", or "object|encoding" for a subcommand.
   int arity = 0;          // With the name. -2 means at least two.

@@ -62,6 +62,7 @@ struct Invocation {
   Answer& answer;
 };
 
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the order of a row.
 struct CommandInfo {
   std::string_view name;  // "get", or "client|id" for a subcommand.
   // Includes the name, as in Redis. -2 means at least two.

@@ -13,6 +13,7 @@
 namespace lissom::server {
 
 // The values as they were typed.
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): there is only one.
 struct Flags {
   std::string directory;
   std::string listen = "127.0.0.1:6379";

@@ -13,6 +13,7 @@ namespace lissom::net {
 // Repeats `body` until it does not throw. `body` must need only a few bytes of
 // memory, which other threads are likely to free soon.
 template <typename Body>
+// NOLINTNEXTLINE(bugprone-exception-escape): Guarded catches them.
 void Insist(const Body& body) noexcept {
   const auto try_once = [&] {
     body();
