@@ -16,7 +16,7 @@ class Shuffle {
   // Requires: 0 < n < 2^62.
   Shuffle(uint64_t n, uint64_t seed)
       : n_(n),
-        half_((std::bit_width(n | 1) + 1) / 2),
+        half_((static_cast<int>(std::bit_width(n | 1)) + 1) / 2),
         mask_((uint64_t{1} << half_) - 1) {
     Random random(seed);
     for (uint64_t& key : keys_) key = random.Next() | 1;

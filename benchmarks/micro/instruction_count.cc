@@ -48,7 +48,7 @@ std::vector<std::string> RandomKeys(uint64_t seed, uint64_t odd) {
 void Check(bool right, const char* what) {
   if (right) return;
   std::fprintf(stderr, "instruction_count: %s\n", what);
-  std::exit(1);
+  std::_Exit(1);
 }
 
 struct World {

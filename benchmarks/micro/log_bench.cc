@@ -90,7 +90,7 @@ void BM_Log_Read(benchmark::State& state) {
       break;
     }
   }
-  state.SetItemsProcessed(state.iterations() * kRecords);
+  state.SetItemsProcessed(state.iterations() * int64_t{kRecords});
 }
 BENCHMARK(BM_Log_Read)->Unit(benchmark::kMillisecond);
 

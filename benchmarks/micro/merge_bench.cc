@@ -66,6 +66,7 @@ std::vector<Run> MakeRuns(size_t count, uint64_t stretch, const char* format) {
 
 std::unique_ptr<InternalIterator> Merge(const std::vector<Run>& runs) {
   std::vector<std::unique_ptr<InternalIterator>> sources;
+  sources.reserve(runs.size());
   for (const Run& run : runs) {
     sources.push_back(std::make_unique<RunIterator>(run));
   }
