@@ -28,9 +28,12 @@ TEST(Ref, DeletesWithTheLastOwner) {
   {
     const Ref<const Base> b = a;  // To a base, to const.
     EXPECT_EQ(b.get(), a.get());
+    const Base* const object = a.get();
     a.reset();
     EXPECT_FALSE(a);
     EXPECT_EQ(alive, 1);
+    // NOLINTNEXTLINE(*.NewDelete): the analyzer cannot count the owners.
+    EXPECT_TRUE(object->HasOneOwner());
   }
   EXPECT_EQ(alive, 0);
 }
@@ -52,7 +55,7 @@ TEST(Ref, SurvivesAssignmentToItself) {
   const Ref<Base>& same = a;
   const Base* const object = a.get();
   a = same;
-  ASSERT_EQ(alive, 1);
+  EXPECT_EQ(alive, 1);
   // NOLINTNEXTLINE(*.NewDelete): the analyzer cannot count the owners.
   EXPECT_TRUE(object->HasOneOwner());
   EXPECT_TRUE(a);
