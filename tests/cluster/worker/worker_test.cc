@@ -3,6 +3,7 @@
 // tests/cluster/sim.
 #include "src/cluster/worker/worker.h"
 
+#include <algorithm>
 #include <limits>
 #include <memory>
 #include <optional>
@@ -589,7 +590,9 @@ TEST_F(WorkerTest, AWriteDoesNotWaitForALinkThatNeverOpens) {
   EXPECT_TRUE(Only<Promise>(Call(Kind::kIncrement)).empty());
   // The leader stays silent, so this server replaces it. The third one agrees
   // to everything.
-  std::vector<Outgoing> out;
+  std::vector<Outgoing> out = Wait(2 * Peers::kMinTimeout);
+  EXPECT_TRUE(std::ranges::any_of(
+      out, [this](const Outgoing& each) { return each.to == third_; }));
   for (int step = 0; step < 300 && Only<ClientAnswer>(out).empty(); ++step) {
     std::vector<Event> answers;
     for (const Outgoing& each : out) {
