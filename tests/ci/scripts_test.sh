@@ -60,6 +60,9 @@ refuses 'not written by a passing run' .ci/fits
 undo
 
 # What counts as a change, and which checks it gets.
+prints '' .ci/changes reached clang
+echo '#include <vector>' >>util/divide.h
+prints util/divide.cc .ci/changes reached clang
 echo '// A comment.' >>util/divide.cc
 prints '' .ci/changes sources tidy-engine
 prints '' .ci/changes tests asan
