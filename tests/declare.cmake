@@ -4,8 +4,8 @@
 #
 #   ALONE     The file needs a program of its own: it forks, or replaces operator new.
 #   COMPUTES  Most of its time is spent in its own code, which is therefore optimised.
-#   LONG      It takes minutes, so only `ctest -C long` runs it, as .ci/long does. The
-#             sanitizers always run it, because they scale it down.
+#   LONG      It takes a minute or more, so only `ctest -C long` runs it, as .ci/long does.
+#             Its short form, <name>.short, always runs, with LISSOM_SCALE=20.
 #   THREADS   It starts threads, or has the library or another program start them. Only
 #             these tests run under the thread sanitizer. Any other fails if it starts one.
 #   THREADS_IN word...
@@ -48,30 +48,33 @@ function(lissom_test name)
   endif()
   set(test ${folder}${name})
   set(command ${program} --gtest_brief=1 --file=${name}.cc)
-  set(only_with)
-  if(arg_LONG AND NOT LISSOM_SANITIZE)
-    set(only_with CONFIGURATIONS long)
-  endif()
+  set(properties TIMEOUT ${arg_TIMEOUT})
   if(arg_THREADS_IN)
     list(JOIN arg_THREADS_IN "*:*" words)
-    add_test(NAME ${test}.threads ${only_with} COMMAND ${command} --gtest_filter=*${words}*)
-    set_tests_properties(${test}.threads PROPERTIES LABELS threads TIMEOUT ${arg_TIMEOUT})
+    add_test(NAME ${test}.threads COMMAND ${command} --gtest_filter=*${words}*)
+    set_tests_properties(${test}.threads PROPERTIES LABELS threads ${properties})
     if("thread" IN_LIST LISSOM_SANITIZE)
       return()
     endif()
     list(APPEND command --gtest_filter=-*${words}*)
   endif()
   if(arg_THREADS)
-    add_test(NAME ${test} ${only_with} COMMAND ${command})
-    set_tests_properties(${test} PROPERTIES LABELS threads)
+    list(APPEND properties LABELS threads)
   else()
-    add_test(NAME ${test} ${only_with} COMMAND ${command} --no_threads)
+    list(APPEND command --no_threads)
   endif()
-  set_tests_properties(${test} PROPERTIES TIMEOUT ${arg_TIMEOUT})
   if(arg_COMPUTES OR arg_TIMEOUT GREATER 300)
     # ctest starts these first, so that it does not wait for one of them at the end.
-    set_tests_properties(${test} PROPERTIES COST 100)
+    list(APPEND properties COST 100)
   endif()
+  set(only_with)
+  if(arg_LONG AND NOT LISSOM_SANITIZE)  # Under sanitizers all tests are scaled down.
+    set(only_with CONFIGURATIONS long)
+    add_test(NAME ${test}.short COMMAND ${command})
+    set_tests_properties(${test}.short PROPERTIES ENVIRONMENT LISSOM_SCALE=20 ${properties})
+  endif()
+  add_test(NAME ${test} ${only_with} COMMAND ${command})
+  set_tests_properties(${test} PROPERTIES ${properties})
 endfunction()
 
 # lissom_test_program(target computes SOURCE...)

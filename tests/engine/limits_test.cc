@@ -103,7 +103,7 @@ TEST_F(LimitsTest, AKeyOrValueOverItsLimitHasNoEffect) {
 }
 
 TEST_F(LimitsTest, AValueOfOneGibibyteRoundTrips) {
-  if (Scaled(100) < 100) GTEST_SKIP() << "under sanitizers: too large";
+  if (Scaled(100) < 100) GTEST_SKIP() << "too large for the short form";
   const std::string root = MakeDirectory();
   Options options = MakeOptions();
   options.file_system = FileSystem::Posix();
@@ -137,7 +137,7 @@ std::string LongKey(int number) {
 }
 
 TEST_F(LimitsTest, ABatchWithTooManyLongRangeDeletesHasNoEffect) {
-  if (Scaled(100) < 100) GTEST_SKIP() << "under sanitizers: too large";
+  if (Scaled(100) < 100) GTEST_SKIP() << "too large for the short form";
   Reopen();
   WriteBatch batch;
   batch.Put("b", "1");
@@ -156,7 +156,7 @@ TEST_F(LimitsTest, ABatchWithTooManyLongRangeDeletesHasNoEffect) {
 
 // In one block of a table. Other blocks may not be that large.
 TEST_F(LimitsTest, RangeDeletesWithMoreThanAGibibyteOfKeysAreFlushed) {
-  if (Scaled(100) < 100) GTEST_SKIP() << "under sanitizers: too large";
+  if (Scaled(100) < 100) GTEST_SKIP() << "too large for the short form";
   const std::string root = MakeDirectory();
   Options options = MakeOptions();
   options.file_system = FileSystem::Posix();

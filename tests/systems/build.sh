@@ -92,4 +92,4 @@ try_server
 
 mapfile -t folders < <(ninja -C "$build" -t targets all | grep -oE "^tests/$tested([a-z_]+/)*all:" | tr -d :)
 compile "${folders[@]}"
-ctest --test-dir "$build" -j "$jobs" --output-on-failure --no-tests=error --no-label-summary -R "^$tested"
+ctest --test-dir "$build" -C long -j "$jobs" --output-on-failure --no-tests=error --no-label-summary -R "^$tested"

@@ -90,7 +90,8 @@ TEST(RefCounted, CountsFromManyThreads) {
     for (int t = 0; t < 4; ++t) {
       threads.emplace_back([mine = shared] {
         for (int i = 0; i < 10'000; ++i) {
-          // NOLINTNEXTLINE(performance-*): the copy is what is tested.
+          // The copy is what is tested.
+          // NOLINTNEXTLINE(performance-unnecessary-copy-initialization)
           const Ref<Base> copy = mine;
           ASSERT_TRUE(copy);
         }
