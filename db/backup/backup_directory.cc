@@ -138,7 +138,8 @@ absl::Status BackupDirectory::Delete(uint64_t id) const {
   return needed.ok() ? RemoveTablesExcept(*needed) : absl::OkStatus();
 }
 
-absl::Status BackupDirectory::Purge(size_t keep) const {
+absl::Status BackupDirectory::Purge(
+    size_t keep, absl::FunctionRef<absl::Status(uint64_t id)> verify) const {
   LISSOM_ASSIGN_OR_RETURN(const Ids ids, ListIds());
   const auto first_kept = ids.backups.end() - static_cast<ptrdiff_t>(std::min(
                                                   keep, ids.backups.size()));
@@ -154,6 +155,15 @@ absl::Status BackupDirectory::Purge(size_t keep) const {
           absl::StrCat("a backup that would stay has this ", DataFileNoun(name),
                        ", and it is gone"));
     }
+  }
+  if (keep > 0 && keep < ids.backups.size()) {
+    // One of those that stay must be sound.
+    auto next = ids.backups.end();
+    absl::Status status;
+    do {
+      status = verify(*--next);
+    } while (absl::IsDataLoss(status) && next != first_kept);
+    LISSOM_RETURN_IF_ERROR(status);
   }
   LISSOM_RETURN_IF_ERROR(RemoveBackups({ids.backups.begin(), first_kept}, ids));
   return RemoveTablesExcept(needed);

@@ -21,6 +21,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/backup/backup_file.h"
@@ -63,7 +64,8 @@ class BackupDirectory {
   absl::Status RemoveTemporaries() const;
   // As in BackupEngine.
   absl::Status Delete(uint64_t id) const;
-  absl::Status Purge(size_t keep) const;
+  absl::Status Purge(size_t keep,
+                     absl::FunctionRef<absl::Status(uint64_t id)> verify) const;
 
  private:
   std::string DeletedPath(uint64_t id) const;

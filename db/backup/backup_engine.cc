@@ -164,7 +164,8 @@ absl::Status BackupEngine::PurgeOldBackups(size_t keep) {
     LISSOM_ASSIGN_OR_RETURN(
         const BackupDirectory directory,
         BackupDirectory(options_.file_system, path_).Lock());
-    return directory.Purge(keep);
+    return directory.Purge(keep,
+                           [this](uint64_t id) { return VerifyBackup(id); });
   });
 }
 

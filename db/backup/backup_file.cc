@@ -18,26 +18,24 @@ constexpr std::string_view kBackupMagic = "lissombk";
 constexpr size_t kWord = sizeof(uint64_t);
 constexpr size_t kBackupHeaderBytes = 10 * kWord;
 
-struct OpenedBackup {
-  std::unique_ptr<RandomAccessFile> file;
+struct CheckedBackup {
   BackupInfo info;
-  uint64_t body_bytes = 0;
-  uint64_t checksum = 0;  // Of the header.
+  std::string body;
 };
 
-absl::StatusOr<OpenedBackup> OpenBackupFile(FileSystem& files,
-                                            const std::string& path,
-                                            uint64_t id) {
-  LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<RandomAccessFile> file,
+absl::StatusOr<CheckedBackup> ReadCheckedBackup(FileSystem& files,
+                                                const std::string& path,
+                                                uint64_t id) {
+  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
                           files.OpenForRead(path, {}));
-  char scratch[kBackupHeaderBytes];
-  LISSOM_ASSIGN_OR_RETURN(const std::string_view header,
+  char scratch[4096];  // One read is enough for a small backup.
+  LISSOM_ASSIGN_OR_RETURN(const std::string_view start,
                           file->Read(0, sizeof scratch, scratch, {}));
-  const auto word = [header](size_t i) {
-    return DecodeFixed64(header.data() + i * kWord);
+  const auto word = [start](size_t i) {
+    return DecodeFixed64(start.data() + i * kWord);
   };
-  if (header.size() != sizeof scratch || !header.starts_with(kBackupMagic) ||
-      word(9) != Hash64(header.substr(0, 9 * kWord))) {
+  if (start.size() < kBackupHeaderBytes || !start.starts_with(kBackupMagic) ||
+      word(9) != Hash64(start.substr(0, 9 * kWord))) {
     return CorruptionError(path, 0, "the header of the backup is damaged");
   }
   const uint64_t blob_files = word(1) >> 32;
@@ -53,8 +51,19 @@ absl::StatusOr<OpenedBackup> OpenBackupFile(FileSystem& files,
       word(5) > word(8) / kWord || blob_files > word(8) / kWord - word(5)) {
     return CorruptionError(path, size, "the file has the wrong size");
   }
-  return OpenedBackup{
-      .file = std::move(file),
+  std::string buffer;
+  std::string_view rest = start.substr(kBackupHeaderBytes);
+  if (start.size() < size) {
+    buffer.resize(size - kBackupHeaderBytes);
+    LISSOM_ASSIGN_OR_RETURN(
+        rest, file->Read(kBackupHeaderBytes, buffer.size(), buffer.data(), {}));
+  }
+  const std::string_view body = rest.substr(0, word(8));
+  if (rest.size() != word(8) + kWord ||
+      DecodeFixed64(rest.data() + body.size()) != Hash64(body, word(9))) {
+    return CorruptionError(path, kBackupHeaderBytes, "checksum mismatch");
+  }
+  return CheckedBackup{
       .info = {.id = id,
                .time = absl::FromUnixMicros(static_cast<int64_t>(word(3))),
                .last_sequence = word(4),
@@ -62,8 +71,7 @@ absl::StatusOr<OpenedBackup> OpenBackupFile(FileSystem& files,
                .bytes = word(6),
                .copied_bytes = word(7),
                .blob_files = blob_files},
-      .body_bytes = word(8),
-      .checksum = word(9)};
+      .body = std::string(body)};
 }
 
 absl::StatusOr<ManifestState> StateOfEdit(std::string_view bytes) {
@@ -113,27 +121,18 @@ absl::StatusOr<std::string> EncodeBackup(const BackupContent& content) {
 absl::StatusOr<BackupInfo> ReadBackupInfo(FileSystem& files,
                                           const std::string& path,
                                           uint64_t id) {
-  LISSOM_ASSIGN_OR_RETURN(const OpenedBackup opened,
-                          OpenBackupFile(files, path, id));
-  return opened.info;
+  LISSOM_ASSIGN_OR_RETURN(const CheckedBackup checked,
+                          ReadCheckedBackup(files, path, id));
+  return checked.info;
 }
 
 absl::StatusOr<BackupContent> ReadBackup(FileSystem& files,
                                          const std::string& path, uint64_t id) {
-  LISSOM_ASSIGN_OR_RETURN(const OpenedBackup opened,
-                          OpenBackupFile(files, path, id));
-  std::string scratch(opened.body_bytes + kWord, '\0');
-  LISSOM_ASSIGN_OR_RETURN(const std::string_view rest,
-                          opened.file->Read(kBackupHeaderBytes, scratch.size(),
-                                            scratch.data(), {}));
-  std::string_view body = rest.substr(0, opened.body_bytes);
-  if (rest.size() != scratch.size() ||
-      DecodeFixed64(rest.data() + body.size()) !=
-          Hash64(body, opened.checksum)) {
-    return CorruptionError(path, kBackupHeaderBytes, "checksum mismatch");
-  }
-  BackupContent content = {.info = opened.info};
-  const uint64_t count = opened.info.tables + opened.info.blob_files;
+  LISSOM_ASSIGN_OR_RETURN(const CheckedBackup checked,
+                          ReadCheckedBackup(files, path, id));
+  std::string_view body = checked.body;
+  BackupContent content = {.info = checked.info};
+  const uint64_t count = checked.info.tables + checked.info.blob_files;
   absl::StatusOr<ManifestState> state = StateOfEdit(body.substr(count * kWord));
   if (absl::IsUnimplemented(state.status())) {
     return absl::UnimplementedError(

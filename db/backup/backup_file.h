@@ -7,8 +7,6 @@
 //   body    HashOfEnds of each file, in the order of DataFilesOf;
 //           the first edit of a manifest (db/FORMAT.md)
 //   end     XXH3-64 of the body, with the checksum of the header as its seed
-//
-// A list of the backups reads only the headers.
 #ifndef LISSOM_DB_BACKUP_BACKUP_FILE_H_
 #define LISSOM_DB_BACKUP_BACKUP_FILE_H_
 

@@ -102,7 +102,8 @@ class LISSOM_EXPORT BackupEngine {
   absl::Status DeleteBackup(uint64_t id);
   // Removes all backups but the `keep` newest, and what interrupted calls have
   // left. kDataLoss, and nothing is removed: the file of one of those that
-  // would stay is damaged, or one of their tables is missing.
+  // would stay is damaged, one of their tables is missing, or none of them
+  // passes VerifyBackup. So a purge that removes a backup reads the newest one.
   absl::Status PurgeOldBackups(size_t keep);
 
  private:

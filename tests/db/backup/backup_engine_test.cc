@@ -205,6 +205,30 @@ TEST_F(BackupTest, KeepsGoodBackupsWhileANewerOneIsDamaged) {
   EXPECT_EQ(Restored(*engine_, 1), contents_[1]);
 }
 
+TEST_F(BackupTest, AListFindsDamageInEachByteOfABackupsFile) {
+  AddTable();
+  Backup();
+  const std::string path = "/b/000001.backup";
+  const size_t size = Must(disk_->GetBytes(path)).size();
+  for (size_t at = 0; at < size; ++at) {
+    Must(disk_->FlipBit(path, 8 * at));
+    ASSERT_TRUE(absl::IsDataLoss(Must(engine_->ListBackups())[0].status)) << at;
+    Must(disk_->FlipBit(path, 8 * at));
+  }
+}
+
+TEST_F(BackupTest, APurgeNeverRemovesTheLastSoundBackup) {
+  Backup();
+  Backup();
+  AddTable();
+  Backup();
+  Must(disk_->FlipBit(FilesWith(*disk_, ".sst").back(), 800));
+  EXPECT_EQ(engine_->PurgeOldBackups(1).code(), StatusCode::kDataLoss);
+  EXPECT_EQ(IdsOf(*engine_), (Ids{1, 2, 3}));
+  Must(engine_->PurgeOldBackups(2));
+  EXPECT_EQ(IdsOf(*engine_), (Ids{2, 3}));
+}
+
 TEST_F(BackupTest, WrongCallsChangeNothing) {
   AddTable();
   Backup();
