@@ -75,6 +75,9 @@ absl::Status GetChanged(const Reader& reader, const ReadOptions& options,
 absl::Status BatchIndex::Get(WriteBatch& batch, const Family& family,
                              const ReadOptions& options, std::string_view key,
                              ValueOut out) {
+  if (out.string == nullptr && out.pinned == nullptr) {
+    return absl::InvalidArgumentError("the pointer for the value is null");
+  }
   LISSOM_RETURN_IF_ERROR(CheckReadable(batch, family));
   const Reader& reader = family.reader();
   KeyChanges changes;

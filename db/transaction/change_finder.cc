@@ -138,10 +138,22 @@ absl::StatusOr<bool> ChangeFinder::InEntries(InternalIterator& entries,
   } else {
     entries.SeekToFirst();
   }
-  for (; entries.Valid(); entries.Next()) {
+  // The first version of a key is its newest. A seek skips the others if
+  // there are so many that two samples in a row have the same key.
+  constexpr size_t kStepsPerSample = 8;
+  std::string sample;
+  for (size_t step = 1; entries.Valid(); ++step) {
     const InternalKeyView key = entries.key();
     if (EndsBefore(keys, key.user_key)) return false;
     if (key.sequence() > after_) return true;
+    if (step % kStepsPerSample == 0) {
+      if (key.user_key == sample) {
+        entries.Seek({sample, /*trailer=*/0});
+        continue;
+      }
+      sample = key.user_key;
+    }
+    entries.Next();
   }
   LISSOM_RETURN_IF_ERROR(entries.status());
   return false;

@@ -38,7 +38,7 @@ class ChangeFinder {
       : view_(view), order_(view.version().order()), after_(after) {}
 
   absl::StatusOr<bool> HasChanged(std::string_view key) const;
-  // Cost: it visits the entries that the sources with newer sequences have in
+  // Cost: it visits the keys that the sources with newer sequences have in
   // the interval.
   absl::StatusOr<bool> HasChanged(const KeyInterval& keys) const;
 

@@ -390,6 +390,9 @@ absl::Status TransactionImpl::Read(const ReadOptions& options,
     } else {
       claimed_.Add(family->id, key);
     }
+    if (for_update && out.string == nullptr && out.pinned == nullptr) {
+      return absl::OkStatus();
+    }
     ReadOptions at_snapshot = options;
     at_snapshot.snapshot = snapshot_.get();
     return index_.Get(batch_, *family, at_snapshot, key, out);

@@ -83,6 +83,36 @@ uint64_t WorkForEachStep(TransactionOptions kind, int steps) {
   return order->comparisons / static_cast<uint64_t>(steps);
 }
 
+// Returns the comparisons of a range delete over a key with so many versions.
+// It must find the conflict behind them.
+uint64_t WorkWithVersions(int versions, bool flushes) {
+  const auto order = std::make_shared<CountingOrder>();
+  Options options;
+  options.comparator = order;
+  SmallDb db(options);
+  std::vector<std::unique_ptr<const Snapshot>> snapshots;
+  absl::Status status;
+  for (int i = 0; i < versions; ++i) {
+    status.Update(db->Put({}, "b", ""));
+    snapshots.push_back(db->GetSnapshot());
+  }
+  const auto t = db->BeginTransaction();
+  status.Update(db->Put({}, "c", ""));
+  if (flushes) status.Update(db->Flush());
+  order->comparisons = 0;
+  status.Update(t->DeleteRange("a", "c"));
+  EXPECT_TRUE(status.ok()) << status;
+  EXPECT_TRUE(absl::IsAborted(t->DeleteRange("", "d")));
+  return order->comparisons;
+}
+
+TEST(TransactionCost, GrowsLittleWithOldVersionsInARange) {
+  for (const bool flushes : {false, true}) {
+    EXPECT_LT(WorkWithVersions(1000, flushes),
+              2 * WorkWithVersions(100, flushes));
+  }
+}
+
 TEST(TransactionCost, GrowsLittleWithRollbacksAndOverlappingRanges) {
   for (const TransactionOptions& kind : {kWithLocks, kOptimistically}) {
     EXPECT_LT(WorkForEachStep(kind, 1000), 2 * WorkForEachStep(kind, 100));

@@ -35,6 +35,23 @@ absl::Status Ingest(SmallDb& db, std::string_view key, std::string_view end) {
   return db->IngestExternalFiles({.move_files = true}, files);
 }
 
+TEST(Transaction, GetForUpdateWithoutAValueOnlyClaimsTheKey) {
+  SmallDb db;
+  Must(db->Put({}, "a", "1"));
+  std::string* const no_value = nullptr;
+  const auto optimistic = db->BeginTransaction(kOptimistically);
+  Must(optimistic->GetForUpdate({}, "a", no_value));
+  const auto locking = db->BeginTransaction();
+  for (const char* key : {"a", "absent"}) {
+    Must(locking->GetForUpdate({}, key, no_value));
+    Expect(Code::kDeadlineExceeded, db->Put({}, key, "2"));
+  }
+  Expect(Code::kInvalidArgument, locking->Get({}, "a", no_value));
+  Must(locking->Commit());
+  Must(db->Put({}, "a", "2"));
+  Expect(Code::kAborted, optimistic->Commit());
+}
+
 // Removes the value "filtered".
 struct Filters final : CompactionFilterFactory {
   struct Remover final : CompactionFilter {
