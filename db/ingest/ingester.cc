@@ -289,6 +289,8 @@ class Ingestion {
     LISSOM_SYNC_POINT("Ingester:BeforeVisible");
     deps_.writes.PublishSequence();
     is_visible_ = true;
+    // Even if this fails, the ingestion is durable and visible.
+    deps_.writes.ConfirmIngestion().IgnoreError();
     Quietly([&] { Report(edit); });
     return absl::OkStatus();
   }

@@ -237,6 +237,8 @@ class Replay {
     }
     LISSOM_RETURN_IF_ERROR(status);
     result_.last_applied += batch->count();
+    result_.confirmed_ingestion = last_marker_;
+    if (IsIngestMarker(record.payload)) last_marker_ = record.ordinal;
     return absl::OkStatus();
   }
 
@@ -350,6 +352,7 @@ class Replay {
   const absl::FunctionRef<absl::Status(std::string_view, SequenceNumber)>
       apply_;
   LogReplayResult result_;
+  SequenceNumber last_marker_ = 0;  // Of an ingestion.
   SyncMark greatest_mark_;
   std::optional<Break> break_;
   // True if valid records follow the break in the same log.
@@ -366,6 +369,18 @@ absl::StatusOr<LogReplayResult> ReplayLogs(
                                    SequenceNumber first)>
         apply) {
   return Replay(input, apply).Run();
+}
+
+absl::Status CheckHasIngestions(const ManifestState& manifest,
+                                const LogReplayResult& replay,
+                                const std::string& directory) {
+  if (replay.confirmed_ingestion <= manifest.last_sequence) {
+    return absl::OkStatus();
+  }
+  return CorruptionError(
+      ManifestFileName(directory, manifest.manifest_number),
+      manifest.manifest_bytes,
+      "the edit of a finished ingestion is damaged or missing");
 }
 
 bool IsIngestMarker(std::string_view batch) {

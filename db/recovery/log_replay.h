@@ -52,6 +52,9 @@ struct LogReplayResult {
   // Sequences up to this one must not be used again, because lost records may
   // have had them.
   SequenceNumber last_seen = 0;
+  // The sequence of the last ingestion whose marker has a record behind it. No
+  // record is written there until the edit is durable. 0: there is none.
+  SequenceNumber confirmed_ingestion = 0;
   uint64_t records = 0;
   bool torn = false;  // A torn tail was left out.
   std::string torn_where;
@@ -66,6 +69,12 @@ absl::StatusOr<LogReplayResult> ReplayLogs(
     absl::FunctionRef<absl::Status(std::string_view batch,
                                    SequenceNumber first)>
         apply);
+
+// kDataLoss: `manifest` has lost the edit of an ingestion.
+// Requires: it was read after the last record of `replay` was written.
+absl::Status CheckHasIngestions(const ManifestState& manifest,
+                                const LogReplayResult& replay,
+                                const std::string& directory);
 
 // Is this the record of an ingestion? Its tables come with the manifest.
 bool IsIngestMarker(std::string_view batch);

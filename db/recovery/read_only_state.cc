@@ -43,8 +43,10 @@ class Attempt {
     LISSOM_SYNC_POINT("ReadOnly:TablesOpened");
     LISSOM_RETURN_IF_ERROR(FreezeLogs());
     LISSOM_SYNC_POINT("ReadOnly:LogsFrozen");
-    LISSOM_RETURN_IF_ERROR(CheckFamilies());
-    LISSOM_RETURN_IF_ERROR(Replay());
+    LISSOM_ASSIGN_OR_RETURN(const ManifestState now,
+                            ReadManifest(*files_, deps_.directory));
+    LISSOM_RETURN_IF_ERROR(CheckFamilies(now));
+    LISSOM_RETURN_IF_ERROR(Replay(now));
     files_->Forget();
     state_.files = files_;
     state_.manifest = std::move(manifest_);
@@ -117,9 +119,7 @@ class Attempt {
   // since the manifest was read. The frozen logs may have changes that came
   // after that. Together with the old families these would be a state that
   // never existed.
-  absl::Status CheckFamilies() const {
-    LISSOM_ASSIGN_OR_RETURN(const ManifestState now,
-                            ReadManifest(*files_, deps_.directory));
+  absl::Status CheckFamilies(const ManifestState& now) const {
     if (now.last_family == manifest_.last_family &&
         now.families == manifest_.families) {
       return absl::OkStatus();
@@ -132,7 +132,7 @@ class Attempt {
         {.file = path});
   }
 
-  absl::Status Replay() {
+  absl::Status Replay(const ManifestState& now) {
     ReplayMemtables memtables(manifest_, sources_);
     state_.last_sequence = manifest_.flushed_sequence;
     LogPosition position;
@@ -164,7 +164,7 @@ class Attempt {
     KeepMemtables(memtables);
     if (!has_stopped) state_.position = position;
     state_.is_torn = replay.torn;
-    return absl::OkStatus();
+    return CheckHasIngestions(now, replay, deps_.directory);
   }
 
   // Takes over the memtables. Later changes go to new ones.

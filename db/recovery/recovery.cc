@@ -247,6 +247,7 @@ absl::StatusOr<RecoveredState> Recover(const RecoveryDeps& deps) {
                  [&](std::string_view batch, SequenceNumber first) {
                    return replayer.Apply(batch, first);
                  }));
+  LISSOM_RETURN_IF_ERROR(CheckHasIngestions(manifest, state.replay, directory));
   LISSOM_RETURN_IF_ERROR(replayer.FlushAll());
   if (state.replay.torn) {
     deps.log.Log(

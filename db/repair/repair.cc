@@ -139,6 +139,8 @@ class Repairer {
       // manifest may have lost its last edits.
       if (survey.HasUnlisted()) has_levels_ = false;
     }
+    // If the ingested tables are gone, too, any key may have lost a change.
+    if (has_levels_) log_damage_.Update(lost_edit_);
     if (!has_levels_ || !log_damage_.ok()) {
       logs_ = std::make_unique<LogSalvage>(job_, present_.logs);
       LISSOM_RETURN_IF_ERROR(logs_->Survey());
@@ -168,7 +170,7 @@ class Repairer {
                          .level = entry.level,
                          .original = entry.table.number});
     }
-    log_damage_ =
+    const absl::StatusOr<LogReplayResult> replay =
         ReplayLogs({.file_system = job_.files(),
                     .directory = job_.directory(),
                     .mode = job_.options().wal_recovery_mode,
@@ -178,8 +180,11 @@ class Repairer {
                      lacks_ingestion_ |=
                          first > state.last_sequence && IsIngestMarker(batch);
                      return CheckLoggedBatch(batch, state.last_family);
-                   })
-            .status();
+                   });
+    log_damage_ = replay.status();
+    if (replay.ok()) {
+      lost_edit_ = CheckHasIngestions(state, *replay, job_.directory());
+    }
     return absl::IsDataLoss(log_damage_) ? absl::OkStatus() : log_damage_;
   }
 
@@ -410,6 +415,7 @@ class Repairer {
   bool has_levels_ = false;  // The manifest says which tables count, and where.
   // A log has the marker of an ingestion that the manifest does not have.
   bool lacks_ingestion_ = false;
+  absl::Status lost_edit_;  // An error if that ingestion had finished.
   std::vector<SavedTable> tables_;
   std::set<uint64_t> damaged_;        // Of these.
   absl::Status log_damage_;           // What Open would say of the logs.

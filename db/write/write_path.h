@@ -268,6 +268,9 @@ class WritePath {
   // Takes `sequences` for an ingestion, writes its marker, and syncs the logs.
   // Latches a failure. Reads see the sequences after PublishSequence.
   absl::Status LogIngestion(uint32_t sequences);
+  // Writes an empty batch behind the marker, and syncs it. Latches a failure.
+  // Requires: the edit is durable. This record proves that to a later Open.
+  absl::Status ConfirmIngestion() { return LogIngestion(0); }
   void PublishSequence() {
     visible_.store(last_sequence_, std::memory_order_release);
   }

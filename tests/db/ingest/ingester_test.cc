@@ -11,7 +11,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "lissom/repair.h"
 #include "lissom/transaction.h"
 #include "tests/db/ingest/ingest_world.h"
 #include "tests/support/counting_file_system.h"
@@ -90,6 +92,61 @@ TEST(Ingester, ItIsDurableAfterWritesWithoutALog) {
   IngestWorld after(disk->CrashImageNow(CrashPolicy::SyncedOnly()));
   EXPECT_EQ(after.State(), "a=logged c=1 |");
   EXPECT_GE(after.db->LatestSequence(), world.db->LatestSequence());
+}
+
+// Returns the files of a database whose manifest has lost the edit of an
+// acknowledged ingestion.
+std::shared_ptr<MemoryFileSystem> WithLostEdit(bool writes_later, bool closes) {
+  const auto disk = std::make_shared<MemoryFileSystem>();
+  IngestWorld world(disk);
+  std::string manifest;
+  size_t edit = 0;  // Its offset.
+  SyncPoints::Set("Ingester:BeforeEdit", [&] {
+    for (const std::string& path : disk->Files()) {
+      if (path.starts_with("/db/MANIFEST")) manifest = path;
+    }
+    edit = disk->GetBytes(manifest).value().size();
+  });
+  world.Must(world.Ingest({{world.first, world.File("price=new")}},
+                          {.move_files = true}));
+  SyncPoints::ClearAll();
+  if (writes_later) world.Must(world.db->Put({.sync = true}, "later", "1"));
+  if (closes) world.Must(world.db->Close());
+  auto image = disk->CrashImageNow(CrashPolicy::SyncedOnly());
+  world.Must(closes ? image->Truncate(manifest, edit)
+                    : image->FlipBit(manifest, 8 * (edit + 40)));
+  return image;
+}
+
+TEST(Ingester, ALostEditIsReportedAndItsTableStays) {
+  Options options = IngestWorld().options;
+  for (const bool writes_later : {false, true}) {
+    for (const bool closes : {false, true}) {
+      SCOPED_TRACE(testing::Message() << writes_later << closes);
+      const auto image = WithLostEdit(writes_later, closes);
+      options.file_system = image;
+      const std::vector<std::string> files = image->Files();
+      EXPECT_TRUE(absl::IsDataLoss(DB::OpenReadOnly(options, "/db").status()));
+      EXPECT_TRUE(absl::IsDataLoss(DB::Open(options, "/db").status()));
+      EXPECT_EQ(image->Files(), files);
+    }
+  }
+}
+
+TEST(Ingester, ARepairReportsALostEditEvenIfItsTableIsGone) {
+  Options options = IngestWorld().options;
+  for (const bool is_gone : {false, true}) {
+    const auto image = WithLostEdit(/*writes_later=*/true, /*closes=*/false);
+    options.file_system = image;
+    for (const std::string& path : image->Files()) {
+      if (!is_gone || !path.ends_with(".sst")) continue;
+      IngestWorld::Must(image->RemoveFile(path, {}));
+    }
+    const RepairReport report = DB::Repair(options, "/db").value();
+    EXPECT_THAT(report.hurt, testing::Contains(testing::Field(
+                                 &HurtRange::kind, HurtRange::Kind::kLost)));
+    EXPECT_EQ(IngestWorld(image).State(), "later=1 |");
+  }
 }
 
 TEST(Ingester, ReplacedTablesAreRemovedUnread) {
