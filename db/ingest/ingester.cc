@@ -86,7 +86,8 @@ class Ingestion {
       LISSOM_RETURN_IF_ERROR(ClearWay());
       LISSOM_RETURN_IF_ERROR(Admit());
     }
-    staged_.RemoveSources();
+    // The last sync may have found that the directory is gone.
+    if (deps_.writes.latched().ok()) staged_.RemoveSources();
     Quietly([this] { deps_.families.Reclaim(); });
     return absl::OkStatus();
   }

@@ -149,6 +149,20 @@ TEST(Ingester, ARepairReportsALostEditEvenIfItsTableIsGone) {
   }
 }
 
+TEST(Ingester, AMovedFileKeepsItsSourceIfTheLastSyncFails) {
+  IngestWorld world;
+  SyncPoints::Set("Ingester:BeforeVisible",
+                  [&] { world.faults->Arm({.op = FileOp::kSync}); });
+  world.Must(
+      world.Ingest({{world.first, world.File("a=1")}}, {.move_files = true}));
+  SyncPoints::ClearAll();
+  EXPECT_EQ(world.Count("/in"), 1u);
+  world.Must(world.db->Resume());
+  world.Put("b", "2");
+  world.Reopen();
+  EXPECT_EQ(world.State(), "a=1 b=2 |");
+}
+
 TEST(Ingester, ReplacedTablesAreRemovedUnread) {
   IngestWorld world;
   world.Add("b=0 c=0");
