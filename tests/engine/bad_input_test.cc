@@ -307,15 +307,18 @@ Status Repair(World& w) {
   return status;
 }
 
-// One row for each file that the call creates, and for each of its appends.
-void AddFullDiskRows(const Row& good, Rows* rows) {
+// One row for each file that the call creates, and for each of its appends but
+// the last `late_appends`, which come when the call has taken effect.
+void AddFullDiskRows(const Row& good, Rows* rows, uint64_t late_appends = 0) {
   World counted;
   good.prepare(counted);
   StateOf(counted, /*with_files=*/false);
   counted.files->ResetCounters();
   ExpectOk(good.call(counted));
   for (const FileOp op : {FileOp::kCreate, FileOp::kAppend}) {
-    for (uint64_t step = 0; step < counted.files->count(op); ++step) {
+    const uint64_t steps =
+        counted.files->count(op) - (op == FileOp::kAppend ? late_appends : 0);
+    for (uint64_t step = 0; step < steps; ++step) {
       const auto call = [good, op, step](World& w) {
         w.files->Arm(
             {.op = op, .skip = step, .sticky = true, .error_number = ENOSPC});
@@ -350,12 +353,14 @@ Rows FullDiskRows() {
   for (const Row& good :
        Rows{{"a commit", Commit, kOk, "", FlushAll, true},
             {"a file to ingest", write_file, kOk, "", FlushAll},
-            {"an ingestion", Ingest, kOk, "", flush_and_make_file, true},
             {"a backup", BackUp, kOk, "", back_up_and_change},
             {"a restore", Restore, kOk, "", MakeBackup},
             {"a repair", Repair, kOk, "", MakeBrokenCopy, true}}) {
     AddFullDiskRows(good, &rows);
   }
+  // For its last append, see Ingester.SucceedsIfOnlyItsLastRecordFails.
+  AddFullDiskRows({"an ingestion", Ingest, kOk, "", flush_and_make_file, true},
+                  &rows, /*late_appends=*/1);
   return rows;
 }
 

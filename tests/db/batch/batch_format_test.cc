@@ -415,6 +415,7 @@ TEST(BatchFormat, APutWithExpiryEndsWithItsTime) {
   EXPECT_EQ(batch.data(),
             Header(1) + Entry(kExpiryTag, PutBody("k", "v" + time)));
   EXPECT_EQ(FeaturesOfBatch(batch.data()).value_or(0), kExpiry);
+  EXPECT_TRUE(RefusedOrWhole(batch.data()));
   Lines old_handler;
   EXPECT_TRUE(absl::IsUnimplemented(batch.Iterate(&old_handler)));
   for (const std::string& value : {time.substr(0, 7), std::string(8, '\0')}) {

@@ -15,8 +15,8 @@
 namespace lissom {
 
 // The changes of a batch as lines: P"key"="value", D"key", R"begin"="end",
-// M"key"="operand", L"note". Those of a column family end with its id:
-// D"key" in 3.
+// M"key"="operand", L"note", and E"key"="value" for a put that expires. Those
+// of a column family end with its id: D"key" in 3.
 class Lines final : public WriteBatch::Handler {
  public:
   absl::Status Put(std::string_view key, std::string_view value) override {
@@ -31,6 +31,10 @@ class Lines final : public WriteBatch::Handler {
   }
   absl::Status Merge(std::string_view key, std::string_view operand) override {
     return Add('M', key, operand);
+  }
+  absl::Status PutWithExpiry(std::string_view key, std::string_view value,
+                             absl::Time /*expires_at*/) override {
+    return Add('E', key, value);
   }
   absl::Status LogData(std::string_view blob) override {
     return Add('L', blob, {});
@@ -51,6 +55,11 @@ class Lines final : public WriteBatch::Handler {
                        std::string_view operand) override {
     return In(family, Add('M', key, operand));
   }
+  absl::Status PutWithExpiryCF(uint32_t family, std::string_view key,
+                               std::string_view value,
+                               absl::Time /*expires_at*/) override {
+    return In(family, Add('E', key, value));
+  }
 
   std::vector<std::string> lines;
   size_t fail_after = SIZE_MAX;
@@ -67,7 +76,7 @@ class Lines final : public WriteBatch::Handler {
     line += '"';
     line += key;
     line += '"';
-    if (kind == 'P' || kind == 'R' || kind == 'M') {
+    if (kind != 'D' && kind != 'L') {
       line += "=\"";
       line += value;
       line += '"';

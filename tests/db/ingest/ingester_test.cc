@@ -1,6 +1,7 @@
 // What an ingestion means for reads, and how it meets memtables, compactions
 // and other calls.
 #include <atomic>
+#include <cerrno>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -149,18 +150,22 @@ TEST(Ingester, ARepairReportsALostEditEvenIfItsTableIsGone) {
   }
 }
 
-TEST(Ingester, AMovedFileKeepsItsSourceIfTheLastSyncFails) {
-  IngestWorld world;
-  SyncPoints::Set("Ingester:BeforeVisible",
-                  [&] { world.faults->Arm({.op = FileOp::kSync}); });
-  world.Must(
-      world.Ingest({{world.first, world.File("a=1")}}, {.move_files = true}));
-  SyncPoints::ClearAll();
-  EXPECT_EQ(world.Count("/in"), 1u);
-  world.Must(world.db->Resume());
-  world.Put("b", "2");
-  world.Reopen();
-  EXPECT_EQ(world.State(), "a=1 b=2 |");
+TEST(Ingester, SucceedsIfOnlyItsLastRecordFails) {
+  for (const FileOp op : {FileOp::kAppend, FileOp::kSync}) {
+    SCOPED_TRACE(ToString(op));
+    IngestWorld world;
+    SyncPoints::Set("Ingester:BeforeVisible", [&] {
+      world.faults->Arm({.op = op, .error_number = ENOSPC});
+    });
+    world.Must(
+        world.Ingest({{world.first, world.File("a=1")}}, {.move_files = true}));
+    SyncPoints::ClearAll();
+    EXPECT_EQ(world.Count("/in"), 1u) << "the source must stay";
+    world.Must(world.db->Resume());
+    world.Put("b", "2");
+    world.Reopen();
+    EXPECT_EQ(world.State(), "a=1 b=2 |");
+  }
 }
 
 TEST(Ingester, ReplacedTablesAreRemovedUnread) {
