@@ -39,6 +39,7 @@ class ScalerTest : public testing::Test {
         std::count_if(map_.servers.begin(), map_.servers.end(),
                       [](const Server& each) { return each.KeepsData(); });
     std::vector<ServerReport> reports(map_.servers.size(), {.is_known = true});
+    if (sharing == 0) return reports;
     for (const Server& server : map_.servers) {
       if (!server.KeepsData()) continue;
       ServerReport& report = reports[server.number - 1];

@@ -192,10 +192,10 @@ TEST_F(RejoinTest, ASymbolicLinkStays) {
   options_.directory = (folder / "db").string();
   StoreServer();
   for (const bool after_a_crash : {false, true}) {
+    SCOPED_TRACE(after_a_crash);
     const auto rejoin = PutAside();
     ASSERT_TRUE(rejoin.ok() && rejoin->has_value()) << rejoin.status();
-    EXPECT_EQ((*rejoin)->directory, (folder / "disk" / "db").string())
-        << after_a_crash;
+    EXPECT_EQ((*rejoin)->directory, (folder / "disk" / "db").string());
     EXPECT_TRUE(Exists((folder / "disk" / "db.old-1").string()));
   }
   EXPECT_TRUE(std::filesystem::is_symlink(folder / "db"));

@@ -58,8 +58,9 @@ inline absl::StatusOr<cluster::Reply> Call(Member& member,
 
 inline absl::Status Change(Member& member, const cluster::MapChange& change) {
   std::promise<absl::Status> promise;
-  member.Change(change, kDeadline,
-                [&promise](absl::Status status) { promise.set_value(status); });
+  member.Change(change, kDeadline, [&promise](const absl::Status& status) {
+    promise.set_value(status);
+  });
   return promise.get_future().get();
 }
 

@@ -23,6 +23,7 @@ std::vector<NewTable> Tables(const std::vector<std::string>& shapes) {
 
 std::vector<std::string> Keys(const std::vector<KeyAxis::Mark>& marks) {
   std::vector<std::string> keys;
+  keys.reserve(marks.size());
   for (const KeyAxis::Mark& mark : marks) keys.emplace_back(mark.key);
   return keys;
 }
