@@ -416,7 +416,15 @@ TEST(BatchFormat, APutWithExpiryEndsWithItsTime) {
             Header(1) + Entry(kExpiryTag, PutBody("k", "v" + time)));
   EXPECT_EQ(FeaturesOfBatch(batch.data()).value_or(0), kExpiry);
   EXPECT_TRUE(RefusedOrWhole(batch.data()));
-  Lines old_handler;
+  struct : WriteBatch::Handler {
+    absl::Status Put(std::string_view /*key*/,
+                     std::string_view /*value*/) override {
+      return absl::OkStatus();
+    }
+    absl::Status Delete(std::string_view /*key*/) override {
+      return absl::OkStatus();
+    }
+  } old_handler;
   EXPECT_TRUE(absl::IsUnimplemented(batch.Iterate(&old_handler)));
   for (const std::string& value : {time.substr(0, 7), std::string(8, '\0')}) {
     EXPECT_TRUE(absl::IsInvalidArgument(
