@@ -152,19 +152,21 @@ TEST(Ingester, ARepairReportsALostEditEvenIfItsTableIsGone) {
 
 TEST(Ingester, SucceedsIfOnlyItsLastRecordFails) {
   for (const FileOp op : {FileOp::kAppend, FileOp::kSync}) {
-    SCOPED_TRACE(ToString(op));
-    IngestWorld world;
-    SyncPoints::Set("Ingester:BeforeVisible", [&] {
-      world.faults->Arm({.op = op, .error_number = ENOSPC});
-    });
-    world.Must(
-        world.Ingest({{world.first, world.File("a=1")}}, {.move_files = true}));
-    SyncPoints::ClearAll();
-    EXPECT_EQ(world.Count("/in"), 1u) << "the source must stay";
-    world.Must(world.db->Resume());
-    world.Put("b", "2");
-    world.Reopen();
-    EXPECT_EQ(world.State(), "a=1 b=2 |");
+    for (const int error : {EIO, ENOSPC}) {
+      SCOPED_TRACE(testing::Message() << ToString(op) << " " << error);
+      IngestWorld world;
+      SyncPoints::Set("Ingester:BeforeVisible", [&] {
+        world.faults->Arm({.op = op, .error_number = error});
+      });
+      world.Must(world.Ingest({{world.first, world.File("a=1")}},
+                              {.move_files = true}));
+      SyncPoints::ClearAll();
+      EXPECT_EQ(world.Count("/in"), 1u) << "the source must stay";
+      world.Must(world.db->Resume());
+      world.Put("b", "2");
+      world.Reopen();
+      EXPECT_EQ(world.State(), "a=1 b=2 |");
+    }
   }
 }
 
