@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "db/filename.h"
+#include "db/open/paths.h"
 #include "lissom/backup.h"
 #include "lissom/repair.h"
 #include "tests/support/operations/junk_filter.h"
@@ -163,7 +164,9 @@ absl::Status RemoveCopy(CopyWay way, const Options& options,
   absl::Status destroyed = DB::Destroy(options, path);
   if (way == CopyWay::kCheckpoint || way == CopyWay::kBackup) return destroyed;
   // Destroy does not know what the damage and the repair have left.
-  return RemoveTree(*FilesOf(options), path);
+  const std::shared_ptr<FileSystem> files = FilesOf(options);
+  LISSOM_RETURN_IF_ERROR(RemoveTree(*files, path));
+  return files->SyncDirectory(ParentOf(path));  // Or a power cut undoes it.
 }
 
 absl::Status VerifyBackups(const Options& options, const std::string& path) {
