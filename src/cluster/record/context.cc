@@ -66,6 +66,7 @@ std::string EncodeContext(const Context& context, const ContextScope& scope) {
   context.clock.AppendTo(&bytes);
   if (context.own.has_value()) AppendEvent(&bytes, *context.own);
   std::string hashed;
+  hashed.reserve(kMaxVarint64Bytes + scope.key.size() + bytes.size());
   AppendLengthPrefixed(&hashed, scope.key);
   hashed += bytes;
   AppendFixed64(&bytes, Hash64(hashed, scope.secret));
