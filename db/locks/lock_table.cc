@@ -88,15 +88,65 @@ void MakeRoomForOne(std::vector<T>& items) {
 
 }  // namespace
 
+// One call of Lock, LockAll or Pass::Await. It begins and ends under the mutex.
+struct LockTable::Request {
+  Owner& owner;
+  const absl::Duration timeout;  // For all its waits together.
+  // What it asks for: these keys, or those that the batch changes.
+  const std::span<const LockedKeys> keys = {};
+  const std::string_view batch = {};
+  // The time of its first wait, and the last ticket before that.
+  std::optional<absl::Duration> waits_since = std::nullopt;
+  uint64_t last_older_ticket = UINT64_MAX;
+  // Its reservation, if it has one.
+  std::optional<LockedKeySet> reserved = std::nullopt;
+  uint64_t ticket = 0;
+
+  ~Request() {
+    if (reserved.has_value()) EndReservation();
+  }
+
+  absl::Status Reserve() {
+    LockTable& table = owner.table_;
+    table.mu_.AssertHeld();
+    std::vector<LockedKeys> all(keys.begin(), keys.end());
+    const auto add = [&](const LockedKeys& changed) {
+      all.push_back(changed);
+      return true;
+    };
+    if (!batch.empty()) LISSOM_RETURN_IF_ERROR(ForEachChange(batch, add));
+    MakeRoomForOne(table.reservations_);
+    reserved.emplace(std::move(all));
+    ticket = ++table.last_ticket_;
+    table.reservations_.push_back(this);
+    return absl::OkStatus();
+  }
+  void EndReservation() const {
+    LockTable& table = owner.table_;
+    table.mu_.AssertHeld();
+    std::erase(table.reservations_, this);
+    table.reservation_ended_.SignalAll();
+  }
+};
+
 // A thread in the queue of a lock. It is a local variable of that thread.
 struct LockTable::Waiter {
   Owner* owner = nullptr;
+  const Request* request = nullptr;
   const KeyOrder* order = nullptr;
   bool takes_over = false;  // It wants all keys of the lock.
   Waiter* previous = nullptr;
   Waiter* next = nullptr;
   CondVar cv;
 
+  // Not if `first` has used up a quarter of its time. So it learns of its own
+  // conflict before it times out.
+  bool MayOvertake(const Waiter& first) const {
+    const std::optional<absl::Duration>& later = request->waits_since;
+    const std::optional<absl::Duration>& earlier = first.request->waits_since;
+    return takes_over && later.has_value() && earlier.has_value() &&
+           *later - *earlier < first.request->timeout / 4;
+  }
   void Join(const Entry& lock) {
     previous = std::exchange(lock.last_waiter, this);
     next = nullptr;
@@ -116,14 +166,6 @@ size_t LockTable::Entry::bytes() const {
          (end.has_value() ? end->size() : 0);
 }
 
-bool LockTable::Before::operator()(const LockedKeys& a,
-                                   const LockedKeys& b) const {
-  if (a.family != b.family) return a.family < b.family;
-  const KeyOrder& order = a.order != nullptr ? *a.order : *b.order;
-  const int c = order.CompareUser(a.span.end, b.span.begin);
-  return c < 0 || (c == 0 && a.span.end_exclusive);
-}
-
 LockTable::Usage LockTable::usage() const {
   MutexLock lock(mu_);
   return {.locks = locks_.size(), .waiters = waiters_, .bytes = bytes_};
@@ -133,6 +175,7 @@ void LockTable::Close() {
   MutexLock lock(mu_);
   closed_ = true;
   pass_ended_.SignalAll();
+  reservation_ended_.SignalAll();
   for (const Entry& entry : locks_) {
     for (Waiter* it = entry.first_waiter; it != nullptr; it = it->next) {
       it->cv.Signal();
@@ -143,19 +186,19 @@ void LockTable::Close() {
 absl::Status LockTable::Owner::Lock(const LockedKeys& keys,
                                     absl::Duration timeout) {
   may_hold_ = true;
-  Limit limit{timeout};
   const SpinningLock lock(table_.mu_);
-  LISSOM_RETURN_IF_ERROR(table_.Acquire(*this, keys, limit));
-  return table_.AwaitPasses(keys, limit);
+  Request request{.owner = *this, .timeout = timeout, .keys = {&keys, 1}};
+  LISSOM_RETURN_IF_ERROR(table_.Acquire(keys, request));
+  return table_.AwaitPasses(keys, request);
 }
 
 absl::Status LockTable::Owner::LockAll(std::span<const LockedKeys> all,
                                        absl::Duration timeout) {
   may_hold_ = true;
-  Limit limit{timeout};
   MutexLock lock(table_.mu_);
+  Request request{.owner = *this, .timeout = timeout, .keys = all};
   for (size_t i = 0; i < all.size();) {
-    absl::Status status = table_.Acquire(*this, all[i++], limit);
+    absl::Status status = table_.Acquire(all[i++], request);
     if (status.ok()) continue;
     table_.ReleaseAll(*this);
     if (!absl::IsAborted(status)) return status;
@@ -168,10 +211,15 @@ void LockTable::Owner::Release() {
   if (!std::exchange(may_hold_, false)) return;
   const SpinningLock lock(table_.mu_);
   table_.ReleaseAll(*this);
+  ticket_ = 0;
 }
 
-absl::Status LockTable::Acquire(Owner& owner, const LockedKeys& keys,
-                                Limit& limit) {
+absl::Status LockTable::Acquire(const LockedKeys& keys, Request& request) {
+  Owner& owner = request.owner;
+  if (owner.ticket_ == 0) owner.ticket_ = ++last_ticket_;
+  if (!reservations_.empty()) {
+    LISSOM_RETURN_IF_ERROR(AwaitReservations(keys, request));
+  }
   while (true) {
     const auto first = locks_.lower_bound(keys);
     auto end = first;
@@ -181,7 +229,7 @@ absl::Status LockTable::Acquire(Owner& owner, const LockedKeys& keys,
     };
     while (overlaps() && end->owner == &owner) ++end;
     if (overlaps()) {
-      LISSOM_RETURN_IF_ERROR(AwaitLock(owner, keys, *end, limit));
+      LISSOM_RETURN_IF_ERROR(AwaitLock(keys, *end, request));
       continue;
     }
     if (first == end) {
@@ -244,18 +292,32 @@ void LockTable::Unite(const LockedKeys& keys, Place first, Place end) {
 }
 
 void LockTable::ReleaseAll(Owner& owner) {
-  for (const Place lock : owner.held_) HandOver(lock);
+  // At least every second turn is that of the first waiter.
+  const bool gives_turn =
+      std::exchange(owner.has_conflict_, false) && !owner.has_overtaken_;
+  for (const Place lock : owner.held_) {
+    HandOver(lock, gives_turn && lock == owner.held_.back());
+  }
   owner.held_.clear();
 }
 
 // Wakes the waiters up to the first one that takes the lock over. Those before
 // it try again.
-void LockTable::HandOver(Place lock) {
-  while (Waiter* const waiter = lock->first_waiter) {
+//
+// After a conflict, the next waiters probably have the same one. If all had
+// their turn and began again, each commit would cost an abort for each thread.
+// So the last waiter, whose snapshot is likely the newest, goes first.
+void LockTable::HandOver(Place lock, bool after_conflict) {
+  const bool overtakes = after_conflict &&
+                         lock->last_waiter != lock->first_waiter &&
+                         lock->last_waiter->MayOvertake(*lock->first_waiter);
+  while (Waiter* const waiter =
+             overtakes ? lock->last_waiter : lock->first_waiter) {
     waiter->Leave();
     waiter->cv.Signal();
     LISSOM_SYNC_POINT("LockTable:Wakes");
     if (!waiter->takes_over) continue;
+    waiter->owner->has_overtaken_ = overtakes;
     lock->owner = waiter->owner;
     lock->order = waiter->order;
     lock->place = waiter->owner->held_.size();
@@ -267,29 +329,78 @@ void LockTable::HandOver(Place lock) {
 }
 
 // Waits until `lock` was released. The owner may have it then.
-absl::Status LockTable::AwaitLock(Owner& owner, const LockedKeys& keys,
-                                  const Entry& lock, Limit& limit) {
-  for (const Entry* it = &lock; it != nullptr; it = it->owner->awaited_) {
-    if (it->owner == &owner) {
-      return absl::AbortedError(absl::StrCat("waiting for the lock on ",
-                                             NameOfKeys(keys),
-                                             " would be a deadlock"));
-    }
+absl::Status LockTable::AwaitLock(const LockedKeys& keys, const Entry& lock,
+                                  Request& request) {
+  Owner& owner = request.owner;
+  if (lock.owner->ticket_ > request.last_older_ticket &&
+      !request.reserved.has_value()) {
+    LISSOM_RETURN_IF_ERROR(request.Reserve());
+  }
+  if (!AvoidDeadlock(owner, *lock.owner)) {
+    return absl::AbortedError(absl::StrCat(
+        "waiting for the lock on ", NameOfKeys(keys), " would be a deadlock"));
   }
   MakeRoomForOne(owner.held_);
   Waiter waiter;
   waiter.owner = &owner;
+  waiter.request = &request;
   waiter.order = keys.order;
   waiter.takes_over = Encloses(*keys.order, keys.span, lock.keys().span);
   waiter.Join(lock);
   absl::Status status =
-      Wait(waiter.cv, keys, limit, [&] { return owner.awaited_ == nullptr; });
+      Wait(waiter.cv, keys, request, [&] { return owner.awaited_ == nullptr; });
   if (owner.awaited_ != nullptr) waiter.Leave();
   return status;
 }
 
+// Waits for the reservations of `keys` that are older than the owner.
+absl::Status LockTable::AwaitReservations(const LockedKeys& keys,
+                                          Request& request) {
+  Owner& owner = request.owner;
+  const auto is_in_the_way = [&](const Request* other) {
+    return other->ticket < owner.ticket_ && other->reserved->Overlaps(keys);
+  };
+  while (true) {
+    const auto found =
+        std::find_if(reservations_.begin(), reservations_.end(), is_in_the_way);
+    if (found == reservations_.end()) return absl::OkStatus();
+    owner.awaited_reservation_ = (*found)->ticket;
+    AvoidDeadlock(owner, (*found)->owner);
+    const absl::Status status = Wait(reservation_ended_, keys, request, [&] {
+      mu_.AssertHeld();
+      return BlockerOf(owner) == nullptr;
+    });
+    owner.awaited_reservation_ = 0;
+    LISSOM_RETURN_IF_ERROR(status);
+  }
+}
+
+// The owner of the lock or reservation that `owner` waits for, or null.
+LockTable::Owner* LockTable::BlockerOf(const Owner& owner) const {
+  if (owner.awaited_ != nullptr) return owner.awaited_->owner;
+  for (const Request* other : reservations_) {
+    if (other->ticket == owner.awaited_reservation_) return &other->owner;
+  }
+  return nullptr;
+}
+
+// `owner` is about to wait for `blocker`. If that closes a cycle, one owner in
+// it stops waiting for a reservation. False: all of them wait for locks.
+bool LockTable::AvoidDeadlock(Owner& owner, Owner& blocker) {
+  Owner* exempt = nullptr;
+  for (Owner* it = &blocker; it != nullptr; it = BlockerOf(*it)) {
+    if (it->awaited_reservation_ != 0) exempt = it;
+    if (it != &owner) continue;
+    if (exempt == nullptr) return false;
+    exempt->ticket_ = std::exchange(exempt->awaited_reservation_, 0);
+    reservation_ended_.SignalAll();
+    break;
+  }
+  return true;
+}
+
 // Waits for the writes that may change `keys` and have passed before now.
-absl::Status LockTable::AwaitPasses(const LockedKeys& keys, Limit& limit) {
+absl::Status LockTable::AwaitPasses(const LockedKeys& keys, Request& request) {
   if (passes_.empty()) return absl::OkStatus();
   const bool is_one_key = keys.is_one_key();
   const uint64_t hash = KeyHash(keys.span.begin);
@@ -301,18 +412,23 @@ absl::Status LockTable::AwaitPasses(const LockedKeys& keys, Limit& limit) {
     });
   };
   if (have_ended()) return absl::OkStatus();
-  return Wait(pass_ended_, keys, limit, have_ended);
+  return Wait(pass_ended_, keys, request, have_ended);
 }
 
 // Throws no exception, because the caller may be in a queue.
-absl::Status LockTable::Wait(CondVar& cv, const LockedKeys& keys, Limit& limit,
-                             absl::FunctionRef<bool()> done) {
+absl::Status LockTable::Wait(CondVar& cv, const LockedKeys& keys,
+                             Request& request, absl::FunctionRef<bool()> done) {
   ++waiters_;
+  LISSOM_SYNC_POINT("LockTable:Waits");
   absl::Status status = Guarded([&]() -> absl::Status {
     mu_.AssertHeld();
-    if (limit.timeout > absl::ZeroDuration()) {
-      if (!limit.deadline) limit.deadline = clock_.Monotonic() + limit.timeout;
-      AwaitUntil(executor_, clock_, *limit.deadline, mu_, cv, [&] {
+    if (request.timeout > absl::ZeroDuration()) {
+      if (!request.waits_since) {
+        request.waits_since = clock_.Monotonic();
+        request.last_older_ticket = last_ticket_;
+      }
+      const absl::Duration deadline = *request.waits_since + request.timeout;
+      AwaitUntil(executor_, clock_, deadline, mu_, cv, [&] {
         mu_.AssertHeld();
         return closed_ || done();
       });
@@ -350,8 +466,9 @@ absl::StatusOr<const LockTable::Entry*> LockTable::FindObstacle(
 // The write takes its turn in the queue of a lock, so that a series of
 // transactions cannot starve it. It never waits while it holds one.
 absl::Status LockTable::Admit(Pass& pass, std::string_view batch,
-                              Limit& limit) {
+                              absl::Duration timeout) {
   Owner owner(*this, Owner::Kind::kWrite);
+  Request request{.owner = owner, .timeout = timeout, .batch = batch};
   std::optional<KeyOrder> order;  // The lock's own may end during the wait.
   absl::Status status = Guarded([&]() -> absl::Status {
     mu_.AssertHeld();
@@ -362,7 +479,7 @@ absl::Status LockTable::Admit(Pass& pass, std::string_view batch,
       if (obstacle == nullptr) break;
       ReleaseAll(owner);
       keys.order = &order.emplace(*obstacle->order);
-      LISSOM_RETURN_IF_ERROR(AwaitLock(owner, keys, *obstacle, limit));
+      LISSOM_RETURN_IF_ERROR(AwaitLock(keys, *obstacle, request));
     }
     passes_.push_back(&pass);
     pass.number_ = ++last_pass_;
@@ -383,9 +500,8 @@ absl::Status LockTable::Pass::Await(std::string_view batch,
     return true;
   };
   LISSOM_RETURN_IF_ERROR(ForEachChange(batch, note));
-  Limit limit{timeout};
   const SpinningLock lock(table_.mu_);
-  return table_.Admit(*this, batch, limit);
+  return table_.Admit(*this, batch, timeout);
 }
 
 LockTable::Pass::~Pass() {

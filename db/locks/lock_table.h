@@ -11,6 +11,11 @@
 // transaction that takes a lock meanwhile waits for the Pass. A write with a
 // Pass waits for no lock, so it is in no deadlock.
 //
+// A queue does not help a request for many keys, because new locks appear while
+// it waits for an old one. So once a younger owner is in its way, it reserves
+// its keys. Owners that begin later wait for the end of the request before they
+// lock one of these, unless that wait would be part of a deadlock.
+//
 // Invariant: after Lock has returned OK, all earlier writes to these keys are
 //   visible, and until Release only the owner changes them.
 // Errors of waits: kDeadlineExceeded, and kCancelled after Close. What a
@@ -34,24 +39,13 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "db/version/version.h"
+#include "db/locks/locked_keys.h"
 #include "lissom/clock.h"
 #include "lissom/executor.h"
 #include "table/internal_key.h"
 #include "util/mutex.h"
 
 namespace lissom {
-
-// One key or a range of keys, which is not empty.
-struct LockedKeys {
-  uint32_t family = 0;
-  const KeyOrder* order = nullptr;  // Outlives the owner of the lock.
-  KeySpan span = {};
-
-  bool is_one_key() const {
-    return !span.end_exclusive && span.begin == span.end;
-  }
-};
 
 // How long an ingestion, or a write without a timeout, waits for locks. The
 // wait must end, because the thread itself may have an open transaction.
@@ -63,6 +57,7 @@ class LockTable {
 
  private:
   struct Waiter;
+  struct Request;
   // A lock. Its keys only grow over locks that are removed at the same time, so
   // changing its members keeps the set in order.
   struct Entry {
@@ -81,10 +76,11 @@ class LockTable {
     }
     size_t bytes() const;
   };
-  // Do all keys of `a` come before those of `b`? One of them has an order.
   struct Before {
     using is_transparent = void;
-    bool operator()(const LockedKeys& a, const LockedKeys& b) const;
+    bool operator()(const LockedKeys& a, const LockedKeys& b) const {
+      return AllBefore(a, b);
+    }
     bool operator()(const Entry& a, const LockedKeys& b) const {
       return (*this)(a.keys(), b);
     }
@@ -116,6 +112,9 @@ class LockTable {
     absl::Status LockAll(std::span<const LockedKeys> all,
                          absl::Duration timeout = kDefaultLockWait);
     void Release();
+    // The owner cannot use its last lock, because the keys have changed after
+    // its snapshot. Release may then give its turn to the newest waiter.
+    void NoteConflict() { has_conflict_ = true; }
     // For a forked child, in which the mutex may never be released.
     void Abandon() { may_hold_ = false; }
 
@@ -124,8 +123,13 @@ class LockTable {
 
     LockTable& table_;
     const Kind kind_;
-    bool may_hold_ = false;  // Only the owner's thread uses it.
-    // The mutex of the table guards these two.
+    // Only the owner's thread uses these two.
+    bool may_hold_ = false;
+    bool has_conflict_ = false;
+    // The mutex of the table guards the rest.
+    bool has_overtaken_ = false;  // In the last queue that gave it a lock.
+    uint64_t ticket_ = 0;         // Of its first request. 0: there was none.
+    uint64_t awaited_reservation_ = 0;  // Its ticket, or 0.
     std::vector<Place> held_;
     const Entry* awaited_ = nullptr;
   };
@@ -165,32 +169,31 @@ class LockTable {
   void Close();
 
  private:
-  // The time that all waits of a call may take. It begins with the first one.
-  struct Limit {
-    absl::Duration timeout;
-    std::optional<absl::Duration> deadline = std::nullopt;
-  };
-
-  absl::Status Acquire(Owner& owner, const LockedKeys& keys, Limit& limit)
+  absl::Status Acquire(const LockedKeys& keys, Request& request)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Insert(Owner& owner, const LockedKeys& keys, Place next)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Unite(const LockedKeys& keys, Place first, Place end)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void ReleaseAll(Owner& owner) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void HandOver(Place lock) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  absl::Status AwaitLock(Owner& owner, const LockedKeys& keys,
-                         const Entry& lock, Limit& limit)
+  void HandOver(Place lock, bool after_conflict)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  absl::Status AwaitPasses(const LockedKeys& keys, Limit& limit)
+  absl::Status AwaitLock(const LockedKeys& keys, const Entry& lock,
+                         Request& request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  absl::Status AwaitReservations(const LockedKeys& keys, Request& request)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  absl::Status Wait(CondVar& cv, const LockedKeys& keys, Limit& limit,
+  Owner* BlockerOf(const Owner& owner) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool AvoidDeadlock(Owner& owner, Owner& blocker)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  absl::Status AwaitPasses(const LockedKeys& keys, Request& request)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  absl::Status Wait(CondVar& cv, const LockedKeys& keys, Request& request,
                     absl::FunctionRef<bool()> done)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::StatusOr<const Entry*> FindObstacle(std::string_view batch,
                                             LockedKeys* keys) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  absl::Status Admit(Pass& pass, std::string_view batch, Limit& limit)
+  absl::Status Admit(Pass& pass, std::string_view batch, absl::Duration timeout)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   Executor& executor_;
@@ -200,10 +203,15 @@ class LockTable {
   // Oldest first. Each thread that writes has at most one.
   std::vector<const Pass*> passes_ ABSL_GUARDED_BY(mu_);
   uint64_t last_pass_ ABSL_GUARDED_BY(mu_) = 0;
+  // The requests that have reserved their keys, oldest first.
+  std::vector<const Request*> reservations_ ABSL_GUARDED_BY(mu_);
+  // Tickets number the owners and the reservations in one order.
+  uint64_t last_ticket_ ABSL_GUARDED_BY(mu_) = 0;
   uint64_t waiters_ ABSL_GUARDED_BY(mu_) = 0;
   uint64_t bytes_ ABSL_GUARDED_BY(mu_) = 0;
   bool closed_ ABSL_GUARDED_BY(mu_) = false;
   CondVar pass_ended_;
+  CondVar reservation_ended_;
 };
 
 }  // namespace lissom

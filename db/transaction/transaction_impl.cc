@@ -456,6 +456,7 @@ absl::Status TransactionImpl::Lock(const Family& family, const KeySpan& span) {
   if (core_->reader().closed()) return ClosedError();  // Tables may be gone.
   if (!absl::IsAborted(status)) return status;
   if (!options_.move_snapshot || has_read_) {
+    locks_->NoteConflict();
     return Fail(NoteConflict(std::move(status)));
   }
   // All that it has read is locked, and so is the same in both snapshots.

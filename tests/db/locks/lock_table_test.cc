@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <future>
 #include <memory>
 #include <string_view>
 #include <thread>
@@ -141,6 +142,122 @@ TEST_F(LockTableTest, WakesEachWaiterOnceAndInOrder) {
     EXPECT_EQ(wakes, count);
   }
 }
+
+TEST_F(LockTableTest, AfterAConflictTheNewestWaiterGetsOneTurn) {
+  LockTable::Owner holder(table_, Kind::kTransaction);
+  ASSERT_TRUE(holder.Lock(Key("k"), {}).ok());
+  std::vector<int> turns;  // The lock guards it.
+  std::vector<std::thread> threads;
+  for (int i = 0; i < 6; ++i) {
+    threads.emplace_back([&, i] {
+      LockTable::Owner owner(table_, Kind::kTransaction);
+      EXPECT_TRUE(owner.Lock(Key("k"), kLong).ok());
+      turns.push_back(i);
+      if (i != 1) owner.NoteConflict();
+    });
+    AwaitWaiters(threads.size());
+  }
+  holder.Release();
+  for (std::thread& thread : threads) thread.join();
+  EXPECT_EQ(turns, (std::vector<int>{0, 5, 1, 2, 4, 3}));
+}
+
+enum class Way : uint8_t { kRangeLock, kIngestion, kBatch, kRangeDelete };
+
+// A request for the keys b to e has waited for b. Meanwhile `younger_` has
+// locked c, and now the request waits for that.
+class ReservationTest : public LockTableTest,
+                        public testing::WithParamInterface<Way> {
+ protected:
+  void SetUp() override {
+    SyncPoints::Set("LockTable:Waits", [this] { ++waits_; });
+    LockTable::Owner older(table_, Kind::kTransaction);
+    EXPECT_TRUE(older.Lock(Key("b"), {}).ok());
+    request_ = std::async(std::launch::async, [this] { return Ask(); });
+    AwaitWaiters(1);
+    EXPECT_TRUE(younger_.Lock(Key("c"), {}).ok());
+    older.Release();
+    while (waits_ < 2) std::this_thread::yield();
+  }
+
+  absl::Status Ask() {
+    if (GetParam() == Way::kRangeLock) {
+      return LockTable::Owner(table_, Kind::kTransaction)
+          .Lock(Range("b", "f"), kLong);
+    }
+    if (GetParam() == Way::kIngestion) {
+      const std::array<LockedKeys, 3> all = {Range("b", "d"), Key("d"),
+                                             Range("e", "f")};
+      return LockTable::Owner(table_, Kind::kIngestion).LockAll(all, kLong);
+    }
+    WriteBatch batch;
+    if (GetParam() == Way::kRangeDelete) {
+      batch.DeleteRange("b", "f");
+    } else {
+      for (const char* key : {"e", "b", "d", "c"}) batch.Put(key, "");
+    }
+    return LockTable::Pass(table_).Await(batch.data(), kLong);
+  }
+  LockedKeys Range(std::string_view begin, std::string_view end) const {
+    return {0, &order_, {begin, end, true}};
+  }
+  std::future<absl::Status> LockAndRelease(LockTable::Owner& owner,
+                                           std::string_view key) {
+    return std::async(std::launch::async, [this, &owner, key] {
+      absl::Status status = owner.Lock(Key(key), kLong);
+      owner.Release();
+      return status;
+    });
+  }
+
+  std::atomic<int> waits_ = 0;
+  std::future<absl::Status> request_;
+  LockTable::Owner younger_{table_, Kind::kTransaction};
+  LockTable::Owner newest_{table_, Kind::kTransaction};
+};
+
+TEST_P(ReservationTest, KeepsOnlyNewOwnersFromOnlyItsKeys) {
+  for (const LockedKeys& other :
+       {Key("a"), Range("f", "h"), LockedKeys{1, &order_, Key("d").span}}) {
+    EXPECT_TRUE(newest_.Lock(other, {}).ok());
+  }
+  for (const LockedKeys& reserved : {Key("d"), Key("e"), Range("dd", "z")}) {
+    ASSERT_TRUE(absl::IsDeadlineExceeded(newest_.Lock(reserved, {})));
+  }
+  EXPECT_TRUE(younger_.Lock(Key("e"), {}).ok());
+  auto later = LockAndRelease(newest_, "d");
+  AwaitWaiters(2);
+  younger_.Release();
+  EXPECT_TRUE(request_.get().ok() && later.get().ok());
+}
+
+TEST_P(ReservationTest, AdmitsAnOwnerThatTheRequestWaitsFor) {
+  EXPECT_TRUE(newest_.Lock(Key("a"), {}).ok());
+  auto first = LockAndRelease(younger_, "a");
+  AwaitWaiters(2);
+  EXPECT_TRUE(LockAndRelease(newest_, "d").get().ok());
+  EXPECT_TRUE(first.get().ok() && request_.get().ok());
+}
+
+TEST_P(ReservationTest, WakesAnOwnerThatTheRequestComesToWaitFor) {
+  EXPECT_TRUE(newest_.Lock(Key("a"), {}).ok());
+  auto first = LockAndRelease(newest_, "d");
+  AwaitWaiters(2);
+  EXPECT_TRUE(LockAndRelease(younger_, "a").get().ok());
+  EXPECT_TRUE(first.get().ok() && request_.get().ok());
+}
+
+TEST_P(ReservationTest, EndsWithClose) {
+  auto later = LockAndRelease(newest_, "d");
+  AwaitWaiters(2);
+  table_.Close();
+  EXPECT_TRUE(absl::IsCancelled(later.get()));
+  EXPECT_TRUE(absl::IsCancelled(request_.get()));
+}
+
+INSTANTIATE_TEST_SUITE_P(Ways, ReservationTest,
+                         testing::Values(Way::kRangeLock, Way::kIngestion,
+                                         Way::kBatch, Way::kRangeDelete));
 
 }  // namespace
 }  // namespace lissom::lock_table_test
