@@ -139,13 +139,10 @@ struct LockTable::Waiter {
   Waiter* next = nullptr;
   CondVar cv;
 
-  // Not if `first` has used up a quarter of its time. So it learns of its own
-  // conflict before it times out.
-  bool MayOvertake(const Waiter& first) const {
-    const std::optional<absl::Duration>& later = request->waits_since;
-    const std::optional<absl::Duration>& earlier = first.request->waits_since;
-    return takes_over && later.has_value() && earlier.has_value() &&
-           *later - *earlier < first.request->timeout / 4;
+  // Only in the first quarter of its time, so that it rather learns of its own
+  // conflict than times out.
+  bool MayBeOvertaken(absl::Duration now) const {
+    return now - request->waits_since.value_or(now) < request->timeout / 4;
   }
   void Join(const Entry& lock) {
     previous = std::exchange(lock.last_waiter, this);
@@ -291,33 +288,34 @@ void LockTable::Unite(const LockedKeys& keys, Place first, Place end) {
   }
 }
 
+// After a conflict, the next waiters probably have the same one. If all had
+// their turn and began again, each commit would cost an abort for each thread.
+// So the last waiter, whose snapshot is likely the newest, goes first; but
+// never twice in a row.
 void LockTable::ReleaseAll(Owner& owner) {
-  // At least every second turn is that of the first waiter.
-  const bool gives_turn =
-      std::exchange(owner.has_conflict_, false) && !owner.has_overtaken_;
+  const std::optional<absl::Duration> now =
+      std::exchange(owner.conflict_time_, std::nullopt);
   for (const Place lock : owner.held_) {
-    HandOver(lock, gives_turn && lock == owner.held_.back());
+    const bool to_last = now.has_value() && !owner.has_overtaken_ &&
+                         lock == owner.held_.back() &&
+                         lock->last_waiter != lock->first_waiter &&
+                         lock->last_waiter->takes_over &&
+                         lock->first_waiter->MayBeOvertaken(*now);
+    HandOver(lock, to_last);
   }
   owner.held_.clear();
 }
 
 // Wakes the waiters up to the first one that takes the lock over. Those before
 // it try again.
-//
-// After a conflict, the next waiters probably have the same one. If all had
-// their turn and began again, each commit would cost an abort for each thread.
-// So the last waiter, whose snapshot is likely the newest, goes first.
-void LockTable::HandOver(Place lock, bool after_conflict) {
-  const bool overtakes = after_conflict &&
-                         lock->last_waiter != lock->first_waiter &&
-                         lock->last_waiter->MayOvertake(*lock->first_waiter);
+void LockTable::HandOver(Place lock, bool to_last) {
   while (Waiter* const waiter =
-             overtakes ? lock->last_waiter : lock->first_waiter) {
+             to_last ? lock->last_waiter : lock->first_waiter) {
     waiter->Leave();
     waiter->cv.Signal();
     LISSOM_SYNC_POINT("LockTable:Wakes");
     if (!waiter->takes_over) continue;
-    waiter->owner->has_overtaken_ = overtakes;
+    waiter->owner->has_overtaken_ = to_last;
     lock->owner = waiter->owner;
     lock->order = waiter->order;
     lock->place = waiter->owner->held_.size();
@@ -332,11 +330,13 @@ void LockTable::HandOver(Place lock, bool after_conflict) {
 absl::Status LockTable::AwaitLock(const LockedKeys& keys, const Entry& lock,
                                   Request& request) {
   Owner& owner = request.owner;
-  if (lock.owner->ticket_ > request.last_older_ticket &&
+  const bool queue_suffices =
+      request.keys.size() == 1 && keys.is_one_key() && !lock.end.has_value();
+  if (!queue_suffices && lock.owner->ticket_ > request.last_older_ticket &&
       !request.reserved.has_value()) {
     LISSOM_RETURN_IF_ERROR(request.Reserve());
   }
-  if (!AvoidDeadlock(owner, *lock.owner)) {
+  if (!AvoidDeadlock(request, *lock.owner)) {
     return absl::AbortedError(absl::StrCat(
         "waiting for the lock on ", NameOfKeys(keys), " would be a deadlock"));
   }
@@ -365,7 +365,7 @@ absl::Status LockTable::AwaitReservations(const LockedKeys& keys,
         std::find_if(reservations_.begin(), reservations_.end(), is_in_the_way);
     if (found == reservations_.end()) return absl::OkStatus();
     owner.awaited_reservation_ = (*found)->ticket;
-    AvoidDeadlock(owner, (*found)->owner);
+    AvoidDeadlock(request, (*found)->owner);
     const absl::Status status = Wait(reservation_ended_, keys, request, [&] {
       mu_.AssertHeld();
       return BlockerOf(owner) == nullptr;
@@ -384,14 +384,15 @@ LockTable::Owner* LockTable::BlockerOf(const Owner& owner) const {
   return nullptr;
 }
 
-// `owner` is about to wait for `blocker`. If that closes a cycle, one owner in
-// it stops waiting for a reservation. False: all of them wait for locks.
-bool LockTable::AvoidDeadlock(Owner& owner, Owner& blocker) {
+// `request` is about to wait for `blocker`. If that closes a cycle, one owner
+// in it stops waiting for a reservation. False: all of them wait for locks.
+bool LockTable::AvoidDeadlock(const Request& request, Owner& blocker) {
   Owner* exempt = nullptr;
   for (Owner* it = &blocker; it != nullptr; it = BlockerOf(*it)) {
     if (it->awaited_reservation_ != 0) exempt = it;
-    if (it != &owner) continue;
+    if (it != &request.owner) continue;
     if (exempt == nullptr) return false;
+    if (exempt != it && request.timeout <= absl::ZeroDuration()) break;
     exempt->ticket_ = std::exchange(exempt->awaited_reservation_, 0);
     reservation_ended_.SignalAll();
     break;

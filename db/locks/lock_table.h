@@ -14,7 +14,8 @@
 // A queue does not help a request for many keys, because new locks appear while
 // it waits for an old one. So once a younger owner is in its way, it reserves
 // its keys. Owners that begin later wait for the end of the request before they
-// lock one of these, unless that wait would be part of a deadlock.
+// lock one of these. If that wait is part of a cycle, the owner counts as older
+// than the reservation from then on.
 //
 // Invariant: after Lock has returned OK, all earlier writes to these keys are
 //   visible, and until Release only the owner changes them.
@@ -114,7 +115,7 @@ class LockTable {
     void Release();
     // The owner cannot use its last lock, because the keys have changed after
     // its snapshot. Release may then give its turn to the newest waiter.
-    void NoteConflict() { has_conflict_ = true; }
+    void NoteConflict() { conflict_time_ = table_.clock_.Monotonic(); }
     // For a forked child, in which the mutex may never be released.
     void Abandon() { may_hold_ = false; }
 
@@ -125,7 +126,7 @@ class LockTable {
     const Kind kind_;
     // Only the owner's thread uses these two.
     bool may_hold_ = false;
-    bool has_conflict_ = false;
+    std::optional<absl::Duration> conflict_time_;
     // The mutex of the table guards the rest.
     bool has_overtaken_ = false;  // In the last queue that gave it a lock.
     uint64_t ticket_ = 0;         // Of its first request. 0: there was none.
@@ -176,14 +177,13 @@ class LockTable {
   void Unite(const LockedKeys& keys, Place first, Place end)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void ReleaseAll(Owner& owner) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void HandOver(Place lock, bool after_conflict)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void HandOver(Place lock, bool to_last) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status AwaitLock(const LockedKeys& keys, const Entry& lock,
                          Request& request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status AwaitReservations(const LockedKeys& keys, Request& request)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   Owner* BlockerOf(const Owner& owner) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool AvoidDeadlock(Owner& owner, Owner& blocker)
+  bool AvoidDeadlock(const Request& request, Owner& blocker)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status AwaitPasses(const LockedKeys& keys, Request& request)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);

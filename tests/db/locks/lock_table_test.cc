@@ -7,7 +7,6 @@
 #include <deque>
 #include <functional>
 #include <future>
-#include <memory>
 #include <string_view>
 #include <thread>
 #include <vector>
@@ -15,6 +14,7 @@
 #include "gtest/gtest.h"
 #include "lissom/write_batch.h"
 #include "tests/support/test_env.h"
+#include "util/manual_clock.h"
 #include "util/sync_point.h"
 
 namespace lissom::lock_table_test {
@@ -39,8 +39,8 @@ class LockTableTest : public testing::Test {
 
   const KeyOrder order_{BytewiseComparator()};
   Blocking executor_;
-  const std::shared_ptr<Clock> clock_ = Clock::System();
-  LockTable table_{executor_, *clock_};
+  ManualClock clock_;
+  LockTable table_{executor_, clock_};
 };
 
 TEST_F(LockTableTest, GrantsExactlyWhatNoOtherOwnerHas) {
@@ -143,23 +143,36 @@ TEST_F(LockTableTest, WakesEachWaiterOnceAndInOrder) {
   }
 }
 
-TEST_F(LockTableTest, AfterAConflictTheNewestWaiterGetsOneTurn) {
-  LockTable::Owner holder(table_, Kind::kTransaction);
-  ASSERT_TRUE(holder.Lock(Key("k"), {}).ok());
-  std::vector<int> turns;  // The lock guards it.
-  std::vector<std::thread> threads;
-  for (int i = 0; i < 6; ++i) {
-    threads.emplace_back([&, i] {
-      LockTable::Owner owner(table_, Kind::kTransaction);
-      EXPECT_TRUE(owner.Lock(Key("k"), kLong).ok());
-      turns.push_back(i);
-      if (i != 1) owner.NoteConflict();
-    });
-    AwaitWaiters(threads.size());
+class OvertakingTest : public LockTableTest {
+ protected:
+  // All waiters but number 1 have a conflict.
+  std::vector<int> TurnsAfter(absl::Duration held) {
+    LockTable::Owner holder(table_, Kind::kTransaction);
+    EXPECT_TRUE(holder.Lock(Key("k"), {}).ok());
+    std::vector<int> turns;  // The lock guards it.
+    std::vector<std::thread> threads;
+    for (int i = 0; i < 6; ++i) {
+      threads.emplace_back([&, i] {
+        LockTable::Owner owner(table_, Kind::kTransaction);
+        EXPECT_TRUE(owner.Lock(Key("k"), kLong).ok());
+        turns.push_back(i);
+        if (i != 1) owner.NoteConflict();
+      });
+      AwaitWaiters(threads.size());
+    }
+    clock_.Advance(held);
+    holder.Release();
+    for (std::thread& thread : threads) thread.join();
+    return turns;
   }
-  holder.Release();
-  for (std::thread& thread : threads) thread.join();
-  EXPECT_EQ(turns, (std::vector<int>{0, 5, 1, 2, 4, 3}));
+};
+
+TEST_F(OvertakingTest, AfterAConflictTheNewestWaiterGetsOneTurn) {
+  EXPECT_EQ(TurnsAfter(kLong / 5), (std::vector<int>{0, 5, 1, 2, 4, 3}));
+}
+
+TEST_F(OvertakingTest, ALongWaitIsNotMadeLonger) {
+  EXPECT_EQ(TurnsAfter(kLong / 3), (std::vector<int>{0, 1, 2, 3, 4, 5}));
 }
 
 enum class Way : uint8_t { kRangeLock, kIngestion, kBatch, kRangeDelete };
