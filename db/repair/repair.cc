@@ -319,6 +319,7 @@ class Repairer {
     constexpr SequenceNumber kLostSequences = SequenceNumber{1} << 32;
     if (has_levels_) NoteFamiliesOfLogs();
     LISSOM_RETURN_IF_ERROR(logs_->WriteTables(tables_));
+    if (!has_levels_) ReportDoubtfulReplays();
     log_damage_.Update(logs_->loss());
     if (!log_damage_.ok()) {
       job_.Hurt({.reason = std::string(log_damage_.message())});
@@ -329,6 +330,20 @@ class Repairer {
                      (log_damage_.ok() ? 0 : kLostSequences),
                  kMaxSequence);
     return absl::OkStatus();
+  }
+
+  // A change of the logs may have been flushed, and then removed by a delete
+  // that is in no log. After a compaction no table has a trace of either.
+  void ReportDoubtfulReplays() {
+    for (const SavedTable& table : tables_) {
+      if (table.from == SavedTable::From::kLogs &&
+          table.meta.smallest_sequence < logs_->last_unlogged()) {
+        job_.Hurt(HurtRange::Kind::kLost, job_.NameOf(table.meta.family),
+                  table.meta,
+                  "these keys come from the logs; a later ingestion or write "
+                  "without the log may have deleted them");
+      }
+    }
   }
 
   // kDataLoss: the tables cannot be in their levels.

@@ -380,6 +380,39 @@ TEST_F(RepairTest, ReportsAnIngestedTableOfAFamilyThatNoFileNames) {
   EXPECT_TRUE(IsReported(Repair(disk_), {"other", "b"}));
 }
 
+// A put is flushed, but another family keeps its log. Then a delete that is in
+// no log meets it in a compaction, so no table shows that it was flushed.
+class KeptLogTest : public RepairTest {
+ protected:
+  KeptLogTest() {
+    const ColumnFamily other = Must(db_->CreateColumnFamily({}, "other"));
+    Must(db_->Put({}, other, "flushed", "x"));
+    Must(db_->Flush());
+    Must(db_->Put({}, other, "logged", "x"));
+    Must(db_->Put({}, "a", "x"));
+  }
+  void CompactAndRepair() {
+    Compact();
+    content_ = ContentOf(*db_);
+    const Disk disk = disk_->Clone();
+    RemoveAll(*disk, "MANIFEST");
+    EXPECT_FALSE(IsReported(Repair(disk), {"other", "flushed"}));
+  }
+};
+
+TEST_F(KeptLogTest, AnIngestedDeleteIsNotUndoneSilently) {
+  const auto file = Must(SstFileWriter::Create(options_, "/file"));
+  Must(file->Delete("a"));
+  Must(file->Finish());
+  Must(db_->IngestExternalFiles({}, std::vector<std::string>{"/file"}));
+  CompactAndRepair();
+}
+
+TEST_F(KeptLogTest, AnUnloggedDeleteIsNotUndoneSilently) {
+  Must(db_->Delete({.disable_wal = true}, "a"));
+  CompactAndRepair();
+}
+
 TEST_F(RepairTest, SavesAnIngestionWhoseEditIsCutOff) {
   Ingest(db_->DefaultColumnFamily(), "k", "x");
   EXPECT_FALSE(Must(DB::Repair(OptionsOn(disk_->Clone()), "/db")).repaired);
