@@ -198,7 +198,8 @@ void MetricsRecorder::ReadCounters(Metrics* metrics) const {
        &metrics->catch_ups,
        &metrics->prefix_filter_useful,
        &metrics->blob_bytes_written,
-       &metrics->blob_bytes_read};
+       &metrics->blob_bytes_read,
+       &metrics->values_not_filtered};
   for (size_t i = 0; i < values.size(); ++i) {
     *values[i] = Sum(static_cast<Counter>(i));
   }

@@ -68,6 +68,7 @@ enum class Counter : uint8_t {
   kPrefixFilterUseful,
   kBlobBytesWritten,
   kBlobBytesRead,
+  kValuesNotFiltered,
   kLevelHits,  // The first of one for each level: LevelHits(level).
 };
 inline constexpr size_t kCounters =

@@ -63,6 +63,10 @@ class LISSOM_EXPORT CompactionFilterFactory {
   // threads share it. Null: all values are kept.
   virtual std::unique_ptr<CompactionFilter> Create(
       const CompactionFilter::Context& context) = 0;
+
+  // True: the filters also get values that snapshots and transactions see, as
+  // in RocksDB. What these read may then change.
+  virtual bool IgnoresSnapshots() const { return false; }
 };
 
 }  // namespace lissom

@@ -231,6 +231,10 @@ struct Metrics {
   uint64_t blob_file_bytes = 0;
   uint64_t dead_blob_bytes = 0;  // Their values to which no table refers.
 
+  // Values that a compaction has kept from its filter, because a snapshot sees
+  // them. Counted when its result is installed.
+  uint64_t values_not_filtered = 0;
+
   const StallMetrics& stall(StallCause cause) const {
     return stalls[static_cast<size_t>(cause)];
   }

@@ -183,6 +183,10 @@ struct DBOptions {
   // failing a write. Only ext4, XFS and tmpfs are mapped; elsewhere this has no
   // effect.
   bool map_wal = false;
+
+  // Open starts from the options that the database has saved, so that settings
+  // such as expire_after are not lost (docs/changing-options.md).
+  bool use_saved_options = false;
 };
 
 struct ColumnFamilyOptions {
@@ -419,8 +423,9 @@ struct CheckpointOptions {
 
 struct TransactionOptions {
   enum class Concurrency : uint8_t {
-    kLocks,       // A change or a GetForUpdate waits for the lock of its key.
-    kOptimistic,  // Nothing waits. Commit finds the conflicts.
+    kLocks,  // A change or a GetForUpdate waits for the lock of its key.
+    // Commit finds the conflicts. Only it waits for the locks of others.
+    kOptimistic,
   };
   Concurrency concurrency = Concurrency::kLocks;
   // Commit also fails if a key or a range that was read has changed, so that
@@ -432,6 +437,10 @@ struct TransactionOptions {
   // conflict moves its snapshot to the present instead of aborting it. So
   // transactions that wait for one key all succeed, one after the other.
   bool move_snapshot = false;
+  // Each read sees the latest state, or ReadOptions::snapshot, as in RocksDB. A
+  // key conflicts only from its first change or GetForUpdate on, and a call
+  // that fails does not end the transaction (docs/transactions.md).
+  bool read_latest = false;
 };
 
 struct IngestOptions {
@@ -440,6 +449,9 @@ struct IngestOptions {
   bool move_files = false;
   // These ranges are emptied in the same step, before the files are added.
   std::vector<std::pair<ColumnFamily, KeyRange>> replace = {};
+  // In a family with expire_after, the values expire as if they were put now.
+  // Its files are then rewritten. Off: they never expire, and LOG says so.
+  bool apply_expire_after = false;
 };
 
 }  // namespace lissom

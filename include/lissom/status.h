@@ -69,6 +69,8 @@ enum class ErrorKind : uint8_t {
   // The database has merge operands, and was opened without a merge operator or
   // with one that is for other operands.
   kMergeOperator = 14,
+  kConflict = 15,  // Another write has changed a key of the transaction.
+  kDeadlock = 16,  // The transaction would wait for one that waits for it.
 };
 
 // What the failure affects.
