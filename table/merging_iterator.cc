@@ -139,8 +139,10 @@ class MergingIterator final : public InternalIterator {
     if (a.head != b.head) {
       a_is_smaller = a.head < b.head;
     } else {
-      const int c = order_.Compare(a.key(), b.key());
-      a_is_smaller = c != 0 ? c < 0 : &a < &b;
+      const int c = order_.CompareUser(a.key().user_key, b.key().user_key);
+      const SequenceNumber of_a = a.key().sequence();
+      const SequenceNumber of_b = b.key().sequence();
+      a_is_smaller = c != 0 ? c < 0 : of_a != of_b ? of_a > of_b : &a < &b;
     }
     return a_is_smaller == (kDirection == kForward);
   }
@@ -225,19 +227,23 @@ class MergingIterator final : public InternalIterator {
   // is next to the leader's key in the new direction. False: a source failed.
   bool Turn(Direction direction) {
     Source* const leader = heap_[0];
+    const std::string_view key = leader->key().user_key;
+    const SequenceNumber sequence = leader->key().sequence();
     heap_.clear();
     heap_.push_back(leader);
     prefix_words_ = 0;  // BuildHeap chooses a new prefix.
     for (Source& source : sources_) {
       if (&source == leader) continue;
       EntryCursor& it = source.cursor;
-      direction == kForward ? it.Seek(leader->key())
-                            : it.SeekForPrev(leader->key());
+      direction == kForward
+          ? it.Seek({key, SeekTrailer(sequence)})
+          : it.SeekForPrev({key, PackTrailer(sequence, EntryKind::kDelete)});
       bool here = Load(source);
       // An equal key comes before or after the leader's key, depending on the
       // indexes of the two sources. If it is not in the new direction, skip it.
       const bool tie_is_behind = (&source < leader) == (direction == kForward);
-      if (here && tie_is_behind && source.key() == leader->key()) {
+      if (here && tie_is_behind && source.key().sequence() == sequence &&
+          source.key().user_key == key) {
         direction == kForward ? it.Next() : it.Prev();
         here = Load(source);
       }

@@ -9,12 +9,14 @@
 // leader stays in front, the heap does not change. So a run of keys from one
 // source, which is usual in a compaction into a larger level, costs one
 // comparison for each key.
-// Ties: if two sources contain the same internal key, both entries are shown.
-// Going forwards, the entry of the source with the smaller index comes first.
-// Errors: if a source has an error, the merge ends with that error. It never
-// skips a source, because a shorter result with status OK would be a wrong
-// answer. No other source is read after the error. A Seek clears the error and
-// tries all sources again.
+// Ties: if two sources contain the same user key with the same sequence, both
+// entries are shown. Going forwards, the entry of the source with the smaller
+// index comes first, whatever their kinds are: a compaction may have changed
+// the kind of the deeper copy, and a lookup finds the upper one. Errors: if a
+// source has an error, the merge ends with that error. It never skips a source,
+// because a shorter result with status OK would be a wrong answer. No other
+// source is read after the error. A Seek clears the error and tries all sources
+// again.
 #ifndef LISSOM_TABLE_MERGING_ITERATOR_H_
 #define LISSOM_TABLE_MERGING_ITERATOR_H_
 

@@ -69,7 +69,7 @@ absl::Status OperandWriter::WriteChain(
       write({.versions = it, .key = user_key_, .may_go_on = may_go_on}));
   chain_.Clear();
   if (!current.has_value()) return absl::OkStatus();
-  it.Seek(current->view());
+  it.Seek({current->user_key, SeekTrailer(current->view().sequence())});
   if (it.Valid() && it.key() == current->view()) return absl::OkStatus();
   LISSOM_RETURN_IF_ERROR(it.status());
   return absl::InternalError("an input is out of order");

@@ -361,7 +361,7 @@ absl::Status Feed(const PartInput& input, EntryFilter& filter,
     }
     if (filter.at_new_key()) {
       key_has_output = false;
-    } else if (key.trailer > newer_trailer) {
+    } else if (key.sequence() > TrailerSequence(newer_trailer)) {
       // The builder does not see dropped entries, so it cannot find this error.
       // Without this check the newer version would be lost.
       return absl::InternalError(
