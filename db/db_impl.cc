@@ -46,7 +46,7 @@ DbImpl::DbImpl(OpenedDb parts)
                         QueueStay::CallAfterwards(std::move(deliver));
                }}),
       reserve_(parts_.source->file_system, parts_.path),
-      space_(*parts_.source, parts_.options, reserve_),
+      space_(parts_.options, reserve_),
       logs_({.source = *parts_.source,
              .versions = *parts_.versions,
              .reserve = reserve_,
@@ -138,7 +138,11 @@ DbImpl::DbImpl(OpenedDb parts)
            .output = output_,
            .puts_wait = [this] { return controller_.puts_wait(); },
            .sealed_bytes = [this] { return flushes_.queue().sealed_bytes(); },
-           .on_shape = [this] { controller_.UpdateStalls(); },
+           .on_shape =
+               [this] {
+                 controller_.UpdateStalls();
+                 idle_watch_.Watch();
+               },
            .log_metrics = [this] { reporter_.LogMetrics(/*closing=*/false); },
            .on_result =
                [this](const absl::Status& status) {
@@ -202,6 +206,14 @@ DbImpl::DbImpl(OpenedDb parts)
                  .compactions = compactions_,
                  .sealer = sealer_,
                  .controller = controller_}),
+      idle_watch_({.executor = *parts_.options.executor,
+                   .state = state_,
+                   .writes = *writes_,
+                   .families = families_,
+                   .space = space_,
+                   .compactions = compactions_,
+                   .flushes = flushes_,
+                   .sealer = sealer_}),
       errors_(
           {.path = parts_.path,
            .log = *parts_.options.info_log,
@@ -367,6 +379,7 @@ void DbImpl::Start() {
     compactions_.NoteShape();
   }
   reserve_.Fit(ReserveWith(0));
+  space_.MeasureFree();
   tuner_.Start();
 }
 
@@ -491,11 +504,7 @@ absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
   LISSOM_RETURN_IF_ERROR(Flush({}, &handle));
   LISSOM_RETURN_IF_ERROR(
       compactions_.CompactRange(options, *family, begin, end));
-  // The caller wants space back. Flushes keep a reserve for a full write
-  // buffer, which may be much more than the data that are left.
-  constexpr uint64_t kMinSaving = uint64_t{1} << 20;
-  const uint64_t wanted = ReserveWith(0);
-  if (reserve_.file_bytes() > 2 * wanted + kMinSaving) reserve_.Fit(wanted);
+  space_.TrimReserve(writes_->wal_bytes());  // The caller wants space back.
   return absl::OkStatus();
 }
 

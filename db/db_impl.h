@@ -33,6 +33,7 @@
 #include "db/close/closer.h"
 #include "db/control/error_handler.h"
 #include "db/control/flush_triggers.h"
+#include "db/control/idle_watch.h"
 #include "db/control/memtable_sealer.h"
 #include "db/control/write_controller.h"
 #include "db/db_core.h"
@@ -165,6 +166,7 @@ class DbImpl final : public DbCore,
   MemtableSealer sealer_;
   WriteController controller_;
   FlushTriggers triggers_;
+  IdleWatch idle_watch_;
   ErrorHandler errors_;
   FamilyManager family_manager_;
   Submitter submitter_;

@@ -6,6 +6,7 @@ lissom_library(compaction
     compaction_job.cc
     compaction_memory.cc
     compaction_scheduler.cc
+    dead_data_picker.cc
     expired_tables.cc
     fit_plan.cc
     hidden_bytes.cc

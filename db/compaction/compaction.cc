@@ -264,6 +264,8 @@ std::string_view ReasonName(CompactionPlan::Reason reason) {
       return "expiry";
     case CompactionPlan::Reason::kBlobGarbage:
       return "blob-garbage";
+    case CompactionPlan::Reason::kFilter:
+      return "filter";
   }
   return "unknown";
 }

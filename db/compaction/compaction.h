@@ -59,6 +59,7 @@ struct CompactionPlan {
     kRangeDelete,  // Range deletes hide the tables, or much of them.
     kExpiry,       // The values of the tables have expired, or many of them.
     kBlobGarbage,  // The tables refer to blob files that are mostly dead.
+    kFilter,       // Snapshots that kept values from the filter are gone.
   };
 
   std::shared_ptr<const Version> version;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "db/compaction/dead_data_picker.h"
 #include "db/compaction/input_range_deletes.h"
 #include "db/compaction/part_runner.h"
 #include "db/compaction/plan_maker.h"
@@ -264,7 +265,7 @@ class Merge {
                           },
                       .rules = {.expired_by = input_.expired_by,
                                 .filter = user_filter ? &guard : nullptr,
-                                .newest_snapshot = input_.newest_snapshot}};
+                                .newest_snapshot = NewestSnapshot()}};
     if (index > 0) part.begin = cuts_[index - 1];
     if (index < cuts_.size()) part.end = cuts_[index];
     InputRangeDeletes ranges(plan, input_.snapshots, part.begin, part.end);
@@ -300,6 +301,10 @@ class Merge {
           return absl::InternalError(
               absl::StrCat("new table ", table.number,
                            " does not begin behind the part before it"));
+        }
+        if (table.old_version_bytes > 0) {
+          table.older_snapshots =
+              SnapshotsBefore(table.largest_sequence, input_.snapshots);
         }
         tables.push_back(std::move(table));
       }
@@ -371,6 +376,12 @@ class Merge {
          .manual = plan.cancelled != nullptr});
   }
 
+  SequenceNumber NewestSnapshot() const {
+    const auto& factory = input_.options.compaction_filter_factory;
+    if (factory != nullptr && factory->IgnoresSnapshots()) return 0;
+    return input_.newest_snapshot;
+  }
+
   bool IsCancelled() const {
     const auto& flag = input_.plan.cancelled;
     return (flag != nullptr && flag->load(std::memory_order_relaxed)) ||
@@ -390,6 +401,7 @@ class Merge {
     sum.last_expired = std::max(sum.last_expired, part.last_expired);
     sum.filter_removed += part.filter_removed;
     sum.filter_changed += part.filter_changed;
+    sum.not_filtered += part.not_filtered;
   }
 
   const OutputDeps& deps_;

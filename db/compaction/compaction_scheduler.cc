@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/compaction/blob_picker.h"
+#include "db/compaction/dead_data_picker.h"
 #include "db/compaction/expired_tables.h"
 #include "db/compaction/hidden_tables.h"
 #include "db/compaction/shortcuts.h"
@@ -33,7 +34,10 @@ PickContext ContextOf(const CompactionScheduler::Moment& moment,
   return {.claims = std::move(claims),
           .oldest_snapshot = moment.oldest_snapshot,
           .now = moment.wall,
-          .expired_by = moment.expired_by};
+          .expired_by = moment.expired_by,
+          .newest_snapshot = moment.newest_snapshot,
+          .max_merged_bytes = moment.space.available / 4,
+          .snapshots = moment.snapshots};
 }
 
 // Returns a plan that removes tables without reading them.
@@ -118,6 +122,7 @@ PickAgain CompactionScheduler::WhenToPickAgain(const Version& version,
       lissom::WhenToPickAgain(version, options_, ContextOf(moment, {}));
   again.snapshot =
       std::min(again.snapshot, HiddenFrom(version, moment.snapshots));
+  AwaitDeadData(version, ContextOf(moment, {}), again);
   return again;
 }
 
@@ -178,8 +183,10 @@ std::optional<CompactionScheduler::Choice> CompactionScheduler::Choose(
   if (due.has_value()) space.shortage = 1;
   plan = PickBlobGarbage(maker, space, state_.quarantined);
   if (plan.has_value()) return Choice{.plan = *std::move(plan)};
-  if (space.shortage <= 0 && !level0_is_stuck) return ChooseUnmeasured(version);
-  plan = PickForSpace(maker, space);
+  if (space.shortage > 0 || level0_is_stuck) plan = PickForSpace(maker, space);
+  // Beside other plans it could take the tables that a due level needs next.
+  if (!plan.has_value() && running_.empty())
+    plan = PickDeadData(maker, ContextOf(moment, {}), space);
   if (!plan.has_value() && level0_is_stuck) {
     plan = PickLevel0Merge(maker, space);
   }
@@ -228,7 +235,9 @@ CompactionSpace CompactionScheduler::SpaceLeft(const Moment& moment) const {
   };
   return {.wanted = left(moment.space.wanted),
           .available = left(moment.space.available),
-          .shortage = moment.space.shortage};
+          .shortage = std::max(moment.space.shortage, moment.idle_shortage),
+          .writes_wait = moment.space.writes_wait,
+          .expired_by = std::min(moment.space.expired_by, moment.expired_by)};
 }
 
 // Returns the next plan of a request. If that plan is not free, what it needs

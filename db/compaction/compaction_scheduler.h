@@ -19,7 +19,7 @@
 // If nothing else is due, tables with range deletes are measured
 // (hidden_bytes.h), which may make them due. Dead values in blob files are
 // collected after the plans of the leveled policy, or before them if there are
-// very many (blob_picker.h).
+// very many (blob_picker.h). Other dead data come last (dead_data_picker.h).
 //
 // A plan for level 0 gets shortcuts (shortcuts.h) if the disk has room for
 // them.
@@ -87,6 +87,9 @@ class CompactionScheduler {
     // May a plan have shortcuts (shortcuts.h)? It then takes longer, and runs
     // in one thread.
     bool allows_shortcuts = false;
+    SequenceNumber newest_snapshot = kMaxSequence;  // 0: there is none.
+    // An idle database picks plans as if space were at least so short.
+    double idle_shortage = 0;
   };
 
   // `options` must outlive the scheduler.

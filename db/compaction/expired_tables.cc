@@ -94,9 +94,6 @@ ExpiryTime ExpiryDueAt(const TableMetadata& table) {
 
 absl::Time WhenExpiryIsDue(const TableMetadata& table,
                            const PickContext& context) {
-  // Transactions release snapshots all the time, so a timer is cheaper than a
-  // search after each of them.
-  constexpr absl::Duration kSnapshotPoll = absl::Seconds(10);
   const ExpiryTime due = ExpiryDueAt(table);
   // A table that is due gets a timer, too: the clock may go back before its job
   // begins.

@@ -21,6 +21,10 @@
 
 namespace lissom {
 
+// Transactions release snapshots all the time, so a timer is cheaper than a
+// search after each of them.
+inline constexpr absl::Duration kSnapshotPoll = absl::Seconds(10);
+
 // Returns the plan that removes expired tables of one level, the deepest one
 // first; nullopt if there are none that no running plan uses.
 std::optional<CompactionPlan> PickExpiredWhole(

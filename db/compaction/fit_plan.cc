@@ -88,6 +88,33 @@ CompactionPlan WithInputs(CompactionPlan plan, size_t count) {
 
 }  // namespace
 
+// An input counts twice: a plan that ends between two steps leaves a copy of
+// it, and must fit again.
+void StepSize::Add(const Version& version) {
+  for (const BlobSet::Entry& file : version.blobs().files()) {
+    input_bytes_ = std::max(input_bytes_, file.live_bytes);
+  }
+  int next = kLastLevel;  // The first deeper level that has tables.
+  for (int n = kLastLevel; n >= 0; --n) {
+    for (const auto& table : version.level(n)) {
+      const TableMetadata& meta = table->meta();
+      if (n > 0) table_bytes_ = std::max(table_bytes_, meta.size);
+      if (n == kLastLevel) continue;
+      // With merge operands the plan has no steps.
+      const uint64_t more =
+          meta.merge_operands == 0
+              ? meta.size
+              : TotalBytes(version.Overlapping(next, SpanOf(meta)));
+      input_bytes_ = std::max(input_bytes_, meta.size + more);
+    }
+    if (!version.level(n).empty()) next = n;
+  }
+}
+
+uint64_t StepSize::bytes(uint64_t flush_bytes) const {
+  return std::max(input_bytes_, 2 * flush_bytes) + table_bytes_;
+}
+
 uint64_t BytesNeeded(const CompactionPlan& plan) {
   return plan.is_only_an_edit() ? 0
                                 : plan.input_bytes() + plan.moved_blob_bytes();
@@ -132,6 +159,15 @@ CompactionPlan FirstStep(const CompactionPlan& plan) {
   step.end = plan.overlapping[count]->meta().smallest.user_key;
   step.overlapping.resize(count);
   return step;
+}
+
+uint64_t BytesOfNextStep(const CompactionPlan& plan) {
+  uint64_t entries = 1;
+  for (const auto& table : plan.inputs) entries += table->meta().entries;
+  const uint64_t unmerged = TotalBytes(plan.inputs) / entries *
+                            (entries - std::min(entries, plan.merged_entries));
+  return std::min(plan.budget,
+                  unmerged + TotalBytes(FirstStep(plan).overlapping));
 }
 
 CompactionPlan AfterStep(CompactionPlan plan, const CompactionPlan& step,

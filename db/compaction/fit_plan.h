@@ -40,6 +40,25 @@ struct CompactionSpace {
   uint64_t available = UINT64_MAX;
   // How short space is, from 0 (not at all) to 1 (writes wait for it).
   double shortage = 0;
+  // Writes wait, and puts are refused if no compaction is left.
+  bool writes_wait = false;
+  // Then values up to this time are removed however few they are. It does not
+  // follow the clock, because such compactions would never end.
+  ExpiryTime expired_by = 0;
+};
+
+// The sizes from which it follows how much space the next step of a compaction
+// may need, in any of several trees.
+class StepSize {
+ public:
+  void Add(const Version& version);
+  // With this much space, every table can be compacted and every blob file can
+  // be emptied. `flush_bytes`: the size of a table that level 0 will get.
+  uint64_t bytes(uint64_t flush_bytes) const;
+
+ private:
+  uint64_t input_bytes_ = 0;
+  uint64_t table_bytes_ = 0;  // Of the largest table below level 0.
 };
 
 // Returns the max bytes that the plan writes if it runs without steps.
@@ -59,6 +78,9 @@ std::optional<CompactionPlan> TryPlan(const CompactionPlan& plan,
 // the whole plan if that fits, or if the plan must not be divided. A plan
 // with shortcuts is divided where they begin and end.
 CompactionPlan FirstStep(const CompactionPlan& plan);
+
+// Returns about how much FirstStep writes, within the budget.
+uint64_t BytesOfNextStep(const CompactionPlan& plan);
 
 // Returns the rest of `plan` after `step`. Requires: `step` was installed and
 // is not the last one. `version` is the version that it led to, or a later one.

@@ -224,6 +224,7 @@ class LeveledPicker {
       // Merging n tables removes n - 1 of them. Stop if one more table would
       // raise the bytes written per table removed.
       const uint64_t more = bytes + table->meta().size;
+      if (more > context_.max_merged_bytes) break;
       if (inputs.size() >= 2 &&
           more / inputs.size() > bytes / (inputs.size() - 1)) {
         break;

@@ -61,6 +61,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 
 #include "absl/time/time.h"
@@ -92,6 +93,11 @@ struct PickContext {
   absl::Time now = absl::InfinitePast();  // The wall clock, for ages.
   // Values up to this time have expired for all readers. 0: unknown.
   ExpiryTime expired_by = 0;
+  SequenceNumber newest_snapshot = kMaxSequence;  // 0: there is none.
+  // A merge within level 0 writes at most this much: the disk must have room to
+  // compact its table later.
+  uint64_t max_merged_bytes = UINT64_MAX;
+  std::span<const SequenceNumber> snapshots = {};  // Ascending.
 };
 
 // Returns the next compaction, and updates `state`. Returns nullopt if none is

@@ -170,6 +170,14 @@ absl::Status MemtableSealer::SealMemtables(const Keyspaces& sealing, bool more,
   }
 }
 
+absl::Status MemtableSealer::SealToFreeSpace(const Patience& patience) {
+  const Keyspaces changed = ChangedKeyspaces();
+  if (changed.empty() && deps_.writes.wal_bytes() < kMinLogBytesToFree) {
+    return absl::OkStatus();
+  }
+  return SealMemtables(changed, /*more=*/false, patience);
+}
+
 absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
                                               const Patience& patience) {
   // NextLog waits, too. But then a sequence may have been used up, and the log

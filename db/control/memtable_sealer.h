@@ -60,6 +60,10 @@ class MemtableSealer {
   // seal from getting its log, nothing is sealed, and writes are not refused.
   absl::Status SealMemtables(const Keyspaces& sealing, bool more,
                              const Patience& patience = {});
+  // The same for all memtables that have changes. Without any, it still frees
+  // logs from this size on, which dropped column families have left.
+  static constexpr uint64_t kMinLogBytesToFree = uint64_t{64} << 10;
+  absl::Status SealToFreeSpace(const Patience& patience);
   // As WritePathDeps::begin_memtable.
   FamilyMemtable BeginMemtable(uint32_t family);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "db/batch/batch_format.h"
@@ -47,25 +48,47 @@ absl::Status Level0Error(const absl::Status& cause) {
 
 absl::Status SpaceAdmission::AdmitPut(const WriteBatch& batch, uint64_t bytes,
                                       const Patience& patience,
-                                      bool level0_is_full) {
+                                      bool level0_is_full,
+                                      DiskAllowance::Claim* claim) {
   // Deletes also need a reserve, because they make the logs longer.
-  const bool has_reserve = deps_.reserve.Hold(ReserveWith(bytes));
-  if ((!level0_is_full && has_reserve && !IsOverLimit(bytes)) ||
-      !HoldsPut(batch)) {
+  const bool has_room =
+      allowance_.Take(bytes) && deps_.reserve.held() >= ReserveWith(bytes);
+  if (!level0_is_full && has_room && !IsOverLimit(bytes))
+    return absl::OkStatus();
+  if (!HoldsPut(batch)) {
+    if (!has_room) AdmitDeletes(bytes, patience);
     return absl::OkStatus();
   }
-  if (!has_reserve) LISSOM_RETURN_IF_ERROR(WaitForDisk(bytes, patience));
+  if (!has_room)
+    LISSOM_RETURN_IF_ERROR(
+        AdmitToDisk({.bytes = bytes, .claim = claim}, patience));
   LISSOM_RETURN_IF_ERROR(WaitUnderLimit(bytes, patience));
   return level0_is_full ? WaitForLevel0(batch, patience) : absl::OkStatus();
+}
+
+void SpaceAdmission::AdmitDeletes(uint64_t bytes, Patience patience) {
+  // The compactions may take long, and this delete may be the cure.
+  constexpr absl::Duration kMaxWait = absl::Seconds(1);
+  if (!deps_.space.disk_is_tight() && deps_.reserve.Hold(ReserveWith(bytes)))
+    return;
+  if (allowance_.TakeForDeletes(bytes)) return;
+  // The rest of its time is for the queue.
+  const absl::Duration now = deps_.options.clock->Monotonic();
+  patience.deadline = now + std::min((patience.deadline - now) / 2, kMaxWait);
+  const absl::Status status =
+      AdmitToDisk({.bytes = bytes, .has_put = false}, patience);
+  if (absl::IsResourceExhausted(status)) {
+    allowance_.AllowDeletes();
+  } else if (!status.ok()) {
+    allowance_.AllowFewDeletes();
+  }
 }
 
 absl::Status SpaceAdmission::AdmitTables(uint64_t bytes,
                                          const Keyspaces& keyspaces) {
   // Small puts may still fit, and keep background work going without an end.
   constexpr absl::Duration kMaxWait = absl::Seconds(30);
-  if (!deps_.reserve.Hold(ReserveWith(0))) {
-    LISSOM_RETURN_IF_ERROR(WaitForDisk(0, {}));
-  }
+  LISSOM_RETURN_IF_ERROR(AdmitToDisk({}, {}));
   if (IsOverLimit(bytes)) {
     if (bytes > deps_.space.limit()) return SpaceLimitError(bytes);
     const absl::Status status = WaitUnderLimit(
@@ -82,9 +105,36 @@ absl::Status SpaceAdmission::AdmitTables(uint64_t bytes,
 absl::Status SpaceAdmission::WaitUnderLimit(uint64_t bytes,
                                             const Patience& patience) {
   if (!IsOverLimit(bytes)) return absl::OkStatus();
-  // While a put waits, compactions run even if they free only little space.
+  return CountAsWaiting([&] { return WaitForSpace(bytes, patience); });
+}
+
+absl::Status SpaceAdmission::AdmitToDisk(const DiskAllowance::Write& write,
+                                         const Patience& patience) {
+  if (puts_waiting_.load(std::memory_order_relaxed) == 0 &&
+      allowance_.Measure(write).lacking == 0) {
+    return absl::OkStatus();
+  }
+  std::multiset<uint64_t>::iterator place;
+  {
+    MutexLock lock(mu_);
+    place = waiting_bytes_.insert(write.bytes);
+  }
+  absl::Status status =
+      CountAsWaiting([&] { return WaitForDisk(write, patience); });
+  MutexLock lock(mu_);
+  waiting_bytes_.erase(place);
+  return status;
+}
+
+// While a write waits, compactions run even if they free only little space.
+absl::Status SpaceAdmission::CountAsWaiting(
+    absl::FunctionRef<absl::Status()> wait) {
   puts_waiting_.fetch_add(1, std::memory_order_relaxed);
-  absl::Status status = Guarded([&] { return WaitForSpace(bytes, patience); });
+  absl::Status status = Guarded(wait);
+  if (absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status)) {
+    MutexLock lock(mu_);
+    gave_up_at_ = deps_.cleaner.deletions();
+  }
   puts_waiting_.fetch_sub(1, std::memory_order_relaxed);
   return status;
 }
@@ -95,17 +145,25 @@ bool SpaceAdmission::MayFreeSpace() {
           deps_.compactions.Compacting() || deps_.cleaner.will_try_again());
 }
 
+bool SpaceAdmission::FlushMayFreeSpace() {
+  return deps_.writes.wal_bytes() >= MemtableSealer::kMinLogBytesToFree ||
+         deps_.families.AnyKeyspace([](const Keyspace& keyspace) {
+           return !keyspace.active_is_empty();
+         });
+}
+
 absl::Status SpaceAdmission::WaitForSpace(uint64_t bytes,
                                           const Patience& patience) {
+  bool includes_expired = false;
   while (IsOverLimit(bytes)) {
-    bool memtable_is_empty;
+    bool may_flush;
     {
       MutexLock lock(mu_);
       const auto over = [&] { return !IsOverLimit(bytes) || !MayFreeSpace(); };
       if (!over()) {
+        deps_.flushes.PokeWithCompactions();
         if (patience.no_slowdown) return StalledError(StallCause::kSpaceLimit);
         const absl::Duration start = deps_.options.clock->Monotonic();
-        deps_.flushes.PokeWithCompactions();
         const bool in_time = deps_.state.AwaitUntil(patience.deadline, over);
         deps_.metrics.AddStall(StallCause::kSpaceLimit,
                                deps_.options.clock->Monotonic() - start);
@@ -115,13 +173,14 @@ absl::Status SpaceAdmission::WaitForSpace(uint64_t bytes,
       if (deps_.state.closing() || !deps_.writes.latched().ok())
         return absl::OkStatus();
       if (!IsOverLimit(bytes)) return absl::OkStatus();
-      memtable_is_empty = !deps_.families.AnyKeyspace(
-          [](const Keyspace& keyspace) { return !keyspace.active_is_empty(); });
+      may_flush = FlushMayFreeSpace();
     }
-    if (!memtable_is_empty) {
+    if (may_flush) {
       LISSOM_RETURN_IF_ERROR(FlushToMakeRoom(patience));
     } else if (!RetryRemovals()) {
-      break;
+      if (std::exchange(includes_expired, true)) break;
+      MutexLock lock(mu_);
+      deps_.compactions.IncludeExpiredValues();
     }
   }
   return CheckLimit(bytes);
@@ -133,11 +192,6 @@ absl::Status SpaceAdmission::CheckLimit(uint64_t bytes) {
 
 // The error of a put of `bytes` that waiting does not help.
 absl::Status SpaceAdmission::SpaceLimitError(uint64_t bytes) {
-  absl::Status failure;  // The last compaction's.
-  {
-    MutexLock lock(mu_);
-    failure = deps_.compactions.LastError();
-  }
   const uint64_t limit = deps_.space.limit();
   const uint64_t used = deps_.space.table_bytes() + deps_.writes.wal_bytes();
   // Would the put fit without the files that could not be removed?
@@ -151,24 +205,67 @@ absl::Status SpaceAdmission::SpaceLimitError(uint64_t bytes) {
                    : "Delete something, close iterators that are old, end a "
                      "pause of compactions, or raise the limit",
           is_stuck ? PlainText(deps_.cleaner.remover().last_error()) : "",
-          failure.ok() ? "" : ". The last compaction failed: ",
-          failure.ok() ? "" : PlainText(failure))),
+          WhatHoldsSpace())),
       {.kind = ErrorKind::kNoSpace});
 }
 
-// Waits until flushes and compactions have freed the space that the reserve
-// lacks, or until they can free nothing more.
-absl::Status SpaceAdmission::WaitForDisk(uint64_t bytes,
+absl::Status SpaceAdmission::FullDiskError(uint64_t lacking) {
+  return WithDetail(
+      absl::ResourceExhaustedError(absl::StrCat(
+          deps_.path,
+          ": the disk is full. Deletes are accepted, puts again when ", lacking,
+          " bytes more are free", WhatHoldsSpace())),
+      {.kind = ErrorKind::kNoSpace, .file = deps_.path});
+}
+
+// Returns sentences for the end of an error.
+std::string SpaceAdmission::WhatHoldsSpace() {
+  uint64_t for_snapshots = 0;
+  bool is_paused = false;
+  MutexLock lock(mu_);
+  deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
+    is_paused |= family->keyspace().current_options().disable_auto_compactions;
+    const std::shared_ptr<const Version> version = family->keyspace().version();
+    for (int n = 0; n < Version::kLevels; ++n) {
+      for (const auto& table : version->level(n))
+        for_snapshots += table->meta().old_version_bytes;
+    }
+  });
+  std::string text =
+      absl::StrCat(". Tables and blob files have ", deps_.space.table_bytes(),
+                   " bytes, and logs ", deps_.writes.wal_bytes());
+  if (const uint64_t bytes = deps_.space.obsolete_bytes(); bytes > 0) {
+    absl::StrAppend(&text, ". Iterators hold ", bytes,
+                    " bytes of replaced files");
+  }
+  if (for_snapshots > 0) {
+    absl::StrAppend(&text, ". Snapshots and transactions hold ", for_snapshots,
+                    " bytes of replaced values, before compression");
+  }
+  if (is_paused) text += ". Compactions are paused";
+  if (const absl::Status failure = deps_.compactions.LastError();
+      !failure.ok()) {
+    absl::StrAppend(&text,
+                    ". The last compaction failed: ", PlainText(failure));
+  }
+  return text;
+}
+
+// Waits until flushes and compactions have made room, or until they can free
+// nothing more.
+absl::Status SpaceAdmission::WaitForDisk(const DiskAllowance::Write& write,
                                          const Patience& patience) {
-  // Look again after this time: other programs may have freed space.
-  constexpr absl::Duration kMaxWait = absl::Seconds(1);
-  for (bool has_flushed = false;;) {
-    // If space is short, compactions start that are not due otherwise.
-    deps_.space.MeasureFree();
-    // The put waits until this number changes, not until there is another
+  // Other writes may take the room that an attempt has made.
+  constexpr int kMaxAttempts = 4;
+  constexpr uint64_t kSmallBytes = uint64_t{64} << 10;
+  for (int attempts = 0;;) {
+    // The write waits until this number changes, not until there is another
     // version: a pointer to the old version would keep the files of its tables.
     uint64_t deletions;
     bool is_busy;
+    bool may_flush;
+    bool found_disk_full;
+    bool gives_way;  // Small puts would take all room from a large one.
     {
       MutexLock lock(mu_);
       // In both cases the write queue returns the error.
@@ -176,40 +273,50 @@ absl::Status SpaceAdmission::WaitForDisk(uint64_t bytes,
         return absl::OkStatus();
       deletions = deps_.cleaner.deletions();
       is_busy = MayFreeSpace();
+      gives_way = is_busy && write.has_put &&
+                  *waiting_bytes_.rbegin() > 2 * write.bytes + kSmallBytes;
+      may_flush = FlushMayFreeSpace();
+      found_disk_full =
+          absl::IsResourceExhausted(deps_.compactions.LastError());
     }
     // This comes after the look at the jobs: if one has ended since then, the
     // space that it has freed counts here.
-    const uint64_t wanted = ReserveWith(bytes);
-    if (deps_.reserve.Hold(wanted)) return absl::OkStatus();
-    if (patience.no_slowdown && (is_busy || deps_.writes.stopped())) {
-      return StalledError(StallCause::kSpaceLimit);
+    const DiskAllowance::Room room = gives_way
+                                         ? DiskAllowance::Room{.lacking = 1}
+                                         : allowance_.Measure(write);
+    if (room.lacking == 0) return absl::OkStatus();
+    if (is_busy || (patience.no_slowdown && deps_.writes.stopped())) {
+      LISSOM_RETURN_IF_ERROR(WaitForDeletion(deletions, patience));
+      continue;
     }
-    if (is_busy) {
-      const absl::Duration start = deps_.options.clock->Monotonic();
-      if (start >= patience.deadline) {
-        return StallTimeoutError(StallCause::kSpaceLimit);
-      }
-      MutexLock lock(mu_);
-      deps_.flushes.PokeWithCompactions();
-      deps_.state.AwaitUntil(
-          std::min(patience.deadline, start + kMaxWait), [&] {
-            return deps_.cleaner.deletions() != deletions || !MayFreeSpace();
-          });
-      deps_.metrics.AddStall(StallCause::kSpaceLimit,
-                             deps_.options.clock->Monotonic() - start);
-    } else if (has_flushed) {
-      return WithDetail(
-          absl::ResourceExhaustedError(absl::StrCat(
-              deps_.path, ": the disk is full. Deletes are accepted, puts ",
-              "again when ", wanted - std::min(wanted, deps_.reserve.held()),
-              " bytes more are free")),
-          {.kind = ErrorKind::kNoSpace, .file = deps_.path});
-    } else {
-      RetryRemovals();
-      LISSOM_RETURN_IF_ERROR(FlushToMakeRoom(patience));
-      has_flushed = true;
-    }
+    const bool may_compact = found_disk_full && room.step_fits;
+    if (!room.is_claimed &&
+        attempts++ >= (may_flush || may_compact ? kMaxAttempts : 1))
+      return FullDiskError(room.lacking);
+    RetryRemovals();
+    LISSOM_RETURN_IF_ERROR(FlushToMakeRoom(patience));
+    MutexLock lock(mu_);
+    if (attempts == 1) deps_.compactions.IncludeExpiredValues();
+    if (may_compact) deps_.compactions.NoteSpace();
   }
+}
+
+absl::Status SpaceAdmission::WaitForDeletion(uint64_t deletions,
+                                             const Patience& patience) {
+  // Look again after this time: other programs may have freed space.
+  constexpr absl::Duration kMaxWait = absl::Seconds(1);
+  const absl::Duration start = deps_.options.clock->Monotonic();
+  MutexLock lock(mu_);
+  deps_.flushes.PokeWithCompactions();
+  if (patience.no_slowdown) return StalledError(StallCause::kSpaceLimit);
+  if (start >= patience.deadline)
+    return StallTimeoutError(StallCause::kSpaceLimit);
+  deps_.state.AwaitUntil(std::min(patience.deadline, start + kMaxWait), [&] {
+    return deps_.cleaner.deletions() != deletions || !MayFreeSpace();
+  });
+  deps_.metrics.AddStall(StallCause::kSpaceLimit,
+                         deps_.options.clock->Monotonic() - start);
+  return absl::OkStatus();
 }
 
 absl::Status SpaceAdmission::WaitForLevel0(const WriteBatch& batch,
@@ -293,9 +400,8 @@ absl::Status SpaceAdmission::FlushToMakeRoom(const Patience& patience) {
   const absl::Status status = deps_.writes.RunExclusive(
       [&]() -> absl::Status {
         LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-        const Keyspaces changed = deps_.sealer.ChangedKeyspaces();
-        if (changed.empty() || flushing()) return absl::OkStatus();
-        return deps_.sealer.SealMemtables(changed, /*more=*/false, patience);
+        return flushing() ? absl::OkStatus()
+                          : deps_.sealer.SealToFreeSpace(patience);
       },
       patience);
   // If sealing has failed, the write queue returns the error.

@@ -1,11 +1,12 @@
 // SpaceAdmission makes a batch that contains a put or a merge wait while there
 // is no space for it: while max_space_bytes is used up, while the disk has no
-// room for the reserve, and while level 0 is full and its compaction has
-// failed.
+// room for it (disk_allowance.h), and while level 0 is full and its compaction
+// has failed.
 //
 // The batch waits before it joins the queue of writes, so that deletes, which
 // may free space, do not queue behind it. It waits only as long as background
 // work may free space. Then it has the memtables flushed, and at last it fails.
+// Deletes wait in the same way before they fill the disk, but never fail here.
 //
 // Threads: thread-safe.
 #ifndef LISSOM_DB_CONTROL_SPACE_ADMISSION_H_
@@ -13,9 +14,11 @@
 
 #include <atomic>
 #include <cstdint>
+#include <set>
 #include <string>
 
 #include "absl/status/status.h"
+#include "db/control/disk_allowance.h"
 #include "db/control/memtable_sealer.h"
 #include "db/family/family_registry.h"
 #include "db/jobs/compaction_manager.h"
@@ -45,36 +48,57 @@ struct SpaceAdmissionDeps {  // Everything that it may touch.
 class SpaceAdmission {
  public:
   explicit SpaceAdmission(const SpaceAdmissionDeps& deps)
-      : deps_(deps), mu_(deps.state.mu()) {}
+      : deps_(deps),
+        mu_(deps.state.mu()),
+        allowance_({.mu = mu_,
+                    .writes = deps.writes,
+                    .families = deps.families,
+                    .reserve = deps.reserve,
+                    .space = deps.space,
+                    .compactions = deps.compactions}) {}
 
   // `bytes`: the size of the whole write. `level0_is_full`: that of some column
   // family may be. kResourceExhausted: waiting does not help. If the database
   // closes or refuses writes, this returns OK and leaves the error to the
   // queue. Requires: no lock is held.
   absl::Status AdmitPut(const WriteBatch& batch, uint64_t bytes,
-                        const Patience& patience, bool level0_is_full);
+                        const Patience& patience, bool level0_is_full,
+                        DiskAllowance::Claim* claim);
   // The same for tables of `bytes` that these families are about to ingest.
   absl::Status AdmitTables(uint64_t bytes, const Keyspaces& keyspaces);
   // kResourceExhausted: `bytes` more would exceed max_space_bytes. Does not
   // wait. Requires: the database's mutex is not held.
   absl::Status CheckLimit(uint64_t bytes);
-  // Does a put wait because max_space_bytes is used up?
+  // Does a write wait for space? One that could not wait counts until the next
+  // job has ended, so that a later one finds room. Requires: the mutex is held.
   bool puts_wait() const {
-    return puts_waiting_.load(std::memory_order_relaxed) > 0;
+    mu_.AssertHeld();
+    return puts_waiting_.load(std::memory_order_relaxed) > 0 ||
+           gave_up_at_ == deps_.cleaner.deletions();
   }
 
  private:
+  void AdmitDeletes(uint64_t bytes, Patience patience);
   absl::Status WaitUnderLimit(uint64_t bytes, const Patience& patience);
   absl::Status WaitForSpace(uint64_t bytes, const Patience& patience);
-  absl::Status WaitForDisk(uint64_t bytes, const Patience& patience);
+  absl::Status AdmitToDisk(const DiskAllowance::Write& write,
+                           const Patience& patience);
+  absl::Status WaitForDisk(const DiskAllowance::Write& write,
+                           const Patience& patience);
+  absl::Status WaitForDeletion(uint64_t deletions, const Patience& patience);
+  absl::Status CountAsWaiting(absl::FunctionRef<absl::Status()> wait);
   absl::Status WaitForLevel0(const WriteBatch& batch, const Patience& patience);
   absl::Status WaitForLevel0(Keyspace& keyspace, const Patience& patience);
   // May background work that runs, or is due, free space? Requires: the mutex
   // is held.
   bool MayFreeSpace();
+  // The same for a flush.
+  bool FlushMayFreeSpace();
   absl::Status FlushToMakeRoom(const Patience& patience);
   bool RetryRemovals();
   absl::Status SpaceLimitError(uint64_t bytes);
+  absl::Status FullDiskError(uint64_t lacking);
+  std::string WhatHoldsSpace();
   // Would tables and logs use more than max_space_bytes if the logs had `bytes`
   // more?
   bool IsOverLimit(uint64_t bytes) const {
@@ -87,7 +111,12 @@ class SpaceAdmission {
 
   const SpaceAdmissionDeps deps_;
   Mutex& mu_;
+  DiskAllowance allowance_;
   std::atomic<int> puts_waiting_{0};  // Relaxed: it is only a number.
+  // The sizes of the writes that wait for the disk.
+  std::multiset<uint64_t> waiting_bytes_ ABSL_GUARDED_BY(mu_);
+  // FileCleaner::deletions when a write last gave up waiting.
+  uint64_t gave_up_at_ ABSL_GUARDED_BY(mu_) = UINT64_MAX;
 };
 
 }  // namespace lissom

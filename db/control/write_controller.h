@@ -67,8 +67,9 @@ class WriteController {
   }
   // As in SpaceAdmission.
   absl::Status AdmitPut(const WriteBatch& batch, uint64_t bytes,
-                        const Patience& patience) {
-    return admission_.AdmitPut(batch, bytes, patience, level0_is_full());
+                        const Patience& patience,
+                        DiskAllowance::Claim* claim = nullptr) {
+    return admission_.AdmitPut(batch, bytes, patience, level0_is_full(), claim);
   }
   bool puts_wait() const { return admission_.puts_wait(); }
 

@@ -20,6 +20,16 @@ uint64_t DiskReserve::FreeBytes() {
   return file_system_->FreeBytes(directory_).value_or(UINT64_MAX);
 }
 
+DiskReserve::Space DiskReserve::Measure() {
+  Space space;
+  Quietly([&] {
+    MutexLock lock(mu_);
+    space = {
+        .free = FreeBytes(), .reserved = file_bytes(), .promised = promised_};
+  });
+  return space;
+}
+
 void DiskReserve::NoteBytes(uint64_t file_bytes) {
   file_bytes_.store(file_bytes, std::memory_order_relaxed);
   held_.store(given_up_ ? UINT64_MAX : file_bytes + lent_,
@@ -94,6 +104,7 @@ bool DiskReserve::Grow(uint64_t bytes) {
 }
 
 bool DiskReserve::Hold(uint64_t bytes) {
+  if (held() >= bytes) return true;
   bool holds = true;
   Quietly([&] {
     MutexLock lock(mu_);
@@ -128,6 +139,7 @@ void DiskReserve::Leave(uint64_t bytes) {
 uint64_t DiskReserve::LendTo(uint64_t bytes, uint64_t keep) {
   const uint64_t before = file_bytes();
   const uint64_t free = FreeBytes();
+  if (free != UINT64_MAX && bytes > kSlackBytes) bytes += promised_;
   if (before <= keep || (free != UINT64_MAX && free >= bytes)) return 0;
   const uint64_t lacking = free == UINT64_MAX ? bytes : bytes - free;
   Shrink(before - std::min(before - keep, std::max(lacking, kLeastStep)));
@@ -138,27 +150,20 @@ uint64_t DiskReserve::LendTo(uint64_t bytes, uint64_t keep) {
 }
 
 DiskReserve::Loan DiskReserve::Lend(uint64_t bytes) {
-  // Nobody needs more than this limit. It keeps sums from overflowing.
-  bytes = std::min(bytes, uint64_t{1} << 48) + kSlackBytes;
-  uint64_t lent = 0;
-  Quietly([&] {
-    MutexLock lock(mu_);
-    lent = LendTo(bytes, 0);
-  });
-  MutexLock lock(mu_);
-  promised_ += bytes;
-  return {*this, lent, bytes};
+  return LendSpare(bytes, 0);
 }
 
 DiskReserve::Loan DiskReserve::LendSpare(uint64_t bytes, uint64_t keep) {
+  // Nobody needs more than this limit. It keeps sums from overflowing.
+  bytes = std::min(bytes, uint64_t{1} << 48) + kSlackBytes;
   uint64_t lent = 0;
-  Quietly([&] {
-    MutexLock lock(mu_);
-    lent = LendTo(std::min(bytes, uint64_t{1} << 48) + kSlackBytes, keep);
-  });
   MutexLock lock(mu_);
-  promised_ += lent;
-  return {*this, lent, lent};
+  Quietly([&] {
+    mu_.AssertHeld();
+    lent = LendTo(bytes, keep);
+  });
+  promised_ += bytes;
+  return {*this, lent, bytes};
 }
 
 DiskReserve::Loan::~Loan() {

@@ -63,6 +63,14 @@ class DiskReserve {
     return file_bytes_.load(std::memory_order_relaxed);
   }
 
+  struct Space {
+    uint64_t free = UINT64_MAX;  // On the disk. UINT64_MAX: it is not known.
+    uint64_t reserved = 0;       // file_bytes().
+    uint64_t promised = 0;       // The free bytes that borrowers may write.
+  };
+  // Asks the file system, at a moment at which the reserve does not change.
+  Space Measure();
+
   // Makes held() at least `bytes`, and a little more if there is space, so that
   // a growing database does not need this often. False: the disk has too little
   // space, and the reserve is as large as before. Any other failure counts as
@@ -94,10 +102,10 @@ class DiskReserve {
   };
 
   // The caller must write up to `bytes` before the loan ends. Frees as much as
-  // the disk lacks for that.
+  // the disk lacks for that and for the other borrowers. 0 stands for a small
+  // write, which does not take them into account.
   [[nodiscard]] Loan Lend(uint64_t bytes);
-  // The same for work that may also fail: at least `keep` bytes stay reserved,
-  // and others may use the free space of the disk meanwhile.
+  // The same for work that may also fail: at least `keep` bytes stay reserved.
   [[nodiscard]] Loan LendSpare(uint64_t bytes, uint64_t keep);
 
   // The disk had no room for `bytes`. Frees them and calls `take`, which must

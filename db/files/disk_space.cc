@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "util/guarded.h"
-
 namespace lissom {
 namespace {
 
@@ -23,25 +21,50 @@ uint64_t DataFileBytes(const VersionSet& versions) {
 
 }  // namespace
 
-DiskSpace::DiskSpace(const TableSource& source, const Options& options,
-                     DiskReserve& reserve)
-    : source_(source),
-      limit_(options.max_space_bytes),
+DiskSpace::DiskSpace(const Options& options, DiskReserve& reserve)
+    : limit_(options.max_space_bytes),
       write_buffer_size_(*options.write_buffer_size),
-      reserve_(reserve) {}
+      all_buffers_size_(
+          write_buffer_size_ *
+          static_cast<uint64_t>(options.max_write_buffer_number.value_or(4))),
+      reserve_(reserve) {
+  SetCheck(kLimited, limit() != 0);
+}
+
+void DiskSpace::SetCheck(uint32_t check, bool is_needed) {
+  if (is_needed) {
+    checks_.fetch_or(check, std::memory_order_relaxed);
+  } else {
+    checks_.fetch_and(~check, std::memory_order_relaxed);
+  }
+}
 
 void DiskSpace::CountTables(const VersionSet& versions,
                             uint64_t unremoved_bytes) {
+  obsolete_bytes_.store(versions.ObsoleteBytes(), std::memory_order_relaxed);
   table_bytes_.store(DataFileBytes(versions) + unremoved_bytes,
                      std::memory_order_relaxed);
 }
 
-void DiskSpace::MeasureFree() {
-  Quietly([this] {
-    const std::optional<uint64_t> free =
-        source_.file_system->FreeBytes(source_.directory);
-    free_bytes_.store(free.value_or(UINT64_MAX), std::memory_order_relaxed);
-  });
+DiskReserve::Space DiskSpace::MeasureFree() {
+  const DiskReserve::Space space = reserve_.Measure();
+  free_bytes_.store(space.free, std::memory_order_relaxed);
+  free_or_reserved_bytes_.store(
+      std::max(space.free, space.free + space.reserved),
+      std::memory_order_relaxed);
+  // Memtables take space in logs, in the reserve, and then in tables.
+  SetCheck(kTight, space.free < table_bytes() / 4 + 4 * all_buffers_size_);
+  return space;
+}
+
+uint64_t DiskSpace::MaxTableBytes(uint64_t log_bytes) const {
+  constexpr uint64_t kMinBytes = uint64_t{1} << 20;
+  const uint64_t bytes =
+      free_or_reserved_bytes_.load(std::memory_order_relaxed) / 64 +
+      (table_bytes() + log_bytes) / 64;
+  const uint64_t max_bytes = limit();
+  return std::max(kMinBytes,
+                  max_bytes == 0 ? bytes : std::min(bytes, max_bytes / 64));
 }
 
 std::optional<double> DiskSpace::LimitPressure() const {
@@ -56,6 +79,13 @@ void DiskSpace::RefillReserve(uint64_t log_bytes) {
   reserve_.Hold(WantedReserve(log_bytes));
   // After a burst of writes, when there were many logs.
   if (reserve_.file_bytes() / 2 > usual) reserve_.Fit(usual);
+}
+
+void DiskSpace::TrimReserve(uint64_t log_bytes) {
+  constexpr uint64_t kMinSaving = uint64_t{1} << 20;
+  const uint64_t wanted = WantedReserve(log_bytes);
+  if (reserve_.file_bytes() > wanted + wanted / 4 + kMinSaving)
+    reserve_.Fit(wanted);
 }
 
 uint64_t DiskSpace::RoomForKeptLogs(const VersionSet& versions,
@@ -84,31 +114,29 @@ DiskSpace::ForCompactions DiskSpace::LeftForCompactions(
   if (const uint64_t free = free_bytes_.load(std::memory_order_relaxed);
       free != UINT64_MAX) {
     space.available = Without(
-        std::max(free, free + reserve_.file_bytes()),
+        free_or_reserved_bytes_.load(std::memory_order_relaxed),
         std::max(demand.memtable_bytes, DiskReserve::Wanted(demand.log_bytes)) +
             DiskReserve::kSlackBytes);
     // Space is short as soon as the disk has less than a sixteenth of the
-    // tables' bytes beyond what the reserve lacks. The shortage stays below 1
-    // here: at 1 compactions write much to free little, which is worth it only
-    // if writes wait for space.
-    constexpr double kMaxShortage = 0.9;
+    // tables' bytes beyond what the reserve lacks.
     const uint64_t reserve_lacks =
         Without(WantedReserve(demand.log_bytes), reserve_.held());
     const auto beyond = static_cast<double>(Without(free, reserve_lacks));
     space.shortage = std::clamp(Pressure(tables - 16 * beyond, 0, tables / 2),
-                                0.0, kMaxShortage);
+                                0.0, kHighShortage);
+    // A plan that ends between two steps has used up to its budget. The next
+    // one must still fit.
+    space.wanted = space.available / 2;
   }
-  space.wanted = space.available;
+  if (demand.puts_wait) space.shortage = 1;
   const uint64_t max_bytes = limit();
   if (max_bytes == 0) return space;
   const uint64_t used = table_bytes() + demand.log_bytes;
   space.wanted = std::min(space.wanted, Without(max_bytes, used));
   const auto high = static_cast<double>(max_bytes);
   space.shortage =
-      demand.puts_wait
-          ? 1
-          : std::clamp(Pressure(static_cast<double>(used), 0.75 * high, high),
-                       space.shortage, 1.0);
+      std::clamp(Pressure(static_cast<double>(used), 0.75 * high, high),
+                 space.shortage, 1.0);
   return space;
 }
 

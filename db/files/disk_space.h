@@ -6,9 +6,9 @@
 // size of the logs get it as `log_bytes`: the bytes of all logs that are still
 // needed.
 //
-// Threads: thread-safe. Only MeasureFree, RefillReserve and RoomForKeptLogs do
-// I/O. The numbers may be out of date as soon as they are returned, because
-// writes and background work change them.
+// Threads: thread-safe. Only MeasureFree, RoomForKeptLogs and the functions
+// that change the reserve do I/O. The numbers may be out of date as soon as
+// they are returned, because writes and background work change them.
 #ifndef LISSOM_DB_FILES_DISK_SPACE_H_
 #define LISSOM_DB_FILES_DISK_SPACE_H_
 
@@ -25,10 +25,13 @@ namespace lissom {
 
 class DiskSpace {
  public:
-  // `source` and `reserve` outlive this object. Requires: the sizes in
+  // The max shortage unless writes wait or max_space_bytes is nearly used up.
+  // At 1 compactions write much to free little.
+  static constexpr double kHighShortage = 0.9;
+
+  // `reserve` outlives this object. Requires: the sizes in
   // `options` are set.
-  DiskSpace(const TableSource& source, const Options& options,
-            DiskReserve& reserve);
+  DiskSpace(const Options& options, DiskReserve& reserve);
 
   // Counts the tables of the current versions, the obsolete ones that are not
   // removed yet, and `unremoved_bytes`: the files that could not be removed,
@@ -39,13 +42,33 @@ class DiskSpace {
     return table_bytes_.load(std::memory_order_relaxed);
   }
 
+  // The part of table_bytes() that only iterators and other reads still use.
+  uint64_t obsolete_bytes() const {
+    return obsolete_bytes_.load(std::memory_order_relaxed);
+  }
+  uint64_t UsedBytes(uint64_t log_bytes) const {
+    return table_bytes() + log_bytes + reserve_.file_bytes();
+  }
+
   // Asks the file system how much space is free.
-  void MeasureFree();
+  DiskReserve::Space MeasureFree();
+  // Could the writes before the next flush take space that compactions need?
+  bool disk_is_tight() const {
+    return (checks_.load(std::memory_order_relaxed) & kTight) != 0;
+  }
+  // That, or there is a limit. Every write asks for it.
+  bool checks_writes() const {
+    return checks_.load(std::memory_order_relaxed) != 0;
+  }
+  // The max target size of new tables: a 64th of the available space, so that
+  // the steps of compactions are small.
+  uint64_t MaxTableBytes(uint64_t log_bytes) const;
 
   // max_space_bytes; 0: there is no limit.
   uint64_t limit() const { return limit_.load(std::memory_order_relaxed); }
   void set_limit(uint64_t bytes) {
     limit_.store(bytes, std::memory_order_relaxed);
+    SetCheck(kLimited, bytes != 0);
   }
   // Do tables and logs use more than max_space_bytes?
   bool IsOverLimit(uint64_t log_bytes) const {
@@ -66,6 +89,8 @@ class DiskSpace {
   // the removal of the logs that the flush made obsolete: the reserve may need
   // their space. If there is too little space, the next write tries again.
   void RefillReserve(uint64_t log_bytes);
+  // Gives back what the reserve has for writes that have not come.
+  void TrimReserve(uint64_t log_bytes);
 
   // How many bytes kept logs (kept_logs.h) may have, so that they neither slow
   // writes down nor take the space of compactions. They have `kept_bytes` now.
@@ -75,7 +100,7 @@ class DiskSpace {
   struct Demand {
     uint64_t log_bytes = 0;
     uint64_t memtable_bytes = 0;  // They will be written to tables.
-    bool puts_wait = false;       // Because max_space_bytes is used up.
+    bool puts_wait = false;       // For space, on the disk or under the limit.
   };
   // The space that compactions may use. db/compaction/fit_plan.h says what the
   // fields mean (CompactionSpace).
@@ -87,13 +112,20 @@ class DiskSpace {
   ForCompactions LeftForCompactions(const Demand& demand) const;
 
  private:
-  const TableSource& source_;
+  static constexpr uint32_t kLimited = 1;
+  static constexpr uint32_t kTight = 2;
+  void SetCheck(uint32_t check, bool is_needed);
+
   std::atomic<uint64_t> limit_;  // Relaxed, like the numbers below.
   const size_t write_buffer_size_;
+  const uint64_t all_buffers_size_;
   DiskReserve& reserve_;
   // Relaxed: they are only numbers, and guard no other data.
   std::atomic<uint64_t> table_bytes_{0};
   std::atomic<uint64_t> free_bytes_{UINT64_MAX};  // Unknown.
+  std::atomic<uint64_t> free_or_reserved_bytes_{UINT64_MAX};
+  std::atomic<uint64_t> obsolete_bytes_{0};
+  std::atomic<uint32_t> checks_{0};
 };
 
 }  // namespace lissom

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/time/time.h"
+#include "db/compaction/dead_data_picker.h"
 #include "util/guarded.h"
 
 namespace lissom {
@@ -39,13 +40,6 @@ SequenceNumber NewestRangeDeleteOf(const Version& version) {
     }
   }
   return newest;
-}
-
-size_t SnapshotsBefore(SequenceNumber sequence,
-                       const CompactionAgenda::Moment& moment) {
-  const auto& all = moment.snapshots;
-  return static_cast<size_t>(
-      std::lower_bound(all.begin(), all.end(), sequence) - all.begin());
 }
 
 // Rounds up: a timer must not end before `time`.
@@ -107,7 +101,8 @@ void CompactionAgenda::Update(const Moment& moment) {
   // A table under a range delete waits only for the snapshots that see it. The
   // oldest one need not be among them.
   const bool any_has_ended =
-      SnapshotsBefore(newest_range_delete_, moment) < older_snapshots_;
+      SnapshotsBefore(newest_range_delete_, moment.snapshots) <
+      older_snapshots_;
   by_snapshot_.CopyUpTo(
       static_cast<int64_t>(any_has_ended ? kMaxSequence
                                          : moment.oldest_snapshot),
@@ -117,7 +112,7 @@ void CompactionAgenda::Update(const Moment& moment) {
     families_.ForEach([&](const auto& family) { changed.insert(family->id); });
   }
   for (const uint32_t id : changed) Rank(id, moment);
-  older_snapshots_ = SnapshotsBefore(newest_range_delete_, moment);
+  older_snapshots_ = SnapshotsBefore(newest_range_delete_, moment.snapshots);
   all_have_changed_ = false;
 }
 

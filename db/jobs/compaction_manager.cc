@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "db/compaction/compaction_job.h"
 #include "db/compaction/compaction_memory.h"
 #include "db/compaction/hidden_bytes.h"
@@ -78,6 +79,7 @@ void CountCompaction(const CompactionPlan& step, const CompactionResult& result,
   metrics.Add(Counter::kEntriesExpired, counts.expired);
   metrics.Add(Counter::kEntriesFiltered, counts.filter_removed);
   metrics.Add(Counter::kValuesChangedByFilter, counts.filter_changed);
+  metrics.Add(Counter::kValuesNotFiltered, counts.not_filtered);
   metrics.AddCompaction(
       {.output_level = step.output_level,
        // Each step reads a part of the inputs. They count with the last step.
@@ -120,7 +122,11 @@ CompactionScheduler::Moment CompactionManager::Moment() {
       .expired_by = deps_.snapshots.ExpiredForAll(),
       // Steps have no parts, and Close waits only for small compactions.
       .allows_shortcuts =
-          max_parts_ == 1 && !ending_.load(std::memory_order_relaxed)};
+          max_parts_ == 1 && !ending_.load(std::memory_order_relaxed),
+      .newest_snapshot = deps_.snapshots.Newest()};
+  if (idle_sequence_ == moment.snapshots.back()) {
+    moment.idle_shortage = DiskSpace::kHighShortage;
+  }
   agenda_.ForEachBusy([&moment](const std::shared_ptr<Family>& family) {
     const CompactionScheduler& compactions = family->keyspace().compactions();
     moment.running += compactions.running();
@@ -129,17 +135,36 @@ CompactionScheduler::Moment CompactionManager::Moment() {
   return moment;
 }
 
+uint64_t CompactionManager::MemtableBytes() {
+  return deps_.families.default_keyspace().active_bytes() +
+         deps_.writes.family_bytes() + deps_.sealed_bytes();
+}
+
 CompactionSpace CompactionManager::SpaceForCompactions() {
-  const uint64_t memtable_bytes =
-      deps_.families.default_keyspace().active_bytes() +
-      deps_.writes.family_bytes() + deps_.sealed_bytes();
+  mu_.AssertHeld();
+  const bool writes_wait = deps_.puts_wait();
   const DiskSpace::ForCompactions space =
       deps_.space.LeftForCompactions({.log_bytes = deps_.writes.wal_bytes(),
-                                      .memtable_bytes = memtable_bytes,
-                                      .puts_wait = deps_.puts_wait()});
+                                      .memtable_bytes = MemtableBytes(),
+                                      .puts_wait = writes_wait});
   return {.wanted = space.wanted,
           .available = space.available,
-          .shortage = space.shortage};
+          .shortage = space.shortage,
+          .writes_wait = writes_wait,
+          .expired_by = included_expiry_};
+}
+
+void CompactionManager::NoteIdle(SequenceNumber sequence) {
+  mu_.AssertHeld();
+  if (idle_sequence_ == sequence || deps_.space.obsolete_bytes() > 0) return;
+  idle_sequence_ = sequence;
+  agenda_.AddAll();
+  TryPoke();
+}
+
+void CompactionManager::IncludeExpiredValues() {
+  mu_.AssertHeld();
+  included_expiry_ = deps_.snapshots.ExpiredForAll();
 }
 
 bool CompactionManager::IsDue() {
@@ -305,6 +330,10 @@ void CompactionManager::RunJob() {
   }
   plan.reset();  // It has kept the input files from being deleted.
   deps_.cleaner.DeleteObsoleteFiles();
+  // More idle compactions would only add to what iterators hold.
+  if (deps_.space.obsolete_bytes() == 0) return;
+  MutexLock lock(mu_);
+  idle_sequence_ = kMaxSequence;
 }
 
 // Sets `family` and `plan` if there is one. The caller must call
@@ -360,8 +389,13 @@ void CompactionManager::Measure(const Family& family,
 CompactionManager::Settings CompactionManager::SettingsOf(
     const Family& family) {
   MutexLock lock(mu_);
-  return {.options = family.keyspace().current_options(),
-          .max_parts = max_parts_};
+  Settings settings = {.options = family.keyspace().current_options(),
+                       .max_parts = max_parts_};
+  size_t& target = settings.options.target_file_size_base;
+  // Still smaller tables would be merged again (leveled_picker.h, rule 5).
+  target = std::clamp<uint64_t>(
+      deps_.space.MaxTableBytes(deps_.writes.wal_bytes()), target / 16, target);
+  return settings;
 }
 
 absl::Status CompactionManager::Compact(Family& family, CompactionPlan& plan,
@@ -402,7 +436,25 @@ absl::Status CompactionManager::Compact(Family& family, CompactionPlan& plan,
         const bool done, CompactStep(family, plan, settings, cancelled, event));
     if (done) return absl::OkStatus();
     deps_.cleaner.DeleteObsoleteFiles();  // The next step needs their space.
+    LISSOM_RETURN_IF_ERROR(CheckSpaceForStep(plan));
   }
+}
+
+// An iterator or a flush may still use the tables that the last steps have
+// replaced. The plan then ends before it fills the disk.
+absl::Status CompactionManager::CheckSpaceForStep(const CompactionPlan& plan) {
+  if (deps_.space.obsolete_bytes() == 0) return absl::OkStatus();
+  const uint64_t needed = BytesOfNextStep(plan);
+  {
+    MutexLock lock(mu_);
+    if (SpaceForCompactions().available >= needed) return absl::OkStatus();
+  }
+  constexpr char kText[] =
+      "no space for the next step: replaced tables are still in use";
+  // This status would end a request. It goes on after the other one.
+  if (plan.cancelled == nullptr) return absl::CancelledError(kText);
+  return WithDetail(absl::ResourceExhaustedError(kText),
+                    {.kind = ErrorKind::kNoSpace});
 }
 
 absl::StatusOr<bool> CompactionManager::CompactStep(
@@ -457,6 +509,15 @@ absl::StatusOr<bool> CompactionManager::CompactStep(
   steps_.fetch_add(1, std::memory_order_relaxed);
   CountCompaction(step, result, deps_.metrics.Now() - start, event,
                   deps_.metrics);
+  if (const uint64_t skipped = result.counts.not_filtered; skipped > 0) {
+    Quietly([&] {
+      deps_.options.info_log->Log(
+          LogLevel::kInfo,
+          absl::StrCat("job ", event.job, " has kept ", skipped,
+                       " values from the compaction filter until no snapshot "
+                       "sees them"));
+    });
+  }
   for (const VersionEdit::NewTable& added : result.edit.added) {
     if (!plan.trivial_move) deps_.output.TellOfTable(added, event.job, family);
   }

@@ -52,8 +52,7 @@ struct CompactionManagerDeps {  // Everything that it may touch.
   DiskSpace& space;
   FileCleaner& cleaner;
   JobOutput& output;
-  // Do puts wait because max_space_bytes is used up? Called with the mutex
-  // held.
+  // Do writes wait for space? Called with the mutex held.
   std::function<bool()> puts_wait;
   // As FlushQueue::sealed_bytes.
   std::function<size_t()> sealed_bytes;
@@ -108,6 +107,14 @@ class CompactionManager {
   }
   // What the schedulers of all column families need to know of the database.
   CompactionScheduler::Moment Moment();
+  CompactionSpace SpaceForCompactions();
+  uint64_t MemtableBytes();
+  // No write has come for a while after `sequence`. Until the next one,
+  // compactions work as if space were short. Throws no exception.
+  void NoteIdle(SequenceNumber sequence);
+  // A put is about to be refused: all values that have expired by now are worth
+  // a compaction.
+  void IncludeExpiredValues();
   // Is a compaction running, or about to run?
   bool Compacting();
   // The same for one column family.
@@ -146,7 +153,7 @@ class CompactionManager {
   };
 
   Settings SettingsOf(const Family& family);
-  CompactionSpace SpaceForCompactions();
+  absl::Status CheckSpaceForStep(const CompactionPlan& plan);
   bool IsDue();
   void AwaitWhatMakesDue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // A function that calls NoteShape if the database is still open then.
@@ -179,6 +186,8 @@ class CompactionManager {
   // Close runs compactions, and only small ones may continue. Relaxed.
   std::atomic<bool> ending_{false};
   int max_parts_ ABSL_GUARDED_BY(mu_);
+  SequenceNumber idle_sequence_ ABSL_GUARDED_BY(mu_) = kMaxSequence;
+  ExpiryTime included_expiry_ ABSL_GUARDED_BY(mu_) = 0;
   CompactionAgenda agenda_ ABSL_GUARDED_BY(mu_);
   // When a timer will look for tables that have become old enough for a
   // compaction.

@@ -82,6 +82,7 @@ void FileCleaner::PlanNextAttempt() {
 }
 
 void FileCleaner::DeleteObsoleteFiles() {
+  const uint64_t bytes_before = deps_.space.table_bytes();
   bool has_removed_tables = false;
   // If memory runs out here, the next call removes the other files. But the
   // puts that wait must be woken now.
@@ -93,6 +94,19 @@ void FileCleaner::DeleteObsoleteFiles() {
     remover_.RemoveLogsAndManifests();
     LISSOM_SYNC_POINT("FileCleaner:FilesRemoved");
   });
+  // After a drop, or a delete of most data, little is left to reserve for.
+  if (has_removed_tables &&
+      deps_.versions.TableBytes() + deps_.versions.BlobFileBytes() <
+          bytes_before / 8) {
+    Quietly([&] {
+      {
+        MutexLock lock(mu_);
+        CountSpace();
+      }
+      deps_.space.TrimReserve(deps_.writes.wal_bytes());
+    });
+  }
+  deps_.space.MeasureFree();
   MutexLock lock(mu_);
   // Do this even if no table was removed: a step of a compaction may have added
   // some, and a put may wait for an attempt that TryAgainLater could not plan.

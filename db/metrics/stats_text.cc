@@ -157,6 +157,11 @@ std::string FeaturesText(const Metrics& m) {
     absl::StrAppend(&text, "filtered    ", Counted(m.entries_filtered, "value"),
                     " removed, ", m.values_changed_by_filter, " changed\n");
   }
+  if (m.values_not_filtered > 0) {
+    absl::StrAppend(&text, "unfiltered  ",
+                    Counted(m.values_not_filtered, "value"),
+                    ", because of snapshots\n");
+  }
   if (m.blob_files + m.blob_bytes_written > 0) {
     absl::StrAppend(&text, "blobs       ", BytesText(m.blob_file_bytes), " in ",
                     Counted(m.blob_files, "file"), ", ",

@@ -97,6 +97,14 @@ absl::Status TableOutput::Add(const InternalKeyView& key,
                     });
 }
 
+[[gnu::noinline]] void TableOutput::NoteOldVersion(const InternalKeyView& key,
+                                                   std::string_view value) {
+  old_version_bytes_ += key.user_key.size() + sizeof key.trailer + value.size();
+  if (BlobReference reference; IsApart(key.kind()) && reference.Decode(value)) {
+    old_version_bytes_ += reference.record_bytes();
+  }
+}
+
 void TableOutput::NoteExpiry(const InternalKeyView& key,
                              std::string_view value) {
   ExpiryTime expiry = Expires(key.kind()) ? ExpiryOf(value) : 0;
@@ -251,6 +259,8 @@ TableOutput::StartBlobFile() {
     table.expiry_due = expiries->Due(table.raw_key_bytes +
                                      table.raw_value_bytes + table.blob_bytes);
   }
+  tables_.back().old_version_bytes = std::exchange(old_version_bytes_, 0);
+  tables_.back().unfiltered_sequence = std::exchange(unfiltered_sequence_, 0);
   tables_.back().creation_time = CreationTime();
   tables_.back().family = deps_.source.family;
   tables_.back().covers = std::move(covers);
@@ -372,6 +382,7 @@ absl::Status Feed(const PartInput& input, EntryFilter& filter,
     switch (verdict) {
       case EntryFilter::Verdict::kKeep:
         LISSOM_RETURN_IF_ERROR(ReadValue(it, key.kind(), &value));
+        if (key_has_output) output.NoteOldVersion(key, value);
         if (NeedsOlder(key.kind())) {
           operands.Begin(key, value,
                          {.may_cut = !key_has_output,

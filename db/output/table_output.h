@@ -25,6 +25,7 @@
 #ifndef LISSOM_DB_OUTPUT_TABLE_OUTPUT_H_
 #define LISSOM_DB_OUTPUT_TABLE_OUTPUT_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -142,6 +143,7 @@ struct OutputCounts {
   uint64_t expired = 0;
   uint64_t filter_removed = 0;
   uint64_t filter_changed = 0;
+  uint64_t not_filtered = 0;    // Because a snapshot sees them.
   ExpiryTime last_expired = 0;  // The latest time among the expired ones.
 };
 
@@ -163,6 +165,12 @@ class TableOutput {
   // (blob_output.h). After an error the output must be destroyed.
   absl::Status Add(const InternalKeyView& key, std::string_view value,
                    bool may_cut);
+  // Say that a snapshot is why an entry of the current key was kept, or was not
+  // filtered.
+  void NoteOldVersion(const InternalKeyView& key, std::string_view value);
+  void NoteUnfiltered(SequenceNumber sequence) {
+    unfiltered_sequence_ = std::max(unfiltered_sequence_, sequence);
+  }
 
   // Finishes the last table and syncs the directory. From now on the caller
   // owns the files. If a VersionEdit that adds the tables fails, the files must
@@ -216,6 +224,8 @@ class TableOutput {
   std::vector<TableMetadata> tables_;        // Finished.
   RangeDeletesBuilder range_deletes_;        // Of the current table.
   std::unique_ptr<ExpiryProfile> expiries_;  // The same. Null: there are none.
+  uint64_t old_version_bytes_ = 0;           // The same; see TableMetadata.
+  SequenceNumber unfiltered_sequence_ = 0;
   uint64_t markers_ = 0;    // Entries that StartWithoutEntries has added.
   size_t grandparent_ = 0;  // The first that does not end before the last key.
   uint64_t grandparent_bytes_ = 0;  // Of those that the current table passed.

@@ -76,9 +76,14 @@ absl::Status AddByRules(const ValueRules& rules, const InternalKeyView& key,
     return AddRemoval(key, place, output, counts);
   }
   if (rules.filter == nullptr ||
-      !(expires || is_apart || ShowsValue(key.kind())) || !place.is_newest ||
-      key.sequence() <= rules.newest_snapshot) {
+      !(expires || is_apart || ShowsValue(key.kind())) || !place.is_newest) {
     return output.Add(key, value, place.may_cut);
+  }
+  if (key.sequence() <= rules.newest_snapshot) {
+    LISSOM_RETURN_IF_ERROR(output.Add(key, value, place.may_cut));
+    ++counts.not_filtered;
+    output.NoteUnfiltered(key.sequence());
+    return absl::OkStatus();
   }
   std::string_view bare = expires ? WithoutExpiry(value) : value;
   Ref<const BlobValue> loaded;

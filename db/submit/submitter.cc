@@ -62,11 +62,12 @@ Submitter::Submitter(const SubmitterDeps& deps)
     request.patience.deadline =
         deps_.options.clock->Monotonic() + options.timeout;
   }
-  if (deps_.space.limit() != 0 || deps_.controller.level0_is_full() ||
+  DiskAllowance::Claim claim;
+  if (deps_.space.checks_writes() || deps_.controller.level0_is_full() ||
       deps_.reserve.held() < deps_.space.WantedReserve(
                                  deps_.writes.wal_bytes() + request.bytes())) {
-    LISSOM_RETURN_IF_ERROR(
-        deps_.controller.AdmitPut(batch, request.bytes(), request.patience));
+    LISSOM_RETURN_IF_ERROR(deps_.controller.AdmitPut(batch, request.bytes(),
+                                                     request.patience, &claim));
   }
   MetricsRecorder::Local metrics = deps_.metrics.local();
   const LatencyTimer timer(deps_.metrics, Operation::kWrite);

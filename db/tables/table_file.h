@@ -92,6 +92,14 @@ struct TableMetadata {
   // When so much has expired that a compaction is due. 0: never.
   ExpiryTime expiry_due = 0;
   uint64_t blob_bytes = 0;  // Always BlobBytesOf(blob_files).
+  // What snapshots have made the table keep: the raw bytes of replaced
+  // versions, with their blobs, and the newest value that the compaction filter
+  // did not get. 0: none.
+  uint64_t old_version_bytes = 0;
+  SequenceNumber unfiltered_sequence = 0;
+  // With old versions: how many snapshots were before largest_sequence when a
+  // compaction wrote the table. 0: unknown.
+  uint64_t older_snapshots = 0;
   friend bool operator==(const TableMetadata&, const TableMetadata&) = default;
 
   // For choosing compactions: how many entries the table probably hides in

@@ -69,6 +69,9 @@ constexpr uint8_t kTableCover = May(25);
 // Releases that do not know this field cannot read the table.
 constexpr uint8_t kTableRangeDeleteBytes = Must(26);
 constexpr uint8_t kTableExpiryDue = May(27);
+constexpr uint8_t kTableOldVersionBytes = May(28);
+constexpr uint8_t kTableUnfilteredSequence = May(29);
+constexpr uint8_t kTableOlderSnapshots = May(30);
 
 // The fields of a column family.
 constexpr uint8_t kFamilyName = Must(1);
@@ -156,6 +159,10 @@ void AppendTable(std::string* to, const TableMetadata& table) {
   AppendNumberUnlessZero(to, kTableFirstExpiry, table.first_expiry);
   AppendNumberUnlessZero(to, kTableLastExpiry, table.last_expiry);
   AppendNumberUnlessZero(to, kTableExpiryDue, table.expiry_due);
+  AppendNumberUnlessZero(to, kTableOldVersionBytes, table.old_version_bytes);
+  AppendNumberUnlessZero(to, kTableUnfilteredSequence,
+                         table.unfiltered_sequence);
+  AppendNumberUnlessZero(to, kTableOlderSnapshots, table.older_snapshots);
 }
 
 void AppendFamily(std::string* to, const VersionEdit::Family& family) {
@@ -370,6 +377,12 @@ std::optional<bool> ReadTableField(uint8_t tag, std::string_view value,
       return ReadNumber(value, &to->last_expiry);
     case kTableExpiryDue:
       return ReadNumber(value, &to->expiry_due);
+    case kTableOldVersionBytes:
+      return ReadNumber(value, &to->old_version_bytes);
+    case kTableUnfilteredSequence:
+      return ReadNumber(value, &to->unfiltered_sequence);
+    case kTableOlderSnapshots:
+      return ReadNumber(value, &to->older_snapshots);
     case kTableCover:
       return ReadCover(value, &to->covers.emplace_back());
     default:

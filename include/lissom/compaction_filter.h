@@ -8,6 +8,10 @@
 // removed key reads as deleted: no older value comes back. While a snapshot is
 // older than its expiry, the filter may be asked about an expired value.
 //
+// Values that it has passed over because of a snapshot are compacted again when
+// no snapshot sees them. A program that is never without a snapshot or a
+// transaction needs CompactionFilterFactory::IgnoresSnapshots.
+//
 // Reads show a value until a compaction has come to it. DB::CompactRange passes
 // all values of its range through the filter. Later compactions ask again, also
 // about values that the filter has changed.

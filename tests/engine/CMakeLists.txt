@@ -1,6 +1,8 @@
 # Tests of whole databases, through the public API.
 lissom_test(allocation_test DEPS lissom::db ALONE)
 lissom_test(bad_input_test DEPS lissom::db lissom::filename)
+lissom_test(bounded_disk_test DEPS lissom::db TIMEOUT 900)
+lissom_test(bounded_disk_writers_test DEPS lissom::db TIMEOUT 900 THREADS)
 lissom_test(cached_output_test DEPS lissom::db)
 lissom_test(checkpoint_test DEPS lissom::db THREADS)
 lissom_test(column_families_sharing_test DEPS lissom::db TIMEOUT 900)

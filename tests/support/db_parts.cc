@@ -72,7 +72,7 @@ DbParts::DbParts(const Options& given)
               .log = options.info_log,
               .listeners = {recorded}}),
       reserve(opened.source->file_system, opened.path),
-      space(*opened.source, options, reserve),
+      space(options, reserve),
       logs({.source = *opened.source,
             .versions = versions,
             .reserve = reserve,

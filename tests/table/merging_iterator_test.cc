@@ -81,6 +81,26 @@ TEST(MergingIterator, ShowsEqualInternalKeysOfAllSourcesBothWays) {
   }
 }
 
+// A filter has changed the deeper copies. A lookup finds the upper one.
+TEST(MergingIterator, OrdersCopiesOfAnotherKindByTheirSources) {
+  const TestEntry apart = {
+      InternalKey("a", PackTrailer(1, EntryKind::kBlobReference)), "changed"};
+  const std::vector<TestEntry> all = {Put("a", 1, "old"), apart,
+                                      Tombstone("a", 1)};
+  auto it = Merge(Bytewise(), {{all[0]}, {all[1]}, {all[2]}});
+  EXPECT_EQ(Forward(*it), all);
+  it->SeekToFirst();
+  for (size_t i = 1; i < all.size(); ++i) {
+    it->Next();
+    it->Prev();
+    ASSERT_TRUE(it->Valid());
+    EXPECT_EQ(Here(*it), all[i - 1]);
+    it->Next();
+    ASSERT_TRUE(it->Valid());
+    EXPECT_EQ(Here(*it), all[i]);
+  }
+}
+
 // LevelDB's issue 200: after Seek, Prev and Next a source had been left on the
 // wrong side of the present key.
 TEST(MergingIterator, TurnsRoundNextToAnExhaustedSource) {

@@ -46,6 +46,9 @@ struct Rules final : CompactionFilterFactory {
     return run;
   }
 
+  bool IgnoresSnapshots() const override { return ignores_snapshots; }
+
+  bool ignores_snapshots = false;
   std::string removes = "junk";
   std::function<void()> during;  // Called once, by the filter.
   std::string asked;
@@ -191,6 +194,33 @@ TEST_F(FilteredDb, WhatASnapshotSeesStays) {
   snapshot.reset();
   Compact();
   EXPECT_EQ(Scan(), "");
+}
+
+TEST_F(FilteredDb, GetsWhatSnapshotsSawOnceTheyAreGone) {
+  for (const bool reopens : {false, true}) {
+    Open();
+    Put("a", "junk");
+    Put("b", "good");
+    std::unique_ptr<const Snapshot> snapshot = db_->GetSnapshot();
+    Compact();
+    IdleUntil(reopens ? 130 : 30);
+    EXPECT_EQ(db_->GetMetrics().values_not_filtered, 2u);
+    if (reopens) Open(std::shared_ptr(disk_));
+    snapshot.reset();
+    IdleUntil(reopens ? 141 : 41);
+    EXPECT_EQ(Scan(), "b=good ");
+    EXPECT_EQ(Asked(), "a=junk b=good ");
+  }
+}
+
+TEST_F(FilteredDb, AFactoryCanAskForWhatSnapshotsSee) {
+  rules_->ignores_snapshots = true;
+  Put("a", "junk");
+  Put("b", "small");
+  const std::unique_ptr<const Snapshot> snapshot = db_->GetSnapshot();
+  Compact();
+  EXPECT_EQ(Scan(snapshot.get()) + "| " + Scan(), "b=LARGE | b=LARGE ");
+  EXPECT_EQ(db_->GetMetrics().values_not_filtered, 0u);
 }
 
 TEST_F(FilteredDb, GetsFoldedValuesAndNoOperands) {

@@ -138,7 +138,10 @@ TEST(WriteController, FlushesBeforeItRefusesAPutForLackOfSpace) {
   EXPECT_TRUE(absl::IsResourceExhausted(
       test.controller.AdmitPut(batch, options.max_space_bytes, {})));
   EXPECT_EQ(test.db.versions.TableCount(), 1u);
-  EXPECT_FALSE(test.controller.puts_wait());
+  {
+    MutexLock lock(test.state.mu());
+    EXPECT_FALSE(test.controller.puts_wait());
+  }
 }
 
 TEST(WriteController, SealsTheLargestOfFamiliesThatUseHalfTheMemory) {

@@ -23,7 +23,7 @@ class DiskSpaceTest : public ::testing::Test {
     Options options;
     options.max_space_bytes = max_space_bytes;
     options.write_buffer_size = kMiB;
-    return DiskSpace(source_, options, reserve_);
+    return DiskSpace(options, reserve_);
   }
   // Adds a table of so many MiB.
   void AddTable(uint64_t number, uint64_t mib) {
@@ -36,7 +36,6 @@ class DiskSpaceTest : public ::testing::Test {
   // The disk on which the database pretends to be.
   const std::shared_ptr<SmallDisk> disk_ =
       std::make_shared<SmallDisk>(1000 * kMiB);
-  const TableSource source_ = *DepsOn(disk_).source;
   const std::unique_ptr<VersionSet> versions_ = CreateNew(NewFileSystem());
   DiskReserve reserve_{disk_, kDirectory};
 };

@@ -76,6 +76,9 @@ TableMetadata RandomTable(Random& random) {
   if (random.OneIn(4)) table.first_expiry = RandomNumber(random);
   if (random.OneIn(4)) table.last_expiry = RandomNumber(random);
   if (random.OneIn(4)) table.expiry_due = RandomNumber(random);
+  if (random.OneIn(4)) table.old_version_bytes = RandomNumber(random);
+  if (random.OneIn(4)) table.unfiltered_sequence = RandomNumber(random);
+  if (random.OneIn(4)) table.older_snapshots = RandomNumber(random);
   if (random.OneIn(4)) table.range_deletes = RandomNumber(random);
   if (random.OneIn(4)) table.range_delete_bytes = RandomNumber(random);
   while (random.OneIn(4)) {

@@ -1,0 +1,95 @@
+#include "db/control/disk_allowance.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "db/compaction/fit_plan.h"
+
+namespace lissom {
+namespace {
+
+uint64_t Excess(uint64_t a, uint64_t b) { return a - std::min(a, b); }
+
+// A write takes its size in the log, with a header, and one and a half times
+// that in the reserve. So this uses about half of the room.
+int64_t AllowedOf(uint64_t room) { return static_cast<int64_t>(room / 8); }
+
+}  // namespace
+
+DiskAllowance::Needs DiskAllowance::NeedsOfCompactions(uint64_t free_bytes) {
+  const uint64_t logs = deps_.writes.wal_bytes();
+  const uint64_t buffer = deps_.families.default_keyspace().write_buffer_size();
+  StepSize step;
+  MutexLock lock(deps_.mu);
+  deps_.families.ForEach([&step](const std::shared_ptr<Family>& family) {
+    step.Add(*family->keyspace().version());
+  });
+  // The logs and their reserve make room for the table that replaces them.
+  const uint64_t unlogged =
+      Excess(std::min(deps_.compactions.MemtableBytes(), buffer), logs / 4 * 3);
+  return {.available = deps_.compactions.SpaceForCompactions().available,
+          .step = std::min(step.bytes(unlogged),
+                           free_bytes / 5 + deps_.space.UsedBytes(logs) / 5)};
+}
+
+DiskAllowance::Room DiskAllowance::Measure(const Write& write) {
+  Claim claim;
+  claim.sum_ = &claimed_;
+  claim.bytes_ = write.bytes;
+  const uint64_t others =
+      claimed_.fetch_add(write.bytes, std::memory_order_relaxed);
+  Room room = RoomFor(others + write.bytes, write.has_put);
+  room.is_claimed = room.lacking <= others / 2 * 5;
+  if (room.lacking == 0 && write.claim != nullptr) {
+    std::swap(write.claim->sum_, claim.sum_);
+    std::swap(write.claim->bytes_, claim.bytes_);
+  }
+  return room;
+}
+
+DiskAllowance::Room DiskAllowance::RoomFor(uint64_t bytes, bool has_put) {
+  constexpr uint64_t kMaxForDeletes = uint64_t{128} << 20;
+  const uint64_t logs = deps_.writes.wal_bytes();
+  const uint64_t buffer = deps_.families.default_keyspace().write_buffer_size();
+  DiskReserve::Space disk = deps_.space.MeasureFree();
+  if (disk.free < buffer && disk.promised == 0) {
+    deps_.space.TrimReserve(logs + bytes);
+    disk = deps_.space.MeasureFree();
+  }
+  const uint64_t wanted = deps_.space.WantedReserve(logs + bytes);
+  Room room;
+  uint64_t spare = UINT64_MAX;
+  const auto need = [&](uint64_t needed, uint64_t there) {
+    room.lacking = std::max(room.lacking, Excess(needed, there));
+    spare = std::min(spare, Excess(there, needed));
+  };
+  if (deps_.space.disk_is_tight()) {
+    const Needs needs = NeedsOfCompactions(disk.free);
+    const uint64_t for_deletes =
+        has_put ? std::min(deps_.space.table_bytes() / 32, kMaxForDeletes) : 0;
+    room.step_fits = needs.available >= needs.step;
+    need(needs.step + for_deletes + bytes / 2 * 5, needs.available);
+    // The log and the reserve grow in steps.
+    if (disk.promised > 0) {
+      need(disk.promised + bytes + std::min(logs, buffer / 4) + wanted / 4,
+           disk.free);
+    }
+  }
+  if (room.lacking == 0 && !deps_.reserve.Hold(wanted) && has_put) {
+    need(wanted, deps_.reserve.held());
+  }
+  // A job that begins meanwhile does not know of these bytes, so they are few.
+  (has_put ? for_any_ : for_deletes_)
+      .store(AllowedOf(std::min(spare, buffer / 4)), std::memory_order_relaxed);
+  return room;
+}
+
+void DiskAllowance::AllowDeletes() {
+  MutexLock lock(deps_.mu);
+  const uint64_t available = deps_.compactions.SpaceForCompactions().available;
+  for_deletes_.store(std::max(AllowedOf(available), kFewBytes),
+                     std::memory_order_relaxed);
+}
+
+}  // namespace lissom

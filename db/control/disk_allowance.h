@@ -1,0 +1,102 @@
+// DiskAllowance says whether a nearly full disk has room for a write. It has if
+// the next step of a compaction still fits afterwards, and the running flushes
+// and compactions keep their space. Puts also leave room for deletes.
+//
+//   | tables | logs | their flush | next step | for deletes | for any write |
+//
+// The step counts with at most a fifth of the space, so that one huge table
+// does not stop all puts. To save system calls, each look at the disk allows a
+// part of the room in advance.
+//
+// Threads: thread-safe. The database's mutex must not be held.
+#ifndef LISSOM_DB_CONTROL_DISK_ALLOWANCE_H_
+#define LISSOM_DB_CONTROL_DISK_ALLOWANCE_H_
+
+#include <atomic>
+#include <cstdint>
+
+#include "db/family/family_registry.h"
+#include "db/files/disk_space.h"
+#include "db/jobs/compaction_manager.h"
+#include "db/write/write_path.h"
+
+namespace lissom {
+
+struct DiskAllowanceDeps {  // Everything that it may touch.
+  Mutex& mu;
+  WritePath& writes;
+  FamilyRegistry& families;
+  DiskReserve& reserve;
+  DiskSpace& space;
+  CompactionManager& compactions;
+};
+
+class DiskAllowance {
+ public:
+  explicit DiskAllowance(const DiskAllowanceDeps& deps) : deps_(deps) {}
+
+  // True: any write of `bytes` may go on, or one that has only deletes. False:
+  // ask Measure.
+  bool Take(uint64_t bytes) {
+    return !deps_.space.disk_is_tight() || Take(for_any_, bytes);
+  }
+  bool TakeForDeletes(uint64_t bytes) { return Take(for_deletes_, bytes); }
+
+  // Keeps the room that Measure has given to a put, until that is written.
+  class Claim {
+   public:
+    Claim() = default;
+    ~Claim() {
+      if (sum_ != nullptr) sum_->fetch_sub(bytes_, std::memory_order_relaxed);
+    }
+    Claim(const Claim&) = delete;
+    Claim& operator=(const Claim&) = delete;
+
+   private:
+    friend class DiskAllowance;
+    std::atomic<uint64_t>* sum_ = nullptr;
+    uint64_t bytes_ = 0;
+  };
+  struct Write {
+    uint64_t bytes = 0;
+    bool has_put = true;
+    Claim* claim = nullptr;  // May be null. Set if the write lacks nothing.
+  };
+  struct Room {
+    uint64_t lacking = 0;  // So many more bytes must be free for the write.
+    bool step_fits = false;
+    bool is_claimed = false;  // It would fit without the claims of others.
+  };
+  Room Measure(const Write& write);
+
+  // Waiting has made no room. Lets enough deletes pass to be worth a flush.
+  void AllowDeletes();
+  // Compactions are still making room. Lets a few pass meanwhile.
+  void AllowFewDeletes() {
+    for_deletes_.store(kFewBytes, std::memory_order_relaxed);
+  }
+
+ private:
+  static constexpr int64_t kFewBytes = int64_t{64} << 10;
+
+  Room RoomFor(uint64_t bytes, bool has_put);
+  struct Needs {
+    uint64_t available = 0;  // For compactions.
+    uint64_t step = 0;
+  };
+  Needs NeedsOfCompactions(uint64_t free_bytes);
+  static bool Take(std::atomic<int64_t>& allowed, uint64_t bytes) {
+    const auto size = static_cast<int64_t>(bytes);
+    return allowed.fetch_sub(size, std::memory_order_relaxed) > size;
+  }
+
+  const DiskAllowanceDeps deps_;
+  // The bytes that are allowed in advance. Relaxed: they guard no other data.
+  std::atomic<int64_t> for_any_{0};
+  std::atomic<int64_t> for_deletes_{0};
+  std::atomic<uint64_t> claimed_{0};
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_CONTROL_DISK_ALLOWANCE_H_

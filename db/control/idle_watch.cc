@@ -1,0 +1,80 @@
+#include "db/control/idle_watch.h"
+
+#include <memory>
+#include <utility>
+
+#include "util/guarded.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+
+void IdleWatch::Watch() {
+  constexpr absl::Duration kInterval = absl::Seconds(5);
+  constexpr uint64_t kMinBytes = uint64_t{16} << 20;
+  mu_.AssertHeld();
+  if (has_timer_ || deps_.state.closing() ||
+      deps_.space.UsedBytes(deps_.writes.wal_bytes()) < kMinBytes) {
+    return;
+  }
+  has_timer_ = deps_.executor.ScheduleAfter(
+      kInterval, Executor::Priority::kHigh,
+      deps_.state.AsTask([this] { Quietly([this] { Look(); }); }));
+}
+
+void IdleWatch::Look() {
+  constexpr uint64_t kLooksUntilIdle = 12;
+  bool flushes = false;
+  deps_.space.MeasureFree();
+  {
+    MutexLock lock(mu_);
+    has_timer_ = false;
+    if (deps_.state.closing()) return;
+    Watch();
+    const SequenceNumber now =
+        deps_.writes.visible().load(std::memory_order_relaxed);
+    idle_looks_ = std::exchange(sequence_, now) == now ? idle_looks_ + 1 : 0;
+    if (idle_looks_ == 0) return;
+    const CompactionSpace space = deps_.compactions.SpaceForCompactions();
+    const bool is_short =
+        idle_looks_ == 1 && space.shortage >= DiskSpace::kHighShortage;
+    if (is_short || idle_looks_ % kLooksUntilIdle == 0) {
+      deps_.compactions.NoteIdle(now);
+      // A flush that finds the disk full would stop all writes.
+      flushes = space.available > 0 && (is_short || FlushMayFreeMuch());
+    }
+  }
+  deps_.space.TrimReserve(deps_.writes.wal_bytes());
+  if (flushes) deps_.writes.TryRunExclusive([this] { return FlushAsLeader(); });
+}
+
+// A flush frees the logs and their reserve, and each entry may hide one in a
+// table.
+bool IdleWatch::FlushMayFreeMuch() {
+  constexpr uint64_t kPartOfTables = 32;
+  uint64_t bytes = deps_.writes.wal_bytes();
+  deps_.families.ForEach([&bytes](const std::shared_ptr<Family>& family) {
+    const Keyspace& keyspace = family->keyspace();
+    if (keyspace.active_is_empty()) return;
+    const std::shared_ptr<const Version> version = keyspace.version();
+    uint64_t entries = 1;
+    for (int n = 0; n < Version::kLevels; ++n) {
+      for (const auto& table : version->level(n))
+        entries += table->meta().entries;
+    }
+    bytes += (version->TableBytes() + version->blobs().live_bytes()) / entries *
+             keyspace.active()->entries();
+  });
+  return bytes > deps_.space.table_bytes() / kPartOfTables;
+}
+
+absl::Status IdleWatch::FlushAsLeader() {
+  LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+  {
+    MutexLock lock(mu_);
+    if (deps_.state.closing() || !deps_.flushes.queue().empty())
+      return absl::OkStatus();
+  }
+  return deps_.sealer.SealToFreeSpace({});
+}
+
+}  // namespace lissom

@@ -1,0 +1,63 @@
+// IdleWatch gives disk space back when writes have stopped. A timer looks every
+// five seconds, while the database takes at least 16 MiB.
+//
+//   no write since the last look    the reserve shrinks to what is needed now
+//   none for a minute, or the       memtables that may free much are flushed,
+//   space is nearly used up         and compactions work as if space were short
+//
+// It never queues for leadership: the leader may wait for a job that needs this
+// thread. Without timers it does nothing.
+//
+// Threads: thread-safe.
+#ifndef LISSOM_DB_CONTROL_IDLE_WATCH_H_
+#define LISSOM_DB_CONTROL_IDLE_WATCH_H_
+
+#include <cstdint>
+
+#include "db/control/memtable_sealer.h"
+#include "db/family/family_registry.h"
+#include "db/files/disk_space.h"
+#include "db/jobs/compaction_manager.h"
+#include "db/jobs/db_state.h"
+#include "db/jobs/flush_manager.h"
+#include "db/write/write_path.h"
+
+namespace lissom {
+
+struct IdleWatchDeps {  // Everything that it may touch.
+  Executor& executor;
+  DbState& state;
+  WritePath& writes;
+  FamilyRegistry& families;
+  DiskSpace& space;
+  CompactionManager& compactions;
+  FlushManager& flushes;
+  MemtableSealer& sealer;
+};
+
+class IdleWatch {
+ public:
+  explicit IdleWatch(const IdleWatchDeps& deps)
+      : deps_(deps), mu_(deps.state.mu()) {}
+
+  // Sets the timer if it is needed. The executor may throw an exception.
+  // Requires: the database's mutex is held.
+  void Watch();
+
+ private:
+  void Look();
+  bool FlushMayFreeMuch() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  absl::Status FlushAsLeader();
+
+  const IdleWatchDeps deps_;
+  Mutex& mu_;
+  bool has_timer_ ABSL_GUARDED_BY(mu_) = false;
+  // The visible sequence at the last look, and how many looks have found it
+  // unchanged.
+  SequenceNumber sequence_ ABSL_GUARDED_BY(mu_) = 0;
+  uint64_t idle_looks_ ABSL_GUARDED_BY(mu_) = 0;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_CONTROL_IDLE_WATCH_H_

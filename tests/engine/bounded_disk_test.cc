@@ -1,0 +1,85 @@
+// Space always comes back: while the live data take at most 70 % of the space,
+// no write is refused, and an idle database keeps little more than them.
+#include "tests/engine/bounded_disk.h"
+
+#include <cstdio>
+#include <vector>
+
+#include "gmock/gmock.h"
+
+namespace lissom::bounded_disk {
+namespace {
+
+TEST_P(BoundedDisk, ARandomHistoryGoesOnAndEndsWithLittleMoreThanTheLiveData) {
+  std::vector<uint64_t> phases;
+  for (uint64_t i = 0; i < Scaled(kPhases); ++i) {
+    phases.push_back(i % kPhases);
+    std::swap(phases.back(), phases[random_.Uniform(phases.size())]);
+  }
+  for (const uint64_t phase : phases) {
+    ASSERT_EQ(Phase(phase), absl::OkStatus()) << "phase " << phase;
+  }
+  ASSERT_EQ(Resize(70), absl::OkStatus());
+  ASSERT_EQ(Resize(40), absl::OkStatus());
+  const double written = db_->GetMetrics().WriteAmplification();
+  Idle(90);
+  std::printf("write amplification %.1f; %d %% used for 40 %% of live data\n",
+              written, static_cast<int>(PercentUsed()));
+  EXPECT_LE(PercentUsed(), 50u);
+  CheckRows();
+}
+
+TEST_P(BoundedDisk, DeletesFreeAFullDiskWithoutAFurtherCall) {
+  const absl::Status refused = Resize(110);
+  EXPECT_TRUE(absl::IsResourceExhausted(refused)) << refused;
+  EXPECT_GT(rows_.size(), Count(80)) << refused;
+  ASSERT_EQ(Resize(45), absl::OkStatus());
+  Idle(15);
+  EXPECT_LE(PercentUsed(), 55u);
+  EXPECT_EQ(Resize(70), absl::OkStatus());
+  CheckRows();
+}
+
+TEST_P(BoundedDisk, TheErrorNamesASnapshotAndItsSpaceComesBack) {
+  ASSERT_EQ(Resize(70), absl::OkStatus());
+  std::unique_ptr<const Snapshot> snapshot = db_->GetSnapshot();
+  EXPECT_THAT(Overwrite(100).ToString(), ::testing::HasSubstr("Snapshots"));
+  snapshot.reset();
+  EXPECT_EQ(Overwrite(10), absl::OkStatus());
+}
+
+TEST_P(BoundedDisk, TheErrorNamesAnIteratorAndItsSpaceComesBack) {
+  ASSERT_EQ(Resize(70), absl::OkStatus());
+  std::unique_ptr<Iterator> iterator = db_->NewIterator();
+  EXPECT_THAT(Overwrite(100).ToString(), ::testing::HasSubstr("Iterators"));
+  iterator.reset();
+  EXPECT_EQ(Overwrite(10), absl::OkStatus());
+}
+
+TEST_P(BoundedDisk, FlushedDeletesOfAllValuesFreeThemAtOnce) {
+  ASSERT_EQ(Resize(30), absl::OkStatus());
+  ASSERT_EQ(db_->CompactRange({}, {}, {}), absl::OkStatus());
+  ASSERT_EQ(Resize(0), absl::OkStatus());
+  ASSERT_EQ(db_->Flush(), absl::OkStatus());
+  ASSERT_EQ(db_->WaitForIdle(), absl::OkStatus());
+  EXPECT_LE(PercentUsed(), 2u);
+}
+
+TEST_P(BoundedDisk, TheReserveShrinksAfterADrop) {
+  const ColumnFamily family =
+      db_->CreateColumnFamily(options_, "passing").value();
+  ASSERT_EQ(db_->Put({}, family, "k", std::string(space_ / 10, 'v')),
+            absl::OkStatus());
+  ASSERT_EQ(db_->Flush(), absl::OkStatus());
+  ASSERT_EQ(db_->DropColumnFamily(family), absl::OkStatus());
+  ASSERT_EQ(db_->WaitForIdle(), absl::OkStatus());
+  EXPECT_EQ(PercentUsed(), 0u);
+}
+
+INSTANTIATE_TEST_SUITE_P(, BoundedDisk,
+                         ::testing::Combine(::testing::Bool(),
+                                            ::testing::Bool()),
+                         NameOf);
+
+}  // namespace
+}  // namespace lissom::bounded_disk
