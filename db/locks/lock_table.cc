@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/batch/batch_format.h"
+#include "lissom/status.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/hash.h"
@@ -337,8 +338,10 @@ absl::Status LockTable::AwaitLock(const LockedKeys& keys, const Entry& lock,
     LISSOM_RETURN_IF_ERROR(request.Reserve());
   }
   if (!AvoidDeadlock(request, *lock.owner)) {
-    return absl::AbortedError(absl::StrCat(
-        "waiting for the lock on ", NameOfKeys(keys), " would be a deadlock"));
+    return WithDetail(absl::AbortedError(absl::StrCat(
+                          "waiting for the lock on ", NameOfKeys(keys),
+                          " would be a deadlock")),
+                      {.kind = ErrorKind::kDeadlock});
   }
   MakeRoomForOne(owner.held_);
   Waiter waiter;

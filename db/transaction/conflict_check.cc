@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/batch/batch_format.h"
+#include "lissom/status.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -22,9 +23,11 @@ namespace {
           ? absl::StrCat("the key ", Escape(*keys.begin))
           : absl::StrCat("a key from ", text(keys.begin, "the first"), " to ",
                          text(keys.end, "the last"));
-  return absl::AbortedError(absl::StrCat(
-      "conflict: ", what, " of column family ", Escape(family.name),
-      " was written after the transaction's snapshot"));
+  return WithDetail(
+      absl::AbortedError(absl::StrCat("conflict: ", what, " of column family ",
+                                      Escape(family.name),
+                                      " was written during the transaction")),
+      {.kind = ErrorKind::kConflict});
 }
 
 // Extends `keys` over `next`, which does not begin earlier. False: there is a
@@ -51,18 +54,22 @@ absl::Status ConflictCheck::TakeView(uint32_t family) {
   return reader.dropped() ? DroppedFamilyError() : absl::OkStatus();
 }
 
-absl::Status ConflictCheck::OfKey(uint32_t family, std::string_view key) {
+absl::Status ConflictCheck::OfKey(uint32_t family, std::string_view key,
+                                  SequenceNumber since) {
   LISSOM_RETURN_IF_ERROR(TakeView(family));
-  LISSOM_ASSIGN_OR_RETURN(const bool changed,
-                          ChangeFinder(*view_, after_).HasChanged(key));
+  LISSOM_ASSIGN_OR_RETURN(
+      const bool changed,
+      ChangeFinder(*view_, std::max(after_, since)).HasChanged(key));
   return changed ? ConflictError(families_.Of(family), {key, key})
                  : absl::OkStatus();
 }
 
-absl::Status ConflictCheck::OfRange(uint32_t family, const KeyInterval& keys) {
+absl::Status ConflictCheck::OfRange(uint32_t family, const KeyInterval& keys,
+                                    SequenceNumber since) {
   LISSOM_RETURN_IF_ERROR(TakeView(family));
-  LISSOM_ASSIGN_OR_RETURN(const bool changed,
-                          ChangeFinder(*view_, after_).HasChanged(keys));
+  LISSOM_ASSIGN_OR_RETURN(
+      const bool changed,
+      ChangeFinder(*view_, std::max(after_, since)).HasChanged(keys));
   return changed ? ConflictError(families_.Of(family), keys) : absl::OkStatus();
 }
 
@@ -92,13 +99,13 @@ absl::Status ConflictCheck::OfRange(uint32_t family, const KeyInterval& keys) {
 
 absl::Status ConflictCheck::OfKeys(const KeyList& keys) {
   for (size_t i = 0; i < keys.size(); ++i) {
-    LISSOM_RETURN_IF_ERROR(OfKey(keys.family(i), keys.key(i)));
+    LISSOM_RETURN_IF_ERROR(OfKey(keys.family(i), keys.key(i), keys.since(i)));
   }
   return absl::OkStatus();
 }
 
-// Empties `ranges`. A heap, unlike std::sort, stays within the array whatever a
-// comparator answers.
+// Reorders `ranges`. A heap, unlike std::sort, stays within the array whatever
+// a comparator answers.
 [[gnu::cold]] absl::Status ConflictCheck::OfRanges(std::vector<Range>& ranges) {
   const auto order = [this](const Range& range) -> const KeyOrder& {
     return families_.Of(range.family).keyspace().order();
@@ -110,14 +117,26 @@ absl::Status ConflictCheck::OfKeys(const KeyList& keys) {
             order(a).CompareUser(*a.keys.begin, *b.keys.begin) > 0);
   };
   std::make_heap(ranges.begin(), ranges.end(), begins_later);
-  while (!ranges.empty()) {
+  for (auto end = ranges.end(); end != ranges.begin();) {
+    const auto parts_end = end;
     Range united = ranges.front();
     do {
-      std::pop_heap(ranges.begin(), ranges.end(), begins_later);
-      ranges.pop_back();
-    } while (!ranges.empty() && ranges.front().family == united.family &&
+      std::pop_heap(ranges.begin(), end--, begins_later);
+      united.since = std::min(united.since, end->since);
+    } while (end != ranges.begin() && ranges.front().family == united.family &&
              ExtendOver(order(united), ranges.front().keys, united.keys));
-    LISSOM_RETURN_IF_ERROR(OfRange(united.family, united.keys));
+    absl::Status status = OfRange(united.family, united.keys, united.since);
+    if (status.ok()) continue;
+    const auto is_later = [&](const Range& part) {
+      return part.since > united.since;
+    };
+    if (!absl::IsAborted(status) || std::none_of(end, parts_end, is_later)) {
+      return status;
+    }
+    // The write may be older than the parts that have its key.
+    for (auto part = end; part != parts_end; ++part) {
+      LISSOM_RETURN_IF_ERROR(OfRange(part->family, part->keys, part->since));
+    }
   }
   return absl::OkStatus();
 }
@@ -132,20 +151,23 @@ absl::Status ConflictCheck::OfScans(const ScanLog& scans) {
 }
 
 absl::Status ConflictCheck::OfChanges(const WriteBatch& batch,
-                                      const KeyList& checked) {
+                                      const KeyList& checked,
+                                      std::span<const SequenceNumber> since) {
   LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch.data()));
   BatchEntry entry;
   std::vector<Range> ranges;
-  while (!reader.AtEnd()) {
+  for (size_t changes = 0; !reader.AtEnd();) {
     LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
     if (!more) break;
+    if (entry.kind == EntryKind::kLogData) continue;
+    const SequenceNumber its = since.empty() ? 0 : since[changes++];
     if (entry.kind == EntryKind::kRangeDelete) {
       ranges.push_back(
           {entry.family,
-           {.begin = entry.key, .end = entry.value, .end_exclusive = true}});
-    } else if (entry.kind != EntryKind::kLogData &&
-               !checked.HasRecent(entry.family, entry.key)) {
-      LISSOM_RETURN_IF_ERROR(OfKey(entry.family, entry.key));
+           {.begin = entry.key, .end = entry.value, .end_exclusive = true},
+           its});
+    } else if (!since.empty() || !checked.HasRecent(entry.family, entry.key)) {
+      LISSOM_RETURN_IF_ERROR(OfKey(entry.family, entry.key, its));
     }
   }
   return ranges.empty() ? absl::OkStatus() : OfRanges(ranges);

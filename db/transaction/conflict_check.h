@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -49,8 +50,11 @@ class ConflictCheck {
   ConflictCheck(const UsedFamilies& families, SequenceNumber after)
       : families_(families), after_(after) {}
 
-  absl::Status OfKey(uint32_t family, std::string_view key);
-  absl::Status OfRange(uint32_t family, const KeyInterval& keys);
+  // Writes up to `since` are no conflict either.
+  absl::Status OfKey(uint32_t family, std::string_view key,
+                     SequenceNumber since = 0);
+  absl::Status OfRange(uint32_t family, const KeyInterval& keys,
+                       SequenceNumber since = 0);
   // Leaves out the keys of `checked`, which may be null. After OK that has the
   // new range, united with the old one unless there is a gap between them. So
   // a range that grows with each step is not visited again and again.
@@ -60,13 +64,16 @@ class ConflictCheck {
   absl::Status OfKeys(const KeyList& keys);
   // These two check the keys of overlapping ranges only once.
   absl::Status OfScans(const ScanLog& scans);
-  // It may leave out keys that are in `checked`.
-  absl::Status OfChanges(const WriteBatch& batch, const KeyList& checked);
+  // It may leave out keys that are in `checked`. `since` is empty, or has a
+  // sequence for each change.
+  absl::Status OfChanges(const WriteBatch& batch, const KeyList& checked,
+                         std::span<const SequenceNumber> since);
 
  private:
   struct Range {
     uint32_t family = 0;
     KeyInterval keys = {};
+    SequenceNumber since = 0;
   };
 
   absl::Status TakeView(uint32_t family);

@@ -4,7 +4,7 @@
 
 namespace lissom {
 
-void KeyList::Add(uint32_t family, std::string_view key) {
+void KeyList::Add(uint32_t family, std::string_view key, SequenceNumber since) {
   if (HasRecent(family, key)) return;
   if (items_.empty()) {
     items_.reserve(kRecent);
@@ -13,8 +13,10 @@ void KeyList::Add(uint32_t family, std::string_view key) {
   if (items_.size() >= next_clean_up_) RemoveRepeats();
   const size_t at = bytes_.size();
   bytes_.append(key);
-  items_.push_back(
-      {.at = at, .size = static_cast<uint32_t>(key.size()), .family = family});
+  items_.push_back({.at = at,
+                    .size = static_cast<uint32_t>(key.size()),
+                    .family = family,
+                    .since = since});
 }
 
 bool KeyList::HasRecent(uint32_t family, std::string_view key) const {
@@ -34,7 +36,9 @@ void KeyList::Clear() {
   std::string kept_bytes;
   kept_bytes.reserve(bytes_.size());  // Nothing throws after this.
   std::sort(items_.begin(), items_.end(), [this](const Item& a, const Item& b) {
-    return a.family != b.family ? a.family < b.family : KeyOf(a) < KeyOf(b);
+    if (a.family != b.family) return a.family < b.family;
+    const int c = KeyOf(a).compare(KeyOf(b));
+    return c != 0 ? c < 0 : a.since < b.since;
   });
   const auto same = [this](const Item& a, const Item& b) {
     return a.family == b.family && KeyOf(a) == KeyOf(b);

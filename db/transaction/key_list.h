@@ -10,19 +10,24 @@
 #include <string_view>
 #include <vector>
 
+#include "table/internal_key.h"
+
 namespace lissom {
 
 class KeyList {
  public:
   // If it throws std::bad_alloc, the list has the same keys as before.
   // Requires: the key has at most WriteBatch::kMaxKeyBytes.
-  void Add(uint32_t family, std::string_view key);
+  // `since`: only later writes conflict with the key. It never decreases from
+  // one call to the next, and the first one of a key is kept.
+  void Add(uint32_t family, std::string_view key, SequenceNumber since = 0);
   // Is it one of the last few keys? False does not say that it is missing.
   bool HasRecent(uint32_t family, std::string_view key) const;
 
   size_t size() const { return items_.size(); }
   uint32_t family(size_t i) const { return items_[i].family; }
   std::string_view key(size_t i) const { return KeyOf(items_[i]); }
+  SequenceNumber since(size_t i) const { return items_[i].since; }
   size_t memory_bytes() const {
     return items_.capacity() * sizeof(Item) + bytes_.capacity();
   }
@@ -37,6 +42,7 @@ class KeyList {
     size_t at = 0;  // In bytes_.
     uint32_t size = 0;
     uint32_t family = 0;
+    SequenceNumber since = 0;
   };
 
   std::string_view KeyOf(const Item& item) const {

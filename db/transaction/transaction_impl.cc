@@ -197,7 +197,7 @@ class TransactionImpl final : public Transaction {
   }
   absl::Status Commit(const WriteOptions& options) override {
     absl::Status status = Run([&] { return TryCommit(options); });
-    End();
+    if (status.ok() || !options_.read_latest) End();
     return status;
   }
   absl::Status Rollback() override {
@@ -208,6 +208,10 @@ class TransactionImpl final : public Transaction {
 
  private:
   bool takes_locks() const { return locks_.has_value(); }
+  // Writes up to this sequence do not conflict with a key that is used now.
+  SequenceNumber Since() const {
+    return options_.read_latest ? core_->reader().LatestSequence() : 0;
+  }
 
   absl::Status Begin();
   absl::Status CheckNotEnded() const;
@@ -220,6 +224,7 @@ class TransactionImpl final : public Transaction {
   void Release();
 
   absl::StatusOr<const Family*> Use(const ColumnFamily* handle);
+  absl::Status CheckReadOptions(const ReadOptions& options) const;
   absl::Status Apply(const Change& change);
   absl::Status Read(const ReadOptions& options, const ColumnFamily* handle,
                     std::string_view key, ValueOut out, bool for_update);
@@ -236,10 +241,14 @@ class TransactionImpl final : public Transaction {
   std::optional<LockTable::Owner> locks_;  // nullopt: it is optimistic.
   MemoryCharge charge_;
   absl::Status failure_;
+  bool is_open_ = false;
   bool ended_ = false;
-  bool has_read_ = false;                     // Other than by GetForUpdate.
-  std::unique_ptr<const Snapshot> snapshot_;  // Null: it is not open.
+  bool has_read_ = false;  // Other than by GetForUpdate.
+  // With read_latest only the checks need it, so it is null with locks.
+  std::unique_ptr<const Snapshot> snapshot_;
   WriteBatch batch_;
+  // Optimistic, with read_latest: Since() for each change of the batch.
+  std::vector<SequenceNumber> changed_since_;
   BatchIndex index_;
   // Optimistic: the keys of GetForUpdate. With locks: the last keys that were
   // locked and checked, so that a put after a GetForUpdate does neither again.
@@ -256,11 +265,21 @@ absl::Status TransactionImpl::Begin() {
     return absl::FailedPreconditionError(
         "a database that is open for reading only has no transactions");
   }
-  snapshot_ = core_->reader().GetSnapshot();
-  if (snapshot_ == nullptr) return ClosedError();
+  if (options_.read_latest && options_.track_reads) {
+    return absl::InvalidArgumentError(
+        "track_reads needs one snapshot for all reads: read_latest must be "
+        "off");
+  }
+  const bool with_locks =
+      options_.concurrency == TransactionOptions::Concurrency::kLocks;
+  if (!with_locks || !options_.read_latest) {
+    snapshot_ = core_->reader().GetSnapshot();
+    if (snapshot_ == nullptr) return ClosedError();
+  }
+  is_open_ = true;
   submitter_->open_transactions().fetch_add(1, std::memory_order_relaxed);
   charge_.Set(sizeof(*this));
-  if (options_.concurrency == TransactionOptions::Concurrency::kLocks) {
+  if (with_locks) {
     locks_.emplace(submitter_->locks(), LockTable::Owner::Kind::kTransaction);
   }
   return absl::OkStatus();
@@ -278,9 +297,10 @@ absl::Status TransactionImpl::Run(absl::FunctionRef<absl::Status()> call) {
     LISSOM_RETURN_IF_ERROR(CheckNotEnded());
     return failure_.ok() ? call() : failure_;
   });
-  if (snapshot_ != nullptr) {
+  if (is_open_) {
     charge_.Set(sizeof(*this) + batch_.ByteSize() + index_.memory_bytes() +
                 claimed_.memory_bytes() + reads_.memory_bytes() +
+                changed_since_.capacity() * sizeof(SequenceNumber) +
                 (scans_ == nullptr ? 0 : scans_->memory_bytes()));
   }
   return status;
@@ -314,7 +334,7 @@ void TransactionImpl::End() {
 }
 
 void TransactionImpl::Release() {
-  if (snapshot_ == nullptr) return;
+  if (!std::exchange(is_open_, false)) return;
   locks_.reset();
   snapshot_.reset();
   submitter_->open_transactions().fetch_sub(1, std::memory_order_relaxed);
@@ -328,6 +348,7 @@ void TransactionImpl::Release() {
   checked_range_.reset();
   reads_.Clear();
   batch_ = WriteBatch();
+  std::vector<SequenceNumber>().swap(changed_since_);
   families_.others.clear();
   charge_.Set(0);
 }
@@ -355,6 +376,9 @@ absl::Status TransactionImpl::Apply(const Change& change) {
       LISSOM_RETURN_IF_ERROR(
           is_range ? Lock(*family, {change.key, change.value, true})
                    : LockKey(*family, change.key));
+    } else if (options_.read_latest) {
+      changed_since_.resize(batch_.Count());  // There may have been a rollback.
+      changed_since_.push_back(Since());
     }
     if (family->id == 0) {
       AddToBatch(change, batch_);
@@ -365,11 +389,14 @@ absl::Status TransactionImpl::Apply(const Change& change) {
   });
 }
 
-absl::Status CheckOwnSnapshot(const ReadOptions& options) {
-  if (options.snapshot == nullptr) return absl::OkStatus();
+absl::Status TransactionImpl::CheckReadOptions(
+    const ReadOptions& options) const {
+  if (options.snapshot == nullptr || options_.read_latest) {
+    return absl::OkStatus();
+  }
   return absl::InvalidArgumentError(
       "a transaction reads its own snapshot: ReadOptions::snapshot must be "
-      "null");
+      "null without read_latest");
 }
 
 absl::Status TransactionImpl::Read(const ReadOptions& options,
@@ -378,7 +405,7 @@ absl::Status TransactionImpl::Read(const ReadOptions& options,
                                    bool for_update) {
   absl::Status status = Run([&]() -> absl::Status {
     LISSOM_ASSIGN_OR_RETURN(const Family* const family, Use(handle));
-    LISSOM_RETURN_IF_ERROR(CheckOwnSnapshot(options));
+    LISSOM_RETURN_IF_ERROR(CheckReadOptions(options));
     if (key.size() > WriteBatch::kMaxKeyBytes) {
       return absl::InvalidArgumentError("the key is over 1 MiB");
     }
@@ -388,13 +415,13 @@ absl::Status TransactionImpl::Read(const ReadOptions& options,
     } else if (takes_locks()) {
       LISSOM_RETURN_IF_ERROR(LockKey(*family, key));
     } else {
-      claimed_.Add(family->id, key);
+      claimed_.Add(family->id, key, Since());
     }
     if (for_update && out.string == nullptr && out.pinned == nullptr) {
       return absl::OkStatus();
     }
     ReadOptions at_snapshot = options;
-    at_snapshot.snapshot = snapshot_.get();
+    if (!options_.read_latest) at_snapshot.snapshot = snapshot_.get();
     return index_.Get(batch_, *family, at_snapshot, key, out);
   });
   if (!status.ok() && out.pinned != nullptr) out.pinned->Reset();
@@ -406,13 +433,13 @@ std::unique_ptr<Iterator> TransactionImpl::NewIterator(
   std::unique_ptr<Iterator> iterator;
   absl::Status status = Run([&]() -> absl::Status {
     LISSOM_ASSIGN_OR_RETURN(const Family* const family, Use(&handle));
-    LISSOM_RETURN_IF_ERROR(CheckOwnSnapshot(options));
+    LISSOM_RETURN_IF_ERROR(CheckReadOptions(options));
     has_read_ = true;
     if (options_.track_reads && scans_ == nullptr) {
       scans_ = std::make_shared<ScanLog>();
     }
     ReadOptions at_snapshot = options;
-    at_snapshot.snapshot = snapshot_.get();
+    if (!options_.read_latest) at_snapshot.snapshot = snapshot_.get();
     LISSOM_ASSIGN_OR_RETURN(
         iterator, index_.NewIterator(batch_, *core_, at_snapshot, handle));
     if (options_.track_reads) {
@@ -435,12 +462,13 @@ absl::Status TransactionImpl::LockKey(const Family& family,
   return absl::OkStatus();
 }
 
-// After OK the keys are as in the snapshot, and stay so.
+// After OK the keys are as the transaction reads them, and stay so.
 absl::Status TransactionImpl::Lock(const Family& family, const KeySpan& span) {
   absl::Status status = submitter_->Lock(
       *locks_,
       {.family = family.id, .order = &family.keyspace().order(), .span = span},
       options_.lock_timeout);
+  if (options_.read_latest) return status;
   if (absl::IsAborted(status)) return Fail(std::move(status));
   if (!status.ok() ||
       core_->reader().LatestSequence() == snapshot_->sequence()) {
@@ -474,7 +502,7 @@ absl::Status TransactionImpl::CheckSince(SequenceNumber after,
   ConflictCheck check(families_, after);
   if (!takes_locks()) {
     LISSOM_RETURN_IF_ERROR(check.OfKeys(claimed_));
-    LISSOM_RETURN_IF_ERROR(check.OfChanges(batch_, claimed_));
+    LISSOM_RETURN_IF_ERROR(check.OfChanges(batch_, claimed_, changed_since_));
   }
   if (!has_changes) return absl::OkStatus();
   LISSOM_RETURN_IF_ERROR(check.OfKeys(reads_));
@@ -494,7 +522,7 @@ absl::Status TransactionImpl::TryCommit(const WriteOptions& options) {
   const bool has_changes = batch_.ByteSize() > kBatchHeaderBytes;
   const bool needs_check =
       !takes_locks() || reads_.size() != 0 || scans_ != nullptr;
-  SequenceNumber checked = snapshot_->sequence();
+  SequenceNumber checked = needs_check ? snapshot_->sequence() : 0;
   absl::Status status;
   if (needs_check && (!has_changes || !IsQuickToCheck())) {
     // Before the Views: these then have all writes up to this sequence.

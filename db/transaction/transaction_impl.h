@@ -3,7 +3,8 @@
 //   open --Commit, Rollback---------------------------> ended
 //     \--conflict, deadlock--> failed --Commit, Rollback--/
 //
-// Only an open transaction has a snapshot, changes and locks.
+// Only an open transaction has a snapshot, changes and locks. With read_latest
+// it stays open after a conflict, a deadlock or a Commit that fails.
 #ifndef LISSOM_DB_TRANSACTION_TRANSACTION_IMPL_H_
 #define LISSOM_DB_TRANSACTION_TRANSACTION_IMPL_H_
 

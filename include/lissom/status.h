@@ -31,6 +31,8 @@
 //                        to do: read from disk, skip more entries, or wait
 //                        (no_slowdown). Or the writer has removed a file that a
 //                        database opened read-only needs: open it again.
+//   kAborted             A transaction has a conflict, or would deadlock.
+//                        ErrorDetail::kind says which.
 //   kCancelled           The database was closed, or CompactRangeOptions::stop
 //                        was requested.
 #ifndef LISSOM_STATUS_H_

@@ -13,10 +13,14 @@
 // (TransactionOptions) all its reads count. docs/transactions.md has the
 // promises and the limits.
 //
+// With TransactionOptions::read_latest it reads no snapshot of its own. A key
+// conflicts only from its first change or GetForUpdate on, and the transaction
+// keeps its changes and locks after kAborted and after a Commit that fails.
+//
 // Errors of all calls, besides those of the same call of DB:
-// kAborted: a conflict, or waiting for a lock would be a deadlock. The changes
-//   are dropped and the locks released. Later calls return the same status,
-//   until Commit or Rollback has ended the transaction.
+// kAborted: a conflict (ErrorKind::kConflict), or waiting for a lock would be a
+//   deadlock (kDeadlock). The changes are dropped and the locks released. Later
+//   calls return the same status, until Commit or Rollback has ended it.
 // kDeadlineExceeded: lock_timeout has passed. The call has changed no key, and
 //   the transaction can continue.
 // kFailedPrecondition: it has ended, or the database is read-only.
@@ -72,7 +76,8 @@ class LISSOM_EXPORT Transaction {
   // As in WriteBatch.
   virtual absl::Status PutLogData(std::string_view blob) = 0;
 
-  // As in IndexedBatch. kInvalidArgument: options.snapshot is set.
+  // As in IndexedBatch. kInvalidArgument: options.snapshot is set without
+  // read_latest.
   virtual absl::Status Get(const ReadOptions& options, std::string_view key,
                            std::string* value) = 0;
   virtual absl::Status Get(const ReadOptions& options, std::string_view key,

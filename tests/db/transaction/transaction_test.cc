@@ -13,6 +13,7 @@
 #include "lissom/compaction_filter.h"
 #include "lissom/merge_operator.h"
 #include "lissom/sst_file.h"
+#include "lissom/status.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/transaction/small_db.h"
 
@@ -24,6 +25,10 @@ using Code = absl::StatusCode;
 void Must(const absl::Status& status) { EXPECT_TRUE(status.ok()) << status; }
 void Expect(Code code, const absl::Status& status) {
   EXPECT_EQ(status.code(), code) << status;
+}
+void Expect(ErrorKind kind, const absl::Status& status) {
+  Expect(Code::kAborted, status);
+  EXPECT_EQ(DetailOf(status).value_or(ErrorDetail()).kind, kind) << status;
 }
 
 absl::Status Ingest(SmallDb& db, std::string_view key, std::string_view end) {
@@ -265,7 +270,7 @@ TEST(Transaction, RefusesWrongCallsAndEnds) {
   const auto aborted = db->BeginTransaction();
   Must(aborted->Put("a", ""));
   Must(db->Put({}, "k", ""));
-  Expect(Code::kAborted, aborted->Put("k", ""));
+  Expect(ErrorKind::kConflict, aborted->Put("k", ""));
   Must(db->Put({}, "a", "unlocked"));
   Expect(Code::kAborted, aborted->Commit());
 
@@ -276,6 +281,82 @@ TEST(Transaction, RefusesWrongCallsAndEnds) {
   Expect(Code::kCancelled, late->Commit());
   const auto read_only = DB::OpenReadOnly(db.options, "/db").value();
   Expect(Code::kFailedPrecondition, read_only->BeginTransaction()->Commit());
+}
+
+constexpr TransactionOptions kLatestWithLocks = {.read_latest = true};
+constexpr TransactionOptions kLatestOptimistically = {
+    .concurrency = kOptimistically.concurrency, .read_latest = true};
+
+TEST(Transaction, ReadsTheLatestStateOrAGivenSnapshot) {
+  SmallDb db;
+  for (const auto& kind : {kLatestWithLocks, kLatestOptimistically}) {
+    Must(db->Put({}, "k", "old"));
+    const auto snapshot = db->GetSnapshot();
+    const auto t = db->BeginTransaction(kind);
+    Must(t->Put("own", ""));
+    Must(db->Put({}, "k", "new"));
+    for (const bool is_old : {false, true}) {
+      const ReadOptions read = {.snapshot = is_old ? snapshot.get() : nullptr};
+      Must(t->Get(read, "own", &scratch));
+      Must(t->Get(read, "k", &scratch));
+      EXPECT_EQ(scratch, is_old ? "old" : "new");
+      const auto it = t->NewIterator(read);
+      it->SeekToFirst();
+      EXPECT_EQ(it->value(), scratch);
+    }
+    Must(db->Put({}, "k", "newest"));
+    Must(t->GetForUpdate({}, "k", &scratch));
+    Must(t->Put("k", scratch + "!"));
+    Must(t->Commit());
+    EXPECT_EQ(db->Get("k").value(), "newest!");
+    EXPECT_EQ(db->GetMetrics().open_transactions, 0u);
+  }
+  Expect(Code::kInvalidArgument,
+         db->BeginTransaction({.track_reads = true, .read_latest = true})
+             ->Commit());
+}
+
+TEST(Transaction, WithReadLatestAKeyConflictsFromItsFirstUseOn) {
+  Random random(TestSeed());
+  SmallDb db;
+  const auto key = [](uint64_t i) { return std::to_string(10 + i); };
+  for (int round = 0; round < 500; ++round) {
+    const auto t = db->BeginTransaction(kLatestOptimistically);
+    uint64_t guarded = 0;  // A bit for each key.
+    bool conflict = false;
+    for (int step = 0; step < 10; ++step) {
+      const uint64_t i = random.Uniform(10);
+      const uint64_t call = random.Uniform(6);
+      if (call == 0) Must(t->Put(key(i), ""));
+      if (call == 1) t->GetForUpdate({}, key(i), &scratch).IgnoreError();
+      if (call == 2) Must(t->DeleteRange(key(i), key(i + 3)));
+      if (call < 3) {
+        guarded |= (call == 2 ? 7u : 1u) << i;
+      } else if (call == 3) {
+        Must(t->PutLogData("no change"));
+        Must(t->SetSavePoint());
+        Must(t->Delete(key(i)));
+        Must(t->RollbackToSavePoint());
+      } else {
+        WriteBeside(db, "pdre"[random.Uniform(4)], key(i));
+        conflict = conflict || (guarded >> i & 1) != 0;
+      }
+    }
+    if (random.OneIn(5)) Must(db->CompactRange({}, {}, {}));
+    ASSERT_EQ(t->Commit().code(), conflict ? Code::kAborted : Code::kOk)
+        << round;
+  }
+}
+
+TEST(Transaction, WithReadLatestASecondReadHidesNoConflict) {
+  SmallDb db;
+  const auto t = db->BeginTransaction(kLatestOptimistically);
+  for (int i = 0; i < 1000; ++i) {
+    t->GetForUpdate({}, std::to_string(i % 20), &scratch).IgnoreError();
+    if (i == 7) Must(db->Put({}, "7", ""));
+  }
+  Expect(ErrorKind::kConflict, t->Commit());
+  Must(t->Rollback());
 }
 
 // Counts the waits of threads, so that a test knows when one has begun.
@@ -359,8 +440,25 @@ TEST_F(TransactionThreads, ADeadlockAbortsOneAndReleasesItsLocks) {
   Must(b->Put("b", ""));
   std::thread waiter =
       executor_->RunUntilItWaits([&] { Must(a->Put("b", "")); });
-  Expect(Code::kAborted, b->Put("a", ""));
+  Expect(ErrorKind::kDeadlock, b->Put("a", ""));
   waiter.join();
+  Must(a->Commit());
+}
+
+TEST_F(TransactionThreads, WithReadLatestAFailedCallEndsNothing) {
+  const auto a = db_->BeginTransaction(kLatestWithLocks);
+  const auto b = db_->BeginTransaction(kLatestWithLocks);
+  Must(a->Put("a", ""));
+  Must(b->Put("b", "kept"));
+  std::string read;
+  std::thread waiter = executor_->RunUntilItWaits(
+      [&] { Must(a->GetForUpdate({}, "b", &read)); });
+  Expect(ErrorKind::kDeadlock, b->Put("a", ""));
+  Expect(Code::kInvalidArgument,
+         b->Commit({.sync = true, .disable_wal = true}));
+  Must(b->Commit());
+  waiter.join();
+  EXPECT_EQ(read, "kept");
   Must(a->Commit());
 }
 
