@@ -4,4 +4,4 @@ lissom_library(transaction
   COLD scan_log.cc transaction_impl.cc
   DEPS
     lissom_api lissom::indexed lissom::submit lissom::locks lissom::core lissom::family
-    lissom::read lissom::batch lissom::version lissom::table lissom::util)
+    lissom::write lissom::read lissom::batch lissom::version lissom::table lissom::util)

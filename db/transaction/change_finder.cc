@@ -26,13 +26,6 @@ bool ChangeFinder::HasNewer(const TableFile& table) const {
          after_;
 }
 
-bool ChangeFinder::EndsBefore(const KeyInterval& keys,
-                              std::string_view key) const {
-  if (!keys.end.has_value()) return false;
-  const int c = order_.CompareUser(*keys.end, key);
-  return c < 0 || (c == 0 && keys.end_exclusive);
-}
-
 absl::StatusOr<bool> ChangeFinder::HasChanged(std::string_view key) const {
   const LookupKey lookup(key, kMaxSequence);
   for (const Ref<const Memtable>& memtable : view_.memtables()) {

@@ -12,23 +12,16 @@
 #ifndef LISSOM_DB_TRANSACTION_CHANGE_FINDER_H_
 #define LISSOM_DB_TRANSACTION_CHANGE_FINDER_H_
 
-#include <optional>
 #include <string_view>
 
 #include "absl/status/statusor.h"
 #include "db/read/view.h"
 #include "db/read/view_sources.h"
+#include "db/write/group_changes.h"
 #include "table/internal_iterator.h"
 #include "table/internal_key.h"
 
 namespace lissom {
-
-// The keys from `begin` to `end`. nullopt: there is no limit. It may be empty.
-struct KeyInterval {
-  std::optional<std::string_view> begin = std::nullopt;
-  std::optional<std::string_view> end = std::nullopt;
-  bool end_exclusive = false;
-};
 
 class ChangeFinder {
  public:
@@ -44,7 +37,9 @@ class ChangeFinder {
 
  private:
   bool HasNewer(const TableFile& table) const;
-  bool EndsBefore(const KeyInterval& keys, std::string_view key) const;
+  bool EndsBefore(const KeyInterval& keys, std::string_view key) const {
+    return keys.EndsBefore(order_, key);
+  }
   absl::StatusOr<bool> InTable(const TableFile& table,
                                const LookupKey& key) const;
   absl::StatusOr<bool> InMemtable(const Memtable& memtable,

@@ -60,8 +60,9 @@ absl::Status ConflictCheck::OfKey(uint32_t family, std::string_view key,
   LISSOM_ASSIGN_OR_RETURN(
       const bool changed,
       ChangeFinder(*view_, std::max(after_, since)).HasChanged(key));
-  return changed ? ConflictError(families_.Of(family), {key, key})
-                 : absl::OkStatus();
+  return changed || IsInGroup({key, key})
+             ? ConflictError(families_.Of(family), {key, key})
+             : absl::OkStatus();
 }
 
 absl::Status ConflictCheck::OfRange(uint32_t family, const KeyInterval& keys,
@@ -70,7 +71,8 @@ absl::Status ConflictCheck::OfRange(uint32_t family, const KeyInterval& keys,
   LISSOM_ASSIGN_OR_RETURN(
       const bool changed,
       ChangeFinder(*view_, std::max(after_, since)).HasChanged(keys));
-  return changed ? ConflictError(families_.Of(family), keys) : absl::OkStatus();
+  return changed || IsInGroup(keys) ? ConflictError(families_.Of(family), keys)
+                                    : absl::OkStatus();
 }
 
 [[gnu::cold]] absl::Status ConflictCheck::OfLockedRange(

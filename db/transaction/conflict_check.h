@@ -47,8 +47,10 @@ struct CheckedRange {
 
 class ConflictCheck {
  public:
-  ConflictCheck(const UsedFamilies& families, SequenceNumber after)
-      : families_(families), after_(after) {}
+  // The changes of `group`, which may be null, are conflicts too.
+  ConflictCheck(const UsedFamilies& families, SequenceNumber after,
+                GroupChanges* group = nullptr)
+      : families_(families), after_(after), group_(group) {}
 
   // Writes up to `since` are no conflict either.
   absl::Status OfKey(uint32_t family, std::string_view key,
@@ -77,10 +79,16 @@ class ConflictCheck {
   };
 
   absl::Status TakeView(uint32_t family);
+  // Requires: TakeView was called for the family of the keys.
+  bool IsInGroup(const KeyInterval& keys) const {
+    return group_ != nullptr &&
+           group_->MayChange(family_, view_->version().order(), keys);
+  }
   absl::Status OfRanges(std::vector<Range>& ranges);
 
   const UsedFamilies& families_;
   const SequenceNumber after_;
+  GroupChanges* const group_;
   uint32_t family_ = 0;  // Of view_.
   Ref<const View> view_;
 };

@@ -232,7 +232,8 @@ class TransactionImpl final : public Transaction {
   absl::Status Lock(const Family& family, const KeySpan& span);
   absl::Status TryCommit(const WriteOptions& options);
   bool IsQuickToCheck() const;
-  absl::Status CheckSince(SequenceNumber after, bool has_changes) const;
+  absl::Status CheckSince(SequenceNumber after, bool has_changes,
+                          GroupChanges* group = nullptr) const;
 
   const std::shared_ptr<DbCore> core_;  // First: the rest refers to it.
   Submitter* const submitter_;          // Null: the database is read-only.
@@ -496,10 +497,12 @@ absl::Status TransactionImpl::Lock(const Family& family, const KeySpan& span) {
 
 // A transaction without changes is serialisable at its snapshot, whatever has
 // happened to its reads since.
-absl::Status TransactionImpl::CheckSince(SequenceNumber after,
-                                         bool has_changes) const {
-  if (core_->reader().LatestSequence() == after) return absl::OkStatus();
-  ConflictCheck check(families_, after);
+absl::Status TransactionImpl::CheckSince(SequenceNumber after, bool has_changes,
+                                         GroupChanges* group) const {
+  if (group == nullptr && core_->reader().LatestSequence() == after) {
+    return absl::OkStatus();
+  }
+  ConflictCheck check(families_, after, group);
   if (!takes_locks()) {
     LISSOM_RETURN_IF_ERROR(check.OfKeys(claimed_));
     LISSOM_RETURN_IF_ERROR(check.OfChanges(batch_, claimed_, changed_since_));
@@ -532,7 +535,9 @@ absl::Status TransactionImpl::TryCommit(const WriteOptions& options) {
   }
   if (status.ok() && has_changes) {
     LISSOM_SYNC_POINT("Transaction:Checked");
-    const auto check_rest = [&] { return CheckSince(checked, true); };
+    const auto check_rest = [&](GroupChanges* group) {
+      return CheckSince(checked, true, group);
+    };
     const WriteCheck check = check_rest;
     status = submitter_->Commit(options, batch_,
                                 {.check = needs_check ? &check : nullptr,

@@ -25,7 +25,8 @@ struct WritePath::Writer {
   const bool exclusive;
   bool taken = false;  // It is in the group of a leader, and cannot leave it.
   bool done = false;
-  bool must_insert = false;  // The leader wakes it up to run `insert`.
+  bool must_insert = false;   // The leader wakes it up to run `insert`.
+  bool failed_check = false;  // Only the leader uses it.
   absl::Status status;
   Writer* next = nullptr;
   // Begins only where the thread may wait, because most writes do not wait.

@@ -71,9 +71,8 @@ absl::Status WritePath::WriteInQueue(const WriteRequest& request) {
     return absl::AbortedError("");
   }
   if (!Join(writer)) return writer.status;
-  // Writes with checks, and large ones, would wait for others that cannot join.
-  const bool gathers = request.sync && request.check == nullptr &&
-                       request.bytes() <= kSmallBatchBytes &&
+  // A large write would wait for others that cannot join.
+  const bool gathers = request.sync && request.bytes() <= kSmallBatchBytes &&
                        !request.patience.no_slowdown &&
                        request.patience.deadline == absl::InfiniteDuration();
   if (gathers) gathering_.Await(mu_);
@@ -227,13 +226,14 @@ void WritePath::AwaitCall(Writer& writer) {
            WillNotWait(writer);
   };
   const absl::Duration deadline = writer.request.patience.deadline;
-  const bool may_leave = deadline != absl::InfiniteDuration() && !writer.taken;
-  if (may_leave) {
-    AwaitUntil(deps_.executor, deps_.clock, deadline, mu_, cv_, over);
+  if (deadline == absl::InfiniteDuration()) {
+    return Await(deps_.executor, mu_, cv_, over);
   }
-  // If it is in a group now, it must wait for the end of the group, however
-  // long that takes.
-  if (!may_leave || writer.taken) Await(deps_.executor, mu_, cv_, over);
+  AwaitUntil(deps_.executor, deps_.clock, deadline, mu_, cv_, over);
+  // It must wait as long as it is in a group, however long that takes.
+  if (writer.taken) {
+    Await(deps_.executor, mu_, cv_, [&] { return over() || !writer.taken; });
+  }
 }
 
 bool WritePath::WillNotWait(const Writer& writer) const {
@@ -285,9 +285,13 @@ WritePath::Writer& WritePath::GatherGroup(Writer& leader) {
       bytes <= kSmallBatchBytes ? bytes + kSmallBatchBytes : kMaxGroupBytes;
   Writer* last = &leader;
   leader.taken = true;
-  // A write with a new feature or a check must lead: only Admit handles these.
-  while (last->next != nullptr && !last->next->exclusive &&
-         !UsesNewFeature(last->next->request)) {
+  while (last->next != nullptr && !last->next->exclusive) {
+    // A write with a new feature must lead: only Admit names it. So does one
+    // with a check, unless it can share a sync.
+    if (UsesNewFeature(last->next->request)) {
+      if (!leader.request.sync || bytes > limit) break;
+      return ExtendGroup(leader, *last, limit - bytes);
+    }
     bytes += last->next->request.memtable_bytes();
     if (bytes > limit) break;
     last = last->next;
@@ -379,7 +383,9 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
   }
   if (last_memtable_.load(std::memory_order_relaxed)) UpdateThrottle();
   if (throttle_.active()) LISSOM_RETURN_IF_ERROR(PayThrottle(request));
-  if (request.check != nullptr) LISSOM_RETURN_IF_ERROR((*request.check)());
+  if (request.check != nullptr) {
+    LISSOM_RETURN_IF_ERROR((*request.check)(nullptr));
+  }
   if ((request.features & unnamed_features_ & ~kHasCheck) == 0) {
     return absl::OkStatus();
   }

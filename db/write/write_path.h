@@ -150,10 +150,15 @@ struct WritePathDeps {
 };
 
 // Not a feature of the database: the request has a check. No manifest names it,
-// so such a request always leads its group.
+// so such a request leaves the path of plain writes.
 inline constexpr Features kHasCheck = Features{1} << 30;
 
-using WriteCheck = absl::FunctionRef<absl::Status()>;
+class GroupChanges;
+// Every write before the checked one is visible, or in `earlier`. If that is
+// null, the writer leads, and an error fails only its own write. Otherwise the
+// call is on the leader's thread, and after an error the write is checked again
+// behind this group.
+using WriteCheck = absl::FunctionRef<absl::Status(GroupChanges* earlier)>;
 
 // A request to write a batch. The batch must be valid and must outlive the
 // call.
@@ -177,9 +182,7 @@ struct WriteRequest {
   std::span<const uint32_t> merged = {};
   // What a memtable needs for the range deletes, besides their keys.
   size_t range_tree_bytes = 0;
-  // With kHasCheck: the writer calls this as the leader. All earlier writes are
-  // visible then, and no other write comes before its own. An error fails only
-  // this write.
+  // With kHasCheck: the batch is written only if this returns OK.
   const WriteCheck* check = nullptr;
 
   size_t bytes() const { return batch.size() + large_value.size(); }
@@ -384,6 +387,14 @@ class WritePath {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Forms the group of `leader`, and returns the last writer in it.
   Writer& GatherGroup(Writer& leader) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Adds writers with checks, and those among them, to the group that ends with
+  // `last`. They may have `room` bytes. Returns the new last writer, as
+  // MoveFailedBehind does.
+  Writer& ExtendGroup(Writer& leader, Writer& last, size_t room)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  static void CheckGroup(Writer& leader, Writer& end);
+  Writer& MoveFailedBehind(Writer& last, Writer& end)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status LeadExclusive(Writer& writer,
                              absl::FunctionRef<absl::Status()> action)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);

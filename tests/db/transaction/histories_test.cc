@@ -104,7 +104,7 @@ struct Client {
     const uint64_t call = random.Uniform(7);
     if (call < 2) return Scan(key);
     if (call < 5 && (call == 2 ? Read(key) : Write(key))) return;
-    if (call >= 5 && t->Commit().ok() &&
+    if (call >= 5 && t->Commit({.sync = call == 6}).ok() &&
         (omitted != Omitted::kWrites || db.Write({}, unchecked).ok())) {
       committed[id] = record;
     }

@@ -433,6 +433,41 @@ TEST_F(TransactionThreads, ACommitSeesTheWritesBeforeItInTheQueue) {
   EXPECT_EQ(db_->Get("k").value(), "first");
 }
 
+TEST_F(TransactionThreads, ACommitSharesASyncAndIsCheckedAgainstItsGroup) {
+  const WriteOptions synced = {.sync = true};
+  WriteBatch no_change;
+  no_change.PutLogData("");
+  // The earlier write is a commit, a range delete or a large put.
+  for (const char how : std::string_view("crl")) {
+    for (const Use& use : kUses) {
+      for (const bool inside : {false, true}) {
+        SCOPED_TRACE(testing::Message() << how << inside << use.name);
+        Must(db_->DeleteRange({}, "a", "z"));
+        Must(db_->Put({}, "b", ""));
+        Must(db_->Put({}, "x", ""));
+        const std::string key = inside ? "m" : use.outside;
+        const auto earlier = db_->BeginTransaction(kOptimistically);
+        Must(earlier->Put(key, ""));
+        const auto write = [&] {
+          Must(how == 'c'   ? earlier->Commit(synced)
+               : how == 'r' ? db_->DeleteRange(synced, key, key + "0")
+                            : db_->Put(synced, key, std::string(300000, 'v')));
+        };
+        const auto t = db_->BeginTransaction(
+            {.concurrency = kOptimistically.concurrency, .track_reads = true});
+        use.use(*t);
+        Must(t->Put("zz", ""));
+        absl::Status status;
+        const uint64_t syncs = db_->GetMetrics().wal_syncs;
+        Overlap([&] { Must(db_->Write({}, no_change)); },
+                {write, [&] { status = t->Commit(synced); }});
+        Expect(inside ? Code::kAborted : Code::kOk, status);
+        EXPECT_TRUE(how == 'l' || db_->GetMetrics().wal_syncs == syncs + 1);
+      }
+    }
+  }
+}
+
 TEST_F(TransactionThreads, ADeadlockAbortsOneAndReleasesItsLocks) {
   const auto a = db_->BeginTransaction();
   const auto b = db_->BeginTransaction();

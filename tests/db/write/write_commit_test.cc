@@ -93,9 +93,39 @@ TEST_F(WriteCommitTest, AFailedInsertLatchesAndShowsNothing) {
   ExpectLatched(status);
 }
 
+TEST_F(WriteCommitTest, WritesThatFailTheirChecksDoNotDivideASyncedGroup) {
+  const WriteBatch batch = Puts({"a"});
+  const auto checked = [&](bool fails) -> Call {
+    return [&, fails] {
+      const auto answer = [fails](GroupChanges*) {
+        return fails ? absl::AbortedError("conflict") : absl::OkStatus();
+      };
+      const WriteCheck check = answer;
+      WriteRequest request = RequestOf(batch, /*sync=*/true);
+      request.check = &check;
+      request.features = kHasCheck;
+      return Write(request);
+    };
+  };
+  for (unsigned failing = 0; failing < 15; ++failing) {  // A bit for each.
+    Start();
+    const auto fails = [&](size_t i) { return (failing >> i & 1) != 0; };
+    const std::vector<absl::Status> statuses =
+        Queued({checked(fails(0)), checked(fails(1)), checked(fails(2)),
+                checked(fails(3))});
+    SequenceNumber written = 0;
+    for (size_t i = 0; i < statuses.size(); ++i) {
+      EXPECT_NE(statuses[i].ok(), fails(i)) << failing;
+      if (!fails(i)) ++written;
+    }
+    EXPECT_EQ(visible(), written);
+    EXPECT_EQ(syncs(), 1u);
+  }
+}
+
 #ifdef LISSOM_CHECKS
-TEST_F(WriteCommitTest, ASyncedWriteWithACheckDoesNotWaitForOtherWriters) {
-  const auto pass = [] { return absl::OkStatus(); };
+TEST_F(WriteCommitTest, ASyncedWriteWithACheckWaitsForOtherWritersToo) {
+  const auto pass = [](GroupChanges*) { return absl::OkStatus(); };
   const WriteCheck check = pass;
   const WriteBatch batch = Puts({"a"});
   const Call synced = Writing(batch, /*sync=*/true);
@@ -114,7 +144,7 @@ TEST_F(WriteCommitTest, ASyncedWriteWithACheckDoesNotWaitForOtherWriters) {
     SyncPoints::Set("SyncGathering:Wait", [&] { ++waits; });
     EXPECT_TRUE(Write(request).ok());
     SyncPoints::ClearAll();
-    EXPECT_EQ(waits, has_check ? 0 : 1);
+    EXPECT_EQ(waits, 1);
   }
 }
 #endif

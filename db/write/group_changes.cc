@@ -1,0 +1,45 @@
+#include "db/write/group_changes.h"
+
+#include <algorithm>
+
+#include "db/batch/batch_format.h"
+#include "util/guarded.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+
+void GroupChanges::Add(std::string_view batch) {
+  const absl::Status status = Guarded([&]() -> absl::Status {
+    LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch));
+    for (BatchEntry entry;;) {
+      LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
+      if (!more) return absl::OkStatus();
+      if (entry.kind == EntryKind::kRangeDelete) {
+        ranges_.push_back({entry.family, entry.key, entry.value});
+      } else if (entry.kind != EntryKind::kLogData) {
+        keys_.emplace(entry.family, entry.key);
+      }
+    }
+  });
+  if (!status.ok()) is_complete_ = false;
+}
+
+bool GroupChanges::MayChange(uint32_t family, const KeyOrder& order,
+                             const KeyInterval& keys) {
+  const bool is_one_key = keys.begin.has_value() && keys.begin == keys.end;
+  const size_t steps = ranges_.size() + (is_one_key ? 0 : keys_.size());
+  if (!is_complete_ || steps > steps_left_) return true;
+  steps_left_ -= steps;
+  const auto overlaps = [&](const Range& range) {
+    return range.family == family && !keys.EndsBefore(order, range.begin) &&
+           (!keys.begin || order.CompareUser(*keys.begin, range.end) < 0);
+  };
+  if (std::any_of(ranges_.begin(), ranges_.end(), overlaps)) return true;
+  if (is_one_key) return keys_.contains({family, *keys.begin});
+  return std::any_of(keys_.begin(), keys_.end(), [&](const auto& key) {
+    return key.first == family && !keys.EndsBefore(order, key.second) &&
+           (!keys.begin || order.CompareUser(*keys.begin, key.second) <= 0);
+  });
+}
+
+}  // namespace lissom
