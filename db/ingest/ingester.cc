@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <iterator>
 #include <map>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -21,6 +23,18 @@
 
 namespace lissom {
 namespace {
+
+// Up to this size the time of a flush is mostly that of its syncs. So an
+// earlier flush would not shorten the wait of the writes that are held.
+constexpr size_t kSmallMemtableBytes = size_t{1} << 20;
+
+// Would a flush and an ingested table beside so many tables of level 0 slow
+// down all writes, while a compaction of that level is due?
+bool CrowdsLevel0(const ColumnFamilyOptions& options, int64_t tables) {
+  return !options.disable_auto_compactions &&
+         tables >= options.level0_file_num_compaction_trigger &&
+         tables + 2 >= options.level0_slowdown_writes_trigger;
+}
 
 // Checks the arguments, and divides them by column family.
 absl::StatusOr<std::vector<IngestPart>> PartsOf(
@@ -81,8 +95,16 @@ class Ingestion {
     LISSOM_RETURN_IF_ERROR(Order());
     LISSOM_SYNC_POINT("Ingester:Staged");
     for (int attempt = 1;; ++attempt) {
-      LISSOM_RETURN_IF_ERROR(Attempt(/*is_last=*/attempt == kAttempts));
+      const bool is_last = attempt == kAttempts;
+      if (!is_last) {
+        LISSOM_RETURN_IF_ERROR(
+            WithLocks([this] { return Attempt(/*holds_writes=*/false); }));
+      }
+      if (!is_visible_ && (is_last || IsQuickToClear())) {
+        LISSOM_RETURN_IF_ERROR(AttemptWithHeldWrites(is_last));
+      }
       if (is_visible_) break;
+      if (is_last) return space_;
       LISSOM_RETURN_IF_ERROR(ClearWay());
       LISSOM_RETURN_IF_ERROR(Admit());
     }
@@ -101,7 +123,10 @@ class Ingestion {
     // The last result of Place.
     std::vector<int> levels = {};
     bool needs_flush = false;
+    bool has_large_memtable = false;
     bool needs_compaction = false;
+    bool needs_room = false;  // In level 0.
+    bool has_awaited_room = false;
     // False: its range was compacted while writes waited, so another
     // compaction would not help.
     bool may_compact = true;
@@ -129,7 +154,7 @@ class Ingestion {
   }
 
   // Transactions rely on their locks, so these are waited for.
-  absl::Status Attempt(bool is_last) {
+  absl::Status WithLocks(absl::FunctionRef<absl::Status()> action) {
     std::vector<LockedKeys> keys;
     for (const Target& target : targets_) {
       const auto add = [&](const KeySpan& span) {
@@ -148,64 +173,97 @@ class Ingestion {
     }
     LockTable::Owner owner(deps_.locks, LockTable::Owner::Kind::kIngestion);
     LISSOM_RETURN_IF_ERROR(owner.LockAll(keys));
-    // A checkpoint that waits for its flush must not get the new tables.
-    return deps_.checkpointer.LeadWithoutPins([&] { return Lead(is_last); });
+    return action();
   }
 
-  // Installs the tables, or seals the memtables that are in the way. The last
-  // attempt returns OK only if it has installed them.
-  absl::Status Lead(bool is_last) {
+  bool IsQuickToClear() const {
+    return space_.ok() &&
+           std::none_of(targets_.begin(), targets_.end(), [](const Target& it) {
+             return it.needs_compaction || it.needs_room ||
+                    (it.needs_flush && it.has_large_memtable);
+           });
+  }
+
+  // If `is_last`, it ends without the tables only if space_ has an error.
+  absl::Status AttemptWithHeldWrites(bool is_last) {
+    std::vector<uint32_t> families;
+    families.reserve(targets_.size());
+    for (const Target& target : targets_) {
+      families.push_back(target.keyspace->family());
+    }
+    std::sort(families.begin(), families.end());
+    const auto attempts = [&]() -> absl::Status {
+      while (true) {
+        LISSOM_RETURN_IF_ERROR(Attempt(/*holds_writes=*/true));
+        if (is_visible_ || !(is_last ? space_.ok() : IsQuickToClear())) {
+          return absl::OkStatus();
+        }
+        LISSOM_RETURN_IF_ERROR(ClearWay());
+        for (Target& target : targets_) {
+          if (target.needs_compaction) target.may_compact = false;
+        }
+      }
+    };
+    // Flushes run in order, and no write should wait for the earlier ones.
+    LISSOM_RETURN_IF_ERROR(deps_.flushes.WaitForFlush(nullptr));
+    // The locks come first, because a transaction whose commit is held would
+    // not release its own.
+    return WithLocks(
+        [&] { return deps_.writes.HoldWrites(families, attempts); });
+  }
+
+  absl::Status Attempt(bool holds_writes) {
+    // A checkpoint that waits for its flush must not get the new tables.
+    return deps_.checkpointer.LeadWithoutPins(
+        [&] { return Lead(holds_writes); });
+  }
+
+  // Installs the tables, or seals memtables that are in the way.
+  absl::Status Lead(bool holds_writes) {
     LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
     // Like writes, ingestions must not outrun compactions.
     LISSOM_RETURN_IF_ERROR(deps_.controller.MakeRoom(/*seal=*/false, {}));
-    while (true) {
-      for (const Target& target : targets_) {
-        if (target.part->family->leaving.load()) return DroppedFamilyError();
-      }
-      // Other writes may have used the space since Admit.
-      absl::Status status =
-          put_bytes_ == 0 ? absl::OkStatus()
-                          : deps_.controller.admission().CheckLimit(put_bytes_);
-      if (!status.ok() && is_last) return status;
-      const bool has_space = status.ok();
-      status = Guarded(
-          [&] { return Place() && has_space ? Install() : absl::OkStatus(); });
-      EndClaims();
-      if (is_visible_ || !status.ok()) return status;
-      LISSOM_RETURN_IF_ERROR(SealInTheWay());
-      if (!is_last) return absl::OkStatus();
-      LISSOM_RETURN_IF_ERROR(
-          deps_.writes.Stall(StallCause::kMemtables, {}, [&] {
-            status = Guarded([this] { return ClearWay(); });
-            return true;
-          }));
-      LISSOM_RETURN_IF_ERROR(status);
-      LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-      for (Target& target : targets_) {
-        if (target.needs_compaction) target.may_compact = false;
-      }
+    for (const Target& target : targets_) {
+      if (target.part->family->leaving.load()) return DroppedFamilyError();
     }
+    // Other writes may have used the space since Admit.
+    if (put_bytes_ != 0) {
+      space_ = deps_.controller.admission().CheckLimit(put_bytes_);
+    }
+    absl::Status status = Guarded([&] {
+      return Place(holds_writes) && space_.ok() ? Install() : absl::OkStatus();
+    });
+    EndClaims();
+    if (is_visible_ || !status.ok()) return status;
+    return SealInTheWay(holds_writes);
   }
 
   // Chooses the levels, and claims them. False: something is in the way.
-  bool Place() {
+  bool Place(bool holds_writes) {
     bool is_clear = true;
     for (Target& target : targets_) {
-      Place(target);
-      if (target.needs_flush || target.needs_compaction) is_clear = false;
+      Place(target,
+            /*may_await_room=*/!holds_writes && !target.has_awaited_room);
+      if (target.needs_flush || target.needs_compaction || target.needs_room) {
+        is_clear = false;
+      }
     }
     return is_clear;
   }
 
-  void Place(Target& target) {
+  void Place(Target& target, bool may_await_room) {
     Keyspace& keyspace = *target.keyspace;
     const std::vector<TableMetadata>& tables = target.part->tables;
     std::vector<Ref<const Memtable>> memtables;
+    bool is_crowded = false;
     {
       // A memtable that is not among these has its table in the version.
       MutexLock lock(mu_);
       memtables = keyspace.Memtables();
       const std::shared_ptr<const Version> version = keyspace.version();
+      target.has_large_memtable = keyspace.active_bytes() > kSmallMemtableBytes;
+      is_crowded = CrowdsLevel0(keyspace.current_options(),
+                                std::ssize(version->level(0)));
       CompactionScheduler& compactions = keyspace.compactions();
       target.levels = ChooseLevels(
           *version, compactions.AllClaims(),
@@ -224,6 +282,8 @@ class Ingestion {
                  (in_level0 > 0 ||
                   MayOverlap(keyspace.order(), *memtable, tables));
         });
+    target.needs_room =
+        may_await_room && is_crowded && (in_level0 > 0 || target.needs_flush);
   }
 
   // Compactions may have waited for the claims, or for the sequences to become
@@ -238,12 +298,14 @@ class Ingestion {
     deps_.state.SignalAll();
   }
 
-  absl::Status SealInTheWay() {
+  // While writes go on, a small memtable would only be replaced by another.
+  absl::Status SealInTheWay(bool holds_writes) {
     Keyspaces changed;
     {
       MutexLock lock(mu_);
       for (const Target& target : targets_) {
-        if (target.needs_flush && !target.keyspace->active_is_empty()) {
+        if (target.needs_flush && !target.keyspace->active_is_empty() &&
+            (holds_writes || target.has_large_memtable)) {
           changed.push_back(target.keyspace);
         }
       }
@@ -251,12 +313,40 @@ class Ingestion {
     return deps_.controller.Seal(changed);
   }
 
+  // Tables that come meanwhile do not count, so writes cannot prolong the wait.
+  void AwaitRoom(Keyspace& keyspace) {
+    MutexLock lock(mu_);
+    std::set<uint64_t> earlier;
+    for (const auto version = keyspace.version();
+         const auto& table : version->level(0)) {
+      earlier.insert(table->meta().number);
+    }
+    deps_.flushes.PokeWithCompactions();
+    deps_.state.Await([&] {
+      const auto version = deps_.versions.current(keyspace.family());
+      if (version == nullptr) return true;  // The family was dropped.
+      int64_t left = 0;
+      for (const auto& table : version->level(0)) {
+        if (earlier.contains(table->meta().number)) ++left;
+      }
+      return !CrowdsLevel0(keyspace.current_options(), left) ||
+             deps_.state.closing() || !deps_.writes.latched().ok() ||
+             !keyspace.compactions().error().ok() ||
+             !deps_.compactions.WritesWaitFor(keyspace,
+                                              deps_.compactions.Moment());
+    });
+  }
+
   // Requires: SealInTheWay was called after Place.
   absl::Status ClearWay() {
-    for (const Target& target : targets_) {
+    for (Target& target : targets_) {
       Family& family = *target.part->family;
       if (target.needs_flush) {
         LISSOM_RETURN_IF_ERROR(deps_.flushes.WaitForFlush(&family));
+      }
+      if (target.needs_room) {
+        AwaitRoom(*target.keyspace);
+        target.has_awaited_room = true;
       }
       if (!target.needs_compaction) continue;
       KeySpan span = SpanOf(target.part->tables.front());
@@ -351,6 +441,7 @@ class Ingestion {
   std::vector<Target> targets_;
   uint64_t put_bytes_ = 0;  // Of the files that contain puts.
   uint32_t sequences_ = 0;  // How many the ingestion takes.
+  absl::Status space_;      // Why the last attempt had no space.
   bool is_visible_ = false;
 };
 

@@ -2,16 +2,16 @@
 // database, all of them or none (DB::IngestExternalFiles).
 //
 //   while writes go on   link or copy the files, and check them
-//   as the leader        choose levels --in the way--> seal, and leave;
-//                          |                           flush, compact, try
-//                          again
+//   as the leader        choose levels --in the way--> leave, flush or compact,
+//                          |                           and try again
 //                          v
 //                        marker in the log, sync --> edit --> views --> visible
 //
 // A memtable is in the way if it overlaps a table, or if a table of its family
 // goes to level 0. Tables are in the way if too many new ones would stay in
-// level 0 above them. In its third attempt the leader clears the way itself,
-// and writes wait. So an ingestion ends, whatever is written meanwhile.
+// level 0 above them. Writes go on during long work. While a small memtable is
+// flushed, and in the third attempt, those to the families of the ingestion are
+// held. So an ingestion ends, whatever is written meanwhile.
 //
 // Invariants: the earlier writes are durable before the edit (P3). The views of
 //   all families have the tables before reads see their sequences (P4). From

@@ -67,9 +67,13 @@ WritePath::~WritePath() = default;
 absl::Status WritePath::WriteInQueue(const WriteRequest& request) {
   Writer writer(request);
   MutexLock lock(mu_);
-  if (IsOutOfDate(request) || (requires_locks() && !request.honours_locks)) {
-    return absl::AbortedError("");
+  if (is_restricted_) {
+    if (!hold_.families.empty()) LISSOM_RETURN_IF_ERROR(AwaitHold(writer));
+    if (requires_locks() && !request.honours_locks) {
+      return absl::AbortedError("");
+    }
   }
+  if (IsOutOfDate(request)) return absl::AbortedError("");
   if (!Join(writer)) return writer.status;
   // A large write would wait for others that cannot join.
   const bool gathers = request.sync && request.bytes() <= kSmallBatchBytes &&
@@ -270,7 +274,7 @@ void WritePath::Leave(Writer& last, const absl::Status& status) {
   }
   if (front_ == nullptr) {
     back_ = nullptr;
-    if (refusal_.ok() && !requires_locks()) {
+    if (refusal_.ok() && !is_restricted_) {
       gate_.store(Gate::kOpen, std::memory_order_release);
     }
   } else {
@@ -485,6 +489,7 @@ void WritePath::NoteDrop() {
 void WritePath::RequireLocks() {
   MutexLock lock(mu_);
   CloseGate();
+  is_restricted_ = true;
   requires_locks_.store(true, std::memory_order_relaxed);
 }
 

@@ -216,6 +216,13 @@ class WritePath {
     return requires_locks_.load(std::memory_order_relaxed);
   }
 
+  // Runs `action`, and returns its status. Meanwhile new writes that change one
+  // of `families` wait outside the queue, as in a stall. So a RunExclusive of
+  // `action` comes after the last of their changes. Calls take turns.
+  // Requires: `families` is sorted and not empty. The caller is not the leader.
+  absl::Status HoldWrites(std::span<const uint32_t> families,
+                          absl::FunctionRef<absl::Status()> action);
+
   // Before a column family is dropped, new batches for it are refused. Then
   // NoteDrop is called, and then the family is dropped by RunExclusive. So all
   // batches that were checked earlier are written before. Thread-safe.
@@ -360,6 +367,7 @@ class WritePath {
   struct Writer;
 
   absl::Status WriteInQueue(const WriteRequest& request);
+  absl::Status AwaitHold(Writer& writer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool IsOutOfDate(const WriteRequest& request) const {
     return request.drops != 0 &&
            request.drops != drops_.load(std::memory_order_relaxed);
@@ -450,8 +458,8 @@ class WritePath {
   //   open <--Write, ReleaseGate--> taken
   //   open, taken --CloseGate--> closed --Leave--> open
   //
-  // It is closed while the queue has a writer, writes are refused, or locks are
-  // required. It is closed and opened again only under mu_. Release when it
+  // It is closed while the queue has a writer, or writes are refused or
+  // restricted. It is closed and opened again only under mu_. Release when it
   // opens, acquire when it is taken or closed: the members of the leader.
   enum class Gate : uint8_t { kOpen, kTaken, kClosed };
   std::atomic<Gate> gate_{Gate::kOpen};
@@ -471,6 +479,16 @@ class WritePath {
   // Begins at 1. Changes under mu_.
   std::atomic<uint64_t> drops_{1};
   std::atomic<bool> requires_locks_{false};  // Changes under mu_, too.
+  // Locks are required, or writes are held.
+  bool is_restricted_ ABSL_GUARDED_BY(mu_) = false;
+  struct Hold {
+    std::span<const uint32_t> families;  // Empty: no writes are held.
+    uint64_t asked = 0;                  // The calls of HoldWrites.
+    uint64_t ended = 0;
+    uint32_t writers = 0;  // Those that wait.
+    CondVar changed;
+  };
+  Hold hold_ ABSL_GUARDED_BY(mu_);
 
   // Only the leader uses the members from here to throttle_.
   size_t write_buffer_size_;

@@ -341,17 +341,57 @@ TEST(Ingester, ATableAndACompactionNeverTakeTheSamePlace) {
   }
 }
 
-TEST(Ingester, WritesWaitOnlyInTheThirdAttempt) {
+TEST(Ingester, OnlyWritesToItsFamilyWaitAndOnlyForTheLastFlush) {
+  const std::string large(1100 << 10, 'v');
+  // For each flush: is a write accepted? All but the last memtable are large.
+  for (const std::string_view expected : {"-", "+-", "++-"}) {
+    for (const bool into_default : {false, true}) {
+      IngestWorld world;
+      world.options.write_buffer_size = 32 << 20;
+      world.Reopen();
+      const ColumnFamily own = into_default ? world.first : world.second;
+      const ColumnFamily other = into_default ? world.second : world.first;
+      const auto put = [&](const ColumnFamily& family, bool is_large) {
+        return world.db->Put({.no_slowdown = true}, family, "a",
+                             is_large ? large : "0");
+      };
+      std::string writes;
+      SyncPoints::Set("FlushManager:BeforeFlushInstall", [&] {
+        writes += put(own, expected.size() > 2).ok() ? "+" : "-";
+        world.Must(put(other, true));
+        world.Must(put(other, false));
+      });
+      world.Must(put(own, expected.size() > 1));
+      world.Must(world.Ingest({{own, world.File("a=1")}}));
+      SyncPoints::ClearAll();
+      EXPECT_EQ(writes, expected);
+      EXPECT_EQ(world.State(), into_default ? "a=1 |a=0 " : "a=0 |a=1 ");
+    }
+  }
+}
+
+TEST(Ingester, AHeldWriteEndsWithItsTimeout) {
   IngestWorld world;
-  std::string writes;
-  SyncPoints::Set("FlushManager:BeforeFlushInstall", [&] {
-    writes += world.db->Put({.no_slowdown = true}, "a", "0").ok() ? "+" : "-";
-  });
   world.Put("a", "0");
+  const Once once("FlushManager:BeforeFlushInstall", [&] {
+    EXPECT_TRUE(absl::IsDeadlineExceeded(
+        world.db->Put({.timeout = absl::Seconds(1)}, "b", "0")));
+  });
   world.Add("a=1");
-  SyncPoints::ClearAll();
-  EXPECT_EQ(writes, "++-");
-  EXPECT_EQ(world.State(), "a=1 |");
+  world.Put("c", "0");
+  world.Add("c=1");
+  EXPECT_EQ(world.State(), "a=1 c=1 |");
+}
+
+// Here compactions run only while a call waits.
+TEST(Ingester, ManyOverlappingFilesDoNotSlowDownWrites) {
+  IngestWorld world;
+  for (int i = 0; i < 60; ++i) {
+    world.Add("a=1 z=1");
+    ASSERT_TRUE(
+        world.db->Put({.no_slowdown = true}, world.second, "a", "0").ok())
+        << i;
+  }
 }
 
 TEST(Ingester, AFamilyThatIsDroppedMeanwhileFailsTheWholeCall) {
