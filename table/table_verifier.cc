@@ -31,10 +31,12 @@ bool IsWithinKeyLimit(std::string_view user_key) {
   return user_key.size() <= WriteBatch::kMaxKeyBytes;
 }
 
-// Could SstFileWriter have written this entry?
+// Could SstFileWriter have written this entry? An ingestion may add an expiry.
 bool IsExternalEntry(const TableProperties& properties,
                      const InternalKeyView& key, std::string_view value) {
-  const bool fits = key.kind() == EntryKind::kPut
+  const bool expires = key.kind() == EntryKind::kPutWithExpiry;
+  if (expires) value = WithoutExpiry(value);
+  const bool fits = key.kind() == EntryKind::kPut || expires
                         ? value.size() <= WriteBatch::kMaxValueBytes
                         : key.kind() == EntryKind::kDelete && value.empty();
   return fits && IsWithinKeyLimit(key.user_key) &&

@@ -19,6 +19,7 @@
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
+#include "util/strings.h"
 #include "util/sync_point.h"
 
 namespace lissom {
@@ -34,6 +35,14 @@ bool CrowdsLevel0(const ColumnFamilyOptions& options, int64_t tables) {
   return !options.disable_auto_compactions &&
          tables >= options.level0_file_num_compaction_trigger &&
          tables + 2 >= options.level0_slowdown_writes_trigger;
+}
+
+// The expiry of a value that is put now. 0: it has none.
+ExpiryTime ExpiryOfPuts(const Family& family) {
+  const absl::Duration after = family.keyspace().options().expire_after;
+  if (after == absl::ZeroDuration()) return 0;
+  return ToExpiryTime(FromExpiryTime(family.reader().expiry_clock().Now()) +
+                      after);
 }
 
 // Checks the arguments, and divides them by column family.
@@ -66,6 +75,9 @@ absl::StatusOr<std::vector<IngestPart>> PartsOf(
                             core.UseFamily(handle));
     part_of(std::move(family)).paths.push_back(path);
   }
+  if (options.apply_expire_after) {
+    for (IngestPart& part : parts) part.expiry = ExpiryOfPuts(*part.family);
+  }
   return parts;
 }
 
@@ -92,6 +104,7 @@ class Ingestion {
     LISSOM_ASSIGN_OR_RETURN(put_bytes_, staged_.Inspect());
     LISSOM_RETURN_IF_ERROR(Admit());
     LISSOM_RETURN_IF_ERROR(staged_.Stage());
+    put_bytes_ = StagedPutBytes();
     LISSOM_RETURN_IF_ERROR(Order());
     LISSOM_SYNC_POINT("Ingester:Staged");
     for (int attempt = 1;; ++attempt) {
@@ -138,6 +151,17 @@ class Ingestion {
     Keyspaces keyspaces;
     for (const Target& target : targets_) keyspaces.push_back(target.keyspace);
     return deps_.controller.admission().AdmitTables(put_bytes_, keyspaces);
+  }
+
+  // A file that was rewritten has another size than its source.
+  uint64_t StagedPutBytes() const {
+    uint64_t bytes = 0;
+    for (const Target& target : targets_) {
+      for (const TableMetadata& table : target.part->tables) {
+        if (table.entries > table.tombstones) bytes += table.size;
+      }
+    }
+    return bytes;
   }
 
   absl::Status Order() {
@@ -433,6 +457,23 @@ class Ingestion {
         LogLevel::kInfo,
         absl::StrCat("ingested ", edit.added.size(), " tables, last sequence ",
                      *edit.last_sequence));
+    for (const Target& target : targets_) WarnOfLastingValues(*target.part);
+  }
+
+  void WarnOfLastingValues(const IngestPart& part) const {
+    uint64_t values = 0;
+    for (const TableMetadata& table : part.tables) {
+      values += table.entries - table.tombstones;
+    }
+    if (values == 0 || part.expiry != 0 || ExpiryOfPuts(*part.family) == 0) {
+      return;
+    }
+    deps_.options.info_log->Log(
+        LogLevel::kWarning,
+        absl::StrCat(
+            values, " ingested values never expire, although column family ",
+            Escape(part.family->name),
+            " has expire_after: see IngestOptions::apply_expire_after"));
   }
 
   const IngesterDeps& deps_;

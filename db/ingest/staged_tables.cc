@@ -147,10 +147,22 @@ absl::Status StagedTables::StageFile(File& file,
                                      const std::function<bool()>& cancelled) {
   const Keyspace& keyspace = file.part->family->keyspace();
   const std::string path = TableFileName(deps_.source.directory, file.number);
+  const auto may_go_on = [&] {
+    return cancelled() ? ClosedError() : absl::OkStatus();
+  };
+  bool adds_expiry = false;
+  if (file.source != nullptr && file.part->expiry != 0) {
+    LISSOM_ASSIGN_OR_RETURN(const uint64_t put_bytes,
+                            InspectFile(*file.source, keyspace.order()));
+    LISSOM_RETURN_IF_ERROR(CheckFits(*file.source, put_bytes));
+    adds_expiry = put_bytes != 0;
+  }
   file.may_exist = true;
   absl::Status made;
   if (file.source == nullptr) {
     made = WriteReplace(*file.part, path);
+  } else if (adds_expiry) {
+    made = Rewrite(file, path, may_go_on);
   } else {
     const absl::StatusOr<bool> linked =
         move_ ? Link(*file.source, path) : absl::StatusOr<bool>(false);
@@ -160,8 +172,7 @@ absl::Status StagedTables::StageFile(File& file,
   if (absl::IsAlreadyExists(made)) file.may_exist = false;  // It is not ours.
   LISSOM_RETURN_IF_ERROR(made);
   absl::StatusOr<TableMetadata> checked = CheckExternalFile(
-      file_system_, path, keyspace.order(),
-      [&] { return cancelled() ? ClosedError() : absl::OkStatus(); });
+      file_system_, path, keyspace.order(), may_go_on, adds_expiry);
   if (!checked.ok()) {
     return NamingSource(checked.status(), path,
                         file.source == nullptr ? path : *file.source);
@@ -189,6 +200,29 @@ absl::Status StagedTables::WriteReplace(const IngestPart& part,
   return writer->Finish();
 }
 
+absl::Status StagedTables::Rewrite(
+    const File& file, const std::string& to,
+    absl::FunctionRef<absl::Status()> may_go_on) {
+  const ColumnFamilyOptions its = file.part->family->keyspace().CopyOfOptions();
+  Options options;
+  options.file_system = deps_.source.file_system;
+  options.comparator = its.comparator;
+  options.block_size = its.block_size;
+  options.compression = its.compression;
+  options.filter_policy = its.filter_policy;
+  options.prefix_extractor = its.prefix_extractor;
+  return CopyWithExpiry(options, *file.source, to, file.part->expiry,
+                        may_go_on);
+}
+
+// A copy that cannot fit must not take the space that writes need meanwhile.
+absl::Status StagedTables::CheckFits(const std::string& from,
+                                     uint64_t size) const {
+  const uint64_t free =
+      file_system_.FreeBytes(deps_.source.directory).value_or(UINT64_MAX);
+  return free < size ? ErrnoError(ENOSPC, "copy", from) : absl::OkStatus();
+}
+
 absl::StatusOr<bool> StagedTables::Link(const std::string& from,
                                         const std::string& to) {
   const absl::Status linked = file_system_.LinkFile(from, to, kCheckpointIo);
@@ -207,10 +241,7 @@ absl::Status StagedTables::Copy(const std::string& from, const std::string& to,
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
                           file_system_.OpenForRead(from, kCheckpointIo));
   LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
-  // A copy that cannot fit must not take the space that writes need meanwhile.
-  const uint64_t free =
-      file_system_.FreeBytes(deps_.source.directory).value_or(UINT64_MAX);
-  if (free < size) return ErrnoError(ENOSPC, "copy", from);
+  LISSOM_RETURN_IF_ERROR(CheckFits(from, size));
   return CopyTable(*file, from, size, file_system_, to, cancelled);
 }
 

@@ -21,6 +21,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/family/family.h"
@@ -36,6 +37,7 @@ struct IngestPart {
   std::shared_ptr<Family> family = nullptr;
   std::vector<KeyRange> replace = {};  // None of them is empty.
   std::vector<std::string> paths = {};
+  ExpiryTime expiry = 0;  // Not 0: the files are rewritten with this expiry.
   // Set by Stage: a table with the range deletes of `replace`, if there are
   // any, and then one for each path. They have no sequences yet.
   std::vector<TableMetadata> tables = {};
@@ -82,6 +84,9 @@ class StagedTables {
                                        const KeyOrder& order) const;
   absl::Status StageFile(File& file, const std::function<bool()>& cancelled);
   absl::Status WriteReplace(const IngestPart& part, const std::string& to);
+  absl::Status Rewrite(const File& file, const std::string& to,
+                       absl::FunctionRef<absl::Status()> may_go_on);
+  absl::Status CheckFits(const std::string& from, uint64_t size) const;
   // False: this file system cannot do it, and `to` does not exist.
   absl::StatusOr<bool> Link(const std::string& from, const std::string& to);
   absl::Status Copy(const std::string& from, const std::string& to,

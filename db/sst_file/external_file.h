@@ -6,6 +6,7 @@
 #ifndef LISSOM_DB_SST_FILE_EXTERNAL_FILE_H_
 #define LISSOM_DB_SST_FILE_EXTERNAL_FILE_H_
 
+#include <memory>
 #include <string>
 
 #include "absl/functional/function_ref.h"
@@ -14,6 +15,7 @@
 #include "db/tables/table_check.h"
 #include "db/tables/table_file.h"
 #include "lissom/file_system.h"
+#include "lissom/sst_file.h"
 #include "table/internal_key.h"
 
 namespace lissom {
@@ -24,10 +26,22 @@ namespace lissom {
 // block, and stops with its error.
 // kInvalidArgument: there is no such file, it is not a finished table, it is
 // the table of a database, or it has another order. kDataLoss: it is damaged or
-// not sorted. kUnimplemented: it has a newer format.
+// not sorted. kUnimplemented: it has a newer format. `has_expiry`: it is a
+// result of CopyWithExpiry.
 absl::StatusOr<TableMetadata> CheckExternalFile(
     FileSystem& file_system, const std::string& path, const KeyOrder& order,
-    absl::FunctionRef<absl::Status()> may_go_on);
+    absl::FunctionRef<absl::Status()> may_go_on, bool has_expiry = false);
+
+// As SstFileWriter::Create. All puts expire at `expiry`, unless that is 0.
+absl::StatusOr<std::unique_ptr<SstFileWriter>> CreateExternalFile(
+    const Options& options, const std::string& path, ExpiryTime expiry);
+
+// Checks the external file `from`, and writes its changes to the new one `to`,
+// where the puts expire at `expiry`. The errors are those of both functions
+// above.
+absl::Status CopyWithExpiry(const Options& options, const std::string& from,
+                            const std::string& to, ExpiryTime expiry,
+                            absl::FunctionRef<absl::Status()> may_go_on);
 
 }  // namespace lissom
 

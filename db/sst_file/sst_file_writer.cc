@@ -8,11 +8,13 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "db/sst_file/external_file.h"
 #include "lissom/sst_file.h"
 #include "lissom/status.h"
 #include "lissom/write_batch.h"
 #include "table/range_deletes_builder.h"
 #include "table/table_builder.h"
+#include "util/coding.h"
 #include "util/error.h"
 #include "util/fork.h"
 #include "util/guarded.h"
@@ -40,10 +42,12 @@ absl::Status CheckKeySize(std::string_view key) {
 
 class ExternalFileWriter final : public SstFileWriter {
  public:
-  ExternalFileWriter(const Options& options, std::string path)
+  ExternalFileWriter(const Options& options, std::string path,
+                     ExpiryTime expiry)
       : file_system_(options.file_system != nullptr ? options.file_system
                                                     : FileSystem::Posix()),
         path_(std::move(path)),
+        expiry_(expiry),
         // The id is not from Options::random_seed. Else all files that are
         // written with these options would have the same one.
         options_{.order = KeyOrder(options.comparator),
@@ -138,6 +142,12 @@ class ExternalFileWriter final : public SstFileWriter {
       return absl::InvalidArgumentError(absl::StrCat(
           "the key ", Escape(key), " does not come after ", Escape(last_)));
     }
+    if (expiry_ != 0 && kind == EntryKind::kPut) {
+      expiring_.assign(value);
+      AppendFixed64(&expiring_, expiry_);
+      kind = EntryKind::kPutWithExpiry;
+      value = expiring_;
+    }
     return Append({key, PackTrailer(kExternalEntrySequence, kind)}, value);
   }
 
@@ -217,6 +227,8 @@ class ExternalFileWriter final : public SstFileWriter {
 
   const std::shared_ptr<FileSystem> file_system_;
   const std::string path_;
+  const ExpiryTime expiry_;  // Of all puts, or 0.
+  std::string expiring_;     // The last value with its expiry.
   OpenMark mark_;
   TableBuilderOptions options_;
   std::unique_ptr<WritableFile> file_;     // Until the builder takes it.
@@ -233,13 +245,18 @@ class ExternalFileWriter final : public SstFileWriter {
 
 absl::StatusOr<std::unique_ptr<SstFileWriter>> SstFileWriter::Create(
     const Options& options, const std::string& path) {
+  return CreateExternalFile(options, path, /*expiry=*/0);
+}
+
+absl::StatusOr<std::unique_ptr<SstFileWriter>> CreateExternalFile(
+    const Options& options, const std::string& path, ExpiryTime expiry) {
   return Guarded([&]() -> absl::StatusOr<std::unique_ptr<SstFileWriter>> {
     LISSOM_RETURN_IF_ERROR(options.Validate());
     if (path.empty() || path.find('\0') != std::string::npos) {
       return absl::InvalidArgumentError(
           "the path is empty or contains a zero byte");
     }
-    auto writer = std::make_unique<ExternalFileWriter>(options, path);
+    auto writer = std::make_unique<ExternalFileWriter>(options, path, expiry);
     LISSOM_RETURN_IF_ERROR(writer->CreateFile());
     return writer;
   });

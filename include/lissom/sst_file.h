@@ -43,7 +43,8 @@ class LISSOM_EXPORT SstFileWriter {
 
   // Each key must come after the key of the last Put or Delete, in the order of
   // the comparator. kInvalidArgument: it does not, or the key or the value is
-  // over its limit (WriteBatch). The values never expire.
+  // over its limit (WriteBatch). The values expire only with
+  // IngestOptions::apply_expire_after.
   virtual absl::Status Put(std::string_view key, std::string_view value) = 0;
   virtual absl::Status Delete(std::string_view key) = 0;
 

@@ -194,6 +194,41 @@ TEST(Ingester, ItWaitsForLocksAndConflictsWithTransactions) {
   EXPECT_TRUE(absl::IsAborted(late->Commit()));
 }
 
+TEST(Ingester, ValuesExpireOnRequestOrTheLogSaysThatTheyDoNot) {
+  struct Warnings final : Logger {
+    void Log(LogLevel level, std::string_view line) override {
+      if (level == LogLevel::kWarning) text += line;
+    }
+    std::string text;
+  };
+  for (const bool applies : {false, true}) {
+    IngestWorld world;
+    world.Add("a=0 b=0 d=0 e=0 f=0");
+    const auto warnings = std::make_shared<Warnings>();
+    world.options.info_log = warnings;
+    world.options.merge_operator = nullptr;
+    world.options.expire_after = absl::Hours(1);
+    world.Reopen();
+    world.Must(
+        world.Ingest({{world.first, world.File("-a b..d c=1 d=1")},
+                      {world.first, world.File("e..f")},
+                      {world.second, world.File("a=2")}},
+                     {.move_files = true, .apply_expire_after = applies}));
+    EXPECT_EQ(world.Count("/in"), 1u);
+    EXPECT_EQ(warnings->text.find("2 ingested values never expire") ==
+                  std::string::npos,
+              applies);
+    world.Reopen();
+    world.Must(world.db->VerifyChecksums());
+    world.clock->Advance(absl::Minutes(59));
+    EXPECT_EQ(world.State(), "c=1 d=1 f=0 |a=2 ");
+    world.clock->Advance(absl::Minutes(1));
+    EXPECT_EQ(world.State(), applies ? "f=0 |" : "c=1 d=1 f=0 |a=2 ");
+    world.Must(world.db->WaitForIdle());
+    EXPECT_EQ(world.Shape().find("6:a-a") == std::string::npos, applies);
+  }
+}
+
 class CountingOrder final : public Comparator {
  public:
   int Compare(std::string_view a, std::string_view b) const override {
