@@ -117,13 +117,41 @@ absl::StatusOr<std::unique_ptr<Iterator>> BatchIndex::NewIterator(
   // Values that the batch replaces or deletes are not read from blob files.
   ReadOptions unprepared = options;
   unprepared.allow_unprepared_value = true;
+  const bool has_snapshot = options.snapshot != nullptr;
+  const auto sequence = [&] {
+    return has_snapshot ? options.snapshot->sequence()
+                        : family->reader().LatestSequence();
+  };
+  const ReadState read = {sequence(), time, has_snapshot};
   std::unique_ptr<Iterator> stored = core.NewIterator(unprepared, handle);
   stored->status().IgnoreError();  // The batch's iterator reports it.
+  // A read-only database may get unlogged writes without a new sequence.
+  const bool is_known =
+      core.submitter() != nullptr && sequence() == read.sequence;
   return NewBatchIterator(
       std::move(stored), options,
       {.reader = std::shared_ptr<const Reader>(owners, &family->reader()),
        .index = *index,
-       .time = time});
+       .time = time,
+       .runs = is_known ? RunsFor(*family, read) : nullptr,
+       .iterator = ++iterators_});
+}
+
+// At one sequence keys only vanish: by expiry, and by compaction filters.
+std::shared_ptr<DeletedRuns> BatchIndex::RunsFor(const Family& family,
+                                                 const ReadState& read) {
+  Part& part = parts_[family.id];
+  if (places_.size() < DeletedRuns::kMinKeys || !part.changes->has_deletes()) {
+    return nullptr;
+  }
+  const ReadState& last = part.last_read;
+  if (part.runs == nullptr || read.sequence != last.sequence ||
+      read.time < last.time || read.has_snapshot != last.has_snapshot) {
+    part.runs =
+        std::make_shared<DeletedRuns>(family.reader().iterator_core().order);
+  }
+  part.last_read = read;
+  return part.runs;
 }
 
 void BatchIndex::Clear() {
@@ -156,7 +184,7 @@ void BatchIndex::RollBackTo(size_t bytes) {
        places_.pop_back()) {
     Part& part = parts_[places_.back().family];
     if (part.pending.empty()) {
-      part.changes->Undo(part.history);
+      if (part.changes->Undo(part.history)) part.runs.reset();
     } else {
       part.pending.pop_back();
     }

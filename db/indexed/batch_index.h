@@ -25,6 +25,7 @@
 #include "db/db_core.h"
 #include "db/family/family.h"
 #include "db/indexed/change_set.h"
+#include "db/indexed/deleted_runs.h"
 #include "lissom/column_family.h"
 #include "lissom/iterator.h"
 #include "lissom/options.h"
@@ -64,11 +65,18 @@ class BatchIndex {
     uint32_t value_size = 0;
     EntryKind kind = EntryKind::kPut;
   };
+  struct ReadState {  // What an iterator sees of the database.
+    SequenceNumber sequence = 0;
+    ExpiryTime time = 0;
+    bool has_snapshot = false;
+  };
   struct Part {  // Of one family.
     std::optional<ChangeSet> changes = std::nullopt;
     ChangeSet::History history = {};
     std::vector<Pending> pending = {};  // They are newer than `changes`.
     size_t bytes = 0;                   // Its share of memory_bytes_.
+    std::shared_ptr<DeletedRuns> runs = nullptr;
+    ReadState last_read = {};  // Of the last iterator that got `runs`.
   };
   struct Place {  // Of a change in the batch.
     uint32_t key_at = 0;
@@ -78,6 +86,9 @@ class BatchIndex {
   // Returns the changes of the family. Null: the batch has none.
   absl::StatusOr<const ChangeSet*> Update(WriteBatch& batch,
                                           const Family& family);
+  // Returns the runs that hold for a new iterator. Null: it needs none.
+  std::shared_ptr<DeletedRuns> RunsFor(const Family& family,
+                                       const ReadState& read);
   void RollBackTo(size_t bytes);
   absl::Status AddNewChanges(std::string_view batch, const Family& family);
   void AddPending(std::string_view batch, const Family& family, Part& part);
@@ -87,7 +98,8 @@ class BatchIndex {
   void Recount(Part& part);
 
   std::map<uint32_t, Part> parts_;
-  uint64_t database_ = 0;  // Whose orders the sets have.
+  uint64_t database_ = 0;   // Whose orders the sets have.
+  uint64_t iterators_ = 0;  // How many were made.
   // How much of the batch was added.
   size_t bytes_ = 0;
   std::vector<Place> places_;

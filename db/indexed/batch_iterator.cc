@@ -29,6 +29,8 @@ class BatchIterator final : public Iterator {
         allows_unprepared_(options.allow_unprepared_value),
         index_(std::move(point.index)),
         time_(point.time),
+        runs_(std::move(point.runs)),
+        number_(point.iterator),
         unread_(!status_.ok()) {}
   ~BatchIterator() override { ReportUnread(); }
 
@@ -79,6 +81,7 @@ class BatchIterator final : public Iterator {
   absl::Status Refresh() override {
     ReportUnread();
     valid_ = unprepared_ = false;
+    if (!has_snapshot_) runs_.reset();  // There may be new keys in them.
     status_ = Guarded([this]() -> absl::Status {
       LISSOM_RETURN_IF_ERROR(stored_->Refresh());
       if (!has_snapshot_) time_ = reader_->expiry_clock().Now();
@@ -106,6 +109,7 @@ class BatchIterator final : public Iterator {
     valid_ = unprepared_ = false;
     status_ = Guarded([&] {
       if (!core_.mark.open()) return core_.EndError();
+      skipped_ = 0;
       position();
       return FindEntry();
     });
@@ -163,6 +167,7 @@ class BatchIterator final : public Iterator {
   bool SkipDeleted() {
     const ChangeSet::Span* const span = index_.DeletedAround(stored_->key());
     if (span == nullptr) return false;
+    if (runs_ != nullptr && SkipKnownRun()) return true;
     if (!span->last) {
       forward_ ? stored_->Next() : stored_->Prev();
     } else if (forward_) {
@@ -174,15 +179,30 @@ class BatchIterator final : public Iterator {
     return true;
   }
 
+  // The database's cursor is at a deleted key. False: it has not moved.
+  bool SkipKnownRun() {
+    skipped_to_ = stored_->key();
+    if (skipped_++ == 0) skipped_from_ = skipped_to_;
+    if (!runs_->MoveToEnd(number_, forward_, skipped_to_)) return false;
+    forward_ ? stored_->Seek(skipped_to_) : stored_->SeekForPrev(skipped_to_);
+    return true;
+  }
+  void EndRun() {
+    if (std::exchange(skipped_, 0) < DeletedRuns::kMinKeys) return;
+    if (!forward_) skipped_from_.swap(skipped_to_);
+    runs_->Add(number_, skipped_from_, skipped_to_);
+  }
+
   absl::Status FindEntry() {
     while (true) {
       const bool has_stored = stored_->Valid();
       if (!has_stored) LISSOM_RETURN_IF_ERROR(stored_->status());
       const bool has_own = own_ != nullptr && !IsBeyond(own_->key());
-      if (!has_stored && !has_own) return absl::OkStatus();
       int c = has_own ? -1 : 1;
       if (has_own && has_stored) c = Compare(own_->key(), stored_->key());
-      if (c >= 0 && SkipDeleted()) continue;
+      if (has_stored && c >= 0 && SkipDeleted()) continue;
+      EndRun();
+      if (!has_stored && !has_own) return absl::OkStatus();
       own_is_current_ = c <= 0;
       stored_is_current_ = c >= 0;
       key_ = own_is_current_ ? own_->key() : stored_->key();
@@ -223,6 +243,12 @@ class BatchIterator final : public Iterator {
   const bool allows_unprepared_;
   const ChangeSet index_;
   ExpiryTime time_;
+  std::shared_ptr<DeletedRuns> runs_;  // May be null.
+  const uint64_t number_;
+  // With runs_: the deleted keys at which stored_ has just been in a row.
+  uint64_t skipped_ = 0;
+  std::string skipped_from_;
+  std::string skipped_to_;
   // The cursor in index_. Null: at its end.
   const IndexedChange* own_ = nullptr;
 

@@ -8,9 +8,11 @@
 #ifndef LISSOM_DB_INDEXED_BATCH_ITERATOR_H_
 #define LISSOM_DB_INDEXED_BATCH_ITERATOR_H_
 
+#include <cstdint>
 #include <memory>
 
 #include "db/indexed/change_set.h"
+#include "db/indexed/deleted_runs.h"
 #include "db/read/reader.h"
 #include "lissom/iterator.h"
 #include "lissom/options.h"
@@ -23,6 +25,8 @@ struct BatchPoint {
   std::shared_ptr<const Reader> reader = nullptr;  // Keeps the database alive.
   ChangeSet index;
   ExpiryTime time = 0;
+  std::shared_ptr<DeletedRuns> runs = nullptr;  // May be null.
+  uint64_t iterator = 0;                        // Its number in `runs`.
 };
 
 // `stored` is an iterator of the same family, with these options.

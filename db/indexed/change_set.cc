@@ -232,18 +232,22 @@ void ChangeSet::Add(EntryKind kind, std::string_view key,
   Replace(values_, std::move(span), !IsDeletion(kind), history);
 }
 
-void ChangeSet::Undo(History& history) {
+bool ChangeSet::Undo(History& history) {
   const auto undo_step = [&](Ref<Node>& tree) {
     History::Step& step = history.steps.back();
     Exchange(tree, step.span, std::move(step.replaced));
     history.steps.pop_back();
   };
   const IndexedChange* const change = history.steps.back().span.change.get();
-  if (change == nullptr) return history.steps.pop_back();
+  if (change == nullptr) {
+    history.steps.pop_back();
+    return false;
+  }
   history.step_bytes -= BytesOfChange(*change);
   const bool is_deletion = IsDeletion(change->kind());
   undo_step(values_);
   if (is_deletion) undo_step(deleted_);
+  return is_deletion;
 }
 
 }  // namespace lissom

@@ -93,8 +93,10 @@ class ChangeSet {
   // if the result is hardly longer, so a read of a counter has one operand.
   void Add(EntryKind kind, std::string_view key, std::string_view value,
            const MergeOperator* merge_operator, History& history);
-  // Removes the last change that was added with this history.
-  void Undo(History& history);
+  // Removes the last change that was added with this history. True: it has
+  // deleted keys.
+  bool Undo(History& history);
+  bool has_deletes() const { return static_cast<bool>(deleted_); }
 
   // The results are null if there is none. They live until the set changes.
 

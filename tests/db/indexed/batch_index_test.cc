@@ -1,6 +1,7 @@
 // What the reads of an indexed batch cost at n and 10 n changes.
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -126,6 +127,83 @@ TEST(BatchIndex, AStepCostsLittleMoreInALongBatch) {
     EXPECT_LT(WorkForEachStep(pattern, 1000), 3 * WorkForEachStep(pattern, 100))
         << pattern.name;
   }
+}
+
+// Takes the keys of the database from both ends. With a snapshot, the database
+// changes meanwhile.
+uint64_t WorkForEachTakenKey(int keys, bool has_snapshot) {
+  const auto order = std::make_shared<CountingOrder>();
+  Options options;
+  options.comparator = order;
+  SmallDb db(options);
+  bool ok = true;
+  for (int i = 0; i < keys; ++i) ok = ok && db->Put({}, Key(i), "").ok();
+  const auto snapshot = has_snapshot ? db->GetSnapshot() : nullptr;
+  IndexedBatch batch;
+  order->comparisons = 0;
+  for (int i = 0; ok && i < keys; ++i) {
+    const auto it = batch.NewIterator(*db.db, {.snapshot = snapshot.get()});
+    i % 2 == 0 ? it->SeekToFirst() : it->SeekToLast();
+    const std::string key = Key(i % 2 == 0 ? i / 2 : keys - 1 - i / 2);
+    ok = it->Valid() && it->key() == key &&
+         (!has_snapshot || db->Put({}, key, "").ok());
+    batch.Delete(key);
+    db.clock->Advance(absl::Milliseconds(1));
+  }
+  EXPECT_TRUE(ok);
+  return order->comparisons / static_cast<uint64_t>(keys);
+}
+
+TEST(BatchIndex, TakingTheFirstKeyCostsLittleMoreAfterManyOthers) {
+  for (const bool has_snapshot : {false, true}) {
+    EXPECT_LT(WorkForEachTakenKey(1000, has_snapshot),
+              3 * WorkForEachTakenKey(100, has_snapshot));
+  }
+}
+
+// Scans in both directions, of which the second can use a run of the first.
+std::set<std::string> KeysOf(Iterator& it) {
+  std::set<std::string> forward;
+  std::set<std::string> backward;
+  for (it.SeekToFirst(); it.Valid(); it.Next()) forward.emplace(it.key());
+  for (it.SeekToLast(); it.Valid(); it.Prev()) backward.emplace(it.key());
+  EXPECT_TRUE(it.status().ok() && forward == backward);
+  return forward;
+}
+
+TEST(BatchIndex, ARunOfDeletedKeysHidesNoOtherKey) {
+  SmallDb db;
+  IndexedBatch batch;
+  for (int i = 0; i < 40; i += 2) {
+    ASSERT_TRUE(db->Put({}, Key(i), "").ok());
+    batch.Delete(Key(i));
+  }
+  const auto count = [&](const Snapshot* snapshot = nullptr) {
+    return KeysOf(*batch.NewIterator(*db.db, {.snapshot = snapshot})).size();
+  };
+  const auto refreshed = batch.NewIterator(*db.db);
+  EXPECT_EQ(KeysOf(*refreshed).size(), 0u);
+  ASSERT_TRUE(
+      db->PutWithExpiry({}, Key(21), "", db.clock->Now() + absl::Hours(1))
+          .ok());
+  EXPECT_EQ(count(), 1u) << "a new key";
+  ASSERT_TRUE(refreshed->Refresh().ok());
+  EXPECT_EQ(KeysOf(*refreshed).size(), 1u);
+
+  const auto older = batch.NewIterator(*db.db);
+  batch.SetSavePoint();
+  batch.Delete(Key(21));
+  EXPECT_EQ(count(), 0u);
+  EXPECT_EQ(KeysOf(*older).size(), 1u);
+  batch.Put(Key(10), "");
+  EXPECT_EQ(count(), 1u) << "a put of the batch";
+  ASSERT_TRUE(batch.RollbackToSavePoint().ok());
+  EXPECT_EQ(count(), 1u) << "a delete that was rolled back";
+
+  const auto earlier = db->GetSnapshot();
+  db.clock->Advance(absl::Hours(1));
+  EXPECT_EQ(count(db->GetSnapshot().get()), 0u);
+  EXPECT_EQ(count(earlier.get()), 1u) << "a key that has expired later";
 }
 
 TEST(BatchIndex, FreesWhatIsRolledBackAndLongListsOfOperands) {
