@@ -322,14 +322,17 @@ class Ingestion {
     deps_.state.SignalAll();
   }
 
-  // While writes go on, a small memtable would only be replaced by another.
+  // While writes go on, a small memtable would only be replaced by another. And
+  // if the leader waited for an earlier flush, all writes would.
   absl::Status SealInTheWay(bool holds_writes) {
     Keyspaces changed;
     {
       MutexLock lock(mu_);
       for (const Target& target : targets_) {
-        if (target.needs_flush && !target.keyspace->active_is_empty() &&
-            (holds_writes || target.has_large_memtable)) {
+        if (!target.needs_flush || target.keyspace->active_is_empty()) continue;
+        const bool is_long =
+            target.has_large_memtable || target.needs_compaction;
+        if (holds_writes || (is_long && target.keyspace->MaySeal())) {
           changed.push_back(target.keyspace);
         }
       }
