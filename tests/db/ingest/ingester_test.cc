@@ -203,6 +203,7 @@ TEST(Ingester, ValuesExpireOnRequestOrTheLogSaysThatTheyDoNot) {
   };
   for (const bool applies : {false, true}) {
     IngestWorld world;
+    world.clock->Advance(absl::Seconds(1));  // No expiry counts from time 0.
     world.Add("a=0 b=0 d=0 e=0 f=0");
     const auto warnings = std::make_shared<Warnings>();
     world.options.info_log = warnings;
