@@ -150,6 +150,13 @@ std::optional<CompactionScheduler::Choice> CompactionScheduler::Choose(
     if (removal.has_value()) return Choice{.plan = *std::move(removal)};
   }
   std::optional<Choice> due = ChooseManual(version, claims);
+  if (due.has_value() && options_.min_blob_size != 0) {
+    // A blob file stays until its last value has moved. So a part of the plan
+    // would only use space up.
+    std::vector<uint64_t>& files = due->plan.emptied_blob_files;
+    while (!files.empty() && BytesNeeded(due->plan) > space.wanted)
+      files.resize(files.size() / 2);
+  }
   if ((due.has_value() && fit(*due)) || !MayRun(moment)) {
     return try_it(std::move(due));
   }

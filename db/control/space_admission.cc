@@ -14,6 +14,9 @@
 namespace lissom {
 namespace {
 
+// Puts whose sizes differ by less compete as equals.
+constexpr uint64_t kSameSizeBytes = uint64_t{64} << 10;
+
 // Does the batch contain a put or a merge, in this column family if one is
 // given? Other changes may free space.
 bool HoldsPut(const WriteBatch& batch,
@@ -114,15 +117,19 @@ absl::Status SpaceAdmission::AdmitToDisk(const DiskAllowance::Write& write,
       allowance_.Measure(write).lacking == 0) {
     return absl::OkStatus();
   }
-  std::multiset<uint64_t>::iterator place;
+  Waiters::iterator place;
   {
     MutexLock lock(mu_);
-    place = waiting_bytes_.insert(write.bytes);
+    place = waiters_.emplace(write.bytes, false);
   }
   absl::Status status =
-      CountAsWaiting([&] { return WaitForDisk(write, patience); });
+      CountAsWaiting([&] { return WaitForDisk(write, place, patience); });
   MutexLock lock(mu_);
-  waiting_bytes_.erase(place);
+  waiters_.erase(place);
+  if (!status.ok() || !write.has_put) return status;
+  for (auto& [bytes, was_overtaken] : waiters_) {
+    was_overtaken |= bytes <= write.bytes + kSameSizeBytes;
+  }
   return status;
 }
 
@@ -254,10 +261,10 @@ std::string SpaceAdmission::WhatHoldsSpace() {
 // Waits until flushes and compactions have made room, or until they can free
 // nothing more.
 absl::Status SpaceAdmission::WaitForDisk(const DiskAllowance::Write& write,
+                                         Waiters::iterator place,
                                          const Patience& patience) {
   // Other writes may take the room that an attempt has made.
   constexpr int kMaxAttempts = 4;
-  constexpr uint64_t kSmallBytes = uint64_t{64} << 10;
   for (int attempts = 0;;) {
     // The write waits until this number changes, not until there is another
     // version: a pointer to the old version would keep the files of its tables.
@@ -274,7 +281,8 @@ absl::Status SpaceAdmission::WaitForDisk(const DiskAllowance::Write& write,
       deletions = deps_.cleaner.deletions();
       is_busy = MayFreeSpace();
       gives_way = is_busy && write.has_put &&
-                  *waiting_bytes_.rbegin() > 2 * write.bytes + kSmallBytes;
+                  waiters_.rbegin()->first > write.bytes + kSameSizeBytes;
+      if (std::exchange(place->second, false)) attempts = 0;
       may_flush = FlushMayFreeSpace();
       found_disk_full =
           absl::IsResourceExhausted(deps_.compactions.LastError());

@@ -14,7 +14,7 @@
 
 #include <atomic>
 #include <cstdint>
-#include <set>
+#include <map>
 #include <string>
 
 #include "absl/status/status.h"
@@ -78,13 +78,16 @@ class SpaceAdmission {
   }
 
  private:
+  // The value: a put that is as large was admitted, so there is hope.
+  using Waiters = std::multimap<uint64_t, bool>;
+
   void AdmitDeletes(uint64_t bytes, Patience patience);
   absl::Status WaitUnderLimit(uint64_t bytes, const Patience& patience);
   absl::Status WaitForSpace(uint64_t bytes, const Patience& patience);
   absl::Status AdmitToDisk(const DiskAllowance::Write& write,
                            const Patience& patience);
   absl::Status WaitForDisk(const DiskAllowance::Write& write,
-                           const Patience& patience);
+                           Waiters::iterator place, const Patience& patience);
   absl::Status WaitForDeletion(uint64_t deletions, const Patience& patience);
   absl::Status CountAsWaiting(absl::FunctionRef<absl::Status()> wait);
   absl::Status WaitForLevel0(const WriteBatch& batch, const Patience& patience);
@@ -113,8 +116,8 @@ class SpaceAdmission {
   Mutex& mu_;
   DiskAllowance allowance_;
   std::atomic<int> puts_waiting_{0};  // Relaxed: it is only a number.
-  // The sizes of the writes that wait for the disk.
-  std::multiset<uint64_t> waiting_bytes_ ABSL_GUARDED_BY(mu_);
+  // The writes that wait for the disk, by size.
+  Waiters waiters_ ABSL_GUARDED_BY(mu_);
   // FileCleaner::deletions when a write last gave up waiting.
   uint64_t gave_up_at_ ABSL_GUARDED_BY(mu_) = UINT64_MAX;
 };

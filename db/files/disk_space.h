@@ -12,6 +12,7 @@
 #ifndef LISSOM_DB_FILES_DISK_SPACE_H_
 #define LISSOM_DB_FILES_DISK_SPACE_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -89,6 +90,12 @@ class DiskSpace {
   // the removal of the logs that the flush made obsolete: the reserve may need
   // their space. If there is too little space, the next write tries again.
   void RefillReserve(uint64_t log_bytes);
+  // What a job borrows in order to write `bytes`. Writes that were admitted
+  // before it began may still make the log grow by a step or two.
+  uint64_t LoanFor(uint64_t bytes) const {
+    return bytes +
+           std::min<uint64_t>(write_buffer_size_ / 2, table_bytes() / 16);
+  }
   // Gives back what the reserve has for writes that have not come.
   void TrimReserve(uint64_t log_bytes);
 

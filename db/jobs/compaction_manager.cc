@@ -428,8 +428,9 @@ absl::Status CompactionManager::Compact(Family& family, CompactionPlan& plan,
   if (!plan.is_only_an_edit()) {
     timer.emplace(deps_.metrics, Operation::kCompaction);
   }
+  const uint64_t needed = std::min(plan.budget, BytesNeeded(plan));
   const DiskReserve::Loan loan =
-      deps_.reserve.LendSpare(std::min(plan.budget, BytesNeeded(plan)),
+      deps_.reserve.LendSpare(needed == 0 ? 0 : deps_.space.LoanFor(needed),
                               DiskReserve::Wanted(deps_.writes.wal_bytes()));
   while (true) {
     LISSOM_ASSIGN_OR_RETURN(

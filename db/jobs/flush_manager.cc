@@ -189,7 +189,8 @@ absl::Status FlushManager::FlushToTable(Flushing& flushing, VersionEdit& edit) {
            .memtable_entries = sealed.memtable->entries(),
            .family = flushing.family->name};
   deps_.events.Post(EventKind::kFlushBegin, event);
-  const DiskReserve::Loan loan = deps_.reserve.Lend(event.memtable_bytes);
+  const DiskReserve::Loan loan =
+      deps_.reserve.Lend(deps_.space.LoanFor(event.memtable_bytes));
   const auto hurry = [this] {
     return deps_.state.stopping() || hurry_.load(std::memory_order_relaxed);
   };
