@@ -81,7 +81,7 @@ class BatchIterator final : public Iterator {
   absl::Status Refresh() override {
     ReportUnread();
     valid_ = unprepared_ = false;
-    if (!has_snapshot_) runs_.reset();  // There may be new keys in them.
+    runs_.reset();  // The new view may have other keys than they were made for.
     status_ = Guarded([this]() -> absl::Status {
       LISSOM_RETURN_IF_ERROR(stored_->Refresh());
       if (!has_snapshot_) time_ = reader_->expiry_clock().Now();

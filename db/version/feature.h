@@ -17,11 +17,12 @@ inline constexpr Features kColumnFamilies = 4;
 inline constexpr Features kExpiry = 8;
 inline constexpr Features kIngestedTables = 16;
 inline constexpr Features kBlobFiles = 32;
+inline constexpr Features kIngestedExpiry = 64;
 
 // The features that this version has. It refuses databases that use others.
-inline constexpr Features kSupportedFeatures = kMergeOperators | kRangeDeletes |
-                                               kColumnFamilies | kExpiry |
-                                               kIngestedTables | kBlobFiles;
+inline constexpr Features kSupportedFeatures =
+    kMergeOperators | kRangeDeletes | kColumnFamilies | kExpiry |
+    kIngestedTables | kBlobFiles | kIngestedExpiry;
 
 // Not a feature of the database: a write merges into a column family, and the
 // manifest does not name the family's merge operator yet. The leader names it
@@ -37,6 +38,7 @@ inline constexpr FeatureName kFeatureNames[] = {
     {kMergeOperators, "merge operators"}, {kRangeDeletes, "range deletes"},
     {kColumnFamilies, "column families"}, {kExpiry, "expiry"},
     {kIngestedTables, "ingested tables"}, {kBlobFiles, "blob files"},
+    {kIngestedExpiry, "ingested expiry"},
 };
 
 }  // namespace lissom

@@ -541,6 +541,7 @@ Features VersionEdit::FeaturesOfFields() const {
     if (!table.table.blob_files.empty()) features |= kBlobFiles;
     if (table.table.global_sequence == 0) continue;
     features |= kIngestedTables;
+    if (table.table.first_expiry != 0) features |= kIngestedExpiry;
     // No write has named them.
     if (table.table.range_deletes != 0) features |= kRangeDeletes;
   }
