@@ -2,7 +2,6 @@
 
 #include <sys/mman.h>
 
-#include <cerrno>
 #include <cstdint>
 
 #include "util/check.h"
@@ -10,9 +9,13 @@
 namespace lissom {
 namespace {
 
+// The kernel takes the address as a hint, and follows it if the page is free.
+// mincore could tell that, too, but systemd's filter for services forbids it.
 bool IsUnmapped(void* page) {
-  unsigned char is_resident;
-  return mincore(page, 1, &is_resident) != 0 && errno == ENOMEM;
+  void* const probe =
+      mmap(page, 1, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  if (probe != MAP_FAILED) munmap(probe, 1);
+  return probe == page;
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <sys/personality.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstdint>
 #include <cstring>
 #include <fstream>
@@ -12,6 +13,12 @@
 #include <string>
 
 #include "gtest/gtest.h"
+
+// Takes the place of the C library's, and fails as in a service of systemd.
+extern "C" int mincore(void*, size_t, unsigned char*) noexcept {
+  errno = EPERM;
+  return -1;
+}
 
 namespace lissom::mapping_test {
 namespace {
