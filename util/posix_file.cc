@@ -95,10 +95,17 @@ class PosixRandomAccessFile final : public RandomAccessFile {
   static constexpr int kWeightOfProbe = 4;  // It counts as so many reads.
   static constexpr uint64_t kGoldenRatio = 0x9e3779b97f4a7c15;  // Mixes bits.
 
+  // For one call Linux reads at most the device's read-ahead or its largest
+  // request. The default of the first is 128 KiB.
   void Advise(uint64_t offset, uint64_t size) const {
-    // A hint, so its result does not matter.
-    (void)::posix_fadvise(file_.get(), static_cast<off_t>(offset),
-                          static_cast<off_t>(size), POSIX_FADV_WILLNEED);
+    constexpr uint64_t kStep = 128 << 10;
+    constexpr uint64_t kMaxBytes = 1 << 30;  // A caller may name any size.
+    for (uint64_t done = 0; done < std::min(size, kMaxBytes); done += kStep) {
+      // A hint, so its result does not matter.
+      (void)::posix_fadvise(file_.get(), static_cast<off_t>(offset + done),
+                            static_cast<off_t>(std::min(kStep, size - done)),
+                            POSIX_FADV_WILLNEED);
+    }
   }
 
   // Returns false if that needs the disk, or fails for any reason. Some kernels

@@ -5,6 +5,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <csignal>
@@ -24,11 +25,14 @@
 
 namespace {
 std::atomic<int> advice_calls{0};
+// Where the bytes end that the kernel would have read without a gap.
+std::atomic<off_t> advised_end{0};
 }  // namespace
 
 // Takes the place of the C library's in this program. Advice has no effect that
 // a test could miss.
-extern "C" int posix_fadvise(int, off_t, off_t, int) noexcept {
+extern "C" int posix_fadvise(int, off_t offset, off_t len, int) noexcept {
+  if (offset == advised_end) advised_end += std::min<off_t>(len, 128 << 10);
   ++advice_calls;
   return 0;
 }
@@ -133,9 +137,17 @@ TEST_F(PosixFileSystemTest, GivesNoAdviceForWhatTheKernelHas) {
   EXPECT_EQ(advice_for(0, 4), 1);  // Too few reads to tell.
   EXPECT_EQ(advice_for(0, 40), 0);
   reader->Prefetch(0, 1 << 20, kContext);
-  EXPECT_EQ(advice_calls, 1);
+  EXPECT_EQ(advice_calls, 8);
   // What is behind the end is not in the kernel's cache either.
   EXPECT_EQ(advice_for(38, 43), 3 + 1);
+}
+
+TEST_F(PosixFileSystemTest, PrefetchMakesTheKernelReadAllOfALargeRange) {
+  const auto writer = Create("f");
+  const auto reader = *fs_->OpenForRead(Path("f"), kTable);
+  advised_end = 7;
+  reader->Prefetch(7, 5'000'000, kContext);
+  EXPECT_EQ(advised_end, 5'000'007);
 }
 
 TEST_F(PosixFileSystemTest, PrefetchAloneLearnsWhatTheKernelHas) {
