@@ -60,7 +60,8 @@ absl::StatusOr<std::shared_ptr<const KeptVersion::Pin>> TableKeeper::PinOf(
   if (pin != nullptr) return pin;
   const TableSource& source = *tree.source;
   if (*may_open && static_cast<size_t>(ticket_.use_count()) <= max_tables_ &&
-      source.open_tables->bytes() <= max_bytes_) {
+      source.open_tables->bytes() <= max_bytes_ &&
+      !source.open_tables->LacksDescriptors()) {
     absl::StatusOr<TablePin> opened = open();
     if (absl::IsUnavailable(opened.status())) return opened.status();
     if (absl::IsResourceExhausted(opened.status())) *may_open = false;

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "util/check.h"
+#include "util/file_limit.h"
 
 namespace lissom {
 namespace {
@@ -46,6 +47,10 @@ TableSlot OpenTables::MakeRoom(uint64_t bytes) {
   TableSlot slot(figures_, bytes);
   CloseDownToLimits();
   return slot;
+}
+
+bool OpenTables::LacksDescriptors() const {
+  return count() > limits_.tables && count() > ProcessFileLimit() / 2;
 }
 
 void OpenTables::CloseDownToLimits() {

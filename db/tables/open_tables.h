@@ -21,7 +21,8 @@
 // possible, because all tables are pinned or too many wait for guards, the new
 // table is not put at its place. Then only the call that opened it can use it,
 // and it is closed with the pin of that call. So only the tables that running
-// calls use can exceed the limits.
+// calls use can exceed the limits. If they could use up the descriptors of the
+// process, further ones keep none (LacksDescriptors).
 //
 // Do not open a table inside an EpochGuard: the guard would keep the tables
 // open that are closed for it (ReadView::OutsideEpoch).
@@ -177,6 +178,9 @@ class OpenTables {
   // Counts a table that is about to be opened and will use about `bytes` of
   // memory. If a limit is exceeded, closes other tables.
   TableSlot MakeRoom(uint64_t bytes);
+  // Are more tables open than the limit allows, and than half of the files that
+  // the process may open? Then a new one opens its file for each read.
+  bool LacksDescriptors() const;
   // Puts `table` at `place`, where readers find it, if the limits allow that.
   // Requires: there is no table at `place`.
   void Show(TablePlace& place, const Ref<const OpenTable>& table);

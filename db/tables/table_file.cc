@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "db/filename.h"
+#include "db/tables/reopened_file.h"
 #include "lissom/status.h"
 #include "table/cache_filler.h"
 #include "table/table_builder.h"
@@ -34,6 +35,29 @@ uint64_t CacheKeyOf(const TableSource* source, const CacheFiller* filler) {
   if (filler != nullptr) return filler->cache_key();
   const std::shared_ptr<BlockCache> cache = CacheOf(source);
   return cache == nullptr ? 0 : cache->NewFileKey();
+}
+
+TableReaderOptions ReaderOptionsOf(const TableSource& source,
+                                   const TableMetadata& table,
+                                   std::shared_ptr<BlockCache> cache,
+                                   uint64_t cache_key, const IoContext& io) {
+  return {.order = source.order,
+          .cache = std::move(cache),
+          .cache_key = cache_key,
+          .id = table.id,
+          .file_size = table.size,
+          .tail_size = table.tail_size,
+          .io = io,
+          .global_sequence = table.global_sequence};
+}
+
+[[gnu::cold]] absl::StatusOr<std::unique_ptr<TableReader>>
+OpenWithoutDescriptor(const TableSource& source, const TableMetadata& table,
+                      uint64_t cache_key, const IoContext& io) {
+  const std::string path = TableFileName(source.directory, table.number);
+  return TableReader::Open(
+      ReaderOptionsOf(source, table, source.cache, cache_key, io), path,
+      std::make_unique<ReopenedFile>(source.file_system, path));
 }
 
 }  // namespace
@@ -122,15 +146,9 @@ absl::StatusOr<std::unique_ptr<TableReader>> OpenTableReader(
       std::unique_ptr<RandomAccessFile> file,
       source.file_system->OpenForRead(
           path, {.kind = IoContext::Kind::kTable, .deadline = io.deadline}));
-  return TableReader::Open({.order = source.order,
-                            .cache = std::move(cache),
-                            .cache_key = cache_key,
-                            .id = table.id,
-                            .file_size = table.size,
-                            .tail_size = table.tail_size,
-                            .io = io,
-                            .global_sequence = table.global_sequence},
-                           std::move(path), std::move(file));
+  return TableReader::Open(
+      ReaderOptionsOf(source, table, std::move(cache), cache_key, io),
+      std::move(path), std::move(file));
 }
 
 TablePin TableFile::PinOpen() const {
@@ -156,7 +174,11 @@ absl::StatusOr<TablePin> TableFile::Open(
   if (pin.get() != nullptr) return pin;
   OpenTables& open_tables = *source_->open_tables;
   TableSlot slot = open_tables.MakeRoom(metadata_.tail_size);
+  const bool reopens = open_tables.LacksDescriptors();
   const auto open = [&] {
+    if (reopens) {
+      return OpenWithoutDescriptor(*source_, metadata_, cache_key_, options.io);
+    }
     return OpenTableReader(*source_, metadata_, source_->cache, cache_key_,
                            options.io);
   };
@@ -169,7 +191,7 @@ absl::StatusOr<TablePin> TableFile::Open(
   CacheReservation share(source_->cache, slot.bytes());
   const auto table = MakeRef<const OpenTable>(std::move(slot), std::move(share),
                                               *std::move(reader));
-  open_tables.Show(place_, table);
+  if (!reopens) open_tables.Show(place_, table);
   return TablePin(table);
 }
 
