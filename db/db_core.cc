@@ -54,6 +54,11 @@ absl::StatusOr<std::shared_ptr<Family>> DbCore::UseFamily(
 std::unique_ptr<Iterator> DbCore::NewIterator(const ReadOptions& options,
                                               const ColumnFamily& handle) {
   absl::StatusOr<std::shared_ptr<Family>> family = UseFamily(handle);
+  if (absl::IsFailedPrecondition(family.status()) &&
+      options.snapshot != nullptr) {
+    // It was dropped. The Reader knows whether the snapshot still has it.
+    family = std::static_pointer_cast<Family>(FamilyAccess::CoreOf(handle));
+  }
   if (!family.ok()) return NewErrorIterator(family.status());
   if ((*family)->id == 0) return NewIterator(options);
   // The iterator keeps both alive. The family is destroyed first.

@@ -95,7 +95,11 @@ Reader::ReadSequence(const ReadOptions& options, ReadView& view) const {
   } else if (!deps_.snapshots->Owns(*options.snapshot)) {
     return ForeignSnapshot();
   }
-  return Retake(options.snapshot, view, nullptr);
+  const SequenceNumber sequence = Retake(options.snapshot, view, nullptr);
+  if (only_in_snapshots() && IsCurrent(*view)) [[unlikely]] {
+    return DroppedFamilyError();
+  }
+  return sequence;
 }
 
 [[gnu::noinline]] SequenceNumber Reader::Retake(const Snapshot* snapshot,
@@ -402,13 +406,15 @@ std::unique_ptr<Iterator> Reader::NewIterator(const ReadOptions& options,
   ReadPoint fixed;
   if (options.snapshot != nullptr) {
     fixed = PointOf(options.snapshot);
-    if (dropped()) return NewErrorIterator(DroppedFamilyError(), core);
+    if (IsGoneIn(*fixed.view)) {
+      return NewErrorIterator(DroppedFamilyError(), core);
+    }
   }
   auto refresh = [self = std::move(self),
                   fixed = std::move(fixed)]() -> absl::StatusOr<ReadPoint> {
     if (fixed.view) return fixed;
     ReadPoint point = self->PointOf(nullptr);
-    if (self->dropped()) return DroppedFamilyError();
+    if (self->IsGoneIn(*point.view)) return DroppedFamilyError();
     return point;
   };
   auto iterator = NewDbIterator(core, std::move(refresh), options);
@@ -444,6 +450,7 @@ absl::StatusOr<std::vector<uint64_t>> Reader::ApproximateSizes(
     std::span<const KeyRange> ranges) const {
   if (closed()) return ClosedError();
   const ReadPoint point = PointOf(nullptr);
+  if (IsGoneIn(*point.view)) return DroppedFamilyError();
   std::vector<uint64_t> sizes;
   sizes.reserve(ranges.size());
   for (const KeyRange& range : ranges) {

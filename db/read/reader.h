@@ -128,7 +128,12 @@ class Reader {
   // The column family was dropped. Call this before an empty View is published,
   // so that reads of that View can find out why it is empty. Iterators
   // continue with the View that they have.
-  void Drop() { dropped_.store(true, std::memory_order_release); }
+  void Drop() {
+    (deps_.shown != nullptr ? left_ : dropped_)
+        .store(true, std::memory_order_release);
+  }
+  // True: the result of a read is no answer. Never in a read-only database: its
+  // snapshots keep the family, so each read finds out itself whether it fails.
   bool dropped() const { return dropped_.load(std::memory_order_acquire); }
   // See util/published.h. Call it without holding a lock.
   bool Reclaim() { return views_.Reclaim(); }
@@ -185,6 +190,13 @@ class Reader {
                                  MetricsRecorder::Local& metrics) const;
   // Only compares addresses, so it needs no epoch.
   bool IsCurrent(const View& view) const { return views_.current() == &view; }
+  bool only_in_snapshots() const {
+    return left_.load(std::memory_order_acquire);
+  }
+  // May `view` be empty only because the family was dropped?
+  bool IsGoneIn(const View& view) const {
+    return dropped() || (only_in_snapshots() && IsCurrent(view));
+  }
   // Returns the sequence at which to read `view`, which it may replace.
   absl::StatusOr<SequenceNumber> ReadSequence(const ReadOptions& options,
                                               ReadView& view) const;
@@ -207,6 +219,7 @@ class Reader {
   // whether it needs Retake. Release in Publish, before any later sequence.
   std::atomic<const View*> plain_view_{nullptr};
   std::atomic<bool> dropped_{false};  // Release in Drop().
+  std::atomic<bool> left_{false};     // The same, with deps_.shown.
   // A MultiGet has met a put with expiry, so from now on each one reads the
   // clock. Relaxed: one that misses the change sets it itself.
   mutable std::atomic<bool> meets_expiry_{false};

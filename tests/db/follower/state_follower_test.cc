@@ -106,6 +106,39 @@ TEST_F(FollowerTest, FamiliesComeAndGo) {
   EXPECT_TRUE(absl::IsCancelled(it->status()));
 }
 
+TEST_F(FollowerTest, ASnapshotKeepsAFamilyThatIsDropped) {
+  const ColumnFamily written = Create("f");
+  Ok(writer_->Put({}, written, "a", "1"));
+  Ok(writer_->Flush());
+  Ok(writer_->Merge({}, written, "a", "2"));
+  CaughtUp();
+  const ColumnFamily family = *follower_->GetColumnFamily("f");
+  const auto before = follower_->GetSnapshot();
+  Ok(writer_->DropColumnFamily(written));
+  Ok(writer_->WaitForIdle());
+  EXPECT_EQ(CaughtUp(), "");
+  const auto after = follower_->GetSnapshot();
+  const Snapshot* const snapshots[] = {before.get(), after.get(), nullptr};
+  for (const Snapshot* const snapshot : snapshots) {
+    const ReadOptions options = {.snapshot = snapshot};
+    const auto expect = [&](const absl::Status& status,
+                            std::string_view value) {
+      EXPECT_TRUE(snapshot == before.get() ? status.ok() && value == "1+2"
+                                           : absl::IsFailedPrecondition(status))
+          << status;
+    };
+    const std::string_view key = "a";
+    PinnedValue value;
+    absl::Status status = follower_->Get(options, family, key, &value);
+    expect(status, value.view());
+    follower_->MultiGet(options, family, {&key, 1}, {&value, 1}, {&status, 1});
+    expect(status, value.view());
+    const auto it = follower_->NewIterator(options, family);
+    it->SeekToFirst();
+    expect(it->status(), it->Valid() ? it->value() : "");
+  }
+}
+
 TEST_F(FollowerTest, NeverShowsAWriteWithoutTheEditBeforeIt) {
   int round = 0;
   SyncPoints::Set("StateFollower:TablesOpened", [&] {
