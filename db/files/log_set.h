@@ -35,6 +35,7 @@
 #include "absl/status/statusor.h"
 #include "db/files/disk_reserve.h"
 #include "db/files/kept_logs.h"
+#include "db/files/log_bookmarks.h"
 #include "db/version/version_set.h"
 #include "db/wal/log_writer.h"
 #include "util/mutex.h"
@@ -95,6 +96,7 @@ class LogSet {
   void KeepBelow(uint64_t number);
   KeptLogs& kept() { return kept_; }
   const KeptLogs& kept() const { return kept_; }
+  LogBookmarks& bookmarks() const { return bookmarks_; }
 
   // The logs from this number on, also kept ones, in order.
   struct Listing {
@@ -113,6 +115,7 @@ class LogSet {
 
   const LogSetDeps deps_;
   KeptLogs kept_;
+  mutable LogBookmarks bookmarks_;
   mutable Mutex mu_;
   std::map<uint64_t, LogFile> files_ ABSL_GUARDED_BY(mu_);  // By number.
   std::vector<LogFile> restarts_ ABSL_GUARDED_BY(mu_);      // See Listing.

@@ -31,6 +31,10 @@ class UpdateFeed final : public UpdateIterator {
       if (log->base >= next_) continue;
       LISSOM_RETURN_IF_ERROR(TryLog(log->number).status());
     }
+    if (tail_ != nullptr) {
+      used_ = deps_.logs.bookmarks().Find(log_, next_);
+      if (used_.log != 0) tail_->MoveTo(used_.offset);
+    }
     Update update;
     LISSOM_ASSIGN_OR_RETURN(const bool found, Next(&update));
     if (found) first_ = std::move(update);
@@ -49,7 +53,10 @@ class UpdateFeed final : public UpdateIterator {
         return true;
       }
       absl::StatusOr<bool> found = Find(update);
-      if (found.ok() && *found) return true;
+      if (found.ok() && *found) {
+        LeaveBookmark();
+        return true;
+      }
       visible_ = 0;  // The next call looks again.
       // After Close the files may be gone, so an error means nothing.
       if (deps_.reader.closed()) return ClosedError();
@@ -60,6 +67,12 @@ class UpdateFeed final : public UpdateIterator {
  private:
   // What a log has for the feed.
   enum class Content { kNext, kLater, kGone, kUnfinished, kNothing };
+
+  // Only for the first update, so that the others need no lock.
+  void LeaveBookmark() {
+    if (reached_.log == 0 || std::exchange(has_bookmark_, true)) return;
+    Quietly([this] { deps_.logs.bookmarks().Replace(used_, reached_); });
+  }
 
   absl::StatusOr<bool> Find(Update* update) {
     if (next_ > visible_) LISSOM_RETURN_IF_ERROR(Look());
@@ -127,6 +140,8 @@ class UpdateFeed final : public UpdateIterator {
       return Give(Update::Kind::kNotLogged, next_,
                   std::min(record.ordinal, visible_ + 1), update);
     }
+    reached_ = {
+        .sequence = record.ordinal, .log = log_, .offset = tail_->offset()};
     const absl::StatusOr<BatchReader> reader =
         BatchReader::Open(record.payload);
     if (!reader.ok()) return BatchError(reader.status());
@@ -239,6 +254,9 @@ class UpdateFeed final : public UpdateIterator {
   // The current log. Without a tail it is the first one from this number on.
   uint64_t log_ = 0;
   std::unique_ptr<LogTail> tail_;
+  LogBookmark used_;     // By Start.
+  LogBookmark reached_;  // The last record that was read.
+  bool has_bookmark_ = false;
   // What Look has found.
   SequenceNumber visible_ = 0;
   SequenceNumber flushed_ = 0;

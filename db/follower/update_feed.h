@@ -30,7 +30,8 @@ struct UpdateFeedDeps {               // Everything that a feed may touch.
   const LogSet& logs;
 };
 
-// DB::GetUpdatesSince. Cost: it reads the log that has `sequence` up to there.
+// DB::GetUpdatesSince. Cost: it reads the log that has `sequence` up to there,
+// from the last place where another feed has begun.
 absl::StatusOr<std::unique_ptr<UpdateIterator>> NewUpdateIterator(
     UpdateFeedDeps deps, uint64_t sequence);
 

@@ -158,6 +158,25 @@ TEST_F(FeedTest, TailsALogOfAnyLengthAtTheSameCost) {
   }
 }
 
+TEST_F(FeedTest, ANewFeedForEachPollReadsALogOfAnyLengthAtTheSameCost) {
+  const auto bytes_for = [this](int polls) {
+    files_->ResetCounters();
+    for (int i = 0; i < polls; ++i) {
+      const uint64_t next = writer_->LatestSequence() + 1;
+      Put("a", std::string(1000, 'v'));
+      for (int reader = 0; reader < 2; ++reader) {
+        EXPECT_EQ(Since(next), absl::StrCat(next, " "));
+      }
+      Update update;  // Of a reader that falls behind.
+      Ok((*writer_->GetUpdatesSince(next / 2 + 1))->Next(&update).status());
+      EXPECT_EQ(update.first_sequence, next / 2 + 1);
+    }
+    return files_->bytes_read(IoContext::Kind::kWal);
+  };
+  const uint64_t few = bytes_for(60);
+  EXPECT_LE(bytes_for(600), 13 * few);
+}
+
 // The key of each write is its sequence. So the database itself says what a
 // feed must show.
 class KeptLogsFeed : public FeedTest {
