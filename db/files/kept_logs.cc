@@ -24,6 +24,13 @@ absl::StatusOr<LogFile> DescribeLog(FileSystem& files, const std::string& path,
   return log;
 }
 
+// A recovery that leaves out records skips many sequences, and the header of
+// its log calls them abandoned. If that Open has ended before it made the log,
+// only the gap remains, and nothing says which older records count.
+bool HasUnexplainedGap(const LogFile& log, const LogFile& next) {
+  return next.base - next.abandoned > log.base + kLostRecordsGap / 2;
+}
+
 }  // namespace
 
 std::vector<LogFile> FindKeptLogs(FileSystem& files,
@@ -32,21 +39,28 @@ std::vector<LogFile> FindKeptLogs(FileSystem& files,
                                   uint64_t min_log_number,
                                   uint64_t keep_bytes) {
   std::vector<uint64_t> numbers;
+  absl::StatusOr<LogFile> next = LogFile();  // At first the log of this Open.
   for (const std::string& name : names) {
     const std::optional<ParsedFileName> file = ParseFileName(name);
-    if (file.has_value() && file->type == FileType::kWal &&
-        file->number < min_log_number) {
+    if (!file.has_value() || file->type != FileType::kWal) continue;
+    if (file->number < min_log_number) {
       numbers.push_back(file->number);
+    } else {
+      next = DescribeLog(files, WalFileName(directory, file->number),
+                         file->number);
     }
   }
   std::sort(numbers.begin(), numbers.end());
   std::vector<LogFile> kept;
   uint64_t bytes = 0;
-  for (; !numbers.empty() && bytes < keep_bytes; numbers.pop_back()) {
+  for (; next.ok() && !numbers.empty() && bytes < keep_bytes;
+       numbers.pop_back()) {
     const std::string path = WalFileName(directory, numbers.back());
     const absl::StatusOr<LogFile> log =
         DescribeLog(files, path, numbers.back());
     if (log.ok()) {
+      if (HasUnexplainedGap(*log, *next)) break;
+      next = log;
       kept.push_back(*log);
       bytes += log->bytes;
     } else if (absl::IsDataLoss(log.status()) && kept.empty()) {

@@ -37,7 +37,8 @@ struct LogFile {
 
 // For Open. Returns the logs among `names` that are to be kept, and removes the
 // other ones below `min_log_number`. A log whose header cannot be read is not
-// kept, and neither are those before it.
+// kept, and neither are those before it. The same holds for a log that may
+// have lost writes which no later header calls abandoned.
 std::vector<LogFile> FindKeptLogs(FileSystem& files,
                                   const std::string& directory,
                                   const std::vector<std::string>& names,

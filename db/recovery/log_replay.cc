@@ -16,10 +16,6 @@
 namespace lissom {
 namespace {
 
-// After records of unknown length were lost, this many sequences are skipped.
-// That can happen 2^23 times before all sequences are used up.
-constexpr SequenceNumber kLostRecordsGap = SequenceNumber{1} << 32;
-
 class Replay {
  public:
   Replay(

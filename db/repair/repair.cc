@@ -315,8 +315,6 @@ class Repairer {
   }
 
   absl::Status SalvageLogs() {
-    // Lost records may have had this many sequences. They are not used again.
-    constexpr SequenceNumber kLostSequences = SequenceNumber{1} << 32;
     if (has_levels_) NoteFamiliesOfLogs();
     LISSOM_RETURN_IF_ERROR(logs_->WriteTables(tables_));
     if (!has_levels_) ReportDoubtfulReplays();
@@ -327,7 +325,7 @@ class Repairer {
     ManifestState& state = job_.state();
     state.flushed_sequence =
         std::min(std::max(state.last_sequence, logs_->last_sequence()) +
-                     (log_damage_.ok() ? 0 : kLostSequences),
+                     (log_damage_.ok() ? 0 : kLostRecordsGap),
                  kMaxSequence);
     return absl::OkStatus();
   }

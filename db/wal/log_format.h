@@ -51,6 +51,10 @@ struct LogHeader {
   uint64_t abandoned = 0;
 };
 
+// After records of unknown length were lost, this many sequences are skipped.
+// That can happen 2^23 times before all sequences are used up.
+inline constexpr SequenceNumber kLostRecordsGap = SequenceNumber{1} << 32;
+
 struct LogRecord {
   uint64_t ordinal = 0;
   std::string_view payload;

@@ -312,6 +312,26 @@ TEST_F(KeptLogsFeed, APowerCutWhileLogsAreRemovedLeavesNoSilentGap) {
   CutAtEachStep(10'000, /*sync=*/false, /*whole=*/false);
 }
 
+TEST_F(KeptLogsFeed, ASecondPowerCutBringsNoLostWriteBack) {
+  for (const char* value : {"stays", "torn"}) Ok(Append(value));
+  Ok(writer_->Flush({.wait = false}));
+  for (int i = 0; i < 2; ++i) Ok(Append("in the next log"));
+  last_before_cut_ = writer_->LatestSequence();
+  const std::shared_ptr<MemoryFileSystem> image = memory_->Clone();
+  const std::string log = Files(".log").front();
+  Ok(image->Truncate(log, image->GetBytes(log)->find("torn")));
+  const size_t first = image->operation_count();
+  options_.file_system = image;
+  Reopen();
+  ASSERT_TRUE(absl::IsNotFound(writer_->Get("3").status()));
+  writer_.reset();
+  for (size_t cut = first; cut <= image->operation_count(); ++cut) {
+    SCOPED_TRACE(cut);
+    options_.file_system = image->CrashImage(cut, CrashPolicy::SyncedOnly());
+    CheckAfterCut(/*whole=*/false);
+  }
+}
+
 TEST_F(KeptLogsFeed, LogsGiveWayOnAFullDisk) {
   options_.keep_wal_bytes = 1 << 30;
   options_.write_buffer_size = 64 << 10;
