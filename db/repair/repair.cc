@@ -142,11 +142,15 @@ class Repairer {
     // If the ingested tables are gone, too, any key may have lost a change.
     if (has_levels_) log_damage_.Update(lost_edit_);
     if (!has_levels_ || !log_damage_.ok()) {
-      logs_ = std::make_unique<LogSalvage>(job_, present_.logs);
-      LISSOM_RETURN_IF_ERROR(logs_->Survey());
+      LISSOM_RETURN_IF_ERROR(SurveyLogs());
     }
     if (!has_levels_) LISSOM_RETURN_IF_ERROR(FollowSurvey(survey));
     return FindDamagedTables();
+  }
+
+  absl::Status SurveyLogs() {
+    logs_ = std::make_unique<LogSalvage>(job_, present_.logs);
+    return logs_->Survey();
   }
 
   // A table with a damaged blob file must be written again, too.
@@ -283,12 +287,15 @@ class Repairer {
     LISSOM_ASSIGN_OR_RETURN(const std::string directory, lost_.Begin());
     job_.WriteTo(directory);
     LISSOM_RETURN_IF_ERROR(SalvageTables());
+    // The logs may have merge operands for these values.
+    if (logs_ == nullptr && !job_.lost_values().empty()) {
+      LISSOM_RETURN_IF_ERROR(SurveyLogs());
+    }
     if (logs_ != nullptr) LISSOM_RETURN_IF_ERROR(SalvageLogs());
     ManifestState& state = job_.state();
-    if (!has_levels_ || !SetTables().ok()) {
-      LISSOM_RETURN_IF_ERROR(MergeFamilies());
-      LISSOM_RETURN_IF_ERROR(SetTables());
-    }
+    has_levels_ = has_levels_ && SetTables().ok();
+    LISSOM_RETURN_IF_ERROR(MergeFamilies());
+    LISSOM_RETURN_IF_ERROR(SetTables());
     LISSOM_RETURN_IF_ERROR(NameMergeOperators());
     if (state.last_family != 0) state.features |= kColumnFamilies;
     state.manifest_number = state.next_file_number++;
@@ -354,10 +361,13 @@ class Repairer {
     return VersionsOf(state, job_.sources()).status();
   }
 
+  // Those without levels, and those whose operands may apply to a lost value.
   absl::Status MergeFamilies() {
     std::map<uint32_t, std::vector<SavedTable>> by_family;
     for (SavedTable& table : std::exchange(tables_, {})) {
-      by_family[table.meta.family].push_back(std::move(table));
+      const uint32_t family = table.meta.family;
+      const bool stays = has_levels_ && !job_.lost_values().contains(family);
+      (stays ? tables_ : by_family[family]).push_back(std::move(table));
     }
     for (auto& [family, tables] : by_family) {
       LISSOM_ASSIGN_OR_RETURN(const std::vector<SavedTable> merged,

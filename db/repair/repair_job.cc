@@ -1,5 +1,7 @@
 #include "db/repair/repair_job.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "db/open/open.h"
 #include "db/options/family_options.h"
@@ -92,6 +94,17 @@ void RepairJob::Hurt(HurtRange::Kind kind, std::string family,
         .first = table.smallest.user_key,
         .last = table.largest.user_key,
         .reason = std::move(reason)});
+}
+
+void RepairJob::NoteLostValue(uint32_t family, const InternalKeyView& key) {
+  // The name of the operator may be lost with the manifest.
+  const std::string& name = sources_.at(family)->family_name;
+  if (FamilyOptionsOf(options_, name).merge_operator == nullptr &&
+      MergeOperatorOf(state_, family).empty()) {
+    return;
+  }
+  SequenceNumber& newest = lost_values_[family][std::string(key.user_key)];
+  newest = std::max(newest, key.sequence());
 }
 
 std::string RepairJob::NameOf(uint32_t family) const {

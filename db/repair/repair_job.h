@@ -5,6 +5,7 @@
 #define LISSOM_DB_REPAIR_REPAIR_JOB_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -84,6 +85,14 @@ class RepairJob {
   std::string NameOf(uint32_t family) const;
   std::vector<HurtRange>& hurt() { return hurt_; }
 
+  // The newest lost value of each key, in families that may have merge
+  // operands.
+  using LostValues = std::map<std::string, SequenceNumber>;
+  void NoteLostValue(uint32_t family, const InternalKeyView& key);
+  const std::map<uint32_t, LostValues>& lost_values() const {
+    return lost_values_;
+  }
+
  private:
   const Options& options_;
   const std::string directory_;
@@ -92,6 +101,7 @@ class RepairJob {
   FamilySources new_sources_;
   Random ids_;
   std::vector<HurtRange> hurt_;
+  std::map<uint32_t, LostValues> lost_values_;
 };
 
 }  // namespace lissom

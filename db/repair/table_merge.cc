@@ -80,16 +80,17 @@ class SavedTableMerger {
       const InternalKeyView key = it->key();
       if (std::exchange(is_first, false) ||
           order_.CompareUser(key.user_key, user_key_) != 0) {
-        LISSOM_RETURN_IF_ERROR(WriteOperand());
+        LISSOM_RETURN_IF_ERROR(EndKey());
         user_key_.assign(key.user_key);
-        key_ = {.deleted_up_to = range_deletes.Newest(user_key_, kMaxSequence)};
+        key_ = {.deleted_up_to = range_deletes.Newest(user_key_, kMaxSequence),
+                .lost_value = LostValue()};
       }
       LISSOM_RETURN_IF_ERROR(Take(
           key, it->value(), runs_[runs_.size() == 1 ? 0 : SourceOfEntry(*it)]));
     }
     LISSOM_RETURN_IF_ERROR(it->status());
     LISSOM_RETURN_IF_ERROR(range_deletes.status());
-    LISSOM_RETURN_IF_ERROR(WriteOperand());
+    LISSOM_RETURN_IF_ERROR(EndKey());
     return output_.Finish(written_);
   }
 
@@ -97,6 +98,7 @@ class SavedTableMerger {
   // What is known of the versions of the current key.
   struct KeyState {
     SequenceNumber deleted_up_to = 0;     // By a range delete.
+    SequenceNumber lost_value = 0;        // A tombstone has taken its place.
     const SortedRun* last_run = nullptr;  // Of the last version.
     SequenceNumber last_sequence = 0;
     bool is_flushed = false;   // A table had a version.
@@ -155,6 +157,10 @@ class SavedTableMerger {
     if (key.sequence() <= key_.deleted_up_to ||
         key.kind() == EntryKind::kDelete) {
       key_.is_complete = true;
+      if (key.sequence() == key_.lost_value &&
+          key.sequence() > key_.deleted_up_to) {
+        held_.clear();
+      }
     } else if (key.kind() == EntryKind::kMerge) {
       key_.has_operand = true;
       operand_.assign(value);
@@ -194,10 +200,33 @@ class SavedTableMerger {
   }
 
   absl::Status Write(EntryKind kind, std::string_view value) {
+    const uint64_t trailer =
+        PackTrailer(lowest_ ? 1 : key_.last_sequence, kind);
+    if (key_.lost_value == 0) return Output(trailer, value);
+    held_.emplace_back(trailer, value);
+    return absl::OkStatus();
+  }
+
+  absl::Status EndKey() {
+    LISSOM_RETURN_IF_ERROR(WriteOperand());
+    for (const auto& [trailer, value] : std::exchange(held_, {})) {
+      LISSOM_RETURN_IF_ERROR(Output(trailer, value));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Output(uint64_t trailer, std::string_view value) {
     ++written_;
-    return output_.Add(
-        {user_key_, PackTrailer(lowest_ ? 1 : key_.last_sequence, kind)}, value,
-        /*may_cut=*/!std::exchange(key_.has_output, true));
+    return output_.Add({user_key_, trailer}, value,
+                       /*may_cut=*/!std::exchange(key_.has_output, true));
+  }
+
+  // Returns the sequence of the current key's newest lost value, or 0.
+  SequenceNumber LostValue() const {
+    const auto family = job_.lost_values().find(family_);
+    if (family == job_.lost_values().end()) return 0;
+    const auto found = family->second.find(user_key_);
+    return found == family->second.end() ? 0 : found->second;
   }
 
   RepairJob& job_;
@@ -210,6 +239,8 @@ class SavedTableMerger {
   std::string user_key_;
   KeyState key_;
   std::string operand_;
+  // The versions above a lost value, until it is known whether they need it.
+  std::vector<std::pair<uint64_t, std::string>> held_;
   uint64_t written_ = 0;
   std::set<uint64_t> reported_;
 };

@@ -5,7 +5,8 @@
 // versions of each key are ordered by them, and what a reader sees is written
 // to tables of the last level. Range deletes and tombstones are applied and
 // dropped. Merge operands are not folded, so no operator is needed. Values in
-// blob files stay there.
+// blob files stay there. Operands that apply to a lost value are dropped: alone
+// they would give a value that the key never had.
 //
 // Unlike a compaction it may meet one change twice. It takes it once, and
 // reports the older table: that should have been removed.

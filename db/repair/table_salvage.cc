@@ -220,6 +220,7 @@ class TableSalvager {
                                      : absl::OkStatus();
     if (absl::IsDataLoss(rescued)) {
       ReportLostValue(key.user_key, rescued);
+      job_.NoteLostValue(table_.family, key);
       key.trailer = PackTrailer(key.sequence(), EntryKind::kDelete);
       value = {};
     } else {

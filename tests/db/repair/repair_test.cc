@@ -590,6 +590,22 @@ TEST_F(BlobRepairTest, LosesOnlyTheValuesThatAreHitAndShowsNoOlderOnes) {
   }
 }
 
+TEST_F(BlobRepairTest, DropsTheOperandsThatNeedALostValue) {
+  Must(db_->Delete({}, Key(3)));
+  Must(db_->DeleteRange({}, Key(4), Key(5)));
+  for (const int i : {2, 3, 4, 10}) Must(db_->Merge({}, Key(i), "logged"));
+  Close();
+  Must(disk_->RemoveFile(FilesWith(*disk_, ".blob").front(), {}));
+  for (const bool has_manifest : {true, false}) {
+    const Disk disk = disk_->Clone();
+    if (!has_manifest) RemoveAll(*disk, "MANIFEST");
+    Repair(disk);
+    const Content content = ContentAt(OptionsOn(disk), "/db");
+    EXPECT_EQ(content.size(), 12u);  // The keys from 3 to 14.
+    for (const auto& [key, value] : content) EXPECT_EQ(value, content_[key]);
+  }
+}
+
 TEST_F(BlobRepairTest, KeepsTheValuesAndTheExpiryThatItSaves) {
   ColumnFamilyOptions apart;
   apart.min_blob_size = 64;
