@@ -9,6 +9,7 @@
 #include "db/batch/batch_format.h"
 #include "db/db_impl.h"
 #include "db/open/destroy.h"
+#include "db/open/options_io.h"
 #include "db/read_only_db.h"
 #include "db/repair/repair.h"
 #include "db/transaction/transaction_impl.h"
@@ -106,8 +107,9 @@ absl::StatusOr<std::unique_ptr<DB>> DB::Open(const Options& options,
 absl::StatusOr<std::unique_ptr<DB>> DB::OpenReadOnly(const Options& options,
                                                      const std::string& path) {
   return Guarded([&]() -> absl::StatusOr<std::unique_ptr<DB>> {
+    LISSOM_ASSIGN_OR_RETURN(const Options all, WithSavedOptions(options, path));
     LISSOM_ASSIGN_OR_RETURN(std::shared_ptr<DbCore> impl,
-                            OpenReadOnlyDb(options, path));
+                            OpenReadOnlyDb(all, path));
     return std::unique_ptr<DB>(new DB(std::move(impl)));
   });
 }
@@ -123,7 +125,10 @@ absl::Status DB::Destroy(const Options& options, const std::string& path) {
 
 absl::StatusOr<RepairReport> DB::Repair(const Options& options,
                                         const std::string& path) {
-  return Guarded([&] { return RepairDb(options, path); });
+  return Guarded([&] {
+    // The saved options may be damaged, too.
+    return RepairDb(WithSavedOptions(options, path).value_or(options), path);
+  });
 }
 
 [[gnu::cold]] DB::~DB() {

@@ -415,7 +415,7 @@ std::shared_ptr<Family> DbImpl::FindFamily(std::string_view name) {
 absl::StatusOr<ColumnFamily> DbImpl::CreateColumnFamily(
     const ColumnFamilyOptions& options, std::string_view name) {
   if (closed()) return ClosedError();
-  return family_manager_.Create(options, name);
+  return tuner_.CreateFamily(options, name);
 }
 
 absl::Status DbImpl::DropColumnFamily(const ColumnFamily& handle) {

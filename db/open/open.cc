@@ -15,9 +15,11 @@
 #include "db/files/kept_logs.h"
 #include "db/files/new_log.h"
 #include "db/flush/flush_job.h"
+#include "db/open/options_io.h"
 #include "db/open/paths.h"
 #include "db/open/resources.h"
 #include "db/options/family_options.h"
+#include "db/options/saved_options.h"
 #include "db/recovery/data_files.h"
 #include "db/recovery/obsolete_files.h"
 #include "db/recovery/recovery.h"
@@ -91,6 +93,7 @@ class Opener {
           {.kind = ErrorKind::kNoResources});
     }
     LISSOM_RETURN_IF_ERROR(EnterDirectory());
+    if (exists_) LISSOM_RETURN_IF_ERROR(TakeSavedOptions());
     source_ = std::make_shared<const TableSource>(
         TableSource{.file_system = options_.file_system,
                     .directory = path_,
@@ -179,6 +182,60 @@ class Opener {
     return options_.create_if_missing ? absl::OkStatus() : NoDatabaseError();
   }
 
+  // No setting concerns the memory or the threads, which exist by now.
+  absl::Status TakeSavedOptions() {
+    if (!options_.use_saved_options) {
+      // They are only needed for LOG.
+      Quietly([this] {
+        saved_ = ReadSavedOptions(files(), path_).value_or(SavedOptions());
+      });
+      return absl::OkStatus();
+    }
+    LISSOM_ASSIGN_OR_RETURN(saved_, ReadSavedOptions(files(), path_));
+    absl::Status status = saved_.ApplyTo(given_);
+    if (status.ok()) status = given_.Validate();
+    if (status.ok()) return saved_.ApplyTo(options_);
+    return absl::InvalidArgumentError(
+        absl::StrCat(path_, ": with its saved options: ", status.message()));
+  }
+
+  // Nothing else would tell a program that it has left out a filter. The
+  // manifest does so for comparators and merge operators.
+  absl::Status CheckFilters(const RecoveredState& state) const {
+    if (!options_.use_saved_options) return absl::OkStatus();
+    for (const auto& [id, source] : state.sources) {
+      const std::string name(FamilyNameOf(*source));
+      for (const SavedOptions::Change& change :
+           saved_.ChangesIn(options_, name)) {
+        if (change.name != kFilterOption || change.now != "none") continue;
+        return absl::InvalidArgumentError(
+            absl::StrCat(path_, ": column family ", Escape(name),
+                         " was last used with a compaction filter; give it "
+                         "again, or open once without use_saved_options"));
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  void LogChangedSettings(const RecoveredState& state) const {
+    for (const auto& [id, source] : state.sources) {
+      const std::string name(FamilyNameOf(*source));
+      if (options_.use_saved_options && !saved_.Has(name)) {
+        options_.info_log->Log(LogLevel::kWarning,
+                               absl::StrCat("column family ", Escape(name),
+                                            " has no saved options"));
+      }
+      for (const SavedOptions::Change& change :
+           saved_.ChangesIn(options_, name)) {
+        options_.info_log->Log(
+            ChangesResults(change.name) ? LogLevel::kWarning : LogLevel::kInfo,
+            absl::StrCat("column family ", Escape(name), " drops its saved ",
+                         ToAbsl(change.name), " = ", change.saved, " for ",
+                         change.now));
+      }
+    }
+  }
+
   absl::Status NoDatabaseError() const {
     return PathError(ErrorKind::kNoDatabase, path_,
                      "no database there, and create_if_missing is off");
@@ -208,6 +265,7 @@ class Opener {
     if (exists_) {
       LISSOM_ASSIGN_OR_RETURN(state, RecoverState());
       LISSOM_RETURN_IF_ERROR(CheckExpiry(state));
+      LISSOM_RETURN_IF_ERROR(CheckFilters(state));
     } else {
       LISSOM_RETURN_IF_ERROR(ClearUnfinishedCreation());
     }
@@ -409,6 +467,7 @@ class Opener {
         absl::StrCat(exists_ ? "opened" : "created", " ", path_, ": ",
                      versions->TableCount(), " tables, ", state.replay.records,
                      " log records replayed, last sequence ", last));
+    LogChangedSettings(state);
     const uint64_t log_number = log->header().number;
     start_({.options = options_,
             .path = path_,
@@ -463,11 +522,12 @@ class Opener {
     return unremoved;
   }
 
-  const Options& given_;
+  Options given_;  // With the saved settings, if it asks for them.
   Options options_;
   const std::string path_;
   const absl::FunctionRef<void(OpenedDb)> start_;
   bool exists_ = false;
+  SavedOptions saved_;
   std::unique_ptr<FileLock> lock_;
   std::shared_ptr<const TableSource> source_;
   DeferredLog deferred_log_;

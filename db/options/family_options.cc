@@ -15,6 +15,11 @@ absl::Status CheckFamilyName(std::string_view name) {
       "the name of a column family must have 1 to 1024 bytes");
 }
 
+absl::Status FamilyExistsError(std::string_view name) {
+  return absl::AlreadyExistsError(
+      absl::StrCat("the column family ", Escape(name), " exists"));
+}
+
 const ColumnFamilyOptions& FamilyOptionsOf(const Options& database,
                                            const std::string& name) {
   const auto found = database.column_families.find(name);

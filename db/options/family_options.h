@@ -17,6 +17,7 @@ namespace lissom {
 
 // kInvalidArgument: the name is empty or too long.
 absl::Status CheckFamilyName(std::string_view name);
+absl::Status FamilyExistsError(std::string_view name);  // kAlreadyExists.
 
 // Returns the options of a family that exists: those that
 // Options::column_families has for the name, or else those of the database.

@@ -1,6 +1,5 @@
 #include "db/tuning/options_file.h"
 
-#include <array>
 #include <memory>
 #include <string_view>
 
@@ -9,6 +8,7 @@
 #include "absl/time/time.h"
 #include "db/filename.h"
 #include "db/open/options_heading.h"
+#include "db/open/options_io.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
@@ -28,16 +28,33 @@ void OptionsFile::Start() {
   Save(When::kNow);
 }
 
+void OptionsFile::AwaitIdle() {
+  const auto is_idle = [this] {
+    mu_.AssertHeld();
+    return !is_saving_;
+  };
+  while (!is_idle()) deps_.state.Await(is_idle);
+}
+
 void OptionsFile::Close() {
   Quietly([this] {
     MutexLock lock(mu_);
-    const auto is_idle = [this] {
-      mu_.AssertHeld();
-      return !is_saving_;
-    };
-    if (!is_idle()) deps_.state.Await(is_idle);
+    AwaitIdle();
   });
   Save(When::kAtClose);
+}
+
+absl::Status OptionsFile::SaveNow() {
+  {
+    MutexLock lock(mu_);
+    AwaitIdle();
+    if (deps_.state.closing()) return ClosedError();
+    is_saving_ = true;
+    unsaved_ = 0;
+  }
+  absl::Status status = FinishSave();
+  SetTimer();
+  return status;
 }
 
 void OptionsFile::Save(When when) {
@@ -53,21 +70,27 @@ void OptionsFile::Save(When when) {
     is_saving_ = is_due;
     if (is_due) unsaved_ = 0;
   }
-  if (is_due) {
-    const absl::Status status = Guarded(
-        [this] { return Write(kOptionsHeading + deps_.options().ToText()); });
-    Quietly([&] {
-      if (status.ok()) return;
-      deps_.log.Log(
-          LogLevel::kWarning,
-          absl::StrCat("could not save the options: ", PlainText(status)));
-    });
-    MutexLock lock(mu_);
-    has_failed_ = !status.ok();
-    is_saving_ = false;
-    deps_.state.SignalAll();
-  }
+  if (is_due) FinishSave().IgnoreError();  // It is in the log.
   SetTimer();
+}
+
+absl::Status OptionsFile::FinishSave() {
+  absl::Status status = Guarded([this]() -> absl::Status {
+    LISSOM_RETURN_IF_ERROR(Write(deps_.options().ToText()));
+    return deps_.syncs_directory ? deps_.files.SyncDirectory(deps_.path)
+                                 : absl::OkStatus();
+  });
+  Quietly([&] {
+    if (status.ok()) return;
+    deps_.log.Log(
+        LogLevel::kWarning,
+        absl::StrCat("could not save the options: ", PlainText(status)));
+  });
+  MutexLock lock(mu_);
+  has_failed_ = !status.ok();
+  is_saving_ = false;
+  deps_.state.SignalAll();
+  return status;
 }
 
 void OptionsFile::SetTimer() {
@@ -90,9 +113,8 @@ void OptionsFile::SetTimer() {
   if (!is_set) end_timer();
 }
 
-// The directory is not synced: the older file is as harmless as this one.
 absl::Status OptionsFile::Write(const std::string& text) {
-  if (FileHas(text)) return absl::OkStatus();
+  if (FileHas(OptionsFileBytes(text))) return absl::OkStatus();
   LISSOM_ASSIGN_OR_RETURN(const bool is_foreign,
                           HasForeignOptionsFile(deps_.files, deps_.path));
   if (is_foreign) {
@@ -100,19 +122,7 @@ absl::Status OptionsFile::Write(const std::string& text) {
         "OPTIONS was not written by lissom, or is damaged; remove or rename "
         "it");
   }
-  const std::string temp = OptionsTempFileName(deps_.path);
-  absl::Status status = Guarded([&]() -> absl::Status {
-    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file,
-                            deps_.files.Create(temp, {}));
-    const std::array<std::string_view, 1> pieces = {text};
-    LISSOM_RETURN_IF_ERROR(file->Append(pieces, {}));
-    LISSOM_RETURN_IF_ERROR(file->Sync({}));
-    LISSOM_RETURN_IF_ERROR(file->Close());
-    return deps_.files.RenameFile(temp, OptionsFileName(deps_.path), {});
-  });
-  // If this fails, too, the next attempt or the next Open removes the file.
-  if (!status.ok()) deps_.files.RemoveFile(temp, {}).IgnoreError();
-  return status;
+  return WriteOptionsText(deps_.files, deps_.path, text);
 }
 
 // Most opens have the same options as the one before, and need no sync.

@@ -1,10 +1,11 @@
-// OptionsFile keeps the file OPTIONS of an open database up to date. The file
-// is for people and tools. The engine never relies on it, so a failure to write
-// it is only a line in the log; the next change and Close try again.
+// OptionsFile keeps the file OPTIONS of an open database up to date. A failure
+// to write it is only a line in the log, except in SaveNow; the next change and
+// Close try again.
 //
 //   OPTIONS.tmp: written, synced --> renamed to OPTIONS
 //
-// After a power cut the file is complete, but may be an older one.
+// After a power cut the file is complete. Without `syncs_directory` it may be
+// an older one.
 //
 // The file has a section for each column family. If every change wrote it,
 // changing n families would write n * n sections. So it is written at once only
@@ -12,7 +13,7 @@
 // the first change.
 //
 // Threads: thread-safe. One thread at a time writes, without a lock; the others
-//   leave their changes to its timer. No function throws an exception.
+//   leave their changes to its timer. Only SaveNow throws exceptions.
 #ifndef LISSOM_DB_TUNING_OPTIONS_FILE_H_
 #define LISSOM_DB_TUNING_OPTIONS_FILE_H_
 
@@ -40,6 +41,7 @@ struct OptionsFileDeps {  // Everything that it may touch.
   const FamilyRegistry& families;
   // Returns the options to save. Called without the mutex.
   std::function<Options()> options;
+  bool syncs_directory = false;
 };
 
 class OptionsFile {
@@ -54,6 +56,8 @@ class OptionsFile {
     ++unsaved_;
   }
   void SaveSoon() { Save(When::kSoon); }
+  // OK: the file has the options of a moment during this call.
+  absl::Status SaveNow();
   // Saves at once, unless the file has these options already.
   void Start();
   // Saves what is left. Requires: the database closes, so nothing is written
@@ -64,6 +68,9 @@ class OptionsFile {
   enum class When : uint8_t { kSoon, kNow, kAtClose };
 
   void Save(When when);
+  void AwaitIdle() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Requires: this thread has set is_saving_.
+  absl::Status FinishSave();
   void SetTimer();
   absl::Status Write(const std::string& text);
   bool FileHas(const std::string& text);

@@ -4,10 +4,12 @@
 #include <memory>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "db/options/family_options.h"
 #include "db/options/option_field.h"
 #include "db/options/option_values.h"
+#include "db/options/saved_options.h"
 #include "db/tuning/live_tables.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -68,7 +70,50 @@ Tuner::Tuner(const TunerDeps& deps)
              .log = *deps.options.info_log,
              .state = deps.state,
              .families = deps.families,
-             .options = [this] { return OptionsToSave(); }}) {}
+             .options = [this] { return OptionsToSave(); },
+             .syncs_directory = deps.options.use_saved_options}) {
+  for (const auto& [name, its] : deps.options.column_families) {
+    if (!GiveSameResults(its, deps.options)) has_saved_special_ = true;
+  }
+}
+
+absl::StatusOr<ColumnFamily> Tuner::CreateFamily(
+    const ColumnFamilyOptions& options, std::string_view name) {
+  if (!deps_.options.use_saved_options) {
+    return deps_.family_manager.Create(options, name);
+  }
+  LISSOM_RETURN_IF_ERROR(CheckFamilyName(name));
+  LISSOM_ASSIGN_OR_RETURN(ColumnFamilyOptions sized,
+                          SizedFamilyOptions(deps_.options, options, name));
+  const std::string key(name);
+  LISSOM_ASSIGN_OR_RETURN(const bool must_save,
+                          Announce(key, std::move(sized)));
+  const absl::Cleanup end = [&] {
+    MutexLock lock(mu_);
+    announced_.erase(key);
+    deps_.state.SignalAll();
+  };
+  if (must_save) LISSOM_RETURN_IF_ERROR(file_.SaveNow());
+  return deps_.family_manager.Create(options, name);
+}
+
+absl::StatusOr<bool> Tuner::Announce(const std::string& name,
+                                     ColumnFamilyOptions sized) {
+  const bool is_special = !GiveSameResults(sized, deps_.options);
+  MutexLock lock(mu_);
+  const auto is_free = [&] {
+    mu_.AssertHeld();
+    return !announced_.contains(name);
+  };
+  while (!is_free()) deps_.state.Await(is_free);
+  if (name == kDefaultFamilyName ||
+      deps_.families.FindByName(name) != nullptr) {
+    return FamilyExistsError(name);
+  }
+  announced_.emplace(name, std::move(sized));
+  has_saved_special_ = has_saved_special_ || is_special;
+  return has_saved_special_;
+}
 
 absl::Status Tuner::SetOptions(const Family& family, const Changes& changes) {
   {
@@ -161,7 +206,13 @@ Options Tuner::GetOptions() {
 // machine.
 Options Tuner::OptionsToSave() {
   const Options given = given_.Get();
+  std::map<std::string, ColumnFamilyOptions> announced;
+  {
+    MutexLock lock(mu_);
+    announced = announced_;  // First, or a family could be missed by both.
+  }
   Options options = GetOptions();
+  options.column_families.merge(announced);
   const ColumnFamilyOptions sized = static_cast<ColumnFamilyOptions&>(options);
   options.memory_budget = given.memory_budget;
   options.max_open_files = given.max_open_files;

@@ -13,6 +13,7 @@
 
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -56,6 +57,12 @@ class Tuner {
     return family.keyspace().CopyOfOptions();
   }
   std::vector<LiveTable> GetLiveTables();
+  // With use_saved_options it saves the options first, so that no crash leaves
+  // the family without them.
+  absl::StatusOr<ColumnFamily> CreateFamily(const ColumnFamilyOptions& options,
+                                            std::string_view name);
+  // For the file OPTIONS, also that of a checkpoint.
+  Options OptionsToSave();
 
   // These keep the file OPTIONS up to date, and throw no exception.
   void Start() { file_.Start(); }
@@ -73,12 +80,21 @@ class Tuner {
   // Throws no exception.
   void Apply(const Family& family, Options options)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  Options OptionsToSave();
+  // Adds the family to announced_. False: the file can wait, because a family
+  // that it does not name would give the same results.
+  absl::StatusOr<bool> Announce(const std::string& name,
+                                ColumnFamilyOptions sized);
 
   const TunerDeps deps_;
   Mutex& mu_;
   const GivenOptions given_;
   OptionsFile file_;
+  // The families that CreateFamily is creating.
+  std::map<std::string, ColumnFamilyOptions> announced_ ABSL_GUARDED_BY(mu_);
+  // May the file have a family that gives other results than the default one?
+  // It may have been dropped, and a new one of its name must not get its
+  // options.
+  bool has_saved_special_ ABSL_GUARDED_BY(mu_) = false;
 };
 
 }  // namespace lissom

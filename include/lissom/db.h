@@ -313,10 +313,10 @@ class LISSOM_EXPORT DB final {
 
   // Creates a column family, which is empty and durable when this returns. Its
   // unset sizes are those of the database. To open the database again with
-  // these options, put them into Options::column_families; the comparator and
-  // the merge operator must be the same. kAlreadyExists: there is a family of
-  // this name. kInvalidArgument: the name does not have 1 to 1024 bytes, or the
-  // options are wrong.
+  // these options, set use_saved_options or put them into
+  // Options::column_families; the comparator and the merge operator must be the
+  // same. kAlreadyExists: there is a family of this name. kInvalidArgument: the
+  // name does not have 1 to 1024 bytes, or the options are wrong.
   absl::StatusOr<ColumnFamily> CreateColumnFamily(
       const ColumnFamilyOptions& options, std::string_view name);
   // kFailedPrecondition: there is no family of this name.
@@ -402,8 +402,8 @@ class LISSOM_EXPORT DB final {
   // Options::ToText: all of them, or none. docs/changing-options.md lists those
   // that can change. Without a family it is for the default one, and for the
   // options of the whole database. The next Open takes the options that it is
-  // given. kInvalidArgument: a name is unknown, the option cannot change, or
-  // its value is wrong.
+  // given, unless it has use_saved_options. kInvalidArgument: a name is
+  // unknown, the option cannot change, or its value is wrong.
   absl::Status SetOptions(const std::map<std::string, std::string>& changes);
   absl::Status SetOptions(const ColumnFamily& family,
                           const std::map<std::string, std::string>& changes);

@@ -184,8 +184,14 @@ struct DBOptions {
   // effect.
   bool map_wal = false;
 
-  // Open starts from the options that the database has saved, so that settings
-  // such as expire_after are not lost (docs/changing-options.md).
+  // Each option that you leave at its default gets the value with which the
+  // database was last used, so that settings such as expire_after are not lost.
+  // An option that you set to another value has that value. A family that
+  // column_families does not name has its own saved options, not those of the
+  // default family. This concerns keep_wal_bytes, max_space_bytes,
+  // max_total_wal_size, and all ColumnFamilyOptions but the sizes of memtables
+  // and cache. You must still give objects of your own, such as a compaction
+  // filter (docs/changing-options.md).
   bool use_saved_options = false;
 };
 

@@ -1,0 +1,40 @@
+// Reads and writes the file OPTIONS:
+//
+//   kOptionsHeading
+//   a comment with the XXH3-64 of the text; version 0.3 did not write it
+//   the text, from Options::ToText
+#ifndef LISSOM_DB_OPEN_OPTIONS_IO_H_
+#define LISSOM_DB_OPEN_OPTIONS_IO_H_
+
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "db/options/saved_options.h"
+#include "lissom/file_system.h"
+#include "lissom/options.h"
+
+namespace lissom {
+
+std::string OptionsFileBytes(std::string_view text);
+
+// Replaces the file in one step. Does not sync the directory.
+absl::Status WriteOptionsText(FileSystem& files, const std::string& directory,
+                              std::string_view text);
+
+// Returns the text, which is empty if there is no file. kDataLoss: the file is
+// damaged, or is not lissom's.
+absl::StatusOr<std::string> ReadOptionsText(FileSystem& files,
+                                            const std::string& directory);
+absl::StatusOr<SavedOptions> ReadSavedOptions(FileSystem& files,
+                                              const std::string& directory);
+
+// Returns `options`, with the saved settings if they have use_saved_options.
+// For callers that do not replace the file, and so need no lock.
+absl::StatusOr<Options> WithSavedOptions(Options options,
+                                         const std::string& directory);
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_OPEN_OPTIONS_IO_H_

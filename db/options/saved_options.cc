@@ -1,0 +1,164 @@
+#include "db/options/saved_options.h"
+
+#include <cstddef>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "db/options/family_options.h"
+#include "db/options/option_field.h"
+#include "db/options/option_values.h"
+#include "util/status_macros.h"
+#include "util/strings.h"
+
+namespace lissom {
+namespace {
+
+constexpr char kTopFamily[] = "default";
+
+// With those of `database`, unless that is null.
+std::vector<OptionField> SettingsOf(ColumnFamilyOptions& family,
+                                    DBOptions* database) {
+  std::vector<OptionField> fields = FieldsOfFamily(family);
+  std::erase_if(fields, [](const OptionField& field) {
+    return field.name == "block_cache_size" ||
+           field.name == "write_buffer_size" ||
+           field.name == "max_write_buffer_number";
+  });
+  if (database == nullptr) return fields;
+  fields.push_back({"keep_wal_bytes", &database->keep_wal_bytes});
+  fields.push_back({"max_space_bytes", &database->max_space_bytes});
+  fields.push_back({"max_total_wal_size", &database->max_total_wal_size});
+  return fields;
+}
+
+bool NamesObject(std::string_view name) {
+  return name == "comparator" || name == "merge_operator" ||
+         name == kFilterOption;
+}
+
+// Nullopt: the line is not [family "NAME"].
+std::optional<std::string> FamilyOfSection(std::string_view line) {
+  constexpr std::string_view kStart = "[family ";
+  if (!line.starts_with(kStart) || !line.ends_with(']')) return std::nullopt;
+  line.remove_suffix(1);
+  return ParseNameValue(line.substr(kStart.size()));
+}
+
+}  // namespace
+
+absl::StatusOr<SavedOptions> SavedOptions::Parse(std::string_view text) {
+  SavedOptions saved;
+  if (text.empty()) return saved;
+  auto* section = &saved.lines_[kTopFamily];
+  while (!text.empty()) {
+    const size_t end = text.find('\n');
+    const std::string_view line = WithoutBlanks(text.substr(0, end));
+    text.remove_prefix(end == text.npos ? text.size() : end + 1);
+    if (line.empty() || line.starts_with('#')) continue;
+    const size_t equals = line.find('=');
+    if (const std::optional<std::string> family = FamilyOfSection(line)) {
+      section = &saved.lines_[*family];
+    } else if (equals != line.npos) {
+      (*section)[std::string(WithoutBlanks(line.substr(0, equals)))] =
+          WithoutBlanks(line.substr(equals + 1));
+    } else {
+      return absl::InvalidArgumentError(
+          absl::StrCat("'", Escape(line), "' is not NAME = VALUE"));
+    }
+  }
+  return saved;
+}
+
+const std::string* SavedOptions::Find(const std::string& family,
+                                      std::string_view name) const {
+  for (const auto* section : {&lines_.at(family), &lines_.at(kTopFamily)}) {
+    const auto line = section->find(name);
+    if (line != section->end()) return &line->second;
+  }
+  return nullptr;
+}
+
+absl::Status SavedOptions::ApplyTo(Options& options,
+                                   const NewFilter& stand_in) const {
+  if (lines_.empty()) return absl::OkStatus();
+  // First, because other families may share its objects.
+  LISSOM_RETURN_IF_ERROR(ApplyToFamily(kTopFamily, options, stand_in));
+  for (const auto& [family, section] : lines_) {
+    if (family == kTopFamily) continue;
+    LISSOM_RETURN_IF_ERROR(ApplyToFamily(family, options, stand_in));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status SavedOptions::ApplyToFamily(const std::string& family,
+                                         Options& options,
+                                         const NewFilter& stand_in) const {
+  const bool is_top = family == kTopFamily;
+  ColumnFamilyOptions& its = is_top ? options : options.column_families[family];
+  Options unset;
+  const std::vector<OptionField> defaults = SettingsOf(unset, &unset);
+  const std::vector<OptionField> fields =
+      SettingsOf(its, is_top ? &options : nullptr);
+  for (size_t i = 0; i < fields.size(); ++i) {
+    const OptionField& field = fields[i];
+    const std::string* const value = Find(family, field.name);
+    if (value == nullptr || field.Text() != defaults[i].Text()) continue;
+    absl::Status status =
+        field.Set(*value, {.family = its, .database = options});
+    if (status.ok()) continue;
+    if (!NamesObject(field.name)) return status;
+    if (field.name != kFilterOption) continue;
+    // Without a line of its own, it had the very filter of the default family.
+    if (!lines_.at(family).contains(kFilterOption)) {
+      its.compaction_filter_factory = options.compaction_filter_factory;
+    } else if (stand_in != nullptr) {
+      its.compaction_filter_factory = stand_in();
+    }
+  }
+  return absl::OkStatus();
+}
+
+std::vector<SavedOptions::Change> SavedOptions::ChangesIn(
+    const Options& options, const std::string& family) const {
+  std::vector<Change> changes;
+  if (!Has(family)) return changes;
+  DBOptions database = static_cast<const DBOptions&>(options);
+  ColumnFamilyOptions its = FamilyOptionsOf(options, family);
+  for (const OptionField& field :
+       SettingsOf(its, family == kTopFamily ? &database : nullptr)) {
+    const std::string* const saved = Find(family, field.name);
+    std::string now = field.Text();
+    if (saved == nullptr || *saved == now) continue;
+    changes.push_back(
+        {.name = field.name, .saved = *saved, .now = std::move(now)});
+  }
+  return changes;
+}
+
+bool ChangesResults(std::string_view name) {
+  return NamesObject(name) || name == "expire_after";
+}
+
+bool GiveSameResults(const ColumnFamilyOptions& a,
+                     const ColumnFamilyOptions& b) {
+  return a.comparator->Name() == b.comparator->Name() &&
+         a.merge_operator == b.merge_operator &&
+         a.compaction_filter_factory == b.compaction_filter_factory &&
+         a.expire_after == b.expire_after;
+}
+
+std::string SettingsText(ColumnFamilyOptions options) {
+  ColumnFamilyOptions unset;
+  const std::vector<OptionField> defaults = SettingsOf(unset, nullptr);
+  const std::vector<OptionField> fields = SettingsOf(options, nullptr);
+  std::string text;
+  for (size_t i = 0; i < fields.size(); ++i) {
+    const std::string value = fields[i].Text();
+    if (value == defaults[i].Text()) continue;
+    absl::StrAppend(&text, ToAbsl(fields[i].name), " = ", value, "\n");
+  }
+  return text;
+}
+
+}  // namespace lissom

@@ -1,0 +1,76 @@
+// SavedOptions are the settings in a text of Options::ToText. A setting is an
+// option that belongs to the data, and not to the process that opens them: see
+// DBOptions::use_saved_options. Unlike Options::FromText, this class accepts
+// names of objects that only another program has, and options of newer
+// releases.
+//
+// Threads: immutable.
+#ifndef LISSOM_DB_OPTIONS_SAVED_OPTIONS_H_
+#define LISSOM_DB_OPTIONS_SAVED_OPTIONS_H_
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "lissom/options.h"
+
+namespace lissom {
+
+class SavedOptions {
+ public:
+  struct Change {
+    std::string_view name;
+    std::string saved;
+    std::string now;
+  };
+  using NewFilter = std::function<std::shared_ptr<CompactionFilterFactory>()>;
+
+  SavedOptions() = default;  // Nothing is saved.
+  // kInvalidArgument: a line is malformed.
+  static absl::StatusOr<SavedOptions> Parse(std::string_view text);
+
+  // The default family has the name "default" in this class.
+  bool Has(const std::string& family) const { return lines_.contains(family); }
+
+  // Gives the saved value to each setting that is at its default, and adds the
+  // saved families. A setting stays as it is if it names an object that
+  // `options` lack; but `stand_in`, if given, makes such a filter.
+  // kInvalidArgument: a saved value is malformed.
+  absl::Status ApplyTo(Options& options,
+                       const NewFilter& stand_in = nullptr) const;
+
+  // The settings of a family in which `options` differ from the saved ones.
+  // Those of the whole database count for the default family.
+  std::vector<Change> ChangesIn(const Options& options,
+                                const std::string& family) const;
+
+ private:
+  // Null: neither the family nor the default one has a line for the option.
+  const std::string* Find(const std::string& family,
+                          std::string_view name) const;
+  absl::Status ApplyToFamily(const std::string& family, Options& options,
+                             const NewFilter& stand_in) const;
+
+  // The values by family and option.
+  std::map<std::string, std::map<std::string, std::string, std::less<>>> lines_;
+};
+
+inline constexpr std::string_view kFilterOption = "compaction_filter_factory";
+
+// Does the option of this name decide what reads return?
+bool ChangesResults(std::string_view name);
+// Do the two agree in all such options?
+bool GiveSameResults(const ColumnFamilyOptions& a,
+                     const ColumnFamilyOptions& b);
+
+// The lines for those settings of one family that are not at their default.
+std::string SettingsText(ColumnFamilyOptions options);
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_OPTIONS_SAVED_OPTIONS_H_
