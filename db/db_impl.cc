@@ -148,16 +148,17 @@ DbImpl::DbImpl(OpenedDb parts)
                [this](const absl::Status& status) {
                  errors_.LatchIfRefused(status);
                }}),
-      checkpointer_({.source = *parts_.source,
-                     .lock = *parts_.lock,
-                     .log = *parts_.options.info_log,
-                     .state = state_,
-                     .versions = *parts_.versions,
-                     .writes = *writes_,
-                     .families = families_,
-                     .cleaner = cleaner_,
-                     .seal_changed =
-                         [this] { return controller_.SealChanged(nullptr); }}),
+      checkpointer_(
+          {.source = *parts_.source,
+           .lock = *parts_.lock,
+           .log = *parts_.options.info_log,
+           .state = state_,
+           .versions = *parts_.versions,
+           .writes = *writes_,
+           .families = families_,
+           .cleaner = cleaner_,
+           .seal_changed = [this] { return controller_.SealChanged(nullptr); },
+           .options = [this] { return tuner_.OptionsToSave(); }}),
       flushes_(
           {.options = parts_.options,
            .path = parts_.path,

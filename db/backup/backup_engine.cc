@@ -144,7 +144,8 @@ absl::Status BackupEngine::RestoreBackup(
                                   return ReadStoredTables(directory, options_,
                                                           content, files.get(),
                                                           to);
-                                }},
+                                },
+                            .options = content.options},
                            std::move(without_tables), to);
   };
   return WithBackup(options_, path_, id, restore);

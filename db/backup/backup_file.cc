@@ -17,6 +17,7 @@ namespace {
 constexpr std::string_view kBackupMagic = "lissombk";
 constexpr size_t kWord = sizeof(uint64_t);
 constexpr size_t kBackupHeaderBytes = 10 * kWord;
+constexpr char kOptionsTag = 127;
 
 struct CheckedBackup {
   BackupInfo info;
@@ -101,6 +102,11 @@ absl::StatusOr<std::string> EncodeBackup(const BackupContent& content) {
   LISSOM_ASSIGN_OR_RETURN(const std::string record, EncodeChecked(edit));
   std::string body;
   for (const StoredFile& file : content.files) AppendFixed64(&body, file.hash);
+  if (!content.options.empty()) {
+    body += kOptionsTag;
+    AppendVarint64(&body, content.options.size());
+    body += content.options;
+  }
   body += record;
   const BackupInfo& info = content.info;
   std::string bytes(kBackupMagic);
@@ -147,6 +153,11 @@ absl::StatusOr<BackupContent> ReadBackup(FileSystem& files,
   for (const DataFile& data : all) {
     content.files.push_back({.data = data, .hash = DecodeFixed64(body.data())});
     body.remove_prefix(kWord);
+  }
+  std::string_view options;
+  if (body.starts_with(kOptionsTag) &&
+      Decoder(body.substr(1)).ReadLengthPrefixed(&options)) {
+    content.options = options;
   }
   content.state = *std::move(state);
   return content;

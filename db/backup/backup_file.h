@@ -5,6 +5,8 @@
 //           time (microseconds since 1970), last sequence, tables, bytes,
 //           copied bytes, size of the body, XXH3-64 of all these
 //   body    HashOfEnds of each file, in the order of DataFilesOf;
+//           perhaps the byte 127, a varint length and the text of the options,
+//           which version 0.3 skips as an unknown field of
 //           the first edit of a manifest (db/FORMAT.md)
 //   end     XXH3-64 of the body, with the checksum of the header as its seed
 #ifndef LISSOM_DB_BACKUP_BACKUP_FILE_H_
@@ -35,6 +37,7 @@ struct BackupContent {
   BackupInfo info = {};
   ManifestState state = {};
   std::vector<StoredFile> files = {};  // For DataFilesOf(state.tables).
+  std::string options = {};  // The text for the file OPTIONS. Empty: none.
 };
 
 // kInternal: a reader would refuse the content.

@@ -45,6 +45,7 @@ class BackupWriter {
         .id = ids.last + 1,
         .time = absl::FromUnixMicros(absl::ToUnixMicros(options_.clock->Now())),
         .last_sequence = db_.state.flushed_sequence};
+    content_.options = db_.options;
     ManifestState& state = content_.state;
     state = db_.state;
     LISSOM_RETURN_IF_ERROR(StoreAll());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -11,7 +12,9 @@
 #include "db/filename.h"
 #include "db/files/guarded_files.h"
 #include "db/open/destroy.h"
+#include "db/open/options_io.h"
 #include "db/open/paths.h"
+#include "db/options/option_values.h"
 #include "db/read/reader.h"
 #include "db/recovery/data_files.h"
 #include "util/error.h"
@@ -36,6 +39,26 @@ bool CountsAsNothing(const std::string& name) {
   const std::optional<ParsedFileName> file = ParseFileName(name);
   if (!file.has_value()) return name == "lost+found";
   return file->type == FileType::kLock || file->type == FileType::kCurrentTemp;
+}
+
+// Returns the text of options without the sections of families that `state`
+// lacks.
+std::string OptionsOfFamiliesIn(const ManifestState& state,
+                                std::string_view text) {
+  constexpr char kSection[] = "\n[family ";
+  std::set<std::string, std::less<>> wanted;
+  for (const VersionEdit::Family& family : state.families) {
+    wanted.insert(absl::StrCat(kSection, NameValueText(family.name), "]"));
+  }
+  std::string kept;
+  while (!text.empty()) {
+    const std::string_view part = text.substr(0, text.find(kSection, 1));
+    if (kept.empty() || wanted.contains(part.substr(0, part.find('\n', 1)))) {
+      kept += part;
+    }
+    text.remove_prefix(part.size());
+  }
+  return kept;
 }
 
 class CheckpointWriter {
@@ -105,6 +128,10 @@ class CheckpointWriter {
     }
     if (deps_.add_tables != nullptr) {
       LISSOM_RETURN_IF_ERROR(deps_.add_tables(files_, state_));
+    }
+    if (!deps_.options.empty()) {
+      LISSOM_RETURN_IF_ERROR(WriteOptionsText(
+          *files_, path_, OptionsOfFamiliesIn(state_, deps_.options)));
     }
     return WriteManifest();
   }

@@ -4,7 +4,8 @@
 // tables are treated in the same way.
 //
 //   directory, LOCK --> CURRENT says "unfinished checkpoint"
-//                   --> tables, manifest --> CURRENT names the manifest
+//                   --> tables, OPTIONS, manifest --> CURRENT names the
+//                   manifest
 //
 // The last step replaces CURRENT at once, and all other files are durable by
 // then. So a power cut leaves an empty directory, an unfinished checkpoint, or
@@ -44,6 +45,7 @@ struct CheckpointDeps {  // Everything that making a checkpoint may touch.
   std::function<absl::Status(const std::shared_ptr<FileSystem>&,
                              ManifestState&)>
       add_tables = nullptr;
+  std::string options = {};  // The text for the file OPTIONS. Empty: none.
 };
 
 // OK if a checkpoint can be made in `path`: it does not exist, or is an empty

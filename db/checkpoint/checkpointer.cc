@@ -12,8 +12,8 @@ namespace lissom {
 
 absl::StatusOr<uint64_t> Checkpointer::Create(
     const std::string& path, const std::vector<uint32_t>& families) {
-  return WithTables(families, [&](ManifestState state) {
-    return CheckpointTables(std::move(state), path);
+  return WithTables(families, [&](ManifestState state, std::string options) {
+    return CheckpointTables(std::move(state), std::move(options), path);
   });
 }
 
@@ -26,19 +26,22 @@ absl::Status Checkpointer::Freeze(FrozenDbUser use) {
                                 data.PathIn(source.directory), kCheckpointIo));
     return std::shared_ptr<const RandomAccessFile>(std::move(file));
   };
-  const auto lend = [&](ManifestState state) {
+  const auto lend = [&](ManifestState state, std::string options) {
     return use({.state = std::move(state),
                 .directory = source.directory,
                 .open = open,
-                .cancelled = [this] { return deps_.families.closed(); }});
+                .cancelled = [this] { return deps_.families.closed(); },
+                .options = std::move(options)});
   };
   return WithTables({}, lend).status();
 }
 
 absl::StatusOr<uint64_t> Checkpointer::WithTables(
     const std::vector<uint32_t>& families,
-    absl::FunctionRef<absl::Status(ManifestState)> use) {
-  LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Pin> pin, FlushAndPin());
+    absl::FunctionRef<absl::Status(ManifestState, std::string options)> use) {
+  Options options;
+  LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Pin> pin,
+                          FlushAndPin(&options));
   ManifestState state = pin->tables->state;
   // The tables have all changes up to here, so no log is needed.
   state.flushed_sequence = pin->sequence;
@@ -48,7 +51,8 @@ absl::StatusOr<uint64_t> Checkpointer::WithTables(
     if (deps_.state.closing()) return ClosedError();
     ++writing_;
   }
-  const absl::Status status = Guarded([&] { return use(std::move(state)); });
+  const absl::Status status =
+      Guarded([&] { return use(std::move(state), options.ToText()); });
   // Compactions may have replaced tables meanwhile that only the checkpoint has
   // kept.
   const SequenceNumber sequence = pin->sequence;
@@ -61,7 +65,8 @@ absl::StatusOr<uint64_t> Checkpointer::WithTables(
   return sequence;
 }
 
-absl::StatusOr<std::shared_ptr<Checkpointer::Pin>> Checkpointer::FlushAndPin() {
+absl::StatusOr<std::shared_ptr<Checkpointer::Pin>> Checkpointer::FlushAndPin(
+    Options* options) {
   const auto pin = std::make_shared<Pin>();
   {
     // Checkpoints that overlap each other must not keep a change waiting.
@@ -70,6 +75,7 @@ absl::StatusOr<std::shared_ptr<Checkpointer::Pin>> Checkpointer::FlushAndPin() {
   }
   LISSOM_RETURN_IF_ERROR(deps_.writes.RunExclusive([&]() -> absl::Status {
     LISSOM_RETURN_IF_ERROR(deps_.seal_changed());
+    *options = deps_.options();  // Of the families that the pin will have.
     {
       MutexLock lock(mu_);
       pin->sequence = deps_.writes.last_sequence();
@@ -180,6 +186,7 @@ absl::Status Checkpointer::LeadWithoutPins(
 }
 
 absl::Status Checkpointer::CheckpointTables(ManifestState state,
+                                            std::string options,
                                             const std::string& path) {
   LISSOM_RETURN_IF_ERROR(deps_.lock.CheckInPlace());
   const size_t tables = state.tables.size();
@@ -188,7 +195,8 @@ absl::Status Checkpointer::CheckpointTables(ManifestState state,
       WriteCheckpoint({.files = deps_.source.file_system,
                        .source = deps_.source.directory,
                        .id = deps_.versions.NewFileId(),
-                       .cancelled = [this] { return deps_.families.closed(); }},
+                       .cancelled = [this] { return deps_.families.closed(); },
+                       .options = std::move(options)},
                       std::move(state), path));
   Quietly([&] {
     deps_.log.Log(LogLevel::kInfo,

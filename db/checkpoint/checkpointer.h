@@ -28,6 +28,7 @@
 #include "db/jobs/file_cleaner.h"
 #include "db/version/version_set.h"
 #include "db/write/write_path.h"
+#include "lissom/options.h"
 
 namespace lissom {
 
@@ -42,6 +43,8 @@ struct CheckpointerDeps {  // Everything that it may touch.
   FileCleaner& cleaner;
   // The leader calls this. It seals all memtables that have changes.
   std::function<absl::Status()> seal_changed;
+  // The leader calls this, too. It returns the options that a copy saves.
+  std::function<Options()> options = [] { return Options(); };
 };
 
 class Checkpointer {
@@ -88,13 +91,14 @@ class Checkpointer {
   // Returns its last sequence.
   absl::StatusOr<uint64_t> WithTables(
       const std::vector<uint32_t>& families,
-      absl::FunctionRef<absl::Status(ManifestState)> use);
-  absl::StatusOr<std::shared_ptr<Pin>> FlushAndPin();
+      absl::FunctionRef<absl::Status(ManifestState, std::string options)> use);
+  absl::StatusOr<std::shared_ptr<Pin>> FlushAndPin(Options* options);
   // If a change waits, waits until no checkpoint waits for a flush.
   void AwaitNoPins() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Are all memtables flushed that have changes up to the sequence of `pin`?
   bool IsFlushed(const Pin& pin) const;
-  absl::Status CheckpointTables(ManifestState state, const std::string& path);
+  absl::Status CheckpointTables(ManifestState state, std::string options,
+                                const std::string& path);
 
   const CheckpointerDeps deps_;
   Mutex& mu_;

@@ -34,6 +34,7 @@ struct FrozenDb {
       add_tables = nullptr;
   // May another process remove the file before it is opened? Null: never.
   std::function<bool(const DataFile&)> may_vanish = nullptr;
+  std::string options = {};  // The text for the file OPTIONS. Empty: none.
 };
 
 using FrozenDbUser = absl::FunctionRef<absl::Status(const FrozenDb&)>;

@@ -8,10 +8,12 @@
 #include "db/blob/blob_format.h"
 #include "db/checkpoint/checkpoint.h"
 #include "db/flush/flush_job.h"
+#include "db/open/options_io.h"
 #include "db/options/family_options.h"
 #include "db/recovery/data_files.h"
 #include "util/block_cache.h"
 #include "util/error.h"
+#include "util/guarded.h"
 #include "util/hash.h"
 #include "util/random.h"
 #include "util/status_macros.h"
@@ -23,6 +25,21 @@ std::vector<const ReadOnlyTree*> AllTrees(const ReadOnlyState& state) {
   std::vector<const ReadOnlyTree*> trees = {&state};
   for (const ReadOnlyTree& tree : state.families) trees.push_back(&tree);
   return trees;
+}
+
+// A copy gets the options of the writer, not those of this reader. Damage to
+// them must not keep the data from being copied.
+absl::StatusOr<std::string> OptionsOfWriter(
+    const ReadOnlyCheckpointDeps& deps) {
+  absl::StatusOr<std::string> text =
+      ReadOptionsText(*deps.options.file_system, deps.state.source->directory);
+  if (!absl::IsDataLoss(text.status())) return text;
+  Quietly([&] {
+    deps.options.info_log->Log(
+        LogLevel::kWarning,
+        "the copy gets no saved options: " + PlainText(text.status()));
+  });
+  return std::string();
 }
 
 class ReadOnlyCheckpoint {
@@ -49,13 +66,15 @@ class ReadOnlyCheckpoint {
     ManifestState state = deps_.state.manifest;
     state.flushed_sequence = deps_.state.last_sequence;
     LISSOM_RETURN_IF_ERROR(KeepFamilies(std::move(families), state));
+    LISSOM_ASSIGN_OR_RETURN(std::string options, OptionsOfWriter(deps_));
     return WriteCheckpoint(
         {.files = deps_.options.file_system,
          .source = deps_.state.source->directory,
          .id = ids_.NextFileId(),
          .cancelled = deps_.cancelled,
          .add_tables = [this](const std::shared_ptr<FileSystem>& files,
-                              ManifestState& to) { return Fill(files, to); }},
+                              ManifestState& to) { return Fill(files, to); },
+         .options = std::move(options)},
         std::move(state), path_);
   }
 
@@ -243,6 +262,7 @@ absl::Status FreezeReadOnly(const ReadOnlyCheckpointDeps& deps,
     LISSOM_ASSIGN_OR_RETURN(file, source.OpenForRead(path, kCheckpointIo));
     return file;
   };
+  LISSOM_ASSIGN_OR_RETURN(std::string options, OptionsOfWriter(deps));
   return use(
       {.state = std::move(state),
        .directory = directory,
@@ -256,7 +276,8 @@ absl::Status FreezeReadOnly(const ReadOnlyCheckpointDeps& deps,
        .may_vanish =
            [&](const DataFile& data) {
              return source.KeptTable(data.PathIn(directory)) == nullptr;
-           }});
+           },
+       .options = std::move(options)});
 }
 
 }  // namespace lissom
