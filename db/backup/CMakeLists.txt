@@ -6,5 +6,6 @@ lissom_library(backup
     backup_file.cc
     backup_writer.cc
     checked_copy.cc
+    stored_file_index.cc
   DEPS lissom::core lissom::checkpoint lissom::open lissom::files lissom::version
     lissom::filename lissom::table lissom::util)

@@ -125,17 +125,16 @@ absl::Status BackupDirectory::RemoveTemporaries() const {
   return absl::OkStatus();
 }
 
-absl::Status BackupDirectory::Delete(uint64_t id) const {
+absl::Status BackupDirectory::Delete(uint64_t id,
+                                     StoredFileIndex& needed) const {
   LISSOM_ASSIGN_OR_RETURN(const Ids ids, ListIds());
   std::vector<uint64_t> others = ids.backups;
   if (std::erase(others, id) == 0) return NoBackupError(id);
-  const absl::StatusOr<std::set<std::string>> needed = TablesOf(others);
+  const absl::Status indexed = Index(others, needed);
   // A damaged backup must not keep another damaged one from being deleted.
-  if (!absl::IsDataLoss(needed.status())) {
-    LISSOM_RETURN_IF_ERROR(needed.status());
-  }
+  if (!absl::IsDataLoss(indexed)) LISSOM_RETURN_IF_ERROR(indexed);
   LISSOM_RETURN_IF_ERROR(RemoveBackups({id}, ids));
-  return needed.ok() ? RemoveTablesExcept(*needed) : absl::OkStatus();
+  return indexed.ok() ? RemoveTablesExcept(needed) : absl::OkStatus();
 }
 
 absl::Status BackupDirectory::Purge(
@@ -143,10 +142,10 @@ absl::Status BackupDirectory::Purge(
   LISSOM_ASSIGN_OR_RETURN(const Ids ids, ListIds());
   const auto first_kept = ids.backups.end() - static_cast<ptrdiff_t>(std::min(
                                                   keep, ids.backups.size()));
-  LISSOM_ASSIGN_OR_RETURN(const std::set<std::string> needed,
-                          TablesOf({first_kept, ids.backups.end()}));
+  StoredFileIndex needed;
+  LISSOM_RETURN_IF_ERROR(Index({first_kept, ids.backups.end()}, needed));
   // Good backups must not make room for one that cannot be restored.
-  for (const std::string& name : needed) {
+  for (const auto& [name, count] : needed.files()) {
     LISSOM_ASSIGN_OR_RETURN(const FileInfo info,
                             files_->GetFileInfo(TablePath(name)));
     if (info.type != FileInfo::Type::kFile) {
@@ -169,15 +168,11 @@ absl::Status BackupDirectory::Purge(
   return RemoveTablesExcept(needed);
 }
 
-absl::StatusOr<std::set<std::string>> BackupDirectory::TablesOf(
-    const std::vector<uint64_t>& backups) const {
-  std::set<std::string> names;
-  for (const uint64_t id : backups) {
-    LISSOM_ASSIGN_OR_RETURN(const BackupContent content,
-                            ReadBackup(*files_, BackupPath(id), id));
-    for (const StoredFile& file : content.files) names.insert(file.Name());
-  }
-  return names;
+absl::Status BackupDirectory::Index(const std::vector<uint64_t>& backups,
+                                    StoredFileIndex& index) const {
+  return index.Update(backups, [this](uint64_t id) {
+    return ReadBackup(*files_, BackupPath(id), id);
+  });
 }
 
 absl::Status BackupDirectory::RemoveBackups(
@@ -198,12 +193,12 @@ absl::Status BackupDirectory::RemoveBackups(
 }
 
 absl::Status BackupDirectory::RemoveTablesExcept(
-    const std::set<std::string>& needed) const {
+    const StoredFileIndex& needed) const {
   LISSOM_RETURN_IF_ERROR(RemoveTemporaries());
   LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                           files_->ListDirectory(tables()));
   for (const std::string& name : names) {
-    if (!IsStoredName(name) || needed.contains(name)) continue;
+    if (!IsStoredName(name) || needed.files().contains(name)) continue;
     LISSOM_RETURN_IF_ERROR(files_->RemoveFile(TablePath(name), {}));
   }
   return files_->SyncDirectory(tables());

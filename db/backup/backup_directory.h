@@ -16,7 +16,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -25,6 +24,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/backup/backup_file.h"
+#include "db/backup/stored_file_index.h"
 #include "lissom/file_system.h"
 
 namespace lissom {
@@ -62,19 +62,19 @@ class BackupDirectory {
 
   // Removes the files that were being written when a call ended.
   absl::Status RemoveTemporaries() const;
-  // As in BackupEngine.
-  absl::Status Delete(uint64_t id) const;
+  // As in BackupEngine. `needed` is new, or from an earlier Delete.
+  absl::Status Delete(uint64_t id, StoredFileIndex& needed) const;
   absl::Status Purge(size_t keep,
                      absl::FunctionRef<absl::Status(uint64_t id)> verify) const;
 
  private:
   std::string DeletedPath(uint64_t id) const;
   absl::Status NoBackupError(uint64_t id) const;
-  absl::StatusOr<std::set<std::string>> TablesOf(
-      const std::vector<uint64_t>& backups) const;
+  absl::Status Index(const std::vector<uint64_t>& backups,
+                     StoredFileIndex& index) const;
   absl::Status RemoveBackups(const std::vector<uint64_t>& backups,
                              const Ids& ids) const;
-  absl::Status RemoveTablesExcept(const std::set<std::string>& needed) const;
+  absl::Status RemoveTablesExcept(const StoredFileIndex& needed) const;
 
   std::shared_ptr<FileSystem> files_;
   std::string path_;

@@ -5,6 +5,7 @@
 #include "db/backup/backup_file.h"
 #include "db/backup/backup_writer.h"
 #include "db/backup/checked_copy.h"
+#include "db/backup/stored_file_index.h"
 #include "db/checkpoint/checkpoint.h"
 #include "db/checkpoint/frozen_db.h"
 #include "db/db_core.h"
@@ -60,7 +61,9 @@ absl::Status WithBackup(const BackupOptions& options, const std::string& path,
 }  // namespace
 
 BackupEngine::BackupEngine(BackupOptions options, std::string path)
-    : options_(std::move(options)), path_(std::move(path)) {}
+    : options_(std::move(options)),
+      path_(std::move(path)),
+      index_(std::make_shared<KeptFileIndex>()) {}
 
 absl::StatusOr<std::unique_ptr<BackupEngine>> BackupEngine::Open(
     const BackupOptions& options, const std::string& path) {
@@ -156,7 +159,12 @@ absl::Status BackupEngine::DeleteBackup(uint64_t id) {
     LISSOM_ASSIGN_OR_RETURN(
         const BackupDirectory directory,
         BackupDirectory(options_.file_system, path_).Lock());
-    return directory.Delete(id);
+    // An exception destroys the index.
+    std::unique_ptr<StoredFileIndex> index = index_->Exchange(nullptr);
+    if (index == nullptr) index = std::make_unique<StoredFileIndex>();
+    absl::Status status = directory.Delete(id, *index);
+    index_->Exchange(std::move(index));
+    return status;
   });
 }
 

@@ -37,6 +37,7 @@
 namespace lissom {
 
 class DB;
+class KeptFileIndex;
 
 struct BackupOptions {
   // Has the directory of the backups. Null: FileSystem::Posix().
@@ -98,7 +99,7 @@ class LISSOM_EXPORT BackupEngine {
       const std::shared_ptr<FileSystem>& file_system = nullptr) const;
 
   // Removes a backup, and the tables that no other one has. As long as the file
-  // of another backup is damaged, all tables stay.
+  // of another backup is damaged, all tables may stay.
   absl::Status DeleteBackup(uint64_t id);
   // Removes all backups but the `keep` newest, and what interrupted calls have
   // left. kDataLoss, and nothing is removed: the file of one of those that
@@ -111,6 +112,7 @@ class LISSOM_EXPORT BackupEngine {
 
   const BackupOptions options_;
   const std::string path_;
+  const std::shared_ptr<KeptFileIndex> index_;  // For DeleteBackup.
 };
 
 }  // namespace lissom

@@ -416,5 +416,38 @@ TEST_F(BackupTest, ANewBackupCostsTheSameHoweverManyThereAre) {
   EXPECT_EQ(reads_after(50), few);
 }
 
+TEST_F(BackupTest, DeletingThemOneByOneReadsLittleForEach) {
+  for (const uint64_t backups : {4u, 40u}) {
+    for (uint64_t i = 0; i < backups; ++i) {
+      AddTable();
+      Must(engine_->CreateBackup(*db_));
+    }
+    const Ids ids = IdsOf(*engine_);
+    faulty_->ResetCounters();
+    for (const uint64_t id : ids) Must(engine_->DeleteBackup(id));
+    EXPECT_LE(faulty_->count(FileOp::kRead), 4 * backups);
+    EXPECT_TRUE(Stored().empty());
+  }
+}
+
+TEST_F(BackupTest, ADeleteSeesWhatOthersHaveDoneSinceTheLastOne) {
+  const auto add_three = [this] {
+    for (int i = 0; i < 3; ++i) {
+      AddTable();
+      Must(EngineOn(disk_)->CreateBackup(*db_));
+    }
+  };
+  add_three();
+  Must(engine_->DeleteBackup(1));
+  for (const std::string& path : disk_->Files())
+    Must(disk_->RemoveFile(path, {}));
+  add_three();  // With the same ids.
+  Must(engine_->DeleteBackup(1));
+  Must(engine_->VerifyBackup(3));
+  add_three();
+  Must(engine_->DeleteBackup(2));
+  Must(engine_->VerifyBackup(6));
+}
+
 }  // namespace
 }  // namespace lissom::backup_engine_test
