@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
 #include "db/batch/batch_format.h"
 #include "util/epoch.h"
 #include "util/status_macros.h"
@@ -72,6 +73,26 @@ absl::Status BatchChecker::CheckExpiry(const Family& family) {
   return absl::InvalidArgumentError(absl::StrCat(
       "column family ", Escape(family.name),
       " has a merge_operator, so its values cannot have an expiry"));
+}
+
+[[gnu::cold]] absl::Status BatchChecker::CheckTimes(const WriteBatch& batch,
+                                                    ExpiryClock::Reading time) {
+  LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch.data()));
+  BatchEntry entry;
+  while (true) {
+    LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
+    if (!more) return absl::OkStatus();
+    if (entry.kind != EntryKind::kPutWithExpiry) continue;
+    const ExpiryTime expiry = ExpiryOf(entry.value);
+    if (expiry <= time.wall || expiry > time.expired) continue;
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the value of ", Escape(entry.key),
+        " would be gone at once: the clock is ",
+        absl::FormatDuration(FromExpiryTime(time.expired) -
+                             FromExpiryTime(time.wall)),
+        " behind a time at which values have expired; if it is right now, open "
+        "once with reset_expiry_time, or run 'lissom reset-clock'"));
+  }
 }
 
 absl::Status BatchChecker::CheckMerge(const Family& family,

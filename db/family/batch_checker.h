@@ -16,6 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/family/family_registry.h"
+#include "db/history/expiry_clock.h"
 #include "lissom/write_batch.h"
 
 namespace lissom {
@@ -49,6 +50,10 @@ class BatchChecker {
   // operator. Operands have no time, so a result would depend on when they are
   // folded.
   static absl::Status CheckExpiry(const Family& family);
+  // kFailedPrecondition: a value of the batch would count as expired, although
+  // its time has not come by the wall clock.
+  static absl::Status CheckTimes(const WriteBatch& batch,
+                                 ExpiryClock::Reading time);
   // Returns the number of range deletes in the batch. kInvalidArgument: one of
   // them ends before it begins, or the keys of all of them are too long.
   absl::StatusOr<size_t> CheckRanges(const WriteBatch& batch);

@@ -3,7 +3,8 @@
 // Idea: the wall clock may jump back, but a value that was taken for expired
 //   must not come back. So the clock remembers the latest time that it has
 //   declared to be over, and never shows an earlier one. The manifest keeps
-//   this time over a restart. It stays 0 until a value expires.
+//   this time over a restart. It stays 0 until a value expires. Only an
+//   Open with reset_expiry_time lowers it.
 // Threads: thread-safe.
 #ifndef LISSOM_DB_HISTORY_EXPIRY_CLOCK_H_
 #define LISSOM_DB_HISTORY_EXPIRY_CLOCK_H_
@@ -26,13 +27,29 @@ class ExpiryClock {
 
   // The time of a read that begins now: at least 1, and before kNeverExpires.
   // Throws what the wall clock throws.
-  ExpiryTime Now() const {
-    return NotBefore(wall_ == nullptr ? 1 : ToExpiryTime(wall_->Now()));
-  }
+  ExpiryTime Now() const { return NotBefore(Wall()); }
   // The same for a time that was read from the wall clock before.
   ExpiryTime NotBefore(ExpiryTime wall) const {
     return std::min(std::max(wall, expired_time()), kNeverExpires - 1);
   }
+
+  // Both times, for a write.
+  struct Reading {
+    ExpiryTime expired = 0;
+    ExpiryTime wall = 0;
+
+    bool has_gone_back() const { return wall < expired; }
+    // The time from which expire_after counts. A small correction of the clock
+    // must not fail a put, and a large one must not make a value live longer.
+    ExpiryTime start() const {
+      constexpr ExpiryTime kSmallStepMicros = 60'000'000;
+      return has_gone_back() && expired - wall <= kSmallStepMicros ? expired
+                                                                   : wall;
+    }
+  };
+  // In this order, or a value that expires in between would look like a step
+  // back.
+  Reading Read() const { return {.expired = expired_time(), .wall = Wall()}; }
 
   // Has a value with this expiry expired for a reader at `time`? If so, it has
   // for all reads that begin later, too.
@@ -51,6 +68,10 @@ class ExpiryClock {
   }
 
  private:
+  ExpiryTime Wall() const {
+    return wall_ == nullptr ? 1 : ToExpiryTime(wall_->Now());
+  }
+
   const std::shared_ptr<Clock> wall_;
   // Sequentially consistent: it is raised before an answer is returned or a
   // View is published, and read after the View.

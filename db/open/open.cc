@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
 #include "db/filename.h"
 #include "db/files/disk_reserve.h"
 #include "db/files/guarded_files.h"
@@ -270,6 +271,7 @@ class Opener {
       LISSOM_RETURN_IF_ERROR(ClearUnfinishedCreation());
     }
     LISSOM_RETURN_IF_ERROR(OpenInfoLogFile());
+    CompareWithClock(state.manifest);
     return state;
   }
 
@@ -339,6 +341,21 @@ class Opener {
                        "operator"));
     }
     return absl::OkStatus();
+  }
+
+  // The new manifest starts from `manifest`, so this can lower its time.
+  void CompareWithClock(ManifestState& manifest) const {
+    if (manifest.expired_time == 0) return;
+    const absl::Time now = options_.clock->Now();
+    const absl::Duration lead = FromExpiryTime(manifest.expired_time) - now;
+    if (lead <= absl::ZeroDuration()) return;
+    if (options_.reset_expiry_time) manifest.expired_time = ToExpiryTime(now);
+    options_.info_log->Log(
+        LogLevel::kWarning,
+        absl::StrCat("the clock is ", absl::FormatDuration(lead),
+                     " behind a time at which values have expired; ",
+                     options_.reset_expiry_time ? "that time is reset"
+                                                : "see reset_expiry_time"));
   }
 
   // A failed open leaves the database as it was. If a file cannot be removed,

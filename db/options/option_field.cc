@@ -269,6 +269,7 @@ std::vector<OptionField> FieldsOfDatabase(Options& options) {
       {"error_if_exists", &o.error_if_exists, kOneOpen},
       {"random_seed", &o.random_seed, kOneOpen},
       {"use_saved_options", &o.use_saved_options, kOneOpen},
+      {"reset_expiry_time", &o.reset_expiry_time, kOneOpen},
       {"wal_recovery_mode", &o.wal_recovery_mode},
       {"memory_budget", &o.memory_budget},
       {"max_open_files", &o.max_open_files},

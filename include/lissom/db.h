@@ -223,7 +223,9 @@ class LISSOM_EXPORT DB final {
   absl::Status Write(const WriteOptions& options, const WriteBatch& batch);
   // A Put that counts as a Delete from `expires_at` on, by Options::clock. A
   // snapshot keeps the time at which it was taken. kInvalidArgument: the family
-  // has a merge operator. Once a database has used expiry, versions of lissom
+  // has a merge operator. kFailedPrecondition: the clock has gone back, and the
+  // value would be gone at once although its time has not come; see
+  // reset_expiry_time. Once a database has used expiry, versions of lissom
   // without it refuse to open the database.
   absl::Status PutWithExpiry(const WriteOptions& options, std::string_view key,
                              std::string_view value, absl::Time expires_at);

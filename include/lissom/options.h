@@ -193,6 +193,11 @@ struct DBOptions {
   // and cache. You must still give objects of your own, such as a compaction
   // filter (docs/changing-options.md).
   bool use_saved_options = false;
+
+  // For one Open after the clock was ahead: the time up to which values count
+  // as expired goes back to the clock. Values that have expired too early come
+  // back, unless a compaction has removed them (docs/expiry.md).
+  bool reset_expiry_time = false;
 };
 
 struct ColumnFamilyOptions {
