@@ -43,8 +43,8 @@ class Replay {
   struct Break {
     SyncMark at;
     LogReader::End::Kind kind;
-    // More records follow the break, in this log or in later logs.
-    bool more_behind = false;
+    // The valid records behind the break, in this log and in later logs.
+    uint64_t records = 0;
   };
 
   std::string PathOf(uint64_t number) const {
@@ -198,7 +198,6 @@ class Replay {
       // If a valid record follows the bad bytes in the same log, the bad bytes
       // were a record, too, and no later log can replace it.
       broken_inside_ = any_record;
-      break_->more_behind = any_record;
     }
     return absl::OkStatus();
   }
@@ -262,12 +261,11 @@ class Replay {
       LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&record));
       if (!more) break;
       NoteLost(record.ordinal);
-      break_->more_behind = true;
+      ++break_->records;
     }
     NoteMark(reader.mark());
     bool any_record = false;
     LISSOM_RETURN_IF_ERROR(ScanBehind(reader, &any_record));
-    break_->more_behind = break_->more_behind || any_record;
     return absl::OkStatus();
   }
 
@@ -277,6 +275,7 @@ class Replay {
                             reader.ScanForMark(&largest_ordinal, any_record));
     NoteMark(mark);
     if (*any_record) NoteLost(largest_ordinal);
+    break_->records += reader.scanned_records();
     return absl::OkStatus();
   }
 
@@ -327,7 +326,7 @@ class Replay {
   bool ModeAllowsBreak() const {
     return input_.mode == WalRecoveryMode::kPointInTime ||
            (input_.mode == WalRecoveryMode::kTornTailOnly &&
-            break_->kind != LogReader::End::Kind::kBad && !break_->more_behind);
+            break_->kind != LogReader::End::Kind::kBad && break_->records == 0);
   }
 
   // Ends the replay at the break. No sync mark points beyond it. Returns an
@@ -339,6 +338,7 @@ class Replay {
                              "wal_recovery_mode does not accept that");
     }
     result_.torn = true;
+    result_.records_left_out = break_->records;
     result_.torn_where = absl::StrCat(PathOf(break_->at.log_number),
                                       " at offset ", break_->at.offset);
     return absl::OkStatus();
@@ -365,6 +365,33 @@ absl::StatusOr<LogReplayResult> ReplayLogs(
                                    SequenceNumber first)>
         apply) {
   return Replay(input, apply).Run();
+}
+
+std::string DescribeTornTail(const LogReplayResult& replay) {
+  std::string text =
+      absl::StrCat("the log is incomplete from ", replay.torn_where, " on");
+  const uint64_t count = replay.records_left_out;
+  if (count == 0) return text;
+  return absl::StrCat(
+      text, ", and ", count,
+      count == 1 ? " valid record follows" : " valid records follow");
+}
+
+std::vector<std::string> WarningsOfEnds(const ManifestState& manifest,
+                                        const LogReplayResult& replay,
+                                        const std::string& directory) {
+  std::vector<std::string> warnings;
+  if (manifest.is_torn) {
+    warnings.push_back(absl::StrCat(
+        "the manifest is incomplete from ",
+        ManifestFileName(directory, manifest.manifest_number), " at offset ",
+        manifest.manifest_bytes, " on; the edit there does not take effect"));
+  }
+  if (replay.torn) {
+    warnings.push_back(DescribeTornTail(replay) +
+                       "; later writes, which were not synced, are lost");
+  }
+  return warnings;
 }
 
 absl::Status CheckHasIngestions(const ManifestState& manifest,

@@ -58,6 +58,7 @@ struct LogReplayResult {
   uint64_t records = 0;
   bool torn = false;  // A torn tail was left out.
   std::string torn_where;
+  uint64_t records_left_out = 0;  // Valid ones in the torn tail.
 };
 
 // Calls `apply` in order for each valid batch, with the sequence of its first
@@ -69,6 +70,14 @@ absl::StatusOr<LogReplayResult> ReplayLogs(
     absl::FunctionRef<absl::Status(std::string_view batch,
                                    SequenceNumber first)>
         apply);
+
+// Says where the torn tail begins, and what it has. Requires: replay.torn.
+std::string DescribeTornTail(const LogReplayResult& replay);
+// Returns a warning for each end of a file that does not count. A crash leaves
+// such ends, but damage can look the same.
+std::vector<std::string> WarningsOfEnds(const ManifestState& manifest,
+                                        const LogReplayResult& replay,
+                                        const std::string& directory);
 
 // kDataLoss: `manifest` has lost the edit of an ingestion.
 // Requires: it was read after the last record of `replay` was written.

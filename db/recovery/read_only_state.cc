@@ -16,6 +16,7 @@
 #include "db/version/feature.h"
 #include "db/version/manifest.h"
 #include "db/version/version_builder.h"
+#include "lissom/comparator.h"
 #include "util/error.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -53,6 +54,27 @@ class Attempt {
     state_.manifest.features |= log_features_;
     state_.manifest.tables = std::vector<VersionEdit::NewTable>();
     return std::move(state_);
+  }
+
+  // Instead of Run.
+  absl::StatusOr<std::vector<std::string>> Verify() {
+    LISSOM_ASSIGN_OR_RETURN(manifest_, ReadManifest(*files_, deps_.directory));
+    LISSOM_RETURN_IF_ERROR(FreezeLogs());
+    const auto pass = [](std::string_view, SequenceNumber) {
+      return absl::OkStatus();
+    };
+    LISSOM_ASSIGN_OR_RETURN(const LogReplayResult replay,
+                            ReplayLogs({.file_system = *files_,
+                                        .directory = deps_.directory,
+                                        .manifest = manifest_,
+                                        .present = logs_},
+                                       pass));
+    if (replay.records_left_out == 0) {
+      return WarningsOfEnds(manifest_, replay, deps_.directory);
+    }
+    return absl::DataLossError(
+        DescribeTornTail(replay) +
+        "; a repair saves what follows, and opening for writing drops it");
   }
 
  private:
@@ -250,6 +272,16 @@ auto ReadBesideWriter(FileSystem& files, const std::string& directory,
 absl::StatusOr<ReadOnlyState> LoadReadOnlyState(const ReadOnlyDeps& deps) {
   return ReadBesideWriter(*deps.file_system, deps.directory,
                           [&] { return Attempt(deps).Run(); });
+}
+
+absl::StatusOr<std::vector<std::string>> VerifyLogs(
+    const std::shared_ptr<FileSystem>& files, const std::string& directory) {
+  const ReadOnlyDeps deps = {.file_system = files,
+                             .directory = directory,
+                             .order = KeyOrder(BytewiseComparator()),
+                             .cache = nullptr};
+  return ReadBesideWriter(*files, directory,
+                          [&] { return Attempt(deps).Verify(); });
 }
 
 absl::StatusOr<ManifestState> LoadManifest(

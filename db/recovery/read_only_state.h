@@ -83,6 +83,11 @@ absl::StatusOr<ReadOnlyState> LoadReadOnlyState(const ReadOnlyDeps& deps);
 absl::StatusOr<ManifestState> LoadManifest(
     const std::shared_ptr<FileSystem>& files, const std::string& directory);
 
+// Reads only the manifest and the logs, and returns WarningsOfEnds. The errors
+// are the same. kDataLoss also if Open would leave out valid records.
+absl::StatusOr<std::vector<std::string>> VerifyLogs(
+    const std::shared_ptr<FileSystem>& files, const std::string& directory);
+
 }  // namespace lissom
 
 #endif  // LISSOM_DB_RECOVERY_READ_ONLY_STATE_H_

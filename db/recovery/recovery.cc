@@ -249,12 +249,9 @@ absl::StatusOr<RecoveredState> Recover(const RecoveryDeps& deps) {
                  }));
   LISSOM_RETURN_IF_ERROR(CheckHasIngestions(manifest, state.replay, directory));
   LISSOM_RETURN_IF_ERROR(replayer.FlushAll());
-  if (state.replay.torn) {
-    deps.log.Log(
-        LogLevel::kWarning,
-        absl::StrCat("recovery: the log is incomplete from ",
-                     state.replay.torn_where,
-                     " on; later writes, which were not synced, are lost"));
+  for (const std::string& warning :
+       WarningsOfEnds(manifest, state.replay, directory)) {
+    deps.log.Log(LogLevel::kWarning, "recovery: " + warning);
   }
   return state;
 }

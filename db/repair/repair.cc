@@ -141,6 +141,7 @@ class Repairer {
     }
     // If the ingested tables are gone, too, any key may have lost a change.
     if (has_levels_) log_damage_.Update(lost_edit_);
+    log_damage_.Update(torn_tail_);
     if (!has_levels_ || !log_damage_.ok()) {
       LISSOM_RETURN_IF_ERROR(SurveyLogs());
     }
@@ -188,6 +189,8 @@ class Repairer {
     log_damage_ = replay.status();
     if (replay.ok()) {
       lost_edit_ = CheckHasIngestions(state, *replay, job_.directory());
+      if (replay->torn)
+        torn_tail_ = absl::DataLossError(DescribeTornTail(*replay));
     }
     return absl::IsDataLoss(log_damage_) ? absl::OkStatus() : log_damage_;
   }
@@ -439,6 +442,7 @@ class Repairer {
   // A log has the marker of an ingestion that the manifest does not have.
   bool lacks_ingestion_ = false;
   absl::Status lost_edit_;  // An error if that ingestion had finished.
+  absl::Status torn_tail_;  // An error if Open would drop the end of the logs.
   std::vector<SavedTable> tables_;
   std::set<uint64_t> damaged_;        // Of these.
   absl::Status log_damage_;           // What Open would say of the logs.

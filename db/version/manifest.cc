@@ -638,6 +638,7 @@ absl::StatusOr<ManifestState> ReadManifest(FileSystem& file_system,
   state.manifest_id = reader->header().id;
   state.manifest_bytes = reader->end().offset;
   state.manifest_edits = ordinal;
+  state.is_torn = reader->end().kind != LogReader::End::Kind::kClean;
   return state;
 }
 

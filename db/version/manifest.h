@@ -50,6 +50,7 @@ struct ManifestState {
   FileId manifest_id = {};
   uint64_t manifest_bytes = 0;
   uint64_t manifest_edits = 0;
+  bool is_torn = false;  // Invalid bytes follow the last valid edit.
 };
 
 // Returns the sequence up to which the tables of a family contain all its

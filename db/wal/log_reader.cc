@@ -128,6 +128,7 @@ struct LogReader::Rep {
   std::optional<SyncMark> mark;
   std::optional<SyncMark> record_mark;
   bool ended = false;
+  uint64_t scanned_records = 0;
   uint64_t skip_cost = 0;  // What SkipDamage has used of its budget.
   End end;
 
@@ -318,6 +319,7 @@ absl::StatusOr<uint64_t> LogReader::Rep::TryRecord(uint64_t at, Scan* scan) {
   LogBody body;
   LISSOM_RETURN_IF_ERROR(Parse(at, bytes, &body));
   scan->any_record = true;
+  ++scanned_records;
   scan->largest_ordinal = std::max(scan->largest_ordinal, body.record.ordinal);
   if (body.mark > scan->mark) scan->mark = body.mark;
   return scan->stops ? at : at + *size;
@@ -385,6 +387,7 @@ std::optional<SyncMark> LogReader::mark() const { return rep_->mark; }
 std::optional<SyncMark> LogReader::record_mark() const {
   return rep_->record_mark;
 }
+uint64_t LogReader::scanned_records() const { return rep_->scanned_records; }
 uint64_t LogReader::chain_hash() const { return rep_->chain; }
 uint64_t LogReader::offset() const { return rep_->offset; }
 

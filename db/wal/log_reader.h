@@ -76,6 +76,8 @@ class LogReader {
   absl::StatusOr<std::optional<SyncMark>> ScanForMark(uint64_t* largest_ordinal,
                                                       bool* any_record);
 
+  uint64_t scanned_records() const;  // How many that call has found.
+
   // For a repair: goes on to the first valid record after end().offset, so that
   // Next returns it. False: there is none. Cost and errors: as for ScanForMark,
   // for all calls together. Requires: Next returned false.

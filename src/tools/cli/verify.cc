@@ -1,7 +1,9 @@
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "db/recovery/read_only_state.h"
 #include "src/tools/cli/read_meter.h"
 #include "src/tools/cli/state.h"
 #include "src/tools/inspect/beside_writer.h"
@@ -54,6 +56,11 @@ absl::Status Verify(Cli& cli) {
   Metrics metrics;
   LISSOM_RETURN_IF_ERROR(
       RetryUnavailable([&] { return VerifyOnce(cli, &metrics); }));
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> warnings,
+                          VerifyLogs(FileSystem::Posix(), cli.directory()));
+  for (const std::string& warning : warnings) {
+    cli.Warn("unless a writer is running, " + warning);
+  }
   if (cli.json()) {
     cli.out().Write(
         absl::StrCat("{\"damage\":false,", FilesJson(metrics),

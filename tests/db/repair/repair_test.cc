@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "db/recovery/read_only_state.h"
 #include "gtest/gtest.h"
 #include "lissom/sst_file.h"
 #include "lissom/testing/fault_injection_file_system.h"
@@ -459,12 +460,19 @@ TEST_F(RepairTest, ReportsAMissingInputOfAnUnfinishedCompaction) {
   EXPECT_EQ(Count(Repair(disk), Kind::kLost), 1u);
 }
 
-TEST_F(RepairTest, TakesDamageOfAnUnsyncedLogAsTheRecoveryModeDoes) {
+TEST_F(RepairTest, NamesAndSavesTheRecordsBehindDamageOfAnUnsyncedLog) {
   for (int i = 0; i < 10; ++i) Must(db_->Put({}, Key(i), "value"));
   content_ = ContentOf(*db_);
+  EXPECT_TRUE(Must(VerifyLogs(disk_, "/db")).empty());
   const Disk disk = disk_->Clone();
   Must(disk->FlipBit(FilesWith(*disk, ".log").back(), uint64_t{8} * 110));
-  EXPECT_FALSE(Must(DB::Repair(OptionsOn(disk), "/db")).repaired);
+  const absl::Status verified = VerifyLogs(disk, "/db").status();
+  EXPECT_EQ(verified.code(), StatusCode::kDataLoss);
+  for (const std::string& text :
+       {verified.ToString(), Repair(disk->Clone()).hurt.at(0).reason}) {
+    EXPECT_NE(text.find("8 valid records"), text.npos) << text;
+  }
+  EXPECT_EQ(changed_, 1u);
   options_.wal_recovery_mode = WalRecoveryMode::kTornTailOnly;
   EXPECT_EQ(Count(Repair(disk), Kind::kLost), 1u);
   EXPECT_EQ(changed_, 1u);
