@@ -104,6 +104,7 @@ absl::Status FamilyManager::CreateAsLeader(
     const std::shared_ptr<Family>& family) {
   VersionEdit edit;
   edit.needs = kColumnFamilies;
+  edit.needs_proof = true;
   edit.families.push_back(Describe(*family));
   return InstallFamilies(edit, deps_.families.Adding(family));
 }
@@ -127,6 +128,7 @@ absl::Status FamilyManager::DropAsLeader(Family& family) {
   LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
   VersionEdit edit;
   edit.dropped_families.push_back(family.id);
+  edit.needs_proof = true;
   if (deps_.families.Find(family.id) == nullptr) return DroppedFamilyError();
   {
     MutexLock lock(mu_);

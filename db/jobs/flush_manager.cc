@@ -142,6 +142,7 @@ absl::Status FlushManager::FlushTogether(const FlushQueue::LogBegin& next_log,
   absl::Status status = Guarded([&]() -> absl::Status {
     for (Flushing& flushing : group) {
       LISSOM_RETURN_IF_ERROR(FlushToTable(flushing, edit));
+      if (flushing.sealed.has_unlogged) edit.needs_proof = true;
     }
     LISSOM_RETURN_IF_ERROR(SyncNames(edit));
     {

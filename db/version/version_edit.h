@@ -98,6 +98,9 @@ struct VersionEdit {
   // The latest time by which something was taken for expired. The largest
   // time of all edits counts. 0: this edit says nothing of it.
   ExpiryTime expired_time = 0;
+  // Not stored. No other file would show the loss of this edit, so VersionSet
+  // appends an empty one. Then damage cannot pass for a torn tail.
+  bool needs_proof = false;
 
   // The largest sequence in the edit.
   SequenceNumber LargestSequence() const;

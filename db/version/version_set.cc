@@ -388,6 +388,7 @@ VersionEdit VersionSet::Rep::SnapshotAfter(const Step& step) {
 }
 
 absl::Status VersionSet::Rep::Write(Step& step) {
+  const bool needs_proof = std::exchange(step.edit.needs_proof, false);
   if (manifest->size() > roll_bytes) {
     const uint64_t fresh_bytes = SnapshotAfter(step).Encode().size();
     if (manifest->size() > 2 * fresh_bytes) return Roll(step);
@@ -396,7 +397,12 @@ absl::Status VersionSet::Rep::Write(Step& step) {
     roll_bytes = std::max(2 * fresh_bytes, manifest->size() + fresh_bytes / 8);
   }
   LISSOM_ASSIGN_OR_RETURN(const std::string record, EncodeChecked(step.edit));
-  return manifest->Append(record);
+  LISSOM_RETURN_IF_ERROR(manifest->Append(record));
+  if (!needs_proof) return absl::OkStatus();
+  VersionEdit empty;
+  empty.next_file_number = step.edit.next_file_number;
+  empty.last_sequence = step.edit.last_sequence;
+  return manifest->Append(empty.Encode());
 }
 
 absl::Status VersionSet::Rep::Roll(Step& step) {
