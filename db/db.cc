@@ -91,6 +91,16 @@ auto ReadFamily(const DbCore& core, const ColumnFamily& handle, Call call)
   });
 }
 
+// A Get without a place for the value. Null: of the default family.
+[[gnu::cold, gnu::noinline]] absl::Status Exists(DB& db,
+                                                 const ReadOptions& options,
+                                                 const ColumnFamily* family,
+                                                 std::string_view key) {
+  return (family == nullptr ? db.GetExpiry(options, key)
+                            : db.GetExpiry(options, *family, key))
+      .status();
+}
+
 }  // namespace
 
 DB::DB(std::shared_ptr<DbCore> impl) : impl_(std::move(impl)) {}
@@ -293,12 +303,14 @@ absl::StatusOr<absl::Time> DB::GetExpiry(const ReadOptions& options,
 
 absl::Status DB::Get(const ReadOptions& options, std::string_view key,
                      std::string* value) {
+  if (value == nullptr) return Exists(*this, options, nullptr, key);
   return Forward(*impl_,
                  [&] { return impl_->reader().Get(options, key, value); });
 }
 
 absl::Status DB::Get(const ReadOptions& options, std::string_view key,
                      PinnedValue* value) {
+  if (value == nullptr) return Exists(*this, options, nullptr, key);
   return Forward(*impl_,
                  [&] { return impl_->reader().Get(options, key, value); });
 }
@@ -313,6 +325,7 @@ absl::StatusOr<std::string> DB::Get(std::string_view key) {
 
 absl::Status DB::Get(const ReadOptions& options, const ColumnFamily& family,
                      std::string_view key, std::string* value) {
+  if (value == nullptr) return Exists(*this, options, &family, key);
   return ReadFamily(*impl_, family, [&](Reader& reader) {
     return reader.Get(options, key, value);
   });
@@ -320,6 +333,7 @@ absl::Status DB::Get(const ReadOptions& options, const ColumnFamily& family,
 
 absl::Status DB::Get(const ReadOptions& options, const ColumnFamily& family,
                      std::string_view key, PinnedValue* value) {
+  if (value == nullptr) return Exists(*this, options, &family, key);
   return ReadFamily(*impl_, family, [&](Reader& reader) {
     return reader.Get(options, key, value);
   });

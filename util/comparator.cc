@@ -33,6 +33,7 @@ class Bytewise final : public Comparator {
 
   void FindShortestSeparator(std::string* start,
                              std::string_view limit) const override {
+    if (start == nullptr) return;
     const size_t shared = SharedPrefix(*start, limit);
     // If `start` is a prefix of `limit`, no separator is shorter.
     if (shared == start->size()) return;
@@ -56,6 +57,7 @@ class Bytewise final : public Comparator {
   }
 
   void FindShortSuccessor(std::string* key) const override {
+    if (key == nullptr) return;
     for (size_t i = 0; i < key->size(); ++i) {
       if (Increment(key, i)) return;
     }
@@ -78,9 +80,11 @@ class ReverseBytewise final : public Comparator {
   // In this order a prefix of a key comes after the key.
   void FindShortestSeparator(std::string* start,
                              std::string_view limit) const override {
+    if (start == nullptr) return;
     start->resize(SharedPrefix(*start, limit) + 1);
   }
   void FindShortSuccessor(std::string* key) const override {
+    if (key == nullptr) return;
     key->resize(std::min<size_t>(key->size(), 1));
   }
   bool HasHeads() const override { return true; }

@@ -314,11 +314,12 @@ class ThreadPool final : public Executor {
 
   bool ScheduleAfter(absl::Duration delay, Priority priority,
                      Task task) override {
-    return queues_->PushLater(delay, priority, std::move(task));
+    return task == nullptr ||
+           queues_->PushLater(delay, priority, std::move(task));
   }
 
   void Schedule(Priority priority, Task task) override {
-    queues_->Push(priority, std::move(task));
+    if (task != nullptr) queues_->Push(priority, std::move(task));
   }
 
   void Await(Wait& wait) override {

@@ -31,6 +31,7 @@ class StockOperator : public MergeOperator {
 class UInt64AddOperator final : public StockOperator {
  public:
   bool FullMerge(const Input& input, std::string* result) const override {
+    if (result == nullptr) return false;
     uint64_t sum = 0;
     if (input.existing.has_value() && !Add(*input.existing, &sum)) return false;
     for (const std::string_view operand : input.operands) {
@@ -61,6 +62,7 @@ class StringAppendOperator final : public StockOperator {
       : separator_(separator), name_(StringAppendName(separator)) {}
 
   bool FullMerge(const Input& input, std::string* result) const override {
+    if (result == nullptr) return false;
     size_t size = input.existing.value_or(std::string_view()).size();
     for (const std::string_view operand : input.operands) {
       size += 1 + operand.size();
@@ -86,6 +88,7 @@ class StringAppendOperator final : public StockOperator {
 class MaxOperator final : public StockOperator {
  public:
   bool FullMerge(const Input& input, std::string* result) const override {
+    if (result == nullptr) return false;
     // A missing value can count as an empty one, because no operand is less.
     std::string_view max = input.existing.value_or(std::string_view());
     for (const std::string_view operand : input.operands) {

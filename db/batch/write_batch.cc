@@ -321,6 +321,9 @@ absl::Status WriteBatch::RollbackToSavePoint() {
 
 absl::Status WriteBatch::Iterate(Handler* handler) const {
   return Guarded([&]() -> absl::Status {
+    if (handler == nullptr) {
+      return absl::InvalidArgumentError("the handler must not be null");
+    }
     LISSOM_RETURN_IF_ERROR(Validate());
     LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(rep_));
     BatchEntry entry;

@@ -130,7 +130,7 @@ class CheckpointWriter {
       LISSOM_RETURN_IF_ERROR(deps_.add_tables(files_, state_));
     }
     if (!deps_.options.empty()) {
-      LISSOM_RETURN_IF_ERROR(WriteOptionsText(
+      LISSOM_RETURN_IF_ERROR(WriteSavedText(
           *files_, path_, OptionsOfFamiliesIn(state_, deps_.options)));
     }
     return WriteManifest();

@@ -32,7 +32,7 @@ std::vector<const ReadOnlyTree*> AllTrees(const ReadOnlyState& state) {
 absl::StatusOr<std::string> OptionsOfWriter(
     const ReadOnlyCheckpointDeps& deps) {
   absl::StatusOr<std::string> text =
-      ReadOptionsText(*deps.options.file_system, deps.state.source->directory);
+      ReadSavedText(*deps.options.file_system, deps.state.source->directory);
   if (!absl::IsDataLoss(text.status())) return text;
   Quietly([&] {
     deps.options.info_log->Log(

@@ -33,8 +33,8 @@ std::string OptionsFileBytes(std::string_view text) {
       absl::Hex(Hash64(text), absl::kZeroPad16), "\n", ToAbsl(text));
 }
 
-absl::Status WriteOptionsText(FileSystem& files, const std::string& directory,
-                              std::string_view text) {
+absl::Status WriteSavedText(FileSystem& files, const std::string& directory,
+                            std::string_view text) {
   const std::string temp = OptionsTempFileName(directory);
   absl::Status status = Guarded([&]() -> absl::Status {
     const std::string bytes = OptionsFileBytes(text);
@@ -51,8 +51,8 @@ absl::Status WriteOptionsText(FileSystem& files, const std::string& directory,
   return status;
 }
 
-absl::StatusOr<std::string> ReadOptionsText(FileSystem& files,
-                                            const std::string& directory) {
+absl::StatusOr<std::string> ReadSavedText(FileSystem& files,
+                                          const std::string& directory) {
   constexpr uint64_t kMaxBytes = uint64_t{256} << 20;
   const std::string path = OptionsFileName(directory);
   LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(path));
@@ -83,7 +83,7 @@ absl::StatusOr<std::string> ReadOptionsText(FileSystem& files,
 absl::StatusOr<SavedOptions> ReadSavedOptions(FileSystem& files,
                                               const std::string& directory) {
   LISSOM_ASSIGN_OR_RETURN(const std::string text,
-                          ReadOptionsText(files, directory));
+                          ReadSavedText(files, directory));
   absl::StatusOr<SavedOptions> saved = SavedOptions::Parse(text);
   if (!saved.ok()) return DamagedOptionsError(directory);
   return saved;

@@ -20,13 +20,13 @@ namespace lissom {
 std::string OptionsFileBytes(std::string_view text);
 
 // Replaces the file in one step. Does not sync the directory.
-absl::Status WriteOptionsText(FileSystem& files, const std::string& directory,
-                              std::string_view text);
+absl::Status WriteSavedText(FileSystem& files, const std::string& directory,
+                            std::string_view text);
 
 // Returns the text, which is empty if there is no file. kDataLoss: the file is
 // damaged, or is not lissom's.
-absl::StatusOr<std::string> ReadOptionsText(FileSystem& files,
-                                            const std::string& directory);
+absl::StatusOr<std::string> ReadSavedText(FileSystem& files,
+                                          const std::string& directory);
 absl::StatusOr<SavedOptions> ReadSavedOptions(FileSystem& files,
                                               const std::string& directory);
 

@@ -122,7 +122,7 @@ absl::Status OptionsFile::Write(const std::string& text) {
         "OPTIONS was not written by lissom, or is damaged; remove or rename "
         "it");
   }
-  return WriteOptionsText(deps_.files, deps_.path, text);
+  return WriteSavedText(deps_.files, deps_.path, text);
 }
 
 // Most opens have the same options as the one before, and need no sync.

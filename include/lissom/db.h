@@ -260,6 +260,7 @@ class LISSOM_EXPORT DB final {
   // kNotFound: there is no such key. kInvalidArgument: the key is over 1 MiB,
   // or the snapshot is of another database. kInternal, naming the key: the
   // merge operator has failed. After any error *value is unspecified.
+  // If `value` is null, the call only says whether the key exists.
   absl::Status Get(const ReadOptions& options, std::string_view key,
                    std::string* value);
   absl::Status Get(const ReadOptions& options, std::string_view key,
