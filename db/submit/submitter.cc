@@ -133,18 +133,26 @@ bool Submitter::NeedsExpiry(const WriteBatch& batch) const {
                                                     const CommitTerms* terms) {
   LISSOM_RETURN_IF_ERROR(given.Validate());
   std::optional<WriteBatch> expiring;
+  ExpiryClock::Reading time;
   if (deps_.families.may_expire() && NeedsExpiry(given)) {
-    const absl::Time now = FromExpiryTime(reader_.expiry_clock().Now());
+    time = reader_.expiry_clock().Read();
+    const absl::Time now = FromExpiryTime(time.start());
     const auto expiry_of = [&](uint32_t family) -> ExpiryTime {
       const absl::Duration after = ExpireAfterOf(family);
       return after == absl::ZeroDuration() ? 0 : ToExpiryTime(now + after);
     };
     BatchAccess::AddExpiry(given, expiry_of, &expiring.emplace());
     LISSOM_RETURN_IF_ERROR(expiring->Validate());
+  } else if ((BatchAccess::FeaturesOf(given) & kExpiry) != 0 &&
+             reader_.expiry_clock().expired_time() != 0) {
+    time = reader_.expiry_clock().Read();
   }
   const uint64_t database = BatchAccess::DatabaseOf(given);
   if (database != 0 && database != deps_.database) return ForeignFamilyError();
   const WriteBatch& batch = expiring.has_value() ? *expiring : given;
+  if (time.has_gone_back()) [[unlikely]] {
+    LISSOM_RETURN_IF_ERROR(BatchChecker::CheckTimes(batch, time));
+  }
   WriteRequest request{.batch = batch.data(),
                        .count = CountInBatch(batch.data()),
                        .features = BatchAccess::FeaturesOf(batch)};

@@ -106,6 +106,42 @@ TEST_F(ExpiringReads, ACompactionWhileTheClockIsFarAheadEndsNoLaterValue) {
   EXPECT_EQ(db_->GetMetrics().entries_expired, 1U);
 }
 
+TEST_F(ExpiringReads, AfterAClockWasAheadAPutIsRefusedUntilTheTimeIsReset) {
+  options_.expire_after = absl::Seconds(100);
+  Open();
+  Put("a", "1", 5000);
+  time_->SetNow(At(1'000'000));
+  EXPECT_EQ(Get("a"), "-");
+  time_->SetNow(At(0));
+  for (const bool restarts : {false, true}) {
+    if (restarts) Open(disk_);
+    EXPECT_TRUE(absl::IsFailedPrecondition(db_->Put({}, "b", "2")));
+    EXPECT_TRUE(
+        absl::IsFailedPrecondition(db_->PutWithExpiry({}, "b", "2", At(5000))));
+    Put("past", "3", 0);
+    Put("late", "4", 5001);
+    EXPECT_EQ(Scan(), "late=4 ");
+  }
+  for (const bool resets : {true, false}) {
+    options_.reset_expiry_time = resets;
+    Open(disk_);
+    Put("b", "2");
+    EXPECT_EQ(db_->GetExpiry({}, "b").value_or(At(0)), At(100));
+    EXPECT_EQ(Get("past") + Get("late"), "-4");
+  }
+}
+
+TEST_F(ExpiringReads, ASmallStepBackFailsNoPlainPut) {
+  options_.expire_after = absl::Seconds(1);
+  Open();
+  Put("a", "1", 30);
+  time_->SetNow(At(30));
+  EXPECT_EQ(Get("a"), "-");
+  time_->SetNow(At(0));
+  Put("b", "2");
+  EXPECT_EQ(db_->GetExpiry({}, "b").value_or(At(0)), At(31));
+}
+
 TEST_F(ExpiringReads, AValueThatIsRenewedInTimeIsNeverMissing) {
   Open();
   int64_t until = 10;
