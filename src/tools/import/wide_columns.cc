@@ -17,6 +17,8 @@ struct IteratorLayout {
 };
 constexpr IteratorLayout kIteratorLayouts[] = {
     {"ppppppppp-p-", 9},     // As in RocksDB 7.8.
+    {"ppppppppp-p--", 9},    // As in RocksDB 8.9 to 9.0.
+    {"ppppppp--ppp-", 12},   // As in RocksDB 9.7.
     {"ppppppp---ppp-", 13},  // As in RocksDB 11.8.
 };
 constexpr size_t kDestructorSlots = 2;

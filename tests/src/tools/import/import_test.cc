@@ -253,6 +253,8 @@ TEST(WideColumnReader, CallsNothingInALayoutThatItDoesNotKnow) {
     return WideColumnReader::For(functions.data(), &addresses[2]).has_value();
   };
   EXPECT_TRUE(knows("ppppppp---ppp-"));
+  EXPECT_TRUE(knows("ppppppppp-p--"));
+  EXPECT_TRUE(knows("ppppppp--ppp-"));
   EXPECT_FALSE(knows("ppppppp---ppp--"));  // It has one more function.
   EXPECT_FALSE(knows("pppppppppp-"));      // It has no columns.
 }
