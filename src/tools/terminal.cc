@@ -3,7 +3,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <clocale>
 #include <cstdio>
+#include <cwchar>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -14,6 +16,28 @@ namespace {
 
 constexpr int kBarWidth = 32;
 constexpr int kLabelWidth = 26;
+
+// How many columns of a terminal UTF-8 text takes, whatever locale the user
+// has.
+size_t ColumnsOf(const std::string& text) {
+  static auto* const utf8 = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
+  auto* const before = ::uselocale(utf8);  // Null changes nothing.
+  size_t columns = 0;
+  for (size_t i = 0; i < text.size();) {
+    uint32_t code = static_cast<uint8_t>(text[i++]);
+    code &= code >= 0xF0   ? 0x07u
+            : code >= 0xE0 ? 0x0Fu
+            : code >= 0xC0 ? 0x1Fu
+                           : 0x7Fu;
+    for (; i < text.size() && (text[i] & 0xC0) == 0x80; ++i) {
+      code = code << 6 | (static_cast<uint8_t>(text[i]) & 0x3Fu);
+    }
+    const int width = ::wcwidth(static_cast<wchar_t>(code));
+    columns += width < 0 ? 1 : static_cast<size_t>(width);
+  }
+  ::uselocale(before);
+  return columns;
+}
 
 // One horizontal rule: corners and crossings around cells of these widths.
 std::string Rule(const std::vector<size_t>& widths, const char* left,
@@ -30,7 +54,7 @@ std::string Row(const std::vector<size_t>& widths,
                 const std::vector<std::string>& cells) {
   std::string line = "│";
   for (size_t column = 0; column < cells.size(); ++column) {
-    const std::string pad(widths[column] - cells[column].size(), ' ');
+    const std::string pad(widths[column] - ColumnsOf(cells[column]), ' ');
     const bool left = column == 0;
     absl::StrAppend(&line, " ", left ? cells[column] : pad,
                     left ? pad : cells[column], " │");
@@ -129,7 +153,7 @@ std::string Table::ToString() const {
   std::vector<size_t> widths(rows_.front().size());
   for (const std::vector<std::string>& row : rows_) {
     for (size_t i = 0; i < row.size(); ++i) {
-      widths[i] = std::max(widths[i], row[i].size());
+      widths[i] = std::max(widths[i], ColumnsOf(row[i]));
     }
   }
   std::string box = Rule(widths, "┌", "┬", "┐");

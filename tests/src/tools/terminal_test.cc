@@ -95,5 +95,16 @@ TEST(Progress, DrawsABarOrTheTextOfItsCaller) {
   EXPECT_NE(text.find("0 s  1,234"), std::string::npos) << text;
 }
 
+TEST(Table, AlignsByColumnsAndNotByBytes) {
+  Table table({"größe"});
+  table.AddRow({"日本"});
+  EXPECT_EQ(table.ToString(),
+            "┌───────┐\n"
+            "│ größe │\n"
+            "├───────┤\n"
+            "│ 日本  │\n"
+            "└───────┘\n");
+}
+
 }  // namespace
 }  // namespace lissom::tools::terminal_test
