@@ -9,7 +9,7 @@ lissom_library(cli_record
     record_json.cc row.cc text_source.cc
   COLD binary_files.cc
   DEPS lissom::cli_text lissom_api lissom::util absl::status absl::statusor
-    absl::strings nlohmann_json::nlohmann_json Iconv::Iconv)
+    absl::strings absl::time nlohmann_json::nlohmann_json Iconv::Iconv)
 
 lissom_library(cli_replacements SRCS replacements.cc DEPS lissom::db absl::status)
 lissom_library(cli_load_run SRCS load_run.cc
@@ -17,7 +17,7 @@ lissom_library(cli_load_run SRCS load_run.cc
 
 add_executable(lissom_cli)
 lissom_cold_sources(lissom_cli main.cc command.cc checkpoint.cc compact.cc dump.cc dumps.cc
-  backup_verb.cc repair_verb.cc
+  backup_verb.cc expiry.cc repair_verb.cc
   entries.cc families.cc format_flags.cc import_verb.cc load.cc load_target.cc man_page.cc merge.cc
   other_families.cc range_flags.cc read_meter.cc report_verb.cc saved_options.cc scan.cc server_directory.cc
   shell.cc state.cc state_json.cc verify.cc walk.cc)

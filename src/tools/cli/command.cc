@@ -213,6 +213,15 @@ std::string Cli::Advice(const absl::Status& status,
       return absl::StrCat("; give --comparator ", option);
     }
   }
+  if (message.find("(CURRENT is not lissom's)") != message.npos) {
+    return "; 'lissom import' copies a database of RocksDB or LevelDB";
+  }
+  // A repair helps neither a backup nor an unfinished checkpoint.
+  if (IsDataLoss(status) && !directory_.empty() && verb_ != "repair" &&
+      verb_ != "backup" && message.find("lissom repair") == message.npos &&
+      message.find("unfinished checkpoint") == message.npos) {
+    return "; restore a backup, or save the rest with 'lissom repair'";
+  }
   if (IsNotFound(status) && backslash_ && !escapes_ && !hex_) {
     return "; with -e, \\xNN and \\\\ in KEY are read as scan shows them";
   }
@@ -296,11 +305,11 @@ Arguments Cli::AddVerb(const VerbInfo& info,
   if (info.tables) {
     verb.AddOption("--compression", compression_,
                    "Of the tables that this writes: none, zstd or zstd:LEVEL "
-                   "(default: as lissom/options.h has it).")
+                   "(default: as the database was last used).")
         .ValueName("CODEC");
     AddNumber(verb, "--bloom-bits", bloom_bits_,
               "Filter bits a key of the tables that this writes; 0: no filter "
-              "(default: 10).");
+              "(default: as the database was last used, or 10).");
     AddNumber(verb, "--min-blob-size", min_blob_size_,
               "Store values of at least this many bytes in blob files; 0: none "
               "(default: as the database was last used).");
@@ -491,22 +500,37 @@ void Cli::ReadStored() {
   stored_.erase("");  // The default family has no name in the manifest.
   stored_[kDefaultFamily] = {manifest->comparator, MergeOperatorOf(*manifest),
                              apart.contains(0)};
-  saved_blob_sizes_ = SavedBlobSizes(*FileSystem::Posix(), directory_);
+  absl::StatusOr<std::optional<Options>> saved =
+      SavedSettings(*FileSystem::Posix(), directory_);
+  if (saved.ok()) {
+    saved_ = *std::move(saved);
+  } else {
+    Warn("going on without the saved options: " + MessageOf(saved.status()));
+  }
+}
+
+const ColumnFamilyOptions* Cli::SettingsOf(const std::string& name) const {
+  const bool exists = stored_.contains(name);
+  if (exists && !saved_.has_value()) return nullptr;
+  if (exists && name == kDefaultFamily) return &*saved_;
+  const auto& all = exists ? saved_->column_families : new_;
+  const auto found = all.find(name);
+  return found == all.end() ? nullptr : &found->second;
 }
 
 std::optional<size_t> Cli::BlobSizeOf(const std::string& name) const {
   if (min_blob_size_.has_value() && (!one_family_ || name == family_)) {
     return *min_blob_size_;
   }
-  const auto saved = saved_blob_sizes_.find(name);
-  if (saved != saved_blob_sizes_.end()) return saved->second;
+  if (const auto* const saved = SettingsOf(name)) return saved->min_blob_size;
   const auto stored = stored_.find(name);
   if (stored == stored_.end() || !stored->second.has_blob_files) return 0;
   return std::nullopt;
 }
 
 Options Cli::DbOptions() const {
-  Options options;
+  Options options = saved_.value_or(Options());
+  options.column_families.clear();
   static_cast<ColumnFamilyOptions&>(options) = FamilyOptions(kDefaultFamily);
   for (const auto& [name, stored] : stored_) {
     if (name != kDefaultFamily) {
@@ -517,20 +541,26 @@ Options Cli::DbOptions() const {
 }
 
 ColumnFamilyOptions Cli::FamilyOptions(const std::string& name) const {
-  ColumnFamilyOptions options;
+  const ColumnFamilyOptions* const saved = SettingsOf(name);
+  ColumnFamilyOptions options =
+      saved == nullptr ? ColumnFamilyOptions() : *saved;
   const auto found = stored_.find(name);
   Stored stored;
   if (found != stored_.end()) {
     stored = found->second;
-  } else if (new_orders_.contains(name)) {
-    stored.comparator = new_orders_.at(name);
+  } else {
+    stored.comparator = options.comparator->Name();
   }
-  options.merge_operator = FindStockMergeOperator(stored.merge_operator);
+  if (!stored.merge_operator.empty()) {
+    options.merge_operator = FindStockMergeOperator(stored.merge_operator);
+    options.expire_after = absl::ZeroDuration();  // OPTIONS may be older.
+  }
   const bool reverse =
       comparator_.has_value() && name == family_
           ? comparator_ == "reverse-bytewise"
           : stored.comparator == ReverseBytewiseComparator()->Name();
-  if (reverse) options.comparator = ReverseBytewiseComparator();
+  options.comparator =
+      reverse ? ReverseBytewiseComparator() : BytewiseComparator();
   if (compression_.has_value()) {
     options.compression = {*CompressionOf(*compression_)};
   }
@@ -543,15 +573,26 @@ ColumnFamilyOptions Cli::FamilyOptions(const std::string& name) const {
   return options;
 }
 
-absl::Status Cli::SetOrderIfNew(const std::string& family,
-                                const std::string& comparator) {
+absl::Status Cli::SetOptionsIfNew(const std::string& family,
+                                  const std::string& comparator,
+                                  const std::string& settings) {
   if (comparator != BytewiseComparator()->Name() &&
       comparator != ReverseBytewiseComparator()->Name()) {
     return absl::InvalidArgumentError(absl::StrCat(
         "the column family ", Named(family), " has the comparator ",
         Named(comparator), ", which is none of lissom's own"));
   }
-  new_orders_[family] = comparator;
+  LISSOM_ASSIGN_OR_RETURN(ColumnFamilyOptions options,
+                          SettingsOfDump(settings));
+  if (comparator != BytewiseComparator()->Name()) {
+    options.comparator = ReverseBytewiseComparator();
+  }
+  if (stored_.contains(family) &&
+      options.expire_after != FamilyOptions(family).expire_after) {
+    Warn(absl::StrCat("the column family ", Named(family),
+                      " exists, and keeps its own expire_after"));
+  }
+  new_[family] = std::move(options);
   return absl::OkStatus();
 }
 
@@ -587,6 +628,8 @@ absl::StatusOr<std::unique_ptr<DB>> Cli::OpenToWrite(const ToWrite& how) const {
   options.create_if_missing = how.create;
   if (!how.log) options.info_log = std::make_shared<NoLog>();
   options.rate_limiter = how.rate_limiter;
+  options.memory_budget = how.memory_budget;
+  options.reset_expiry_time = how.reset_expiry_time;
   if (how.merge_operator != nullptr) {
     ColumnFamilyOptions& its =
         family_ == kDefaultFamily ? options : options.column_families[family_];

@@ -127,8 +127,9 @@ class Cli {
   // Returns the options for opening the database, from --comparator,
   // --compression, --bloom-bits and --min-blob-size. Existing column families
   // get the comparator and the merge operator that the database names, if these
-  // are built in, and their saved min_blob_size.
+  // are built in, and their other saved settings.
   Options DbOptions() const;
+  ColumnFamilyOptions FamilyOptions(const std::string& name) const;
 
   // The column family that the verb works on: --family, or the default one.
   // With `create` it is created if it does not exist.
@@ -149,9 +150,10 @@ class Cli {
   }
   // If the family is created later, it gets the comparator of this name, unless
   // --comparator names another. kInvalidArgument: the comparator is not built
-  // in.
-  absl::Status SetOrderIfNew(const std::string& family,
-                             const std::string& comparator);
+  // in, or the settings, which are those of a dump, are wrong.
+  absl::Status SetOptionsIfNew(const std::string& family,
+                               const std::string& comparator,
+                               const std::string& settings);
 
   // These open the database at directory(). OpenToRead writes nothing, and
   // allows a concurrent writer. OpenToWrite locks the database, and creates it
@@ -167,6 +169,8 @@ class Cli {
     // The merge operator of family(). If null, the stored one is used, provided
     // that it is built in.
     std::shared_ptr<const MergeOperator> merge_operator = nullptr;
+    std::optional<size_t> memory_budget = std::nullopt;
+    bool reset_expiry_time = false;
   };
   absl::StatusOr<std::unique_ptr<DB>> OpenToWrite(const ToWrite& how) const;
   // Returns the name of the merge operator that a column family's data needs.
@@ -198,7 +202,8 @@ class Cli {
   absl::Status RunVerb();
   void ReadStored();
   absl::Status ReadFamilyName();  // Applies --escapes to it.
-  ColumnFamilyOptions FamilyOptions(const std::string& name) const;
+  // The saved settings of a family, or those of SetOptionsIfNew. May be null.
+  const ColumnFamilyOptions* SettingsOf(const std::string& name) const;
   // Nullopt: the family has blob files, and neither the flag nor the file
   // OPTIONS has its size.
   std::optional<size_t> BlobSizeOf(const std::string& name) const;
@@ -225,8 +230,8 @@ class Cli {
     bool has_blob_files = false;
   };
   std::map<std::string, Stored> stored_;
-  std::map<std::string, size_t> saved_blob_sizes_;
-  std::map<std::string, std::string> new_orders_;  // See SetOrderIfNew.
+  std::optional<Options> saved_;
+  std::map<std::string, ColumnFamilyOptions> new_;  // See SetOptionsIfNew.
   std::optional<std::string> compression_;
   std::optional<uint64_t> bloom_bits_;
   std::optional<uint64_t> min_blob_size_;

@@ -3,14 +3,17 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "src/tools/cli/expiry.h"
 #include "src/tools/cli/new_file.h"
 #include "src/tools/cli/other_families.h"
 #include "src/tools/cli/range_flags.h"
 #include "src/tools/cli/record.h"
+#include "src/tools/cli/saved_options.h"
 #include "src/tools/cli/signals.h"
 #include "src/tools/cli/transfer.h"
 #include "src/tools/cli/walk.h"
@@ -47,6 +50,45 @@ absl::StatusOr<std::vector<WalkOptions>> WalksOf(const Cli& cli,
   return walks;
 }
 
+// Gives a writer the times of expiry, and counts those that it cannot hold.
+class DumpedTimes {
+ public:
+  DumpedTimes(const Cli& cli, DB& db, RecordWriter& writer)
+      : cli_(cli), reader_(cli, db), writer_(writer) {}
+
+  void BeginFamily(WalkOptions& walk) {
+    walk.read.snapshot = reader_.snapshot();
+    family_ = walk.family;
+    puts_expire_ =
+        cli_.FamilyOptions(std::string(family_.name())).expire_after !=
+        absl::ZeroDuration();
+  }
+  absl::Status Add(std::string_view key) {
+    LISSOM_ASSIGN_OR_RETURN(const std::optional<absl::Time> time,
+                            reader_.Of(family_, key));
+    if (time.has_value()) {
+      if (!writer_.SetExpiry(*time)) ++lost_;
+    } else if (puts_expire_) {  // A load must not give it a time.
+      writer_.SetExpiry(absl::InfiniteFuture());
+    }
+    return absl::OkStatus();
+  }
+  void Report() const {
+    if (lost_ == 0) return;
+    cli_.Warn(
+        absl::StrCat("values that were written without their time of expiry: ",
+                     WithCommas(lost_), "; --format jsonl carries it"));
+  }
+
+ private:
+  const Cli& cli_;
+  const ExpiryReader reader_;
+  RecordWriter& writer_;
+  ColumnFamily family_;
+  bool puts_expire_ = false;
+  uint64_t lost_ = 0;
+};
+
 absl::Status DumpTo(Cli& cli, DB& db, const std::vector<WalkOptions>& walks,
                     RecordWriter& writer, Output& out) {
   Signals signals;
@@ -60,16 +102,20 @@ absl::Status DumpTo(Cli& cli, DB& db, const std::vector<WalkOptions>& walks,
   std::string text;
   for (const WalkOptions& walk : walks) {
     const std::string name(walk.family.name());
-    writer.Announce(name, cli.OrderOf(name)->Name(), &text);
+    writer.Announce(name, cli.OrderOf(name)->Name(),
+                    DumpedSettings(cli.FamilyOptions(name)), &text);
   }
   out.Write(text);
-  for (const WalkOptions& walk : walks) {
+  DumpedTimes times(cli, db, writer);
+  for (WalkOptions walk : walks) {
     writer.BeginFamily(walk.family.name());
+    times.BeginFamily(walk);
     LISSOM_RETURN_IF_ERROR(
         Walk(db, walk,
              [&](std::string_view key, std::string_view value, bool* more) {
                LISSOM_RETURN_IF_ERROR(signals.Check());
                text.clear();
+               LISSOM_RETURN_IF_ERROR(times.Add(key));
                LISSOM_RETURN_IF_ERROR(writer.Add(key, value, &text));
                out.Write(text);
                progress.Add();
@@ -80,7 +126,10 @@ absl::Status DumpTo(Cli& cli, DB& db, const std::vector<WalkOptions>& walks,
   text.clear();
   writer.Finish(&text);
   out.Write(text);
-  return out.Flush();
+  LISSOM_RETURN_IF_ERROR(out.Flush());
+  progress.Erase();
+  times.Report();
+  return absl::OkStatus();
 }
 
 absl::Status DumpToFile(Cli& cli, const DumpFlags& flags, DB& db,

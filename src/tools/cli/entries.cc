@@ -10,7 +10,10 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "db/options/option_values.h"
 #include "lissom/db.h"
+#include "src/tools/cli/expiry.h"
 #include "src/tools/cli/merge.h"
 #include "src/tools/cli/other_families.h"
 #include "src/tools/cli/range_flags.h"
@@ -24,6 +27,7 @@ struct GetFlags {
   std::string key;
   bool raw = false;
   bool number = false;
+  bool expiry = false;
 };
 
 absl::Status Get(Cli& cli, const GetFlags& flags) {
@@ -35,19 +39,28 @@ absl::Status Get(Cli& cli, const GetFlags& flags) {
   if (flags.number && (flags.raw || cli.json())) {
     return UsageError("--number excludes --raw and --json");
   }
+  if (flags.expiry && (flags.raw || flags.number)) {
+    return UsageError("--expiry excludes --raw and --number");
+  }
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db, cli.OpenToRead());
   LISSOM_ASSIGN_OR_RETURN(const ColumnFamily family, cli.FamilyIn(*db));
   PinnedValue value;
-  const absl::Status found = db->Get(ReadOptions(), family, key, &value);
+  const ExpiryReader times(cli, *db);
+  const absl::Status found =
+      db->Get({.snapshot = times.snapshot()}, family, key, &value);
   if (IsNotFound(found)) NameOtherFamilies(cli, *db);
   LISSOM_RETURN_IF_ERROR(found);
+  LISSOM_ASSIGN_OR_RETURN(const std::optional<absl::Time> time,
+                          times.Of(family, key));
   if (flags.number) {
     LISSOM_ASSIGN_OR_RETURN(const std::string text, NumberText(value.view()));
     cli.out().Write(text + "\n");
   } else if (cli.json()) {
     std::string line;
-    AppendJsonRecord(key, value.view(), cli.hex(), &line);
+    AppendJsonRecord(key, value.view(), cli.hex(), &line, time);
     cli.out().Write(line + "\n");
+  } else if (flags.expiry) {
+    cli.out().Write(ExpiryText(time.value_or(absl::InfiniteFuture())) + "\n");
   } else if (flags.raw) {
     cli.out().Write(value.view());
   } else {
@@ -62,6 +75,7 @@ struct PutFlags {
   std::optional<std::string> value;
   bool from_stdin = false;
   bool create = false;
+  std::optional<std::string> expires;
 };
 
 // All bytes of stdin, as they are.
@@ -93,16 +107,30 @@ absl::StatusOr<std::string> ValueOf(const Cli& cli, const PutFlags& flags) {
   return cli.ParseBytes("VALUE", *flags.value);
 }
 
+absl::StatusOr<absl::Time> TimeOfFlag(const std::string& text) {
+  if (const std::optional<absl::Time> time = ParseExpiry(text)) return *time;
+  const std::optional<absl::Duration> life = ParseDurationValue(text);
+  if (life.has_value() && *life > absl::ZeroDuration())
+    return absl::Now() + *life;
+  return UsageError(
+      "--expires: give a duration such as 90s or 24h, a time such as "
+      "2031-05-01T12:00:00Z, or never");
+}
+
 absl::Status Put(Cli& cli, const PutFlags& flags) {
   LISSOM_ASSIGN_OR_RETURN(const std::string key,
                           cli.ParseBytes("KEY", flags.key));
   LISSOM_ASSIGN_OR_RETURN(const std::string value, ValueOf(cli, flags));
+  LISSOM_ASSIGN_OR_RETURN(const absl::Time time,
+                          TimeOfFlag(flags.expires.value_or("never")));
   LISSOM_ASSIGN_OR_RETURN(
       const std::unique_ptr<DB> db,
       cli.OpenToWrite({.create = flags.create, .log = false}));
   LISSOM_ASSIGN_OR_RETURN(const ColumnFamily family,
                           cli.FamilyIn(*db, flags.create));
-  LISSOM_RETURN_IF_ERROR(db->Put(WriteOptions(), family, key, value));
+  LISSOM_RETURN_IF_ERROR(flags.expires.has_value()
+                             ? db->PutWithExpiry({}, family, key, value, time)
+                             : db->Put({}, family, key, value));
   return db->Close();  // Close makes the entry durable.
 }
 
@@ -190,12 +218,14 @@ void AddGet(Cli& cli) {
                "Print the value's bytes as they are, and no newline.");
   verb.AddFlag("--number", flags->number,
                "Print a counter of lissom.UInt64Add as a signed number.");
+  verb.AddFlag("--expiry", flags->expiry,
+               "Print when the value expires, instead of the value.");
 }
 
 void AddPut(Cli& cli) {
   auto flags = std::make_shared<PutFlags>();
   Arguments verb = cli.AddVerb({.name = "put",
-                                .what = "Store a value under a key, for good.",
+                                .what = "Store a value under a key, durably.",
                                 .family = true,
                                 .hex = true,
                                 .escapes = true,
@@ -205,6 +235,11 @@ void AddPut(Cli& cli) {
   verb.AddOption("VALUE", flags->value, "The value.");
   verb.AddFlag("--stdin", flags->from_stdin,
                "The value is what stdin holds, byte for byte.");
+  verb.AddOption("--expires", flags->expires,
+                 "After a duration such as 24h, at a time such as "
+                 "2031-05-01T12:00:00Z, or never (default: as the family's "
+                 "expire_after says).")
+      .ValueName("WHEN");
   verb.AddFlag("--create", flags->create,
                "Create the database and the column family if they do not "
                "exist. The parent directory must exist.");

@@ -15,6 +15,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
+#include "db/options/option_values.h"
 #include "src/tools/cli/load_target.h"
 #include "src/tools/cli/record.h"
 #include "src/tools/cli/signals.h"
@@ -38,6 +39,7 @@ struct LoadFlags {
   bool create = false;
   bool skip_bad = false;
   std::optional<uint64_t> batch = std::nullopt;
+  size_t memory = size_t{64} << 20;
 };
 
 // Counter shows on a terminal how many records were read. It is used if the
@@ -75,7 +77,8 @@ class Loader {
         batch_records_(flags.batch.value_or(kBatchRecords)),
         batch_bytes_(flags.batch.has_value() ? WriteBatch::kMaxBatchBytes
                                              : kBatchBytes),
-        target_(cli, flags.create, /*may_ingest=*/!flags.batch.has_value()) {}
+        target_(cli, flags.create, /*may_ingest=*/!flags.batch.has_value(),
+                flags.memory) {}
 
   absl::Status Run() {
     // With --create, the database is opened only when there is something to
@@ -388,6 +391,18 @@ void AddLoad(Cli& cli) {
   AddNumber(verb, "--batch", flags->batch,
             "Records that are written at once, all or none (default: 1000, or "
             "4 MiB of them).");
+  verb.AddOptionCallback(
+          "--memory",
+          [flags](const std::string& text) {
+            flags->memory = ParseSizeValue(text).value_or(0);
+            return flags->memory >= size_t{4} << 20 &&
+                           flags->memory <= size_t{1} << 46
+                       ? absl::OkStatus()
+                       : absl::InvalidArgumentError(
+                             "give a size from 4MiB to 64TiB");
+          },
+          "The memory budget of the database (default: 64MiB).")
+      .ValueName("SIZE");
 }
 
 }  // namespace lissom::tools

@@ -34,10 +34,12 @@ class LoadRun {
   static constexpr uint64_t kSmallInputBytes = uint64_t{16} << 20;
   static constexpr size_t kFullBytes = size_t{32} << 20;
 
-  // False: the family stores values apart, which ingested tables cannot.
+  // False: the family stores values apart or lets them expire, which a run
+  // cannot.
   static bool Suits(const DB& db, const ColumnFamily& family) {
     const absl::StatusOr<ColumnFamilyOptions> options = db.GetOptions(family);
-    return options.ok() && options->min_blob_size == 0;
+    return options.ok() && options->min_blob_size == 0 &&
+           options->expire_after == absl::ZeroDuration();
   }
 
   // `db` is in `directory`, and outlives the run.

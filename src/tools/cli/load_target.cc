@@ -25,6 +25,12 @@ class LoadTarget::Router final : public WriteBatch::Handler {
     }
     return absl::OkStatus();
   }
+  // There is no run then.
+  absl::Status PutWithExpiry(std::string_view key, std::string_view value,
+                             absl::Time expires_at) override {
+    batch.PutWithExpiry(owners_[next_++]->handle, key, value, expires_at);
+    return absl::OkStatus();
+  }
   absl::Status Delete(std::string_view) override {
     return absl::InternalError("a load deletes nothing");
   }
@@ -43,19 +49,25 @@ absl::Status LoadTarget::Add(const Record& record) {
   const auto [family, is_new] = families_.try_emplace(name);
   if (is_new) unopened_.push_back(name);
   if (record.comparator.has_value()) {
-    return is_new ? cli_.SetOrderIfNew(name, *record.comparator)
-                  : absl::OkStatus();
+    return is_new
+               ? cli_.SetOptionsIfNew(name, *record.comparator, record.settings)
+               : absl::OkStatus();
   }
-  batch_.Put(record.key, record.value);
+  if (record.expires.has_value()) {
+    batch_.PutWithExpiry(record.key, record.value, *record.expires);
+    may_ingest_ = false;
+  } else {
+    batch_.Put(record.key, record.value);
+  }
   owners_.push_back(&family->second);
-  if (!run_.has_value()) family->second.keys.push_back(record.key);
+  family->second.keys.push_back(record.key);
   return absl::OkStatus();
 }
 
 absl::Status LoadTarget::Open() {
   if (db_ == nullptr) {
     absl::StatusOr<std::unique_ptr<DB>> db =
-        cli_.OpenToWrite({.create = create_});
+        cli_.OpenToWrite({.create = create_, .memory_budget = memory_budget_});
     if (IsNoDatabase(db.status())) {
       return WithMessage(db.status(), absl::StrCat(db.status().message(),
                                                    "; --create makes one"));
@@ -80,7 +92,9 @@ absl::Status LoadTarget::Open() {
 
 absl::Status LoadTarget::Write() {
   if (owners_.empty()) return absl::OkStatus();
-  if (run_.has_value()) return AddToRun();
+  if (run_.has_value() && may_ingest_) return AddToRun();
+  LISSOM_RETURN_IF_ERROR(Settle());  // The run has earlier records.
+  run_.reset();
   Replacements replaced;
   bool only_default = true;
   for (Family* const family : owners_) {
@@ -104,6 +118,7 @@ absl::Status LoadTarget::Write() {
 }
 
 absl::Status LoadTarget::AddToRun() {
+  for (Family* const family : owners_) family->keys.clear();  // See Settle.
   Router router(owners_, &*run_);
   absl::Status added = Guarded([&] { return batch_.Iterate(&router); });
   if (!added.ok()) {

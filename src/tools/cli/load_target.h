@@ -12,6 +12,7 @@
 #ifndef LISSOM_SRC_TOOLS_CLI_LOAD_TARGET_H_
 #define LISSOM_SRC_TOOLS_CLI_LOAD_TARGET_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -31,10 +32,13 @@ namespace lissom::tools {
 class LoadTarget {
  public:
   // With `create`, the database and the families are created if need be.
-  // Without `may_ingest`, or with a family that stores values apart, each batch
-  // is written at once.
-  LoadTarget(Cli& cli, bool create, bool may_ingest)
-      : cli_(cli), create_(create), may_ingest_(may_ingest) {}
+  // Without `may_ingest`, or with values that expire or are stored apart, each
+  // batch is written at once.
+  LoadTarget(Cli& cli, bool create, bool may_ingest, size_t memory_budget)
+      : cli_(cli),
+        create_(create),
+        may_ingest_(may_ingest),
+        memory_budget_(memory_budget) {}
 
   // Adds an entry to the batch, or notes a family that the record announces. A
   // record without a family goes to the family of the command line.
@@ -70,6 +74,7 @@ class LoadTarget {
   Cli& cli_;
   const bool create_;
   bool may_ingest_;
+  const size_t memory_budget_;
   std::unique_ptr<DB> db_;
   std::map<std::string, Family> families_;
   std::vector<std::string> unopened_;  // In the order in which they appeared.

@@ -3,6 +3,7 @@
 #include "src/tools/cli/command.h"
 #include "src/tools/cli/dumps.h"
 #include "src/tools/cli/entries.h"
+#include "src/tools/cli/expiry.h"
 #include "src/tools/cli/import_verb.h"
 #include "src/tools/cli/merge.h"
 #include "src/tools/cli/report_verb.h"
@@ -15,11 +16,13 @@ namespace {
 
 // In the order in which --help lists them.
 constexpr void (*kVerbs[])(Cli&) = {
-    AddGet,          AddPut,       AddDelete,   AddMerge,        AddScan,
-    AddLoad,         AddDump,      AddFamilies, AddCreateFamily, AddDropFamily,
-    AddStats,        AddShape,     AddProperty, AddVerify,       AddCompact,
-    AddCheckpoint,   AddBackup,    AddRepair,   AddShell,        AddWalDump,
-    AddManifestDump, AddTableDump, AddBlobDump, AddReport,       AddImport,
+    AddGet,          AddPut,          AddDelete,     AddMerge,
+    AddScan,         AddLoad,         AddDump,       AddFamilies,
+    AddCreateFamily, AddDropFamily,   AddStats,      AddShape,
+    AddProperty,     AddVerify,       AddCompact,    AddCheckpoint,
+    AddBackup,       AddRepair,       AddResetClock, AddShell,
+    AddWalDump,      AddManifestDump, AddTableDump,  AddBlobDump,
+    AddReport,       AddImport,
 };
 
 int Main(int argc, char** argv) {

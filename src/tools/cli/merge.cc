@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "lissom/db.h"
 #include "src/tools/cli/text.h"
+#include "src/tools/import/merge_rule.h"
 #include "util/coding.h"
 #include "util/merge_operator.h"
 #include "util/status_macros.h"
@@ -31,7 +32,9 @@ struct MergeFlags {
 absl::StatusOr<std::shared_ptr<const MergeOperator>> OperatorOf(
     const Cli& cli, const MergeFlags& flags) {
   if (flags.merge_operator.has_value()) {
-    auto named = FindStockMergeOperator(*flags.merge_operator);
+    // The names that `import` takes work, too, if lissom has the operator.
+    auto named = FindSourceOperator(*flags.merge_operator);
+    if (named != nullptr) named = FindStockMergeOperator(named->Name());
     if (named != nullptr) return named;
     return UsageError(
         absl::StrCat("--operator: '", ToReadable(*flags.merge_operator, 64),

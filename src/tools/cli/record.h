@@ -33,6 +33,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "lissom/write_batch.h"
 #include "src/tools/cli/line_reader.h"
 
@@ -45,6 +46,9 @@ struct Record {
   std::string family;
   // If set, the record is not an entry. It announces the family and its order.
   std::optional<std::string> comparator;
+  std::string settings = {};  // Of the family that is announced.
+  // Only in jsonl. Nullopt: as the expire_after of its family says.
+  std::optional<absl::Time> expires = std::nullopt;
 };
 
 // How keys and values are written in tsv.
@@ -114,6 +118,8 @@ class RecordWriter {
   // format cannot hold it.
   virtual absl::Status Add(std::string_view key, std::string_view value,
                            std::string* text) = 0;
+  // Gives the next entry a time. False: the format has no place for it.
+  virtual bool SetExpiry(absl::Time /*time*/) { return false; }
   // What follows the last entry.
   virtual void Finish(std::string* /*text*/) {}
 
@@ -121,7 +127,7 @@ class RecordWriter {
   // call of BeginFamily. Without RecordFormat::all_families both do nothing.
   virtual void Announce(std::string_view /*family*/,
                         std::string_view /*comparator*/,
-                        std::string* /*text*/) {}
+                        std::string_view /*settings*/, std::string* /*text*/) {}
   virtual void BeginFamily(std::string_view /*family*/) {}
 
   // Appends a message about each thing that other programs may misread.

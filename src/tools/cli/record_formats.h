@@ -4,9 +4,11 @@
 #define LISSOM_SRC_TOOLS_CLI_RECORD_FORMATS_H_
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "absl/time/time.h"
 #include "src/tools/cli/record.h"
 
 namespace lissom::tools {
@@ -39,7 +41,11 @@ std::unique_ptr<RecordWriter> NewJsonWriter(const RecordFormat& format);
 
 // One line of jsonl, without a newline. `hex`: even if the bytes are UTF-8.
 void AppendJsonRecord(std::string_view key, std::string_view value, bool hex,
-                      std::string* text);
+                      std::string* text,
+                      std::optional<absl::Time> expires = std::nullopt);
+// "2031-05-01T12:00:00Z" or "never". Nullopt: the text is no such time.
+std::string ExpiryText(absl::Time time);
+std::optional<absl::Time> ParseExpiry(const std::string& text);
 // "text" with the escapes of JSON. Requires: it is UTF-8.
 void AppendJsonString(std::string_view text, std::string* to);
 

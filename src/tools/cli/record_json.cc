@@ -1,6 +1,6 @@
 // jsonl has three forms:
 //
-// - Entries: {"key":"k","value":"v"}.
+// - Entries: {"key":"k","value":"v"}, perhaps with "expires".
 // - Any objects, with RecordFormat::key_column. The line is the value.
 // - A whole database, with RecordFormat::all_families:
 //
@@ -8,7 +8,8 @@
 //     {"family":"users","key":"k","value":"v"}
 //     {"records":1}
 //
-//   The first kind of line carries empty families and the order of keys. If
+//   The first kind of line carries empty families and the order of keys, and in
+//   "options" the settings that are not the default ones. If
 //   there is one, the last line must be there, too: it shows that the dump was
 //   not cut short.
 #include <algorithm>
@@ -136,9 +137,10 @@ class RecordParser final : public LineParser {
 
 bool RecordParser::key(string_t& name) {
   const bool of_entry = name == "key" || name == "key_hex" || name == "value" ||
-                        name == "value_hex";
+                        name == "value_hex" || name == "expires";
   const bool of_families = name == "family" || name == "family_hex" ||
-                           name == "comparator" || name == "records";
+                           name == "comparator" || name == "options" ||
+                           name == "records";
   if (!of_entry && !(of_families && all_families_)) {
     const char* const advice =
         all_families_ ? ""
@@ -269,10 +271,13 @@ void AppendMember(std::string_view name, std::string_view bytes, bool hex,
 }
 
 void AppendEntry(std::string_view key, std::string_view value, bool hex,
-                 std::string* text) {
+                 std::optional<absl::Time> expires, std::string* text) {
   AppendMember("key", key, hex, text);
   *text += ',';
   AppendMember("value", value, hex, text);
+  if (!expires.has_value()) return;
+  *text += ',';
+  AppendMember("expires", ExpiryText(*expires), false, text);
 }
 
 LineLimits JsonLimits(const RecordFormat& format) {
@@ -327,7 +332,11 @@ class JsonReader final : public LineFormatReader {
     const bool announces = parser.Has("comparator");
     if (!is_end && !announces) ++count_;  // Broken records count, too.
     LISSOM_RETURN_IF_ERROR(parsed);
-    if ((is_end && parser.size() > 1) || (announces && parser.size() > 2)) {
+    const bool has_options = parser.Has("options");
+    if (has_options && !announces)
+      return Invalid("'options' needs 'comparator'");
+    if ((is_end && parser.size() > 1) ||
+        (announces && parser.size() > (has_options ? 3u : 2u))) {
       return Invalid(
           "'records' must stand alone, and 'comparator' only with 'family'");
     }
@@ -340,12 +349,18 @@ class JsonReader final : public LineFormatReader {
     }
     if (announces) {
       LISSOM_ASSIGN_OR_RETURN(record->comparator, parser.Take("comparator"));
+      record->settings = parser.Take("options").value_or("");
       needs_end_ = counted_;
       return true;
     }
     LISSOM_ASSIGN_OR_RETURN(record->key, parser.Take("key"));
     LISSOM_ASSIGN_OR_RETURN(record->value, parser.Take("value"));
-    return true;
+    record->expires.reset();
+    if (!parser.Has("expires")) return true;
+    record->expires = ParseExpiry(*parser.Take("expires"));
+    if (record->expires.has_value()) return true;
+    return Invalid(
+        "'expires' is neither a time such as 2031-05-01T12:00:00Z nor never");
   }
 
   absl::StatusOr<bool> CheckCount(const std::string& said) {
@@ -379,11 +394,15 @@ class JsonWriter final : public RecordWriter {
       : hex_(format.hex), all_families_(format.all_families) {}
 
   void Announce(std::string_view family, std::string_view comparator,
-                std::string* text) override {
+                std::string_view settings, std::string* text) override {
     if (!all_families_) return;
     BeginFamily(family);
     *text += start_;
     AppendMember("comparator", comparator, false, text);
+    if (!settings.empty()) {
+      *text += ',';
+      AppendMember("options", settings, false, text);
+    }
     *text += "}\n";
   }
   void BeginFamily(std::string_view family) override {
@@ -396,9 +415,13 @@ class JsonWriter final : public RecordWriter {
                    std::string* text) override {
     ++count_;
     *text += start_;
-    AppendEntry(key, value, hex_, text);
+    AppendEntry(key, value, hex_, std::exchange(expires_, std::nullopt), text);
     *text += "}\n";
     return absl::OkStatus();
+  }
+  bool SetExpiry(absl::Time time) override {
+    expires_ = time;
+    return true;
   }
   void Finish(std::string* text) override {
     if (all_families_) absl::StrAppend(text, "{\"records\":", count_, "}\n");
@@ -407,7 +430,8 @@ class JsonWriter final : public RecordWriter {
  private:
   const bool hex_;
   const bool all_families_;
-  std::string start_ = "{";  // What each line begins with.
+  std::string start_ = "{";            // What each line begins with.
+  std::optional<absl::Time> expires_;  // Of the next entry.
   uint64_t count_ = 0;
 };
 
@@ -434,10 +458,24 @@ void AppendJsonString(std::string_view text, std::string* to) {
 }
 
 void AppendJsonRecord(std::string_view key, std::string_view value, bool hex,
-                      std::string* text) {
+                      std::string* text, std::optional<absl::Time> expires) {
   *text += '{';
-  AppendEntry(key, value, hex, text);
+  AppendEntry(key, value, hex, expires, text);
   *text += '}';
+}
+
+std::string ExpiryText(absl::Time time) {
+  if (time == absl::InfiniteFuture()) return "never";
+  return absl::FormatTime("%Y-%m-%dT%H:%M:%E*SZ", time, absl::UTCTimeZone());
+}
+
+std::optional<absl::Time> ParseExpiry(const std::string& text) {
+  absl::Time time = absl::InfiniteFuture();
+  if (text == "never" ||
+      absl::ParseTime(absl::RFC3339_full, text, &time, nullptr)) {
+    return time;
+  }
+  return std::nullopt;
 }
 
 }  // namespace lissom::tools

@@ -1,21 +1,28 @@
-// The verbs that write keep the min_blob_size with which a database was last
-// used. With the default of 0, a compaction would move values from blob files
-// back into tables.
+// The verbs keep the settings with which a database was last used. They do not
+// simply set use_saved_options, because a flag may ask for a default value, and
+// because this program lacks the user's compaction filters.
 #ifndef LISSOM_SRC_TOOLS_CLI_SAVED_OPTIONS_H_
 #define LISSOM_SRC_TOOLS_CLI_SAVED_OPTIONS_H_
 
-#include <cstddef>
-#include <map>
+#include <optional>
 #include <string>
 
+#include "absl/status/statusor.h"
 #include "lissom/file_system.h"
+#include "lissom/options.h"
 
 namespace lissom::tools {
 
-// Returns the min_blob_size of each column family that the file OPTIONS names.
-// The result is empty if the file is missing, damaged or not lissom's.
-std::map<std::string, size_t> SavedBlobSizes(FileSystem& files,
-                                             const std::string& directory);
+// Returns the settings in the file OPTIONS, or nullopt if there is none. In
+// place of a compaction filter they have one that keeps all values, so that the
+// file goes on naming it.
+absl::StatusOr<std::optional<Options>> SavedSettings(
+    FileSystem& files, const std::string& directory);
+
+// The settings of one family as a dump has them, and back. The text has neither
+// the comparator nor a filter.
+std::string DumpedSettings(ColumnFamilyOptions options);
+absl::StatusOr<ColumnFamilyOptions> SettingsOfDump(const std::string& text);
 
 }  // namespace lissom::tools
 

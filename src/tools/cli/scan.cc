@@ -1,8 +1,10 @@
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "src/tools/cli/expiry.h"
 #include "src/tools/cli/other_families.h"
 #include "src/tools/cli/range_flags.h"
 #include "src/tools/cli/record_formats.h"
@@ -18,6 +20,7 @@ struct ScanFlags {
   bool reverse = false;
   bool keys_only = false;
   bool count = false;
+  bool expiry = false;
 };
 
 absl::Status PrintCount(Cli& cli, DB& db, const WalkOptions& walk) {
@@ -40,15 +43,26 @@ absl::Status Scan(Cli& cli, const ScanFlags& flags) {
   LISSOM_ASSIGN_OR_RETURN(walk.family, cli.FamilyIn(*db));
   NameOtherFamilies(cli, *db);
   if (flags.count) return PrintCount(cli, *db, walk);
+  const ExpiryReader times(cli, *db);
+  walk.read.snapshot = times.snapshot();
   std::string line;
   return Walk(*db, walk,
-              [&](std::string_view key, std::string_view value, bool* more) {
+              [&](std::string_view key, std::string_view value,
+                  bool* more) -> absl::Status {
+                std::optional<absl::Time> time;
+                if (cli.json() || flags.expiry) {
+                  LISSOM_ASSIGN_OR_RETURN(time, times.Of(walk.family, key));
+                }
                 line.clear();
                 if (cli.json()) {
-                  AppendJsonRecord(key, value, cli.hex(), &line);
+                  AppendJsonRecord(key, value, cli.hex(), &line, time);
                 } else {
                   line = cli.Show(key);
                   if (!flags.keys_only) line += '\t' + cli.Show(value);
+                  if (flags.expiry) {
+                    line += '\t' +
+                            ExpiryText(time.value_or(absl::InfiniteFuture()));
+                  }
                 }
                 line += '\n';
                 cli.out().Write(line);
@@ -75,6 +89,8 @@ void AddScan(Cli& cli) {
                "From the last key of the range to its first.");
   verb.AddFlag("--keys", flags->keys_only, "Only the keys.");
   verb.AddFlag("--count", flags->count, "Only the number of keys.");
+  verb.AddFlag("--expiry", flags->expiry,
+               "Add a column that says when each value expires.");
 }
 
 }  // namespace lissom::tools

@@ -4,10 +4,14 @@
 #include <string>
 #include <string_view>
 
+#include "absl/time/clock.h"
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "lissom/compaction_filter.h"
 #include "lissom/db.h"
 #include "tests/src/tools/cli/transcript.h"
 #include "tests/support/by_length.h"
+#include "util/manual_clock.h"
 
 namespace lissom::tools::families_test {
 namespace {
@@ -44,6 +48,39 @@ TEST(Families, AreListedWithoutTheirComparators) {
             "lissom: families: entries in logs are not counted: db: column "
             "family words was created with comparator test.ByLength, and is "
             "opened with lissom.BytewiseComparator\n");
+}
+
+struct NoFilters final : CompactionFilterFactory {
+  std::unique_ptr<CompactionFilter> Create(
+      const CompactionFilter::Context&) override {
+    return nullptr;
+  }
+};
+
+TEST(Families, KeepTheirSettingsWhileAWrongClockIsCured) {
+  Shell shell;
+  std::string directory = shell.Run("pwd");
+  directory.back() = '/';  // It was a newline.
+  const absl::Time ahead = absl::Now() + absl::Hours(1000);
+  Options options;
+  options.create_if_missing = true;
+  options.keep_wal_bytes = 1 << 20;
+  options.expire_after = absl::Hours(1);
+  options.compaction_filter_factory = std::make_shared<NoFilters>();
+  options.clock = std::make_shared<ManualClock>(ahead);
+  const auto db = DB::Open(options, directory + "db").value();
+  ASSERT_TRUE(db->CreateColumnFamily(options, "same").ok());
+  ASSERT_TRUE(db->PutWithExpiry({}, "a", "1", ahead).ok());
+  ASSERT_FALSE(db->Get("a").ok());
+  ASSERT_TRUE(db->Close().ok());
+
+  const std::string saved = shell.Run("cat db/OPTIONS");
+  EXPECT_THAT(shell.Run("lissom put db b 2"),
+              ::testing::HasSubstr("reset-clock"));
+  EXPECT_EQ(
+      shell.Run("lissom reset-clock db; lissom put db b 2; lissom get db b"),
+      "2\n");
+  EXPECT_EQ(shell.Run("cat db/OPTIONS"), saved);
 }
 
 }  // namespace

@@ -80,5 +80,15 @@ TEST(Load, ALargeUnsortedInputStopsAtABrokenRecordLikeASmallOne) {
   EXPECT_EQ(wrong, 0);
 }
 
+TEST(Load, AValueWithATimeReplacesOneThatWaitsInARun) {
+  Shell shell;
+  EXPECT_EQ(shell.Run(R"(
+    { seq 7000 | awk '{ printf "{\"key\":\"%d\",\"value\":\"%4000s\"}\n", $1, "" }'
+      echo '{"key":"7000","value":"v","expires":"2131-05-01T12:00:00Z"}'
+    } | lissom load db -f jsonl --create 2> said
+    grep -o '1 of 7,001' said; lissom scan db --count; lissom get db 7000 --expiry)"),
+            "1 of 7,001\n7000\n2131-05-01T12:00:00Z\n");
+}
+
 }  // namespace
 }  // namespace lissom::tools::load_test

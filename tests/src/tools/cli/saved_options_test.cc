@@ -15,6 +15,16 @@ namespace {
 
 using Sizes = std::map<std::string, size_t>;
 
+Sizes SavedBlobSizes(FileSystem& files, const std::string& directory) {
+  const auto saved = SavedSettings(files, directory);
+  if (!saved.ok() || !saved->has_value()) return {};
+  Sizes sizes = {{"default", (*saved)->min_blob_size}};
+  for (const auto& [name, its] : (*saved)->column_families) {
+    sizes[name] = its.min_blob_size;
+  }
+  return sizes;
+}
+
 Sizes SizesIn(const std::string& text) {
   MemoryFileSystem files;
   EXPECT_TRUE(files.CreateDirectory("/db").ok());
