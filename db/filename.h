@@ -10,7 +10,7 @@
 //   BULK.000001.tmp     will be ingested; obsolete after a crash
 //   LOCK                is locked while the database is open
 //   LOG, LOG.old        the log for the operator
-//   OPTIONS             the options as text, for people and tools
+//   OPTIONS             the options as text (db/open/options_io.h)
 //   OPTIONS.tmp         will become OPTIONS; obsolete after a crash
 //
 // All numbers come from one counter and have at least six digits. No number is
