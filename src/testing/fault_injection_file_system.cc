@@ -340,7 +340,8 @@ FaultInjectionFileSystem::FaultInjectionFileSystem(
 
 FaultInjectionFileSystem::FaultInjectionFileSystem(
     std::shared_ptr<FileSystem> base, std::shared_ptr<Injector> injector)
-    : base_(std::move(base)), injector_(std::move(injector)) {}
+    : base_(base == nullptr ? Posix() : std::move(base)),
+      injector_(std::move(injector)) {}
 
 FaultInjectionFileSystem::~FaultInjectionFileSystem() = default;
 

@@ -8,6 +8,7 @@
 #include "lissom/db.h"
 #include "lissom/repair.h"
 #include "lissom/sst_file.h"
+#include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/update_iterator.h"
 #include "tests/db/backup/db_on_disk.h"
 
@@ -84,6 +85,8 @@ TEST(NullArguments, DoNotHarmTheStockObjects) {
     order->FindShortSuccessor(nullptr);
   }
   Executor::NewThreadPool()->Schedule(Executor::Priority::kLow, nullptr);
+  // As in Options, null stands for the files of the machine.
+  Must(FaultInjectionFileSystem(nullptr).GetFileInfo("."));
 }
 
 }  // namespace
