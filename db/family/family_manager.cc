@@ -130,6 +130,10 @@ absl::Status FamilyManager::DropAsLeader(Family& family) {
   edit.dropped_families.push_back(family.id);
   edit.needs_proof = true;
   if (deps_.families.Find(family.id) == nullptr) return DroppedFamilyError();
+  // An empty batch with a sync mark. Without it, damage of the writes before
+  // the drop would pass for a torn tail, and the drop would outlive them.
+  LISSOM_RETURN_IF_ERROR(deps_.writes.SyncLogs());
+  LISSOM_RETURN_IF_ERROR(deps_.writes.LogIngestion(/*sequences=*/0));
   {
     MutexLock lock(mu_);
     deps_.families.NoteDropped(deps_.families.FindShared(family.id));

@@ -101,7 +101,7 @@ class Replay {
       // A failed Resume may have left it. Its header then counts the sequences
       // of the writes that had failed before.
       LISSOM_ASSIGN_OR_RETURN(const bool empty, IsEmpty(number));
-      if (empty) return absl::OkStatus();
+      if (empty) return CheckMayBeUnregistered(number);
     }
     LISSOM_ASSIGN_OR_RETURN(const std::optional<SequenceNumber> begin,
                             BeginOf(header));
@@ -122,6 +122,20 @@ class Replay {
       LISSOM_RETURN_IF_ERROR(SearchLogForMarks(**reader));
     }
     return JudgeMarks();
+  }
+
+  // Open creates a manifest and then one log, and registers it before any other
+  // exists. Without that edit no missing log would show the loss of all later
+  // ones, and their tables would be removed.
+  absl::Status CheckMayBeUnregistered(uint64_t number) const {
+    const ManifestState& manifest = input_.manifest;
+    if (manifest.manifest_edits != 1 || !manifest.logs.empty() ||
+        number <= manifest.manifest_number + 1) {
+      return absl::OkStatus();
+    }
+    return CorruptionError(
+        ManifestFileName(input_.directory, manifest.manifest_number),
+        manifest.manifest_bytes, "all edits but the first are missing");
   }
 
   // Does the log have no record, only a header and perhaps zeros?
@@ -306,20 +320,24 @@ class Replay {
 
   // If the tables of a column family are ahead of the other families, the logs
   // were synced as far as these tables go, before the tables were installed.
+  // The same holds for ingested tables.
   absl::Status CheckReachesTables() const {
+    SequenceNumber needed = 0;
     for (const auto& flushed : input_.manifest.flushed_families) {
-      if (flushed.sequence <= result_.last_applied || !last_end_.has_value()) {
-        continue;
-      }
-      const SyncMark& at = break_.has_value() ? break_->at : last_end_->at;
-      return CorruptionError(
-          PathOf(at.log_number), at.offset,
-          absl::StrCat(
-              "the log is damaged: tables have changes up to sequence ",
-              flushed.sequence, ", and the logs only up to ",
-              result_.last_applied));
+      needed = std::max(needed, flushed.sequence);
     }
-    return absl::OkStatus();
+    for (const auto& entry : input_.manifest.tables) {
+      needed = std::max(needed, entry.table.global_sequence);
+    }
+    if (needed <= result_.last_applied || !last_end_.has_value()) {
+      return absl::OkStatus();
+    }
+    const SyncMark& at = break_.has_value() ? break_->at : last_end_->at;
+    return CorruptionError(
+        PathOf(at.log_number), at.offset,
+        absl::StrCat("the log is damaged: tables have changes up to sequence ",
+                     needed, ", and the logs only up to ",
+                     result_.last_applied));
   }
 
   // Does the recovery mode accept this break as the end of the logs?

@@ -30,6 +30,8 @@ class EditPrefix {
       LISSOM_ASSIGN_OR_RETURN(const VersionEdit edit,
                               VersionEdit::Decode(record.payload));
       LISSOM_RETURN_IF_ERROR(Apply(edit));
+      edits_ = ordinal;
+      bytes_ = reader->offset();
     }
     return reader->end().kind == LogReader::End::Kind::kClean
                ? absl::OkStatus()
@@ -41,6 +43,8 @@ class EditPrefix {
   void MoveTo(ManifestRemains& remains) {
     remains.has_state = true;
     remains.state = numbers_.ToState();
+    remains.state.manifest_edits = edits_;
+    remains.state.manifest_bytes = bytes_;
     for (auto& [number, entry] : tables_) {
       if (numbers_.WasDropped(entry.table.family)) {
         removed_.insert(number);
@@ -68,6 +72,8 @@ class EditPrefix {
   }
 
   ManifestNumbers numbers_;
+  uint64_t edits_ = 0;
+  uint64_t bytes_ = 0;
   std::map<uint64_t, VersionEdit::NewTable> tables_;
   std::set<uint64_t> removed_;
 };
@@ -93,6 +99,7 @@ absl::StatusOr<ManifestRemains> ReadManifestRemains(
     if (!edits.has_state()) continue;
     edits.MoveTo(remains);
     remains.state.manifest_number = number;
+    remains.state.is_torn = !read.ok();
     remains.is_whole = current.ok() ? remains.damage.ok() && number == *current
                                     : read.ok() && number == manifests.back();
     break;

@@ -133,7 +133,7 @@ class Repairer {
     });
     if (remains_.is_whole) LISSOM_RETURN_IF_ERROR(FollowManifest());
     TableSurvey survey(job_, remains_);
-    if (!has_levels_ || LacksFiles() || lacks_ingestion_) {
+    if (!has_levels_ || LacksFiles() || lacks_ingestion_ || known.is_torn) {
       LISSOM_RETURN_IF_ERROR(survey.Read(present_.tables, present_.blobs));
       // If files are gone or were ingested, and there are new ones, the
       // manifest may have lost its last edits.
@@ -142,6 +142,8 @@ class Repairer {
     // If the ingested tables are gone, too, any key may have lost a change.
     if (has_levels_) log_damage_.Update(lost_edit_);
     log_damage_.Update(torn_tail_);
+    // The invalid end may have been any number of edits.
+    if (known.is_torn) has_levels_ = false;
     if (!has_levels_ || !log_damage_.ok()) {
       LISSOM_RETURN_IF_ERROR(SurveyLogs());
     }
@@ -243,6 +245,9 @@ class Repairer {
     std::string reason = remains_.damage.ok()
                              ? "the manifest does not fit the other files"
                              : std::string(remains_.damage.message());
+    if (remains_.damage.ok() && remains_.state.is_torn) {
+      reason = "the end of the manifest is invalid";
+    }
     if (!survey.KnowsDefaultComparator()) {
       absl::StrAppend(&reason,
                       "; no file names the comparator of column family "
@@ -327,7 +332,10 @@ class Repairer {
   absl::Status SalvageLogs() {
     if (has_levels_) NoteFamiliesOfLogs();
     LISSOM_RETURN_IF_ERROR(logs_->WriteTables(tables_));
-    if (!has_levels_) ReportDoubtfulReplays();
+    if (!has_levels_) {
+      ReportDoubtfulReplays();
+      ReportDoubtfulFamilies();
+    }
     log_damage_.Update(logs_->loss());
     if (!log_damage_.ok()) {
       job_.Hurt({.reason = std::string(log_damage_.message())});
@@ -351,6 +359,22 @@ class Repairer {
                   "these keys come from the logs; a later ingestion or write "
                   "without the log may have deleted them");
       }
+    }
+  }
+
+  // A drop removes the tables of a family, but its changes stay in the logs.
+  void ReportDoubtfulFamilies() {
+    std::set<uint32_t> alive = {0};
+    for (const SavedTable& table : tables_) {
+      if (table.from != SavedTable::From::kLogs)
+        alive.insert(table.meta.family);
+    }
+    for (const SavedTable& table : tables_) {
+      if (alive.contains(table.meta.family)) continue;
+      job_.Hurt(HurtRange::Kind::kOlderValues, job_.NameOf(table.meta.family),
+                table.meta,
+                "only the logs have keys of this column family; a lost edit "
+                "may have dropped it");
     }
   }
 

@@ -1,2 +1,3 @@
 lissom_test(blob_salvage_test DEPS lissom::repair)
 lissom_test(repair_test DEPS lissom::db lissom::filename)
+lissom_test(every_record_test DEPS lissom::db lissom::filename lissom::wal TIMEOUT 900)

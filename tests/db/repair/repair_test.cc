@@ -13,6 +13,8 @@
 #include <vector>
 
 #include "db/recovery/read_only_state.h"
+#include "db/wal/log_format.h"
+#include "db/wal/log_reader.h"
 #include "gtest/gtest.h"
 #include "lissom/sst_file.h"
 #include "lissom/testing/fault_injection_file_system.h"
@@ -419,6 +421,44 @@ TEST_F(RepairTest, SavesAnIngestionWhoseEditIsCutOff) {
   EXPECT_FALSE(Must(DB::Repair(OptionsOn(disk_->Clone()), "/db")).repaired);
   EXPECT_TRUE(Repair(WithoutLastEdit()).repaired);
   EXPECT_EQ(changed_, 0u);
+}
+
+TEST_F(RepairTest, ALogThatEndsBeforeAnIngestionIsDamaged) {
+  Must(db_->Put({}, "a", "x"));
+  Ingest(db_->DefaultColumnFamily(), "k", "x");
+  content_ = ContentOf(*db_);
+  const Disk disk = disk_->Clone();
+  Must(disk->Truncate(FilesWith(*disk, ".log").back(), kLogHeaderBytes));
+  EXPECT_EQ(DB::Open(OptionsOn(disk), "/db").status().code(),
+            StatusCode::kDataLoss);
+  Repair(disk);
+  EXPECT_EQ(changed_, 1u);
+}
+
+TEST_F(RepairTest, AManifestWithOnlyItsFirstEditIsDamaged) {
+  Must(db_->Put({}, "a", "x"));
+  Must(db_->Flush());
+  Close();
+  const std::string path = FilesWith(*disk_, "MANIFEST")[0];
+  const auto manifest =
+      Must(LogReader::Open(*disk_, path, LogKind::kManifest, 1));
+  LogRecord first;
+  Must(manifest->Next(&first));
+  Must(disk_->Truncate(path, manifest->offset()));
+  EXPECT_EQ(DB::Open(options_, "/db").status().code(), StatusCode::kDataLoss);
+  Repair(disk_);
+  EXPECT_EQ(changed_, 0u);
+}
+
+TEST_F(RepairTest, DamageOfTheLogBeforeADropIsNoTornTail) {
+  const ColumnFamily family = Must(db_->CreateColumnFamily({}, "old"));
+  Must(db_->Put({}, "moved from old", "x"));
+  Must(db_->DropColumnFamily(family));
+  const Disk disk = disk_->Clone();
+  const std::string log = FilesWith(*disk, ".log").back();
+  Must(disk->FlipBit(log, 8 * Must(disk->GetBytes(log)).find("moved")));
+  EXPECT_EQ(DB::Open(OptionsOn(disk), "/db").status().code(),
+            StatusCode::kDataLoss);
 }
 
 TEST_F(RepairTest, ReportsTheNewestLogMissingAfterAnUnfinishedFlush) {
