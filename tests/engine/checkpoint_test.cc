@@ -519,7 +519,7 @@ TEST_F(CheckpointTest, OfAReaderCostsALinkForEachTable) {
     counted->ResetMost();
     ASSERT_TRUE(reader->CreateCheckpoint({}, kCopy).ok());
     EXPECT_EQ(files->count(FileOp::kLink), tables);
-    EXPECT_EQ(files->count(FileOp::kOpen), tables);
+    EXPECT_EQ(files->count(FileOp::kOpen), tables + 1);  // And OPTIONS.
     EXPECT_EQ(files->count(FileOp::kCreate, IoContext::Kind::kTable), 1u);
     EXPECT_EQ(counted->most_open(), counted->open() + 1);
     EXPECT_EQ(WhatIsLeft(memory_, HashOf(*db)), Left::kWhole);
