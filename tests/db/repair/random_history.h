@@ -143,6 +143,7 @@ class RandomHistory {
         return Must(db_->CompactRange({}, family, std::nullopt, std::nullopt));
       case kCreateOrDrop: {
         const auto passing = db_->GetColumnFamily("passing");
+        for (int i = 0; i < kKeys; ++i) unlogged_.emplace("passing", Key(i));
         return Must(
             passing.ok()
                 ? db_->DropColumnFamily(*passing)
