@@ -21,7 +21,8 @@ std::vector<OptionField> SettingsOf(ColumnFamilyOptions& family,
                                     DBOptions* database) {
   std::vector<OptionField> fields = FieldsOfFamily(family);
   std::erase_if(fields, [](const OptionField& field) {
-    return field.name == "block_cache_size" ||
+    return field.name == "disable_auto_compactions" ||
+           field.name == "block_cache_size" ||
            field.name == "write_buffer_size" ||
            field.name == "max_write_buffer_number";
   });
@@ -108,6 +109,11 @@ absl::Status SavedOptions::ApplyToFamily(const std::string& family,
         field.Set(*value, {.family = its, .database = options});
     if (status.ok()) continue;
     if (!NamesObject(field.name)) return status;
+    // It had the operator of the default family, which has a new name now.
+    if (field.name == "merge_operator" &&
+        !lines_.at(family).contains(field.name)) {
+      its.merge_operator = options.merge_operator;
+    }
     if (field.name != kFilterOption) continue;
     // Without a line of its own, it had the very filter of the default family.
     if (!lines_.at(family).contains(kFilterOption)) {

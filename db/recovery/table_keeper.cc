@@ -61,7 +61,7 @@ absl::StatusOr<std::shared_ptr<const KeptVersion::Pin>> TableKeeper::PinOf(
   const TableSource& source = *tree.source;
   if (*may_open && static_cast<size_t>(ticket_.use_count()) <= max_tables_ &&
       source.open_tables->bytes() <= max_bytes_ &&
-      !source.open_tables->LacksDescriptors()) {
+      !source.open_tables->LacksDescriptors(1)) {
     absl::StatusOr<TablePin> opened = open();
     if (absl::IsUnavailable(opened.status())) return opened.status();
     if (absl::IsResourceExhausted(opened.status())) *may_open = false;

@@ -49,8 +49,9 @@ TableSlot OpenTables::MakeRoom(uint64_t bytes) {
   return slot;
 }
 
-bool OpenTables::LacksDescriptors() const {
-  return count() > limits_.tables && count() > ProcessFileLimit() / 2;
+bool OpenTables::LacksDescriptors(uint64_t more) const {
+  const uint64_t tables = count() + more;
+  return tables > limits_.tables && tables > ProcessFileLimit() / 2;
 }
 
 void OpenTables::CloseDownToLimits() {

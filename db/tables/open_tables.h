@@ -180,7 +180,8 @@ class OpenTables {
   TableSlot MakeRoom(uint64_t bytes);
   // Are more tables open than the limit allows, and than half of the files that
   // the process may open? Then a new one opens its file for each read.
-  bool LacksDescriptors() const;
+  // `more` tables are about to be opened.
+  bool LacksDescriptors(uint64_t more = 0) const;
   // Puts `table` at `place`, where readers find it, if the limits allow that.
   // Requires: there is no table at `place`.
   void Show(TablePlace& place, const Ref<const OpenTable>& table);

@@ -112,6 +112,7 @@ struct DBOptions {
   // timeout end the wait). If they cannot free any, it returns
   // kResourceExhausted. Deletes are always accepted. The smallest compaction
   // that frees space may exceed the limit by the bytes that it writes.
+  // docs/disk-space.md says how much space a database needs.
   uint64_t max_space_bytes = 0;
 
   // If the write-ahead logs exceed this size, the memtable that needs the
@@ -190,8 +191,8 @@ struct DBOptions {
   // column_families does not name has its own saved options, not those of the
   // default family. This concerns keep_wal_bytes, max_space_bytes,
   // max_total_wal_size, and all ColumnFamilyOptions but the sizes of memtables
-  // and cache. You must still give objects of your own, such as a compaction
-  // filter (docs/changing-options.md).
+  // and cache, and a pause of compactions. You must still give objects of your
+  // own, such as a compaction filter (docs/changing-options.md).
   bool use_saved_options = false;
 
   // For one Open after the clock was ahead: the time up to which values count

@@ -544,6 +544,11 @@ ColumnFamilyOptions Cli::FamilyOptions(const std::string& name) const {
   const ColumnFamilyOptions* const saved = SettingsOf(name);
   ColumnFamilyOptions options =
       saved == nullptr ? ColumnFamilyOptions() : *saved;
+  // After a crash OPTIONS may lack a family that is like the default one.
+  if (saved == nullptr && saved_.has_value() && stored_.contains(name)) {
+    options = static_cast<const ColumnFamilyOptions&>(*saved_);
+  }
+  const bool takes_flags = !one_family_ || name == family_;
   const auto found = stored_.find(name);
   Stored stored;
   if (found != stored_.end()) {
@@ -561,11 +566,11 @@ ColumnFamilyOptions Cli::FamilyOptions(const std::string& name) const {
           : stored.comparator == ReverseBytewiseComparator()->Name();
   options.comparator =
       reverse ? ReverseBytewiseComparator() : BytewiseComparator();
-  if (compression_.has_value()) {
+  if (takes_flags && compression_.has_value()) {
     options.compression = {*CompressionOf(*compression_)};
   }
   options.min_blob_size = BlobSizeOf(name).value_or(kGuessedBlobSize);
-  if (bloom_bits_.has_value()) {
+  if (takes_flags && bloom_bits_.has_value()) {
     options.filter_policy =
         *bloom_bits_ == 0 ? FilterPolicy::None()
                           : FilterPolicy::Bloom(static_cast<int>(*bloom_bits_));
