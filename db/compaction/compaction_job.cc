@@ -302,10 +302,7 @@ class Merge {
               absl::StrCat("new table ", table.number,
                            " does not begin behind the part before it"));
         }
-        if (table.old_version_bytes > 0) {
-          table.older_snapshots =
-              SnapshotsBefore(table.largest_sequence, input_.snapshots);
-        }
+        NoteSnapshots(table);
         tables.push_back(std::move(table));
       }
     }
@@ -359,10 +356,29 @@ class Merge {
     return options;
   }
 
+  // Such a plan has one input, and no filter: each changed value would leave
+  // dead bytes, which make the next one due.
+  bool OnlyMovesBlobs() const {
+    return input_.plan.reason == CompactionPlan::Reason::kBlobGarbage &&
+           input_.plan.stays_in_level();
+  }
+
+  // Completes what the table says about snapshots.
+  void NoteSnapshots(TableMetadata& table) const {
+    if (table.old_version_bytes > 0) {
+      table.older_snapshots =
+          SnapshotsBefore(table.largest_sequence, input_.snapshots);
+    }
+    if (OnlyMovesBlobs()) {
+      table.unfiltered_sequence =
+          input_.plan.inputs.front()->meta().unfiltered_sequence;
+    }
+  }
+
   // Null: all values are kept.
   std::unique_ptr<CompactionFilter> NewUserFilter() const {
     const auto& factory = input_.options.compaction_filter_factory;
-    if (factory == nullptr) return nullptr;
+    if (factory == nullptr || OnlyMovesBlobs()) return nullptr;
     const CompactionPlan& plan = input_.plan;
     const TableSource& source = deps_.source;
     return factory->Create(
