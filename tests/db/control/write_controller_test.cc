@@ -139,7 +139,7 @@ TEST(WriteController, FlushesBeforeItRefusesAPutForLackOfSpace) {
       test.controller.AdmitPut(batch, options.max_space_bytes, {})));
   EXPECT_EQ(test.db.versions.TableCount(), 1u);
   {
-    MutexLock lock(test.state.mu());
+    MutexLock lock(test.db.state.mu());
     EXPECT_FALSE(test.controller.puts_wait());
   }
 }

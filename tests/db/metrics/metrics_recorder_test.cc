@@ -64,7 +64,8 @@ TEST(MetricsRecorder, EachCounterHasAPlaceOfItsOwn) {
         m.values_changed_by_filter, m.transactions_committed,
         m.transaction_conflicts, m.deadlocks, m.lock_timeouts, m.ingestions,
         m.ingested_tables, m.ingested_bytes, m.catch_ups,
-        m.prefix_filter_useful, m.blob_bytes_written, m.blob_bytes_read}) {
+        m.prefix_filter_useful, m.blob_bytes_written, m.blob_bytes_read,
+        m.values_not_filtered}) {
     EXPECT_EQ(value, next++);
   }
   for (size_t level = 0; level < Metrics::kLevels; ++level) {
