@@ -35,12 +35,13 @@ void IdleWatch::Look() {
     idle_looks_ = std::exchange(sequence_, now) == now ? idle_looks_ + 1 : 0;
     if (idle_looks_ == 0) return;
     const CompactionSpace space = deps_.compactions.SpaceForCompactions();
+    const bool is_full = space.shortage >= DiskSpace::kHighShortage;
     const bool is_short =
-        idle_looks_ == 1 && space.shortage >= DiskSpace::kHighShortage;
-    if (is_short || idle_looks_ % kLooksUntilIdle == 0) {
+        is_full || space.available < deps_.space.table_bytes() / 4;
+    if ((is_short && idle_looks_ == 1) || idle_looks_ % kLooksUntilIdle == 0) {
       deps_.compactions.NoteIdle(now);
       // A flush that finds the disk full would stop all writes.
-      flushes = space.available > 0 && (is_short || FlushMayFreeMuch());
+      flushes = space.available > 0 && (is_full || FlushMayFreeMuch());
     }
   }
   deps_.space.TrimReserve(deps_.writes.wal_bytes());
