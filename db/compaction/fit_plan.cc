@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "db/compaction/level_targets.h"
 #include "db/compaction/plan_maker.h"
 #include "db/compaction/shortcuts.h"
 
