@@ -39,8 +39,13 @@ class ExpiryClock {
     ExpiryTime wall = 0;
 
     bool has_gone_back() const { return wall < expired; }
-    // The time from which expire_after counts, so that no plain put fails.
-    ExpiryTime start() const { return std::max(wall, expired); }
+    // The time from which expire_after counts. A small correction of the clock
+    // must not fail a put, and a large one must not make a value live longer.
+    ExpiryTime start() const {
+      constexpr ExpiryTime kSmallStepMicros = 60'000'000;
+      return has_gone_back() && expired - wall <= kSmallStepMicros ? expired
+                                                                   : wall;
+    }
   };
   // In this order, or a value that expires in between would look like a step
   // back.

@@ -115,13 +115,12 @@ TEST_F(ExpiringReads, AfterAClockWasAheadAPutIsRefusedUntilTheTimeIsReset) {
   time_->SetNow(At(0));
   for (const bool restarts : {false, true}) {
     if (restarts) Open(disk_);
-    Put("b", "2");
-    EXPECT_EQ(db_->GetExpiry({}, "b").value_or(At(0)), At(5100));
+    EXPECT_TRUE(absl::IsFailedPrecondition(db_->Put({}, "b", "2")));
     EXPECT_TRUE(
         absl::IsFailedPrecondition(db_->PutWithExpiry({}, "b", "2", At(5000))));
     Put("past", "3", 0);
     Put("late", "4", 5001);
-    EXPECT_EQ(Scan(), "b=2 late=4 ");
+    EXPECT_EQ(Scan(), "late=4 ");
   }
   for (const bool resets : {true, false}) {
     options_.reset_expiry_time = resets;

@@ -75,7 +75,7 @@ TEST(Families, KeepTheirSettingsWhileAWrongClockIsCured) {
   ASSERT_TRUE(db->Close().ok());
 
   const std::string saved = shell.Run("cat db/OPTIONS");
-  EXPECT_THAT(shell.Run("lissom put db b 2 --expires 1h"),
+  EXPECT_THAT(shell.Run("lissom put db b 2"),
               ::testing::HasSubstr("reset-clock"));
   EXPECT_EQ(
       shell.Run("lissom reset-clock db; lissom put db b 2; lissom get db b"),
