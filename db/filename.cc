@@ -35,6 +35,15 @@ std::optional<ParsedFileName> ParseNumbered(FileType type,
   return ParsedFileName{type, *number};
 }
 
+std::optional<ParsedFileName> ParseSyncedEdit(std::string_view numbers) {
+  const size_t dash = numbers.find('-');
+  if (dash == std::string_view::npos) return std::nullopt;
+  const std::optional<uint64_t> manifest = ParseNumber(numbers.substr(0, dash));
+  const std::optional<uint64_t> edit = ParseNumber(numbers.substr(dash + 1));
+  if (!manifest.has_value() || !edit.has_value()) return std::nullopt;
+  return ParsedFileName{FileType::kSyncedEdit, *manifest, *edit};
+}
+
 bool Strip(std::string_view* name, std::string_view prefix,
            std::string_view suffix) {
   if (name->size() < prefix.size() + suffix.size() ||
@@ -58,6 +67,7 @@ std::optional<ParsedFileName> ParseFileName(std::string_view name) {
   if (name == "OPTIONS.tmp") return ParsedFileName{FileType::kOptionsTemp};
   if (Strip(&name, "MANIFEST-", ""))
     return ParseNumbered(FileType::kManifest, name);
+  if (Strip(&name, "SYNCED-", "")) return ParseSyncedEdit(name);
   if (Strip(&name, "CURRENT.", ".tmp")) {
     return ParseNumbered(FileType::kCurrentTemp, name);
   }
@@ -82,6 +92,12 @@ std::string WalFileName(const std::string& directory, uint64_t number) {
 }
 std::string ManifestFileName(const std::string& directory, uint64_t number) {
   return Numbered(directory, "MANIFEST-", number, "");
+}
+std::string SyncedEditFileName(const std::string& directory, uint64_t manifest,
+                               uint64_t edit) {
+  char after[32];
+  std::snprintf(after, sizeof after, "-%06" PRIu64, edit);
+  return Numbered(directory, "SYNCED-", manifest, after);
 }
 std::string CurrentFileName(const std::string& directory) {
   return directory + "/CURRENT";

@@ -4,6 +4,7 @@
 //   000013.blob         a blob file: values that tables refer to
 //   000007.log          a WAL
 //   MANIFEST-000003     a manifest
+//   SYNCED-000003-000009  is empty, and says that manifest 3 has edit 9
 //   CURRENT             names the valid manifest
 //   CURRENT.000003.tmp  will become CURRENT; obsolete after a crash
 //   CURRENT.000000.tmp  reserves disk space (db/files/disk_reserve.h)
@@ -36,12 +37,14 @@ enum class FileType {
   kInfoLog,
   kOptions,
   kOptionsTemp,
-  kBlob
+  kBlob,
+  kSyncedEdit
 };
 
 struct ParsedFileName {
   FileType type;
   uint64_t number = 0;  // 0 for files without one.
+  uint64_t edit = 0;    // Only for kSyncedEdit.
 };
 
 // nullopt: not the name of a file of lissom.
@@ -51,6 +54,8 @@ std::string TableFileName(const std::string& directory, uint64_t number);
 std::string BlobFileName(const std::string& directory, uint64_t number);
 std::string WalFileName(const std::string& directory, uint64_t number);
 std::string ManifestFileName(const std::string& directory, uint64_t number);
+std::string SyncedEditFileName(const std::string& directory, uint64_t manifest,
+                               uint64_t edit);
 std::string CurrentFileName(const std::string& directory);
 std::string CurrentTempFileName(const std::string& directory, uint64_t number);
 // No manifest has the number 0. So every release takes the reserve for a file

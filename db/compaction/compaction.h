@@ -79,6 +79,9 @@ struct CompactionPlan {
   std::optional<std::string> begin;
   std::optional<std::string> end;
   uint64_t merged_entries = 0;  // Input entries that earlier steps have read.
+  // In earlier steps a filter has changed values above this sequence. Reads see
+  // that when the last step removes the inputs.
+  SequenceNumber filtered_above = kMaxSequence;
 
   // A range of keys that is compacted into the level below the output level.
   struct Shortcut {

@@ -163,7 +163,11 @@ std::optional<CompactionScheduler::Choice> CompactionScheduler::Choose(
   const PlanMaker maker(version, options_,
                         ComputeLevelTargets(*version, options_).base_level,
                         state_.quarantined, claims);
-  std::optional<CompactionPlan> plan;
+  std::optional<CompactionPlan> plan =
+      PickOversized(maker, space,
+                    std::max(options_.target_file_size_base,
+                             options_.write_buffer_size.value_or(0)));
+  if (plan.has_value()) return Choice{.plan = *std::move(plan)};
   // If disk space is short, or blob files waste much, a plan that frees space
   // comes before the plan that is due, unless level 0 is long.
   if (std::ssize(version->level(0)) < options_.level0_slowdown_writes_trigger) {

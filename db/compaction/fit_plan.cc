@@ -176,6 +176,7 @@ CompactionPlan AfterStep(CompactionPlan plan, const CompactionPlan& step,
                          uint64_t merged_entries) {
   plan.version = std::move(version);
   plan.begin = step.end;
+  plan.filtered_above = step.filtered_above;
   plan.merged_entries += merged_entries;
   const size_t merged = step.passed > 0 ? step.passed : step.overlapping.size();
   plan.overlapping.erase(

@@ -234,7 +234,8 @@ void ManualCompaction::NoteStarted(const CompactionPlan& plan) {
 
 void ManualCompaction::NoteEnded(const absl::Status& status) {
   --running_;
-  if (DetailOf(status).value_or(ErrorDetail{}).kind == ErrorKind::kNoSpace) {
+  const ErrorKind kind = DetailOf(status).value_or(ErrorDetail{}).kind;
+  if (kind == ErrorKind::kNoSpace || kind == ErrorKind::kConflict) {
     // The stage begins again with the tables that are still there.
     walk_.reset();
   } else if (!status.ok()) {

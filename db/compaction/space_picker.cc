@@ -117,4 +117,31 @@ std::optional<CompactionPlan> PickLevel0Merge(const PlanMaker& maker,
   return maker.IsFree(plan) ? FitPlan(plan, space) : std::nullopt;
 }
 
+std::optional<CompactionPlan> PickOversized(const PlanMaker& maker,
+                                            const CompactionSpace& space,
+                                            uint64_t usual_bytes) {
+  constexpr auto kReason = CompactionPlan::Reason::kSpace;
+  const Version& version = maker.version();
+  uint64_t tenth = space.available / 10;
+  for (int n = 0; n <= kLastLevel; ++n) tenth += version.LevelBytes(n) / 10;
+  const uint64_t max_bytes = std::max(tenth, usual_bytes / 2 * 3);
+  for (int n = 0; n <= kLastLevel; ++n) {
+    if (version.LevelBytes(n) <= max_bytes) continue;
+    for (const auto& table : version.level(n)) {
+      const TableMetadata& meta = table->meta();
+      // What a compaction has not split, the next one would not split either.
+      if (meta.size <= max_bytes || (n > 0 && meta.global_sequence == 0))
+        continue;
+      CompactionPlan plan =
+          n == 0 ? maker.Down(kReason, n, version.Overlapping(n, SpanOf(meta)))
+                 : maker.Stay(kReason, n, {table});
+      plan.trivial_move = false;
+      if (!maker.IsFree(plan)) continue;
+      std::optional<CompactionPlan> fitting = FitPlan(plan, space);
+      if (fitting.has_value()) return fitting;
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace lissom

@@ -25,6 +25,13 @@ std::optional<CompactionPlan> PickForSpace(const PlanMaker& maker,
 std::optional<CompactionPlan> PickLevel0Merge(const PlanMaker& maker,
                                               const CompactionSpace& space);
 
+// A table can be compacted only while as many bytes are free. So this returns a
+// plan that splits an ingested or flushed table if it has more than a tenth of
+// the space, and is much larger than `usual_bytes`.
+std::optional<CompactionPlan> PickOversized(const PlanMaker& maker,
+                                            const CompactionSpace& space,
+                                            uint64_t usual_bytes);
+
 }  // namespace lissom
 
 #endif  // LISSOM_DB_COMPACTION_SPACE_PICKER_H_

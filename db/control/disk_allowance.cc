@@ -39,7 +39,7 @@ DiskAllowance::Room DiskAllowance::Measure(const Write& write) {
   claim.bytes_ = write.bytes;
   const uint64_t others =
       claimed_.fetch_add(write.bytes, std::memory_order_relaxed);
-  Room room = RoomFor(others + write.bytes, write.has_put);
+  Room room = RoomFor(write, others);
   room.is_claimed = room.lacking <= others / 2 * 5;
   if (room.lacking == 0 && write.claim != nullptr) {
     std::swap(write.claim->sum_, claim.sum_);
@@ -48,8 +48,11 @@ DiskAllowance::Room DiskAllowance::Measure(const Write& write) {
   return room;
 }
 
-DiskAllowance::Room DiskAllowance::RoomFor(uint64_t bytes, bool has_put) {
+DiskAllowance::Room DiskAllowance::RoomFor(const Write& write,
+                                           uint64_t claimed) {
   constexpr uint64_t kMaxForDeletes = uint64_t{128} << 20;
+  const uint64_t bytes = claimed + write.bytes;
+  const bool has_put = write.has_put;
   const uint64_t logs = deps_.writes.wal_bytes();
   const uint64_t buffer = deps_.families.default_keyspace().write_buffer_size();
   DiskReserve::Space disk = deps_.space.MeasureFree();
@@ -64,15 +67,17 @@ DiskAllowance::Room DiskAllowance::RoomFor(uint64_t bytes, bool has_put) {
     room.lacking = std::max(room.lacking, Excess(needed, there));
     spare = std::min(spare, Excess(there, needed));
   };
-  if (deps_.space.disk_is_tight()) {
+  if (deps_.space.disk_is_tight() || write.table_bytes > disk.free / 2) {
     const Needs needs = NeedsOfCompactions(disk.free);
     const uint64_t for_deletes =
         has_put ? std::min(deps_.space.table_bytes() / 32, kMaxForDeletes) : 0;
     room.step_fits = needs.available >= needs.step;
-    need(needs.step + for_deletes + bytes / 2 * 5, needs.available);
+    need(needs.step + for_deletes + bytes / 2 * 5 + write.table_bytes,
+         needs.available);
     // The log and the reserve grow in steps.
     if (disk.promised > 0) {
-      need(disk.promised + bytes + std::min(logs, buffer / 4) + wanted / 4,
+      need(disk.promised + bytes + write.table_bytes +
+               std::min(logs, buffer / 4) + wanted / 4,
            disk.free);
     }
   }

@@ -60,7 +60,10 @@ class DiskAllowance {
   struct Write {
     uint64_t bytes = 0;
     bool has_put = true;
-    Claim* claim = nullptr;  // May be null. Set if the write lacks nothing.
+    Claim* claim = nullptr;    // May be null. Set if the write lacks nothing.
+    uint64_t table_bytes = 0;  // Of files that an ingestion will copy.
+
+    uint64_t size() const { return bytes + table_bytes; }
   };
   struct Room {
     uint64_t lacking = 0;  // So many more bytes must be free for the write.
@@ -79,7 +82,7 @@ class DiskAllowance {
  private:
   static constexpr int64_t kFewBytes = int64_t{64} << 10;
 
-  Room RoomFor(uint64_t bytes, bool has_put);
+  Room RoomFor(const Write& write, uint64_t claimed);
   struct Needs {
     uint64_t available = 0;  // For compactions.
     uint64_t step = 0;

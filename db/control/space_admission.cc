@@ -16,6 +16,8 @@ namespace {
 
 // Puts whose sizes differ by less compete as equals.
 constexpr uint64_t kSameSizeBytes = uint64_t{64} << 10;
+// Small writes may still fit, and keep background work going without an end.
+constexpr absl::Duration kMaxIngestWait = absl::Seconds(30);
 
 // Does the batch contain a put or a merge, in this column family if one is
 // given? Other changes may free space.
@@ -89,13 +91,11 @@ void SpaceAdmission::AdmitDeletes(uint64_t bytes, Patience patience) {
 
 absl::Status SpaceAdmission::AdmitTables(uint64_t bytes,
                                          const Keyspaces& keyspaces) {
-  // Small puts may still fit, and keep background work going without an end.
-  constexpr absl::Duration kMaxWait = absl::Seconds(30);
   LISSOM_RETURN_IF_ERROR(AdmitToDisk({}, {}));
   if (IsOverLimit(bytes)) {
     if (bytes > deps_.space.limit()) return SpaceLimitError(bytes);
     const absl::Status status = WaitUnderLimit(
-        bytes, {.deadline = deps_.options.clock->Monotonic() + kMaxWait});
+        bytes, {.deadline = deps_.options.clock->Monotonic() + kMaxIngestWait});
     LISSOM_RETURN_IF_ERROR(absl::IsDeadlineExceeded(status) ? CheckLimit(bytes)
                                                             : status);
   }
@@ -103,6 +103,15 @@ absl::Status SpaceAdmission::AdmitTables(uint64_t bytes,
     LISSOM_RETURN_IF_ERROR(WaitForLevel0(*keyspace, {}));
   }
   return absl::OkStatus();
+}
+
+absl::Status SpaceAdmission::AdmitCopies(uint64_t bytes) {
+  const DiskAllowance::Write write = {.table_bytes = bytes};
+  absl::Status status = AdmitToDisk(
+      write, {.deadline = deps_.options.clock->Monotonic() + kMaxIngestWait});
+  if (!absl::IsDeadlineExceeded(status)) return status;
+  const uint64_t lacking = allowance_.Measure(write).lacking;
+  return lacking == 0 ? absl::OkStatus() : FullDiskError(lacking);
 }
 
 absl::Status SpaceAdmission::WaitUnderLimit(uint64_t bytes,
@@ -120,7 +129,7 @@ absl::Status SpaceAdmission::AdmitToDisk(const DiskAllowance::Write& write,
   Waiters::iterator place;
   {
     MutexLock lock(mu_);
-    place = waiters_.emplace(write.bytes, false);
+    place = waiters_.emplace(write.size(), false);
   }
   absl::Status status =
       CountAsWaiting([&] { return WaitForDisk(write, place, patience); });
@@ -128,7 +137,7 @@ absl::Status SpaceAdmission::AdmitToDisk(const DiskAllowance::Write& write,
   waiters_.erase(place);
   if (!status.ok() || !write.has_put) return status;
   for (auto& [bytes, was_overtaken] : waiters_) {
-    was_overtaken |= bytes <= write.bytes + kSameSizeBytes;
+    was_overtaken |= bytes <= write.size() + kSameSizeBytes;
   }
   return status;
 }
@@ -228,14 +237,17 @@ absl::Status SpaceAdmission::FullDiskError(uint64_t lacking) {
 // Returns sentences for the end of an error.
 std::string SpaceAdmission::WhatHoldsSpace() {
   uint64_t for_snapshots = 0;
+  uint64_t largest = 0;
   bool is_paused = false;
   MutexLock lock(mu_);
   deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
     is_paused |= family->keyspace().current_options().disable_auto_compactions;
     const std::shared_ptr<const Version> version = family->keyspace().version();
     for (int n = 0; n < Version::kLevels; ++n) {
-      for (const auto& table : version->level(n))
+      for (const auto& table : version->level(n)) {
         for_snapshots += table->meta().old_version_bytes;
+        largest = std::max(largest, table->meta().size);
+      }
     }
   });
   std::string text =
@@ -248,6 +260,10 @@ std::string SpaceAdmission::WhatHoldsSpace() {
   if (for_snapshots > 0) {
     absl::StrAppend(&text, ". Snapshots and transactions hold ", for_snapshots,
                     " bytes of replaced values, before compression");
+  }
+  if (largest > deps_.compactions.SpaceForCompactions().available) {
+    absl::StrAppend(&text, ". One table has ", largest,
+                    " bytes, and a compaction of it needs as many free ones");
   }
   if (is_paused) text += ". Compactions are paused";
   if (const absl::Status failure = deps_.compactions.LastError();
@@ -281,7 +297,7 @@ absl::Status SpaceAdmission::WaitForDisk(const DiskAllowance::Write& write,
       deletions = deps_.cleaner.deletions();
       is_busy = MayFreeSpace();
       gives_way = is_busy && write.has_put &&
-                  waiters_.rbegin()->first > write.bytes + kSameSizeBytes;
+                  waiters_.rbegin()->first > write.size() + kSameSizeBytes;
       if (std::exchange(place->second, false)) attempts = 0;
       may_flush = FlushMayFreeSpace();
       found_disk_full =

@@ -66,6 +66,9 @@ class SpaceAdmission {
                         DiskAllowance::Claim* claim);
   // The same for tables of `bytes` that these families are about to ingest.
   absl::Status AdmitTables(uint64_t bytes, const Keyspaces& keyspaces);
+  // Waits until the disk has room for copies of `bytes` and for the next step
+  // of a compaction. kResourceExhausted: it has not.
+  absl::Status AdmitCopies(uint64_t bytes);
   // kResourceExhausted: `bytes` more would exceed max_space_bytes. Does not
   // wait. Requires: the database's mutex is not held.
   absl::Status CheckLimit(uint64_t bytes);

@@ -93,7 +93,8 @@ class Ingestion {
                  .reserve = deps.reserve,
                  .remover = deps.cleaner.remover(),
                  .closed = [&deps] { return deps.families.closed(); }},
-                parts, move) {
+                parts, move),
+        move_(move) {
     for (const IngestPart& part : parts) {
       targets_.push_back({.part = &part, .keyspace = &part.family->keyspace()});
     }
@@ -103,8 +104,7 @@ class Ingestion {
     constexpr int kAttempts = 3;
     LISSOM_ASSIGN_OR_RETURN(put_bytes_, staged_.Inspect());
     LISSOM_RETURN_IF_ERROR(Admit());
-    LISSOM_RETURN_IF_ERROR(staged_.Stage());
-    put_bytes_ = StagedPutBytes();
+    LISSOM_RETURN_IF_ERROR(Stage());
     LISSOM_RETURN_IF_ERROR(Order());
     LISSOM_SYNC_POINT("Ingester:Staged");
     for (int attempt = 1;; ++attempt) {
@@ -151,6 +151,27 @@ class Ingestion {
     Keyspaces keyspaces;
     for (const Target& target : targets_) keyspaces.push_back(target.keyspace);
     return deps_.controller.admission().AdmitTables(put_bytes_, keyspaces);
+  }
+
+  // Like puts, the files must leave room for the next step of a compaction.
+  // Those with `replace` only wait for it, because they may free space.
+  absl::Status Stage() {
+    if (put_bytes_ == 0) return staged_.Stage();
+    bool copies = !move_;
+    bool replaces = false;
+    for (const Target& target : targets_) {
+      copies |= target.part->expiry != 0;
+      replaces |= !target.part->replace.empty();
+    }
+    SpaceAdmission& admission = deps_.controller.admission();
+    if (copies) {
+      const absl::Status room = admission.AdmitCopies(put_bytes_);
+      if (!replaces) LISSOM_RETURN_IF_ERROR(room);
+    }
+    LISSOM_RETURN_IF_ERROR(staged_.Stage());
+    put_bytes_ = StagedPutBytes();
+    // A file may have grown, or was copied because it could not be linked.
+    return replaces ? absl::OkStatus() : admission.AdmitCopies(0);
   }
 
   // A file that was rewritten has another size than its source.
@@ -407,10 +428,18 @@ class Ingestion {
     LISSOM_SYNC_POINT("Ingester:BeforeVisible");
     deps_.writes.PublishSequence();
     is_visible_ = true;
-    // Even if this fails, the ingestion is durable and visible.
-    deps_.writes.ConfirmIngestion().IgnoreError();
+    Quietly([this] { Confirm(); });
     Quietly([&] { Report(edit); });
     return absl::OkStatus();
+  }
+
+  // Lets a later Open know that the edit was durable. Even if this fails, the
+  // ingestion is durable and visible.
+  void Confirm() {
+    if (deps_.writes.ConfirmIngestion().ok()) return;
+    VersionEdit empty;
+    empty.needs_proof = true;
+    deps_.output.Apply(empty).IgnoreError();
   }
 
   // `last`: the last sequence before the ingestion.
@@ -482,6 +511,7 @@ class Ingestion {
   const IngesterDeps& deps_;
   Mutex& mu_;
   StagedTables staged_;
+  const bool move_;
   std::vector<Target> targets_;
   uint64_t put_bytes_ = 0;  // Of the files that contain puts.
   uint32_t sequences_ = 0;  // How many the ingestion takes.

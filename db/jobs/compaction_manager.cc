@@ -458,48 +458,88 @@ absl::Status CompactionManager::CheckSpaceForStep(const CompactionPlan& plan) {
                     {.kind = ErrorKind::kNoSpace});
 }
 
+// If a snapshot was taken while a filter changed values, the step runs again.
+// That snapshot is newer than all inputs, so the filter then gets none of them.
+// If the changes are those of earlier steps, the plan ends and its inputs stay.
+absl::StatusOr<CompactionResult> CompactionManager::RunAndInstall(
+    Keyspace& keyspace, CompactionPlan& step, const Settings& settings,
+    const std::function<bool()>& cancelled) {
+  const auto& filters = settings.options.compaction_filter_factory;
+  const bool keeps_snapshots =
+      filters != nullptr && !filters->IgnoresSnapshots();
+  const SnapshotList::Expiring expiring(deps_.snapshots, step.first_expiry(),
+                                        step.last_expiry());
+  SequenceNumber newest = deps_.snapshots.Newest();
+  while (true) {
+    LISSOM_ASSIGN_OR_RETURN(
+        CompactionResult result,
+        RunCompaction(
+            deps_.output.LimitedOutputs(
+                keyspace.source(), IoContext::Priority::kCompaction, cancelled),
+            {.plan = step,
+             .options = settings.options,
+             .snapshots = deps_.snapshots.ForJob(),
+             .cancelled = cancelled,
+             .max_parts = settings.max_parts,
+             .executor = deps_.options.executor.get(),
+             .expired_by = expiring.time(),
+             .newest_snapshot = newest}));
+    const OutputCounts& counts = result.counts;
+    // Only to the expiry of a value: the wall clock may be far ahead for a
+    // moment.
+    deps_.snapshots.expiry_clock().Raise(step.last_expiry() == kNeverExpires
+                                             ? counts.last_expired
+                                             : expiring.time());
+    LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionInstall");
+    const bool changes =
+        keeps_snapshots && counts.filter_removed + counts.filter_changed > 0;
+    const SequenceNumber own = changes ? newest : kMaxSequence;
+    const SequenceNumber earlier =
+        step.end.has_value() ? kMaxSequence : step.filtered_above;
+    std::optional<SnapshotList::Pause> pause;
+    if (std::min(own, earlier) < kMaxSequence) {
+      pause.emplace(deps_.snapshots);
+      newest = deps_.snapshots.Newest();
+    }
+    if (newest > std::min(own, earlier)) {
+      pause.reset();
+      deps_.output.RemoveTables(result.edit);
+      if (newest <= earlier) continue;
+      return WithDetail(
+          absl::CancelledError("a new snapshot sees filtered values"),
+          {.kind = ErrorKind::kConflict});
+    }
+    step.filtered_above = std::min(own, step.filtered_above);
+    const absl::Status applied = Install(keyspace, result.edit);
+    if (applied.ok()) return result;
+    pause.reset();
+    deps_.writes.Latch(applied);  // This is worse than a failed compaction.
+    return absl::CancelledError("its edit could not be applied");
+  }
+}
+
+absl::Status CompactionManager::Install(Keyspace& keyspace,
+                                        const VersionEdit& edit) {
+  LISSOM_RETURN_IF_ERROR(deps_.output.Apply(edit));
+  MutexLock lock(mu_);
+  // The compaction has succeeded. If there is no memory for a View without
+  // its inputs, reads use them until the next View.
+  Quietly([&] {
+    LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionView");
+    keyspace.PublishView();
+  });
+  keyspace.reader().DeleteAfterIterators();
+  return absl::OkStatus();
+}
+
 absl::StatusOr<bool> CompactionManager::CompactStep(
     Family& family, CompactionPlan& plan, const Settings& settings,
     const std::function<bool()>& cancelled, CompactionEvent& event) {
   const absl::Duration start = deps_.metrics.Now();
   Keyspace& keyspace = family.keyspace();
-  const CompactionPlan step = FirstStep(plan);
-  const SnapshotList::Expiring expiring(deps_.snapshots, step.first_expiry(),
-                                        step.last_expiry());
-  LISSOM_ASSIGN_OR_RETURN(
-      const CompactionResult result,
-      RunCompaction(
-          deps_.output.LimitedOutputs(
-              keyspace.source(), IoContext::Priority::kCompaction, cancelled),
-          {.plan = step,
-           .options = settings.options,
-           .snapshots = deps_.snapshots.ForJob(),
-           .cancelled = cancelled,
-           .max_parts = settings.max_parts,
-           .executor = deps_.options.executor.get(),
-           .expired_by = expiring.time(),
-           .newest_snapshot = deps_.snapshots.Newest()}));
-  // Only to the expiry of a value: the wall clock may be far ahead for a
-  // moment.
-  deps_.snapshots.expiry_clock().Raise(step.last_expiry() == kNeverExpires
-                                           ? result.counts.last_expired
-                                           : expiring.time());
-  LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionInstall");
-  const absl::Status applied = deps_.output.Apply(result.edit);
-  if (!applied.ok()) {
-    deps_.writes.Latch(applied);  // This is worse than a failed compaction.
-    return absl::CancelledError("its edit could not be applied");
-  }
-  {
-    MutexLock lock(mu_);
-    // The compaction has succeeded. If there is no memory for a View without
-    // its inputs, reads use them until the next View.
-    Quietly([&] {
-      LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionView");
-      keyspace.PublishView();
-    });
-    keyspace.reader().DeleteAfterIterators();
-  }
+  CompactionPlan step = FirstStep(plan);
+  LISSOM_ASSIGN_OR_RETURN(const CompactionResult result,
+                          RunAndInstall(keyspace, step, settings, cancelled));
   if (!step.is_only_an_edit()) {
     Quietly([&] {
       MoveHotBlocks(*step.version, result.edit, *keyspace.version(), [&] {

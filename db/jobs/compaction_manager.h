@@ -25,6 +25,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "db/compaction/compaction_job.h"
 #include "db/compaction/compaction_scheduler.h"
 #include "db/family/family_registry.h"
 #include "db/files/disk_space.h"
@@ -174,6 +175,10 @@ class CompactionManager {
                                    const Settings& settings,
                                    const std::function<bool()>& cancelled,
                                    CompactionEvent& event);
+  absl::StatusOr<CompactionResult> RunAndInstall(
+      Keyspace& keyspace, CompactionPlan& step, const Settings& settings,
+      const std::function<bool()>& cancelled);
+  absl::Status Install(Keyspace& keyspace, const VersionEdit& edit);
   void FinishCompaction(Family& family, const CompactionPlan& plan,
                         const absl::Status& status);
   void ReportCompactionError(const Family& family, const absl::Status& status);

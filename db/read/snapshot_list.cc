@@ -34,6 +34,7 @@ std::unique_ptr<const Snapshot> SnapshotList::Take(
   // The user's clock is not called under the lock.
   const ExpiryTime now = expiry_clock_.Now();
   MutexLock lock(mu_);
+  while (pauses_ > 0) resumed_.Wait(mu_);
   // The time comes before the sequence. In the other order, a value that was
   // replaced in between could seem to have expired.
   ExpiryTime time = expiry_clock_.NotBefore(now);
@@ -105,6 +106,16 @@ SnapshotList::Expiring::~Expiring() {
   MutexLock lock(list_.mu_);
   std::vector<ExpiryTime>& times = list_.job_times_;
   times.erase(std::find(times.begin(), times.end(), time_));
+}
+
+SnapshotList::Pause::Pause(SnapshotList& list) : list_(list) {
+  MutexLock lock(list_.mu_);
+  ++list_.pauses_;
+}
+
+SnapshotList::Pause::~Pause() {
+  MutexLock lock(list_.mu_);
+  if (--list_.pauses_ == 0) list_.resumed_.SignalAll();
 }
 
 bool SnapshotList::Owns(const Snapshot& snapshot) const {

@@ -78,6 +78,19 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
     ExpiryTime time_ = 0;
   };
 
+  // While it exists, Take waits. For a job that shows what a compaction filter
+  // has changed: no snapshot may see a value both before and after that.
+  class Pause {
+   public:
+    explicit Pause(SnapshotList& list);
+    ~Pause();
+    Pause(const Pause&) = delete;
+    Pause& operator=(const Pause&) = delete;
+
+   private:
+    SnapshotList& list_;
+  };
+
   // Calls `reached` once, when a snapshot is released and no snapshot below
   // `sequence` is left. The thread that releases the snapshot calls it, without
   // holding a lock, and perhaps after the database was destroyed. A later
@@ -109,6 +122,8 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
   Mutex mu_;  // No other lock is taken under it.
   std::multiset<Point> points_ ABSL_GUARDED_BY(mu_);
   std::vector<ExpiryTime> job_times_ ABSL_GUARDED_BY(mu_);  // Of Expiring.
+  int pauses_ ABSL_GUARDED_BY(mu_) = 0;
+  CondVar resumed_;
   SequenceNumber awaited_ ABSL_GUARDED_BY(mu_) = 0;
   std::function<void()> reached_ ABSL_GUARDED_BY(mu_);  // May be null.
 };

@@ -15,6 +15,7 @@ bool IsNeeded(const ParsedFileName& file, const NeededFiles& needed) {
     case FileType::kWal:
       return file.number >= needed.min_log_number;
     case FileType::kManifest:
+    case FileType::kSyncedEdit:
       return file.number == needed.manifest_number;
     case FileType::kCurrentTemp:
     case FileType::kOptionsTemp:

@@ -72,9 +72,8 @@ class Attempt {
     if (replay.records_left_out == 0) {
       return WarningsOfEnds(manifest_, replay, deps_.directory);
     }
-    return absl::DataLossError(
-        DescribeTornTail(replay) +
-        "; a repair saves what follows, and opening for writing drops it");
+    return absl::DataLossError(DescribeTornTail(replay) +
+                               "; opening for writing drops what follows");
   }
 
  private:

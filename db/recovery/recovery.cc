@@ -29,6 +29,7 @@ bool MayBeUnfinishedCreation(const ParsedFileName& file) {
     case FileType::kCurrentTemp:
     case FileType::kOptions:
     case FileType::kOptionsTemp:
+    case FileType::kSyncedEdit:  // The Destroy of release 0.3.0 leaves it.
       return true;
     case FileType::kManifest:
       return file.number == kFirstManifestNumber;

@@ -99,7 +99,8 @@ absl::StatusOr<ManifestRemains> ReadManifestRemains(
     if (!edits.has_state()) continue;
     edits.MoveTo(remains);
     remains.state.manifest_number = number;
-    remains.state.is_torn = !read.ok();
+    remains.state.is_torn = !read.ok() || (current.ok() && number == *current &&
+                                           !remains.damage.ok());
     remains.is_whole = current.ok() ? remains.damage.ok() && number == *current
                                     : read.ok() && number == manifests.back();
     break;

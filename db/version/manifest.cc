@@ -12,6 +12,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
+#include "db/version/synced_edit.h"
 #include "db/wal/log_reader.h"
 #include "table/table_ends.h"
 #include "util/error.h"
@@ -601,6 +602,8 @@ absl::StatusOr<ManifestState> ReadManifest(FileSystem& file_system,
   const std::string path = ManifestFileName(directory, number);
   LISSOM_RETURN_IF_ERROR(
       CheckIsFile(file_system, path, "is missing, and CURRENT names it"));
+  LISSOM_ASSIGN_OR_RETURN(const uint64_t synced,
+                          ReadSyncedEdit(file_system, directory, number));
   LISSOM_ASSIGN_OR_RETURN(
       const std::unique_ptr<LogReader> reader,
       LogReader::Open(file_system, path, LogKind::kManifest, number));
@@ -632,6 +635,10 @@ absl::StatusOr<ManifestState> ReadManifest(FileSystem& file_system,
   LISSOM_RETURN_IF_ERROR(CheckEnd(*reader, path));
   if (ordinal == 0) {
     return CorruptionError(path, reader->end().offset, "has no first edit");
+  }
+  if (ordinal < synced) {
+    return CorruptionError(path, reader->end().offset,
+                           "an edit that was synced is damaged or missing");
   }
   ManifestState state = fold.ToState();
   state.manifest_number = number;

@@ -5,7 +5,8 @@
 //
 // An edit takes effect when it has been synced, and it says how far the
 // manifest was synced before it. So an invalid edit is damage if a valid one
-// follows it. An invalid edit at the end of the file was never acknowledged.
+// follows it. An invalid edit at the end of the file was never acknowledged,
+// unless the name of a file says otherwise (synced_edit.h).
 #ifndef LISSOM_DB_VERSION_MANIFEST_H_
 #define LISSOM_DB_VERSION_MANIFEST_H_
 
@@ -169,6 +170,7 @@ class ManifestWriter {
 
   uint64_t size() const { return log_->size(); }
   uint64_t number() const { return log_->header().number; }
+  uint64_t edits() const { return last_ordinal_; }
 
  private:
   explicit ManifestWriter(std::unique_ptr<LogWriter> log);

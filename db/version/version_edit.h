@@ -99,7 +99,7 @@ struct VersionEdit {
   // time of all edits counts. 0: this edit says nothing of it.
   ExpiryTime expired_time = 0;
   // Not stored. No other file would show the loss of this edit, so VersionSet
-  // appends an empty one. Then damage cannot pass for a torn tail.
+  // notes in the directory that it was synced (synced_edit.h).
   bool needs_proof = false;
 
   // The largest sequence in the edit.

@@ -9,6 +9,7 @@
 #include "db/filename.h"
 #include "db/version/manifest.h"
 #include "db/version/retired_files.h"
+#include "db/version/synced_edit.h"
 #include "db/version/version_builder.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -114,6 +115,7 @@ struct VersionSet::Rep {
 
   Mutex apply_mu ABSL_ACQUIRED_BEFORE(mu);
   std::unique_ptr<ManifestWriter> manifest ABSL_GUARDED_BY(apply_mu);
+  SyncedEditWriter synced_edit ABSL_GUARDED_BY(apply_mu);
   ManifestNumbers numbers ABSL_GUARDED_BY(apply_mu);
   // Those of dropped families stay until another family is created, because
   // jobs may still finish tables of them.
@@ -399,10 +401,8 @@ absl::Status VersionSet::Rep::Write(Step& step) {
   LISSOM_ASSIGN_OR_RETURN(const std::string record, EncodeChecked(step.edit));
   LISSOM_RETURN_IF_ERROR(manifest->Append(record));
   if (!needs_proof) return absl::OkStatus();
-  VersionEdit empty;
-  empty.next_file_number = step.edit.next_file_number;
-  empty.last_sequence = step.edit.last_sequence;
-  return manifest->Append(empty.Encode());
+  return synced_edit.Write(*deps.source->file_system, deps.source->directory,
+                           manifest->number(), manifest->edits());
 }
 
 absl::Status VersionSet::Rep::Roll(Step& step) {

@@ -17,8 +17,8 @@
 // about values that the filter has changed.
 //
 // What a filter does is no write. It is in no log, and it is no conflict for a
-// transaction. A snapshot that is taken while the compaction runs may see the
-// value before it ends, and the filter's result afterwards.
+// transaction. If a snapshot was taken while the compaction ran, and still
+// exists at its end, the decisions are discarded and asked for again later.
 //
 // If a filter or its factory throws an exception, that compaction fails and
 // changes nothing, and it is tried again later. Both run on background threads.

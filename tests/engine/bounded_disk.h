@@ -6,9 +6,11 @@
 #ifndef LISSOM_TESTS_ENGINE_BOUNDED_DISK_H_
 #define LISSOM_TESTS_ENGINE_BOUNDED_DISK_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <cstdlib>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -17,6 +19,7 @@
 
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/sst_file.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/small_disk.h"
 #include "tests/support/test_env.h"
@@ -118,6 +121,27 @@ class BoundedDisk : public ::testing::TestWithParam<std::tuple<bool, bool>> {
     for (uint64_t i = 0; i < Count(percent); ++i) {
       LISSOM_RETURN_IF_ERROR(Put(AnyRow(), options));
     }
+    return absl::OkStatus();
+  }
+  // Gives the rows new values with one file.
+  absl::Status Ingest(std::span<Row> rows, const IngestOptions& options) {
+    const std::pair<ColumnFamily, std::string> files[] = {
+        {db_->DefaultColumnFamily(), path_ + ".sst"}};
+    LISSOM_ASSIGN_OR_RETURN(const auto file,
+                            SstFileWriter::Create(options_, files[0].second));
+    std::sort(rows.begin(), rows.end(),
+              [](const Row& a, const Row& b) { return Key(a.id) < Key(b.id); });
+    const auto next = [](const Row& row) {
+      return (row.offset + row.id * kValueBytes) % kMiB;
+    };
+    for (const Row& row : rows) {
+      LISSOM_RETURN_IF_ERROR(file->Put(Key(row.id), Value(next(row))));
+    }
+    LISSOM_RETURN_IF_ERROR(file->Finish());
+    const absl::Status status = db_->IngestExternalFiles(options, files);
+    options_.file_system->RemoveFile(files[0].second, {}).IgnoreError();
+    LISSOM_RETURN_IF_ERROR(status);
+    for (Row& row : rows) row.offset = next(row);
     return absl::OkStatus();
   }
   // Too few of the values in a table expire to make it due.

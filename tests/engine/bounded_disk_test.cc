@@ -29,6 +29,27 @@ TEST_P(BoundedDisk, ARandomHistoryGoesOnAndEndsWithLittleMoreThanTheLiveData) {
   CheckRows();
 }
 
+TEST_P(BoundedDisk, OneHugeIngestedFileCanBeOverwritten) {
+  while (rows_.size() < Count(45)) rows_.push_back({.id = next_id_++});
+  ASSERT_EQ(Ingest(rows_, {.move_files = true}), absl::OkStatus());
+  ASSERT_EQ(Resize(70), absl::OkStatus());
+  ASSERT_EQ(Overwrite(40), absl::OkStatus());
+  CheckRows();
+}
+
+TEST_P(BoundedDisk, IngestionsWaitForSpaceLikePuts) {
+  ASSERT_EQ(Resize(65), absl::OkStatus());
+  ASSERT_EQ(db_->Flush(), absl::OkStatus());
+  for (uint64_t i = 0; i < 8; ++i) {
+    ASSERT_EQ(db_->WaitForIdle(), absl::OkStatus());
+    ASSERT_EQ(Ingest(std::span(rows_).subspan(i * Count(7), Count(7)), {}),
+              absl::OkStatus())
+        << i;
+  }
+  ASSERT_EQ(Overwrite(10), absl::OkStatus());
+  CheckRows();
+}
+
 TEST_P(BoundedDisk, DeletesFreeAFullDiskWithoutAFurtherCall) {
   const absl::Status refused = Resize(110);
   EXPECT_TRUE(absl::IsResourceExhausted(refused)) << refused;

@@ -49,6 +49,7 @@ std::string HurtText(const Cli& cli, const HurtRange& range) {
 
 absl::Status RunRepair(Cli& cli, const std::vector<std::string>& operators) {
   Options options = cli.DbOptions();
+  options.use_saved_options = true;
   for (const std::string& argument : operators) {
     LISSOM_RETURN_IF_ERROR(GiveOperator(argument, options));
   }

@@ -17,6 +17,7 @@
 #include "lissom/transaction.h"
 #include "tests/db/read/expiry_world.h"
 #include "tests/support/shape.h"
+#include "util/sync_point.h"
 
 namespace lissom::compaction_filter_test {
 namespace {
@@ -97,6 +98,46 @@ TEST_F(FilteredDb, NeitherAMoveNorTheLastLevelEscapesCompactRange) {
   Compact();
   EXPECT_EQ(Scan(), "b=2 ");
   EXPECT_TRUE(rules_->last.manual);
+}
+
+TEST_F(FilteredDb, ASnapshotThatIsTakenMeanwhileKeepsItsState) {
+  Put("a", "junk");
+  Put("b", "small");
+  std::unique_ptr<const Snapshot> snapshot;
+  rules_->during = [&] { snapshot = db_->GetSnapshot(); };
+  Compact();
+  EXPECT_EQ(Get("a", snapshot.get()), "junk");
+  EXPECT_EQ(Get("b", snapshot.get()), "small");
+  snapshot.reset();
+  IdleUntil(10);
+  EXPECT_EQ(Scan(), "b=LARGE ");
+}
+
+TEST_F(FilteredDb, ASnapshotBetweenTwoStepsKeepsItsState) {
+  options_.target_file_size_base = 64 << 10;
+  options_.disable_auto_compactions = true;
+  Open();
+  for (int n = 0; n < 800; ++n) Put(Key(n), std::string(2000, 'o'));
+  Compact();
+  Put(Key(0), "junk");
+  Put(Key(1), "small");
+  Put(Key(799), "new");
+  Flush();
+  Ok(db_->SetOptions({{"max_space_bytes", "1700000"}}));  // Steps are small.
+  std::unique_ptr<const Snapshot> snapshot;
+  int steps = 0;
+  SyncPoints::Set("CompactionManager:BeforeCompactionInstall", [&] {
+    if (++steps != 2) return;
+    snapshot = db_->GetSnapshot();
+    EXPECT_EQ(Get(Key(0), snapshot.get()), "junk");
+  });
+  Compact();
+  SyncPoints::ClearAll();
+  EXPECT_EQ(Get(Key(0), snapshot.get()), "junk");
+  EXPECT_EQ(Get(Key(1), snapshot.get()), "small");
+  snapshot.reset();
+  Compact();
+  EXPECT_EQ(Get(Key(0)) + Get(Key(1)), "-LARGE");
 }
 
 // Otherwise the tables of that plan would count as filtered by the request.
@@ -242,6 +283,7 @@ TEST_F(FilteredDb, ARemovalIsNoConflictAndHidesNone) {
   const std::unique_ptr<Transaction> before = db_->BeginTransaction(optimistic);
   Put("k", "junk");
   std::unique_ptr<Transaction> after;
+  rules_->ignores_snapshots = true;
   rules_->during = [&] { after = db_->BeginTransaction(optimistic); };
   Compact();
   ASSERT_EQ(Get("k"), "-");

@@ -36,8 +36,8 @@ struct WarningLog final : Logger {
   std::string text;
 };
 
-// Cuts and zeros spare the first bytes of a record. Without these it was never
-// written, for all that anybody can know.
+// Cuts and zeros spare the first bytes of a record of a WAL. Without these it
+// was never written, for all that anybody can know.
 void AddDamagesOfLog(LogReader& log, Random& random, std::vector<Damage>& all) {
   all.push_back({.at = random.Uniform(log.offset())});
   LogRecord record;
@@ -46,6 +46,9 @@ void AddDamagesOfLog(LogReader& log, Random& random, std::vector<Damage>& all) {
     all.push_back({.at = begin + random.Uniform(log.offset() - begin)});
     all.push_back({.how = random.OneIn(2) ? Damage::kCut : Damage::kZeroSector,
                    .at = begin + kLogRecordHeaderBytes});
+    if (log.header().kind == LogKind::kManifest) {
+      all.push_back({.how = all.back().how, .at = begin});
+    }
   }
 }
 
@@ -155,18 +158,16 @@ class EveryRecordTest : public testing::TestWithParam<int> {
     SCOPED_TRACE("Open has changed " +
                  testing::PrintToString(Differences(content, right())));
     EXPECT_NE(log->text.find(path), std::string::npos) << "without a warning";
-    EXPECT_TRUE(IsLikeACrash(content, path.ends_with(".log"), damage));
+    EXPECT_TRUE(path.ends_with(".log") && IsLikeACrash(content, damage));
   }
 
   // One damaged record may only cost the writes that nothing proves durable. If
-  // the whole end of a file is gone, the proofs are gone, too. Then the changes
+  // the whole end of a log is gone, the proofs are gone, too. Then the changes
   // that only the manifest has need not fit those of the logs.
-  bool IsLikeACrash(const Content& content, bool is_log,
-                    const Damage& damage) const {
+  bool IsLikeACrash(const Content& content, const Damage& damage) const {
     const std::vector<Content>& states = history_->states();
     const bool is_one_record = damage.how == Damage::kFlip;
-    size_t first = states.size() - (history_->has_failed() ? 2 : 1);
-    if (is_log) first = is_one_record ? history_->marked() : 0;
+    const size_t first = is_one_record ? history_->marked() : 0;
     for (size_t i = first; i < states.size(); ++i) {
       Keys wrong = Differences(content, states[i]);
       std::erase_if(wrong, [&](const Content::key_type& key) {

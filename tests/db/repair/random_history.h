@@ -103,7 +103,6 @@ class RandomHistory {
   size_t marked() const { return marked_; }
   // The keys that were changed in a way that no log describes.
   const Keys& unlogged() const { return unlogged_; }
-  bool has_failed() const { return has_failed_; }
 
  private:
   ColumnFamily AnyFamily() {

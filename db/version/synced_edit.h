@@ -1,0 +1,37 @@
+// A manifest whose end is damaged looks like one whose last edit a crash has
+// interrupted. Most lost edits are harmless, or are noticed because a file is
+// missing. For the others, the name of an empty file says that they were
+// synced. A name cannot be torn, and damage of the manifest does not reach it.
+#ifndef LISSOM_DB_VERSION_SYNCED_EDIT_H_
+#define LISSOM_DB_VERSION_SYNCED_EDIT_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "lissom/file_system.h"
+
+namespace lissom {
+
+// Thread-compatible.
+class SyncedEditWriter {
+ public:
+  // Makes the name durable, and removes that of the last call. Requires: the
+  // edit with this ordinal is durable.
+  absl::Status Write(FileSystem& file_system, const std::string& directory,
+                     uint64_t manifest, uint64_t edit);
+
+ private:
+  std::string last_path_;
+};
+
+// Returns how many edits the manifest has at least. Beside a writer, call it
+// before you open the manifest.
+absl::StatusOr<uint64_t> ReadSyncedEdit(FileSystem& file_system,
+                                        const std::string& directory,
+                                        uint64_t manifest);
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_VERSION_SYNCED_EDIT_H_
