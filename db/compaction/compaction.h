@@ -73,6 +73,7 @@ struct CompactionPlan {
   bool trivial_move = false;    // Only assign the inputs to the output level.
   bool removes_inputs = false;  // Only remove them. The output level is theirs.
   bool measures_inputs = false;  // Only measure them. Likewise.
+  bool skips_filter = false;     // As if a snapshot saw all values.
 
   // A step merges only the user keys from `begin` on and before `end`. nullopt:
   // no limit on that side. The last step has no `end`.

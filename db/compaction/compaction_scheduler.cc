@@ -77,6 +77,7 @@ std::optional<CompactionPlan> CompactionScheduler::Next(
   }
   LISSOM_DCHECK(CheckPlan(plan).ok());
   plan.id = last_id_ + 1;
+  plan.skips_filter = std::exchange(skips_filter_, false);
   if (!version->blobs().empty()) LimitBlobFiles(plan, SpaceLeft(moment));
   if (choice->request == nullptr) {  // The caller of a request gets the error.
     plan.damaged_blob_files.assign(state_.quarantined.begin(),
@@ -163,15 +164,17 @@ std::optional<CompactionScheduler::Choice> CompactionScheduler::Choose(
   const PlanMaker maker(version, options_,
                         ComputeLevelTargets(*version, options_).base_level,
                         state_.quarantined, claims);
-  std::optional<CompactionPlan> plan =
-      PickOversized(maker, space,
-                    std::max(options_.target_file_size_base,
-                             options_.write_buffer_size.value_or(0)));
-  if (plan.has_value()) return Choice{.plan = *std::move(plan)};
+  std::optional<CompactionPlan> plan;
   // If disk space is short, or blob files waste much, a plan that frees space
   // comes before the plan that is due, unless level 0 is long.
   if (std::ssize(version->level(0)) < options_.level0_slowdown_writes_trigger) {
-    if (space.shortage > 0) plan = PickForSpace(maker, space);
+    plan = PickOversized(
+        maker, space,
+        std::max<uint64_t>({options_.target_file_size_base,
+                            options_.write_buffer_size.value_or(0),
+                            failed_table_bytes_}));
+    if (!plan.has_value() && space.shortage > 0)
+      plan = PickForSpace(maker, space);
     if (!plan.has_value() && IsBlobGarbageUrgent(*version)) {
       plan = PickBlobGarbage(maker, space, state_.quarantined);
     }
@@ -363,8 +366,16 @@ void CompactionScheduler::Finished(const CompactionPlan& plan,
   if (status.ok()) {
     NoteSuccess(ended);
   } else if (!absl::IsCancelled(status)) {
-    if (absl::IsResourceExhausted(status)) largest_budget_ = ended.budget / 2;
+    if (absl::IsResourceExhausted(status)) {
+      largest_budget_ = ended.budget / 2;
+      for (const auto& table : plan.inputs) {
+        failed_table_bytes_ = std::max(failed_table_bytes_, table->meta().size);
+      }
+    }
     NoteFailure(status, moment.now);
+  } else if (DetailOf(status).value_or(ErrorDetail{}).kind ==
+             ErrorKind::kConflict) {
+    skips_filter_ = true;
   }
   SettleRequests(version);
 }

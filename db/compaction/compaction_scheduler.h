@@ -201,6 +201,10 @@ class CompactionScheduler {
   // Max budget of the next plans. It is reduced after a plan found the disk
   // full.
   uint64_t largest_budget_ = UINT64_MAX;
+  // A table of this size has filled the disk when it was rewritten.
+  uint64_t failed_table_bytes_ = 0;
+  // A snapshot has voided what a filter did. The next plan must get through.
+  bool skips_filter_ = false;
   absl::Duration retry_at_ = absl::ZeroDuration();
   absl::Status error_;
 };

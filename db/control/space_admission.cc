@@ -107,10 +107,15 @@ absl::Status SpaceAdmission::AdmitTables(uint64_t bytes,
 
 absl::Status SpaceAdmission::AdmitCopies(uint64_t bytes) {
   const DiskAllowance::Write write = {.table_bytes = bytes};
+  // Puts give way to a larger write, so it must not wait without hope.
+  uint64_t lacking = allowance_.Measure(write).lacking;
+  if (lacking == 0) return absl::OkStatus();
+  if (lacking > deps_.space.UsedBytes(deps_.writes.wal_bytes()))
+    return FullDiskError(lacking);
   absl::Status status = AdmitToDisk(
       write, {.deadline = deps_.options.clock->Monotonic() + kMaxIngestWait});
   if (!absl::IsDeadlineExceeded(status)) return status;
-  const uint64_t lacking = allowance_.Measure(write).lacking;
+  lacking = allowance_.Measure(write).lacking;
   return lacking == 0 ? absl::OkStatus() : FullDiskError(lacking);
 }
 
@@ -230,7 +235,8 @@ absl::Status SpaceAdmission::FullDiskError(uint64_t lacking) {
       absl::ResourceExhaustedError(absl::StrCat(
           deps_.path,
           ": the disk is full. Deletes are accepted, puts again when ", lacking,
-          " bytes more are free", WhatHoldsSpace())),
+          " bytes more are free", WhatHoldsSpace(),
+          ". Checkpoints on this disk keep replaced files, too")),
       {.kind = ErrorKind::kNoSpace, .file = deps_.path});
 }
 
@@ -296,7 +302,7 @@ absl::Status SpaceAdmission::WaitForDisk(const DiskAllowance::Write& write,
         return absl::OkStatus();
       deletions = deps_.cleaner.deletions();
       is_busy = MayFreeSpace();
-      gives_way = is_busy && write.has_put &&
+      gives_way = is_busy && write.has_put && deps_.space.disk_is_tight() &&
                   waiters_.rbegin()->first > write.size() + kSameSizeBytes;
       if (std::exchange(place->second, false)) attempts = 0;
       may_flush = FlushMayFreeSpace();

@@ -83,16 +83,20 @@ absl::Status BatchChecker::CheckExpiry(const Family& family) {
     LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
     if (!more) return absl::OkStatus();
     if (entry.kind != EntryKind::kPutWithExpiry) continue;
-    const ExpiryTime expiry = ExpiryOf(entry.value);
-    if (expiry <= time.wall || expiry > time.expired) continue;
-    return absl::FailedPreconditionError(absl::StrCat(
-        "the value of ", Escape(entry.key),
-        " would be gone at once: the clock is ",
-        absl::FormatDuration(FromExpiryTime(time.expired) -
-                             FromExpiryTime(time.wall)),
-        " behind a time at which values have expired; if it is right now, open "
-        "once with reset_expiry_time, or run 'lissom reset-clock'"));
+    if (time.EndsAtOnce(ExpiryOf(entry.value))) {
+      return WrongClockError("the value of " + Escape(entry.key), time);
+    }
   }
+}
+
+[[gnu::cold]] absl::Status BatchChecker::WrongClockError(
+    const std::string& what, ExpiryClock::Reading time) {
+  return absl::FailedPreconditionError(absl::StrCat(
+      what, " would be gone at once: the clock is ",
+      absl::FormatDuration(FromExpiryTime(time.expired) -
+                           FromExpiryTime(time.wall)),
+      " behind a time at which values have expired; if it is right now, open "
+      "once with reset_expiry_time, or run 'lissom reset-clock'"));
 }
 
 absl::Status BatchChecker::CheckMerge(const Family& family,

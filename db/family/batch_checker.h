@@ -10,6 +10,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -54,6 +55,8 @@ class BatchChecker {
   // its time has not come by the wall clock.
   static absl::Status CheckTimes(const WriteBatch& batch,
                                  ExpiryClock::Reading time);
+  static absl::Status WrongClockError(const std::string& what,
+                                      ExpiryClock::Reading time);
   // Returns the number of range deletes in the batch. kInvalidArgument: one of
   // them ends before it begins, or the keys of all of them are too long.
   absl::StatusOr<size_t> CheckRanges(const WriteBatch& batch);

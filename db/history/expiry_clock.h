@@ -39,6 +39,10 @@ class ExpiryClock {
     ExpiryTime wall = 0;
 
     bool has_gone_back() const { return wall < expired; }
+    // Would a value count as expired although its time has not come?
+    bool EndsAtOnce(ExpiryTime expiry) const {
+      return wall < expiry && expiry <= expired;
+    }
     // The time from which expire_after counts. A small correction of the clock
     // must not fail a put, and a large one must not make a value live longer.
     ExpiryTime start() const {

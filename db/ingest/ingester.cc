@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/compaction/level_targets.h"
+#include "db/family/batch_checker.h"
 #include "db/ingest/placement.h"
 #include "db/ingest/staged_tables.h"
 #include "db/jobs/manifest_wait.h"
@@ -38,11 +39,13 @@ bool CrowdsLevel0(const ColumnFamilyOptions& options, int64_t tables) {
 }
 
 // The expiry of a value that is put now. 0: it has none.
-ExpiryTime ExpiryOfPuts(const Family& family) {
+absl::StatusOr<ExpiryTime> ExpiryOfPuts(const Family& family) {
   const absl::Duration after = family.keyspace().options().expire_after;
   if (after == absl::ZeroDuration()) return 0;
-  return ToExpiryTime(FromExpiryTime(family.reader().expiry_clock().Now()) +
-                      after);
+  const ExpiryClock::Reading time = family.reader().expiry_clock().Read();
+  const ExpiryTime expiry = ToExpiryTime(FromExpiryTime(time.start()) + after);
+  if (!time.EndsAtOnce(expiry)) return expiry;
+  return BatchChecker::WrongClockError("the ingested values", time);
 }
 
 // Checks the arguments, and divides them by column family.
@@ -76,7 +79,10 @@ absl::StatusOr<std::vector<IngestPart>> PartsOf(
     part_of(std::move(family)).paths.push_back(path);
   }
   if (options.apply_expire_after) {
-    for (IngestPart& part : parts) part.expiry = ExpiryOfPuts(*part.family);
+    for (IngestPart& part : parts) {
+      if (part.paths.empty()) continue;
+      LISSOM_ASSIGN_OR_RETURN(part.expiry, ExpiryOfPuts(*part.family));
+    }
   }
   return parts;
 }
@@ -497,7 +503,9 @@ class Ingestion {
     for (const TableMetadata& table : part.tables) {
       values += table.entries - table.tombstones;
     }
-    if (values == 0 || part.expiry != 0 || ExpiryOfPuts(*part.family) == 0) {
+    if (values == 0 || part.expiry != 0 ||
+        part.family->keyspace().options().expire_after ==
+            absl::ZeroDuration()) {
       return;
     }
     deps_.options.info_log->Log(

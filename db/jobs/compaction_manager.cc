@@ -469,7 +469,8 @@ absl::StatusOr<CompactionResult> CompactionManager::RunAndInstall(
       filters != nullptr && !filters->IgnoresSnapshots();
   const SnapshotList::Expiring expiring(deps_.snapshots, step.first_expiry(),
                                         step.last_expiry());
-  SequenceNumber newest = deps_.snapshots.Newest();
+  SequenceNumber newest =
+      step.skips_filter ? kMaxSequence : deps_.snapshots.Newest();
   while (true) {
     LISSOM_ASSIGN_OR_RETURN(
         CompactionResult result,
@@ -498,7 +499,7 @@ absl::StatusOr<CompactionResult> CompactionManager::RunAndInstall(
         step.end.has_value() ? kMaxSequence : step.filtered_above;
     std::optional<SnapshotList::Pause> pause;
     if (std::min(own, earlier) < kMaxSequence) {
-      pause.emplace(deps_.snapshots);
+      pause.emplace(deps_.snapshots, std::min(own, earlier));
       newest = deps_.snapshots.Newest();
     }
     if (newest > std::min(own, earlier)) {

@@ -48,7 +48,9 @@ absl::StatusOr<bool> MayDestroy(FileSystem& files, const std::string& path) {
                             files.ListDirectory(path));
     const bool has_files =
         std::any_of(names.begin(), names.end(), [](const std::string& name) {
-          return ParseFileName(name).has_value();
+          const std::optional<ParsedFileName> file = ParseFileName(name);
+          // The Destroy of release 0.3.0 leaves such a file.
+          return file.has_value() && file->type != FileType::kSyncedEdit;
         });
     if (has_files) return NoCurrentError(path);
     return true;

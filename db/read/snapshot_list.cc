@@ -108,9 +108,16 @@ SnapshotList::Expiring::~Expiring() {
   times.erase(std::find(times.begin(), times.end(), time_));
 }
 
-SnapshotList::Pause::Pause(SnapshotList& list) : list_(list) {
+SnapshotList::Pause::Pause(SnapshotList& list, SequenceNumber sequence)
+    : list_(list) {
   MutexLock lock(list_.mu_);
   ++list_.pauses_;
+  // It polls, so that Release need not signal.
+  for (int i = 0; i < 20; ++i) {
+    if (list_.points_.empty() || list_.points_.rbegin()->first <= sequence)
+      break;
+    list_.resumed_.WaitFor(list_.mu_, absl::Milliseconds(1));
+  }
 }
 
 SnapshotList::Pause::~Pause() {

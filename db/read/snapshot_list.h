@@ -82,7 +82,8 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
   // has changed: no snapshot may see a value both before and after that.
   class Pause {
    public:
-    explicit Pause(SnapshotList& list);
+    // Gives the snapshots above `sequence` about 20 ms to end.
+    Pause(SnapshotList& list, SequenceNumber sequence);
     ~Pause();
     Pause(const Pause&) = delete;
     Pause& operator=(const Pause&) = delete;

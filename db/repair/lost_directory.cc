@@ -204,14 +204,35 @@ absl::Status LostDirectory::RemoveIfThere(const std::string& path) {
 }
 
 // A power cut during a rename from one directory to another may lose both
-// names. So the file keeps its old name, if the system has links.
+// names. So the file keeps its old name.
 absl::Status LostDirectory::LinkIfThere(const std::string& from,
                                         const std::string& to) {
   LISSOM_ASSIGN_OR_RETURN(const bool exists, Exists(from));
   if (!exists) return absl::OkStatus();
   absl::Status linked = files_.LinkFile(from, to, {});
-  if (IsLinkImpossible(linked)) return files_.RenameFile(from, to, {});
+  if (IsLinkImpossible(linked)) return Copy(from, to);
   return absl::IsAlreadyExists(linked) ? absl::OkStatus() : linked;
+}
+
+// If the file cannot be read or has no room, a rename is all that is left.
+absl::Status LostDirectory::Copy(const std::string& from,
+                                 const std::string& to) {
+  LISSOM_ASSIGN_OR_RETURN(const bool is_done, Exists(to));
+  if (is_done) return absl::OkStatus();
+  const std::string temp = CurrentTempFileName(to.substr(0, to.rfind('/')), 1);
+  LISSOM_RETURN_IF_ERROR(RemoveIfThere(temp));
+  const auto copy = [&]() -> absl::Status {
+    LISSOM_ASSIGN_OR_RETURN(const auto file, files_.OpenForRead(from, {}));
+    LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
+    return CopyTable(*file, from, size, files_, temp, [] { return false; });
+  };
+  // Leaves room for the small files that complete the repair.
+  constexpr uint64_t kSlackBytes = uint64_t{1} << 20;
+  if (copy().ok() &&
+      files_.FreeBytes(database_).value_or(UINT64_MAX) > kSlackBytes)
+    return files_.RenameFile(temp, to, {});
+  LISSOM_RETURN_IF_ERROR(RemoveIfThere(temp));
+  return files_.RenameFile(from, to, {});
 }
 
 // Each step can be repeated.

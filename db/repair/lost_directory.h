@@ -67,6 +67,7 @@ class LostDirectory {
   absl::Status ReplaceCurrent(std::string_view body);
   absl::Status RemoveIfThere(const std::string& path);
   absl::Status LinkIfThere(const std::string& from, const std::string& to);
+  absl::Status Copy(const std::string& from, const std::string& to);
   absl::Status RemoveNew();
   absl::StatusOr<RepairReport> ReadReport();
 

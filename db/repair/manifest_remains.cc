@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "db/filename.h"
+#include "db/version/synced_edit.h"
 #include "db/wal/log_reader.h"
 #include "util/status_macros.h"
 
@@ -33,7 +34,10 @@ class EditPrefix {
       edits_ = ordinal;
       bytes_ = reader->offset();
     }
-    return reader->end().kind == LogReader::End::Kind::kClean
+    LISSOM_ASSIGN_OR_RETURN(const uint64_t synced,
+                            ReadSyncedEdit(files, directory, number));
+    return edits_ >= synced &&
+                   reader->end().kind == LogReader::End::Kind::kClean
                ? absl::OkStatus()
                : absl::DataLossError("an invalid end");
   }
@@ -99,8 +103,7 @@ absl::StatusOr<ManifestRemains> ReadManifestRemains(
     if (!edits.has_state()) continue;
     edits.MoveTo(remains);
     remains.state.manifest_number = number;
-    remains.state.is_torn = !read.ok() || (current.ok() && number == *current &&
-                                           !remains.damage.ok());
+    remains.state.is_torn = !read.ok();
     remains.is_whole = current.ok() ? remains.damage.ok() && number == *current
                                     : read.ok() && number == manifests.back();
     break;

@@ -15,6 +15,7 @@
 #include "db/filename.h"
 #include "db/files/guarded_files.h"
 #include "db/open/open.h"
+#include "db/open/options_io.h"
 #include "db/open/paths.h"
 #include "db/options/family_options.h"
 #include "db/recovery/data_files.h"
@@ -334,7 +335,7 @@ class Repairer {
     LISSOM_RETURN_IF_ERROR(logs_->WriteTables(tables_));
     if (!has_levels_) {
       ReportDoubtfulReplays();
-      ReportDoubtfulFamilies();
+      LISSOM_RETURN_IF_ERROR(ReportDoubtfulFamilies());
     }
     log_damage_.Update(logs_->loss());
     if (!log_damage_.ok()) {
@@ -363,11 +364,26 @@ class Repairer {
   }
 
   // A drop removes the tables of a family, but its changes stay in the logs.
-  void ReportDoubtfulFamilies() {
+  // And an iterator may have kept the tables.
+  absl::Status ReportDoubtfulFamilies() {
+    const absl::StatusOr<SavedOptions> saved =
+        ReadSavedOptions(job_.files(), job_.directory());
+    if (!absl::IsDataLoss(saved.status()) &&
+        !absl::IsInvalidArgument(saved.status())) {
+      LISSOM_RETURN_IF_ERROR(saved.status());
+    }
+    const bool has_names = saved.ok() && saved->Has(job_.NameOf(0));
     std::set<uint32_t> alive = {0};
     for (const SavedTable& table : tables_) {
-      if (table.from != SavedTable::From::kLogs)
-        alive.insert(table.meta.family);
+      if (table.from == SavedTable::From::kLogs) continue;
+      const std::string name = job_.NameOf(table.meta.family);
+      if (alive.insert(table.meta.family).second && has_names &&
+          !saved->Has(name)) {
+        job_.Hurt({.kind = HurtRange::Kind::kOlderValues,
+                   .family = name,
+                   .reason = "OPTIONS does not name this column family; a lost "
+                             "edit may have dropped it"});
+      }
     }
     for (const SavedTable& table : tables_) {
       if (alive.contains(table.meta.family)) continue;
@@ -376,6 +392,7 @@ class Repairer {
                 "only the logs have keys of this column family; a lost edit "
                 "may have dropped it");
     }
+    return absl::OkStatus();
   }
 
   // kDataLoss: the tables cannot be in their levels.

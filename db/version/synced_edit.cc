@@ -9,20 +9,19 @@
 
 namespace lissom {
 
-absl::Status SyncedEditWriter::Write(FileSystem& file_system,
-                                     const std::string& directory,
-                                     uint64_t manifest, uint64_t edit) {
+absl::StatusOr<bool> SyncedEditWriter::Write(FileSystem& file_system,
+                                             const std::string& directory,
+                                             uint64_t manifest, uint64_t edit) {
   std::string path = SyncedEditFileName(directory, manifest, edit);
   const auto file = file_system.Create(path, {});
-  // The edit may be the drop that makes room.
-  if (absl::IsResourceExhausted(file.status())) return absl::OkStatus();
+  if (absl::IsResourceExhausted(file.status())) return false;
   LISSOM_RETURN_IF_ERROR(file.status());
   LISSOM_RETURN_IF_ERROR((*file)->Close());
   LISSOM_RETURN_IF_ERROR(file_system.SyncDirectory(directory));
   // An old name is still true, and the next Open removes it.
   if (!last_path_.empty()) file_system.RemoveFile(last_path_, {}).IgnoreError();
   last_path_.swap(path);
-  return absl::OkStatus();
+  return true;
 }
 
 absl::StatusOr<uint64_t> ReadSyncedEdit(FileSystem& file_system,

@@ -401,8 +401,16 @@ absl::Status VersionSet::Rep::Write(Step& step) {
   LISSOM_ASSIGN_OR_RETURN(const std::string record, EncodeChecked(step.edit));
   LISSOM_RETURN_IF_ERROR(manifest->Append(record));
   if (!needs_proof) return absl::OkStatus();
-  return synced_edit.Write(*deps.source->file_system, deps.source->directory,
-                           manifest->number(), manifest->edits());
+  LISSOM_ASSIGN_OR_RETURN(
+      const bool is_noted,
+      synced_edit.Write(*deps.source->file_system, deps.source->directory,
+                        manifest->number(), manifest->edits()));
+  if (is_noted) return absl::OkStatus();
+  // The edit may be the drop that makes room. A later one is a weaker proof.
+  VersionEdit empty;
+  empty.next_file_number = step.edit.next_file_number;
+  empty.last_sequence = step.edit.last_sequence;
+  return manifest->Append(empty.Encode());
 }
 
 absl::Status VersionSet::Rep::Roll(Step& step) {

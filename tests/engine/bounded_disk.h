@@ -169,8 +169,27 @@ class BoundedDisk : public ::testing::TestWithParam<std::tuple<bool, bool>> {
     LISSOM_RETURN_IF_ERROR(Overwrite(20));
     return db_->CompactRange({}, {}, {});
   }
+  absl::Status OverwriteUnderAnIteratorAndACheckpoint() {
+    LISSOM_RETURN_IF_ERROR(Resize(30));
+    LISSOM_RETURN_IF_ERROR(db_->CompactRange({}, {}, {}));
+    const std::unique_ptr<Iterator> iterator = db_->NewIterator();
+    LISSOM_RETURN_IF_ERROR(db_->CreateCheckpoint({}, path_ + "2").status());
+    LISSOM_RETURN_IF_ERROR(Overwrite(50));
+    return DB::Destroy(options_, path_ + "2");
+  }
+  absl::Status DeleteRanges() {
+    for (int i = 0; i < 30; ++i) {
+      const std::string prefix = Key(AnyRow().id).substr(0, 3);
+      LISSOM_RETURN_IF_ERROR(db_->DeleteRange({}, prefix, prefix + "z"));
+      std::erase_if(rows_, [&](const Row& row) {
+        return Key(row.id).starts_with(prefix);
+      });
+      LISSOM_RETURN_IF_ERROR(Resize(70));
+    }
+    return absl::OkStatus();
+  }
 
-  static constexpr uint64_t kPhases = 6;
+  static constexpr uint64_t kPhases = 8;
   absl::Status Phase(uint64_t number) {
     LISSOM_RETURN_IF_ERROR(Resize(70));
     switch (number) {
@@ -185,6 +204,10 @@ class BoundedDisk : public ::testing::TestWithParam<std::tuple<bool, bool>> {
         return FillAndDrop(30);
       case 4:
         return OverwriteUnderASnapshot();
+      case 5:
+        return OverwriteUnderAnIteratorAndACheckpoint();
+      case 6:
+        return DeleteRanges();
       default:
         Open(/*has_threads=*/real_disk_ != nullptr);
         return Resize(random_.Uniform(70));

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "gmock/gmock.h"
+#include "lissom/merge_operator.h"
 
 namespace lissom::bounded_disk {
 namespace {
@@ -26,6 +27,19 @@ TEST_P(BoundedDisk, ARandomHistoryGoesOnAndEndsWithLittleMoreThanTheLiveData) {
   std::printf("write amplification %.1f; %d %% used for 40 %% of live data\n",
               written, static_cast<int>(PercentUsed()));
   EXPECT_LE(PercentUsed(), 50u);
+  CheckRows();
+}
+
+TEST_P(BoundedDisk, OverwritesGoOnBetweenMerges) {
+  options_.merge_operator = MergeOperator::Max();
+  Open(/*has_threads=*/real_disk_ != nullptr);
+  ASSERT_EQ(Resize(70), absl::OkStatus());
+  ASSERT_EQ(db_->CompactRange({}, {}, {}), absl::OkStatus());
+  for (uint64_t i = 0; i < Count(100); ++i) {
+    ASSERT_EQ(Put(AnyRow()), absl::OkStatus()) << i;
+    ASSERT_EQ(db_->Merge({}, Key(AnyRow().id) + "m", "1"), absl::OkStatus())
+        << i;
+  }
   CheckRows();
 }
 
@@ -87,14 +101,17 @@ TEST_P(BoundedDisk, FlushedDeletesOfAllValuesFreeThemAtOnce) {
 }
 
 TEST_P(BoundedDisk, TheReserveShrinksAfterADrop) {
-  const ColumnFamily family =
-      db_->CreateColumnFamily(options_, "passing").value();
-  ASSERT_EQ(db_->Put({}, family, "k", std::string(space_ / 10, 'v')),
-            absl::OkStatus());
-  ASSERT_EQ(db_->Flush(), absl::OkStatus());
-  ASSERT_EQ(db_->DropColumnFamily(family), absl::OkStatus());
-  ASSERT_EQ(db_->WaitForIdle(), absl::OkStatus());
-  EXPECT_EQ(PercentUsed(), 0u);
+  for (const bool disable_wal : {false, true, true, true, true}) {
+    const ColumnFamily family =
+        db_->CreateColumnFamily(options_, "passing").value();
+    ASSERT_EQ(db_->Put({.disable_wal = disable_wal}, family, "k",
+                       std::string(space_ / 10, 'v')),
+              absl::OkStatus());
+    ASSERT_EQ(db_->Flush(), absl::OkStatus());
+    ASSERT_EQ(db_->DropColumnFamily(family), absl::OkStatus());
+    ASSERT_EQ(db_->WaitForIdle(), absl::OkStatus());
+    EXPECT_EQ(PercentUsed(), 0u);
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(, BoundedDisk,

@@ -230,6 +230,20 @@ TEST(Ingester, ValuesExpireOnRequestOrTheLogSaysThatTheyDoNot) {
   }
 }
 
+TEST(Ingester, AfterAClockWasAheadExpiringValuesAreRefusedLikePuts) {
+  IngestWorld world;
+  world.options.merge_operator = nullptr;
+  world.options.expire_after = absl::Hours(1);
+  world.Reopen();
+  world.clock->SetNow(absl::FromUnixSeconds(1'000'000));
+  world.Put("a", "1");
+  world.clock->Advance(absl::Hours(2));
+  EXPECT_EQ(world.State(), "|");
+  world.clock->SetNow(absl::FromUnixSeconds(1000));
+  EXPECT_TRUE(absl::IsFailedPrecondition(world.Ingest(
+      {{world.first, world.File("b=2")}}, {.apply_expire_after = true})));
+}
+
 class CountingOrder final : public Comparator {
  public:
   int Compare(std::string_view a, std::string_view b) const override {

@@ -416,6 +416,22 @@ TEST_F(KeptLogTest, AnUnloggedDeleteIsNotUndoneSilently) {
   CompactAndRepair();
 }
 
+TEST_F(RepairTest, ReportsADroppedFamilyWhoseTablesAnIteratorHasKept) {
+  const ColumnFamily family = Must(db_->CreateColumnFamily(options_, "gone"));
+  Must(db_->Put({}, family, "k", "v"));
+  Must(db_->Flush());
+  const auto iterator = db_->NewIterator({}, family);
+  Must(db_->DropColumnFamily(family));
+  const Disk disk = disk_->Clone();
+  RemoveAll(*disk, "MANIFEST");
+  const RepairReport report = Must(DB::Repair(OptionsOn(disk), "/db"));
+  EXPECT_TRUE(std::any_of(report.hurt.begin(), report.hurt.end(),
+                          [](const HurtRange& range) {
+                            return range.family == "gone" &&
+                                   range.kind == HurtRange::Kind::kOlderValues;
+                          }));
+}
+
 TEST_F(RepairTest, SavesAnIngestionWhoseEditIsCutOff) {
   Ingest(db_->DefaultColumnFamily(), "k", "x");
   EXPECT_FALSE(Must(DB::Repair(OptionsOn(disk_->Clone()), "/db")).repaired);
@@ -568,10 +584,7 @@ TEST_F(RepairTest, GivesTheSameResultAfterAPowerCutOrAnErrorAtAnyStep) {
     CrashReplayer replayer(*whole);
     for (size_t n = 0; n <= steps; ++n) {
       replayer.AdvanceTo(n);
-      // Without links, a torn rename may lose both names of a file.
-      for (const CrashPolicy& policy :
-           round == 2 ? std::vector{CrashPolicy::SyncedOnly()}
-                      : PowerCuts(seed + n)) {
+      for (const CrashPolicy& policy : PowerCuts(seed + n)) {
         ASSERT_TRUE(finish(replayer.Image(policy))) << n << ToString(policy);
       }
     }
