@@ -21,16 +21,29 @@ DiskAllowance::Needs DiskAllowance::NeedsOfCompactions(uint64_t free_bytes) {
   const uint64_t logs = deps_.writes.wal_bytes();
   const uint64_t buffer = deps_.families.default_keyspace().write_buffer_size();
   StepSize step;
+  uint64_t largest = 0;
   MutexLock lock(deps_.mu);
-  deps_.families.ForEach([&step](const std::shared_ptr<Family>& family) {
-    step.Add(*family->keyspace().version());
+  deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
+    const std::shared_ptr<const Version> version = family->keyspace().version();
+    step.Add(*version);
+    for (int n = 0; n < Version::kLevels; ++n) {
+      for (const auto& table : version->level(n))
+        largest = std::max(largest, table->meta().size);
+    }
   });
   // The logs and their reserve make room for the table that replaces them.
   const uint64_t unlogged =
       Excess(std::min(deps_.compactions.MemtableBytes(), buffer), logs / 4 * 3);
-  return {.available = deps_.compactions.SpaceForCompactions().available,
-          .step = std::min(step.bytes(unlogged),
-                           free_bytes / 5 + deps_.space.UsedBytes(logs) / 5)};
+  Needs needs = {
+      .available = deps_.compactions.SpaceForCompactions().available,
+      .step = std::min(step.bytes(unlogged),
+                       free_bytes / 5 + deps_.space.UsedBytes(logs) / 5)};
+  // A huge table that still fits is about to be split.
+  if (largest > needs.step && largest <= needs.available &&
+      deps_.compactions.Compacting()) {
+    needs.step = largest;
+  }
+  return needs;
 }
 
 DiskAllowance::Room DiskAllowance::Measure(const Write& write) {
@@ -56,7 +69,7 @@ DiskAllowance::Room DiskAllowance::RoomFor(const Write& write,
   const uint64_t logs = deps_.writes.wal_bytes();
   const uint64_t buffer = deps_.families.default_keyspace().write_buffer_size();
   DiskReserve::Space disk = deps_.space.MeasureFree();
-  if (disk.free < buffer && disk.promised == 0) {
+  if (disk.free < buffer + write.table_bytes && disk.promised == 0) {
     deps_.space.TrimReserve(logs + bytes);
     disk = deps_.space.MeasureFree();
   }
@@ -74,6 +87,11 @@ DiskAllowance::Room DiskAllowance::RoomFor(const Write& write,
     room.step_fits = needs.available >= needs.step;
     need(needs.step + for_deletes + bytes / 2 * 5 + write.table_bytes,
          needs.available);
+    // Unlike a compaction, a copy cannot borrow from the reserve.
+    if (write.table_bytes > 0) {
+      need(write.table_bytes + Excess(wanted + wanted / 4, disk.reserved),
+           disk.free);
+    }
     // The log and the reserve grow in steps.
     if (disk.promised > 0) {
       need(disk.promised + bytes + write.table_bytes +
