@@ -171,7 +171,8 @@ class BoundedDisk : public ::testing::TestWithParam<std::tuple<bool, bool>> {
   }
   absl::Status OverwriteUnderAnIteratorAndACheckpoint() {
     LISSOM_RETURN_IF_ERROR(Resize(30));
-    LISSOM_RETURN_IF_ERROR(db_->CompactRange({}, {}, {}));
+    Idle(90);  // They would hold the dead bytes, too.
+    if (real_disk_ != nullptr) Open(/*has_threads=*/true);
     const std::unique_ptr<Iterator> iterator = db_->NewIterator();
     LISSOM_RETURN_IF_ERROR(db_->CreateCheckpoint({}, path_ + "2").status());
     LISSOM_RETURN_IF_ERROR(Overwrite(50));

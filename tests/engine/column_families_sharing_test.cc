@@ -285,9 +285,9 @@ TEST_F(ColumnFamiliesTest, TenTimesTheFamiliesNeedAboutAsManyLogsAndSyncs) {
     const size_t part = kShare / 4 * 3 / count;
     EXPECT_LT(metrics.flushes, kPuts * value.size() / (part * 3 / 4));
     logs.push_back(it.Logs(FileOp::kCreate));
-    // One for each log, seal and compaction, and those of Open.
+    // One for each new family, log, seal and compaction, and those of Open.
     EXPECT_LE(it.files->count(FileOp::kSyncDirectory),
-              2 * logs.back() + metrics.compactions + 8);
+              count + 2 * logs.back() + metrics.compactions + 8);
   }
   EXPECT_LE(logs[1], 2 * logs[0]);
 }

@@ -91,7 +91,13 @@ class VanishingSteps {
   }
 
   // A transaction begins while the filter removes a key, and then changes it.
+  // Unless the filter ignores snapshots, the key stays.
   void FilterBesideTransaction() {
+    FilterBesideTransaction(/*ignores_snapshots=*/true);
+    FilterBesideTransaction(/*ignores_snapshots=*/false);
+  }
+  void FilterBesideTransaction(bool ignores_snapshots) {
+    db_.filter().ignores_snapshots = ignores_snapshots;
     const std::string key = draws_.LoggedKey();
     const BatchChange put = draws_.Value(0, key, /*special=*/false);
     db_.Write(put);
@@ -106,8 +112,10 @@ class VanishingSteps {
     db_.Compact(0, /*rewrite_last_level=*/false);
     db_.filter().rule = nullptr;
     ASSERT_NE(t, nullptr) << "the filter was not asked about " << Escape(key);
-    db_.model().Add(0, key, Kind::kDelete);
-    db_.model().EndWrite(kFiltered);
+    if (ignores_snapshots) {
+      db_.model().Add(0, key, Kind::kDelete);
+      db_.model().EndWrite(kFiltered);
+    }
     db_.NoteFlushed();
     ASSERT_EQ(t->Merge(key, "after"), absl::OkStatus());
     ASSERT_EQ(t->Commit(), absl::OkStatus());

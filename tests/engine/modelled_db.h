@@ -67,7 +67,9 @@ class RuleFilter final : public CompactionFilter,
                   std::string* new_value) override {
     return rule(key, value, new_value);
   }
+  bool IgnoresSnapshots() const override { return ignores_snapshots; }
 
+  bool ignores_snapshots = false;
   std::function<Decision(std::string_view, std::string_view, std::string*)>
       rule;
 };
