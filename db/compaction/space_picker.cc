@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "db/compaction/level_targets.h"
+
 namespace lissom {
 namespace {
 
