@@ -13,6 +13,7 @@
 #include "db/checkpoint/checkpoint.h"
 #include "db/filename.h"
 #include "db/open/paths.h"
+#include "lissom/status.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
@@ -228,10 +229,14 @@ absl::Status LostDirectory::Copy(const std::string& from,
   };
   // Leaves room for the small files that complete the repair.
   constexpr uint64_t kSlackBytes = uint64_t{1} << 20;
-  if (copy().ok() &&
+  absl::Status copied = copy();
+  if (copied.ok() &&
       files_.FreeBytes(database_).value_or(UINT64_MAX) > kSlackBytes)
     return files_.RenameFile(temp, to, {});
   LISSOM_RETURN_IF_ERROR(RemoveIfThere(temp));
+  const ErrorDetail cause = DetailOf(copied).value_or(ErrorDetail{});
+  if (!copied.ok() && cause.kind != ErrorKind::kNoSpace && cause.file != from)
+    return copied;
   return files_.RenameFile(from, to, {});
 }
 

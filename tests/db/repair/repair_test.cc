@@ -599,6 +599,21 @@ TEST_F(RepairTest, GivesTheSameResultAfterAPowerCutOrAnErrorAtAnyStep) {
   }
 }
 
+TEST_F(RepairTest, WithoutHardLinksAFailedCopyLeavesTheFileInPlace) {
+  Must(db_->Put({}, "k", "v"));
+  Must(db_->Flush());
+  Close();
+  RemoveAll(*disk_, "MANIFEST");
+  const auto faulty = std::make_shared<FaultInjectionFileSystem>(disk_);
+  faulty->Arm({.op = FileOp::kLink, .sticky = true, .error_number = EPERM});
+  const uint64_t fault = faulty->Arm({.op = FileOp::kSync,
+                                      .path_contains = "lost/000001/CURRENT.",
+                                      .skip = 2});
+  EXPECT_FALSE(DB::Repair(OptionsOn(faulty), "/db").ok());
+  EXPECT_EQ(faulty->hits(fault), 1u);
+  EXPECT_TRUE(Must(DB::Repair(OptionsOn(faulty), "/db")).repaired);
+}
+
 class BlobRepairTest : public RepairTest {
  protected:
   BlobRepairTest() {
