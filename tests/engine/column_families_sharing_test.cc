@@ -270,6 +270,8 @@ TEST_F(ColumnFamiliesTest, TenTimesTheFamiliesNeedAboutAsManyLogsAndSyncs) {
     Options options = MakeOptions(nullptr);
     options.write_buffer_size = kShare / 3;
     CountedDb it(options, count);
+    const uint64_t syncs = it.files->count(FileOp::kSyncDirectory);
+    EXPECT_LE(syncs, count + 8);  // One for each family, and those of Open.
     const std::string value(1000, 'v');
     for (size_t i = 0; i < kPuts; ++i) {
       ASSERT_TRUE(
@@ -285,9 +287,9 @@ TEST_F(ColumnFamiliesTest, TenTimesTheFamiliesNeedAboutAsManyLogsAndSyncs) {
     const size_t part = kShare / 4 * 3 / count;
     EXPECT_LT(metrics.flushes, kPuts * value.size() / (part * 3 / 4));
     logs.push_back(it.Logs(FileOp::kCreate));
-    // One for each new family, log, seal and compaction, and those of Open.
-    EXPECT_LE(it.files->count(FileOp::kSyncDirectory),
-              count + 2 * logs.back() + metrics.compactions + 8);
+    // One for each log, seal and compaction.
+    EXPECT_LE(it.files->count(FileOp::kSyncDirectory) - syncs,
+              2 * logs.back() + metrics.compactions);
   }
   EXPECT_LE(logs[1], 2 * logs[0]);
 }
