@@ -188,7 +188,9 @@ class Opener {
     if (!options_.use_saved_options) {
       // They are only needed for LOG.
       Quietly([this] {
-        saved_ = ReadSavedOptions(files(), path_).value_or(SavedOptions());
+        absl::StatusOr<SavedOptions> saved = ReadSavedOptions(files(), path_);
+        unread_options_ = saved.status();
+        if (saved.ok()) saved_ = *std::move(saved);
       });
       return absl::OkStatus();
     }
@@ -219,6 +221,11 @@ class Opener {
   }
 
   void LogChangedSettings(const RecoveredState& state) const {
+    if (!unread_options_.ok()) {
+      options_.info_log->Log(LogLevel::kWarning,
+                             absl::StrCat("all saved options are dropped: ",
+                                          PlainText(unread_options_)));
+    }
     for (const auto& [id, source] : state.sources) {
       const std::string name(FamilyNameOf(*source));
       if (options_.use_saved_options && !saved_.Has(name)) {
@@ -545,6 +552,7 @@ class Opener {
   const absl::FunctionRef<void(OpenedDb)> start_;
   bool exists_ = false;
   SavedOptions saved_;
+  absl::Status unread_options_;  // Why saved_ is empty.
   std::unique_ptr<FileLock> lock_;
   std::shared_ptr<const TableSource> source_;
   DeferredLog deferred_log_;

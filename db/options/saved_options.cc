@@ -81,20 +81,20 @@ const std::string* SavedOptions::Find(const std::string& family,
 }
 
 absl::Status SavedOptions::ApplyTo(Options& options,
-                                   const NewFilter& stand_in) const {
+                                   const StandIns* stand_ins) const {
   if (lines_.empty()) return absl::OkStatus();
   // First, because other families may share its objects.
-  LISSOM_RETURN_IF_ERROR(ApplyToFamily(kTopFamily, options, stand_in));
+  LISSOM_RETURN_IF_ERROR(ApplyToFamily(kTopFamily, options, stand_ins));
   for (const auto& [family, section] : lines_) {
     if (family == kTopFamily) continue;
-    LISSOM_RETURN_IF_ERROR(ApplyToFamily(family, options, stand_in));
+    LISSOM_RETURN_IF_ERROR(ApplyToFamily(family, options, stand_ins));
   }
   return absl::OkStatus();
 }
 
 absl::Status SavedOptions::ApplyToFamily(const std::string& family,
                                          Options& options,
-                                         const NewFilter& stand_in) const {
+                                         const StandIns* stand_ins) const {
   const bool is_top = family == kTopFamily;
   ColumnFamilyOptions& its = is_top ? options : options.column_families[family];
   Options unset;
@@ -109,17 +109,20 @@ absl::Status SavedOptions::ApplyToFamily(const std::string& family,
         field.Set(*value, {.family = its, .database = options});
     if (status.ok()) continue;
     if (!NamesObject(field.name)) return status;
-    // It had the operator of the default family, which has a new name now.
-    if (field.name == "merge_operator" &&
-        !lines_.at(family).contains(field.name)) {
-      its.merge_operator = options.merge_operator;
-    }
-    if (field.name != kFilterOption) continue;
-    // Without a line of its own, it had the very filter of the default family.
-    if (!lines_.at(family).contains(kFilterOption)) {
-      its.compaction_filter_factory = options.compaction_filter_factory;
-    } else if (stand_in != nullptr) {
-      its.compaction_filter_factory = stand_in();
+    const bool is_filter = field.name == kFilterOption;
+    if (!is_filter && field.name != "merge_operator") continue;
+    // Without a line of its own, it had the very object of the default family.
+    // An operator may have a new name now.
+    const bool is_shared = !lines_.at(family).contains(field.name);
+    if (!is_shared && stand_ins == nullptr) continue;
+    if (is_filter) {
+      its.compaction_filter_factory =
+          is_shared ? options.compaction_filter_factory : stand_ins->filter();
+    } else {
+      its.merge_operator =
+          is_shared
+              ? options.merge_operator
+              : stand_ins->merge_operator(ParseNameValue(*value).value_or(""));
     }
   }
   return absl::OkStatus();

@@ -28,7 +28,12 @@ class SavedOptions {
     std::string saved;
     std::string now;
   };
-  using NewFilter = std::function<std::shared_ptr<CompactionFilterFactory>()>;
+  // Make objects in place of those that only another program has.
+  struct StandIns {
+    std::function<std::shared_ptr<CompactionFilterFactory>()> filter;
+    std::function<std::shared_ptr<const MergeOperator>(std::string name)>
+        merge_operator;
+  };
 
   SavedOptions() = default;  // Nothing is saved.
   // kInvalidArgument: a line is malformed.
@@ -39,10 +44,10 @@ class SavedOptions {
 
   // Gives the saved value to each setting that is at its default, and adds the
   // saved families. A setting stays as it is if it names an object that
-  // `options` lack; but `stand_in`, if given, makes such a filter.
+  // `options` lack, unless `stand_ins` can make one.
   // kInvalidArgument: a saved value is malformed.
   absl::Status ApplyTo(Options& options,
-                       const NewFilter& stand_in = nullptr) const;
+                       const StandIns* stand_ins = nullptr) const;
 
   // The settings of a family in which `options` differ from the saved ones.
   // Those of the whole database count for the default family.
@@ -54,7 +59,7 @@ class SavedOptions {
   const std::string* Find(const std::string& family,
                           std::string_view name) const;
   absl::Status ApplyToFamily(const std::string& family, Options& options,
-                             const NewFilter& stand_in) const;
+                             const StandIns* stand_ins) const;
 
   // The values by family and option.
   std::map<std::string, std::map<std::string, std::string, std::less<>>> lines_;

@@ -20,6 +20,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
+#include "db/open/options_heading.h"
 #include "lissom/comparator.h"
 #include "lissom/version.h"
 #include "src/tools/cli/man_page.h"
@@ -189,6 +190,9 @@ absl::Status GiveValues(Arguments verb, std::vector<std::string>& arguments) {
   return absl::OkStatus();
 }
 
+constexpr char kLostSettings[] =
+    "settings such as expire_after may be lost with the file OPTIONS";
+
 }  // namespace
 
 ExitCode ExitCodeOf(const absl::Status& status) {
@@ -216,6 +220,7 @@ std::string Cli::Advice(const absl::Status& status,
   if (message.find("(CURRENT is not lissom's)") != message.npos) {
     return "; 'lissom import' copies a database of RocksDB or LevelDB";
   }
+  if (message.ends_with(kLostSettings)) return "";
   // A repair helps neither a backup nor an unfinished checkpoint.
   if (IsDataLoss(status) && !directory_.empty() && verb_ != "repair" &&
       verb_ != "backup" && message.find("lissom repair") == message.npos &&
@@ -504,8 +509,14 @@ void Cli::ReadStored() {
       SavedSettings(*FileSystem::Posix(), directory_);
   if (saved.ok()) {
     saved_ = *std::move(saved);
-  } else {
-    Warn("going on without the saved options: " + MessageOf(saved.status()));
+    return;
+  }
+  Warn("the saved options cannot be used: " + MessageOf(saved.status()));
+  if (!absl::IsInvalidArgument(saved.status()) &&
+      !HasForeignOptionsFile(*FileSystem::Posix(), directory_)
+           .value_or(false)) {
+    options_damage_ = WithMessage(
+        saved.status(), absl::StrCat(directory_, ": ", kLostSettings));
   }
 }
 
@@ -629,6 +640,7 @@ absl::StatusOr<std::unique_ptr<DB>> Cli::OpenToRead() const {
 }
 
 absl::StatusOr<std::unique_ptr<DB>> Cli::OpenToWrite(const ToWrite& how) const {
+  LISSOM_RETURN_IF_ERROR(options_damage_);
   Options options = DbOptions();
   options.create_if_missing = how.create;
   if (!how.log) options.info_log = std::make_shared<NoLog>();

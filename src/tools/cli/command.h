@@ -155,6 +155,10 @@ class Cli {
                                const std::string& comparator,
                                const std::string& settings);
 
+  // Not OK: the file OPTIONS is lissom's, but damaged or unreadable. A write
+  // would replace it, and with it the only copy of the settings.
+  const absl::Status& options_damage() const { return options_damage_; }
+
   // These open the database at directory(). OpenToRead writes nothing, and
   // allows a concurrent writer. OpenToWrite locks the database, and creates it
   // only with `create`.
@@ -231,6 +235,7 @@ class Cli {
   };
   std::map<std::string, Stored> stored_;
   std::optional<Options> saved_;
+  absl::Status options_damage_;
   std::map<std::string, ColumnFamilyOptions> new_;  // See SetOptionsIfNew.
   std::optional<std::string> compression_;
   std::optional<uint64_t> bloom_bits_;

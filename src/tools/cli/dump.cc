@@ -15,6 +15,7 @@
 #include "src/tools/cli/record.h"
 #include "src/tools/cli/saved_options.h"
 #include "src/tools/cli/signals.h"
+#include "src/tools/cli/text.h"
 #include "src/tools/cli/transfer.h"
 #include "src/tools/cli/walk.h"
 #include "src/tools/terminal.h"
@@ -46,6 +47,13 @@ absl::StatusOr<std::vector<WalkOptions>> WalksOf(const Cli& cli,
   for (const std::string& name : names) {
     LISSOM_ASSIGN_OR_RETURN(walk.family, db.GetColumnFamily(name));
     walks.push_back(walk);
+    if (flags.format.all_families &&
+        cli.FamilyOptions(name).compaction_filter_factory != nullptr) {
+      cli.Warn(
+          absl::StrCat("the dump does not carry the compaction filter of "
+                       "the column family ",
+                       ToReadable(name, 64)));
+    }
   }
   return walks;
 }

@@ -1,11 +1,14 @@
 #include "src/tools/cli/saved_options.h"
 
 #include <memory>
+#include <string_view>
 #include <utility>
 
 #include "db/open/options_io.h"
 #include "db/options/saved_options.h"
 #include "lissom/compaction_filter.h"
+#include "lissom/merge_operator.h"
+#include "util/merge_operator.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {
@@ -19,6 +22,18 @@ class AbsentFilter final : public CompactionFilterFactory {
   }
 };
 
+// A family with operands never gets it, because the manifest names the real
+// one.
+class AbsentOperator final : public MergeOperator {
+ public:
+  explicit AbsentOperator(std::string name) : name_(std::move(name)) {}
+  bool FullMerge(const Input&, std::string*) const override { return false; }
+  std::string_view Name() const override { return name_; }
+
+ private:
+  const std::string name_;
+};
+
 }  // namespace
 
 absl::StatusOr<std::optional<Options>> SavedSettings(
@@ -27,8 +42,13 @@ absl::StatusOr<std::optional<Options>> SavedSettings(
                           ReadSavedOptions(files, directory));
   std::optional<Options> options;
   if (!saved.Has("default")) return options;
-  LISSOM_RETURN_IF_ERROR(saved.ApplyTo(
-      options.emplace(), [] { return std::make_shared<AbsentFilter>(); }));
+  const SavedOptions::StandIns stand_ins = {
+      .filter = [] { return std::make_shared<AbsentFilter>(); },
+      .merge_operator =
+          [](std::string name) {
+            return std::make_shared<AbsentOperator>(std::move(name));
+          }};
+  LISSOM_RETURN_IF_ERROR(saved.ApplyTo(options.emplace(), &stand_ins));
   LISSOM_RETURN_IF_ERROR(options->Validate());
   return options;
 }
@@ -36,6 +56,8 @@ absl::StatusOr<std::optional<Options>> SavedSettings(
 std::string DumpedSettings(ColumnFamilyOptions options) {
   options.comparator = BytewiseComparator();
   options.compaction_filter_factory = nullptr;
+  if (auto& merges = options.merge_operator; merges != nullptr)
+    merges = FindStockMergeOperator(merges->Name());
   return SettingsText(std::move(options));
 }
 

@@ -1,6 +1,6 @@
 // The verbs keep the settings with which a database was last used. They do not
 // simply set use_saved_options, because a flag may ask for a default value, and
-// because this program lacks the user's compaction filters.
+// because this program lacks the user's compaction filters and merge operators.
 #ifndef LISSOM_SRC_TOOLS_CLI_SAVED_OPTIONS_H_
 #define LISSOM_SRC_TOOLS_CLI_SAVED_OPTIONS_H_
 
@@ -14,13 +14,13 @@
 namespace lissom::tools {
 
 // Returns the settings in the file OPTIONS, or nullopt if there is none. In
-// place of a compaction filter they have one that keeps all values, so that the
-// file goes on naming it.
+// place of a user's filter or operator they have one that does nothing, so that
+// the file goes on naming it.
 absl::StatusOr<std::optional<Options>> SavedSettings(
     FileSystem& files, const std::string& directory);
 
 // The settings of one family as a dump has them, and back. The text has neither
-// the comparator nor a filter.
+// the comparator nor an object of the user.
 std::string DumpedSettings(ColumnFamilyOptions options);
 absl::StatusOr<ColumnFamilyOptions> SettingsOfDump(const std::string& text);
 

@@ -61,6 +61,7 @@ absl::Status Verify(Cli& cli) {
   for (const std::string& warning : warnings) {
     cli.Warn("unless a writer is running, " + warning);
   }
+  LISSOM_RETURN_IF_ERROR(cli.options_damage());
   if (cli.json()) {
     cli.out().Write(
         absl::StrCat("{\"damage\":false,", FilesJson(metrics),

@@ -9,6 +9,7 @@
 #include "gtest/gtest.h"
 #include "lissom/compaction_filter.h"
 #include "lissom/db.h"
+#include "lissom/merge_operator.h"
 #include "tests/src/tools/cli/transcript.h"
 #include "tests/support/by_length.h"
 #include "util/manual_clock.h"
@@ -57,6 +58,11 @@ struct NoFilters final : CompactionFilterFactory {
   }
 };
 
+struct OwnOperator final : MergeOperator {
+  bool FullMerge(const Input&, std::string*) const override { return true; }
+  std::string_view Name() const override { return "test.Own"; }
+};
+
 TEST(Families, KeepTheirSettingsWhileAWrongClockIsCured) {
   Shell shell;
   std::string directory = shell.Run("pwd");
@@ -70,6 +76,9 @@ TEST(Families, KeepTheirSettingsWhileAWrongClockIsCured) {
   options.clock = std::make_shared<ManualClock>(ahead);
   const auto db = DB::Open(options, directory + "db").value();
   ASSERT_TRUE(db->CreateColumnFamily(options, "same").ok());
+  options.expire_after = absl::ZeroDuration();
+  options.merge_operator = std::make_shared<OwnOperator>();
+  ASSERT_TRUE(db->CreateColumnFamily(options, "merges").ok());
   ASSERT_TRUE(db->PutWithExpiry({}, "a", "1", ahead).ok());
   ASSERT_FALSE(db->Get("a").ok());
   ASSERT_TRUE(db->Close().ok());
@@ -81,6 +90,14 @@ TEST(Families, KeepTheirSettingsWhileAWrongClockIsCured) {
       shell.Run("lissom reset-clock db; lissom put db b 2; lissom get db b"),
       "2\n");
   EXPECT_EQ(shell.Run("cat db/OPTIONS"), saved);
+  EXPECT_THAT(shell.Run("lissom dump db --all-families | "
+                        "lissom load copy --all-families --create"),
+              ::testing::HasSubstr("filter of the column family same"));
+  EXPECT_EQ(shell.Run("lissom get copy b"), "2\n");
+
+  shell.Run("echo >> copy/OPTIONS");
+  ASSERT_TRUE(DB::Open({}, directory + "copy").ok());
+  EXPECT_EQ(shell.Run("grep -c 'options are dropped' copy/LOG"), "1\n");
 }
 
 }  // namespace
