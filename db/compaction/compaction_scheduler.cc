@@ -77,7 +77,9 @@ std::optional<CompactionPlan> CompactionScheduler::Next(
   }
   LISSOM_DCHECK(CheckPlan(plan).ok());
   plan.id = last_id_ + 1;
-  plan.skips_filter = std::exchange(skips_filter_, false);
+  for (const auto& table : plan.inputs) {
+    plan.skips_filter |= unfiltered_.contains(table->meta().number);
+  }
   if (!version->blobs().empty()) LimitBlobFiles(plan, SpaceLeft(moment));
   if (choice->request == nullptr) {  // The caller of a request gets the error.
     plan.damaged_blob_files.assign(state_.quarantined.begin(),
@@ -88,6 +90,7 @@ std::optional<CompactionPlan> CompactionScheduler::Next(
   if (!running.measures) running.claims.Add(version->order(), plan);
   running.failures_before = failures_;
   running.budget = plan.budget;
+  running.splits = choice->splits;
   if (choice->request != nullptr) {
     plan.cancelled = choice->request->cancelled();
     running.request = choice->request;
@@ -168,13 +171,14 @@ std::optional<CompactionScheduler::Choice> CompactionScheduler::Choose(
   // If disk space is short, or blob files waste much, a plan that frees space
   // comes before the plan that is due, unless level 0 is long.
   if (std::ssize(version->level(0)) < options_.level0_slowdown_writes_trigger) {
-    plan = PickOversized(
-        maker, space,
-        std::max<uint64_t>({options_.target_file_size_base,
-                            options_.write_buffer_size.value_or(0),
-                            failed_table_bytes_}));
-    if (!plan.has_value() && space.shortage > 0)
-      plan = PickForSpace(maker, space);
+    if (moment.now >= split_at_) {
+      plan = PickOversized(maker, space,
+                           std::max(options_.target_file_size_base,
+                                    options_.write_buffer_size.value_or(0)));
+    }
+    if (plan.has_value())
+      return Choice{.plan = *std::move(plan), .splits = true};
+    if (space.shortage > 0) plan = PickForSpace(maker, space);
     if (!plan.has_value() && IsBlobGarbageUrgent(*version)) {
       plan = PickBlobGarbage(maker, space, state_.quarantined);
     }
@@ -365,17 +369,17 @@ void CompactionScheduler::Finished(const CompactionPlan& plan,
   }
   if (status.ok()) {
     NoteSuccess(ended);
-  } else if (!absl::IsCancelled(status)) {
-    if (absl::IsResourceExhausted(status)) {
-      largest_budget_ = ended.budget / 2;
-      for (const auto& table : plan.inputs) {
-        failed_table_bytes_ = std::max(failed_table_bytes_, table->meta().size);
-      }
+    if (!ended.measures) {
+      for (const auto& table : plan.inputs)
+        unfiltered_.erase(table->meta().number);
     }
+  } else if (!absl::IsCancelled(status)) {
+    if (absl::IsResourceExhausted(status)) NoteFullDisk(ended, moment.now);
     NoteFailure(status, moment.now);
   } else if (DetailOf(status).value_or(ErrorDetail{}).kind ==
              ErrorKind::kConflict) {
-    skips_filter_ = true;
+    for (const auto& table : plan.inputs)
+      unfiltered_.insert(table->meta().number);
   }
   SettleRequests(version);
 }
@@ -383,10 +387,21 @@ void CompactionScheduler::Finished(const CompactionPlan& plan,
 // If a plan began before the last failure, its success does not show that the
 // cause of the failure is gone.
 void CompactionScheduler::NoteSuccess(const Running& ended) {
+  if (ended.splits) failed_splits_ = 0;
   if (ended.measures || ended.failures_before != failures_) return;
   failures_in_a_row_ = 0;
   largest_budget_ = std::max(largest_budget_, 2 * largest_budget_);
   error_ = absl::OkStatus();
+}
+
+void CompactionScheduler::NoteFullDisk(const Running& ended,
+                                       absl::Duration now) {
+  if (!ended.splits) {
+    largest_budget_ = ended.budget / 2;
+  } else if (++failed_splits_ >= kQuickSplits) {
+    split_at_ =
+        now + absl::Minutes(1 << std::min(failed_splits_ - kQuickSplits, 6));
+  }
 }
 
 void CompactionScheduler::NoteFailure(const absl::Status& status,

@@ -31,7 +31,9 @@
 // the next plan is smaller. If the compaction has found a damaged table, they
 // do not wait, because that would not help. The table is put in quarantine
 // instead. So is a damaged blob file: references to it are then copied unread.
-// Requests for ranges do not wait: their caller gets the error.
+// Requests for ranges do not wait: their caller gets the error. The split of a
+// huge table cannot be made smaller. If it has filled the disk three times in a
+// row, it waits for 1, 2, 4 ... 64 minutes, and other plans go on.
 //
 // Threads: the mutex of the owner protects the scheduler.
 //
@@ -79,7 +81,7 @@ class CompactionScheduler {
     // deletes hide stay.
     std::vector<SequenceNumber> snapshots = {};
     // The sums of running() and running_budget() over all column families,
-    // which share the disk.
+    // which share the disk. The copies of ingestions count as plans.
     int running = 0;
     uint64_t running_budget = 0;
     // SnapshotList::ExpiredForAll. 0: unknown; then expired values stay.
@@ -127,6 +129,13 @@ class CompactionScheduler {
   // Has the due plan no disk space until a running plan has ended, perhaps one
   // of another column family? Then HasWork looks only for removals.
   bool waits_for_space() const { return waits_for_space_; }
+  // Has the split of a huge table found the disk full, and is it tried again
+  // within seconds?
+  bool retries_split() const {
+    return failed_splits_ > 0 && failed_splits_ < kQuickSplits &&
+           absl::IsResourceExhausted(error_) &&
+           !options_.disable_auto_compactions;
+  }
   // How many compactions have failed, or had no space to begin.
   uint64_t failures() const { return failures_; }
   // The last failure, with Severity::kJob; OK if a later plan has succeeded.
@@ -158,6 +167,8 @@ class CompactionScheduler {
   void Cancel(const ManualCompaction& request);
 
  private:
+  static constexpr int kQuickSplits = 3;
+
   // What the scheduler knows of a running plan. It does not keep the plan
   // itself, because that would keep the version alive.
   struct Running {
@@ -166,11 +177,13 @@ class CompactionScheduler {
     uint64_t failures_before = 0;
     uint64_t budget = 0;
     bool measures = false;
+    bool splits = false;
   };
   struct Choice {
     CompactionPlan plan;
     std::shared_ptr<ManualCompaction> request = nullptr;  // May be null.
-    bool fits = true;  // False: the disk has no room for the plan.
+    bool fits = true;     // False: the disk has no room for the plan.
+    bool splits = false;  // It is a plan of PickOversized.
   };
 
   std::optional<Choice> Choose(const VersionPtr& version, const Moment& moment,
@@ -186,6 +199,7 @@ class CompactionScheduler {
   bool MayRun(const Moment& moment) const;
   void SettleRequests(const VersionPtr& version);
   void NoteSuccess(const Running& ended);
+  void NoteFullDisk(const Running& ended, absl::Duration now);
   void NoteFailure(const absl::Status& status, absl::Duration now);
   bool QuarantineDamaged(const absl::Status& status);
 
@@ -201,10 +215,11 @@ class CompactionScheduler {
   // Max budget of the next plans. It is reduced after a plan found the disk
   // full.
   uint64_t largest_budget_ = UINT64_MAX;
-  // A table of this size has filled the disk when it was rewritten.
-  uint64_t failed_table_bytes_ = 0;
-  // A snapshot has voided what a filter did. The next plan must get through.
-  bool skips_filter_ = false;
+  int failed_splits_ = 0;  // In a row.
+  absl::Duration split_at_ = -absl::InfiniteDuration();
+  // The inputs of plans that have ended because a new snapshot saw what a
+  // filter had changed. Their next plan skips the filter, so it gets through.
+  std::set<uint64_t> unfiltered_;
   absl::Duration retry_at_ = absl::ZeroDuration();
   absl::Status error_;
 };

@@ -99,6 +99,7 @@ void StepSize::Add(const Version& version) {
   for (int n = kLastLevel; n >= 0; --n) {
     for (const auto& table : version.level(n)) {
       const TableMetadata& meta = table->meta();
+      largest_table_ = std::max(largest_table_, meta.size);
       if (n > 0) table_bytes_ = std::max(table_bytes_, meta.size);
       if (n == kLastLevel) continue;
       // With merge operands the plan has no steps.

@@ -21,15 +21,11 @@ DiskAllowance::Needs DiskAllowance::NeedsOfCompactions(uint64_t free_bytes) {
   const uint64_t logs = deps_.writes.wal_bytes();
   const uint64_t buffer = deps_.families.default_keyspace().write_buffer_size();
   StepSize step;
-  uint64_t largest = 0;
+  bool retries_split = false;
   MutexLock lock(deps_.mu);
   deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
-    const std::shared_ptr<const Version> version = family->keyspace().version();
-    step.Add(*version);
-    for (int n = 0; n < Version::kLevels; ++n) {
-      for (const auto& table : version->level(n))
-        largest = std::max(largest, table->meta().size);
-    }
+    step.Add(*family->keyspace().version());
+    retries_split |= family->keyspace().compactions().retries_split();
   });
   // The logs and their reserve make room for the table that replaces them.
   const uint64_t unlogged =
@@ -39,8 +35,9 @@ DiskAllowance::Needs DiskAllowance::NeedsOfCompactions(uint64_t free_bytes) {
       .step = std::min(step.bytes(unlogged),
                        free_bytes / 5 + deps_.space.UsedBytes(logs) / 5)};
   // A huge table that still fits is about to be split.
+  const uint64_t largest = step.largest_table();
   if (largest > needs.step && largest <= needs.available &&
-      deps_.compactions.Compacting()) {
+      (retries_split || deps_.compactions.Compacting())) {
     needs.step = largest;
   }
   return needs;

@@ -62,6 +62,7 @@ class DiskAllowance {
     bool has_put = true;
     Claim* claim = nullptr;    // May be null. Set if the write lacks nothing.
     uint64_t table_bytes = 0;  // Of files that an ingestion will copy.
+    bool is_ingestion = false;
 
     uint64_t size() const { return bytes + table_bytes; }
   };

@@ -16,8 +16,6 @@ namespace {
 
 // Puts whose sizes differ by less compete as equals.
 constexpr uint64_t kSameSizeBytes = uint64_t{64} << 10;
-// Small writes may still fit, and keep background work going without an end.
-constexpr absl::Duration kMaxIngestWait = absl::Seconds(30);
 
 // Does the batch contain a put or a merge, in this column family if one is
 // given? Other changes may free space.
@@ -89,13 +87,17 @@ void SpaceAdmission::AdmitDeletes(uint64_t bytes, Patience patience) {
   }
 }
 
+// Small writes may still fit, and keep background work going without an end.
+Patience SpaceAdmission::IngestPatience() const {
+  return {.deadline = deps_.options.clock->Monotonic() + absl::Seconds(30)};
+}
+
 absl::Status SpaceAdmission::AdmitTables(uint64_t bytes,
                                          const Keyspaces& keyspaces) {
   LISSOM_RETURN_IF_ERROR(AdmitToDisk({}, {}));
   if (IsOverLimit(bytes)) {
     if (bytes > deps_.space.limit()) return SpaceLimitError(bytes);
-    const absl::Status status = WaitUnderLimit(
-        bytes, {.deadline = deps_.options.clock->Monotonic() + kMaxIngestWait});
+    const absl::Status status = WaitUnderLimit(bytes, IngestPatience());
     LISSOM_RETURN_IF_ERROR(absl::IsDeadlineExceeded(status) ? CheckLimit(bytes)
                                                             : status);
   }
@@ -105,18 +107,65 @@ absl::Status SpaceAdmission::AdmitTables(uint64_t bytes,
   return absl::OkStatus();
 }
 
-absl::Status SpaceAdmission::AdmitCopies(uint64_t bytes) {
-  const DiskAllowance::Write write = {.table_bytes = bytes};
+absl::Status SpaceAdmission::AdmitCopies(
+    uint64_t bytes, bool frees_space,
+    absl::FunctionRef<absl::Status(OnWritten)> copy) {
+  LISSOM_RETURN_IF_ERROR(BeginCopies(bytes, frees_space));
+  uint64_t left = bytes;  // The mutex guards it.
+  absl::Status status = Guarded([&] {
+    // It borrows nothing, but puts and the reserve then keep away.
+    DiskReserve::Loan loan = deps_.reserve.LendSpare(bytes, UINT64_MAX);
+    deps_.space.MeasureFree();
+    return copy([&](uint64_t written) {
+      loan.NoteWritten(written);
+      MutexLock lock(mu_);
+      written = std::min(written, left);
+      left -= written;
+      deps_.compactions.NoteCopied(written);
+    });
+  });
+  MutexLock lock(mu_);
+  deps_.compactions.EndCopy(left);
+  return status;
+}
+
+// A plan that was picked a moment ago has borrowed nothing yet, so a look at
+// the disk does not show it.
+absl::Status SpaceAdmission::BeginCopies(uint64_t bytes, bool frees_space) {
+  const Patience patience = IngestPatience();
+  const auto may_begin = [&] {
+    return deps_.state.closing() || deps_.compactions.LeavesRoomForCopy(bytes);
+  };
+  while (true) {
+    absl::Status room = WaitForTables(bytes, patience);
+    MutexLock lock(mu_);
+    if (room.ok() && !may_begin()) {
+      if (deps_.state.AwaitUntil(patience.deadline, may_begin)) continue;
+      room = WithDetail(absl::ResourceExhaustedError(absl::StrCat(
+                            deps_.path,
+                            ": compactions or other ingestions need the free "
+                            "space of the disk; try again later")),
+                        {.kind = ErrorKind::kNoSpace, .file = deps_.path});
+    }
+    if (!room.ok() && !frees_space) return room;
+    deps_.compactions.BeginCopy(bytes);
+    return absl::OkStatus();
+  }
+}
+
+absl::Status SpaceAdmission::WaitForTables(uint64_t bytes,
+                                           const Patience& patience) {
+  const DiskAllowance::Write write = {.table_bytes = bytes,
+                                      .is_ingestion = true};
   // Puts give way to a larger write, so it must not wait without hope.
   uint64_t lacking = allowance_.Measure(write).lacking;
   if (lacking == 0) return absl::OkStatus();
   if (lacking > deps_.space.UsedBytes(deps_.writes.wal_bytes()))
-    return FullDiskError(lacking);
-  absl::Status status = AdmitToDisk(
-      write, {.deadline = deps_.options.clock->Monotonic() + kMaxIngestWait});
+    return FullDiskError(write, lacking);
+  absl::Status status = AdmitToDisk(write, patience);
   if (!absl::IsDeadlineExceeded(status)) return status;
   lacking = allowance_.Measure(write).lacking;
-  return lacking == 0 ? absl::OkStatus() : FullDiskError(lacking);
+  return lacking == 0 ? absl::OkStatus() : FullDiskError(write, lacking);
 }
 
 absl::Status SpaceAdmission::WaitUnderLimit(uint64_t bytes,
@@ -230,12 +279,16 @@ absl::Status SpaceAdmission::SpaceLimitError(uint64_t bytes) {
       {.kind = ErrorKind::kNoSpace});
 }
 
-absl::Status SpaceAdmission::FullDiskError(uint64_t lacking) {
+absl::Status SpaceAdmission::FullDiskError(const DiskAllowance::Write& write,
+                                           uint64_t lacking) {
   return WithDetail(
       absl::ResourceExhaustedError(absl::StrCat(
           deps_.path,
-          ": the disk is full. Deletes are accepted, puts again when ", lacking,
-          " bytes more are free", WhatHoldsSpace(),
+          write.is_ingestion
+              ? ": the disk is too full for these files. They are accepted "
+                "when "
+              : ": the disk is full. Deletes are accepted, puts again when ",
+          lacking, " bytes more are free", WhatHoldsSpace(),
           ". Checkpoints on this disk keep replaced files, too")),
       {.kind = ErrorKind::kNoSpace, .file = deps_.path});
 }
@@ -322,7 +375,7 @@ absl::Status SpaceAdmission::WaitForDisk(const DiskAllowance::Write& write,
     const bool may_compact = found_disk_full && room.step_fits;
     if (!room.is_claimed &&
         attempts++ >= (may_flush || may_compact ? kMaxAttempts : 1))
-      return FullDiskError(room.lacking);
+      return FullDiskError(write, room.lacking);
     RetryRemovals();
     LISSOM_RETURN_IF_ERROR(FlushToMakeRoom(patience));
     MutexLock lock(mu_);

@@ -66,9 +66,16 @@ class SpaceAdmission {
                         DiskAllowance::Claim* claim);
   // The same for tables of `bytes` that these families are about to ingest.
   absl::Status AdmitTables(uint64_t bytes, const Keyspaces& keyspaces);
+  using OnWritten = absl::FunctionRef<void(uint64_t bytes)>;
   // Waits until the disk has room for copies of `bytes` and for the next step
-  // of a compaction. kResourceExhausted: it has not.
-  absl::Status AdmitCopies(uint64_t bytes);
+  // of a compaction, and calls `copy`. Meanwhile puts, compactions and other
+  // copies leave it room for the bytes that it has not reported as written.
+  // kResourceExhausted: there is no room, and `frees_space` is false.
+  absl::Status AdmitCopies(uint64_t bytes, bool frees_space,
+                           absl::FunctionRef<absl::Status(OnWritten)> copy);
+  // Waits until the disk has room for the next step beside the copied or linked
+  // files of an ingestion. kResourceExhausted: it has not.
+  absl::Status AdmitStaged() { return WaitForTables(0, IngestPatience()); }
   // kResourceExhausted: `bytes` more would exceed max_space_bytes. Does not
   // wait. Requires: the database's mutex is not held.
   absl::Status CheckLimit(uint64_t bytes);
@@ -85,6 +92,9 @@ class SpaceAdmission {
   using Waiters = std::multimap<uint64_t, bool>;
 
   void AdmitDeletes(uint64_t bytes, Patience patience);
+  Patience IngestPatience() const;
+  absl::Status WaitForTables(uint64_t bytes, const Patience& patience);
+  absl::Status BeginCopies(uint64_t bytes, bool frees_space);
   absl::Status WaitUnderLimit(uint64_t bytes, const Patience& patience);
   absl::Status WaitForSpace(uint64_t bytes, const Patience& patience);
   absl::Status AdmitToDisk(const DiskAllowance::Write& write,
@@ -103,7 +113,8 @@ class SpaceAdmission {
   absl::Status FlushToMakeRoom(const Patience& patience);
   bool RetryRemovals();
   absl::Status SpaceLimitError(uint64_t bytes);
-  absl::Status FullDiskError(uint64_t lacking);
+  absl::Status FullDiskError(const DiskAllowance::Write& write,
+                             uint64_t lacking);
   std::string WhatHoldsSpace();
   // Would tables and logs use more than max_space_bytes if the logs had `bytes`
   // more?

@@ -180,6 +180,13 @@ DiskReserve::Loan::~Loan() {
   });
 }
 
+void DiskReserve::Loan::NoteWritten(uint64_t bytes) {
+  MutexLock lock(reserve_.mu_);
+  bytes = std::min(bytes, promised_);
+  promised_ -= bytes;
+  reserve_.promised_ -= bytes;
+}
+
 absl::Status DiskReserve::GiveTo(uint64_t bytes,
                                  absl::FunctionRef<absl::Status()> take) {
   return Guarded([&]() -> absl::Status {

@@ -90,6 +90,8 @@ class DiskReserve {
     ~Loan();
     Loan(const Loan&) = delete;
     Loan& operator=(const Loan&) = delete;
+    // The borrower needs so many free bytes less from now on.
+    void NoteWritten(uint64_t bytes);
 
    private:
     friend class DiskReserve;
@@ -98,7 +100,7 @@ class DiskReserve {
     DiskReserve& reserve_;
     const uint64_t lent_;
     // The free space that the borrower needs, including the loan.
-    const uint64_t promised_;
+    uint64_t promised_;  // The mutex of the reserve guards it.
   };
 
   // The caller must write up to `bytes` before the loan ends. Frees as much as

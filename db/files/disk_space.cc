@@ -53,7 +53,8 @@ DiskReserve::Space DiskSpace::MeasureFree() {
       std::max(space.free, space.free + space.reserved),
       std::memory_order_relaxed);
   // Memtables take space in logs, in the reserve, and then in tables.
-  SetCheck(kTight, space.free < table_bytes() / 4 + 4 * all_buffers_size_);
+  SetCheck(kTight, Without(space.free, space.promised) <
+                       table_bytes() / 4 + 4 * all_buffers_size_);
   return space;
 }
 

@@ -78,19 +78,14 @@ absl::StatusOr<std::vector<IngestPart>> PartsOf(
                             core.UseFamily(handle));
     part_of(std::move(family)).paths.push_back(path);
   }
-  if (options.apply_expire_after) {
-    for (IngestPart& part : parts) {
-      if (part.paths.empty()) continue;
-      LISSOM_ASSIGN_OR_RETURN(part.expiry, ExpiryOfPuts(*part.family));
-    }
-  }
   return parts;
 }
 
 // One call of Ingest.
 class Ingestion {
  public:
-  Ingestion(const IngesterDeps& deps, std::span<IngestPart> parts, bool move)
+  Ingestion(const IngesterDeps& deps, std::span<IngestPart> parts,
+            const IngestOptions& options)
       : deps_(deps),
         mu_(deps.state.mu()),
         staged_({.options = deps.options,
@@ -99,9 +94,9 @@ class Ingestion {
                  .reserve = deps.reserve,
                  .remover = deps.cleaner.remover(),
                  .closed = [&deps] { return deps.families.closed(); }},
-                parts, move),
-        move_(move) {
-    for (const IngestPart& part : parts) {
+                parts, options.move_files),
+        options_(options) {
+    for (IngestPart& part : parts) {
       targets_.push_back({.part = &part, .keyspace = &part.family->keyspace()});
     }
   }
@@ -109,6 +104,7 @@ class Ingestion {
   absl::Status Run() {
     constexpr int kAttempts = 3;
     LISSOM_ASSIGN_OR_RETURN(put_bytes_, staged_.Inspect());
+    LISSOM_RETURN_IF_ERROR(SetExpiries());
     LISSOM_RETURN_IF_ERROR(Admit());
     LISSOM_RETURN_IF_ERROR(Stage());
     LISSOM_RETURN_IF_ERROR(Order());
@@ -136,7 +132,7 @@ class Ingestion {
  private:
   // The place of one part in its column family.
   struct Target {
-    const IngestPart* part = nullptr;
+    IngestPart* part = nullptr;
     Keyspace* keyspace = nullptr;
     std::vector<uint32_t> sequences = {};  // As in OrderTables.
     // The last result of Place.
@@ -151,6 +147,15 @@ class Ingestion {
     bool may_compact = true;
   };
 
+  absl::Status SetExpiries() {
+    for (const Target& target : targets_) {
+      IngestPart& part = *target.part;
+      if (!options_.apply_expire_after || !part.has_puts) continue;
+      LISSOM_ASSIGN_OR_RETURN(part.expiry, ExpiryOfPuts(*part.family));
+    }
+    return absl::OkStatus();
+  }
+
   // Files that only delete need no room, like other deletes.
   absl::Status Admit() {
     if (put_bytes_ == 0) return absl::OkStatus();
@@ -162,22 +167,25 @@ class Ingestion {
   // Like puts, the files must leave room for the next step of a compaction.
   // Those with `replace` only wait for it, because they may free space.
   absl::Status Stage() {
-    if (put_bytes_ == 0) return staged_.Stage();
-    bool copies = !move_;
+    const auto ignore = [](uint64_t) {};
+    if (put_bytes_ == 0) return staged_.Stage(ignore);
+    bool copies = !options_.move_files;
     bool replaces = false;
     for (const Target& target : targets_) {
       copies |= target.part->expiry != 0;
       replaces |= !target.part->replace.empty();
     }
     SpaceAdmission& admission = deps_.controller.admission();
-    if (copies) {
-      const absl::Status room = admission.AdmitCopies(put_bytes_);
-      if (!replaces) LISSOM_RETURN_IF_ERROR(room);
-    }
-    LISSOM_RETURN_IF_ERROR(staged_.Stage());
+    const auto stage = [this](SpaceAdmission::OnWritten on_written) {
+      LISSOM_SYNC_POINT("Ingester:BeforeStage");
+      return staged_.Stage(on_written);
+    };
+    LISSOM_RETURN_IF_ERROR(
+        copies ? admission.AdmitCopies(put_bytes_, replaces, stage)
+               : stage(ignore));
     put_bytes_ = StagedPutBytes();
     // A file may have grown, or was copied because it could not be linked.
-    return replaces ? absl::OkStatus() : admission.AdmitCopies(0);
+    return replaces ? absl::OkStatus() : admission.AdmitStaged();
   }
 
   // A file that was rewritten has another size than its source.
@@ -519,7 +527,7 @@ class Ingestion {
   const IngesterDeps& deps_;
   Mutex& mu_;
   StagedTables staged_;
-  const bool move_;
+  const IngestOptions& options_;
   std::vector<Target> targets_;
   uint64_t put_bytes_ = 0;  // Of the files that contain puts.
   uint32_t sequences_ = 0;  // How many the ingestion takes.
@@ -551,8 +559,8 @@ absl::Status Ingester::Ingest(
     if (deps_.state.closing()) return ClosedError();
     ++running_;
   }
-  absl::Status status = Guarded(
-      [&] { return Ingestion(deps_, parts, options.move_files).Run(); });
+  absl::Status status =
+      Guarded([&] { return Ingestion(deps_, parts, options).Run(); });
   MutexLock lock(deps_.state.mu());
   --running_;
   deps_.state.SignalAll();

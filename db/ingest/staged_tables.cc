@@ -11,6 +11,7 @@
 #include "db/checkpoint/checkpoint.h"
 #include "db/compaction/part_runner.h"
 #include "db/filename.h"
+#include "db/ingest/write_meter.h"
 #include "db/open/paths.h"
 #include "db/output/covers.h"
 #include "db/sst_file/external_file.h"
@@ -71,15 +72,16 @@ StagedTables::~StagedTables() {
   }
 }
 
-absl::StatusOr<uint64_t> StagedTables::Inspect() const {
+absl::StatusOr<uint64_t> StagedTables::Inspect() {
   uint64_t bytes = 0;
-  for (const IngestPart& part : parts_) {
+  for (IngestPart& part : parts_) {
     for (const std::string& path : part.paths) {
       if (deps_.closed()) return ClosedError();
       LISSOM_ASSIGN_OR_RETURN(
           const uint64_t more,
           InspectFile(path, part.family->keyspace().order()));
       bytes += more;
+      part.has_puts |= more > 0;
     }
   }
   return bytes;
@@ -114,7 +116,9 @@ absl::StatusOr<uint64_t> StagedTables::InspectFile(
   return properties.entries > properties.tombstones ? found->size : 0;
 }
 
-absl::Status StagedTables::Stage() {
+absl::Status StagedTables::Stage(
+    absl::FunctionRef<void(uint64_t bytes)> on_written) {
+  copies_ = std::make_shared<WriteMeter>(deps_.source.file_system, on_written);
   for (IngestPart& part : parts_) {
     const size_t first = part.replace.empty() ? 0 : 1;
     part.tables.resize(first + part.paths.size());
@@ -205,7 +209,7 @@ absl::Status StagedTables::Rewrite(
     absl::FunctionRef<absl::Status()> may_go_on) {
   const ColumnFamilyOptions its = file.part->family->keyspace().CopyOfOptions();
   Options options;
-  options.file_system = deps_.source.file_system;
+  options.file_system = copies_;
   options.comparator = its.comparator;
   options.block_size = its.block_size;
   options.compression = its.compression;
@@ -242,7 +246,7 @@ absl::Status StagedTables::Copy(const std::string& from, const std::string& to,
                           file_system_.OpenForRead(from, kCheckpointIo));
   LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
   LISSOM_RETURN_IF_ERROR(CheckFits(from, size));
-  return CopyTable(*file, from, size, file_system_, to, cancelled);
+  return CopyTable(*file, from, size, *copies_, to, cancelled);
 }
 
 void StagedTables::RemoveSources() const {

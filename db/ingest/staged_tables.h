@@ -37,6 +37,7 @@ struct IngestPart {
   std::shared_ptr<Family> family = nullptr;
   std::vector<KeyRange> replace = {};  // None of them is empty.
   std::vector<std::string> paths = {};
+  bool has_puts = false;  // Set by Inspect.
   ExpiryTime expiry = 0;  // Not 0: the files are rewritten with this expiry.
   // Set by Stage: a table with the range deletes of `replace`, if there are
   // any, and then one for each path. They have no sequences yet.
@@ -63,9 +64,10 @@ class StagedTables {
   // Refuses most wrong files before anything is written. Returns the bytes of
   // the files that contain puts. The errors of this function and the next are
   // those of DB::IngestExternalFiles.
-  absl::StatusOr<uint64_t> Inspect() const;
-  // Afterwards the tables and their names are durable. Call it once.
-  absl::Status Stage();
+  absl::StatusOr<uint64_t> Inspect();
+  // Afterwards the tables and their names are durable. Call it once. Several
+  // threads may call `on_written` with the bytes that a copy has added.
+  absl::Status Stage(absl::FunctionRef<void(uint64_t bytes)> on_written);
   // A manifest may name the tables from now on.
   void Release() { files_.clear(); }
   // A failure is only reported in the log. Throws no exception.
@@ -94,6 +96,7 @@ class StagedTables {
 
   const StagedTablesDeps deps_;
   FileSystem& file_system_;
+  std::shared_ptr<FileSystem> copies_;  // Writes them, during Stage.
   const std::span<IngestPart> parts_;
   const bool move_;
   std::vector<File> files_;

@@ -119,6 +119,8 @@ CompactionScheduler::Moment CompactionManager::Moment() {
       .oldest_snapshot = oldest,
       .space = SpaceForCompactions(),
       .snapshots = std::move(snapshots),
+      .running = copies_,
+      .running_budget = copy_bytes_,
       .expired_by = deps_.snapshots.ExpiredForAll(),
       // Steps have no parts, and Close waits only for small compactions.
       .allows_shortcuts =
@@ -165,6 +167,40 @@ void CompactionManager::NoteIdle(SequenceNumber sequence) {
 void CompactionManager::IncludeExpiredValues() {
   mu_.AssertHeld();
   included_expiry_ = deps_.snapshots.ExpiredForAll();
+}
+
+bool CompactionManager::LeavesRoomForCopy(uint64_t bytes) {
+  const CompactionScheduler::Moment moment = Moment();
+  const uint64_t available = moment.space.available;
+  return moment.running == 0 ||
+         moment.running_budget <= available - std::min(available, bytes);
+}
+
+void CompactionManager::BeginCopy(uint64_t bytes) {
+  mu_.AssertHeld();
+  ++copies_;
+  copy_bytes_ += bytes;
+}
+
+void CompactionManager::NoteCopied(uint64_t bytes) {
+  mu_.AssertHeld();
+  copy_bytes_ -= bytes;
+}
+
+void CompactionManager::EndCopy(uint64_t unwritten_bytes) {
+  mu_.AssertHeld();
+  --copies_;
+  copy_bytes_ -= unwritten_bytes;
+  NotePlanEnded();
+  TryPoke();
+  deps_.state.SignalAll();
+}
+
+// Plans of any family may have waited for its disk space.
+void CompactionManager::NotePlanEnded() {
+  agenda_.ForEachBusy([](const std::shared_ptr<Family>& family) {
+    family->keyspace().compactions().NotePlanEnded();
+  });
 }
 
 bool CompactionManager::IsDue() {
@@ -585,10 +621,7 @@ void CompactionManager::FinishCompaction(Family& family,
     Quietly([&] {
       keyspace.compactions().Finished(plan, status, keyspace.version(), moment);
     });
-    // Plans of other families may have waited for the disk space of this one.
-    agenda_.ForEachBusy([](const std::shared_ptr<Family>& other) {
-      other->keyspace().compactions().NotePlanEnded();
-    });
+    NotePlanEnded();
     // Its tables are the same, but may now be due or wait for a snapshot.
     if (plan.measures_inputs) agenda_.Add(family.id);
     retry_at = keyspace.compactions().RetryAt();

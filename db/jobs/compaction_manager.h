@@ -116,6 +116,13 @@ class CompactionManager {
   // A put is about to be refused: all values that have expired by now are worth
   // a compaction.
   void IncludeExpiredValues();
+  // An ingestion shares the disk with the compactions. From BeginCopy to
+  // EndCopy its copy counts as a running plan, with the bytes that it has still
+  // to write as its budget. Only the first function may throw an exception.
+  bool LeavesRoomForCopy(uint64_t bytes);
+  void BeginCopy(uint64_t bytes);
+  void NoteCopied(uint64_t bytes);
+  void EndCopy(uint64_t unwritten_bytes);
   // Is a compaction running, or about to run?
   bool Compacting();
   // The same for one column family.
@@ -156,6 +163,7 @@ class CompactionManager {
   Settings SettingsOf(const Family& family);
   absl::Status CheckSpaceForStep(const CompactionPlan& plan);
   bool IsDue();
+  void NotePlanEnded() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void AwaitWhatMakesDue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // A function that calls NoteShape if the database is still open then.
   std::function<void()> NoteShapeCall(
@@ -192,6 +200,8 @@ class CompactionManager {
   std::atomic<bool> ending_{false};
   int max_parts_ ABSL_GUARDED_BY(mu_);
   SequenceNumber idle_sequence_ ABSL_GUARDED_BY(mu_) = kMaxSequence;
+  int copies_ ABSL_GUARDED_BY(mu_) = 0;
+  uint64_t copy_bytes_ ABSL_GUARDED_BY(mu_) = 0;
   ExpiryTime included_expiry_ ABSL_GUARDED_BY(mu_) = 0;
   CompactionAgenda agenda_ ABSL_GUARDED_BY(mu_);
   // When a timer will look for tables that have become old enough for a

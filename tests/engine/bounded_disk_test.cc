@@ -2,11 +2,16 @@
 // no write is refused, and an idle database keeps little more than them.
 #include "tests/engine/bounded_disk.h"
 
+#include <algorithm>
+#include <cerrno>
 #include <cstdio>
+#include <memory>
 #include <vector>
 
 #include "gmock/gmock.h"
 #include "lissom/merge_operator.h"
+#include "lissom/testing/fault_injection_file_system.h"
+#include "util/sync_point.h"
 
 namespace lissom::bounded_disk {
 namespace {
@@ -49,6 +54,57 @@ TEST_P(BoundedDisk, OneHugeIngestedFileCanBeOverwritten) {
   ASSERT_EQ(Resize(70), absl::OkStatus());
   ASSERT_EQ(Overwrite(40), absl::OkStatus());
   CheckRows();
+}
+
+TEST_P(BoundedDisk, ASplitThatFindsTheDiskFullIsTriedAgain) {
+  const auto faulty =
+      std::make_shared<FaultInjectionFileSystem>(options_.file_system);
+  options_.file_system = faulty;
+  Open(/*has_threads=*/false);
+  while (rows_.size() < Count(45)) rows_.push_back({.id = next_id_++});
+  ASSERT_EQ(Ingest(rows_, {.move_files = true}), absl::OkStatus());
+  const uint64_t fault = faulty->Arm(
+      {.op = FileOp::kAppend, .path_contains = ".sst", .error_number = ENOSPC});
+  while (faulty->hits(fault) == 0) ASSERT_TRUE(executor_->RunOne());
+  ASSERT_EQ(Resize(70), absl::OkStatus());
+  ASSERT_EQ(Overwrite(40), absl::OkStatus());
+  CheckRows();
+}
+
+TEST_P(BoundedDisk, ACompactionLeavesRoomForTheCopyOfAnIngestion) {
+  options_.write_buffer_size = space_ / 64;
+  Open(/*has_threads=*/false);
+  ASSERT_EQ(Resize(28), absl::OkStatus());
+  ASSERT_EQ(db_->CompactRange({}, {}, {}), absl::OkStatus());
+  uint64_t min_free = UINT64_MAX;
+  SyncPoints::Set("CompactionManager:BeforeCompactionInstall", [&] {
+    min_free =
+        std::min(min_free, options_.file_system->FreeBytes(path_).value_or(0));
+  });
+  SyncPoints::Set("Ingester:BeforeStage", [&] {
+    ASSERT_EQ(Overwrite(1), absl::OkStatus());
+    ASSERT_EQ(db_->CompactRange({}, {}, {}), absl::OkStatus());
+    EXPECT_GE(min_free, Count(28) * kValueBytes);
+  });
+  EXPECT_EQ(Ingest(rows_, {}), absl::OkStatus());
+  SyncPoints::ClearAll();
+  EXPECT_NE(min_free, UINT64_MAX);
+}
+
+TEST_P(BoundedDisk, PutsGoOnAtTheEndOfALargeCopy) {
+  const auto faulty =
+      std::make_shared<FaultInjectionFileSystem>(options_.file_system);
+  options_.file_system = faulty;
+  Open(/*has_threads=*/false);
+  const uint64_t fault = faulty->Arm(
+      {.op = FileOp::kSync,
+       .path_contains = "/db/0",
+       .on_hit = [&](const std::string&) {
+         EXPECT_EQ(Overwrite(3, {.no_slowdown = true}), absl::OkStatus());
+       }});
+  while (rows_.size() < Count(36)) rows_.push_back({.id = next_id_++});
+  EXPECT_FALSE(Ingest(rows_, {}).ok());
+  EXPECT_EQ(faulty->hits(fault), 1u);
 }
 
 TEST_P(BoundedDisk, IngestionsWaitForSpaceLikePuts) {

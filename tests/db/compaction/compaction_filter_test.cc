@@ -17,6 +17,7 @@
 #include "lissom/transaction.h"
 #include "tests/db/read/expiry_world.h"
 #include "tests/support/shape.h"
+#include "util/error.h"
 #include "util/sync_point.h"
 
 namespace lissom::compaction_filter_test {
@@ -156,6 +157,26 @@ TEST(FilteredRange, WaitsForThePlansThatBeganBeforeIt) {
   scheduler.Finished(*running, absl::OkStatus(), after, moment);
   EXPECT_EQ(DebugString(scheduler.Next(after, moment).value()),
             "rewrite 3 2 L6");
+}
+
+TEST(FilteredRange, OnlyThePlanThatASnapshotHasEndedSkipsTheFilter) {
+  const ColumnFamilyOptions options;
+  CompactionScheduler scheduler(options);
+  const auto tree = testing::ParseShape("L6: 1[a-c] 2[d-f]");
+  const CompactionScheduler::Moment moment = {.now = absl::ZeroDuration()};
+  const auto skips = [&](const char* key, const absl::Status& end) {
+    const auto request =
+        scheduler.AddManual(key, key, {.rewrite_last_level = true}, tree);
+    const CompactionPlan plan = scheduler.Next(tree, moment).value();
+    scheduler.Cancel(*request);
+    scheduler.Finished(plan, end, tree, moment);
+    return plan.skips_filter;
+  };
+  EXPECT_FALSE(skips("a", WithDetail(absl::CancelledError(""),
+                                     {.kind = ErrorKind::kConflict})));
+  EXPECT_FALSE(skips("d", absl::OkStatus()));
+  EXPECT_TRUE(skips("a", absl::OkStatus()));
+  EXPECT_FALSE(skips("a", absl::OkStatus()));
 }
 
 // Returns a tree with two tables, the first one in level 5. The tables with the

@@ -242,6 +242,8 @@ TEST(Ingester, AfterAClockWasAheadExpiringValuesAreRefusedLikePuts) {
   world.clock->SetNow(absl::FromUnixSeconds(1000));
   EXPECT_TRUE(absl::IsFailedPrecondition(world.Ingest(
       {{world.first, world.File("b=2")}}, {.apply_expire_after = true})));
+  world.Must(world.Ingest({{world.first, world.File("-a b..c")}},
+                          {.apply_expire_after = true}));
 }
 
 class CountingOrder final : public Comparator {
