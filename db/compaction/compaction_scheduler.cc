@@ -176,8 +176,11 @@ std::optional<CompactionScheduler::Choice> CompactionScheduler::Choose(
                            std::max(options_.target_file_size_base,
                                     options_.write_buffer_size.value_or(0)));
     }
-    if (plan.has_value())
-      return Choice{.plan = *std::move(plan), .splits = true};
+    if (plan.has_value()) {
+      // Beside a reduced budget, usual tables look huge, too.
+      return Choice{.plan = *std::move(plan),
+                    .splits = moment.space.available != UINT64_MAX};
+    }
     if (space.shortage > 0) plan = PickForSpace(maker, space);
     if (!plan.has_value() && IsBlobGarbageUrgent(*version)) {
       plan = PickBlobGarbage(maker, space, state_.quarantined);
@@ -248,11 +251,15 @@ uint64_t CompactionScheduler::running_budget() const {
 CompactionSpace CompactionScheduler::SpaceLeft(const Moment& moment) const {
   const uint64_t own = running_budget();
   const uint64_t others = Minus(moment.running_budget, own);
-  const auto left = [&](uint64_t bytes) {
-    return Minus(std::min(Minus(bytes, others), largest_budget_), own);
+  const auto left = [&](uint64_t bytes, uint64_t max_bytes) {
+    return Minus(std::min(Minus(bytes, others), max_bytes), own);
   };
-  return {.wanted = left(moment.space.wanted),
-          .available = left(moment.space.available),
+  // If the disk says what it has, the smallest plan may always use that.
+  // Otherwise one failure could stop all plans that free space for good.
+  const bool is_known = moment.space.available != UINT64_MAX;
+  return {.wanted = left(moment.space.wanted, largest_budget_),
+          .available = left(moment.space.available,
+                            is_known ? UINT64_MAX : largest_budget_),
           .shortage = std::max(moment.space.shortage, moment.idle_shortage),
           .writes_wait = moment.space.writes_wait,
           .expired_by = std::min(moment.space.expired_by, moment.expired_by)};

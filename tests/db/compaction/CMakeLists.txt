@@ -14,6 +14,7 @@ target_compile_definitions(db_compaction_leveled_picker_test PRIVATE
 lissom_test(part_runner_test DEPS lissom::compaction THREADS)
 lissom_test(plan_maker_test DEPS lissom::compaction lissom::test_support)
 lissom_test(plan_parts_test DEPS lissom::compaction lissom::test_support)
+lissom_test(retry_for_space_test DEPS lissom::compaction lissom::test_support COMPUTES)
 lissom_test(shortcuts_random_test DEPS lissom::db)
 lissom_test(shortcuts_test DEPS lissom::db lissom::compaction lissom::test_support)
 lissom_test(space_picker_test DEPS lissom::compaction lissom::test_support)

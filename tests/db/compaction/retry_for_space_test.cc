@@ -1,0 +1,30 @@
+// The scheduler goes on freeing space after a compaction has filled the disk.
+#include <cerrno>
+#include <cstdint>
+#include <optional>
+
+#include "db/compaction/compaction_scheduler.h"
+#include "gtest/gtest.h"
+#include "tests/support/shape.h"
+#include "util/error.h"
+
+namespace lissom::retry_for_space_test {
+namespace {
+
+TEST(RetryForSpace, TheSmallestPlanRunsAgainAlthoughNoLevelIsDue) {
+  const ColumnFamilyOptions options;
+  CompactionScheduler scheduler(options);
+  const auto tree = testing::ParseShape("L0: 2[a-c]:1M\nL6: 1[a-d]:7M");
+  for (int minute = 0; minute < 3; ++minute) {
+    const CompactionScheduler::Moment moment = {
+        .now = absl::Minutes(minute),
+        .space = {.available = uint64_t{20} << 20, .shortage = 1}};
+    const std::optional<CompactionPlan> plan = scheduler.Next(tree, moment);
+    ASSERT_TRUE(plan.has_value()) << minute;
+    scheduler.Finished(*plan, ErrnoError(ENOSPC, "write", "3.sst"), tree,
+                       moment);
+  }
+}
+
+}  // namespace
+}  // namespace lissom::retry_for_space_test
