@@ -86,10 +86,18 @@ mv "$stage" "$scratch/moved"
 by_find_package "static, moved" "$scratch/moved/usr"
 by_pkg_config "static, moved" "$scratch/moved/usr"
 
-strip --strip-unneeded -o "$scratch/stripped.a" "$(libdir_of "$scratch/moved")/liblissom.a"
-bytes=$(stat -c %s "$scratch/stripped.a")
-((bytes < 4000000)) || fail "the static library, stripped, has $bytes bytes: over 4 MB"
-printf '  %-50s %d bytes\n' 'static, stripped' "$bytes"
+# The size of a stripped program that does nothing, linked with these flags.
+program_bytes() {
+  logged "an empty program" "${CXX:-g++}" -s -x c++ - -x none -o "$scratch/empty" "$@" <<<'int main() {}'
+  stat -c %s "$scratch/empty"
+}
+libdir=$(libdir_of "$scratch/moved")
+read -ra flags < <(PKG_CONFIG_PATH=$libdir/pkgconfig pkg-config --libs lissom)
+without=$(program_bytes)
+with=$(program_bytes -Wl,--whole-archive "$libdir/liblissom.a" -Wl,--no-whole-archive "${flags[@]}")
+bytes=$((with - without))
+((bytes < 4000000)) || fail "the whole engine adds $bytes bytes to a stripped program: over 4 MB"
+printf '  %-50s %d bytes\n' 'static: adds to a stripped program' "$bytes"
 fakes=$(nm -C "$(libdir_of "$scratch/moved")/liblissom.a" |
   grep -E 'MemoryFileSystem|FaultInjectionFileSystem' || true)
 [[ -z $fakes ]] || fail "the engine's library contains or needs the fake file systems"
