@@ -26,12 +26,14 @@ using PartitionNumber = uint32_t;
 using Epoch = uint64_t;
 
 // The feature level says which bytes the servers of a cluster may store and
-// send. At the first level they are those of release 0.2.0. The level rises
-// when all servers understand the next one, and never falls.
+// send. At the first level they are those of release 0.2.0, and at the second
+// those of 0.3.0. The level rises when all servers understand the next one, and
+// never falls.
 using FeatureLevel = uint32_t;
 inline constexpr FeatureLevel kFirstLevel = 1;
 inline constexpr FeatureLevel kSecondLevel = 2;
-inline constexpr FeatureLevel kMaxLevel = kSecondLevel;
+inline constexpr FeatureLevel kThirdLevel = 3;
+inline constexpr FeatureLevel kMaxLevel = kThirdLevel;
 
 bool Contains(const std::vector<ServerNumber>& servers, ServerNumber server);
 
