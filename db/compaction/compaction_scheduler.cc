@@ -254,13 +254,15 @@ CompactionSpace CompactionScheduler::SpaceLeft(const Moment& moment) const {
   const auto left = [&](uint64_t bytes, uint64_t max_bytes) {
     return Minus(std::min(Minus(bytes, others), max_bytes), own);
   };
-  // If the disk says what it has, the smallest plan may always use that.
-  // Otherwise one failure could stop all plans that free space for good.
-  const bool is_known = moment.space.available != UINT64_MAX;
+  // If the disk says what it has, or space is short, the smallest plan may
+  // always try. Otherwise one failure could stop all plans that free space for
+  // good.
+  const double shortage = std::max(moment.space.shortage, moment.idle_shortage);
+  const bool may_try = moment.space.available != UINT64_MAX || shortage > 0;
   return {.wanted = left(moment.space.wanted, largest_budget_),
           .available = left(moment.space.available,
-                            is_known ? UINT64_MAX : largest_budget_),
-          .shortage = std::max(moment.space.shortage, moment.idle_shortage),
+                            may_try ? UINT64_MAX : largest_budget_),
+          .shortage = shortage,
           .writes_wait = moment.space.writes_wait,
           .expired_by = std::min(moment.space.expired_by, moment.expired_by)};
 }

@@ -26,5 +26,20 @@ TEST(RetryForSpace, TheSmallestPlanRunsAgainAlthoughNoLevelIsDue) {
   }
 }
 
+TEST(RetryForSpace, AlsoUnderALimitIfTheDiskDoesNotSayWhatItHas) {
+  const ColumnFamilyOptions options;
+  CompactionScheduler scheduler(options);
+  const auto tree = testing::ParseShape("L0: 2[a-c]:1M\nL6: 1[a-d]:7M");
+  for (int minute = 0; minute < 9; ++minute) {
+    const CompactionScheduler::Moment moment = {
+        .now = absl::Minutes(minute),
+        .space = {.wanted = uint64_t{20} << 20, .shortage = 1}};
+    const std::optional<CompactionPlan> plan = scheduler.Next(tree, moment);
+    ASSERT_TRUE(plan.has_value()) << minute;
+    scheduler.Finished(*plan, ErrnoError(ENOSPC, "write", "3.sst"), tree,
+                       moment);
+  }
+}
+
 }  // namespace
 }  // namespace lissom::retry_for_space_test
