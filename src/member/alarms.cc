@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/time/time.h"
 #include "src/cluster/map/majority.h"
 
 namespace lissom {
@@ -37,7 +38,10 @@ std::vector<std::pair<ServerNumber, ServerReport>> LiveReports(
 std::vector<ServerNumber> NotWorking(const ClusterStatus& status) {
   std::vector<ServerNumber> servers = status.down;
   for (const auto& [server, report] : LiveReports(status)) {
-    if (report.refuses_writes) servers.push_back(server);
+    if (report.refuses_writes ||
+        status.SlownessOf(server) == cluster::Slowness::kDiskHangs) {
+      servers.push_back(server);
+    }
   }
   return servers;
 }
@@ -122,6 +126,63 @@ void AddRefusedWrites(const ClusterStatus& status, Alarms* alarms) {
            .text = absl::StrCat("the database of server ", server,
                                 " refuses writes"),
            .advice = "its log names the cause; remove that, or replace it"});
+    }
+  }
+}
+
+void AddSlowServers(const ClusterStatus& status, Alarms* alarms) {
+  using cluster::Slowness;
+  for (const auto& [server, health] : status.sick) {
+    const auto add = [alarms, server = server](const char* what,
+                                               const char* how,
+                                               const char* advice) {
+      alarms->push_back(
+          {.name = "slow_server",
+           .server = server,
+           .text = absl::StrCat("the ", what, " of server ", server, " ", how),
+           .advice = advice});
+    };
+    constexpr char kOfDisk[] =
+        "check the disk and what else uses it. If it stays so, stop the server "
+        "and replace it";
+    if (health.slowness == Slowness::kDiskHangs) {
+      add("disk", "has not finished a write for 5 seconds", kOfDisk);
+    } else if (health.slowness == Slowness::kDisk) {
+      add("disk", "is too slow", kOfDisk);
+    } else if (health.slowness == Slowness::kLinks) {
+      add("links", "are too slow",
+          "check its network. If it is far from the others on purpose, give it "
+          "a --data-center of its own");
+    } else if (health.slowness == Slowness::kProcessor) {
+      add("process", "is paused too often or too long",
+          "check the load of its machine, its limit on processor time, and "
+          "swapping");
+    }
+  }
+}
+
+void AddWrongClocks(const ClusterStatus& status, Alarms* alarms) {
+  for (const auto& [server, health] : status.sick) {
+    if (health.lacks_time) {
+      alarms->push_back(
+          {.name = "wrong_clock",
+           .server = server,
+           .text = absl::StrCat("server ", server,
+                                " finds no majority of clocks, so it refuses "
+                                "calls on keys with an expiry"),
+           .advice = "set the clocks of all servers, or start those that are "
+                     "down"});
+    } else if (health.clock_error_ms != 0) {
+      const absl::Duration error = absl::Seconds(health.clock_error_ms / 1000);
+      alarms->push_back(
+          {.name = "wrong_clock",
+           .server = server,
+           .text =
+               absl::StrCat("the clock of server ", server, " is ",
+                            absl::FormatDuration(absl::AbsDuration(error)),
+                            health.clock_error_ms > 0 ? " ahead" : " behind"),
+           .advice = "set it, and check its NTP. Until then the server goes by "
+                     "the time of the majority"});
     }
   }
 }
@@ -211,6 +272,8 @@ constexpr AddAlarms kAlarmKinds[] = {
     AddDown,           //
     AddNoLink,         //
     AddRefusedWrites,  //
+    AddSlowServers,    //
+    AddWrongClocks,    //
     AddDamage,         //
     AddLostReplicas,   //
     AddNearlyFull,     //
@@ -251,8 +314,8 @@ std::vector<Alarm> FindAlarms(const ClusterStatus& status) {
 // reports would only repeat the cause.
 std::string DescribeUnhealthy(const ClusterStatus& status) {
   Alarms alarms;
-  for (const AddAlarms add :
-       {AddNoMajority, AddDown, AddNoLink, AddRefusedWrites, AddDamage}) {
+  for (const AddAlarms add : {AddNoMajority, AddDown, AddNoLink,
+                              AddRefusedWrites, AddSlowServers, AddDamage}) {
     add(status, &alarms);
   }
   std::vector<std::string> texts;

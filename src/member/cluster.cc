@@ -135,10 +135,10 @@ absl::StatusOr<std::unique_ptr<Cluster>> Cluster::Open(
   return Guarded([&]() -> absl::StatusOr<std::unique_ptr<Cluster>> {
     LISSOM_ASSIGN_OR_RETURN(MemberOptions wanted,
                             MemberOptionsOf(options, path));
-    std::shared_ptr<Clock> clock = wanted.clock;
     std::shared_ptr<Logger> log = wanted.log;
     LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<Member> member,
                             Member::Open(std::move(wanted)));
+    std::shared_ptr<Clock> clock = member->clock();
     return std::unique_ptr<Cluster>(new Cluster(std::make_unique<Impl>(
         std::move(member), std::move(clock), std::move(log))));
   });

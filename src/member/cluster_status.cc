@@ -98,6 +98,9 @@ Json Describe(const ClusterStatus& status, const Server& server,
   if (status.link_problems.contains(server.number)) {
     json["link_problem"] = status.link_problems.at(server.number);
   }
+  if (status.SlownessOf(server.number) != cluster::Slowness::kNone) {
+    json["slow"] = true;
+  }
   json["partitions"] = share.has;
   json["partitions_to_come"] = share.gets;
   const cluster::ServerReport report = status.ReportOf(server.number);
@@ -127,6 +130,7 @@ ClusterStatus StatusOf(Member& member) {
   if (status.self == 0 && status.link_problems.contains(0)) {
     status.problem += "; " + status.link_problems.at(0);
   }
+  status.sick = member.SickServers();
   status.level_held_back_by = member.LevelHeldBackBy();
   status.sweep_blockers = member.SweepBlockers();
   status.map = member.map();

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "src/cluster/map/map.h"
+#include "src/cluster/wire/health_check.h"
 #include "src/cluster/wire/server_report.h"
 #include "src/member/member.h"
 
@@ -49,10 +50,16 @@ struct ClusterStatus {
   std::vector<cluster::ServerNumber> level_held_back_by = {};
   // The servers that have prevented sweeps for a day.
   std::vector<cluster::ServerNumber> sweep_blockers = {};
+  // The servers that are slow, or wrong about the time.
+  std::map<cluster::ServerNumber, cluster::ServerHealth> sick = {};
 
   cluster::ServerReport ReportOf(cluster::ServerNumber server) const {
     return server <= reports.size() ? reports[server - 1]
                                     : cluster::ServerReport();
+  }
+  cluster::Slowness SlownessOf(cluster::ServerNumber server) const {
+    return sick.contains(server) ? sick.at(server).slowness
+                                 : cluster::Slowness::kNone;
   }
   // Why there is no link to a server, such as a name that does not resolve.
   std::map<cluster::ServerNumber, std::string> link_problems = {};

@@ -215,6 +215,7 @@ std::string Member::DescribeAbsent() const {
                           .down = DownServers(),
                           .not_connected = MissingLinks(),
                           .reports = Reports()};
+  status.sick = SickServers();
   status.map = map();
   std::string text = DescribeUnhealthy(status);
   const cluster::Location location = {.address = options_.advertised(),

@@ -117,6 +117,12 @@ class Member final {
   bool ready() const { return node_->ready(); }
   // Node::caught_up.
   bool caught_up() const { return node_->caught_up(); }
+  // See Node.
+  bool is_slow() const { return node_->is_slow(); }
+  std::map<cluster::ServerNumber, cluster::ServerHealth> SickServers() const {
+    return node_->SickServers();
+  }
+  std::shared_ptr<Clock> clock() const { return node_->clock(); }
   // Returns OK until the server has failed. Then the server no longer answers,
   // and its owner should close it. The message says what to do.
   // kDataLoss: the server was replaced, or other servers remember a later state

@@ -20,6 +20,8 @@ std::string StateText(const ClusterStatus& status,
     text = "down";
   } else if (report.refuses_writes) {
     text = report.is_disk_full ? "disk full" : "refuses writes";
+  } else if (status.SlownessOf(server.number) != cluster::Slowness::kNone) {
+    text = "slow";
   } else if (cluster::Contains(status.not_connected, server.number)) {
     text = "no link";
   } else if (report.partitions_to_repair != 0 && report.silent_servers == 0) {

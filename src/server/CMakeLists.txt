@@ -22,7 +22,7 @@ lissom_library(http COLD http_exchange.cc http_port.cc http_routes.cc
 # The program lissomd. All but its main function is a library, for the tests.
 lissom_library(lissomd_parts
   COLD configuration.cc lissomd_addresses.cc lissomd_flags.cc lissomd_options.cc lissomd_server.cc tls_flags.cc
-    monitor.cc process.cc server_metrics.cc
+    monitor.cc process.cc server_metrics.cc slow_disk.cc
   DEPS lissom::http lissom::member lissom::server)
 target_link_libraries(lissom_lissomd_parts PRIVATE lissom::arguments)
 add_executable(lissomd)

@@ -107,7 +107,7 @@ void AddFlags(tools::Arguments app, Flags& flags) {
       .ShowDefault();
   app.AddFlag("--enable-debug", flags.debug,
               "Allow the command DEBUG, which makes links between servers "
-              "fail.");
+              "fail, or the disk slow.");
   app.AddFlag("--trusted-network", flags.trusted_network,
               "Allow addresses that other machines can reach, even without TLS "
               "and users. Everybody there can then read and write everything.");

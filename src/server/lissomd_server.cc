@@ -91,10 +91,18 @@ absl::StatusOr<std::unique_ptr<LissomdServer>> LissomdServer::Open(
   if (options.http.has_value()) {
     LISSOM_ASSIGN_OR_RETURN(monitor, Monitor::Bind(options));
   }
+  std::shared_ptr<SlowDisk> slow_disk;
+  if (options.debug) {
+    std::shared_ptr<FileSystem>& files = options.member.db.file_system;
+    slow_disk = std::make_shared<SlowDisk>(
+        files == nullptr ? FileSystem::Posix() : files);
+    files = slow_disk;
+  }
   absl::StatusOr<std::unique_ptr<Member>> member = Member::Open(options.member);
   if (!member.ok()) return WithPorts(member.status(), options.clients);
   std::unique_ptr<LissomdServer> server(
       new LissomdServer(*std::move(member), std::move(port), options));
+  server->slow_disk_ = std::move(slow_disk);
   server->monitor_ = std::move(monitor);
   LISSOM_RETURN_IF_ERROR(server->Serve(options, std::move(log)));
   return server;
@@ -102,7 +110,7 @@ absl::StatusOr<std::unique_ptr<LissomdServer>> LissomdServer::Open(
 
 absl::Status LissomdServer::Serve(const LissomdOptions& options,
                                   std::shared_ptr<Logger> log) {
-  const std::shared_ptr<Clock>& clock = options.member.clock;
+  const std::shared_ptr<Clock> clock = member_->clock();
   // A change may still be answered while ~Member ends it.
   Member& member = *member_;
   ClientPortOptions serving = {
@@ -153,6 +161,11 @@ absl::Status LissomdServer::Serve(const LissomdOptions& options,
   serving.facts.sweep = [&member](absl::Duration timeout, auto done) {
     member.Sweep(timeout, std::move(done));
   };
+  if (slow_disk_ != nullptr) {
+    serving.facts.delay_syncs = [disk = slow_disk_](absl::Duration delay) {
+      disk->SetDelay(delay);
+    };
+  }
   serving.facts.eventual_db = options.eventual_db;
   serving.facts.redirect = options.redirect;
   serving.facts.split_transactions = options.split_transactions;

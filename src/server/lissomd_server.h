@@ -19,6 +19,7 @@
 #include "src/server/lissomd_options.h"
 #include "src/server/monitor.h"
 #include "src/server/settled_waits.h"
+#include "src/server/slow_disk.h"
 
 namespace lissom::server {
 
@@ -77,6 +78,7 @@ class LissomdServer final {
   const bool is_advertised_;  // Clients use another address than clients_.
   const std::shared_ptr<Users> users_;  // May be null.
   const std::shared_ptr<Logger> log_;
+  std::shared_ptr<SlowDisk> slow_disk_;  // Null: DEBUG is not allowed.
   std::unique_ptr<Monitor> monitor_;  // Null: there is no HTTP.
 };
 

@@ -22,22 +22,22 @@ absl::StatusOr<std::unique_ptr<Monitor>> Monitor::Bind(
 
 absl::Status Monitor::Serve(const LissomdOptions& options, Member& member,
                             const std::shared_ptr<const CommandStats>& stats) {
-  const auto routes = std::make_shared<HttpRoutes>(
-      HttpRoutes::Deps{.is_live = [&member] { return member.failure().ok(); },
-                       .is_ready = [&member] { return member.caught_up(); },
-                       .metrics =
-                           [&member, stats] {
-                             PrometheusText text;
-                             WriteMemberMetrics(member, text);
-                             WriteServerMetrics(stats->Read(), text);
-                             return text.text();
-                           },
-                       .page =
-                           [&member, clock = options.member.clock] {
-                             return StatusPage(StatusOf(member), clock->Now());
-                           },
-                       .users = options.users,
-                       .clock = options.member.clock});
+  const auto routes = std::make_shared<HttpRoutes>(HttpRoutes::Deps{
+      .is_live = [&member] { return member.failure().ok(); },
+      .is_ready = [&member] { return member.caught_up() && !member.is_slow(); },
+      .metrics =
+          [&member, stats] {
+            PrometheusText text;
+            WriteMemberMetrics(member, text);
+            WriteServerMetrics(stats->Read(), text);
+            return text.text();
+          },
+      .page =
+          [&member, clock = options.member.clock] {
+            return StatusPage(StatusOf(member), clock->Now());
+          },
+      .users = options.users,
+      .clock = options.member.clock});
   LISSOM_RETURN_IF_ERROR(port_->Serve(
       {.handler =
            [routes](const HttpRequest& in) { return routes->Answer(in); },

@@ -200,13 +200,23 @@ void RunRole(Invocation& call) {
   call.reply.Array(0);
 }
 
+constexpr char kNoDebugError[] =
+    "ERR DEBUG command not allowed: start lissomd with --enable-debug";
+
+void RunDebugDisk(Invocation& call) {
+  if (call.server.delay_syncs == nullptr) return call.reply.Error(kNoDebugError);
+  const std::optional<int64_t> delay = resp::ParseInteger(call.arguments[2]);
+  if (!delay.has_value() || *delay < 0) {
+    return call.reply.Error("ERR a delay is a number of milliseconds");
+  }
+  call.server.delay_syncs(absl::Milliseconds(*delay));
+  call.reply.Simple("OK");
+}
+
 void RunDebugLink(Invocation& call) {
   const std::vector<std::string>& arguments = call.arguments;
   const ServerFacts& server = call.server;
-  if (!server.debug) {
-    return call.reply.Error(
-        "ERR DEBUG command not allowed: start lissomd with --enable-debug");
-  }
+  if (!server.debug) return call.reply.Error(kNoDebugError);
   const std::optional<int64_t> number = resp::ParseInteger(arguments[2]);
   const std::vector<cluster::ServerNumber> servers = PresentServers(server);
   const bool exists = std::find(servers.begin(), servers.end(),
@@ -275,6 +285,13 @@ constexpr CommandInfo kServerCommands[] = {
      .group = "server",
      .summary = "Makes things fail, for tests",
      .has_subcommands = true},
+    {.name = "debug|disk",
+     .arity = 3,
+     .run = RunDebugDisk,
+     .group = "server",
+     .syntax = "milliseconds",
+     .summary = "Makes each sync of this server take so much longer",
+     .flags = "admin noscript loading stale"},
     {.name = "debug|help",
      .arity = 2,
      .run = RunHelp,

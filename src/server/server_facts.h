@@ -75,6 +75,8 @@ struct ServerFacts {
 
   bool debug = false;            // DEBUG is allowed.
   LinkFaults* faults = nullptr;  // Null: there are no links to disturb.
+  // SlowDisk::SetDelay. Null: DEBUG is not allowed.
+  std::function<void(absl::Duration)> delay_syncs = nullptr;
   std::shared_ptr<Users> users = nullptr;  // Null: clients need no password.
 
   std::shared_ptr<CommandStats> stats = std::make_shared<CommandStats>();

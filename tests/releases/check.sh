@@ -131,20 +131,22 @@ for pair in '0.3.0 main' 'main 0.3.0'; do
   echo "$reader opens ingested tables, blob files, expiry and a backup of $writer"
 done
 
-# 0.2.0 must open a server's database to see its level. So files change, but no entry may.
+# A release must open a server's database to see its level. So files change, but no entry may.
 start 1
 await_ready 1
-await prints '"level": 2' redis-cli -p 7101 LISSOM STATUS
+await prints '"level": 3' redis-cli -p 7101 LISSOM STATUS
 await prints 1 redis-cli -p 7101 HSET otter eats urchins
 stop 1
 as main dump server1 --format ldb >server.before
-expect 'written by a later version' timeout 60 "$work/0.2.0/lissomd" --dir server1 --listen "$host:7101"
+for release in 0.2.0 0.3.0; do
+  expect 'written by a later version' timeout 60 "$work/$release/lissomd" --dir server1 --listen "$host:7101"
+done
 as main dump server1 --format ldb >server.after
-cmp server.before server.after || fail "0.2.0 has changed the entries of a server at level 2"
+cmp server.before server.after || fail "a release has changed the entries of a server at level 3"
 start 1
 await prints urchins redis-cli -p 7101 HGET otter eats
 stop 1
-echo "0.2.0 refuses the directory of a server at level 2, and changes no entry"
+echo "0.2.0 and 0.3.0 refuse the directory of a server at level 3, and change no entry"
 
 for release in 0.2.0 0.3.0; do
   printf 'upgrade from %s: ' "$release"

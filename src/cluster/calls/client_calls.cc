@@ -18,14 +18,39 @@ void ClientCalls::Begin(PartitionNumber partition, CallId id,
   absl::Status status = CheckCommand(call.command, *turn_.map);
   if (!status.ok()) return Finish(calls_.find(id), std::move(status));
   call.expiry = turn_.timers.At(call.deadline, [this, id] { Expire(id); });
-  if (!call.command.only_reads() || !IsStrong(call.command.database) ||
-      call.command.kind == Command::Kind::kFetch) {
+  if (!turn_.knows_time && !IsStrong(call.command.database) &&
+      call.command.expiry_ms.has_value()) {
+    AwaitTime(id, turn_.now);
+  } else if (!call.command.only_reads() || !IsStrong(call.command.database) ||
+             call.command.kind == Command::Kind::kFetch) {
     Forward(id);
   } else if (call.command.any_replica) {
     AskOneReplica(id);
   } else {
     AskOwners(id);
   }
+}
+
+// Rule E4. The expiry was computed by a clock that may be wrong.
+void ClientCalls::AwaitTime(CallId id, Time begin) {
+  const auto it = calls_.find(id);
+  if (it == calls_.end()) return;
+  constexpr absl::Duration kRetry = absl::Milliseconds(10);
+  if (!turn_.knows_time && turn_.now + kRetry < it->second.deadline) {
+    turn_.timers.At(turn_.now + kRetry,
+                    [this, id, begin] { AwaitTime(id, begin); });
+    return;
+  }
+  const absl::Duration error =
+      absl::Milliseconds(
+          static_cast<int64_t>(it->second.command.time_ms - turn_.wall_ms)) +
+      (turn_.now - begin);
+  if (turn_.knows_time && absl::AbsDuration(error) <= kMaxClockError) {
+    return Forward(id);
+  }
+  Finish(it, absl::UnavailableError(
+                 "nothing was written: the server has not compared its clock "
+                 "with the others, so it can set no expiry"));
 }
 
 void ClientCalls::AskOneReplica(CallId id) {
@@ -46,7 +71,7 @@ ServerNumber ClientCalls::NearestReplica(PartitionNumber partition) const {
   const Server* const here = turn_.map->Find(self);
   ServerNumber found = 0;
   for (const Replica& replica : place.replicas()) {
-    if (replica.server == 0 || turn_.IsSilent(replica.server, partition)) {
+    if (replica.server == 0 || !turn_.IsFit(replica.server, partition)) {
       continue;
     }
     const Server* const there = turn_.map->Find(replica.server);
@@ -67,7 +92,8 @@ void ClientCalls::TakeFound(CallId asked_as, const StrongRecord& record) {
 
 void ClientCalls::RunRead(Calls::iterator it, const StrongRecord& record) {
   KeyState key(ViewOf(record), turn_.KeyContext());
-  if (key.changed() && turn_.options.left_out != Rule::kE1) {
+  if ((key.changed() && turn_.options.left_out != Rule::kE1) ||
+      (!turn_.knows_time && record.expiry_ms.has_value())) {
     return Forward(it->first);
   }
   Finish(it, Apply(it->second.command, key, turn_.options.run_request));

@@ -92,10 +92,11 @@ class ClientCalls {
   };
   using Calls = std::map<CallId, Call>;  // By the client's id.
 
+  void AwaitTime(CallId id, Time begin);
   void AskOwners(CallId id);
   bool TakeRead(CallId id, const QuorumAnswers& answers);
   void AskOneReplica(CallId id);
-  // Returns 0 if all replicas are silent.
+  // Returns 0 if all replicas are silent or slow.
   ServerNumber NearestReplica(PartitionNumber partition) const;
   void RunRead(Calls::iterator it, const StrongRecord& record);
   void Forward(CallId id);

@@ -8,6 +8,11 @@ namespace lissom::cluster {
 Destination LeaderRoutes::Find(PartitionNumber partition, ServerNumber leader,
                                const Ballot& highest) {
   const Destination direct = {.server = leader, .highest = highest};
+  if (turn_.IsAvoided(leader, partition) && turn_.MajorityAnswers(partition)) {
+    return {.server = turn_.FirstFit(partition),
+            .highest = highest,
+            .instead_of = leader};
+  }
   if (leader == turn_.options.self) return direct;
   if (!turn_.IsSilent(leader, partition)) {
     relays_.erase(leader);
@@ -30,7 +35,8 @@ Destination LeaderRoutes::Find(PartitionNumber partition, ServerNumber leader,
   }
   const PartitionMap& place = turn_.partition(partition);
   for (const ServerNumber owner : place.owners()) {
-    if (place.HasCopy(owner) && !turn_.IsSilent(owner, partition)) {
+    if (place.HasCopy(owner) && !turn_.IsSilent(owner, partition) &&
+        !turn_.IsAvoided(owner, partition)) {
       return {.server = owner, .highest = highest, .instead_of = leader};
     }
   }
@@ -50,6 +56,13 @@ std::vector<ServerNumber> LeaderRoutes::WitnessesOf(PartitionNumber partition,
   std::vector<ServerNumber> witnesses;
   for (const ServerNumber owner : owners) {
     if (may_ask(owner)) witnesses.push_back(owner);
+  }
+  // A slow witness would delay the others.
+  const auto is_slow = [this](ServerNumber witness) {
+    return turn_.slow.Contains(witness);
+  };
+  if (!std::all_of(witnesses.begin(), witnesses.end(), is_slow)) {
+    std::erase_if(witnesses, is_slow);
   }
   if (owners.size() > 1) return witnesses;
   for (const Server& server : turn_.map->servers) {
@@ -88,6 +101,7 @@ Probed::Contact LeaderRoutes::Witness(PartitionNumber partition,
   if (leader == turn_.options.self || turn_.map->Find(leader) == nullptr) {
     return Probed::Contact::kUnsure;
   }
+  if (turn_.IsAvoided(leader, partition)) return Probed::Contact::kSilent;
   if (turn_.IsSilent(leader, partition)) {
     if (turn_.ShouldTry(leader, partition)) turn_.Ping(leader, partition);
     return Probed::Contact::kSilent;

@@ -8,8 +8,9 @@
 //   none of them does      the first owner that answers takes the lead
 //   not known yet          calls wait, and the witnesses are asked again
 //
-// So a server never takes the lead from a leader that the others hear. Like
-// Peers, this decides only whom to ask, and never makes an answer wrong.
+// So a server never takes the lead from a leader that the others hear, unless
+// that has said that it is slow. Like Peers, this decides only whom to ask, and
+// never makes an answer wrong.
 // Thread-compatible.
 #ifndef LISSOM_SRC_CLUSTER_CALLS_LEADER_ROUTES_H_
 #define LISSOM_SRC_CLUSTER_CALLS_LEADER_ROUTES_H_

@@ -82,9 +82,17 @@ bool Peers::IsLost(ServerNumber server) const {
 
 void Peers::Answered(ServerNumber server, absl::Duration round_trip) {
   Peer& peer = peers_[server];
-  // Only another measurement can tell a pause from a link that has become slow.
+  // Only a later request can tell a pause of either server from a link that has
+  // become slow.
   const bool is_doubtful =
       4 * round_trip > kMinTimeout && round_trip > 2 * peer.last_round_trip;
+  if (is_doubtful && peer.last_round_trip != absl::ZeroDuration() &&
+      peer.heard - round_trip < peer.doubted) {
+    if (peer.doubted > peer.heard) peer.measured = -absl::InfiniteDuration();
+    peer.doubted = std::min(peer.doubted, peer.heard);
+    return;
+  }
+  peer.doubted = absl::InfiniteDuration();
   peer.measured = is_doubtful ? -absl::InfiniteDuration()
                               : std::max(peer.measured, peer.heard);
   peer.last_round_trip = round_trip;

@@ -48,7 +48,8 @@ class Peers {
   void Lost(ServerNumber server);
   void Linked(ServerNumber server);
   bool IsLost(ServerNumber server) const;
-  // Records a round trip. An owner answers at once, so this measures the link.
+  // Records a round trip, after Heard. An owner answers at once, so this
+  // measures the link.
   void Answered(ServerNumber server, absl::Duration round_trip);
   // Returns true if the round trip should be measured with a request of its
   // own, because there was none for a while. The caller must then send one.
@@ -93,6 +94,8 @@ class Peers {
     absl::Duration round_trip;  // Typical; zero: unknown.
     absl::Duration last_round_trip;
     Time measured = -absl::InfiniteDuration();
+    // When a much longer round trip ended, which no later one has followed.
+    Time doubted = absl::InfiniteDuration();
     absl::Duration timeout = kMinTimeout;       // Ignores round trips.
     Time adjusted = -absl::InfiniteDuration();  // When timeout last changed.
     bool lost = false;

@@ -76,6 +76,23 @@ class Turn {
   bool IsSilent(ServerNumber server, PartitionNumber number) const {
     return peers.IsSilent(server, number, now);
   }
+  // Whether the server answers, and is not too slow to lead.
+  bool IsFit(ServerNumber server, PartitionNumber number) const {
+    return !slow.Contains(server) && !IsSilent(server, number);
+  }
+  // Returns the first owner with a copy that is fit; 0: there is none.
+  ServerNumber FirstFit(PartitionNumber number) const {
+    for (const ServerNumber owner : partition(number).owners()) {
+      if (partition(number).HasCopy(owner) && IsFit(owner, number))
+        return owner;
+    }
+    return 0;
+  }
+  // Whether the server is slow, and another one can do its work. It still
+  // counts for a majority.
+  bool IsAvoided(ServerNumber server, PartitionNumber number) const {
+    return !slow.empty() && slow.Contains(server) && FirstFit(number) != 0;
+  }
   bool ShouldTry(ServerNumber server, PartitionNumber number) const {
     return peers.ShouldTry(server, number, now);
   }
@@ -157,6 +174,8 @@ class Turn {
   Peers peers;
   Time now;
   uint64_t wall_ms = 0;      // The wall clock, since 1970. It may jump.
+  bool knows_time = true;    // If not, wall_ms is 0.
+  ServerSet slow;            // They have said so; this server may be one.
   Output* output = nullptr;  // Of the present step.
   bool retires = false;      // The server is about to stop.
   std::deque<Event> local;

@@ -10,6 +10,17 @@
 #include "src/cluster/map/sweep_step.h"
 
 namespace lissom::cluster {
+namespace {
+
+ServerSet PreferFit(const ServerSet& servers, const ServerSet& slow) {
+  ServerSet fit;
+  for (const ServerNumber server : servers.all()) {
+    if (!slow.Contains(server)) fit.Insert(server);
+  }
+  return fit.empty() ? servers : fit;
+}
+
+}  // namespace
 
 // Prefers an owner that is not silent. A fallback deletes its copy later, so it
 // must make versions under new actors, and each actor makes the clock longer.
@@ -30,6 +41,7 @@ Destination VersionCalls::FindCoordinator(PartitionNumber number,
   if (command.level.write == Level::kLocalQuorum) {
     awake = Nearest(awake, refusals);
   }
+  if (!turn_.slow.empty()) awake = PreferFit(awake, turn_.slow);
   ServerNumber silent = 0;  // A silent owner that may answer again.
   for (const ServerNumber owner : partition.owners()) {
     if (turn_.IsSilent(owner, number) &&

@@ -35,6 +35,8 @@ enum class Rule : uint8_t {
   kG2,  // A group is blind only if its first call is.
   kE1,  // A reader whose clock is past the expiry asks the leader.
   kE2,  // The leader writes a tombstone before it says that a key has expired.
+  kE3,  // A server whose clock is wrong goes by the time of the majority.
+  kE4,  // A server that does not know the time sets and judges no expiry.
   kW1,  // A change within the group counts as a write to a watched key.
   kW2,  // The token of an absent key is valid only in its epoch.
   kW3,  // A server that is alone keeps the tombstones of watched keys.

@@ -208,6 +208,7 @@ void Controller::Adopt(const std::shared_ptr<const Map>& map) {
   }
   parts_.on_map(map);
   SetLinks();
+  if (belongs) health_.Adopt(map, self());
   // A server that was replaced must not delete what may exist nowhere else.
   if (belongs) parts_.workers.AdoptMap(map);
   if (belongs) backups_.Adopt(map);
@@ -228,6 +229,7 @@ absl::Status Controller::StartWorkersWhenMet() {
 absl::Status Controller::StartWorkers() {
   const std::shared_ptr<const Map> map = this->map();
   const ServerNumber self = this->self();
+  health_.Adopt(map, self);
   LISSOM_RETURN_IF_ERROR(parts_.workers.StartWorkers(map, self));
   has_workers_ = true;
   backups_.Adopt(map);
@@ -322,7 +324,8 @@ absl::Status Controller::Heartbeat() {
   }
   if (heartbeat.receivers.empty()) {
     vitals_.NoteWrite(absl::OkStatus());
-    return options_.sync_every_write ? absl::OkStatus() : db_.SyncWal();
+    if (options_.sync_every_write) return absl::OkStatus();
+    return Timed([this] { return db_.SyncWal(); });
   }
   if (parts_.defer_heartbeat == nullptr) return StoreAndSend(heartbeat);
   parts_.defer_heartbeat([this, heartbeat] { return StoreAndSend(heartbeat); });
@@ -335,8 +338,9 @@ absl::Status Controller::Heartbeat() {
 // that the directory does not have.
 absl::Status Controller::StoreAndSend(
     const HeartbeatTable::Heartbeat& heartbeat) {
-  heartbeat_write_ =
-      db_.Put({.sync = true}, Standing::kHeartbeatsKey, heartbeat.stored);
+  heartbeat_write_ = Timed([&] {
+    return db_.Put({.sync = true}, Standing::kHeartbeatsKey, heartbeat.stored);
+  });
   vitals_.NoteWrite(heartbeat_write_);
   if (IsDiskFull(heartbeat_write_)) {
     parts_.workers.InterruptWorkers(heartbeat_write_);
@@ -360,6 +364,14 @@ absl::Status Controller::StoreAndSend(
     transport_->Send(receiver, {std::move(message)});
   }
   return heartbeat_write_;
+}
+
+absl::Status Controller::Timed(absl::FunctionRef<absl::Status()> write) {
+  heartbeat_watch_.Start();
+  absl::Status status = Guarded(write);
+  health_.NoteHeartbeatWrite(heartbeat_watch_.Elapsed());
+  heartbeat_watch_.Stop();
+  return status;
 }
 
 // No link opens again, because Handshake refuses all servers.
@@ -418,11 +430,13 @@ std::vector<ServerNumber> Controller::DownServers() const {
 }
 
 std::vector<ServerNumber> Controller::UnheardServers() const {
+  const ServerSet slow = health_.SlowServers();
   MutexLock lock(mu_);
   const absl::Duration now = options_.clock->Monotonic();
   std::vector<ServerNumber> unheard;
   for (const ServerNumber server : standing_->Down(now)) {
-    if (!reports_.Of(server, now).refuses_writes) unheard.push_back(server);
+    if (!reports_.Of(server, now).refuses_writes && !slow.Contains(server))
+      unheard.push_back(server);
   }
   return unheard;
 }
@@ -539,6 +553,7 @@ void Controller::TakeRefusal(ServerNumber server, const absl::Status& why,
 
 bool Controller::IsControlMessage(const Body& body) {
   return std::holds_alternative<Heartbeats>(body) ||
+         std::holds_alternative<HealthCheck>(body) ||
          std::holds_alternative<BackupMessage>(body) ||
          std::holds_alternative<MapMessage>(body) ||
          std::holds_alternative<SweepPoll>(body) ||
@@ -549,6 +564,8 @@ bool Controller::IsControlMessage(const Body& body) {
 void Controller::Receive(ServerNumber from, Body body) {
   if (const Heartbeats* const heartbeats = std::get_if<Heartbeats>(&body)) {
     TakeHeartbeats(from, *heartbeats);
+  } else if (const HealthCheck* const check = std::get_if<HealthCheck>(&body)) {
+    health_.Take(from, *check);
   } else if (std::holds_alternative<SweepPoll>(body) ||
              std::holds_alternative<SweepReport>(body)) {
     sweeps_.Take(from, std::move(body));
@@ -576,6 +593,7 @@ void Controller::TakeHeartbeats(ServerNumber from,
 
 void Controller::SetLinked(ServerNumber server, bool linked) {
   if (!linked) level_rise_.ForgetOffer(server);
+  health_.SetLinked(server, linked);
   MutexLock lock(mu_);
   standing_->SetLinked(server, linked, options_.clock->Monotonic());
 }

@@ -24,6 +24,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -36,6 +37,7 @@
 #include "src/cluster/map/rules.h"
 #include "src/cluster/node/autoscaling.h"
 #include "src/cluster/node/backups.h"
+#include "src/cluster/node/health_checks.h"
 #include "src/cluster/node/level_rise.h"
 #include "src/cluster/node/map_updates.h"
 #include "src/cluster/node/membership.h"
@@ -102,6 +104,8 @@ class Controller {
     // The workers must get the same ledger. See Sweeps for both.
     std::shared_ptr<SweepLedger> ledger = std::make_shared<SweepLedger>();
     RangeCompactor* compactor = nullptr;
+    // Another thread than the driver's runs health(). This wakes it.
+    std::function<void()> wake_health = [] {};
   };
 
   explicit Controller(Parts parts);
@@ -143,8 +147,11 @@ class Controller {
   std::string refusal() const;
   // The servers that store no heartbeats, and so can take part in nothing.
   std::vector<ServerNumber> DownServers() const;
-  // The same without those that report that their databases refuse writes.
+  // The same without those that report that their databases refuse writes,
+  // or that they are slow.
   std::vector<ServerNumber> UnheardServers() const;
+  HealthChecks& health() { return health_; }
+  const HealthChecks& health() const { return health_; }
   Vitals& vitals() { return vitals_; }
   std::vector<ServerReport> Reports() const;
   std::vector<ServerNumber> SweepBlockers() const {
@@ -200,6 +207,7 @@ class Controller {
   void SetLinks();  // Tells the transport the servers. Requires: a map.
   absl::Status StartWorkers();
   absl::Status StoreAndSend(const HeartbeatTable::Heartbeat& heartbeat);
+  absl::Status Timed(absl::FunctionRef<absl::Status()> write);
   ServerReport OwnReport(const Map& map) const;
   // Names a server that runs but refuses writes, and says what to do. Empty:
   // there is none.
@@ -228,6 +236,9 @@ class Controller {
   LevelRise level_rise_{options_, db_, updates_};
   std::atomic<uint64_t> newest_link_{0};
   Vitals vitals_;
+  HealthChecks health_{options_.clock, parts_.heartbeat_clock,
+                       parts_.wake_health, parts_.left_out};
+  Stopwatch& heartbeat_watch_ = health_.NewStopwatch();
 
   // Only the functions for the driver use these.
   Transport* transport_ = nullptr;

@@ -125,10 +125,12 @@ void LevelRise::AskForRise(const Map& map, ServerNumber self) {
   const absl::Duration now = options_.clock->Monotonic();
   {
     MutexLock lock(mu_);
-    if (now < next_ask_ || !FindBehind(accepted_, map, self).empty()) return;
+    if (!FindBehind(accepted_, map, self).empty()) return;
   }
-  next_ask_ = now + kTimeToAgree;
   const FeatureLevel level = map.level + 1;
+  if (level == asked_for_ && now < next_ask_) return;
+  asked_for_ = level;
+  next_ask_ = now + kTimeToAgree;
   updates_.Change(
       {.kind = MapChange::Kind::kRaiseLevel,
        .server = map.servers.back().number,

@@ -75,6 +75,7 @@ class LevelRise {
   // Used by the control thread.
   FeatureLevel own_accepted_ = kFirstLevel;
   absl::Duration next_step_ = absl::InfiniteDuration();  // Set during a rise.
+  FeatureLevel asked_for_ = kFirstLevel;
   absl::Duration next_ask_ = -absl::InfiniteDuration();
 
   mutable Mutex mu_;  // No other lock is taken under it.

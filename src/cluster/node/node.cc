@@ -55,7 +55,8 @@ Node::Node(NodeOptions options, DB& db)
                    .on_map = [this](const auto&) { Signal(); },
                    .on_ready = [this] { Signal(); },
                    .ledger = ledger_,
-                   .compactor = &compactor_}) {}
+                   .compactor = &compactor_,
+                   .wake_health = [this] { watchdog_.Wake(); }}) {}
 
 Node::~Node() {
   Stop();
@@ -106,6 +107,7 @@ void Node::Stop() {
     changed_.SignalAll();
   }
   if (control_.joinable()) control_.join();
+  watchdog_.Stop();
   compactor_.Stop();
   workers_.Stop();
   controller_.Stop(absl::CancelledError("the server has stopped"));
@@ -152,10 +154,28 @@ void Node::RunBackupTask(std::function<void()> task) {
 absl::Status Node::StartWorkers(const std::shared_ptr<const Map>& map,
                                 ServerNumber self) {
   keys_.Adopt(*map, worker_count_);
+  HealthChecks& health = controller_.health();
+  if (!bypass_.has_value()) {
+    bypass_.emplace(Bypass::Parts{.health = health,
+                                  .transport = *transport_,
+                                  .self = self,
+                                  .start = numbers_->Next().value_or(0),
+                                  .wake = [this] { watchdog_.Wake(); }},
+                    map);
+  }
+  if (workers_.empty()) LISSOM_RETURN_IF_ERROR(StartWorkerThreads(map, self));
+  return Guarded([&] {
+    watchdog_.Start({health, *bypass_, workers_, *transport_});
+    return absl::OkStatus();
+  });
+}
+
+absl::Status Node::StartWorkerThreads(const std::shared_ptr<const Map>& map,
+                                      ServerNumber self) {
   return workers_.Start(
       {.db = db_,
        .numbers = *numbers_,
-       .clock = *options_.clock,
+       .clock = *controller_.health().clock(),
        .log = *options_.log,
        .transport = *transport_,
        .newest_link = controller_.newest_link(),
@@ -178,11 +198,14 @@ absl::Status Node::StartWorkers(const std::shared_ptr<const Map>& map,
        .on_leader =
            [this](PartitionNumber partition, ServerNumber server) {
              leaders_.Note(partition, server);
-           }});
+           },
+       .health = &controller_.health(),
+       .bypass = &*bypass_});
 }
 
 void Node::AdoptMap(const std::shared_ptr<const Map>& map) {
   keys_.Adopt(*map, worker_count_);
+  if (bypass_.has_value()) bypass_->Adopt(map);
   workers_.Adopt(map);
 }
 
@@ -233,10 +256,16 @@ void Node::Receive(ServerNumber from, uint64_t link,
   if (!ready()) return;
   const auto control = std::stable_partition(
       messages.begin(), messages.end(), [](const Message& each) {
-        return !Controller::IsControlMessage(each.body);
+        return !Controller::IsControlMessage(each.body) &&
+               !Bypass::IsAnswer(each);
       });
-  for (auto it = control; it != messages.end(); ++it)
-    controller_.Receive(from, std::move(it->body));
+  for (auto it = control; it != messages.end(); ++it) {
+    if (Controller::IsControlMessage(it->body)) {
+      controller_.Receive(from, std::move(it->body));
+    } else {
+      bypass_->Receive(from, std::move(*it));
+    }
+  }
   messages.erase(control, messages.end());
   workers_.Receive(from, link, std::move(messages));
 }
@@ -245,6 +274,7 @@ void Node::LoseLink(ServerNumber server) {
   leaders_.SetLinked(server, false);
   if (!ready()) return;
   controller_.SetLinked(server, false);
+  bypass_->SetLinked(server, false);
   workers_.LoseLink(server);
 }
 
@@ -252,6 +282,7 @@ void Node::GainLink(ServerNumber server) {
   leaders_.SetLinked(server, true);
   if (!ready()) return;
   controller_.SetLinked(server, true);
+  bypass_->SetLinked(server, true);
   workers_.GainLink(server);
 }
 
@@ -269,9 +300,16 @@ std::vector<ServerNumber> Node::DownServers() const {
   return controller_.UnheardServers();
 }
 
+std::vector<ServerNumber> Node::UnfitServers() const {
+  std::vector<ServerNumber> unfit = DownServers();
+  const ServerSet slow = controller_.health().SlowServers();
+  unfit.insert(unfit.end(), slow.all().begin(), slow.all().end());
+  return unfit;
+}
+
 std::vector<ServerNumber> Node::Leaders() const {
   const std::shared_ptr<const Map> now = map();
-  const std::vector<ServerNumber> down = DownServers();
+  const std::vector<ServerNumber> down = UnfitServers();
   std::vector<ServerNumber> leaders(now == nullptr ? 0
                                                    : now->partitions.size());
   for (PartitionNumber p = 0; p < leaders.size(); ++p) {
@@ -283,7 +321,7 @@ std::vector<ServerNumber> Node::Leaders() const {
 ServerNumber Node::LeaderOf(PartitionNumber partition) const {
   const std::shared_ptr<const Map> now = map();
   if (now == nullptr || partition >= now->partitions.size()) return 0;
-  return leaders_.FindPresent(*now, partition, DownServers());
+  return leaders_.FindPresent(*now, partition, UnfitServers());
 }
 
 absl::Status Node::AwaitReady(absl::Duration timeout) {

@@ -21,12 +21,14 @@
 // thread that drives the Controller. That changes the map when needed. Once a
 // second it sends a heartbeat and, without `sync_every_write`, makes the writes
 // of that second durable. If the database refuses writes, it calls DB::Resume.
+// A Watchdog notices when these threads wait too long for the disk.
 #ifndef LISSOM_SRC_CLUSTER_NODE_NODE_H_
 #define LISSOM_SRC_CLUSTER_NODE_NODE_H_
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -41,6 +43,7 @@
 #include "lissom/logger.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map.h"
+#include "src/cluster/node/bypass.h"
 #include "src/cluster/node/controller.h"
 #include "src/cluster/node/key_access.h"
 #include "src/cluster/node/leader_board.h"
@@ -48,6 +51,7 @@
 #include "src/cluster/node/node_options.h"
 #include "src/cluster/node/range_compactor.h"
 #include "src/cluster/node/transport.h"
+#include "src/cluster/node/watchdog.h"
 #include "src/cluster/node/worker_threads.h"
 #include "src/cluster/store/numbers.h"
 #include "src/cluster/sweep/sweep_ledger.h"
@@ -134,6 +138,15 @@ class Node final : public Receiver, private Controller::Workers {
   // Whether it is ready, and has got the writes that it missed before its start
   // from all servers that answer. Later faults of links do not make it false.
   bool caught_up() const { return controller_.caught_up(); }
+  // Whether other servers had better serve its clients; see SlownessCheck.
+  bool is_slow() const {
+    return controller_.health().slowness() != Slowness::kNone;
+  }
+  std::map<ServerNumber, ServerHealth> SickServers() const {
+    return controller_.health().SickServers();
+  }
+  // The clock for expiries: see ClusterClock. It may outlive the node.
+  std::shared_ptr<Clock> clock() const { return controller_.health().clock(); }
   // OK until the node has failed. Then it does nothing any more, and calls end
   // with this error. kDataLoss: its data are old or lost
   // (HeartbeatTable::Handshake, Membership::Check), or it was replaced.
@@ -176,12 +189,17 @@ class Node final : public Receiver, private Controller::Workers {
   // Waits until something is to be done. False: the node has stopped or failed.
   bool AwaitWork(absl::Duration wait);
 
+  // Those that are down or slow.
+  std::vector<ServerNumber> UnfitServers() const;
+
   // Controller::Parts::run_in_background.
   void RunBackupTask(std::function<void()> task);
 
   // Controller::Workers.
   absl::Status StartWorkers(const std::shared_ptr<const Map>& map,
                             ServerNumber self) override;
+  absl::Status StartWorkerThreads(const std::shared_ptr<const Map>& map,
+                                  ServerNumber self);
   void AdoptMap(const std::shared_ptr<const Map>& map) override;
   void FailWorkers(const absl::Status& why) override;
   void InterruptWorkers(const absl::Status& why) override {
@@ -205,8 +223,11 @@ class Node final : public Receiver, private Controller::Workers {
   const std::shared_ptr<SweepLedger> ledger_ = std::make_shared<SweepLedger>();
   RangeCompactor compactor_{db_, *options_.log};
   LeaderBoard leaders_;
+  Watchdog watchdog_;
   Controller controller_;
-  WorkerThreads workers_;    // Other threads use them only after ready().
+  // Other threads use these two only after ready().
+  std::optional<Bypass> bypass_;
+  WorkerThreads workers_;
   size_t worker_count_ = 0;  // Open sets it.
   NodeKeys keys_{db_, controller_, workers_};
 

@@ -11,6 +11,7 @@
 #include "src/cluster/calls/eventual_command.h"
 #include "src/cluster/map/hash_slot.h"
 #include "src/cluster/node/copy_of.h"
+#include "src/cluster/node/timed_store.h"
 #include "src/cluster/node/worker_turn.h"
 #include "src/cluster/store/db_store.h"
 #include "src/cluster/wire/body_size.h"
@@ -63,6 +64,8 @@ WorkerThread::WorkerThread(Parts parts, uint64_t seed)
       seed_(seed),
       gauge_(parts_.vitals == nullptr ? nullptr
                                       : &parts_.vitals->GaugeOf(parts_.worker)),
+      stopwatch_(parts_.health == nullptr ? unwatched_
+                                          : parts_.health->NewStopwatch()),
       map_(parts_.map),
       thread_(StartBackgroundThread("lissom-worker", [this] { Run(); })) {}
 
@@ -116,6 +119,69 @@ void WorkerThread::Interrupt(const absl::Status& why) {
   changed_.Signal();
 }
 
+// The order of the inbox is kept, but its calls may overtake those that were
+// begun: a caller that wants an order waits for each result.
+void WorkerThread::RescueCalls() {
+  const absl::Status wrote_nothing = absl::UnavailableError(
+      "nothing was written: the server's disk is too slow");
+  const absl::Status unknown = absl::UnknownError(
+      "it may have been written: the server's disk is too slow");
+  const Time now = parts_.clock.Monotonic();
+  const auto is_rescued = [&](const Item& item) {
+    const Message& message = item.event.message;
+    if (item.done == nullptr) return false;
+    const ClientCall& call = std::get<ClientCall>(message.body);
+    return item.arrived + call.timeout <= now ||
+           parts_.bypass->Wants(call.command, message.partition);
+  };
+  std::vector<Item> rescued;
+  {
+    MutexLock lock(mu_);
+    rescued.reserve(static_cast<size_t>(
+        std::count_if(inbox_.begin(), inbox_.end(),
+                      [](const Item& item) { return item.done != nullptr; })));
+    size_t kept = 0;
+    for (Item& item : inbox_) {
+      if (!is_rescued(item)) {
+        if (&inbox_[kept] != &item) inbox_[kept] = std::move(item);
+        ++kept;
+        continue;
+      }
+      if (kept < events_before_links_) --events_before_links_;
+      inbox_bytes_ -= item.bytes;
+      rescued.push_back(std::move(item));
+    }
+    inbox_.resize(kept);
+  }
+  for (Item& item : rescued) {
+    ClientCall& call = std::get<ClientCall>(item.event.message.body);
+    const absl::Duration left = item.arrived + call.timeout - now;
+    Quietly([&] {
+      if (left <= absl::ZeroDuration()) return;
+      parts_.bypass->Call(item.event.message.partition, std::move(call.command),
+                          left, &item.done);
+    });
+    if (item.done != nullptr) Answer(item.done, CopyOf(wrote_nothing));
+  }
+  clients_.EndOverdue(now, wrote_nothing, unknown);
+  RescueOrderedCalls(wrote_nothing, unknown);
+}
+
+// Their results leave in order, so they can only end together.
+void WorkerThread::RescueOrderedCalls(const absl::Status& wrote_nothing,
+                                      const absl::Status& unknown) {
+  MutexLock commit_lock(commit_mu_);
+  std::vector<OrderedCalls::Batch> batches;
+  {
+    MutexLock lock(mu_);
+    if (!commits_ || stopwatch_.Elapsed() < ordered_timeout_) return;
+    batches.swap(batches_);
+    batches_bytes_ = 0;
+  }
+  Quietly([&] { ordered_.Add(std::move(batches)); });
+  ordered_.Fail(wrote_nothing, unknown);
+}
+
 // --- What comes in -----------------------------------------------------------
 
 WorkerThread::Item WorkerThread::ItemOf(PartitionNumber partition,
@@ -143,6 +209,9 @@ absl::Status WorkerThread::Accept(Item* call) {
 
 void WorkerThread::Call(PartitionNumber partition, Command command,
                         absl::Duration timeout, Done done) {
+  if (parts_.bypass != nullptr && parts_.bypass->Wants(command, partition)) {
+    return parts_.bypass->Call(partition, std::move(command), timeout, &done);
+  }
   Item item = ItemOf(partition, std::move(command), timeout, std::move(done));
   absl::Status refusal;
   {
@@ -165,13 +234,27 @@ void WorkerThread::CallAll(std::vector<TaggedCall> calls,
     items.push_back(
         ItemOf(partition, std::move(call.command), call.timeout,
                [this, sink, tag = call.tag](absl::StatusOr<Reply> reply) {
-                 results_.Add(sink, {.tag = tag, .reply = std::move(reply)});
+                 TaggedResult result = {.tag = tag, .reply = std::move(reply)};
+                 if (std::this_thread::get_id() != thread_id_.load()) {
+                   return sink->Take({std::move(result)});
+                 }
+                 results_.Add(sink, std::move(result));
                }));
+  }
+  if (parts_.bypass != nullptr && !calls[0].alone) {
+    for (Item& item : items) {
+      Message& message = item.event.message;
+      ClientCall& call = std::get<ClientCall>(message.body);
+      if (!parts_.bypass->Wants(call.command, message.partition)) continue;
+      parts_.bypass->Call(message.partition, std::move(call.command),
+                          call.timeout, &item.done);
+    }
   }
   std::vector<TaggedResult> refused;
   {
     MutexLock lock(mu_);
     for (size_t i = 0; i < items.size(); ++i) {
+      if (items[i].done == nullptr) continue;
       // The worker is there, so it had no room. It must not run these early.
       const bool would_overtake =
           calls[i].alone && failure_.ok() && !stopped_ && !retires_;
@@ -198,6 +281,7 @@ bool WorkerThread::AcceptInOrder(std::vector<TaggedCall>* calls,
         (!batches_.empty() && batches_bytes_ + bytes > kMaxInboxBytes)) {
       return false;
     }
+    ordered_timeout_ = calls->back().timeout;
     batches_.push_back(
         {.calls = std::move(*calls), .sink = sink, .arrived = now});
     batches_bytes_ += bytes;
@@ -267,6 +351,7 @@ void WorkerThread::AddAnyway(Item* item) {
 // --- The thread --------------------------------------------------------------
 
 void WorkerThread::Run() {
+  thread_id_.store(std::this_thread::get_id());
   while (true) {
     const absl::Status status = Guarded([this] { return RunWorker(); });
     EndWorker(status);
@@ -284,7 +369,7 @@ void WorkerThread::Run() {
 
 absl::Status WorkerThread::RunWorker() {
   LISSOM_ASSIGN_OR_RETURN(const uint64_t start, parts_.numbers.Next());
-  DbStore store(parts_.db, parts_.sync);
+  TimedStore store(parts_.db, parts_.sync, stopwatch_);
   Worker worker(store,
                 {.self = parts_.self,
                  .map = TakeMap(),
@@ -310,17 +395,24 @@ absl::Status WorkerThread::RunWorker() {
     if (work->retires) worker.Retire();
     const Time now = parts_.clock.Monotonic();
     Output output;
-    worker.SetWallClock(WallClockMs());
+    store.BeginTurn();
+    if (parts_.health == nullptr) {
+      worker.SetWallClock(WallClockMs());
+    } else {
+      worker.SetWallClock(parts_.health->clock()->KnownMs());
+      worker.SetSlowServers(parts_.health->SlowServers());
+    }
     RunUntilCommit(turn,
                    {now, work->events, work->links, work->new_map != nullptr},
                    &output);
     Send(std::move(output.requests));
     if (output.newer_map.has_value()) parts_.on_newer_map(*output.newer_map);
-    if (absl::Status status = store.Commit(); !status.ok()) {
+    if (absl::Status status = Commit(store); !status.ok()) {
       for (const Event& event : work->events)
         failed_bytes_ += BytesOf(event.message);
       return status;
     }
+    store.EndTurn();
     ordered_.Deliver();
     Send(std::move(output.answers));
     results_.Deliver();
@@ -334,6 +426,17 @@ absl::Status WorkerThread::RunWorker() {
   }
   MutexLock lock(mu_);
   return stopped_ ? absl::OkStatus() : std::move(interruption_);
+}
+
+absl::Status WorkerThread::Commit(Store& store) {
+  const auto set_commits = [this](bool commits) {
+    MutexLock lock(commit_mu_);
+    commits_ = commits;
+  };
+  set_commits(true);
+  absl::Status status = Guarded([&] { return store.Commit(); });
+  set_commits(false);
+  return status;
 }
 
 void WorkerThread::Report(CaughtUp caught_up) {
@@ -377,7 +480,10 @@ std::optional<WorkerThread::Work> WorkerThread::TakeWork(Time timer) {
   if (std::exchange(map_is_new_, false)) work.new_map = map_;
   const Time now = parts_.clock.Monotonic();
   size_t bytes = 0;
-  while (!inbox_.empty() && work.events.size() < kMaxTurnEvents &&
+  // A slow disk keeps up with the others only in large turns.
+  const bool is_slow =
+      parts_.health != nullptr && IsOfDisk(parts_.health->slowness());
+  while (!inbox_.empty() && (work.events.size() < kMaxTurnEvents || is_slow) &&
          bytes < kMaxTurnBytes) {
     Item& item = inbox_.front();
     bytes += item.bytes;
@@ -385,14 +491,8 @@ std::optional<WorkerThread::Work> WorkerThread::TakeWork(Time timer) {
     if (auto* call = std::get_if<ClientCall>(&item.event.message.body)) {
       call->timeout -= now - item.arrived;
     }
-    if (item.done != nullptr) {
-      const Message& message = item.event.message;
-      // If there is no memory for the entry, `done` is still in the inbox.
-      Client& client = clients_[message.call.number];
-      client.done = std::move(item.done);
-      client.only_reads =
-          std::get<ClientCall>(message.body).command.only_reads();
-    }
+    // If there is no memory for the entry, `done` is still in the inbox.
+    if (item.done != nullptr) clients_.Add(item.event.message, now, &item.done);
     work.events.push_back(std::move(item.event));
     inbox_.pop_front();
     if (events_before_links_ > 0) --events_before_links_;
@@ -419,7 +519,7 @@ void WorkerThread::Send(std::vector<Outgoing> messages) {
       SendTo(to, std::move(together));
       continue;
     }
-    for (Message& message : together) AnswerClient(std::move(message));
+    for (Message& message : together) clients_.Answer(std::move(message));
   }
 }
 
@@ -435,13 +535,6 @@ void WorkerThread::SendTo(ServerNumber server, std::vector<Message> messages) {
     Item item = {.event = std::move(event), .done = nullptr};
     AddAnyway(&item);  // There are not more of them than calls.
   }
-}
-
-void WorkerThread::AnswerClient(Message message) {
-  const auto client = clients_.extract(message.call.number);
-  if (client.empty()) return;
-  Answer(client.mapped().done,
-         std::move(std::get<ClientAnswer>(message.body).reply));
 }
 
 void WorkerThread::TakeInbox() {
@@ -482,10 +575,7 @@ void WorkerThread::EndWorker(const absl::Status& cause) {
     if (item.done != nullptr) Answer(item.done, CopyOf(wrote_nothing));
   }
   taken_.clear();
-  for (const auto& [number, client] : clients_) {
-    Answer(client.done, CopyOf(client.only_reads ? wrote_nothing : unknown));
-  }
-  clients_.clear();
+  clients_.EndAll(wrote_nothing, unknown);
   results_.Deliver();
   Quietly([&] { ordered_.Add(std::move(batches)); });
   ordered_.Fail(wrote_nothing, unknown);
@@ -559,7 +649,7 @@ void WorkerThread::ServeOwnReads(std::vector<Event>* events) {
       if (event.from != 0 || !CanReadHere(event.message)) return false;
     }
     const Command& command = std::get<ClientCall>(event.message.body).command;
-    AnswerClient(
+    clients_.Answer(
         {.call = event.message.call, .body = ClientAnswer{ReadHere(command)}});
     return true;
   });

@@ -26,7 +26,6 @@
 #include <memory>
 #include <optional>
 #include <thread>
-#include <unordered_map>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -34,7 +33,10 @@
 #include "lissom/clock.h"
 #include "lissom/db.h"
 #include "lissom/logger.h"
+#include "src/cluster/node/bypass.h"
+#include "src/cluster/node/health_checks.h"
 #include "src/cluster/node/key_access.h"
+#include "src/cluster/node/open_calls.h"
 #include "src/cluster/node/ordered_calls.h"
 #include "src/cluster/node/result_groups.h"
 #include "src/cluster/node/transport.h"
@@ -49,7 +51,7 @@ namespace lissom::cluster {
 
 class WorkerThread {
  public:
-  using Done = std::function<void(absl::StatusOr<Reply>)>;
+  using Done = OpenCalls::Done;
 
   // What the workers of a server share. All of it outlives them.
   struct Parts {
@@ -75,6 +77,9 @@ class WorkerThread {
     std::shared_ptr<SweepLedger> ledger = nullptr;  // See Worker.
     RunRequest run_request = nullptr;
     std::function<void(PartitionNumber, ServerNumber)> on_leader = nullptr;
+    // Both or neither. Null: no server is slow, and `clock` is right.
+    HealthChecks* health = nullptr;
+    Bypass* bypass = nullptr;
   };
 
   // `seed` is for waits of random length. Throws what std::thread does.
@@ -109,6 +114,11 @@ class WorkerThread {
   // clock.
   void AwaitRetired(absl::Duration end);
 
+  // For another thread, while the disk is too slow. Passes the calls that the
+  // worker has not begun to the bypass, and ends those whose time is over.
+  // Requires: Parts::health.
+  void RescueCalls();
+
   // Restarts the worker as if its write had failed with `why`. No effect if
   // there is no worker.
   void Interrupt(const absl::Status& why);
@@ -134,11 +144,6 @@ class WorkerThread {
     std::shared_ptr<const Map> new_map;  // Null: it has not changed.
     bool retires = false;
   };
-  // A client's call that the worker has begun.
-  struct Client {
-    Done done;
-    bool only_reads = false;
-  };
 
   static Item ItemOf(PartitionNumber partition, Command command,
                      absl::Duration timeout, Done done);
@@ -162,7 +167,9 @@ class WorkerThread {
   void LogUnreadable(const absl::Status& why);
   void Send(std::vector<Outgoing> messages);
   void SendTo(ServerNumber server, std::vector<Message> messages);
-  void AnswerClient(Message message);
+  absl::Status Commit(Store& store);
+  void RescueOrderedCalls(const absl::Status& wrote_nothing,
+                          const absl::Status& unknown);
 
   // There is no worker from now on.
   void EndWorker(const absl::Status& cause);
@@ -199,6 +206,10 @@ class WorkerThread {
   const Parts parts_;
   const uint64_t seed_;
   Vitals::Gauge* const gauge_;  // Null without Parts::vitals.
+  Stopwatch unwatched_{parts_.clock};
+  Stopwatch& stopwatch_;  // `unwatched_` without Parts::health.
+  OpenCalls clients_;     // Those that the worker has begun.
+  std::atomic<std::thread::id> thread_id_;
 
   // Used by the thread only.
   bool had_worker_ = false;
@@ -206,11 +217,14 @@ class WorkerThread {
   size_t failed_bytes_ = 0;  // Of the turn whose commit has just failed.
   Work left_;                // What a forwarder has left for the next worker.
   absl::StatusCode logged_ = absl::StatusCode::kOk;  // By LogUnreadable.
-  bool is_empty_ = false;  // What on_caught_up was told last.
-  std::unordered_map<uint64_t, Client> clients_;
+  bool is_empty_ = false;   // What on_caught_up was told last.
   std::deque<Item> taken_;  // A member, because a new deque needs memory.
   ResultGroups results_;    // Of CallAll. They leave before the thread waits.
   OrderedCalls ordered_{*parts_.map, parts_.clock};
+
+  // During a commit, RescueCalls may use ordered_ under this lock.
+  Mutex commit_mu_ ABSL_ACQUIRED_BEFORE(mu_);
+  bool commits_ ABSL_GUARDED_BY(commit_mu_) = false;
 
   Mutex mu_;
   CondVar changed_;
@@ -221,6 +235,7 @@ class WorkerThread {
   std::vector<OrderedCalls::Batch> batches_
       ABSL_GUARDED_BY(mu_);  // For ordered_.
   size_t batches_bytes_ ABSL_GUARDED_BY(mu_) = 0;
+  absl::Duration ordered_timeout_ ABSL_GUARDED_BY(mu_);  // Of the last batch.
   // The worker learns of changes when it has taken the events that came before
   // them. Changes that come meanwhile wait in later_links_, so that they do not
   // delay the first ones.

@@ -106,6 +106,11 @@ void WorkerThreads::Retire(absl::Duration limit) {
   }
 }
 
+void WorkerThreads::RescueCalls() {
+  for (const std::unique_ptr<WorkerThread>& worker : workers_)
+    worker->RescueCalls();
+}
+
 void WorkerThreads::Interrupt(const absl::Status& why) {
   for (const std::unique_ptr<WorkerThread>& worker : workers_)
     worker->Interrupt(why);

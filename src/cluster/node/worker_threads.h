@@ -42,6 +42,7 @@ class WorkerThreads {
   void GainLink(ServerNumber server);
   // Retires all workers, and waits for them for at most `limit`.
   void Retire(absl::Duration limit);
+  void RescueCalls();
   void Interrupt(const absl::Status& why);
   void Stop();
   void Fail(const absl::Status& why);

@@ -28,6 +28,16 @@ absl::Status PerhapsWritten() {
       "it may have been written: another server took the partition over");
 }
 
+// The reply to a fetch has the time.
+bool NeedsTime(CallGroup& group, const StrongRecord& present) {
+  return present.expiry_ms.has_value() ||
+         (group.has_changed() && group.result().expiry_ms.has_value()) ||
+         std::any_of(group.calls().begin(), group.calls().end(),
+                     [](const LeaderCall& call) {
+                       return call.command.kind == Command::Kind::kFetch;
+                     });
+}
+
 }  // namespace
 
 Leader::Leader(PartitionNumber partition, const Ballot& highest, Store& store,
@@ -223,8 +233,12 @@ void Leader::GiveUp() {
         Answer(call, Refused{highest_});
         return true;
       }
-      // A call that has timed out is no reason to take the partition back.
-      if (call.deadline > turn_.now) return false;
+      // A call that has timed out is no reason to take the partition back, and
+      // a slow server would hold up all other calls.
+      if (call.deadline > turn_.now &&
+          !turn_.IsAvoided(turn_.options.self, partition_)) {
+        return false;
+      }
       Answer(call, ClientAnswer{PerhapsWritten()});
       return true;
     });
@@ -306,7 +320,9 @@ void Leader::Continue(Keys::iterator it) {
 // ends without an answer from the majority has certainly written nothing.
 void Leader::Begin(Keys::iterator it) {
   Key& key = it->second;
-  if (!turn_.MajorityAnswers(partition_)) return ReadMajority(it);
+  if (!turn_.MajorityAnswers(partition_) || !turn_.knows_time) {
+    return ReadMajority(it);
+  }
   if (key.group.RunBlind(turn_, &key.waiting.calls())) return WriteResult(it);
   const absl::StatusOr<StrongRecord> copy = store_.Get(key.name, key.database);
   if (!has_own_writes_ || !copy.ok() || copy->stamp.ballot != ballot_) {
@@ -351,6 +367,11 @@ void Leader::TakeRead(Keys::iterator it, const QuorumAnswers& answers) {
     key.waiting.MoveNextGroup(&group.calls());
   }
   if (!group.RunBlind(turn_, &key.waiting.calls())) Run(key, highest);
+  if (!turn_.knows_time && NeedsTime(group, highest)) {  // Rule E4.
+    for (const LeaderCall& call : group.calls())
+      Answer(call, Refused{highest_});
+    return Continue(it);
+  }
   if (group.has_changed()) return WriteResult(it);
   // The group changes nothing. A record that a majority has is the answer. Any
   // other record must first be written under a stamp of this ballot, or it

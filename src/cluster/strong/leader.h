@@ -20,7 +20,8 @@
 //                value again only if no other write can have come between
 //
 // Rule E2: a value expires by this server's clock, and only by a write. So no
-// leader whose clock is behind can bring it back.
+// leader whose clock is behind can bring it back. Rule E4: until the server
+// knows the time, it refuses the calls that depend on it, and they come again.
 //
 // Invariant: while it has a ballot, a key with a write in flight takes no other
 //   call. So a copy with a stamp of this ballot comes from a finished write,

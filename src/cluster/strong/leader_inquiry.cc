@@ -21,7 +21,7 @@ CallId BeginLeaderInquiry(Turn& turn, QuorumCalls& calls,
       partition, Read{key, {}},
       [&turn, partition, done](const QuorumAnswers& answers) {
         for (const ServerNumber owner : answers.servers()) {
-          if (!answers.HasAnswerOf(owner) && !turn.IsSilent(owner, partition))
+          if (!answers.HasAnswerOf(owner) && turn.IsFit(owner, partition))
             return false;
         }
         done();
@@ -29,6 +29,7 @@ CallId BeginLeaderInquiry(Turn& turn, QuorumCalls& calls,
       });
   Time due = turn.now + Peers::kMinTimeout;
   for (const ServerNumber owner : turn.partition(partition).owners()) {
+    if (turn.slow.Contains(owner)) continue;
     due = std::max(due, turn.peers.DueAt(owner, turn.now));
   }
   turn.timers.At(due, [&calls, id, done] {

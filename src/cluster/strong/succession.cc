@@ -19,18 +19,19 @@ ServerNumber Succession::LeaderOf(PartitionNumber partition) const {
 
 bool Succession::MayLead(PartitionNumber partition) const {
   return turn_.partition(partition).HasCopy(turn_.options.self) &&
+         !turn_.IsAvoided(turn_.options.self, partition) &&
          (!turn_.retires || SuccessorOf(partition) == 0);
 }
 
 ServerNumber Succession::SuccessorOf(PartitionNumber partition) const {
   const PartitionMap& place = turn_.partition(partition);
+  ServerNumber slow = 0;
   for (const ServerNumber owner : place.owners()) {
-    if (owner != turn_.options.self && place.HasCopy(owner) &&
-        !turn_.IsSilent(owner, partition)) {
-      return owner;
-    }
+    if (owner == turn_.options.self || !place.HasCopy(owner)) continue;
+    if (turn_.IsFit(owner, partition)) return owner;
+    if (slow == 0 && !turn_.IsSilent(owner, partition)) slow = owner;
   }
-  return 0;
+  return slow;
 }
 
 // The nomination is just above the ballot that it follows, so that it does not

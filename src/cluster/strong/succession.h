@@ -1,5 +1,6 @@
 // Succession passes the lead of partitions on when no server has failed: after
-// the leader's copy has moved away, and before its server stops.
+// the leader's copy has moved away, while its server is slow, and before that
+// stops.
 //
 // A write that loses its ballot may end as "unknown" (rule B6). So the leader
 // refuses new calls, finishes those that it has, and only then nominates
@@ -73,7 +74,8 @@ class Succession {
     kRetired
   };
 
-  // Returns the first other owner with a copy that is not silent; 0: none.
+  // Returns the first other owner with a copy that is not silent, and if
+  // possible not slow; 0: none.
   ServerNumber SuccessorOf(PartitionNumber partition) const;
   void BeginToTell(Stage stage);
   void Tell();

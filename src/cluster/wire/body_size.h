@@ -66,6 +66,7 @@ struct BodySize {
     return report.partitions.size() * sizeof(PartitionNumber);
   }
   size_t operator()(const Heartbeats&) const { return 0; }
+  size_t operator()(const HealthCheck&) const { return 0; }
   size_t operator()(const BackupMessage& message) const {
     return message.parts.size() * sizeof(ServerNumber) + message.error.size();
   }

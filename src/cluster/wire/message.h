@@ -37,6 +37,7 @@
 #include "src/cluster/record/strong_record.h"
 #include "src/cluster/record/versions.h"
 #include "src/cluster/wire/backup_message.h"
+#include "src/cluster/wire/health_check.h"
 #include "src/cluster/wire/heartbeats.h"
 #include "src/cluster/wire/key_page.h"
 #include "src/cluster/wire/map_messages.h"
@@ -53,6 +54,13 @@ struct CallId {
   // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 mistakes <=> for it.
   auto operator<=>(const CallId&) const = default;
 };
+
+// A server's Bypass forwards calls while its workers do, so the two have no
+// common order. These numbers are those of the bypass.
+inline constexpr uint64_t kFirstOfBypass = uint64_t{1} << 62;
+inline bool IsOfBypass(const CallId& id) {
+  return id.number / kFirstOfBypass == 1;
+}
 
 inline constexpr size_t kMaxKeyBytes = size_t{64} << 10;
 // With the hash slot and the database in front: see record/FORMAT.md.
@@ -344,7 +352,7 @@ struct Body : std::variant<Promise, Write, Read, Copy, List, MergeRequest,
                            ClientCall, Done, Found, Listed, Merged, Refused,
                            Finished, Probe, Probed, ClientAnswer, Heartbeats,
                            MapMessage, CaughtUp, BackupMessage, SweepQuestion,
-                           SweepAnswer, SweepPoll, SweepReport> {
+                           SweepAnswer, SweepPoll, SweepReport, HealthCheck> {
   using variant::variant;
   Body() = default;
   Body(const Body& other);

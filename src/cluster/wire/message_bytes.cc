@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/cluster/wire/call_bytes.h"
+#include "src/cluster/wire/health_check_bytes.h"
 #include "src/cluster/wire/sweep_bytes.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -150,6 +151,9 @@ struct BodyEncoder {
     for (const GossipedReport& each : heartbeats.reports) {
       EncodeReport(each, to->mutable_heartbeats()->add_reports());
     }
+  }
+  void operator()(HealthCheck& check) const {
+    EncodeHealthCheck(check, to->mutable_health_check());
   }
   void operator()(BackupMessage& message) const {
     proto::BackupMessage* const body = to->mutable_backup_message();
@@ -483,6 +487,8 @@ absl::StatusOr<Body> DecodeBody(proto::Message* from) {
       return DecodeChecked(from->mutable_listed());
     case proto::Message::kHeartbeats:
       return DecodeChecked(from->mutable_heartbeats());
+    case proto::Message::kHealthCheck:
+      return DecodeHealthCheck(from->health_check());
     case proto::Message::kBackupMessage:
       return DecodeChecked(from->mutable_backup_message());
     case proto::Message::kMapMessage:

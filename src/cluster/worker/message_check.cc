@@ -108,6 +108,7 @@ class Checker {
   bool operator()(const SweepPoll&) const { return false; }
   bool operator()(const SweepReport&) const { return false; }
   bool operator()(const Heartbeats&) const { return false; }
+  bool operator()(const HealthCheck&) const { return false; }
   bool operator()(const BackupMessage&) const { return false; }
   bool operator()(const MapMessage&) const { return false; }
   bool operator()(const CaughtUp&) const { return false; }

@@ -304,7 +304,8 @@ void Worker::Take(const Event& event) {
   const bool from_elsewhere =
       event.from != 0 && event.from != turn_.options.self;
   if (from_elsewhere && message.epoch == kWithoutWorker) {
-    turn_.peers.DoesNothing(event.from);
+    // The workers of a server go on beside its bypass.
+    if (!IsOfBypass(message.call)) turn_.peers.DoesNothing(event.from);
   } else if (from_elsewhere) {
     turn_.peers.Heard(event.from, turn_.now);
     turn_.peers.HeardAbout(event.from, message.partition, turn_.now);
@@ -386,6 +387,7 @@ void Worker::Take(const Event& event) {
                              std::is_same_v<Type, SweepAnswer>) {
           sweeper_.Take(event, body);
         } else if constexpr (!std::is_same_v<Type, Heartbeats> &&
+                             !std::is_same_v<Type, HealthCheck> &&
                              !std::is_same_v<Type, SweepPoll> &&
                              !std::is_same_v<Type, SweepReport> &&
                              !std::is_same_v<Type, BackupMessage> &&
@@ -519,7 +521,8 @@ void Worker::WantAsLeader(PartitionNumber partition) {
 
 // Returns false for a late duplicate of a call that was accepted or refused.
 bool Worker::IsNewCall(const Event& event) {
-  CallId& last = last_forwarded_[{event.from, event.message.partition}];
+  CallId& last = last_forwarded_[{event.from, event.message.partition,
+                                  IsOfBypass(event.message.call)}];
   if (event.message.call <= last) return false;
   last = event.message.call;
   return true;

@@ -37,6 +37,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -96,7 +97,13 @@ class Worker {
   void TakeMessages(Time now, std::span<const Event> messages, Output* output);
 
   // Sets the time since 1970 by which keys expire, for the following steps.
-  void SetWallClock(uint64_t ms) { turn_.wall_ms = ms; }
+  // nullopt: it is not known yet.
+  void SetWallClock(std::optional<uint64_t> ms) {
+    turn_.knows_time = ms.has_value();
+    turn_.wall_ms = ms.value_or(0);
+  }
+  // These servers are too slow to lead, for the following steps.
+  void SetSlowServers(ServerSet slow) { turn_.slow = std::move(slow); }
 
   // The short path of a server that is alone: runs a strong command at once,
   // with one read of the store and without a message. It is called outside
@@ -232,8 +239,8 @@ class Worker {
   // The last call that each server forwarded on each partition. An older call
   // is a duplicate. Only calls on one partition can be compared: the sender may
   // have more workers than this server, and their call ids have no common
-  // order.
-  absl::flat_hash_map<std::pair<ServerNumber, PartitionNumber>, CallId>
+  // order. The same holds for its bypass, whose entries have `true`.
+  absl::flat_hash_map<std::tuple<ServerNumber, PartitionNumber, bool>, CallId>
       last_forwarded_;
   std::shared_ptr<const Map> next_map_;  // Null: there is none.
   struct EarlyEvent {

@@ -107,6 +107,7 @@ absl::Status RunSteps(const PackageIndex& index, const Flags& flags,
   LISSOM_RETURN_IF_ERROR(StartServers(cluster));
   LISSOM_RETURN_IF_ERROR(LoadPackages(index, flags.directory, cluster));
   LISSOM_RETURN_IF_ERROR(KillEachServer(absl::Seconds(flags.seconds), cluster));
+  LISSOM_RETURN_IF_ERROR(SlowDownDisk(absl::Seconds(2), cluster));
   LISSOM_RETURN_IF_ERROR(MissWrites(flags.missed_keys, cluster));
   LISSOM_RETURN_IF_ERROR(CutTheNetwork(cluster));
   LISSOM_RETURN_IF_ERROR(WriteOnBothSides(cluster));

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "src/demo/cluster/bulk_writes.h"
 #include "src/demo/cluster/checked_writers.h"
@@ -68,6 +69,46 @@ absl::Status KillEachServer(absl::Duration time, CheckedCluster& cluster) {
   }
   LISSOM_RETURN_IF_ERROR(cluster.EndWriters(writers));
   return cluster.ReadOnce();
+}
+
+absl::Status SlowDownDisk(absl::Duration time, CheckedCluster& cluster) {
+  constexpr size_t kSlow = 3;
+  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RedisClient> client,
+                          RedisClient::Connect(cluster.servers().address(kSlow)));
+  const auto has_alarm = [&client] {
+    const RedisClient::Reply status = client->Ask({"LISSOM", "STATUS", "TEXT"});
+    return status.ok() && absl::StrContains(status->value_or(""),
+                                            absl::StrCat("disk of server ", kSlow));
+  };
+  CheckedWriters writers = cluster.StartWriters("slow");
+  const auto count_writes = [&] {
+    const uint64_t writes = writers.TakeTally().acknowledged;
+    cluster.AddKeys(std::vector<KnownKey>(), writes);
+    return writes;
+  };
+  Pass("all disks are fast", time);
+  const uint64_t healthy = count_writes();
+
+  const std::string label = absl::StrCat("server ", kSlow, " has a slow disk");
+  {
+    Progress progress(label, 0);
+    LISSOM_RETURN_IF_ERROR(client->Ask({"DEBUG", "DISK", "1500"}).status());
+    LISSOM_RETURN_IF_ERROR(
+        WaitUntil("no alarm names the slow disk", absl::Minutes(1), has_alarm));
+    PrintFact(label, absl::StrCat("each sync takes 1.5 s; the alarm comes after ",
+                                  HumanSeconds(progress.seconds())));
+  }
+  Pass(label, absl::Seconds(1));  // The writes that it had begun end.
+  count_writes();
+  Pass(label, time);
+  PrintFact("others take its leads",
+            absl::StrCat(WithCommas(count_writes()), " writes in ",
+                         absl::FormatDuration(time), ", against ",
+                         WithCommas(healthy), " before"));
+  LISSOM_RETURN_IF_ERROR(client->Ask({"DEBUG", "DISK", "0"}).status());
+  LISSOM_RETURN_IF_ERROR(cluster.EndWriters(writers));
+  return WaitUntil("the alarm stays", absl::Minutes(1),
+                   [&] { return !has_alarm(); });
 }
 
 absl::Status MissWrites(size_t keys, CheckedCluster& cluster) {

@@ -1,6 +1,6 @@
 lissom_library(cluster_simulation
   SRCS event_queue.cc faulty_store.cc history.cc instant_planner.cc lasting_fault.cc
-    rolling_upgrade.cc simulated_backups.cc simulated_cluster.cc simulated_control.cc
+    rolling_upgrade.cc sick_server.cc simulated_backups.cc simulated_cluster.cc simulated_control.cc
     simulated_server.cc simulated_spares.cc
     simulated_sweeps.cc simulation.cc simulation_options.cc version_clients.cc version_history.cc
     value_clients.cc value_history.cc
@@ -20,6 +20,8 @@ lissom_test(long_simulation_test DEPS lissom::cluster_simulation COMPUTES LONG T
 if(NOT LISSOM_SANITIZE)
   lissom_test(planted_bug_test DEPS lissom::cluster_simulation COMPUTES TIMEOUT 900)
 endif()
+lissom_test(sick_server_test DEPS lissom::cluster_simulation COMPUTES TIMEOUT 900)
+lissom_test(wrong_clock_test DEPS lissom::cluster_simulation COMPUTES)
 lissom_test(scan_scenario_test DEPS lissom::cluster_simulation COMPUTES)
 lissom_test(backup_scenario_test DEPS lissom::cluster_restore lissom::cluster_simulation COMPUTES)
 # A program for long runs. ctest does not run it.

@@ -13,6 +13,26 @@ namespace {
 // The fault strikes the leader of this tag's partition.
 constexpr char kStruckTag[] = "{a}";
 
+struct NamedFault {
+  LastingFault::Kind kind;
+  const char* name;
+  Slowness slowness = Slowness::kNone;
+};
+constexpr NamedFault kNamedFaults[] = {
+    {LastingFault::Kind::kNone, "nothing"},
+    {LastingFault::Kind::kLink, "link"},
+    {LastingFault::Kind::kPauses, "pauses"},
+    {LastingFault::Kind::kWorker, "worker"},
+    {LastingFault::Kind::kDeath, "death"},
+    {LastingFault::Kind::kSlowDisk, "slow_disk", Slowness::kDisk},
+    {LastingFault::Kind::kHangingDisk, "hanging_disk", Slowness::kDiskHangs},
+    {LastingFault::Kind::kSlowLinks, "slow_links", Slowness::kLinks},
+    {LastingFault::Kind::kStarved, "starved", Slowness::kProcessor}};
+
+const NamedFault& NamedFaultOf(LastingFault::Kind kind) {
+  return kNamedFaults[static_cast<size_t>(kind)];
+}
+
 }  // namespace
 
 LastingFault::LastingFault(SimulatedCluster& cluster, Kind kind,
@@ -22,6 +42,11 @@ LastingFault::LastingFault(SimulatedCluster& cluster, Kind kind,
       kind_(kind),
       database_(database),
       end_(end) {
+  if (const Slowness cause = NamedFaultOf(kind).slowness;
+      cause != Slowness::kNone) {
+    sick_.emplace(cluster, cause, database, end);
+    return;
+  }
   world_.After({}, [this] { CallAll(); });
   world_.After(world_.Delay(absl::Seconds(1), absl::Seconds(1)),
                [this] { Begin(); });
@@ -34,8 +59,6 @@ void LastingFault::Begin() {
   first_ballot_ = NewestBallot();
   good_from_ = world_.now() + kTimeToRecover;
   switch (kind_) {
-    case Kind::kNone:
-      return;
     case Kind::kLink:
       return BreakLink();
     case Kind::kPauses:
@@ -44,6 +67,8 @@ void LastingFault::Begin() {
       return cluster_.server(victim_).HangWorkerUntil(partition, end_);
     case Kind::kDeath:
       return cluster_.Kill(victim_, /*power_cut=*/world_.random.OneIn(2));
+    default:
+      return;
   }
 }
 
@@ -122,28 +147,14 @@ void LastingFault::Call(ServerNumber number, Command::Kind kind,
 }
 
 std::string ToString(LastingFault::Kind kind) {
-  switch (kind) {
-    case LastingFault::Kind::kNone:
-      break;
-    case LastingFault::Kind::kLink:
-      return "link";
-    case LastingFault::Kind::kPauses:
-      return "pauses";
-    case LastingFault::Kind::kWorker:
-      return "worker";
-    case LastingFault::Kind::kDeath:
-      return "death";
-  }
-  return "nothing";
+  return NamedFaultOf(kind).name;
 }
 
 LastingFault::Kind LastingFaultOf(const std::string& name) {
-  using Kind = LastingFault::Kind;
-  for (const Kind kind :
-       {Kind::kLink, Kind::kPauses, Kind::kWorker, Kind::kDeath}) {
-    if (ToString(kind) == name) return kind;
+  for (const NamedFault& fault : kNamedFaults) {
+    if (fault.name == name) return fault.kind;
   }
-  return Kind::kNone;
+  return LastingFault::Kind::kNone;
 }
 
 }  // namespace lissom::cluster

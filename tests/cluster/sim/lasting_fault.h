@@ -5,14 +5,16 @@
 // Ten times a second it writes and reads through every other server, and after
 // a broken link through the leader too. Each call that begins more than
 // kTimeToRecover after the fault must succeed. A broken link must also leave
-// the lead where it is.
+// the lead where it is. SickServer does the work for a slow server.
 #ifndef LISSOM_TESTS_CLUSTER_SIM_LASTING_FAULT_H_
 #define LISSOM_TESTS_CLUSTER_SIM_LASTING_FAULT_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/time/time.h"
+#include "tests/cluster/sim/sick_server.h"
 #include "tests/cluster/sim/simulated_cluster.h"
 
 namespace lissom::cluster {
@@ -25,6 +27,11 @@ class LastingFault {
     kPauses,  // The leader pauses again and again.
     kWorker,  // The leader's worker hangs, and any others of its server go on.
     kDeath,   // The leader is killed, or loses power.
+    // These need voters.
+    kSlowDisk,
+    kHangingDisk,
+    kSlowLinks,
+    kStarved,
   };
   static constexpr absl::Duration kTimeToRecover = absl::Seconds(1);
 
@@ -33,7 +40,9 @@ class LastingFault {
   LastingFault(SimulatedCluster& cluster, Kind kind, Database database,
                Time end);
 
-  uint64_t checked_calls() const { return checked_calls_; }
+  uint64_t checked_calls() const {
+    return sick_.has_value() ? sick_->checked_calls() : checked_calls_;
+  }
 
  private:
   void Begin();
@@ -49,6 +58,7 @@ class LastingFault {
   const Kind kind_;
   const Database database_;
   const Time end_;
+  std::optional<SickServer> sick_;
   ServerNumber victim_ = 0;
   Ballot first_ballot_;
   // Calls that lie between these times must succeed.

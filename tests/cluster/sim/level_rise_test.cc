@@ -49,9 +49,10 @@ TEST_F(LevelRiseTest, NoDirectoryChangesUntilAllServersOfferTheLevel) {
 
   Restart(3);
   Pass(cluster_, 1.5);
-  EXPECT_EQ(cluster_.map().level, kSecondLevel);
-  EXPECT_EQ(cluster_.map().version, 2u);
-  EXPECT_EQ(cluster_.map().partitions[7].epoch(), 2u);
+  // One map for each level.
+  EXPECT_EQ(cluster_.map().level, kMaxLevel);
+  EXPECT_EQ(cluster_.map().version, kMaxLevel);
+  EXPECT_EQ(cluster_.map().partitions[7].epoch(), kMaxLevel);
   EXPECT_THAT(HeldBackBy(1), IsEmpty());
 }
 
@@ -92,7 +93,7 @@ TEST_F(LevelRiseTest, AServerThatJoinsHoldsTheLevelBack) {
   EXPECT_THAT(HeldBackBy(2), ElementsAre(4));
   Restart(4);
   Pass(cluster_, 5);
-  EXPECT_EQ(cluster_.map().level, kSecondLevel);
+  EXPECT_EQ(cluster_.map().level, kMaxLevel);
 }
 
 TEST(LevelRise, NothingIsLostWhileTheLevelRisesUnderFaults) {
@@ -105,7 +106,7 @@ TEST(LevelRise, NothingIsLostWhileTheLevelRisesUnderFaults) {
         .changes = i % 2 == 1,
         .voters = true,
         .database = i % 4 < 2 ? Database::kStrong : Database::kEventual,
-        .level = kFirstLevel};
+        .level = i % 5 < 3 ? kFirstLevel : kSecondLevel};
     options.upgrades = true;
     RunAndCheck(options);
   }

@@ -81,11 +81,12 @@ bench::FlagTable TableOf(Flags& f) {
           {"early", &f.early, 0, 1, "a bug: answers leave before the commit"},
           {"all", &f.all, 0, 1, "each seed draws its own servers and features"},
           {"lasting", &f.lasting, 1, 0, "the only fault, which never ends",
-           "nothing|link|pauses|worker|death"},
+           "nothing|link|pauses|worker|death|slow_disk|hanging_disk|slow_links|"
+           "starved"},
           {"level", &f.level, kFirstLevel, kMaxLevel,
            "of features, in the first map"},
           {"upgrades", &f.upgrades, 0, 1,
-           "the level rises; needs --voters and --level=1"},
+           "the level rises; needs --voters and a lower --level"},
           {"database", &f.database, 1, 0,
            "that clients use; without V1 the eventual one", "strong|eventual"},
           {"without", &f.without, 1, 0, "a rule that is left out",
@@ -106,7 +107,7 @@ SimulationOptions OptionsOf(const Flags& flags, uint64_t seed) {
           .length = absl::Seconds(flags.seconds),
           .faults = !flags.calm && flags.lasting == "nothing",
           .changes = flags.changes,
-          .voters = flags.voters,
+          .voters = flags.voters || LastingFaultOf(flags.lasting) >= LastingFault::Kind::kSlowDisk,
           .database = eventual ? Database::kEventual : Database::kStrong,
           .values = flags.values,
           .left_out = left_out,
@@ -187,8 +188,8 @@ int Main(int argc, char** argv) {
   }
   if (flags.alone && flags.servers != 1) bad = "--alone needs --servers=1";
   if (flags.spares && !flags.voters) bad = "--spares needs --voters";
-  if (flags.upgrades && (!flags.voters || flags.level != kFirstLevel)) {
-    bad = "--upgrades needs --voters and --level=1";
+  if (flags.upgrades && (!flags.voters || flags.level == kMaxLevel)) {
+    bad = "--upgrades needs --voters and a lower --level";
   }
   const Flags only_all = {.seed = flags.seed,
                           .seeds = flags.seeds,

@@ -132,7 +132,7 @@ void SimulatedCluster::StartControl(ServerNumber number) {
            .server = server(number),
            .send = [this, number](
                        Outgoing&& out) { return Send(number, std::move(out)); },
-           .waits_for_catch_up = options_.left_out != Rule::kS4,
+           .left_out = options_.left_out,
            .keep_level = !offering_.contains(number),
            .scaling = options_.scaling,
            .on_map = [this, number](const auto& map) { NoteMap(number, map); },
@@ -308,6 +308,14 @@ void SimulatedCluster::Call(ServerNumber number, const Command& command,
   const CallId id = {.start = number, .number = ++last_call_};
   calls_[id] = {.server = number, .answer = std::move(answer)};
   const PartitionNumber partition = map_->PartitionOf(command.slot());
+  SimulatedControl* const control = control_of(number);
+  if (control != nullptr && control->is_ready() &&
+      control->bypass().Wants(command, partition)) {
+    OpenCalls::Done done = [this, id](const absl::StatusOr<Reply>& reply) {
+      EndCall(id, reply);
+    };
+    return control->bypass().Call(partition, command, options_.timeout, &done);
+  }
   server(number).Receive(
       {.from = 0,
        .message = {.partition = partition,
@@ -422,6 +430,11 @@ bool SimulatedCluster::Send(ServerNumber from, Outgoing&& outgoing) {
     const absl::Status status = CheckFirstLevel(outgoing.message);
     if (!status.ok()) world_.Fail(status.ToString());
   }
+  if (map_->level < kThirdLevel &&
+      (std::holds_alternative<HealthCheck>(outgoing.message.body) ||
+       IsOfBypass(outgoing.message.call))) {
+    world_.Fail("a message needs feature level 3");
+  }
   const Link link(from, outgoing.to);
   if (closed_links_.contains(link)) return false;
   ++message_count_;
@@ -430,7 +443,9 @@ bool SimulatedCluster::Send(ServerNumber from, Outgoing&& outgoing) {
     return true;
   }
   const absl::Duration latency =
-      world_.Delay(network_.latency, network_.spread);
+      world_.Delay(network_.latency, network_.spread) +
+      server(from).slow_links().At(world_.now()) +
+      server(outgoing.to).slow_links().At(world_.now());
   if (world_.random.Uniform(1000) < network_.doubled) {
     Deliver(from, outgoing, latency + world_.Delay({}, absl::Seconds(3)));
   }
@@ -448,8 +463,8 @@ void SimulatedCluster::Deliver(ServerNumber from, Outgoing outgoing,
   world_.After(
       latency, [this, from, sent = std::move(outgoing), receiver]() mutable {
         if (ReceiverOf(sent) != receiver) return;
-        if (Controller::IsControlMessage(sent.message.body)) {
-          controls_[sent.to - 1]->Receive(from, std::move(sent.message.body));
+        if (SimulatedControl::Takes(sent.message)) {
+          controls_[sent.to - 1]->Receive(from, std::move(sent.message));
         } else {
           server(sent.to).Receive(
               {.from = from, .message = std::move(sent.message)});
@@ -459,7 +474,7 @@ void SimulatedCluster::Deliver(ServerNumber from, Outgoing outgoing,
 
 uint64_t SimulatedCluster::ReceiverOf(const Outgoing& outgoing) const {
   const SimulatedServer& server = *servers_[outgoing.to - 1];
-  return Controller::IsControlMessage(outgoing.message.body)
+  return SimulatedControl::Takes(outgoing.message)
              ? server.process()
              : server.StartOf(outgoing.message.partition);
 }
@@ -503,7 +518,7 @@ void SimulatedCluster::TellLink(const Link& link, bool is_open) {
   }
   SimulatedControl* control = controls_[from - 1].get();
   if (control != nullptr && control->is_ready()) {
-    control->controller().SetLinked(to, is_open);
+    control->SetLinked(to, is_open);
   }
 }
 

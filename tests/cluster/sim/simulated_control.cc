@@ -20,7 +20,7 @@ NodeOptions SimulatedNodeOptions(const SimulatedControl::Parts& parts,
   options.scaling = parts.scaling;
   options.measure_disk = [&server] { return server.disk_use(); };
   options.sweep_interval = server.sweep_interval();
-  options.clock = parts.world.clock;
+  options.clock = server.clock();
   options.log = std::make_shared<NullLogger>();
   // A new directory is no old copy, so its server waits for no handshake.
   if (place.directory == 0) options.handshake_time = absl::ZeroDuration();
@@ -45,26 +45,27 @@ absl::StatusOr<std::unique_ptr<SimulatedControl>> SimulatedControl::Start(
 SimulatedControl::SimulatedControl(Parts parts, const StoredPlace& place)
     : parts_(std::move(parts)),
       options_(SimulatedNodeOptions(parts_, place)),
-      controller_(
-          {.options = options_,
-           .db = parts_.server.db(),
-           .workers = *this,
-           .heartbeat_clock = parts_.world.clock,
-           .seed = parts_.world.random.Next(),
-           .wake = [this] { RunAt(now()); },
-           .run_in_background =
-               [this](std::function<void()> task) {
-                 // So the parts of a backup are from different moments.
-                 parts_.server.After(parts_.world.Delay({}, absl::Seconds(4)),
-                                     std::move(task));
-               },
-           .on_map = parts_.on_map,
-           .defer_heartbeat =
-               [this](std::function<absl::Status()> task) {
-                 DeferHeartbeat(std::move(task));
-               },
-           .left_out = parts_.waits_for_catch_up ? Rule::kNone : Rule::kS4,
-           .ledger = parts_.server.ledger()}) {}
+      controller_({.options = options_,
+                   .db = parts_.server.db(),
+                   .workers = *this,
+                   .heartbeat_clock = parts_.world.clock,
+                   .seed = parts_.world.random.Next(),
+                   .wake = [this] { RunAt(now()); },
+                   .run_in_background =
+                       [this](std::function<void()> task) {
+                         // So the parts of a backup are from different moments.
+                         parts_.server.After(
+                             parts_.world.Delay({}, absl::Seconds(4)),
+                             std::move(task));
+                       },
+                   .on_map = parts_.on_map,
+                   .defer_heartbeat =
+                       [this](std::function<absl::Status()> task) {
+                         DeferHeartbeat(std::move(task));
+                       },
+                   .left_out = parts_.left_out,
+                   .ledger = parts_.server.ledger(),
+                   .wake_health = [this] { watchdog_->Wake(); }}) {}
 
 // The directory of a server has the server's number, also in the map.
 absl::Status SimulatedControl::Begin(const StoredPlace& place) {
@@ -78,6 +79,7 @@ absl::Status SimulatedControl::Begin(const StoredPlace& place) {
                                              .keep_level = parts_.keep_level},
                                             place.vote));
   server.SetVitals(&controller_.vitals());
+  server.SetHealth(controller_.health());
   RunAt(now());
   return controller_.Start(*this, server.numbers());
 }
@@ -99,6 +101,7 @@ void SimulatedControl::RunAt(Time when) {
 
 void SimulatedControl::Run() {
   next_run_ = absl::InfiniteDuration();
+  if (now() < waits_for_disk_until_) return RunAt(waits_for_disk_until_);
   if (controller_.has_failed()) return GiveUp();
   const absl::Status status = controller_.Step();
   ExpectStored(status);
@@ -115,8 +118,14 @@ void SimulatedControl::ExpectStored(const absl::Status& status) {
 // end.
 void SimulatedControl::DeferHeartbeat(
     std::function<absl::Status()> store_and_send) {
-  parts_.server.After(DrawTime(), [this, task = std::move(store_and_send)] {
+  const absl::Duration slowdown = parts_.server.slow_disk().At(now());
+  const absl::Duration time = slowdown + DrawTime();
+  if (slowdown > absl::ZeroDuration()) waits_for_disk_until_ = now() + time;
+  heartbeat_watch_.Start();
+  parts_.server.After(time, [this, time, task = std::move(store_and_send)] {
     ExpectStored(task());
+    heartbeat_watch_.Stop();
+    controller_.health().NoteHeartbeatWrite(time);
   });
 }
 
@@ -135,10 +144,18 @@ bool SimulatedControl::Send(ServerNumber to, std::vector<Message> messages) {
   return is_linked;
 }
 
-void SimulatedControl::Receive(ServerNumber from, Body body) {
-  parts_.server.After({}, [this, from, body = std::move(body)]() mutable {
-    if (is_ready()) controller_.Receive(from, std::move(body));
+void SimulatedControl::Receive(ServerNumber from, Message message) {
+  parts_.server.After({}, [this, from, taken = std::move(message)]() mutable {
+    if (!is_ready()) return;
+    if (Bypass::IsAnswer(taken))
+      return bypass().Receive(from, std::move(taken));
+    controller_.Receive(from, std::move(taken.body));
   });
+}
+
+void SimulatedControl::SetLinked(ServerNumber server, bool linked) {
+  controller_.SetLinked(server, linked);
+  bypass().SetLinked(server, linked);
 }
 
 }  // namespace lissom::cluster

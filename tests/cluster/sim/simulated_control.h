@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -18,6 +19,7 @@
 #include "src/cluster/store/stored_map.h"
 #include "src/cluster/wire/message.h"
 #include "tests/cluster/sim/simulated_server.h"
+#include "tests/cluster/sim/simulated_watchdog.h"
 #include "tests/cluster/sim/world.h"
 
 namespace lissom::cluster {
@@ -29,7 +31,7 @@ class SimulatedControl final : private Transport, private Controller::Workers {
     World& world;
     SimulatedServer& server;
     SimulatedServer::Send send;
-    bool waits_for_catch_up = true;  // See MapKeeper::Options.
+    Rule left_out = Rule::kNone;
     bool keep_level = false;
     ScalingOptions scaling = {};
     // The server has stored this map, and acts under it next.
@@ -48,7 +50,15 @@ class SimulatedControl final : private Transport, private Controller::Workers {
   Controller& controller() { return controller_; }
   const Controller& controller() const { return controller_; }
 
-  void Receive(ServerNumber from, Body body);
+  // Whether a message is for Receive, and not for a worker.
+  static bool Takes(const Message& message) {
+    return Controller::IsControlMessage(message.body) ||
+           Bypass::IsAnswer(message);
+  }
+  void Receive(ServerNumber from, Message message);
+  // These two require is_ready().
+  void SetLinked(ServerNumber server, bool linked);
+  Bypass& bypass() { return watchdog_->bypass(); }
 
  private:
   SimulatedControl(Parts parts, const StoredPlace& place);
@@ -60,11 +70,15 @@ class SimulatedControl final : private Transport, private Controller::Workers {
   void SetServers(std::vector<Server>) override {}
 
   // Controller::Workers. After a failure the workers end with the process.
-  absl::Status StartWorkers(const std::shared_ptr<const Map>&,
+  absl::Status StartWorkers(const std::shared_ptr<const Map>& map,
                             ServerNumber) override {
+    Transport& transport = *this;
+    watchdog_.emplace(parts_.world, parts_.server, controller_.health(),
+                      transport, map);
     return parts_.server.BeginWorkers();
   }
   void AdoptMap(const std::shared_ptr<const Map>& map) override {
+    if (watchdog_.has_value()) bypass().Adopt(map);
     parts_.server.Adopt(map);
   }
   void FailWorkers(const absl::Status&) override {}
@@ -84,6 +98,9 @@ class SimulatedControl final : private Transport, private Controller::Workers {
   const Parts parts_;
   const NodeOptions options_;
   Controller controller_;
+  Stopwatch& heartbeat_watch_ = controller_.health().NewStopwatch();
+  std::optional<SimulatedWatchdog> watchdog_;
+  Time waits_for_disk_until_ = absl::ZeroDuration();
   Time next_run_ = absl::InfiniteDuration();
 };
 

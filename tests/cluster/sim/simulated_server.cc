@@ -111,7 +111,9 @@ absl::Status SimulatedServer::OpenAll(absl::Duration wall_clock,
                                       const Map& given) {
   faulty_files_ = std::make_shared<FaultInjectionFileSystem>(files_);
   had_full_disk_ = false;
-  clock_error_ms_ = absl::ToInt64Seconds(wall_clock) % kMaxClockErrorMs;
+  clock_->skew =
+      absl::Milliseconds(absl::ToInt64Seconds(wall_clock) % kMaxClockErrorMs);
+  health_ = nullptr;
   vitals_ = nullptr;
   LISSOM_ASSIGN_OR_RETURN(
       db_, DB::Open(SmallDatabase(world_, faulty_files_), "/db"));
@@ -208,6 +210,12 @@ void SimulatedServer::EndWorker(size_t index) {
     const absl::Status status = BeginWorker(index, /*has_links=*/true);
     if (!status.ok()) world_.Fail(status.ToString());
   });
+}
+
+void SimulatedServer::SetHealth(HealthChecks& health) {
+  health_ = &health;
+  stopwatches_.resize(workers_.size());
+  for (Stopwatch*& each : stopwatches_) each = &health.NewStopwatch();
 }
 
 void SimulatedServer::FillDisk() {
@@ -426,7 +434,13 @@ void SimulatedServer::BeginTurn(size_t index) {
   if (worker.is_interrupted) return EndWorker(index);
   if (worker.forwarder != nullptr) return ForwardTurn(index);
   worker.in_turn = true;
-  worker.worker->SetWallClock(wall_ms());
+  if (health_ == nullptr) {
+    worker.worker->SetWallClock(wall_ms());
+  } else {
+    worker.worker->SetWallClock(health_->clock()->KnownMs());
+    worker.worker->SetSlowServers(health_->SlowServers());
+    stopwatches_[index]->Start();
+  }
   if (vitals_ != nullptr) worker.worker->CheckReplicas(vitals_->doubts());
   worker.needs_turn = false;
   const auto send_early = [this, index](std::vector<Outgoing> answers) {
@@ -456,7 +470,10 @@ void SimulatedServer::BeginTurn(size_t index) {
   }
   SendRequests(index, output);
   if (output.newer_map.has_value()) options_.on_newer_map(*output.newer_map);
-  After(world_.Delay(options_.sync_time / 4, options_.sync_time),
+  const absl::Duration slowdown = worker.store->has_changes()
+                                      ? slow_disk_.At(world_.now())
+                                      : absl::ZeroDuration();
+  After(slowdown + world_.Delay(options_.sync_time / 4, options_.sync_time),
         [this, index] { Commit(index); });
 }
 
@@ -468,6 +485,7 @@ void SimulatedServer::Commit(size_t index) {
     return After({}, [this, index] { Commit(index); });
   }
   const absl::Status status = workers_[index].store->Commit();
+  if (health_ != nullptr) stopwatches_[index]->Stop();
   if (absl::IsAborted(status) || (!status.ok() && had_full_disk_)) {
     return EndWorker(index);
   }

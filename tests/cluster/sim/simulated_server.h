@@ -24,6 +24,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "src/cluster/calls/timers.h"
+#include "src/cluster/node/health_checks.h"
 #include "src/cluster/node/node_options.h"
 #include "src/cluster/node/ordered_calls.h"
 #include "src/cluster/node/vitals.h"
@@ -32,9 +33,20 @@
 #include "src/cluster/worker/link_changes.h"
 #include "src/cluster/worker/worker.h"
 #include "tests/cluster/sim/faulty_store.h"
+#include "tests/cluster/sim/skewed_clock.h"
 #include "tests/cluster/sim/world.h"
 
 namespace lissom::cluster {
+
+// Until `end`, each sync or message takes so much longer.
+struct Slowdown {
+  absl::Duration delay = absl::ZeroDuration();
+  Time end = absl::ZeroDuration();
+
+  absl::Duration At(Time now) const {
+    return std::max(absl::ZeroDuration(), std::min(delay, end - now));
+  }
+};
 
 class SimulatedServer {
  public:
@@ -123,11 +135,17 @@ class SimulatedServer {
   void Retire();
   bool has_retired() const;
   Time paused_until() const { return paused_until_; }
-  // The end of the last pause of the process, or of one of its workers.
-  Time stalled_until() const { return std::max(paused_until_, hangs_until_); }
+  // The end of the last pause of the process, of one of its workers, or of its
+  // disk.
+  Time stalled_until() const {
+    return std::max({paused_until_, hangs_until_, slow_disk_.end});
+  }
   // After a failed write a worker begins again a little later; its clients are
   // told that nobody knows.
   DiskFaults& disk() { return disk_; }
+
+  Slowdown& slow_disk() { return slow_disk_; }
+  Slowdown& slow_links() { return slow_links_; }  // In both directions.
 
   // The database can append nothing to its log, until FreeDisk or the next
   // start. Requires: is_up(), and it has a control part.
@@ -138,6 +156,9 @@ class SimulatedServer {
   void InterruptWorkers();  // See Controller::Workers.
   // The workers of this process report to `vitals` and check their replicas.
   void SetVitals(Vitals* vitals) { vitals_ = vitals; }
+  // They take the time and the slow servers from `health`, and show it their
+  // commits.
+  void SetHealth(HealthChecks& health);
   // What its reports say: each worker has been busy for this time too, and so
   // much of the disk is used.
   void AddBusyTime(absl::Duration time);
@@ -153,9 +174,9 @@ class SimulatedServer {
 
   // Its clock for expiry. Each start gives it another error.
   uint64_t wall_ms() const {
-    return static_cast<uint64_t>(absl::ToInt64Milliseconds(world_.now()) +
-                                 clock_error_ms_);
+    return static_cast<uint64_t>(absl::ToUnixMillis(clock_->Now()));
   }
+  const std::shared_ptr<SkewedClock>& clock() const { return clock_; }
   // The newest map that it has. Requires: was_up().
   const Map& map() const { return *map_; }
   // The tombstones that sweeps have removed, in all its processes.
@@ -221,7 +242,12 @@ class SimulatedServer {
   std::shared_ptr<MemoryFileSystem> files_;
   std::shared_ptr<FaultInjectionFileSystem> faulty_files_;  // Over files_.
   bool had_full_disk_ = false;
-  int64_t clock_error_ms_ = 0;
+  const std::shared_ptr<SkewedClock> clock_ =
+      std::make_shared<SkewedClock>(world_.clock);
+  HealthChecks* health_ = nullptr;
+  std::vector<Stopwatch*> stopwatches_;  // By worker, if there is health_.
+  Slowdown slow_disk_;
+  Slowdown slow_links_;
   Vitals* vitals_ = nullptr;
   std::unique_ptr<DB> db_;
   std::unique_ptr<Numbers> numbers_;

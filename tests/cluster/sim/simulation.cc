@@ -24,7 +24,10 @@ constexpr absl::Duration kLongOutage = absl::Seconds(30);
 constexpr int kOneLinkFault = -1;
 constexpr int kPausesFault = -2;
 constexpr int kStopFault = -3;
-constexpr int kFullDiskFault = -4;  // Only with voters.
+// These need voters.
+constexpr int kFullDiskFault = -4;
+constexpr int kSlowServerFault = -5;
+constexpr int kWrongClockFault = -6;
 
 // Its end would break the connections of its clients.
 bool MayBeGoneSoon(const SimulatedServer& server) {
@@ -184,8 +187,9 @@ void Simulation::DrawNetwork() {
   for (const int kind : {kOneLinkFault, kPausesFault, kStopFault}) {
     if (random_.OneIn(4)) fault_kinds_.push_back(kind);
   }
-  if (options_.voters && random_.OneIn(4))
-    fault_kinds_.push_back(kFullDiskFault);
+  for (const int kind : {kFullDiskFault, kSlowServerFault, kWrongClockFault}) {
+    if (options_.voters && random_.OneIn(4)) fault_kinds_.push_back(kind);
+  }
   between_faults_ = absl::Milliseconds(200 << random_.Uniform(5));
   restores_directories_ = options_.voters && options_.changes &&
                           options_.database == Database::kStrong &&
@@ -212,6 +216,12 @@ void Simulation::Disturb() {
   switch (fault_kinds_[random_.Uniform(fault_kinds_.size())]) {
     case kFullDiskFault:
       return FillDiskUntil(number, end);
+    case kSlowServerFault:
+      return SickServer::Strike(cluster_, number,
+                                static_cast<Slowness>(1 + random_.Uniform(4)),
+                                std::min(end, options_.length));
+    case kWrongClockFault:
+      return SetClockWrongUntil(end);
     case kOneLinkFault:
       return CutOneLink(number);
     case kPausesFault:
@@ -403,6 +413,16 @@ void Simulation::FillDiskUntil(ServerNumber number, Time end) {
   World& world = cluster_.world();
   world.After(end - world.now(),
               [this, number] { cluster_.server(number).FreeDisk(); });
+}
+
+// Always the same server, so that the right clocks are a majority.
+void Simulation::SetClockWrongUntil(Time end) {
+  if (options_.values || cluster_.map().level < kThirdLevel) return;
+  const std::shared_ptr<SkewedClock> clock = cluster_.server(1).clock();
+  clock->jump = absl::Hours(random_.OneIn(2) ? 1000 : -1000);
+  World& world = cluster_.world();
+  world.After(end - world.now(),
+              [clock] { clock->jump = absl::ZeroDuration(); });
 }
 
 void Simulation::EndFaults() {

@@ -88,6 +88,7 @@ class Simulation {
   void PauseAgainAndAgain(ServerNumber number, int times);
   void StopForAWhile(ServerNumber number);
   void FillDiskUntil(ServerNumber number, Time end);
+  void SetClockWrongUntil(Time end);
   void EndFaults();
 
   void CallLater();

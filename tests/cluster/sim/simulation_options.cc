@@ -16,7 +16,7 @@ SimulationOptions DrawOptions(uint64_t seed, absl::Duration length) {
   options.voters = !random.OneIn(8);
   options.spares = options.voters && !random.OneIn(4);
   options.upgrades = options.voters && random.OneIn(2);
-  if (options.upgrades) options.level = kFirstLevel;
+  if (options.upgrades) options.level = kFirstLevel + seed % 2;
   options.backups = random.OneIn(2);
   options.alone = random.OneIn(6);
   if (options.alone) options.servers = 1;
@@ -95,6 +95,10 @@ std::string ToString(Rule rule) {
       return "E1";
     case Rule::kE2:
       return "E2";
+    case Rule::kE3:
+      return "E3";
+    case Rule::kE4:
+      return "E4";
     case Rule::kW1:
       return "W1";
     case Rule::kW2:

@@ -4,8 +4,8 @@
 #
 #   tests/cluster/tasks/upgrade.sh LISSOMD [LISSOMD_OF_AN_EARLIER_RELEASE]
 #
-# From 0.2.0, one server goes back and forth while --keep-level is set. Then the level rises,
-# and the old program is refused. From 0.3.0 the level stays, so servers can go back at any time.
+# One server goes back and forth while --keep-level is set. Then the level rises, and the old
+# program is refused.
 #
 # ctest gives no old program, and the new one with --keep-level stands for it. That tests the
 # manual's commands and the rise of the level, but not that two releases understand each
@@ -75,10 +75,10 @@ upgrade_to_a_higher_level() {
     upgrade 2
     await_writes
   fi
-  expect '"level":1' status_of 3
+  expect "\"level\":$old_level" status_of 3
 
   upgrade 1
-  for n in 1 2 3; do await prints '"level":2' status_of "$n"; done
+  for n in 1 2 3; do await prints '"level":3' status_of "$n"; done
   await_writes
 
   if ((has_old)); then
@@ -94,21 +94,6 @@ upgrade_to_a_higher_level() {
   fi
 }
 
-upgrade_at_the_same_level() {
-  for n in 1 2 3; do await prints '"level":2' status_of "$n"; done
-  for n in 1 2 3; do
-    upgrade "$n"
-    await_writes
-  done
-  go_back 2
-  start_old 4 --join "$host:7101"
-  await prints OK redis-cli -p 7104 LISSOM WAIT 1000
-  await_writes
-  upgrade 2
-  await_writes
-  await has_counted 4
-}
-
 for n in 1 2 3; do start_old "$n" --servers "$servers" --partitions 64; done
 await_ready 1 2 3
 touch keys counts
@@ -119,11 +104,9 @@ for ((w = 0; w < writers; ++w)); do
 done
 await_writes
 
-if ((has_old)) && prints --keep-level "${old[@]}" --help; then
-  upgrade_at_the_same_level
-else
-  upgrade_to_a_higher_level
-fi
+old_level=1
+if ((has_old)) && prints --keep-level "${old[@]}" --help; then old_level=2; fi
+upgrade_to_a_higher_level
 
 touch enough
 wait "${writing[@]}"

@@ -43,6 +43,7 @@ TEST(ClusterDemo, LosesNothing) {
   std::string output;
   EXPECT_EQ(RunDemo(directory, &output), 0) << output;
   EXPECT_THAT(output, HasSubstr("keys have 3 equal copies"));
+  EXPECT_THAT(output, HasSubstr("the alarm comes after"));
   EXPECT_THAT(output, HasSubstr("siblings left: 0"));
   EXPECT_THAT(output, HasSubstr("when it has 512 copies of partitions"));
   EXPECT_THAT(output,

@@ -1,0 +1,71 @@
+// ClockAgreement finds the time on which most servers agree. It keeps that time
+// as an offset from the server's monotonic clock, so that a jump of the wall
+// clock does not change it.
+//
+// The agreed time comes from the first of these that exists:
+//
+//   1. the wall clocks of a majority: this server's, if it is one of them
+//   2. the time that was agreed before
+//   3. the time that another server has agreed to before
+//   4. shortly after the start, most of the clocks that are known, if that is
+//      more than one, or if the server needs no other for a majority
+//
+// So a server with a wrong clock takes the right time from one other server,
+// even if the third is down.
+//
+// Thread-compatible. The caller supplies the time.
+#ifndef LISSOM_SRC_CLUSTER_CONTROL_CLOCK_AGREEMENT_H_
+#define LISSOM_SRC_CLUSTER_CONTROL_CLOCK_AGREEMENT_H_
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "src/cluster/map/map.h"
+#include "src/cluster/wire/health_check.h"
+
+namespace lissom::cluster {
+
+class ClockAgreement {
+ public:
+  struct Moment {
+    absl::Duration now;         // By the monotonic clock.
+    absl::Duration own_offset;  // The wall clock, since 1970, less `now`.
+    size_t servers = 1;         // Those that it may ask, and itself.
+    bool works_alone = false;   // Its own copies are a majority.
+  };
+
+  // `answer` has arrived at `now`.
+  void Take(ServerNumber server, const HealthCheck& answer, absl::Duration now);
+  // Call it after Take, and several times a second.
+  void Judge(const Moment& moment);
+  // For a server that compares no clocks.
+  void TrustOwn(absl::Duration own_offset) { offset_ = own_offset; }
+
+  // The agreed time since 1970, less the monotonic clock. nullopt: not known.
+  std::optional<absl::Duration> offset() const { return offset_; }
+  bool hears_others() const { return !readings_.empty(); }
+
+ private:
+  struct Reading {
+    absl::Duration offset;
+    absl::Duration error = absl::ZeroDuration();  // Half of the round trip.
+    absl::Duration arrived = absl::ZeroDuration();
+    std::optional<absl::Duration> agreed = std::nullopt;
+  };
+
+  // Follows a clock that agrees with at least `needed` of `clocks`, the first
+  // of which is its own. False: there is none.
+  bool FollowMajority(const std::vector<Reading>& clocks, size_t needed);
+
+  std::map<ServerNumber, Reading> readings_;  // The last one, if it is recent.
+  std::optional<absl::Duration> offset_;
+  // Since when it has heard others, or could work without them.
+  absl::Duration waits_since_ = absl::InfiniteDuration();
+};
+
+}  // namespace lissom::cluster
+
+#endif  // LISSOM_SRC_CLUSTER_CONTROL_CLOCK_AGREEMENT_H_

@@ -1,0 +1,107 @@
+#include "src/cluster/control/slowness_check.h"
+
+#include <algorithm>
+
+namespace lissom::cluster {
+
+absl::Duration SlownessCheck::Window::Above(size_t others) const {
+  std::array<absl::Duration, kSamples> sorted = samples_;
+  std::nth_element(sorted.begin(), sorted.begin() + others, sorted.end());
+  return sorted[others];
+}
+
+// Each sample that a pause has prevented counts with the time that it waited.
+// A write is not to blame for the time of a pause.
+void SlownessCheck::Sample(absl::Duration now, absl::Duration oldest_write) {
+  constexpr absl::Duration kAnswerLife = absl::Seconds(3);
+  constexpr absl::Duration kPause = absl::Seconds(1);
+  const absl::Duration late = now - sampled_.value_or(now) - kInterval;
+  if (!sampled_.has_value() || late > kPause) awake_since_ = now;
+  sampled_ = now;
+  std::erase_if(answers_, [oldest = now - kAnswerLife](const auto& each) {
+    return each.second.arrived < oldest;
+  });
+  auto& [processor, disk, links] = causes_;
+  for (absl::Duration wait = std::min(late, kSamples * kInterval);
+       wait >= kInterval; wait -= kInterval) {
+    processor.window.Add(late);
+  }
+  processor.window.Add(std::max(late, absl::ZeroDuration()));
+  oldest_write = std::min(oldest_write, now - awake_since_);
+  disk.window.Add(oldest_write);
+  links.window.Add(FastestRoundTrip());
+  hangs_ = oldest_write >= kHang;
+  for (Cause& cause : causes_) {
+    cause.median = cause.window.Above(kSamples / 2 - 1);
+    cause.since = cause.median < cause.limit ? absl::InfiniteDuration()
+                                             : std::min(cause.since, now);
+  }
+  Judge(now);
+}
+
+void SlownessCheck::Take(ServerNumber server, const Answer& answer) {
+  const auto [it, is_new] = answers_.try_emplace(server, answer);
+  if (answer.asked < it->second.asked) return;  // A late duplicate.
+  it->second = answer;
+  Judge(answer.arrived);
+}
+
+absl::Duration SlownessCheck::FastestRoundTrip() const {
+  absl::Duration fastest = absl::InfiniteDuration();
+  for (const auto& [server, answer] : answers_) {
+    if (answer.is_near)
+      fastest = std::min(fastest, answer.arrived - answer.asked);
+  }
+  return fastest == absl::InfiniteDuration() ? absl::ZeroDuration() : fastest;
+}
+
+bool SlownessCheck::AreOthersFaster(const Cause& cause) const {
+  constexpr int kFactor = 10;
+  size_t all = 0;
+  size_t faster = 0;
+  for (const auto& [server, answer] : answers_) {
+    if (cause.name == Slowness::kLinks && !answer.is_near) continue;
+    ++all;
+    if (answer.asked >= cause.since &&
+        answer.delays.*cause.delay <= cause.median / kFactor) {
+      ++faster;
+    }
+  }
+  return 2 * faster > all;
+}
+
+void SlownessCheck::Judge(absl::Duration now) {
+  Slowness found = hangs_ ? Slowness::kDiskHangs : Slowness::kNone;
+  for (const Cause& cause : causes_) {
+    if (found == Slowness::kNone && AreOthersFaster(cause)) found = cause.name;
+  }
+  if (found != Slowness::kNone) {
+    slowness_ = found;
+    slow_until_ = now + kRecovery;
+  } else if (now >= slow_until_) {
+    slowness_ = Slowness::kNone;
+  } else if (slowness_ == Slowness::kDiskHangs) {
+    slowness_ = Slowness::kDisk;
+  }
+}
+
+bool SlownessCheck::wants_answers() const {
+  return slowness_ == Slowness::kNone &&
+         std::any_of(causes_.begin(), causes_.end(), [](const Cause& cause) {
+           return cause.median >= cause.limit;
+         });
+}
+
+// A pause may have ended so recently that no sample shows it yet.
+Delays SlownessCheck::HighDelays(absl::Duration now) const {
+  Delays delays;
+  for (const Cause& cause : causes_) {
+    delays.*cause.delay = cause.window.Above(kSamples * 3 / 4);
+  }
+  delays.processor =
+      std::max(delays.processor, now - sampled_.value_or(now) - kInterval);
+  delays.links = std::max(delays.links, FastestRoundTrip());
+  return delays;
+}
+
+}  // namespace lissom::cluster

@@ -1,0 +1,159 @@
+// One wrong clock neither deletes keys nor keeps them (rules E3 and E4).
+#include <cstdint>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "gtest/gtest.h"
+#include "tests/cluster/sim/simulated_cluster.h"
+#include "tests/support/test_env.h"
+
+namespace lissom::cluster::wrong_clock_test {
+namespace {
+
+constexpr absl::Duration kDay = absl::Hours(24);
+constexpr int kKeys = 30;
+
+class Scene {
+ public:
+  explicit Scene(Rule left_out = Rule::kNone, size_t servers = 3)
+      : cluster({.seed = TestSeed(),
+                 .servers = servers,
+                 .voters = true,
+                 .left_out = left_out}) {
+    Wait(4);
+  }
+  ~Scene() { EXPECT_EQ(cluster.world().error, ""); }
+  Scene(const Scene&) = delete;
+  Scene& operator=(const Scene&) = delete;
+
+  void Wait(double seconds) {
+    cluster.RunUntil(cluster.world().now() + absl::Seconds(seconds));
+  }
+  void SetClock(ServerNumber number, absl::Duration error) {
+    cluster.server(number).clock()->jump = error;
+  }
+  HealthChecks& HealthOf(ServerNumber number) {
+    return cluster.control_of(number)->controller().health();
+  }
+  // The server computes the expiry, as it does for its clients.
+  absl::Status Set(ServerNumber number, int key, absl::Duration life,
+                   Database database = Database::kStrong) {
+    Command set = {.kind = Command::Kind::kSet,
+                   .key = absl::StrCat(key),
+                   .value = "",
+                   .database = database};
+    const absl::Time now = HealthOf(number).clock()->Now();
+    set.time_ms = static_cast<uint64_t>(absl::ToUnixMillis(now));
+    set.expiry_ms = static_cast<uint64_t>(absl::ToUnixMillis(now + life));
+    return cluster.CallAndWait(number, set).status();
+  }
+  void SetAll(ServerNumber number, absl::Duration life) {
+    for (int key = 0; key < kKeys; ++key)
+      ASSERT_TRUE(Set(number, key, life).ok());
+  }
+  absl::StatusOr<Reply> Get(ServerNumber number, int key) {
+    return cluster.CallAndWait(number, {.key = absl::StrCat(key), .value = ""});
+  }
+  int Count(ServerNumber number) {
+    int count = 0;
+    for (int key = 0; key < kKeys; ++key) {
+      const absl::StatusOr<Reply> reply = Get(number, key);
+      EXPECT_TRUE(reply.ok()) << reply.status();
+      if (reply.ok() && reply->value.has_value()) ++count;
+    }
+    return count;
+  }
+  void Restart(ServerNumber number) {
+    cluster.Kill(number, /*power_cut=*/false);
+    cluster.Start(number);
+    while (!cluster.control_of(number)->is_ready()) Wait(0.0001);
+  }
+
+  SimulatedCluster cluster;
+};
+
+TEST(WrongClock, AJumpAheadDeletesNothing) {
+  for (const Rule left_out : {Rule::kNone, Rule::kE3}) {
+    Scene scene(left_out);
+    scene.SetAll(1, 30 * kDay);
+    scene.SetClock(2, 400 * kDay);
+    scene.Count(2);  // Before any server can have noticed it.
+    scene.Wait(20);
+    if (left_out == Rule::kNone) {
+      const int64_t error_ms =
+          scene.HealthOf(3).SickServers()[2].clock_error_ms;
+      EXPECT_EQ((absl::Milliseconds(error_ms) + absl::Hours(1)) / kDay, 400);
+    }
+    scene.SetClock(2, absl::ZeroDuration());
+    scene.Wait(1);
+    EXPECT_EQ(scene.Count(1) == kKeys, left_out == Rule::kNone);
+    EXPECT_TRUE(scene.HealthOf(3).SickServers().empty());
+  }
+}
+
+TEST(WrongClock, AClockThatIsBehindSetsTheRightExpiry) {
+  Scene scene(Rule::kNone, /*servers=*/5);
+  scene.SetClock(5, -kDay);
+  scene.SetAll(5, absl::Seconds(10));
+  scene.Wait(5);
+  EXPECT_EQ(scene.Count(1), kKeys);
+  scene.Wait(7);
+  EXPECT_EQ(scene.Count(5), 0);
+}
+
+TEST(WrongClock, AServerThatStartsWithOneLearnsTheTimeFromOneOther) {
+  Scene scene;
+  scene.SetAll(1, 30 * kDay);
+  scene.cluster.Kill(3, /*power_cut=*/false);
+  scene.SetClock(2, 400 * kDay);
+  scene.Restart(2);
+  EXPECT_EQ(scene.Count(2), kKeys);
+  scene.Wait(20);
+  EXPECT_EQ(scene.Count(1), kKeys);
+}
+
+TEST(WrongClock, TwoNewProcessesThatDisagreeWaitForTheThird) {
+  for (const Rule left_out : {Rule::kNone, Rule::kE4}) {
+    Scene scene(left_out);
+    scene.SetAll(1, 30 * kDay);
+    for (const ServerNumber number : {1, 2, 3})
+      scene.cluster.Kill(number, /*power_cut=*/false);
+    scene.SetClock(2, 400 * kDay);
+    scene.cluster.Start(1);
+    scene.cluster.Start(2);
+    scene.Wait(20);
+    if (left_out == Rule::kNone) {
+      EXPECT_TRUE(scene.HealthOf(1).SickServers()[2].lacks_time);
+      EXPECT_TRUE(absl::IsUnavailable(scene.Get(2, 0).status()));
+      EXPECT_TRUE(absl::IsUnavailable(scene.Set(2, kKeys, kDay)));
+      EXPECT_TRUE(
+          absl::IsUnavailable(scene.Set(2, kKeys, kDay, Database::kEventual)));
+      const Command set = {
+          .kind = Command::Kind::kSet, .key = "k", .value = ""};
+      EXPECT_TRUE(scene.cluster.CallAndWait(2, set).ok());
+    }
+    scene.cluster.Start(3);
+    scene.Wait(3);
+    EXPECT_EQ(scene.Count(1) == kKeys, left_out == Rule::kNone);
+  }
+}
+
+TEST(WrongClock, TheMajorityMayMoveTheTime) {
+  Scene scene;
+  scene.SetAll(1, kDay);
+  scene.SetClock(1, 2 * kDay);
+  scene.SetClock(3, 2 * kDay);
+  scene.Wait(2);
+  EXPECT_EQ(scene.Count(2), 0);
+  EXPECT_LT(scene.HealthOf(1).SickServers()[2].clock_error_ms, 0);
+}
+
+TEST(WrongClock, ALoneServerBelievesItsOwn) {
+  Scene scene(Rule::kNone, /*servers=*/1);
+  scene.SetAll(1, kDay);
+  scene.SetClock(1, 2 * kDay);
+  EXPECT_EQ(scene.Count(1), 0);
+}
+
+}  // namespace
+}  // namespace lissom::cluster::wrong_clock_test
