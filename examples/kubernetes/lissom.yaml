@@ -1,5 +1,6 @@
 # A cluster of lissomd that grows and shrinks with its load. docs/cluster/start.md shows
 # how to make the secrets lissom-tls and lissom-users, and the Containerfile the image.
+# After you have applied a change of the pods, run update.sh.
 
 # The names of the pods. They must resolve before the pods are ready.
 apiVersion: v1
@@ -32,8 +33,11 @@ spec:
   # `replicas` is missing because the autoscaler sets it. Otherwise each `kubectl apply`
   # would remove pods that have data.
   serviceName: lissom
-  podManagementPolicy: Parallel  # No founder is ready before all three have met.
-  minReadySeconds: 10
+  # No founder is ready before all three have met, and later none without a majority.
+  podManagementPolicy: Parallel
+  # With Parallel, a rolling update would stop pod 2 while pod 0 is down, whatever the
+  # disruption budget says. So update.sh restarts the pods.
+  updateStrategy: {type: OnDelete, rollingUpdate: null}
   selector:
     matchLabels: {app: lissom}
   template:
@@ -138,7 +142,8 @@ spec:
     - type: External
       external:
         metric: {name: lissom_servers_wanted}
-        target: {type: AverageValue, averageValue: "1"}
+        # It is a little above 1, so that 9 wanted of 10 is outside of the tolerance.
+        target: {type: AverageValue, averageValue: 1001m}
   behavior:
     scaleUp:
       policies: [{type: Pods, value: 1, periodSeconds: 60}]
