@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 
@@ -47,6 +48,26 @@ std::vector<std::string> ArgumentsOfExcerpt(std::string_view excerpt) {
         absl::StrCat("... (", count - arguments.size() + 1, " more arguments)");
   }
   return arguments;
+}
+
+// Removes the arguments that may contain a password. Commands that are unknown
+// or left out, such as ACL and MIGRATE, never get into the slow log.
+void HideSecrets(const CommandInfo& command,
+                 std::vector<std::string>* arguments) {
+  if (!command.needs_user) return arguments->resize(1);  // AUTH and HELLO.
+  // The third word names a setting or another command. A password in the rest
+  // may have become several words.
+  constexpr size_t kShown = 3;
+  if (arguments->size() <= kShown ||
+      (command.name != "config|set" && command.name != "command|getkeys")) {
+    return;
+  }
+  if (arguments->size() == kShown + 1 &&
+      absl::EqualsIgnoreCase((*arguments)[2], "slowlog-log-slower-than")) {
+    return;
+  }
+  arguments->resize(kShown);
+  arguments->emplace_back("(redacted)");
 }
 
 }  // namespace
@@ -107,7 +128,7 @@ bool CommandMeter::CountTime(const CommandInfo& command, std::string_view reply,
 void CommandMeter::ReportSlow(const CommandInfo& command, int64_t began_micros,
                               std::string_view excerpt) {
   std::vector<std::string> arguments = ArgumentsOfExcerpt(excerpt);
-  if (!command.needs_user) arguments.resize(1);  // They may have a password.
+  HideSecrets(command, &arguments);
   server_.slow_log->Add(
       {.when = server_.clock->Now(),
        .time = absl::Microseconds(now_micros() - began_micros),

@@ -2,9 +2,29 @@
 
 #include <algorithm>
 
+#include "absl/strings/ascii.h"
 #include "src/server/command.h"
 
 namespace lissom::server {
+namespace {
+
+constexpr size_t kMaxErrorKindBytes = 32;
+constexpr std::string_view kPlainErrorKind = "ERR";
+
+// Returns the first word of `error` if it is a code such as WRONGTYPE, which
+// can stand in INFO as part of a name. As in Redis, a blank must follow it.
+std::string_view KindOfError(std::string_view error) {
+  const size_t end = error.substr(0, kMaxErrorKindBytes + 1).find(' ');
+  if (end == 0 || end == std::string_view::npos) return kPlainErrorKind;
+  const std::string_view word = error.substr(0, end);
+  const bool is_code = std::all_of(word.begin(), word.end(), [](char c) {
+    return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '_' ||
+           c == '-';
+  });
+  return is_code ? word : kPlainErrorKind;
+}
+
+}  // namespace
 
 // The errors of the cluster are there from the start, so that a monitor sees
 // the first one as an increase.
@@ -23,7 +43,7 @@ void CommandStats::CountCall(const CommandInfo& command, std::string_view reply,
   Counters& counters = CountersOf(command);
   Add(counters.calls, 1);
   Add(counters.micros, micros);
-  if (CountError(reply)) Add(counters.failed, 1);
+  if (CountError(&command, reply)) Add(counters.failed, 1);
   if (command.first_key == 0) return;
   size_t bucket = 0;
   while (bucket + 1 < kBuckets && micros > kBucketMicros[bucket]) ++bucket;
@@ -34,13 +54,19 @@ void CommandStats::CountCall(const CommandInfo& command, std::string_view reply,
 void CommandStats::CountRejection(const CommandInfo* command,
                                   std::string_view reply) {
   if (command != nullptr) Add(CountersOf(*command).rejected, 1);
-  CountError(reply);
+  CountError(command, reply);
 }
 
-bool CommandStats::CountError(std::string_view reply) {
+bool CommandStats::CountError(const CommandInfo* command,
+                              std::string_view reply) {
   if (!reply.starts_with('-')) return false;
-  const std::string kind(reply.substr(1, reply.find_first_of(" \r") - 1));
+  std::string kind(KindOfError(reply.substr(1)));
+  const bool is_of_script = command != nullptr && command->group == "scripting";
   MutexLock lock(mu_);
+  if (is_of_script && errors_.size() >= kMaxErrorKinds &&
+      !errors_.contains(kind)) {
+    kind = kPlainErrorKind;
+  }
   ++errors_[kind];
   return true;
 }

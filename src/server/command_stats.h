@@ -30,6 +30,9 @@ class CommandStats {
       100,    250,    500,     1'000,   2'500,   5'000,     10'000,
       25'000, 50'000, 100'000, 250'000, 500'000, 1'000'000, 2'500'000};
   static constexpr size_t kBuckets = std::size(kBucketMicros) + 1;
+  // Scripts choose their errors. Once there are so many kinds, their new ones
+  // count as ERR. The few kinds of the server itself are always added.
+  static constexpr size_t kMaxErrorKinds = 128;
 
   struct Row {
     std::string_view command = {};  // CommandInfo::name.
@@ -40,7 +43,8 @@ class CommandStats {
   };
   struct Totals {
     std::vector<Row> rows = {};  // Of the commands that were used, by name.
-    // By the first word of the error: "TRYAGAIN".
+    // By the first word of the error: "TRYAGAIN". An error that does not begin
+    // with a short code counts as "ERR".
     std::map<std::string, uint64_t> errors = {};
     // The times of the commands on keys.
     std::array<uint64_t, kBuckets> buckets = {};
@@ -78,14 +82,13 @@ class CommandStats {
   }
   Counters& CountersOf(const CommandInfo& command);
   // Returns whether `reply` is an error.
-  bool CountError(std::string_view reply);
+  bool CountError(const CommandInfo* command, std::string_view reply);
 
   std::vector<Counters> commands_;  // As in AllCommands().
   std::array<Counter, kBuckets> buckets_ = {};
   Counter bucket_micros_{0};
   Counter clients_{0};
   mutable Mutex mu_;
-  // The server chooses the first word of an error, so there are few.
   std::map<std::string, uint64_t> errors_ ABSL_GUARDED_BY(mu_);
 };
 

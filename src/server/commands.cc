@@ -9,6 +9,7 @@
 #include "src/cluster/map/hash_slot.h"
 #include "src/commands/replies.h"
 #include "src/server/access.h"
+#include "src/server/key_calls.h"
 #include "src/server/key_routes.h"
 #include "src/server/left_out_commands.h"
 #include "src/server/redirect.h"
@@ -122,11 +123,13 @@ std::string WrongDatabaseError(std::string_view what,
                                cluster::Database database, int eventual_db) {
   if (cluster::IsStrong(database)) {
     return absl::StrCat("ERR ", ToAbsl(what),
-                        " needs a strong database: SELECT 0");
+                        " needs a strong database: SELECT 0",
+                        kEventualDbAdvice);
   }
   return absl::StrCat(
       "ERR ", ToAbsl(what), " needs an eventual database: SELECT ", eventual_db,
-      ". DB 0 has one version of each key and always uses majorities");
+      ". DB 0 has one version of each key and always uses majorities",
+      kEventualDbAdvice);
 }
 
 std::string SecondLevelError(std::string_view what, bool is_ready) {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
@@ -63,7 +64,11 @@ std::string CallErrorText(const absl::Status& status) {
   switch (status.code()) {
     case absl::StatusCode::kInvalidArgument:
     case absl::StatusCode::kFailedPrecondition:
-      return absl::StrCat("ERR ", status.message());
+      // The cluster's library does not know the flags of lissomd.
+      return absl::StrCat("ERR ", status.message(),
+                          absl::EndsWith(status.message(), ": SELECT 0")
+                              ? kEventualDbAdvice
+                              : "");
     case absl::StatusCode::kUnknown:
       return absl::StrCat("UNKNOWN it may have been written: ",
                           CauseOf(status));

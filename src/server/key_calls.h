@@ -55,6 +55,12 @@ std::unique_ptr<KeyCalls> CallsOf(std::vector<cluster::Command> calls,
 // The cause of a failure, without the words that say what was written.
 absl::string_view CauseOf(const absl::Status& status);
 
+// It ends each error that the other kind of database would not give. An
+// application often cannot choose the number that it selects.
+inline constexpr char kEventualDbAdvice[] =
+    ". To give the eventual database another number, start lissomd with "
+    "--eventual-db";
+
 // The error for a failed call. It says whether the call has written nothing
 // ("TRYAGAIN", "ERR") or may have written something ("UNKNOWN").
 std::string CallErrorText(const absl::Status& status);

@@ -111,11 +111,14 @@ std::string CpuSection(const Invocation& /*call*/) {
       usage.ru_utime.tv_usec);
 }
 
-// cluster_enabled tells clients that they must route their commands.
+// cluster_enabled tells clients that they must route their commands. Those in
+// cluster mode refuse a 0 with an error of their own, so the next line has the
+// cure.
 std::string ClusterSection(const Invocation& call) {
   const ServerFacts& server = call.server;
   return absl::StrCat(
       "# Cluster\r\ncluster_enabled:", server.redirect ? 1 : 0,
+      server.redirect ? "" : "\r\nlissom_cluster_mode_needs:--redirect",
       "\r\nlissom_server:", server.self(),
       "\r\nlissom_servers:", absl::StrJoin(PresentServers(server), ","),
       "\r\nlissom_down:", absl::StrJoin(server.down(), ","),

@@ -23,8 +23,8 @@ class SlowLog {
   struct Entry {
     absl::Time when;
     absl::Duration time;
-    // They are shortened as in Redis, to 32 of 128 bytes. Of a command that may
-    // contain a password, only the name is given.
+    // They are shortened as in Redis, to 32 of 128 bytes. Those that may
+    // contain a password are left out.
     std::vector<std::string> arguments;
     std::string client_address;
     std::string client_name;

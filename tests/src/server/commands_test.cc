@@ -141,10 +141,12 @@ TEST_F(CommandsTest, SaysWhatIsWrong) {
     std::string line;
     std::string error;
   };
-  const std::string strong = " needs a strong database: SELECT 0";
-  const std::string eventual =
+  const std::string strong =
+      absl::StrCat(" needs a strong database: SELECT 0", kEventualDbAdvice);
+  const std::string eventual = absl::StrCat(
       " needs an eventual database: SELECT 1. DB 0 has one version of each key "
-      "and always uses majorities";
+      "and always uses majorities",
+      kEventualDbAdvice);
   const std::string count =
       " must be ONE, QUORUM, LOCAL_QUORUM, EACH_QUORUM, ALL or a number from 1 "
       "to 3, the number of copies";
