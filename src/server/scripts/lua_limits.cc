@@ -98,12 +98,12 @@ void* LuaLimits::Allocate(void* self, void* block, size_t old_size,
     if (!limits.is_lenient_) return nullptr;
   }
   void* const moved = std::realloc(block, size);
-  if (moved == nullptr) {
+  if (moved == nullptr && size > old_size) {
     limits.Stop(kNoMemoryForLua);
     return nullptr;
   }
   limits.bytes_ = others + size;
-  return moved;
+  return moved == nullptr ? block : moved;  // Lua assumes that shrinking works.
 }
 
 std::string_view LuaString(lua_State* lua, int index) {

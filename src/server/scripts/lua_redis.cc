@@ -2,6 +2,7 @@
 
 #include <charconv>
 #include <cstddef>
+#include <exception>
 #include <iterator>
 #include <lua.hpp>
 #include <string>
@@ -158,17 +159,30 @@ int RedisReplicateCommands(lua_State* lua) {
   return 1;
 }
 
+// Lua catches every exception, so pcall or a coroutine would let the script go
+// on after a failed allocation. Lua's own errors are no std::exception.
+template <lua_CFunction kFunction>
+int StopAtException(lua_State* lua) {
+  try {
+    return kFunction(lua);
+  } catch (const std::exception&) {
+    LuaLimits::Of(lua).Stop(kNoMemoryForLua);
+  }
+  LuaLimits::Check(lua);
+  return 0;
+}
+
 }  // namespace
 
 void PushRedisLibrary(lua_State* lua, RedisLibraryState* state) {
   static constexpr luaL_Reg kFunctions[] = {
-      {"call", RedisCall},
-      {"error_reply", RedisErrorReply},
-      {"log", RedisLog},
-      {"pcall", RedisProtectedCall},
+      {"call", StopAtException<RedisCall>},
+      {"error_reply", StopAtException<RedisErrorReply>},
+      {"log", StopAtException<RedisLog>},
+      {"pcall", StopAtException<RedisProtectedCall>},
       {"replicate_commands", RedisReplicateCommands},
       {"setresp", RedisSetResp},
-      {"sha1hex", RedisSha1Hex},
+      {"sha1hex", StopAtException<RedisSha1Hex>},
       {"status_reply", RedisStatusReply}};
   lua_newtable(lua);
   for (const luaL_Reg& function : kFunctions) {

@@ -32,12 +32,18 @@ int RefuseUnknownGlobal(lua_State* lua) {
       name == nullptr ? "?" : name);
 }
 
+// Checks that the first argument is a table. Returns whether it is read-only.
+bool IsReadOnly(lua_State* lua) {
+  luaL_checktype(lua, 1, LUA_TTABLE);
+  if (luaL_getmetafield(lua, 1, "__newindex") == 0) return false;
+  const bool refuses = lua_tocfunction(lua, -1) == RefuseChange;
+  lua_pop(lua, 1);
+  return refuses;
+}
+
 // For functions that bypass the metatable of their first argument.
 void CheckWritable(lua_State* lua) {
-  luaL_checktype(lua, 1, LUA_TTABLE);
-  if (luaL_getmetafield(lua, 1, "__newindex") == 0) return;
-  if (lua_tocfunction(lua, -1) == RefuseChange) RefuseChange(lua);
-  lua_pop(lua, 1);
+  if (IsReadOnly(lua)) RefuseChange(lua);
 }
 
 // Makes getmetatable return false in place of the table on top of the stack.
@@ -55,6 +61,16 @@ int CallOriginal(lua_State* lua) {
 
 int GuardedSet(lua_State* lua) {
   CheckWritable(lua);
+  return CallOriginal(lua);
+}
+
+// For functions that read a table without its metatable. They get the real
+// table in place of a read-only one, so they must not pass it to the script.
+int ReadRealTable(lua_State* lua) {
+  if (IsReadOnly(lua)) {
+    luaL_getmetafield(lua, 1, "__index");
+    lua_replace(lua, 1);
+  }
   return CallOriginal(lua);
 }
 
@@ -118,6 +134,15 @@ int GuardedSort(lua_State* lua) {
 }
 
 // --- Functions that are replaced ---------------------------------------------
+
+// Its upvalue is the sandbox's `next`.
+int Pairs(lua_State* lua) {
+  luaL_checktype(lua, 1, LUA_TTABLE);
+  lua_pushvalue(lua, lua_upvalueindex(1));
+  lua_pushvalue(lua, 1);
+  lua_pushnil(lua);
+  return 3;
+}
 
 // A table with a few elements can have a length of billions.
 void MoveElement(lua_State* lua, int64_t from, int64_t to) {
@@ -262,11 +287,16 @@ void OpenSandbox(lua_State* lua) {
   RemoveFields(lua, {"dofile", "getfenv", "load", "loadfile", "loadstring",
                      "newproxy", "print", "setfenv"});
   Replace(lua, {{"collectgarbage", GuardedCollect},
+                {"next", ReadRealTable},
                 {"pcall", ProtectedCall},
+                {"rawget", ReadRealTable},
                 {"rawset", GuardedSet},
                 {"setmetatable", GuardedSet},
                 {"unpack", GuardedUnpack},
                 {"xpcall", GuardedXpcall}});
+  lua_getfield(lua, -1, "next");
+  lua_pushcclosure(lua, Pairs, 1);
+  lua_setfield(lua, -2, "pairs");
   lua_getglobal(lua, "coroutine");
   SetLibrary(lua, "coroutine");
 
@@ -281,7 +311,8 @@ void OpenSandbox(lua_State* lua) {
   lua_pop(lua, 2);
 
   PushLibrary(lua, luaopen_table);
-  Replace(lua, {{"insert", TableInsert},
+  Replace(lua, {{"foreach", ReadRealTable},
+                {"insert", TableInsert},
                 {"remove", TableRemove},
                 {"sort", GuardedSort}});
   SetLibrary(lua, "table");

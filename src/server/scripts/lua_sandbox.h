@@ -3,7 +3,8 @@
 //
 // All scripts share one state, so none may change what another one sees. A
 // script's globals and each library are therefore empty tables that pass reads
-// on to the real table and refuse writes.
+// on to the real table and refuse writes. `rawget`, `next` and `pairs` see the
+// real table, too.
 #ifndef LISSOM_SRC_SERVER_SCRIPTS_LUA_SANDBOX_H_
 #define LISSOM_SRC_SERVER_SCRIPTS_LUA_SANDBOX_H_
 

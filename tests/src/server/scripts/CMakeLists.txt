@@ -1,2 +1,3 @@
 lissom_test(interpreter_test DEPS lissom::scripts)
 lissom_test(script_cache_test DEPS lissom::scripts)
+lissom_test(lua_sandbox_test DEPS lissom::scripts)
