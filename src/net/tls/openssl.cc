@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/ssl.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -65,6 +66,16 @@ std::string TakeOpenSslError() {
   const char* const reason = ERR_reason_error_string(ERR_peek_error());
   ERR_clear_error();
   return reason == nullptr ? "an unknown error of OpenSSL" : reason;
+}
+
+std::optional<int> PeekPeerAlert() {
+  const auto code = ERR_peek_error();
+  // An alert is one byte. Local failures have high bits set in their reason.
+  const int alert = ERR_GET_REASON(code) - SSL_AD_REASON_OFFSET;
+  if (ERR_GET_LIB(code) != ERR_LIB_SSL || alert < 0 || alert > 255) {
+    return std::nullopt;
+  }
+  return alert;
 }
 
 std::string DescribeCertificateError(int code) {

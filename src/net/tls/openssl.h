@@ -8,6 +8,7 @@
 #include <openssl/x509.h>
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,10 @@ using PrivateKey = Owned<EVP_PKEY, EVP_PKEY_free>;
 // Returns the reason of the first error of OpenSSL in this thread, and clears
 // all errors.
 std::string TakeOpenSslError();
+
+// Returns the alert that the peer has sent, if that is the first error of
+// OpenSSL in this thread.
+std::optional<int> PeekPeerAlert();
 
 // Says what an X509_V_ERR code means, as the rest of a sentence whose subject
 // is the certificate: "has expired".

@@ -3,6 +3,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -146,15 +147,14 @@ void TlsSession::End() {
 
 absl::Status TlsSession::Fail() {
   open_ = false;
-  const auto code = ERR_peek_error();
-  const int alert = ERR_GET_REASON(code) - SSL_AD_REASON_OFFSET;
+  const std::optional<int> alert = PeekPeerAlert();
   const auto verdict = static_cast<int>(SSL_get_verify_result(ssl_));
   std::string why = TakeOpenSslError();
   if (verdict != X509_V_OK) {
     why = absl::StrCat("its certificate ", DescribeCertificateError(verdict));
-  } else if (ERR_GET_LIB(code) == ERR_LIB_SSL && alert >= 0) {
+  } else if (alert.has_value()) {
     why = absl::StrCat("it refuses this server (",
-                       SSL_alert_desc_string_long(alert), ")");
+                       SSL_alert_desc_string_long(*alert), ")");
   }
   return absl::UnauthenticatedError(absl::StrCat("TLS: ", why));
 }
