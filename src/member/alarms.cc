@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -92,6 +93,23 @@ void AddDown(const ClusterStatus& status, Alarms* alarms) {
                  ? "start it, because partitions without a majority need it"
                  : absl::StrCat("start it, or use LISSOM REPLACE ", server)});
   }
+}
+
+void AddCertificateAlarms(const ClusterStatus& status, std::string_view name,
+                          Alarms* alarms) {
+  for (Alarm alarm : status.certificate_alarms) {
+    if (alarm.name != name) continue;
+    alarm.server = status.self;
+    alarms->push_back(std::move(alarm));
+  }
+}
+
+void AddExpired(const ClusterStatus& status, Alarms* alarms) {
+  AddCertificateAlarms(status, "certificate_expired", alarms);
+}
+
+void AddExpiring(const ClusterStatus& status, Alarms* alarms) {
+  AddCertificateAlarms(status, "certificate_expiring", alarms);
 }
 
 void AddNoLink(const ClusterStatus& status, Alarms* alarms) {
@@ -208,12 +226,14 @@ using AddAlarms = void (*)(const ClusterStatus&, Alarms*);
 constexpr AddAlarms kAlarmKinds[] = {
     AddNoMajority,     //
     AddNoVoters,       //
+    AddExpired,        //
     AddDown,           //
     AddNoLink,         //
     AddRefusedWrites,  //
     AddDamage,         //
     AddLostReplicas,   //
     AddNearlyFull,     //
+    AddExpiring,       //
     AddNoSpare,        //
     AddNoSweeps,       //
 };
@@ -242,7 +262,7 @@ void DescribeHealing(const ClusterStatus& status,
 
 std::vector<Alarm> FindAlarms(const ClusterStatus& status) {
   Alarms alarms;
-  if (status.map == nullptr) return alarms;
+  if (status.map == nullptr) return status.certificate_alarms;
   for (const AddAlarms add : kAlarmKinds) add(status, &alarms);
   return alarms;
 }
@@ -255,6 +275,7 @@ std::string DescribeUnhealthy(const ClusterStatus& status) {
        {AddNoMajority, AddDown, AddNoLink, AddRefusedWrites, AddDamage}) {
     add(status, &alarms);
   }
+  AddExpired(status, &alarms);  // A server that restarts could not link to it.
   std::vector<std::string> texts;
   for (const Alarm& alarm : alarms) {
     // A server that was just killed is disconnected, but is not down yet.

@@ -129,6 +129,7 @@ ClusterStatus StatusOf(Member& member) {
   }
   status.level_held_back_by = member.LevelHeldBackBy();
   status.sweep_blockers = member.SweepBlockers();
+  status.certificate_alarms = member.CertificateAlarms();
   status.map = member.map();
   status.alarms = FindAlarms(status);
   return status;

@@ -56,6 +56,8 @@ struct ClusterStatus {
   }
   // Why there is no link to a server, such as a name that does not resolve.
   std::map<cluster::ServerNumber, std::string> link_problems = {};
+  // About this server's own certificates. FindAlarms includes them.
+  std::vector<Alarm> certificate_alarms = {};
 };
 
 ClusterStatus StatusOf(Member& member);

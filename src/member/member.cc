@@ -11,6 +11,7 @@
 #include "src/cluster/node/relocation.h"
 #include "src/commands/request.h"
 #include "src/member/alarms.h"
+#include "src/member/certificate_watch.h"
 #include "src/member/disk_use.h"
 #include "src/member/lone_directory.h"
 #include "src/member/member_place.h"
@@ -90,6 +91,10 @@ absl::StatusOr<std::unique_ptr<Member>> Member::Open(MemberOptions options) {
 // Listen first, so that no database is created if the address is in use.
 absl::Status Member::OpenAll() {
   LISSOM_ASSIGN_OR_RETURN(tls_, net::TlsContext::Load(options_.tls.directory));
+  if (tls_ != nullptr) {
+    certificates_ = std::make_unique<CertificateWatch>(*tls_, *options_.clock,
+                                                       *options_.log);
+  }
   std::shared_ptr<FileSystem>& files = options_.db.file_system;
   if (files == nullptr) files = FileSystem::Posix();
   LISSOM_RETURN_IF_ERROR(cluster::CheckIsNoPart(*files, options_.directory));
@@ -120,6 +125,7 @@ absl::Status Member::OpenAll() {
   if (has_any_port)
     LISSOM_RETURN_IF_ERROR(CheckIsAlone(*db_, options_.address));
   LISSOM_RETURN_IF_ERROR(OpenNode(std::move(join)));
+  if (certificates_ != nullptr) certificates_->Start();
   LISSOM_RETURN_IF_ERROR(node_->Start(transport_));
   return transport_.Start(
       *watch_,
@@ -216,6 +222,7 @@ std::string Member::DescribeAbsent() const {
                           .not_connected = MissingLinks(),
                           .reports = Reports()};
   status.map = map();
+  status.certificate_alarms = CertificateAlarms();
   std::string text = DescribeUnhealthy(status);
   const cluster::Location location = {.address = options_.advertised(),
                                       .rack = options_.rack,
@@ -246,12 +253,19 @@ absl::Status Member::ReloadCertificates() {
   LISSOM_ASSIGN_OR_RETURN(const bool distrusts, tls_->Reload());
   // Open links may rely on the authority that was removed.
   if (distrusts) transport_.Reconnect();
+  certificates_->LogAlarms();
   return absl::OkStatus();
+}
+
+std::vector<Alarm> Member::CertificateAlarms() const {
+  if (certificates_ == nullptr) return {};
+  return certificates_->Alarms();
 }
 
 absl::Status Member::Close() {
   constexpr absl::Duration kTimeToFinish = absl::Seconds(3);
   closed_ = true;
+  if (certificates_ != nullptr) certificates_->Stop();
   if (node_ != nullptr) node_->Retire(kTimeToFinish);
   transport_.Stop();
   if (node_ != nullptr) node_->Stop();

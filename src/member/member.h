@@ -38,6 +38,9 @@
 
 namespace lissom {
 
+struct Alarm;
+class CertificateWatch;
+
 class Member final {
  public:
   using Done = cluster::Node::Done;
@@ -165,6 +168,8 @@ class Member final {
   const std::shared_ptr<net::TlsContext>& tls() const { return tls_; }
   // As Cluster::ReloadCertificates.
   absl::Status ReloadCertificates();
+  // CertificateWatch::Alarms. Without TLS there are none.
+  std::vector<Alarm> CertificateAlarms() const;
 
  private:
   explicit Member(MemberOptions options);
@@ -179,6 +184,7 @@ class Member final {
 
   // Each field uses those above it. Close stops them in reverse order.
   std::shared_ptr<net::TlsContext> tls_;
+  std::unique_ptr<CertificateWatch> certificates_;  // Null: there is no TLS.
   std::unique_ptr<DB> db_;
   links::TcpTransport transport_;
   std::unique_ptr<cluster::Node> node_;

@@ -189,6 +189,10 @@ void AddSecurityFlags(tools::Arguments app, Flags& flags) {
                 "The servers that need a certificate. A plus joins several "
                 "names of one server: db1+10.0.0.1,db2+10.0.0.2.")
       .ValueName("A,B,C");
+  app.AddOption("--valid-days", flags.valid_days,
+                "How long these certificates last. Apple's systems accept at "
+                "most 823. (default: 800)")
+      .ValueName("N");
 }
 
 void AddBackupFlags(tools::Arguments app, Flags& flags) {

@@ -47,6 +47,7 @@ struct Flags {
   bool allow_plain_clients = false;
   std::string make_certificates;
   std::string names;
+  std::string valid_days;
 
   std::string sweep_interval;
 

@@ -2,17 +2,21 @@
 
 #include <vector>
 
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "lissom/clock.h"
 #include "src/net/tls/certificates.h"
 #include "util/status_macros.h"
+#include "util/strings.h"
 
 namespace lissom::server {
 
 absl::Status ParseTls(const Flags& flags, LissomdOptions* options) {
-  if (!flags.names.empty()) {
-    return UsageError("--names", "it needs --make-certificates");
+  if (!flags.names.empty() || !flags.valid_days.empty()) {
+    return UsageError(flags.names.empty() ? "--valid-days" : "--names",
+                      "it needs --make-certificates");
   }
   if (flags.tls_dir.empty() &&
       (flags.allow_plain_links || flags.allow_plain_clients)) {
@@ -33,6 +37,18 @@ absl::StatusOr<std::string> RunMakeCertificates(const Flags& flags) {
   }
   net::CertificateOrder order = {.directory = flags.make_certificates,
                                  .now = Clock::System()->Now()};
+  if (!flags.valid_days.empty()) {
+    constexpr int kMaxDays = 20 * 365;  // The life of an authority.
+    int days = 0;
+    if (!absl::SimpleAtoi(flags.valid_days, &days) || days < 1 ||
+        days > kMaxDays) {
+      return UsageError(
+          "--valid-days",
+          absl::StrCat("\"", Escape(flags.valid_days),
+                       "\" is not a whole number from 1 to ", kMaxDays));
+    }
+    order.lifetime = days * absl::Hours(24);
+  }
   for (const absl::string_view server : absl::StrSplit(flags.names, ',')) {
     const std::vector<std::string> names = absl::StrSplit(server, '+');
     order.servers.push_back(names);

@@ -24,7 +24,9 @@ struct CertificateOrder {
   std::vector<std::vector<std::string>> servers = {};
   absl::Time now = {};
   // Of the servers' certificates. A new authority always lasts 20 years.
-  absl::Duration lifetime = absl::Hours(10 * 365 * 24);
+  // Apple's systems refuse a server whose certificate is valid for over 825
+  // days.
+  absl::Duration lifetime = absl::Hours(800 * 24);
 };
 
 // Uses the authority in the directory, or creates one if there is none. Returns

@@ -21,6 +21,14 @@ absl::Time EndOf(const X509* certificate) {
   return absl::FromTM(end, absl::UTCTimeZone());
 }
 
+absl::Time EarliestEndOf(const std::vector<Certificate>& certificates) {
+  absl::Time end = absl::InfiniteFuture();
+  for (const Certificate& certificate : certificates) {
+    end = std::min(end, EndOf(certificate.get()));
+  }
+  return end;
+}
+
 void Configure(SSL_CTX* context) {
   if (SSL_CTX_get_min_proto_version(context) < TLS1_2_VERSION) {
     SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
@@ -60,8 +68,10 @@ absl::StatusOr<absl::Time> VerifyOwn(SSL_CTX* context, int purpose) {
   return end;
 }
 
-// Gives `context` the certificate and the key in `directory`.
-absl::Status UseOwnFiles(const std::string& directory, SSL_CTX* context) {
+// Gives `context` the certificate and the key in `directory`. Returns the
+// earliest expiry in tls.crt.
+absl::StatusOr<absl::Time> UseOwnFiles(const std::string& directory,
+                                       SSL_CTX* context) {
   LISSOM_ASSIGN_OR_RETURN(const std::vector<Certificate> chain,
                           ReadCertificates(directory + "/tls.crt"));
   LISSOM_ASSIGN_OR_RETURN(const PrivateKey key,
@@ -76,7 +86,7 @@ absl::Status UseOwnFiles(const std::string& directory, SSL_CTX* context) {
   for (size_t i = 1; ok && i < chain.size(); ++i) {
     ok = SSL_CTX_add1_chain_cert(context, chain[i].get()) == 1;
   }
-  if (ok) return absl::OkStatus();
+  if (ok) return EarliestEndOf(chain);
   return absl::InvalidArgumentError(
       absl::StrCat(directory, "/tls.crt cannot be used: ", TakeOpenSslError()));
 }
@@ -86,7 +96,7 @@ absl::Status UseOwnFiles(const std::string& directory, SSL_CTX* context) {
 struct TlsContext::Loaded {
   Owned<SSL_CTX, SSL_CTX_free> context;
   std::vector<Certificate> authorities;
-  absl::Time expires;
+  Ends ends;
 
   bool Trusts(const Certificate& authority) const {
     return std::any_of(authorities.begin(), authorities.end(),
@@ -111,14 +121,15 @@ absl::StatusOr<std::shared_ptr<const TlsContext::Loaded>> TlsContext::Read(
       return absl::InternalError(TakeOpenSslError());
     }
   }
-  LISSOM_RETURN_IF_ERROR(UseOwnFiles(directory, context));
+  loaded->ends.authorities = EarliestEndOf(loaded->authorities);
+  LISSOM_ASSIGN_OR_RETURN(loaded->ends.own, UseOwnFiles(directory, context));
   for (const int purpose : {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT}) {
     const absl::StatusOr<absl::Time> end = VerifyOwn(context, purpose);
     if (!end.ok()) {
       return absl::InvalidArgumentError(
           absl::StrCat(directory, "/tls.crt ", end.status().message()));
     }
-    loaded->expires = *end;
+    loaded->ends.needed = *end;
   }
   return std::shared_ptr<const Loaded>(std::move(loaded));
 }
@@ -141,7 +152,9 @@ absl::StatusOr<bool> TlsContext::Reload() {
       [&](const Certificate& authority) { return now->Trusts(authority); });
 }
 
-absl::Time TlsContext::expires() const { return loaded()->expires; }
+absl::Time TlsContext::expires() const { return ends().needed; }
+
+TlsContext::Ends TlsContext::ends() const { return loaded()->ends; }
 
 std::shared_ptr<ssl_ctx_st> TlsContext::current() const {
   const std::shared_ptr<const Loaded> now = loaded();

@@ -37,6 +37,14 @@ class TlsContext {
   // When the current certificate expires, or one that vouches for it.
   absl::Time expires() const;
 
+  struct Ends {
+    absl::Time own;          // The earliest expiry in tls.crt.
+    absl::Time authorities;  // The same for ca.crt.
+    absl::Time needed;       // expires().
+  };
+  Ends ends() const;
+  const std::string& directory() const { return directory_; }
+
   // For TlsSession.
   std::shared_ptr<ssl_ctx_st> current() const;
 

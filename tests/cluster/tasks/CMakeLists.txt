@@ -7,6 +7,7 @@ endfunction()
 
 lissom_task_test(addresses)
 lissom_task_test(backup)
+lissom_task_test(certificates)
 lissom_task_test(clients)
 lissom_task_test(spares)
 lissom_task_test(stop)

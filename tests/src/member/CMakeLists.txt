@@ -1,4 +1,5 @@
 lissom_test(ask_others_test DEPS lissom::member THREADS)
+lissom_test(certificate_watch_test DEPS lissom::member THREADS)
 lissom_test(changes_test DEPS lissom::member THREADS)
 lissom_test(cluster_status_test DEPS lissom::member)
 lissom_test(cluster_test DEPS lissom::member ALONE THREADS)
