@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -112,16 +113,14 @@ std::string WhatIsLeft(Member& member) {
   return std::string(member.AwaitSettled(absl::ZeroDuration()).message());
 }
 
-}  // namespace
-
-ClusterStatus StatusOf(Member& member) {
+// All but `to_do`.
+ClusterStatus FactsOf(Member& member) {
   const absl::Status ready = member.AwaitReady(absl::ZeroDuration());
   absl::string_view problem = ready.message();
   absl::ConsumePrefix(&problem, "nothing was written: ");  // For calls.
   // Read the map last, so that it contains all servers that the lists name.
   ClusterStatus status = {.self = member.self(),
                           .problem = std::string(problem),
-                          .to_do = ready.ok() ? WhatIsLeft(member) : "",
                           .down = member.DownServers(),
                           .not_connected = member.MissingLinks(),
                           .reports = member.Reports(),
@@ -138,6 +137,18 @@ ClusterStatus StatusOf(Member& member) {
   status.alarms = FindAlarms(status);
   return status;
 }
+
+}  // namespace
+
+ClusterStatus StatusOf(Member& member) {
+  const bool was_ready = member.ready();
+  std::string to_do = was_ready ? WhatIsLeft(member) : "it has just started";
+  ClusterStatus status = FactsOf(member);
+  if (status.problem.empty()) status.to_do = std::move(to_do);
+  return status;
+}
+
+std::vector<Alarm> AlarmsOf(Member& member) { return FactsOf(member).alarms; }
 
 std::string ToJson(const ClusterStatus& status) {
   const cluster::Map none;

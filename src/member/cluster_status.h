@@ -68,6 +68,8 @@ struct ClusterStatus {
 };
 
 ClusterStatus StatusOf(Member& member);
+// Only ClusterStatus::alarms, which costs less.
+std::vector<Alarm> AlarmsOf(Member& member);
 
 // Bytes that are not valid UTF-8, as in the name of a rack, are replaced.
 std::string ToJson(const ClusterStatus& status);

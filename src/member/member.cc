@@ -10,8 +10,9 @@
 #include "src/cluster/backup/backup_part.h"
 #include "src/cluster/node/relocation.h"
 #include "src/commands/request.h"
+#include "src/member/alarm_log.h"
 #include "src/member/alarms.h"
-#include "src/member/certificate_watch.h"
+#include "src/member/certificate_alarms.h"
 #include "src/member/disk_use.h"
 #include "src/member/lone_directory.h"
 #include "src/member/member_place.h"
@@ -91,10 +92,6 @@ absl::StatusOr<std::unique_ptr<Member>> Member::Open(MemberOptions options) {
 // Listen first, so that no database is created if the address is in use.
 absl::Status Member::OpenAll() {
   LISSOM_ASSIGN_OR_RETURN(tls_, net::TlsContext::Load(options_.tls.directory));
-  if (tls_ != nullptr) {
-    certificates_ = std::make_unique<CertificateWatch>(*tls_, *options_.clock,
-                                                       *options_.log);
-  }
   std::shared_ptr<FileSystem>& files = options_.db.file_system;
   if (files == nullptr) files = FileSystem::Posix();
   LISSOM_RETURN_IF_ERROR(cluster::CheckIsNoPart(*files, options_.directory));
@@ -125,8 +122,10 @@ absl::Status Member::OpenAll() {
   if (has_any_port)
     LISSOM_RETURN_IF_ERROR(CheckIsAlone(*db_, options_.address));
   LISSOM_RETURN_IF_ERROR(OpenNode(std::move(join)));
-  if (certificates_ != nullptr) certificates_->Start();
   LISSOM_RETURN_IF_ERROR(node_->Start(transport_));
+  alarm_log_ = std::make_unique<AlarmLog>([this] { return AlarmsOf(*this); },
+                                          *options_.clock, *options_.log);
+  alarm_log_->Start();
   return transport_.Start(
       *watch_,
       {.context = tls_, .allow_plain = options_.tls.allow_plain_links});
@@ -254,19 +253,18 @@ absl::Status Member::ReloadCertificates() {
   LISSOM_ASSIGN_OR_RETURN(const bool distrusts, tls_->Reload());
   // Open links may rely on the authority that was removed.
   if (distrusts) transport_.Reconnect();
-  certificates_->LogAlarms();
   return absl::OkStatus();
 }
 
 std::vector<Alarm> Member::CertificateAlarms() const {
-  if (certificates_ == nullptr) return {};
-  return certificates_->Alarms();
+  if (tls_ == nullptr) return {};
+  return FindCertificateAlarms(*tls_, options_.clock->Now());
 }
 
 absl::Status Member::Close() {
   constexpr absl::Duration kTimeToFinish = absl::Seconds(3);
   closed_ = true;
-  if (certificates_ != nullptr) certificates_->Stop();
+  alarm_log_.reset();
   if (node_ != nullptr) node_->Retire(kTimeToFinish);
   transport_.Stop();
   if (node_ != nullptr) node_->Stop();

@@ -39,7 +39,7 @@
 namespace lissom {
 
 struct Alarm;
-class CertificateWatch;
+class AlarmLog;
 
 class Member final {
  public:
@@ -174,7 +174,7 @@ class Member final {
   const std::shared_ptr<net::TlsContext>& tls() const { return tls_; }
   // As Cluster::ReloadCertificates.
   absl::Status ReloadCertificates();
-  // CertificateWatch::Alarms. Without TLS there are none.
+  // FindCertificateAlarms. Without TLS there are none.
   std::vector<Alarm> CertificateAlarms() const;
 
  private:
@@ -190,11 +190,11 @@ class Member final {
 
   // Each field uses those above it. Close stops them in reverse order.
   std::shared_ptr<net::TlsContext> tls_;
-  std::unique_ptr<CertificateWatch> certificates_;  // Null: there is no TLS.
   std::unique_ptr<DB> db_;
   links::TcpTransport transport_;
   std::unique_ptr<cluster::Node> node_;
   std::optional<LinkWatch> watch_;
+  std::unique_ptr<AlarmLog> alarm_log_;
 };
 
 }  // namespace lissom

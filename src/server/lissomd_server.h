@@ -79,7 +79,7 @@ class LissomdServer final {
   const std::shared_ptr<Users> users_;  // May be null.
   const std::shared_ptr<Logger> log_;
   std::shared_ptr<SlowDisk> slow_disk_;  // Null: DEBUG is not allowed.
-  std::unique_ptr<Monitor> monitor_;  // Null: there is no HTTP.
+  std::unique_ptr<Monitor> monitor_;     // Null: there is no HTTP.
 };
 
 }  // namespace lissom::server

@@ -207,7 +207,8 @@ constexpr char kNoDebugError[] =
     "ERR DEBUG command not allowed: start lissomd with --enable-debug";
 
 void RunDebugDisk(Invocation& call) {
-  if (call.server.delay_syncs == nullptr) return call.reply.Error(kNoDebugError);
+  if (call.server.delay_syncs == nullptr)
+    return call.reply.Error(kNoDebugError);
   const std::optional<int64_t> delay = resp::ParseInteger(call.arguments[2]);
   if (!delay.has_value() || *delay < 0) {
     return call.reply.Error("ERR a delay is a number of milliseconds");

@@ -1,5 +1,6 @@
-// SlowDisk is a file system whose syncs can be made slow on purpose. The command
-// DEBUG DISK uses it, so that tests need no special privileges for that.
+// SlowDisk is a file system whose syncs can be made slow on purpose. The
+// command DEBUG DISK uses it, so that tests need no special privileges for
+// that.
 //
 // Threads: thread-safe. It outlives its files.
 #ifndef LISSOM_SRC_SERVER_SLOW_DISK_H_

@@ -73,12 +73,14 @@ absl::Status KillEachServer(absl::Duration time, CheckedCluster& cluster) {
 
 absl::Status SlowDownDisk(absl::Duration time, CheckedCluster& cluster) {
   constexpr size_t kSlow = 3;
-  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RedisClient> client,
-                          RedisClient::Connect(cluster.servers().address(kSlow)));
+  LISSOM_ASSIGN_OR_RETURN(
+      const std::unique_ptr<RedisClient> client,
+      RedisClient::Connect(cluster.servers().address(kSlow)));
   const auto has_alarm = [&client] {
     const RedisClient::Reply status = client->Ask({"LISSOM", "STATUS", "TEXT"});
-    return status.ok() && absl::StrContains(status->value_or(""),
-                                            absl::StrCat("disk of server ", kSlow));
+    return status.ok() &&
+           absl::StrContains(status->value_or(""),
+                             absl::StrCat("disk of server ", kSlow));
   };
   CheckedWriters writers = cluster.StartWriters("slow");
   const auto count_writes = [&] {
@@ -94,9 +96,10 @@ absl::Status SlowDownDisk(absl::Duration time, CheckedCluster& cluster) {
     Progress progress(label, 0);
     LISSOM_RETURN_IF_ERROR(client->Ask({"DEBUG", "DISK", "1500"}).status());
     LISSOM_RETURN_IF_ERROR(
-        WaitUntil("no alarm names the slow disk", absl::Minutes(1), has_alarm));
-    PrintFact(label, absl::StrCat("each sync takes 1.5 s; the alarm comes after ",
-                                  HumanSeconds(progress.seconds())));
+        WaitUntil("an alarm names the slow disk", absl::Minutes(1), has_alarm));
+    PrintFact(label,
+              absl::StrCat("each sync takes 1.5 s; the alarm comes after ",
+                           HumanSeconds(progress.seconds())));
   }
   Pass(label, absl::Seconds(1));  // The writes that it had begun end.
   count_writes();
@@ -107,7 +110,7 @@ absl::Status SlowDownDisk(absl::Duration time, CheckedCluster& cluster) {
                          WithCommas(healthy), " before"));
   LISSOM_RETURN_IF_ERROR(client->Ask({"DEBUG", "DISK", "0"}).status());
   LISSOM_RETURN_IF_ERROR(cluster.EndWriters(writers));
-  return WaitUntil("the alarm stays", absl::Minutes(1),
+  return WaitUntil("the alarm is over", absl::Minutes(1),
                    [&] { return !has_alarm(); });
 }
 

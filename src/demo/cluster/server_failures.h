@@ -14,6 +14,10 @@ namespace lissom::tools {
 // started again. Then all keys are read.
 absl::Status KillEachServer(absl::Duration time, CheckedCluster& cluster);
 
+// The disk of one server becomes slow while clients write. Compares their
+// writes in `time` before and after.
+absl::Status SlowDownDisk(absl::Duration time, CheckedCluster& cluster);
+
 // One server is down while `keys` keys are written. Afterwards it must receive
 // the writes that it has missed.
 absl::Status MissWrites(size_t keys, CheckedCluster& cluster);

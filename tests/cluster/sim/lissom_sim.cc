@@ -107,7 +107,8 @@ SimulationOptions OptionsOf(const Flags& flags, uint64_t seed) {
           .length = absl::Seconds(flags.seconds),
           .faults = !flags.calm && flags.lasting == "nothing",
           .changes = flags.changes,
-          .voters = flags.voters || LastingFaultOf(flags.lasting) >= LastingFault::Kind::kSlowDisk,
+          .voters = flags.voters || LastingFaultOf(flags.lasting) >=
+                                        LastingFault::Kind::kSlowDisk,
           .database = eventual ? Database::kEventual : Database::kStrong,
           .values = flags.values,
           .left_out = left_out,

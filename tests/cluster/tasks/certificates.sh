@@ -17,6 +17,6 @@ await grep -q "$alarm" server1.log
 
 reload() { kill -HUP "${pid_of[1]}"; }
 from_manual security.md renew >/dev/null
-await grep -q 'no certificate expires' server1.log
+await grep -q 'is over: certificate_expiring' server1.log
 [[ $(status) == *'is ready'* && $(status) != *ALARM* ]] || fail "the alarm stays"
 stop 1

@@ -1,4 +1,4 @@
-#include "src/member/certificate_watch.h"
+#include "src/member/certificate_alarms.h"
 
 #include <atomic>
 #include <memory>
@@ -8,13 +8,14 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "src/member/alarm_log.h"
 #include "src/member/member_metrics.h"
 #include "src/member/status_page.h"
 #include "tests/src/member/test_member.h"
 #include "tests/src/net/tls/test_certificates.h"
 #include "util/manual_clock.h"
 
-namespace lissom::certificate_watch_test {
+namespace lissom::certificate_alarms_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -43,13 +44,18 @@ struct Lines final : Logger {
   std::vector<std::string> lines;
 };
 
-class CertificateWatchTest : public testing::Test {
+class CertificateAlarmsTest : public testing::Test {
  protected:
+  AlarmLog Watch(const net::TlsContext& tls) {
+    return AlarmLog(
+        [this, &tls] { return FindCertificateAlarms(tls, clock_.Now()); },
+        clock_, log_);
+  }
   // Returns the lines that are logged after `time`.
-  std::vector<std::string> After(absl::Duration time, CertificateWatch& watch) {
+  std::vector<std::string> After(absl::Duration time, AlarmLog& watch) {
     clock_.Advance(time);
     log_.lines.clear();
-    watch.LogAlarms();
+    watch.Update();
     return log_.lines;
   }
 
@@ -59,10 +65,10 @@ class CertificateWatchTest : public testing::Test {
   Lines log_;
 };
 
-TEST_F(CertificateWatchTest, WarnsDailyForThirtyDaysAndFollowsAReload) {
+TEST_F(CertificateAlarmsTest, WarnsDailyForThirtyDaysAndFollowsAReload) {
   const std::string own = Make(ours_, "old", 31 * kDay);
   const auto tls = net::TlsContext::Load(own).value();
-  CertificateWatch watch(*tls, clock_, log_);
+  AlarmLog watch = Watch(*tls);
   EXPECT_THAT(After(kDay / 2, watch), IsEmpty());
   const auto warning = ElementsAre(
       MatchesRegex("ALARM certificate_expiring: .*/tls.crt expires on 2.*"));
@@ -70,32 +76,35 @@ TEST_F(CertificateWatchTest, WarnsDailyForThirtyDaysAndFollowsAReload) {
   EXPECT_THAT(After(kDay / 2, watch), IsEmpty());
   EXPECT_THAT(After(kDay / 2, watch), warning);
   EXPECT_THAT(After(29 * kDay, watch),
-              ElementsAre(HasSubstr("ALARM certificate_expired: ")));
+              ElementsAre(HasSubstr("ALARM certificate_expired: "),
+                          HasSubstr("is over: certificate_expiring")));
 
   const std::string renewed = Make(ours_, "new", 100 * kDay);
   net::CopyFile("tls.crt", renewed, own);
   net::CopyFile("tls.key", renewed, own);
   ASSERT_TRUE(tls->Reload().ok());
-  EXPECT_THAT(After({}, watch), ElementsAre(HasSubstr("no certificate")));
+  EXPECT_THAT(After({}, watch),
+              ElementsAre(HasSubstr("is over: certificate_expired")));
   EXPECT_THAT(After(2 * kDay, watch), IsEmpty());
 }
 
-TEST_F(CertificateWatchTest, WatchesItsAuthority) {
+TEST_F(CertificateAlarmsTest, WatchesItsAuthority) {
   const auto tls = net::TlsContext::Load(
       Make(ours_, "db", 100 * kDay, kAuthorityLife - 10 * kDay));
-  CertificateWatch watch(*tls.value(), clock_, log_);
+  AlarmLog watch = Watch(*tls.value());
   EXPECT_THAT(After({}, watch),
               ElementsAre(MatchesRegex(".*_expiring: .*/ca.crt expires.*")));
   EXPECT_THAT(After(11 * kDay, watch),
-              ElementsAre(MatchesRegex(".*_expired: .*/ca.crt expired.*")));
+              ElementsAre(MatchesRegex(".*_expired: .*/ca.crt expired.*"),
+                          HasSubstr("is over")));
 }
 
-TEST_F(CertificateWatchTest, AnExpiredAuthorityThatItDoesNotNeedIsAWarning) {
+TEST_F(CertificateAlarmsTest, AnExpiredAuthorityThatItDoesNotNeedIsAWarning) {
   const std::string own = Make(ours_, "db", 100 * kDay);
   net::AddAuthority(
       Make(files_.path() + "/other", "db", kDay, kAuthorityLife + kDay), own);
   const auto tls = net::TlsContext::Load(own).value();
-  CertificateWatch watch(*tls, clock_, log_);
+  AlarmLog watch = Watch(*tls);
   EXPECT_THAT(After({}, watch),
               ElementsAre(MatchesRegex(".*_expiring: .*/ca.crt expired.*")));
 }
@@ -116,7 +125,7 @@ struct ExpiryLog final : Logger {
   std::atomic<bool> has_line = false;
 };
 
-TEST_F(CertificateWatchTest, AServerShowsTheAlarmsAndIsNotSettledAfterTheEnd) {
+TEST_F(CertificateAlarmsTest, AServerShowsTheAlarmsAndIsNotSettledAfterTheEnd) {
   const auto clock = std::make_shared<ClockAhead>();
   const auto log = std::make_shared<ExpiryLog>();
   Directory directory("127.0.0.1:0");
@@ -144,4 +153,4 @@ TEST_F(CertificateWatchTest, AServerShowsTheAlarmsAndIsNotSettledAfterTheEnd) {
 }
 
 }  // namespace
-}  // namespace lissom::certificate_watch_test
+}  // namespace lissom::certificate_alarms_test
