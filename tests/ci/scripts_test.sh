@@ -80,6 +80,26 @@ undo
 seq 100000 >src/large.cc
 refuses '.ci/long tidy-programs' .ci/fits
 undo
+
+# What tidy-changes has passed is read again if the source, a header or a setting changes.
+echo 'int more;' | tee -a util/divide.cc >>db/flush/flush.cc
+commit
+DEV=false refuses FAILED .ci/long tidy-changes
+both='db/flush/flush.cc util/divide.cc'
+prints "$both" .ci/changes sources tidy-engine
+.ci/long tidy-changes >/dev/null
+commit
+prints '' .ci/changes sources tidy-engine
+prints "$both" .ci/changes sources tidy-engine "$(.ci/base tidy-engine)"
+for file in util/divide.cc util/divide.h; do
+  echo '// A comment.' >>$file
+  prints util/divide.cc .ci/changes sources tidy-engine
+  undo
+done
+echo '# A setting.' >>.clang-tidy
+prints "$both" .ci/changes sources tidy-engine
+undo
+
 git checkout -q --orphan rewritten
 commit
 prints all .ci/base asan
