@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "db/checkpoint/checkpoint.h"
 #include "db/follower/update_feed.h"
 #include "db/jobs/manifest_wait.h"
@@ -434,6 +435,12 @@ Metrics DbImpl::GetMetrics(const Family* family) {
 
 absl::StatusOr<std::string> DbImpl::GetProperty(const Family* family,
                                                 std::string_view name) {
+  if (name == "lissom.database-id") {  // It is no function of the metrics.
+    if (closed()) return ClosedError();
+    const FileId id = parts_.versions->PinState().state.database_id;
+    return absl::StrCat(absl::Hex(id.high, absl::kZeroPad16),
+                        absl::Hex(id.low, absl::kZeroPad16));
+  }
   const Keyspace& keyspace =
       family == nullptr ? families_.default_keyspace() : family->keyspace();
   const Metrics metrics = GetMetrics(family);

@@ -344,6 +344,12 @@ Metrics ReadOnlyDb::GetMetrics(const Family* family) {
 absl::StatusOr<std::string> ReadOnlyDb::GetProperty(const Family* family,
                                                     std::string_view name) {
   const Ref<const FollowerState> state = State();
+  if (name == "lissom.database-id") {  // As in DbImpl.
+    if (closed()) return ClosedError();
+    const FileId& id = state->manifest->database_id;
+    return absl::StrCat(absl::Hex(id.high, absl::kZeroPad16),
+                        absl::Hex(id.low, absl::kZeroPad16));
+  }
   const ShownTree* const tree =
       state->TreeOf(family == nullptr ? 0 : family->id);
   if (tree == nullptr) return DroppedFamilyError();

@@ -307,6 +307,9 @@ class Repairer {
     LISSOM_RETURN_IF_ERROR(SetTables());
     LISSOM_RETURN_IF_ERROR(NameMergeOperators());
     if (state.last_family != 0) state.features |= kColumnFamilies;
+    // Whoever relies on what was written, such as a server of a cluster, sees
+    // by the id that this is no longer the same database.
+    if (!job_.hurt().empty()) state.database_id = job_.NewFileId();
     state.manifest_number = state.next_file_number++;
     if (logs_ != nullptr) LeaveOutLogs(state);
     return lost_.Commit(state, job_.NewFileId(),
