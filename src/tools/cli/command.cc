@@ -658,8 +658,8 @@ absl::StatusOr<std::unique_ptr<DB>> Cli::OpenToWrite(const ToWrite& how) const {
     LISSOM_RETURN_IF_ERROR(CheckFamily());
   }
   absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options, directory_);
-  if (db.ok() && changes_keys_ && !force_) {
-    LISSOM_RETURN_IF_ERROR(CheckNotOfServer(**db, directory_));
+  if (db.ok() && changes_keys_) {
+    LISSOM_RETURN_IF_ERROR(PrepareChange(**db, directory_, force_));
   }
   const auto is_guessed = [this](const auto& family) {
     return !BlobSizeOf(family.first).has_value();

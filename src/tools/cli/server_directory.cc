@@ -7,7 +7,7 @@
 
 namespace lissom::tools {
 
-absl::Status CheckNotOfServer(DB& db, const std::string& directory) {
+absl::Status PrepareChange(DB& db, const std::string& directory, bool force) {
   // The value is checked, too: a list of words may have the same keys.
   const std::string value = db.Get("sdirectory").value_or("");
   Decoder decoder(value);
@@ -18,9 +18,10 @@ absl::Status CheckNotOfServer(DB& db, const std::string& directory) {
   if (!is_directory || !(db.Get("snumbers").ok() || db.Get("smap").ok())) {
     return absl::OkStatus();
   }
+  if (force) return db.Put({.sync = true}, "schanged", "");
   return absl::FailedPreconditionError(absl::StrCat(
       directory,
-      ": this is the directory of a lissomd, which may not start after a "
+      ": this is the directory of a lissomd, which does not start after a "
       "change; write through the server, or give --force"));
 }
 

@@ -1,6 +1,6 @@
 // The directory of a lissomd is a database, too. But the server gives its keys
-// a meaning (src/cluster/record/FORMAT.md): after a change from outside it may
-// refuse to start, or disagree with the other servers.
+// a meaning (src/cluster/record/FORMAT.md): after a change from outside it
+// would disagree with the other servers, so it refuses to start.
 #ifndef LISSOM_SRC_TOOLS_CLI_SERVER_DIRECTORY_H_
 #define LISSOM_SRC_TOOLS_CLI_SERVER_DIRECTORY_H_
 
@@ -12,11 +12,13 @@
 
 namespace lissom::tools {
 
-// kFailedPrecondition: `db` has the keys that every server stores about itself.
-// If they cannot be read, it is taken for an ordinary database.
-absl::Status CheckNotOfServer(DB& db, const std::string& directory);
+// Call it before the first change of `db`. If that has the keys that every
+// server stores about itself, the result is kFailedPrecondition; with `force`
+// it stores a key that tells the server of the change instead. If those keys
+// cannot be read, `db` is taken for an ordinary database.
+absl::Status PrepareChange(DB& db, const std::string& directory, bool force);
 
-// Adds --force, with which the caller leaves that check out.
+// Adds --force.
 void AddForceForServers(Arguments verb, bool& force);
 
 }  // namespace lissom::tools

@@ -6,6 +6,7 @@
 #include <charconv>
 #include <clocale>
 #include <cstdlib>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -99,12 +100,14 @@ class PipeLines final : public LineSource {
 
 class Session {
  public:
-  // Commands that change keys fail with `may_change`, unless that is OK.
-  Session(Cli& cli, DB& db, ColumnFamily family, absl::Status may_change)
+  // `prepare` is called before the first change of a key. If it fails, all
+  // changes fail with its error.
+  Session(Cli& cli, DB& db, ColumnFamily family,
+          std::function<absl::Status()> prepare)
       : cli_(cli),
         db_(db),
         family_(std::move(family)),
-        may_change_(std::move(may_change)) {}
+        prepare_(std::move(prepare)) {}
 
   // Executes one line. Its error is the command's; the session goes on.
   absl::Status Execute(std::string_view line) {
@@ -183,6 +186,11 @@ class Session {
     return nullptr;
   }
 
+  absl::Status MayChange() {
+    if (prepare_ != nullptr) may_change_ = std::exchange(prepare_, nullptr)();
+    return may_change_;
+  }
+
   static std::string FormOf(const Command& command) {
     const bool is_alone = *command.words == '\0';
     return absl::StrCat(command.name, is_alone ? "" : " ", command.words);
@@ -222,12 +230,12 @@ class Session {
   }
 
   absl::Status Put(const Words& words) {
-    LISSOM_RETURN_IF_ERROR(may_change_);
+    LISSOM_RETURN_IF_ERROR(MayChange());
     return db_.Put(WriteOptions(), family_, words[0], words[1]);
   }
 
   absl::Status Delete(const Words& words) {
-    LISSOM_RETURN_IF_ERROR(may_change_);
+    LISSOM_RETURN_IF_ERROR(MayChange());
     if (!knows_families_ && IsNotFound(db_.Get(family_, words[0]).status())) {
       MentionOtherFamilies();
     }
@@ -235,13 +243,13 @@ class Session {
   }
 
   absl::Status DeleteRange(const Words& words) {
-    LISSOM_RETURN_IF_ERROR(may_change_);
+    LISSOM_RETURN_IF_ERROR(MayChange());
     MentionOtherFamilies();
     return db_.DeleteRange(WriteOptions(), family_, words[0], words[1]);
   }
 
   absl::Status Merge(const Words& words) {
-    LISSOM_RETURN_IF_ERROR(may_change_);
+    LISSOM_RETURN_IF_ERROR(MayChange());
     const bool is_number = words.size() == 3;
     if (is_number && words[0] != "--number") return WrongForm(*Find("merge"));
     LISSOM_ASSIGN_OR_RETURN(const std::string key,
@@ -343,7 +351,8 @@ class Session {
   Cli& cli_;
   DB& db_;
   ColumnFamily family_;
-  const absl::Status may_change_;
+  std::function<absl::Status()> prepare_;  // Null: it was called.
+  absl::Status may_change_;
   bool knows_families_ = false;
   bool has_quit_ = false;
 };
@@ -377,10 +386,10 @@ absl::Status Shell(Cli& cli, const ShellFlags& flags) {
       const std::unique_ptr<DB> db,
       flags.read_only ? cli.OpenToRead() : cli.OpenToWrite({}));
   LISSOM_ASSIGN_OR_RETURN(ColumnFamily family, cli.FamilyIn(*db));
-  Session session(cli, *db, std::move(family),
-                  flags.read_only || flags.force
-                      ? absl::OkStatus()
-                      : CheckNotOfServer(*db, cli.directory()));
+  Session session(cli, *db, std::move(family), [&] {
+    return flags.read_only ? absl::OkStatus()
+                           : PrepareChange(*db, cli.directory(), flags.force);
+  });
   const bool terminal = isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1;
   std::unique_ptr<LineSource> lines;
   if (terminal) {
