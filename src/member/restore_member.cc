@@ -1,11 +1,13 @@
 #include "src/member/restore_member.h"
 
+#include <memory>
 #include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "lissom/file_system.h"
 #include "src/cluster/node/node_place.h"
+#include "src/cluster/restore/repair_space.h"
 #include "src/cluster/restore/restore.h"
 #include "src/cluster/restore/restore_plan.h"
 #include "src/cluster/restore/restore_source.h"
@@ -26,7 +28,9 @@ absl::StatusOr<std::string> RestoreMember(MemberOptions options,
   }
   LISSOM_ASSIGN_OR_RETURN(
       std::vector<cluster::RestoreSource> sources,
-      cluster::OpenSources(options.db.file_system, restore.sources));
+      cluster::OpenSources(options.db.file_system, restore.sources,
+                           std::make_shared<cluster::RepairSpace>(
+                               options.db.file_system, options.directory)));
   LISSOM_ASSIGN_OR_RETURN(const cluster::RestorePlan plan,
                           cluster::RestorePlan::Make(std::move(sources)));
   options.copies = options.copies.value_or(plan.map().copies);

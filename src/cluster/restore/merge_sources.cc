@@ -11,6 +11,7 @@
 #include "lissom/iterator.h"
 #include "src/cluster/record/strong_record.h"
 #include "src/cluster/record/versions.h"
+#include "src/cluster/restore/source_damage.h"
 #include "src/cluster/store/stored_keys.h"
 #include "util/status_macros.h"
 
@@ -65,25 +66,33 @@ class MergedKey {
 // Merges the hash slots that one old and one new partition have in common.
 class SlotsMerger {
  public:
-  SlotsMerger(const RestorePlan& plan, uint32_t first, uint32_t end) {
-    const PartitionNumber old =
-        plan.map().PartitionOf(static_cast<HashSlot>(first));
+  SlotsMerger(const RestorePlan& plan, uint32_t first, uint32_t end)
+      : plan_(plan),
+        old_(plan.map().PartitionOf(static_cast<HashSlot>(first))) {
     ReadOptions options;
     options.fill_cache = false;
     options.iterate_upper_bound = SlotPrefix(end);
     for (size_t i = 0; i < plan.sources().size(); ++i) {
       const RestoreSource& source = plan.sources()[i];
-      cursors_.push_back({.path = &source.path,
-                          .use = plan.UseOf(i, old),
-                          .it = source.db->NewIterator(options)});
+      const SourceView view =
+          ViewOfSource(source, SlotPrefix(first), SlotPrefix(end));
+      if (view.has_damage) damaged_.push_back(i);
+      cursors_.push_back({.source = i,
+                          .use = plan.UseOf(i, old_),
+                          .it = view.db.NewIterator(options)});
       cursors_.back().it->Seek(SlotPrefix(first));
     }
+  }
+
+  // Run returns only the first error, and other sources may have one, too.
+  ~SlotsMerger() {
+    for (const Cursor& each : cursors_) each.it->status().IgnoreError();
   }
 
   // `last` is the stamp of the partition's last record so far.
   absl::Status Run(Stamp* last, TakeRecord take, MergeCounts* counts) {
     while (true) {
-      LISSOM_RETURN_IF_ERROR(RemoveEnded());
+      LISSOM_RETURN_IF_ERROR(RemoveEnded(counts));
       if (cursors_.empty()) return absl::OkStatus();
       std::string_view lowest = cursors_.front().it->key();
       for (const Cursor& each : cursors_) {
@@ -102,16 +111,18 @@ class SlotsMerger {
 
  private:
   struct Cursor {
-    const std::string* path = nullptr;
+    size_t source = 0;
     RestorePlan::Use use = RestorePlan::Use::kNothing;
     std::unique_ptr<Iterator> it = nullptr;
   };
 
-  absl::Status RemoveEnded() {
+  absl::Status RemoveEnded(MergeCounts* counts) {
     for (const Cursor& each : cursors_) {
-      if (!each.it->Valid() && !each.it->status().ok()) {
-        return SourceError(*each.path, each.it->status());
+      if (each.it->Valid() || each.it->status().ok()) continue;
+      if (absl::IsDataLoss(each.it->status())) {
+        counts->damaged_source = each.source;
       }
+      return SourceError(plan_.sources()[each.source].path, each.it->status());
     }
     std::erase_if(cursors_,
                   [](const Cursor& each) { return !each.it->Valid(); });
@@ -124,20 +135,68 @@ class SlotsMerger {
     const RestorePlan::Use needed = merged->is_eventual()
                                         ? RestorePlan::Use::kEventualRecords
                                         : RestorePlan::Use::kAllRecords;
+    std::vector<size_t> hurt = FindHurt(key);
+    std::vector<const Cursor*> doubtful;
+    bool has_malformed = false;
     for (const Cursor& each : cursors_) {
       if (each.it->key() != key) continue;
       if (each.use < needed) {
         ++counts->ignored;
+      } else if (!plan_.sources()[each.source].doubt.empty() ||
+                 std::find(hurt.begin(), hurt.end(), each.source) !=
+                     hurt.end()) {
+        doubtful.push_back(&each);
       } else {
-        absl::Status status = each.it->PrepareValue();
-        if (status.ok()) status = merged->Add(each.it->value());
-        if (!status.ok()) return SourceError(*each.path, status);
+        LISSOM_ASSIGN_OR_RETURN(const bool is_added, Add(each, merged, counts));
+        if (!is_added) hurt.push_back(each.source);
+        has_malformed = has_malformed || !is_added;
       }
-      each.it->Next();
+    }
+    if ((has_malformed || !doubtful.empty()) &&
+        (merged->is_eventual() || !plan_.HasEnoughCopies(old_, hurt))) {
+      counts->has_lost_malformed |= has_malformed;
+      for (const Cursor* each : doubtful) {
+        LISSOM_ASSIGN_OR_RETURN(const bool is_added,
+                                Add(*each, merged, counts));
+        counts->has_lost_malformed |= !is_added;
+      }
+    }
+    for (const Cursor& each : cursors_) {
+      if (each.it->key() == key) each.it->Next();
     }
     return absl::OkStatus();
   }
 
+  // Returns the sources that may lack changes of `key` because of damage.
+  std::vector<size_t> FindHurt(const std::string& key) const {
+    std::vector<size_t> hurt;
+    for (const size_t source : damaged_) {
+      if (IsHurt(plan_.sources()[source], key, key)) hurt.push_back(source);
+    }
+    return hurt;
+  }
+
+  // Returns false if the record is malformed.
+  absl::StatusOr<bool> Add(const Cursor& cursor, MergedKey* merged,
+                           MergeCounts* counts) const {
+    const std::string& path = plan_.sources()[cursor.source].path;
+    const std::string_view key = cursor.it->key();
+    const bool is_record = SlotOfRecord(key).has_value();
+    if (is_record) {
+      const absl::Status status = merged->Add(cursor.it->value());
+      if (status.ok()) return true;
+      if (!absl::IsDataLoss(status)) return SourceError(path, status);
+    }
+    MergeCounts::Malformed& malformed = counts->malformed[path];
+    if (malformed.count++ == 0) {
+      malformed.first_key = is_record ? KeyOfRecord(key) : key;
+    }
+    return false;
+  }
+
+  const RestorePlan& plan_;
+  const PartitionNumber old_;
+  std::vector<size_t> damaged_;  // The sources with damage in these hash slots.
   std::vector<Cursor> cursors_;
 };
 

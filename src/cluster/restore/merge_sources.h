@@ -7,12 +7,20 @@
 // begin at 1. Old vector clocks name servers that it does not have, and could
 // cover its new events. Siblings keep their order and their times.
 //
+// Where a source is damaged, or was changed from outside, it may have a value
+// whose delete the others have swept. So its strong records are used only if
+// the others are too few.
+//
 // A deleted key gets no record: all copies in the new cluster are equal, so
 // none has a value that a tombstone would have to replace.
 #ifndef LISSOM_SRC_CLUSTER_RESTORE_MERGE_SOURCES_H_
 #define LISSOM_SRC_CLUSTER_RESTORE_MERGE_SOURCES_H_
 
+#include <cstddef>
 #include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
 #include <string_view>
 
 #include "absl/functional/function_ref.h"
@@ -27,6 +35,16 @@ struct MergeCounts {
   uint64_t strong = 0;  // Keys.
   uint64_t eventual = 0;
   uint64_t ignored = 0;  // Records that the plan does not use.
+
+  // The records that could be read but not decoded, by the path of the source.
+  struct Malformed {
+    uint64_t count = 0;
+    std::string first_key = {};
+  };
+  std::map<std::string, Malformed> malformed = {};
+  bool has_lost_malformed = false;  // The other copies of one are too few.
+  // After kDataLoss: the index of the source whose files are damaged.
+  std::optional<size_t> damaged_source = std::nullopt;
 };
 
 // The ballot of the restored records. Their owners must store it as promised.

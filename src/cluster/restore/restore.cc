@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -19,6 +20,8 @@
 #include "src/cluster/record/strong_record.h"
 #include "src/cluster/record/versions.h"
 #include "src/cluster/restore/merge_sources.h"
+#include "src/cluster/restore/source_damage.h"
+#include "src/cluster/store/outside_change.h"
 #include "src/cluster/store/store.h"
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/store/stored_map.h"
@@ -26,6 +29,7 @@
 #include "util/hash.h"
 #include "util/random.h"
 #include "util/status_macros.h"
+#include "util/strings.h"
 
 namespace lissom::cluster {
 namespace {
@@ -33,14 +37,19 @@ namespace {
 constexpr char kLostAndFound[] = "lost+found";  // A new file system has it.
 
 // Returns whether the directory exists.
-absl::StatusOr<bool> CheckTargetIsEmpty(FileSystem& files,
-                                        const std::string& directory) {
+absl::StatusOr<bool> CheckTargetIsEmpty(const RestorePlan& plan,
+                                        const RestoreTarget& target) {
+  FileSystem& files = *target.db.file_system;
+  const std::string& directory = target.directory;
   LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(directory));
   if (info.type == FileInfo::Type::kAbsent) return false;
   if (info.type == FileInfo::Type::kDirectory) {
     LISSOM_ASSIGN_OR_RETURN(std::vector<std::string> names,
                             files.ListDirectory(directory));
     std::erase(names, kLostAndFound);
+    for (const RestoreSource& source : plan.sources()) {
+      if (source.is_repaired) std::erase(names, RepairSpace::kName);
+    }
     if (names.empty()) return true;
   }
   return absl::FailedPreconditionError(absl::StrCat(
@@ -142,8 +151,58 @@ absl::Status WriteRestoredRecords(const RestorePlan& plan, const Map& map,
   return db.Flush();
 }
 
+// Returns sentences that say what is damaged or missing, and what follows from
+// that. Sets `may_have_lost` if the operator has to accept it.
+std::vector<std::string> DescribeLoss(const RestorePlan& plan,
+                                      const MergeCounts& counts,
+                                      bool* may_have_lost) {
+  std::vector<std::string> lines;
+  for (const RestoreSource& source : plan.sources()) {
+    if (!source.hurt.empty()) lines.push_back(DescribeDamage(source));
+  }
+  // Without any eventual key, the cluster evidently does not use that database.
+  const bool has_lost_eventual = !lines.empty() && counts.eventual != 0;
+  for (const auto& [path, malformed] : counts.malformed) {
+    lines.push_back(
+        absl::StrCat(path, " is damaged: ", malformed.count,
+                     " of its records cannot be decoded, first that of \"",
+                     Escape(malformed.first_key), "\"."));
+  }
+  lines.insert(lines.end(), plan.risks().begin(), plan.risks().end());
+  if (counts.has_lost_malformed) {
+    lines.emplace_back(
+        "Keys whose records cannot be decoded may be missing or have older "
+        "values.");
+  }
+  if (has_lost_eventual) {
+    lines.emplace_back(
+        "Writes to the eventual database are missing if only a damaged copy "
+        "had them.");
+  }
+  *may_have_lost =
+      !plan.risks().empty() || counts.has_lost_malformed || has_lost_eventual;
+  if (!lines.empty() && !*may_have_lost) {
+    lines.emplace_back("The other copies have all strong keys of the damage.");
+  }
+  return lines;
+}
+
+absl::Status CheckLossIsAccepted(const RestorePlan& plan,
+                                 const RestoreTarget& target,
+                                 const MergeCounts& counts) {
+  bool may_have_lost = false;
+  const std::vector<std::string> lines =
+      DescribeLoss(plan, counts, &may_have_lost);
+  if (!may_have_lost || target.accept_loss) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "nothing was restored, because acknowledged writes may be missing. ",
+      absl::StrJoin(lines, " "), " To go on, add --accept-loss"));
+}
+
 absl::Status FillTarget(const RestorePlan& plan, const Map& map,
-                        ServerNumber self, DB& db, MergeCounts* counts) {
+                        const RestoreTarget& target, DB& db,
+                        MergeCounts* counts) {
+  const ServerNumber self = target.self;
   LISSOM_RETURN_IF_ERROR(StorePlace(
       db, {.directory = map.servers[self - 1].directory,
            .failure = absl::DataLossError(
@@ -151,6 +210,8 @@ absl::Status FillTarget(const RestorePlan& plan, const Map& map,
                "directory, and restore again"),
            .accepted = map.level}));
   LISSOM_RETURN_IF_ERROR(WriteRestoredRecords(plan, map, self, db, counts));
+  LISSOM_RETURN_IF_ERROR(CheckLossIsAccepted(plan, target, *counts));
+  LISSOM_RETURN_IF_ERROR(StoreDatabaseId(db));
   LISSOM_RETURN_IF_ERROR(
       StorePlace(db, {.map = std::make_shared<const Map>(map)}));
   LISSOM_RETURN_IF_ERROR(ForgetFailure(db));
@@ -161,8 +222,9 @@ std::string RestoreReport(const RestorePlan& plan, const Map& map,
                           const RestoreTarget& target,
                           const MergeCounts& counts) {
   std::string report;
-  for (const std::string& risk : plan.risks()) {
-    absl::StrAppend(&report, risk, "\n");
+  bool may_have_lost = false;
+  for (const std::string& line : DescribeLoss(plan, counts, &may_have_lost)) {
+    absl::StrAppend(&report, line, "\n");
   }
   if (counts.ignored != 0) {
     absl::StrAppend(&report,
@@ -180,8 +242,30 @@ std::string RestoreReport(const RestorePlan& plan, const Map& map,
       ".\n");
 }
 
+absl::StatusOr<std::string> TryToRestore(const RestorePlan& plan,
+                                         const RestoreTarget& target,
+                                         MergeCounts* counts) {
+  LISSOM_ASSIGN_OR_RETURN(const bool has_existed,
+                          CheckTargetIsEmpty(plan, target));
+  LISSOM_RETURN_IF_ERROR(CheckLossIsAccepted(plan, target, *counts));
+  const Map map = CreateRestoredCluster(plan, target);
+  Options options = target.db;
+  options.create_if_missing = true;
+  options.error_if_exists = true;
+  LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<DB> db,
+                          DB::Open(options, target.directory));
+  const absl::Status status =
+      Guarded([&] { return FillTarget(plan, map, target, *db, counts); });
+  if (status.ok()) return RestoreReport(plan, map, target, *counts);
+  db.reset();
+  ClearTarget(target, has_existed);
+  return status;
+}
+
 }  // namespace
 
+// A server reads only its share of the sources, so it finds damage on the way.
+// It then repairs that source, and begins again.
 absl::StatusOr<std::string> Restore(const RestorePlan& plan,
                                     const RestoreTarget& target) {
   if (target.map.servers.size() > 1 && target.id.empty()) {
@@ -189,27 +273,18 @@ absl::StatusOr<std::string> Restore(const RestorePlan& plan,
         "a restore for several servers needs --restore-id: a word that is the "
         "same for all of them, and that no earlier restore had");
   }
-  LISSOM_ASSIGN_OR_RETURN(
-      const bool has_existed,
-      CheckTargetIsEmpty(*target.db.file_system, target.directory));
-  if (!plan.risks().empty() && !target.accept_loss) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "nothing was restored, because acknowledged writes may be missing. ",
-        absl::StrJoin(plan.risks(), " "), " To go on, add --accept-loss"));
+  std::vector<RestoreSource> sources = plan.sources();
+  while (true) {
+    LISSOM_ASSIGN_OR_RETURN(const RestorePlan present,
+                            RestorePlan::Make(sources));
+    MergeCounts counts;
+    absl::StatusOr<std::string> report = TryToRestore(present, target, &counts);
+    if (!counts.damaged_source.has_value()) return report;
+    RestoreSource& damaged = sources[*counts.damaged_source];
+    if (damaged.is_repaired || damaged.space == nullptr) return report;
+    const absl::Status status = RepairSource(&damaged);
+    if (!status.ok()) return SourceError(damaged.path, status);
   }
-  const Map map = CreateRestoredCluster(plan, target);
-  Options options = target.db;
-  options.create_if_missing = true;
-  options.error_if_exists = true;
-  LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<DB> db,
-                          DB::Open(options, target.directory));
-  MergeCounts counts;
-  const absl::Status status =
-      Guarded([&] { return FillTarget(plan, map, target.self, *db, &counts); });
-  if (status.ok()) return RestoreReport(plan, map, target, counts);
-  db.reset();
-  ClearTarget(target, has_existed);
-  return status;
 }
 
 }  // namespace lissom::cluster

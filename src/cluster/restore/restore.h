@@ -28,13 +28,13 @@ struct RestoreTarget {
   Map map = {};     // The first map of a cluster that does not exist yet.
   ServerNumber self = 0;
   std::string id = {};       // RestoreOptions::id.
-  bool accept_loss = false;  // Go on although the plan has risks.
+  bool accept_loss = false;  // Go on although writes may be missing.
   FeatureLevel level = kMaxLevel;
 };
 
 // Returns a report for the operator, in lines. After an error the target is as
 // it was. kFailedPrecondition: the target is not empty, a record needs a higher
-// feature level, or the plan has risks, which the message names.
+// feature level, or writes may be missing, and the message says which.
 // kInvalidArgument: there are several servers, and no id.
 // Others: those of MergeSources, and of the target's database.
 absl::StatusOr<std::string> Restore(const RestorePlan& plan,

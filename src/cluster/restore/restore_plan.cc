@@ -8,6 +8,8 @@
 #include "absl/strings/str_join.h"
 #include "src/cluster/map/check_step.h"
 #include "src/cluster/map/sweep_step.h"
+#include "src/cluster/restore/source_damage.h"
+#include "src/cluster/store/stored_keys.h"
 #include "util/hash.h"
 #include "util/status_macros.h"
 
@@ -92,10 +94,12 @@ RestorePlan::RestorePlan(std::vector<RestoreSource> sources)
     if (source.map->version > map_->version) map_ = source.map;
   }
   if (!IsBackup()) FindStaleSources();
+  FindDoubtfulSources();
   FindMissingServers();
   FindNeededSweeps();
   FindCopiesBeforeSweeps();
-  if (!risks_.empty()) FindWeakPartitions();
+  if (!risks_.empty() && map_->cluster != 0) FindWeakPartitions();
+  FindSharedDamage();
 }
 
 RestorePlan::Use RestorePlan::UseOf(size_t source,
@@ -142,6 +146,7 @@ void RestorePlan::FindStaleSources() {
     const RestoreSource& source = sources_[i];
     if (is_stale(source)) {
       states_[i] = has_others ? State::kIgnored : State::kOld;
+      if (source.has_lost_map) continue;  // FindDoubtfulSources names it.
       risks_.push_back(absl::StrCat(
           source.path, has_others ? " is ignored" : " is stale", ": server ",
           source.server,
@@ -156,7 +161,19 @@ void RestorePlan::FindStaleSources() {
   }
 }
 
+void RestorePlan::FindDoubtfulSources() {
+  for (size_t i = 0; i < sources_.size(); ++i) {
+    if (sources_[i].doubt.empty()) continue;
+    if (states_[i] == State::kCurrent) states_[i] = State::kOld;
+    risks_.push_back(absl::StrCat(sources_[i].path, " ", sources_[i].doubt,
+                                  states_[i] == State::kIgnored
+                                      ? ", and is ignored."
+                                      : ", so it may lack writes."));
+  }
+}
+
 void RestorePlan::FindMissingServers() {
+  if (map_->cluster == 0) return;  // No source has a map.
   std::vector<ServerNumber> missing;
   const std::optional<PartLabel>& label = sources_.front().label;
   if (label.has_value()) {
@@ -225,12 +242,14 @@ void RestorePlan::FindCopiesBeforeSweeps() {
 // write or move the partition without a majority of these replicas. A moving
 // replica needs both of its servers (rule S3), and two learners could have
 // outvoted the replicas that are here.
-bool RestorePlan::HasEnoughCopies(PartitionNumber partition) const {
+bool RestorePlan::HasEnoughCopies(PartitionNumber partition,
+                                  const std::vector<size_t>& without) const {
   ServerSet present;
   ServerSet with_copy;
   for (size_t i = 0; i < sources_.size(); ++i) {
     const RestoreSource& source = sources_[i];
     if (states_[i] != State::kCurrent ||
+        std::find(without.begin(), without.end(), i) != without.end() ||
         LastSweepOf(*source.map, partition) < LastSweepOf(*map_, partition)) {
       continue;
     }
@@ -283,6 +302,36 @@ void RestorePlan::FindWeakPartitions() {
         "Every partition has a majority of its copies. Only writes to the "
         "eventual database may be missing, if fewer owners had them.");
   }
+}
+
+// The number of hurt sources rises only where a range begins. So it is enough
+// to look at these keys, and at the beginnings of partitions.
+void RestorePlan::FindSharedDamage() {
+  std::vector<PartitionNumber> weak;
+  for (PartitionNumber p = 0; p < map_->partitions.size(); ++p) {
+    const std::string begin = SlotPrefix(map_->FirstSlotOf(p));
+    const std::string end = SlotPrefix(map_->FirstSlotOf(p + 1));
+    const auto is_weak = [&](const RestoreSource::Range& range) {
+      if (range.last < begin || range.first >= end) return false;
+      const std::string& key = std::max(range.first, begin);
+      std::vector<size_t> hurt;
+      for (size_t i = 0; i < sources_.size(); ++i) {
+        if (IsHurt(sources_[i], key, key)) hurt.push_back(i);
+      }
+      return !HasEnoughCopies(p, hurt);
+    };
+    const auto has_weak = [&](const RestoreSource& source) {
+      return std::any_of(source.hurt.begin(), source.hurt.end(), is_weak);
+    };
+    if (std::any_of(sources_.begin(), sources_.end(), has_weak)) {
+      weak.push_back(p);
+    }
+  }
+  if (weak.empty()) return;
+  risks_.push_back(absl::StrCat(
+      "In ", PartitionsText(weak, *map_),
+      " too few copies of the damaged keys are intact: they may be missing or "
+      "have older values, and deleted ones may come back."));
 }
 
 }  // namespace lissom::cluster

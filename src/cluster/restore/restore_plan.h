@@ -7,6 +7,8 @@
 // - A partition has its strong writes if a majority of its replicas is there.
 //   Otherwise the newest records may be missing, also tombstones.
 // - An eventual write may have been acknowledged by a single server.
+// - A source does not count where it is damaged, and nowhere if it was changed
+//   from outside.
 //
 // These records are ignored, because their tombstones may be gone:
 //
@@ -46,14 +48,20 @@ class RestorePlan {
   enum class Use : uint8_t { kNothing, kEventualRecords, kAllRecords };
   Use UseOf(size_t source, PartitionNumber partition) const;
 
+  // Whether the sources have all strong writes of the partition, even without
+  // those whose indexes are in `without`.
+  bool HasEnoughCopies(PartitionNumber partition,
+                       const std::vector<size_t>& without = {}) const;
+
   // Sentences that say what is missing or ignored, and what follows from that.
-  // Empty: the sources have every acknowledged write.
+  // Empty: the sources have every acknowledged write, except for eventual ones
+  // that only a damaged source had.
   const std::vector<std::string>& risks() const { return risks_; }
   // It is equal for equal sources, whatever their paths and their order are.
   uint64_t Fingerprint() const;
 
  private:
-  // kOld: other servers remember a later state of the directory.
+  // kOld: the directory may lack writes that its server has acknowledged.
   enum class State : uint8_t { kCurrent, kOld, kIgnored };
 
   explicit RestorePlan(std::vector<RestoreSource> sources);
@@ -64,7 +72,8 @@ class RestorePlan {
   void FindNeededSweeps();
   void FindCopiesBeforeSweeps();
   void FindWeakPartitions();
-  bool HasEnoughCopies(PartitionNumber partition) const;
+  void FindDoubtfulSources();
+  void FindSharedDamage();
 
   std::vector<RestoreSource> sources_;
   std::shared_ptr<const Map> map_;

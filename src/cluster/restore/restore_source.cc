@@ -4,9 +4,12 @@
 #include <cstddef>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "lissom/status.h"
 #include "src/cluster/node/standing.h"
+#include "src/cluster/restore/source_damage.h"
+#include "src/cluster/store/outside_change.h"
 #include "src/cluster/store/stored_map.h"
 #include "util/status_macros.h"
 
@@ -60,6 +63,29 @@ absl::Status ReadSourceHeartbeats(RestoreSource* source) {
   return status.ok() ? table.Load(stored) : status;
 }
 
+// Returns a label with the id 0 for a part whose file BACKUP is damaged.
+absl::StatusOr<std::optional<PartLabel>> ReadSourceLabel(
+    FileSystem& files, const std::string& path) {
+  absl::StatusOr<std::optional<PartLabel>> label = ReadLabel(files, path);
+  const bool is_damaged =
+      absl::IsDataLoss(label.status()) &&
+      absl::StrContains(label.status().message(), "file BACKUP is damaged");
+  if (is_damaged) return std::optional(PartLabel());
+  return label;
+}
+
+// The map of a part names its backup, but not the servers that have a part.
+PartLabel LabelOf(const Map& map, ServerNumber server) {
+  PartLabel label = {.name = map.backup,
+                     .id = map.backup_id,
+                     .cluster = map.cluster,
+                     .server = server};
+  for (const Server& each : map.servers) {
+    if (each.state != Server::State::kGone) label.parts.push_back(each.number);
+  }
+  return label;
+}
+
 absl::Status ReadSourcePlace(RestoreSource* source) {
   LISSOM_ASSIGN_OR_RETURN(const StoredPlace place, ReadPlace(*source->db));
   if (place.map == nullptr || place.map->cluster == 0) {
@@ -71,12 +97,12 @@ absl::Status ReadSourcePlace(RestoreSource* source) {
   source->directory = place.directory;
   source->server = FindDirectory(*place.map, place.directory);
   source->has_failed = !place.failure.ok();
-  source->sequence = source->db->LatestSequence();
   if (source->server == 0) {
     return absl::DataLossError("its map does not have its own server");
   }
   if (!source->label.has_value()) return ReadSourceHeartbeats(source);
-  const PartLabel& label = *source->label;
+  PartLabel& label = *source->label;
+  if (label.id == 0) label = LabelOf(*place.map, source->server);
   if (label.id == place.map->backup_id && label.cluster == place.map->cluster &&
       label.server == source->server) {
     return absl::OkStatus();
@@ -84,34 +110,102 @@ absl::Status ReadSourcePlace(RestoreSource* source) {
   return absl::DataLossError("its file BACKUP belongs to another part");
 }
 
+absl::Status ReadSource(FileSystem& files, RestoreSource* source) {
+  source->sequence = source->db->LatestSequence();
+  LISSOM_ASSIGN_OR_RETURN(OutsideTraces traces,
+                          FindOutsideTraces(*source->db, files, source->path));
+  // A part is a checkpoint, and the repair of this restore changes the id, too.
+  if (source->label.has_value() || source->is_repaired) {
+    traces.has_other_id = false;
+  }
+  source->doubt = traces.Describe();
+  absl::Status status = ReadSourcePlace(source);
+  source->has_lost_map =
+      (source->is_repaired || traces.was_repaired) &&
+      (absl::IsDataLoss(status) || absl::IsInvalidArgument(status));
+  return source->has_lost_map ? absl::OkStatus() : status;
+}
+
 absl::Status OpenSource(const std::shared_ptr<FileSystem>& files,
                         RestoreSource* source) {
   if (!source->label.has_value()) {
     LISSOM_RETURN_IF_ERROR(CheckServerHasStopped(*files, source->path));
   }
-  Options options;  // There may be many sources, and each is read only once.
-  options.file_system = files;
-  options.block_cache_size = size_t{8} << 20;
-  options.max_open_files = 64;
-  LISSOM_ASSIGN_OR_RETURN(source->db, DB::OpenReadOnly(options, source->path));
-  return ReadSourcePlace(source);
+  const auto open = [&]() -> absl::Status {
+    LISSOM_ASSIGN_OR_RETURN(
+        source->db, DB::OpenReadOnly(OptionsOfSource(files), source->path));
+    return ReadSource(*files, source);
+  };
+  absl::Status status = open();
+  // Without a detail the files are intact, but what they say does not fit.
+  if (!absl::IsDataLoss(status) || !DetailOf(status).has_value() ||
+      source->space == nullptr) {
+    return status;
+  }
+  LISSOM_RETURN_IF_ERROR(RepairSource(source));
+  return ReadSource(*files, source);
+}
+
+// A part gets the map of another part of its backup. Any other source can no
+// longer show how old it is, or which partitions it had.
+absl::Status ReplaceLostMaps(std::vector<RestoreSource>& sources) {
+  const auto other = std::find_if(
+      sources.begin(), sources.end(),
+      [](const RestoreSource& each) { return !each.has_lost_map; });
+  std::shared_ptr<const Map> map;
+  if (other == sources.end()) {
+    LISSOM_ASSIGN_OR_RETURN(Map alone, FixedMap({.addresses = {"unknown"}}));
+    map = std::make_shared<const Map>(std::move(alone));
+  } else {
+    map = other->map;
+  }
+  for (size_t i = 0; i < sources.size(); ++i) {
+    RestoreSource& source = sources[i];
+    if (!source.has_lost_map) continue;
+    source.map = map;
+    source.heartbeats.reset();
+    const PartLabel label = source.label.value_or(PartLabel());
+    const Server* const server = map->Find(label.server);
+    if (label.cluster == map->cluster && server != nullptr) {
+      source.server = server->number;
+      source.directory = server->directory;
+      source.has_lost_map = false;
+    } else {
+      source.server = 0;
+      source.directory = label.server != 0 ? label.server : i + 1;
+      source.doubt = "has lost its map of the cluster";
+    }
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
 
+// There may be many sources, and each is read only once.
+Options OptionsOfSource(std::shared_ptr<FileSystem> files) {
+  Options options;
+  options.file_system = std::move(files);
+  options.block_cache_size = size_t{8} << 20;
+  options.max_open_files = 64;
+  return options;
+}
+
 absl::StatusOr<std::vector<RestoreSource>> OpenSources(
     const std::shared_ptr<FileSystem>& files,
-    const std::vector<std::string>& paths) {
+    const std::vector<std::string>& paths,
+    const std::shared_ptr<RepairSpace>& space) {
   std::vector<RestoreSource> sources;
   for (const std::string& given : paths) {
     for (const std::string& path : PartsOrSelf(*files, given)) {
       RestoreSource& source = sources.emplace_back();
       source.path = path;
-      LISSOM_ASSIGN_OR_RETURN(source.label, ReadLabel(*files, path));
+      source.space = space;
+      LISSOM_ASSIGN_OR_RETURN(source.label, ReadSourceLabel(*files, path));
       const absl::Status status = OpenSource(files, &source);
       if (!status.ok()) return SourceError(path, status);
     }
   }
+  LISSOM_RETURN_IF_ERROR(ReplaceLostMaps(sources));
   return sources;
 }
 

@@ -16,6 +16,7 @@
 #include "src/cluster/backup/backup_part.h"
 #include "src/cluster/control/heartbeats.h"
 #include "src/cluster/map/map.h"
+#include "src/cluster/restore/repair_space.h"
 
 namespace lissom::cluster {
 
@@ -28,16 +29,37 @@ struct RestoreSource {
   std::optional<PartLabel> label = std::nullopt;  // Set if it is a part.
   std::optional<HeartbeatTable> heartbeats = std::nullopt;
   uint64_t sequence = 0;  // Of the last write of its database.
+  std::shared_ptr<RepairSpace> space = nullptr;  // Null: damage is an error.
   std::shared_ptr<DB> db = nullptr;
+
+  // Why any of its keys may be wrong, such as "was repaired". Empty: none is.
+  std::string doubt = {};
+  // Its own map was lost. Then `server` is 0, and `map` is only a stand-in.
+  bool has_lost_map = false;
+
+  // RepairSource sets these.
+  struct Range {  // Of stored keys. Both ends belong to it.
+    std::string first = {};
+    std::string last = {};
+  };
+  bool is_repaired = false;      // `db` is a repaired copy.
+  std::vector<Range> hurt = {};  // Where that may lack changes of records.
+  std::shared_ptr<DB> damaged_db = nullptr;  // Null: it does not even open.
 };
 
+// The options with which the databases of sources are opened.
+Options OptionsOfSource(std::shared_ptr<FileSystem> files);
+
 // Opens `paths`. A directory with parts of a backup stands for these parts.
+// A source that does not open is repaired in `space`.
 // kInvalidArgument: a path has no server of a cluster. kFailedPrecondition: a
-// server is running in it. kDataLoss: it is incomplete or damaged.
+// server is running in it. kDataLoss: it is incomplete, or damaged and `space`
+// is null.
 // kUnimplemented: a later version has written it.
 absl::StatusOr<std::vector<RestoreSource>> OpenSources(
     const std::shared_ptr<FileSystem>& files,
-    const std::vector<std::string>& paths);
+    const std::vector<std::string>& paths,
+    const std::shared_ptr<RepairSpace>& space = nullptr);
 
 // Returns `error` with a message that names the source.
 absl::Status SourceError(const std::string& path, const absl::Status& error);

@@ -334,13 +334,15 @@ TEST(OperatorInput, BackupsAndRestores) {
                  })},
       {"an incomplete part", "is an incomplete part",
        with_copy("server-1.unfinished", [](const fs::path&) {})},
-      {"a damaged label", "its file BACKUP is damaged",
-       with_copy(
-           "part",
-           [](const fs::path& copy) { fs::resize_file(copy / "BACKUP", 20); })},
       {"a damaged part", "part is damaged",
        with_copy("part",
-                 [](const fs::path& copy) { fs::remove(copy / "CURRENT"); })},
+                 [](const fs::path& copy) {
+                   for (const auto& file : fs::directory_iterator(copy)) {
+                     if (!file.path().filename().string().starts_with("MANIF"))
+                       continue;
+                     fs::resize_file(file.path(), 20);
+                   }
+                 })},
       {"a running server", "Stop that server first",
        WithFlags({"--restore", old.directory()})},
       {"a target that is not empty", "is not an empty directory",
