@@ -4,7 +4,7 @@ lissom_library(member
     ask_others.cc cluster.cc cluster_status.cc directory_log.cc link_watch.cc lone_directory.cc member.cc
     host_address.cc member_options.cc member_place.cc numeric_address.cc rejoin.cc restore_member.cc
     callback_thread.cc cluster_keys.cc key_operations.cc
-    cluster_scan.cc
+    changed_directory.cc cluster_scan.cc
     member_metrics.cc overview.cc prometheus.cc settling.cc status_page.cc
   DEPS lissom::cluster_node lissom::cluster_restore lissom::commands lissom::links)
 target_link_libraries(lissom_member PRIVATE nlohmann_json::nlohmann_json)

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "src/cluster/map/majority.h"
@@ -136,7 +137,8 @@ void AddDamage(const ClusterStatus& status, Alarms* alarms) {
                                 report.unreadable_slots, " hash slots"),
            .advice = absl::StrCat("check its disk. If other servers have "
                                   "copies, start it with --rejoin ",
-                                  server)});
+                                  server,
+                                  "; otherwise save the rest with --restore")});
     }
     if (report.damaged_records != 0) {
       alarms->push_back(
@@ -204,6 +206,19 @@ void AddNoSweeps(const ClusterStatus& status, Alarms* alarms) {
   }
 }
 
+// The words are those of LoneStart::WhyWaiting.
+void AddLoneStart(const ClusterStatus& status, Alarms* alarms) {
+  if (status.map->servers.size() != 1 ||
+      !absl::StrContains(status.problem, "that it is to join")) {
+    return;
+  }
+  alarms->push_back({.name = "join_unanswered",
+                     .server = status.self,
+                     .text = status.problem,
+                     .advice = "start that server; or, to keep this one alone, "
+                               "start it without --join"});
+}
+
 using AddAlarms = void (*)(const ClusterStatus&, Alarms*);
 constexpr AddAlarms kAlarmKinds[] = {
     AddNoMajority,     //
@@ -216,6 +231,7 @@ constexpr AddAlarms kAlarmKinds[] = {
     AddNearlyFull,     //
     AddNoSpare,        //
     AddNoSweeps,       //
+    AddLoneStart,      //
 };
 
 // --- Servers that catch up ---------------------------------------------------

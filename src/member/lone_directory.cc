@@ -1,7 +1,5 @@
 #include "src/member/lone_directory.h"
 
-#include <string>
-
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "lissom/logger.h"
@@ -18,18 +16,22 @@ absl::Status CheckLoneDirectory(const MemberOptions& options,
   question.tls = options.tls;
   question.only_cluster = true;
   absl::Status answer = AskOthers(question, absl::Seconds(2));
-  if (answer.ok()) return answer;
-  if (!absl::IsUnavailable(answer) && !absl::IsFailedPrecondition(answer))
-    return answer;
-  const std::string text = absl::StrCat(
+  if (absl::IsUnavailable(answer)) {
+    options.log->Log(
+        LogLevel::kWarning,
+        absl::StrCat(options.directory, " was started alone before, and ",
+                     answer.message(),
+                     ". This server is not ready until that one "
+                     "answers. To keep it alone, leave out --join"));
+    return absl::OkStatus();
+  }
+  if (!absl::IsFailedPrecondition(answer)) return answer;
+  return absl::FailedPreconditionError(absl::StrCat(
       options.directory,
       " was started alone before, so it is a cluster of its own, and ",
       answer.message(),
       ". To join, name a new directory. To keep this one and its keys, leave "
-      "out --join");
-  if (!absl::IsUnavailable(answer)) return absl::FailedPreconditionError(text);
-  options.log->Log(LogLevel::kWarning, text);
-  return absl::OkStatus();
+      "out --join"));
 }
 
 }  // namespace lissom

@@ -1,7 +1,8 @@
 // A directory that began as a cluster of its own cannot join another cluster:
 // its keys would be lost, or mixed with those of the others. But the first
 // server of a cluster may be told to join the servers that are yet to join it.
-// Only the other server can tell the two cases apart.
+// Only the other server can tell the two cases apart. This check refuses the
+// start if that answers at once. Otherwise the node asks on: see LoneStart.
 #ifndef LISSOM_SRC_MEMBER_LONE_DIRECTORY_H_
 #define LISSOM_SRC_MEMBER_LONE_DIRECTORY_H_
 

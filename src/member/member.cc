@@ -9,8 +9,10 @@
 #include "lissom/status.h"
 #include "src/cluster/backup/backup_part.h"
 #include "src/cluster/node/relocation.h"
+#include "src/cluster/store/outside_change.h"
 #include "src/commands/request.h"
 #include "src/member/alarms.h"
+#include "src/member/changed_directory.h"
 #include "src/member/disk_use.h"
 #include "src/member/lone_directory.h"
 #include "src/member/member_place.h"
@@ -117,9 +119,12 @@ absl::Status Member::OpenAll() {
                                    "; this server joins as a new one"));
     join = std::move(rejoin->join);
   }
+  LISSOM_RETURN_IF_ERROR(CheckIsUnchanged(*db_, *files, options_.directory));
   if (has_any_port)
     LISSOM_RETURN_IF_ERROR(CheckIsAlone(*db_, options_.address));
   LISSOM_RETURN_IF_ERROR(OpenNode(std::move(join)));
+  // A server must start with a full disk, too. The next start tries again.
+  cluster::StoreDatabaseId(*db_).IgnoreError();
   LISSOM_RETURN_IF_ERROR(node_->Start(transport_));
   return transport_.Start(
       *watch_,
@@ -153,7 +158,12 @@ absl::Status Member::OpenNode(std::optional<cluster::JoinOptions> rejoins) {
       .backup_directory = options_.backup_directory,
       .file_system = options_.db.file_system};
   node.contacts = options_.servers;
-  if (!options_.join.empty()) node.contacts.push_back(options_.join);
+  if (!options_.join.empty()) {
+    node.contacts.push_back(options_.join);
+    if (!node.join.has_value()) {  // See LoneStart.
+      node.join = cluster::JoinOptions{.through = {options_.join}};
+    }
+  }
   node.run_request = commands::RunRequest;
   node.keep_level = options_.keep_level;
   node.rack = options_.rack;

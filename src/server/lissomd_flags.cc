@@ -70,7 +70,7 @@ void AddFlags(tools::Arguments app, Flags& flags) {
   app.AddOption("--join", flags.join,
                 "Joins a cluster that exists: where clients connect to any of "
                 "its servers. Without effect when the directory belongs to a "
-                "cluster.")
+                "cluster of several servers.")
       .ValueName("ADDRESS:PORT");
   app.AddOption("--rejoin", flags.rejoin,
                 "Brings server N back as a new one, without data: it was "

@@ -1,7 +1,7 @@
 lissom_library(cluster_node
   SRCS node_keys.cc ordered_calls.cc result_groups.cc vitals.cc worker_thread.cc worker_threads.cc
     worker_turn.cc
-  COLD address_book.cc level_rise.cc relocation.cc
+  COLD address_book.cc level_rise.cc lone_start.cc relocation.cc
     autoscaling.cc backups.cc controller.cc map_updates.cc membership.cc node.cc node_place.cc
     range_compactor.cc standing.cc sweeps.cc
   DEPS lissom::cluster_backup lissom::cluster_control lissom::cluster_worker lissom::cluster_store lissom::db)

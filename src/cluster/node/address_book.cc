@@ -29,6 +29,7 @@ void AddressBook::UpdateServers() {
 }
 
 std::vector<Server> AddressBook::Links() const {
+  if (!only_asked_.empty()) return {{.number = 0, .address = only_asked_}};
   std::vector<Server> links;
   for (const Server& server : servers_) {
     if (IsOther(server)) links.push_back(server);

@@ -53,6 +53,13 @@ class AddressBook {
   // about once a second, or more often.
   void Step(absl::Duration now);
 
+  // From now on only `address` gets handshakes, as a contact does. Empty: that
+  // ends.
+  void AskOnly(std::string address) {
+    only_asked_ = std::move(address);
+    ++changes_;
+  }
+
   // Adds the address to a handshake of this server.
   void AddOwnAddress(Hello* hello) const;
   // Takes a handshake that Membership and `heartbeats` have accepted. Errors:
@@ -100,6 +107,7 @@ class AddressBook {
   uint64_t changes_ = 0;
 
   std::string contact_;  // The one that gets handshakes now. Empty: none.
+  std::string only_asked_;
   size_t contacts_tried_ = 0;
   absl::Duration next_contact_ = -absl::InfiniteDuration();
 

@@ -65,7 +65,13 @@ absl::Status Controller::Open() {
     }
   }
   membership.keep_level = options_.keep_level;
-  return OpenAt(membership, stored.vote);
+  LISSOM_RETURN_IF_ERROR(OpenAt(membership, stored.vote));
+  if (options_.join.has_value() && place.map != nullptr &&
+      place.map->servers.size() == 1) {
+    MutexLock lock(mu_);
+    standing_->AskBeforeBegin(options_.join->through.front());
+  }
+  return absl::OkStatus();
 }
 
 absl::Status Controller::OpenAt(const Membership::Options& membership,
@@ -375,6 +381,8 @@ absl::Status Controller::GiveUp() {
         ToStd(why.message()));
     if (options_.on_failure != nullptr) options_.on_failure();
   });
+  // Only the options were wrong: see LoneStart.
+  if (absl::IsFailedPrecondition(why)) return absl::OkStatus();
   // The reason is stored, because the server could be started again while the
   // others are down and cannot refuse it.
   return StorePlace(db_, {.failure = why});
@@ -497,7 +505,10 @@ absl::Status Controller::PassOnJoin(const Hello& hello) {
   std::shared_ptr<const Map> map;
   {
     MutexLock lock(mu_);
-    if (!standing_->ready()) return standing_->NotReadyError();
+    if (!standing_->ready()) {
+      standing_->TakeEarlyJoin(hello);
+      return standing_->NotReadyError();
+    }
     LISSOM_RETURN_IF_ERROR(standing_->membership().CheckJoining(hello));
     map = standing_->map();
   }

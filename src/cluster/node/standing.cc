@@ -16,10 +16,25 @@ absl::Status Standing::LoadHeartbeats(DB& db, absl::Duration now) {
   return status.ok() ? heartbeats_->Load(stored) : status;
 }
 
+void Standing::AskBeforeBegin(const std::string& address) {
+  lone_start_.emplace(address, *map());
+  addresses_.AskOnly(address);
+}
+
+void Standing::EndLoneStart() {
+  if (!lone_start_.has_value()) return;
+  lone_start_.reset();
+  addresses_.AskOnly("");
+}
+
 // --- What the others say -----------------------------------------------------
 
 Hello Standing::OwnHello() const {
   Hello hello = membership_.OwnHello();
+  if (lone_start_.has_value()) {
+    lone_start_->MakeQuestion(&hello);
+    return hello;
+  }
   addresses_.AddOwnAddress(&hello);
   if (!heartbeats_.has_value()) return hello;
   hello.heartbeats = heartbeats_->Known();
@@ -46,6 +61,10 @@ absl::Status Standing::Handshake(const Hello& peer, absl::Duration now) {
 
 void Standing::TakeRefusal(ServerNumber server, const absl::Status& why,
                            const std::string& map) {
+  if (lone_start_.has_value()) {
+    if (failure_.ok()) failure_ = lone_start_->TakeRefusal(why, map);
+    on_news_();
+  }
   membership_.NoteAnswer(server, why);
   addresses_.TakeRefusal(why);
   // A server that waits has sent no heartbeat, so the later one is not its own.
@@ -54,6 +73,12 @@ void Standing::TakeRefusal(ServerNumber server, const absl::Status& why,
   }
   membership_.Learn(map);
   if (membership_.has_learned()) on_news_();
+}
+
+void Standing::TakeEarlyJoin(const Hello& hello) {
+  if (!lone_start_.has_value()) return;
+  lone_start_->TakeJoin(hello);
+  on_news_();
 }
 
 // Impossible heartbeats are dropped.
@@ -74,11 +99,13 @@ void Standing::Adopt(const std::shared_ptr<const Map>& map,
   if (!heartbeats_.has_value()) heartbeats_.emplace(self(), *map, now);
   heartbeats_->SetServers(*map, now);
   addresses_.SetMap(map, self());
+  if (map->servers.size() > 1) EndLoneStart();
   NoteFailure(std::move(status)).IgnoreError();
 }
 
 bool Standing::MayBegin(absl::Duration now, absl::Duration handshake_time) {
   if (!membership_.created() || !failure_.ok()) return false;
+  if (lone_start_.has_value()) return lone_start_->MayBegin();
   if (addresses_.is_waiting()) return addresses_.MayBegin(now, handshake_time);
   handshake_end_ = std::min(handshake_end_, now + handshake_time);
   return heartbeats_->HasMetAll() || now >= handshake_end_;
@@ -87,6 +114,7 @@ bool Standing::MayBegin(absl::Duration now, absl::Duration handshake_time) {
 void Standing::Begin(absl::Duration now) {
   heartbeats_->BeginToListen(now);
   addresses_.Begin();
+  EndLoneStart();
   is_ready_ = failure_.ok();
 }
 
@@ -103,7 +131,9 @@ absl::Status Standing::NoteFailure(absl::Status status) {
 absl::Status Standing::NotReadyError() const {
   if (!failure_.ok()) return CopyForThread(failure_);
   std::string why = membership_.refusal();
-  if (addresses_.is_waiting()) {
+  if (lone_start_.has_value()) {
+    why = lone_start_->WhyWaiting();
+  } else if (addresses_.is_waiting()) {
     why = addresses_.WhyWaiting();
   } else if (membership_.created()) {
     why = absl::StrCat("server ", self(),

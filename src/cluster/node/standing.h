@@ -23,6 +23,7 @@
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map.h"
 #include "src/cluster/node/address_book.h"
+#include "src/cluster/node/lone_start.h"
 #include "src/cluster/node/membership.h"
 #include "src/cluster/wire/hello.h"
 #include "util/random.h"
@@ -48,6 +49,10 @@ class Standing {
   // they are damaged. Others: those of the database.
   absl::Status LoadHeartbeats(DB& db, absl::Duration now);
 
+  // The server, which has always been alone, is told to join the one at
+  // `address`: see LoneStart. Call it before the first handshake.
+  void AskBeforeBegin(const std::string& address);
+
   const Membership& membership() const { return membership_; }
   AddressBook& addresses() { return addresses_; }
   const std::shared_ptr<const Map>& map() const { return membership_.map(); }
@@ -60,6 +65,8 @@ class Standing {
   absl::Status Handshake(const Hello& peer, absl::Duration now);
   void TakeRefusal(ServerNumber server, const absl::Status& why,
                    const std::string& map);
+  // The sender of `hello` wants to join, and this server is not ready.
+  void TakeEarlyJoin(const Hello& hello);
   void SetLinked(ServerNumber server, bool linked, absl::Duration now) {
     heartbeats_->SetLinked(server, linked, now);
   }
@@ -99,9 +106,12 @@ class Standing {
   absl::Status CheckChange(const MapChange& change, absl::Duration now) const;
 
  private:
+  void EndLoneStart();
+
   Membership membership_;
   AddressBook addresses_;
   std::optional<HeartbeatTable> heartbeats_;  // None without a number.
+  std::optional<LoneStart> lone_start_;
   const std::function<void()> on_news_;
   absl::Duration handshake_end_ = absl::InfiniteDuration();
   bool is_ready_ = false;

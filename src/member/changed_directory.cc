@@ -1,0 +1,75 @@
+#include "src/member/changed_directory.h"
+
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "src/cluster/map/change.h"
+#include "src/cluster/store/outside_change.h"
+#include "src/cluster/store/stored_map.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+namespace {
+
+std::string AdviceAfterChange(const cluster::StoredPlace& place,
+                              const std::string& directory) {
+  const std::string restore = absl::StrCat(
+      "make a new cluster of what is left: lissomd --dir NEW --restore ",
+      directory, " --accept-loss");
+  const std::string restore_all = absl::StrCat(
+      "stop all servers, and ", restore, ", with their directories, too");
+  const cluster::ServerNumber self =
+      place.map == nullptr
+          ? 0
+          : cluster::FindDirectory(*place.map, place.directory);
+  if (self == 0) {
+    return absl::StrCat(
+        "It does not say which server it belongs to. If other servers have "
+        "copies, use LISSOM REPLACE there, and start this one with --join and "
+        "a new directory. Otherwise ",
+        restore);
+  }
+  if (place.map->servers.size() == 1) {
+    return absl::StrCat("No other server has its keys. To go on, ", restore);
+  }
+  const cluster::MapChange replace = {
+      .kind = cluster::MapChange::Kind::kReplace,
+      .server = self,
+      .only_whole = true};
+  if (!cluster::Apply(*place.map, replace).ok()) {
+    return absl::StrCat("It may have the only copy of some keys. To go on, ",
+                        restore_all);
+  }
+  return absl::StrCat(
+      "Start it with --rejoin ", self,
+      " while the other servers run: that puts the directory aside, and fills "
+      "a new one from their copies. If one of them is lost or was changed, "
+      "too, ",
+      restore_all);
+}
+
+}  // namespace
+
+absl::Status CheckIsUnchanged(DB& db, FileSystem& files,
+                              const std::string& directory) {
+  LISSOM_ASSIGN_OR_RETURN(const cluster::StoredPlace place,
+                          cluster::ReadPlace(db));
+  LISSOM_ASSIGN_OR_RETURN(const cluster::OutsideTraces traces,
+                          cluster::FindOutsideTraces(db, files, directory));
+  const std::string change = traces.Describe();
+  if (change.empty()) return absl::OkStatus();
+  std::string text = absl::StrCat(
+      directory, " ", change,
+      ". So it may lack writes that its server has acknowledged, and no server "
+      "starts with it. ",
+      AdviceAfterChange(place, directory));
+  // Releases up to 0.3.0 started with such a directory, perhaps long ago.
+  if (!traces.has_other_id && !traces.was_written) {
+    absl::StrAppend(&text,
+                    ". Only if an earlier release has run in it since that "
+                    "repair, remove ",
+                    directory, "/lost instead");
+  }
+  return absl::DataLossError(text);
+}
+
+}  // namespace lissom
