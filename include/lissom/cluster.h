@@ -160,7 +160,8 @@ struct ClusterOptions {
 
   // Joins the cluster that has a server at this address. If that server does
   // not answer, this one keeps retrying. Ignored if the directory already
-  // belongs to a cluster.
+  // belongs to a cluster of several servers. If it was alone, the server is not
+  // ready until it knows that the other one belongs to no other cluster.
   std::string join = {};
 
   // The number of a server that is to come back as a new one, without data,
@@ -252,7 +253,7 @@ struct RestoreOptions {
   // for all of them, and that no earlier restore had.
   std::string id = {};
   // Go on even if acknowledged writes may be missing, and deleted keys may come
-  // back, because a part or a directory is missing or old.
+  // back, because a part or a directory is missing, old or damaged.
   bool accept_loss = false;
 };
 
@@ -318,6 +319,8 @@ class LISSOM_EXPORT Cluster final {
   // directory belongs to another server, to a cluster with other options, or to
   // a DB.
   // kCancelled: the server has left its cluster.
+  // kDataLoss: the directory is damaged or old, has lost keys in a repair, or
+  // is a checkpoint. The message says whether to use `rejoin` or Restore.
   // kUnavailable: it is to come back as a new one, and no other server answers.
   // Others: those of DB::Open.
   static absl::StatusOr<std::unique_ptr<Cluster>> Open(
@@ -333,7 +336,7 @@ class LISSOM_EXPORT Cluster final {
   // kFailedPrecondition: acknowledged writes may be missing, and the message
   // says which; or `path` is not empty; or a server is running in a source.
   // kInvalidArgument: the sources do not belong together, or options are wrong.
-  // kDataLoss: a source is incomplete or damaged.
+  // kDataLoss: a source is incomplete. Of a damaged one it takes the rest.
   static absl::StatusOr<std::string> Restore(const ClusterOptions& options,
                                              const std::string& path,
                                              const RestoreOptions& restore);
