@@ -25,6 +25,8 @@ next_step() {  # next_step SET PODS
         (select($set.status.observedGeneration != $set.metadata.generation)
           | "wait Kubernetes to see the change"),
         ($old[] | select(.has_started | not) | "replace \(.name)"),
+        ($old[] | select(.is_ready | not)
+          | "wait \(.name) to be ready; if it needs the change, run: kubectl delete pod \(.name)"),
         (.[] | select(.ends or (.is_ready | not)) | "wait \(.name) to be ready"),
         (select(length != $set.spec.replicas) | "wait \($set.spec.replicas) pods"),
         ($old[] | "restart \(.name)"),
