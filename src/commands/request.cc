@@ -2,10 +2,14 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <iterator>
+#include <memory>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/container/inlined_vector.h"
+#include "src/commands/excerpt.h"
 #include "src/commands/replies.h"
 #include "util/coding.h"
 
@@ -21,6 +25,9 @@ constexpr uint64_t kWorkOfSorting = 64;
 constexpr uint64_t kMaxRequestWork = uint64_t{16} << 20;
 constexpr uint64_t kMaxTransactionWork = uint64_t{1} << 30;
 constexpr size_t kEnoughReplyBytes = size_t{1} << 20;
+
+// Below this size a pass over the value costs too little to be avoided.
+constexpr size_t kMinCostlyBytes = 4096;
 
 constexpr std::string_view kMalformedRequest =
     "ERR another server has sent a command that this one does not understand";
@@ -38,51 +45,107 @@ bool ReadCommand(Decoder* decoder, ArgumentList* args) {
   return true;
 }
 
-// Runs the next command, and returns its cost; nullopt: it is malformed.
-std::optional<uint64_t> RunNext(Decoder* decoder, Key& key, Writer& out) {
-  ArgumentList args;
-  if (!ReadCommand(decoder, &args)) return std::nullopt;
-  const Command* const command = Find(args);
-  if (command == nullptr || !FitsArity(command->arity, args.size())) {
-    return std::nullopt;
+// Returns null if the next command is malformed.
+const Command* ReadKnownCommand(Decoder* decoder, ArgumentList* args) {
+  if (!ReadCommand(decoder, args)) return nullptr;
+  const Command* const command = Find(*args);
+  return command != nullptr && FitsArity(command->arity, args->size())
+             ? command
+             : nullptr;
+}
+
+bool IsPipeline(std::string_view request) {
+  return request.starts_with(static_cast<char>(resp::Protocol::kResp2)) ||
+         request.starts_with(static_cast<char>(resp::Protocol::kResp3));
+}
+
+// How many times less than a pass over the value a command costs.
+uint64_t DiscountOf(const Command& command) {
+  constexpr std::string_view kAtTheEnd[] = {
+      "append", "expire", "getbit", "hlen",   "llen", "pexpire", "rpop",
+      "rpush",  "scard",  "setbit", "strlen", "ttl",  "zcard"};
+  if (command.name == "lpush" || command.name == "lpop") return 8;
+  return std::find(std::begin(kAtTheEnd), std::end(kAtTheEnd), command.name) ==
+                 std::end(kAtTheEnd)
+             ? 1
+             : 1024;
+}
+
+// Runs requests on one key until they have become costly.
+class RequestRun {
+ public:
+  RequestRun(std::span<const std::string_view> requests, Key& key)
+      : later_(requests), key_(key) {}
+
+  size_t RunAll(std::span<std::string> replies) {
+    size_t count = 0;
+    do {
+      const std::string_view request = later_.front();
+      later_ = later_.subspan(1);
+      RunOne(request, &replies[count++]);
+    } while (!later_.empty() && MayGoOn());
+    CloseExcerpt();
+    return count;
   }
-  const size_t size_before = key.size();
-  Run(*command, key, args, out);
-  const bool sorts = command->name.starts_with("sort") ||
-                     command->name.ends_with("store") ||
-                     command->read_keys != nullptr;
-  return std::max(size_before, key.size()) * (sorts ? kWorkOfSorting : 1);
-}
 
-void RunPipeline(Decoder* decoder, Key& key, Writer& out) {
-  const size_t start = out.size();
-  uint64_t work = 0;
+ private:
+  bool MayGoOn() const {
+    return !key_.needs_value() && work_ < kMaxRequestWork &&
+           reply_bytes_ < kEnoughReplyBytes;
+  }
+  void RunOne(std::string_view request, std::string* reply);
+  void RunAllOrNothing(Writer& out);
+  // Returns false if the next command is malformed.
+  bool RunNext(Writer& out);
+  // Makes an excerpt for the next commands if that is worth it.
+  void OpenExcerpt();
+  void CloseExcerpt();
+
+  std::span<const std::string_view> later_;  // The requests after this one.
+  Key& key_;
+  Decoder decoder_{std::string_view()};  // The rest of this request.
+  bool is_transaction_ = false;
+  uint64_t work_ = 0;
+  size_t reply_bytes_ = 0;
+  size_t planned_ = 0;  // OpenExcerpt has seen so many of the next commands.
+  std::unique_ptr<Excerpt> excerpt_;  // For these. Null: they run on key_.
+};
+
+void RequestRun::RunOne(std::string_view request, std::string* reply) {
+  decoder_ = Decoder(request);
+  uint8_t form = 0;
+  const bool has_form = decoder_.ReadByte(&form);
+  const auto protocol = static_cast<resp::Protocol>(form & ~kTransactionForm);
+  Writer out(reply, protocol);
+  if (!has_form || (protocol != resp::Protocol::kResp2 && !out.is_resp3())) {
+    return out.Error(kMalformedRequest);
+  }
+  is_transaction_ = (form & kTransactionForm) != 0;
+  if (is_transaction_) return RunAllOrNothing(out);
   do {
-    const std::optional<uint64_t> cost = RunNext(decoder, key, out);
-    if (!cost.has_value()) return out.Error(kMalformedRequest);
-    work += *cost;
-  } while (!decoder->empty() && !key.needs_value() && work < kMaxRequestWork &&
-           out.size() - start < kEnoughReplyBytes);
+    if (!RunNext(out)) return out.Error(kMalformedRequest);
+  } while (!decoder_.empty() && MayGoOn());
 }
 
-void RunAllOrNothing(Decoder* decoder, Key& key, Writer& out) {
+void RequestRun::RunAllOrNothing(Writer& out) {
   size_t count = 0;
   ArgumentList args;
-  for (Decoder counter = *decoder; ReadCommand(&counter, &args);) ++count;
+  for (Decoder counter = decoder_; ReadCommand(&counter, &args);) ++count;
   const size_t start = out.size();
-  Key before = key;
+  const uint64_t max_work = work_ + kMaxTransactionWork;
+  Key before = key_;
   const auto undo = [&](std::string_view error) {
-    key = std::move(before);
+    excerpt_ = nullptr;
+    planned_ = 0;
+    key_ = std::move(before);
     out.Truncate(start);
     out.Error(error);
   };
   out.Array(count);
-  for (uint64_t work = 0; !decoder->empty();) {
-    const std::optional<uint64_t> cost = RunNext(decoder, key, out);
-    if (!cost.has_value()) return undo(kMalformedRequest);
-    if (key.needs_value()) return;
-    work += *cost;
-    if (work > kMaxTransactionWork) {
+  while (!decoder_.empty()) {
+    if (!RunNext(out)) return undo(kMalformedRequest);
+    if (key_.needs_value()) return;
+    if (work_ > max_work) {
       return undo(
           "EXECABORT Transaction discarded because it would take too long: use "
           "fewer commands or a smaller value");
@@ -93,6 +156,61 @@ void RunAllOrNothing(Decoder* decoder, Key& key, Writer& out) {
           "larger than 120 MiB");
     }
   }
+}
+
+bool RequestRun::RunNext(Writer& out) {
+  // An excerpt has few entries, so its large ones are only moved.
+  constexpr uint64_t kDiscountOfExcerpt = 8;
+  if (planned_ == 0 && key_.size() >= kMinCostlyBytes) OpenExcerpt();
+  ArgumentList args;
+  const Command* const command = ReadKnownCommand(&decoder_, &args);
+  if (command == nullptr) return false;
+  Key& key = excerpt_ == nullptr ? key_ : excerpt_->key();
+  const size_t size_before = key.size();
+  const size_t start = out.size();
+  Run(*command, key, args, out);
+  reply_bytes_ += out.size() - start;
+  uint64_t cost = std::max(size_before, key.size());
+  if (command->name.starts_with("sort") || command->name.ends_with("store") ||
+      command->read_keys != nullptr) {
+    cost *= kWorkOfSorting;
+  } else if (excerpt_ != nullptr) {
+    cost /= kDiscountOfExcerpt;
+  } else if (cost >= kMinCostlyBytes && !is_transaction_) {
+    cost /= DiscountOf(*command);
+  }
+  work_ += cost;
+  if (planned_ > 0 && (--planned_ == 0 || !key.exists())) CloseExcerpt();
+  return true;
+}
+
+void RequestRun::OpenExcerpt() {
+  constexpr size_t kMinCommands = 3;
+  constexpr size_t kMaxNames = 4096;  // Each command passes them.
+  Decoder ahead = decoder_;
+  auto next_request = is_transaction_ ? later_.end() : later_.begin();
+  std::vector<std::string_view> names;
+  size_t bytes = key_.size();
+  for (ArgumentList args; names.size() < kMaxNames; ++planned_) {
+    if (ahead.empty() && planned_ > 0 && next_request != later_.end() &&
+        IsPipeline(*next_request)) {
+      ahead = Decoder((next_request++)->substr(1));
+    }
+    const Command* const command = ReadKnownCommand(&ahead, &args);
+    if (command == nullptr || !Excerpt::Suits(*command, key_.type())) break;
+    bytes += Excerpt::MaxGrowth(*command, args);
+    if (bytes > cluster::kMaxValueBytes) break;
+    names.insert(names.end(), args.begin() + 2, args.end());
+  }
+  if (planned_ >= kMinCommands) excerpt_ = Excerpt::Of(key_, names);
+}
+
+void RequestRun::CloseExcerpt() {
+  planned_ = 0;
+  if (excerpt_ == nullptr) return;
+  work_ += 2 * key_.size();
+  excerpt_->PutBack();
+  excerpt_ = nullptr;
 }
 
 }  // namespace
@@ -124,18 +242,21 @@ void DropCommands(size_t count, std::string* request) {
   request->erase(1, request->size() - 1 - decoder.rest().size());
 }
 
+size_t CountPipelined(std::string_view request) {
+  if (!IsPipeline(request)) return 0;
+  Decoder decoder(request.substr(1));
+  size_t count = 0;
+  for (ArgumentList args; ReadCommand(&decoder, &args);) ++count;
+  return count;
+}
+
+size_t RunRequest(std::span<const std::string_view> requests, Key& key,
+                  std::span<std::string> replies) {
+  return RequestRun(requests, key).RunAll(replies);
+}
+
 void RunRequest(std::string_view request, Key& key, std::string* reply) {
-  Decoder decoder(request);
-  uint8_t form = 0;
-  const bool has_form = decoder.ReadByte(&form);
-  const auto protocol = static_cast<resp::Protocol>(form & ~kTransactionForm);
-  Writer out(reply, protocol);
-  if (!has_form || (protocol != resp::Protocol::kResp2 && !out.is_resp3())) {
-    return out.Error(kMalformedRequest);
-  }
-  if ((form & kTransactionForm) != 0)
-    return RunAllOrNothing(&decoder, key, out);
-  RunPipeline(&decoder, key, out);
+  RunRequest({&request, 1}, key, {reply, 1});
 }
 
 }  // namespace lissom::commands

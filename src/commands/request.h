@@ -15,6 +15,7 @@
 #define LISSOM_SRC_COMMANDS_REQUEST_H_
 
 #include <cstddef>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -28,8 +29,15 @@ std::string NewRequest(resp::Protocol protocol, bool is_transaction = false);
 void AppendCommand(Arguments args, std::string* request);
 // Removes the first `count` commands. Requires: it has so many.
 void DropCommands(size_t count, std::string* request);
+// Returns the number of its commands, or 0 if it is a transaction.
+size_t CountPipelined(std::string_view request);
 
-// This is the cluster::RunRequest of all servers.
+// This is the cluster::RunRequest of all servers. Commands that follow each
+// other and name single entries of a large collection read and change it
+// together (excerpt.h).
+size_t RunRequest(std::span<const std::string_view> requests, Key& key,
+                  std::span<std::string> replies);
+// The same for one request.
 void RunRequest(std::string_view request, Key& key, std::string* reply);
 
 }  // namespace lissom::commands

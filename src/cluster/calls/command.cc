@@ -93,14 +93,15 @@ absl::StatusOr<Reply> ApplyRequest(const Command& command, KeyState& key,
   }
   Reply reply;
   std::string* const bytes = &reply.value.emplace();
+  const std::string_view request = command.value;
   if (command.kind == Command::Kind::kWrite) {
-    run_request(command.value, key, bytes);
+    run_request({&request, 1}, key, {bytes, 1});
     return reply;
   }
   StrongRecordView record = {.expiry_ms = key.expiry_ms(), .type = key.type()};
   if (key.exists()) record.value = key.bytes();
   KeyState view(record, {.now_ms = key.now_ms(), .seed = key.NextSeed()});
-  run_request(command.value, view, bytes);
+  run_request({&request, 1}, view, {bytes, 1});
   return reply;
 }
 
@@ -200,6 +201,18 @@ absl::StatusOr<Reply> Apply(const Command& command, KeyState& key,
       return CannotListError();
   }
   return absl::InternalError("unknown command");
+}
+
+std::vector<std::string> ApplyRequests(std::span<const Command* const> commands,
+                                       KeyState& key, RunRequest run_request) {
+  std::vector<std::string_view> requests;
+  requests.reserve(commands.size());
+  for (const Command* const command : commands) {
+    requests.emplace_back(command->value);
+  }
+  std::vector<std::string> replies(requests.size());
+  replies.resize(run_request(requests, key, replies));
+  return replies;
 }
 
 }  // namespace lissom::cluster

@@ -2,6 +2,10 @@
 #ifndef LISSOM_SRC_CLUSTER_CALLS_COMMAND_H_
 #define LISSOM_SRC_CLUSTER_CALLS_COMMAND_H_
 
+#include <span>
+#include <string>
+#include <vector>
+
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "src/cluster/calls/request_runner.h"
@@ -38,6 +42,18 @@ inline bool HasToken(const Command& command) {
 // is a request and `run_request` is null.
 absl::StatusOr<Reply> Apply(const Command& command, KeyState& key,
                             RunRequest run_request);
+
+// Whether it is a kRead or a kWrite without a token.
+inline bool IsPlainRequest(const Command& command) {
+  return (command.kind == Command::Kind::kRead ||
+          command.kind == Command::Kind::kWrite) &&
+         !HasToken(command);
+}
+// Applies the first of `commands`, at least one, and returns their
+// Reply::value. Requires: they are plain requests, and `run_request` is not
+// null.
+std::vector<std::string> ApplyRequests(std::span<const Command* const> commands,
+                                       KeyState& key, RunRequest run_request);
 
 }  // namespace lissom::cluster
 

@@ -5,6 +5,8 @@
 #ifndef LISSOM_SRC_CLUSTER_CALLS_REQUEST_RUNNER_H_
 #define LISSOM_SRC_CLUSTER_CALLS_REQUEST_RUNNER_H_
 
+#include <cstddef>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -12,11 +14,13 @@
 
 namespace lissom::cluster {
 
-// Runs `request` on `key` and appends its reply, which is opaque, too. An error
-// of the client's command is such a reply. It is thread-safe, takes bounded
-// time and memory for any bytes, and leaves at most kMaxValueBytes in the key.
-using RunRequest = void (*)(std::string_view request, KeyState& key,
-                            std::string* reply);
+// Runs the first of `requests` on `key`, and as many of the next ones as it
+// likes, which may cost less than running each alone. Returns their number, and
+// appends to their `replies`, which are opaque, too. An error of the client's
+// command is such a reply. It is thread-safe, takes bounded time and memory for
+// any bytes, and leaves at most kMaxValueBytes in the key.
+using RunRequest = size_t (*)(std::span<const std::string_view> requests,
+                              KeyState& key, std::span<std::string> replies);
 
 }  // namespace lissom::cluster
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "src/cluster/calls/command.h"
@@ -28,6 +29,32 @@ bool IsTokenMet(const Command& command, KeyState& key, const Token& before,
 size_t WorkOf(const LeaderCall& call, const KeyState& key) {
   return call.command.value.size() + key.size() +
          (call.reply.ok() ? BodySize::SizeOf(*call.reply) : 0);
+}
+
+// Runs the requests that may write from `*next` on together, if there are
+// several, and moves behind those that have run. Returns their work, or 0.
+size_t RunWritesTogether(LeaderCalls::iterator* next, LeaderCalls::iterator end,
+                         KeyState& key, RunRequest run_request) {
+  const auto joins = [end](LeaderCalls::iterator it) {
+    return it != end && IsPlainRequest(it->command) &&
+           !it->command.only_reads();
+  };
+  if (run_request == nullptr || !joins(*next) || !joins(std::next(*next))) {
+    return 0;
+  }
+  std::vector<const Command*> commands;
+  size_t bytes = 0;
+  for (auto it = *next; joins(it) && bytes < CallGroup::kMaxWorkBytes; ++it) {
+    commands.push_back(&it->command);
+    bytes += it->command.value.size();
+  }
+  size_t work = 1 + key.size();
+  for (std::string& reply : ApplyRequests(commands, key, run_request)) {
+    LeaderCall& call = *(*next)++;
+    work += call.command.value.size() + reply.size();
+    call.reply = Reply{.value = std::move(reply)};
+  }
+  return work + key.size();
 }
 
 }  // namespace
@@ -80,6 +107,10 @@ void CallGroup::RunFrom(LeaderCalls::iterator next, KeyState& key,
       work += key.size();
       continue;
     }
+    const size_t together =
+        RunWritesTogether(&next, calls_.end(), key, options.run_request);
+    work += together;
+    if (together != 0) continue;
     work += key.size();
     if (HasToken(call.command) &&
         !IsTokenMet(call.command, key, before, options)) {

@@ -40,7 +40,7 @@ class CallGroup {
  public:
   static constexpr size_t kMaxCalls = 1024;
   // No further call runs once the values, requests and replies of the earlier
-  // ones have so many bytes.
+  // ones have so many bytes. Requests that run together count the value once.
   static constexpr size_t kMaxWorkBytes = size_t{8} << 20;
 
   // Calls may be removed at any time, and added only before the first message.

@@ -20,8 +20,11 @@ using ::testing::HasSubstr;
 const std::optional<std::string> kAbsent;
 
 // Appends the request to the value, and answers with the size of that.
-void Append(std::string_view request, KeyState& key, std::string* reply) {
-  *reply += std::to_string(key.Edit(ValueType::kString).append(request).size());
+size_t Append(std::span<const std::string_view> requests, KeyState& key,
+              std::span<std::string> replies) {
+  replies[0] +=
+      std::to_string(key.Edit(ValueType::kString).append(requests[0]).size());
+  return 1;
 }
 
 struct Outcome {

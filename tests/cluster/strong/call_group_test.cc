@@ -3,7 +3,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "gtest/gtest.h"
@@ -64,6 +66,24 @@ TEST_F(CallGroupTest, LargeValuesMakeSmallGroups) {
   EXPECT_EQ(RunNext({}), "31");
   EXPECT_EQ(RunNext({{}, large}), "2");
   EXPECT_EQ(RunNext({{}, large}), "4");
+}
+
+// Answers each request with the number of those that run with it.
+size_t CountRequests(std::span<const std::string_view> requests, KeyState& key,
+                     std::span<std::string> replies) {
+  key.Edit(ValueType::kString);
+  for (std::string& reply : replies) reply = std::to_string(requests.size());
+  return requests.size();
+}
+
+TEST_F(CallGroupTest, RequestsOnALargeValueRunTogether) {
+  Turn turn({.map = nullptr, .run_request = CountRequests}, 1);
+  for (int i = 0; i < 50; ++i) Add(Kind::kWrite);
+  queue_.MoveNextGroup(&group_.calls());
+  group_.Run({{}, std::string(CallGroup::kMaxWorkBytes, 'x')}, {}, turn,
+             &queue_.calls());
+  ASSERT_EQ(group_.calls().size(), 50U);
+  EXPECT_EQ(group_.calls().back().reply->value, "50");
 }
 
 TEST_F(CallGroupTest, OnlyABlindGroupIsRepeatedOverItsOwnResult) {
