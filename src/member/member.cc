@@ -164,6 +164,14 @@ absl::Status Member::OpenNode(std::optional<cluster::JoinOptions> rejoins) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<cluster::KeyCounts> Member::EstimateKeys() const {
+  const std::shared_ptr<const cluster::Map> now = map();
+  if (now == nullptr) return cluster::KeyCounts();
+  return cluster::EstimateKeys(
+      *db_, *now, self(),
+      static_cast<uint64_t>(absl::ToUnixMillis(options_.clock->Now())));
+}
+
 size_t Member::CountServers() const {
   const std::vector<cluster::Server> all = servers();
   return static_cast<size_t>(

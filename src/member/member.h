@@ -29,6 +29,7 @@
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map.h"
 #include "src/cluster/node/node.h"
+#include "src/cluster/store/key_estimate.h"
 #include "src/cluster/wire/message.h"
 #include "src/member/link_watch.h"
 #include "src/member/member_options.h"
@@ -110,6 +111,8 @@ class Member final {
     return now == nullptr ? 7 : now->copies;
   }
   Metrics EngineMetrics() const { return db_->GetMetrics(); }
+  // cluster::EstimateKeys. It reads from the disk.
+  absl::StatusOr<cluster::KeyCounts> EstimateKeys() const;
   size_t workers() const { return node_->workers(); }
 
   // Whether the cluster exists and this server has completed its handshakes

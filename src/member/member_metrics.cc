@@ -85,6 +85,16 @@ void WriteAlarmMetrics(const ClusterStatus& status, PrometheusText& out) {
   for (const auto& [name, count] : by_name) out.Add({{"name", name}}, count);
 }
 
+void WriteLargeKeys(const cluster::LargeKeys& keys, PrometheusText& out) {
+  out.Begin("lissom_large_key_bytes", MetricType::kGauge,
+            "The largest keys from 1 MiB on that were used in 10 minutes.");
+  for (const cluster::LargeKeys::Named& key : keys.Largest()) {
+    out.Add({{"db", absl::StrCat(static_cast<int>(key.database))},
+             {"key", key.name}},
+            key.bytes);
+  }
+}
+
 void WriteEngineCounters(const Metrics& engine, PrometheusText& out) {
   out.Counter("lissom_engine_keys_written_total", "Puts, deletes and merges.",
               engine.keys_written);
@@ -123,6 +133,7 @@ void WriteMemberMetrics(Member& member, PrometheusText& out) {
               "When the certificate of this server expires.",
               absl::ToUnixSeconds(member.tls()->expires()));
   }
+  WriteLargeKeys(*member.keys().large_keys(), out);
   WriteEngineMetrics(member.EngineMetrics(), out);
 }
 

@@ -3,10 +3,10 @@ add_subdirectory(scripts)
 # What clients talk to.
 lissom_library(server
   SRCS access.cc client_port.cc client_stream.cc command_table.cc commands.cc conversation.cc key_calls.cc key_commands.cc
-    call_order.cc command_meter.cc command_stats.cc key_routes.cc plain_calls.cc
+    call_order.cc command_meter.cc command_stats.cc key_routes.cc large_calls.cc plain_calls.cc
     script_call.cc transaction_commands.cc transaction_plan.cc
   COLD command_commands.cc connection_commands.cc level_command.cc map_commands.cc
-    scan_commands.cc scan_cursors.cc
+    keyspace_info.cc scan_commands.cc scan_cursors.cc
     fetch_and_read.cc late_work.cc left_out_commands.cc client_address.cc cluster_commands.cc redirect.cc slow_log_commands.cc
     server_commands.cc settings_file.cc settled_waits.cc usage_info.cc users.cc
     script_commands.cc transaction_run.cc

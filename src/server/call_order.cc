@@ -1,11 +1,13 @@
 #include "src/server/call_order.h"
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "src/net/resp/writer.h"
+#include "src/server/large_calls.h"
 #include "util/hash.h"
 
 namespace lissom::server {
@@ -17,12 +19,12 @@ bool FitInOneRequest(const cluster::Command& a, const cluster::Command& b) {
          a.any_replica == b.any_replica && a.value[0] == b.value[0];
 }
 
+}  // namespace
+
 bool IsTimeoutOfCall(const absl::Status& status) {
   return absl::IsUnknown(status) || absl::IsUnavailable(status) ||
          absl::IsDeadlineExceeded(status);
 }
-
-}  // namespace
 
 absl::Status FailureBehind(const absl::Status& status) {
   return absl::UnavailableError(absl::StrCat(
@@ -34,6 +36,7 @@ void CallOrder::Add(const Origin& origin, cluster::Command&& command,
   Step& step = steps_.Push();
   step.state = Step::State::kNew;
   step.may_merge = may_merge;
+  step.returns_values = reply_bytes >= kValueBytes;
   step.origin = origin;
   step.bytes = command.key.size() + command.value.size() + reply_bytes +
                (command.context.has_value() ? command.context->size() : 0);
@@ -44,18 +47,22 @@ void CallOrder::Add(const Origin& origin, cluster::Command&& command,
 // When `alone` changes, the calls that were made in the other way finish first.
 void CallOrder::Dispatch(const Rules& rules,
                          std::vector<cluster::TaggedCall>* calls) {
-  strict_ = rules.strict;
+  if (awaits_values_ && sent_alone_ > 0) return;
+  awaits_values_ = false;
+  strict_ = rules.strict || rules.alone;
   for (; first_new_ != steps_.next(); ++first_new_) {
-    if (!rules.alone) {
+    Step& step = steps_[first_new_];
+    if (!rules.alone || LargeBytesOf(step.command, rules.large_keys) != 0) {
       if (sent_alone_ > 0 || !Enqueue(first_new_)) break;
       continue;
     }
     if (!queues_.empty()) break;
-    Step& step = steps_[first_new_];
     calls->push_back({.tag = {.stream = stream_, .number = first_new_},
                       .command = std::move(step.command),
                       .timeout = timeout_,
-                      .alone = true});
+                      .alone = true,
+                      .may_come_back = awaits_values_});
+    if (step.returns_values) awaits_values_ = true;
     step.state = Step::State::kSentAlone;
     ++sent_alone_;
   }
@@ -100,7 +107,9 @@ void CallOrder::Send(KeyQueue& queue, std::vector<cluster::TaggedCall>* calls) {
   cluster::TaggedCall& call = calls->emplace_back();
   call.tag = {.stream = stream_, .number = queue.first};
   call.timeout = timeout_;
-  if (queue.sent == 1) {
+  queue.may_repeat = first.command.kind == cluster::Command::Kind::kRead ||
+                     first.command.kind == cluster::Command::Kind::kGet;
+  if (queue.sent == 1 && !queue.may_repeat) {
     call.command = std::move(first.command);
     return;
   }
@@ -111,18 +120,26 @@ void CallOrder::Send(KeyQueue& queue, std::vector<cluster::TaggedCall>* calls) {
     call.command.value.append(step->command.value, 1);
     if (!step->command.only_reads()) call.command.kind = step->command.kind;
   }
-  if (!call.command.only_reads()) call.command.any_replica = false;
+  if (call.command.only_reads()) return;
+  call.command.any_replica = false;
+  queue.may_repeat = false;
 }
 
-void CallOrder::Take(cluster::TaggedResult& result, Deliver deliver) {
+void CallOrder::Take(cluster::TaggedResult& result, HasRoom has_room,
+                     Deliver deliver) {
   Step& step = steps_[result.tag.number];
-  if (step.state == Step::State::kSentAlone) {
+  if (result.came_back != nullptr) {
+    --sent_alone_;
+    step.state = Step::State::kNew;
+    step.command = std::move(*result.came_back);
+    first_new_ = std::min(first_new_, result.tag.number);
+  } else if (step.state == Step::State::kSentAlone) {
     --sent_alone_;
     step.state = Step::State::kDone;
     bytes_ -= step.bytes;
     deliver(step.origin, result.reply);
   } else {
-    TakeOfKey(step.key_hash, result.reply, deliver);
+    TakeOfKey(step.key_hash, result.reply, has_room, deliver);
   }
   while (!steps_.empty() && steps_.front().state == Step::State::kDone) {
     steps_.Pop();
@@ -130,11 +147,15 @@ void CallOrder::Take(cluster::TaggedResult& result, Deliver deliver) {
 }
 
 void CallOrder::TakeOfKey(uint64_t key_hash, CallResult& result,
-                          Deliver deliver) {
+                          HasRoom has_room, Deliver deliver) {
   const auto found = queues_.find(key_hash);
   KeyQueue& queue = found->second;
   if (!result.ok()) {
     TakeFailure(queue, result.status(), deliver);
+  } else if (queue.may_repeat && result->value.has_value() &&
+             result->value->size() > queue.sent * kValueBytes &&
+             !has_room(steps_[queue.first].origin)) {
+    result->value.reset();  // It is read again.
   } else if (queue.sent == 1) {
     Finish(Dequeue(queue), std::move(result), deliver);
   } else {

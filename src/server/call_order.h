@@ -1,13 +1,18 @@
 // CallOrder decides when the calls of one connection go to the cluster.
 //
-// A server that is alone keeps their order itself, so all go at once. Otherwise
-// each key has at most one call under way. The commands that wait for a key
-// then travel as one request, and each request has the whole timeout. If it
-// times out, the calls behind it fail without being made: it may still take
-// effect, and they must not overtake it.
+// A server that is alone keeps their order itself, so all go at once, except
+// for large calls, which must pass LargeCalls. Otherwise each key has at most
+// one call under way. The commands that wait for a key then travel as one
+// request, and each request has the whole timeout. If it times out, the calls
+// behind it fail without being made: it may still take effect, and they must
+// not overtake it.
 //
 // Calls on different keys run at the same time, unless the order is strict.
 // Then a command also waits for all earlier commands on other keys.
+//
+// Nobody knows the size of a reply beforehand. So a read whose reply finds no
+// room is made again later. On a server that is alone, later calls could have
+// changed its key by then, so they come back instead (TaggedCall).
 //
 // Threads: thread-compatible.
 #ifndef LISSOM_SRC_SERVER_CALL_ORDER_H_
@@ -30,9 +35,14 @@ namespace lissom::server {
 
 // The error of a command that waited behind a call with this `status`.
 absl::Status FailureBehind(const absl::Status& status);
+// Whether a call with this result has waited in vain for other servers.
+bool IsTimeoutOfCall(const absl::Status& status);
 
 class CallOrder {
  public:
+  // A call that returns values has at least so many `reply_bytes`.
+  static constexpr size_t kValueBytes = size_t{16} << 10;
+
   struct Origin {
     uint64_t command = 0;  // The client's command.
     size_t index = 0;      // Among its calls.
@@ -40,9 +50,11 @@ class CallOrder {
   struct Rules {
     bool alone = false;  // KeyAccess::Mode::alone.
     bool strict = false;
+    const cluster::LargeKeys* large_keys = nullptr;
   };
   // It must not call this object.
   using Deliver = absl::FunctionRef<void(const Origin&, CallResult&)>;
+  using HasRoom = absl::FunctionRef<bool(const Origin&)>;  // For its reply.
 
   CallOrder(uint64_t stream, absl::Duration timeout)
       : stream_(stream), timeout_(timeout) {}
@@ -54,7 +66,7 @@ class CallOrder {
   // Appends the calls that may be made now. Call it after Add and Take.
   void Dispatch(const Rules& rules, std::vector<cluster::TaggedCall>* calls);
   // Takes the result of such a call. Each added call is delivered once.
-  void Take(cluster::TaggedResult& result, Deliver deliver);
+  void Take(cluster::TaggedResult& result, HasRoom has_room, Deliver deliver);
 
   bool empty() const { return steps_.empty(); }
   size_t bytes() const { return bytes_ + steps_.size() * sizeof(Step); }
@@ -69,6 +81,7 @@ class CallOrder {
 
     State state = State::kDone;
     bool may_merge = false;
+    bool returns_values = false;
     Origin origin = {};
     size_t bytes = 0;
     uint64_t key_hash = 0;
@@ -80,12 +93,14 @@ class CallOrder {
     uint64_t last = 0;
     size_t size = 0;
     size_t sent = 0;  // So many of its first steps are under way, as one call.
+    bool may_repeat = false;  // That only reads, and the steps keep it.
   };
 
   // Returns false if the step has to wait for other keys.
   bool Enqueue(uint64_t number);
   void Send(KeyQueue& queue, std::vector<cluster::TaggedCall>* calls);
-  void TakeOfKey(uint64_t key_hash, CallResult& result, Deliver deliver);
+  void TakeOfKey(uint64_t key_hash, CallResult& result, HasRoom has_room,
+                 Deliver deliver);
   void TakeReplies(KeyQueue& queue, const cluster::Reply& reply,
                    Deliver deliver);
   void TakeFailure(KeyQueue& queue, const absl::Status& status,
@@ -99,6 +114,7 @@ class CallOrder {
   uint64_t first_new_ = 0;  // This step and all later ones are kNew.
   size_t bytes_ = 0;        // Of the steps that are not done.
   size_t sent_alone_ = 0;
+  bool awaits_values_ = false;  // No call may follow those.
   bool strict_ = false;
   // By the hash of the key. Keys with equal hashes wait for each other.
   absl::flat_hash_map<uint64_t, KeyQueue> queues_;

@@ -17,6 +17,7 @@
 #include "src/server/commands.h"
 #include "src/server/conversation.h"
 #include "src/server/finished_calls.h"
+#include "src/server/large_calls.h"
 #include "src/server/late_work.h"
 #include "util/guarded.h"
 #include "util/mutex.h"
@@ -63,6 +64,8 @@ class ClientPort::Impl final : private Logger {
   void Remove(uint64_t id, const std::string& host, const absl::Status& why);
   void CloseLargestStalled();
   void TakeFinishedCalls();
+  void TakeLargeCall(cluster::TaggedResult& result);
+  void AbandonLargeCalls(const absl::Status& why);
   bool EndTurn();
   void MakeCalls();
   void BeginDraining();
@@ -74,6 +77,7 @@ class ClientPort::Impl final : private Logger {
   std::shared_ptr<LateWork> late_work_;
   std::unique_ptr<Commands> commands_;
   std::optional<Conversation::Deps> deps_;
+  std::optional<LargeCalls> large_calls_;
   std::optional<net::RefusalLog> refusals_;
   net::Loop loop_;
   std::unique_ptr<net::Port> port_;
@@ -121,6 +125,7 @@ absl::Status ClientPort::Impl::Start(ClientPortOptions options) {
                                    .keys = *options_.keys,
                                    .timeout = options_.timeout,
                                    .sink = finished_});
+  large_calls_.emplace(*options_.keys);
   loop_.AfterEachTurn([this] { return EndTurn(); });
   refusals_.emplace(*options_.log, *options_.facts.clock);
   port_->Accept([this](auto socket) { Accept(std::move(socket)); });
@@ -248,6 +253,10 @@ void ClientPort::Impl::TakeFinishedCalls() {
   Client client;
   for (std::vector<cluster::TaggedResult>& group : results_) {
     for (cluster::TaggedResult& result : group) {
+      if (LargeCalls::IsOwn(result.tag)) {
+        TakeLargeCall(result);
+        continue;
+      }
       if (result.tag.stream != id) {
         id = result.tag.stream;
         const auto found = clients_.find(id);
@@ -259,13 +268,34 @@ void ClientPort::Impl::TakeFinishedCalls() {
   results_.clear();
 }
 
+void ClientPort::Impl::TakeLargeCall(cluster::TaggedResult& result) {
+  const absl::Status status = Guarded([&] {
+    for (cluster::TaggedResult& each : large_calls_->Take(std::move(result))) {
+      const auto found = clients_.find(each.tag.stream);
+      if (found != clients_.end()) Client(found->second)->TakeResult(each);
+    }
+    return absl::OkStatus();
+  });
+  if (!status.ok()) AbandonLargeCalls(status);
+}
+
+void ClientPort::Impl::AbandonLargeCalls(const absl::Status& why) {
+  large_calls_->Abandon([&](uint64_t id) {
+    const auto found = clients_.find(id);
+    if (found == clients_.end()) return;
+    Quietly([&] { Client(found->second)->Close(why); });
+  });
+}
+
 // The calls come first, so that the workers are busy during the writes.
 bool ClientPort::Impl::EndTurn() {
   has_made_room_ = false;
   ending_turn_.swap(scheduled_);
   for (const Client& client : ending_turn_)
     Quietly([&] { client->Continue(); });
-  if (!deps_->calls.empty()) Quietly([this] { MakeCalls(); });
+  if (!deps_->calls.empty() || large_calls_->has_waiting()) {
+    Quietly([this] { MakeCalls(); });
+  }
   for (const Client& client : ending_turn_) Quietly([&] { client->Send(); });
   ending_turn_.clear();
   return !scheduled_.empty();
@@ -274,11 +304,14 @@ bool ClientPort::Impl::EndTurn() {
 void ClientPort::Impl::MakeCalls() {
   const size_t count = deps_->calls.size();
   const absl::Status status = Guarded([this] {
-    deps_->keys.CallAll(std::exchange(deps_->calls, {}), deps_->sink);
+    std::vector<cluster::TaggedCall> calls = std::exchange(deps_->calls, {});
+    large_calls_->Admit(&calls);
+    if (!calls.empty()) deps_->keys.CallAll(std::move(calls), deps_->sink);
     return absl::OkStatus();
   });
   if (status.ok()) return deps_->calls.reserve(std::min(count, kReservedCalls));
   // Some calls will never have a result.
+  AbandonLargeCalls(status);
   for (const Client& client : ending_turn_) {
     Quietly([&] { client->Close(status); });
   }

@@ -97,6 +97,10 @@ absl::Status ClientStream::AwaitMore() {
     sent_before_stall_ = total_sent();
     stall_timer_.Start(owner_.stall_timeout);
   }
+  if (conversation_->wants_to_go_on()) {
+    may_continue_ = true;
+    return Schedule();
+  }
   if (!unread_.empty()) {
     may_continue_ = conversation_->wants_input();
     return may_continue_ ? Schedule() : absl::OkStatus();

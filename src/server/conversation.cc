@@ -13,9 +13,6 @@ namespace {
 
 // The memory that a call needs in addition to its key and its value.
 constexpr size_t kCallBytes = 512;
-// A call that returns values is charged at least this much until its answer
-// arrives. The real size is not known before then, and most values are smaller.
-constexpr size_t kGetBytes = size_t{16} << 10;
 
 // Of one command of a client that has not authenticated.
 constexpr size_t kMaxStrangerBytes = size_t{16} << 10;
@@ -84,10 +81,14 @@ void Conversation::Read(std::string_view* input) {
     if (!request.has_value()) break;
     Run(*request);
   }
-  order_.Dispatch(
-      {.alone = mode_.alone,
-       .strict = server_.order_by_connection || mode_.is_only_server},
-      &deps_.calls);
+  is_paused_ = !order_.empty() && IsBehind();
+  if (!is_paused_) {
+    order_.Dispatch(
+        {.alone = mode_.alone,
+         .strict = server_.order_by_connection || mode_.is_only_server,
+         .large_keys = deps_.keys.large_keys()},
+        &deps_.calls);
+  }
   if (late_ != nullptr && entries_.size() == 1) BeginLateReply();
   meter_.Reset();
 }
@@ -173,6 +174,7 @@ bool Conversation::ReadAtOnce(
 
 Conversation::Entry& Conversation::AddEntry(commands::Arguments args) {
   Entry& entry = entries_.Push();
+  ++deps_.commands_under_way;
   entry.complete = false;
   entry.began_micros = meter_.now_micros();
   meter_.Remember(args, &entry.excerpt);
@@ -219,7 +221,8 @@ void Conversation::MakeNextCall() {
 }
 
 size_t Conversation::ExpectedReplyBytes(bool returns_values) const {
-  return returns_values ? std::max(kGetBytes, recent_reply_bytes_) : kCallBytes;
+  return returns_values ? std::max(CallOrder::kValueBytes, recent_reply_bytes_)
+                        : kCallBytes;
 }
 
 void Conversation::BeginLateReply() {
@@ -234,8 +237,14 @@ void Conversation::Finish(cluster::TaggedResult result) {
     awaits_late_reply_ = false;
     return Complete(entries_.front(), *std::move(result.reply->value));
   }
-  order_.Take(result, [this](const CallOrder::Origin& origin,
-                             CallResult& reply) { TakeResult(origin, reply); });
+  const auto has_room = [this](const CallOrder::Origin& origin) {
+    return !replies_.is_full() ||
+           (origin.command == entries_.first() && !replies_.has_output());
+  };
+  order_.Take(result, has_room,
+              [this](const CallOrder::Origin& origin, CallResult& reply) {
+                TakeResult(origin, reply);
+              });
 }
 
 void Conversation::TakeResult(const CallOrder::Origin& origin,
@@ -281,9 +290,11 @@ void Conversation::Complete(Entry& entry, std::string reply) {
   }
   replies_.Append(std::move(reply));
   entries_.Pop();
+  --deps_.commands_under_way;
   while (!entries_.empty() && entries_.front().complete) {
     replies_.Append(std::move(entries_.front().reply));
     entries_.Pop();
+    --deps_.commands_under_way;
   }
 }
 

@@ -14,10 +14,14 @@
 //
 // Memory: no command is read while the calls under way take kMaxBytes, or while
 // the ReplyBuffer is full. A call counts with the size of recent replies, and
-// with at least 16 KiB for each value that it may return. So the limits can be
-// exceeded by one command, and by up to 64 values that are larger than
-// expected. Threads: thread-compatible, together with the other users of its
-// Deps.
+// with at least 16 KiB for each value that it may return. Reads whose replies
+// turn out larger wait for room (CallOrder). So the limits can be exceeded by
+// one command and one reply.
+//
+// While the server has many commands under way, each client may have only a
+// few. So none waits at a worker until it times out.
+//
+// Threads: thread-compatible, together with the other users of its Deps.
 #ifndef LISSOM_SRC_SERVER_CONVERSATION_H_
 #define LISSOM_SRC_SERVER_CONVERSATION_H_
 
@@ -47,6 +51,8 @@ namespace lissom::server {
 class Conversation {
  public:
   static constexpr size_t kMaxBytes = size_t{1} << 20;
+  static constexpr size_t kManyCommands = 4096;  // Of all clients.
+  static constexpr size_t kFewCommands = 16;
 
   // What all conversations of a server share. It outlives them.
   struct Deps {
@@ -58,10 +64,14 @@ class Conversation {
     // The owner makes these calls. Their streams are the ids of the sessions.
     std::vector<cluster::TaggedCall> calls = {};
     size_t reply_bytes = 0;  // Of all ReplyBuffers.
+    size_t commands_under_way = 0;
   };
 
   // `session` outlives the calls of its functions.
   Conversation(Deps& deps, Session& session);
+  ~Conversation() { deps_.commands_under_way -= entries_.size(); }
+  Conversation(const Conversation&) = delete;
+  Conversation& operator=(const Conversation&) = delete;
 
   // Takes bytes off the front of `input`, runs the commands in them, and adds
   // to Deps::calls. It leaves the rest if it cannot take more commands now, if
@@ -79,8 +89,12 @@ class Conversation {
   bool wants_input() const {
     return !ended_ && !awaits_late_reply_ && !makes_calls_ &&
            order_.bytes() + entries_.size() * sizeof(Entry) < kMaxBytes &&
-           !replies_.is_full();
+           !replies_.is_full() &&
+           (entries_.size() < kFewCommands ||
+            deps_.commands_under_way < kManyCommands);
   }
+  // Whether Read would make calls that have waited for room for their replies.
+  bool wants_to_go_on() const { return is_paused_ && !IsBehind(); }
   const ReplyBuffer& replies() const { return replies_; }
   // Whether the client's last command was read: QUIT, or a protocol error.
   bool ended() const { return ended_; }
@@ -103,6 +117,8 @@ class Conversation {
     size_t taken = 0;
   };
 
+  // Whether the client must take replies before more are made.
+  bool IsBehind() const { return replies_.is_full() && replies_.has_output(); }
   std::optional<resp::Request> ReadRequest(std::string_view* input);
   void Run(const resp::Request& request);
   void RunOnOneKey(const CommandInfo& command, commands::Arguments args,
@@ -133,6 +149,7 @@ class Conversation {
   uint64_t seed_;
 
   bool ended_ = false;
+  bool is_paused_ = false;  // The last Read has made no calls, for IsBehind.
   // These are about the last entry.
   bool makes_calls_ = false;
   bool awaits_late_reply_ = false;

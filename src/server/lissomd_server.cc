@@ -11,6 +11,7 @@
 #include "src/member/status_text.h"
 #include "src/net/links/link_fault.h"
 #include "src/net/links/link_parts.h"
+#include "src/server/keyspace_info.h"
 #include "src/server/process.h"
 #include "util/file_limit.h"
 #include "util/status_macros.h"
@@ -153,6 +154,8 @@ absl::Status LissomdServer::Serve(const LissomdOptions& options,
   serving.facts.sweep = [&member](absl::Duration timeout, auto done) {
     member.Sweep(timeout, std::move(done));
   };
+  serving.facts.keyspace = std::make_shared<KeyspaceInfo>(
+      [&member] { return member.EstimateKeys(); }, clock);
   serving.facts.eventual_db = options.eventual_db;
   serving.facts.redirect = options.redirect;
   serving.facts.split_transactions = options.split_transactions;

@@ -69,6 +69,10 @@ class ReplyBuffer {
   void set_restricted(bool is_restricted) { is_restricted_ = is_restricted; }
 
   size_t bytes() const { return bytes_; }
+  // Whether the client has replies to take, or all wait for an earlier one.
+  bool has_output() const {
+    return sending_ != 0 || !pieces_.empty() || !end_.empty();
+  }
   bool is_over_own_limit() const {
     return bytes_ >= limit_ || (is_restricted_ && bytes_ >= kOwnBytes);
   }

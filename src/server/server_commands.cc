@@ -20,6 +20,7 @@
 #include "src/net/resp/integer.h"
 #include "src/net/resp/reader.h"
 #include "src/server/command_functions.h"
+#include "src/server/keyspace_info.h"
 #include "src/server/redis_version.h"
 #include "src/server/slow_log.h"
 #include "src/server/usage_info.h"
@@ -235,11 +236,46 @@ void RunDebugLink(Invocation& call) {
   call.reply.Simple("OK");
 }
 
+// Adds the keyspace to `text`. With --redirect the clients add those of all
+// servers. A transaction ignores the late reply, and gets the last estimate.
+void AnswerWithKeyspace(Invocation& call, const std::string& text) {
+  const ServerFacts& server = call.server;
+  double share = 1;
+  if (server.redirect) {
+    const std::vector<cluster::ServerNumber> leaders = server.leaders();
+    share = static_cast<double>(
+                std::count(leaders.begin(), leaders.end(), server.self())) /
+            static_cast<double>(std::max<size_t>(leaders.size(), 1));
+  }
+  const auto reply = [text, share, keyspace = server.keyspace,
+                      eventual_db = server.eventual_db,
+                      protocol = call.session.protocol] {
+    std::string bytes;
+    resp::Writer(&bytes, protocol)
+        .Text(absl::StrCat(text, text.empty() ? "" : "\r\n",
+                           keyspace->Section(eventual_db, share)));
+    return bytes;
+  };
+  call.reply.Raw(reply());
+  call.answer.late = [reply, keyspace = server.keyspace,
+                      compute = server.compute](absl::Duration,
+                                                const TakeReply& take) {
+    compute([reply, keyspace, take] {
+      keyspace->Refresh();
+      take(reply());
+    });
+  };
+}
+
 void RunInfo(Invocation& call) {
   std::string text;
   for (const Section& section : kSections) {
     if (!IsWantedSection(section.name, call.arguments)) continue;
     absl::StrAppend(&text, text.empty() ? "" : "\r\n", section.text(call));
+  }
+  if (call.server.keyspace != nullptr &&
+      IsWantedSection("keyspace", call.arguments)) {
+    return AnswerWithKeyspace(call, text);
   }
   call.reply.Text(text);
 }

@@ -27,6 +27,7 @@
 
 namespace lissom::server {
 
+class KeyspaceInfo;
 struct Scripts;
 std::shared_ptr<Scripts> NewScripts();  // script_call.cc
 
@@ -108,6 +109,7 @@ struct ServerFacts {
   std::shared_ptr<SlowLog> slow_log = std::make_shared<SlowLog>();
 
   std::shared_ptr<ScanCursors> scan_cursors = std::make_shared<ScanCursors>();
+  std::shared_ptr<KeyspaceInfo> keyspace = nullptr;  // Null: INFO has none.
   // The size of the replies that KEYS and SCAN are collecting.
   std::shared_ptr<std::atomic<size_t>> listed_bytes =
       std::make_shared<std::atomic<size_t>>(0);

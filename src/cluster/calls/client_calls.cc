@@ -6,6 +6,7 @@
 
 #include "absl/status/status.h"
 #include "src/cluster/calls/command.h"
+#include "src/cluster/store/large_keys.h"
 
 namespace lissom::cluster {
 
@@ -67,6 +68,10 @@ void ClientCalls::TakeFound(CallId asked_as, const StrongRecord& record) {
 
 void ClientCalls::RunRead(Calls::iterator it, const StrongRecord& record) {
   KeyState key(ViewOf(record), turn_.KeyContext());
+  if (LargeKeys* const large_keys = turn_.options.large_keys) {
+    const Command& command = it->second.command;
+    large_keys->Note(command.database, command.key, key.size());
+  }
   if (key.changed() && turn_.options.left_out != Rule::kE1) {
     return Forward(it->first);
   }

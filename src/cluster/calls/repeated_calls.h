@@ -17,9 +17,11 @@
 #include <map>
 #include <optional>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "src/cluster/calls/turn.h"
+#include "src/cluster/store/large_keys.h"
 #include "src/cluster/wire/message.h"
 
 namespace lissom::cluster {
@@ -99,10 +101,18 @@ class RepeatedCalls {
   using Calls = std::map<CallId, Call>;
 
   CallId Begin(Call call) {
+    call.wait += TimeToAnswer(call.request);
     const CallId id = turn_.NextCall();
     calls_.emplace(id, std::move(call));
     AskSilentOnes(id);
     return id;
+  }
+  // A large value takes a while, and each repeated read would send it again.
+  absl::Duration TimeToAnswer(const Body& request) const {
+    const Read* const read = std::get_if<Read>(&request);
+    const LargeKeys* const sizes = turn_.options.large_keys;
+    if (read == nullptr || sizes == nullptr) return absl::ZeroDuration();
+    return LargeKeys::TimeFor(sizes->SizeOf(read->database, read->key)) / 4;
   }
   // Removes the call from calls_ while the listener runs, because the listener
   // may begin and cancel other calls.

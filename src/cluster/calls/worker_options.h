@@ -14,6 +14,8 @@
 
 namespace lissom::cluster {
 
+class LargeKeys;
+
 struct WorkerOptions {
   ServerNumber self = 0;
   std::shared_ptr<const Map> map;  // The initial map.
@@ -34,6 +36,7 @@ struct WorkerOptions {
   // Is told the server of each higher ballot that the worker learns. May be
   // null.
   std::function<void(PartitionNumber, ServerNumber)> on_leader = nullptr;
+  LargeKeys* large_keys = nullptr;  // Is told what reads find. May be null.
 };
 
 }  // namespace lissom::cluster

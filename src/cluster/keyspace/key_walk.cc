@@ -61,7 +61,8 @@ class KeyWalker : public std::enable_shared_from_this<KeyWalker> {
       call.page = {.first_slot = from.slot,
                    .last_slot = static_cast<HashSlot>(EndOf(from.slot) - 1),
                    .records = static_cast<uint16_t>(
-                       std::min<size_t>(page_records_, kMaxPageRecords))};
+                       std::min<size_t>(page_records_, kMaxPageRecords)),
+                   .deletes = deletes()};
     }
     return CallAll(std::move(calls), &KeyWalker::TakePages);
   }
@@ -115,8 +116,21 @@ class KeyWalker : public std::enable_shared_from_this<KeyWalker> {
     return absl::OkStatus();
   }
 
+  // A failed page must not hide that others have deleted keys, or may have.
+  absl::Status CountDeletedPages() {
+    absl::Status unknown;
+    for (const absl::StatusOr<Reply>& reply : results_) {
+      if (absl::IsUnknown(reply.status())) unknown = reply.status();
+      if (reply.ok() && reply->page != nullptr) {
+        result_.deleted += reply->page->deleted;
+      }
+    }
+    return unknown;
+  }
+
   // An ordered walk cannot use the pages behind one that has a next one.
   absl::Status TakePages() {
+    LISSOM_RETURN_IF_ERROR(CountDeletedPages());
     const size_t records_before = records_;
     std::vector<KeyPosition> open;
     bool has_gap = false;

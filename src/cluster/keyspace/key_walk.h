@@ -54,7 +54,7 @@ struct KeyWalkResult {
   absl::Status status = absl::OkStatus();
   // Where a walk with a count has stopped. nullopt: at the end.
   std::optional<KeyPosition> next = std::nullopt;
-  uint64_t deleted = 0;  // Deletes that have succeeded.
+  uint64_t deleted = 0;  // At least so many keys were deleted.
   // By partition: whether the walk has passed a record of another database. A
   // walk of all of database 0 misses no such partition.
   std::vector<bool> has_other_databases = {};

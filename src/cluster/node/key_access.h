@@ -20,6 +20,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "src/cluster/record/key_state.h"
+#include "src/cluster/store/large_keys.h"
 #include "src/cluster/wire/message.h"
 
 namespace lissom::cluster {
@@ -37,12 +38,20 @@ struct TaggedCall {
   // Set it only after KeyAccess::Mode::alone was true. The call then takes
   // effect after the earlier ones of its stream that have it set, too. That
   // still holds when other servers have joined, but such calls are slow then.
+  // The time that it waits for the worker does not count towards its timeout.
   bool alone = false;
+  // With `alone`: the call may come back without having run, if the earlier
+  // ones of its stream have made many bytes of replies. All later ones then
+  // come back, too. So they need this flag as well, and no call may follow them
+  // before they have their results.
+  bool may_come_back = false;
 };
 
 struct TaggedResult {
   CallTag tag;
   absl::StatusOr<Reply> reply;  // With the errors of Node::Call.
+  // Not null: the call has come back, and `reply` means nothing.
+  std::shared_ptr<Command> came_back = nullptr;
 };
 
 class ResultSink {
@@ -71,11 +80,15 @@ class KeyAccess {
 
   // Calls `read` in this thread with the present value of a strong key, which
   // it must not change, and returns true. Returns false without calling it if
-  // the server is not alone, or the read needs the disk or a tombstone: make a
-  // call then. It does not wait for calls that are under way.
+  // the server is not alone, or the read needs the disk or a tombstone, or the
+  // value is large: make a call then. It does not wait for calls that are under
+  // way.
   virtual bool ReadAtOnce(Database database, std::string_view key,
                           const KeyState::Context& context,
                           absl::FunctionRef<void(KeyState&)> read) = 0;
+
+  // It lives as long as this object. Null: no sizes are known.
+  virtual const LargeKeys* large_keys() const { return nullptr; }
 };
 
 }  // namespace lissom::cluster

@@ -178,7 +178,8 @@ absl::Status Node::StartWorkers(const std::shared_ptr<const Map>& map,
        .on_leader =
            [this](PartitionNumber partition, ServerNumber server) {
              leaders_.Note(partition, server);
-           }});
+           },
+       .large_keys = &large_keys_});
 }
 
 void Node::AdoptMap(const std::shared_ptr<const Map>& map) {

@@ -205,10 +205,11 @@ class Node final : public Receiver, private Controller::Workers {
   const std::shared_ptr<SweepLedger> ledger_ = std::make_shared<SweepLedger>();
   RangeCompactor compactor_{db_, *options_.log};
   LeaderBoard leaders_;
+  LargeKeys large_keys_{*options_.clock, *options_.log};
   Controller controller_;
   WorkerThreads workers_;    // Other threads use them only after ready().
   size_t worker_count_ = 0;  // Open sets it.
-  NodeKeys keys_{db_, controller_, workers_};
+  NodeKeys keys_{db_, controller_, workers_, large_keys_};
 
   // Never call the controller under mu_: it calls Wake under its own lock.
   mutable Mutex mu_;

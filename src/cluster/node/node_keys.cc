@@ -61,6 +61,11 @@ bool NodeKeys::ReadAtOnce(Database database, std::string_view key,
       db_.Get(options, RecordKey(key, database), &bytes);
   absl::StatusOr<StrongRecordView> record = StrongRecordView();
   if (status.ok()) {
+    // A command on a large value would hold up all clients of this thread.
+    if (bytes.view().size() >= LargeKeys::kMinBytes) {
+      large_keys_.Note(database, key, bytes.view().size());
+      return false;
+    }
     record = ViewStrongRecord(bytes.view());
   } else if (!absl::IsNotFound(status)) {
     return false;

@@ -29,8 +29,12 @@ bool HasOneServer(const Map& map);
 class NodeKeys final : public KeyAccess {
  public:
   // All of them outlive it.
-  NodeKeys(DB& db, const Controller& controller, WorkerThreads& workers)
-      : db_(db), controller_(controller), workers_(workers) {}
+  NodeKeys(DB& db, const Controller& controller, WorkerThreads& workers,
+           LargeKeys& large_keys)
+      : db_(db),
+        controller_(controller),
+        workers_(workers),
+        large_keys_(large_keys) {}
 
   // Call it before the server's `workers` get the map.
   void Adopt(const Map& map, size_t workers);
@@ -41,11 +45,13 @@ class NodeKeys final : public KeyAccess {
   bool ReadAtOnce(Database database, std::string_view key,
                   const KeyState::Context& context,
                   absl::FunctionRef<void(KeyState&)> read) override;
+  const LargeKeys* large_keys() const override { return &large_keys_; }
 
  private:
   DB& db_;
   const Controller& controller_;
   WorkerThreads& workers_;
+  LargeKeys& large_keys_;
   // Adopt stores these, and all threads load them.
   std::atomic<bool> has_second_level_ = false;
   std::atomic<bool> is_only_server_ = false;

@@ -3,7 +3,8 @@
 //
 // Most of them need no message and no timer (Worker::RunAlone). The others are
 // usual calls of the worker, which mostly end in the same step. If one does
-// not, the later calls of its stream wait for it.
+// not, the later calls of its stream wait for it. Requests on one key that
+// follow each other run together, with one read and one write.
 //
 // Invariant: a result leaves only after the turn that made it is committed.
 // Threads: thread-compatible.
@@ -72,6 +73,11 @@ class OrderedCalls {
 
   void RunCall(Worker& worker, Time now, const Batch& batch, TaggedCall& call,
                Output* output);
+  // Runs the next requests of `rest` together. False: it has done nothing.
+  bool RunTogether(Worker& worker, Time now, Rest& rest);
+  // Whether the next call of its stream must not run, and comes back.
+  bool HasEnoughReplies(const TaggedCall& call);
+  void GiveBack(uint64_t stream);
   void TakeAnswers(Output* output);
   void AddResult(const std::shared_ptr<ResultSink>& sink, CallTag tag,
                  bool only_read, absl::StatusOr<Reply> reply);
@@ -83,6 +89,9 @@ class OrderedCalls {
   ResultGroups results_;
   std::vector<PartitionNumber> partitions_;
   size_t alone_count_ = 0;
+  // The stream of the last result, and the size of its latest replies.
+  uint64_t last_stream_ = 0;
+  size_t reply_bytes_ = 0;
   // The numbers of the other calls of clients never come so far.
   uint64_t last_call_number_ = uint64_t{1} << 63;
 };

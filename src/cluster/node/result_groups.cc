@@ -21,6 +21,7 @@ void ResultGroups::Revoke(const absl::Status& wrote_nothing,
                           const absl::Status& unknown) {
   for (Group& group : groups_) {
     for (size_t i = 0; i < group.results.size(); ++i) {
+      group.results[i].came_back = nullptr;
       group.results[i].reply =
           CopyOf(group.may_have_written[i] ? unknown : wrote_nothing);
     }

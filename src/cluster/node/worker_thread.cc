@@ -172,7 +172,7 @@ void WorkerThread::CallAll(std::vector<TaggedCall> calls,
   {
     MutexLock lock(mu_);
     for (size_t i = 0; i < items.size(); ++i) {
-      // The worker is there, so it had no room. It must not run these early.
+      // A worker has begun meanwhile. It must not run these out of order.
       const bool would_overtake =
           calls[i].alone && failure_.ok() && !stopped_ && !retires_;
       absl::Status refusal =
@@ -187,20 +187,12 @@ void WorkerThread::CallAll(std::vector<TaggedCall> calls,
 
 bool WorkerThread::AcceptInOrder(std::vector<TaggedCall>* calls,
                                  const std::shared_ptr<ResultSink>& sink) {
-  size_t bytes = 0;
-  for (const TaggedCall& call : *calls) {
-    bytes += sizeof(call) + call.command.key.size() + call.command.value.size();
-  }
   const Time now = parts_.clock.Monotonic();
   {
     MutexLock lock(mu_);
-    if (stopped_ || retires_ || !failure_.ok() ||
-        (!batches_.empty() && batches_bytes_ + bytes > kMaxInboxBytes)) {
-      return false;
-    }
+    if (stopped_ || retires_ || !failure_.ok()) return false;
     batches_.push_back(
         {.calls = std::move(*calls), .sink = sink, .arrived = now});
-    batches_bytes_ += bytes;
   }
   changed_.Signal();
   return true;
@@ -284,7 +276,7 @@ void WorkerThread::Run() {
 
 absl::Status WorkerThread::RunWorker() {
   LISSOM_ASSIGN_OR_RETURN(const uint64_t start, parts_.numbers.Next());
-  DbStore store(parts_.db, parts_.sync);
+  DbStore store(parts_.db, parts_.sync, parts_.large_keys);
   Worker worker(store,
                 {.self = parts_.self,
                  .map = TakeMap(),
@@ -295,7 +287,8 @@ absl::Status WorkerThread::RunWorker() {
                  .hash_seed = parts_.hash_seed,
                  .next_number = [this] { return parts_.numbers.Next(); },
                  .run_request = parts_.run_request,
-                 .on_leader = parts_.on_leader},
+                 .on_leader = parts_.on_leader,
+                 .large_keys = parts_.large_keys},
                 seed_ ^ start, parts_.ledger);
   had_worker_ = true;
   const auto send_early = [this](std::vector<Outgoing> answers) {
@@ -368,10 +361,7 @@ std::optional<WorkerThread::Work> WorkerThread::TakeWork(Time timer) {
     changed_.WaitFor(mu_, left);
   }
   if (stopped_ || !interruption_.ok()) return std::nullopt;
-  if (!ordered_.can_run()) {
-    ordered_.Add(std::exchange(batches_, {}));
-    batches_bytes_ = 0;
-  }
+  ordered_.Add(std::exchange(batches_, {}));
   Work work;
   work.retires = worker_retires_ = retires_;
   if (std::exchange(map_is_new_, false)) work.new_map = map_;
@@ -468,7 +458,6 @@ void WorkerThread::EndWorker(const absl::Status& cause) {
     wrote_nothing = ending_;
     TakeInbox();
     batches.swap(batches_);
-    batches_bytes_ = 0;
   }
   if (!cause.ok()) {
     wrote_nothing = Guarded([&] { return NoWritesError(cause); });

@@ -75,6 +75,7 @@ class WorkerThread {
     std::shared_ptr<SweepLedger> ledger = nullptr;  // See Worker.
     RunRequest run_request = nullptr;
     std::function<void(PartitionNumber, ServerNumber)> on_leader = nullptr;
+    LargeKeys* large_keys = nullptr;
   };
 
   // `seed` is for waits of random length. Throws what std::thread does.
@@ -144,7 +145,8 @@ class WorkerThread {
                      absl::Duration timeout, Done done);
   // Adds a client's call to the inbox, or returns why not.
   absl::Status Accept(Item* call) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // The same for calls that keep their order. False: `calls` is unchanged.
+  // The same for calls that keep their order. Their callers limit them, so
+  // there is always room. False: there is no worker; `calls` is unchanged.
   bool AcceptInOrder(std::vector<TaggedCall>* calls,
                      const std::shared_ptr<ResultSink>& sink);
 
@@ -220,7 +222,6 @@ class WorkerThread {
   size_t inbox_bytes_ ABSL_GUARDED_BY(mu_) = 0;
   std::vector<OrderedCalls::Batch> batches_
       ABSL_GUARDED_BY(mu_);  // For ordered_.
-  size_t batches_bytes_ ABSL_GUARDED_BY(mu_) = 0;
   // The worker learns of changes when it has taken the events that came before
   // them. Changes that come meanwhile wait in later_links_, so that they do not
   // delay the first ones.

@@ -3,12 +3,23 @@
 #include <memory>
 #include <utility>
 
+#include "src/cluster/store/stored_keys.h"
+
 namespace lissom::cluster {
+
+void DbStore::NoteSize(std::string_view stored_key, size_t bytes) {
+  if (large_keys_ == nullptr || !SlotOfRecord(stored_key).has_value()) {
+    return;
+  }
+  large_keys_->Note(DatabaseOfRecord(stored_key), KeyOfRecord(stored_key),
+                    bytes);
+}
 
 absl::StatusOr<std::optional<std::string>> DbStore::Read(
     const std::string& key) {
   std::string value;
   const absl::Status status = db_.Get(ReadOptions(), key, &value);
+  NoteSize(key, value.size());
   if (absl::IsNotFound(status)) return std::nullopt;
   if (!status.ok()) return status;
   return std::optional<std::string>(std::move(value));
@@ -31,6 +42,7 @@ absl::Status DbStore::Write(const Ranges& deleted, const Changes& changes) {
   batch_.Clear();
   for (const auto& [begin, end] : deleted) batch_.DeleteRange(begin, end);
   for (const auto& [key, value] : changes) {
+    NoteSize(key, value.has_value() ? value->size() : 0);
     if (value.has_value()) {
       batch_.Put(key, *value);
     } else {

@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "lissom/db.h"
 #include "lissom/write_batch.h"
+#include "src/cluster/store/large_keys.h"
 #include "src/cluster/store/store.h"
 
 namespace lissom::cluster {
@@ -19,7 +20,9 @@ class DbStore : public Store {
  public:
   // Without `sync`, a power cut may lose what was committed since the last
   // DB::SyncWal, which breaks the guarantees of the cluster.
-  explicit DbStore(DB& db, bool sync = true) : db_(db), sync_(sync) {}
+  // `large_keys` is told the sizes of records, unless it is null.
+  explicit DbStore(DB& db, bool sync = true, LargeKeys* large_keys = nullptr)
+      : db_(db), sync_(sync), large_keys_(large_keys) {}
 
  protected:
   absl::StatusOr<std::optional<std::string>> Read(
@@ -32,8 +35,11 @@ class DbStore : public Store {
   }
 
  private:
+  void NoteSize(std::string_view stored_key, size_t bytes);
+
   DB& db_;
   const bool sync_;
+  LargeKeys* const large_keys_;
   WriteBatch batch_;  // It is kept for its memory.
 };
 

@@ -78,6 +78,13 @@ void SlotHashes::Change(std::string_view stored_key, uint64_t change) {
   if (slot.has_value() && keeps_(*slot)) hashes_[*slot] ^= change;
 }
 
+void SlotHashes::Empty(uint32_t first, uint32_t end) {
+  for (uint32_t slot = first; slot < end; ++slot) {
+    hashes_.erase(static_cast<HashSlot>(slot));
+    unreadable_.erase(static_cast<HashSlot>(slot));
+  }
+}
+
 std::optional<uint64_t> SlotHashes::Of(HashSlot slot) const {
   if (next_ < SlotPrefix(slot + 1)) return std::nullopt;
   const auto it = hashes_.find(slot);

@@ -81,6 +81,9 @@ class SlotHashes {
   // before it (0: there was none) and after it.
   void Change(std::string_view stored_key, uint64_t change);
 
+  // A write was committed that has deleted all records in [first, end).
+  void Empty(uint32_t first, uint32_t end);
+
   // The hash slots whose hashes are wrong, because records could not be read.
   const std::set<HashSlot>& unreadable() const { return unreadable_; }
   void NoteUnreadable(HashSlot slot);

@@ -152,6 +152,7 @@ void Store::Replace(std::string stored_key,
   };
   const uint64_t change =
       hashes_.keeps_any() ? hash_of(before) ^ hash_of(after) : 0;
+  if (after.has_value()) uncommitted_bytes_ += after->size();
   const auto it =
       changes_.insert_or_assign(std::move(stored_key), std::move(after)).first;
   if (hashes_.keeps_any()) hash_changes_.emplace_back(it->first, change);
@@ -230,6 +231,54 @@ void Store::DeleteRun(Run* run) {
   if (!are_few) AddRange(begin, run->end);
 }
 
+// The index does not tell databases apart. So its entries stay if another one
+// has records here, and go when they are due.
+std::optional<Store::Cleared> Store::Clear(const SlotRange& slots,
+                                           Database database) {
+  std::string from = SlotPrefix(slots.first);
+  const std::string end = SlotPrefix(slots.end);
+  const auto change = changes_.lower_bound(from);
+  const auto later = deleted_.lower_bound(end);
+  if ((change != changes_.end() && change->first < end) ||
+      (later != deleted_.begin() && std::prev(later)->second > from)) {
+    return std::nullopt;
+  }
+  Cleared cleared;
+  std::vector<std::pair<std::string, std::string>> ranges;
+  bool goes_on = false;  // Whether the last range may grow.
+  while (from < end) {
+    const std::string begin = std::exchange(from, end);
+    const auto take = [&](std::string_view stored_key, std::string_view) {
+      const std::optional<HashSlot> slot = SlotOfRecord(stored_key);
+      if (!slot.has_value()) return true;
+      const Database found = DatabaseOfRecord(stored_key);
+      from = static_cast<int>(found) + 1 >= kDatabaseCount
+                 ? SlotPrefix(uint32_t{*slot} + 1)
+                 : PlaceOfKey(*slot, Database(static_cast<int>(found) + 1), "");
+      if (found != database) cleared.has_other_databases = true;
+      if (!std::exchange(goes_on, found == database) && goes_on) {
+        ranges.emplace_back(PlaceOfKey(*slot, database, ""), "");
+      }
+      if (goes_on) ranges.back().second = from;
+      return false;
+    };
+    if (!Scan(begin, end, take).ok()) return std::nullopt;
+  }
+  if (ranges.empty()) return cleared;
+  if (!cleared.has_other_databases) {
+    AddRange(ExpiryBound(slots.first), ExpiryBound(slots.end));
+    emptied_.push_back(slots);
+  } else if (hashes_.keeps_any()) {
+    return std::nullopt;
+  }
+  for (auto& [begin, behind] : ranges) AddRange(begin, std::move(behind));
+  std::erase_if(damaged_, [this](const std::string& stored_key) {
+    return Changed(stored_key) != nullptr && !Changed(stored_key)->has_value();
+  });
+  cleared.has_deleted = true;
+  return cleared;
+}
+
 // The ranges never overlap, so that Changed has to look at only one of them.
 void Store::AddRange(const std::string& begin, std::string end) {
   auto it = deleted_.lower_bound(begin);
@@ -290,12 +339,15 @@ absl::Status Store::Commit() {
   if (std::exchange(must_sync_, false)) LISSOM_RETURN_IF_ERROR(Sync());
   if (changes_.empty() && deleted_.empty()) return absl::OkStatus();
   LISSOM_RETURN_IF_ERROR(Write(deleted_, changes_));
+  for (const SlotRange& slots : emptied_) hashes_.Empty(slots.first, slots.end);
   for (const auto& [key, change] : hash_changes_) hashes_.Change(key, change);
   // The entries of the index have the highest keys.
   for (auto it = changes_.rbegin();
        it != changes_.rend() && it->first.starts_with('x'); ++it) {
     if (it->second.has_value()) expiries_.Note(it->first);
   }
+  emptied_.clear();
+  uncommitted_bytes_ = 0;
   hash_changes_.clear();
   keys_in_ranges_.clear();
   deleted_.clear();

@@ -7,7 +7,7 @@
 //
 // It keeps an index of the strong records by their expiry, in the same batches
 // as the records. The index is local: it is neither hashed nor sent. It lacks
-// no entry, but the entry of a damaged record may outlive that record.
+// no entry, but an entry may outlive a record that was damaged or cleared.
 //
 // Threads: thread-compatible; each worker has its own over the shared database.
 #ifndef LISSOM_SRC_CLUSTER_STORE_STORE_H_
@@ -131,6 +131,16 @@ class Store {
                              std::string_view record)>
           judge);
 
+  struct Cleared {
+    bool has_deleted = false;
+    bool has_other_databases = false;
+  };
+  // Deletes all records of a database in these hash slots, and reads only one
+  // for each hash slot and database. The listener is not called. Returns
+  // nullopt and does nothing if records there have changed since the last
+  // Commit or cannot be read, or if the hashes could not be kept.
+  std::optional<Cleared> Clear(const SlotRange& slots, Database database);
+
   // Returns the stored form of a record; nullopt: there is none.
   absl::StatusOr<std::optional<std::string>> GetStored(
       const std::string& stored_key) {
@@ -165,6 +175,8 @@ class Store {
   bool has_changes() const {
     return must_sync_ || !changes_.empty() || !deleted_.empty();
   }
+  // The size of the records that were put since the last Commit.
+  size_t uncommitted_bytes() const { return uncommitted_bytes_; }
   // Writes what was put since the last Commit. After an error it is unknown
   // what is on disk: the worker must begin again, with a new Store.
   absl::Status Commit();
@@ -245,6 +257,8 @@ class Store {
   // The keys point into changes_ and keys_in_ranges_.
   std::vector<std::pair<std::string_view, uint64_t>> hash_changes_;
   std::forward_list<std::string> keys_in_ranges_;  // The records in deleted_.
+  std::vector<SlotRange> emptied_;  // Their hashes become 0 before that.
+  size_t uncommitted_bytes_ = 0;
   ExpirySchedule expiries_;
   SlotHashes hashes_;
   Listener on_stored_;

@@ -68,19 +68,26 @@ void Leader::AddOwnRead(const std::string& key, Database database,
        .repairs = repairs});
 }
 
-// This server's promise is a majority, and its copy is the present value.
 std::optional<absl::StatusOr<Reply>> Leader::RunAlone(const Command& command) {
-  if (state_ != State::kLeading) return std::nullopt;
+  std::optional<absl::StatusOr<Reply>> reply;
+  RunAlone(command, [&](KeyState& key) {
+    reply = Apply(command, key, turn_.options.run_request);
+  });
+  return reply;
+}
+
+// This server's promise is a majority, and its copy is the present value.
+bool Leader::RunAlone(const Command& command,
+                      absl::FunctionRef<void(KeyState&)> run) {
+  if (state_ != State::kLeading) return false;
   if (has_calls() && keys_.contains(RecordKey(command.key, command.database))) {
-    return std::nullopt;
+    return false;
   }
   Store::Loaded present;
-  if (!store_.Load(command.key, command.database, &present).ok()) {
-    return std::nullopt;
-  }
+  if (!store_.Load(command.key, command.database, &present).ok()) return false;
   KeyState key(present.record(), turn_.KeyContext());
-  absl::StatusOr<Reply> reply = Apply(command, key, turn_.options.run_request);
-  if (!key.changed()) return reply;
+  run(key);
+  if (!key.changed()) return true;
   StrongRecord record = std::move(key).ToRecord();
   record.stamp = {ballot_, ++count_};
   if (record.value.has_value() ||
@@ -90,7 +97,7 @@ std::optional<absl::StatusOr<Reply>> Leader::RunAlone(const Command& command) {
   } else if (present.is_stored()) {
     store_.Erase(&present);
   }
-  return reply;
+  return true;
 }
 
 void Leader::Add(LeaderCall call) {

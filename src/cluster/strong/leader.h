@@ -80,8 +80,10 @@ class Leader {
   void ExpireKey(const std::string& key, Database database);
 
   // See Worker::RunAlone. Requires: Turn::IsAlone, and the command is strong
-  // and has passed CheckCommand.
+  // and has passed CheckCommand. The second form calls `run` with the value of
+  // the command's key instead, or returns false.
   std::optional<absl::StatusOr<Reply>> RunAlone(const Command& command);
+  bool RunAlone(const Command& command, absl::FunctionRef<void(KeyState&)> run);
 
   // Reports that some server has promised this ballot.
   void Learn(const Ballot& ballot);

@@ -6,14 +6,21 @@
 
 namespace lissom::cluster {
 
+bool LoneTombstones::MayRemoveAny(PartitionNumber partition) const {
+  return turn_.map->level >= kSecondLevel && !turn_.IsPausedForBackup() &&
+         (turn_.IsAlone(partition) || turn_.options.left_out == Rule::kT7);
+}
+
+void LoneTombstones::ForgetWatches() {
+  newer_.clear();
+  older_.clear();
+  older_generation_ += 2;
+}
+
 bool LoneTombstones::MayRemove(PartitionNumber partition,
                                std::string_view stored_key) const {
-  const LeftOutRule left_out = turn_.options.left_out;
-  if (turn_.map->level < kSecondLevel || turn_.IsPausedForBackup() ||
-      (!turn_.IsAlone(partition) && left_out != Rule::kT7)) {
-    return false;
-  }
-  if (newer_.empty() || left_out == Rule::kW3) return true;
+  if (!MayRemoveAny(partition)) return false;
+  if (newer_.empty() || turn_.options.left_out == Rule::kW3) return true;
   const uint64_t hash = HashOf(stored_key);
   return !newer_.contains(hash) && !older_.contains(hash);
 }

@@ -36,6 +36,11 @@ class LoneTombstones {
 
   // Whether the leader may remove a tombstone that it has just written.
   bool MayRemove(PartitionNumber partition, std::string_view stored_key) const;
+  // The same for keys that are not watched.
+  bool MayRemoveAny(PartitionNumber partition) const;
+  // Makes all present tokens of absent keys count as touched. Their tombstones
+  // may then be removed, too.
+  void ForgetWatches();
   // Notes that an absent key is watched, and returns Token::generation.
   uint64_t Watch(PartitionNumber partition, std::string_view stored_key);
   Token::Era EraOf(PartitionNumber partition) const;

@@ -21,6 +21,9 @@ struct PageRequest {
   HashSlot first_slot = 0;
   HashSlot last_slot = 0;
   uint16_t records = 0;  // How many each owner lists at most, from 1 on.
+  // The caller will delete the keys. So the worker may delete all keys of these
+  // hash slots itself, and list none (lone_flush.h).
+  bool deletes = false;
 
   bool operator==(const PageRequest&) const = default;
 };
@@ -47,6 +50,7 @@ struct KeyPage {
   std::optional<KeyPosition> next = std::nullopt;
   // An owner has passed a record of another database.
   bool has_other_databases = false;
+  size_t deleted = 0;  // PageRequest::deletes has deleted at least so many.
 };
 
 }  // namespace lissom::cluster

@@ -139,7 +139,7 @@ struct Command {
   }
   bool only_reads() const {
     return kind == Kind::kGet || kind == Kind::kRead || kind == Kind::kFetch ||
-           kind == Kind::kList;
+           (kind == Kind::kList && !page.deletes);
   }
 
   bool operator==(const Command&) const = default;

@@ -14,7 +14,7 @@ lissom_library(cluster_worker
   COLD
     ../calls/listing.cc ../strong/leader_inquiry.cc
     ../eventual/hinted_handoff.cc
-    ../keyspace/key_names.cc ../keyspace/key_pages.cc ../keyspace/key_walk.cc
+    ../keyspace/key_names.cc ../keyspace/key_pages.cc ../keyspace/key_walk.cc ../keyspace/lone_flush.cc
     ../rebalance/removal.cc ../rebalance/transfer.cc
     ../repair/damage_repair.cc ../repair/replica_check.cc forwarder.cc
     ../repair/anti_entropy.cc ../repair/exchange.cc

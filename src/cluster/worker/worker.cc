@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "src/cluster/calls/command.h"
+#include "src/cluster/keyspace/lone_flush.h"
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/worker/message_check.h"
 
@@ -128,19 +129,45 @@ void Worker::TakeMessages(Time now, std::span<const Event> messages,
   turn_.output = nullptr;
 }
 
-std::optional<absl::StatusOr<Reply>> Worker::RunAlone(Time now,
-                                                      PartitionNumber partition,
-                                                      const Command& command) {
+Leader* Worker::LoneLeaderOf(PartitionNumber partition,
+                             const Command& command) {
   const auto leader = leaders_.find(partition);
   if (leader == leaders_.end() || next_map_ != nullptr ||
       !turn_.IsAlone(partition) || !IsStrong(command.database) ||
       command.kind >= Command::Kind::kFetch || HasToken(command)) {
-    return std::nullopt;
+    return nullptr;
   }
+  return leader->second.get();
+}
+
+std::optional<absl::StatusOr<Reply>> Worker::RunAlone(Time now,
+                                                      PartitionNumber partition,
+                                                      const Command& command) {
+  Leader* const leader = LoneLeaderOf(partition, command);
+  if (leader == nullptr) return std::nullopt;
   turn_.now = now;
   absl::Status status = CheckCommand(command, *turn_.map);
   if (!status.ok()) return absl::StatusOr<Reply>(std::move(status));
-  return leader->second->RunAlone(command);
+  return leader->RunAlone(command);
+}
+
+std::vector<std::string> Worker::RunAlone(
+    Time now, PartitionNumber partition,
+    std::span<const Command* const> requests) {
+  requests = {requests.begin(),
+              std::find_if(requests.begin(), requests.end(),
+                           [this](const Command* request) {
+                             return !CheckCommand(*request, *turn_.map).ok();
+                           })};
+  std::vector<std::string> replies;
+  if (requests.empty() || turn_.options.run_request == nullptr) return replies;
+  Leader* const leader = LoneLeaderOf(partition, *requests[0]);
+  if (leader == nullptr) return replies;
+  turn_.now = now;
+  leader->RunAlone(*requests[0], [&](KeyState& key) {
+    replies = ApplyRequests(requests, key, turn_.options.run_request);
+  });
+  return replies;
 }
 
 WorkerHealth Worker::health() const {
@@ -528,6 +555,11 @@ bool Worker::IsNewCall(const Event& event) {
 void Worker::TakeClientCall(const Message& message, const ClientCall& request) {
   if (!IsAboutToLeave()) {
     if (request.command.kind == Command::Kind::kList) {
+      if (request.command.page.deletes && !IsBusy(message.partition) &&
+          !sweeper_.IsSweeping(message.partition) &&
+          FlushAlone(store_, tombstones_, turn_, message, request.command)) {
+        return;
+      }
       return key_pages_.Begin(message.partition, message.call, request);
     }
     return client_calls_.Begin(message.partition, message.call, request);

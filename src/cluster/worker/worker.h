@@ -108,6 +108,12 @@ class Worker {
   std::optional<absl::StatusOr<Reply>> RunAlone(Time now,
                                                 PartitionNumber partition,
                                                 const Command& command);
+  // The same for plain requests on one key, with one read and one write for all
+  // that it runs. Returns their Reply::value, or nothing.
+  std::vector<std::string> RunAlone(Time now, PartitionNumber partition,
+                                    std::span<const Command* const> requests);
+  // The size of the records that were stored since the last commit.
+  size_t uncommitted_bytes() const { return store_.uncommitted_bytes(); }
 
   // The server has stored this map, and acts under it from the next step on,
   // which should come soon (rule S1).
@@ -148,6 +154,8 @@ class Worker {
   // any moment.
   bool IsAboutToLeave() const;
   bool HasCalls() const;
+  // Returns null if the command cannot take the short path.
+  Leader* LoneLeaderOf(PartitionNumber partition, const Command& command);
   void TakeMap();
   void TellSweeperOpenWrites();
   void Take(const Event& event);

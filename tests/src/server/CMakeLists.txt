@@ -9,6 +9,8 @@ target_compile_definitions(src_server_command_table_test PRIVATE LISSOM_SOURCE_D
 lissom_test(commands_test DEPS lissom::server)
 lissom_test(configuration_test DEPS lissom::lissomd_parts)
 lissom_test(conversation_test DEPS lissom::server)
+lissom_test(large_calls_test DEPS lissom::server)
+lissom_test(large_keys_test DEPS lissom::lissomd_parts THREADS)
 lissom_test(lissomd_options_test DEPS lissom::lissomd_parts)
 lissom_test(lissomd_server_test DEPS lissom::lissomd_parts THREADS)
 lissom_test(lissomd_test DEPS lissom::child_process lissom::util THREADS)

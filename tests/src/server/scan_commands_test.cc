@@ -197,9 +197,11 @@ TEST_F(AllKeys, FlushAllDeletesAllDatabasesOrSaysThatItHasNot) {
     session_.database = static_cast<Database>(database);
     EXPECT_EQ(Ask("dbsize"), ":0") << database;
   }
-  Set("stays");
+  // The eventual database is deleted key by key.
+  session_.database = Database::kEventual;
+  Set("stays", 1);
   EXPECT_TRUE(Ask("flushdb").starts_with("-TRYAGAIN nothing was written"));
-  Set("{stays}");
+  Set("{stays}", 1);
   EXPECT_TRUE(Ask("flushdb").starts_with("-UNKNOWN only a part"));
 }
 

@@ -1,0 +1,30 @@
+#include "src/cluster/keyspace/lone_flush.h"
+
+#include <memory>
+#include <optional>
+#include <utility>
+
+namespace lissom::cluster {
+
+bool FlushAlone(Store& store, LoneTombstones& tombstones, Turn& turn,
+                const Message& call, const Command& command) {
+  const PageRequest& request = command.page;
+  if (!IsStrong(command.database) || !tombstones.MayRemoveAny(call.partition) ||
+      request.first_slot > request.last_slot ||
+      turn.map->PartitionOf(request.last_slot) != call.partition) {
+    return false;
+  }
+  const std::optional<Store::Cleared> cleared = store.Clear(
+      {.first = request.first_slot, .end = uint32_t{request.last_slot} + 1},
+      command.database);
+  if (!cleared.has_value()) return false;
+  if (cleared->has_deleted) tombstones.ForgetWatches();
+  Reply reply;
+  reply.page = std::make_shared<const KeyPage>(
+      KeyPage{.has_other_databases = cleared->has_other_databases,
+              .deleted = cleared->has_deleted ? size_t{1} : size_t{0}});
+  turn.Answer(0, call.partition, call.call, ClientAnswer{std::move(reply)});
+  return true;
+}
+
+}  // namespace lissom::cluster

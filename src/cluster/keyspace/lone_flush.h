@@ -1,0 +1,27 @@
+// A server that is alone deletes all strong keys of a database in a partition
+// with range deletes. It reads one record of each hash slot and database.
+//
+// This is the removal of tombstones that LoneTombstones allows, for all keys at
+// once, so it keeps to the same rules: T7, P1 and W3. The ranges are in the
+// batch of the turn, so a crash leaves all of these keys or none. The eventual
+// database needs its tombstones for the contexts of its clients.
+#ifndef LISSOM_SRC_CLUSTER_KEYSPACE_LONE_FLUSH_H_
+#define LISSOM_SRC_CLUSTER_KEYSPACE_LONE_FLUSH_H_
+
+#include "src/cluster/calls/turn.h"
+#include "src/cluster/store/store.h"
+#include "src/cluster/strong/lone_tombstones.h"
+#include "src/cluster/wire/message.h"
+
+namespace lissom::cluster {
+
+// `command` is the kList of the client's `call`. Deletes the keys of its hash
+// slots, and answers with a page without keys. Returns false and does nothing
+// if they must be deleted one by one.
+// Requires: the partition has neither open calls nor a sweep.
+bool FlushAlone(Store& store, LoneTombstones& tombstones, Turn& turn,
+                const Message& call, const Command& command);
+
+}  // namespace lissom::cluster
+
+#endif  // LISSOM_SRC_CLUSTER_KEYSPACE_LONE_FLUSH_H_

@@ -1,0 +1,164 @@
+// How the clients' side holds back calls that are costly.
+#include "src/server/large_calls.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "tests/src/server/fake_cluster.h"
+
+namespace lissom::server::large_calls_test {
+namespace {
+
+using cluster::LargeKeys;
+using cluster::Reply;
+using cluster::TaggedCall;
+using testing::ElementsAre;
+using testing::IsEmpty;
+using testing::SizeIs;
+
+class LargeCallsTest : public testing::Test,
+                       public cluster::KeyAccess,
+                       public Logger {
+ protected:
+  Mode mode() const override { return {}; }
+  void CallAll(std::vector<TaggedCall>,
+               const std::shared_ptr<cluster::ResultSink>&) override {}
+  bool ReadAtOnce(cluster::Database, std::string_view,
+                  const cluster::KeyState::Context&,
+                  absl::FunctionRef<void(cluster::KeyState&)>) override {
+    return false;
+  }
+  const LargeKeys* large_keys() const override { return &sizes_; }
+  void Log(LogLevel, std::string_view line) override {
+    lines_.emplace_back(line);
+  }
+
+  void SetSize(const std::string& key, size_t bytes) {
+    sizes_.Note(cluster::Database::kStrong, key, bytes);
+  }
+  // Each key is a request of the next client. Returns the calls that leave.
+  std::vector<TaggedCall> Admit(const std::vector<std::string>& keys) {
+    std::vector<TaggedCall> calls;
+    for (const std::string& key : keys) {
+      TaggedCall& call = calls.emplace_back();
+      call.tag.stream = ++clients_;
+      call.command.kind = cluster::Command::Kind::kWrite;
+      call.command.key = key;
+      call.command.value = commands::NewRequest(resp::Protocol::kResp2);
+      const std::string_view args[] = {"incr", key};
+      commands::AppendCommand(args, &call.command.value);
+    }
+    large_.Admit(&calls);
+    return calls;
+  }
+  // Returns the results, each with its client.
+  std::vector<std::string> Finish(const TaggedCall& call, CallResult reply) {
+    std::vector<std::string> texts;
+    for (const cluster::TaggedResult& result :
+         large_.Take({.tag = call.tag, .reply = std::move(reply)})) {
+      texts.push_back(absl::StrCat(
+          result.tag.stream,
+          result.reply.ok()
+              ? result.reply->value.value_or("")
+              : absl::StatusCodeToString(result.reply.status().code())));
+    }
+    return texts;
+  }
+
+  std::vector<std::string> lines_;
+  const std::shared_ptr<Clock> clock_ = Clock::System();
+  LargeKeys sizes_{*clock_, *this};
+  LargeCalls large_{*this};
+  uint64_t clients_ = 0;
+};
+
+TEST_F(LargeCallsTest, AnotherKeyWaitsForOneCallOfALargeOne) {
+  SetSize("large", 5'000'000);
+  const std::vector<TaggedCall> first = Admit({"large"});
+  ASSERT_THAT(first, SizeIs(1));
+  const std::vector<TaggedCall> small = Admit({"large", "large", "large", "s"});
+  ASSERT_THAT(small, SizeIs(1));
+  EXPECT_EQ(small[0].command.key, "s");
+  EXPECT_THAT(Finish(first[0], Reply{.value = ":1\r\n"}),
+              ElementsAre("1:1\r\n"));
+
+  const std::vector<TaggedCall> merged = Admit({});
+  ASSERT_THAT(merged, SizeIs(1));
+  EXPECT_EQ(commands::CountPipelined(merged[0].command.value), 3U);
+  EXPECT_THAT(Finish(merged[0], Reply{.value = ":2\r\n:3\r\n"}),
+              ElementsAre("2:2\r\n", "3:3\r\n"));
+  EXPECT_THAT(Finish(Admit({}).at(0), Reply{.value = ":4\r\n"}),
+              ElementsAre("4:4\r\n"));
+  EXPECT_THAT(Admit({}), IsEmpty());
+}
+
+TEST_F(LargeCallsTest, LargeKeysTakeTurnsWithinALimit) {
+  for (const char* const key : {"a", "b", "c"}) SetSize(key, 4'000'000);
+  const std::vector<TaggedCall> calls = Admit({"a", "b", "c"});
+  ASSERT_THAT(calls, SizeIs(2));
+  EXPECT_THAT(Admit({"a"}), IsEmpty());
+  Finish(calls[0], Reply());
+  EXPECT_EQ(Admit({}).at(0).command.key, "c");
+}
+
+TEST_F(LargeCallsTest, NoCallWaitsLongForServersThatAreSilent) {
+  for (const char* const key : {"a", "b"}) SetSize(key, 9'000'000);
+  const std::vector<TaggedCall> calls = Admit({"a", "a", "b"});
+  EXPECT_THAT(Admit({"b"}), IsEmpty());
+  EXPECT_THAT(Finish(calls.at(0), absl::UnknownError("silent")),
+              ElementsAre("1UNKNOWN", "2UNKNOWN", "3UNAVAILABLE"));
+  EXPECT_THAT(Admit({}), SizeIs(1));
+}
+
+TEST_F(LargeCallsTest, TheLargestKeysAreNamedOnce) {
+  for (int round = 0; round < 2; ++round) {
+    for (size_t i = 1; i <= 100; ++i) SetSize(absl::StrCat("k\n", i), i << 20);
+  }
+  EXPECT_THAT(lines_, SizeIs(LargeKeys::kMaxNamed));
+  ASSERT_THAT(sizes_.Largest(), SizeIs(LargeKeys::kMaxNamed));
+  EXPECT_EQ(sizes_.Largest()[0].name, "k\\x0a100");
+  SetSize("k\n100", 0);
+  EXPECT_EQ(sizes_.Largest()[0].bytes, size_t{99} << 20);
+  EXPECT_EQ(sizes_.SizeOf(cluster::Database::kStrong, "k\n100"), 0U);
+}
+
+TEST(Backpressure, RepliesThatFindNoRoomAreReadAgain) {
+  constexpr size_t kBytes = 1'000'000;
+  ServerFacts facts;
+  facts.client_buffer = kBytes;
+  TestConnection client(facts);
+  std::string gets;
+  std::string expected;
+  for (char key = 'a'; key < 'i'; ++key) {
+    client.Ask({"set", {key}, std::string(kBytes, key)});
+    gets += std::string("get ") + key + "\r\n";
+    absl::StrAppend(&expected, "$1000000\r\n", std::string(kBytes, key),
+                    "\r\n");
+  }
+  client.Say(gets);
+  EXPECT_LT(client.conversation().replies().bytes(), 2 * kBytes);
+  EXPECT_TRUE(client.Hear() == expected);
+}
+
+TEST(Backpressure, ABusyServerReadsFewCommandsOfEachClient) {
+  TestConnection first;
+  first.cluster().Hold();
+  std::string input;
+  for (int i = 0; i < 1000; ++i) absl::StrAppend(&input, "incr ", i, "\r\n");
+  std::list<TestConnection> clients;
+  for (int i = 0; i < 10; ++i) clients.emplace_back(first.server()).Say(input);
+  EXPECT_LE(first.cluster().calls(),
+            Conversation::kManyCommands + 10 * Conversation::kFewCommands);
+  EXPECT_EQ(first.Say("incr other\r\n"), 0U);
+  clients.clear();
+  EXPECT_EQ(first.server()->deps().commands_under_way, 1U);
+}
+
+}  // namespace
+}  // namespace lissom::server::large_calls_test
