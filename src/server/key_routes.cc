@@ -166,7 +166,8 @@ std::string SeveralKeysError(const CommandInfo& command) {
 
 // `key` is as for SplitCalls.
 void AnswerBySplitCalls(Invocation& call, size_t key) {
-  const CallTarget target = TargetOf(call.session);
+  CallTarget target = TargetOf(call.session);
+  target.has_expiries = call.server.has_second_level();
   std::optional<uint64_t> plain_ms;
   if (!cluster::IsStrong(target.database) || !call.server.has_second_level()) {
     plain_ms = WallMillis(call.server);

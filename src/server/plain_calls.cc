@@ -101,6 +101,12 @@ PlainCall PlanPlainCall(const commands::Command& command,
   } else if (reply == "+OK\r\n" && key.type() == cluster::ValueType::kString) {
     plain.form = PlainCall::Form::kOk;
     cluster::StrongRecord record = std::move(key).ToRecord();
+    if (!record.value.has_value() && target.has_expiries) {
+      // The expiry has passed by a clock that may be wrong. Readers judge it.
+      commands::Key timeless = commands::Key::Unknown({.now_ms = 0});
+      commands::Run(command, timeless, args, out);
+      record = std::move(timeless).ToRecord();
+    }
     if (!record.value.has_value()) plain.call.kind = Kind::kDelete;
     plain.call.value = std::move(record.value).value_or("");
     plain.call.expiry_ms = record.expiry_ms;

@@ -25,6 +25,7 @@ struct CallTarget {
   cluster::Level level = {};
   resp::Protocol protocol = resp::Protocol::kResp2;
   bool any_replica = false;
+  bool has_expiries = false;  // The cluster's level has them.
 };
 inline CallTarget TargetOf(const Session& session) {
   return {.database = session.database,

@@ -96,6 +96,9 @@ for file in util/divide.cc util/divide.h; do
   prints util/divide.cc .ci/changes sources tidy-engine
   undo
 done
+echo '# An option.' >db/CMakeLists.txt
+prints db/flush/flush.cc .ci/changes sources tidy-engine
+undo
 echo '# A setting.' >>.clang-tidy
 prints "$both" .ci/changes sources tidy-engine
 undo

@@ -6,8 +6,15 @@
 
 #include "absl/status/status.h"
 #include "src/cluster/calls/command.h"
+#include "src/cluster/store/large_keys.h"
 
 namespace lissom::cluster {
+namespace {
+
+// How long a call may have waited between its time stamp and the worker.
+constexpr absl::Duration kTimeInQueues = absl::Seconds(10);
+
+}  // namespace
 
 void ClientCalls::Begin(PartitionNumber partition, CallId id,
                         const ClientCall& request) {
@@ -18,8 +25,8 @@ void ClientCalls::Begin(PartitionNumber partition, CallId id,
   absl::Status status = CheckCommand(call.command, *turn_.map);
   if (!status.ok()) return Finish(calls_.find(id), std::move(status));
   call.expiry = turn_.timers.At(call.deadline, [this, id] { Expire(id); });
-  if (!turn_.knows_time && !IsStrong(call.command.database) &&
-      call.command.expiry_ms.has_value()) {
+  if (!IsStrong(call.command.database) && call.command.expiry_ms.has_value() &&
+      (!turn_.knows_time || turn_.now - turn_.learned_time < kTimeInQueues)) {
     AwaitTime(id, turn_.now);
   } else if (!call.command.only_reads() || !IsStrong(call.command.database) ||
              call.command.kind == Command::Kind::kFetch) {
@@ -45,7 +52,8 @@ void ClientCalls::AwaitTime(CallId id, Time begin) {
       absl::Milliseconds(
           static_cast<int64_t>(it->second.command.time_ms - turn_.wall_ms)) +
       (turn_.now - begin);
-  if (turn_.knows_time && absl::AbsDuration(error) <= kMaxClockError) {
+  if (turn_.knows_time && error <= kMaxClockError &&
+      -error <= kMaxClockError + kTimeInQueues) {
     return Forward(id);
   }
   Finish(it, absl::UnavailableError(
@@ -92,6 +100,10 @@ void ClientCalls::TakeFound(CallId asked_as, const StrongRecord& record) {
 
 void ClientCalls::RunRead(Calls::iterator it, const StrongRecord& record) {
   KeyState key(ViewOf(record), turn_.KeyContext());
+  if (LargeKeys* const large_keys = turn_.options.large_keys) {
+    const Command& command = it->second.command;
+    large_keys->Note(command.database, command.key, key.size());
+  }
   if ((key.changed() && turn_.options.left_out != Rule::kE1) ||
       (!turn_.knows_time && record.expiry_ms.has_value())) {
     return Forward(it->first);

@@ -173,11 +173,13 @@ class Turn {
   Timers timers;
   Peers peers;
   Time now;
-  uint64_t wall_ms = 0;      // The wall clock, since 1970. It may jump.
-  bool knows_time = true;    // If not, wall_ms is 0.
-  ServerSet slow;            // They have said so; this server may be one.
-  Output* output = nullptr;  // Of the present step.
-  bool retires = false;      // The server is about to stop.
+  uint64_t wall_ms = 0;    // The wall clock, since 1970. It may jump.
+  bool knows_time = true;  // If not, wall_ms is 0.
+  Time learned_time =
+      -absl::InfiniteDuration();  // When knows_time became true.
+  ServerSet slow;                 // They have said so; this server may be one.
+  Output* output = nullptr;       // Of the present step.
+  bool retires = false;           // The server is about to stop.
   std::deque<Event> local;
   // For each server, the partitions whose records this server has sent to it
   // without owning them, since the link last opened. If the link breaks, some

@@ -62,10 +62,11 @@ bool SlownessCheck::AreOthersFaster(const Cause& cause) const {
   for (const auto& [server, answer] : answers_) {
     if (cause.name == Slowness::kLinks && !answer.is_near) continue;
     ++all;
-    if (answer.asked >= cause.since &&
-        answer.delays.*cause.delay <= cause.median / kFactor) {
+    absl::Duration delay = answer.delays.*cause.delay;
+    // A server that is starved makes the round trips to it long.
+    if (cause.name == Slowness::kLinks) delay += answer.delays.processor;
+    if (answer.asked >= cause.since && delay <= cause.median / kFactor)
       ++faster;
-    }
   }
   return 2 * faster > all;
 }

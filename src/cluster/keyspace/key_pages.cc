@@ -50,6 +50,14 @@ bool KeyPages::TakeLists(CallId id, const NameLists& lists, bool may_wait) {
   constexpr absl::Duration kWaitForAll = absl::Milliseconds(10);
   if (!lists.HasMajority() && turn_.options.left_out != Rule::kL1) return false;
   const Call& call = calls_.at(id);
+  const auto look_again = [&] {
+    turn_.timers.At(turn_.now + kWaitForAll, [this, id, asked = call.asked] {
+      const NameLists* const so_far = requests_.Find(asked);
+      if (so_far != nullptr) TakeLists(id, *so_far, /*may_wait=*/false);
+    });
+    return false;
+  };
+  if (!turn_.knows_time && !call.has_all_values) return look_again();  // E4.
   KeyPage page = lists.MakePage(
       call.has_all_values ? 0 : std::max(turn_.wall_ms, uint64_t{1}));
   const auto may_answer = [&](ServerNumber owner) {
@@ -59,11 +67,7 @@ bool KeyPages::TakeLists(CallId id, const NameLists& lists, bool may_wait) {
       std::any_of(page.keys.begin(), page.keys.end(),
                   [](const ListedKey& key) { return key.is_unsure; }) &&
       std::any_of(lists.servers().begin(), lists.servers().end(), may_answer)) {
-    turn_.timers.At(turn_.now + kWaitForAll, [this, id, asked = call.asked] {
-      const NameLists* const so_far = requests_.Find(asked);
-      if (so_far != nullptr) TakeLists(id, *so_far, /*may_wait=*/false);
-    });
-    return false;
+    return look_again();
   }
   Reply reply;
   reply.page = std::make_shared<const KeyPage>(std::move(page));

@@ -12,6 +12,7 @@
 #ifndef LISSOM_SRC_CLUSTER_NODE_BYPASS_H_
 #define LISSOM_SRC_CLUSTER_NODE_BYPASS_H_
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -50,13 +51,17 @@ class Bypass {
   // is healthy.
   bool Wants(const Command& command, PartitionNumber partition) const {
     return IsOfDisk(parts_.health.slowness()) && parts_.start != 0 &&
-           command.kind != Command::Kind::kList &&
+           !retires_.load() && command.kind != Command::Kind::kList &&
            parts_.health.HasFitCopy(partition) &&
            parts_.health.clock()->KnownMs().has_value();
   }
   // As WorkerThread::Call. Takes `*done`, unless it throws.
   void Call(PartitionNumber partition, Command command, absl::Duration timeout,
             OpenCalls::Done* done);
+
+  // The server is about to stop: it wants no more calls.
+  void Retire() { retires_.store(true); }
+  bool idle() { return calls_.empty(); }
 
   // Whether a message of another server is for Receive.
   static bool IsAnswer(const Message& message);
@@ -75,6 +80,7 @@ class Bypass {
 
   const Parts parts_;
   OpenCalls calls_;
+  std::atomic<bool> retires_{false};
   // Used by the driver.
   std::optional<Forwarder> forwarder_;
   uint64_t forwarders_ = 0;  // How many there have been.

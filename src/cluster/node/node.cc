@@ -89,11 +89,16 @@ absl::Status Node::Start(Transport& transport) {
 void Node::Retire(absl::Duration limit) {
   constexpr absl::Duration kTimeToSend = absl::Milliseconds(50);
   if (!ready() || !CountSignals().has_value()) return;
+  const std::shared_ptr<Clock> clock = Clock::System();
+  const absl::Duration last_moment = clock->Monotonic() + limit;
+  bypass_->Retire();
   workers_.Retire(limit);
+  while (!bypass_->idle() && clock->Monotonic() < last_moment) {
+    AwaitSignal(CountSignals().value_or(0), kTimeToSend);
+  }
   // At the first level the others do not confirm the last messages.
   const std::shared_ptr<const Map> last = map();
   if (last->level >= kSecondLevel || last->servers.size() == 1) return;
-  const std::shared_ptr<Clock> clock = Clock::System();
   const absl::Duration end = clock->Monotonic() + kTimeToSend;
   MutexLock lock(mu_);
   while (clock->Monotonic() < end)
@@ -200,7 +205,8 @@ absl::Status Node::StartWorkerThreads(const std::shared_ptr<const Map>& map,
              leaders_.Note(partition, server);
            },
        .health = &controller_.health(),
-       .bypass = &*bypass_});
+       .bypass = &*bypass_,
+       .large_keys = &large_keys_});
 }
 
 void Node::AdoptMap(const std::shared_ptr<const Map>& map) {

@@ -224,12 +224,13 @@ class Node final : public Receiver, private Controller::Workers {
   RangeCompactor compactor_{db_, *options_.log};
   LeaderBoard leaders_;
   Watchdog watchdog_;
+  LargeKeys large_keys_{*options_.clock, *options_.log};
   Controller controller_;
   // Other threads use these two only after ready().
   std::optional<Bypass> bypass_;
   WorkerThreads workers_;
   size_t worker_count_ = 0;  // Open sets it.
-  NodeKeys keys_{db_, controller_, workers_};
+  NodeKeys keys_{db_, controller_, workers_, large_keys_};
 
   // Never call the controller under mu_: it calls Wake under its own lock.
   mutable Mutex mu_;

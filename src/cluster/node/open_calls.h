@@ -31,6 +31,10 @@ class OpenCalls {
   void EndOverdue(absl::Duration now, const absl::Status& wrote_nothing,
                   const absl::Status& unknown);
   void EndAll(const absl::Status& wrote_nothing, const absl::Status& unknown);
+  bool empty() {
+    MutexLock lock(mu_);
+    return calls_.empty();
+  }
 
  private:
   struct Call {

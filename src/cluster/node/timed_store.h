@@ -18,8 +18,8 @@ namespace lissom::cluster {
 class TimedStore final : public DbStore {
  public:
   // `stopwatch` outlives it.
-  TimedStore(DB& db, bool sync, Stopwatch& stopwatch)
-      : DbStore(db, sync), stopwatch_(stopwatch) {}
+  TimedStore(DB& db, bool sync, LargeKeys* large_keys, Stopwatch& stopwatch)
+      : DbStore(db, sync, large_keys), stopwatch_(stopwatch) {}
   ~TimedStore() override { stopwatch_.Stop(); }
   TimedStore(const TimedStore&) = delete;
   TimedStore& operator=(const TimedStore&) = delete;

@@ -137,13 +137,16 @@ void WorkerThread::RescueCalls() {
   std::vector<Item> rescued;
   {
     MutexLock lock(mu_);
-    rescued.reserve(static_cast<size_t>(
-        std::count_if(inbox_.begin(), inbox_.end(),
-                      [](const Item& item) { return item.done != nullptr; })));
+    // All that needs memory comes before the inbox changes.
+    std::vector<bool> chosen(inbox_.size());
+    std::transform(inbox_.begin(), inbox_.end(), chosen.begin(), is_rescued);
+    rescued.reserve(
+        static_cast<size_t>(std::count(chosen.begin(), chosen.end(), true)));
     size_t kept = 0;
-    for (Item& item : inbox_) {
-      if (!is_rescued(item)) {
-        if (&inbox_[kept] != &item) inbox_[kept] = std::move(item);
+    for (size_t i = 0; i < chosen.size(); ++i) {
+      Item& item = inbox_[i];
+      if (!chosen[i]) {
+        if (kept != i) inbox_[kept] = std::move(item);
         ++kept;
         continue;
       }
@@ -176,7 +179,6 @@ void WorkerThread::RescueOrderedCalls(const absl::Status& wrote_nothing,
     MutexLock lock(mu_);
     if (!commits_ || stopwatch_.Elapsed() < ordered_timeout_) return;
     batches.swap(batches_);
-    batches_bytes_ = 0;
   }
   Quietly([&] { ordered_.Add(std::move(batches)); });
   ordered_.Fail(wrote_nothing, unknown);
@@ -255,7 +257,7 @@ void WorkerThread::CallAll(std::vector<TaggedCall> calls,
     MutexLock lock(mu_);
     for (size_t i = 0; i < items.size(); ++i) {
       if (items[i].done == nullptr) continue;
-      // The worker is there, so it had no room. It must not run these early.
+      // A worker has begun meanwhile. It must not run these out of order.
       const bool would_overtake =
           calls[i].alone && failure_.ok() && !stopped_ && !retires_;
       absl::Status refusal =
@@ -270,21 +272,13 @@ void WorkerThread::CallAll(std::vector<TaggedCall> calls,
 
 bool WorkerThread::AcceptInOrder(std::vector<TaggedCall>* calls,
                                  const std::shared_ptr<ResultSink>& sink) {
-  size_t bytes = 0;
-  for (const TaggedCall& call : *calls) {
-    bytes += sizeof(call) + call.command.key.size() + call.command.value.size();
-  }
   const Time now = parts_.clock.Monotonic();
   {
     MutexLock lock(mu_);
-    if (stopped_ || retires_ || !failure_.ok() ||
-        (!batches_.empty() && batches_bytes_ + bytes > kMaxInboxBytes)) {
-      return false;
-    }
+    if (stopped_ || retires_ || !failure_.ok()) return false;
     ordered_timeout_ = calls->back().timeout;
     batches_.push_back(
         {.calls = std::move(*calls), .sink = sink, .arrived = now});
-    batches_bytes_ += bytes;
   }
   changed_.Signal();
   return true;
@@ -369,7 +363,7 @@ void WorkerThread::Run() {
 
 absl::Status WorkerThread::RunWorker() {
   LISSOM_ASSIGN_OR_RETURN(const uint64_t start, parts_.numbers.Next());
-  TimedStore store(parts_.db, parts_.sync, stopwatch_);
+  TimedStore store(parts_.db, parts_.sync, parts_.large_keys, stopwatch_);
   Worker worker(store,
                 {.self = parts_.self,
                  .map = TakeMap(),
@@ -380,7 +374,8 @@ absl::Status WorkerThread::RunWorker() {
                  .hash_seed = parts_.hash_seed,
                  .next_number = [this] { return parts_.numbers.Next(); },
                  .run_request = parts_.run_request,
-                 .on_leader = parts_.on_leader},
+                 .on_leader = parts_.on_leader,
+                 .large_keys = parts_.large_keys},
                 seed_ ^ start, parts_.ledger);
   had_worker_ = true;
   const auto send_early = [this](std::vector<Outgoing> answers) {
@@ -471,10 +466,7 @@ std::optional<WorkerThread::Work> WorkerThread::TakeWork(Time timer) {
     changed_.WaitFor(mu_, left);
   }
   if (stopped_ || !interruption_.ok()) return std::nullopt;
-  if (!ordered_.can_run()) {
-    ordered_.Add(std::exchange(batches_, {}));
-    batches_bytes_ = 0;
-  }
+  ordered_.Add(std::exchange(batches_, {}));
   Work work;
   work.retires = worker_retires_ = retires_;
   if (std::exchange(map_is_new_, false)) work.new_map = map_;
@@ -561,7 +553,6 @@ void WorkerThread::EndWorker(const absl::Status& cause) {
     wrote_nothing = ending_;
     TakeInbox();
     batches.swap(batches_);
-    batches_bytes_ = 0;
   }
   if (!cause.ok()) {
     wrote_nothing = Guarded([&] { return NoWritesError(cause); });

@@ -99,6 +99,7 @@ class Worker {
   // Sets the time since 1970 by which keys expire, for the following steps.
   // nullopt: it is not known yet.
   void SetWallClock(std::optional<uint64_t> ms) {
+    if (!turn_.knows_time) turn_.learned_time = absl::InfiniteDuration();
     turn_.knows_time = ms.has_value();
     turn_.wall_ms = ms.value_or(0);
   }
@@ -115,6 +116,12 @@ class Worker {
   std::optional<absl::StatusOr<Reply>> RunAlone(Time now,
                                                 PartitionNumber partition,
                                                 const Command& command);
+  // The same for plain requests on one key, with one read and one write for all
+  // that it runs. Returns their Reply::value, or nothing.
+  std::vector<std::string> RunAlone(Time now, PartitionNumber partition,
+                                    std::span<const Command* const> requests);
+  // The size of the records that were stored since the last commit.
+  size_t uncommitted_bytes() const { return store_.uncommitted_bytes(); }
 
   // The server has stored this map, and acts under it from the next step on,
   // which should come soon (rule S1).
@@ -155,6 +162,8 @@ class Worker {
   // any moment.
   bool IsAboutToLeave() const;
   bool HasCalls() const;
+  // Returns null if the command cannot take the short path.
+  Leader* LoneLeaderOf(PartitionNumber partition, const Command& command);
   void TakeMap();
   void TellSweeperOpenWrites();
   void Take(const Event& event);

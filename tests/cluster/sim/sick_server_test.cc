@@ -143,6 +143,17 @@ TEST_F(SickTest, ASlowServerStillMakesAMajority) {
   EXPECT_EQ(NewestBallot().server, owners_[2]);
 }
 
+TEST_F(SickTest, AStarvedServerDoesNotMakeItsOnlyPeerLookSlow) {
+  Wait(3);
+  cluster_.Kill(3, /*power_cut=*/false);
+  for (int i = 0; i < 20; ++i) {
+    cluster_.server(2).PauseUntil(now() + absl::Milliseconds(900));
+    Wait(1);
+    ASSERT_THAT(SlowAt(1), testing::Not(testing::Contains(1)));
+  }
+  EXPECT_THAT(SlowAt(1), testing::ElementsAre(2));
+}
+
 // The server that goes on finds answers that have waited for it. They say
 // nothing about how long its successor takes.
 TEST_F(SickTest, APauseDoesNotHideTheNextOne) {

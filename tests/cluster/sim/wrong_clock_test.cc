@@ -128,6 +128,10 @@ TEST(WrongClock, TwoNewProcessesThatDisagreeWaitForTheThird) {
       EXPECT_TRUE(absl::IsUnavailable(scene.Set(2, kKeys, kDay)));
       EXPECT_TRUE(
           absl::IsUnavailable(scene.Set(2, kKeys, kDay, Database::kEventual)));
+      Command list = {.kind = Command::Kind::kList, .key = "", .value = ""};
+      list.page.records = 10;
+      EXPECT_TRUE(
+          absl::IsUnavailable(scene.cluster.CallAndWait(2, list).status()));
       const Command set = {
           .kind = Command::Kind::kSet, .key = "k", .value = ""};
       EXPECT_TRUE(scene.cluster.CallAndWait(2, set).ok());
@@ -136,6 +140,23 @@ TEST(WrongClock, TwoNewProcessesThatDisagreeWaitForTheThird) {
     scene.Wait(3);
     EXPECT_EQ(scene.Count(1) == kKeys, left_out == Rule::kNone);
   }
+}
+
+TEST(WrongClock, AnExpiryFromBeforeTheFirstAnswerIsRefused) {
+  Scene scene;
+  scene.SetClock(2, kDay);
+  scene.Restart(2);
+  const auto stamp = static_cast<uint64_t>(
+      absl::ToUnixMillis(scene.HealthOf(2).clock()->Now()));
+  scene.Wait(1);
+  Command set = {.kind = Command::Kind::kSet,
+                 .key = "k",
+                 .value = "",
+                 .database = Database::kEventual};
+  set.time_ms = stamp;
+  set.expiry_ms = stamp + 1000;
+  EXPECT_TRUE(absl::IsUnavailable(scene.cluster.CallAndWait(2, set).status()));
+  EXPECT_TRUE(scene.Set(2, 0, kDay, Database::kEventual).ok());
 }
 
 TEST(WrongClock, TheMajorityMayMoveTheTime) {
