@@ -3,7 +3,7 @@ lissom_library(cluster_node
     worker_turn.cc
   COLD address_book.cc level_rise.cc relocation.cc
     autoscaling.cc backups.cc controller.cc map_updates.cc membership.cc node.cc node_place.cc
-    range_compactor.cc standing.cc sweeps.cc
+    dead_bytes.cc range_compactor.cc standing.cc sweeps.cc
   DEPS lissom::cluster_backup lissom::cluster_control lissom::cluster_worker lissom::cluster_store lissom::db)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # With -O3 GCC 12 sees it in optional texts that are moved.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "lissom/metrics.h"
 #include "util/background_thread.h"
 #include "util/guarded.h"
 #include "util/on_stop.h"
@@ -22,7 +23,7 @@ void RangeCompactor::Start(std::vector<Range> ranges) {
         if (!status.ok() && !absl::IsCancelled(status)) {
           Quietly([&] {
             log_.Log(LogLevel::kError,
-                     absl::StrCat("the compaction after a sweep: ",
+                     absl::StrCat("the compaction of removed records: ",
                                   status.ToString()));
           });
         }
@@ -35,6 +36,11 @@ void RangeCompactor::Start(std::vector<Range> ranges) {
 bool RangeCompactor::busy() const {
   MutexLock lock(mu_);
   return busy_;
+}
+
+uint64_t RangeCompactor::DatabaseBytes() const {
+  const Metrics metrics = db_.GetMetrics();
+  return metrics.table_bytes + metrics.blob_file_bytes + metrics.wal_file_bytes;
 }
 
 void RangeCompactor::Stop() {

@@ -1,11 +1,12 @@
 // RangeCompactor compacts ranges of a database in a thread of its own, so that
-// the space of swept records comes back. DB::CompactRange also flushes the
+// the space of removed records comes back. DB::CompactRange also flushes the
 // memtables, which frees the logs.
 //
 // Threads: thread-safe, but only the owner may call Stop.
 #ifndef LISSOM_SRC_CLUSTER_NODE_RANGE_COMPACTOR_H_
 #define LISSOM_SRC_CLUSTER_NODE_RANGE_COMPACTOR_H_
 
+#include <cstdint>
 #include <stop_token>
 #include <string>
 #include <thread>
@@ -36,6 +37,7 @@ class RangeCompactor {
   // Requires: !busy(), and Stop does not run.
   void Start(std::vector<Range> ranges);
   bool busy() const;
+  uint64_t DatabaseBytes() const;  // Of its tables, blob files and logs.
   // Cancels the compaction, and all later ones.
   void Stop();
 

@@ -86,6 +86,7 @@ void Sweeps::Step(const View& view, ServerNumber self, Transport& transport) {
     transport.Send(to, {std::move(message)});
   };
   Compact(view.map);
+  CompactDeadBytes(view.now, /*at_once=*/false);
   std::vector<std::pair<ServerNumber, Body>> inbox;
   {
     MutexLock lock(mu_);
@@ -128,10 +129,30 @@ void Sweeps::Compact(const Map& map) {
   parts_.compactor->Start(std::move(ranges));
 }
 
+void Sweeps::CompactDeadBytes(Time now, bool at_once) {
+  RangeCompactor* const compactor = parts_.compactor;
+  if (compactor == nullptr || compactor->busy()) return;
+  dead_bytes_.Add(parts_.ledger.TakeFreedBytes());
+  const auto measure = [compactor] { return compactor->DatabaseBytes(); };
+  if (at_once ? dead_bytes_.AreMany(measure)
+              : dead_bytes_.IsDue(now, measure)) {
+    compactor->Start(
+        {{.begin = SlotPrefix(0), .end = ExpiryBound(kHashSlotCount)}});
+    dead_bytes_.NoteCompaction(now);
+  }
+}
+
 // A compaction does not tell its progress, and may take hours.
 SweepReport Sweeps::Answer(const View& view, ServerNumber self,
                            const SweepPoll& poll) {
   SweepReport report = parts_.ledger.Report(view.map, self, poll);
+  // Whoever asks for a sweep expects the space back, also from a server that is
+  // alone and so has no tombstones.
+  if (!report.is_busy && poll.epoch > finished_epoch_ &&
+      parts_.compactor != nullptr && !parts_.compactor->busy()) {
+    finished_epoch_ = poll.epoch;
+    CompactDeadBytes(view.now, /*at_once=*/true);
+  }
   if (parts_.compactor != nullptr && parts_.compactor->busy()) {
     report.is_busy = true;
     ++busy_polls_;

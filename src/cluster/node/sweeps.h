@@ -1,7 +1,7 @@
 // Sweeps does a controller's part of sweeps. It runs the SweepCoordinator when
 // an operator asks for that and, at the planner, after each sweep interval. It
-// answers the polls of coordinators, has swept ranges compacted, and finds the
-// servers that an alarm must name.
+// answers the polls of coordinators, has swept ranges and other dead bytes
+// compacted, and finds the servers that an alarm must name.
 //
 // Threads: thread-safe, but EndOverdue, Step and NextTimer are for the control
 // thread.
@@ -20,6 +20,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "src/cluster/node/dead_bytes.h"
 #include "src/cluster/node/map_updates.h"
 #include "src/cluster/node/node_options.h"
 #include "src/cluster/node/range_compactor.h"
@@ -75,6 +76,7 @@ class Sweeps {
   using Waiters = std::list<Waiter>;  // Splicing does not allocate.
 
   void Compact(const Map& map);
+  void CompactDeadBytes(Time now, bool at_once);
   SweepReport Answer(const View& view, ServerNumber self,
                      const SweepPoll& poll);
   void BeginRun(const View& view, ServerNumber self);
@@ -91,6 +93,8 @@ class Sweeps {
   // Used by the control thread.
   SweepCoordinator coordinator_;
   SweepBlockers blockers_;
+  DeadBytes dead_bytes_;
+  Epoch finished_epoch_ = 0;  // Of the last poll that found its sweeps done.
   bool has_begun_ = false;
   Time next_run_ = absl::InfiniteDuration();  // Without a request.
   Time rests_until_ = -absl::InfiniteDuration();

@@ -326,6 +326,10 @@ absl::Status WorkerThread::RunWorker() {
     results_.Deliver();
     LogUnreadable(output.unreadable);
     Report(std::move(output.caught_up));
+    if (const uint64_t freed = store.TakeFreedBytes();
+        freed != 0 && parts_.ledger != nullptr) {
+      parts_.ledger->NoteFreed(freed);
+    }
     if (output.has_retired) NoteRetired();
     if (gauge_ == nullptr) continue;
     gauge_->NoteCalls(ordered_.partitions());

@@ -118,7 +118,9 @@ absl::Status Store::Put(std::string_view key, const StrongRecord& record,
 void Store::Shrink(const std::string& stored_key, const std::string& present,
                    std::optional<std::string> remains) {
   Listener listener = std::exchange(on_stored_, nullptr);
+  const uint64_t freed = freed_bytes_;
   ReplaceAndIndex(stored_key, present, std::move(remains));
+  freed_bytes_ = freed;
   on_stored_ = std::move(listener);
 }
 
@@ -144,6 +146,11 @@ void Store::Replace(std::string stored_key,
   if (on_stored_ != nullptr) {
     on_stored_(stored_key, after.has_value() ? std::string_view(*after)
                                              : std::string_view());
+  }
+  if (before.has_value()) {
+    const size_t was = stored_key.size() + before->size();
+    const size_t is = after.has_value() ? stored_key.size() + after->size() : 0;
+    if (is < was) freed_bytes_ += was - is;
   }
   const auto hash_of = [&](const std::optional<std::string>& record) {
     return record.has_value()
@@ -198,7 +205,8 @@ absl::StatusOr<std::optional<std::string>> Store::DeleteRecords(
           runs.back().records.push_back(
               {.stored_key = std::string(stored_key),
                .hash = HashRecord(hashes_.seed(), stored_key, record).hash,
-               .expiry_ms = IndexedExpiry(stored_key, record)});
+               .expiry_ms = IndexedExpiry(stored_key, record),
+               .bytes = stored_key.size() + record.size()});
           return true;
         }
         if (std::exchange(goes_on, false)) runs.back().end = stored_key;
@@ -222,6 +230,7 @@ void Store::DeleteRun(Run* run) {
       continue;
     }
     MoveExpiry(key, record.expiry_ms, std::nullopt);
+    freed_bytes_ += record.bytes;
     hash_changes_.emplace_back(
         are_few ? changes_.try_emplace(std::move(key)).first->first
                 : keys_in_ranges_.emplace_front(std::move(key)),

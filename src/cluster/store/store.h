@@ -161,6 +161,10 @@ class Store {
   absl::StatusOr<Ballot> Promised(PartitionNumber partition);
   void Promise(PartitionNumber partition, const Ballot& ballot);
 
+  // Returns by how many bytes the records have shrunk since the last call, also
+  // by being deleted. Shrink does not count: a sweep has its own compactions.
+  uint64_t TakeFreedBytes() { return std::exchange(freed_bytes_, 0); }
+
   // Whether Commit has anything to do.
   bool has_changes() const {
     return must_sync_ || !changes_.empty() || !deleted_.empty();
@@ -212,6 +216,7 @@ class Store {
       std::string stored_key = {};
       uint64_t hash = 0;
       std::optional<uint64_t> expiry_ms = std::nullopt;
+      size_t bytes = 0;  // With the key.
     };
     std::vector<Record> records;
     std::string end;  // No other record lies between the run and this key.
@@ -249,6 +254,7 @@ class Store {
   SlotHashes hashes_;
   Listener on_stored_;
   bool must_sync_ = false;
+  uint64_t freed_bytes_ = 0;
   std::set<std::string> damaged_;
 };
 

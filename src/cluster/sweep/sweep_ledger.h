@@ -10,6 +10,7 @@
 #ifndef LISSOM_SRC_CLUSTER_SWEEP_SWEEP_LEDGER_H_
 #define LISSOM_SRC_CLUSTER_SWEEP_SWEEP_LEDGER_H_
 
+#include <atomic>
 #include <cstdint>
 #include <vector>
 
@@ -38,6 +39,8 @@ class SweepLedger {
   void NoteProgress();
   // No effect if the sweep of that epoch has already finished.
   void Finish(PartitionNumber partition, const Result& result);
+  // See Store::TakeFreedBytes.
+  void NoteFreed(uint64_t bytes) { freed_bytes_.fetch_add(bytes); }
 
   // --- For the controller of server `self` -----------------------------------
 
@@ -53,6 +56,7 @@ class SweepLedger {
   ServerSet Blockers(const Map& map, ServerNumber self) const;
 
   uint64_t removed() const;  // Tombstones, since the start.
+  uint64_t TakeFreedBytes() { return freed_bytes_.exchange(0); }
 
  private:
   struct Entry {
@@ -73,6 +77,7 @@ class SweepLedger {
                    SweepReport* report) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
+  std::atomic<uint64_t> freed_bytes_{0};
   mutable Mutex mu_;
   std::vector<Entry> entries_ ABSL_GUARDED_BY(mu_);     // It grows as needed.
   bool needs_compaction_ ABSL_GUARDED_BY(mu_) = false;  // Some entry does.

@@ -11,3 +11,4 @@ lissom_test(relocation_test DEPS lissom::cluster_node)
 lissom_test(released_cluster_test DEPS lissom::cluster_node THREADS)
 target_compile_definitions(cluster_node_released_cluster_test PRIVATE
   LISSOM_RELEASED_DATA="${PROJECT_SOURCE_DIR}/tests/testdata/released")
+lissom_test(dead_bytes_test DEPS lissom::cluster_node)
