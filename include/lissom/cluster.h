@@ -121,6 +121,7 @@ struct ScalingOptions {
   absl::Duration down_after = absl::Hours(1);
 
   // A spare replaces a server that has been down for so long, as Replace does.
+  // A spare or a leaving server needs no successor if the others are enough.
   // At least 5 seconds. By default that never happens.
   absl::Duration replace_after = absl::InfiniteDuration();
 };
@@ -613,7 +614,8 @@ class LISSOM_EXPORT Cluster final {
 
   // Has each server write its part of a backup to NAME/server-N in its
   // ClusterOptions::backup_directory. Together the parts have every write that
-  // was acknowledged before this call. Reads and writes go on meanwhile.
+  // was acknowledged before this call. Reads and writes go on meanwhile. A
+  // router or spare that never had data need not be up.
   // kInvalidArgument: `name` is not up to 64 letters, digits, '-', '_' and '.'.
   // kFailedPrecondition: no part was written, because a server is down or
   // refuses writes, the name exists, another backup is being made, or the
@@ -624,6 +626,13 @@ class LISSOM_EXPORT Cluster final {
   // kDataLoss, kCancelled: as for the calls on keys.
   absl::Status Backup(const std::string& name,
                       absl::Duration timeout = absl::Hours(1));
+  // As Backup, but leaves out the servers that are down or refuse writes, and
+  // returns those of them that may have data. If there are any, the backup has
+  // every acknowledged write to strong keys, but may lack eventual writes and
+  // deletes, and its restore needs RestoreOptions::accept_loss.
+  // kFailedPrecondition: also if the others are no majority of some partition.
+  absl::StatusOr<std::vector<int>> BackupMajority(
+      const std::string& name, absl::Duration timeout = absl::Hours(1));
 
   // Reads the files of ClusterOptions::tls again. New links use them. If an
   // authority was removed, all links are opened anew.

@@ -62,6 +62,20 @@ absl::StatusOr<MemberOptions> MemberOptionsOf(const ClusterOptions& options,
   return member;
 }
 
+cluster::BackupResult AwaitBackup(Member& member,
+                                  const cluster::BackupRequest& request) {
+  LISSOM_RETURN_IF_ERROR(member.AwaitReady(CallOptions().timeout));
+  PendingReply pending;
+  std::vector<cluster::ServerNumber> missing;
+  member.Backup(request, [&](cluster::BackupResult result) {
+    if (!result.ok()) return pending.Set(std::move(result).status());
+    missing = *std::move(result);
+    pending.Set(Reply());
+  });
+  LISSOM_RETURN_IF_ERROR(pending.Wait().status());
+  return missing;
+}
+
 }  // namespace
 
 absl::Status Cluster::Impl::Change(MapChange::Kind kind, int server,
@@ -197,14 +211,20 @@ absl::Status Cluster::WaitUntilSettled(absl::Duration timeout) {
 }
 
 absl::Status Cluster::Backup(const std::string& name, absl::Duration timeout) {
-  return impl_->Run([&]() -> absl::Status {
-    LISSOM_RETURN_IF_ERROR(impl_->member().AwaitReady(CallOptions().timeout));
-    PendingReply pending;
-    impl_->member().Backup(name, timeout, [&pending](absl::Status status) {
-      if (status.ok()) return pending.Set(Reply());
-      pending.Set(std::move(status));
-    });
-    return pending.Wait().status();
+  return impl_->Run([&] {
+    return AwaitBackup(impl_->member(), {.name = name, .timeout = timeout})
+        .status();
+  });
+}
+
+absl::StatusOr<std::vector<int>> Cluster::BackupMajority(
+    const std::string& name, absl::Duration timeout) {
+  return impl_->Run([&]() -> absl::StatusOr<std::vector<int>> {
+    LISSOM_ASSIGN_OR_RETURN(
+        const std::vector<cluster::ServerNumber> missing,
+        AwaitBackup(impl_->member(),
+                    {.name = name, .timeout = timeout, .majority = true}));
+    return std::vector<int>(missing.begin(), missing.end());
   });
 }
 

@@ -76,9 +76,9 @@ class Member final {
   void Change(cluster::MapChange change, absl::Duration timeout,
               std::function<void(absl::Status)> done);
   // As Node::Backup.
-  void Backup(const std::string& name, absl::Duration timeout,
-              std::function<void(absl::Status)> done) {
-    node_->Backup(name, timeout, std::move(done));
+  void Backup(const cluster::BackupRequest& request,
+              std::function<void(cluster::BackupResult)> done) {
+    node_->Backup(request, std::move(done));
   }
   // See Node.
   void Sweep(absl::Duration timeout, std::function<void(absl::Status)> done) {

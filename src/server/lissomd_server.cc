@@ -106,47 +106,46 @@ absl::Status LissomdServer::Serve(const LissomdOptions& options,
   // A change may still be answered while ~Member ends it.
   Member& member = *member_;
   ClientPortOptions serving = {
-      .facts = {.version = LISSOM_VERSION,
-                .address = clients_.host,
-                .directory = options.member.directory,
-                .max_clients = MaxClients(),
-                .sync_every_write = options.member.sync_every_write,
-                .clock = clock,
-                .since = clock->Monotonic(),
-                .workers = member.workers(),
-                .map = [&member] { return member.map(); },
-                .self = [&member] { return member.self(); },
-                .copies = [&member] { return member.copies(); },
-                .ready = [&member] { return member.ready(); },
-                .down = [&member] { return member.DownServers(); },
-                .leaders = [&member] { return member.Leaders(); },
-                .leader_of =
-                    [&member](cluster::PartitionNumber partition) {
-                      return member.LeaderOf(partition);
-                    },
-                .status = [this] { return DescribeJson(); },
-                .change =
-                    [&member](const cluster::MapChange& change,
-                              absl::Duration timeout, auto done) {
-                      member.Change(change, timeout, std::move(done));
-                    },
-                .await_settled =
-                    [this](absl::Duration timeout, auto done) {
-                      settled_waits_.Add(timeout, std::move(done));
-                    },
-                .backup =
-                    [&member](const std::string& name, absl::Duration timeout,
-                              auto done) {
-                      member.Backup(name, timeout, std::move(done));
-                    },
-                .status_lines = [&member] { return ToLines(StatusOf(member)); },
-                .debug = options.debug,
-                .faults = &faults_,
-                .users = users_,
-                .engine = [&member] { return member.EngineMetrics(); },
-                .resident_bytes = ResidentBytes,
-                .max_memory = options.member.db.memory_budget.value_or(0),
-                .max_disk = options.member.db.max_space_bytes},
+      .facts = {
+          .version = LISSOM_VERSION,
+          .address = clients_.host,
+          .directory = options.member.directory,
+          .max_clients = MaxClients(),
+          .sync_every_write = options.member.sync_every_write,
+          .clock = clock,
+          .since = clock->Monotonic(),
+          .workers = member.workers(),
+          .map = [&member] { return member.map(); },
+          .self = [&member] { return member.self(); },
+          .copies = [&member] { return member.copies(); },
+          .ready = [&member] { return member.ready(); },
+          .down = [&member] { return member.DownServers(); },
+          .leaders = [&member] { return member.Leaders(); },
+          .leader_of =
+              [&member](cluster::PartitionNumber partition) {
+                return member.LeaderOf(partition);
+              },
+          .status = [this] { return DescribeJson(); },
+          .change =
+              [&member](const cluster::MapChange& change,
+                        absl::Duration timeout, auto done) {
+                member.Change(change, timeout, std::move(done));
+              },
+          .await_settled =
+              [this](absl::Duration timeout, auto done) {
+                settled_waits_.Add(timeout, std::move(done));
+              },
+          .backup = [&member](
+                        const cluster::BackupRequest& request,
+                        auto done) { member.Backup(request, std::move(done)); },
+          .status_lines = [&member] { return ToLines(StatusOf(member)); },
+          .debug = options.debug,
+          .faults = &faults_,
+          .users = users_,
+          .engine = [&member] { return member.EngineMetrics(); },
+          .resident_bytes = ResidentBytes,
+          .max_memory = options.member.db.memory_budget.value_or(0),
+          .max_disk = options.member.db.max_space_bytes},
       .keys = &member.keys(),
       .timeout = options.timeout,
       .log = std::move(log)};

@@ -13,6 +13,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "src/cluster/backup/backup_request.h"
 #include "src/cluster/map/backup_pause.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/hash_slot.h"
@@ -172,24 +174,41 @@ void WriteNumbers(const std::vector<ServerNumber>& numbers,
   for (const ServerNumber number : numbers) reply.Integer(number);
 }
 
+absl::StatusOr<std::string> BackupText(const cluster::BackupResult& missing) {
+  if (!missing.ok()) return missing.status();
+  if (missing->empty()) return "OK";
+  return absl::StrCat("OK, but without server",
+                      missing->size() == 1 ? " " : "s ",
+                      absl::StrJoin(*missing, ", "),
+                      ": writes to the eventual database may be missing, so a "
+                      "restore needs --accept-loss");
+}
+
 void RunLissomBackup(Invocation& call) {
   constexpr int64_t kMaxMillis = 86'400'000;
-  if (call.arguments.size() > 4) return call.reply.Error("ERR syntax error");
-  absl::Duration limit = absl::Hours(1);
-  if (call.arguments.size() == 4) {
-    const std::optional<int64_t> millis = resp::ParseInteger(call.arguments[3]);
+  cluster::BackupRequest request = {.name = call.arguments[2]};
+  bool has_time = false;
+  for (size_t i = 3; i < call.arguments.size(); ++i) {
+    if (absl::EqualsIgnoreCase(call.arguments[i], "MAJORITY")) {
+      request.majority = true;
+      continue;
+    }
+    if (std::exchange(has_time, true)) {
+      return call.reply.Error("ERR syntax error");
+    }
+    const std::optional<int64_t> millis = resp::ParseInteger(call.arguments[i]);
     if (!millis.has_value() || *millis < 1 || *millis > kMaxMillis) {
       return call.reply.Error(absl::StrCat(
           "ERR the time is a number of milliseconds from 1 to ", kMaxMillis));
     }
-    limit = absl::Milliseconds(*millis);
+    request.timeout = absl::Milliseconds(*millis);
   }
-  const absl::Status valid = cluster::CheckBackupName(call.arguments[2]);
+  const absl::Status valid = cluster::CheckBackupName(request.name);
   if (!valid.ok()) return call.reply.Error(ErrorText(valid));
-  call.answer.late = [backup = call.server.backup, name = call.arguments[2],
-                      limit](absl::Duration, const TakeReply& take) {
-    backup(name, limit, [take](const absl::Status& status) {
-      take(ReplyOf(status.ok() ? absl::StatusOr<std::string>("OK") : status));
+  call.answer.late = [backup = call.server.backup, request](
+                         absl::Duration, const TakeReply& take) {
+    backup(request, [take](const cluster::BackupResult& result) {
+      take(ReplyOf(BackupText(result)));
     });
   };
 }
@@ -276,9 +295,10 @@ constexpr CommandInfo kMapCommands[] = {
      .arity = -3,
      .run = RunLissomBackup,
      .group = "cluster",
-     .syntax = "name [milliseconds]",
-     .summary = "Has each server write its part of a backup, within an hour "
-                "unless a time is given",
+     .syntax = "name [milliseconds] [MAJORITY]",
+     .summary =
+         "Has each server write its part of a backup, within an hour "
+         "unless a time is given; MAJORITY leaves out servers that are down",
      .answer = "OK when all parts are complete",
      .flags = "admin noscript loading stale"},
     {.name = "lissom|help",

@@ -16,6 +16,7 @@
 #include "lissom/clock.h"
 #include "lissom/logger.h"
 #include "lissom/metrics.h"
+#include "src/cluster/backup/backup_request.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map.h"
 #include "src/cluster/wire/message.h"
@@ -67,8 +68,8 @@ struct ServerFacts {
   std::function<void(absl::Duration timeout, std::function<void(absl::Status)>)>
       await_settled;
   // cluster::Node::Backup.
-  std::function<void(const std::string& name, absl::Duration timeout,
-                     std::function<void(absl::Status)>)>
+  std::function<void(const cluster::BackupRequest&,
+                     std::function<void(cluster::BackupResult)>)>
       backup = nullptr;
 
   std::function<std::vector<std::string>()> status_lines = nullptr;  // ToLines.

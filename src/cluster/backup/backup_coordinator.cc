@@ -1,5 +1,6 @@
 #include "src/cluster/backup/backup_coordinator.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -10,10 +11,16 @@ namespace lissom::cluster {
 
 BackupCoordinator::BackupCoordinator(Options options, const Map& map,
                                      absl::Duration now)
-    : options_(std::move(options)) {
+    : options_(std::move(options)), first_map_(map), absent_(options_.absent) {
   for (const Server& server : map.servers) {
-    if (server.state != Server::State::kGone) parts_.push_back(server.number);
+    if (server.state != Server::State::kGone &&
+        !Contains(absent_, server.number)) {
+      parts_.push_back(server.number);
+    }
   }
+  absl::Status status =
+      CheckMayLeaveOut(map, absent_, options_.majority, options_.left_out);
+  if (!status.ok()) result_ = std::move(status);
   Begin(BackupMessage::Step::kPause, now);
 }
 
@@ -47,6 +54,8 @@ void BackupCoordinator::Take(ServerNumber from, const BackupMessage& answer,
 
 std::optional<BackupMessage> BackupCoordinator::Tick(const Map& map,
                                                      absl::Duration now) {
+  if (result_.has_value()) return std::nullopt;
+  if (step_ == BackupMessage::Step::kPause) LeaveOutSilent(now);
   if (awaited_.empty() && step_ == BackupMessage::Step::kPause) {
     Begin(BackupMessage::Step::kWrite, now);
   }
@@ -60,8 +69,32 @@ std::optional<BackupMessage> BackupCoordinator::Tick(const Map& map,
   if (result_.has_value() || now < next_request_) return std::nullopt;
   next_request_ = now + kInterval;
   BackupMessage request = {.id = options_.id, .step = step_};
-  if (step_ == BackupMessage::Step::kWrite) request.parts = parts_;
+  if (step_ == BackupMessage::Step::kWrite) {
+    request.parts = missing();
+    request.parts.insert(request.parts.end(), parts_.begin(), parts_.end());
+    std::sort(request.parts.begin(), request.parts.end());
+  }
   return request;
+}
+
+// A server that has just died does not count as down yet.
+void BackupCoordinator::LeaveOutSilent(absl::Duration now) {
+  for (auto it = awaited_.begin(); it != awaited_.end();) {
+    if (now - it->second < kSilence) {
+      ++it;
+      continue;
+    }
+    std::vector<ServerNumber> absent = absent_;
+    absent.push_back(it->first);
+    if (!CheckMayLeaveOut(first_map_, absent, options_.majority,
+                          options_.left_out)
+             .ok()) {
+      return;
+    }
+    absent_ = std::move(absent);
+    std::erase(parts_, it->first);
+    it = awaited_.erase(it);
+  }
 }
 
 void BackupCoordinator::CheckAwaited(const Map& map, absl::Duration now) {

@@ -27,6 +27,10 @@
 // together are a backup, even if the coordinator has died before it could say
 // so. If a part is missing, it has the others removed before it reports that.
 //
+// A backup may leave servers out, as backup_request.h says. Then "all servers"
+// are the others. The labels of the parts still name each server that may have
+// data, so a restore of any release says what is missing.
+//
 // It is a state machine without threads or a clock. Thread-compatible.
 #ifndef LISSOM_SRC_CLUSTER_BACKUP_BACKUP_COORDINATOR_H_
 #define LISSOM_SRC_CLUSTER_BACKUP_BACKUP_COORDINATOR_H_
@@ -40,7 +44,9 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "src/cluster/backup/backup_request.h"
 #include "src/cluster/map/map.h"
+#include "src/cluster/map/rules.h"
 #include "src/cluster/wire/backup_message.h"
 
 namespace lissom::cluster {
@@ -57,8 +63,12 @@ class BackupCoordinator {
     std::string name;
     uint64_t id = 0;
     absl::Duration deadline = absl::InfiniteDuration();
+    bool majority = false;                  // See BackupRequest.
+    std::vector<ServerNumber> absent = {};  // They are not asked for a part.
+    LeftOutRule left_out = Rule::kNone;
   };
-  // Each server of `map` gets a part.
+  // `map` names the backup. Each of its servers that is not absent gets a part.
+  // One that is silent before the parts begin is left out, too, if it may be.
   BackupCoordinator(Options options, const Map& map, absl::Duration now);
 
   void Take(ServerNumber from, const BackupMessage& answer, absl::Duration now);
@@ -67,6 +77,11 @@ class BackupCoordinator {
   absl::Duration NextTimer() const { return next_request_; }
 
   const std::vector<ServerNumber>& parts() const { return parts_; }
+  const std::vector<ServerNumber>& absent() const { return absent_; }
+  // The absent servers that may have data.
+  std::vector<ServerNumber> missing() const {
+    return FindMissingParts(first_map_, absent_, options_.left_out);
+  }
   // nullopt: the backup goes on. kFailedPrecondition: it has failed before any
   // part was begun. kAborted: it has failed later. The message names a server.
   const std::optional<absl::Status>& result() const { return result_; }
@@ -77,9 +92,12 @@ class BackupCoordinator {
   void Fail(ServerNumber server, const std::string& why, absl::Duration now,
             bool is_silent = false);
   void CheckAwaited(const Map& map, absl::Duration now);
+  void LeaveOutSilent(absl::Duration now);
   void EndDiscard();
 
   const Options options_;
+  const Map first_map_;
+  std::vector<ServerNumber> absent_;
   std::vector<ServerNumber> parts_;
   BackupMessage::Step step_ = BackupMessage::Step::kPause;
   // The servers that have not done the step, and when each answered last.

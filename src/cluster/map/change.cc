@@ -92,6 +92,8 @@ absl::StatusOr<Map> Join(const Map& map, const Server& joining) {
   next.servers.push_back(joining);
   next.servers.back().number = static_cast<ServerNumber>(next.servers.size());
   next.servers.back().state = Server::State::kMember;
+  next.servers.back().never_had_data =
+      map.level >= kThirdLevel && joining.weight == 0;
   return next;
 }
 
@@ -358,6 +360,9 @@ absl::StatusOr<Map> Apply(const Map& map, const MapChange& change) {
   }
   LISSOM_ASSIGN_OR_RETURN(Map next, Change(map, change));
   if (next == map) return next;
+  for (Server& server : next.servers) {
+    if (server.weight != 0) server.never_had_data = false;
+  }
   if (change.only_after != 0 && change.only_after != map.version) {
     return absl::FailedPreconditionError("the map has changed meanwhile");
   }

@@ -21,6 +21,7 @@ absl::Status CheckServers(const Map& from, const Map& to) {
     Server expected = from.servers[i];
     expected.weight = server.weight;
     expected.spare_weight = server.spare_weight;
+    if (server.weight != 0) expected.never_had_data = false;
     if (from.level >= kSecondLevel && expected.state != Server::State::kGone) {
       expected.address = server.address;
       expected.rack = server.rack;

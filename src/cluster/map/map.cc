@@ -74,6 +74,8 @@ absl::Status CheckServers(const Map& map) {
     const Server& server = map.servers[i];
     if (server.number != i + 1 ||
         std::max(server.weight, server.spare_weight) > Server::kMaxWeight ||
+        (server.never_had_data &&
+         (server.weight != 0 || map.level < kThirdLevel)) ||
         (server.directory == 0) != (map.cluster == 0)) {
       return absl::InvalidArgumentError(
           absl::StrCat("server ", i + 1, " cannot be true"));
@@ -132,9 +134,11 @@ bool HasSomeTwice(std::vector<ServerNumber> servers) {
 
 absl::Status CheckPartition(const Map& map, const PartitionMap& partition) {
   const std::vector<ServerNumber>& owners = partition.owners();
-  const bool all_members = std::all_of(
-      owners.begin(), owners.end(),
-      [&](ServerNumber server) { return map.Find(server) != nullptr; });
+  const bool all_members =
+      std::all_of(owners.begin(), owners.end(), [&](ServerNumber number) {
+        const Server* const server = map.Find(number);
+        return server != nullptr && !server->never_had_data;
+      });
   const size_t copies = partition.replicas().size();
   if (partition.epoch() == 0 || partition.epoch() > map.version ||
       copies == 0 ||

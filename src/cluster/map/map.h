@@ -58,6 +58,10 @@ struct Server {
   // Not 0: it is a spare, and has this weight while the cluster needs it. From
   // the second level on.
   uint32_t spare_weight = 0;
+  // Its weight has been 0 since it joined. So it has no records, not even as a
+  // fallback: only owners of some partition are asked to be one. From the third
+  // level on; false for all servers that joined earlier.
+  bool never_had_data = false;
 
   bool KeepsData() const { return state == State::kMember && weight > 0; }
   bool IsSpare() const { return state == State::kMember && spare_weight > 0; }

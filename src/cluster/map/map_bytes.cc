@@ -131,7 +131,7 @@ bool ReadMap(Decoder* decoder, Map* map) {
 
 // A field is a tag and its value. They are in the order of their tags, and
 // missing if they have nothing to say. A tag is never used again.
-enum class Tag : uint8_t { kSpares = 1, kSwept = 2, kBackup = 3 };
+enum class Tag : uint8_t { kSpares = 1, kSwept = 2, kBackup = 3, kNoData = 4 };
 
 void AppendTag(std::string* bytes, Tag tag) {
   AppendVarint64(bytes, static_cast<uint64_t>(tag));
@@ -154,6 +154,12 @@ void AppendFields(std::string* bytes, const Map& map) {
     AppendLengthPrefixed(bytes, map.backup);
     AppendVarint64(bytes, map.backup_id);
   }
+  if (std::ranges::any_of(map.servers, &Server::never_had_data)) {
+    AppendTag(bytes, Tag::kNoData);
+    for (const Server& server : map.servers) {
+      AppendVarint64(bytes, server.never_had_data ? 1 : 0);
+    }
+  }
 }
 
 bool ReadField(Decoder* decoder, Tag tag, Map* map) {
@@ -172,6 +178,13 @@ bool ReadField(Decoder* decoder, Tag tag, Map* map) {
     case Tag::kBackup:
       return ReadText(decoder, &map->backup) &&
              decoder->ReadVarint64(&map->backup_id);
+    case Tag::kNoData:
+      for (Server& server : map->servers) {
+        uint32_t value = 0;
+        if (!decoder->ReadVarint32(&value)) return false;
+        server.never_had_data = value != 0;
+      }
+      return true;
   }
   return false;
 }

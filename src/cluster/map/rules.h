@@ -24,6 +24,8 @@ enum class Rule : uint8_t {
   kB6,  // A refused write is retried only if that is certainly safe.
   kV1,  // No two eventual writes share an event (new_version.h).
   kP1,  // During a backup no server deletes records that it has passed on.
+  kP2,  // A backup is complete without a server only if that never had data.
+  kP3,  // A backup without other servers has a majority of each partition.
   kT1,  // A record is swept only if the same would remain at every owner.
   kT2,  // A record that has changed since the sweep began is not swept.
   kT3,  // There is no sweep if a server has records that it does not own.

@@ -95,6 +95,13 @@ std::vector<ServerNumber> NextVoters(const Map& map, const IsDown& is_down) {
 
 Map StartAtLevel(Map first, FeatureLevel level) {
   first.level = level;
+  for (Server& server : first.servers) {
+    server.never_had_data =
+        level >= kThirdLevel && server.weight == 0 &&
+        std::ranges::none_of(first.partitions, [&](const PartitionMap& each) {
+          return each.IsOwner(server.number);
+        });
+  }
   first.voters.resize(CountWantedVoters(first));
   std::iota(first.voters.begin(), first.voters.end(), ServerNumber{1});
   return first;

@@ -34,20 +34,17 @@ Backups::Backups(Parts parts)
 
 // --- From other threads ------------------------------------------------------
 
-void Backups::Begin(const std::string& name, absl::Duration timeout,
-                    const std::vector<ServerNumber>& down,
-                    MapUpdates::Done done) {
+void Backups::Begin(const BackupRequest& request, const Map& map,
+                    const std::vector<ServerNumber>& absent, Done done) {
   absl::Status refusal = Guarded([&]() -> absl::Status {
-    LISSOM_RETURN_IF_ERROR(CheckBackupName(name));
-    if (!down.empty()) {
-      return absl::FailedPreconditionError(absl::StrCat(
-          "server ", down.front(),
-          " is down, so its part would be missing: start it, or use LISSOM "
-          "REPLACE ",
-          down.front()));
-    }
-    BackupCoordinator::Options wanted = {.name = name,
-                                         .deadline = Now() + timeout};
+    LISSOM_RETURN_IF_ERROR(CheckBackupName(request.name));
+    LISSOM_RETURN_IF_ERROR(
+        CheckMayLeaveOut(map, absent, request.majority, parts_.left_out));
+    BackupCoordinator::Options wanted = {.name = request.name,
+                                         .deadline = Now() + request.timeout,
+                                         .majority = request.majority,
+                                         .absent = absent,
+                                         .left_out = parts_.left_out};
     MutexLock lock(mu_);
     if (!stopped_.ok()) return CopyOf(stopped_);
     if (done_ != nullptr) {
@@ -80,14 +77,22 @@ void Backups::Stop(const absl::Status& why) {
   Finish(why);
 }
 
-void Backups::Finish(const absl::Status& result) {
-  MapUpdates::Done done;
+void Backups::Finish(const absl::Status& result,
+                     const std::vector<ServerNumber>& missing) {
+  Done done;
   {
     MutexLock lock(mu_);
     done.swap(done_);
     wanted_.reset();
   }
-  if (done != nullptr) Quietly([&] { done(CopyOf(result)); });
+  if (done == nullptr) return;
+  BackupResult answer = std::vector<ServerNumber>();
+  absl::Status status = !result.ok() ? CopyOf(result) : Guarded([&] {
+    answer = missing;
+    return absl::OkStatus();
+  });
+  if (!status.ok()) answer = std::move(status);
+  Quietly([&] { done(std::move(answer)); });
 }
 
 // --- The control thread ------------------------------------------------------
@@ -166,12 +171,17 @@ void Backups::Coordinate(ServerNumber self, Transport& transport) {
     for (const ServerNumber server : coordinator_->parts()) {
       Send(server, self, *request, transport);
     }
+    // A server that comes back must not take the pause for an abandoned one.
+    for (const ServerNumber server : coordinator_->absent()) {
+      Send(server, self, {.id = own_id_}, transport);
+    }
   }
   const std::optional<absl::Status> result = coordinator_->result();
   if (!result.has_value()) return;
   parts_.updates.Change(
       EndOfBackup(own_id_), kTimeToAgreeOnPause,
-      [this, ended = *result](const absl::Status&) { Finish(ended); });
+      [this, ended = *result, missing = coordinator_->missing()](
+          const absl::Status&) { Finish(ended, missing); });
   coordinator_.reset();
   if (!result->ok()) {
     parts_.options.log->Log(LogLevel::kError, ToStd(result->message()));

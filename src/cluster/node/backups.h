@@ -14,7 +14,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -22,8 +21,10 @@
 #include "absl/time/time.h"
 #include "lissom/db.h"
 #include "src/cluster/backup/backup_coordinator.h"
+#include "src/cluster/backup/backup_request.h"
 #include "src/cluster/backup/backup_writer.h"
 #include "src/cluster/map/map.h"
+#include "src/cluster/map/rules.h"
 #include "src/cluster/node/map_updates.h"
 #include "src/cluster/node/node_options.h"
 #include "src/cluster/node/transport.h"
@@ -36,6 +37,7 @@ namespace lissom::cluster {
 class Backups {
  public:
   static constexpr absl::Duration kAbandoned = absl::Seconds(15);
+  using Done = std::function<void(BackupResult)>;
 
   // All parts outlive it.
   struct Parts {
@@ -44,12 +46,14 @@ class Backups {
     MapUpdates& updates;
     RunInBackground run;
     std::function<void()> wake;  // Step should be called soon.
+    LeftOutRule left_out = Rule::kNone;
   };
   explicit Backups(Parts parts);
 
-  // See Node::Backup. `down` are the servers that are down.
-  void Begin(const std::string& name, absl::Duration timeout,
-             const std::vector<ServerNumber>& down, MapUpdates::Done done);
+  // See Node::Backup. `absent` are the servers of `map` that cannot write a
+  // part.
+  void Begin(const BackupRequest& request, const Map& map,
+             const std::vector<ServerNumber>& absent, Done done);
   void Take(ServerNumber from, BackupMessage message);
 
   // The server has stored `map`, and its workers have been given it.
@@ -68,7 +72,8 @@ class Backups {
   void Send(ServerNumber to, ServerNumber self, const BackupMessage& message,
             Transport& transport);
   // Answers the caller of Begin, who may then begin another backup.
-  void Finish(const absl::Status& result);
+  void Finish(const absl::Status& result,
+              const std::vector<ServerNumber>& missing = {});
   absl::Duration Now() const { return parts_.options.clock->Monotonic(); }
 
   const Parts parts_;
@@ -84,7 +89,7 @@ class Backups {
   Mutex mu_;  // A leaf.
   // The backup that was asked for, until the map is asked to name it.
   std::optional<BackupCoordinator::Options> wanted_ ABSL_GUARDED_BY(mu_);
-  MapUpdates::Done done_ ABSL_GUARDED_BY(mu_);  // Null: no caller waits.
+  Done done_ ABSL_GUARDED_BY(mu_);  // Null: no caller waits.
   std::vector<std::pair<ServerNumber, BackupMessage>> inbox_
       ABSL_GUARDED_BY(mu_);
   absl::Status stopped_ ABSL_GUARDED_BY(mu_);  // Not OK after Stop.

@@ -599,13 +599,29 @@ void Controller::Sweep(absl::Duration timeout, Sweeps::Done done) {
   sweeps_.Request(timeout, std::move(done));
 }
 
-void Controller::Backup(const std::string& name, absl::Duration timeout,
-                        MapUpdates::Done done) {
-  if (const std::string why = DescribeRefusedWrites(); !why.empty()) {
-    return done(
-        absl::FailedPreconditionError("there is no backup while " + why));
+// A server that refuses writes can write no part, and cannot store the pause.
+void Controller::Backup(const BackupRequest& request, Backups::Done done) {
+  const std::shared_ptr<const Map> now = map();
+  std::vector<ServerNumber> absent = DownServers();
+  const std::vector<ServerReport> reports = Reports();
+  for (ServerNumber server = 1; server <= reports.size(); ++server) {
+    if (reports[server - 1].refuses_writes && now->Find(server) != nullptr &&
+        !Contains(absent, server)) {
+      absent.push_back(server);
+    }
   }
-  backups_.Begin(name, timeout, DownServers(), std::move(done));
+  const std::string why = DescribeRefusedWrites();
+  if (Contains(absent, self()) ||
+      (!why.empty() &&
+       !CheckMayLeaveOut(*now, absent, request.majority, parts_.left_out)
+            .ok())) {
+    return done(absl::FailedPreconditionError(absl::StrCat(
+        "there is no backup while ", why,
+        request.majority && !Contains(absent, self())
+            ? ""
+            : ". A server that works may still make one with MAJORITY")));
+  }
+  backups_.Begin(request, *now, absent, std::move(done));
 }
 
 absl::Status Controller::CheckChange(const MapChange& change) const {

@@ -97,7 +97,7 @@ class Controller {
     // heartbeat, and runs it later, unless the server is killed first.
     std::function<void(std::function<absl::Status()>)> defer_heartbeat =
         nullptr;
-    LeftOutRule left_out = Rule::kNone;  // See MapKeeper::Options.
+    LeftOutRule left_out = Rule::kNone;  // For MapKeeper and Backups.
 
     // The workers must get the same ledger. See Sweeps for both.
     std::shared_ptr<SweepLedger> ledger = std::make_shared<SweepLedger>();
@@ -178,8 +178,7 @@ class Controller {
   // See Node::Sweep.
   void Sweep(absl::Duration timeout, Sweeps::Done done);
   // See Node::Backup. Requires: ready() has been true.
-  void Backup(const std::string& name, absl::Duration timeout,
-              MapUpdates::Done done);
+  void Backup(const BackupRequest& request, Backups::Done done);
 
  private:
   // The parts of Step.
@@ -223,7 +222,8 @@ class Controller {
                     .db = db_,
                     .updates = updates_,
                     .run = parts_.run_in_background,
-                    .wake = parts_.wake}};
+                    .wake = parts_.wake,
+                    .left_out = parts_.left_out}};
   Relocation relocation_{options_, updates_};
   LevelRise level_rise_{options_, db_, updates_};
   std::atomic<uint64_t> newest_link_{0};

@@ -315,10 +315,10 @@ void Node::Change(MapChange change, absl::Duration timeout,
   controller_.Change(std::move(change), timeout, std::move(done));
 }
 
-void Node::Backup(const std::string& name, absl::Duration timeout,
-                  std::function<void(absl::Status)> done) {
+void Node::Backup(const BackupRequest& request,
+                  std::function<void(BackupResult)> done) {
   if (!ready()) return done(controller_.NotReadyError());
-  controller_.Backup(name, timeout, std::move(done));
+  controller_.Backup(request, std::move(done));
 }
 
 absl::Status Node::AwaitSettled(absl::Duration timeout) {

@@ -114,10 +114,10 @@ class Node final : public Receiver, private Controller::Workers {
     return controller_.SweepBlockers();
   }
 
-  // Has all servers write their parts of the backup `name`. Calls `done` once,
+  // Has all servers write their parts of a backup. Calls `done` once,
   // as Change does. The errors are those of Cluster::Backup.
-  void Backup(const std::string& name, absl::Duration timeout,
-              std::function<void(absl::Status)> done);
+  void Backup(const BackupRequest& request,
+              std::function<void(BackupResult)> done);
 
   // Waits until no copy has to move and no server is leaving, in the newest map
   // that this server knows. kUnavailable: not yet; the message says what is

@@ -6,6 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "src/cluster/backup/backup_request.h"
 #include "src/cluster/map/check_step.h"
 #include "src/cluster/map/sweep_step.h"
 #include "util/hash.h"
@@ -238,6 +239,13 @@ bool RestorePlan::HasEnoughCopies(PartitionNumber partition) const {
     if (source.map->partitions[partition].HasCopy(source.server)) {
       with_copy.Insert(source.server);
     }
+  }
+  // Replicas move during a backup, and a later map may name a server that wrote
+  // its part before it had the copy. The first map is enough (rule P3).
+  if (IsBackup()) {
+    const auto first = std::ranges::min_element(
+        sources_, {}, [](const auto& source) { return source.map->version; });
+    return PartsHaveMajority(first->map->partitions[partition], present);
   }
   const PartitionMap& newest = map_->partitions[partition];
   std::vector<Replica> replicas = newest.replicas();

@@ -26,6 +26,7 @@
 namespace lissom::cluster::backup_scenario_test {
 namespace {
 
+using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using Values = std::map<std::string, std::vector<std::string>>;  // By key.
 
@@ -41,13 +42,14 @@ using Lives = std::map<std::string, Life>;
 
 class Scene {
  public:
-  Scene(uint64_t seed, size_t copies, Rule left_out = Rule::kNone)
+  Scene(uint64_t seed, size_t copies, Rule left_out = Rule::kNone,
+        FeatureLevel level = kSecondLevel)
       : cluster_({.seed = seed,
                   .servers = 4,
                   .copies = copies,
                   .voters = true,
                   .left_out = left_out,
-                  .level = kSecondLevel}) {
+                  .level = level}) {
     WriteLater();
     RunFor(absl::Seconds(3));
   }
@@ -65,14 +67,23 @@ class Scene {
     EXPECT_EQ(cluster_.world().error, "");
   }
 
-  void BeginBackup(ServerNumber at, const std::string& name) {
+  void BeginBackup(ServerNumber at, const std::string& name,
+                   bool majority = false) {
     RunWhile([&] { return !cluster_.control_of(at)->is_ready(); });
     name_ = name;
     at_command_ = lives_;
     result_.reset();
     cluster_.control_of(at)->controller().Backup(
-        name, absl::Hours(1),
-        [this](absl::Status status) { result_ = std::move(status); });
+        {.name = name, .majority = majority},
+        [this](const BackupResult& result) {
+          result_ = result.status();
+          if (result.ok()) missing_ = *result;
+        });
+  }
+  const std::vector<ServerNumber>& missing() const { return missing_; }
+  void KillAndWait(ServerNumber server) {
+    cluster_.Kill(server, /*power_cut=*/true);
+    RunFor(absl::Seconds(7));
   }
   absl::Status AwaitResult() {
     RunWhile([this] { return !result_.has_value(); });
@@ -94,11 +105,15 @@ class Scene {
         .IgnoreError();
   }
 
+  const std::vector<std::string>& risks() const { return risks_; }
+
   // Describes a key that the backup has in an impossible state. Empty: none.
+  // If parts are missing, only strong keys count.
   std::string FindWrongKey() {
     absl::StatusOr<Values> restored = ReadBackup();
     if (!restored.ok()) return restored.status().ToString();
     for (const auto& [key, life] : lives_) {
+      if (!missing_.empty() && life.database == Database::kEventual) continue;
       const int first = at_command_[key].acknowledged;
       const std::vector<std::string>& values = (*restored)[key];
       if (values.empty() && first != 0 && life.begun != 3) {
@@ -114,11 +129,14 @@ class Scene {
   }
 
  private:
+  bool HasPart(ServerNumber n) {
+    const std::string path = absl::StrCat("/backups/", name_, "/server-", n);
+    const auto info = cluster_.server(n).files()->GetFileInfo(path);
+    return info.ok() && info->type == FileInfo::Type::kDirectory;
+  }
   ServerNumber FindPart() {
     for (ServerNumber n = 1; n <= cluster_.size(); ++n) {
-      const std::string path = absl::StrCat("/backups/", name_, "/server-", n);
-      const auto info = cluster_.server(n).files()->GetFileInfo(path);
-      if (info.ok() && info->type == FileInfo::Type::kDirectory) return n;
+      if (HasPart(n)) return n;
     }
     return 0;
   }
@@ -126,6 +144,7 @@ class Scene {
   absl::StatusOr<Values> ReadBackup() {
     std::vector<RestoreSource> sources;
     for (ServerNumber n = 1; n <= cluster_.size(); ++n) {
+      if (!HasPart(n)) continue;
       const auto files =
           cluster_.server(n).files()->CrashImageNow(CrashPolicy::SyncedOnly());
       LISSOM_ASSIGN_OR_RETURN(const std::vector<RestoreSource> part,
@@ -134,7 +153,8 @@ class Scene {
     }
     LISSOM_ASSIGN_OR_RETURN(const RestorePlan plan,
                             RestorePlan::Make(std::move(sources)));
-    EXPECT_THAT(plan.risks(), testing::IsEmpty());
+    risks_ = plan.risks();
+    EXPECT_EQ(risks_.empty(), missing_.empty());
     Values values;
     const auto take = [&](std::string_view key, std::string_view record) {
       std::vector<std::string>& own = values[std::string(KeyOfRecord(key))];
@@ -192,6 +212,8 @@ class Scene {
   Lives at_command_;
   std::string name_;
   std::optional<absl::Status> result_;
+  std::vector<ServerNumber> missing_;
+  std::vector<std::string> risks_;
   SimulatedCluster cluster_;
 };
 
@@ -249,6 +271,100 @@ TEST(BackupScenario, FailsByTheNameOfAServerThatDies) {
   EXPECT_EQ(scene.cluster().map().backup, "");
   scene.BeginBackup(2, "second");
   EXPECT_THAT(scene.AwaitResult().ToString(), HasSubstr("server 4 is down"));
+}
+
+// The server dies while replicas move. In some runs it does not count as down
+// yet, and in some it comes back during the backup.
+TEST(BackupScenario, AMajorityHasAllStrongWrites) {
+  const uint64_t seed = TestSeed();
+  for (uint64_t run = 0; run < Scaled(4, 4); ++run) {
+    SCOPED_TRACE(run);
+    Scene scene(seed + run, /*copies=*/3);
+    SimulatedCluster& cluster = scene.cluster();
+    const auto victim =
+        static_cast<ServerNumber>(2 + scene.random().Uniform(3));
+    const uint64_t version = cluster.map().version;
+    ASSERT_EQ(cluster.Join(), absl::OkStatus());
+    scene.RunWhile([&] { return cluster.map().version < version + 2; });
+    cluster.Kill(victim, /*power_cut=*/true);
+    if (run % 4 != 0) scene.RunFor(absl::Seconds(7));
+    scene.BeginBackup(1, "first", /*majority=*/true);
+    scene.MoveReplicasToFirstPart();
+    if (run % 2 == 1) cluster.Start(victim);
+    ASSERT_EQ(scene.AwaitResult(), absl::OkStatus());
+    EXPECT_THAT(scene.missing(), ElementsAre(victim));
+    EXPECT_EQ(scene.FindWrongKey(), "");
+    EXPECT_THAT(scene.risks(),
+                ElementsAre(HasSubstr("is missing"),
+                            HasSubstr("Only writes to the eventual database")));
+  }
+}
+
+TEST(BackupScenario, NeedsAMajorityOfEachPartition) {
+  for (const Rule left_out : {Rule::kNone, Rule::kP3}) {
+    if (left_out != Rule::kNone && !LeftOutRule::kIsPossible) continue;
+    Scene scene(/*seed=*/1, /*copies=*/1, left_out);
+    scene.KillAndWait(4);
+    scene.BeginBackup(1, "first", /*majority=*/true);
+    if (left_out == Rule::kNone) {
+      EXPECT_THAT(scene.AwaitResult().ToString(), HasSubstr("no majority"));
+      continue;
+    }
+    ASSERT_EQ(scene.AwaitResult(), absl::OkStatus());
+    EXPECT_THAT(scene.FindWrongKey(), HasSubstr("is lost"));
+  }
+}
+
+TEST(BackupScenario, IsCompleteWithoutASpareThatNeverHadData) {
+  Scene scene(TestSeed(), /*copies=*/3, Rule::kNone, kThirdLevel);
+  SimulatedCluster& cluster = scene.cluster();
+  ASSERT_EQ(cluster.Join(/*weight=*/0), absl::OkStatus());
+  scene.RunWhile([&] { return cluster.size() < 5; });
+  scene.KillAndWait(4);  // The others write to fallbacks.
+  cluster.Start(4);
+  scene.KillAndWait(5);
+  scene.BeginBackup(1, "first");
+  ASSERT_EQ(scene.AwaitResult(), absl::OkStatus());
+  EXPECT_THAT(scene.missing(), ElementsAre());
+  EXPECT_EQ(scene.FindWrongKey(), "");
+}
+
+// Server 4 takes writes as a fallback and gives all its partitions up. A pause
+// keeps it from handing those writes off before it dies.
+void KillAFormerOwner(Scene& scene) {
+  using Kind = MapChange::Kind;
+  SimulatedCluster& cluster = scene.cluster();
+  scene.KillAndWait(3);
+  cluster.Change({.kind = Kind::kBeginBackup, .backup = "a", .backup_id = 1})
+      .IgnoreError();
+  scene.RunWhile([&] { return cluster.map().backup.empty(); });
+  cluster.Start(3);
+  cluster.Change({.kind = Kind::kSetWeight, .server = 4, .weight = 0})
+      .IgnoreError();
+  scene.RunWhile([&] { return Contains(PreferenceList(cluster.map(), 0), 4); });
+  scene.KillAndWait(4);
+  scene.RunWhile([&] { return !cluster.map().backup.empty(); });
+  scene.RunFor(absl::Seconds(2));
+}
+
+TEST(BackupScenario, NeedsAServerThatOnceHadData) {
+  Scene scene(TestSeed(), /*copies=*/1, Rule::kNone, kThirdLevel);
+  KillAFormerOwner(scene);
+  scene.BeginBackup(1, "first");
+  EXPECT_THAT(scene.AwaitResult().ToString(), HasSubstr("add MAJORITY"));
+}
+
+TEST(BackupScenario, LosesWritesWithoutAServerThatOnceHadData) {
+  if (!LeftOutRule::kIsPossible) GTEST_SKIP() << "needs LISSOM_CHECKS";
+  std::string wrong;
+  for (uint64_t seed = 1; seed <= 10 && wrong.empty(); ++seed) {
+    Scene scene(seed, /*copies=*/1, Rule::kP2, kThirdLevel);
+    KillAFormerOwner(scene);
+    scene.BeginBackup(1, "first");
+    ASSERT_EQ(scene.AwaitResult(), absl::OkStatus());
+    wrong = scene.FindWrongKey();
+  }
+  EXPECT_THAT(wrong, testing::StartsWith("key"));
 }
 
 TEST(BackupScenario, ThePauseEndsWithoutItsCoordinator) {

@@ -120,7 +120,9 @@ TEST_F(Health, BackupsAndSweepsNameAFullDisk) {
     errors.push_back(status.ToString());
   };
   for (const ServerNumber through : {1, 3}) {
-    controller(through).Backup("monday", absl::Seconds(1), note);
+    controller(through).Backup(
+        {.name = "monday", .timeout = absl::Seconds(1)},
+        [&](const BackupResult& result) { note(result.status()); });
     controller(through).Sweep(absl::Seconds(1), note);
   }
   Run(absl::Seconds(8));

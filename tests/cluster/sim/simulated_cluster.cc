@@ -132,7 +132,7 @@ void SimulatedCluster::StartControl(ServerNumber number) {
            .server = server(number),
            .send = [this, number](
                        Outgoing&& out) { return Send(number, std::move(out)); },
-           .waits_for_catch_up = options_.left_out != Rule::kS4,
+           .left_out = options_.left_out,
            .keep_level = !offering_.contains(number),
            .scaling = options_.scaling,
            .on_map = [this, number](const auto& map) { NoteMap(number, map); },

@@ -45,26 +45,26 @@ absl::StatusOr<std::unique_ptr<SimulatedControl>> SimulatedControl::Start(
 SimulatedControl::SimulatedControl(Parts parts, const StoredPlace& place)
     : parts_(std::move(parts)),
       options_(SimulatedNodeOptions(parts_, place)),
-      controller_(
-          {.options = options_,
-           .db = parts_.server.db(),
-           .workers = *this,
-           .heartbeat_clock = parts_.world.clock,
-           .seed = parts_.world.random.Next(),
-           .wake = [this] { RunAt(now()); },
-           .run_in_background =
-               [this](std::function<void()> task) {
-                 // So the parts of a backup are from different moments.
-                 parts_.server.After(parts_.world.Delay({}, absl::Seconds(4)),
-                                     std::move(task));
-               },
-           .on_map = parts_.on_map,
-           .defer_heartbeat =
-               [this](std::function<absl::Status()> task) {
-                 DeferHeartbeat(std::move(task));
-               },
-           .left_out = parts_.waits_for_catch_up ? Rule::kNone : Rule::kS4,
-           .ledger = parts_.server.ledger()}) {}
+      controller_({.options = options_,
+                   .db = parts_.server.db(),
+                   .workers = *this,
+                   .heartbeat_clock = parts_.world.clock,
+                   .seed = parts_.world.random.Next(),
+                   .wake = [this] { RunAt(now()); },
+                   .run_in_background =
+                       [this](std::function<void()> task) {
+                         // So the parts of a backup are from different moments.
+                         parts_.server.After(
+                             parts_.world.Delay({}, absl::Seconds(4)),
+                             std::move(task));
+                       },
+                   .on_map = parts_.on_map,
+                   .defer_heartbeat =
+                       [this](std::function<absl::Status()> task) {
+                         DeferHeartbeat(std::move(task));
+                       },
+                   .left_out = parts_.left_out,
+                   .ledger = parts_.server.ledger()}) {}
 
 // The directory of a server has the server's number, also in the map.
 absl::Status SimulatedControl::Begin(const StoredPlace& place) {

@@ -29,7 +29,7 @@ class SimulatedControl final : private Transport, private Controller::Workers {
     World& world;
     SimulatedServer& server;
     SimulatedServer::Send send;
-    bool waits_for_catch_up = true;  // See MapKeeper::Options.
+    Rule left_out = Rule::kNone;
     bool keep_level = false;
     ScalingOptions scaling = {};
     // The server has stored this map, and acts under it next.

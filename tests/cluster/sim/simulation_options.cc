@@ -71,6 +71,10 @@ std::string ToString(Rule rule) {
       return "B6";
     case Rule::kP1:
       return "P1";
+    case Rule::kP2:
+      return "P2";
+    case Rule::kP3:
+      return "P3";
     case Rule::kV1:
       return "V1";
     case Rule::kT1:

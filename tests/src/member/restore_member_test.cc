@@ -31,6 +31,7 @@ TEST(RestoreMember, ARestoredClusterHasTheKeysAndRefusesOldContexts) {
   ASSERT_TRUE(old->Put("otter", "too late", kLongTimeout).ok());
   EXPECT_TRUE(absl::IsFailedPrecondition(old->Backup("monday")));
   EXPECT_TRUE(absl::IsInvalidArgument(old->Backup("/tmp")));
+  EXPECT_THAT(old->BackupMajority("tuesday").value(), ElementsAre());
 
   options.partitions.reset();
   const absl::StatusOr<std::string> report =
