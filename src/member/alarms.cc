@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "src/cluster/map/change.h"
 #include "src/cluster/map/majority.h"
 
 namespace lissom {
@@ -166,6 +167,19 @@ void AddLostReplicas(const ClusterStatus& status, Alarms* alarms) {
                  "copy; let one join if it has not"});
 }
 
+// If copies are lost, their alarm says the same.
+void AddTooFewServers(const ClusterStatus& status, Alarms* alarms) {
+  const size_t missing = cluster::CountMissingServers(*status.map);
+  if (missing == 0) return;
+  Alarms lost;
+  AddLostReplicas(status, &lost);
+  if (!lost.empty()) return;
+  alarms->push_back(
+      {.name = "too_few_servers",
+       .text = "too few servers keep data, so some copies have no place to go",
+       .advice = absl::StrCat("let ", missing, " more join")});
+}
+
 void AddNearlyFull(const ClusterStatus& status, Alarms* alarms) {
   for (const auto& [server, report] : LiveReports(status)) {
     if (report.is_disk_full || report.disk_percent < kNearlyFullPercent)
@@ -213,6 +227,7 @@ constexpr AddAlarms kAlarmKinds[] = {
     AddRefusedWrites,  //
     AddDamage,         //
     AddLostReplicas,   //
+    AddTooFewServers,  //
     AddNearlyFull,     //
     AddNoSpare,        //
     AddNoSweeps,       //

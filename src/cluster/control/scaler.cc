@@ -58,21 +58,25 @@ uint64_t WeightIn(const Map& map, const std::string& data_center) {
   return weight;
 }
 
-// The idle spare that is to get data. Null: none can. It stands as near to the
-// lost server as possible, or else in the data centre with the least weight.
+// The spare that is to get data. Null: none can. An idle one comes first, and
+// only for a lost server may it be another one. It stands as near to the lost
+// server as possible, or else in the data centre with the least weight.
 const Server* ChooseSpare(const Scaler::View& view, const Server* lost,
                           int max_disk) {
   const auto rank = [&](const Server& server) {
     const bool is_near =
         lost != nullptr && server.data_center == lost->data_center;
-    return std::tuple(!is_near, !(is_near && server.rack == lost->rack),
+    return std::tuple(server.KeepsData(), !is_near,
+                      !(is_near && server.rack == lost->rack),
                       WeightIn(view.map, server.data_center));
   };
   const Server* best = nullptr;
   for (const Server& server : view.map.servers) {
     const ServerReport report = ReportOf(view, server);
-    if (server.IsIdleSpare() && report.is_known && !report.refuses_writes &&
-        report.disk_percent < max_disk &&
+    const bool fits = server.IsIdleSpare()
+                          ? report.disk_percent < max_disk
+                          : server.IsSpare() && lost != nullptr;
+    if (fits && report.is_known && !report.refuses_writes &&
         (best == nullptr || rank(server) < rank(*best))) {
       best = &server;
     }
@@ -90,13 +94,40 @@ bool HasAllMajorities(const Scaler::View& view) {
          FindWithoutMajority(view.map, view.down).empty();
 }
 
-bool LacksReplicas(const Map& map) {
-  for (const PartitionMap& partition : map.partitions) {
-    for (const Replica& replica : partition.replicas()) {
-      if (replica.server == 0) return true;
-    }
+// Whether a lost copy is being made again, by servers that are all up.
+bool IsRebuilding(const Scaler::View& view) {
+  const auto is_rebuilt = [](const Replica& replica) {
+    return replica.server == 0 && replica.next != 0;
+  };
+  const auto is_down = [&](ServerNumber server) {
+    return Contains(view.down, server);
+  };
+  return std::ranges::any_of(
+      view.map.partitions, [&](const PartitionMap& partition) {
+        return std::ranges::any_of(partition.replicas(), is_rebuilt) &&
+               std::ranges::none_of(partition.owners(), is_down);
+      });
+}
+
+// Whether the disks have room for the shares that `next` gives their servers.
+// `copies` are those that each server has now.
+bool HasRoom(const Scaler::View& view, const std::vector<size_t>& copies,
+             const Map& next) {
+  double weight = 0;
+  for (const Server& server : next.servers) {
+    if (server.KeepsData()) weight += server.weight;
   }
-  return false;
+  const auto partitions = static_cast<double>(next.partitions.size());
+  return std::ranges::all_of(next.servers, [&](const Server& server) {
+    const auto has = static_cast<double>(copies[server.number]);
+    if (!server.KeepsData() || has == 0) return true;
+    const double gets =
+        partitions * std::min(1.0, next.copies * (server.weight / weight));
+    const ServerReport report = ReportOf(view, server);
+    return gets <= has ||
+           report.disk_percent + report.data_percent * (gets / has - 1) <=
+               100 - kScalingMargin;
+  });
 }
 
 }  // namespace
@@ -149,9 +180,9 @@ std::optional<Scaler::Decision> Scaler::Decide(const View& view,
                                                absl::Duration now) {
   NoteMap(view.map);
   NoteFacts(view, now);
-  const Server* const lost = FindLost(view, now);
   const bool wants_more =
-      (lost != nullptr && lost->KeepsData()) || !WhyGrow(view, now).empty();
+      std::ranges::any_of(FindLost(view, now), &Server::KeepsData) ||
+      !WhyGrow(view, now).empty();
   servers_wanted_ = servers_in_use_ + (wants_more ? 1 : 0);
   if (view.map.level < kSecondLevel) return std::nullopt;
   std::optional<Decision> decision = Choose(view, now);
@@ -165,13 +196,14 @@ std::optional<Scaler::Decision> Scaler::Decide(const View& view,
 void Scaler::NoteMap(const Map& map) {
   if (std::exchange(map_version_, map.version) == map.version) return;
   is_settled_ = CountOpenMoves(map) == 0;
-  std::vector<bool> has_data(map.servers.size() + 1);
+  lacks_servers_ = CountMissingServers(map) != 0;
+  copies_.assign(map.servers.size() + 1, 0);
   for (const PartitionMap& partition : map.partitions) {
-    for (const ServerNumber owner : partition.owners()) has_data[owner] = true;
+    for (const ServerNumber owner : partition.owners()) ++copies_[owner];
   }
   servers_in_use_ = 0;
   for (const Server& server : map.servers) {
-    if (has_data[server.number] ||
+    if (copies_[server.number] != 0 ||
         (server.state == Server::State::kMember && !server.IsIdleSpare())) {
       ++servers_in_use_;
     }
@@ -197,6 +229,7 @@ void Scaler::NoteFacts(const View& view, absl::Duration now) {
   if (!is_settled_) last_move_ = now;
   high_load_.Note(is_settled_ && SharedLoad(view) > options_.up_load, now);
   low_load_.Note(is_settled_ && MayRelease(view), now);
+  too_few_servers_.Note(lacks_servers_, now);
 }
 
 // Whether the others would be well below the limits without the newest spare.
@@ -221,20 +254,63 @@ bool Scaler::MayRelease(const View& view) const {
   return SharedLoad(view) * (1 + growth) < options_.down_load;
 }
 
-// A router has no data, and is never replaced. An idle spare is, because a
-// server that stays down prevents sweeps.
-const Server* Scaler::FindLost(const View& view, absl::Duration now) const {
+// A router without copies is never replaced. An idle spare is, because a server
+// that stays down prevents sweeps.
+std::vector<const Server*> Scaler::FindLost(const View& view,
+                                            absl::Duration now) const {
+  std::vector<const Server*> lost;
   for (const auto& [number, since] : down_since_) {
     const Server* const server = view.map.Find(number);
     if (server != nullptr && now - since >= options_.replace_after &&
-        (server->KeepsData() || server->IsIdleSpare())) {
-      return server;
+        (server->KeepsData() || server->IsSpare() || copies_[number] != 0 ||
+         server->state == Server::State::kLeaving)) {
+      lost.push_back(server);
     }
   }
-  return nullptr;
+  return lost;
+}
+
+// Without an idle spare the cluster has one server fewer afterwards. Then the
+// others must be enough for the copies, and have room for them.
+std::optional<Scaler::Decision> Scaler::Replace(const View& view,
+                                                const Server& lost) const {
+  const Server* const spare =
+      lost.KeepsData() ? ChooseSpare(view, &lost, options_.up_disk) : nullptr;
+  const bool has_idle_spare = spare != nullptr && spare->IsIdleSpare();
+  Decision decision = {.change = {.kind = MapChange::Kind::kReplace,
+                                  .server = lost.number,
+                                  .only_whole = true},
+                       .text = ""};
+  if (has_idle_spare || (spare != nullptr && !lost.IsSpare())) {
+    decision.change.successor = spare->number;
+    decision.text = absl::StrCat("spare server ", spare->number,
+                                 " replaces server ", lost.number);
+  } else if (lost.IsSpare() || !lost.KeepsData()) {
+    decision.text = absl::StrCat(lost.IsSpare() ? "spare server " : "server ",
+                                 lost.number, " is removed");
+  } else {
+    return std::nullopt;
+  }
+  absl::StrAppend(&decision.text, ": it has been down for ",
+                  absl::FormatDuration(options_.replace_after));
+  const absl::StatusOr<Map> next = Apply(view.map, decision.change);
+  if (!next.ok()) return std::nullopt;
+  if (has_idle_spare || (!lost.KeepsData() && copies_[lost.number] == 0)) {
+    return decision;
+  }
+  if (CountMissingServers(*next) != 0 ||
+      (lost.KeepsData() && !HasRoom(view, copies_, *next))) {
+    return std::nullopt;
+  }
+  return decision;
 }
 
 std::string Scaler::WhyGrow(const View& view, absl::Duration now) const {
+  // The operator may be about to let another server join.
+  if (too_few_servers_.HasLasted(
+          std::min(options_.up_after, options_.replace_after), now)) {
+    return "too few servers are left for the copies";
+  }
   if (high_load_.HasLasted(options_.up_after, now)) {
     return absl::StrCat("the load has been above ", options_.up_load, " % for ",
                         absl::FormatDuration(options_.up_after), ", and is ",
@@ -255,26 +331,13 @@ std::string Scaler::WhyGrow(const View& view, absl::Duration now) const {
 std::optional<Scaler::Decision> Scaler::Choose(const View& view,
                                                absl::Duration now) const {
   using Kind = MapChange::Kind;
-  const Server* const lost = FindLost(view, now);
-  const Server* const spare = ChooseSpare(view, lost, options_.up_disk);
-  if (lost != nullptr && !LacksReplicas(view.map)) {
-    const std::string why =
-        absl::StrCat(": it has been down for ",
-                     absl::FormatDuration(options_.replace_after));
-    if (lost->IsIdleSpare()) {
-      return Decision{
-          {.kind = Kind::kReplace, .server = lost->number},
-          absl::StrCat("spare server ", lost->number, " is removed", why)};
-    }
-    if (spare != nullptr) {
-      return Decision{{.kind = Kind::kReplace,
-                       .server = lost->number,
-                       .successor = spare->number},
-                      absl::StrCat("spare server ", spare->number,
-                                   " replaces server ", lost->number, why)};
-    }
+  for (const Server* const lost : FindLost(view, now)) {
+    if (IsRebuilding(view)) break;
+    std::optional<Decision> decision = Replace(view, *lost);
+    if (decision.has_value()) return decision;
   }
   if (const std::string why = WhyGrow(view, now); !why.empty()) {
+    const Server* const spare = ChooseSpare(view, nullptr, options_.up_disk);
     if (spare == nullptr) return std::nullopt;
     return Decision{
         {.kind = Kind::kTakeIn, .server = spare->number},

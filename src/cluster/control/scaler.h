@@ -4,10 +4,13 @@
 //
 //   idle spare --high load, or a disk fills--> spare with data
 //              <-------low load, for long-----
-//   idle spare --a server stays down---------> it has the place of that server
+//   idle spare --too few servers for copies--> spare with data
+//   any spare ---a server stays down---------> it has the place of that server
 //
-// It asks for one change at a time, and only when no replicas move. The times
-// begin again after each change, because the load has to be measured again.
+// It asks for one change at a time. Load and disks count only when no replicas
+// move, and their times begin again after each change, because the load has to
+// be measured again. A replacement waits for no move: the move may need the
+// server that is down.
 //
 // Every server runs it, so each one knows how many servers are wanted. Only the
 // planner proposes its decisions.
@@ -74,8 +77,11 @@ class Scaler {
 
   void NoteMap(const Map& map);
   void NoteFacts(const View& view, absl::Duration now);
-  // The first server that has been down for too long. Null: there is none.
-  const Server* FindLost(const View& view, absl::Duration now) const;
+  // The servers that have been down for too long.
+  std::vector<const Server*> FindLost(const View& view,
+                                      absl::Duration now) const;
+  // nullopt: the server cannot be replaced now.
+  std::optional<Decision> Replace(const View& view, const Server& lost) const;
   // Why another server is needed. Empty: none is.
   std::string WhyGrow(const View& view, absl::Duration now) const;
   std::optional<Decision> Choose(const View& view, absl::Duration now) const;
@@ -83,11 +89,14 @@ class Scaler {
 
   const ScalingOptions options_;
   uint64_t map_version_ = 0;
-  bool is_settled_ = false;  // No replicas have to move under that map.
+  bool is_settled_ = false;     // No replicas have to move under that map.
+  bool lacks_servers_ = false;  // See CountMissingServers.
+  std::vector<size_t> copies_;  // How many each server has, by its number.
   size_t servers_in_use_ = 0;
   size_t servers_wanted_ = 0;
   Streak high_load_;
   Streak low_load_;
+  Streak too_few_servers_;
   absl::Duration last_look_ = -absl::InfiniteDuration();
   absl::Duration last_move_ = -absl::InfiniteDuration();
   std::map<ServerNumber, absl::Duration> down_since_;

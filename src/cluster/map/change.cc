@@ -97,18 +97,25 @@ absl::StatusOr<Map> Join(const Map& map, const Server& joining) {
   return next;
 }
 
-// Returns why the existing copies need this server, or "" if they do not.
-std::string WhyNeeded(const Map& map, const Server& server) {
-  if (!server.KeepsData()) return "";
+size_t CountCopies(const Map& map) {
   size_t copies = 0;
   for (const PartitionMap& partition : map.partitions) {
     copies = std::max(copies, partition.replicas().size());
   }
-  copies |= 1;  // An even number is about to grow.
-  const auto others = static_cast<size_t>(std::count_if(
-      map.servers.begin(), map.servers.end(), [&](const Server& other) {
-        return other.KeepsData() && other.number != server.number;
-      }));
+  return copies | 1;  // An even number is about to grow.
+}
+
+size_t CountServersThatKeepData(const Map& map) {
+  return static_cast<size_t>(
+      std::count_if(map.servers.begin(), map.servers.end(),
+                    [](const Server& server) { return server.KeepsData(); }));
+}
+
+// Returns why the existing copies need this server, or "" if they do not.
+std::string WhyNeeded(const Map& map, const Server& server) {
+  if (!server.KeepsData()) return "";
+  const size_t copies = CountCopies(map);
+  const size_t others = CountServersThatKeepData(map) - 1;
   if (others >= copies) return "";
   if (others == 0) return "no other server keeps data";
   return absl::StrCat("the data have ", copies,
@@ -262,9 +269,9 @@ absl::StatusOr<Map> ReplaceBy(const Map& map, ServerNumber number,
   const Server* const lost = map.Find(number);
   if (lost == nullptr) return map;
   const Server* const spare = map.Find(successor);
-  if (spare == nullptr || spare == lost || !spare->IsIdleSpare()) {
+  if (spare == nullptr || spare == lost || !spare->IsSpare()) {
     return absl::FailedPreconditionError(
-        absl::StrCat("server ", successor, " is no idle spare"));
+        absl::StrCat("server ", successor, " is no spare"));
   }
   LISSOM_ASSIGN_OR_RETURN(Map next, Replace(map, number, /*only_whole=*/true));
   next.servers[successor - 1].weight = lost->weight;
@@ -369,6 +376,11 @@ absl::StatusOr<Map> Apply(const Map& map, const MapChange& change) {
   ++next.version;
   LISSOM_RETURN_IF_ERROR(CheckStep(map, next));
   return next;
+}
+
+size_t CountMissingServers(const Map& map) {
+  const size_t copies = CountCopies(map);
+  return copies - std::min(copies, CountServersThatKeepData(map));
 }
 
 void SetAddress(ServerNumber server, const std::string& address,

@@ -3,6 +3,7 @@
 #ifndef LISSOM_SRC_CLUSTER_MAP_CHANGE_H_
 #define LISSOM_SRC_CLUSTER_MAP_CHANGE_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -30,7 +31,7 @@ struct MapChange {
     kLeave,
     // `server` is lost with its data. It is gone at once, and its copies are
     // rebuilt on other servers from the remaining ones. If there is a
-    // `successor`, that idle spare gets its weight. If some partitions would
+    // `successor`, that spare gets its weight. If some partitions would
     // have no majority without it, it keeps those and is only leaving.
     kReplace,
     // `server` gets a different share of the data, and is no spare any more.
@@ -89,6 +90,11 @@ struct MapChange {
 // - a partition would lose so many copies that no majority is left.
 // kUnavailable: a server wants to join while a backup is being made.
 absl::StatusOr<Map> Apply(const Map& map, const MapChange& change);
+
+// Returns how many more servers must keep data until each copy of a partition
+// has one. Until they do, lost copies stay lost, and no server finishes
+// leaving.
+size_t CountMissingServers(const Map& map);
 
 // Gives `server` the address. If another server has it, that one has moved too.
 // It gets the old address of `server` until it tells its new one, so addresses

@@ -148,6 +148,17 @@ TEST_F(ScalerTest, ASpareNearbyReplacesAServerThatStaysDown) {
   EXPECT_EQ(CountOpenMoves(map_), 0u);
 }
 
+TEST_F(ScalerTest, ASpareWithDataReplacesAServerOnlyIfTheDisksHaveRoom) {
+  map_ = *Apply(map_, Weighing(5, 0));
+  data_ = 290;
+  EXPECT_THAT(Run(1), ElementsAre(StartsWith("spare server 4 is taken in")));
+  down_ = {2};
+  EXPECT_THAT(Run(100), IsEmpty());
+  EXPECT_EQ(scaler_.servers_wanted(), 6u);  // With the router.
+  data_ = 240;
+  EXPECT_THAT(Run(1), ElementsAre(HasSubstr("4 replaces server 2")));
+}
+
 TEST_F(ScalerTest, ReplacesNoServerWithoutAMajority) {
   down_ = {2, 3};
   EXPECT_THAT(Run(100), IsEmpty());

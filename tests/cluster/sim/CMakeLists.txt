@@ -22,6 +22,7 @@ if(NOT LISSOM_SANITIZE)
 endif()
 lissom_test(scan_scenario_test DEPS lissom::cluster_simulation COMPUTES)
 lissom_test(backup_scenario_test DEPS lissom::cluster_restore lissom::cluster_simulation COMPUTES)
+lissom_test(dead_server_test DEPS lissom::cluster_simulation lissom::member COMPUTES)
 # A program for long runs. ctest does not run it.
 add_executable(lissom_sim lissom_sim.cc ${PROJECT_SOURCE_DIR}/benchmarks/bench/flag_parser.cc)
 target_link_libraries(lissom_sim PRIVATE lissom::cluster_simulation lissom_flags)
