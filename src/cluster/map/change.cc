@@ -92,21 +92,30 @@ absl::StatusOr<Map> Join(const Map& map, const Server& joining) {
   next.servers.push_back(joining);
   next.servers.back().number = static_cast<ServerNumber>(next.servers.size());
   next.servers.back().state = Server::State::kMember;
+  next.servers.back().never_had_data =
+      map.level >= kThirdLevel && joining.weight == 0;
   return next;
+}
+
+size_t CountCopies(const Map& map) {
+  size_t copies = 0;
+  for (const PartitionMap& partition : map.partitions) {
+    copies = std::max(copies, partition.replicas().size());
+  }
+  return copies | 1;  // An even number is about to grow.
+}
+
+size_t CountServersThatKeepData(const Map& map) {
+  return static_cast<size_t>(
+      std::count_if(map.servers.begin(), map.servers.end(),
+                    [](const Server& server) { return server.KeepsData(); }));
 }
 
 // Returns why the existing copies need this server, or "" if they do not.
 std::string WhyNeeded(const Map& map, const Server& server) {
   if (!server.KeepsData()) return "";
-  size_t copies = 0;
-  for (const PartitionMap& partition : map.partitions) {
-    copies = std::max(copies, partition.replicas().size());
-  }
-  copies |= 1;  // An even number is about to grow.
-  const auto others = static_cast<size_t>(std::count_if(
-      map.servers.begin(), map.servers.end(), [&](const Server& other) {
-        return other.KeepsData() && other.number != server.number;
-      }));
+  const size_t copies = CountCopies(map);
+  const size_t others = CountServersThatKeepData(map) - 1;
   if (others >= copies) return "";
   if (others == 0) return "no other server keeps data";
   return absl::StrCat("the data have ", copies,
@@ -260,9 +269,9 @@ absl::StatusOr<Map> ReplaceBy(const Map& map, ServerNumber number,
   const Server* const lost = map.Find(number);
   if (lost == nullptr) return map;
   const Server* const spare = map.Find(successor);
-  if (spare == nullptr || spare == lost || !spare->IsIdleSpare()) {
+  if (spare == nullptr || spare == lost || !spare->IsSpare()) {
     return absl::FailedPreconditionError(
-        absl::StrCat("server ", successor, " is no idle spare"));
+        absl::StrCat("server ", successor, " is no spare"));
   }
   LISSOM_ASSIGN_OR_RETURN(Map next, Replace(map, number, /*only_whole=*/true));
   next.servers[successor - 1].weight = lost->weight;
@@ -358,12 +367,20 @@ absl::StatusOr<Map> Apply(const Map& map, const MapChange& change) {
   }
   LISSOM_ASSIGN_OR_RETURN(Map next, Change(map, change));
   if (next == map) return next;
+  for (Server& server : next.servers) {
+    if (server.weight != 0) server.never_had_data = false;
+  }
   if (change.only_after != 0 && change.only_after != map.version) {
     return absl::FailedPreconditionError("the map has changed meanwhile");
   }
   ++next.version;
   LISSOM_RETURN_IF_ERROR(CheckStep(map, next));
   return next;
+}
+
+size_t CountMissingServers(const Map& map) {
+  const size_t copies = CountCopies(map);
+  return copies - std::min(copies, CountServersThatKeepData(map));
 }
 
 void SetAddress(ServerNumber server, const std::string& address,
