@@ -65,7 +65,7 @@ spec:
           # Further options of lissomd. If server N has lost its volume, run LISSOM
           # REPLACE N, and add --rejoin=N if it is one of the first three. Do not add
           # --replace-after: the autoscaler would remove the pod that took its place.
-          args: [--memory=2GiB]
+          args: [--memory=1536MiB]
           env:
             - name: POD_NAME
               valueFrom:
