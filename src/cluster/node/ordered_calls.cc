@@ -16,8 +16,7 @@ namespace lissom::cluster {
 namespace {
 
 // A write whose result is unknown may still take effect, so the writes behind
-// it must not. And behind a call that found no servers, each would wait as
-// long. Without time they fail, and write nothing.
+// it must not. Without time they fail, and write nothing.
 void EndTimeOf(OrderedCalls::Batch& batch) {
   for (TaggedCall& call : batch.calls) call.timeout = absl::ZeroDuration();
 }
@@ -34,7 +33,7 @@ void OrderedCalls::Run(Worker& worker, Time now, Output* output) {
   constexpr size_t kCallsPerLook = 8;
   partitions_.clear();
   alone_count_ = 0;
-  TakeAnswers(output);
+  TakeAnswers(now, output);
   if (queue_.empty()) return;
   const Time end = clock_.Monotonic() + kLongestTurn;
   for (size_t count = 1; !queue_.empty(); ++count) {
@@ -54,7 +53,7 @@ void OrderedCalls::Run(Worker& worker, Time now, Output* output) {
     RunCall(worker, now, rest.batch, call, output);
     ++rest.next;
     // This may put calls in front of `rest`.
-    if (!blocked_.empty()) TakeAnswers(output);
+    if (!blocked_.empty()) TakeAnswers(now, output);
   }
 }
 
@@ -141,12 +140,13 @@ void OrderedCalls::RunCall(Worker& worker, Time now, const Batch& batch,
   blocked_[call.tag.stream] = {.call_number = last_call_number_,
                                .tag = call.tag,
                                .only_reads = only_reads,
-                               .sink = batch.sink};
+                               .sink = batch.sink,
+                               .since = now};
 }
 
-void OrderedCalls::TakeAnswers(Output* output) {
+void OrderedCalls::TakeAnswers(Time now, Output* output) {
   std::vector<Outgoing>& answers = output->answers;
-  const auto take = [this](Outgoing& answer) {
+  const auto take = [this, now](Outgoing& answer) {
     if (answer.to != 0) return false;
     const auto it =
         std::find_if(blocked_.begin(), blocked_.end(), [&](const auto& each) {
@@ -157,11 +157,11 @@ void OrderedCalls::TakeAnswers(Output* output) {
     absl::StatusOr<Reply>& reply =
         std::get<ClientAnswer>(answer.message.body).reply;
     for (; !stream.later.empty(); stream.later.pop_back()) {
-      if (absl::IsUnknown(reply.status()) ||
-          absl::IsUnavailable(reply.status())) {
-        EndTimeOf(stream.later.back());
-      }
-      queue_.push_front({.batch = std::move(stream.later.back())});
+      Batch& batch = stream.later.back();
+      const absl::Duration waited = now - std::max(batch.arrived, stream.since);
+      for (TaggedCall& call : batch.calls) call.timeout -= waited;
+      if (absl::IsUnknown(reply.status())) EndTimeOf(batch);
+      queue_.push_front({.batch = std::move(batch)});
     }
     AddResult(stream.sink, stream.tag, stream.only_reads, std::move(reply));
     blocked_.erase(it);

@@ -3,8 +3,9 @@
 //
 // Most of them need no message and no timer (Worker::RunAlone). The others are
 // usual calls of the worker, which mostly end in the same step. If one does
-// not, the later calls of its stream wait for it. Requests on one key that
-// follow each other run together, with one read and one write.
+// not, the later calls of its stream wait for it. Only that wait counts towards
+// their timeouts. Requests on one key that follow each other run together, with
+// one read and one write.
 //
 // Invariant: a result leaves only after the turn that made it is committed.
 // Threads: thread-compatible.
@@ -68,6 +69,7 @@ class OrderedCalls {
     CallTag tag;
     bool only_reads = false;
     std::shared_ptr<ResultSink> sink;
+    Time since = {};
     std::vector<Batch> later = {};
   };
 
@@ -78,7 +80,7 @@ class OrderedCalls {
   // Whether the next call of its stream must not run, and comes back.
   bool HasEnoughReplies(const TaggedCall& call);
   void GiveBack(uint64_t stream);
-  void TakeAnswers(Output* output);
+  void TakeAnswers(Time now, Output* output);
   void AddResult(const std::shared_ptr<ResultSink>& sink, CallTag tag,
                  bool only_read, absl::StatusOr<Reply> reply);
 

@@ -252,9 +252,10 @@ std::optional<Store::Cleared> Store::Clear(const SlotRange& slots,
       const std::optional<HashSlot> slot = SlotOfRecord(stored_key);
       if (!slot.has_value()) return true;
       const Database found = DatabaseOfRecord(stored_key);
-      from = static_cast<int>(found) + 1 >= kDatabaseCount
+      const int next = static_cast<int>(found) + 1;
+      from = next >= kDatabaseCount
                  ? SlotPrefix(uint32_t{*slot} + 1)
-                 : PlaceOfKey(*slot, Database(static_cast<int>(found) + 1), "");
+                 : PlaceOfKey(*slot, static_cast<Database>(next), "");
       if (found != database) cleared.has_other_databases = true;
       if (!std::exchange(goes_on, found == database) && goes_on) {
         ranges.emplace_back(PlaceOfKey(*slot, database, ""), "");
