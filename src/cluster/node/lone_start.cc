@@ -1,6 +1,7 @@
 #include "src/cluster/node/lone_start.h"
 
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "src/cluster/map/map_bytes.h"
 
@@ -22,8 +23,14 @@ absl::Status LoneStart::TakeRefusal(const absl::Status& why,
   is_joining_ = false;
   const absl::StatusOr<Map> theirs = DecodeMap(map);
   if (theirs.ok() && theirs->cluster == cluster_) {
-    is_self_ = theirs->servers.size() == 1;
-    return absl::OkStatus();
+    if (theirs->servers.size() > 1) return absl::OkStatus();
+    // A copy may advertise the same address, but the original does not wait.
+    is_self_ = theirs->servers.front().address == self_.address &&
+               absl::StrContains(why.message(), WhyWaiting());
+    if (is_self_) return absl::OkStatus();
+    return absl::FailedPreconditionError(absl::StrCat(
+        "this directory is a copy of the directory of the server at ", address_,
+        ". To join, name a new directory"));
   }
   return absl::FailedPreconditionError(absl::StrCat(
       "this directory was started alone before, so it is a cluster of its own, "

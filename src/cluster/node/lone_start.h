@@ -7,7 +7,8 @@
 //   the other server has              this one
 //   another cluster                   stops
 //   a later map of this cluster       takes it, and goes on with handshakes
-//   the same map: it is this server   begins
+//   this directory: it is this one    begins
+//   a copy of this directory          stops
 //   no map, because it is joining     begins when a server asks to join it
 //
 // Thread-compatible.
@@ -36,7 +37,8 @@ class LoneStart {
   // Turns a handshake into a request to join with the present map. That changes
   // no cluster, and is always refused with the map of the other server.
   void MakeQuestion(Hello* hello) const;
-  // kFailedPrecondition: the other server belongs to another cluster.
+  // kFailedPrecondition: the other server belongs to another cluster, or is
+  // alone with a copy of this directory.
   absl::Status TakeRefusal(const absl::Status& why, std::string_view map);
   // A server has asked to join this one.
   void TakeJoin(const Hello& hello) { is_wanted_ |= hello.map.empty(); }

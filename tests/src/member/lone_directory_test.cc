@@ -62,6 +62,22 @@ TEST_F(LoneDirectoryTest, ItBeginsIfItIsToldToJoinItselfAtAnotherAddress) {
   EXPECT_EQ(lone_.Open()->AwaitReady(kDeadline), absl::OkStatus());
 }
 
+TEST_F(LoneDirectoryTest, ACopyThatIsToldToJoinTheOriginalStops) {
+  const std::shared_ptr<FileSystem> copy =
+      dynamic_cast<MemoryFileSystem&>(*lone_.options.db.file_system).Clone();
+  const ReservedPort shared("127.0.0.1");
+  lone_.options.advertise = shared.address();
+  const std::unique_ptr<Member> lone = lone_.Open();
+  other_.options.db.file_system = copy;
+  other_.options.join = lone_port_.address();
+  for (const std::string& advertise : {std::string(), shared.address()}) {
+    other_.options.advertise = advertise;
+    EXPECT_THAT(other_.Open()->AwaitReady(kDeadline).ToString(),
+                HasSubstr("is a copy of the directory of the server at"));
+  }
+  EXPECT_TRUE(Call(*lone, Set("heron", "fish")).ok());
+}
+
 TEST_F(LoneDirectoryTest, ACopyFromBeforeTheOtherJoinedIsNeverReady) {
   const std::shared_ptr<FileSystem> copy =
       dynamic_cast<MemoryFileSystem&>(*lone_.options.db.file_system).Clone();
