@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "lissom/repair.h"
+#include "src/tools/cli/server_directory.h"
 #include "src/tools/cli/state.h"
 #include "src/tools/cli/text.h"
 #include "util/merge_operator.h"
@@ -47,11 +48,20 @@ std::string HurtText(const Cli& cli, const HurtRange& range) {
                       "\n  ", PrintableText(range.reason), "\n");
 }
 
-absl::Status RunRepair(Cli& cli, const std::vector<std::string>& operators) {
+struct RepairFlags {
+  std::vector<std::string> operators;
+  bool force = false;
+};
+
+absl::Status RunRepair(Cli& cli, const RepairFlags& flags) {
   Options options = cli.DbOptions();
   options.use_saved_options = true;
-  for (const std::string& argument : operators) {
+  for (const std::string& argument : flags.operators) {
     LISSOM_RETURN_IF_ERROR(GiveOperator(argument, options));
+  }
+  if (!flags.force) {
+    LISSOM_RETURN_IF_ERROR(
+        CheckRepairIsNeeded(cli.DbOptions(), cli.directory()));
   }
   const absl::StatusOr<RepairReport> report =
       DB::Repair(options, cli.directory());
@@ -72,13 +82,14 @@ absl::Status RunRepair(Cli& cli, const std::vector<std::string>& operators) {
       report->hurt.empty() ? "Repaired. No key was hurt."
                            : "Repaired. Check the keys above.",
       " The old files are in ", PrintableText(report->lost_directory), ".\n"));
-  return absl::OkStatus();
+  if (report->hurt.empty()) return absl::OkStatus();
+  return MarkAsRepaired(cli.DbOptions(), cli.directory());
 }
 
 }  // namespace
 
 void AddRepair(Cli& cli) {
-  auto operators = std::make_shared<std::vector<std::string>>();
+  auto flags = std::make_shared<RepairFlags>();
   Arguments verb = cli.AddVerb(
       {.name = "repair",
        .what = "Save what can be saved of a damaged database, and say which "
@@ -86,11 +97,14 @@ void AddRepair(Cli& cli) {
        .footer = "No file is deleted: those that are not used any more are "
                  "moved to DIR/lost.\nIf it is interrupted, run it again.",
        .hex = true},
-      [&cli, operators] { return RunRepair(cli, *operators); });
-  verb.AddOption("--operator", *operators,
+      [&cli, flags] { return RunRepair(cli, *flags); });
+  verb.AddOption("--operator", flags->operators,
                  "The merge operator, if its name was lost with the manifest. "
                  "FAMILY=NAME gives that of one column family.")
       .ValueName("NAME");
+  verb.AddFlag("--force", flags->force,
+               "Repair the directory of a lissomd even if it has only the "
+               "incomplete end that a crash leaves.");
 }
 
 }  // namespace lissom::tools

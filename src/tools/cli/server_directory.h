@@ -18,6 +18,17 @@ namespace lissom::tools {
 // cannot be read, `db` is taken for an ordinary database.
 absl::Status PrepareChange(DB& db, const std::string& directory, bool force);
 
+// kFailedPrecondition: it is the directory of a server, and a repair would save
+// nothing that DB::Open drops, but would keep the server from starting.
+absl::Status CheckRepairIsNeeded(const Options& options,
+                                 const std::string& directory);
+
+// Call it after a repair that has hurt keys. In the database of a server, or a
+// part of its backup, it stores a key that says so. Errors: those of DB::Open
+// and DB::Put.
+absl::Status MarkAsRepaired(const Options& options,
+                            const std::string& directory);
+
 // Adds --force.
 void AddForceForServers(Arguments verb, bool& force);
 
