@@ -62,12 +62,12 @@ absl::Status CheckIsUnchanged(DB& db, FileSystem& files,
       ". So it may lack writes that its server has acknowledged, and no server "
       "starts with it. ",
       AdviceAfterChange(place, directory));
-  // Releases up to 0.3.0 started with such a directory, perhaps long ago.
-  if (!traces.has_other_id && !traces.was_written) {
+  // Release 0.3.0 may have served since, and a copy has lost the time of that.
+  if (!traces.has_other_id && !traces.is_marked) {
     absl::StrAppend(&text,
                     ". Only if an earlier release has run in it since that "
-                    "repair, remove ",
-                    directory, "/lost instead");
+                    "repair, move ",
+                    directory, "/lost elsewhere instead");
   }
   return absl::DataLossError(text);
 }

@@ -1,10 +1,14 @@
 #include "src/cluster/store/outside_change.h"
 
+#include <sys/stat.h>
+
+#include <cstdint>
 #include <memory>
 #include <string_view>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "src/cluster/store/numbers.h"
 #include "util/status_macros.h"
 
 namespace lissom::cluster {
@@ -31,7 +35,20 @@ absl::StatusOr<bool> ReportsHurtKeys(FileSystem& files,
   return !begin.empty() && begin != kMoved;
 }
 
-absl::StatusOr<bool> HasRepairHurtKeys(FileSystem& files,
+// Release 0.3.0 served with a repaired directory, and a refusal now would undo
+// nothing. Each start reserves numbers from the wall clock on. FileSystem knows
+// no times, so the result is false if `repair` is not on the system's own.
+bool HasServerStartedSince(DB& db, const std::string& repair) {
+  struct stat report = {};
+  if (stat((repair + "/REPORT").c_str(), &report) != 0) return false;
+  const uint64_t micros =
+      static_cast<uint64_t>(report.st_mtim.tv_sec) * 1'000'000 +
+      static_cast<uint64_t>(report.st_mtim.tv_nsec) / 1000;
+  const absl::StatusOr<std::unique_ptr<Numbers>> numbers = Numbers::Open(db, 0);
+  return numbers.ok() && (*numbers)->Between() > micros + Numbers::kReserved;
+}
+
+absl::StatusOr<bool> HasRepairHurtKeys(DB& db, FileSystem& files,
                                        const std::string& directory) {
   const std::string lost = directory + "/lost";
   LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(lost));
@@ -39,10 +56,10 @@ absl::StatusOr<bool> HasRepairHurtKeys(FileSystem& files,
   LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                           files.ListDirectory(lost));
   for (const std::string& name : names) {
-    LISSOM_ASSIGN_OR_RETURN(
-        const bool has_hurt,
-        ReportsHurtKeys(files, absl::StrCat(lost, "/", name)));
-    if (has_hurt) return true;
+    const std::string repair = absl::StrCat(lost, "/", name);
+    LISSOM_ASSIGN_OR_RETURN(const bool has_hurt,
+                            ReportsHurtKeys(files, repair));
+    if (has_hurt && !HasServerStartedSince(db, repair)) return true;
   }
   return false;
 }
@@ -50,8 +67,8 @@ absl::StatusOr<bool> HasRepairHurtKeys(FileSystem& files,
 }  // namespace
 
 std::string OutsideTraces::Describe() const {
-  if (was_written) return "was written with --force";
   if (was_repaired) return "has lost keys in a repair";
+  if (is_marked) return "was written with --force";
   if (!has_other_id) return "";
   return "was repaired, or is a checkpoint or a restored backup of the engine";
 }
@@ -59,17 +76,18 @@ std::string OutsideTraces::Describe() const {
 absl::StatusOr<OutsideTraces> FindOutsideTraces(DB& db, FileSystem& files,
                                                 const std::string& directory) {
   const absl::StatusOr<std::string> stored_id = db.Get(kDatabaseIdKey);
-  const absl::Status changed = db.Get(kChangedKey).status();
-  for (const absl::Status& read : {stored_id.status(), changed}) {
+  const absl::StatusOr<std::string> mark = db.Get(kChangedKey);
+  for (const absl::Status& read : {stored_id.status(), mark.status()}) {
     if (!absl::IsNotFound(read)) LISSOM_RETURN_IF_ERROR(read);
   }
   LISSOM_ASSIGN_OR_RETURN(const std::string id,
                           db.GetProperty(kDatabaseIdProperty));
   LISSOM_ASSIGN_OR_RETURN(const bool was_repaired,
-                          HasRepairHurtKeys(files, directory));
-  return OutsideTraces{.has_other_id = stored_id.ok() && *stored_id != id,
-                       .was_repaired = was_repaired,
-                       .was_written = changed.ok()};
+                          HasRepairHurtKeys(db, files, directory));
+  return OutsideTraces{
+      .has_other_id = stored_id.ok() && *stored_id != id,
+      .was_repaired = was_repaired || mark.value_or("") == "repair",
+      .is_marked = mark.ok()};
 }
 
 absl::Status StoreDatabaseId(DB& db) {

@@ -4,8 +4,10 @@
 //   a checkpoint, a restored backup    the database has another id than the one
 //   of the engine, a repair that       that the server has stored in it
 //   has hurt keys
-//   such a repair, by any release      lost/N/REPORT names ranges of keys
-//   `lissom ... --force`               the key `schanged`
+//   such a repair, by any release      lost/N/REPORT names ranges of keys, and
+//                                      no server has started since
+//   `lissom ... --force`, such a       the key `schanged`
+//   repair by `lissom repair`
 //
 // A copy of the files leaves no trace; see HeartbeatTable for that.
 #ifndef LISSOM_SRC_CLUSTER_STORE_OUTSIDE_CHANGE_H_
@@ -23,7 +25,7 @@ namespace lissom::cluster {
 struct OutsideTraces {
   bool has_other_id = false;
   bool was_repaired = false;
-  bool was_written = false;
+  bool is_marked = false;  // It has the key `schanged`.
 
   // Returns words such as "was repaired". Empty: there is no trace.
   std::string Describe() const;

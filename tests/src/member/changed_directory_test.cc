@@ -1,6 +1,7 @@
 // Servers whose directories were changed from outside. Also tests
 // outside_change.h.
 #include <array>
+#include <filesystem>
 #include <memory>
 #include <string>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "src/member/restore_member.h"
 #include "tests/src/member/reserved_port.h"
 #include "tests/src/member/test_member.h"
+#include "tests/support/temporary_directory.h"
 
 namespace lissom::changed_directory_test {
 namespace {
@@ -117,7 +119,7 @@ TEST_F(LoneServerTest, TheOperatorAcceptsTheLossOfARepairWithARestore) {
   ASSERT_TRUE(server_.files().RemoveFile(lost + "/REPORT", {}).ok());
   EXPECT_THAT(server_.Refusal(),
               AllOf(HasSubstr("--restore /db --accept-loss"),
-                    Not(HasSubstr("--rejoin")), Not(HasSubstr("remove"))));
+                    Not(HasSubstr("--rejoin")), Not(HasSubstr("/db/lost"))));
 
   server_.options.directory = "/new";
   server_.options.address = "127.0.0.1:1";  // A restore does not listen.
@@ -154,7 +156,38 @@ TEST_F(LoneServerTest, AWriteWithForceIsNoticed) {
 TEST_F(LoneServerTest, ARepairIsNoticedInTheDirectoryOfAnEarlierRelease) {
   ASSERT_TRUE(server_.OpenDb()->Delete({}, "sdatabase").ok());
   server_.DamageAndRepair();
-  EXPECT_THAT(server_.Refusal(), HasSubstr("remove /db/lost"));
+  EXPECT_THAT(server_.Refusal(), HasSubstr("move /db/lost elsewhere"));
+}
+
+// Only a real file system knows the time of the repair.
+TEST(ChangedDirectory, ARepairIsPastOnceAnEarlierReleaseHasServed) {
+  const TemporaryDirectory scratch("changed_directory_test");
+  Server server("127.0.0.1:0");
+  const std::string path = scratch.path() + "/db";
+  server.options.directory = path;
+  server.options.db.file_system = FileSystem::Posix();
+  const auto serve_as_earlier_release = [&] {
+    EXPECT_TRUE(Call(*server.Open(), Set("otter", "urchins")).ok());
+    const std::unique_ptr<DB> db = *DB::Open(server.options.db, path);
+    EXPECT_TRUE(db->Delete({}, "sdatabase").ok() && db->Flush().ok());
+  };
+  serve_as_earlier_release();
+  for (const auto& file : std::filesystem::directory_iterator(path)) {
+    if (file.path().filename().string().starts_with("MANIFEST")) {
+      std::filesystem::remove(file);
+    }
+  }
+  ASSERT_FALSE(DB::Repair(server.options.db, path)->hurt.empty());
+  EXPECT_THAT(server.Refusal(), HasSubstr("in a repair"));
+  // A start that was refused does not count.
+  EXPECT_THAT(server.Refusal(), HasSubstr("in a repair"));
+
+  std::filesystem::rename(path + "/lost", scratch.path() + "/lost");
+  serve_as_earlier_release();
+  std::filesystem::rename(scratch.path() + "/lost", path + "/lost");
+  const std::unique_ptr<Member> member = server.Open();
+  ASSERT_NE(member, nullptr);
+  EXPECT_EQ(Call(*member, Get("otter"))->value, "urchins");
 }
 
 TEST_F(LoneServerTest, WhatChangesNoKeyIsNoChange) {
