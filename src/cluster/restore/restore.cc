@@ -235,6 +235,14 @@ std::string RestoreReport(const RestorePlan& plan, const Map& map,
                   ", as server ", target.self, " of ", map.servers.size(),
                   " of a new cluster.\n");
   if (map.servers.size() == 1) return report;
+  const auto is_hurt = [](const RestoreSource& source) {
+    return !source.hurt.empty();
+  };
+  if (std::any_of(plan.sources().begin(), plan.sources().end(), is_hurt)) {
+    report +=
+        "All servers must read equal sources, with the same damage. If another "
+        "machine has an intact copy, restore from that instead.\n";
+  }
   // The cluster's id itself is the secret of the contexts.
   const auto check = static_cast<uint32_t>(Hash64("restore", map.cluster));
   return absl::StrCat(
@@ -262,10 +270,22 @@ absl::StatusOr<std::string> TryToRestore(const RestorePlan& plan,
   return status;
 }
 
+// Damage changes the records, so it is part of the new cluster's id. Therefore
+// each server must know all of it, also that outside of its share.
+absl::Status RepairDamagedSources(std::vector<RestoreSource>& sources) {
+  for (RestoreSource& source : sources) {
+    if (source.is_repaired || source.space == nullptr) continue;
+    absl::Status status = source.db->VerifyChecksums();
+    if (absl::IsDataLoss(status)) status = RepairSource(&source);
+    if (!status.ok()) return SourceError(source.path, status);
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
-// A server reads only its share of the sources, so it finds damage on the way.
-// It then repairs that source, and begins again.
+// A single server finds damage on the way. It then repairs that source, and
+// begins again.
 absl::StatusOr<std::string> Restore(const RestorePlan& plan,
                                     const RestoreTarget& target) {
   if (target.map.servers.size() > 1 && target.id.empty()) {
@@ -274,6 +294,9 @@ absl::StatusOr<std::string> Restore(const RestorePlan& plan,
         "same for all of them, and that no earlier restore had");
   }
   std::vector<RestoreSource> sources = plan.sources();
+  if (target.map.servers.size() > 1) {
+    LISSOM_RETURN_IF_ERROR(RepairDamagedSources(sources));
+  }
   while (true) {
     LISSOM_ASSIGN_OR_RETURN(const RestorePlan present,
                             RestorePlan::Make(sources));

@@ -127,9 +127,14 @@ RestorePlan::Use RestorePlan::UseOf(size_t source,
 uint64_t RestorePlan::Fingerprint() const {
   uint64_t sum = 0;
   for (const RestoreSource& source : sources_) {
-    sum += Hash64(absl::StrCat(source.directory, " ", source.sequence, " ",
-                               source.map->version, " ",
-                               source.label.has_value()));
+    std::string text =
+        absl::StrCat(source.directory, " ", source.sequence, " ",
+                     source.map->version, " ", source.label.has_value());
+    if (!source.doubt.empty()) text += " in doubt";
+    for (const RestoreSource::Range& range : source.hurt) {
+      absl::StrAppend(&text, " ", Hash64(range.first), " ", Hash64(range.last));
+    }
+    sum += Hash64(text);
   }
   return sum;
 }

@@ -114,11 +114,15 @@ absl::Status ReadSource(FileSystem& files, RestoreSource* source) {
   source->sequence = source->db->LatestSequence();
   LISSOM_ASSIGN_OR_RETURN(OutsideTraces traces,
                           FindOutsideTraces(*source->db, files, source->path));
-  // A part is a checkpoint, and the repair of this restore changes the id, too.
-  if (source->label.has_value() || source->is_repaired) {
-    traces.has_other_id = false;
-  }
+  if (source->label.has_value()) traces.has_other_id = false;  // A checkpoint.
+  // The repair of this restore changes the id, too, and the old one is unknown.
+  const bool hides_id =
+      source->is_repaired && std::exchange(traces.has_other_id, false);
   source->doubt = traces.Describe();
+  if (hides_id && source->doubt.empty()) {
+    source->doubt =
+        "is too damaged to show that it is no checkpoint and was not repaired";
+  }
   absl::Status status = ReadSourcePlace(source);
   source->has_lost_map =
       (source->is_repaired || traces.was_repaired) &&

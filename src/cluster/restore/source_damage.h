@@ -25,9 +25,8 @@ struct SourceView {
   bool has_damage = false;  // Otherwise the hurt ranges do not matter.
 };
 // Returns what to read for the stored keys in [begin, end). That is the source
-// as it was given, if it has no damage there. A repair also reports some keys
-// around the damage, and those must make no difference: a server whose share is
-// intact repairs nothing, and all servers must restore equal records.
+// as it was given, if it has no damage there: a repair also reports some keys
+// around the damage.
 SourceView ViewOfSource(const RestoreSource& source, const std::string& begin,
                         const std::string& end);
 

@@ -15,6 +15,7 @@
 #include "src/cluster/record/strong_record.h"
 #include "src/cluster/record/versions.h"
 #include "src/cluster/restore/restore.h"
+#include "src/cluster/store/outside_change.h"
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/store/stored_map.h"
 #include "tests/cluster/map/created_map.h"
@@ -225,8 +226,51 @@ TEST_F(SourceDamageTest, AMalformedRecordCostsOnlyItself) {
                     HasSubstr("Restored 600 strong")));
 }
 
-// Only some of the new servers meet the damage. The first part has writes that
-// were never acknowledged, so each key shows whether that part was used.
+// tests/testdata/cli/repair.txt shows that the program writes this key.
+TEST_F(SourceDamageTest, APartThatWasRepairedNeedsConsent) {
+  Put("/part1", "schanged", "repair");
+  EXPECT_THAT(Run(/*accept_loss=*/false),
+              AllOf(HasSubstr("/part1 has lost keys in a repair"),
+                    HasSubstr("add --accept-loss")));
+}
+
+TEST_F(SourceDamageTest, ACheckpointThatDoesNotOpenStaysInDoubt) {
+  {
+    const std::unique_ptr<DB> db = *DB::Open(options_, "/part1");
+    ASSERT_TRUE(StoreDatabaseId(*db).ok() && db->Flush().ok());
+    ASSERT_TRUE(db->CreateCheckpoint({}, "/part-copy").ok());
+  }
+  Put("/part-copy", RecordKey("1"), Strong(2, "in a table that is gone"));
+  for (const auto& [file, bytes] : FilesIn("/part-copy")) {
+    if (!absl::StrContains(bytes, "in a table that is gone")) continue;
+    ASSERT_TRUE(files_->RemoveFile(file, {}).ok());
+  }
+  paths_[0] = "/part-copy";
+  ASSERT_TRUE(files_->RemoveFile("/part2/BACKUP", {}).ok());
+  ASSERT_TRUE(files_->RemoveFile("/part3/BACKUP", {}).ok());
+  EXPECT_THAT(Run(/*accept_loss=*/false),
+              AllOf(HasSubstr("checkpoint"), HasSubstr("add --accept-loss")));
+}
+
+// Servers of different clusters refuse each other.
+TEST_F(SourceDamageTest, DamageOnOnlySomeMachinesMakesAnotherCluster) {
+  const auto cluster_of = [&](ServerNumber self) {
+    const std::string path = absl::StrCat("/new", self);
+    return ReadPlace(**DB::OpenReadOnly(options_, path))->map->cluster;
+  };
+  ASSERT_THAT(Run(/*accept_loss=*/false, 9, 1), HasSubstr("Restored"));
+  Flip("/part1", ValueOf(1));
+  for (ServerNumber self = 2; self <= 9; ++self) {
+    ASSERT_THAT(Run(/*accept_loss=*/false, 9, self),
+                HasSubstr("All servers must read equal sources"));
+    EXPECT_NE(cluster_of(self), cluster_of(1));
+    EXPECT_EQ(cluster_of(self), cluster_of(2));
+  }
+}
+
+// Only some of the new servers have damage in their shares. The first part has
+// writes that were never acknowledged, so each key shows whether that part was
+// used.
 TEST_F(SourceDamageTest, AllNewServersGetEqualRecords) {
   WriteBatch open_writes;
   for (size_t key = 0; key < kKeys; key += 20) {
