@@ -2,14 +2,21 @@
 
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
+
+#include "src/cluster/store/stored_keys.h"
 
 namespace lissom::cluster {
 
 bool FlushAlone(Store& store, LoneTombstones& tombstones, Turn& turn,
                 const Message& call, const Command& command) {
   const PageRequest& request = command.page;
-  if (!IsStrong(command.database) || !tombstones.MayRemoveAny(call.partition) ||
+  // Rule W3: it stands for all watched keys of the database in the partition.
+  const std::string first_place =
+      PlaceOfKey(turn.map->FirstSlotOf(call.partition), command.database, "");
+  if (!IsStrong(command.database) ||
+      !tombstones.MayRemove(call.partition, first_place) ||
       request.first_slot > request.last_slot ||
       turn.map->PartitionOf(request.last_slot) != call.partition) {
     return false;
@@ -18,7 +25,6 @@ bool FlushAlone(Store& store, LoneTombstones& tombstones, Turn& turn,
       {.first = request.first_slot, .end = uint32_t{request.last_slot} + 1},
       command.database);
   if (!cleared.has_value()) return false;
-  if (cleared->has_deleted) tombstones.ForgetWatches();
   Reply reply;
   reply.page = std::make_shared<const KeyPage>(
       KeyPage{.has_other_databases = cleared->has_other_databases,

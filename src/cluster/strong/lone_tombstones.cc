@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "src/cluster/store/stored_keys.h"
 #include "util/hash.h"
 
 namespace lissom::cluster {
@@ -34,6 +35,10 @@ uint64_t LoneTombstones::Watch(PartitionNumber partition,
     ++older_generation_;
   }
   newer_.insert(HashOf(stored_key));
+  // The first place of the key's database in the partition counts as watched,
+  // too. That keeps FlushAlone away, which cannot look at each key.
+  newer_.insert(HashOf(PlaceOfKey(turn_.map->FirstSlotOf(partition),
+                                  DatabaseOfRecord(stored_key), "")));
   return older_generation_ + 1;
 }
 

@@ -48,6 +48,15 @@ class LoneFlushTest : public testing::Test {
             .database = database,
             .expiry_ms = uint64_t{1} << 50};
   }
+  // Returns a write that needs the key untouched from now on.
+  Command WatchAndSet(const std::string& key) {
+    Command watch = {.kind = Kind::kFetch, .key = key, .value = ""};
+    watch.watches = true;
+    Command write = Set(key);
+    write.condition = Command::Condition::kIfUntouched;
+    write.expected = Call({watch}).context;
+    return write;
+  }
   // Of the partition of "k".
   Command Flush(Database database = Database::kStrong) const {
     const PartitionNumber partition = map_->PartitionOf(HashSlotOf("k"));
@@ -96,18 +105,27 @@ TEST_F(LoneFlushTest, DeletesOneDatabaseOfOnePartition) {
   EXPECT_EQ(Count('x'), 4000 - 2 * inside);
 }
 
-TEST_F(LoneFlushTest, TouchesWatchedKeys) {
-  Command watch = {.kind = Kind::kFetch, .key = "k", .value = ""};
-  watch.watches = true;
-  for (const bool exists : {false, true}) {
-    if (exists) Call({Set("k")});
-    Command write = Set("k");
-    write.condition = Command::Condition::kIfUntouched;
-    write.expected = Call({watch}).context;
-    if (!exists) Call({Set("k")});
-    EXPECT_EQ(Call({Flush()}).page->deleted, 1U);
-    EXPECT_EQ(Call({write}).number, 0) << exists;
-  }
+TEST_F(LoneFlushTest, TouchesAWatchedKeyThatExists) {
+  Call({Set("k")});
+  const Command write = WatchAndSet("k");
+  EXPECT_EQ(Call({Flush()}).page->deleted, 1U);
+  EXPECT_EQ(Call({write}).number, 0);
+}
+
+TEST_F(LoneFlushTest, OnlyListsWhereAnAbsentKeyIsWatched) {
+  const Command write = WatchAndSet("k");
+  Call({Set("k")});
+  EXPECT_EQ(Call({Flush()}).page->keys.size(), 1U);
+  Call({{.kind = Kind::kDelete, .key = "k", .value = ""}});
+  Call({Flush()});
+  EXPECT_EQ(Call({write}).number, 0);
+}
+
+TEST_F(LoneFlushTest, DoesNotTouchAnAbsentKeyOfAnotherDatabase) {
+  const Command write = WatchAndSet("k");
+  Call({Set("k", kOther)});
+  EXPECT_EQ(Call({Flush(kOther)}).page->deleted, 1U);
+  EXPECT_EQ(Call({write}).number, 1);
 }
 
 TEST_F(LoneFlushTest, KeepsAWriteThatFollowsInItsTurn) {

@@ -7,6 +7,7 @@
 
 #include "gtest/gtest.h"
 #include "src/cluster/calls/token.h"
+#include "src/cluster/store/stored_keys.h"
 
 namespace lissom::cluster::lone_tombstones_test {
 namespace {
@@ -17,7 +18,7 @@ class LoneTombstonesTest : public testing::Test {
 
   std::string Watch(const std::string& key) {
     Token token;
-    token.generation = tombstones_.Watch(0, key);
+    token.generation = tombstones_.Watch(0, RecordKey(key));
     token.era = tombstones_.EraOf(0);
     return EncodeToken(token);
   }
@@ -46,9 +47,9 @@ TEST_F(LoneTombstonesTest, AWatchHoldsAsLongAsItsKeyIsRemembered) {
   size_t others = 0;
   for (const bool is_remembered : {true, false}) {
     for (size_t i = 0; i < LoneTombstones::kGenerationKeys; ++i) {
-      tombstones_.Watch(0, std::to_string(++others));
+      tombstones_.Watch(0, RecordKey(std::to_string(++others)));
     }
-    EXPECT_NE(tombstones_.MayRemove(0, "k"), is_remembered);
+    EXPECT_NE(tombstones_.MayRemove(0, RecordKey("k")), is_remembered);
     EXPECT_EQ(IsUntouched(token, Watch("other")), is_remembered);
   }
 }
