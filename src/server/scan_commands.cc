@@ -29,6 +29,23 @@ using cluster::KeyWalk;
 using cluster::KeyWalkResult;
 using cluster::ListedKey;
 
+// Only a single server deletes keys while it lists them. Elsewhere the flag
+// would make a listing that fails look like a write with an unknown result.
+void LimitDeletingPages(const cluster::Map& map, KeyWalk& walk) {
+  const auto is_present = [](const cluster::Server& server) {
+    return server.state != cluster::Server::State::kGone;
+  };
+  const bool is_only_server =
+      std::count_if(map.servers.begin(), map.servers.end(), is_present) == 1;
+  walk.call = [is_only_server, call = std::move(walk.call)](
+                  cluster::Command command, absl::Duration timeout, auto done) {
+    if (!is_only_server || !cluster::IsStrong(command.database)) {
+      command.page.deletes = false;
+    }
+    call(std::move(command), timeout, std::move(done));
+  };
+}
+
 // A command under way. It has copies of all that it needs.
 class WalkCommand : public std::enable_shared_from_this<WalkCommand> {
  public:
@@ -45,6 +62,7 @@ class WalkCommand : public std::enable_shared_from_this<WalkCommand> {
     }
     protocol_ = call.session.protocol;
     walk_.call = server.call;
+    if (deletes()) LimitDeletingPages(*map, walk_);
     walk_.compute = server.compute;
     walk_.partitions = map->partitions.size();
     walk_.model.database = call.session.database;

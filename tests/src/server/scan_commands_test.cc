@@ -205,6 +205,19 @@ TEST_F(AllKeys, FlushAllDeletesAllDatabasesOrSaysThatItHasNot) {
   EXPECT_TRUE(Ask("flushdb").starts_with("-UNKNOWN only a part"));
 }
 
+TEST_F(AllKeys, InAClusterAFlushThatCannotListHasWrittenNothing) {
+  facts_.map = [] {
+    return std::make_shared<const cluster::Map>(
+        *cluster::FixedMap({.addresses = {"a", "b", "c"}, .partitions = 64}));
+  };
+  facts_.call = [](const cluster::Command& command, absl::Duration,
+                   const Done& done) {
+    done(command.only_reads() ? absl::UnavailableError("closed")
+                              : absl::UnknownError("closed"));
+  };
+  EXPECT_TRUE(Ask("flushall").starts_with("-TRYAGAIN nothing was written"));
+}
+
 TEST_F(AllKeys, TheRepliesOfKeysHaveALimitTogether) {
   Set("a");
   *facts_.listed_bytes = size_t{256} << 20;
