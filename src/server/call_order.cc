@@ -66,8 +66,36 @@ void CallOrder::Dispatch(const Rules& rules,
     step.state = Step::State::kSentAlone;
     ++sent_alone_;
   }
-  for (const uint64_t key_hash : unsent_) Send(queues_[key_hash], calls);
-  unsent_.clear();
+  size_t kept = 0;
+  for (const uint64_t key_hash : unsent_) {
+    KeyQueue& queue = queues_[key_hash];
+    if (AwaitsEarlierCalls(queue, rules.large_keys)) {
+      unsent_[kept++] = key_hash;
+    } else {
+      Send(queue, calls);
+    }
+  }
+  unsent_.resize(kept);
+}
+
+// It looks at the whole queue, because a read may be merged with a write.
+bool CallOrder::AwaitsEarlierCalls(const KeyQueue& queue,
+                                   const cluster::LargeKeys* large_keys) {
+  const cluster::Command& first = steps_[queue.first].command;
+  if (queue.first == steps_.first() || large_keys == nullptr ||
+      large_keys->SizeOf(first.database, first.key) == 0) {
+    return false;
+  }
+  bool writes = false;
+  bool returns_values = false;
+  uint64_t number = queue.first;
+  for (size_t i = 0; i < queue.size; ++i) {
+    const Step& step = steps_[number];
+    writes = writes || !step.command.only_reads();
+    returns_values = returns_values || step.returns_values;
+    number = step.next;
+  }
+  return writes && returns_values;
 }
 
 bool CallOrder::Enqueue(uint64_t number) {

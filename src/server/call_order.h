@@ -12,7 +12,9 @@
 //
 // Nobody knows the size of a reply beforehand. So a read whose reply finds no
 // room is made again later. On a server that is alone, later calls could have
-// changed its key by then, so they come back instead (TaggedCall).
+// changed its key by then, so they come back instead (TaggedCall). A write
+// cannot be made again. If it returns values of a key that is known to be
+// large, it waits until all earlier calls have their results.
 //
 // Threads: thread-compatible.
 #ifndef LISSOM_SRC_SERVER_CALL_ORDER_H_
@@ -98,6 +100,8 @@ class CallOrder {
 
   // Returns false if the step has to wait for other keys.
   bool Enqueue(uint64_t number);
+  bool AwaitsEarlierCalls(const KeyQueue& queue,
+                          const cluster::LargeKeys* large_keys);
   void Send(KeyQueue& queue, std::vector<cluster::TaggedCall>* calls);
   void TakeOfKey(uint64_t key_hash, CallResult& result, HasRoom has_room,
                  Deliver deliver);

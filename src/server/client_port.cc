@@ -28,6 +28,7 @@ namespace {
 
 constexpr net::KeepAlive kClientKeepAlive = {.idle_seconds = 300};
 constexpr absl::Duration kDrainInterval = absl::Milliseconds(5);
+constexpr absl::Duration kLargeCallsInterval = absl::Milliseconds(100);
 
 constexpr size_t kReservedCalls = 1024;
 
@@ -43,6 +44,7 @@ class ClientPort::Impl final : private Logger {
   Impl()
       : loop_(*this, "lissom-clients"),
         drain_timer_(loop_, [this] { CheckDrained(); }),
+        large_calls_timer_(loop_, [] {}),
         finished_(std::make_shared<FinishedCalls>(
             [this] { loop_.Post([this] { TakeFinishedCalls(); }); })) {}
 
@@ -88,6 +90,7 @@ class ClientPort::Impl final : private Logger {
   bool has_made_room_ = false;  // In this turn.
   FinishedCalls::Groups results_;
   net::Timer drain_timer_;
+  net::Timer large_calls_timer_;  // It only causes a turn.
   const std::shared_ptr<FinishedCalls> finished_;
 
   Mutex mu_;
@@ -125,7 +128,7 @@ absl::Status ClientPort::Impl::Start(ClientPortOptions options) {
                                    .keys = *options_.keys,
                                    .timeout = options_.timeout,
                                    .sink = finished_});
-  large_calls_.emplace(*options_.keys);
+  large_calls_.emplace(*options_.keys, *options_.facts.clock);
   loop_.AfterEachTurn([this] { return EndTurn(); });
   refusals_.emplace(*options_.log, *options_.facts.clock);
   port_->Accept([this](auto socket) { Accept(std::move(socket)); });
@@ -295,6 +298,9 @@ bool ClientPort::Impl::EndTurn() {
     Quietly([&] { client->Continue(); });
   if (!deps_->calls.empty() || large_calls_->has_waiting()) {
     Quietly([this] { MakeCalls(); });
+  }
+  if (large_calls_->has_waiting() && !large_calls_timer_.waits()) {
+    large_calls_timer_.Start(kLargeCallsInterval);
   }
   for (const Client& client : ending_turn_) Quietly([&] { client->Send(); });
   ending_turn_.clear();

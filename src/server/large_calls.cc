@@ -34,6 +34,11 @@ void LargeCalls::Admit(std::vector<cluster::TaggedCall>* calls) {
     if (is_new) turns_.push_back(it);
   }
   calls->resize(kept);
+  if (turns_.empty()) return;
+  // Otherwise a short timeout would leave no limit.
+  constexpr absl::Duration kMinCountedTime = absl::Seconds(1);
+  const absl::Duration now = clock_.Monotonic();
+  StopCountingOverdue(now);
   for (; !turns_.empty(); turns_.pop_front()) {
     Queue& queue = turns_.front()->second;
     const cluster::TaggedCall& first = queue.calls.front().call;
@@ -41,12 +46,22 @@ void LargeCalls::Admit(std::vector<cluster::TaggedCall>* calls) {
                            cluster::LargeKeys::kMinBytes);
     if (bytes_ != 0 && bytes_ + queue.bytes > kMaxBytes) return;
     bytes_ += queue.bytes;
+    queue.counts_until = now + std::max(first.timeout, kMinCountedTime);
     under_way_[next_stream_] = turns_.front();
     calls->push_back(
         {.tag = {.stream = next_stream_++},
          .command = Merge(queue),
          .timeout = first.timeout + cluster::LargeKeys::TimeFor(queue.bytes),
          .alone = keys_.mode().alone});
+  }
+}
+
+// A server that is alone waits only for itself, so more calls would not help.
+void LargeCalls::StopCountingOverdue(absl::Duration now) {
+  if (keys_.mode().is_only_server) return;
+  for (const auto& [stream, it] : under_way_) {
+    Queue& queue = it->second;
+    if (queue.counts_until <= now) bytes_ -= std::exchange(queue.bytes, 0);
   }
 }
 
@@ -99,12 +114,12 @@ std::vector<cluster::TaggedResult> LargeCalls::Take(
     Fail(status, queue, &results);
   }
   queue.sent = 0;
+  if (IsTimeoutOfCall(status)) FailWaiting(status, call.key(), queue, &results);
   if (queue.calls.empty()) {
     queues_.erase(call.mapped());
   } else {
     turns_.push_back(call.mapped());
   }
-  if (IsTimeoutOfCall(status)) FailWaiting(status, call.key(), &results);
   return results;
 }
 
@@ -142,19 +157,12 @@ void LargeCalls::Fail(const absl::Status& status, Queue& queue,
 }
 
 void LargeCalls::FailWaiting(const absl::Status& status, uint64_t until,
-                             Results* results) {
+                             Queue& queue, Results* results) {
   const absl::Status behind = absl::UnavailableError(absl::StrCat(
-      "an earlier command on a large key has failed: ", CauseOf(status)));
-  for (const Queues::iterator& it : std::exchange(turns_, {})) {
-    std::deque<Held>& calls = it->second.calls;
-    for (; !calls.empty() && calls.front().since <= until; calls.pop_front()) {
-      results->push_back({.tag = calls.front().call.tag, .reply = behind});
-    }
-    if (calls.empty()) {
-      queues_.erase(it);
-    } else {
-      turns_.push_back(it);
-    }
+      "an earlier command on this large key has failed: ", CauseOf(status)));
+  std::deque<Held>& calls = queue.calls;
+  for (; !calls.empty() && calls.front().since <= until; calls.pop_front()) {
+    results->push_back({.tag = calls.front().call.tag, .reply = behind});
   }
 }
 

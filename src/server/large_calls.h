@@ -7,7 +7,9 @@
 // wait for a key travel as one, whichever clients have sent them.
 //
 // A call's timeout begins when it leaves, and grows with its size. If it finds
-// no servers, the calls that have waited at least as long fail, too.
+// no servers, the calls that have waited for its key at least as long fail,
+// too. In a cluster it counts towards kMaxBytes only for the timeout of a small
+// call, so that a key without a majority does not hold up the others for long.
 //
 // Requires: no other call of its stream waits for the key of a large call
 //   (CallOrder), because that could overtake it.
@@ -26,6 +28,8 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "lissom/clock.h"
 #include "src/cluster/node/key_access.h"
 
 namespace lissom::server {
@@ -39,10 +43,12 @@ class LargeCalls {
  public:
   static constexpr size_t kMaxBytes = size_t{8} << 20;
 
-  explicit LargeCalls(const cluster::KeyAccess& keys) : keys_(keys) {}
+  LargeCalls(const cluster::KeyAccess& keys, Clock& clock)
+      : keys_(keys), clock_(clock) {}
 
   // Takes the large calls out of `calls`, and adds those that may leave now.
   void Admit(std::vector<cluster::TaggedCall>* calls);
+  // While it is true, call Admit from time to time.
   bool has_waiting() const { return !turns_.empty(); }
 
   // Whether it is the tag of a call that Admit has added.
@@ -66,6 +72,7 @@ class LargeCalls {
     std::deque<Held> calls;
     size_t sent = 0;   // So many of the first are under way, as one call.
     size_t bytes = 0;  // What that counts.
+    absl::Duration counts_until;  // By the monotonic clock.
   };
   using Queues = std::map<std::pair<cluster::Database, std::string>, Queue>;
   using Results = std::vector<cluster::TaggedResult>;
@@ -73,10 +80,12 @@ class LargeCalls {
   static cluster::Command Merge(Queue& queue);
   static void Split(std::string_view replies, Queue& queue, Results* results);
   static void Fail(const absl::Status& status, Queue& queue, Results* results);
-  void FailWaiting(const absl::Status& status, uint64_t until,
-                   Results* results);
+  static void FailWaiting(const absl::Status& status, uint64_t until,
+                          Queue& queue, Results* results);
+  void StopCountingOverdue(absl::Duration now);
 
   const cluster::KeyAccess& keys_;
+  Clock& clock_;
   Queues queues_;
   std::deque<Queues::iterator> turns_;  // Those without a call under way.
   std::map<uint64_t, Queues::iterator> under_way_;  // By the call's stream.

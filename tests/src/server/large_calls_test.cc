@@ -11,6 +11,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/src/server/fake_cluster.h"
+#include "util/manual_clock.h"
 
 namespace lissom::server::large_calls_test {
 namespace {
@@ -48,6 +49,7 @@ class LargeCallsTest : public testing::Test,
     for (const std::string& key : keys) {
       TaggedCall& call = calls.emplace_back();
       call.tag.stream = ++clients_;
+      call.timeout = absl::Seconds(2);
       call.command.kind = cluster::Command::Kind::kWrite;
       call.command.key = key;
       call.command.value = commands::NewRequest(resp::Protocol::kResp2);
@@ -72,9 +74,9 @@ class LargeCallsTest : public testing::Test,
   }
 
   std::vector<std::string> lines_;
-  const std::shared_ptr<Clock> clock_ = Clock::System();
-  LargeKeys sizes_{*clock_, *this};
-  LargeCalls large_{*this};
+  ManualClock clock_;
+  LargeKeys sizes_{clock_, *this};
+  LargeCalls large_{*this, clock_};
   uint64_t clients_ = 0;
 };
 
@@ -107,13 +109,46 @@ TEST_F(LargeCallsTest, LargeKeysTakeTurnsWithinALimit) {
   EXPECT_EQ(Admit({}).at(0).command.key, "c");
 }
 
-TEST_F(LargeCallsTest, NoCallWaitsLongForServersThatAreSilent) {
+TEST_F(LargeCallsTest, AFailureStaysWithItsKey) {
   for (const char* const key : {"a", "b"}) SetSize(key, 9'000'000);
   const std::vector<TaggedCall> calls = Admit({"a", "a", "b"});
-  EXPECT_THAT(Admit({"b"}), IsEmpty());
   EXPECT_THAT(Finish(calls.at(0), absl::UnknownError("silent")),
-              ElementsAre("1UNKNOWN", "2UNKNOWN", "3UNAVAILABLE"));
-  EXPECT_THAT(Admit({}), SizeIs(1));
+              ElementsAre("1UNKNOWN", "2UNKNOWN"));
+  EXPECT_EQ(Admit({}).at(0).command.key, "b");
+}
+
+TEST_F(LargeCallsTest, ASilentKeyHoldsUpOthersOnlyForThePlainTimeout) {
+  for (const char* const key : {"a", "b", "c"}) SetSize(key, 9'000'000);
+  const std::vector<TaggedCall> calls = Admit({"a", "b", "c"});
+  clock_.Advance(absl::Milliseconds(1999));
+  EXPECT_THAT(Admit({}), IsEmpty());
+  clock_.Advance(absl::Milliseconds(1));
+  const std::vector<TaggedCall> next = Admit({});
+  ASSERT_THAT(next, SizeIs(1));
+  Finish(calls.at(0), absl::UnknownError("silent"));
+  EXPECT_THAT(Admit({}), IsEmpty());
+  Finish(next[0], Reply());
+  EXPECT_EQ(Admit({}).at(0).command.key, "c");
+}
+
+TEST_F(LargeCallsTest, WritesThatReturnLargeValuesGoOneAtATime) {
+  for (const char* const key : {"a", "b"}) SetSize(key, 1'000'000);
+  CallOrder order(1, absl::Seconds(2));
+  uint64_t number = 0;
+  for (const char* const key : {"a", "b", "small"}) {
+    order.Add({.command = number++},
+              {.kind = cluster::Command::Kind::kWrite, .key = key, .value = ""},
+              CallOrder::kValueBytes, /*may_merge=*/false);
+  }
+  std::vector<TaggedCall> calls;
+  order.Dispatch({.large_keys = &sizes_}, &calls);
+  ASSERT_THAT(calls, SizeIs(2));
+  EXPECT_EQ(calls[1].command.key, "small");
+  cluster::TaggedResult result = {.tag = calls[0].tag, .reply = Reply()};
+  order.Take(
+      result, [](const auto&) { return true; }, [](const auto&, auto&) {});
+  order.Dispatch({.large_keys = &sizes_}, &calls);
+  EXPECT_EQ(calls.at(2).command.key, "b");
 }
 
 TEST_F(LargeCallsTest, TheLargestKeysAreNamedOnce) {
