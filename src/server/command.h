@@ -45,6 +45,8 @@ struct Answer {
   std::string reply;
   std::unique_ptr<KeyCalls> calls;
   LateReply late;
+  // `late` also runs after a write of the connection has ended as unknown.
+  bool late_may_overtake = false;
   bool close = false;  // Close the connection when the answer has been sent.
   const CommandInfo* command = nullptr;  // Null: there is no such command.
   bool has_run = false;                  // False: it was refused.

@@ -193,6 +193,7 @@ void Conversation::Begin(Entry& entry, Answer answer) {
   } else if (answer.late != nullptr) {
     late_ = std::move(answer.late);
     awaits_late_reply_ = true;
+    late_may_overtake_ = answer.late_may_overtake;
   } else {
     Complete(entry, std::move(answer.reply));
   }
@@ -251,7 +252,8 @@ void Conversation::TakeResult(const CallOrder::Origin& origin,
                               CallResult& result) {
   Entry& entry = entries_[origin.command];
   const bool has_value = result.ok() && result->value.has_value();
-  if (late_ != nullptr && absl::IsUnknown(result.status())) {
+  if (late_ != nullptr && !late_may_overtake_ &&
+      absl::IsUnknown(result.status())) {
     late_ = FailedLateReply(FailureBehind(result.status()));
   }
   recent_reply_bytes_ =

@@ -16,7 +16,8 @@
 // the ReplyBuffer is full. A call counts with the size of recent replies, and
 // with at least 16 KiB for each value that it may return. Reads whose replies
 // turn out larger wait for room (CallOrder). So the limits can be exceeded by
-// one command and one reply.
+// one command and one reply, and in a cluster by up to 64 values of keys that
+// were not known to be large.
 //
 // While the server has many commands under way, each client may have only a
 // few. So none waits at a worker until it times out.
@@ -153,6 +154,7 @@ class Conversation {
   // These are about the last entry.
   bool makes_calls_ = false;
   bool awaits_late_reply_ = false;
+  bool late_may_overtake_ = false;
   LateReply late_;  // Until it has begun.
 };
 

@@ -7,20 +7,56 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/server/sessions.h"
+#include "util/background_thread.h"
+#include "util/guarded.h"
 
 namespace lissom::server {
 
-void KeyspaceInfo::Refresh() {
-  const absl::Duration began = clock_->Monotonic();
+void KeyspaceInfo::Refresh(Done done) {
+  const absl::Duration now = clock_->Monotonic();
+  absl::Duration wait;
   {
     MutexLock lock(mu_);
-    if (began < due_) return;
+    if (!is_running_ && !stopped_ && now >= due_) {
+      if (thread_.joinable()) thread_.join();  // It has done its work.
+      thread_ =
+          StartBackgroundThread("lissom-keyspace", [this] { MakeEstimate(); });
+      is_running_ = true;
+      began_ = now;
+    }
+    if (is_running_) wait = began_ + kMaxWait - now;
   }
-  const absl::StatusOr<cluster::KeyCounts> counts = estimate_();
+  if (wait <= absl::ZeroDuration()) return done(*this);
+  waits_.Add(wait, [this, done = std::move(done)](const absl::Status&) {
+    done(*this);
+  });
+}
+
+void KeyspaceInfo::Stop() {
+  std::thread thread;
+  {
+    MutexLock lock(mu_);
+    stopped_ = true;
+    thread.swap(thread_);
+  }
+  if (thread.joinable()) thread.join();
+}
+
+void KeyspaceInfo::MakeEstimate() {
+  const absl::StatusOr<cluster::KeyCounts> counts =
+      Guarded([this] { return estimate_(); });
   const absl::Duration now = clock_->Monotonic();
   MutexLock lock(mu_);
   if (counts.ok()) counts_ = *counts;
-  due_ = now + std::min(20 * (now - began), absl::Seconds(10));
+  due_ = now + std::min(20 * (now - began_), absl::Seconds(10));
+  is_running_ = false;
+  ended_.Signal();
+}
+
+absl::Status KeyspaceInfo::AwaitEstimate(absl::Duration timeout) {
+  MutexLock lock(mu_);
+  if (is_running_) ended_.WaitFor(mu_, timeout);
+  return is_running_ ? absl::UnavailableError("") : absl::OkStatus();
 }
 
 std::string KeyspaceInfo::Section(int eventual_db, double share) const {

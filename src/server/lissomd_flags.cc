@@ -119,10 +119,11 @@ void AddFlags(tools::Arguments app, Flags& flags) {
                 "the dashes: \"sync = second\". The command line overrides it.")
       .ValueName("FILE");
   app.AddOption("--memory", flags.memory,
-                "The memory budget of the database, such as 4GiB. With the "
-                "default of --client-buffer, a single server takes up to twice "
-                "as much and 256MiB, and for each client 2MiB, one command and "
-                "its reply. The manual has the rest for a cluster.")
+                "The memory budget of the database, such as 4GiB. A single "
+                "server takes up to 1.5 times as much, four times "
+                "--client-buffer, 256MiB, and for each client 2MiB, one "
+                "command and its reply. For a small bound, set --client-buffer "
+                "to an eighth of this. The manual has the rest for a cluster.")
       .ValueName("SIZE");
   app.AddOption(
          "--sweep-interval", flags.sweep_interval,
@@ -142,9 +143,9 @@ void AddFlags(tools::Arguments app, Flags& flags) {
 void AddClientFlags(tools::Arguments app, Flags& flags) {
   app.AddOption("--client-buffer", flags.client_buffer,
                 "How much of its replies a client may leave unread. All "
-                "clients together may leave four times as much. The default "
-                "is an eighth of --memory, and at most 256MiB.")
-      .ValueName("SIZE");
+                "clients together may leave four times as much.")
+      .ValueName("SIZE")
+      .ShowDefault();
   app.AddOption("--order", flags.order,
                 "Which pipelined commands of a connection take effect in the "
                 "order sent: key (those on one key) or connection (all, which "

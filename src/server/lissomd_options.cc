@@ -100,15 +100,8 @@ absl::Status ParseLimits(const Flags& flags, Options* db) {
 }
 
 absl::Status ParseClientFlags(const Flags& flags, LissomdOptions* options) {
-  if (!flags.client_buffer.empty()) {
-    LISSOM_ASSIGN_OR_RETURN(options->client_buffer,
-                            ParseSize("--client-buffer", flags.client_buffer));
-  } else if (!flags.memory.empty()) {
-    LISSOM_ASSIGN_OR_RETURN(const uint64_t memory,
-                            ParseSize("--memory", flags.memory));
-    options->client_buffer =
-        std::min<uint64_t>(options->client_buffer, memory / 8);
-  }
+  LISSOM_ASSIGN_OR_RETURN(options->client_buffer,
+                          ParseSize("--client-buffer", flags.client_buffer));
   if (flags.order != "key" && flags.order != "connection") {
     return UsageError("--order",
                       absl::StrCat("\"", Escape(flags.order),

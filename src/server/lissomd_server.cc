@@ -11,7 +11,6 @@
 #include "src/member/status_text.h"
 #include "src/net/links/link_fault.h"
 #include "src/net/links/link_parts.h"
-#include "src/server/keyspace_info.h"
 #include "src/server/process.h"
 #include "util/file_limit.h"
 #include "util/status_macros.h"
@@ -70,6 +69,9 @@ LissomdServer::LissomdServer(std::unique_ptr<Member> member,
             return member.AwaitSettled(time);
           },
           options.member.clock),
+      keyspace_(std::make_shared<KeyspaceInfo>(
+          [&member = *member_] { return member.EstimateKeys(); },
+          member_->clock())),
       port_(std::move(port)),
       clients_(options.clients),
       is_advertised_(!options.member.advertise.empty()),
@@ -77,7 +79,8 @@ LissomdServer::LissomdServer(std::unique_ptr<Member> member,
       log_(options.member.log) {}
 
 LissomdServer::~LissomdServer() {
-  port_->Stop();  // ~Member does the rest.
+  port_->Stop();
+  keyspace_->Stop();  // ~Member does the rest.
 }
 
 absl::StatusOr<std::unique_ptr<LissomdServer>> LissomdServer::Open(
@@ -166,8 +169,7 @@ absl::Status LissomdServer::Serve(const LissomdOptions& options,
       disk->SetDelay(delay);
     };
   }
-  serving.facts.keyspace = std::make_shared<KeyspaceInfo>(
-      [&member] { return member.EstimateKeys(); }, clock);
+  serving.facts.keyspace = keyspace_;
   serving.facts.eventual_db = options.eventual_db;
   serving.facts.redirect = options.redirect;
   serving.facts.split_transactions = options.split_transactions;
@@ -187,6 +189,7 @@ absl::Status LissomdServer::Close() {
   monitor_.reset();  // From now on /ready fails.
   port_->Drain(kTimeToAnswer);
   port_->Stop();
+  keyspace_->Stop();
   return member_->Close();
 }
 

@@ -15,6 +15,7 @@
 #include "lissom/logger.h"
 #include "src/member/member.h"
 #include "src/server/client_port.h"
+#include "src/server/keyspace_info.h"
 #include "src/server/link_faults.h"
 #include "src/server/lissomd_options.h"
 #include "src/server/monitor.h"
@@ -73,6 +74,7 @@ class LissomdServer final {
   const std::unique_ptr<Member> member_;
   Faults faults_;
   SettledWaits settled_waits_;
+  const std::shared_ptr<KeyspaceInfo> keyspace_;
   const std::unique_ptr<ClientPort> port_;
   const NumericAddress clients_;
   const bool is_advertised_;  // Clients use another address than clients_.

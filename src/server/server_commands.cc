@@ -251,7 +251,7 @@ void RunDebugLink(Invocation& call) {
 }
 
 // Adds the keyspace to `text`. With --redirect the clients add those of all
-// servers. A transaction ignores the late reply, and gets the last estimate.
+// servers. A transaction ignores the late reply: its QUEUED has waited instead.
 void AnswerWithKeyspace(Invocation& call, const std::string& text) {
   const ServerFacts& server = call.server;
   double share = 1;
@@ -261,23 +261,21 @@ void AnswerWithKeyspace(Invocation& call, const std::string& text) {
                 std::count(leaders.begin(), leaders.end(), server.self())) /
             static_cast<double>(std::max<size_t>(leaders.size(), 1));
   }
-  const auto reply = [text, share, keyspace = server.keyspace,
-                      eventual_db = server.eventual_db,
-                      protocol = call.session.protocol] {
+  const auto reply = [text, share, eventual_db = server.eventual_db,
+                      protocol =
+                          call.session.protocol](const KeyspaceInfo& keyspace) {
     std::string bytes;
     resp::Writer(&bytes, protocol)
         .Text(absl::StrCat(text, text.empty() ? "" : "\r\n",
-                           keyspace->Section(eventual_db, share)));
+                           keyspace.Section(eventual_db, share)));
     return bytes;
   };
-  call.reply.Raw(reply());
-  call.answer.late = [reply, keyspace = server.keyspace,
-                      compute = server.compute](absl::Duration,
-                                                const TakeReply& take) {
-    compute([reply, keyspace, take] {
-      keyspace->Refresh();
-      take(reply());
-    });
+  call.reply.Raw(reply(*server.keyspace));
+  call.answer.late_may_overtake = true;
+  call.answer.late = [reply, keyspace = server.keyspace](
+                         absl::Duration, const TakeReply& take) {
+    keyspace->Refresh(
+        [reply, take](const KeyspaceInfo& fresh) { take(reply(fresh)); });
   };
 }
 

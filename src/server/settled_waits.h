@@ -1,6 +1,6 @@
 // SettledWaits answers clients that wait until the cluster has no more data to
 // move. One thread waits for all of them, so that the thread that serves
-// clients does not block.
+// clients does not block. KeyspaceInfo waits for its estimates in the same way.
 //
 // Threads: thread-safe, but only the owner may destroy it.
 #ifndef LISSOM_SRC_SERVER_SETTLED_WAITS_H_

@@ -19,6 +19,7 @@
 #include "src/net/resp/integer.h"
 #include "src/server/command_functions.h"
 #include "src/server/key_calls.h"
+#include "src/server/keyspace_info.h"
 #include "src/server/script_call.h"
 #include "src/server/transaction_plan.h"
 #include "src/server/transaction_run.h"
@@ -159,7 +160,15 @@ class Transaction final : public CommandQueue {
       queued_.push_back(
           {.info = &call.info, .arguments = std::move(call.arguments)});
     }
-    call.reply.Simple("QUEUED");
+    if (call.info.name != "info" || call.server.keyspace == nullptr) {
+      return call.reply.Simple("QUEUED");
+    }
+    // EXEC cannot wait for an estimate of the keys, so this reply does.
+    call.answer.late_may_overtake = true;
+    call.answer.late = [keyspace = call.server.keyspace](
+                           absl::Duration, const TakeReply& take) {
+      keyspace->Refresh([take](const KeyspaceInfo&) { take("+QUEUED\r\n"); });
+    };
   }
 
   void Execute(Invocation& call) {

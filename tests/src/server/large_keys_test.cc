@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
@@ -68,9 +69,16 @@ class LargeKeysTest : public testing::Test {
     client_->Send(input);
     ASSERT_TRUE(client_->Read(expected.size()) == expected);
   }
-  std::string Info() {
-    client_->Send("info keyspace\r\n");
-    return client_->ReadTo("\r\n\r\n");
+  // Asks until the reply has `words`, because an estimate may come late.
+  std::string Info(const std::string& input, const std::string& words) {
+    const absl::Time end = absl::Now() + absl::Seconds(30);
+    while (true) {
+      client_->Send(input + "ping\r\n");
+      std::string reply = client_->ReadTo("+PONG\r\n");
+      if (reply.find(words) != std::string::npos || absl::Now() > end) {
+        return reply;
+      }
+    }
   }
 
   const ReservedPort clients_{"127.0.0.1"};
@@ -128,7 +136,8 @@ TEST_F(LargeKeysTest, InfoEstimatesTheKeysAndFlushAllReadsFewOfThem) {
        {"select 1", "set e 1", "select 2", "setex t 999 1"}) {
     EXPECT_EQ(client_->Ask(line), "+OK\r\n");
   }
-  EXPECT_NEAR(static_cast<double>(NumberAfter(Info(), "db0:keys=")), 60'000,
+  const std::string info = Info("info keyspace\r\n", "db0");
+  EXPECT_NEAR(static_cast<double>(NumberAfter(info, "db0:keys=")), 60'000,
               6'000);
   const uint64_t before = Count("keys_written");
   EXPECT_EQ(client_->Ask("flushall"), "+OK\r\n");
@@ -139,23 +148,16 @@ TEST_F(LargeKeysTest, InfoEstimatesTheKeysAndFlushAllReadsFewOfThem) {
     EXPECT_EQ(client_->Ask("dbsize"), ":0\r\n");
   }
   client_->Ask("setex t 999 1");
-  EXPECT_THAT(Info(),
-              testing::EndsWith(
-                  "\n# Keyspace\r\ndb2:keys=1,expires=1,avg_ttl=0\r\n\r\n"));
-  client_->Send("multi\r\ninfo keyspace\r\nexec\r\n");
-  EXPECT_THAT(client_->ReadTo("\r\n\r\n"), HasSubstr("db2:keys=1"));
+  EXPECT_EQ(Info("multi\r\ninfo keyspace\r\nexec\r\n", "db2"),
+            "+OK\r\n+QUEUED\r\n*1\r\n$44\r\n# Keyspace\r\n"
+            "db2:keys=1,expires=1,avg_ttl=0\r\n\r\n+PONG\r\n");
 }
 
-TEST(MemoryFlag, LimitsTheRepliesToHalfAsMuch) {
-  const auto buffer = [](std::vector<std::string> flags) {
-    flags.emplace_back("--dir=D");
-    return ParseCommandLine(std::move(flags)).value().options.client_buffer >>
-           20;
-  };
-  EXPECT_EQ(buffer({}), 256U);
-  EXPECT_EQ(buffer({"--memory=128MiB"}), 16U);
-  EXPECT_EQ(buffer({"--memory=8GiB"}), 256U);
-  EXPECT_EQ(buffer({"--memory=128MiB", "--client-buffer=1GiB"}), 1024U);
+TEST(MemoryFlag, LeavesTheClientBufferAlone) {
+  EXPECT_EQ(ParseCommandLine({"--dir=D", "--memory=64MiB"})
+                .value()
+                .options.client_buffer,
+            size_t{256} << 20);
 }
 
 }  // namespace
