@@ -280,7 +280,19 @@ std::optional<Store::Cleared> Store::Clear(const SlotRange& slots,
   } else if (hashes_.keeps_any()) {
     return std::nullopt;
   }
-  for (auto& [begin, behind] : ranges) AddRange(begin, std::move(behind));
+  // The database drops the tables that a range delete hides, but keeps its log.
+  // So only as many bytes are counted as make a full log worth a compaction.
+  constexpr uint64_t kMaxCountedPerSlot = 1024;
+  const uint64_t enough =
+      freed_bytes_ + kMaxCountedPerSlot * (slots.end - slots.first);
+  const auto count = [&](std::string_view stored_key, std::string_view record) {
+    freed_bytes_ += stored_key.size() + record.size();
+    return freed_bytes_ < enough;
+  };
+  for (auto& [begin, behind] : ranges) {
+    if (freed_bytes_ < enough) Scan(begin, behind, count).IgnoreError();
+    AddRange(begin, std::move(behind));
+  }
   std::erase_if(damaged_, [this](const std::string& stored_key) {
     return Changed(stored_key) != nullptr && !Changed(stored_key)->has_value();
   });

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The space of keys that have expired or moved away comes back by itself. For other sizes:
+# The space of keys that have expired, moved away or were flushed comes back. For other sizes:
 #
 #   KEYS=1000000 tests/cluster/tasks/space.sh LISSOMD
 # shellcheck source=tests/cluster/tasks/lib.sh
@@ -39,3 +39,8 @@ await set_all 7103
 seq -f 'DEL key:%.0f' 0 $((keys - 1)) | redis-cli -p 7103 --pipe --pipe-timeout 0
 await prints OK redis-cli -p 7103 LISSOM SWEEP
 is_below 3 10 || fail "$(kibibytes 3) KiB are left after the sweep"
+
+await set_all 7103
+expect OK redis-cli -p 7103 FLUSHALL
+await writes_and_is_below 3 10
+echo "flushed: $(kibibytes 3) KiB, after $SECONDS s"
