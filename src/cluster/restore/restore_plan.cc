@@ -182,19 +182,33 @@ void RestorePlan::FindMissingServers() {
   if (map_->cluster == 0) return;  // No source has a map.
   std::vector<ServerNumber> missing;
   const std::optional<PartLabel>& label = sources_.front().label;
-  if (label.has_value()) {
-    missing = label->parts;
-  } else {
+  for (const RestoreSource& source : sources_) {
+    // A damaged label names no parts.
+    if (missing.empty() && source.label.has_value()) {
+      missing = source.label->parts;
+    }
+  }
+  bool may_lack_gone_server = false;
+  if (missing.empty()) {
     for (const Server& server : map_->servers) {
-      if (server.state != Server::State::kGone)
+      if (IsBackup() && server.never_had_data) continue;
+      if (server.state != Server::State::kGone) {
         missing.push_back(server.number);
+      } else if (IsBackup()) {
+        may_lack_gone_server = true;
+      }
     }
   }
   for (size_t i = 0; i < sources_.size(); ++i) {
     if (states_[i] != State::kIgnored) std::erase(missing, sources_[i].server);
   }
-  has_all_servers_ = missing.empty();
-  if (has_all_servers_) return;
+  has_all_servers_ = missing.empty() && !may_lack_gone_server;
+  if (may_lack_gone_server) {
+    risks_.emplace_back(
+        "No part has an intact file BACKUP, so the part of a server that "
+        "was removed during the backup may be missing.");
+  }
+  if (missing.empty()) return;
   const bool is_one = missing.size() == 1;
   risks_.push_back(absl::StrCat(
       label.has_value() ? "The part" : "The data",
@@ -259,6 +273,8 @@ bool RestorePlan::HasEnoughCopies(PartitionNumber partition,
         LastSweepOf(*source.map, partition) < LastSweepOf(*map_, partition)) {
       continue;
     }
+    // It may have been written before it had the copy that this map gives it.
+    if (source.has_borrowed_map && !has_all_servers_) continue;
     present.Insert(source.server);
     if (source.map->partitions[partition].HasCopy(source.server)) {
       with_copy.Insert(source.server);

@@ -76,14 +76,10 @@ absl::StatusOr<std::optional<PartLabel>> ReadSourceLabel(
 
 // The map of a part names its backup, but not the servers that have a part.
 PartLabel LabelOf(const Map& map, ServerNumber server) {
-  PartLabel label = {.name = map.backup,
-                     .id = map.backup_id,
-                     .cluster = map.cluster,
-                     .server = server};
-  for (const Server& each : map.servers) {
-    if (each.state != Server::State::kGone) label.parts.push_back(each.number);
-  }
-  return label;
+  return {.name = map.backup,
+          .id = map.backup_id,
+          .cluster = map.cluster,
+          .server = server};
 }
 
 absl::Status ReadSourcePlace(RestoreSource* source) {
@@ -174,6 +170,7 @@ absl::Status ReplaceLostMaps(std::vector<RestoreSource>& sources) {
       source.server = server->number;
       source.directory = server->directory;
       source.has_lost_map = false;
+      source.has_borrowed_map = true;
     } else {
       source.server = 0;
       source.directory = label.server != 0 ? label.server : i + 1;

@@ -36,6 +36,8 @@ struct RestoreSource {
   std::string doubt = {};
   // Its own map was lost. Then `server` is 0, and `map` is only a stand-in.
   bool has_lost_map = false;
+  // A part has lost its map, and `map` is that of another part of its backup.
+  bool has_borrowed_map = false;
 
   // RepairSource sets these.
   struct Range {  // Of stored keys. Both ends belong to it.

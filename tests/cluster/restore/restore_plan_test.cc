@@ -60,6 +60,22 @@ TEST(RestorePlan, OnlyAllServersTogetherAreWithoutRisk) {
               HasSubstr("no whole copy of 16 of 64 partitions"));
 }
 
+TEST(RestorePlan, AnIntactLabelNamesTheParts) {
+  Map map = CreatedMap(3);
+  const auto damaged = [&map](ServerNumber server) {
+    RestoreSource part = Directory(map, server);
+    part.label = PartLabel{.name = "monday", .id = 7};
+    return part;
+  };
+  map.servers.push_back({.number = 4, .address = "s4", .never_had_data = true});
+  EXPECT_EQ(Says({damaged(1), damaged(2), damaged(3)}), "");
+  EXPECT_THAT(Says({damaged(1), damaged(2)}), HasSubstr("server 3 is missing"));
+  map.servers[2].state = Server::State::kGone;
+  EXPECT_THAT(Says({damaged(1), Part(map, 2)}),
+              HasSubstr("server 3 is missing"));
+  EXPECT_THAT(Says({damaged(1), damaged(2)}), HasSubstr("No part has"));
+}
+
 TEST(RestorePlan, RefusesSourcesThatDoNotBelongTogether) {
   const Map map = CreatedMap(3);
   Map other = map;

@@ -201,6 +201,13 @@ TEST_F(SourceDamageTest, ADamagedManifestLabelOrMapCostsNoKey) {
                     testing::Not(HasSubstr("lost its map"))));
 }
 
+TEST_F(SourceDamageTest, APartWithoutItsMapMakesNoMajority) {
+  paths_ = {"/part1", "/part2"};
+  Flip("/part2", "monday");
+  EXPECT_THAT(Run(/*accept_loss=*/false),
+              HasSubstr("too few copies of all partitions"));
+}
+
 TEST_F(SourceDamageTest, TheOnlySourceIsRestoredWithoutItsMap) {
   paths_ = {"/part2"};
   Flip("/part2", "monday");
