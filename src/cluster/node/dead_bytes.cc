@@ -9,7 +9,7 @@ bool DeadBytes::IsDue(Time now, Measure measure) {
   constexpr int kRestPerWork = 10;
   constexpr uint64_t kSlowdown = 10;
   if (began_.has_value()) {
-    rests_until_ = now + kRestPerWork * (now - *began_);
+    rests_until_ = std::max(rests_until_, now + kRestPerWork * (now - *began_));
     began_.reset();
     in_interval_ = 0;  // It was longer than the others.
     interval_end_ = now + kInterval;
@@ -28,9 +28,20 @@ bool DeadBytes::AreMany(Measure measure) const {
 }
 
 void DeadBytes::NoteCompaction(Time now) {
-  bytes_ = 0;
+  compacted_ = std::exchange(bytes_, 0);
   max_in_interval_ = 0;
   began_ = now;
+}
+
+void DeadBytes::NoteSweep(double share) {
+  compacted_ = std::min(
+      bytes_, static_cast<uint64_t>(static_cast<double>(bytes_) * share));
+  bytes_ -= compacted_;
+}
+
+void DeadBytes::NoteFailure(Time now) {
+  bytes_ += std::exchange(compacted_, 0);
+  rests_until_ = std::max(rests_until_, now + kRestAfterFailure);
 }
 
 }  // namespace lissom::cluster

@@ -27,6 +27,7 @@ class DeadBytes {
  public:
   static constexpr uint64_t kMinBytes = uint64_t{4} << 20;
   static constexpr absl::Duration kInterval = absl::Seconds(3);  // For rates.
+  static constexpr absl::Duration kRestAfterFailure = absl::Minutes(10);
 
   // Returns the size of the database. It is called seldom.
   using Measure = absl::FunctionRef<uint64_t()>;
@@ -40,9 +41,14 @@ class DeadBytes {
   // Only the first of the conditions.
   bool AreMany(Measure measure) const;
   void NoteCompaction(Time now);  // It has begun.
+  // A sweep has begun to compact this share of the database, from 0 to 1.
+  void NoteSweep(double share);
+  // The last compaction of either kind has failed, so its bytes count again.
+  void NoteFailure(Time now);
 
  private:
-  uint64_t bytes_ = 0;  // Since the last compaction began.
+  uint64_t bytes_ = 0;      // That no compaction has taken on.
+  uint64_t compacted_ = 0;  // That the last one has taken on.
   uint64_t in_interval_ = 0;
   uint64_t max_in_interval_ = 0;
   Time interval_end_ = -absl::InfiniteDuration();

@@ -29,6 +29,7 @@ void RangeCompactor::Start(std::vector<Range> ranges) {
         }
         MutexLock ended(mu_);
         busy_ = false;
+        if (!status.ok()) has_failed_ = true;
       });
   busy_ = true;
 }
@@ -36,6 +37,11 @@ void RangeCompactor::Start(std::vector<Range> ranges) {
 bool RangeCompactor::busy() const {
   MutexLock lock(mu_);
   return busy_;
+}
+
+bool RangeCompactor::TakeFailure() {
+  MutexLock lock(mu_);
+  return std::exchange(has_failed_, false);
 }
 
 uint64_t RangeCompactor::DatabaseBytes() const {

@@ -37,6 +37,7 @@ class RangeCompactor {
   // Requires: !busy(), and Stop does not run.
   void Start(std::vector<Range> ranges);
   bool busy() const;
+  bool TakeFailure();  // Whether a compaction has failed since the last call.
   uint64_t DatabaseBytes() const;  // Of its tables, blob files and logs.
   // Cancels the compaction, and all later ones.
   void Stop();
@@ -50,6 +51,7 @@ class RangeCompactor {
   std::thread thread_;
   mutable Mutex mu_;
   bool busy_ ABSL_GUARDED_BY(mu_) = false;
+  bool has_failed_ ABSL_GUARDED_BY(mu_) = false;
 };
 
 }  // namespace lissom::cluster

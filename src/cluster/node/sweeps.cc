@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <iterator>
+#include <string>
 #include <variant>
 
 #include "absl/strings/str_cat.h"
@@ -13,6 +14,30 @@
 #include "util/guarded.h"
 
 namespace lissom::cluster {
+namespace {
+
+// The old files take room as long as a part of a backup has links to them.
+bool HasRoomForRewrite(const NodeOptions& options) {
+  constexpr int kMaxDiskPercent = 90;
+  if (options.measure_disk == nullptr) return true;
+  const DiskUse disk = options.measure_disk();
+  return disk.data_percent <= std::max(0, kMaxDiskPercent - disk.disk_percent);
+}
+
+// Returns which share of the partitions of the server at `address` are `count`.
+double ShareOfOwnPartitions(size_t count, const Map& map,
+                            const std::string& address) {
+  size_t own = 0;
+  for (const Server& server : map.servers) {
+    if (server.address != address) continue;
+    for (const PartitionMap& partition : map.partitions) {
+      if (partition.IsOwner(server.number)) ++own;
+    }
+  }
+  return static_cast<double>(count) / static_cast<double>(std::max(own, count));
+}
+
+}  // namespace
 
 // --- From other threads ------------------------------------------------------
 
@@ -86,7 +111,7 @@ void Sweeps::Step(const View& view, ServerNumber self, Transport& transport) {
     transport.Send(to, {std::move(message)});
   };
   Compact(view.map);
-  CompactDeadBytes(view.now, /*at_once=*/false);
+  if (view.map.backup.empty()) CompactDeadBytes(view.now, /*at_once=*/false);
   std::vector<std::pair<ServerNumber, Body>> inbox;
   {
     MutexLock lock(mu_);
@@ -126,16 +151,24 @@ void Sweeps::Compact(const Map& map) {
                       .end = ExpiryBound(map.FirstSlotOf(partition + 1))});
   }
   if (ranges.empty() || parts_.compactor == nullptr) return;
+  if (parts_.compactor->TakeFailure()) {
+    dead_bytes_.NoteFailure(parts_.options.clock->Monotonic());
+  }
   parts_.compactor->Start(std::move(ranges));
+  dead_bytes_.Add(parts_.ledger.TakeFreedBytes());
+  dead_bytes_.NoteSweep(
+      ShareOfOwnPartitions(swept.size(), map, parts_.options.address));
 }
 
 void Sweeps::CompactDeadBytes(Time now, bool at_once) {
   RangeCompactor* const compactor = parts_.compactor;
   if (compactor == nullptr || compactor->busy()) return;
+  if (compactor->TakeFailure()) dead_bytes_.NoteFailure(now);
   dead_bytes_.Add(parts_.ledger.TakeFreedBytes());
   const auto measure = [compactor] { return compactor->DatabaseBytes(); };
   if (at_once ? dead_bytes_.AreMany(measure)
-              : dead_bytes_.IsDue(now, measure)) {
+              : dead_bytes_.IsDue(now, measure) &&
+                    HasRoomForRewrite(parts_.options)) {
     compactor->Start(
         {{.begin = SlotPrefix(0), .end = ExpiryBound(kHashSlotCount)}});
     dead_bytes_.NoteCompaction(now);
@@ -146,10 +179,17 @@ void Sweeps::CompactDeadBytes(Time now, bool at_once) {
 SweepReport Sweeps::Answer(const View& view, ServerNumber self,
                            const SweepPoll& poll) {
   SweepReport report = parts_.ledger.Report(view.map, self, poll);
-  // Whoever asks for a sweep expects the space back, also from a server that is
-  // alone and so has no tombstones.
+  // Whoever asks this server for a sweep expects the space back, also if it is
+  // alone and so has no tombstones. The last batch has the last partition.
+  const auto ends_requested_run = [&] {
+    MutexLock lock(mu_);
+    return std::ranges::any_of(waiters_, &Waiter::is_served) &&
+           std::ranges::count(poll.partitions,
+                              view.map.partitions.size() - 1) != 0;
+  };
   if (!report.is_busy && poll.epoch > finished_epoch_ &&
-      parts_.compactor != nullptr && !parts_.compactor->busy()) {
+      parts_.compactor != nullptr && !parts_.compactor->busy() &&
+      view.map.backup.empty() && ends_requested_run()) {
     finished_epoch_ = poll.epoch;
     CompactDeadBytes(view.now, /*at_once=*/true);
   }

@@ -49,5 +49,14 @@ TEST_F(DeadBytesTest, ALongCompactionIsFollowedByALongerRest) {
   EXPECT_TRUE(Run(50, 0));
 }
 
+TEST_F(DeadBytesTest, AFailedCompactionIsRepeatedAfterARest) {
+  EXPECT_FALSE(Run(1, 200 * kMiB));
+  EXPECT_TRUE(Run(6, 0));
+  dead_.NoteFailure(now_);
+  EXPECT_TRUE(dead_.AreMany([] { return 1000 * kMiB; }));
+  EXPECT_FALSE(Run(590, 0));
+  EXPECT_TRUE(Run(20, 0));
+}
+
 }  // namespace
 }  // namespace lissom::cluster::dead_bytes_test
