@@ -153,7 +153,7 @@ def neighbour() -> None:
 
 
 def memory() -> None:
-    with serve("--memory=128MiB") as server:
+    with serve("--memory=128MiB", "--client-buffer=16MiB") as server:
         server.client.fill("HSET h", "field:{0:08} {1}", 120_000)
         clients = [Client(server.port) for _ in range(20)]
         for client in clients:
@@ -161,7 +161,7 @@ def memory() -> None:
         time.sleep(4)
         print("20 clients leave HGETALL of 4 MB unread:",
               server.number("status", "VmHWM") // 1024, "MiB")
-    with serve("--memory=128MiB") as server:
+    with serve("--memory=128MiB", "--client-buffer=16MiB") as server:
         clients = [Client(server.port) for _ in range(40)]
         for i, client in enumerate(clients):
             client.fill(f"HSET {i}", "{0} " + "{1}" * 60, 4100)

@@ -2,21 +2,15 @@
 
 #include <memory>
 #include <optional>
-#include <string>
 #include <utility>
-
-#include "src/cluster/store/stored_keys.h"
 
 namespace lissom::cluster {
 
 bool FlushAlone(Store& store, LoneTombstones& tombstones, Turn& turn,
                 const Message& call, const Command& command) {
   const PageRequest& request = command.page;
-  // Rule W3: it stands for all watched keys of the database in the partition.
-  const std::string first_place =
-      PlaceOfKey(turn.map->FirstSlotOf(call.partition), command.database, "");
   if (!IsStrong(command.database) ||
-      !tombstones.MayRemove(call.partition, first_place) ||
+      !tombstones.MayRemoveAll(call.partition, command.database) ||
       request.first_slot > request.last_slot ||
       turn.map->PartitionOf(request.last_slot) != call.partition) {
     return false;

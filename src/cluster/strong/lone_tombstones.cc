@@ -7,20 +7,17 @@
 
 namespace lissom::cluster {
 
-bool LoneTombstones::MayRemoveAny(PartitionNumber partition) const {
-  return turn_.map->level >= kSecondLevel && !turn_.IsPausedForBackup() &&
-         (turn_.IsAlone(partition) || turn_.options.left_out == Rule::kT7);
-}
-
-void LoneTombstones::ForgetWatches() {
-  newer_.clear();
-  older_.clear();
-  older_generation_ += 2;
+std::string LoneTombstones::FirstPlaceOf(PartitionNumber partition,
+                                         Database database) const {
+  return PlaceOfKey(turn_.map->FirstSlotOf(partition), database, "");
 }
 
 bool LoneTombstones::MayRemove(PartitionNumber partition,
                                std::string_view stored_key) const {
-  if (!MayRemoveAny(partition)) return false;
+  if (turn_.map->level < kSecondLevel || turn_.IsPausedForBackup() ||
+      (!turn_.IsAlone(partition) && turn_.options.left_out != Rule::kT7)) {
+    return false;
+  }
   if (newer_.empty() || turn_.options.left_out == Rule::kW3) return true;
   const uint64_t hash = HashOf(stored_key);
   return !newer_.contains(hash) && !older_.contains(hash);
@@ -35,10 +32,7 @@ uint64_t LoneTombstones::Watch(PartitionNumber partition,
     ++older_generation_;
   }
   newer_.insert(HashOf(stored_key));
-  // The first place of the key's database in the partition counts as watched,
-  // too. That keeps FlushAlone away, which cannot look at each key.
-  newer_.insert(HashOf(PlaceOfKey(turn_.map->FirstSlotOf(partition),
-                                  DatabaseOfRecord(stored_key), "")));
+  newer_.insert(HashOf(FirstPlaceOf(partition, DatabaseOfRecord(stored_key))));
   return older_generation_ + 1;
 }
 

@@ -19,6 +19,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "absl/container/flat_hash_set.h"
@@ -36,16 +37,17 @@ class LoneTombstones {
 
   // Whether the leader may remove a tombstone that it has just written.
   bool MayRemove(PartitionNumber partition, std::string_view stored_key) const;
-  // The same for keys that are not watched.
-  bool MayRemoveAny(PartitionNumber partition) const;
-  // Makes all present tokens of absent keys count as touched. Their tombstones
-  // may then be removed, too.
-  void ForgetWatches();
+  // The same for all keys that the database has in the partition.
+  bool MayRemoveAll(PartitionNumber partition, Database database) const {
+    return MayRemove(partition, FirstPlaceOf(partition, database));
+  }
   // Notes that an absent key is watched, and returns Token::generation.
   uint64_t Watch(PartitionNumber partition, std::string_view stored_key);
   Token::Era EraOf(PartitionNumber partition) const;
 
  private:
+  // It counts as watched when any key behind it does.
+  std::string FirstPlaceOf(PartitionNumber partition, Database database) const;
   uint64_t HashOf(std::string_view stored_key) const;
 
   const Turn& turn_;

@@ -14,7 +14,9 @@ namespace {
 
 class JumpingClock final : public Clock {
  public:
-  absl::Time Now() override { return system_->Now() + absl::Hours(hours.load()); }
+  absl::Time Now() override {
+    return system_->Now() + absl::Hours(hours.load());
+  }
   absl::Duration Monotonic() override { return system_->Monotonic(); }
 
   std::atomic<int64_t> hours = 0;

@@ -216,7 +216,9 @@ TEST_F(ConversationTest, TheFirstLevelHasOnlyPlainCalls) {
 TEST_F(ConversationTest, TheEventualDatabaseTakesBlindWritesWithExpiry) {
   Say("SELECT 1\r\nSET a 1 PXAT 99999999999999\r\nSET b 1 PXAT 1\r\n");
   EXPECT_EQ(calls().at(0).expiry_ms, 99999999999999U);
-  EXPECT_EQ(calls().at(1).kind, Command::Kind::kDelete);
+  // The readers judge it, because this server's clock may be wrong.
+  EXPECT_EQ(calls().at(1).kind, Command::Kind::kSet);
+  EXPECT_EQ(calls().at(1).expiry_ms, 1U);
 }
 
 TEST_F(ConversationTest, CommandsWithSeveralKeysCountThem) {
