@@ -214,12 +214,12 @@ class WorkerThread {
   std::atomic<std::thread::id> thread_id_;
 
   // Used by the thread only.
-  bool had_worker_ = false;
   uint64_t reads_here_ = 0;
   size_t failed_bytes_ = 0;  // Of the turn whose commit has just failed.
   Work left_;                // What a forwarder has left for the next worker.
   absl::StatusCode logged_ = absl::StatusCode::kOk;  // By LogUnreadable.
-  bool is_empty_ = false;   // What on_caught_up was told last.
+  bool is_empty_ = false;  // What on_caught_up was told last.
+  bool had_worker_ = false;
   std::deque<Item> taken_;  // A member, because a new deque needs memory.
   ResultGroups results_;    // Of CallAll. They leave before the thread waits.
   OrderedCalls ordered_{*parts_.map, parts_.clock};
@@ -249,10 +249,10 @@ class WorkerThread {
   absl::Status failure_ ABSL_GUARDED_BY(mu_);  // Not OK: there is no worker.
   bool retires_ ABSL_GUARDED_BY(mu_) = false;
   bool worker_retires_ ABSL_GUARDED_BY(mu_) = false;  // The worker knows it.
+  bool stopped_ ABSL_GUARDED_BY(mu_) = false;
   bool has_retired_ ABSL_GUARDED_BY(mu_) = false;
   CondVar retired_;
   absl::Status interruption_ ABSL_GUARDED_BY(mu_);
-  bool stopped_ ABSL_GUARDED_BY(mu_) = false;
   // How calls that wrote nothing end when it is stopped.
   absl::Status ending_ ABSL_GUARDED_BY(mu_) =
       absl::CancelledError("the server has stopped");
