@@ -1,8 +1,13 @@
 #include "src/member/changed_directory.h"
 
+#include <sys/stat.h>
+
+#include <cstdint>
+
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "src/cluster/map/change.h"
+#include "src/cluster/store/numbers.h"
 #include "src/cluster/store/outside_change.h"
 #include "src/cluster/store/stored_map.h"
 #include "util/status_macros.h"
@@ -47,14 +52,41 @@ std::string AdviceAfterChange(const cluster::StoredPlace& place,
       restore_all);
 }
 
+// Release 0.3.0 served with a repaired directory, and a refusal now would undo
+// nothing. Each start reserves numbers from the wall clock on. FileSystem knows
+// no times, so the result is false if `directory` is not on the system's own.
+bool HasStartedSinceRepairs(DB& db, FileSystem& files,
+                            const std::string& directory) {
+  const auto numbers = cluster::Numbers::Open(db, 0);
+  const auto repairs = files.ListDirectory(directory + "/lost");
+  if (!numbers.ok() || !repairs.ok()) return false;
+  bool has_report = false;
+  for (const std::string& repair : *repairs) {
+    const std::string path =
+        absl::StrCat(directory, "/lost/", repair, "/REPORT");
+    struct stat report = {};
+    if (stat(path.c_str(), &report) != 0) continue;
+    const uint64_t micros =
+        static_cast<uint64_t>(report.st_mtim.tv_sec) * 1'000'000 +
+        static_cast<uint64_t>(report.st_mtim.tv_nsec) / 1000;
+    if ((*numbers)->Between() <= micros + cluster::Numbers::kReserved)
+      return false;
+    has_report = true;
+  }
+  return has_report;
+}
+
 }  // namespace
 
 absl::Status CheckIsUnchanged(DB& db, FileSystem& files,
                               const std::string& directory) {
   LISSOM_ASSIGN_OR_RETURN(const cluster::StoredPlace place,
                           cluster::ReadPlace(db));
-  LISSOM_ASSIGN_OR_RETURN(const cluster::OutsideTraces traces,
+  LISSOM_ASSIGN_OR_RETURN(cluster::OutsideTraces traces,
                           cluster::FindOutsideTraces(db, files, directory));
+  if (traces.was_repaired && !traces.is_marked) {
+    traces.was_repaired = !HasStartedSinceRepairs(db, files, directory);
+  }
   const std::string change = traces.Describe();
   if (change.empty()) return absl::OkStatus();
   std::string text = absl::StrCat(

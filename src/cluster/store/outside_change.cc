@@ -1,14 +1,10 @@
 #include "src/cluster/store/outside_change.h"
 
-#include <sys/stat.h>
-
-#include <cstdint>
 #include <memory>
 #include <string_view>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "src/cluster/store/numbers.h"
 #include "util/status_macros.h"
 
 namespace lissom::cluster {
@@ -35,20 +31,7 @@ absl::StatusOr<bool> ReportsHurtKeys(FileSystem& files,
   return !begin.empty() && begin != kMoved;
 }
 
-// Release 0.3.0 served with a repaired directory, and a refusal now would undo
-// nothing. Each start reserves numbers from the wall clock on. FileSystem knows
-// no times, so the result is false if `repair` is not on the system's own.
-bool HasServerStartedSince(DB& db, const std::string& repair) {
-  struct stat report = {};
-  if (stat((repair + "/REPORT").c_str(), &report) != 0) return false;
-  const uint64_t micros =
-      static_cast<uint64_t>(report.st_mtim.tv_sec) * 1'000'000 +
-      static_cast<uint64_t>(report.st_mtim.tv_nsec) / 1000;
-  const absl::StatusOr<std::unique_ptr<Numbers>> numbers = Numbers::Open(db, 0);
-  return numbers.ok() && (*numbers)->Between() > micros + Numbers::kReserved;
-}
-
-absl::StatusOr<bool> HasRepairHurtKeys(DB& db, FileSystem& files,
+absl::StatusOr<bool> HasRepairHurtKeys(FileSystem& files,
                                        const std::string& directory) {
   const std::string lost = directory + "/lost";
   LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(lost));
@@ -59,7 +42,7 @@ absl::StatusOr<bool> HasRepairHurtKeys(DB& db, FileSystem& files,
     const std::string repair = absl::StrCat(lost, "/", name);
     LISSOM_ASSIGN_OR_RETURN(const bool has_hurt,
                             ReportsHurtKeys(files, repair));
-    if (has_hurt && !HasServerStartedSince(db, repair)) return true;
+    if (has_hurt) return true;
   }
   return false;
 }
@@ -83,7 +66,7 @@ absl::StatusOr<OutsideTraces> FindOutsideTraces(DB& db, FileSystem& files,
   LISSOM_ASSIGN_OR_RETURN(const std::string id,
                           db.GetProperty(kDatabaseIdProperty));
   LISSOM_ASSIGN_OR_RETURN(const bool was_repaired,
-                          HasRepairHurtKeys(db, files, directory));
+                          HasRepairHurtKeys(files, directory));
   return OutsideTraces{
       .has_other_id = stored_id.ok() && *stored_id != id,
       .was_repaired = was_repaired || mark.value_or("") == "repair",
