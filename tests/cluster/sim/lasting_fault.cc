@@ -14,20 +14,20 @@ namespace {
 constexpr char kStruckTag[] = "{a}";
 
 struct NamedFault {
-  LastingFault::Kind kind;
   const char* name;
+  LastingFault::Kind kind;
   Slowness slowness = Slowness::kNone;
 };
 constexpr NamedFault kNamedFaults[] = {
-    {LastingFault::Kind::kNone, "nothing"},
-    {LastingFault::Kind::kLink, "link"},
-    {LastingFault::Kind::kPauses, "pauses"},
-    {LastingFault::Kind::kWorker, "worker"},
-    {LastingFault::Kind::kDeath, "death"},
-    {LastingFault::Kind::kSlowDisk, "slow_disk", Slowness::kDisk},
-    {LastingFault::Kind::kHangingDisk, "hanging_disk", Slowness::kDiskHangs},
-    {LastingFault::Kind::kSlowLinks, "slow_links", Slowness::kLinks},
-    {LastingFault::Kind::kStarved, "starved", Slowness::kProcessor}};
+    {"nothing", LastingFault::Kind::kNone},
+    {"link", LastingFault::Kind::kLink},
+    {"pauses", LastingFault::Kind::kPauses},
+    {"worker", LastingFault::Kind::kWorker},
+    {"death", LastingFault::Kind::kDeath},
+    {"slow_disk", LastingFault::Kind::kSlowDisk, Slowness::kDisk},
+    {"hanging_disk", LastingFault::Kind::kHangingDisk, Slowness::kDiskHangs},
+    {"slow_links", LastingFault::Kind::kSlowLinks, Slowness::kLinks},
+    {"starved", LastingFault::Kind::kStarved, Slowness::kProcessor}};
 
 const NamedFault& NamedFaultOf(LastingFault::Kind kind) {
   return kNamedFaults[static_cast<size_t>(kind)];
