@@ -12,6 +12,8 @@ void SickServer::Strike(SimulatedCluster& cluster, ServerNumber number,
                         Slowness cause, Time end) {
   SimulatedServer& server = cluster.server(number);
   World& world = cluster.world();
+  // A sync of an earlier fault may last until that one ends.
+  if (IsOfDisk(cause)) end = std::max(end, server.slow_disk().end);
   if (cause == Slowness::kLinks) {
     server.slow_links() = {.delay = absl::Milliseconds(500), .end = end};
   } else if (cause == Slowness::kDisk) {
