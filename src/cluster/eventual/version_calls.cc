@@ -283,12 +283,70 @@ bool VersionCalls::KnowsOwnWrite(const Call& call,
          replica_.Knows(call.command.key, *call.seen->own);
 }
 
-// Merges what other servers have reported, and makes a version.
+// Rule T8 (sweeper.h).
 void VersionCalls::Write(CallId id, VersionedRecord reported) {
+  const Call& call = calls_.at(id);
+  const bool may_be_hidden = call.command.kind == Command::Kind::kSet &&
+                             LastSweepOf(*turn_.map, call.partition) != 0;
+  const uint64_t swept_before =
+      may_be_hidden ? replica_.SweptBefore(call.partition) : 0;
+  if (call.command.time_ms >= swept_before) {
+    return WriteAt(id, std::move(reported), call.command.time_ms);
+  }
+  const std::vector<ServerNumber>& owners =
+      turn_.partition(call.partition).owners();
+  if (Awake(call.partition, owners).size() < owners.size()) {
+    return WriteAt(id, std::move(reported), swept_before);
+  }
+  SearchTombstones(id, std::move(reported), swept_before);
+}
+
+// The value keeps its own time if it can: `swept_before` may lie far ahead, and
+// siblings with that time have no order. A write without a context replaces
+// what is found.
+void VersionCalls::SearchTombstones(CallId id, VersionedRecord reported,
+                                    uint64_t swept_before) {
+  Call& call = calls_.at(id);
+  const PartitionMap& partition = turn_.partition(call.partition);
+  const auto take = [this, id, reported,
+                     swept_before](const CopyAnswers& answers) {
+    if (answers.size() < answers.servers().size()) return false;
+    const Call& write = calls_.at(id);
+    VersionedRecord all = answers.MergeAll();
+    Merge(&all, reported);
+    const bool has_later_sibling =
+        write.seen.has_value() &&
+        std::any_of(all.versions.begin(), all.versions.end(),
+                    [&write](const Version& each) {
+                      return each.time_ms >= write.command.time_ms;
+                    });
+    WriteAt(id, std::move(all),
+            has_later_sibling ? swept_before : write.command.time_ms);
+    return true;
+  };
+  call.asked =
+      copies_.Ask(call.partition, MergeRequest{.key = call.command.key},
+                  CopyAnswers(partition), take);
+  Time due = turn_.now;
+  for (const ServerNumber owner : partition.owners()) {
+    due = std::max(due, turn_.peers.DueAt(owner, turn_.now));
+  }
+  turn_.timers.At(std::clamp(call.half_time, turn_.now, due),
+                  [this, id, asked = call.asked, swept_before,
+                   reported = std::move(reported)] {
+                    if (copies_.Find(asked) == nullptr) return;
+                    copies_.Cancel(asked);
+                    WriteAt(id, reported, swept_before);
+                  });
+}
+
+// Merges what other servers have reported, and makes a version.
+void VersionCalls::WriteAt(CallId id, VersionedRecord reported,
+                           uint64_t time_ms) {
   Call& call = calls_.at(id);
   const bool sets = call.command.kind == Command::Kind::kSet;
   Version version;
-  version.time_ms = call.command.time_ms;
+  version.time_ms = time_ms;
   if (sets) {
     version.value = call.command.value;
     version.expiry_ms = call.command.expiry_ms;

@@ -25,6 +25,7 @@
 #define LISSOM_SRC_CLUSTER_EVENTUAL_VERSION_CALLS_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
@@ -99,6 +100,9 @@ class VersionCalls {
   void ReadFirst(CallId id, const Quorum& quorum);
   void SearchOwnWrite(CallId id, bool asks_all_servers);
   void Write(CallId id, VersionedRecord reported);
+  void SearchTombstones(CallId id, VersionedRecord reported,
+                        uint64_t swept_before);
+  void WriteAt(CallId id, VersionedRecord reported, uint64_t time_ms);
   // Sends the record with the new version. `has_copy` says whether this server
   // has already stored it.
   void SendWritten(CallId id, VersionedRecord record, bool has_copy);

@@ -8,6 +8,7 @@
 #ifndef LISSOM_SRC_CLUSTER_EVENTUAL_VERSION_REPLICA_H_
 #define LISSOM_SRC_CLUSTER_EVENTUAL_VERSION_REPLICA_H_
 
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string_view>
@@ -39,6 +40,11 @@ class VersionReplica {
   bool Knows(std::string_view key, const EventId& event);
   // Returns the copy, or an empty record if the store failed.
   VersionedRecord CopyOf(std::string_view key);
+
+  // See Store::SweptBefore.
+  uint64_t SweptBefore(PartitionNumber partition) {
+    return store_.SweptBefore(partition);
+  }
 
   struct WriteArgs {
     std::string_view key;

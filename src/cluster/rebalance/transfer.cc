@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "src/cluster/calls/listing.h"
+#include "src/cluster/map/sweep_step.h"
 #include "src/cluster/store/stored_keys.h"
 
 namespace lissom::cluster {
@@ -114,6 +115,12 @@ void Transfer::Ask(Jobs::iterator it) {
     job.asked = turn_.NextCall();
     job.timeout = kTimeout;
     job.since = turn_.now;
+  }
+  // Rule T8. The sweeper takes the answer, which arrives before the records.
+  if (job.question.level == List::Level::kSlots &&
+      LastSweepOf(*turn_.map, partition) != 0) {
+    turn_.Request(job.sources.back(), partition, turn_.NextCall(),
+                  SweepQuestion());
   }
   turn_.Request(job.sources.back(), partition, *job.asked, job.question);
   turn_.timers.At(turn_.now + job.timeout,

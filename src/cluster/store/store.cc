@@ -5,9 +5,19 @@
 #include <utility>
 
 #include "src/cluster/store/stored_keys.h"
+#include "util/coding.h"
 #include "util/status_macros.h"
 
 namespace lissom::cluster {
+namespace {
+
+std::string SweptKey(PartitionNumber partition) {
+  std::string key = "sswept";
+  AppendVarint64(&key, partition);
+  return key;
+}
+
+}  // namespace
 
 std::optional<uint64_t> IndexedExpiry(std::string_view stored_key,
                                       std::optional<std::string_view> record) {
@@ -355,6 +365,18 @@ absl::StatusOr<Ballot> Store::Promised(PartitionNumber partition) {
 
 void Store::Promise(PartitionNumber partition, const Ballot& ballot) {
   changes_[BallotKey(partition)] = EncodeBallot(ballot);
+}
+
+uint64_t Store::SweptBefore(PartitionNumber partition) {
+  const std::string bytes =
+      Find(SweptKey(partition)).value_or(std::nullopt).value_or("");
+  uint64_t time_ms = 0;
+  return Decoder(bytes).ReadVarint64(&time_ms) ? time_ms : 0;
+}
+
+void Store::NoteSweptBefore(PartitionNumber partition, uint64_t time_ms) {
+  if (time_ms <= SweptBefore(partition)) return;
+  AppendVarint64(&changes_[SweptKey(partition)].emplace(), time_ms);
 }
 
 absl::Status Store::Commit() {

@@ -171,6 +171,12 @@ class Store {
   absl::StatusOr<Ballot> Promised(PartitionNumber partition);
   void Promise(PartitionNumber partition, const Ballot& ballot);
 
+  // Rule T8: the eventual tombstones of the partition that a sweep may have
+  // removed are older than this time. 0: there are none, or it is unreadable.
+  uint64_t SweptBefore(PartitionNumber partition);
+  // No effect if `time_ms` is not later than SweptBefore.
+  void NoteSweptBefore(PartitionNumber partition, uint64_t time_ms);
+
   // Returns by how many bytes the records have shrunk since the last call, also
   // by being deleted. Shrink does not count: a sweep has its own compactions.
   uint64_t TakeFreedBytes() { return std::exchange(freed_bytes_, 0); }

@@ -1,11 +1,13 @@
 #include "src/cluster/sweep/sweep_watch.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "src/cluster/calls/listing.h"
 #include "src/cluster/map/sweep_step.h"
+#include "src/cluster/store/stored_keys.h"
 #include "src/cluster/sweep/remains.h"
 #include "util/hash.h"
 
@@ -141,8 +143,9 @@ SweepAnswer SweepWatch::Answer(PartitionNumber partition,
                                const SweepQuestion& question) {
   constexpr size_t kMaxBytes = 128 * kPieceBytes;
   const WorkerOptions& options = turn_.options;
-  SweepAnswer answer = {.obstacle = ObstacleOf(partition),
-                        .time_ms = turn_.wall_ms};
+  SweepAnswer answer = {
+      .obstacle = ObstacleOf(partition),
+      .time_ms = std::max(turn_.wall_ms, store_.SweptBefore(partition))};
   if (answer.obstacle != SweepObstacle::kNone) return answer;
   ExpireLater();
   size_t bytes = 0;
@@ -163,6 +166,9 @@ SweepAnswer SweepWatch::Answer(PartitionNumber partition,
     answer.agreed.back() = hash == asked.hash ||
                            (!own->has_value() && IsHashOfExpired(asked.hash)) ||
                            options.left_out == Rule::kT1;
+    // Rule T8: the sender removes only what is older than this answer.
+    if (answer.agreed.back() && KeyOfVersions(asked.stored_key).has_value())
+      store_.NoteSweptBefore(partition, answer.time_ms);
   }
   return answer;
 }

@@ -192,7 +192,13 @@ void Sweeper::AskAgain() {
       turn_.timers.At(turn_.now + kBetweenQuestions, [this] { AskAgain(); });
 }
 
+// Rule T8: a new owner gets the time from the source of its copy (Transfer).
 void Sweeper::Take(const Event& event, const SweepAnswer& answer) {
+  const PartitionNumber partition = event.message.partition;
+  if (!turn_.partition(partition).HasCopy(turn_.options.self) &&
+      turn_.partition(partition).IsOwner(turn_.options.self)) {
+    store_.NoteSweptBefore(partition, answer.time_ms);
+  }
   if (!job_.has_value() || event.message.call != job_->call ||
       !job_->awaited.contains(event.from)) {
     return;
@@ -247,6 +253,11 @@ absl::Status Sweeper::Remove(const SweepQuestion::Record& record,
              remains.kind == Remains::Kind::kExpired) {
     store_.Shrink(key, *present, std::nullopt);
     ++job_->result.removed;
+    // Rule T8. Only another owner can be left with the record.
+    if (remains.time_ms != 0 &&
+        turn_.partition(job_->partition).owners().size() > 1) {
+      store_.NoteSweptBefore(job_->partition, remains.time_ms + 1);
+    }
   } else if (remains.kind == Remains::Kind::kPart) {
     store_.Shrink(key, *present, std::move(remains.record));
   }

@@ -483,6 +483,90 @@ TEST(Sweeper, ATombstoneFromAFastClockHidesNoLaterValue) {
   }
 }
 
+// Servers 1 and 2 sweep a tombstone, and server 3 keeps it. Then all clocks are
+// set back.
+void SweepInPartAndSetClocksBack(Scene* scene) {
+  VersionedRecord tombstone = Tombstone();
+  tombstone.versions[0].time_ms = 5000;
+  for (const ServerNumber owner : {1, 2, 3}) scene->Give(owner, tombstone);
+  scene->is_late = [](const Scene::Sent& sent) {
+    return sent.out.to == 3 && IsOneOf<SweepAnswer>(sent);
+  };
+  scene->Start();
+  scene->BeginSweep();
+  scene->Run(20);
+  EXPECT_EQ(scene->Of(1), VersionedRecord());
+  EXPECT_EQ(scene->Of(3), tombstone);
+  for (auto& [number, machine] : scene->machines) machine.wall_ms = 4000;
+}
+
+// Writes a value, and returns the newest version of all copies.
+Version NewestAfterWrite(Scene* scene, ServerNumber writer, bool has_context,
+                         bool loses_third) {
+  scene->is_late = [loses_third](const Scene::Sent& sent) {
+    return IsOneOf<SweepAnswer, List>(sent) ||
+           (loses_third && sent.out.to == 3);
+  };
+  Command command = {.kind = Kind::kSet,
+                     .key = kKey,
+                     .value = "new",
+                     .database = Database::kEventual,
+                     .time_ms = 4000};
+  if (has_context) command.context = EncodeContext({}, ScopeOf(command, 0));
+  scene->Call(writer, command);
+  scene->Run(6000);
+  EXPECT_TRUE(scene->replies.size() == 1 && scene->replies[0].ok());
+  VersionedRecord all = scene->Of(3);
+  Merge(&all, scene->Of(writer));
+  return *NewestFirst(all, 4000).at(0);
+}
+
+TEST(Sweeper, ClocksThatAreSetBackHideNoValue) {
+  for (const bool has_context : {false, true}) {
+    for (const bool loses_third : {false, true}) {
+      Scene scene;
+      SweepInPartAndSetClocksBack(&scene);
+      scene.Restart(1);
+      const Version newest =
+          NewestAfterWrite(&scene, 1, has_context, loses_third);
+      EXPECT_EQ(newest.value, "new") << has_context << loses_third;
+      EXPECT_EQ(newest.time_ms == 4000, !has_context && !loses_third);
+    }
+  }
+}
+
+TEST(Sweeper, WithoutRuleT8ClocksThatAreSetBackHideAValue) {
+  Scene scene;
+  SweepInPartAndSetClocksBack(&scene);
+  EXPECT_EQ(std::erase_if(scene.machines[1].disk,
+                          [](const auto& each) {
+                            return each.first.starts_with("sswept");
+                          }),
+            1u);
+  const Version newest = NewestAfterWrite(&scene, 1, /*has_context=*/false,
+                                          /*loses_third=*/true);
+  EXPECT_EQ(newest.value, std::nullopt);
+}
+
+TEST(Sweeper, ANewOwnerLearnsTheTimeOfSweptTombstones) {
+  Scene scene;
+  SweepInPartAndSetClocksBack(&scene);
+  PartitionMap& place = scene.map.partitions[scene.partition];
+  place = PartitionMap(++scene.map.version,
+                       {{.server = 1, .next = kStranger},
+                        {.server = 2, .next = 0},
+                        {.server = 3, .next = 0}},
+                       {});
+  scene.Adopt();
+  scene.Run(20);
+  place = PartitionMap::Of(++scene.map.version, {kStranger, 2, 3});
+  scene.is_late = [](const Scene::Sent& sent) { return sent.out.to == 3; };
+  scene.Adopt();
+  const Version newest = NewestAfterWrite(
+      &scene, kStranger, /*has_context=*/false, /*loses_third=*/true);
+  EXPECT_EQ(newest.value, "new");
+}
+
 TEST(Sweeper, RemovesATombstoneWhenAllClocksHavePassedIt) {
   Scene scene;
   VersionedRecord tombstone = Tombstone();
