@@ -21,6 +21,7 @@
 #include "src/cluster/store/stored_keys.h"
 #include "tests/support/allocation_counter.h"
 #include "tests/support/test_env.h"
+#include "util/guarded.h"
 #include "util/manual_clock.h"
 #include "util/sync_point.h"
 
@@ -517,6 +518,97 @@ TEST_F(AnswerBeforeSyncTest, ASingleServerAnswersNoWriteAndNoReadOfIt) {
 }
 
 #endif  // LISSOM_CHECKS
+
+// --- A disk that hangs -------------------------------------------------------
+
+class HangingDiskTest : public WorkerThreadTest {
+ protected:
+  ~HangingDiskTest() override { EndWorker(); }
+
+  // Starts a worker that is in the midst of a turn, and does not end it.
+  void StartBusyWorker() {
+    EndWorker();
+    const auto map = std::make_shared<Map>(*map_);
+    map->level = kThirdLevel;
+    const std::shared_ptr<Clock> clock(&clock_, [](Clock*) {});
+    health_ = std::make_unique<HealthChecks>(
+        clock, clock, [] {}, Rule::kNone);
+    WorkerThread::Parts parts = Parts();
+    health_->Adopt(map, parts.self);
+    health_->SetLinked(leader_, true);
+    health_->Take(leader_, {.kind = HealthCheck::Kind::kAnswer,
+                            .asked = clock_.Monotonic(),
+                            .clock_asked = clock_.Monotonic(),
+                            .wall_ms = absl::ToUnixMillis(clock_.Now())});
+    bypass_ = std::make_unique<Bypass>(Bypass::Parts{.health = *health_,
+                                                     .transport = transport_,
+                                                     .self = parts.self,
+                                                     .start = 1,
+                                                     .wake = [] {}},
+                                       map);
+    parts.health = health_.get();
+    parts.bypass = bypass_.get();
+    worker_ = std::make_unique<WorkerThread>(std::move(parts), /*seed=*/1);
+    worker_->GainLink(leader_);
+    KeepBusy();
+  }
+  void NoticeHang() {
+    health_->NewStopwatch().Start();
+    while (health_->slowness() != Slowness::kDiskHangs) {
+      clock_.Advance(SlownessCheck::kInterval);
+      health_->Step();
+    }
+  }
+  void EndWorker() {
+    transport_.Release();
+    worker_.reset();
+  }
+
+  std::unique_ptr<HealthChecks> health_;
+  std::unique_ptr<Bypass> bypass_;
+};
+
+// Each allocation of the first rescue fails in turn.
+TEST_F(HangingDiskTest, EachRescuedCallEndsOnceEvenWithoutMemory) {
+  for (long n = 0;; ++n) {
+    StartBusyWorker();
+    int answers = 0;
+    auto late = Call(absl::Seconds(1), "", [&answers] { ++answers; });
+    auto patient = Call(absl::Hours(1), "", [&answers] { ++answers; });
+    NoticeHang();
+    const bool has_failed = WithFailingAllocation(
+        n, [this] { Quietly([this] { worker_->RescueCalls(); }); });
+    worker_->RescueCalls();
+    EXPECT_EQ(answers, bypass_->idle() ? 2 : 1) << n;
+    EXPECT_TRUE(has_failed || !bypass_->idle());
+    bypass_->End();
+    EndWorker();
+    ASSERT_EQ(answers, 2) << n;
+    EXPECT_TRUE(absl::IsUnavailable(late.get().status())) << n;
+    if (!has_failed) break;
+  }
+}
+
+TEST_F(HangingDiskTest, ABypassThatRetiresKeepsItsCallsAndTakesNoNewOne) {
+  StartBusyWorker();
+  NoticeHang();
+  auto earlier = Call(absl::Hours(1));
+  bypass_->Retire();
+  worker_->Retire();
+  EXPECT_TRUE(absl::IsCancelled(Call(absl::Hours(1)).get().status()));
+  EXPECT_FALSE(bypass_->idle());
+
+  transport_.Release();
+  bypass_->SetLinked(leader_, true);
+  bypass_->Step();
+  Message call = transport_.NextCall().message;
+  while (!IsOfBypass(call.call)) call = transport_.NextCall().message;
+  call.body = ClientAnswer{Reply{.number = 1}};
+  bypass_->Receive(leader_, std::move(call));
+  bypass_->Step();
+  EXPECT_TRUE(bypass_->idle());
+  EXPECT_EQ(earlier.get()->number, 1);
+}
 
 // --- Without memory ----------------------------------------------------------
 

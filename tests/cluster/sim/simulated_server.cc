@@ -77,10 +77,7 @@ class SimulatedServer::Streams final : public ResultSink {
       }
       const CallId call = open.front();
       open.pop_front();
-      server_.send_(
-          {.to = 0,
-           .message = {.call = call,
-                       .body = ClientAnswer{std::move(result.reply)}}});
+      server_.AnswerClient(call, std::move(result.reply));
     }
   }
 
@@ -193,13 +190,8 @@ absl::Status SimulatedServer::BeginWorker(size_t index, bool has_links) {
 void SimulatedServer::EndWorker(size_t index) {
   const WorkerOfServer worker = std::exchange(workers_[index], {});
   workers_[index].links = worker.links;
-  for (const auto& [call, partition] : worker.clients) {
-    send_({.to = 0,
-           .message = {.partition = partition,
-                       .epoch = 0,
-                       .call = call,
-                       .body = ClientAnswer{
-                           absl::UnknownError("the disk has failed")}}});
+  for (const auto& [call, deadline] : worker.clients) {
+    AnswerClient(call, absl::UnknownError("the disk has failed"));
   }
   worker.ordered->Fail(absl::UnavailableError("the disk has failed"),
                        absl::UnknownError("the disk has failed"));
@@ -270,7 +262,7 @@ void SimulatedServer::ForwardTurn(size_t index) {
   WorkerOfServer& worker = workers_[index];
   worker.forwarder_links.Add(worker.links);
   Output output;
-  worker.forwarder->Step(world_.now(), std::exchange(worker.inbox, {}),
+  worker.forwarder->Step(world_.now(), TakeInbox(index),
                          std::exchange(worker.links, {}), &output);
   SendRequests(index, output);
   SendAnswers(index, std::move(output.answers));
@@ -299,8 +291,86 @@ void SimulatedServer::SendRequests(size_t index, Output& output) {
 
 void SimulatedServer::SendAnswers(size_t index, std::vector<Outgoing> answers) {
   for (Outgoing& answer : answers) {
-    if (answer.to == 0) workers_[index].clients.erase(answer.message.call);
+    if (answer.to == 0) {
+      if (workers_[index].rescued.erase(answer.message.call) != 0) continue;
+      workers_[index].clients.erase(answer.message.call);
+    }
     send_(std::move(answer));
+  }
+}
+
+void SimulatedServer::AnswerClient(CallId call, absl::StatusOr<Reply> reply) {
+  send_({.to = 0,
+         .message = {.call = call, .body = ClientAnswer{std::move(reply)}}});
+}
+
+// A client has been waiting since its call arrived.
+std::vector<Event> SimulatedServer::TakeInbox(size_t index) {
+  WorkerOfServer& worker = workers_[index];
+  for (Event& event : worker.inbox) {
+    const auto client = worker.clients.find(event.message.call);
+    if (event.from != 0 || client == worker.clients.end()) continue;
+    std::get<ClientCall>(event.message.body).timeout =
+        client->second - world_.now();
+  }
+  return std::exchange(worker.inbox, {});
+}
+
+// Calls that keep their order have no timeout while they wait.
+Time SimulatedServer::stalled_until() const {
+  const bool rescues = options_.has_control && !options_.orders_calls;
+  return std::max({paused_until_, hangs_until_,
+                   rescues ? unnoticed_until_ : slow_disk_.end});
+}
+
+void SimulatedServer::RescueCalls(Bypass& bypass) {
+  const Time now = world_.now();
+  if (!IsOfDisk(health_->slowness())) {
+    if (now < slow_disk_.end) unnoticed_until_ = now + SlownessCheck::kInterval;
+    return;
+  }
+  for (size_t index = 0; index < workers_.size(); ++index) {
+    RescueWaitingCalls(index, bypass);
+    WorkerOfServer& worker = workers_[index];
+    std::vector<CallId> overdue;
+    for (const auto& [call, deadline] : worker.clients) {
+      if (deadline <= now) overdue.push_back(call);
+    }
+    for (const CallId& call : overdue) {
+      worker.clients.erase(call);
+      worker.rescued.insert(call);
+      AnswerClient(call, absl::UnknownError("the disk is too slow"));
+    }
+  }
+}
+
+// A client that gets its answer may call again at once.
+void SimulatedServer::RescueWaitingCalls(size_t index, Bypass& bypass) {
+  WorkerOfServer& worker = workers_[index];
+  std::vector<Message> rescued;
+  for (Event& event : TakeInbox(index)) {
+    const Message& message = event.message;
+    const auto* const call = std::get_if<ClientCall>(&message.body);
+    if (event.from == 0 && worker.clients.contains(message.call) &&
+        (call->timeout <= absl::ZeroDuration() ||
+         bypass.Wants(call->command, message.partition))) {
+      worker.clients.erase(message.call);
+      rescued.push_back(std::move(event.message));
+    } else {
+      worker.inbox.push_back(std::move(event));
+    }
+  }
+  for (Message& message : rescued) {
+    ClientCall& call = std::get<ClientCall>(message.body);
+    OpenCalls::Done done = [this, id = message.call](auto reply) {
+      AnswerClient(id, std::move(reply));
+    };
+    if (call.timeout <= absl::ZeroDuration()) {
+      done(absl::UnavailableError("the disk is too slow"));
+    } else {
+      bypass.Call(message.partition, std::move(call.command), call.timeout,
+                  &done);
+    }
   }
 }
 
@@ -364,20 +434,16 @@ void SimulatedServer::Receive(Event event) {
   WorkerOfServer& worker = workers_[index];
   if (event.from == 0) {
     if (worker.worker == nullptr && worker.forwarder == nullptr) {
-      send_({.to = 0,
-             .message = {.partition = message.partition,
-                         .epoch = message.epoch,
-                         .call = message.call,
-                         .body = ClientAnswer{
-                             absl::UnavailableError("there is no worker")}}});
-      return;
+      return AnswerClient(message.call,
+                          absl::UnavailableError("there is no worker"));
     }
     // A real server makes usual calls meanwhile, too.
     if (options_.orders_calls && worker.worker != nullptr &&
         HasOneServer(*map_) && !world_.random.OneIn(4)) {
       return ReceiveInOrder(std::move(event.message));
     }
-    worker.clients[message.call] = message.partition;
+    worker.clients[message.call] =
+        world_.now() + std::get<ClientCall>(message.body).timeout;
   }
   worker.inbox.push_back(std::move(event));
   WakeAt(index, world_.now());
@@ -450,7 +516,7 @@ void SimulatedServer::BeginTurn(size_t index) {
     SendAnswers(index, std::move(answers));
   };
   // A client that gets an early answer may call again at once.
-  std::vector<Event> events = std::exchange(worker.inbox, {});
+  std::vector<Event> events = TakeInbox(index);
   Output& output = worker.output;
   RunUntilCommit({.worker = *worker.worker,
                   .store = *worker.store,

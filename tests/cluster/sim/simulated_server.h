@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,6 +25,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "src/cluster/calls/timers.h"
+#include "src/cluster/node/bypass.h"
 #include "src/cluster/node/health_checks.h"
 #include "src/cluster/node/node_options.h"
 #include "src/cluster/node/ordered_calls.h"
@@ -135,11 +137,12 @@ class SimulatedServer {
   void Retire();
   bool has_retired() const;
   Time paused_until() const { return paused_until_; }
-  // The end of the last pause of the process, of one of its workers, or of its
-  // disk.
-  Time stalled_until() const {
-    return std::max({paused_until_, hangs_until_, slow_disk_.end});
-  }
+  // The end of the last pause of the process or of one of its workers, or of
+  // the last time when its disk was slow and nothing rescued its calls.
+  Time stalled_until() const;
+  // Does what WorkerThread::RescueCalls does, if the server has noticed that
+  // its disk is slow. Requires: SetHealth was called.
+  void RescueCalls(Bypass& bypass);
   // After a failed write a worker begins again a little later; its clients are
   // told that nobody knows.
   DiskFaults& disk() { return disk_; }
@@ -205,7 +208,8 @@ class SimulatedServer {
     LinkChanges forwarder_links;            // All that the forwarder has seen.
     bool is_interrupted = false;
     uint64_t start = 0;
-    std::map<CallId, PartitionNumber> clients;  // Calls that are not answered.
+    std::map<CallId, Time> clients;  // The deadlines of open calls.
+    std::set<CallId> rescued;        // Their answers are to be dropped.
     std::vector<Event> inbox;
     LinkChanges links;
     Output output;  // Of the present turn.
@@ -225,6 +229,9 @@ class SimulatedServer {
   template <typename Change>
   void ChangeLinks(Change change);
   void ReceiveInOrder(Message call);
+  std::vector<Event> TakeInbox(size_t index);
+  void RescueWaitingCalls(size_t index, Bypass& bypass);
+  void AnswerClient(CallId call, absl::StatusOr<Reply> reply);
   void BeginTurn(size_t index);
   void Commit(size_t index);
   void EndTurn(size_t index);
@@ -260,6 +267,7 @@ class SimulatedServer {
   DiskUse disk_use_;
   Time paused_until_ = absl::ZeroDuration();
   Time hangs_until_ = absl::ZeroDuration();
+  Time unnoticed_until_ = absl::ZeroDuration();  // Its disk was slow.
   absl::Duration pause_before_commit_ = absl::ZeroDuration();
   absl::Duration pause_after_commit_ = absl::ZeroDuration();
 };

@@ -1,6 +1,5 @@
 // SimulatedWatchdog drives the real HealthChecks and Bypass of a server in the
-// loop of the simulator, as Watchdog does in its thread. It does not rescue the
-// calls that a worker already has.
+// loop of the simulator, as Watchdog does in its thread.
 #ifndef LISSOM_TESTS_CLUSTER_SIM_SIMULATED_WATCHDOG_H_
 #define LISSOM_TESTS_CLUSTER_SIM_SIMULATED_WATCHDOG_H_
 
@@ -41,6 +40,7 @@ class SimulatedWatchdog {
  private:
   void Check() {
     health_.Step();
+    server_.RescueCalls(bypass_);
     health_.Send(transport_);
     server_.After(SlownessCheck::kInterval, [this] { Check(); });
   }

@@ -508,14 +508,16 @@ void Simulation::BeginCall(ServerNumber number) {
 }
 
 // A server that was not paused answers when the client's timeout ends, at the
-// latest. It may have to end a turn first.
+// latest. It may have to end a turn first, or wait for its watchdog.
 void Simulation::CheckTime(ServerNumber number, Time begin) {
   constexpr absl::Duration kTurn = absl::Milliseconds(5);
   const absl::Duration time = cluster_.world().now() - begin;
-  if (time <= timeout_ + kTurn ||
-      cluster_.server(number).stalled_until() >= begin) {
+  SimulatedServer& server = cluster_.server(number);
+  const absl::Duration watchdog = server.slow_disk().end >= begin
+                                      ? SlownessCheck::kInterval
+                                      : absl::ZeroDuration();
+  if (time <= timeout_ + kTurn + watchdog || server.stalled_until() >= begin)
     return;
-  }
   cluster_.world().Fail(absl::StrCat("server ", number, " took ",
                                      absl::FormatDuration(time),
                                      " to answer a call"));

@@ -4,8 +4,8 @@
 #
 #   tests/cluster/tasks/upgrade.sh LISSOMD [LISSOMD_OF_AN_EARLIER_RELEASE]
 #
-# One server goes back and forth while --keep-level is set. Then the level rises, and the old
-# program is refused.
+# One server goes back and forth while --keep-level is set, and release 0.3.0 joins the mixed
+# cluster. Then the level rises, and the old program is refused.
 #
 # ctest gives no old program, and the new one with --keep-level stands for it. That tests the
 # manual's commands and the rise of the level, but not that two releases understand each
@@ -51,13 +51,28 @@ has_lines() { (($(wc -l <"$1") >= $2)); }
 await_writes() { await has_lines counts $(($(wc -l <counts) + 2 * writers ** 3)); }
 status_of() { redis-cli -p "710$1" LISSOM STATUS | tr -d ' \n'; }
 has_keys() { [[ $(sed 's/^/GET /' keys | redis-cli -p "710$1") == "$(cut -d: -f2 keys)" ]]; }
-has_counted() { [ "$(redis-cli -p "710$1" GET counter)" -ge "$(sort -n counts | tail -n 1)" ]; }
+
+has_counted() {
+  local highest
+  highest=$(sort -n counts | tail -n 1)
+  [ "$(redis-cli -p "710$1" GET counter)" -ge "$highest" ]
+}
 
 go_back() {  # go_back N
   stop "$1"
   start_old "$1" --servers "$servers"
   await prints OK redis-cli -p "710$1" LISSOM WAIT 1000
   await_writes
+}
+
+join_with_the_old_program() {
+  start_old 5 --join "$host:7101"
+  await prints OK redis-cli -p 7105 LISSOM WAIT 1000
+  await_writes
+  await has_counted 5
+  stop 5
+  start 5
+  await prints OK redis-cli -p 7105 LISSOM WAIT 1000
 }
 
 upgrade_to_a_higher_level() {
@@ -72,6 +87,7 @@ upgrade_to_a_higher_level() {
 
   if ((has_old)); then
     go_back 2
+    if ((old_level > 1)); then join_with_the_old_program; fi
     upgrade 2
     await_writes
   fi
