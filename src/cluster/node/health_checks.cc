@@ -235,12 +235,15 @@ ServerSet HealthChecks::SlowServers() const {
 }
 
 bool HealthChecks::HasFitCopy(PartitionNumber partition) const {
-  const ServerSet slow = SlowServers();
   MutexLock lock(mu_);
   if (map_ == nullptr || !Compares()) return false;
   for (const Replica& replica : map_->partitions[partition].replicas()) {
-    if (linked_.contains(replica.server) && !slow.Contains(replica.server))
+    if (replica.server == self_ || !linked_.contains(replica.server)) continue;
+    const auto notice = notices_.find(replica.server);
+    if (notice == notices_.end() ||
+        notice->second.health.slowness == Slowness::kNone) {
       return true;
+    }
   }
   return false;
 }
