@@ -143,7 +143,11 @@ class Importer {
         static_cast<const ColumnFamilyOptions&>(request_.options);
     options.comparator =
         family.reversed ? ReverseBytewiseComparator() : BytewiseComparator();
-    options.merge_operator = family.merge_rule.StockOperator();
+    const auto copied =
+        std::ranges::find(imported_, family.name, &ImportedFamily::name);
+    if (copied == imported_.end() || !copied->merge_operator.empty()) {
+      options.merge_operator = family.merge_rule.StockOperator();
+    }
     return options;
   }
 
@@ -171,6 +175,21 @@ class Importer {
           InFamily(families_[i].name, CopyFamily(**source, i, *db)));
     }
     LISSOM_RETURN_IF_ERROR(db->Flush());
+    LISSOM_RETURN_IF_ERROR(db->Close());
+    return ForgetUnusedOperators();
+  }
+
+  // Only the copying shows whether a family keeps its operator. One that stayed
+  // in the saved options would rule out expiry.
+  absl::Status ForgetUnusedOperators() const {
+    if (std::ranges::none_of(families_, [this](const SourceFamily& family) {
+          return family.merge_rule.StockOperator() != nullptr &&
+                 OptionsOf(family).merge_operator == nullptr;
+        })) {
+      return absl::OkStatus();
+    }
+    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db,
+                            DB::Open(TargetOptions(), target_.database()));
     return db->Close();
   }
 

@@ -259,6 +259,17 @@ TEST(WideColumnReader, CallsNothingInALayoutThatItDoesNotKnow) {
   EXPECT_FALSE(knows("pppppppppp-"));      // It has no columns.
 }
 
+// ldb records this operator in each family that it writes to.
+TEST_F(ImportTest, AnOperatorThatIsNotReportedIsNotSaved) {
+  MakeSource(
+      {"rocksdb merge_operator={id=stringappend;delimiter=\\:}", "put a 1"});
+  EXPECT_EQ(ImportAnew().value().at(0).merge_operator, "");
+  Options options;
+  options.use_saved_options = true;
+  const std::unique_ptr<DB> db = DB::Open(options, request_.target).value();
+  EXPECT_FALSE(db->Merge("a", "2").ok());
+}
+
 TEST_F(ImportTest, OperandsAreMergedOnlyWithAKnownOperator) {
   MakeSource({"rocksdb own_operator", "merge k 1", "merge k 2"});
   EXPECT_THAT(Refused(), AllOf(HasSubstr("'k'"), HasSubstr("'test.Own'")));
