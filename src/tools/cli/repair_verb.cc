@@ -72,6 +72,7 @@ absl::Status RunRepair(Cli& cli, const RepairFlags& flags) {
   }
   LISSOM_RETURN_IF_ERROR(report.status());
   if (!report->repaired) {
+    LISSOM_RETURN_IF_ERROR(cli.options_damage());
     cli.out().Write("No damage. Nothing was changed.\n");
     return absl::OkStatus();
   }
