@@ -15,6 +15,7 @@
 #include "src/member/restore_member.h"
 #include "src/member/status_page.h"
 #include "src/member/weight.h"
+#include "src/net/sockets/queued_log.h"
 #include "util/fork.h"
 #include "util/guarded.h"
 #include "util/mutex.h"
@@ -55,9 +56,12 @@ absl::StatusOr<MemberOptions> MemberOptionsOf(const ClusterOptions& options,
   if (db.clock != nullptr) member.clock = db.clock;
   if (db.file_system == nullptr) db.file_system = FileSystem::Posix();
   if (member.log == nullptr) {
-    member.log =
+    db.info_log =
         std::make_shared<DirectoryLog>(path, db.file_system, member.clock);
-    db.info_log = member.log;
+    member.log = std::make_shared<net::QueuedLog>(
+        [file = db.info_log](const net::QueuedLog::Line& line) {
+          file->Log(line.level, line.text);
+        });
   }
   return member;
 }

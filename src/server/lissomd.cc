@@ -13,9 +13,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "lissom/clock.h"
+#include "absl/time/time.h"
 #include "lissom/logger.h"
 #include "lissom/version.h"
+#include "src/net/sockets/queued_log.h"
 #include "src/server/lissomd_options.h"
 #include "src/server/lissomd_server.h"
 #include "src/server/process.h"
@@ -42,17 +43,14 @@ ExitCode ExitCodeOf(const absl::Status& status) {
 }
 
 // Starts each line with the time in UTC, like the database's own log.
-class StderrLog final : public Logger {
- public:
-  void Log(LogLevel level, std::string_view line) override {
-    constexpr char kLetters[] = {'I', 'W', 'E'};
-    const std::string time = absl::FormatTime(
-        "%E4Y-%m-%dT%H:%M:%E6SZ", Clock::System()->Now(), absl::UTCTimeZone());
-    std::fprintf(stderr, "%s %c %s\n", time.c_str(),
-                 kLetters[static_cast<size_t>(level)],
-                 PrintableText(line).c_str());
-  }
-};
+void WriteToStderr(const net::QueuedLog::Line& line) {
+  constexpr char kLetters[] = {'I', 'W', 'E'};
+  const std::string time = absl::FormatTime("%E4Y-%m-%dT%H:%M:%E6SZ", line.time,
+                                            absl::UTCTimeZone());
+  std::fprintf(stderr, "%s %c %s\n", time.c_str(),
+               kLetters[static_cast<size_t>(line.level)],
+               PrintableText(line.text).c_str());
+}
 
 // Blocks the signals that end the server, in this thread and in all threads
 // that it starts, so that sigwait receives them.
@@ -95,7 +93,7 @@ absl::Status Serve(LissomdOptions options) {
   const sigset_t signals = HoldSignals();
   IgnoreWriteSignals();
   RaiseFileLimit();
-  const auto log = std::make_shared<StderrLog>();
+  const auto log = std::make_shared<net::QueuedLog>(WriteToStderr);
   // Ends the wait below.
   options.member.on_failure = [] { kill(getpid(), SIGTERM); };
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<LissomdServer> server,

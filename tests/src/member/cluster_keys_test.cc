@@ -2,6 +2,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <future>
 #include <limits>
 #include <memory>
 #include <stdexcept>
@@ -12,6 +13,7 @@
 
 #include "gtest/gtest.h"
 #include "lissom/cluster.h"
+#include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "src/member/key_operations.h"
 #include "tests/src/member/await.h"
@@ -162,6 +164,28 @@ TEST(ClusterKeys, EachCallbackIsCalledOnceAlsoAtClose) {
     EXPECT_TRUE(cluster->Close().ok());
     EXPECT_EQ(calls, 1 + 120 * (round + 1));
   }
+}
+
+// The log names a large key.
+TEST(ClusterKeys, ACallDoesNotWaitForALogThatHangs) {
+  const auto files = std::make_shared<FaultInjectionFileSystem>(
+      std::make_shared<MemoryFileSystem>());
+  ClusterOptions options;
+  options.address = "127.0.0.1:0";
+  options.db.file_system = files;
+  const std::unique_ptr<Cluster> cluster =
+      Cluster::Open(options, "/db").value();
+  ASSERT_EQ(cluster->WaitUntilReady(kDeadline), absl::OkStatus());
+  std::promise<void> thaw;
+  const uint64_t fault =
+      files->Arm({.op = FileOp::kAppend,
+                  .kind = IoContext::Kind::kInfoLog,
+                  .on_hit = [thawed = thaw.get_future().share()](
+                                const std::string&) { thawed.wait(); }});
+  EXPECT_EQ(cluster->Put("k", std::string(size_t{2} << 20, 'v'), kPatient),
+            absl::OkStatus());
+  EXPECT_TRUE(Await([&] { return files->hits(fault) == 1; }));
+  thaw.set_value();
 }
 
 }  // namespace

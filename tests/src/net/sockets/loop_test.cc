@@ -1,5 +1,5 @@
 // What must go on when memory runs out in the loop. What connections do is in
-// the tests of the links.
+// the tests of the links. Also tests queued_log.h, which keeps a loop going.
 #include "src/net/sockets/loop.h"
 
 #include <sys/syscall.h>
@@ -17,6 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "src/net/sockets/port.h"
+#include "src/net/sockets/queued_log.h"
 #include "tests/src/net/links/raw_peer.h"
 #include "tests/support/allocation_counter.h"
 
@@ -131,6 +132,26 @@ TEST_F(LoopTest, APortGoesOnQuietlyAfterAConnectionThatWasReset) {
   EXPECT_EQ(g_aborted_accepts, 0);
 }
 #endif
+
+TEST(QueuedLog, KeepsTheFirstLinesWhileTheLogHangsAndCountsTheOthers) {
+  const std::string large(QueuedLog::kMaxBytes, 'x');
+  std::vector<std::string> lines;
+  std::promise<void> thaw;
+  {
+    QueuedLog log([&lines, thawed = thaw.get_future().share()](
+                      const QueuedLog::Line& line) {
+      thawed.wait();
+      lines.push_back(line.text.substr(0, 50));
+    });
+    log.Log(LogLevel::kInfo, "first");
+    log.Log(LogLevel::kInfo, large);
+    for (int i = 0; i < 3; ++i) log.Log(LogLevel::kInfo, "dropped");
+    thaw.set_value();
+  }
+  const std::vector<std::string> expected = {
+      "first", large.substr(0, 50), "the log was too slow; lines dropped: 3"};
+  EXPECT_EQ(lines, expected);
+}
 
 }  // namespace
 }  // namespace lissom::net::loop_test
