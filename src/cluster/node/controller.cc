@@ -27,6 +27,14 @@ std::vector<Server> OthersOf(const Map& map, ServerNumber self) {
   return others;
 }
 
+// The control thread waits for such a disk, so it could not even end an
+// operator's request at its timeout.
+absl::Status CheckDiskAnswers(const HealthChecks& health) {
+  if (health.slowness() != Slowness::kDiskHangs) return absl::OkStatus();
+  return absl::UnavailableError(
+      "the disk of this server hangs: ask another server");
+}
+
 }  // namespace
 
 Controller::Controller(Parts parts)
@@ -622,6 +630,9 @@ void Controller::NoteNewerMap(ServerNumber server, uint64_t version) {
 // If this server refuses writes, Step would not even begin the run.
 void Controller::Sweep(absl::Duration timeout, Sweeps::Done done) {
   if (!ready()) return done(NotReadyError());
+  if (absl::Status disk = CheckDiskAnswers(health_); !disk.ok()) {
+    return done(std::move(disk));
+  }
   if (const std::string why = DescribeRefusedWrites(); !why.empty()) {
     return done(absl::UnavailableError("there is no sweep while " + why));
   }
@@ -630,6 +641,9 @@ void Controller::Sweep(absl::Duration timeout, Sweeps::Done done) {
 
 // A server that refuses writes can write no part, and cannot store the pause.
 void Controller::Backup(const BackupRequest& request, Backups::Done done) {
+  if (absl::Status disk = CheckDiskAnswers(health_); !disk.ok()) {
+    return done(std::move(disk));
+  }
   const std::shared_ptr<const Map> now = map();
   std::vector<ServerNumber> absent = DownServers();
   const std::vector<ServerReport> reports = Reports();
@@ -654,6 +668,7 @@ void Controller::Backup(const BackupRequest& request, Backups::Done done) {
 }
 
 absl::Status Controller::CheckChange(const MapChange& change) const {
+  LISSOM_RETURN_IF_ERROR(CheckDiskAnswers(health_));
   MutexLock lock(mu_);
   return standing_->CheckChange(change, options_.clock->Monotonic());
 }
