@@ -18,8 +18,8 @@ from typing import Callable, Iterator
 
 
 class Client:
-    def __init__(self, port: int) -> None:
-        self.socket = socket.create_connection(("127.0.0.1", port))
+    def __init__(self, port: int, host: str = "127.0.0.1") -> None:
+        self.socket = socket.create_connection((host, port))
         self.replies = self.socket.makefile("rb")
 
     def send(self, lines: list[str]) -> None:
@@ -186,6 +186,7 @@ def flush() -> None:
         server.measure("DBSIZE after it", lambda: server.client.ask("DBSIZE"))
 
 
-for part in commands, pipelines, neighbour, memory, flush:
-    if part.__name__ in sys.argv[2:] or len(sys.argv) == 2:
-        part()
+if __name__ == "__main__":
+    for part in commands, pipelines, neighbour, memory, flush:
+        if part.__name__ in sys.argv[2:] or len(sys.argv) == 2:
+            part()
