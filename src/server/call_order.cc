@@ -19,11 +19,24 @@ bool FitInOneRequest(const cluster::Command& a, const cluster::Command& b) {
          a.any_replica == b.any_replica && a.value[0] == b.value[0];
 }
 
+bool MayTakeSlot(const cluster::Command& call, const CallOrder::Rules& rules) {
+  return rules.slots != nullptr && rules.slots->has_free() &&
+         (rules.large_keys == nullptr ||
+          rules.large_keys->SizeOf(call.database, call.key) == 0);
+}
+
 }  // namespace
 
 bool IsTimeoutOfCall(const absl::Status& status) {
   return absl::IsUnknown(status) || absl::IsUnavailable(status) ||
          absl::IsDeadlineExceeded(status);
+}
+
+size_t ValueBytesOf(const CallResult& result) {
+  if (!result.ok()) return 0;
+  size_t bytes = result->value.has_value() ? result->value->size() : 0;
+  for (const std::string& value : result->values) bytes += value.size();
+  return bytes;
 }
 
 absl::Status FailureBehind(const absl::Status& status) {
@@ -69,33 +82,37 @@ void CallOrder::Dispatch(const Rules& rules,
   size_t kept = 0;
   for (const uint64_t key_hash : unsent_) {
     KeyQueue& queue = queues_[key_hash];
-    if (AwaitsEarlierCalls(queue, rules.large_keys)) {
-      unsent_[kept++] = key_hash;
-    } else {
+    if (ChooseSteps(queue, rules)) {
       Send(queue, calls);
+    } else {
+      unsent_[kept++] = key_hash;
     }
   }
   unsent_.resize(kept);
 }
 
-// It looks at the whole queue, because a read may be merged with a write.
-bool CallOrder::AwaitsEarlierCalls(const KeyQueue& queue,
-                                   const cluster::LargeKeys* large_keys) {
-  const cluster::Command& first = steps_[queue.first].command;
-  if (queue.first == steps_.first() || large_keys == nullptr ||
-      large_keys->SizeOf(first.database, first.key) == 0) {
-    return false;
-  }
+// A read that is merged with a write cannot be made again either. So without a
+// slot they travel one after the other.
+bool CallOrder::ChooseSteps(KeyQueue& queue, const Rules& rules) {
+  const bool is_oldest = queue.first == steps_.first();
+  if (queue.has_lacked_room && !is_oldest) return false;
+  const Step& first = steps_[queue.first];
   bool writes = false;
   bool returns_values = false;
-  uint64_t number = queue.first;
-  for (size_t i = 0; i < queue.size; ++i) {
-    const Step& step = steps_[number];
-    writes = writes || !step.command.only_reads();
-    returns_values = returns_values || step.returns_values;
-    number = step.next;
+  for (const Step* step = &first;; step = &steps_[step->next]) {
+    if (step != &first &&
+        (!step->may_merge || !FitInOneRequest(first.command, step->command))) {
+      break;
+    }
+    writes = writes || !step->command.only_reads();
+    returns_values = returns_values || step->returns_values;
+    if (writes && returns_values && !is_oldest && queue.slot == nullptr) {
+      if (!MayTakeSlot(first.command, rules)) break;
+      queue.slot = rules.slots->Take();
+    }
+    if (++queue.sent == queue.size || !first.may_merge) break;
   }
-  return writes && returns_values;
+  return queue.sent > 0;
 }
 
 bool CallOrder::Enqueue(uint64_t number) {
@@ -124,14 +141,6 @@ bool CallOrder::Enqueue(uint64_t number) {
 // all of them.
 void CallOrder::Send(KeyQueue& queue, std::vector<cluster::TaggedCall>* calls) {
   Step& first = steps_[queue.first];
-  queue.sent = 1;
-  for (const Step* step = &first; first.may_merge && queue.sent < queue.size;
-       ++queue.sent) {
-    step = &steps_[step->next];
-    if (!step->may_merge || !FitInOneRequest(first.command, step->command)) {
-      break;
-    }
-  }
   cluster::TaggedCall& call = calls->emplace_back();
   call.tag = {.stream = stream_, .number = queue.first};
   call.timeout = timeout_;
@@ -178,12 +187,15 @@ void CallOrder::TakeOfKey(uint64_t key_hash, CallResult& result,
                           HasRoom has_room, Deliver deliver) {
   const auto found = queues_.find(key_hash);
   KeyQueue& queue = found->second;
+  const size_t bytes = ValueBytesOf(result);
+  queue.slot = nullptr;
+  queue.has_lacked_room = queue.may_repeat &&
+                          bytes > queue.sent * kValueBytes &&
+                          !has_room(steps_[queue.first].origin, bytes);
   if (!result.ok()) {
     TakeFailure(queue, result.status(), deliver);
-  } else if (queue.may_repeat && result->value.has_value() &&
-             result->value->size() > queue.sent * kValueBytes &&
-             !has_room(steps_[queue.first].origin)) {
-    result->value.reset();  // It is read again.
+  } else if (queue.has_lacked_room) {
+    result = cluster::Reply();  // It is read again.
   } else if (queue.sent == 1) {
     Finish(Dequeue(queue), std::move(result), deliver);
   } else {

@@ -11,10 +11,11 @@
 // Then a command also waits for all earlier commands on other keys.
 //
 // Nobody knows the size of a reply beforehand. So a read whose reply finds no
-// room is made again later. On a server that is alone, later calls could have
-// changed its key by then, so they come back instead (TaggedCall). A write
-// cannot be made again. If it returns values of a key that is known to be
-// large, it waits until all earlier calls have their results.
+// room is made again when all earlier calls have their results. On a server
+// that is alone, later calls could have changed its key by then, so they come
+// back instead (TaggedCall). A write cannot be made again. If it returns
+// values, it waits for all earlier calls, too, unless it gets one of the
+// ReplySlots. A key that is known to be large gets none.
 //
 // Threads: thread-compatible.
 #ifndef LISSOM_SRC_SERVER_CALL_ORDER_H_
@@ -31,6 +32,7 @@
 #include "src/cluster/node/key_access.h"
 #include "src/cluster/wire/message.h"
 #include "src/server/key_calls.h"
+#include "src/server/reply_slots.h"
 #include "src/server/ring.h"
 
 namespace lissom::server {
@@ -39,6 +41,8 @@ namespace lissom::server {
 absl::Status FailureBehind(const absl::Status& status);
 // Whether a call with this result has waited in vain for other servers.
 bool IsTimeoutOfCall(const absl::Status& status);
+// The bytes of its values, siblings included.
+size_t ValueBytesOf(const CallResult& result);
 
 class CallOrder {
  public:
@@ -53,10 +57,11 @@ class CallOrder {
     bool alone = false;  // KeyAccess::Mode::alone.
     bool strict = false;
     const cluster::LargeKeys* large_keys = nullptr;
+    ReplySlots* slots = nullptr;  // Null: none may be taken now.
   };
   // It must not call this object.
   using Deliver = absl::FunctionRef<void(const Origin&, CallResult&)>;
-  using HasRoom = absl::FunctionRef<bool(const Origin&)>;  // For its reply.
+  using HasRoom = absl::FunctionRef<bool(const Origin&, size_t reply_bytes)>;
 
   CallOrder(uint64_t stream, absl::Duration timeout)
       : stream_(stream), timeout_(timeout) {}
@@ -95,13 +100,15 @@ class CallOrder {
     uint64_t last = 0;
     size_t size = 0;
     size_t sent = 0;  // So many of its first steps are under way, as one call.
-    bool may_repeat = false;  // That only reads, and the steps keep it.
+    bool may_repeat = false;       // That only reads, and the steps keep it.
+    bool has_lacked_room = false;  // For the last reply.
+    ReplySlots::Slot slot = nullptr;
   };
 
   // Returns false if the step has to wait for other keys.
   bool Enqueue(uint64_t number);
-  bool AwaitsEarlierCalls(const KeyQueue& queue,
-                          const cluster::LargeKeys* large_keys);
+  // Sets `sent`, and takes a slot if need be. Returns false if it has to wait.
+  bool ChooseSteps(KeyQueue& queue, const Rules& rules);
   void Send(KeyQueue& queue, std::vector<cluster::TaggedCall>* calls);
   void TakeOfKey(uint64_t key_hash, CallResult& result, HasRoom has_room,
                  Deliver deliver);

@@ -83,10 +83,13 @@ void Conversation::Read(std::string_view* input) {
   }
   is_paused_ = !order_.empty() && IsBehind();
   if (!is_paused_) {
+    const bool has_room =
+        !replies_.is_over_own_limit() && !replies_.is_over_common_limit();
     order_.Dispatch(
         {.alone = mode_.alone,
          .strict = server_.order_by_connection || mode_.is_only_server,
-         .large_keys = deps_.keys.large_keys()},
+         .large_keys = deps_.keys.large_keys(),
+         .slots = has_room ? &deps_.slots : nullptr},
         &deps_.calls);
   }
   if (late_ != nullptr && entries_.size() == 1) BeginLateReply();
@@ -238,9 +241,10 @@ void Conversation::Finish(cluster::TaggedResult result) {
     awaits_late_reply_ = false;
     return Complete(entries_.front(), *std::move(result.reply->value));
   }
-  const auto has_room = [this](const CallOrder::Origin& origin) {
-    return !replies_.is_full() ||
-           (origin.command == entries_.first() && !replies_.has_output());
+  // Only the reply of the oldest command may exceed the limits.
+  const auto has_room = [this](const CallOrder::Origin& origin, size_t bytes) {
+    return origin.command == entries_.first() ? !IsBehind()
+                                              : !replies_.is_full(bytes);
   };
   order_.Take(result, has_room,
               [this](const CallOrder::Origin& origin, CallResult& reply) {
@@ -256,8 +260,8 @@ void Conversation::TakeResult(const CallOrder::Origin& origin,
       absl::IsUnknown(result.status())) {
     late_ = FailedLateReply(FailureBehind(result.status()));
   }
-  recent_reply_bytes_ =
-      std::max(recent_reply_bytes_ / 2, has_value ? result->value->size() : 0);
+  const size_t bytes = ValueBytesOf(result);
+  recent_reply_bytes_ = std::max(recent_reply_bytes_ / 2, bytes);
   if (entry.calls == nullptr && has_value) {
     return Complete(entry, *std::move(result->value));
   }
@@ -269,12 +273,17 @@ void Conversation::TakeResult(const CallOrder::Origin& origin,
                                 : result.status()));
     return Complete(entry, std::move(reply));
   }
+  if (origin.command != entries_.first()) {
+    replies_.Count(bytes);
+    entry.counted_bytes += bytes;
+  }
   entry.calls->Take(origin.index, std::move(result));
   if (origin.command + 1 == entries_.next()) {
     makes_calls_ = entry.made < entry.calls->size();
   }
   if (++entry.taken < entry.calls->size()) return;
   std::exchange(entry.calls, nullptr)->Write(out);
+  replies_.Uncount(std::exchange(entry.counted_bytes, 0));
   Complete(entry, std::move(reply));
 }
 

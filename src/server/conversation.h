@@ -16,8 +16,8 @@
 // the ReplyBuffer is full. A call counts with the size of recent replies, and
 // with at least 16 KiB for each value that it may return. Reads whose replies
 // turn out larger wait for room (CallOrder). So the limits can be exceeded by
-// one command and one reply, and in a cluster by up to 64 values of keys that
-// were not known to be large.
+// one command and one reply of each client, and in a cluster by one reply for
+// each of the ReplySlots. None of these is taken while a limit is reached.
 //
 // While the server has many commands under way, each client may have only a
 // few. So none waits at a worker until it times out.
@@ -45,6 +45,7 @@
 #include "src/server/command_meter.h"
 #include "src/server/commands.h"
 #include "src/server/reply_buffer.h"
+#include "src/server/reply_slots.h"
 #include "src/server/ring.h"
 
 namespace lissom::server {
@@ -66,6 +67,7 @@ class Conversation {
     std::vector<cluster::TaggedCall> calls = {};
     size_t reply_bytes = 0;  // Of all ReplyBuffers.
     size_t commands_under_way = 0;
+    ReplySlots slots = ReplySlots(commands.facts().client_buffer);
   };
 
   // `session` outlives the calls of its functions.
@@ -116,6 +118,7 @@ class Conversation {
     std::unique_ptr<KeyCalls> calls = nullptr;
     size_t made = 0;  // Of `calls`.
     size_t taken = 0;
+    size_t counted_bytes = 0;  // Of their results, in replies_.
   };
 
   // Whether the client must take replies before more are made.

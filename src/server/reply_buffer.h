@@ -32,6 +32,10 @@ class ReplyBuffer {
     bytes_ += bytes;
     total_ += bytes;
   }
+  void Uncount(size_t bytes) {
+    bytes_ -= bytes;
+    total_ -= bytes;
+  }
   // Returns the string to which the next reply is to be appended.
   std::string& end() {
     if (end_.size() >= kPieceBytes) pieces_.push_back(std::exchange(end_, {}));
@@ -60,8 +64,7 @@ class ReplyBuffer {
   }
   // The memory of `buffer`, which is empty, may be used again.
   void Sent(std::string buffer) {
-    bytes_ -= sending_;
-    total_ -= std::exchange(sending_, 0);
+    Uncount(std::exchange(sending_, 0));
     if (end_.empty() && buffer.capacity() <= kKeptBytes) end_.swap(buffer);
   }
 
@@ -73,12 +76,17 @@ class ReplyBuffer {
   bool has_output() const {
     return sending_ != 0 || !pieces_.empty() || !end_.empty();
   }
-  bool is_over_own_limit() const {
-    return bytes_ >= limit_ || (is_restricted_ && bytes_ >= kOwnBytes);
+  // These say how it would be with `more` bytes.
+  bool is_over_own_limit(size_t more = 0) const {
+    return bytes_ + more >= limit_ ||
+           (is_restricted_ && bytes_ + more >= kOwnBytes);
   }
-  bool is_full() const {
-    return is_over_own_limit() ||
-           (bytes_ >= kOwnBytes && total_ / kTotalFactor >= limit_);
+  bool is_over_common_limit(size_t more = 0) const {
+    return (total_ + more) / kTotalFactor >= limit_;
+  }
+  bool is_full(size_t more = 0) const {
+    return is_over_own_limit(more) ||
+           (bytes_ + more >= kOwnBytes && is_over_common_limit(more));
   }
 
  private:

@@ -118,12 +118,20 @@ bool TransactionPlan::writes() const {
 
 size_t TransactionPlan::CountValues(size_t index) const {
   constexpr size_t kManyValues = 1000;
+  constexpr size_t kSmallRepliesInValue = 32;
   size_t values = 0;
+  size_t small_replies = 0;
   for (const size_t number : batches_[index].steps) {
     const Step& step = steps_[number];
-    values += MayRepeatValues(step.command->name, step.args) ? kManyValues : 1;
+    const CommandInfo* const info = FindCommand(step.command->name);
+    if (info != nullptr && !MayReturnValues(*info, step.args)) {
+      ++small_replies;
+    } else {
+      values +=
+          MayRepeatValues(step.command->name, step.args) ? kManyValues : 1;
+    }
   }
-  return values;
+  return values + small_replies / kSmallRepliesInValue;
 }
 
 cluster::Command TransactionPlan::Make(size_t index) {

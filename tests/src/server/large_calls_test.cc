@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_replace.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/src/server/fake_cluster.h"
@@ -133,6 +134,8 @@ TEST_F(LargeCallsTest, ASilentKeyHoldsUpOthersOnlyForThePlainTimeout) {
 
 TEST_F(LargeCallsTest, WritesThatReturnLargeValuesGoOneAtATime) {
   for (const char* const key : {"a", "b"}) SetSize(key, 1'000'000);
+  ReplySlots slots(0);
+  const CallOrder::Rules rules = {.large_keys = &sizes_, .slots = &slots};
   CallOrder order(1, absl::Seconds(2));
   uint64_t number = 0;
   for (const char* const key : {"a", "b", "small"}) {
@@ -141,13 +144,14 @@ TEST_F(LargeCallsTest, WritesThatReturnLargeValuesGoOneAtATime) {
               CallOrder::kValueBytes, /*may_merge=*/false);
   }
   std::vector<TaggedCall> calls;
-  order.Dispatch({.large_keys = &sizes_}, &calls);
+  order.Dispatch(rules, &calls);
   ASSERT_THAT(calls, SizeIs(2));
   EXPECT_EQ(calls[1].command.key, "small");
   cluster::TaggedResult result = {.tag = calls[0].tag, .reply = Reply()};
   order.Take(
-      result, [](const auto&) { return true; }, [](const auto&, auto&) {});
-  order.Dispatch({.large_keys = &sizes_}, &calls);
+      result, [](const auto&, size_t) { return true; },
+      [](const auto&, auto&) {});
+  order.Dispatch(rules, &calls);
   EXPECT_EQ(calls.at(2).command.key, "b");
 }
 
@@ -179,6 +183,123 @@ TEST(Backpressure, RepliesThatFindNoRoomAreReadAgain) {
   client.Say(gets);
   EXPECT_LT(client.conversation().replies().bytes(), 2 * kBytes);
   EXPECT_TRUE(client.Hear() == expected);
+}
+
+// A cluster that knows no key to be large, and clients that do not read.
+class UnreadRepliesTest : public testing::Test {
+ protected:
+  static constexpr size_t kBuffer = 100'000;
+  static constexpr size_t kValue = 200'000;
+  static constexpr size_t kReply = kValue + 100;
+
+  static ServerFacts Facts() {
+    ServerFacts facts;
+    facts.client_buffer = kBuffer;
+    return facts;
+  }
+  // Its replies have been small, so it may have as many calls as any client.
+  TestConnection& NewClient() {
+    TestConnection& client = clients_.emplace_back(writer_.server());
+    for (int i = 0; i < 8; ++i) client.AskLine("get absent");
+    return client;
+  }
+  // Returns `form` for each of 60 new keys, which take the place of "$0".
+  std::string Pipeline(const std::string& form, size_t bytes = kValue) {
+    std::string input;
+    for (int i = 0; i < 60; ++i) {
+      const std::string key = std::to_string(++keys_);
+      writer_.Ask({"set", key, std::string(bytes, 'v')});
+      input += absl::StrReplaceAll(form, {{"$0", key}, {";", "\r\n"}});
+    }
+    return input;
+  }
+  FakeCluster& cluster() { return writer_.cluster(); }
+  size_t unread_bytes() { return writer_.server()->deps().reply_bytes; }
+
+  TestConnection writer_{Facts()};
+  std::list<TestConnection> clients_;
+  int keys_ = 0;
+};
+
+TEST_F(UnreadRepliesTest, WritesThatReturnValuesHaveOneLimitForAllClients) {
+  constexpr size_t kClients = 5;
+  for (const char* const form :
+       {"getdel $0;", "get $0;del $0;", "multi;getset $0 x;exec;"}) {
+    std::vector<std::string> inputs;
+    for (size_t i = 0; i < kClients; ++i) {
+      NewClient();
+      inputs.push_back(Pipeline(form));
+    }
+    cluster().Hold();
+    size_t next = 0;
+    for (TestConnection& client : clients_) client.Say(inputs[next++]);
+    cluster().Hold(false);
+    cluster().AnswerWaiting();
+    for (TestConnection& client : clients_) client.Say("");
+    EXPECT_LT(unread_bytes(), 4 * kBuffer + (64 + kClients) * kReply) << form;
+    for (TestConnection& client : clients_) {
+      EXPECT_EQ(client.Hear().size() / kValue, 60U) << form;
+    }
+    EXPECT_EQ(unread_bytes(), 0U);
+    clients_.clear();
+  }
+}
+
+TEST_F(UnreadRepliesTest, ClientsThatComeLaterAddOneReplyEach) {
+  NewClient().Say(Pipeline("getdel $0;"));
+  const size_t before = unread_bytes();
+  NewClient().Say(Pipeline("getdel $0;"));
+  EXPECT_LT(unread_bytes(), before + kReply);
+}
+
+TEST_F(UnreadRepliesTest, SmallValuesStillTravelTogether) {
+  const std::string writes = Pipeline("getdel $0;", 1);
+  const std::string others = Pipeline("get $0;multi;incr n$0;exec;", 1);
+  for (int round = 0; round < 3; ++round) {
+    for (int i = 0; i < 4; ++i) NewClient();
+    cluster().Hold();
+    for (TestConnection& client : clients_) {
+      const size_t before = cluster().calls();
+      const bool is_first = &client == &clients_.front();
+      client.Say(is_first ? writes : others);
+      EXPECT_GE(cluster().calls() - before, is_first ? 60U : 100U);
+    }
+    clients_.clear();  // This frees their slots.
+    cluster().Hold(false);
+  }
+}
+
+// The first command stays under way, so the others cannot be sent.
+TEST_F(UnreadRepliesTest, RepliesBehindASlowCommandStayWithinTheBuffer) {
+  for (const char* const form : {"get $0;", "mget $0 slow;"}) {
+    TestConnection& client = NewClient();
+    const std::string input = "get slow\r\n" + Pipeline(form, kBuffer / 3);
+    cluster().Hold();
+    client.Say(input);
+    const size_t made = cluster().calls();
+    while (cluster().waiting().size() > 1) cluster().AnswerOne(1);
+    client.Say("");
+    EXPECT_GT(unread_bytes(), kBuffer / 2) << form;
+    EXPECT_LT(unread_bytes(), kBuffer) << form;
+    EXPECT_LT(cluster().calls() - made, 5U) << form;
+    cluster().Hold(false);
+    cluster().AnswerWaiting();
+    EXPECT_EQ(client.Hear().size() / (kBuffer / 3), 60U) << form;
+    EXPECT_EQ(unread_bytes(), 0U);
+  }
+}
+
+TEST_F(UnreadRepliesTest, SiblingsCountAsAPartOfTheReply) {
+  TestConnection& client = NewClient();
+  client.AskLine("select 1");
+  writer_.AskLine("select 1");
+  const std::string input = Pipeline("lissom get $0;");
+  for (int key = 1; key <= keys_; ++key) {
+    writer_.Ask({"lissom", "set", std::to_string(key), "new", "context", ""});
+  }
+  client.Say(input);
+  EXPECT_LT(unread_bytes(), kBuffer + kReply);
+  EXPECT_EQ(client.Hear().size() / kValue, 60U);
 }
 
 TEST(Backpressure, ABusyServerReadsFewCommandsOfEachClient) {
