@@ -5,6 +5,8 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/status/status.h"
+#include "src/server/large_calls.h"
+#include "src/server/shared_watches.h"
 #include "util/background_thread.h"
 #include "util/guarded.h"
 
@@ -31,8 +33,16 @@ class SinkOfOneCall final : public cluster::ResultSink {
 void LateWork::Start(ServerFacts* facts) {
   const std::shared_ptr<LateWork> self = shared_from_this();
   facts->has_second_level = [self] { return self->HasSecondLevel(); };
-  facts->call = [self](cluster::Command command, absl::Duration timeout,
-                       std::function<void(CallResult)> done) {
+  const auto call = [self](cluster::Command command, absl::Duration timeout,
+                           SharedWatches::Done done) {
+    self->Call(std::move(command), timeout, std::move(done));
+  };
+  facts->call = [self, watches = std::make_shared<SharedWatches>(call)](
+                    cluster::Command command, absl::Duration timeout,
+                    SharedWatches::Done done) {
+    if (command.watches && self->IsLarge(command)) {
+      return watches->Fetch(command, timeout, std::move(done));
+    }
     self->Call(std::move(command), timeout, std::move(done));
   };
   facts->compute = [self](std::function<void()> task) {
@@ -76,6 +86,11 @@ void LateWork::Call(cluster::Command command, absl::Duration timeout,
     if (--callers_ == 0 && stopped_) changed_.SignalAll();
   };
   keys_.CallAll(std::move(calls), sink);
+}
+
+bool LateWork::IsLarge(const cluster::Command& command) {
+  MutexLock lock(mu_);
+  return !stopped_ && LargeBytesOf(command, keys_.large_keys()) != 0;
 }
 
 bool LateWork::HasSecondLevel() {

@@ -32,6 +32,7 @@ class LateWork : public std::enable_shared_from_this<LateWork> {
  private:
   void Call(cluster::Command command, absl::Duration timeout,
             std::function<void(CallResult)> done);
+  bool IsLarge(const cluster::Command& command);
   bool HasSecondLevel();
   void Compute(std::function<void()> task);
   void Run();

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <list>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "absl/strings/str_replace.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "src/server/shared_watches.h"
 #include "tests/src/server/fake_cluster.h"
 #include "util/manual_clock.h"
 
@@ -165,6 +167,29 @@ TEST_F(LargeCallsTest, TheLargestKeysAreNamedOnce) {
   SetSize("k\n100", 0);
   EXPECT_EQ(sizes_.Largest()[0].bytes, size_t{99} << 20);
   EXPECT_EQ(sizes_.SizeOf(cluster::Database::kStrong, "k\n100"), 0U);
+}
+
+TEST(SharedWatches, ClientsThatComeDuringAFetchShareTheNextOne) {
+  std::list<SharedWatches::Done> calls;
+  const auto watches = std::make_shared<SharedWatches>(
+      [&](const cluster::Command&, absl::Duration, SharedWatches::Done done) {
+        calls.push_back(std::move(done));
+      });
+  std::string tokens;
+  const auto watch = [&] {
+    watches->Fetch(
+        {.key = "k", .value = ""}, absl::Seconds(2),
+        [&](const CallResult& result) { tokens += result->context; });
+  };
+  for (int i = 0; i < 4; ++i) watch();
+  ASSERT_THAT(calls, SizeIs(1));
+  calls.back()(Reply{.context = "1"});
+  ASSERT_THAT(calls, SizeIs(2));
+  calls.back()(Reply{.context = "2"});
+  EXPECT_EQ(tokens, "1222");
+  EXPECT_THAT(calls, SizeIs(2));
+  watch();
+  EXPECT_THAT(calls, SizeIs(3));
 }
 
 TEST(Backpressure, RepliesThatFindNoRoomAreReadAgain) {

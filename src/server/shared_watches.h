@@ -1,0 +1,90 @@
+// SharedWatches makes the fetches of WATCH on large keys, each of which reads
+// the whole value. A key has one under way. The clients that come meanwhile
+// share the next one, so a token is never older than the WATCH that gets it.
+//
+// Threads: thread-safe.
+#ifndef LISSOM_SRC_SERVER_SHARED_WATCHES_H_
+#define LISSOM_SRC_SERVER_SHARED_WATCHES_H_
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "src/cluster/wire/message.h"
+#include "src/server/key_calls.h"
+#include "util/guarded.h"
+#include "util/mutex.h"
+
+namespace lissom::server {
+
+class SharedWatches : public std::enable_shared_from_this<SharedWatches> {
+ public:
+  using Done = std::function<void(CallResult)>;
+  using Call = std::function<void(cluster::Command, absl::Duration, Done)>;
+
+  explicit SharedWatches(Call call) : call_(std::move(call)) {}
+
+  // The result has no value. If memory runs out, `done` may be dropped.
+  void Fetch(const cluster::Command& fetch, absl::Duration timeout, Done done) {
+    Group group;
+    group.push_back(std::move(done));
+    Queues::iterator queue;
+    {
+      MutexLock lock(mu_);
+      const auto [it, is_new] =
+          queues_.try_emplace({fetch.database, fetch.key});
+      if (!is_new) return it->second.push_back(std::move(group[0]));
+      queue = it;
+    }
+    Send(queue, fetch, timeout, std::move(group));
+  }
+
+ private:
+  using Group = std::vector<Done>;
+  using Queues = std::map<std::pair<cluster::Database, std::string>, Group>;
+
+  // Sends a fetch for `group`, or for the next one if that fails.
+  void Send(Queues::iterator queue, const cluster::Command& fetch,
+            absl::Duration timeout, Group group) {
+    for (; !group.empty(); group = TakeWaiting(queue)) {
+      // A call that throws may have begun. Only one side may end its turn.
+      std::shared_ptr<std::atomic<bool>> has_ended;
+      const absl::Status status = Guarded([&] {
+        has_ended = std::make_shared<std::atomic<bool>>(false);
+        call_(fetch, timeout,
+              [self = shared_from_this(), queue, fetch, timeout, group,
+               has_ended](CallResult result) {
+                if (has_ended->exchange(true)) return;
+                if (result.ok()) result->value.reset();
+                for (const Done& done : group) Quietly([&] { done(result); });
+                self->Send(queue, fetch, timeout, self->TakeWaiting(queue));
+              });
+        return absl::OkStatus();
+      });
+      if (status.ok() || (has_ended != nullptr && has_ended->exchange(true)))
+        return;
+    }
+  }
+  // Removes the queue if it is empty.
+  Group TakeWaiting(Queues::iterator queue) {
+    MutexLock lock(mu_);
+    Group group = std::exchange(queue->second, {});
+    if (group.empty()) queues_.erase(queue);
+    return group;
+  }
+
+  const Call call_;
+  Mutex mu_;
+  // The keys with a fetch under way, and the clients that wait for the next.
+  Queues queues_ ABSL_GUARDED_BY(mu_);
+};
+
+}  // namespace lissom::server
+
+#endif  // LISSOM_SRC_SERVER_SHARED_WATCHES_H_
