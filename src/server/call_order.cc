@@ -19,10 +19,19 @@ bool FitInOneRequest(const cluster::Command& a, const cluster::Command& b) {
          a.any_replica == b.any_replica && a.value[0] == b.value[0];
 }
 
-bool MayTakeSlot(const cluster::Command& call, const CallOrder::Rules& rules) {
-  return rules.slots != nullptr && rules.slots->has_free() &&
-         (rules.large_keys == nullptr ||
-          rules.large_keys->SizeOf(call.database, call.key) == 0);
+// Returns whether the call may be made before the earlier ones have results.
+bool TakeSlot(const cluster::Command& call, bool writes,
+              const CallOrder::Rules& rules, ReplySlots::Slot* slot) {
+  if (rules.large_keys != nullptr &&
+      rules.large_keys->SizeOf(call.database, call.key) != 0) {
+    return !writes;
+  }
+  ReplySlots* const slots = writes ? rules.write_slots : rules.read_slots;
+  if (slots == nullptr) return false;
+  if (slot->get() == slots) return true;
+  if (!slots->has_free()) return false;
+  *slot = slots->Take();
+  return true;
 }
 
 }  // namespace
@@ -106,9 +115,9 @@ bool CallOrder::ChooseSteps(KeyQueue& queue, const Rules& rules) {
     }
     writes = writes || !step->command.only_reads();
     returns_values = returns_values || step->returns_values;
-    if (writes && returns_values && !is_oldest && queue.slot == nullptr) {
-      if (!MayTakeSlot(first.command, rules)) break;
-      queue.slot = rules.slots->Take();
+    if (returns_values && !is_oldest &&
+        !TakeSlot(first.command, writes, rules, &queue.slot)) {
+      break;
     }
     if (++queue.sent == queue.size || !first.may_merge) break;
   }

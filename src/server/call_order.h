@@ -13,9 +13,11 @@
 // Nobody knows the size of a reply beforehand. So a read whose reply finds no
 // room is made again when all earlier calls have their results. On a server
 // that is alone, later calls could have changed its key by then, so they come
-// back instead (TaggedCall). A write cannot be made again. If it returns
-// values, it waits for all earlier calls, too, unless it gets one of the
-// ReplySlots. A key that is known to be large gets none.
+// back instead (TaggedCall). A write cannot be made again.
+//
+// A call that returns values waits for all earlier calls unless it gets one of
+// the ReplySlots. If its key is known to be large, a write gets none, and a
+// read needs none, because LargeCalls holds it back.
 //
 // Threads: thread-compatible.
 #ifndef LISSOM_SRC_SERVER_CALL_ORDER_H_
@@ -57,7 +59,9 @@ class CallOrder {
     bool alone = false;  // KeyAccess::Mode::alone.
     bool strict = false;
     const cluster::LargeKeys* large_keys = nullptr;
-    ReplySlots* slots = nullptr;  // Null: none may be taken now.
+    // Null: none may be taken now.
+    ReplySlots* read_slots = nullptr;
+    ReplySlots* write_slots = nullptr;
   };
   // It must not call this object.
   using Deliver = absl::FunctionRef<void(const Origin&, CallResult&)>;

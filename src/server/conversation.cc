@@ -89,7 +89,8 @@ void Conversation::Read(std::string_view* input) {
         {.alone = mode_.alone,
          .strict = server_.order_by_connection || mode_.is_only_server,
          .large_keys = deps_.keys.large_keys(),
-         .slots = has_room ? &deps_.slots : nullptr},
+         .read_slots = &deps_.read_slots,
+         .write_slots = has_room ? &deps_.write_slots : nullptr},
         &deps_.calls);
   }
   if (late_ != nullptr && entries_.size() == 1) BeginLateReply();

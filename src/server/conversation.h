@@ -17,7 +17,7 @@
 // with at least 16 KiB for each value that it may return. Reads whose replies
 // turn out larger wait for room (CallOrder). So the limits can be exceeded by
 // one command and one reply of each client, and in a cluster by one reply for
-// each of the ReplySlots. None of these is taken while a limit is reached.
+// each of Deps::write_slots. None of these is taken while a limit is reached.
 //
 // While the server has many commands under way, each client may have only a
 // few. So none waits at a worker until it times out.
@@ -67,7 +67,10 @@ class Conversation {
     std::vector<cluster::TaggedCall> calls = {};
     size_t reply_bytes = 0;  // Of all ReplyBuffers.
     size_t commands_under_way = 0;
-    ReplySlots slots = ReplySlots(commands.facts().client_buffer);
+    ReplySlots read_slots =
+        ReplySlots::ForReads(commands.facts().client_buffer);
+    ReplySlots write_slots =
+        ReplySlots::ForWrites(commands.facts().client_buffer);
   };
 
   // `session` outlives the calls of its functions.

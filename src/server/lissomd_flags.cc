@@ -122,11 +122,11 @@ void AddFlags(tools::Arguments app, Flags& flags) {
                 "The memory budget of the database, such as 4GiB. A single "
                 "server takes up to 1.5 times as much, four times "
                 "--client-buffer, 256MiB, and for each client 2MiB, one "
-                "command and its reply. In a cluster, add 64 replies for all "
-                "clients together (one for each 4MiB of --client-buffer, if "
-                "that is more), and the messages and calls under way: see the "
-                "manual. For a small bound, set --client-buffer to an eighth "
-                "of this.")
+                "command and its reply. In a cluster, all clients together add "
+                "the replies of 64 writes and the values of 1024 reads under "
+                "way, or more in proportion if --client-buffer is above "
+                "256MiB. The manual has the rest for a cluster. For a small "
+                "bound, set --client-buffer to an eighth of this.")
       .ValueName("SIZE");
   app.AddOption(
          "--sweep-interval", flags.sweep_interval,

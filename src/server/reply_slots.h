@@ -1,7 +1,6 @@
-// ReplySlots limits, for all clients together, the writes under way that return
-// values. Nobody knows the size of such a reply beforehand, and it must be kept
-// even if it finds no room. A client's oldest call needs no slot, so no client
-// waits for another one.
+// ReplySlots limits, for all clients together, the calls under way that return
+// values, because nobody knows the size of such a reply beforehand. A client's
+// oldest call needs no slot, so no client waits for another one.
 //
 // Threads: thread-compatible, together with its slots. It outlives them.
 #ifndef LISSOM_SRC_SERVER_REPLY_SLOTS_H_
@@ -20,12 +19,17 @@ class ReplySlots {
   };
   using Slot = std::unique_ptr<ReplySlots, Release>;
 
-  // One client never has more such calls, so alone it finds enough slots.
-  static constexpr size_t kMinSlots = 64;
-  static constexpr size_t kBufferBytesOfSlot = size_t{4} << 20;
+  // Their replies must be kept even without room. One client never has more
+  // than 64 such calls, so alone it finds enough slots.
+  static ReplySlots ForWrites(size_t client_buffer) {
+    return ReplySlots(std::max<size_t>(64, client_buffer / (size_t{4} << 20)));
+  }
+  // These hold their values only until they end.
+  static ReplySlots ForReads(size_t client_buffer) {
+    return ReplySlots(16 * ForWrites(client_buffer).free_);
+  }
 
-  explicit ReplySlots(size_t client_buffer)
-      : free_(std::max(kMinSlots, client_buffer / kBufferBytesOfSlot)) {}
+  explicit ReplySlots(size_t count) : free_(count) {}
 
   bool has_free() const { return free_ > 0; }
   // Requires: has_free().

@@ -136,8 +136,8 @@ TEST_F(LargeCallsTest, ASilentKeyHoldsUpOthersOnlyForThePlainTimeout) {
 
 TEST_F(LargeCallsTest, WritesThatReturnLargeValuesGoOneAtATime) {
   for (const char* const key : {"a", "b"}) SetSize(key, 1'000'000);
-  ReplySlots slots(0);
-  const CallOrder::Rules rules = {.large_keys = &sizes_, .slots = &slots};
+  ReplySlots slots(64);
+  const CallOrder::Rules rules = {.large_keys = &sizes_, .write_slots = &slots};
   CallOrder order(1, absl::Seconds(2));
   uint64_t number = 0;
   for (const char* const key : {"a", "b", "small"}) {
@@ -267,6 +267,20 @@ TEST_F(UnreadRepliesTest, WritesThatReturnValuesHaveOneLimitForAllClients) {
     }
     EXPECT_EQ(unread_bytes(), 0U);
     clients_.clear();
+  }
+}
+
+TEST_F(UnreadRepliesTest, ReadsUnderWayHaveOneLimitForAllClients) {
+  constexpr size_t kClients = 30;
+  const std::string input = Pipeline("get $0;", 1);
+  for (size_t i = 0; i < kClients; ++i) NewClient();
+  cluster().Hold();
+  for (TestConnection& client : clients_) client.Say(input);
+  EXPECT_EQ(cluster().waiting().size(), 1024 + kClients);
+  cluster().Hold(false);
+  cluster().AnswerWaiting();
+  for (TestConnection& client : clients_) {
+    EXPECT_THAT(client.Hear(), SizeIs(60 * std::string("$1\r\nv\r\n").size()));
   }
 }
 
