@@ -172,7 +172,7 @@ void AddSlowServers(const ClusterStatus& status, Alarms* alarms) {
     } else if (health.slowness == Slowness::kLinks) {
       add("links", "are too slow",
           "check its network. If it is far from the others on purpose, give it "
-          "a --data-center of its own");
+          "a --dc of its own");
     } else if (health.slowness == Slowness::kProcessor) {
       add("process", "is paused too often or too long",
           "check the load of its machine, its limit on processor time, and "

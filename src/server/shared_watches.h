@@ -6,7 +6,6 @@
 #ifndef LISSOM_SRC_SERVER_SHARED_WATCHES_H_
 #define LISSOM_SRC_SERVER_SHARED_WATCHES_H_
 
-#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -14,7 +13,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "src/cluster/wire/message.h"
 #include "src/server/key_calls.h"
@@ -49,26 +47,43 @@ class SharedWatches : public std::enable_shared_from_this<SharedWatches> {
   using Group = std::vector<Done>;
   using Queues = std::map<std::pair<cluster::Database, std::string>, Group>;
 
-  // Sends a fetch for `group`, or for the next one if that fails.
+  // A fetch under way. If it is dropped without a result, the clients that wait
+  // are dropped, too. Otherwise their key would never get another fetch.
+  struct Turn {
+    Turn(std::shared_ptr<SharedWatches> owner, Queues::iterator of_key)
+        : watches(std::move(owner)), queue(of_key) {}
+    ~Turn() {
+      if (!has_result) watches->DropWaiting(queue);
+    }
+    Turn(const Turn&) = delete;
+    Turn& operator=(const Turn&) = delete;
+
+    const std::shared_ptr<SharedWatches> watches;
+    const Queues::iterator queue;
+    bool has_result = false;
+  };
+
   void Send(Queues::iterator queue, const cluster::Command& fetch,
             absl::Duration timeout, Group group) {
-    for (; !group.empty(); group = TakeWaiting(queue)) {
-      // A call that throws may have begun. Only one side may end its turn.
-      std::shared_ptr<std::atomic<bool>> has_ended;
-      const absl::Status status = Guarded([&] {
-        has_ended = std::make_shared<std::atomic<bool>>(false);
-        call_(fetch, timeout,
-              [self = shared_from_this(), queue, fetch, timeout, group,
-               has_ended](CallResult result) {
-                if (has_ended->exchange(true)) return;
-                if (result.ok()) result->value.reset();
-                for (const Done& done : group) Quietly([&] { done(result); });
-                self->Send(queue, fetch, timeout, self->TakeWaiting(queue));
-              });
-        return absl::OkStatus();
-      });
-      if (status.ok() || (has_ended != nullptr && has_ended->exchange(true)))
-        return;
+    if (group.empty()) return;
+    std::shared_ptr<Turn> turn;
+    Quietly([&] {
+      turn = std::make_shared<Turn>(shared_from_this(), queue);
+      call_(
+          fetch, timeout,
+          [turn, fetch, timeout, group = std::move(group)](CallResult result) {
+            turn->has_result = true;
+            if (result.ok()) result->value.reset();
+            for (const Done& done : group) Quietly([&] { done(result); });
+            SharedWatches& self = *turn->watches;
+            self.Send(turn->queue, fetch, timeout,
+                      self.TakeWaiting(turn->queue));
+          });
+    });
+    if (turn == nullptr) DropWaiting(queue);
+  }
+  void DropWaiting(Queues::iterator queue) {
+    while (!TakeWaiting(queue).empty()) {
     }
   }
   // Removes the queue if it is empty.

@@ -148,6 +148,9 @@ SweepAnswer SweepWatch::Answer(PartitionNumber partition,
       .time_ms = std::max(turn_.wall_ms, store_.SweptBefore(partition))};
   if (answer.obstacle != SweepObstacle::kNone) return answer;
   ExpireLater();
+  // Rule T8: as a fallback it may make versions, too.
+  if (!turn_.partition(partition).IsOwner(options.self))
+    store_.NoteSweptBefore(partition, answer.time_ms);
   size_t bytes = 0;
   for (const SweepQuestion::Record& asked : question.records) {
     answer.agreed.push_back(false);

@@ -51,9 +51,9 @@
 // GET. So a tombstone stays until the clocks of all servers have passed it. But
 // clocks can be set back, and a sweep can end with the tombstone at one owner:
 //
-//   T8  Each owner stores a time that is later than the tombstones which it has
-//       agreed to. Before it gives a value an earlier time, it reads the copies
-//       of all owners. If one is silent, the value gets the stored time.
+//   T8  Each server stores a time that is later than the tombstones which it
+//       has agreed to. Before it gives a value an earlier time, it reads the
+//       copies of all owners. If one is silent, the value gets the stored time.
 //
 // Anti-entropy would undo a sweep that the owners have finished only in part,
 // so an owner takes part in none while IsSweeping. Nothing is removed while the

@@ -548,9 +548,17 @@ TEST(Sweeper, WithoutRuleT8ClocksThatAreSetBackHideAValue) {
   EXPECT_EQ(newest.value, std::nullopt);
 }
 
+TEST(Sweeper, AFallbackKnowsTheTimeOfSweptTombstones) {
+  Scene scene;
+  SweepInPartAndSetClocksBack(&scene);
+  EXPECT_GT(scene.machines[kStranger].store->SweptBefore(scene.partition),
+            5000u);
+}
+
 TEST(Sweeper, ANewOwnerLearnsTheTimeOfSweptTombstones) {
   Scene scene;
   SweepInPartAndSetClocksBack(&scene);
+  scene.machines[kStranger].disk.clear();  // As if it had joined since.
   PartitionMap& place = scene.map.partitions[scene.partition];
   place = PartitionMap(++scene.map.version,
                        {{.server = 1, .next = kStranger},

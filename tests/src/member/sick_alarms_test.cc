@@ -37,7 +37,7 @@ TEST_F(SickAlarmsTest, NameTheServerAndTheCause) {
               ElementsAre("slow_server: the links of server 2 are too slow",
                           "wrong_clock: the clock of server 1 is 1m30s behind",
                           HasSubstr("server 2 finds no majority of clocks")));
-  EXPECT_THAT(DescribeUnhealthy(status_), HasSubstr("--data-center"));
+  EXPECT_THAT(DescribeUnhealthy(status_), HasSubstr("--dc "));
 }
 
 TEST_F(SickAlarmsTest, OnlyADiskThatHangsCostsTheMajority) {

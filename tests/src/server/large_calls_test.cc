@@ -190,6 +190,13 @@ TEST(SharedWatches, ClientsThatComeDuringAFetchShareTheNextOne) {
   EXPECT_THAT(calls, SizeIs(2));
   watch();
   EXPECT_THAT(calls, SizeIs(3));
+
+  watch();
+  calls.clear();  // As when memory runs out.
+  watch();
+  ASSERT_THAT(calls, SizeIs(1));
+  calls.back()(Reply{.context = "3"});
+  EXPECT_EQ(tokens, "12223");
 }
 
 TEST(Backpressure, RepliesThatFindNoRoomAreReadAgain) {
