@@ -267,7 +267,7 @@ TEST_F(ImportTest, AnOperatorThatIsNotReportedIsNotSaved) {
   Options options;
   options.use_saved_options = true;
   const std::unique_ptr<DB> db = DB::Open(options, request_.target).value();
-  EXPECT_FALSE(db->Merge("a", "2").ok());
+  EXPECT_FALSE(db->Merge({}, "a", "2").ok());
 }
 
 TEST_F(ImportTest, OperandsAreMergedOnlyWithAKnownOperator) {
