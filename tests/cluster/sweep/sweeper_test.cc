@@ -396,7 +396,8 @@ TEST(Sweeper, RemovesStrongTombstonesPieceByPiece) {
   scene.Run(50);
   EXPECT_EQ(largest, 512u);
   for (auto& [number, machine] : scene.machines) {
-    EXPECT_EQ(machine.disk.size(), number == kStranger ? 0u : 15u);
+    // The stranger has only the time of rule T8.
+    EXPECT_EQ(machine.disk.size(), number == kStranger ? 1u : 15u);
   }
   EXPECT_TRUE(scene.ReportOf(1).is_busy);  // The compaction is still to come.
   EXPECT_EQ(scene.machines[1].ledger->TakeToCompact(scene.map),
