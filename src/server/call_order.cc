@@ -72,6 +72,7 @@ void CallOrder::Dispatch(const Rules& rules,
   if (awaits_values_ && sent_alone_ > 0) return;
   awaits_values_ = false;
   strict_ = rules.strict || rules.alone;
+  rules_ = rules;
   for (; first_new_ != steps_.next(); ++first_new_) {
     Step& step = steps_[first_new_];
     if (!rules.alone || LargeBytesOf(step.command, rules.large_keys) != 0) {
@@ -104,7 +105,7 @@ void CallOrder::Dispatch(const Rules& rules,
 // slot they travel one after the other.
 bool CallOrder::ChooseSteps(KeyQueue& queue, const Rules& rules) {
   const bool is_oldest = queue.first == steps_.first();
-  if (queue.has_lacked_room && !is_oldest) return false;
+  if (queue.is_repeated && !is_oldest) return false;
   const Step& first = steps_[queue.first];
   bool writes = false;
   bool returns_values = false;
@@ -155,6 +156,9 @@ void CallOrder::Send(KeyQueue& queue, std::vector<cluster::TaggedCall>* calls) {
   call.timeout = timeout_;
   queue.may_repeat = first.command.kind == cluster::Command::Kind::kRead ||
                      first.command.kind == cluster::Command::Kind::kGet;
+  queue.was_large = LargeBytesOf(first.command, rules_.large_keys) != 0;
+  if (rules_.read_slots != nullptr)
+    queue.large_keys = rules_.read_slots->large_keys();
   if (queue.sent == 1 && !queue.may_repeat) {
     call.command = std::move(first.command);
     return;
@@ -198,13 +202,14 @@ void CallOrder::TakeOfKey(uint64_t key_hash, CallResult& result,
   KeyQueue& queue = found->second;
   const size_t bytes = ValueBytesOf(result);
   queue.slot = nullptr;
-  queue.has_lacked_room = queue.may_repeat &&
-                          bytes > queue.sent * kValueBytes &&
-                          !has_room(steps_[queue.first].origin, bytes);
-  if (!result.ok()) {
+  queue.is_repeated =
+      queue.may_repeat && (IsCrowdedOut(queue, result) ||
+                           (bytes > queue.sent * kValueBytes &&
+                            !has_room(steps_[queue.first].origin, bytes)));
+  if (queue.is_repeated) {
+    result = cluster::Reply();
+  } else if (!result.ok()) {
     TakeFailure(queue, result.status(), deliver);
-  } else if (queue.has_lacked_room) {
-    result = cluster::Reply();  // It is read again.
   } else if (queue.sent == 1) {
     Finish(Dequeue(queue), std::move(result), deliver);
   } else {
@@ -214,6 +219,21 @@ void CallOrder::TakeOfKey(uint64_t key_hash, CallResult& result,
   if (queue.size > 0) return unsent_.push_back(key_hash);
   queues_.erase(found);
   if (queues_.empty()) queues_.clear();  // This frees a large table.
+}
+
+// This server may have learned the size from its own copy. Fewer keys than
+// kCrowd cannot keep the links busy for long.
+bool CallOrder::IsCrowdedOut(const KeyQueue& queue, const CallResult& result) {
+  constexpr uint64_t kCrowd = 8;
+  if (queue.is_repeated || queue.was_large || rules_.read_slots == nullptr)
+    return false;
+  const bool is_large =
+      ValueBytesOf(result) >= queue.sent * cluster::LargeKeys::kMinBytes ||
+      LargeBytesOf(steps_[queue.first].command, rules_.large_keys) != 0;
+  if (is_large) rules_.read_slots->NoteLargeKey();
+  return absl::IsUnavailable(result.status()) &&
+         (is_large ||
+          rules_.read_slots->large_keys() - queue.large_keys >= kCrowd);
 }
 
 void CallOrder::TakeReplies(KeyQueue& queue, const cluster::Reply& reply,

@@ -17,7 +17,9 @@
 //
 // A call that returns values waits for all earlier calls unless it gets one of
 // the ReplySlots. If its key is known to be large, a write gets none, and a
-// read needs none, because LargeCalls holds it back.
+// read needs none, because LargeCalls holds it back. Many reads of keys that
+// turn out to be large can make each other time out. Then each is made once
+// more, like one without room.
 //
 // Threads: thread-compatible.
 #ifndef LISSOM_SRC_SERVER_CALL_ORDER_H_
@@ -104,8 +106,10 @@ class CallOrder {
     uint64_t last = 0;
     size_t size = 0;
     size_t sent = 0;  // So many of its first steps are under way, as one call.
-    bool may_repeat = false;       // That only reads, and the steps keep it.
-    bool has_lacked_room = false;  // For the last reply.
+    bool may_repeat = false;  // That only reads, and the steps keep it.
+    bool is_repeated = false;
+    bool was_large = false;   // Its key, when the call was made.
+    uint64_t large_keys = 0;  // Of the read slots, at that time.
     ReplySlots::Slot slot = nullptr;
   };
 
@@ -116,6 +120,8 @@ class CallOrder {
   void Send(KeyQueue& queue, std::vector<cluster::TaggedCall>* calls);
   void TakeOfKey(uint64_t key_hash, CallResult& result, HasRoom has_room,
                  Deliver deliver);
+  // Whether the read has failed because of large values that nobody expected.
+  bool IsCrowdedOut(const KeyQueue& queue, const CallResult& result);
   void TakeReplies(KeyQueue& queue, const cluster::Reply& reply,
                    Deliver deliver);
   void TakeFailure(KeyQueue& queue, const absl::Status& status,
@@ -131,6 +137,7 @@ class CallOrder {
   size_t sent_alone_ = 0;
   bool awaits_values_ = false;  // No call may follow those.
   bool strict_ = false;
+  Rules rules_;  // Of the last Dispatch.
   // By the hash of the key. Keys with equal hashes wait for each other.
   absl::flat_hash_map<uint64_t, KeyQueue> queues_;
   std::vector<uint64_t> unsent_;  // The queues that have no call under way.

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 
 namespace lissom::server {
@@ -38,8 +39,13 @@ class ReplySlots {
     return Slot(this);
   }
 
+  // Counts the calls whose keys have turned out to be large.
+  void NoteLargeKey() { ++large_keys_; }
+  uint64_t large_keys() const { return large_keys_; }
+
  private:
   size_t free_;
+  uint64_t large_keys_ = 0;
 };
 
 }  // namespace lissom::server

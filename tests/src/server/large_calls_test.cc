@@ -291,6 +291,20 @@ TEST_F(UnreadRepliesTest, ReadsUnderWayHaveOneLimitForAllClients) {
   }
 }
 
+TEST_F(UnreadRepliesTest, AReadThatLargeValuesHaveCrowdedOutIsMadeAgain) {
+  for (const size_t large_replies : {7U, 8U}) {
+    TestConnection& client = NewClient();
+    const std::string input = Pipeline("get $0;");
+    cluster().Hold();
+    client.Say(input);
+    for (size_t i = 0; i < large_replies; ++i) cluster().AnswerOne(1);
+    cluster().AnswerOne(0, absl::UnavailableError("too few servers answer"));
+    cluster().Hold(false);
+    cluster().AnswerWaiting();
+    EXPECT_EQ(client.Hear().size() / kValue, large_replies < 8 ? 59U : 60U);
+  }
+}
+
 TEST_F(UnreadRepliesTest, ClientsThatComeLaterAddOneReplyEach) {
   NewClient().Say(Pipeline("getdel $0;"));
   const size_t before = unread_bytes();
