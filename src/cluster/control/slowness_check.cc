@@ -11,7 +11,8 @@ absl::Duration SlownessCheck::Window::Above(size_t others) const {
 }
 
 // Each sample that a pause has prevented counts with the time that it waited.
-// A write is not to blame for the time of a pause.
+// So does each that was taken while the first slow answer was overdue. A write
+// is not to blame for the time of a pause.
 void SlownessCheck::Sample(absl::Duration now, absl::Duration oldest_write) {
   constexpr absl::Duration kAnswerLife = absl::Seconds(3);
   constexpr absl::Duration kPause = absl::Seconds(1);
@@ -29,7 +30,15 @@ void SlownessCheck::Sample(absl::Duration now, absl::Duration oldest_write) {
   processor.window.Add(std::max(late, absl::ZeroDuration()));
   oldest_write = std::min(oldest_write, now - awake_since_);
   disk.window.Add(oldest_write);
-  links.window.Add(FastestRoundTrip());
+  const absl::Duration trip = FastestRoundTrip();
+  if (links.window.Above(kSamples - 1) < links.limit) {
+    for (absl::Duration wait =
+             std::min(trip - links.limit, kSamples * kInterval);
+         wait >= kInterval; wait -= kInterval) {
+      links.window.Add(trip);
+    }
+  }
+  links.window.Add(trip);
   hangs_ = oldest_write >= kHang;
   for (Cause& cause : causes_) {
     cause.median = cause.window.Above(kSamples / 2 - 1);
@@ -57,6 +66,10 @@ absl::Duration SlownessCheck::FastestRoundTrip() const {
 
 bool SlownessCheck::AreOthersFaster(const Cause& cause) const {
   constexpr int kFactor = 10;
+  // After a pause or a short outage only one round trip is long.
+  if (cause.name == Slowness::kLinks && FastestRoundTrip() < cause.limit) {
+    return false;
+  }
   size_t all = 0;
   size_t faster = 0;
   for (const auto& [server, answer] : answers_) {
