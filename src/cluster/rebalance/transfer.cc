@@ -102,6 +102,7 @@ void Transfer::Postpone(Jobs::iterator it, absl::Duration wait) {
 
 void Transfer::Begin(Jobs::iterator it) {
   it->second.question = {.level = List::Level::kSlots};
+  it->second.has_sweep_time = LastSweepOf(*turn_.map, it->first) == 0;
   Ask(it);
 }
 
@@ -116,9 +117,9 @@ void Transfer::Ask(Jobs::iterator it) {
     job.timeout = kTimeout;
     job.since = turn_.now;
   }
-  // Rule T8. The sweeper takes the answer, which arrives before the records.
-  if (job.question.level == List::Level::kSlots &&
-      LastSweepOf(*turn_.map, partition) != 0) {
+  job.has_records = false;
+  // Rule T8. The sweeper takes the answer.
+  if (job.question.level == List::Level::kSlots && !job.has_sweep_time) {
     turn_.Request(job.sources.back(), partition, turn_.NextCall(),
                   SweepQuestion());
   }
@@ -176,6 +177,17 @@ void Transfer::Take(PartitionNumber partition, const CallId& call,
   } else {
     TakeRecords(it, listed);
   }
+}
+
+void Transfer::TakeSweepTime(PartitionNumber partition, ServerNumber server) {
+  const auto it = jobs_.find(partition);
+  if (it == jobs_.end()) return;
+  Job& job = it->second;
+  if (job.sources.empty() || job.sources.back() != server) return;
+  job.has_sweep_time = true;
+  if (!job.has_records) return;
+  job.asked.reset();
+  EndSource(it, absl::ZeroDuration());
 }
 
 void Transfer::Take(PartitionNumber partition, const CallId& call,
@@ -254,7 +266,13 @@ absl::Duration Transfer::PauseAfter(const Job& job) const {
 }
 
 void Transfer::EndSource(Jobs::iterator it, absl::Duration pause) {
+  constexpr absl::Duration kWait = absl::Milliseconds(500);
   auto& [partition, job] = *it;
+  if (!job.has_sweep_time) {  // It is late or lost.
+    job.has_records = true;
+    job.question = {.level = List::Level::kSlots};
+    return AskLater(it, kWait);
+  }
   job.sources.pop_back();
   if (!job.sources.empty()) return Begin(it);
   turn_.output->caught_up.copies.push_back(

@@ -48,6 +48,8 @@ class Transfer {
   // Takes an answer to one of its requests. Ignores other answers.
   void Take(PartitionNumber partition, const CallId& call,
             const Listed& listed);
+  // The sweeper has stored the time of rule T8 that `server` has sent.
+  void TakeSweepTime(PartitionNumber partition, ServerNumber server);
   // The source sweeps its copy.
   void Take(PartitionNumber partition, const CallId& call, const Refused&);
 
@@ -62,6 +64,9 @@ class Transfer {
     absl::Duration timeout = kTimeout;  // For that answer.
     Time since = absl::ZeroDuration();  // When the request was sent.
     Time ready = absl::ZeroDuration();  // The earliest time to begin.
+    // What the current source has sent. Rule T8 needs both.
+    bool has_sweep_time = false;
+    bool has_records = false;
   };
   using Jobs = std::map<PartitionNumber, Job>;
 

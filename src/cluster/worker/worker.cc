@@ -411,9 +411,11 @@ void Worker::Take(const Event& event) {
           replica_check_.Take(message.call, body);
         } else if constexpr (std::is_same_v<Type, List>) {
           TakeList(event, body);
-        } else if constexpr (std::is_same_v<Type, SweepQuestion> ||
-                             std::is_same_v<Type, SweepAnswer>) {
+        } else if constexpr (std::is_same_v<Type, SweepQuestion>) {
           sweeper_.Take(event, body);
+        } else if constexpr (std::is_same_v<Type, SweepAnswer>) {
+          sweeper_.Take(event, body);
+          transfer_.TakeSweepTime(message.partition, event.from);
         } else if constexpr (!std::is_same_v<Type, Heartbeats> &&
                              !std::is_same_v<Type, HealthCheck> &&
                              !std::is_same_v<Type, SweepPoll> &&

@@ -102,6 +102,7 @@ class Scene {
     std::unique_ptr<Worker> worker;
     std::vector<Event> inbox;
     uint64_t wall_ms = 9000;
+    size_t copies_received = 0;
   };
 
   explicit Scene(Rule left_out = Rule::kNone) : left_out_(left_out) {
@@ -163,6 +164,7 @@ class Scene {
         machine.worker->Step(now_, std::exchange(machine.inbox, {}), {},
                              &output);
         ASSERT_TRUE(machine.store->Commit().ok());
+        machine.copies_received += output.caught_up.copies.size();
         for (Outgoing& out : output.requests) sent.push_back({number, out});
         for (Outgoing& out : output.answers) sent.push_back({number, out});
       }
@@ -566,10 +568,14 @@ TEST(Sweeper, ANewOwnerLearnsTheTimeOfSweptTombstones) {
                         {.server = 2, .next = 0},
                         {.server = 3, .next = 0}},
                        {});
+  scene.is_late = IsOneOf<SweepAnswer>;  // The first answer is lost.
   scene.Adopt();
   scene.Run(20);
-  place = PartitionMap::Of(++scene.map.version, {kStranger, 2, 3});
+  EXPECT_EQ(scene.machines[kStranger].copies_received, 0u);
   scene.is_late = [](const Scene::Sent& sent) { return sent.out.to == 3; };
+  scene.Run(600);
+  EXPECT_EQ(scene.machines[kStranger].copies_received, 1u);
+  place = PartitionMap::Of(++scene.map.version, {kStranger, 2, 3});
   scene.Adopt();
   const Version newest = NewestAfterWrite(
       &scene, kStranger, /*has_context=*/false, /*loses_third=*/true);
