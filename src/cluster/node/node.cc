@@ -170,7 +170,7 @@ absl::Status Node::StartWorkers(const std::shared_ptr<const Map>& map,
   }
   if (workers_.empty()) LISSOM_RETURN_IF_ERROR(StartWorkerThreads(map, self));
   return Guarded([&] {
-    watchdog_.Start({health, *bypass_, workers_, *transport_});
+    watchdog_.Start({health, *bypass_, workers_, requests_, *transport_});
     return absl::OkStatus();
   });
 }
@@ -356,13 +356,15 @@ void Node::Change(MapChange change, absl::Duration timeout,
   absl::Status refusal =
       Guarded([&] { return controller_.CheckChange(change); });
   if (!refusal.ok()) return done(std::move(refusal));
-  controller_.Change(std::move(change), timeout, std::move(done));
+  controller_.Change(std::move(change), timeout,
+                     requests_.Track(timeout, std::move(done)));
 }
 
 void Node::Backup(const BackupRequest& request,
                   std::function<void(BackupResult)> done) {
   if (!ready()) return done(controller_.NotReadyError());
-  controller_.Backup(request, std::move(done));
+  controller_.Backup(request,
+                     requests_.Track(request.timeout, std::move(done)));
 }
 
 absl::Status Node::AwaitSettled(absl::Duration timeout) {

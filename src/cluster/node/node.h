@@ -49,6 +49,7 @@
 #include "src/cluster/node/leader_board.h"
 #include "src/cluster/node/node_keys.h"
 #include "src/cluster/node/node_options.h"
+#include "src/cluster/node/operator_requests.h"
 #include "src/cluster/node/range_compactor.h"
 #include "src/cluster/node/transport.h"
 #include "src/cluster/node/watchdog.h"
@@ -111,7 +112,7 @@ class Node final : public Receiver, private Controller::Workers {
   // Sweeps all partitions. Calls `done` once, as Change does. The errors are
   // those of Cluster::Sweep.
   void Sweep(absl::Duration timeout, std::function<void(absl::Status)> done) {
-    controller_.Sweep(timeout, std::move(done));
+    controller_.Sweep(timeout, requests_.Track(timeout, std::move(done)));
   }
   // The servers that have prevented sweeps for a day.
   std::vector<ServerNumber> SweepBlockers() const {
@@ -223,6 +224,7 @@ class Node final : public Receiver, private Controller::Workers {
   const std::shared_ptr<SweepLedger> ledger_ = std::make_shared<SweepLedger>();
   RangeCompactor compactor_{db_, *options_.log};
   LeaderBoard leaders_;
+  OperatorRequests requests_{*options_.clock};
   Watchdog watchdog_;
   LargeKeys large_keys_{*options_.clock, *options_.log};
   Controller controller_;

@@ -40,6 +40,13 @@ void Watchdog::Run(const Parts& parts) {
       Quietly([&] { parts.health.Step(); });
       if (IsOfDisk(parts.health.slowness()))
         Quietly([&] { parts.workers.RescueCalls(); });
+      if (parts.health.slowness() == Slowness::kDiskHangs) {
+        Quietly([&] {
+          parts.requests.EndOverdue(absl::UnavailableError(
+              "the disk of this server hangs, and the request may still take "
+              "effect: ask another server"));
+        });
+      }
     }
     Quietly([&] { parts.health.Send(parts.transport); });
     wait = parts.bypass.Step();

@@ -1,6 +1,7 @@
 // Watchdog is the one thread of a server that never waits for the disk. It runs
 // the health checks and the bypass. While the disk is too slow, it also takes
 // the calls of clients away from the workers, so that each is answered in time.
+// While the disk hangs, it ends the overdue requests of operators.
 //
 // Threads: Start and Stop are for the owner. Wake is thread-safe.
 #ifndef LISSOM_SRC_CLUSTER_NODE_WATCHDOG_H_
@@ -11,6 +12,7 @@
 #include "absl/time/time.h"
 #include "src/cluster/node/bypass.h"
 #include "src/cluster/node/health_checks.h"
+#include "src/cluster/node/operator_requests.h"
 #include "src/cluster/node/transport.h"
 #include "src/cluster/node/worker_threads.h"
 #include "util/mutex.h"
@@ -24,6 +26,7 @@ class Watchdog {
     HealthChecks& health;
     Bypass& bypass;
     WorkerThreads& workers;
+    OperatorRequests& requests;
     Transport& transport;
   };
 

@@ -68,7 +68,12 @@ all_write before
 await prints ' 200 ' http 3 /ready
 
 fsfreeze -f disk
-answers 3 SET first new # It begins before the server notices the fault.
+# These begin before the server notices the fault.
+timeout 15 redis-cli -h "$host" -p 7103 LISSOM WEIGHT 3 1 >weight.txt &
+weight=$!
+answers 3 SET first new
+wait "$weight" || fail "no reply to a change of the cluster"
+expect 'may still take effect' cat weight.txt
 check_frozen frozen
 
 # Server 3 logs the broken link. Without server 2 no majority can store a write.
