@@ -113,7 +113,8 @@ DbImpl::DbImpl(OpenedDb parts)
                     [this](const absl::Status& error) {
                       errors_.LatchIfRefused(error);
                     },
-                .poke_compactions = [this] { compactions_.NoteSpace(); },
+                .poke_compactions =
+                    [this]() LISSOM_DB_LOCKED { compactions_.NoteSpace(); },
                 .after_task = [this] { compactions_.CompactAfterTask(); }}),
       output_({.options = parts_.options,
                .path = parts_.path,
@@ -137,10 +138,13 @@ DbImpl::DbImpl(OpenedDb parts)
            .space = space_,
            .cleaner = cleaner_,
            .output = output_,
-           .puts_wait = [this] { return controller_.puts_wait(); },
-           .sealed_bytes = [this] { return flushes_.queue().sealed_bytes(); },
+           .puts_wait =
+               [this]() LISSOM_DB_LOCKED { return controller_.puts_wait(); },
+           .sealed_bytes =
+               [this]()
+                   LISSOM_DB_LOCKED { return flushes_.queue().sealed_bytes(); },
            .on_shape =
-               [this] {
+               [this]() LISSOM_DB_LOCKED {
                  controller_.UpdateStalls();
                  idle_watch_.Watch();
                },
@@ -183,7 +187,10 @@ DbImpl::DbImpl(OpenedDb parts)
                .metrics = metrics_,
                .logs = logs_,
                .flushes = flushes_,
-               .on_sealed = [this] { controller_.budget().UpdatePressure(); }}),
+               .on_sealed =
+                   [this]() LISSOM_DB_LOCKED {
+                     controller_.budget().UpdatePressure();
+                   }}),
       controller_({.options = parts_.options,
                    .path = parts_.path,
                    .state = state_,
@@ -231,9 +238,10 @@ DbImpl::DbImpl(OpenedDb parts)
            .output = output_,
            .compactions = compactions_,
            .flushes = flushes_,
-           .any_job_runs = [this] { return AnyJobRuns(); },
+           .any_job_runs = [this]() LISSOM_DB_LOCKED { return AnyJobRuns(); },
            .on_restart =
-               [this](SequenceNumber last) { checkpointer_.NoteRestart(last); },
+               [this](SequenceNumber last)
+                   LISSOM_DB_LOCKED { checkpointer_.NoteRestart(last); },
            .pin_tables = [this] { checkpointer_.PinTables(); }}),
       family_manager_({.options = parts_.options,
                        .source = *parts_.source,
@@ -259,7 +267,7 @@ DbImpl::DbImpl(OpenedDb parts)
                        .lead = std::bind_front(&Checkpointer::LeadWithoutPins,
                                                &checkpointer_),
                        .on_dropped =
-                           [this] {
+                           [this]() LISSOM_DB_LOCKED {
                              compactions_.NoteShape();
                              // A Flush or a CompactRange of the family may
                              // wait.
@@ -334,7 +342,7 @@ DbImpl::DbImpl(OpenedDb parts)
                .sealer = sealer_,
                .cancel_calls = [this] { locks_.Close(); },
                .idle =
-                   [this] {
+                   [this]() LISSOM_DB_LOCKED {
                      return JobsAreIdle() && cleaner_.job().idle() &&
                             checkpointer_.idle() && ingester_.idle();
                    },
@@ -591,7 +599,8 @@ absl::Status DbImpl::WaitForIdle() {
   const absl::Status sealed = controller_.SealRequested();
   MutexLock lock(state_.mu());
   compactions_.PokeAll();  // A compaction that failed may be due again.
-  state_.Await([this] { return JobsAreIdle() || state_.closing(); });
+  state_.Await(
+      [this]() LISSOM_DB_LOCKED { return JobsAreIdle() || state_.closing(); });
   if (state_.closing()) return ClosedError();
   LISSOM_RETURN_IF_ERROR(writes_->latched());
   LISSOM_RETURN_IF_ERROR(sealed);

@@ -141,10 +141,9 @@ class DbImpl final : public DbCore,
   uint64_t ReserveWith(uint64_t bytes) const {
     return space_.WantedReserve(writes_->wal_bytes() + bytes);
   }
-  // Of the jobs that create logs, flush and compact. Requires: the mutex is
-  // held.
-  bool AnyJobRuns();
-  bool JobsAreIdle();
+  // Of the jobs that create logs, flush and compact.
+  bool AnyJobRuns() LISSOM_DB_LOCKED;
+  bool JobsAreIdle() LISSOM_DB_LOCKED;
 
   OpenedDb parts_;
   MemtableMemory& memtable_memory_;

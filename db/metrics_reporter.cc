@@ -10,7 +10,7 @@
 namespace lissom {
 namespace {
 
-void AddMemtables(Keyspace& keyspace, Metrics* metrics) {
+void AddMemtables(Keyspace& keyspace, Metrics* metrics) LISSOM_DB_LOCKED {
   if (keyspace.active()) {
     metrics->active_memtable_bytes += keyspace.active()->memory_bytes();
     metrics->active_memtable_entries += keyspace.active()->entries();
@@ -48,7 +48,7 @@ Metrics MetricsReporter::GetMetrics(const Family* only) {
   {
     MutexLock lock(mu_);
     AddGauges(&metrics);
-    const auto add = [&](const std::shared_ptr<Family>& family) {
+    const auto add = [&](const auto& family) LISSOM_DB_LOCKED {
       Keyspace& keyspace = family->keyspace();
       AddMemtables(keyspace, &metrics);
       trees.push_back({.version = keyspace.version(),

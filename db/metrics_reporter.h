@@ -25,7 +25,7 @@ namespace lissom {
 struct MetricsReporterDeps {  // Everything that it may touch.
   const Options& options;
   const TableSource& source;
-  Mutex& mu;  // The database's.
+  DbMutex& mu;  // The database's.
   VersionSet& versions;
   WritePath& writes;
   FamilyRegistry& families;
@@ -51,10 +51,10 @@ class MetricsReporter {
   void LogMetrics(bool closing) noexcept;
 
  private:
-  void AddGauges(Metrics* metrics) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void AddGauges(Metrics* metrics) LISSOM_DB_LOCKED;
 
   const MetricsReporterDeps deps_;
-  Mutex& mu_;
+  DbMutex& mu_;
   // When the metrics may be logged again, in microseconds of the monotonic
   // clock. Relaxed: the thread that changes it logs them.
   std::atomic<int64_t> next_metrics_{std::numeric_limits<int64_t>::min()};

@@ -101,7 +101,7 @@ absl::StatusOr<std::shared_ptr<Checkpointer::Pin>> Checkpointer::FlushAndPin(
   // Keep what has ended the wait: a Resume may accept writes again right after
   // it.
   absl::Status refused;
-  deps_.state.Await([&] {
+  deps_.state.Await([&]() LISSOM_DB_LOCKED {
     refused = deps_.writes.latched();
     return is_done() || deps_.state.closing() || !refused.ok();
   });
@@ -115,9 +115,10 @@ absl::StatusOr<std::shared_ptr<Checkpointer::Pin>> Checkpointer::FlushAndPin(
 }
 
 bool Checkpointer::IsFlushed(const Pin& pin) const {
-  return !deps_.families.AnyKeyspace([&pin](const Keyspace& keyspace) {
-    return !keyspace.IsFlushedThrough(pin.sequence);
-  });
+  return !deps_.families.AnyKeyspace(
+      [&pin](const Keyspace& keyspace) LISSOM_DB_LOCKED {
+        return !keyspace.IsFlushedThrough(pin.sequence);
+      });
 }
 
 // The flush job calls this after each flush. So no later memtable is flushed
@@ -207,7 +208,6 @@ absl::Status Checkpointer::CheckpointTables(ManifestState state,
 }
 
 void Checkpointer::NoteRestart(SequenceNumber sequence) {
-  mu_.AssertHeld();
   for (const std::shared_ptr<Pin>& pin : pins_) pin->sequence = sequence;
 }
 

@@ -67,15 +67,11 @@ class Checkpointer {
   // moment. So this first waits for such checkpoints, while writes go on.
   absl::Status LeadWithoutPins(absl::FunctionRef<absl::Status()> change);
 
-  // Resume has written all changes up to `sequence` to tables. Requires, like
-  // the next one: the mutex is held.
-  void NoteRestart(SequenceNumber sequence);
+  // Resume has written all changes up to `sequence` to tables.
+  void NoteRestart(SequenceNumber sequence) LISSOM_DB_LOCKED;
   // False: a checkpoint or a backup is being written. Close waits for it,
   // because it must remove its files after an error.
-  bool idle() const {
-    mu_.AssertHeld();
-    return writing_ == 0;
-  }
+  bool idle() const LISSOM_DB_LOCKED { return writing_ == 0; }
 
  private:
   // The tables of a checkpoint. They exist as long as the Pin.
@@ -94,18 +90,18 @@ class Checkpointer {
       absl::FunctionRef<absl::Status(ManifestState, std::string options)> use);
   absl::StatusOr<std::shared_ptr<Pin>> FlushAndPin(Options* options);
   // If a change waits, waits until no checkpoint waits for a flush.
-  void AwaitNoPins() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void AwaitNoPins() LISSOM_DB_LOCKED;
   // Are all memtables flushed that have changes up to the sequence of `pin`?
-  bool IsFlushed(const Pin& pin) const;
+  bool IsFlushed(const Pin& pin) const LISSOM_DB_LOCKED;
   absl::Status CheckpointTables(ManifestState state, std::string options,
                                 const std::string& path);
 
   const CheckpointerDeps deps_;
-  Mutex& mu_;
-  int writing_ ABSL_GUARDED_BY(mu_) = 0;          // How many checkpoints.
-  int changes_waiting_ ABSL_GUARDED_BY(mu_) = 0;  // In LeadWithoutPins.
+  DbMutex& mu_;
+  int writing_ ABSL_GUARDED_BY(db_mutex) = 0;          // How many checkpoints.
+  int changes_waiting_ ABSL_GUARDED_BY(db_mutex) = 0;  // In LeadWithoutPins.
   // Of the checkpoints that wait for a flush.
-  std::vector<std::shared_ptr<Pin>> pins_ ABSL_GUARDED_BY(mu_);
+  std::vector<std::shared_ptr<Pin>> pins_ ABSL_GUARDED_BY(db_mutex);
 };
 
 }  // namespace lissom

@@ -64,9 +64,9 @@ class Closer {
   absl::Status FlushUnlogged();
 
   const CloserDeps deps_;
-  Mutex& mu_;
+  DbMutex& mu_;
   // Set when Close has ended.
-  std::optional<absl::Status> close_status_ ABSL_GUARDED_BY(mu_);
+  std::optional<absl::Status> close_status_ ABSL_GUARDED_BY(db_mutex);
 };
 
 }  // namespace lissom

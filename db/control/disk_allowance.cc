@@ -23,7 +23,7 @@ DiskAllowance::Needs DiskAllowance::NeedsOfCompactions(uint64_t free_bytes) {
   StepSize step;
   bool retries_split = false;
   MutexLock lock(deps_.mu);
-  deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
+  deps_.families.ForEach([&](const auto& family) LISSOM_DB_LOCKED {
     step.Add(*family->keyspace().version());
     retries_split |= family->keyspace().compactions().retries_split();
   });

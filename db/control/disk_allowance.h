@@ -23,7 +23,7 @@
 namespace lissom {
 
 struct DiskAllowanceDeps {  // Everything that it may touch.
-  Mutex& mu;
+  DbMutex& mu;
   WritePath& writes;
   FamilyRegistry& families;
   DiskReserve& reserve;

@@ -149,7 +149,7 @@ void ErrorHandler::RestartWith(Ref<Memtable> memtable,
     resume_failures_ = 0;
     // Forget the memtables of all families before anything can throw. Otherwise
     // the next attempt would write some of them to a second table.
-    deps_.families.ForEach([](const std::shared_ptr<Family>& family) {
+    deps_.families.ForEach([](const auto& family) LISSOM_DB_LOCKED {
       family->keyspace().RestartWith(nullptr);
     });
     deps_.families.default_keyspace().RestartWith(memtable);
@@ -177,8 +177,9 @@ absl::Status ErrorHandler::WaitForJobs() {
   MutexLock lock(mu_);
   deps_.state.set_stopping(true);
   deps_.state.SignalAll();  // For jobs that wait for the rate limiter.
-  deps_.state.Await(
-      [this] { return !deps_.any_job_runs() || deps_.state.closing(); });
+  deps_.state.Await([this]() LISSOM_DB_LOCKED {
+    return !deps_.any_job_runs() || deps_.state.closing();
+  });
   if (deps_.state.closing()) return ClosedError();
   deps_.state.set_stopping(false);
   return absl::OkStatus();

@@ -83,14 +83,14 @@ class ErrorHandler {
   void ResumeByItself();
 
   const ErrorHandlerDeps deps_;
-  Mutex& mu_;
-  absl::Duration refused_at_ ABSL_GUARDED_BY(mu_) = absl::ZeroDuration();
-  int resume_failures_ ABSL_GUARDED_BY(mu_) = 0;  // In a row.
+  DbMutex& mu_;
+  absl::Duration refused_at_ ABSL_GUARDED_BY(db_mutex) = absl::ZeroDuration();
+  int resume_failures_ ABSL_GUARDED_BY(db_mutex) = 0;  // In a row.
   // An automatic Resume runs, or a timer for one is set.
-  bool resume_scheduled_ ABSL_GUARDED_BY(mu_) = false;
+  bool resume_scheduled_ ABSL_GUARDED_BY(db_mutex) = false;
   // The leader resumes writes. Meanwhile ResumeByItself must not queue for
   // leadership: the leader waits for jobs, which may need that thread.
-  bool leader_waits_ ABSL_GUARDED_BY(mu_) = false;
+  bool leader_waits_ ABSL_GUARDED_BY(db_mutex) = false;
 };
 
 }  // namespace lissom

@@ -64,8 +64,9 @@ void FlushTriggers::FlushIfIdle() {
     MutexLock lock(mu_);
     if (deps_.state.closing()) return;
     const FlushQueue& queue = deps_.controller.queue();
-    queue.ForEachWithMemtables(
-        [&](Keyspace& keyspace) { bytes += keyspace.active_bytes(); });
+    queue.ForEachWithMemtables([&](Keyspace& keyspace) LISSOM_DB_LOCKED {
+      bytes += keyspace.active_bytes();
+    });
     is_flushing = !queue.empty();
   }
   const auto seal = [this]() -> absl::Status {

@@ -72,10 +72,10 @@ class FlushTriggers {
   void FlushSkippedTombstones(uint32_t family, uint64_t log_number);
 
   const FlushTriggersDeps deps_;
-  Mutex& mu_;
+  DbMutex& mu_;
   // The families for MeasureRangeDeletes, and whether its timer is set.
-  std::set<uint32_t> unmeasured_ ABSL_GUARDED_BY(mu_);
-  bool has_timer_ ABSL_GUARDED_BY(mu_) = false;
+  std::set<uint32_t> unmeasured_ ABSL_GUARDED_BY(db_mutex);
+  bool has_timer_ ABSL_GUARDED_BY(db_mutex) = false;
 };
 
 }  // namespace lissom

@@ -11,7 +11,6 @@ namespace lissom {
 void IdleWatch::Watch() {
   constexpr absl::Duration kInterval = absl::Seconds(5);
   constexpr uint64_t kMinBytes = uint64_t{16} << 20;
-  mu_.AssertHeld();
   if (has_timer_ || deps_.state.closing() ||
       deps_.space.UsedBytes(deps_.writes.wal_bytes()) < kMinBytes) {
     return;
@@ -53,7 +52,7 @@ void IdleWatch::Look() {
 bool IdleWatch::FlushMayFreeMuch() {
   constexpr uint64_t kPartOfTables = 32;
   uint64_t bytes = deps_.writes.wal_bytes();
-  deps_.families.ForEach([&bytes](const std::shared_ptr<Family>& family) {
+  deps_.families.ForEach([&bytes](const auto& family) LISSOM_DB_LOCKED {
     const Keyspace& keyspace = family->keyspace();
     if (keyspace.active_is_empty()) return;
     const std::shared_ptr<const Version> version = keyspace.version();

@@ -41,21 +41,20 @@ class IdleWatch {
       : deps_(deps), mu_(deps.state.mu()) {}
 
   // Sets the timer if it is needed. The executor may throw an exception.
-  // Requires: the database's mutex is held.
-  void Watch();
+  void Watch() LISSOM_DB_LOCKED;
 
  private:
   void Look();
-  bool FlushMayFreeMuch() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool FlushMayFreeMuch() LISSOM_DB_LOCKED;
   absl::Status FlushAsLeader();
 
   const IdleWatchDeps deps_;
-  Mutex& mu_;
-  bool has_timer_ ABSL_GUARDED_BY(mu_) = false;
+  DbMutex& mu_;
+  bool has_timer_ ABSL_GUARDED_BY(db_mutex) = false;
   // The visible sequence at the last look, and how many looks have found it
   // unchanged.
-  SequenceNumber sequence_ ABSL_GUARDED_BY(mu_) = 0;
-  uint64_t idle_looks_ ABSL_GUARDED_BY(mu_) = 0;
+  SequenceNumber sequence_ ABSL_GUARDED_BY(db_mutex) = 0;
+  uint64_t idle_looks_ ABSL_GUARDED_BY(db_mutex) = 0;
 };
 
 }  // namespace lissom

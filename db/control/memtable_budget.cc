@@ -46,7 +46,6 @@ void MemtableBudget::NoteFamilyGrowth() {
 // As in WritePath::UpdateThrottle, the first half of the memory that is left
 // does not slow writes down.
 void MemtableBudget::UpdatePressure() {
-  mu_.AssertHeld();
   const auto part = [](size_t bytes, size_t of) {
     return static_cast<double>(bytes) / static_cast<double>(of);
   };
@@ -54,15 +53,16 @@ void MemtableBudget::UpdatePressure() {
   size_t active_bytes = 0;
   double max_fill = 0;
   double fill = 0;  // Of the memtables that may not be sealed.
-  deps_.queue.ForEachWithMemtables([&](const Keyspace& keyspace) {
-    const size_t bytes = keyspace.active_bytes();
-    const double its = part(bytes, keyspace.write_buffer_size());
-    active_bytes += bytes;
-    max_fill = std::max(max_fill, its);
-    if (keyspace.family() != 0 && !keyspace.MaySeal()) {
-      fill = std::max(fill, its);
-    }
-  });
+  deps_.queue.ForEachWithMemtables(
+      [&](const Keyspace& keyspace) LISSOM_DB_LOCKED {
+        const size_t bytes = keyspace.active_bytes();
+        const double its = part(bytes, keyspace.write_buffer_size());
+        active_bytes += bytes;
+        max_fill = std::max(max_fill, its);
+        if (keyspace.family() != 0 && !keyspace.MaySeal()) {
+          fill = std::max(fill, its);
+        }
+      });
   if (FlushesHoldTheirPart(active_bytes)) {
     fill = std::max(max_fill, part(active_bytes, max_active_bytes_));
   }
@@ -70,7 +70,6 @@ void MemtableBudget::UpdatePressure() {
 }
 
 void MemtableBudget::UpdatePressureAfterFlush() {
-  mu_.AssertHeld();
   if (deps_.queue.flushes() != flushes_seen_) UpdatePressure();
 }
 
@@ -78,13 +77,12 @@ bool MemtableBudget::MaySeal(const Keyspaces& sealing) {
   const size_t active_bytes = deps_.families.default_keyspace().active_bytes() +
                               deps_.writes.family_bytes();
   return !FlushesHoldTheirPart(active_bytes) && !deps_.queue.is_full() &&
-         std::all_of(
-             sealing.begin(), sealing.end(),
-             [](const Keyspace* keyspace) { return keyspace->MaySeal(); });
+         std::all_of(sealing.begin(), sealing.end(),
+                     [](const Keyspace* keyspace)
+                         LISSOM_DB_LOCKED { return keyspace->MaySeal(); });
 }
 
 bool MemtableBudget::FlushesHoldTheirPart(size_t active_bytes) const {
-  mu_.AssertHeld();
   if (deps_.families.others().empty() || deps_.queue.empty()) return false;
   const size_t sealed_bytes = deps_.queue.sealed_bytes();
   return sealed_bytes > MemtableShare(deps_.options) / 2 ||

@@ -19,15 +19,15 @@
 
 #include "db/family/family_registry.h"
 #include "db/jobs/flush_queue.h"
+#include "db/keyspace/db_mutex.h"
 #include "db/memtable/memtable_memory.h"
 #include "db/write/write_path.h"
-#include "util/mutex.h"
 
 namespace lissom {
 
 struct MemtableBudgetDeps {  // Everything that it may touch.
   const Options& options;
-  Mutex& mu;  // The database's.
+  DbMutex& mu;  // The database's.
   WritePath& writes;
   FamilyRegistry& families;
   const FlushQueue& queue;
@@ -50,15 +50,15 @@ class MemtableBudget {
   // Tells the throttle how close the memtables are to the point where writes
   // wait for a flush. WritePath does that for the default family if it is
   // alone.
-  void UpdatePressure();
+  void UpdatePressure() LISSOM_DB_LOCKED;
   // The same, but only if a flush has ended since.
-  void UpdatePressureAfterFlush();
+  void UpdatePressureAfterFlush() LISSOM_DB_LOCKED;
   // Are there so few sealed memtables that these may be sealed, too?
-  bool MaySeal(const Keyspaces& sealing);
+  bool MaySeal(const Keyspaces& sealing) LISSOM_DB_LOCKED;
   // Do the memtables that are being flushed need so much memory that writes
   // must wait? Every flush ends at some time, and the wait with it.
   // `large_bytes` as in Patience.
-  bool FlushesHoldTooMuch(size_t large_bytes);
+  bool FlushesHoldTooMuch(size_t large_bytes) LISSOM_DB_LOCKED;
 
  private:
   static constexpr size_t kNoLimit = std::numeric_limits<size_t>::max();
@@ -66,17 +66,17 @@ class MemtableBudget {
   // There are several column families, and the memtables that are being flushed
   // use more than half of the share, or more than the active ones leave. No
   // other may be sealed until a flush has ended.
-  bool FlushesHoldTheirPart(size_t active_bytes) const;
+  bool FlushesHoldTheirPart(size_t active_bytes) const LISSOM_DB_LOCKED;
 
   const MemtableBudgetDeps deps_;
-  Mutex& mu_;
+  DbMutex& mu_;
   bool seal_largest_ = false;  // Only the leader uses it.
   // The size of all active memtables together at which the largest ones must be
   // sealed, if there are several column families.
-  size_t max_active_bytes_ ABSL_GUARDED_BY(mu_) = kNoLimit;
+  size_t max_active_bytes_ ABSL_GUARDED_BY(db_mutex) = kNoLimit;
   // For active and sealed ones together, if there are many.
-  size_t max_bytes_ ABSL_GUARDED_BY(mu_) = kNoLimit;
-  uint64_t flushes_seen_ ABSL_GUARDED_BY(mu_) = 0;  // By UpdatePressure.
+  size_t max_bytes_ ABSL_GUARDED_BY(db_mutex) = kNoLimit;
+  uint64_t flushes_seen_ ABSL_GUARDED_BY(db_mutex) = 0;  // By UpdatePressure.
 };
 
 }  // namespace lissom

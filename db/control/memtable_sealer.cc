@@ -149,13 +149,14 @@ bool MemtableSealer::HasUnlogged() {
   return deps_.writes.memtable_has_unlogged() ||
          std::any_of(others.begin(), others.end(),
                      [](const auto& active) { return active.has_unlogged; }) ||
-         deps_.families.AnyKeyspace([](const Keyspace& keyspace) {
-           const auto& sealed = keyspace.sealed();
-           return std::any_of(sealed.begin(), sealed.end(),
-                              [](const Keyspace::Sealed& memtable) {
-                                return memtable.has_unlogged;
-                              });
-         });
+         deps_.families.AnyKeyspace(
+             [](const Keyspace& keyspace) LISSOM_DB_LOCKED {
+               const auto& sealed = keyspace.sealed();
+               return std::any_of(sealed.begin(), sealed.end(),
+                                  [](const Keyspace::Sealed& memtable) {
+                                    return memtable.has_unlogged;
+                                  });
+             });
 }
 
 absl::Status MemtableSealer::SealMemtables(const Keyspaces& sealing, bool more,
@@ -233,7 +234,10 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
     if (more) deps_.logs.WantNext(last);
     // The log job comes first: it is short, and the flush is not. If it cannot
     // start, the next writer that needs the log creates it.
-    Quietly([this] { log_job_.Poke(); });
+    Quietly([this] {
+      mu_.AssertHeld();
+      log_job_.Poke();
+    });
     deps_.flushes.job().Poke();
   }
   // The last one first: then few of the others have to move.
@@ -245,7 +249,9 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
 }
 
 absl::Status MemtableSealer::WaitForLogJob(const Patience& patience) {
-  const auto has_ended = [this] { return log_job_.running() == 0; };
+  const auto has_ended = [this]() LISSOM_DB_LOCKED {
+    return log_job_.running() == 0;
+  };
   {
     MutexLock lock(mu_);
     if (has_ended() || deps_.logs.has_next()) return absl::OkStatus();

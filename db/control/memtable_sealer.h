@@ -67,7 +67,6 @@ class MemtableSealer {
   // As WritePathDeps::begin_memtable.
   FamilyMemtable BeginMemtable(uint32_t family);
 
-  // Requires: the mutex is held.
   BackgroundJob& log_job() { return log_job_; }
 
  private:
@@ -82,7 +81,7 @@ class MemtableSealer {
   void RunLogJob();
 
   const MemtableSealerDeps deps_;
-  Mutex& mu_;
+  DbMutex& mu_;
   // The last sequence when memtables were last sealed.
   SequenceNumber last_seal_ = 0;
   BackgroundJob log_job_;

@@ -133,7 +133,7 @@ absl::Status SpaceAdmission::AdmitCopies(
 // the disk does not show it.
 absl::Status SpaceAdmission::BeginCopies(uint64_t bytes, bool frees_space) {
   const Patience patience = IngestPatience();
-  const auto may_begin = [&] {
+  const auto may_begin = [&]() LISSOM_DB_LOCKED {
     return deps_.state.closing() || deps_.compactions.LeavesRoomForCopy(bytes);
   };
   while (true) {
@@ -217,9 +217,9 @@ bool SpaceAdmission::MayFreeSpace() {
 
 bool SpaceAdmission::FlushMayFreeSpace() {
   return deps_.writes.wal_bytes() >= MemtableSealer::kMinLogBytesToFree ||
-         deps_.families.AnyKeyspace([](const Keyspace& keyspace) {
-           return !keyspace.active_is_empty();
-         });
+         deps_.families.AnyKeyspace(
+             [](const Keyspace& keyspace)
+                 LISSOM_DB_LOCKED { return !keyspace.active_is_empty(); });
 }
 
 absl::Status SpaceAdmission::WaitForSpace(uint64_t bytes,
@@ -229,7 +229,9 @@ absl::Status SpaceAdmission::WaitForSpace(uint64_t bytes,
     bool may_flush;
     {
       MutexLock lock(mu_);
-      const auto over = [&] { return !IsOverLimit(bytes) || !MayFreeSpace(); };
+      const auto over = [&]() LISSOM_DB_LOCKED {
+        return !IsOverLimit(bytes) || !MayFreeSpace();
+      };
       if (!over()) {
         deps_.flushes.PokeWithCompactions();
         if (patience.no_slowdown) return StalledError(StallCause::kSpaceLimit);
@@ -299,7 +301,7 @@ std::string SpaceAdmission::WhatHoldsSpace() {
   uint64_t largest = 0;
   bool is_paused = false;
   MutexLock lock(mu_);
-  deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
+  deps_.families.ForEach([&](const auto& family) LISSOM_DB_LOCKED {
     is_paused |= family->keyspace().current_options().disable_auto_compactions;
     const std::shared_ptr<const Version> version = family->keyspace().version();
     for (int n = 0; n < Version::kLevels; ++n) {
@@ -394,9 +396,10 @@ absl::Status SpaceAdmission::WaitForDeletion(uint64_t deletions,
   if (patience.no_slowdown) return StalledError(StallCause::kSpaceLimit);
   if (start >= patience.deadline)
     return StallTimeoutError(StallCause::kSpaceLimit);
-  deps_.state.AwaitUntil(std::min(patience.deadline, start + kMaxWait), [&] {
-    return deps_.cleaner.deletions() != deletions || !MayFreeSpace();
-  });
+  deps_.state.AwaitUntil(
+      std::min(patience.deadline, start + kMaxWait), [&]() LISSOM_DB_LOCKED {
+        return deps_.cleaner.deletions() != deletions || !MayFreeSpace();
+      });
   deps_.metrics.AddStall(StallCause::kSpaceLimit,
                          deps_.options.clock->Monotonic() - start);
   return absl::OkStatus();
@@ -408,7 +411,7 @@ absl::Status SpaceAdmission::WaitForLevel0(const WriteBatch& batch,
   {
     MutexLock lock(mu_);
     deps_.compactions.VisitStrained(
-        Strain::kStopsWrites, [&full](const std::shared_ptr<Family>& family) {
+        Strain::kStopsWrites, [&full](const auto& family) LISSOM_DB_LOCKED {
           const Keyspace& keyspace = family->keyspace();
           if (keyspace.Level0IsFull(*keyspace.version())) {
             full.push_back(family);
@@ -433,12 +436,12 @@ absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
   const CompactionScheduler& compactions = keyspace.compactions();
   const uint64_t failures = compactions.failures();
   const auto has_failed = [&] { return compactions.failures() != failures; };
-  const auto over = [&] {
+  const auto over = [&]() LISSOM_DB_LOCKED {
     return deps_.state.closing() || !deps_.writes.latched().ok() ||
            compactions.error().ok() ||
            !keyspace.Level0IsFull(*keyspace.version());
   };
-  const auto is_compacting = [&] {
+  const auto is_compacting = [&]() LISSOM_DB_LOCKED {
     return deps_.compactions.Compacting(keyspace, deps_.compactions.Moment());
   };
   while (!over()) {
@@ -461,9 +464,10 @@ absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
       return StallTimeoutError(StallCause::kLevel0Files);
     }
     deps_.compactions.job().Poke();  // Without timers nothing else starts it.
-    deps_.state.AwaitUntil(std::min(patience.deadline, until), [&] {
-      return over() || has_failed() || (compacting && !is_compacting());
-    });
+    deps_.state.AwaitUntil(
+        std::min(patience.deadline, until), [&]() LISSOM_DB_LOCKED {
+          return over() || has_failed() || (compacting && !is_compacting());
+        });
     deps_.metrics.AddStall(StallCause::kLevel0Files,
                            deps_.options.clock->Monotonic() - now);
   }

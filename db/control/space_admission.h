@@ -77,12 +77,11 @@ class SpaceAdmission {
   // files of an ingestion. kResourceExhausted: it has not.
   absl::Status AdmitStaged() { return WaitForTables(0, IngestPatience()); }
   // kResourceExhausted: `bytes` more would exceed max_space_bytes. Does not
-  // wait. Requires: the database's mutex is not held.
-  absl::Status CheckLimit(uint64_t bytes);
+  // wait.
+  absl::Status CheckLimit(uint64_t bytes) LISSOM_DB_UNLOCKED;
   // Does a write wait for space? One that could not wait counts until the next
-  // job has ended, so that a later one finds room. Requires: the mutex is held.
-  bool puts_wait() const {
-    mu_.AssertHeld();
+  // job has ended, so that a later one finds room.
+  bool puts_wait() const LISSOM_DB_LOCKED {
     return puts_waiting_.load(std::memory_order_relaxed) > 0 ||
            gave_up_at_ == deps_.cleaner.deletions();
   }
@@ -105,11 +104,10 @@ class SpaceAdmission {
   absl::Status CountAsWaiting(absl::FunctionRef<absl::Status()> wait);
   absl::Status WaitForLevel0(const WriteBatch& batch, const Patience& patience);
   absl::Status WaitForLevel0(Keyspace& keyspace, const Patience& patience);
-  // May background work that runs, or is due, free space? Requires: the mutex
-  // is held.
-  bool MayFreeSpace();
+  // May background work that runs, or is due, free space?
+  bool MayFreeSpace() LISSOM_DB_LOCKED;
   // The same for a flush.
-  bool FlushMayFreeSpace();
+  bool FlushMayFreeSpace() LISSOM_DB_LOCKED;
   absl::Status FlushToMakeRoom(const Patience& patience);
   bool RetryRemovals();
   absl::Status SpaceLimitError(uint64_t bytes);
@@ -127,13 +125,13 @@ class SpaceAdmission {
   }
 
   const SpaceAdmissionDeps deps_;
-  Mutex& mu_;
+  DbMutex& mu_;
   DiskAllowance allowance_;
   std::atomic<int> puts_waiting_{0};  // Relaxed: it is only a number.
   // The writes that wait for the disk, by size.
-  Waiters waiters_ ABSL_GUARDED_BY(mu_);
+  Waiters waiters_ ABSL_GUARDED_BY(db_mutex);
   // FileCleaner::deletions when a write last gave up waiting.
-  uint64_t gave_up_at_ ABSL_GUARDED_BY(mu_) = UINT64_MAX;
+  uint64_t gave_up_at_ ABSL_GUARDED_BY(db_mutex) = UINT64_MAX;
 };
 
 }  // namespace lissom

@@ -64,7 +64,7 @@ absl::Status WriteController::WaitForRoom(const Keyspaces& sealing,
   MutexLock lock(mu_);
   deps_.flushes.PokeWithCompactions();
   NoteStallCondition(StallCondition::kStopped, *stall);
-  const auto over = [&] {
+  const auto over = [&]() LISSOM_DB_LOCKED {
     return !Obstacle(sealing, patience.large_bytes).has_value() ||
            deps_.state.closing() || !deps_.writes.latched().ok();
   };
@@ -84,7 +84,7 @@ std::optional<WriteController::Stall> WriteController::Obstacle(
   }
   std::optional<Stall> stall;
   std::optional<CompactionScheduler::Moment> moment;  // Seldom needed.
-  const auto stops = [&](const std::shared_ptr<Family>& family) {
+  const auto stops = [&](const auto& family) LISSOM_DB_LOCKED {
     Keyspace& keyspace = family->keyspace();
     const std::optional<StallCause> limit =
         keyspace.LimitReached(*keyspace.version());
@@ -99,10 +99,9 @@ std::optional<WriteController::Stall> WriteController::Obstacle(
 }
 
 void WriteController::UpdateStalls() {
-  mu_.AssertHeld();
   bool is_full = false;
   deps_.compactions.VisitStrained(
-      Strain::kStopsWrites, [&](const std::shared_ptr<Family>& family) {
+      Strain::kStopsWrites, [&](const auto& family) LISSOM_DB_LOCKED {
         const Keyspace& keyspace = family->keyspace();
         is_full = is_full || keyspace.Level0IsFull(*keyspace.version());
         return is_full;
@@ -127,7 +126,7 @@ void WriteController::UpdateThrottle() {
     const Keyspace* keyspace = nullptr;
   };
   std::array<Highest, kStallCauses> highest;  // By cause.
-  const auto slows = [&](const std::shared_ptr<Family>& family) {
+  const auto slows = [&](const auto& family) LISSOM_DB_LOCKED {
     Keyspace& keyspace = family->keyspace();
     const Keyspace::Pressure its = keyspace.PressureOf(*keyspace.version());
     if (its.level0 <= 0 && its.pending <= 0) return false;
@@ -177,7 +176,7 @@ void WriteController::NoteStallCondition(StallCondition now,
 // Waits until one more memtable may be sealed, as a write does. It does not
 // wait for level 0, because the caller wants a table there.
 absl::Status WriteController::WaitForMemtables(const Keyspaces& sealing) {
-  const auto over = [&] {
+  const auto over = [&]() LISSOM_DB_LOCKED {
     return budget_.MaySeal(sealing) || deps_.state.closing() ||
            !deps_.writes.latched().ok();
   };
@@ -214,7 +213,7 @@ absl::Status WriteController::Seal(const Keyspaces& changed) {
 Keyspaces WriteController::RequestedKeyspaces() {
   MutexLock lock(mu_);
   Keyspaces requested = queue().Requested();
-  std::erase_if(requested, [this](Keyspace* keyspace) {
+  std::erase_if(requested, [this](Keyspace* keyspace) LISSOM_DB_LOCKED {
     return !budget_.MaySeal({keyspace});
   });
   return requested;

@@ -71,7 +71,7 @@ class WriteController {
                         DiskAllowance::Claim* claim = nullptr) {
     return admission_.AdmitPut(batch, bytes, patience, level0_is_full(), claim);
   }
-  bool puts_wait() const { return admission_.puts_wait(); }
+  bool puts_wait() const LISSOM_DB_LOCKED { return admission_.puts_wait(); }
 
   // As RoomMaker::MakeRoom. This and the next one are for the leader.
   absl::Status MakeRoom(bool seal, const Patience& patience);
@@ -86,12 +86,10 @@ class WriteController {
   Keyspaces RequestedKeyspaces();
 
   // The tables or the compactions have changed: sets how much writes are slowed
-  // down, and whether the next leader must wait. Requires, like the next one:
-  // the mutex is held.
-  void UpdateStalls();
+  // down, and whether the next leader must wait.
+  void UpdateStalls() LISSOM_DB_LOCKED;
   // Does the leader wait in MakeRoom?
-  bool writes_stopped() const {
-    mu_.AssertHeld();
+  bool writes_stopped() const LISSOM_DB_LOCKED {
     return stall_condition_ == StallCondition::kStopped;
   }
 
@@ -104,26 +102,25 @@ class WriteController {
   };
 
   // What writes must wait for; nullopt: nothing. `large_bytes` as in Patience.
-  // Requires: the mutex is held.
   std::optional<Stall> Obstacle(const Keyspaces& sealing,
-                                size_t large_bytes = 0);
+                                size_t large_bytes = 0) LISSOM_DB_LOCKED;
   absl::Status WaitForRoom(const Keyspaces& sealing, const Patience& patience);
   absl::Status WaitForMemtables(const Keyspaces& sealing);
-  void UpdateThrottle() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void UpdateThrottle() LISSOM_DB_LOCKED;
   // Tells the listeners if the condition has changed.
-  void NoteStallCondition(StallCondition now, const Stall& stall)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void NoteStallCondition(StallCondition now,
+                          const Stall& stall) LISSOM_DB_LOCKED;
 
   const WriteControllerDeps deps_;
-  Mutex& mu_;
+  DbMutex& mu_;
   MemtableBudget budget_;
   SpaceAdmission admission_;
   std::atomic<bool> level0_is_full_{false};
-  StallCondition stall_condition_ ABSL_GUARDED_BY(mu_) =
+  StallCondition stall_condition_ ABSL_GUARDED_BY(db_mutex) =
       StallCondition::kNormal;
   // Of the last event that the condition has become worse.
-  StallCause stall_cause_ ABSL_GUARDED_BY(mu_) = StallCause::kMemtables;
-  std::string stalling_family_ ABSL_GUARDED_BY(mu_);
+  StallCause stall_cause_ ABSL_GUARDED_BY(db_mutex) = StallCause::kMemtables;
+  std::string stalling_family_ ABSL_GUARDED_BY(db_mutex);
 };
 
 }  // namespace lissom

@@ -50,8 +50,9 @@ std::shared_ptr<Family> FamilyManager::MakeFamily(FamilyParts parts) {
                    .mu = mu_,
                    .reads = std::move(reads),
                    .before_new_view =
-                       [&families = deps_.families, id = family->id] {
-                         families.NoteReplacedView(id);
+                       [this, id = family->id] {
+                         mu_.AssertHeld();
+                         deps_.families.NoteReplacedView(id);
                        }},
       nullptr));
   return family;
@@ -144,7 +145,10 @@ absl::Status FamilyManager::DropAsLeader(Family& family) {
   MutexLock lock(mu_);
   // If there is no memory for this, the family keeps its memory until the
   // handles are gone.
-  Quietly([&] { family.keyspace().Drop(); });
+  Quietly([&] {
+    mu_.AssertHeld();
+    family.keyspace().Drop();
+  });
   family.reader().DeleteAfterIterators();
   deps_.on_dropped();
   return absl::OkStatus();

@@ -25,16 +25,16 @@
 #include "absl/status/statusor.h"
 #include "db/family/family.h"
 #include "db/family/family_registry.h"
+#include "db/keyspace/db_mutex.h"
 #include "db/version/version_set.h"
 #include "db/write/write_path.h"
-#include "util/mutex.h"
 
 namespace lissom {
 
 struct FamilyManagerDeps {  // Everything that it may touch.
   const Options& options;
   const TableSource& source;  // Of the default family.
-  Mutex& mu;                  // The database's.
+  DbMutex& mu;                // The database's.
   VersionSet& versions;
   WritePath& writes;
   FamilyRegistry& families;
@@ -76,13 +76,11 @@ class FamilyManager {
   absl::Status NameFeatures(Features features,
                             std::span<const uint32_t> merged);
 
-  // The current value of this option. Both require that the mutex is held.
-  uint64_t max_total_wal_size() const {
-    mu_.AssertHeld();
+  // The current value of this option.
+  uint64_t max_total_wal_size() const LISSOM_DB_LOCKED {
     return max_total_wal_size_;
   }
-  void set_max_total_wal_size(uint64_t bytes) {
-    mu_.AssertHeld();
+  void set_max_total_wal_size(uint64_t bytes) LISSOM_DB_LOCKED {
     max_total_wal_size_ = bytes;
   }
   // Gives the write path the current limits of the logs and of the default
@@ -97,8 +95,8 @@ class FamilyManager {
                                FamilyRegistry::Change change);
 
   const FamilyManagerDeps deps_;
-  Mutex& mu_;
-  uint64_t max_total_wal_size_ ABSL_GUARDED_BY(mu_);
+  DbMutex& mu_;
+  uint64_t max_total_wal_size_ ABSL_GUARDED_BY(db_mutex);
 };
 
 }  // namespace lissom

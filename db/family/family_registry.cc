@@ -39,7 +39,8 @@ Keyspace* FamilyRegistry::KeyspaceOf(uint32_t id) const {
 }
 
 void FamilyRegistry::PublishViews() const {
-  ForEach([](const auto& family) { family->keyspace().PublishView(); });
+  ForEach([](const auto& family)
+              LISSOM_DB_LOCKED { family->keyspace().PublishView(); });
 }
 
 FamilyRegistry::Change FamilyRegistry::Adding(
@@ -55,7 +56,6 @@ FamilyRegistry::Change FamilyRegistry::Dropping(const Family& family) const {
 }
 
 void FamilyRegistry::Apply(Change change) {
-  mu_.AssertHeld();
   if (change.dropped == nullptr &&
       HasExpireAfter(change.added.back()->keyspace())) {
     may_expire_.store(true, std::memory_order_relaxed);
@@ -73,7 +73,6 @@ void FamilyRegistry::Apply(Change change) {
 }
 
 void FamilyRegistry::NoteDropped(const std::shared_ptr<Family>& family) {
-  mu_.AssertHeld();
   if (dropped_.size() >= max_dropped_) {
     std::erase_if(dropped_,
                   [](const auto& other) { return other.second.expired(); });
@@ -83,12 +82,10 @@ void FamilyRegistry::NoteDropped(const std::shared_ptr<Family>& family) {
 }
 
 void FamilyRegistry::NoteReplacedView(uint32_t family) {
-  mu_.AssertHeld();
   unreclaimed_[family] = ++replaced_views_;
 }
 
 FamilySet::Families FamilyRegistry::InUse(const std::set<uint32_t>& ids) const {
-  mu_.AssertHeld();
   FamilySet::Families families;
   families.reserve(ids.size());
   for (const uint32_t id : ids) {
@@ -128,7 +125,6 @@ void FamilyRegistry::Reclaim() {
 }
 
 void FamilyRegistry::CloseReaders() {
-  mu_.AssertHeld();
   ForEach([](const auto& family) { family->reader().Close(); });
   // Iterators may still read a dropped family.
   for (const auto& [id, dropped] : dropped_) {

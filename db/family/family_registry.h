@@ -24,8 +24,8 @@
 
 #include "db/family/family.h"
 #include "db/family/family_set.h"
+#include "db/keyspace/db_mutex.h"
 #include "db/keyspace/keyspace.h"
-#include "util/mutex.h"
 #include "util/published.h"
 #include "util/sync_point.h"
 
@@ -78,11 +78,9 @@ class FamilyRegistry {
   Change Adding(std::shared_ptr<Family> family) const;
   Change Dropping(const Family& family) const;
 
-  // Calls visit(family) for each family, the default one first. Requires, like
-  // the functions up to CloseReaders: the mutex is held.
+  // Calls visit(family) for each family, the default one first.
   template <typename Visit>
-  void ForEach(Visit visit) const {
-    mu_.AssertHeld();
+  void ForEach(Visit visit) const LISSOM_DB_LOCKED {
     visit(default_family_);
     for (const auto& family : others()) {
       LISSOM_SYNC_POINT("FamilyRegistry:Visit");  // Tests count the visits.
@@ -91,38 +89,37 @@ class FamilyRegistry {
   }
   // Does any(keyspace) return true for a family?
   template <typename Predicate>
-  bool AnyKeyspace(Predicate any) const {
+  bool AnyKeyspace(Predicate any) const LISSOM_DB_LOCKED {
     bool found = false;
-    ForEach([&](const std::shared_ptr<Family>& family) {
-      found = found || any(family->keyspace());
-    });
+    ForEach([&](const std::shared_ptr<Family>& family)
+                LISSOM_DB_LOCKED { found = found || any(family->keyspace()); });
     return found;
   }
   // Makes reads of all families see the current version.
-  void PublishViews() const;
+  void PublishViews() const LISSOM_DB_LOCKED;
   // If the readers are closed, so is that of a new family. Throws no exception.
   // Requires: no other Change was applied since this one was made.
-  void Apply(Change change);
+  void Apply(Change change) LISSOM_DB_LOCKED;
   // Call this before Apply leaves `family` out.
-  void NoteDropped(const std::shared_ptr<Family>& family);
+  void NoteDropped(const std::shared_ptr<Family>& family) LISSOM_DB_LOCKED;
   // For KeyspaceDeps::before_new_view of the families but the default one.
-  void NoteReplacedView(uint32_t family);
+  void NoteReplacedView(uint32_t family) LISSOM_DB_LOCKED;
   // Those with these ids, including dropped ones that are still used.
-  FamilySet::Families InUse(const std::set<uint32_t>& ids) const;
+  FamilySet::Families InUse(const std::set<uint32_t>& ids) const
+      LISSOM_DB_LOCKED;
   // Later reads fail, also those of dropped families.
-  void CloseReaders();
+  void CloseReaders() LISSOM_DB_LOCKED;
 
   // For ReaderDeps::iterator_count of the families but the default one.
   std::atomic<uint64_t>& other_iterators() { return other_iterators_; }
 
-  // All families, and dropped ones that are still used. Requires, like the next
-  // one: the mutex is not held.
-  FamilySet::Families InUse() const;
+  // All families, and dropped ones that are still used.
+  FamilySet::Families InUse() const LISSOM_DB_UNLOCKED;
   // Frees the replaced FamilySets and Views that no thread reads any more.
-  void Reclaim();
+  void Reclaim() LISSOM_DB_UNLOCKED;
 
  private:
-  Mutex& mu_;
+  DbMutex& mu_;
   const std::shared_ptr<Family> default_family_;
   Keyspace default_keyspace_;
   std::atomic<bool> may_expire_;
@@ -130,13 +127,13 @@ class FamilyRegistry {
   Published<FamilySet> by_id_;
   List others_;
   ByName by_name_;
-  std::map<uint32_t, std::weak_ptr<Family>> dropped_ ABSL_GUARDED_BY(mu_);
+  std::map<uint32_t, std::weak_ptr<Family>> dropped_ ABSL_GUARDED_BY(db_mutex);
   // At this size the families that are gone are removed from dropped_.
-  size_t max_dropped_ ABSL_GUARDED_BY(mu_) = 0;
+  size_t max_dropped_ ABSL_GUARDED_BY(db_mutex) = 0;
   // The families that have replaced Views, each with the number of its last
   // call of NoteReplacedView.
-  std::map<uint32_t, uint64_t> unreclaimed_ ABSL_GUARDED_BY(mu_);
-  uint64_t replaced_views_ ABSL_GUARDED_BY(mu_) = 0;
+  std::map<uint32_t, uint64_t> unreclaimed_ ABSL_GUARDED_BY(db_mutex);
+  uint64_t replaced_views_ ABSL_GUARDED_BY(db_mutex) = 0;
   std::atomic<uint64_t> other_iterators_{0};
 };
 

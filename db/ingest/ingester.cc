@@ -384,7 +384,7 @@ class Ingestion {
       earlier.insert(table->meta().number);
     }
     deps_.flushes.PokeWithCompactions();
-    deps_.state.Await([&] {
+    deps_.state.Await([&]() LISSOM_DB_LOCKED {
       const auto version = deps_.versions.current(keyspace.family());
       if (version == nullptr) return true;  // The family was dropped.
       int64_t left = 0;
@@ -525,7 +525,7 @@ class Ingestion {
   }
 
   const IngesterDeps& deps_;
-  Mutex& mu_;
+  DbMutex& mu_;
   StagedTables staged_;
   const IngestOptions& options_;
   std::vector<Target> targets_;

@@ -69,15 +69,12 @@ class Ingester {
       std::span<const std::pair<ColumnFamily, std::string>> files);
 
   // False: an ingestion runs. Close waits for it, because it must remove its
-  // files after an error. Requires: the mutex is held.
-  bool idle() const {
-    deps_.state.mu().AssertHeld();
-    return running_ == 0;
-  }
+  // files after an error.
+  bool idle() const LISSOM_DB_LOCKED { return running_ == 0; }
 
  private:
   const IngesterDeps deps_;
-  int running_ = 0;  // The database's mutex guards it.
+  int running_ ABSL_GUARDED_BY(db_mutex) = 0;
 };
 
 }  // namespace lissom

@@ -5,7 +5,7 @@
 namespace lissom {
 
 BackgroundJob::BackgroundJob(Executor& executor, Executor::Priority priority,
-                             int limit, Mutex& mu, CondVar& cv,
+                             int limit, DbMutex& mu, CondVar& cv,
                              std::function<bool()> has_work,
                              std::function<void()> run)
     : executor_(executor),
@@ -21,14 +21,10 @@ bool BackgroundJob::MayStart() {
 }
 
 void BackgroundJob::Poke() {
-  mu_.AssertHeld();
   if (MayStart()) Schedule();
 }
 
-void BackgroundJob::Stop() {
-  mu_.AssertHeld();
-  stopped_ = true;
-}
+void BackgroundJob::Stop() { stopped_ = true; }
 
 void BackgroundJob::Schedule() {
   executor_.Schedule(priority_, [this] { RunTask(); });

@@ -7,15 +7,15 @@
 // exception, the next run happens in the task of the one before. Otherwise a
 // thread that waits for the work could wait forever.
 //
-// Threads: its owner's mutex guards everything, but is not held while the work
-// runs. Call Stop and wait for idle() before you destroy what the work uses.
+// Threads: the database's mutex guards everything, but is not held while the
+// work runs. Call Stop and wait for idle() before you destroy what it uses.
 #ifndef LISSOM_DB_JOBS_BACKGROUND_JOB_H_
 #define LISSOM_DB_JOBS_BACKGROUND_JOB_H_
 
 #include <functional>
 
+#include "db/keyspace/db_mutex.h"
 #include "lissom/executor.h"
-#include "util/mutex.h"
 
 namespace lissom {
 
@@ -24,50 +24,39 @@ class BackgroundJob {
   // `has_work` is called with `mu` held, `run` without it. `cv` is signalled
   // after every run.
   BackgroundJob(Executor& executor, Executor::Priority priority, int limit,
-                Mutex& mu, CondVar& cv, std::function<bool()> has_work,
+                DbMutex& mu, CondVar& cv, std::function<bool()> has_work,
                 std::function<void()> run);
 
   // Runs on the calling thread if there is work, unless a run is scheduled or
   // the limit is reached: those runs will see the work, too. For a caller that
   // is itself a task of the executor: it needs no other task, which the
-  // executor could refuse. Requires: the owner's mutex is not held.
-  void RunHere();
+  // executor could refuse.
+  void RunHere() LISSOM_DB_UNLOCKED;
 
   // Schedules a run if there is work, if the limit allows one more, and if none
-  // is scheduled yet. Requires, like the functions below: the owner's mutex is
-  // held. (Each asserts that, because clang's analysis does not know that the
-  // owner's mutex is mu_.)
-  void Poke();
-  void Stop();  // No further run begins.
-  bool idle() const {
-    mu_.AssertHeld();
-    return !scheduled_ && running_ == 0;
-  }
-  int running() const {
-    mu_.AssertHeld();
-    return running_;
-  }
-  bool scheduled() const {
-    mu_.AssertHeld();
-    return scheduled_;
-  }
+  // is scheduled yet.
+  void Poke() LISSOM_DB_LOCKED;
+  void Stop() LISSOM_DB_LOCKED;  // No further run begins.
+  bool idle() const LISSOM_DB_LOCKED { return !scheduled_ && running_ == 0; }
+  int running() const LISSOM_DB_LOCKED { return running_; }
+  bool scheduled() const LISSOM_DB_LOCKED { return scheduled_; }
 
  private:
-  bool MayStart() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void Schedule() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool MayStart() LISSOM_DB_LOCKED;
+  void Schedule() LISSOM_DB_LOCKED;
   void RunTask();
-  void Run() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Run() LISSOM_DB_LOCKED;
 
   Executor& executor_;
   const Executor::Priority priority_;
   const int limit_;
-  Mutex& mu_;
+  DbMutex& mu_;
   CondVar& cv_;
   const std::function<bool()> has_work_;
   const std::function<void()> run_;
-  bool scheduled_ ABSL_GUARDED_BY(mu_) = false;  // And has not begun.
-  int running_ ABSL_GUARDED_BY(mu_) = 0;
-  bool stopped_ ABSL_GUARDED_BY(mu_) = false;
+  bool scheduled_ ABSL_GUARDED_BY(db_mutex) = false;  // And has not begun.
+  int running_ ABSL_GUARDED_BY(db_mutex) = 0;
+  bool stopped_ ABSL_GUARDED_BY(db_mutex) = false;
 };
 
 }  // namespace lissom

@@ -15,7 +15,8 @@ namespace {
 constexpr int64_t kRankAtLimit = std::numeric_limits<int64_t>::min();
 
 // 0: writes to no family are slowed down because of this one.
-int64_t RankInQueue(const Keyspace& keyspace, const Version& version) {
+int64_t RankInQueue(const Keyspace& keyspace,
+                    const Version& version) LISSOM_DB_LOCKED {
   if (keyspace.LimitReached(version).has_value()) return kRankAtLimit;
   // Below the limits a pressure is at most 1.
   constexpr double kSteps = 1e9;
@@ -25,7 +26,7 @@ int64_t RankInQueue(const Keyspace& keyspace, const Version& version) {
                                     0.0, 1.0)));
 }
 
-bool IsBusy(const Family& family) {
+bool IsBusy(const Family& family) LISSOM_DB_LOCKED {
   const CompactionScheduler& compactions = family.keyspace().compactions();
   return compactions.running() > 0 || compactions.waits_for_space() ||
          !compactions.error().ok();
@@ -149,7 +150,7 @@ std::shared_ptr<Family> CompactionAgenda::Search(
   }
   std::shared_ptr<Family> found;
   if (moment.space.shortage <= 0) return found;
-  families_.ForEach([&](const std::shared_ptr<Family>& family) {
+  families_.ForEach([&](const auto& family) LISSOM_DB_LOCKED {
     if (found != nullptr || queue_.Contains(family->id)) return;
     if (has_work(*family)) found = family;
     if (found != nullptr || IsBusy(*family)) Add(family->id);

@@ -53,20 +53,22 @@ class CompactionAgenda {
 
   // Returns the first family for which has_work(family) is true, or null.
   std::shared_ptr<Family> Search(const Moment& moment,
-                                 absl::FunctionRef<bool(Family&)> has_work);
+                                 absl::FunctionRef<bool(Family&)> has_work)
+      LISSOM_DB_LOCKED;
   // CompactionScheduler::Next of the family. If there is a plan, other families
   // come first next time. For `has_work`.
-  std::optional<CompactionPlan> Next(Family& family, const Moment& moment);
+  std::optional<CompactionPlan> Next(Family& family,
+                                     const Moment& moment) LISSOM_DB_LOCKED;
   // The earliest of CompactionScheduler::WhenToPickAgain of all families.
-  PickAgain WhenToPickAgain(const Moment& moment);
+  PickAgain WhenToPickAgain(const Moment& moment) LISSOM_DB_LOCKED;
 
   // Visits the families that were that strained at the last call of Search or
   // WhenToPickAgain, the most strained one first, until `visit` returns true.
   // After an exception or AddAll it visits all families instead, whatever
   // `visit` returns. `visit` must call neither of the two.
-  void VisitStrained(Strain strain, VisitUntil visit) const;
+  void VisitStrained(Strain strain, VisitUntil visit) const LISSOM_DB_LOCKED;
   // Throws only the exceptions of `visit`, which must not use this object.
-  void ForEachBusy(Visit visit);
+  void ForEachBusy(Visit visit) LISSOM_DB_LOCKED;
 
  private:
   // Ids of families, each with a rank. Those with equal ranks are in the order
@@ -90,8 +92,8 @@ class CompactionAgenda {
     std::map<uint32_t, Order::iterator> places_;
   };
 
-  void Update(const Moment& moment);
-  void Rank(uint32_t id, const Moment& moment);
+  void Update(const Moment& moment) LISSOM_DB_LOCKED;
+  void Rank(uint32_t id, const Moment& moment) LISSOM_DB_LOCKED;
 
   VersionSet& versions_;
   const FamilyRegistry& families_;

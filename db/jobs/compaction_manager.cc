@@ -104,13 +104,13 @@ CompactionManager::CompactionManager(CompactionManagerDeps deps)
           std::max(1, deps_.options.max_background_jobs - 1), mu_,
           deps_.state.cv(),
           [this] {
+            mu_.AssertHeld();
             return !absl::IsFailedPrecondition(deps_.writes.latched()) &&
                    IsDue();
           },
           [this] { RunJob(); }) {}
 
 CompactionScheduler::Moment CompactionManager::Moment() {
-  mu_.AssertHeld();
   std::vector<SequenceNumber> snapshots = deps_.snapshots.ForJob();
   const SequenceNumber oldest = snapshots.front();
   CompactionScheduler::Moment moment = {
@@ -129,7 +129,7 @@ CompactionScheduler::Moment CompactionManager::Moment() {
   if (idle_sequence_ == moment.snapshots.back()) {
     moment.idle_shortage = DiskSpace::kHighShortage;
   }
-  agenda_.ForEachBusy([&moment](const std::shared_ptr<Family>& family) {
+  agenda_.ForEachBusy([&moment](const auto& family) LISSOM_DB_LOCKED {
     const CompactionScheduler& compactions = family->keyspace().compactions();
     moment.running += compactions.running();
     moment.running_budget += compactions.running_budget();
@@ -143,7 +143,6 @@ uint64_t CompactionManager::MemtableBytes() {
 }
 
 CompactionSpace CompactionManager::SpaceForCompactions() {
-  mu_.AssertHeld();
   const bool writes_wait = deps_.puts_wait();
   const DiskSpace::ForCompactions space =
       deps_.space.LeftForCompactions({.log_bytes = deps_.writes.wal_bytes(),
@@ -157,7 +156,6 @@ CompactionSpace CompactionManager::SpaceForCompactions() {
 }
 
 void CompactionManager::NoteIdle(SequenceNumber sequence) {
-  mu_.AssertHeld();
   if (idle_sequence_ == sequence || deps_.space.obsolete_bytes() > 0) return;
   idle_sequence_ = sequence;
   agenda_.AddAll();
@@ -165,7 +163,6 @@ void CompactionManager::NoteIdle(SequenceNumber sequence) {
 }
 
 void CompactionManager::IncludeExpiredValues() {
-  mu_.AssertHeld();
   included_expiry_ = deps_.snapshots.ExpiredForAll();
 }
 
@@ -177,18 +174,13 @@ bool CompactionManager::LeavesRoomForCopy(uint64_t bytes) {
 }
 
 void CompactionManager::BeginCopy(uint64_t bytes) {
-  mu_.AssertHeld();
   ++copies_;
   copy_bytes_ += bytes;
 }
 
-void CompactionManager::NoteCopied(uint64_t bytes) {
-  mu_.AssertHeld();
-  copy_bytes_ -= bytes;
-}
+void CompactionManager::NoteCopied(uint64_t bytes) { copy_bytes_ -= bytes; }
 
 void CompactionManager::EndCopy(uint64_t unwritten_bytes) {
-  mu_.AssertHeld();
   --copies_;
   copy_bytes_ -= unwritten_bytes;
   NotePlanEnded();
@@ -198,33 +190,30 @@ void CompactionManager::EndCopy(uint64_t unwritten_bytes) {
 
 // Plans of any family may have waited for its disk space.
 void CompactionManager::NotePlanEnded() {
-  agenda_.ForEachBusy([](const std::shared_ptr<Family>& family) {
+  agenda_.ForEachBusy([](const auto& family) LISSOM_DB_LOCKED {
     family->keyspace().compactions().NotePlanEnded();
   });
 }
 
 bool CompactionManager::IsDue() {
-  mu_.AssertHeld();
   const CompactionScheduler::Moment moment = Moment();
-  return agenda_.Search(moment, [&moment](Family& family) {
+  return agenda_.Search(moment, [&moment](Family& family) LISSOM_DB_LOCKED {
     Keyspace& keyspace = family.keyspace();
     return keyspace.compactions().HasWork(keyspace.version(), moment);
   }) != nullptr;
 }
 
 absl::Status CompactionManager::LastError() {
-  mu_.AssertHeld();
   absl::Status error;
-  agenda_.ForEachBusy([&error](const std::shared_ptr<Family>& family) {
+  agenda_.ForEachBusy([&error](const auto& family) LISSOM_DB_LOCKED {
     if (error.ok()) error = family->keyspace().compactions().error();
   });
   return error;
 }
 
 bool CompactionManager::Compacting() {
-  mu_.AssertHeld();
   bool has_begun = job_.scheduled();
-  agenda_.ForEachBusy([&has_begun](const std::shared_ptr<Family>& family) {
+  agenda_.ForEachBusy([&has_begun](const auto& family) LISSOM_DB_LOCKED {
     const CompactionScheduler& compactions = family->keyspace().compactions();
     has_begun |= compactions.running() > 0 || compactions.waits_for_space();
   });
@@ -254,6 +243,7 @@ bool CompactionManager::WritesWaitFor(
 bool CompactionManager::TryPoke() {
   bool poked = false;
   Quietly([&] {
+    mu_.AssertHeld();
     job_.Poke();
     poked = true;
   });
@@ -261,15 +251,13 @@ bool CompactionManager::TryPoke() {
 }
 
 void CompactionManager::NoteSpace() {
-  mu_.AssertHeld();
-  agenda_.ForEachBusy([](const std::shared_ptr<Family>& family) {
+  agenda_.ForEachBusy([](const auto& family) LISSOM_DB_LOCKED {
     family->keyspace().compactions().NoteSpace();
   });
   TryPoke();
 }
 
 void CompactionManager::PokeAll() {
-  mu_.AssertHeld();
   agenda_.AddAll();
   job_.Poke();
 }
@@ -289,7 +277,6 @@ void CompactionManager::CompactAfterTask() {
 }
 
 void CompactionManager::NoteShape() {
-  mu_.AssertHeld();
   // This comes first: TryPoke sees what becomes due meanwhile.
   Quietly([this] {
     mu_.AssertHeld();
@@ -562,6 +549,7 @@ absl::Status CompactionManager::Install(Keyspace& keyspace,
   // The compaction has succeeded. If there is no memory for a View without
   // its inputs, reads use them until the next View.
   Quietly([&] {
+    mu_.AssertHeld();
     LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionView");
     keyspace.PublishView();
   });
@@ -617,8 +605,12 @@ void CompactionManager::FinishCompaction(Family& family,
     // If the clock or the comparator throws an exception, the tables of the
     // plan must become free all the same.
     CompactionScheduler::Moment moment;
-    Quietly([&] { moment = Moment(); });
     Quietly([&] {
+      mu_.AssertHeld();
+      moment = Moment();
+    });
+    Quietly([&] {
+      mu_.AssertHeld();
       keyspace.compactions().Finished(plan, status, keyspace.version(), moment);
     });
     NotePlanEnded();
@@ -704,7 +696,7 @@ absl::Status CompactionManager::CompactRange(
     deps_.state.SignalAll();
   });
   MutexLock lock(mu_);
-  deps_.state.Await([&] {
+  deps_.state.Await([&]() LISSOM_DB_LOCKED {
     return request->done() || deps_.state.closing() ||
            !deps_.writes.latched().ok() || family.reader().dropped();
   });

@@ -70,70 +70,61 @@ class CompactionManager {
   explicit CompactionManager(CompactionManagerDeps deps);
 
   // The tables or the compactions have changed: starts the compactions that are
-  // due now. Throws no exception. Requires, like the functions up to job(): the
-  // mutex is held.
-  void NoteShape();
+  // due now. Throws no exception.
+  void NoteShape() LISSOM_DB_LOCKED;
   // Starts a compaction if one is due. False: the executor has refused the
   // task, or a callback has thrown an exception. This is not an error of the
   // work that has made the compaction due.
-  bool TryPoke();
+  bool TryPoke() LISSOM_DB_LOCKED;
   // Files were removed: TryPoke, after which compactions that had no space may
   // begin.
-  void NoteSpace();
+  void NoteSpace() LISSOM_DB_LOCKED;
   // job().Poke(), after a fresh look at every column family.
-  void PokeAll();
+  void PokeAll() LISSOM_DB_LOCKED;
   // The family may have work although its tables are the same: the next
   // NoteShape asks it. Throws no exception.
-  void LookAgainAt(uint32_t family) {
-    mu_.AssertHeld();
-    agenda_.Add(family);
-  }
+  void LookAgainAt(uint32_t family) LISSOM_DB_LOCKED { agenda_.Add(family); }
   // The options of the family, or the limit of disk space, have changed. Throws
   // no exception.
-  void NoteOptions(uint32_t family);
+  void NoteOptions(uint32_t family) LISSOM_DB_LOCKED;
   // max_subcompactions, for the compactions that begin from now on.
-  int max_parts() const {
-    mu_.AssertHeld();
-    return max_parts_;
-  }
-  void set_max_parts(int parts) {
-    mu_.AssertHeld();
-    max_parts_ = parts;
-  }
+  int max_parts() const LISSOM_DB_LOCKED { return max_parts_; }
+  void set_max_parts(int parts) LISSOM_DB_LOCKED { max_parts_ = parts; }
   // As in CompactionAgenda. `visit` must not start compactions or call
   // Compacting().
-  void VisitStrained(Strain strain, CompactionAgenda::VisitUntil visit) const {
-    mu_.AssertHeld();
+  void VisitStrained(Strain strain, CompactionAgenda::VisitUntil visit) const
+      LISSOM_DB_LOCKED {
     agenda_.VisitStrained(strain, visit);
   }
   // What the schedulers of all column families need to know of the database.
-  CompactionScheduler::Moment Moment();
-  CompactionSpace SpaceForCompactions();
-  uint64_t MemtableBytes();
+  CompactionScheduler::Moment Moment() LISSOM_DB_LOCKED;
+  CompactionSpace SpaceForCompactions() LISSOM_DB_LOCKED;
+  uint64_t MemtableBytes() LISSOM_DB_LOCKED;
   // No write has come for a while after `sequence`. Until the next one,
   // compactions work as if space were short. Throws no exception.
-  void NoteIdle(SequenceNumber sequence);
+  void NoteIdle(SequenceNumber sequence) LISSOM_DB_LOCKED;
   // A put is about to be refused: all values that have expired by now are worth
   // a compaction.
-  void IncludeExpiredValues();
+  void IncludeExpiredValues() LISSOM_DB_LOCKED;
   // An ingestion shares the disk with the compactions. From BeginCopy to
   // EndCopy its copy counts as a running plan, with the bytes that it has still
   // to write as its budget. Only the first function may throw an exception.
-  bool LeavesRoomForCopy(uint64_t bytes);
-  void BeginCopy(uint64_t bytes);
-  void NoteCopied(uint64_t bytes);
-  void EndCopy(uint64_t unwritten_bytes);
+  bool LeavesRoomForCopy(uint64_t bytes) LISSOM_DB_LOCKED;
+  void BeginCopy(uint64_t bytes) LISSOM_DB_LOCKED;
+  void NoteCopied(uint64_t bytes) LISSOM_DB_LOCKED;
+  void EndCopy(uint64_t unwritten_bytes) LISSOM_DB_LOCKED;
   // Is a compaction running, or about to run?
-  bool Compacting();
+  bool Compacting() LISSOM_DB_LOCKED;
   // The same for one column family.
   bool Compacting(Keyspace& keyspace,
-                  const CompactionScheduler::Moment& moment);
+                  const CompactionScheduler::Moment& moment) LISSOM_DB_LOCKED;
   // The keyspace has reached a limit at which writes stop, or become slower. Do
   // they have to wait for its compactions?
   bool WritesWaitFor(Keyspace& keyspace,
-                     const CompactionScheduler::Moment& moment);
+                     const CompactionScheduler::Moment& moment)
+      LISSOM_DB_LOCKED;
   // The last error of a compaction that no later success has removed.
-  absl::Status LastError();
+  absl::Status LastError() LISSOM_DB_LOCKED;
   BackgroundJob& job() { return job_; }
 
   // Reads may have made a compaction of the family due: has a task call
@@ -141,16 +132,16 @@ class CompactionManager {
   void NoteShapeSoon(uint32_t family);
 
   // TryPoke at the end of another task. If the executor refuses a task, the
-  // compaction runs here, because a writer may wait for it. Requires, like the
-  // functions below: the mutex is not held.
-  void CompactAfterTask();
+  // compaction runs here, because a writer may wait for it.
+  void CompactAfterTask() LISSOM_DB_UNLOCKED;
   // DB::CompactRange, after the memtables of the family were flushed.
   absl::Status CompactRange(const CompactRangeOptions& options, Family& family,
                             std::optional<std::string_view> begin,
-                            std::optional<std::string_view> end);
+                            std::optional<std::string_view> end)
+      LISSOM_DB_UNLOCKED;
   // Carries out a few small compactions that are due, on this thread. Requires:
   // the database closes, and the job is stopped and idle.
-  void CompactLittle();
+  void CompactLittle() LISSOM_DB_UNLOCKED;
 
  private:
   // The options as they were when a compaction began. It keeps them to its end,
@@ -162,9 +153,9 @@ class CompactionManager {
 
   Settings SettingsOf(const Family& family);
   absl::Status CheckSpaceForStep(const CompactionPlan& plan);
-  bool IsDue();
-  void NotePlanEnded() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void AwaitWhatMakesDue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool IsDue() LISSOM_DB_LOCKED;
+  void NotePlanEnded() LISSOM_DB_LOCKED;
+  void AwaitWhatMakesDue() LISSOM_DB_LOCKED;
   // A function that calls NoteShape if the database is still open then.
   std::function<void()> NoteShapeCall(
       absl::Time age_timer = absl::InfinitePast());
@@ -193,20 +184,20 @@ class CompactionManager {
   void RetryCompactionsAt(absl::Duration at);
 
   const CompactionManagerDeps deps_;
-  Mutex& mu_;
+  DbMutex& mu_;
   // How many steps of compactions were installed. Relaxed: only a number.
   std::atomic<uint64_t> steps_{0};
   // Close runs compactions, and only small ones may continue. Relaxed.
   std::atomic<bool> ending_{false};
-  int max_parts_ ABSL_GUARDED_BY(mu_);
-  SequenceNumber idle_sequence_ ABSL_GUARDED_BY(mu_) = kMaxSequence;
-  int copies_ ABSL_GUARDED_BY(mu_) = 0;
-  uint64_t copy_bytes_ ABSL_GUARDED_BY(mu_) = 0;
-  ExpiryTime included_expiry_ ABSL_GUARDED_BY(mu_) = 0;
-  CompactionAgenda agenda_ ABSL_GUARDED_BY(mu_);
+  int max_parts_ ABSL_GUARDED_BY(db_mutex);
+  SequenceNumber idle_sequence_ ABSL_GUARDED_BY(db_mutex) = kMaxSequence;
+  int copies_ ABSL_GUARDED_BY(db_mutex) = 0;
+  uint64_t copy_bytes_ ABSL_GUARDED_BY(db_mutex) = 0;
+  ExpiryTime included_expiry_ ABSL_GUARDED_BY(db_mutex) = 0;
+  CompactionAgenda agenda_ ABSL_GUARDED_BY(db_mutex);
   // When a timer will look for tables that have become old enough for a
   // compaction.
-  absl::Time age_timer_ ABSL_GUARDED_BY(mu_) = absl::InfiniteFuture();
+  absl::Time age_timer_ ABSL_GUARDED_BY(db_mutex) = absl::InfiniteFuture();
   BackgroundJob job_;
 };
 

@@ -39,13 +39,11 @@ DbState::ManifestClaim::~ManifestClaim() {
 }
 
 std::optional<StallCause> DbState::editing() const {
-  mu_.AssertHeld();
   if (edits_ended_ == edits_begun_) return std::nullopt;
   return edit_cause_;
 }
 
 bool DbState::AwaitEdits(absl::Duration deadline) {
-  mu_.AssertHeld();
   const auto have_ended = [this, begun = edits_begun_] {
     mu_.AssertHeld();
     return edits_ended_ >= begun;
@@ -54,13 +52,11 @@ bool DbState::AwaitEdits(absl::Duration deadline) {
 }
 
 void DbState::Await(absl::FunctionRef<bool()> done) {
-  mu_.AssertHeld();
   lissom::Await(executor_, mu_, cv_, done);
 }
 
 bool DbState::AwaitUntil(absl::Duration deadline,
                          absl::FunctionRef<bool()> done) {
-  mu_.AssertHeld();
   if (deadline == absl::InfiniteDuration()) {
     Await(done);
     return true;
@@ -70,7 +66,6 @@ bool DbState::AwaitUntil(absl::Duration deadline,
 
 bool DbState::PauseUntil(absl::Duration deadline,
                          absl::FunctionRef<bool()> called_off) {
-  mu_.AssertHeld();
   return Pause(executor_, clock_, deadline, mu_, cv_, called_off);
 }
 

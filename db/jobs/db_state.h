@@ -5,9 +5,7 @@
 // The mutex guards the memtables and the schedulers of all column families, and
 // the state of the classes in db/jobs, db/checkpoint and db/control. It is one
 // mutex because their decisions depend on each other: a writer waits only while
-// a job runs or is due. These classes call it "the database's mutex". Their
-// public functions that require it assert that it is held, because clang's
-// analysis does not know that all of them refer to the same one.
+// a job runs or is due. These classes call it "the database's mutex".
 //
 // Lock order: leadership of WritePath, then this mutex, then the locks of the
 //   components, of LogSet and of FileRemover. No I/O under it. So it is not
@@ -27,10 +25,10 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
+#include "db/keyspace/db_mutex.h"
 #include "lissom/clock.h"
 #include "lissom/executor.h"
 #include "lissom/metrics.h"
-#include "util/mutex.h"
 
 namespace lissom {
 
@@ -38,11 +36,11 @@ class DbState {
  public:
   // Exists while a thread writes an edit to the manifest, or is about to. A
   // leader that waits for it stalls with `cause` (manifest_wait.h). It begins
-  // only when no other thread has a ManifestClaim. Requires: the mutex is not
-  // held, and the thread does not call Await meanwhile.
+  // only when no other thread has a ManifestClaim. Requires: the thread does
+  // not call Await meanwhile.
   class Editing {
    public:
-    Editing(DbState& state, StallCause cause);
+    Editing(DbState& state, StallCause cause) LISSOM_DB_UNLOCKED;
     ~Editing();
     Editing(const Editing&) = delete;
     Editing& operator=(const Editing&) = delete;
@@ -55,7 +53,7 @@ class DbState {
   // It is for the leader of the writes, and requires the same as Editing.
   class ManifestClaim {
    public:
-    explicit ManifestClaim(DbState& state);
+    explicit ManifestClaim(DbState& state) LISSOM_DB_UNLOCKED;
     ~ManifestClaim();
     ManifestClaim(const ManifestClaim&) = delete;
     ManifestClaim& operator=(const ManifestClaim&) = delete;
@@ -76,36 +74,27 @@ class DbState {
   // made.
   void SetOwner(std::weak_ptr<const void> owner) { owner_ = std::move(owner); }
 
-  Mutex& mu() { return mu_; }
+  DbMutex& mu() { return mu_; }
   // Signalled when a job or an edit has ended, when there is room for writes
   // again, when files were removed, when writes are refused, and when the
   // database closes.
   CondVar& cv() { return cv_; }
 
-  // Requires, like the functions up to PauseUntil: the mutex is held.
-  void SignalAll() {
-    mu_.AssertHeld();
-    cv_.SignalAll();
-  }
-  bool closing() const {
-    mu_.AssertHeld();
-    return closing_;
-  }
-  void BeginClose() {
-    mu_.AssertHeld();
-    closing_ = true;
-  }
+  void SignalAll() LISSOM_DB_LOCKED { cv_.SignalAll(); }
+  bool closing() const LISSOM_DB_LOCKED { return closing_; }
+  void BeginClose() LISSOM_DB_LOCKED { closing_ = true; }
   // The cause of the last Editing. nullopt: there is none at this moment.
-  std::optional<StallCause> editing() const;
+  std::optional<StallCause> editing() const LISSOM_DB_LOCKED;
   // Waits until as many edits have ended as have begun by now. So later ones
   // cannot make the wait endless. False: the deadline came first.
-  bool AwaitEdits(absl::Duration deadline);
+  bool AwaitEdits(absl::Duration deadline) LISSOM_DB_LOCKED;
   // As the functions of util/mutex.h. A deadline is a time of Clock::Monotonic,
   // and that of AwaitUntil may be infinite.
-  void Await(absl::FunctionRef<bool()> done);
-  bool AwaitUntil(absl::Duration deadline, absl::FunctionRef<bool()> done);
+  void Await(absl::FunctionRef<bool()> done) LISSOM_DB_LOCKED;
+  bool AwaitUntil(absl::Duration deadline,
+                  absl::FunctionRef<bool()> done) LISSOM_DB_LOCKED;
   bool PauseUntil(absl::Duration deadline,
-                  absl::FunctionRef<bool()> called_off);
+                  absl::FunctionRef<bool()> called_off) LISSOM_DB_LOCKED;
 
   // Close or Resume waits for the running jobs: compactions end, and flushes do
   // not wait for the rate limiter any more. Relaxed: it guards no data.
@@ -120,22 +109,22 @@ class DbState {
   // Gives such a task to the executor, which may throw an exception.
   void Schedule(Executor::Priority priority, std::function<void()> call);
   // The same after `delay`. False: the database closes, or the executor has no
-  // timers or has thrown an exception. Requires: the mutex is not held.
+  // timers or has thrown an exception.
   bool CallLater(absl::Duration delay, Executor::Priority priority,
-                 std::function<void()> call);
+                 std::function<void()> call) LISSOM_DB_UNLOCKED;
 
  private:
   Executor& executor_;
   Clock& clock_;
   std::weak_ptr<const void> owner_;
   std::atomic<bool> stopping_{false};
-  Mutex mu_;
+  DbMutex mu_;
   CondVar cv_;
-  bool closing_ ABSL_GUARDED_BY(mu_) = false;
-  uint64_t edits_begun_ ABSL_GUARDED_BY(mu_) = 0;
-  uint64_t edits_ended_ ABSL_GUARDED_BY(mu_) = 0;
-  std::thread::id claimer_ ABSL_GUARDED_BY(mu_);  // Of the ManifestClaim.
-  StallCause edit_cause_ ABSL_GUARDED_BY(mu_) = StallCause::kMemtables;
+  bool closing_ ABSL_GUARDED_BY(db_mutex) = false;
+  uint64_t edits_begun_ ABSL_GUARDED_BY(db_mutex) = 0;
+  uint64_t edits_ended_ ABSL_GUARDED_BY(db_mutex) = 0;
+  std::thread::id claimer_ ABSL_GUARDED_BY(db_mutex);  // Of the ManifestClaim.
+  StallCause edit_cause_ ABSL_GUARDED_BY(db_mutex) = StallCause::kMemtables;
 };
 
 }  // namespace lissom

@@ -55,7 +55,6 @@ void FileCleaner::RunJob() {
 }
 
 void FileCleaner::CountSpace() {
-  mu_.AssertHeld();
   deps_.space.CountTables(
       deps_.versions, remover_.unremoved_bytes() + deps_.logs.kept().bytes());
   if (const std::optional<double> pressure = deps_.space.LimitPressure()) {

@@ -44,19 +44,15 @@ class FileCleaner {
   explicit FileCleaner(FileCleanerDeps deps);
 
   // Throws no exception. Requires: no lock is held.
-  void DeleteObsoleteFiles();
+  void DeleteObsoleteFiles() LISSOM_DB_UNLOCKED;
   FileRemover& remover() { return remover_; }
 
   // Counts the tables again, and slows writes down near max_space_bytes.
-  // Requires, like the functions below: the mutex is held.
-  void CountSpace();
+  void CountSpace() LISSOM_DB_LOCKED;
   // How many calls of DeleteObsoleteFiles have ended.
-  uint64_t deletions() const {
-    mu_.AssertHeld();
-    return deletions_;
-  }
+  uint64_t deletions() const LISSOM_DB_LOCKED { return deletions_; }
   // Will another attempt be made without a call?
-  bool will_try_again() const {
+  bool will_try_again() const LISSOM_DB_LOCKED {
     return remover_.will_try_again() || !job_.idle();
   }
   BackgroundJob& job() { return job_; }
@@ -66,9 +62,9 @@ class FileCleaner {
   void PlanNextAttempt();
 
   const FileCleanerDeps deps_;
-  Mutex& mu_;
+  DbMutex& mu_;
   FileRemover remover_;
-  uint64_t deletions_ ABSL_GUARDED_BY(mu_) = 0;
+  uint64_t deletions_ ABSL_GUARDED_BY(db_mutex) = 0;
   BackgroundJob job_;  // For files that a read was still using.
 };
 

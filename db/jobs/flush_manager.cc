@@ -13,13 +13,13 @@ namespace lissom {
 FlushManager::FlushManager(FlushManagerDeps deps)
     : deps_(std::move(deps)),
       mu_(deps_.state.mu()),
-      queue_(mu_, deps_.families,
-             {.number = deps_.writes.log_number(),
-              .after = deps_.writes.last_sequence()}),
+      queue_(deps_.families, {.number = deps_.writes.log_number(),
+                              .after = deps_.writes.last_sequence()}),
       job_(
           *deps_.options.executor, Executor::Priority::kHigh, 1, mu_,
           deps_.state.cv(),
           [this] {
+            mu_.AssertHeld();
             return !queue_.empty() &&
                    !absl::IsFailedPrecondition(deps_.writes.latched());
           },
@@ -94,6 +94,7 @@ absl::Status FlushManager::FlushOldest() {
       // View. If the family was dropped meanwhile, it has no sealed memtable
       // any more.
       Quietly([&] {
+        mu_.AssertHeld();
         if (keyspace.IsFlushedThrough(last_sequence)) return;
         keyspace.DropFlushed();
       });
@@ -230,7 +231,7 @@ absl::Status FlushManager::FlushAllMemory(VersionEdit& edit) {
   std::vector<std::pair<Keyspace*, std::vector<Ref<const Memtable>>>> all;
   {
     MutexLock lock(mu_);
-    deps_.families.ForEach([&all](const std::shared_ptr<Family>& family) {
+    deps_.families.ForEach([&all](const auto& family) LISSOM_DB_LOCKED {
       all.emplace_back(&family->keyspace(), family->keyspace().Memtables());
     });
   }
@@ -260,11 +261,11 @@ absl::Status FlushManager::WaitForFlush(const Family* only) {
   MutexLock lock(mu_);
   // Memtables are flushed oldest first, so we wait for the newest sealed one.
   const SequenceNumber target = queue_.newest_log().after;
-  const auto is_flushed = [&] {
+  const auto is_flushed = [&]() LISSOM_DB_LOCKED {
     return only == nullptr ? queue_.IsFlushedThrough(target)
                            : only->keyspace().IsFlushedThrough(target);
   };
-  deps_.state.Await([&] {
+  deps_.state.Await([&]() LISSOM_DB_LOCKED {
     return is_flushed() || deps_.state.closing() ||
            !deps_.writes.latched().ok();
   });
@@ -287,7 +288,7 @@ absl::Status FlushManager::FlushAllSealed() {
   deps_.writes.ReleaseLogsBelow(*edit.min_log_number);
   MutexLock lock(mu_);
   queue_.NoteFlushed(kMaxSequence);
-  deps_.families.ForEach([](const std::shared_ptr<Family>& family) {
+  deps_.families.ForEach([](const auto& family) LISSOM_DB_LOCKED {
     family->keyspace().DropAllSealed();
   });
   return absl::OkStatus();

@@ -61,32 +61,30 @@ class FlushManager {
   // Requires: nothing was written yet.
   explicit FlushManager(FlushManagerDeps deps);
 
-  // Requires, like the functions up to job(): the mutex is held.
   FlushQueue& queue() { return queue_; }
   // As in FlushQueue. Ends Hurry.
-  void NoteRestart(uint64_t number, SequenceNumber after);
+  void NoteRestart(uint64_t number, SequenceNumber after) LISSOM_DB_LOCKED;
   // Writes are refused until the running flush has ended, so the rate limiter
   // must not delay it.
-  void Hurry() {
-    mu_.AssertHeld();
+  void Hurry() LISSOM_DB_LOCKED {
     hurry_.store(true, std::memory_order_relaxed);
   }
   // Call this before waiting for a flush or a compaction. Otherwise one that is
   // due may never start, for example after a failure if the executor has no
   // timers.
-  void PokeWithCompactions();
+  void PokeWithCompactions() LISSOM_DB_LOCKED;
   BackgroundJob& job() { return job_; }
 
   // Waits until the memtables are flushed that are sealed now: all, or those of
-  // one family. Requires, like the functions below: the mutex is not held.
-  absl::Status WaitForFlush(const Family* only);
+  // one family.
+  absl::Status WaitForFlush(const Family* only) LISSOM_DB_UNLOCKED;
   // Writes all memtables to tables on this thread, one for each column family
   // that has changes, and adds these to `edit`. After an error no file is left.
   // Requires, like the next one: the caller is the leader, and no flush runs.
-  absl::Status FlushAllMemory(VersionEdit& edit);
+  absl::Status FlushAllMemory(VersionEdit& edit) LISSOM_DB_UNLOCKED;
   // The same, and installs the tables. Requires: no active memtable has
   // changes.
-  absl::Status FlushAllSealed();
+  absl::Status FlushAllSealed() LISSOM_DB_UNLOCKED;
 
  private:
   // A sealed memtable that is being flushed.
@@ -99,7 +97,7 @@ class FlushManager {
 
   void RunJob();
   // The memtables of the oldest seal, without those of dropped families.
-  std::vector<Flushing> OldestSealed() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  std::vector<Flushing> OldestSealed() LISSOM_DB_LOCKED;
   absl::Status FlushOldest();
   // Flushes the memtables of the oldest seal to tables and installs these.
   absl::Status FlushTogether(const FlushQueue::LogBegin& next_log,
@@ -110,7 +108,7 @@ class FlushManager {
   absl::Status SyncNames(const VersionEdit& edit);
 
   const FlushManagerDeps deps_;
-  Mutex& mu_;
+  DbMutex& mu_;
   std::atomic<bool> hurry_{false};  // Relaxed: it guards no data.
   FlushQueue queue_;
   BackgroundJob job_;

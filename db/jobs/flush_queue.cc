@@ -6,13 +6,11 @@
 namespace lissom {
 
 void FlushQueue::NoteMemtable(uint32_t family) {
-  mu_.AssertHeld();
   with_memtables_.insert(family);
 }
 
 void FlushQueue::ForEachWithMemtables(
     absl::FunctionRef<void(Keyspace&)> visit) const {
-  mu_.AssertHeld();
   visit(families_.default_keyspace());
   for (const uint32_t family : with_memtables_) {
     Keyspace* const keyspace = families_.KeyspaceOf(family);
@@ -21,15 +19,13 @@ void FlushQueue::ForEachWithMemtables(
 }
 
 void FlushQueue::RequestFlush(Keyspace& keyspace, uint64_t log_number) {
-  mu_.AssertHeld();
   requested_.insert(keyspace.family());
   keyspace.RequestFlush(log_number);
 }
 
 Keyspaces FlushQueue::Requested() {
-  mu_.AssertHeld();
   Keyspaces requested;
-  std::erase_if(requested_, [&](uint32_t family) {
+  std::erase_if(requested_, [&](uint32_t family) LISSOM_DB_LOCKED {
     Keyspace* const keyspace = families_.KeyspaceOf(family);
     if (keyspace == nullptr || !keyspace->flush_requested()) return true;
     requested.push_back(keyspace);
@@ -39,7 +35,6 @@ Keyspaces FlushQueue::Requested() {
 }
 
 void FlushQueue::NoteSeal(const Keyspaces& sealing, const LogBegin& next_log) {
-  mu_.AssertHeld();
   Seal seal = {.next_log = next_log, .families = {}};
   seal.families.reserve(sealing.size());
   for (const Keyspace* const keyspace : sealing) {
@@ -49,55 +44,42 @@ void FlushQueue::NoteSeal(const Keyspaces& sealing, const LogBegin& next_log) {
   seals_.push_back(std::move(seal));
 }
 
-void FlushQueue::NoteLog(const LogBegin& log) {
-  mu_.AssertHeld();
-  logs_.push_back(log);
-}
+void FlushQueue::NoteLog(const LogBegin& log) { logs_.push_back(log); }
 
 void FlushQueue::NoteFlushed(SequenceNumber sequence) {
-  mu_.AssertHeld();
   while (!IsFlushedThrough(sequence)) seals_.erase(seals_.begin());
   ++flushes_;
 }
 
 void FlushQueue::NoteRestart(const LogBegin& log) {
-  mu_.AssertHeld();
   NoteFlushed(kMaxSequence);
   logs_.assign(1, log);
 }
 
 size_t FlushQueue::sealed_bytes() const {
   size_t bytes = 0;
-  for (const Seal& seal : seals()) bytes += seal.bytes;
+  for (const Seal& seal : seals_) bytes += seal.bytes;
   return bytes;
 }
 
-uint64_t FlushQueue::flushes() const {
-  mu_.AssertHeld();
-  return flushes_;
-}
+uint64_t FlushQueue::flushes() const { return flushes_; }
 
-FlushQueue::LogBegin FlushQueue::newest_log() const {
-  mu_.AssertHeld();
-  return logs_.back();
-}
+FlushQueue::LogBegin FlushQueue::newest_log() const { return logs_.back(); }
 
 uint64_t FlushQueue::OldestLogAllowed() const {
-  mu_.AssertHeld();
   // The next log counts, too.
   return logs_.size() < kMaxLogs ? 0
                                  : logs_[logs_.size() + 1 - kMaxLogs].number;
 }
 
 FlushQueue::LogBegin FlushQueue::OldestLogNeeded(const LogBegin& next_log) {
-  mu_.AssertHeld();
-  std::erase_if(with_memtables_, [this](uint32_t family) {
+  std::erase_if(with_memtables_, [this](uint32_t family) LISSOM_DB_LOCKED {
     const Keyspace* const keyspace = families_.KeyspaceOf(family);
     return keyspace == nullptr ||
            (!keyspace->active() && keyspace->sealed().empty());
   });
   uint64_t oldest = next_log.number;
-  ForEachWithMemtables([&](const Keyspace& keyspace) {
+  ForEachWithMemtables([&](const Keyspace& keyspace) LISSOM_DB_LOCKED {
     oldest = std::min(oldest, keyspace.OldestLogAfter(next_log.after));
   });
   while (logs_.size() > 1 && logs_[1].number <= oldest) {

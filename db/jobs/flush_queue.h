@@ -19,8 +19,8 @@
 
 #include "absl/functional/function_ref.h"
 #include "db/family/family_registry.h"
+#include "db/keyspace/db_mutex.h"
 #include "table/internal_key.h"
-#include "util/mutex.h"
 
 namespace lissom {
 
@@ -42,65 +42,61 @@ class FlushQueue {
   };
 
   // `first`: the current log. Requires: only the default family has a memtable.
-  FlushQueue(Mutex& mu, FamilyRegistry& families, const LogBegin& first)
-      : mu_(mu), families_(families), logs_{first} {}
+  FlushQueue(FamilyRegistry& families, const LogBegin& first)
+      : families_(families), logs_{first} {}
 
   // The family is about to get an active memtable.
-  void NoteMemtable(uint32_t family);
+  void NoteMemtable(uint32_t family) LISSOM_DB_LOCKED;
   // Calls `visit` for each family that has memtables, and perhaps a few more.
-  void ForEachWithMemtables(absl::FunctionRef<void(Keyspace&)> visit) const;
+  void ForEachWithMemtables(absl::FunctionRef<void(Keyspace&)> visit) const
+      LISSOM_DB_LOCKED;
 
   // As in Keyspace, and Requested returns it from now on.
-  void RequestFlush(Keyspace& keyspace, uint64_t log_number);
+  void RequestFlush(Keyspace& keyspace, uint64_t log_number) LISSOM_DB_LOCKED;
   // Those for whose active memtables a flush was requested.
-  Keyspaces Requested();
+  Keyspaces Requested() LISSOM_DB_LOCKED;
 
   // The active memtables of these families are about to be sealed.
-  void NoteSeal(const Keyspaces& sealing, const LogBegin& next_log);
+  void NoteSeal(const Keyspaces& sealing,
+                const LogBegin& next_log) LISSOM_DB_LOCKED;
   // They are sealed, and later changes go to this log.
-  void NoteLog(const LogBegin& log);
+  void NoteLog(const LogBegin& log) LISSOM_DB_LOCKED;
   // The memtables that were sealed at `sequence` or before are flushed.
-  void NoteFlushed(SequenceNumber sequence);
+  void NoteFlushed(SequenceNumber sequence) LISSOM_DB_LOCKED;
   // All changes are in tables, and later ones go to this log.
-  void NoteRestart(const LogBegin& log);
+  void NoteRestart(const LogBegin& log) LISSOM_DB_LOCKED;
 
   // Does no seal wait for its flush?
-  bool empty() const { return seals().empty(); }
+  bool empty() const LISSOM_DB_LOCKED { return seals_.empty(); }
   // Must the next seal wait, because each one keeps a log?
-  bool is_full() const { return seals().size() >= kMaxLogs; }
+  bool is_full() const LISSOM_DB_LOCKED { return seals_.size() >= kMaxLogs; }
   // The next one to flush. Requires: !empty().
-  const Seal& oldest() const { return seals().front(); }
+  const Seal& oldest() const LISSOM_DB_LOCKED { return seals_.front(); }
   // Are all memtables flushed that were sealed at `sequence` or before?
-  bool IsFlushedThrough(SequenceNumber sequence) const {
+  bool IsFlushedThrough(SequenceNumber sequence) const LISSOM_DB_LOCKED {
     return empty() || oldest().next_log.after > sequence;
   }
-  size_t sealed_bytes() const;
+  size_t sealed_bytes() const LISSOM_DB_LOCKED;
   // Increases with each NoteFlushed and NoteRestart.
-  uint64_t flushes() const;
+  uint64_t flushes() const LISSOM_DB_LOCKED;
 
-  LogBegin newest_log() const;
+  LogBegin newest_log() const LISSOM_DB_LOCKED;
   // Active memtables that need a log with a smaller number must be sealed
   // before another log begins.
-  uint64_t OldestLogAllowed() const;
+  uint64_t OldestLogAllowed() const LISSOM_DB_LOCKED;
   // Returns the oldest log that is needed when the memtables are in tables that
   // were sealed before `next_log` began, and forgets older ones.
-  LogBegin OldestLogNeeded(const LogBegin& next_log);
+  LogBegin OldestLogNeeded(const LogBegin& next_log) LISSOM_DB_LOCKED;
 
  private:
-  const std::vector<Seal>& seals() const {
-    mu_.AssertHeld();
-    return std::cref(seals_);  // See Keyspace::current_options.
-  }
-
-  Mutex& mu_;
   FamilyRegistry& families_;
   // The families with memtables, without the default one.
-  std::set<uint32_t> with_memtables_ ABSL_GUARDED_BY(mu_);
-  std::set<uint32_t> requested_ ABSL_GUARDED_BY(mu_);
-  std::vector<Seal> seals_ ABSL_GUARDED_BY(mu_);  // Oldest first.
+  std::set<uint32_t> with_memtables_ ABSL_GUARDED_BY(db_mutex);
+  std::set<uint32_t> requested_ ABSL_GUARDED_BY(db_mutex);
+  std::vector<Seal> seals_ ABSL_GUARDED_BY(db_mutex);  // Oldest first.
   // The logs that may be needed, oldest first. Never empty.
-  std::vector<LogBegin> logs_ ABSL_GUARDED_BY(mu_);
-  uint64_t flushes_ ABSL_GUARDED_BY(mu_) = 0;
+  std::vector<LogBegin> logs_ ABSL_GUARDED_BY(db_mutex);
+  uint64_t flushes_ ABSL_GUARDED_BY(db_mutex) = 0;
 };
 
 }  // namespace lissom

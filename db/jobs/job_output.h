@@ -54,7 +54,7 @@ class JobOutput {
   // removes their files and returns kResourceExhausted.
   absl::Status AddTables(FlushResult flushed, VersionEdit& edit);
   // VersionSet::Apply, also on a full disk.
-  absl::Status Apply(const VersionEdit& edit);
+  absl::Status Apply(const VersionEdit& edit) LISSOM_DB_UNLOCKED;
   // Posts the event of a table that is installed. Throws no exception.
   void TellOfTable(const VersionEdit::NewTable& added, uint64_t job,
                    const Family& family);

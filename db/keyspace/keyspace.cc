@@ -37,7 +37,6 @@ ColumnFamilyOptions Keyspace::CopyOfOptions() const {
 }
 
 void Keyspace::SetOptions(ColumnFamilyOptions options) {
-  mu_.AssertHeld();
   write_buffer_size_.store(*options.write_buffer_size,
                            std::memory_order_relaxed);
   current_options_ = std::move(options);
@@ -52,7 +51,6 @@ bool Keyspace::Level0IsFull(const Version& version) const {
 }
 
 std::optional<StallCause> Keyspace::LimitReached(const Version& version) const {
-  mu_.AssertHeld();
   if (current_options_.disable_auto_compactions) return std::nullopt;
   if (Level0IsFull(version)) return StallCause::kLevel0Files;
   if (compactions_.PendingBytes(version) >=
@@ -65,7 +63,6 @@ std::optional<StallCause> Keyspace::LimitReached(const Version& version) const {
 // Level 0 and the pending compactions each count from the limit at which writes
 // are slowed down to the limit at which they stop.
 Keyspace::Pressure Keyspace::PressureOf(const Version& version) const {
-  mu_.AssertHeld();
   const ColumnFamilyOptions& options = current_options_;
   if (options.disable_auto_compactions) return {};
   return {
@@ -82,22 +79,16 @@ Keyspace::Pressure Keyspace::PressureOf(const Version& version) const {
 // --- Memtables --------------------------------------------------------------
 
 size_t Keyspace::active_bytes() const {
-  mu_.AssertHeld();
   return active_ ? active_->memory_bytes() : 0;
 }
 
-bool Keyspace::active_is_empty() const {
-  mu_.AssertHeld();
-  return !active_ || active_->empty();
-}
+bool Keyspace::active_is_empty() const { return !active_ || active_->empty(); }
 
 bool Keyspace::flush_requested() const {
-  mu_.AssertHeld();
   return !active_is_empty() && active_->log_number() == requested_log_;
 }
 
 uint64_t Keyspace::OldestLogAfter(SequenceNumber flushed) const {
-  mu_.AssertHeld();
   for (auto it = sealed_.rbegin(); it != sealed_.rend(); ++it) {
     if (it->last_sequence > flushed) return it->memtable->log_number();
   }
@@ -105,14 +96,12 @@ uint64_t Keyspace::OldestLogAfter(SequenceNumber flushed) const {
 }
 
 size_t Keyspace::sealed_bytes() const {
-  mu_.AssertHeld();
   size_t bytes = 0;
   for (const Sealed& sealed : sealed_) bytes += sealed.memtable->memory_bytes();
   return bytes;
 }
 
 std::vector<Ref<const Memtable>> Keyspace::Memtables() const {
-  mu_.AssertHeld();
   std::vector<Ref<const Memtable>> memtables;
   for (auto it = sealed_.rbegin(); it != sealed_.rend(); ++it) {
     memtables.push_back(it->memtable);
@@ -122,12 +111,10 @@ std::vector<Ref<const Memtable>> Keyspace::Memtables() const {
 }
 
 bool Keyspace::IsFlushedThrough(SequenceNumber sequence) const {
-  mu_.AssertHeld();
   return sealed_.empty() || sealed_.back().last_sequence > sequence;
 }
 
 bool Keyspace::MaySeal() const {
-  mu_.AssertHeld();
   return static_cast<int>(sealed_.size()) + 1 <
          *current_options_.max_write_buffer_number;
 }
@@ -140,7 +127,6 @@ bool Keyspace::HasRoomFor(size_t bytes) const {
 
 void Keyspace::Seal(SequenceNumber last_sequence, bool has_unlogged,
                     uint64_t next_log_number, Ref<const Memtable> next) {
-  mu_.AssertHeld();
   sealed_.insert(sealed_.begin(), Sealed{.memtable = active_,
                                          .next_log_number = next_log_number,
                                          .last_sequence = last_sequence,
@@ -151,38 +137,32 @@ void Keyspace::Seal(SequenceNumber last_sequence, bool has_unlogged,
 }
 
 void Keyspace::Begin(Ref<const Memtable> memtable) {
-  mu_.AssertHeld();
   active_ = std::move(memtable);
   PublishView();
 }
 
 void Keyspace::DropFlushed() {
-  mu_.AssertHeld();
   sealed_.pop_back();
   PublishView();
 }
 
 void Keyspace::DropAllSealed() {
-  mu_.AssertHeld();
   sealed_.clear();
   PublishView();
 }
 
 void Keyspace::RestartWith(Ref<const Memtable> memtable) {
-  mu_.AssertHeld();
   sealed_.clear();
   active_ = std::move(memtable);
 }
 
 void Keyspace::Drop() {
-  mu_.AssertHeld();
   reader_.Drop();  // First: see there.
   RestartWith(nullptr);
   PublishView();
 }
 
 void Keyspace::PublishView() {
-  mu_.AssertHeld();
   VersionSet::Flushed current = versions_.flushed(family());
   // The family is being dropped: its tables are gone, but reads do not know it
   // yet. Until Drop is called they continue with the old View.
@@ -192,7 +172,6 @@ void Keyspace::PublishView() {
 }
 
 void Keyspace::Show(VersionSet::Flushed current) {
-  mu_.AssertHeld();
   // The family does not exist yet, or was dropped.
   if (current.version == nullptr) current.version = version();
   std::vector<Ref<const Memtable>> memtables;

@@ -26,10 +26,10 @@
 #include "absl/status/status.h"
 #include "db/family/family_registry.h"
 #include "db/jobs/db_state.h"
+#include "db/keyspace/db_mutex.h"
 #include "lissom/file_system.h"
 #include "lissom/logger.h"
 #include "lissom/options.h"
-#include "util/mutex.h"
 
 namespace lissom {
 
@@ -49,12 +49,9 @@ class OptionsFile {
   explicit OptionsFile(OptionsFileDeps deps)
       : deps_(std::move(deps)), mu_(deps_.state.mu()) {}
 
-  // Call SaveSoon afterwards. Requires: the database's mutex is held. The other
-  // functions require that it is not.
-  void NoteChange() {
-    mu_.AssertHeld();
-    ++unsaved_;
-  }
+  // Call SaveSoon afterwards. The other functions require that the database's
+  // mutex is not held.
+  void NoteChange() LISSOM_DB_LOCKED { ++unsaved_; }
   void SaveSoon() { Save(When::kSoon); }
   // OK: the file has the options of a moment during this call.
   absl::Status SaveNow();
@@ -68,7 +65,7 @@ class OptionsFile {
   enum class When : uint8_t { kSoon, kNow, kAtClose };
 
   void Save(When when);
-  void AwaitIdle() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void AwaitIdle() LISSOM_DB_LOCKED;
   // Requires: this thread has set is_saving_.
   absl::Status FinishSave();
   void SetTimer();
@@ -76,11 +73,11 @@ class OptionsFile {
   bool FileHas(const std::string& text);
 
   const OptionsFileDeps deps_;
-  Mutex& mu_;
-  size_t unsaved_ ABSL_GUARDED_BY(mu_) = 0;       // Changes.
-  bool has_failed_ ABSL_GUARDED_BY(mu_) = false;  // The last attempt.
-  bool is_saving_ ABSL_GUARDED_BY(mu_) = false;
-  bool has_timer_ ABSL_GUARDED_BY(mu_) = false;
+  DbMutex& mu_;
+  size_t unsaved_ ABSL_GUARDED_BY(db_mutex) = 0;       // Changes.
+  bool has_failed_ ABSL_GUARDED_BY(db_mutex) = false;  // The last attempt.
+  bool is_saving_ ABSL_GUARDED_BY(db_mutex) = false;
+  bool has_timer_ ABSL_GUARDED_BY(db_mutex) = false;
 };
 
 }  // namespace lissom

@@ -71,30 +71,29 @@ class Tuner {
 
  private:
   // Sets the current values of the DBOptions that can change.
-  void ReadLimits(DBOptions& options) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void ReadLimits(DBOptions& options) const LISSOM_DB_LOCKED;
   // Returns the current options of the family with the changes, if it may have
   // them.
-  absl::StatusOr<Options> Changed(const Family& family,
-                                  const Changes& changes) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  absl::StatusOr<Options> Changed(
+      const Family& family, const Changes& changes) const LISSOM_DB_LOCKED;
   // Throws no exception.
-  void Apply(const Family& family, Options options)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Apply(const Family& family, Options options) LISSOM_DB_LOCKED;
   // Adds the family to announced_. False: the file can wait, because a family
   // that it does not name would give the same results.
   absl::StatusOr<bool> Announce(const std::string& name,
                                 ColumnFamilyOptions sized);
 
   const TunerDeps deps_;
-  Mutex& mu_;
+  DbMutex& mu_;
   const GivenOptions given_;
   OptionsFile file_;
   // The families that CreateFamily is creating.
-  std::map<std::string, ColumnFamilyOptions> announced_ ABSL_GUARDED_BY(mu_);
+  std::map<std::string, ColumnFamilyOptions> announced_
+      ABSL_GUARDED_BY(db_mutex);
   // May the file have a family that gives other results than the default one?
   // It may have been dropped, and a new one of its name must not get its
   // options.
-  bool has_saved_special_ ABSL_GUARDED_BY(mu_) = false;
+  bool has_saved_special_ ABSL_GUARDED_BY(db_mutex) = false;
 };
 
 }  // namespace lissom

@@ -143,7 +143,9 @@ DbParts::DbParts(const Options& given)
            .cleaner = cleaner,
            .output = output,
            .puts_wait = [] { return false; },
-           .sealed_bytes = [this] { return flushes.queue().sealed_bytes(); },
+           .sealed_bytes =
+               [this]()
+                   LISSOM_DB_LOCKED { return flushes.queue().sealed_bytes(); },
            .on_shape = [this] { hooks.on_shape(); },
            .log_metrics = [] {},
            .on_result =

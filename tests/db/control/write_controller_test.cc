@@ -21,7 +21,8 @@ struct Controlled final : MemtableMemory::Member {
     db.hooks.make_room = [this](bool seal, const Patience& patience) {
       return controller.MakeRoom(seal, patience);
     };
-    db.hooks.on_shape = [this] { controller.UpdateStalls(); };
+    db.hooks.on_shape = [this]()
+                            LISSOM_DB_LOCKED { controller.UpdateStalls(); };
   }
   void FlushSoon() override {}
 

@@ -73,7 +73,7 @@ class BackgroundJobTest : public ::testing::Test {
   bool RunOne() { return executor_.queue.RunOne(); }
 
   RefusingExecutor executor_;
-  Mutex mu_;
+  DbMutex mu_;
   CondVar cv_;
   int work_ = 0;
   int runs_ = 0;
@@ -266,7 +266,7 @@ TEST_F(BackgroundJobTest, DoesNotRunHereBesideAnotherRun) {
 TEST(BackgroundJob, WakesWhoeverWaitsForIt) {
   const std::shared_ptr<Executor> pool = Executor::NewThreadPool();
   ASSERT_NE(pool, nullptr);
-  Mutex mu;
+  DbMutex mu;
   CondVar cv;
   uint64_t work = 0;
   std::atomic<int> running{0};

@@ -110,7 +110,7 @@ TEST(CompactionAgenda, EachRequestThatFindsNoSpaceEnds) {
         std::nullopt, std::nullopt, {}, keyspace.version()));
   }
   for (const auto& request : requests) {
-    agenda.Search(moment, [&](Family& family) {
+    agenda.Search(moment, [&](Family& family) LISSOM_DB_LOCKED {
       return agenda.Next(family, moment).has_value();
     });
     ASSERT_TRUE(request->done());

@@ -73,7 +73,7 @@ class KeyspaceTest : public ::testing::Test {
   }
 
   const ColumnFamilyOptions options_ = SmallOptions();
-  Mutex mu_;
+  DbMutex mu_;
   std::atomic<SequenceNumber> visible_{0};
   const std::shared_ptr<Clock> clock_ = Clock::System();
   MetricsRecorder metrics_{StatisticsLevel::kOff, *clock_};
