@@ -13,8 +13,8 @@ endforeach()
 # What writable and read-only databases have in common.
 lissom_library(core COLD db_core.cc DEPS lissom_api lissom::family lissom::read lissom::util)
 # Each of these may use the paths, and the folders before it.
-foreach(folder options sst_file keyspace family open jobs checkpoint control close tuning
-        locks ingest submit indexed transaction follower backup repair)
+foreach(folder options sst_file keyspace family open jobs checkpoint control tuning locks
+        close ingest submit indexed transaction follower backup repair)
   add_subdirectory(${folder})
 endforeach()
 

@@ -55,41 +55,9 @@ DbImpl::DbImpl(OpenedDb parts)
              .keep_bytes = parts_.options.keep_wal_bytes,
              .map = parts_.options.map_wal},
             *parts_.log),
-      writes_(std::make_unique<WritePath>(
-          WritePathDeps{
-              .executor = *parts_.options.executor,
-              .clock = *parts_.options.clock,
-              .room_maker = *this,
-              .write_buffer_size = *parts_.options.write_buffer_size,
-              .lock = parts_.lock.get(),
-              .max_wal_bytes = parts_.options.max_total_wal_size,
-              .on_latched =
-                  [this](const absl::Status& why) { errors_.OnLatched(why); },
-              .on_growth =
-                  [this](size_t bytes) {
-                    return controller_.budget().MemtableHasGrown(bytes);
-                  },
-              .on_stall =
-                  [this](StallCause cause, absl::Duration time) {
-                    metrics_.AddStall(cause, time);
-                  },
-              .metrics = &metrics_,
-              .features = parts_.versions->features(),
-              .name_features =
-                  [this](Features features, std::span<const uint32_t> merged) {
-                    return family_manager_.NameFeatures(features, merged);
-                  },
-              .with_manifest =
-                  [this](const Patience& patience, auto use) {
-                    return WithManifest(state_, *writes_, patience, use);
-                  },
-              .begin_memtable =
-                  [this](uint32_t family) {
-                    return sealer_.BeginMemtable(family);
-                  },
-              .on_family_growth =
-                  [this] { controller_.budget().NoteFamilyGrowth(); }},
-          parts_.memtable, std::move(parts_.log), parts_.last_sequence)),
+      writes_(std::make_unique<WritePath>(WriteDeps(), parts_.memtable,
+                                          std::move(parts_.log),
+                                          parts_.last_sequence)),
       snapshots_(std::make_shared<SnapshotList>(
           writes_->visible(), OpenMark::Users::kProcess, parts_.options.clock)),
       state_(*parts_.options.executor, *parts_.options.clock),
@@ -99,260 +67,7 @@ DbImpl::DbImpl(OpenedDb parts)
                  .mu = state_.mu(),
                  .reads = ReadsOf(parts_.source, parts_.options)},
                 std::move(parts_.memtable)),
-      locks_(*parts_.options.executor, *parts_.options.clock),
-      cleaner_({.options = parts_.options,
-                .source = *parts_.source,
-                .state = state_,
-                .versions = *parts_.versions,
-                .writes = *writes_,
-                .families = families_,
-                .events = events_,
-                .space = space_,
-                .logs = logs_,
-                .on_error =
-                    [this](const absl::Status& error) {
-                      errors_.LatchIfRefused(error);
-                    },
-                .poke_compactions =
-                    [this]() LISSOM_DB_LOCKED { compactions_.NoteSpace(); },
-                .after_task = [this] { compactions_.CompactAfterTask(); }}),
-      output_({.options = parts_.options,
-               .path = parts_.path,
-               .state = state_,
-               .versions = *parts_.versions,
-               .metrics = metrics_,
-               .events = events_,
-               .reserve = reserve_,
-               .remover = cleaner_.remover()}),
-      compactions_(
-          {.options = parts_.options,
-           .source = *parts_.source,
-           .state = state_,
-           .versions = *parts_.versions,
-           .writes = *writes_,
-           .families = families_,
-           .snapshots = *snapshots_,
-           .metrics = metrics_,
-           .events = events_,
-           .reserve = reserve_,
-           .space = space_,
-           .cleaner = cleaner_,
-           .output = output_,
-           .puts_wait =
-               [this]() LISSOM_DB_LOCKED { return controller_.puts_wait(); },
-           .sealed_bytes =
-               [this]()
-                   LISSOM_DB_LOCKED { return flushes_.queue().sealed_bytes(); },
-           .on_shape =
-               [this]() LISSOM_DB_LOCKED {
-                 controller_.UpdateStalls();
-                 idle_watch_.Watch();
-               },
-           .log_metrics = [this] { reporter_.LogMetrics(/*closing=*/false); },
-           .on_result =
-               [this](const absl::Status& status) {
-                 errors_.LatchIfRefused(status);
-               }}),
-      checkpointer_(
-          {.source = *parts_.source,
-           .lock = *parts_.lock,
-           .log = *parts_.options.info_log,
-           .state = state_,
-           .versions = *parts_.versions,
-           .writes = *writes_,
-           .families = families_,
-           .cleaner = cleaner_,
-           .seal_changed = [this] { return controller_.SealChanged(nullptr); },
-           .options = [this] { return tuner_.OptionsToSave(); }}),
-      flushes_(
-          {.options = parts_.options,
-           .path = parts_.path,
-           .state = state_,
-           .writes = *writes_,
-           .families = families_,
-           .snapshots = *snapshots_,
-           .metrics = metrics_,
-           .events = events_,
-           .reserve = reserve_,
-           .space = space_,
-           .cleaner = cleaner_,
-           .output = output_,
-           .compactions = compactions_,
-           .pin_tables = [this] { checkpointer_.PinTables(); },
-           .log_metrics = [this] { reporter_.LogMetrics(/*closing=*/false); }}),
-      sealer_({.executor = *parts_.options.executor,
-               .state = state_,
-               .writes = *writes_,
-               .families = families_,
-               .metrics = metrics_,
-               .logs = logs_,
-               .flushes = flushes_,
-               .on_sealed =
-                   [this]() LISSOM_DB_LOCKED {
-                     controller_.budget().UpdatePressure();
-                   }}),
-      controller_({.options = parts_.options,
-                   .path = parts_.path,
-                   .state = state_,
-                   .writes = *writes_,
-                   .families = families_,
-                   .metrics = metrics_,
-                   .events = events_,
-                   .reserve = reserve_,
-                   .space = space_,
-                   .memory = memtable_memory_,
-                   .member = *this,
-                   .cleaner = cleaner_,
-                   .compactions = compactions_,
-                   .flushes = flushes_,
-                   .sealer = sealer_}),
-      triggers_({.state = state_,
-                 .writes = *writes_,
-                 .families = families_,
-                 .snapshots = *snapshots_,
-                 .memory = memtable_memory_,
-                 .member = *this,
-                 .compactions = compactions_,
-                 .sealer = sealer_,
-                 .controller = controller_}),
-      idle_watch_({.executor = *parts_.options.executor,
-                   .state = state_,
-                   .writes = *writes_,
-                   .families = families_,
-                   .space = space_,
-                   .compactions = compactions_,
-                   .flushes = flushes_,
-                   .sealer = sealer_}),
-      errors_(
-          {.path = parts_.path,
-           .log = *parts_.options.info_log,
-           .state = state_,
-           .versions = *parts_.versions,
-           .writes = *writes_,
-           .families = families_,
-           .metrics = metrics_,
-           .events = events_,
-           .reserve = reserve_,
-           .logs = logs_,
-           .cleaner = cleaner_,
-           .output = output_,
-           .compactions = compactions_,
-           .flushes = flushes_,
-           .any_job_runs = [this]() LISSOM_DB_LOCKED { return AnyJobRuns(); },
-           .on_restart =
-               [this](SequenceNumber last)
-                   LISSOM_DB_LOCKED { checkpointer_.NoteRestart(last); },
-           .pin_tables = [this] { checkpointer_.PinTables(); }}),
-      family_manager_({.options = parts_.options,
-                       .source = *parts_.source,
-                       .mu = state_.mu(),
-                       .versions = *parts_.versions,
-                       .writes = *writes_,
-                       .families = families_,
-                       .new_family =
-                           [this](uint32_t id, std::string name) {
-                             return NewFamily(id, std::move(name));
-                           },
-                       .reads_of =
-                           [this](std::shared_ptr<const TableSource> source,
-                                  const ColumnFamilyOptions& options) {
-                             return ReadsOf(std::move(source), options);
-                           },
-                       .apply =
-                           [this](const VersionEdit& edit) {
-                             return WithManifest(state_, *writes_, {}, [&] {
-                               return output_.Apply(edit);
-                             });
-                           },
-                       .lead = std::bind_front(&Checkpointer::LeadWithoutPins,
-                                               &checkpointer_),
-                       .on_dropped =
-                           [this]() LISSOM_DB_LOCKED {
-                             compactions_.NoteShape();
-                             // A Flush or a CompactRange of the family may
-                             // wait.
-                             state_.SignalAll();
-                           },
-                       .on_changed = [this] { tuner_.NoteFamilies(); }}),
-      submitter_({.options = parts_.options,
-                  .database = number(),
-                  .writes = *writes_,
-                  .families = families_,
-                  .metrics = metrics_,
-                  .reserve = reserve_,
-                  .space = space_,
-                  .controller = controller_,
-                  .triggers = triggers_,
-                  .locks = locks_}),
-      ingester_({.core = *this,
-                 .options = parts_.options,
-                 .state = state_,
-                 .versions = *parts_.versions,
-                 .writes = *writes_,
-                 .families = families_,
-                 .metrics = metrics_,
-                 .events = events_,
-                 .reserve = reserve_,
-                 .cleaner = cleaner_,
-                 .output = output_,
-                 .compactions = compactions_,
-                 .checkpointer = checkpointer_,
-                 .flushes = flushes_,
-                 .controller = controller_,
-                 .locks = locks_}),
-      tuner_({.given = parts_.given,
-              .options = parts_.options,
-              .path = parts_.path,
-              .state = state_,
-              .writes = *writes_,
-              .families = families_,
-              .space = space_,
-              .compactions = compactions_,
-              .family_manager = family_manager_,
-              .cleaner = cleaner_}),
-      reporter_({.options = parts_.options,
-                 .source = *parts_.source,
-                 .mu = state_.mu(),
-                 .versions = *parts_.versions,
-                 .writes = *writes_,
-                 .families = families_,
-                 .snapshots = *snapshots_,
-                 .metrics = metrics_,
-                 .logs = logs_,
-                 .compactions = compactions_,
-                 .flushes = flushes_,
-                 .controller = controller_,
-                 .add_more =
-                     [this](Metrics* metrics) {
-                       submitter_.AddMetrics(metrics);
-                       metrics->indexed_batch_bytes = batch_bytes()->load();
-                     }}),
-      closer_({.lock = parts_.lock,
-               .log = *parts_.options.info_log,
-               .state = state_,
-               .versions = *parts_.versions,
-               .writes = *writes_,
-               .families = families_,
-               .events = events_,
-               .logs = logs_,
-               .cleaner = cleaner_,
-               .output = output_,
-               .compactions = compactions_,
-               .flushes = flushes_,
-               .sealer = sealer_,
-               .cancel_calls = [this] { locks_.Close(); },
-               .idle =
-                   [this]() LISSOM_DB_LOCKED {
-                     return JobsAreIdle() && cleaner_.job().idle() &&
-                            checkpointer_.idle() && ingester_.idle();
-                   },
-               .clean_up =
-                   [this] {
-                     reporter_.LogMetrics(/*closing=*/true);
-                     cleaner_.DeleteObsoleteFiles();
-                     reserve_.Leave(ReserveWith(0));
-                     tuner_.Close();
-                   }}) {
+      locks_(*parts_.options.executor, *parts_.options.clock) {
   snapshots_->expiry_clock().Raise(parts_.versions->expired_time());
   parts_.versions->RecordExpiredTimeOf([snapshots = snapshots_] {
     return snapshots->expiry_clock().expired_time();
@@ -361,6 +76,64 @@ DbImpl::DbImpl(OpenedDb parts)
   reader_ = &families_.default_keyspace().reader();
   default_family()->operator_is_named.store(parts_.has_operands);
   family_manager_.AddExisting(std::move(parts_.families));
+}
+
+WritePathDeps DbImpl::WriteDeps() {
+  return {
+      .executor = *parts_.options.executor,
+      .clock = *parts_.options.clock,
+      .room_maker = *this,
+      .write_buffer_size = *parts_.options.write_buffer_size,
+      .lock = parts_.lock.get(),
+      .max_wal_bytes = parts_.options.max_total_wal_size,
+      .on_latched = [this](const absl::Status& why) { errors_.OnLatched(why); },
+      .on_growth =
+          [this](size_t bytes) {
+            return controller_.budget().MemtableHasGrown(bytes);
+          },
+      .on_stall = [this](StallCause cause,
+                         auto time) { metrics_.AddStall(cause, time); },
+      .metrics = &metrics_,
+      .features = parts_.versions->features(),
+      .name_features =
+          [this](Features features, std::span<const uint32_t> merged) {
+            return family_manager_.NameFeatures(features, merged);
+          },
+      .with_manifest =
+          [this](const Patience& patience, auto use) {
+            return WithManifest(state_, *writes_, patience, use);
+          },
+      .begin_memtable =
+          [this](uint32_t family) { return sealer_.BeginMemtable(family); },
+      .on_family_growth = [this] { controller_.budget().NoteFamilyGrowth(); }};
+}
+
+DbDeps DbImpl::SharedDeps() {
+  return {.owner = *this,
+          .options = parts_.options,
+          .path = parts_.path,
+          .lock = parts_.lock,
+          .source = *parts_.source,
+          .executor = *parts_.options.executor,
+          .versions = *parts_.versions,
+          .memory = memtable_memory_,
+          .member = *this,
+          .metrics = metrics_,
+          .events = events_,
+          .reserve = reserve_,
+          .space = space_,
+          .logs = logs_,
+          .writes = *writes_,
+          .snapshots = *snapshots_,
+          .state = state_,
+          .mu = state_.mu(),
+          .families = families_,
+          .locks = locks_,
+          .cleaner = cleaner_,
+          .output = output_,
+          .compactions = compactions_,
+          .flushes = flushes_,
+          .sealer = sealer_};
 }
 
 DbImpl::~DbImpl() {
@@ -388,9 +161,20 @@ void DbImpl::Start() {
     MutexLock lock(state_.mu());
     compactions_.NoteShape();
   }
-  reserve_.Fit(ReserveWith(0));
+  reserve_.Fit(space_.WantedReserve(writes_->wal_bytes()));
   space_.MeasureFree();
   tuner_.Start();
+}
+
+absl::Status DbImpl::SealForCheckpoint(Options* options) {
+  LISSOM_RETURN_IF_ERROR(controller_.SealChanged(nullptr));
+  *options = tuner_.OptionsToSave();
+  return absl::OkStatus();
+}
+
+absl::Status DbImpl::ApplyAsLeader(const VersionEdit& edit) {
+  return WithManifest(state_, *writes_, {},
+                      [&] { return output_.Apply(edit); });
 }
 
 ReaderDeps DbImpl::ReadsOf(std::shared_ptr<const TableSource> source,
@@ -433,6 +217,7 @@ absl::Status DbImpl::DropColumnFamily(const ColumnFamily& handle) {
   LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Family> family,
                           UseFamily(handle));
   LISSOM_RETURN_IF_ERROR(family_manager_.Drop(*family));
+  tuner_.NoteFamilies();
   cleaner_.DeleteObsoleteFiles();
   return absl::OkStatus();
 }
@@ -582,16 +367,6 @@ absl::StatusOr<std::unique_ptr<UpdateIterator>> DbImpl::GetUpdatesSince(
                            sequence);
 }
 
-bool DbImpl::AnyJobRuns() {
-  return sealer_.log_job().running() > 0 || flushes_.job().running() > 0 ||
-         compactions_.job().running() > 0;
-}
-
-bool DbImpl::JobsAreIdle() {
-  return sealer_.log_job().idle() && flushes_.job().idle() &&
-         compactions_.job().idle();
-}
-
 absl::Status DbImpl::WaitForIdle() {
   if (closed()) return ClosedError();
   triggers_.MeasureRangeDeletes();
@@ -599,8 +374,9 @@ absl::Status DbImpl::WaitForIdle() {
   const absl::Status sealed = controller_.SealRequested();
   MutexLock lock(state_.mu());
   compactions_.PokeAll();  // A compaction that failed may be due again.
-  state_.Await(
-      [this]() LISSOM_DB_LOCKED { return JobsAreIdle() || state_.closing(); });
+  state_.Await([this]() LISSOM_DB_LOCKED {
+    return JobsAreIdle(deps_) || state_.closing();
+  });
   if (state_.closing()) return ClosedError();
   LISSOM_RETURN_IF_ERROR(writes_->latched());
   LISSOM_RETURN_IF_ERROR(sealed);

@@ -1,6 +1,6 @@
 // DbImpl is an open, writable database: the place where the parts are put
-// together. It owns them, gives each one what it may touch, and turns each call
-// of the user into calls of the parts, in the right order.
+// together. It owns them, gives them what they share (DbDeps), and turns each
+// call of the user into calls of the parts, in the right order.
 //
 // The life of a change: Submitter checks it, and WritePath writes it to the WAL
 // and to the memtable.
@@ -8,9 +8,7 @@
 // seals it. FlushManager writes it to a table, VersionSet::Apply makes that
 // durable, and a new View shows the table instead of the memtable.
 // CompactionManager then moves the change to deeper levels.
-//
-// A part refers only to the members above it. It reaches those below it through
-// the functions that the constructor gives it.
+// As their DbOwner it passes the calls of lower parts on to higher ones.
 //
 // Threads: thread-safe. db/jobs/db_state.h has the order of the locks.
 #ifndef LISSOM_DB_DB_IMPL_H_
@@ -37,11 +35,8 @@
 #include "db/control/memtable_sealer.h"
 #include "db/control/write_controller.h"
 #include "db/db_core.h"
+#include "db/family/db_deps.h"
 #include "db/family/family_manager.h"
-#include "db/family/family_registry.h"
-#include "db/files/disk_reserve.h"
-#include "db/files/disk_space.h"
-#include "db/files/log_set.h"
 #include "db/ingest/ingester.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
@@ -49,21 +44,17 @@
 #include "db/jobs/flush_manager.h"
 #include "db/jobs/job_output.h"
 #include "db/locks/lock_table.h"
-#include "db/memtable/memtable_memory.h"
-#include "db/metrics/event_queue.h"
-#include "db/metrics/metrics_recorder.h"
 #include "db/metrics_reporter.h"
 #include "db/open/open.h"
-#include "db/read/snapshot_list.h"
 #include "db/submit/submitter.h"
 #include "db/tuning/tuner.h"
-#include "db/write/write_path.h"
 #include "lissom/db.h"
 #include "util/error.h"
 
 namespace lissom {
 
 class DbImpl final : public DbCore,
+                     private DbOwner,
                      private RoomMaker,
                      private MemtableMemory::Member {
  public:
@@ -130,20 +121,47 @@ class DbImpl final : public DbCore,
   explicit DbImpl(OpenedDb parts);
   // Starts background work. Call it once, before all other functions.
   void Start();
-  ReaderDeps ReadsOf(std::shared_ptr<const TableSource> source,
-                     const ColumnFamilyOptions& options);
+  WritePathDeps WriteDeps();
+  DbDeps SharedDeps();
+
   void FlushSoon() override { triggers_.FlushSoon(); }
   absl::Status MakeRoom(bool seal, const Patience& patience) override {
     family_manager_.SetWriteLimits();
     return controller_.MakeRoom(seal, patience);
   }
-  // What the reserve should hold if the logs had `bytes` more.
-  uint64_t ReserveWith(uint64_t bytes) const {
-    return space_.WantedReserve(writes_->wal_bytes() + bytes);
+
+  // As in DbOwner.
+  bool PutsWait() override LISSOM_DB_LOCKED { return controller_.puts_wait(); }
+  void OnShape() override LISSOM_DB_LOCKED {
+    controller_.UpdateStalls();
+    idle_watch_.Watch();
   }
-  // Of the jobs that create logs, flush and compact.
-  bool AnyJobRuns() LISSOM_DB_LOCKED;
-  bool JobsAreIdle() LISSOM_DB_LOCKED;
+  void OnSealed() override LISSOM_DB_LOCKED {
+    controller_.budget().UpdatePressure();
+  }
+  void OnFamilyDropped() override LISSOM_DB_LOCKED {
+    compactions_.NoteShape();
+    state_.SignalAll();  // A Flush or a CompactRange of the family may wait.
+  }
+  void OnRestart(SequenceNumber last) override LISSOM_DB_LOCKED {
+    checkpointer_.NoteRestart(last);
+  }
+  void OnJobResult(const absl::Status& status) override {
+    errors_.LatchIfRefused(status);
+  }
+  void PinTables() override { checkpointer_.PinTables(); }
+  void LogMetrics(bool closing) override { reporter_.LogMetrics(closing); }
+  absl::Status SealForCheckpoint(Options* options) override;
+  absl::Status LeadWithoutPins(
+      absl::FunctionRef<absl::Status()> change) override {
+    return checkpointer_.LeadWithoutPins(change);
+  }
+  absl::Status ApplyAsLeader(const VersionEdit& edit) override;
+  std::shared_ptr<Family> NewFamily(uint32_t id, std::string name) override {
+    return DbCore::NewFamily(id, std::move(name));
+  }
+  ReaderDeps ReadsOf(std::shared_ptr<const TableSource> source,
+                     const ColumnFamilyOptions& options) override;
 
   OpenedDb parts_;
   MemtableMemory& memtable_memory_;
@@ -157,22 +175,23 @@ class DbImpl final : public DbCore,
   DbState state_;
   FamilyRegistry families_;
   LockTable locks_;
-  FileCleaner cleaner_;
-  JobOutput output_;
-  CompactionManager compactions_;
-  Checkpointer checkpointer_;
-  FlushManager flushes_;
-  MemtableSealer sealer_;
-  WriteController controller_;
-  FlushTriggers triggers_;
-  IdleWatch idle_watch_;
-  ErrorHandler errors_;
-  FamilyManager family_manager_;
-  Submitter submitter_;
-  Ingester ingester_;
-  Tuner tuner_;
-  MetricsReporter reporter_;
-  Closer closer_;
+  const DbDeps deps_ = SharedDeps();
+  FileCleaner cleaner_{deps_};
+  JobOutput output_{deps_};
+  CompactionManager compactions_{deps_};
+  FlushManager flushes_{deps_};
+  MemtableSealer sealer_{deps_};
+  Checkpointer checkpointer_{deps_};
+  WriteController controller_{deps_};
+  FlushTriggers triggers_{deps_, controller_};
+  IdleWatch idle_watch_{deps_};
+  ErrorHandler errors_{deps_};
+  FamilyManager family_manager_{deps_};
+  Submitter submitter_{deps_, number(), controller_, triggers_};
+  Ingester ingester_{deps_, *this, controller_};
+  Tuner tuner_{deps_, family_manager_, std::move(parts_.given)};
+  MetricsReporter reporter_{deps_, controller_, submitter_, *batch_bytes()};
+  Closer closer_{deps_, tuner_};
 };
 
 }  // namespace lissom

@@ -36,7 +36,7 @@ void MetricsReporter::AddGauges(Metrics* metrics) {
   metrics->running_flushes =
       static_cast<uint64_t>(deps_.flushes.job().running());
   metrics->compaction_pending = deps_.compactions.job().scheduled();
-  metrics->writes_stopped = deps_.controller.writes_stopped();
+  metrics->writes_stopped = controller_.writes_stopped();
   metrics->wal_files = deps_.logs.count();
   metrics->kept_wal_bytes = deps_.logs.kept().bytes();
 }
@@ -46,7 +46,7 @@ Metrics MetricsReporter::GetMetrics(const Family* only) {
   deps_.metrics.ReadInto(&metrics);
   std::vector<MeasuredTree> trees;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     AddGauges(&metrics);
     const auto add = [&](const auto& family) LISSOM_DB_LOCKED {
       Keyspace& keyspace = family->keyspace();
@@ -79,7 +79,8 @@ Metrics MetricsReporter::GetMetrics(const Family* only) {
   if (price != 0) {
     metrics.delayed_write_rate = uint64_t{1'000'000'000} * 1024 / price;
   }
-  if (deps_.add_more != nullptr) deps_.add_more(&metrics);
+  submitter_.AddMetrics(&metrics);
+  metrics.indexed_batch_bytes = batch_bytes_.load();
   return metrics;
 }
 

@@ -8,41 +8,27 @@
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <limits>
-#include <utility>
 
 #include "db/control/write_controller.h"
-#include "db/family/family_registry.h"
-#include "db/files/log_set.h"
+#include "db/family/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/flush_manager.h"
-#include "db/metrics/metrics_recorder.h"
+#include "db/submit/submitter.h"
 #include "lissom/metrics.h"
 
 namespace lissom {
 
-struct MetricsReporterDeps {  // Everything that it may touch.
-  const Options& options;
-  const TableSource& source;
-  DbMutex& mu;  // The database's.
-  VersionSet& versions;
-  WritePath& writes;
-  FamilyRegistry& families;
-  SnapshotList& snapshots;
-  MetricsRecorder& metrics;
-  LogSet& logs;
-  CompactionManager& compactions;
-  FlushManager& flushes;
-  WriteController& controller;
-  // Sets the gauges of other parts. Called without the mutex. May be null.
-  std::function<void(Metrics*)> add_more = nullptr;
-};
-
 class MetricsReporter {
  public:
-  explicit MetricsReporter(MetricsReporterDeps deps)
-      : deps_(std::move(deps)), mu_(deps_.mu) {}
+  // `batch_bytes`: as in DbCore.
+  MetricsReporter(const DbDeps& deps, const WriteController& controller,
+                  const Submitter& submitter,
+                  const std::atomic<uint64_t>& batch_bytes)
+      : deps_(deps),
+        controller_(controller),
+        submitter_(submitter),
+        batch_bytes_(batch_bytes) {}
 
   // Null: of all families.
   Metrics GetMetrics(const Family* only);
@@ -53,8 +39,10 @@ class MetricsReporter {
  private:
   void AddGauges(Metrics* metrics) LISSOM_DB_LOCKED;
 
-  const MetricsReporterDeps deps_;
-  DbMutex& mu_;
+  const DbDeps deps_;
+  const WriteController& controller_;
+  const Submitter& submitter_;
+  const std::atomic<uint64_t>& batch_bytes_;
   // When the metrics may be logged again, in microseconds of the monotonic
   // clock. Relaxed: the thread that changes it logs them.
   std::atomic<int64_t> next_metrics_{std::numeric_limits<int64_t>::min()};

@@ -35,8 +35,8 @@ const std::set<std::string> kPaths = {"write",      "read",     "flush",
 // include those before it. DbImpl uses them, and they do not know DbImpl.
 const std::vector<std::string> kAbovePaths = {
     "options",     "sst_file", "keyspace",   "family",  "core",
-    "open",        "jobs",     "checkpoint", "control", "close",
-    "tuning",      "locks",    "ingest",     "submit",  "indexed",
+    "open",        "jobs",     "checkpoint", "control", "tuning",
+    "locks",       "close",    "ingest",     "submit",  "indexed",
     "transaction", "follower", "backup",     "repair"};
 
 size_t RankAbovePaths(const std::string& name) {

@@ -1,5 +1,7 @@
 #include "db/checkpoint/checkpointer.h"
 
+#include <utility>
+
 #include "absl/strings/str_cat.h"
 #include "db/checkpoint/checkpoint.h"
 #include "db/jobs/manifest_wait.h"
@@ -46,11 +48,7 @@ absl::StatusOr<uint64_t> Checkpointer::WithTables(
   // The tables have all changes up to here, so no log is needed.
   state.flushed_sequence = pin->sequence;
   LISSOM_RETURN_IF_ERROR(KeepFamilies(families, state));
-  {
-    MutexLock lock(mu_);
-    if (deps_.state.closing()) return ClosedError();
-    ++writing_;
-  }
+  if (!deps_.state.BeginFileWork()) return ClosedError();
   const absl::Status status =
       Guarded([&] { return use(std::move(state), options.ToText()); });
   // Compactions may have replaced tables meanwhile that only the checkpoint has
@@ -58,9 +56,7 @@ absl::StatusOr<uint64_t> Checkpointer::WithTables(
   const SequenceNumber sequence = pin->sequence;
   pin->tables.reset();
   deps_.cleaner.DeleteObsoleteFiles();
-  MutexLock lock(mu_);
-  --writing_;
-  deps_.state.SignalAll();
+  deps_.state.EndFileWork();
   if (!status.ok()) return status;
   return sequence;
 }
@@ -70,14 +66,14 @@ absl::StatusOr<std::shared_ptr<Checkpointer::Pin>> Checkpointer::FlushAndPin(
   const auto pin = std::make_shared<Pin>();
   {
     // Checkpoints that overlap each other must not keep a change waiting.
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     AwaitNoPins();
   }
   LISSOM_RETURN_IF_ERROR(deps_.writes.RunExclusive([&]() -> absl::Status {
-    LISSOM_RETURN_IF_ERROR(deps_.seal_changed());
-    *options = deps_.options();  // Of the families that the pin will have.
+    // The options are those of the families that the pin will have.
+    LISSOM_RETURN_IF_ERROR(deps_.owner.SealForCheckpoint(options));
     {
-      MutexLock lock(mu_);
+      MutexLock lock(deps_.mu);
       pin->sequence = deps_.writes.last_sequence();
       if (!IsFlushed(*pin)) {
         pins_.push_back(pin);
@@ -94,7 +90,7 @@ absl::StatusOr<std::shared_ptr<Checkpointer::Pin>> Checkpointer::FlushAndPin(
     });
   }));
   LISSOM_SYNC_POINT("Checkpointer:AwaitsPin");
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   const auto is_done = [&pin] {
     return pin->tables != nullptr || !pin->error.ok();
   };
@@ -128,7 +124,7 @@ bool Checkpointer::IsFlushed(const Pin& pin) const {
 void Checkpointer::PinTables() {
   bool is_any_due = false;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     for (const std::shared_ptr<Pin>& pin : pins_) {
       pin->is_due = IsFlushed(*pin);
       is_any_due = is_any_due || pin->is_due;
@@ -142,7 +138,7 @@ void Checkpointer::PinTables() {
     return absl::OkStatus();
   });
   LISSOM_SYNC_POINT("Checkpointer:StatePinned");
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   std::erase_if(pins_, [&](const std::shared_ptr<Pin>& pin) {
     if (!pin->is_due) return false;
     pin->tables = tables;
@@ -154,7 +150,7 @@ void Checkpointer::PinTables() {
 
 void Checkpointer::AwaitNoPins() {
   const auto over = [this] {
-    mu_.AssertHeld();
+    deps_.mu.AssertHeld();
     return pins_.empty() || changes_waiting_ == 0 || deps_.state.closing() ||
            !deps_.writes.latched().ok();
   };
@@ -167,7 +163,7 @@ absl::Status Checkpointer::LeadWithoutPins(
   absl::Status status;
   for (bool has_run = false; status.ok() && !has_run;) {
     {
-      MutexLock lock(mu_);
+      MutexLock lock(deps_.mu);
       ++changes_waiting_;
       AwaitNoPins();
       --changes_waiting_;
@@ -175,7 +171,7 @@ absl::Status Checkpointer::LeadWithoutPins(
     }
     status = deps_.writes.RunExclusive([&]() -> absl::Status {
       {
-        MutexLock lock(mu_);
+        MutexLock lock(deps_.mu);
         if (deps_.state.closing()) return ClosedError();
         if (!pins_.empty()) return deps_.writes.latched();
       }
@@ -189,7 +185,7 @@ absl::Status Checkpointer::LeadWithoutPins(
 absl::Status Checkpointer::CheckpointTables(ManifestState state,
                                             std::string options,
                                             const std::string& path) {
-  LISSOM_RETURN_IF_ERROR(deps_.lock.CheckInPlace());
+  LISSOM_RETURN_IF_ERROR(deps_.lock->CheckInPlace());
   const size_t tables = state.tables.size();
   const SequenceNumber sequence = state.flushed_sequence;
   LISSOM_RETURN_IF_ERROR(
@@ -200,9 +196,10 @@ absl::Status Checkpointer::CheckpointTables(ManifestState state,
                        .options = std::move(options)},
                       std::move(state), path));
   Quietly([&] {
-    deps_.log.Log(LogLevel::kInfo,
-                  absl::StrCat("made a checkpoint in ", path, ": ", tables,
-                               " tables, last sequence ", sequence));
+    deps_.options.info_log->Log(
+        LogLevel::kInfo,
+        absl::StrCat("made a checkpoint in ", path, ": ", tables,
+                     " tables, last sequence ", sequence));
   });
   return absl::OkStatus();
 }

@@ -13,44 +13,24 @@
 #define LISSOM_DB_CHECKPOINT_CHECKPOINTER_H_
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/checkpoint/frozen_db.h"
-#include "db/family/family_registry.h"
+#include "db/family/db_deps.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
-#include "db/version/version_set.h"
-#include "db/write/write_path.h"
 #include "lissom/options.h"
 
 namespace lissom {
 
-struct CheckpointerDeps {  // Everything that it may touch.
-  const TableSource& source;
-  const FileLock& lock;  // Must exist until the database closes and idle().
-  Logger& log;
-  DbState& state;
-  VersionSet& versions;
-  WritePath& writes;
-  FamilyRegistry& families;
-  FileCleaner& cleaner;
-  // The leader calls this. It seals all memtables that have changes.
-  std::function<absl::Status()> seal_changed;
-  // The leader calls this, too. It returns the options that a copy saves.
-  std::function<Options()> options = [] { return Options(); };
-};
-
 class Checkpointer {
  public:
-  explicit Checkpointer(CheckpointerDeps deps)
-      : deps_(std::move(deps)), mu_(deps_.state.mu()) {}
+  explicit Checkpointer(const DbDeps& deps) : deps_(deps) {}
 
   // Makes a checkpoint of the families with these ids, or of all if there are
   // none. Returns its last sequence. For the errors see DB::CreateCheckpoint.
@@ -69,9 +49,6 @@ class Checkpointer {
 
   // Resume has written all changes up to `sequence` to tables.
   void NoteRestart(SequenceNumber sequence) LISSOM_DB_LOCKED;
-  // False: a checkpoint or a backup is being written. Close waits for it,
-  // because it must remove its files after an error.
-  bool idle() const LISSOM_DB_LOCKED { return writing_ == 0; }
 
  private:
   // The tables of a checkpoint. They exist as long as the Pin.
@@ -96,9 +73,7 @@ class Checkpointer {
   absl::Status CheckpointTables(ManifestState state, std::string options,
                                 const std::string& path);
 
-  const CheckpointerDeps deps_;
-  DbMutex& mu_;
-  int writing_ ABSL_GUARDED_BY(db_mutex) = 0;          // How many checkpoints.
+  const DbDeps deps_;
   int changes_waiting_ ABSL_GUARDED_BY(db_mutex) = 0;  // In LeadWithoutPins.
   // Of the checkpoints that wait for a flush.
   std::vector<std::shared_ptr<Pin>> pins_ ABSL_GUARDED_BY(db_mutex);

@@ -1,3 +1,3 @@
 # Closing a database.
 lissom_library(close COLD closer.cc
-  DEPS lissom::control lissom::jobs lissom::write lissom::files lissom::util)
+  DEPS lissom::tuning lissom::locks lissom::control lissom::jobs lissom::write lissom::files lissom::util)

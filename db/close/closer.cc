@@ -1,11 +1,19 @@
 #include "db/close/closer.h"
 
+#include <memory>
+
 #include "absl/strings/str_cat.h"
+#include "db/locks/lock_table.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 
 namespace lissom {
+
+bool JobsAreIdle(const DbDeps& deps) {
+  return deps.sealer.log_job().idle() && deps.flushes.job().idle() &&
+         deps.compactions.job().idle();
+}
 
 // Writes the memtables to tables if some of their changes are in no log: those
 // would be lost. Called by the leader when no job runs any more.
@@ -21,10 +29,13 @@ absl::Status Closer::FlushUnlogged() {
 absl::Status Closer::Close() {
   absl::Status status;
   if (BeginClose(&status)) {
-    deps_.cancel_calls();
+    deps_.locks.Close();  // Ends the waits for locks of keys.
     {
-      MutexLock lock(mu_);
-      deps_.state.Await([this] { return deps_.idle(); });
+      MutexLock lock(deps_.mu);
+      deps_.state.Await([this]() LISSOM_DB_LOCKED {
+        return JobsAreIdle(deps_) && deps_.cleaner.job().idle() &&
+               !deps_.state.has_file_work();
+      });
     }
     Quietly([this] { deps_.compactions.CompactLittle(); });
     status = FinishClose();
@@ -38,10 +49,10 @@ absl::Status Closer::Close() {
 // True: the caller must finish the close. False: another call has done that,
 // and *status is its result.
 bool Closer::BeginClose(absl::Status* status) {
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   if (deps_.state.closing()) {
     deps_.state.Await([this] {
-      mu_.AssertHeld();
+      deps_.mu.AssertHeld();
       return close_status_.has_value();
     });
     *status = *close_status_;
@@ -67,12 +78,17 @@ absl::Status Closer::FinishClose() {
   if (status.ok()) {
     status = Guarded([this] { return deps_.lock->CheckInPlace(); });
   }
-  deps_.clean_up();
+  // These steps need the lock of the directory, and throw no exception.
+  deps_.owner.LogMetrics(/*closing=*/true);
+  deps_.cleaner.DeleteObsoleteFiles();
+  deps_.reserve.Leave(deps_.space.WantedReserve(deps_.writes.wal_bytes()));
+  tuner_.Close();
   Quietly([&] {
-    deps_.log.Log(LogLevel::kInfo, absl::StrCat("closed: ", PlainText(status)));
+    deps_.options.info_log->Log(LogLevel::kInfo,
+                                absl::StrCat("closed: ", PlainText(status)));
   });
   deps_.lock.reset();
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   close_status_ = status;
   deps_.state.SignalAll();
   return status;

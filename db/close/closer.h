@@ -7,52 +7,26 @@
 #ifndef LISSOM_DB_CLOSE_CLOSER_H_
 #define LISSOM_DB_CLOSE_CLOSER_H_
 
-#include <functional>
-#include <memory>
 #include <optional>
-#include <utility>
 
 #include "absl/status/status.h"
 #include "db/control/memtable_sealer.h"
-#include "db/family/family_registry.h"
-#include "db/files/log_set.h"
+#include "db/family/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
 #include "db/jobs/flush_manager.h"
 #include "db/jobs/job_output.h"
-#include "db/write/write_path.h"
+#include "db/tuning/tuner.h"
 
 namespace lissom {
 
-struct CloserDeps {                 // Everything that it may touch.
-  std::unique_ptr<FileLock>& lock;  // Close releases it.
-  Logger& log;
-  DbState& state;
-  VersionSet& versions;
-  WritePath& writes;
-  FamilyRegistry& families;
-  EventQueue& events;
-  LogSet& logs;
-  FileCleaner& cleaner;
-  JobOutput& output;
-  CompactionManager& compactions;
-  FlushManager& flushes;
-  MemtableSealer& sealer;
-  // Ends the waits of calls that the mutex knows nothing of. Called without it,
-  // when new calls are refused already.
-  std::function<void()> cancel_calls;
-  // Have all jobs ended, and all calls that write files? Called with the mutex
-  // held.
-  std::function<bool()> idle;
-  // The last step under the lock of the directory. It throws nothing.
-  std::function<void()> clean_up;
-};
+// Are the jobs idle that create logs, flush and compact?
+bool JobsAreIdle(const DbDeps& deps) LISSOM_DB_LOCKED;
 
 class Closer {
  public:
-  explicit Closer(CloserDeps deps)
-      : deps_(std::move(deps)), mu_(deps_.state.mu()) {}
+  Closer(const DbDeps& deps, Tuner& tuner) : deps_(deps), tuner_(tuner) {}
 
   // DB::Close.
   absl::Status Close();
@@ -63,8 +37,8 @@ class Closer {
   absl::Status CloseDurably();
   absl::Status FlushUnlogged();
 
-  const CloserDeps deps_;
-  DbMutex& mu_;
+  const DbDeps deps_;
+  Tuner& tuner_;
   // Set when Close has ended.
   std::optional<absl::Status> close_status_ ABSL_GUARDED_BY(db_mutex);
 };

@@ -15,25 +15,14 @@
 #include <atomic>
 #include <cstdint>
 
-#include "db/family/family_registry.h"
-#include "db/files/disk_space.h"
+#include "db/family/db_deps.h"
 #include "db/jobs/compaction_manager.h"
-#include "db/write/write_path.h"
 
 namespace lissom {
 
-struct DiskAllowanceDeps {  // Everything that it may touch.
-  DbMutex& mu;
-  WritePath& writes;
-  FamilyRegistry& families;
-  DiskReserve& reserve;
-  DiskSpace& space;
-  CompactionManager& compactions;
-};
-
 class DiskAllowance {
  public:
-  explicit DiskAllowance(const DiskAllowanceDeps& deps) : deps_(deps) {}
+  explicit DiskAllowance(const DbDeps& deps) : deps_(deps) {}
 
   // True: any write of `bytes` may go on, or one that has only deletes. False:
   // ask Measure.
@@ -94,7 +83,7 @@ class DiskAllowance {
     return allowed.fetch_sub(size, std::memory_order_relaxed) > size;
   }
 
-  const DiskAllowanceDeps deps_;
+  const DbDeps deps_;
   // The bytes that are allowed in advance. Relaxed: they guard no other data.
   std::atomic<int64_t> for_any_{0};
   std::atomic<int64_t> for_deletes_{0};

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
@@ -33,7 +34,7 @@ void ErrorHandler::LatchIfRefused(const absl::Status& status) {
 
 void ErrorHandler::OnLatched(const absl::Status& cause) {
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     refused_at_ = deps_.metrics.Now();
     deps_.flushes.Hurry();
     deps_.state.SignalAll();
@@ -60,7 +61,7 @@ absl::Status ErrorHandler::ResumeAsLeader(bool automatic) {
 }
 
 void ErrorHandler::SetLeaderWaits(bool waits) {
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   leader_waits_ = waits;
 }
 
@@ -89,7 +90,7 @@ absl::Status ErrorHandler::TryResume(bool automatic) {
   LISSOM_RETURN_IF_ERROR(status);
   absl::Duration since;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     since = refused_at_;
   }
   deps_.events.Post(EventKind::kResumed,
@@ -145,7 +146,7 @@ void ErrorHandler::RestartWith(Ref<Memtable> memtable,
   // follow the old ones.
   deps_.logs.CancelNext();
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     resume_failures_ = 0;
     // Forget the memtables of all families before anything can throw. Otherwise
     // the next attempt would write some of them to a second table.
@@ -157,28 +158,34 @@ void ErrorHandler::RestartWith(Ref<Memtable> memtable,
     // complete.
     deps_.families.PublishViews();
     // The new tables have all changes.
-    deps_.on_restart(log->header().base_sequence);
+    deps_.owner.OnRestart(log->header().base_sequence);
     deps_.flushes.NoteRestart(log->header().number,
                               log->header().base_sequence);
     deps_.writes.SetLastMemtable(false);
   }
   LISSOM_SYNC_POINT("ErrorHandler:MemtablesReplaced");
   deps_.writes.Restart(std::move(memtable), std::move(log));
-  deps_.pin_tables();
-  MutexLock lock(mu_);
+  deps_.owner.PinTables();
+  MutexLock lock(deps_.mu);
   deps_.compactions.NoteShape();
   deps_.state.SignalAll();
+}
+
+bool ErrorHandler::AnyJobRuns() const {
+  return deps_.sealer.log_job().running() > 0 ||
+         deps_.flushes.job().running() > 0 ||
+         deps_.compactions.job().running() > 0;
 }
 
 // Waits until no job runs. Running compactions are cancelled. Jobs that are
 // scheduled do nothing as long as writes are refused. Do not wait for them:
 // they may need this thread.
 absl::Status ErrorHandler::WaitForJobs() {
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   deps_.state.set_stopping(true);
   deps_.state.SignalAll();  // For jobs that wait for the rate limiter.
   deps_.state.Await([this]() LISSOM_DB_LOCKED {
-    return !deps_.any_job_runs() || deps_.state.closing();
+    return !AnyJobRuns() || deps_.state.closing();
   });
   if (deps_.state.closing()) return ClosedError();
   deps_.state.set_stopping(false);
@@ -193,7 +200,7 @@ void ErrorHandler::ResumeLater() {
   constexpr int kMaxDoublings = 8;  // 256 seconds.
   int doublings;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     doublings = std::min(resume_failures_, kMaxDoublings);
   }
   ResumeLater(absl::Seconds(1 << doublings));
@@ -201,7 +208,7 @@ void ErrorHandler::ResumeLater() {
 
 void ErrorHandler::ResumeLater(absl::Duration delay) {
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     if (resume_scheduled_) return;
     resume_scheduled_ = true;
   }
@@ -209,7 +216,7 @@ void ErrorHandler::ResumeLater(absl::Duration delay) {
                             [this] { ResumeByItself(); })) {
     return;
   }
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   resume_scheduled_ = false;
 }
 
@@ -220,14 +227,14 @@ void ErrorHandler::ResumeByItself() {
   bool may_queue;
   bool working = false;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     may_queue = !leader_waits_ && !deps_.writes.HasThisThread() &&
                 absl::IsFailedPrecondition(deps_.writes.latched());
     if (may_queue) {
       // Cancel running jobs, and try again a little later. Do not wait for them
       // here: one of them may be waiting on this very thread, which runs this
       // function meanwhile.
-      working = deps_.any_job_runs();
+      working = AnyJobRuns();
       if (working) deps_.state.set_stopping(true);
       deps_.state.SignalAll();
     }
@@ -250,14 +257,15 @@ void ErrorHandler::ResumeByItself() {
     }
   }
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     resume_scheduled_ = false;
     if (!status.ok()) ++resume_failures_;
   }
   if (!status.ok() && !absl::IsCancelled(status)) {
     Quietly([&] {
-      deps_.log.Log(LogLevel::kWarning,
-                    absl::StrCat("could not resume: ", PlainText(status)));
+      deps_.options.info_log->Log(
+          LogLevel::kWarning,
+          absl::StrCat("could not resume: ", PlainText(status)));
     });
   }
   // Writes are still refused, or again.

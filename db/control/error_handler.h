@@ -14,53 +14,23 @@
 #ifndef LISSOM_DB_CONTROL_ERROR_HANDLER_H_
 #define LISSOM_DB_CONTROL_ERROR_HANDLER_H_
 
-#include <functional>
 #include <memory>
-#include <string>
-#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "db/family/family_registry.h"
-#include "db/files/log_set.h"
+#include "db/control/memtable_sealer.h"
+#include "db/family/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
 #include "db/jobs/flush_manager.h"
 #include "db/jobs/job_output.h"
-#include "db/write/write_path.h"
 
 namespace lissom {
 
-struct ErrorHandlerDeps {  // Everything that it may touch.
-  const std::string& path;
-  Logger& log;
-  DbState& state;
-  VersionSet& versions;
-  WritePath& writes;
-  FamilyRegistry& families;
-  MetricsRecorder& metrics;
-  EventQueue& events;
-  DiskReserve& reserve;
-  LogSet& logs;
-  FileCleaner& cleaner;
-  JobOutput& output;
-  CompactionManager& compactions;
-  FlushManager& flushes;
-  // Is a log being created, or does a flush or a compaction run? Called with
-  // the mutex held.
-  std::function<bool()> any_job_runs;
-  // All changes up to the sequence are in the new tables. Called with the mutex
-  // held, before writes are accepted.
-  std::function<void(SequenceNumber)> on_restart;
-  // Called without the mutex after that, before any other write or flush.
-  std::function<void()> pin_tables;
-};
-
 class ErrorHandler {
  public:
-  explicit ErrorHandler(ErrorHandlerDeps deps)
-      : deps_(std::move(deps)), mu_(deps_.state.mu()) {}
+  explicit ErrorHandler(const DbDeps& deps) : deps_(deps) {}
 
   // As WritePathDeps::on_latched: wakes the threads that wait, tells the
   // listeners, and plans to resume if the cause may pass.
@@ -75,6 +45,8 @@ class ErrorHandler {
   absl::Status ResumeAsLeader(bool automatic);
   void SetLeaderWaits(bool waits);
   absl::Status TryResume(bool automatic);
+  // Is a log being created, or does a flush or a compaction run?
+  bool AnyJobRuns() const LISSOM_DB_LOCKED;
   absl::Status WaitForJobs();
   absl::Status RestartInNewFiles();
   void RestartWith(Ref<Memtable> memtable, std::unique_ptr<LogWriter> log);
@@ -82,8 +54,7 @@ class ErrorHandler {
   void ResumeLater(absl::Duration delay);
   void ResumeByItself();
 
-  const ErrorHandlerDeps deps_;
-  DbMutex& mu_;
+  const DbDeps deps_;
   absl::Duration refused_at_ ABSL_GUARDED_BY(db_mutex) = absl::ZeroDuration();
   int resume_failures_ ABSL_GUARDED_BY(db_mutex) = 0;  // In a row.
   // An automatic Resume runs, or a timer for one is set.

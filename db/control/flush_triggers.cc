@@ -61,9 +61,9 @@ void FlushTriggers::FlushIfIdle() {
   size_t bytes = 0;
   bool is_flushing = false;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     if (deps_.state.closing()) return;
-    const FlushQueue& queue = deps_.controller.queue();
+    const FlushQueue& queue = deps_.flushes.queue();
     queue.ForEachWithMemtables([&](Keyspace& keyspace) LISSOM_DB_LOCKED {
       bytes += keyspace.active_bytes();
     });
@@ -88,7 +88,7 @@ void FlushTriggers::FlushIfTablesAreHidden(const WriteBatch& batch) {
     TablesToFree& tables = at->second;
     if (is_new) {
       // Nothing else is done under the lock: there may be many range deletes.
-      MutexLock lock(mu_);
+      MutexLock lock(deps_.mu);
       const Keyspace* const keyspace = deps_.families.KeyspaceOf(family);
       // Perhaps the family was dropped, or a flush has begun already.
       if (keyspace != nullptr && keyspace->active()) {
@@ -102,7 +102,7 @@ void FlushTriggers::FlushIfTablesAreHidden(const WriteBatch& batch) {
   }).IgnoreError();  // The batch was read before.
   bool is_any_new = false;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     for (const auto& [family, tables] : all) {
       if (tables.version == nullptr) continue;
       if (!tables.is_enough()) {
@@ -111,7 +111,7 @@ void FlushTriggers::FlushIfTablesAreHidden(const WriteBatch& batch) {
       }
       Keyspace* const keyspace = deps_.families.KeyspaceOf(family);
       if (keyspace == nullptr || keyspace->flush_requested()) continue;
-      deps_.controller.queue().RequestFlush(*keyspace, tables.log_number);
+      deps_.flushes.queue().RequestFlush(*keyspace, tables.log_number);
       is_any_new = true;
     }
   }
@@ -126,17 +126,17 @@ void FlushTriggers::MeasureLater() {
   constexpr absl::Duration kDelay = absl::Seconds(2);
   const std::function<void()> task = [this] {
     {
-      MutexLock lock(mu_);
+      MutexLock lock(deps_.mu);
       has_timer_ = false;
     }
     MeasureRangeDeletes();
   };
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     if (unmeasured_.empty() || std::exchange(has_timer_, true)) return;
   }
   if (deps_.state.CallLater(kDelay, Executor::Priority::kLow, task)) return;
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   has_timer_ = false;
 }
 
@@ -144,7 +144,7 @@ void FlushTriggers::MeasureRangeDeletes() {
   Quietly([this] {
     std::set<uint32_t> families;
     {
-      MutexLock lock(mu_);
+      MutexLock lock(deps_.mu);
       families.swap(unmeasured_);
     }
     if (families.empty()) return;
@@ -161,7 +161,7 @@ bool FlushTriggers::Measure(uint32_t family) {
   std::shared_ptr<const Version> version;
   uint64_t worth_a_flush = 0;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     const Keyspace* const keyspace = deps_.families.KeyspaceOf(family);
     // If writes are refused, Resume flushes all memtables.
     if (deps_.state.closing() || !deps_.writes.latched().ok() ||
@@ -178,13 +178,13 @@ bool FlushTriggers::Measure(uint32_t family) {
       *memtable, deps_.writes.visible().load(std::memory_order_acquire),
       *version, [this] { return deps_.families.closed(); });
   if (hidden < worth_a_flush) return false;
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   Keyspace* const keyspace = deps_.families.KeyspaceOf(family);
   if (deps_.state.closing() || keyspace == nullptr ||
       keyspace->active().get() != memtable.get()) {
     return false;
   }
-  deps_.controller.queue().RequestFlush(*keyspace, memtable->log_number());
+  deps_.flushes.queue().RequestFlush(*keyspace, memtable->log_number());
   return true;
 }
 
@@ -206,17 +206,17 @@ void FlushTriggers::FlushRequested() {
   if (!deps_.writes.busy()) {
     deps_.writes.TryRunExclusive([this]() -> absl::Status {
       LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-      const Keyspaces requested = deps_.controller.RequestedKeyspaces();
+      const Keyspaces requested = controller_.RequestedKeyspaces();
       return requested.empty()
                  ? absl::OkStatus()
                  : deps_.sealer.SealMemtables(requested, /*more=*/true);
     });
   }
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     // If writes are refused, Resume flushes all memtables.
     if (!deps_.writes.latched().ok() ||
-        deps_.controller.queue().Requested().empty()) {
+        deps_.flushes.queue().Requested().empty()) {
       return;
     }
   }
@@ -240,7 +240,7 @@ void FlushTriggers::OnTombstonesSkipped(uint32_t family, uint64_t log_number) {
 void FlushTriggers::FlushSkippedTombstones(uint32_t family,
                                            uint64_t log_number) {
   const auto helps = [&] {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     const Keyspace* const keyspace = deps_.families.KeyspaceOf(family);
     // A snapshot that is older than the memtable's first entry keeps all its
     // tombstones.

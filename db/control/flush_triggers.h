@@ -19,32 +19,17 @@
 
 #include "db/control/memtable_sealer.h"
 #include "db/control/write_controller.h"
-#include "db/family/family_registry.h"
+#include "db/family/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
-#include "db/memtable/memtable_memory.h"
-#include "db/read/snapshot_list.h"
-#include "db/write/write_path.h"
 #include "lissom/write_batch.h"
 
 namespace lissom {
 
-struct FlushTriggersDeps {  // Everything that it may touch.
-  DbState& state;
-  WritePath& writes;
-  FamilyRegistry& families;
-  SnapshotList& snapshots;
-  MemtableMemory& memory;
-  MemtableMemory::Member& member;  // The database in `memory`.
-  CompactionManager& compactions;
-  MemtableSealer& sealer;
-  WriteController& controller;
-};
-
 class FlushTriggers {
  public:
-  explicit FlushTriggers(const FlushTriggersDeps& deps)
-      : deps_(deps), mu_(deps.state.mu()) {}
+  FlushTriggers(const DbDeps& deps, WriteController& controller)
+      : deps_(deps), controller_(controller) {}
 
   // As MemtableMemory::Member::FlushSoon.
   void FlushSoon();
@@ -71,8 +56,8 @@ class FlushTriggers {
   void FlushRequested();
   void FlushSkippedTombstones(uint32_t family, uint64_t log_number);
 
-  const FlushTriggersDeps deps_;
-  DbMutex& mu_;
+  const DbDeps deps_;
+  WriteController& controller_;
   // The families for MeasureRangeDeletes, and whether its timer is set.
   std::set<uint32_t> unmeasured_ ABSL_GUARDED_BY(db_mutex);
   bool has_timer_ ABSL_GUARDED_BY(db_mutex) = false;

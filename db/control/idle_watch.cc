@@ -25,7 +25,7 @@ void IdleWatch::Look() {
   bool flushes = false;
   deps_.space.MeasureFree();
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     has_timer_ = false;
     if (deps_.state.closing()) return;
     Watch();
@@ -70,7 +70,7 @@ bool IdleWatch::FlushMayFreeMuch() {
 absl::Status IdleWatch::FlushAsLeader() {
   LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     if (deps_.state.closing() || !deps_.flushes.queue().empty())
       return absl::OkStatus();
   }

@@ -15,30 +15,16 @@
 #include <cstdint>
 
 #include "db/control/memtable_sealer.h"
-#include "db/family/family_registry.h"
-#include "db/files/disk_space.h"
+#include "db/family/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/flush_manager.h"
-#include "db/write/write_path.h"
 
 namespace lissom {
 
-struct IdleWatchDeps {  // Everything that it may touch.
-  Executor& executor;
-  DbState& state;
-  WritePath& writes;
-  FamilyRegistry& families;
-  DiskSpace& space;
-  CompactionManager& compactions;
-  FlushManager& flushes;
-  MemtableSealer& sealer;
-};
-
 class IdleWatch {
  public:
-  explicit IdleWatch(const IdleWatchDeps& deps)
-      : deps_(deps), mu_(deps.state.mu()) {}
+  explicit IdleWatch(const DbDeps& deps) : deps_(deps) {}
 
   // Sets the timer if it is needed. The executor may throw an exception.
   void Watch() LISSOM_DB_LOCKED;
@@ -48,8 +34,7 @@ class IdleWatch {
   bool FlushMayFreeMuch() LISSOM_DB_LOCKED;
   absl::Status FlushAsLeader();
 
-  const IdleWatchDeps deps_;
-  DbMutex& mu_;
+  const DbDeps deps_;
   bool has_timer_ ABSL_GUARDED_BY(db_mutex) = false;
   // The visible sequence at the last look, and how many looks have found it
   // unchanged.

@@ -37,7 +37,7 @@ void MemtableBudget::NoteFamilyGrowth() {
     seal_largest_ = true;
     deps_.writes.NeedRoom();
   }
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   max_active_bytes_ = std::max(part, min_bytes);
   max_bytes_ = are_many ? max_active_bytes_ / 3 * 4 : kNoLimit;
   UpdatePressure();
@@ -49,20 +49,19 @@ void MemtableBudget::UpdatePressure() {
   const auto part = [](size_t bytes, size_t of) {
     return static_cast<double>(bytes) / static_cast<double>(of);
   };
-  flushes_seen_ = deps_.queue.flushes();
+  flushes_seen_ = queue_.flushes();
   size_t active_bytes = 0;
   double max_fill = 0;
   double fill = 0;  // Of the memtables that may not be sealed.
-  deps_.queue.ForEachWithMemtables(
-      [&](const Keyspace& keyspace) LISSOM_DB_LOCKED {
-        const size_t bytes = keyspace.active_bytes();
-        const double its = part(bytes, keyspace.write_buffer_size());
-        active_bytes += bytes;
-        max_fill = std::max(max_fill, its);
-        if (keyspace.family() != 0 && !keyspace.MaySeal()) {
-          fill = std::max(fill, its);
-        }
-      });
+  queue_.ForEachWithMemtables([&](const Keyspace& keyspace) LISSOM_DB_LOCKED {
+    const size_t bytes = keyspace.active_bytes();
+    const double its = part(bytes, keyspace.write_buffer_size());
+    active_bytes += bytes;
+    max_fill = std::max(max_fill, its);
+    if (keyspace.family() != 0 && !keyspace.MaySeal()) {
+      fill = std::max(fill, its);
+    }
+  });
   if (FlushesHoldTheirPart(active_bytes)) {
     fill = std::max(max_fill, part(active_bytes, max_active_bytes_));
   }
@@ -70,27 +69,27 @@ void MemtableBudget::UpdatePressure() {
 }
 
 void MemtableBudget::UpdatePressureAfterFlush() {
-  if (deps_.queue.flushes() != flushes_seen_) UpdatePressure();
+  if (queue_.flushes() != flushes_seen_) UpdatePressure();
 }
 
 bool MemtableBudget::MaySeal(const Keyspaces& sealing) {
   const size_t active_bytes = deps_.families.default_keyspace().active_bytes() +
                               deps_.writes.family_bytes();
-  return !FlushesHoldTheirPart(active_bytes) && !deps_.queue.is_full() &&
+  return !FlushesHoldTheirPart(active_bytes) && !queue_.is_full() &&
          std::all_of(sealing.begin(), sealing.end(),
                      [](const Keyspace* keyspace)
                          LISSOM_DB_LOCKED { return keyspace->MaySeal(); });
 }
 
 bool MemtableBudget::FlushesHoldTheirPart(size_t active_bytes) const {
-  if (deps_.families.others().empty() || deps_.queue.empty()) return false;
-  const size_t sealed_bytes = deps_.queue.sealed_bytes();
+  if (deps_.families.others().empty() || queue_.empty()) return false;
+  const size_t sealed_bytes = queue_.sealed_bytes();
   return sealed_bytes > MemtableShare(deps_.options) / 2 ||
          sealed_bytes + active_bytes > max_bytes_;
 }
 
 bool MemtableBudget::FlushesHoldTooMuch(size_t large_bytes) {
-  const size_t sealed_bytes = deps_.queue.sealed_bytes();
+  const size_t sealed_bytes = queue_.sealed_bytes();
   if (sealed_bytes == 0) return false;
   if (deps_.memory.IsCrowded()) return true;
   const size_t others =

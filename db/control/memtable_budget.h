@@ -17,28 +17,15 @@
 #include <limits>
 #include <utility>
 
-#include "db/family/family_registry.h"
-#include "db/jobs/flush_queue.h"
-#include "db/keyspace/db_mutex.h"
-#include "db/memtable/memtable_memory.h"
-#include "db/write/write_path.h"
+#include "db/family/db_deps.h"
+#include "db/jobs/flush_manager.h"
 
 namespace lissom {
 
-struct MemtableBudgetDeps {  // Everything that it may touch.
-  const Options& options;
-  DbMutex& mu;  // The database's.
-  WritePath& writes;
-  FamilyRegistry& families;
-  const FlushQueue& queue;
-  MemtableMemory& memory;
-  MemtableMemory::Member& member;  // The database in `memory`.
-};
-
 class MemtableBudget {
  public:
-  explicit MemtableBudget(const MemtableBudgetDeps& deps)
-      : deps_(deps), mu_(deps.mu) {}
+  explicit MemtableBudget(const DbDeps& deps)
+      : deps_(deps), queue_(deps.flushes.queue()) {}
 
   // As WritePathDeps::on_growth and on_family_growth.
   bool MemtableHasGrown(size_t bytes);
@@ -68,8 +55,8 @@ class MemtableBudget {
   // other may be sealed until a flush has ended.
   bool FlushesHoldTheirPart(size_t active_bytes) const LISSOM_DB_LOCKED;
 
-  const MemtableBudgetDeps deps_;
-  DbMutex& mu_;
+  const DbDeps deps_;
+  const FlushQueue& queue_;
   bool seal_largest_ = false;  // Only the leader uses it.
   // The size of all active memtables together at which the largest ones must be
   // sealed, if there are several column families.

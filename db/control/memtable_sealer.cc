@@ -44,11 +44,11 @@ bool HasFamily(const Keyspaces& keyspaces, uint32_t family) {
 
 }  // namespace
 
-MemtableSealer::MemtableSealer(MemtableSealerDeps deps)
-    : deps_(std::move(deps)),
-      mu_(deps_.state.mu()),
+MemtableSealer::MemtableSealer(const DbDeps& deps)
+    : deps_(deps),
       log_job_(
-          deps_.executor, Executor::Priority::kHigh, 1, mu_, deps_.state.cv(),
+          deps_.executor, Executor::Priority::kHigh, 1, deps_.mu,
+          deps_.state.cv(),
           [this] {
             return deps_.logs.next_is_wanted() && deps_.writes.latched().ok();
           },
@@ -145,7 +145,7 @@ void MemtableSealer::AddUnlogged(Keyspaces* sealing) {
 
 bool MemtableSealer::HasUnlogged() {
   const auto& others = deps_.writes.family_memtables();
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   return deps_.writes.memtable_has_unlogged() ||
          std::any_of(others.begin(), others.end(),
                      [](const auto& active) { return active.has_unlogged; }) ||
@@ -191,7 +191,7 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
   FlushQueue& queue = deps_.flushes.queue();
   uint64_t oldest_allowed = 0;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     oldest_allowed = queue.OldestLogAllowed();
   }
   // Each seal begins a log, however short the last one is. So a limit for the
@@ -214,7 +214,7 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
                             : deps_.writes.memtable();
   LISSOM_SYNC_POINT("MemtableSealer:BeforeSeal");
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     // First, so that the queue has every sealed memtable after an exception.
     queue.NoteSeal(sealing, {.number = number, .after = last});
     if (seals_default) {
@@ -230,12 +230,12 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
     }
     queue.NoteLog({.number = number, .after = last});
     deps_.writes.SetLastMemtable(!deps_.families.default_keyspace().MaySeal());
-    deps_.on_sealed();
+    deps_.owner.OnSealed();
     if (more) deps_.logs.WantNext(last);
     // The log job comes first: it is short, and the flush is not. If it cannot
     // start, the next writer that needs the log creates it.
     Quietly([this] {
-      mu_.AssertHeld();
+      deps_.mu.AssertHeld();
       log_job_.Poke();
     });
     deps_.flushes.job().Poke();
@@ -253,11 +253,11 @@ absl::Status MemtableSealer::WaitForLogJob(const Patience& patience) {
     return log_job_.running() == 0;
   };
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     if (has_ended() || deps_.logs.has_next()) return absl::OkStatus();
   }
   return deps_.writes.Stall(StallCause::kMemtables, patience, [&] {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     return deps_.state.AwaitUntil(patience.deadline, has_ended);
   });
 }
@@ -298,7 +298,7 @@ FamilyMemtable MemtableSealer::BeginMemtable(uint32_t family) {
       deps_.writes.memtable()->memory(), keyspace->options().memtable_rep,
       keyspace->write_buffer_size(), Arena::Start::kSmall);
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     deps_.flushes.queue().NoteMemtable(family);
     keyspace->Begin(memtable);
   }

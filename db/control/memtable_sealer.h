@@ -13,35 +13,20 @@
 #define LISSOM_DB_CONTROL_MEMTABLE_SEALER_H_
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "db/family/family_registry.h"
-#include "db/files/log_set.h"
+#include "db/family/db_deps.h"
 #include "db/jobs/background_job.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/flush_manager.h"
-#include "db/write/write_path.h"
 
 namespace lissom {
 
-struct MemtableSealerDeps {  // Everything that it may touch.
-  Executor& executor;
-  DbState& state;
-  WritePath& writes;
-  FamilyRegistry& families;
-  MetricsRecorder& metrics;
-  LogSet& logs;
-  FlushManager& flushes;
-  // Called with the mutex held after a seal, before its flush begins.
-  std::function<void()> on_sealed;
-};
-
 class MemtableSealer {
  public:
-  explicit MemtableSealer(MemtableSealerDeps deps);
+  explicit MemtableSealer(const DbDeps& deps);
 
   // Those with changes in their active memtables.
   Keyspaces ChangedKeyspaces();
@@ -80,8 +65,7 @@ class MemtableSealer {
   absl::Status WaitForLogJob(const Patience& patience);
   void RunLogJob();
 
-  const MemtableSealerDeps deps_;
-  DbMutex& mu_;
+  const DbDeps deps_;
   // The last sequence when memtables were last sealed.
   SequenceNumber last_seal_ = 0;
   BackgroundJob log_job_;

@@ -118,13 +118,13 @@ absl::Status SpaceAdmission::AdmitCopies(
     deps_.space.MeasureFree();
     return copy([&](uint64_t written) {
       loan.NoteWritten(written);
-      MutexLock lock(mu_);
+      MutexLock lock(deps_.mu);
       written = std::min(written, left);
       left -= written;
       deps_.compactions.NoteCopied(written);
     });
   });
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   deps_.compactions.EndCopy(left);
   return status;
 }
@@ -138,7 +138,7 @@ absl::Status SpaceAdmission::BeginCopies(uint64_t bytes, bool frees_space) {
   };
   while (true) {
     absl::Status room = WaitForTables(bytes, patience);
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     if (room.ok() && !may_begin()) {
       if (deps_.state.AwaitUntil(patience.deadline, may_begin)) continue;
       room = WithDetail(absl::ResourceExhaustedError(absl::StrCat(
@@ -182,12 +182,12 @@ absl::Status SpaceAdmission::AdmitToDisk(const DiskAllowance::Write& write,
   }
   Waiters::iterator place;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     place = waiters_.emplace(write.size(), false);
   }
   absl::Status status =
       CountAsWaiting([&] { return WaitForDisk(write, place, patience); });
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   waiters_.erase(place);
   if (!status.ok() || !write.has_put) return status;
   for (auto& [bytes, was_overtaken] : waiters_) {
@@ -202,7 +202,7 @@ absl::Status SpaceAdmission::CountAsWaiting(
   puts_waiting_.fetch_add(1, std::memory_order_relaxed);
   absl::Status status = Guarded(wait);
   if (absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status)) {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     gave_up_at_ = deps_.cleaner.deletions();
   }
   puts_waiting_.fetch_sub(1, std::memory_order_relaxed);
@@ -228,7 +228,7 @@ absl::Status SpaceAdmission::WaitForSpace(uint64_t bytes,
   while (IsOverLimit(bytes)) {
     bool may_flush;
     {
-      MutexLock lock(mu_);
+      MutexLock lock(deps_.mu);
       const auto over = [&]() LISSOM_DB_LOCKED {
         return !IsOverLimit(bytes) || !MayFreeSpace();
       };
@@ -251,7 +251,7 @@ absl::Status SpaceAdmission::WaitForSpace(uint64_t bytes,
       LISSOM_RETURN_IF_ERROR(FlushToMakeRoom(patience));
     } else if (!RetryRemovals()) {
       if (std::exchange(includes_expired, true)) break;
-      MutexLock lock(mu_);
+      MutexLock lock(deps_.mu);
       deps_.compactions.IncludeExpiredValues();
     }
   }
@@ -300,7 +300,7 @@ std::string SpaceAdmission::WhatHoldsSpace() {
   uint64_t for_snapshots = 0;
   uint64_t largest = 0;
   bool is_paused = false;
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   deps_.families.ForEach([&](const auto& family) LISSOM_DB_LOCKED {
     is_paused |= family->keyspace().current_options().disable_auto_compactions;
     const std::shared_ptr<const Version> version = family->keyspace().version();
@@ -351,7 +351,7 @@ absl::Status SpaceAdmission::WaitForDisk(const DiskAllowance::Write& write,
     bool found_disk_full;
     bool gives_way;  // Small puts would take all room from a large one.
     {
-      MutexLock lock(mu_);
+      MutexLock lock(deps_.mu);
       // In both cases the write queue returns the error.
       if (deps_.state.closing() || !deps_.writes.latched().ok())
         return absl::OkStatus();
@@ -380,7 +380,7 @@ absl::Status SpaceAdmission::WaitForDisk(const DiskAllowance::Write& write,
       return FullDiskError(write, room.lacking);
     RetryRemovals();
     LISSOM_RETURN_IF_ERROR(FlushToMakeRoom(patience));
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     if (attempts == 1) deps_.compactions.IncludeExpiredValues();
     if (may_compact) deps_.compactions.NoteSpace();
   }
@@ -391,7 +391,7 @@ absl::Status SpaceAdmission::WaitForDeletion(uint64_t deletions,
   // Look again after this time: other programs may have freed space.
   constexpr absl::Duration kMaxWait = absl::Seconds(1);
   const absl::Duration start = deps_.options.clock->Monotonic();
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   deps_.flushes.PokeWithCompactions();
   if (patience.no_slowdown) return StalledError(StallCause::kSpaceLimit);
   if (start >= patience.deadline)
@@ -409,7 +409,7 @@ absl::Status SpaceAdmission::WaitForLevel0(const WriteBatch& batch,
                                            const Patience& patience) {
   FamilySet::Families full;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     deps_.compactions.VisitStrained(
         Strain::kStopsWrites, [&full](const auto& family) LISSOM_DB_LOCKED {
           const Keyspace& keyspace = family->keyspace();
@@ -432,7 +432,7 @@ absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
                                            const Patience& patience) {
   // A put waits only if the next attempt is due within this time.
   constexpr absl::Duration kMaxWait = absl::Seconds(2);
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   const CompactionScheduler& compactions = keyspace.compactions();
   const uint64_t failures = compactions.failures();
   const auto has_failed = [&] { return compactions.failures() != failures; };
@@ -480,7 +480,7 @@ absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
 // flush. Returns an error if the put cannot wait until it is the leader.
 absl::Status SpaceAdmission::FlushToMakeRoom(const Patience& patience) {
   const auto flushing = [this] {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     return deps_.state.closing() || !deps_.flushes.queue().empty();
   };
   if (flushing()) return absl::OkStatus();
@@ -507,7 +507,7 @@ bool SpaceAdmission::RetryRemovals() {
   const uint64_t before = deps_.cleaner.remover().unremoved_bytes();
   if (before == 0) {
     // Another thread may have removed them, and not counted the space yet.
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     deps_.cleaner.CountSpace();
     return false;
   }

@@ -20,42 +20,18 @@
 #include "absl/status/status.h"
 #include "db/control/disk_allowance.h"
 #include "db/control/memtable_sealer.h"
-#include "db/family/family_registry.h"
+#include "db/family/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
 #include "db/jobs/flush_manager.h"
-#include "db/write/write_path.h"
 #include "lissom/write_batch.h"
 
 namespace lissom {
 
-struct SpaceAdmissionDeps {  // Everything that it may touch.
-  const Options& options;
-  const std::string& path;
-  DbState& state;
-  WritePath& writes;
-  FamilyRegistry& families;
-  MetricsRecorder& metrics;
-  DiskReserve& reserve;
-  DiskSpace& space;
-  FileCleaner& cleaner;
-  CompactionManager& compactions;
-  FlushManager& flushes;
-  MemtableSealer& sealer;
-};
-
 class SpaceAdmission {
  public:
-  explicit SpaceAdmission(const SpaceAdmissionDeps& deps)
-      : deps_(deps),
-        mu_(deps.state.mu()),
-        allowance_({.mu = mu_,
-                    .writes = deps.writes,
-                    .families = deps.families,
-                    .reserve = deps.reserve,
-                    .space = deps.space,
-                    .compactions = deps.compactions}) {}
+  explicit SpaceAdmission(const DbDeps& deps) : deps_(deps), allowance_(deps) {}
 
   // `bytes`: the size of the whole write. `level0_is_full`: that of some column
   // family may be. kResourceExhausted: waiting does not help. If the database
@@ -124,8 +100,7 @@ class SpaceAdmission {
     return deps_.space.WantedReserve(deps_.writes.wal_bytes() + bytes);
   }
 
-  const SpaceAdmissionDeps deps_;
-  DbMutex& mu_;
+  const DbDeps deps_;
   DiskAllowance allowance_;
   std::atomic<int> puts_waiting_{0};  // Relaxed: it is only a number.
   // The writes that wait for the disk, by size.

@@ -11,29 +11,6 @@
 
 namespace lissom {
 
-WriteController::WriteController(const WriteControllerDeps& deps)
-    : deps_(deps),
-      mu_(deps.state.mu()),
-      budget_({.options = deps.options,
-               .mu = mu_,
-               .writes = deps.writes,
-               .families = deps.families,
-               .queue = deps.flushes.queue(),
-               .memory = deps.memory,
-               .member = deps.member}),
-      admission_({.options = deps.options,
-                  .path = deps.path,
-                  .state = deps.state,
-                  .writes = deps.writes,
-                  .families = deps.families,
-                  .metrics = deps.metrics,
-                  .reserve = deps.reserve,
-                  .space = deps.space,
-                  .cleaner = deps.cleaner,
-                  .compactions = deps.compactions,
-                  .flushes = deps.flushes,
-                  .sealer = deps.sealer}) {}
-
 absl::Status WriteController::MakeRoom(bool seal, const Patience& patience) {
   Keyspaces full = deps_.sealer.FullKeyspaces(seal, budget_.TakeSealLargest());
   // A large batch would have to wait until these are flushed.
@@ -52,7 +29,7 @@ absl::Status WriteController::WaitForRoom(const Keyspaces& sealing,
                                           const Patience& patience) {
   std::optional<Stall> stall;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     stall = Obstacle(sealing, patience.large_bytes);
     if (deps_.state.closing()) return ClosedError();
   }
@@ -61,7 +38,7 @@ absl::Status WriteController::WaitForRoom(const Keyspaces& sealing,
   if (patience.no_slowdown) return StalledError(cause);
   deps_.writes.NoteStall(cause);
   const absl::Duration start = deps_.options.clock->Monotonic();
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   deps_.flushes.PokeWithCompactions();
   NoteStallCondition(StallCondition::kStopped, *stall);
   const auto over = [&]() LISSOM_DB_LOCKED {
@@ -110,7 +87,8 @@ void WriteController::UpdateStalls() {
   UpdateThrottle();
   // A put during a flush may have found no room for a requested one. Without
   // timers only the next put can begin it.
-  if (Obstacle(/*sealing=*/{}).has_value() || !queue().Requested().empty()) {
+  if (Obstacle(/*sealing=*/{}).has_value() ||
+      !deps_.flushes.queue().Requested().empty()) {
     deps_.writes.NeedRoom();
   }
 }
@@ -158,7 +136,7 @@ void WriteController::NoteStallCondition(StallCondition now,
   if (now == stall_condition_) return;
   const StallCondition before = std::exchange(stall_condition_, now);
   Quietly([&] {  // There may be no memory for the name.
-    mu_.AssertHeld();
+    deps_.mu.AssertHeld();
     if (now > before) {
       stall_cause_ = stall.cause;
       stalling_family_ = stall.keyspace == nullptr
@@ -181,17 +159,17 @@ absl::Status WriteController::WaitForMemtables(const Keyspaces& sealing) {
            !deps_.writes.latched().ok();
   };
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     if (over())
       return deps_.state.closing() ? ClosedError() : deps_.writes.latched();
   }
   LISSOM_RETURN_IF_ERROR(deps_.writes.Stall(StallCause::kMemtables, {}, [&] {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     deps_.flushes.PokeWithCompactions();
     deps_.state.Await(over);
     return true;
   }));
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   return deps_.state.closing() ? ClosedError() : deps_.writes.latched();
 }
 
@@ -211,8 +189,8 @@ absl::Status WriteController::Seal(const Keyspaces& changed) {
 }
 
 Keyspaces WriteController::RequestedKeyspaces() {
-  MutexLock lock(mu_);
-  Keyspaces requested = queue().Requested();
+  MutexLock lock(deps_.mu);
+  Keyspaces requested = deps_.flushes.queue().Requested();
   std::erase_if(requested, [this](Keyspace* keyspace) LISSOM_DB_LOCKED {
     return !budget_.MaySeal({keyspace});
   });
@@ -221,15 +199,15 @@ Keyspaces WriteController::RequestedKeyspaces() {
 
 absl::Status WriteController::SealRequested() {
   {
-    MutexLock lock(mu_);
-    if (queue().Requested().empty()) return absl::OkStatus();
+    MutexLock lock(deps_.mu);
+    if (deps_.flushes.queue().Requested().empty()) return absl::OkStatus();
   }
   return deps_.writes.RunExclusive([this]() -> absl::Status {
     LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
     Keyspaces requested;
     {
-      MutexLock lock(mu_);
-      requested = queue().Requested();
+      MutexLock lock(deps_.mu);
+      requested = deps_.flushes.queue().Requested();
     }
     if (requested.empty()) return absl::OkStatus();
     LISSOM_RETURN_IF_ERROR(WaitForMemtables(requested));

@@ -26,39 +26,20 @@
 #include "db/control/memtable_budget.h"
 #include "db/control/memtable_sealer.h"
 #include "db/control/space_admission.h"
-#include "db/family/family_registry.h"
+#include "db/family/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/flush_manager.h"
-#include "db/write/write_path.h"
 
 namespace lissom {
 
-struct WriteControllerDeps {  // Everything that it and its parts may touch.
-  const Options& options;
-  const std::string& path;
-  DbState& state;
-  WritePath& writes;
-  FamilyRegistry& families;
-  MetricsRecorder& metrics;
-  EventQueue& events;
-  DiskReserve& reserve;
-  DiskSpace& space;
-  MemtableMemory& memory;
-  MemtableMemory::Member& member;  // The database in `memory`.
-  FileCleaner& cleaner;
-  CompactionManager& compactions;
-  FlushManager& flushes;
-  MemtableSealer& sealer;
-};
-
 class WriteController {
  public:
-  explicit WriteController(const WriteControllerDeps& deps);
+  explicit WriteController(const DbDeps& deps)
+      : deps_(deps), budget_(deps), admission_(deps) {}
 
   MemtableBudget& budget() { return budget_; }
   SpaceAdmission& admission() { return admission_; }
-  FlushQueue& queue() { return deps_.flushes.queue(); }
 
   // Has level 0 of a column family reached level0_stop_writes_trigger? Relaxed:
   // SpaceAdmission checks it again.
@@ -111,8 +92,7 @@ class WriteController {
   void NoteStallCondition(StallCondition now,
                           const Stall& stall) LISSOM_DB_LOCKED;
 
-  const WriteControllerDeps deps_;
-  DbMutex& mu_;
+  const DbDeps deps_;
   MemtableBudget budget_;
   SpaceAdmission admission_;
   std::atomic<bool> level0_is_full_{false};

@@ -7,4 +7,4 @@ lissom_library(family
     family_set.cc
   DEPS
     lissom::keyspace lissom::options lissom::compaction lissom::write lissom::batch lissom::version
-    lissom::util)
+    lissom::files lissom::metrics lissom::util)

@@ -1,6 +1,7 @@
 #include "db/family/family_manager.h"
 
 #include <limits>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "db/batch/batch_format.h"
@@ -29,7 +30,7 @@ void FamilyManager::AddExisting(std::vector<FamilyParts> existing) {
     FamilyRegistry::Change change =
         deps_.families.Adding(MakeFamily(std::move(parts)));
     {
-      MutexLock lock(mu_);
+      MutexLock lock(deps_.mu);
       deps_.families.Apply(std::move(change));
     }
     deps_.families.Reclaim();
@@ -39,19 +40,20 @@ void FamilyManager::AddExisting(std::vector<FamilyParts> existing) {
 
 std::shared_ptr<Family> FamilyManager::MakeFamily(FamilyParts parts) {
   std::shared_ptr<Family> family =
-      deps_.new_family(parts.source->family, std::move(parts.name));
+      deps_.owner.NewFamily(parts.source->family, std::move(parts.name));
   family->options = std::move(parts.options);
   family->operator_is_named.store(parts.has_operands);
-  ReaderDeps reads = deps_.reads_of(std::move(parts.source), family->options);
+  ReaderDeps reads =
+      deps_.owner.ReadsOf(std::move(parts.source), family->options);
   reads.iterator_count = &deps_.families.other_iterators();
   family->Own(std::make_unique<Keyspace>(
       KeyspaceDeps{.options = family->options,
                    .versions = deps_.versions,
-                   .mu = mu_,
+                   .mu = deps_.mu,
                    .reads = std::move(reads),
                    .before_new_view =
                        [this, id = family->id] {
-                         mu_.AssertHeld();
+                         deps_.mu.AssertHeld();
                          deps_.families.NoteReplacedView(id);
                        }},
       nullptr));
@@ -61,7 +63,7 @@ std::shared_ptr<Family> FamilyManager::MakeFamily(FamilyParts parts) {
 // If there are several families, one of them may keep its changes in memory,
 // and so in the logs, for a long time. So the logs always have a limit then.
 void FamilyManager::SetWriteLimits() {
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   deps_.writes.set_write_buffer_size(
       deps_.families.default_keyspace().write_buffer_size());
   const uint64_t limit = max_total_wal_size_;
@@ -76,7 +78,7 @@ absl::StatusOr<ColumnFamily> FamilyManager::Create(
   LISSOM_ASSIGN_OR_RETURN(ColumnFamilyOptions sized,
                           SizedFamilyOptions(deps_.options, options, name));
   std::shared_ptr<Family> family;
-  LISSOM_RETURN_IF_ERROR(deps_.lead([&]() -> absl::Status {
+  LISSOM_RETURN_IF_ERROR(deps_.owner.LeadWithoutPins([&]() -> absl::Status {
     LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
     if (name == kDefaultFamilyName ||
         deps_.families.FindByName(name) != nullptr) {
@@ -97,7 +99,6 @@ absl::StatusOr<ColumnFamily> FamilyManager::Create(
     return CreateAsLeader(family);
   }));
   Quietly([this] { deps_.families.Reclaim(); });  // The family exists.
-  if (deps_.on_changed != nullptr) deps_.on_changed();
   return FamilyAccess::HandleOf(family);
 }
 
@@ -119,9 +120,9 @@ absl::Status FamilyManager::Drop(Family& family) {
   // before are in the queue of writes when NoteDrop returns.
   if (family.leaving.exchange(true)) return DroppedFamilyError();
   deps_.writes.NoteDrop();
-  absl::Status status = deps_.lead([&] { return DropAsLeader(family); });
+  absl::Status status =
+      deps_.owner.LeadWithoutPins([&] { return DropAsLeader(family); });
   if (!status.ok()) family.leaving.store(false);  // It still exists.
-  if (status.ok() && deps_.on_changed != nullptr) deps_.on_changed();
   return status;
 }
 
@@ -136,21 +137,21 @@ absl::Status FamilyManager::DropAsLeader(Family& family) {
   LISSOM_RETURN_IF_ERROR(deps_.writes.SyncLogs());
   LISSOM_RETURN_IF_ERROR(deps_.writes.LogIngestion(/*sequences=*/0));
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     deps_.families.NoteDropped(deps_.families.FindShared(family.id));
   }
   LISSOM_RETURN_IF_ERROR(
       InstallFamilies(edit, deps_.families.Dropping(family)));
   deps_.writes.ForgetMemtable(family.id);
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   // If there is no memory for this, the family keeps its memory until the
   // handles are gone.
   Quietly([&] {
-    mu_.AssertHeld();
+    deps_.mu.AssertHeld();
     family.keyspace().Drop();
   });
   family.reader().DeleteAfterIterators();
-  deps_.on_dropped();
+  deps_.owner.OnFamilyDropped();
   return absl::OkStatus();
 }
 
@@ -161,14 +162,14 @@ absl::Status FamilyManager::InstallFamilies(const VersionEdit& edit,
   deps_.writes.TakeSequence();
   deps_.versions.RaiseLastSequence(deps_.writes.last_sequence());
   LISSOM_SYNC_POINT("FamilyManager:BeforeFamilies");
-  absl::Status applied = deps_.apply(edit);
+  absl::Status applied = deps_.owner.ApplyAsLeader(edit);
   if (!applied.ok()) {
     // The edit may be in the manifest, completely or in part.
     deps_.writes.Latch(applied);
     return applied;
   }
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     deps_.families.Apply(std::move(change));
   }
   SetWriteLimits();
@@ -194,7 +195,7 @@ absl::Status FamilyManager::NameFeatures(Features features,
     named.push_back(family);
   }
   if (edit.needs == 0 && named.empty()) return absl::OkStatus();
-  LISSOM_RETURN_IF_ERROR(deps_.apply(edit));
+  LISSOM_RETURN_IF_ERROR(deps_.owner.ApplyAsLeader(edit));
   for (Family* const family : named) {
     family->operator_is_named.store(true, std::memory_order_release);
   }

@@ -12,57 +12,24 @@
 #define LISSOM_DB_FAMILY_FAMILY_MANAGER_H_
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "db/family/db_deps.h"
 #include "db/family/family.h"
-#include "db/family/family_registry.h"
-#include "db/keyspace/db_mutex.h"
-#include "db/version/version_set.h"
-#include "db/write/write_path.h"
 
 namespace lissom {
 
-struct FamilyManagerDeps {  // Everything that it may touch.
-  const Options& options;
-  const TableSource& source;  // Of the default family.
-  DbMutex& mu;                // The database's.
-  VersionSet& versions;
-  WritePath& writes;
-  FamilyRegistry& families;
-  // Returns a Family of this database that has no Keyspace yet.
-  std::function<std::shared_ptr<Family>(uint32_t id, std::string name)>
-      new_family;
-  // Returns what the Reader of a family may touch.
-  std::function<ReaderDeps(std::shared_ptr<const TableSource>,
-                           const ColumnFamilyOptions&)>
-      reads_of;
-  // Makes an edit durable.
-  std::function<absl::Status(const VersionEdit&)> apply;
-  // As WritePath::RunExclusive, at a moment when a family may be created or
-  // dropped.
-  std::function<absl::Status(absl::FunctionRef<absl::Status()>)> lead;
-  // Called with the mutex held when the tables of a family are gone.
-  std::function<void()> on_dropped;
-  // Called without any lock after a family was created or dropped. It throws no
-  // exception. May be null.
-  std::function<void()> on_changed = nullptr;
-};
-
 class FamilyManager {
  public:
-  explicit FamilyManager(FamilyManagerDeps deps)
-      : deps_(std::move(deps)),
-        mu_(deps_.mu),
-        max_total_wal_size_(deps_.options.max_total_wal_size) {}
+  explicit FamilyManager(const DbDeps& deps)
+      : deps_(deps), max_total_wal_size_(deps_.options.max_total_wal_size) {}
 
   // Adds the families that the manifest has, by id. Call it once, before the
   // first write.
@@ -94,8 +61,7 @@ class FamilyManager {
   absl::Status InstallFamilies(const VersionEdit& edit,
                                FamilyRegistry::Change change);
 
-  const FamilyManagerDeps deps_;
-  DbMutex& mu_;
+  const DbDeps deps_;
   uint64_t max_total_wal_size_ ABSL_GUARDED_BY(db_mutex);
 };
 

@@ -5,6 +5,6 @@ lissom_library(ingest
     placement.cc
     staged_tables.cc
   DEPS
-    lissom::core lissom::control lissom::checkpoint lissom::sst_file lissom::locks lissom::jobs
+    lissom::core lissom::control lissom::sst_file lissom::locks lissom::jobs
     lissom::open lissom::family lissom::compaction lissom::write lissom::files lissom::output
     lissom::version lissom::filename lissom::util)

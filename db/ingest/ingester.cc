@@ -84,10 +84,10 @@ absl::StatusOr<std::vector<IngestPart>> PartsOf(
 // One call of Ingest.
 class Ingestion {
  public:
-  Ingestion(const IngesterDeps& deps, std::span<IngestPart> parts,
-            const IngestOptions& options)
+  Ingestion(const DbDeps& deps, WriteController& controller,
+            std::span<IngestPart> parts, const IngestOptions& options)
       : deps_(deps),
-        mu_(deps.state.mu()),
+        controller_(controller),
         staged_({.options = deps.options,
                  .source = deps.families.default_keyspace().source(),
                  .versions = deps.versions,
@@ -161,7 +161,7 @@ class Ingestion {
     if (put_bytes_ == 0) return absl::OkStatus();
     Keyspaces keyspaces;
     for (const Target& target : targets_) keyspaces.push_back(target.keyspace);
-    return deps_.controller.admission().AdmitTables(put_bytes_, keyspaces);
+    return controller_.admission().AdmitTables(put_bytes_, keyspaces);
   }
 
   // Like puts, the files must leave room for the next step of a compaction.
@@ -175,7 +175,7 @@ class Ingestion {
       copies |= target.part->expiry != 0;
       replaces |= !target.part->replace.empty();
     }
-    SpaceAdmission& admission = deps_.controller.admission();
+    SpaceAdmission& admission = controller_.admission();
     const auto stage = [this](SpaceAdmission::OnWritten on_written) {
       LISSOM_SYNC_POINT("Ingester:BeforeStage");
       return staged_.Stage(on_written);
@@ -273,21 +273,20 @@ class Ingestion {
 
   absl::Status Attempt(bool holds_writes) {
     // A checkpoint that waits for its flush must not get the new tables.
-    return deps_.checkpointer.LeadWithoutPins(
-        [&] { return Lead(holds_writes); });
+    return deps_.owner.LeadWithoutPins([&] { return Lead(holds_writes); });
   }
 
   // Installs the tables, or seals memtables that are in the way.
   absl::Status Lead(bool holds_writes) {
     LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
     // Like writes, ingestions must not outrun compactions.
-    LISSOM_RETURN_IF_ERROR(deps_.controller.MakeRoom(/*seal=*/false, {}));
+    LISSOM_RETURN_IF_ERROR(controller_.MakeRoom(/*seal=*/false, {}));
     for (const Target& target : targets_) {
       if (target.part->family->leaving.load()) return DroppedFamilyError();
     }
     // Other writes may have used the space since Admit.
     if (put_bytes_ != 0) {
-      space_ = deps_.controller.admission().CheckLimit(put_bytes_);
+      space_ = controller_.admission().CheckLimit(put_bytes_);
     }
     absl::Status status = Guarded([&] {
       return Place(holds_writes) && space_.ok() ? Install() : absl::OkStatus();
@@ -317,7 +316,7 @@ class Ingestion {
     bool is_crowded = false;
     {
       // A memtable that is not among these has its table in the version.
-      MutexLock lock(mu_);
+      MutexLock lock(deps_.mu);
       memtables = keyspace.Memtables();
       const std::shared_ptr<const Version> version = keyspace.version();
       target.has_large_memtable = keyspace.active_bytes() > kSmallMemtableBytes;
@@ -348,7 +347,7 @@ class Ingestion {
   // Compactions may have waited for the claims, or for the sequences to become
   // visible. Throws no exception.
   void EndClaims() {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     for (const Target& target : targets_) {
       target.keyspace->compactions().Reserve({});
       deps_.compactions.LookAgainAt(target.keyspace->family());
@@ -362,7 +361,7 @@ class Ingestion {
   absl::Status SealInTheWay(bool holds_writes) {
     Keyspaces changed;
     {
-      MutexLock lock(mu_);
+      MutexLock lock(deps_.mu);
       for (const Target& target : targets_) {
         if (!target.needs_flush || target.keyspace->active_is_empty()) continue;
         const bool is_long =
@@ -372,12 +371,12 @@ class Ingestion {
         }
       }
     }
-    return deps_.controller.Seal(changed);
+    return controller_.Seal(changed);
   }
 
   // Tables that come meanwhile do not count, so writes cannot prolong the wait.
   void AwaitRoom(Keyspace& keyspace) {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     std::set<uint64_t> earlier;
     for (const auto version = keyspace.version();
          const auto& table : version->level(0)) {
@@ -435,7 +434,7 @@ class Ingestion {
     LISSOM_RETURN_IF_ERROR(OrLatch([&]() -> absl::Status {
       LISSOM_SYNC_POINT("Ingester:BeforeEdit");
       LISSOM_RETURN_IF_ERROR(Apply(edit));
-      MutexLock lock(mu_);
+      MutexLock lock(deps_.mu);
       for (const Target& target : targets_) target.keyspace->PublishView();
       return absl::OkStatus();
     }));
@@ -524,8 +523,8 @@ class Ingestion {
             " has expire_after: see IngestOptions::apply_expire_after"));
   }
 
-  const IngesterDeps& deps_;
-  DbMutex& mu_;
+  const DbDeps& deps_;
+  WriteController& controller_;
   StagedTables staged_;
   const IngestOptions& options_;
   std::vector<Target> targets_;
@@ -542,7 +541,7 @@ absl::Status Ingester::Ingest(
     std::span<const std::pair<ColumnFamily, std::string>> files) {
   if (deps_.families.closed()) return ClosedError();
   LISSOM_ASSIGN_OR_RETURN(std::vector<IngestPart> parts,
-                          PartsOf(deps_.core, options, files));
+                          PartsOf(core_, options, files));
   LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
   if (parts.empty()) {
     return deps_.writes.RunExclusive([this]() -> absl::Status {
@@ -554,16 +553,10 @@ absl::Status Ingester::Ingest(
   // closed the database, it would wait for this call. So it is postponed.
   QueueStay stay;
   stay.Begin(this);
-  {
-    MutexLock lock(deps_.state.mu());
-    if (deps_.state.closing()) return ClosedError();
-    ++running_;
-  }
-  absl::Status status =
-      Guarded([&] { return Ingestion(deps_, parts, options).Run(); });
-  MutexLock lock(deps_.state.mu());
-  --running_;
-  deps_.state.SignalAll();
+  if (!deps_.state.BeginFileWork()) return ClosedError();
+  absl::Status status = Guarded(
+      [&] { return Ingestion(deps_, controller_, parts, options).Run(); });
+  deps_.state.EndFileWork();
   return status;
 }
 

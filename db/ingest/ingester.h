@@ -26,55 +26,33 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "db/checkpoint/checkpointer.h"
 #include "db/control/write_controller.h"
 #include "db/db_core.h"
+#include "db/family/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
 #include "db/jobs/flush_manager.h"
 #include "db/jobs/job_output.h"
 #include "db/locks/lock_table.h"
-#include "db/write/write_path.h"
 #include "lissom/options.h"
 
 namespace lissom {
 
-struct IngesterDeps {  // Everything that it may touch.
-  const DbCore& core;
-  const Options& options;
-  DbState& state;
-  VersionSet& versions;
-  WritePath& writes;
-  FamilyRegistry& families;
-  MetricsRecorder& metrics;
-  EventQueue& events;
-  DiskReserve& reserve;
-  FileCleaner& cleaner;
-  JobOutput& output;
-  CompactionManager& compactions;
-  Checkpointer& checkpointer;
-  FlushManager& flushes;
-  WriteController& controller;
-  LockTable& locks;
-};
-
 class Ingester {
  public:
-  explicit Ingester(const IngesterDeps& deps) : deps_(deps) {}
+  Ingester(const DbDeps& deps, const DbCore& core, WriteController& controller)
+      : deps_(deps), core_(core), controller_(controller) {}
 
   // As DB::IngestExternalFiles.
   absl::Status Ingest(
       const IngestOptions& options,
       std::span<const std::pair<ColumnFamily, std::string>> files);
 
-  // False: an ingestion runs. Close waits for it, because it must remove its
-  // files after an error.
-  bool idle() const LISSOM_DB_LOCKED { return running_ == 0; }
-
  private:
-  const IngesterDeps deps_;
-  int running_ ABSL_GUARDED_BY(db_mutex) = 0;
+  const DbDeps deps_;
+  const DbCore& core_;
+  WriteController& controller_;
 };
 
 }  // namespace lissom

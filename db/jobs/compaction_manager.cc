@@ -9,6 +9,7 @@
 #include "db/compaction/compaction_job.h"
 #include "db/compaction/compaction_memory.h"
 #include "db/compaction/hidden_bytes.h"
+#include "db/jobs/flush_manager.h"
 #include "db/open/resources.h"
 #include "db/output/cache_use.h"
 #include "util/block_cache.h"
@@ -94,17 +95,16 @@ void CountCompaction(const CompactionPlan& step, const CompactionResult& result,
 
 }  // namespace
 
-CompactionManager::CompactionManager(CompactionManagerDeps deps)
-    : deps_(std::move(deps)),
-      mu_(deps_.state.mu()),
+CompactionManager::CompactionManager(const DbDeps& deps)
+    : deps_(deps),
       max_parts_(deps_.options.max_subcompactions),
       agenda_(deps_.versions, deps_.families),
       job_(
-          *deps_.options.executor, Executor::Priority::kLow,
-          std::max(1, deps_.options.max_background_jobs - 1), mu_,
+          deps_.executor, Executor::Priority::kLow,
+          std::max(1, deps_.options.max_background_jobs - 1), deps_.mu,
           deps_.state.cv(),
           [this] {
-            mu_.AssertHeld();
+            deps_.mu.AssertHeld();
             return !absl::IsFailedPrecondition(deps_.writes.latched()) &&
                    IsDue();
           },
@@ -139,11 +139,11 @@ CompactionScheduler::Moment CompactionManager::Moment() {
 
 uint64_t CompactionManager::MemtableBytes() {
   return deps_.families.default_keyspace().active_bytes() +
-         deps_.writes.family_bytes() + deps_.sealed_bytes();
+         deps_.writes.family_bytes() + deps_.flushes.queue().sealed_bytes();
 }
 
 CompactionSpace CompactionManager::SpaceForCompactions() {
-  const bool writes_wait = deps_.puts_wait();
+  const bool writes_wait = deps_.owner.PutsWait();
   const DiskSpace::ForCompactions space =
       deps_.space.LeftForCompactions({.log_bytes = deps_.writes.wal_bytes(),
                                       .memtable_bytes = MemtableBytes(),
@@ -243,7 +243,7 @@ bool CompactionManager::WritesWaitFor(
 bool CompactionManager::TryPoke() {
   bool poked = false;
   Quietly([&] {
-    mu_.AssertHeld();
+    deps_.mu.AssertHeld();
     job_.Poke();
     poked = true;
   });
@@ -270,7 +270,7 @@ void CompactionManager::NoteOptions(uint32_t family) {
 
 void CompactionManager::CompactAfterTask() {
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     if (TryPoke()) return;
   }
   job_.RunHere();
@@ -279,19 +279,22 @@ void CompactionManager::CompactAfterTask() {
 void CompactionManager::NoteShape() {
   // This comes first: TryPoke sees what becomes due meanwhile.
   Quietly([this] {
-    mu_.AssertHeld();
+    deps_.mu.AssertHeld();
     AwaitWhatMakesDue();
   });
   deps_.cleaner.CountSpace();
   TryPoke();
   // If this fails, the next call does it.
-  Quietly([this] { deps_.on_shape(); });
+  Quietly([this] {
+    deps_.mu.AssertHeld();
+    deps_.owner.OnShape();
+  });
 }
 
 std::function<void()> CompactionManager::NoteShapeCall(absl::Time age_timer) {
   return [this, age_timer] {
     Quietly([&] {
-      MutexLock lock(mu_);
+      MutexLock lock(deps_.mu);
       if (deps_.state.closing()) return;
       if (age_timer_ == age_timer) age_timer_ = absl::InfiniteFuture();
       NoteShape();
@@ -301,7 +304,7 @@ std::function<void()> CompactionManager::NoteShapeCall(absl::Time age_timer) {
 
 void CompactionManager::NoteShapeSoon(uint32_t family) {
   deps_.state.Schedule(Executor::Priority::kLow, [this, family] {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     if (deps_.state.closing()) return;
     agenda_.Add(family);
     NoteShape();
@@ -347,7 +350,7 @@ void CompactionManager::RunJob() {
       FreeCompressionContexts();
       event.status = status;
       deps_.events.Post(EventKind::kCompactionCompleted, std::move(event));
-      deps_.log_metrics();
+      deps_.owner.LogMetrics(/*closing=*/false);
     }
     FinishCompaction(*family, *plan, status);
   }
@@ -355,7 +358,7 @@ void CompactionManager::RunJob() {
   deps_.cleaner.DeleteObsoleteFiles();
   // More idle compactions would only add to what iterators hold.
   if (deps_.space.obsolete_bytes() == 0) return;
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   idle_sequence_ = kMaxSequence;
 }
 
@@ -371,10 +374,10 @@ void CompactionManager::NextCompaction(std::shared_ptr<Family>& family,
   };
   std::vector<NoSpace> failures;  // Of the families before this one.
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     const CompactionScheduler::Moment moment = Moment();
     family = agenda_.Search(moment, [&](Family& next) {
-      mu_.AssertHeld();
+      deps_.mu.AssertHeld();
       const CompactionScheduler& compactions = next.keyspace().compactions();
       const bool was_known = absl::IsResourceExhausted(compactions.error());
       const uint64_t before = compactions.failures();
@@ -411,7 +414,7 @@ void CompactionManager::Measure(const Family& family,
 
 CompactionManager::Settings CompactionManager::SettingsOf(
     const Family& family) {
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   Settings settings = {.options = family.keyspace().current_options(),
                        .max_parts = max_parts_};
   size_t& target = settings.options.target_file_size_base;
@@ -437,7 +440,7 @@ absl::Status CompactionManager::Compact(Family& family, CompactionPlan& plan,
                        static_cast<size_t>(settings.max_parts);
   CompactionMemory::Request memory(
       static_cast<SharedResources&>(*deps_.options.resources).compactions(),
-      bytes, mu_, deps_.state.cv());
+      bytes, deps_.mu, deps_.state.cv());
   // Close does not wait for the compactions of other databases.
   if (!memory.Wait(
           [&] {
@@ -470,7 +473,7 @@ absl::Status CompactionManager::CheckSpaceForStep(const CompactionPlan& plan) {
   if (deps_.space.obsolete_bytes() == 0) return absl::OkStatus();
   const uint64_t needed = BytesOfNextStep(plan);
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     if (SpaceForCompactions().available >= needed) return absl::OkStatus();
   }
   constexpr char kText[] =
@@ -545,11 +548,11 @@ absl::StatusOr<CompactionResult> CompactionManager::RunAndInstall(
 absl::Status CompactionManager::Install(Keyspace& keyspace,
                                         const VersionEdit& edit) {
   LISSOM_RETURN_IF_ERROR(deps_.output.Apply(edit));
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   // The compaction has succeeded. If there is no memory for a View without
   // its inputs, reads use them until the next View.
   Quietly([&] {
-    mu_.AssertHeld();
+    deps_.mu.AssertHeld();
     LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionView");
     keyspace.PublishView();
   });
@@ -598,19 +601,19 @@ void CompactionManager::FinishCompaction(Family& family,
                                          const CompactionPlan& plan,
                                          const absl::Status& status) {
   Keyspace& keyspace = family.keyspace();
-  deps_.on_result(status);  // Before calls that wait for the plan continue.
+  deps_.owner.OnJobResult(status);  // Before calls that wait for it continue.
   std::optional<absl::Duration> retry_at;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     // If the clock or the comparator throws an exception, the tables of the
     // plan must become free all the same.
     CompactionScheduler::Moment moment;
     Quietly([&] {
-      mu_.AssertHeld();
+      deps_.mu.AssertHeld();
       moment = Moment();
     });
     Quietly([&] {
-      mu_.AssertHeld();
+      deps_.mu.AssertHeld();
       keyspace.compactions().Finished(plan, status, keyspace.version(), moment);
     });
     NotePlanEnded();
@@ -644,7 +647,7 @@ void CompactionManager::ReportCompactionError(const Family& family,
 // compactions again.
 void CompactionManager::RetryCompactionsAt(absl::Duration at) {
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     if (deps_.state.closing()) return;
   }
   const absl::Duration delay = at - deps_.options.clock->Monotonic();
@@ -664,7 +667,7 @@ void CompactionManager::CompactLittle() {
   for (int i = 0; i < kMaxCompactions; ++i) {
     const uint64_t steps = steps_.load(std::memory_order_relaxed);
     {
-      MutexLock lock(mu_);
+      MutexLock lock(deps_.mu);
       if (!deps_.writes.latched().ok() || !IsDue()) return;
     }
     RunJob();
@@ -683,7 +686,7 @@ absl::Status CompactionManager::CompactRange(
   };
   std::shared_ptr<const ManualCompaction> request;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     agenda_.Add(family.id);
     request = keyspace.compactions().AddManual(owned(begin), owned(end),
                                                options, keyspace.version(),
@@ -691,11 +694,11 @@ absl::Status CompactionManager::CompactRange(
     job_.Poke();
   }
   const OnStop on_stop(options.stop, [&] {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     keyspace.compactions().Cancel(*request);
     deps_.state.SignalAll();
   });
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   deps_.state.Await([&]() LISSOM_DB_LOCKED {
     return request->done() || deps_.state.closing() ||
            !deps_.writes.latched().ok() || family.reader().dropped();

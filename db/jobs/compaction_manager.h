@@ -27,47 +27,18 @@
 #include "absl/status/statusor.h"
 #include "db/compaction/compaction_job.h"
 #include "db/compaction/compaction_scheduler.h"
-#include "db/family/family_registry.h"
-#include "db/files/disk_space.h"
+#include "db/family/db_deps.h"
 #include "db/jobs/background_job.h"
 #include "db/jobs/compaction_agenda.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
 #include "db/jobs/job_output.h"
-#include "db/read/snapshot_list.h"
-#include "db/write/write_path.h"
 
 namespace lissom {
 
-struct CompactionManagerDeps {  // Everything that it may touch.
-  const Options& options;
-  const TableSource& source;
-  DbState& state;
-  VersionSet& versions;
-  WritePath& writes;
-  FamilyRegistry& families;
-  SnapshotList& snapshots;
-  MetricsRecorder& metrics;
-  EventQueue& events;
-  DiskReserve& reserve;
-  DiskSpace& space;
-  FileCleaner& cleaner;
-  JobOutput& output;
-  // Do writes wait for space? Called with the mutex held.
-  std::function<bool()> puts_wait;
-  // As FlushQueue::sealed_bytes.
-  std::function<size_t()> sealed_bytes;
-  // Called with the mutex held at the end of NoteShape.
-  std::function<void()> on_shape;
-  // Called without the mutex when a compaction has ended. The second one gets
-  // its status before any thread that waits for the compaction continues.
-  std::function<void()> log_metrics;
-  std::function<void(const absl::Status&)> on_result;
-};
-
 class CompactionManager {
  public:
-  explicit CompactionManager(CompactionManagerDeps deps);
+  explicit CompactionManager(const DbDeps& deps);
 
   // The tables or the compactions have changed: starts the compactions that are
   // due now. Throws no exception.
@@ -183,8 +154,7 @@ class CompactionManager {
   void ReportCompactionError(const Family& family, const absl::Status& status);
   void RetryCompactionsAt(absl::Duration at);
 
-  const CompactionManagerDeps deps_;
-  DbMutex& mu_;
+  const DbDeps deps_;
   // How many steps of compactions were installed. Relaxed: only a number.
   std::atomic<uint64_t> steps_{0};
   // Close runs compactions, and only small ones may continue. Relaxed.

@@ -69,6 +69,18 @@ bool DbState::PauseUntil(absl::Duration deadline,
   return Pause(executor_, clock_, deadline, mu_, cv_, called_off);
 }
 
+bool DbState::BeginFileWork() {
+  MutexLock lock(mu_);
+  if (!closing_) ++file_work_;
+  return !closing_;
+}
+
+void DbState::EndFileWork() {
+  MutexLock lock(mu_);
+  --file_work_;
+  cv_.SignalAll();
+}
+
 std::function<void()> DbState::AsTask(std::function<void()> call) const {
   return [weak = owner_, call = std::move(call)] {
     if (const auto owner = weak.lock()) call();

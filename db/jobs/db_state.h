@@ -96,6 +96,13 @@ class DbState {
   bool PauseUntil(absl::Duration deadline,
                   absl::FunctionRef<bool()> called_off) LISSOM_DB_LOCKED;
 
+  // A checkpoint, a backup or an ingestion writes files between these calls.
+  // Close waits for it, because it must remove them after an error. False: the
+  // database closes, and the work must not begin.
+  bool BeginFileWork() LISSOM_DB_UNLOCKED;
+  void EndFileWork() LISSOM_DB_UNLOCKED;
+  bool has_file_work() const LISSOM_DB_LOCKED { return file_work_ > 0; }
+
   // Close or Resume waits for the running jobs: compactions end, and flushes do
   // not wait for the rate limiter any more. Relaxed: it guards no data.
   bool stopping() const { return stopping_.load(std::memory_order_relaxed); }
@@ -121,6 +128,7 @@ class DbState {
   DbMutex mu_;
   CondVar cv_;
   bool closing_ ABSL_GUARDED_BY(db_mutex) = false;
+  int file_work_ ABSL_GUARDED_BY(db_mutex) = 0;
   uint64_t edits_begun_ ABSL_GUARDED_BY(db_mutex) = 0;
   uint64_t edits_ended_ ABSL_GUARDED_BY(db_mutex) = 0;
   std::thread::id claimer_ ABSL_GUARDED_BY(db_mutex);  // Of the ManifestClaim.

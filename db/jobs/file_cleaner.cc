@@ -6,20 +6,23 @@
 #include <set>
 #include <utility>
 
+#include "db/jobs/compaction_manager.h"
 #include "util/guarded.h"
 #include "util/sync_point.h"
 
 namespace lissom {
 
-FileCleaner::FileCleaner(FileCleanerDeps deps)
-    : deps_(std::move(deps)),
-      mu_(deps_.state.mu()),
+FileCleaner::FileCleaner(const DbDeps& deps)
+    : deps_(deps),
       remover_({.source = deps_.source,
                 .versions = deps_.versions,
                 .logs = deps_.logs,
                 .events = deps_.events,
                 .log = *deps_.options.info_log,
-                .on_error = deps_.on_error,
+                .on_error =
+                    [this](const absl::Status& error) {
+                      deps_.owner.OnJobResult(error);
+                    },
                 .call_later =
                     [this](absl::Duration delay, std::function<void()> call) {
                       // Not kLow: the only thread for compactions may run a
@@ -34,7 +37,7 @@ FileCleaner::FileCleaner(FileCleanerDeps deps)
                           deps_.versions, deps_.writes.wal_bytes(), kept);
                     }}),
       job_(
-          *deps_.options.executor, Executor::Priority::kHigh, 1, mu_,
+          deps_.executor, Executor::Priority::kHigh, 1, deps_.mu,
           deps_.state.cv(), [this] { return remover_.is_due(); },
           [this] { RunJob(); }) {}
 
@@ -42,7 +45,7 @@ void FileCleaner::RunJob() {
   remover_.BeginAttempt();
   Quietly([this] {  // A compaction may have had no memory for its View.
     FamilySet::Families families;  // Destroyed without the lock.
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     // While Resume runs, the current version may have a table of an active
     // memtable already.
     if (!deps_.writes.latched().ok()) return;
@@ -51,7 +54,7 @@ void FileCleaner::RunJob() {
     for (const auto& family : families) family->keyspace().PublishView();
   });
   DeleteObsoleteFiles();
-  deps_.after_task();
+  deps_.compactions.CompactAfterTask();
 }
 
 void FileCleaner::CountSpace() {
@@ -69,7 +72,7 @@ void FileCleaner::PlanNextAttempt() {
   if (ids.empty()) return;
   FamilySet::Families families;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     families = deps_.families.InUse(ids);
   }
   size_t with_iterators = 0;
@@ -99,20 +102,20 @@ void FileCleaner::DeleteObsoleteFiles() {
           bytes_before / 8) {
     Quietly([&] {
       {
-        MutexLock lock(mu_);
+        MutexLock lock(deps_.mu);
         CountSpace();
       }
       deps_.space.TrimReserve(deps_.writes.wal_bytes());
     });
   }
   deps_.space.MeasureFree();
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   // Do this even if no table was removed: a step of a compaction may have added
   // some, and a put may wait for an attempt that TryAgainLater could not plan.
   CountSpace();
   ++deletions_;
   deps_.state.SignalAll();
-  if (has_removed_tables) deps_.poke_compactions();
+  if (has_removed_tables) deps_.compactions.NoteSpace();
 }
 
 }  // namespace lissom

@@ -8,40 +8,18 @@
 #define LISSOM_DB_JOBS_FILE_CLEANER_H_
 
 #include <cstdint>
-#include <functional>
 
 #include "absl/status/status.h"
-#include "db/family/family_registry.h"
-#include "db/files/disk_space.h"
+#include "db/family/db_deps.h"
 #include "db/files/file_remover.h"
 #include "db/jobs/background_job.h"
 #include "db/jobs/db_state.h"
-#include "db/write/write_path.h"
 
 namespace lissom {
 
-struct FileCleanerDeps {  // Everything that it may touch.
-  const Options& options;
-  const TableSource& source;
-  DbState& state;
-  VersionSet& versions;
-  WritePath& writes;
-  FamilyRegistry& families;
-  EventQueue& events;
-  DiskSpace& space;
-  LogSet& logs;
-  // As FileRemoverDeps::on_error.
-  std::function<void(const absl::Status&)> on_error;
-  // Tables were removed, so a compaction may have space now. Called with the
-  // mutex held. Throws no exception.
-  std::function<void()> poke_compactions;
-  // Called without the mutex at the end of each run of the job.
-  std::function<void()> after_task;
-};
-
 class FileCleaner {
  public:
-  explicit FileCleaner(FileCleanerDeps deps);
+  explicit FileCleaner(const DbDeps& deps);
 
   // Throws no exception. Requires: no lock is held.
   void DeleteObsoleteFiles() LISSOM_DB_UNLOCKED;
@@ -61,8 +39,7 @@ class FileCleaner {
   void RunJob();
   void PlanNextAttempt();
 
-  const FileCleanerDeps deps_;
-  DbMutex& mu_;
+  const DbDeps deps_;
   FileRemover remover_;
   uint64_t deletions_ ABSL_GUARDED_BY(db_mutex) = 0;
   BackgroundJob job_;  // For files that a read was still using.

@@ -10,16 +10,15 @@
 
 namespace lissom {
 
-FlushManager::FlushManager(FlushManagerDeps deps)
-    : deps_(std::move(deps)),
-      mu_(deps_.state.mu()),
+FlushManager::FlushManager(const DbDeps& deps)
+    : deps_(deps),
       queue_(deps_.families, {.number = deps_.writes.log_number(),
                               .after = deps_.writes.last_sequence()}),
       job_(
-          *deps_.options.executor, Executor::Priority::kHigh, 1, mu_,
+          deps_.executor, Executor::Priority::kHigh, 1, deps_.mu,
           deps_.state.cv(),
           [this] {
-            mu_.AssertHeld();
+            deps_.mu.AssertHeld();
             return !queue_.empty() &&
                    !absl::IsFailedPrecondition(deps_.writes.latched());
           },
@@ -68,7 +67,7 @@ absl::Status FlushManager::FlushOldest() {
   std::vector<Flushing> group;  // If it is empty, the edit only releases logs.
   FlushQueue::LogBegin next_log;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     if (queue_.empty()) return absl::OkStatus();
     group = OldestSealed();
     next_log = queue_.oldest().next_log;
@@ -84,7 +83,7 @@ absl::Status FlushManager::FlushOldest() {
                         added.table.own_blob_bytes());
     }
     deps_.writes.ReleaseLogsBelow(*edit.min_log_number);
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     queue_.NoteFlushed(last_sequence);
     for (const Flushing& flushed : group) {
       Keyspace& keyspace = flushed.family->keyspace();
@@ -94,7 +93,7 @@ absl::Status FlushManager::FlushOldest() {
       // View. If the family was dropped meanwhile, it has no sealed memtable
       // any more.
       Quietly([&] {
-        mu_.AssertHeld();
+        deps_.mu.AssertHeld();
         if (keyspace.IsFlushedThrough(last_sequence)) return;
         keyspace.DropFlushed();
       });
@@ -104,7 +103,7 @@ absl::Status FlushManager::FlushOldest() {
     deps_.compactions.NoteShape();
   }
   LISSOM_SYNC_POINT("FlushManager:BeforePinTables");
-  deps_.pin_tables();
+  deps_.owner.PinTables();
   auto table = edit.added.begin();
   for (Flushing& flushed : group) {
     FlushEvent& event = flushed.event;
@@ -128,11 +127,11 @@ absl::Status FlushManager::FlushOldest() {
     // There is room for writes now, before files are closed and removed. The
     // events were posted first, because the writers that continue may cause
     // events themselves.
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     deps_.state.SignalAll();
   }
   deps_.writes.CloseReleasedLogs();
-  deps_.log_metrics();
+  deps_.owner.LogMetrics(/*closing=*/false);
   return status;
 }
 
@@ -147,7 +146,7 @@ absl::Status FlushManager::FlushTogether(const FlushQueue::LogBegin& next_log,
     }
     LISSOM_RETURN_IF_ERROR(SyncNames(edit));
     {
-      MutexLock lock(mu_);
+      MutexLock lock(deps_.mu);
       const FlushQueue::LogBegin needed = queue_.OldestLogNeeded(next_log);
       edit.min_log_number = needed.number;
       edit.flushed_sequence = needed.after;
@@ -230,7 +229,7 @@ absl::Status FlushManager::FlushToTable(Flushing& flushing, VersionEdit& edit) {
 absl::Status FlushManager::FlushAllMemory(VersionEdit& edit) {
   std::vector<std::pair<Keyspace*, std::vector<Ref<const Memtable>>>> all;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     deps_.families.ForEach([&all](const auto& family) LISSOM_DB_LOCKED {
       all.emplace_back(&family->keyspace(), family->keyspace().Memtables());
     });
@@ -258,7 +257,7 @@ absl::Status FlushManager::FlushAllMemory(VersionEdit& edit) {
 }
 
 absl::Status FlushManager::WaitForFlush(const Family* only) {
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   // Memtables are flushed oldest first, so we wait for the newest sealed one.
   const SequenceNumber target = queue_.newest_log().after;
   const auto is_flushed = [&]() LISSOM_DB_LOCKED {
@@ -280,13 +279,13 @@ absl::Status FlushManager::FlushAllSealed() {
   {
     // If nothing was sealed, the current log may still have changes, of dropped
     // families. Replay leaves them out, but must know where the log begins.
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     edit.min_log_number = queue_.newest_log().number;
     edit.flushed_sequence = queue_.newest_log().after;
   }
   LISSOM_RETURN_IF_ERROR(deps_.output.Apply(edit));
   deps_.writes.ReleaseLogsBelow(*edit.min_log_number);
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   queue_.NoteFlushed(kMaxSequence);
   deps_.families.ForEach([](const auto& family) LISSOM_DB_LOCKED {
     family->keyspace().DropAllSealed();

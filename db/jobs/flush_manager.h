@@ -17,49 +17,25 @@
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
-#include "db/family/family_registry.h"
+#include "db/family/db_deps.h"
 #include "db/jobs/background_job.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
 #include "db/jobs/flush_queue.h"
 #include "db/jobs/job_output.h"
-#include "db/read/snapshot_list.h"
-#include "db/write/write_path.h"
 
 namespace lissom {
-
-struct FlushManagerDeps {  // Everything that it may touch.
-  const Options& options;
-  const std::string& path;
-  DbState& state;
-  WritePath& writes;
-  FamilyRegistry& families;
-  SnapshotList& snapshots;
-  MetricsRecorder& metrics;
-  EventQueue& events;
-  DiskReserve& reserve;
-  DiskSpace& space;
-  FileCleaner& cleaner;
-  JobOutput& output;
-  CompactionManager& compactions;
-  // Both are called without the mutex after each flush, before the next one
-  // begins, and throw no exception. Writers that wait for room are woken
-  // between them.
-  std::function<void()> pin_tables;
-  std::function<void()> log_metrics;
-};
 
 class FlushManager {
  public:
   // Requires: nothing was written yet.
-  explicit FlushManager(FlushManagerDeps deps);
+  explicit FlushManager(const DbDeps& deps);
 
   FlushQueue& queue() { return queue_; }
   // As in FlushQueue. Ends Hurry.
@@ -107,8 +83,7 @@ class FlushManager {
   // Makes the names of the tables of `edit` durable.
   absl::Status SyncNames(const VersionEdit& edit);
 
-  const FlushManagerDeps deps_;
-  DbMutex& mu_;
+  const DbDeps deps_;
   std::atomic<bool> hurry_{false};  // Relaxed: it guards no data.
   FlushQueue queue_;
   BackgroundJob job_;

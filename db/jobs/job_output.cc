@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "db/filename.h"
+#include "db/jobs/file_cleaner.h"
 #include "lissom/rate_limiter.h"
 #include "util/guarded.h"
 
@@ -39,7 +40,7 @@ OutputDeps JobOutput::Outputs(const TableSource& source) {
           .now = [this] { return deps_.options.clock->Now(); },
           .on_unremoved =
               [this](const std::string& path) {
-                deps_.remover.NoteUnremoved(path);
+                deps_.cleaner.remover().NoteUnremoved(path);
               },
           .on_merge_failure =
               [this, &source](const absl::Status& failure) {
@@ -156,9 +157,9 @@ void JobOutput::RemoveTables(const VersionEdit& edit) {
 }
 
 void JobOutput::RemoveFilesOf(const TableMetadata& table) {
-  deps_.remover.RemoveUnneeded(TableFileName, table.number);
+  deps_.cleaner.remover().RemoveUnneeded(TableFileName, table.number);
   if (const BlobFileInfo* const blob = table.own_blob_file()) {
-    deps_.remover.RemoveUnneeded(BlobFileName, blob->number);
+    deps_.cleaner.remover().RemoveUnneeded(BlobFileName, blob->number);
   }
 }
 

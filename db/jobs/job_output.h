@@ -10,36 +10,19 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
-#include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "db/family/family.h"
-#include "db/files/disk_reserve.h"
-#include "db/files/file_remover.h"
+#include "db/family/db_deps.h"
 #include "db/flush/flush_job.h"
 #include "db/jobs/db_state.h"
-#include "db/metrics/event_queue.h"
-#include "db/metrics/metrics_recorder.h"
 #include "db/output/table_output.h"
-#include "db/version/version_set.h"
 
 namespace lissom {
 
-struct JobOutputDeps {  // Everything that it may touch.
-  const Options& options;
-  const std::string& path;
-  DbState& state;
-  VersionSet& versions;
-  MetricsRecorder& metrics;
-  EventQueue& events;
-  DiskReserve& reserve;
-  FileRemover& remover;
-};
-
 class JobOutput {
  public:
-  explicit JobOutput(const JobOutputDeps& deps) : deps_(deps) {}
+  explicit JobOutput(const DbDeps& deps) : deps_(deps) {}
 
   // What a job needs to write tables of the family of `source`.
   OutputDeps Outputs(const TableSource& source);
@@ -70,7 +53,7 @@ class JobOutput {
                                      IoContext::Priority priority,
                                      const std::function<bool()>& cancelled);
 
-  const JobOutputDeps deps_;
+  const DbDeps deps_;
   // Each of these failures is reported only once.
   std::atomic<bool> limiter_threw_{false};
   std::atomic<bool> merge_failed_{false};

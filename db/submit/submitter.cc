@@ -37,8 +37,12 @@ bool MustPrepareAgain(const absl::Status& status) {
 
 }  // namespace
 
-Submitter::Submitter(const SubmitterDeps& deps)
+Submitter::Submitter(const DbDeps& deps, uint64_t database,
+                     WriteController& controller, FlushTriggers& triggers)
     : deps_(deps),
+      database_(database),
+      controller_(controller),
+      triggers_(triggers),
       reader_(deps.families.default_keyspace().reader()),
       has_stock_order_(deps.families.default_keyspace().order().is_stock()),
       checker_(deps.families) {}
@@ -63,11 +67,11 @@ Submitter::Submitter(const SubmitterDeps& deps)
         deps_.options.clock->Monotonic() + options.timeout;
   }
   DiskAllowance::Claim claim;
-  if (deps_.space.checks_writes() || deps_.controller.level0_is_full() ||
+  if (deps_.space.checks_writes() || controller_.level0_is_full() ||
       deps_.reserve.held() < deps_.space.WantedReserve(
                                  deps_.writes.wal_bytes() + request.bytes())) {
-    LISSOM_RETURN_IF_ERROR(deps_.controller.AdmitPut(batch, request.bytes(),
-                                                     request.patience, &claim));
+    LISSOM_RETURN_IF_ERROR(
+        controller_.AdmitPut(batch, request.bytes(), request.patience, &claim));
   }
   MetricsRecorder::Local metrics = deps_.metrics.local();
   const LatencyTimer timer(deps_.metrics, Operation::kWrite);
@@ -148,7 +152,7 @@ bool Submitter::NeedsExpiry(const WriteBatch& batch) const {
     time = reader_.expiry_clock().Read();
   }
   const uint64_t database = BatchAccess::DatabaseOf(given);
-  if (database != 0 && database != deps_.database) return ForeignFamilyError();
+  if (database != 0 && database != database_) return ForeignFamilyError();
   const WriteBatch& batch = expiring.has_value() ? *expiring : given;
   if (time.has_gone_back()) [[unlikely]] {
     LISSOM_RETURN_IF_ERROR(BatchChecker::CheckTimes(batch, time));
@@ -186,7 +190,7 @@ bool Submitter::NeedsExpiry(const WriteBatch& batch) const {
   }
   LISSOM_RETURN_IF_ERROR(Submit(options, batch, request, terms));
   if (has_ranges) {
-    Quietly([&] { deps_.triggers.FlushIfTablesAreHidden(batch); });
+    Quietly([&] { triggers_.FlushIfTablesAreHidden(batch); });
   }
   return absl::OkStatus();
 }
@@ -204,7 +208,7 @@ absl::Status Submitter::PutLarge(const WriteOptions& options,
   }
   batch.Put(family, key, "");  // For checks and locks.
   LISSOM_RETURN_IF_ERROR(batch.Validate());
-  if (BatchAccess::DatabaseOf(batch) != deps_.database) {
+  if (BatchAccess::DatabaseOf(batch) != database_) {
     return ForeignFamilyError();
   }
   const std::string before_value =

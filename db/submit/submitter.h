@@ -18,31 +18,14 @@
 #include "db/control/flush_triggers.h"
 #include "db/control/write_controller.h"
 #include "db/family/batch_checker.h"
-#include "db/family/family_registry.h"
-#include "db/files/disk_reserve.h"
-#include "db/files/disk_space.h"
+#include "db/family/db_deps.h"
 #include "db/locks/lock_table.h"
-#include "db/metrics/metrics_recorder.h"
-#include "db/write/write_path.h"
 #include "lissom/column_family.h"
 #include "lissom/metrics.h"
 #include "lissom/options.h"
 #include "lissom/write_batch.h"
 
 namespace lissom {
-
-struct SubmitterDeps {  // Everything that it may touch.
-  const Options& options;
-  uint64_t database;  // DbCore::number.
-  WritePath& writes;
-  FamilyRegistry& families;
-  MetricsRecorder& metrics;
-  DiskReserve& reserve;
-  DiskSpace& space;
-  WriteController& controller;
-  FlushTriggers& triggers;
-  LockTable& locks;
-};
 
 // How the commit of a transaction differs from another write.
 struct CommitTerms {
@@ -55,7 +38,9 @@ struct CommitTerms {
 // NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding)
 class Submitter {
  public:
-  explicit Submitter(const SubmitterDeps& deps);
+  // `database`: DbCore::number.
+  Submitter(const DbDeps& deps, uint64_t database, WriteController& controller,
+            FlushTriggers& triggers);
 
   // As in DbCore.
   absl::Status Write(const WriteOptions& options, const WriteBatch& batch);
@@ -95,7 +80,10 @@ class Submitter {
   absl::Duration ExpireAfterOf(uint32_t family) const;
   bool NeedsExpiry(const WriteBatch& batch) const;
 
-  const SubmitterDeps deps_;
+  const DbDeps deps_;
+  const uint64_t database_;
+  WriteController& controller_;
+  FlushTriggers& triggers_;
   const Reader& reader_;        // Of the default family.
   const bool has_stock_order_;  // Likewise.
   const WriteRequest blank_;    // Write begins with a copy of it.

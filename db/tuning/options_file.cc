@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <string_view>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -22,7 +23,7 @@ constexpr size_t kFewFamilies = 16;
 
 void OptionsFile::Start() {
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     NoteChange();
   }
   Save(When::kNow);
@@ -30,7 +31,7 @@ void OptionsFile::Start() {
 
 void OptionsFile::AwaitIdle() {
   const auto is_idle = [this] {
-    mu_.AssertHeld();
+    deps_.mu.AssertHeld();
     return !is_saving_;
   };
   while (!is_idle()) deps_.state.Await(is_idle);
@@ -38,7 +39,7 @@ void OptionsFile::AwaitIdle() {
 
 void OptionsFile::Close() {
   Quietly([this] {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     AwaitIdle();
   });
   Save(When::kAtClose);
@@ -46,7 +47,7 @@ void OptionsFile::Close() {
 
 absl::Status OptionsFile::SaveNow() {
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     AwaitIdle();
     if (deps_.state.closing()) return ClosedError();
     is_saving_ = true;
@@ -60,7 +61,7 @@ absl::Status OptionsFile::SaveNow() {
 void OptionsFile::Save(When when) {
   bool is_due;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     if (is_saving_ || (unsaved_ == 0 && !has_failed_) ||
         (deps_.state.closing() && when != When::kAtClose)) {
       return;
@@ -76,17 +77,17 @@ void OptionsFile::Save(When when) {
 
 absl::Status OptionsFile::FinishSave() {
   absl::Status status = Guarded([this]() -> absl::Status {
-    LISSOM_RETURN_IF_ERROR(Write(deps_.options().ToText()));
-    return deps_.syncs_directory ? deps_.files.SyncDirectory(deps_.path)
-                                 : absl::OkStatus();
+    LISSOM_RETURN_IF_ERROR(Write(options_().ToText()));
+    return deps_.options.use_saved_options ? files_.SyncDirectory(deps_.path)
+                                           : absl::OkStatus();
   });
   Quietly([&] {
     if (status.ok()) return;
-    deps_.log.Log(
+    deps_.options.info_log->Log(
         LogLevel::kWarning,
         absl::StrCat("could not save the options: ", PlainText(status)));
   });
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   has_failed_ = !status.ok();
   is_saving_ = false;
   deps_.state.SignalAll();
@@ -95,11 +96,11 @@ absl::Status OptionsFile::FinishSave() {
 
 void OptionsFile::SetTimer() {
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     if (unsaved_ == 0 || std::exchange(has_timer_, true)) return;
   }
   const auto end_timer = [this] {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     has_timer_ = false;
   };
   bool is_set = false;
@@ -116,24 +117,24 @@ void OptionsFile::SetTimer() {
 absl::Status OptionsFile::Write(const std::string& text) {
   if (FileHas(OptionsFileBytes(text))) return absl::OkStatus();
   LISSOM_ASSIGN_OR_RETURN(const bool is_foreign,
-                          HasForeignOptionsFile(deps_.files, deps_.path));
+                          HasForeignOptionsFile(files_, deps_.path));
   if (is_foreign) {
     return absl::AlreadyExistsError(
         "OPTIONS was not written by lissom, or is damaged; remove or rename "
         "it");
   }
-  return WriteSavedText(deps_.files, deps_.path, text);
+  return WriteSavedText(files_, deps_.path, text);
 }
 
 // Most opens have the same options as the one before, and need no sync.
 bool OptionsFile::FileHas(const std::string& text) {
   const std::string path = OptionsFileName(deps_.path);
-  const absl::StatusOr<FileInfo> info = deps_.files.GetFileInfo(path);
+  const absl::StatusOr<FileInfo> info = files_.GetFileInfo(path);
   if (!info.ok() || info->type != FileInfo::Type::kFile ||
       info->size != text.size()) {
     return false;
   }
-  const auto file = deps_.files.OpenForRead(path, {});
+  const auto file = files_.OpenForRead(path, {});
   if (!file.ok()) return false;
   std::string scratch(text.size(), '\0');
   const absl::StatusOr<std::string_view> bytes =

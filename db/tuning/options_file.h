@@ -4,7 +4,7 @@
 //
 //   OPTIONS.tmp: written, synced --> renamed to OPTIONS
 //
-// After a power cut the file is complete. Without `syncs_directory` it may be
+// After a power cut the file is complete. Without `use_saved_options` it may be
 // an older one.
 //
 // The file has a section for each column family. If every change wrote it,
@@ -24,30 +24,20 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "db/family/family_registry.h"
+#include "db/family/db_deps.h"
 #include "db/jobs/db_state.h"
-#include "db/keyspace/db_mutex.h"
 #include "lissom/file_system.h"
-#include "lissom/logger.h"
 #include "lissom/options.h"
 
 namespace lissom {
 
-struct OptionsFileDeps {  // Everything that it may touch.
-  FileSystem& files;
-  const std::string& path;
-  Logger& log;
-  DbState& state;
-  const FamilyRegistry& families;
-  // Returns the options to save. Called without the mutex.
-  std::function<Options()> options;
-  bool syncs_directory = false;
-};
-
 class OptionsFile {
  public:
-  explicit OptionsFile(OptionsFileDeps deps)
-      : deps_(std::move(deps)), mu_(deps_.state.mu()) {}
+  // `options` returns those to save. It is called without the mutex.
+  OptionsFile(const DbDeps& deps, std::function<Options()> options)
+      : deps_(deps),
+        files_(*deps.options.file_system),
+        options_(std::move(options)) {}
 
   // Call SaveSoon afterwards. The other functions require that the database's
   // mutex is not held.
@@ -72,8 +62,9 @@ class OptionsFile {
   absl::Status Write(const std::string& text);
   bool FileHas(const std::string& text);
 
-  const OptionsFileDeps deps_;
-  DbMutex& mu_;
+  const DbDeps deps_;
+  FileSystem& files_;
+  const std::function<Options()> options_;
   size_t unsaved_ ABSL_GUARDED_BY(db_mutex) = 0;       // Changes.
   bool has_failed_ ABSL_GUARDED_BY(db_mutex) = false;  // The last attempt.
   bool is_saving_ ABSL_GUARDED_BY(db_mutex) = false;

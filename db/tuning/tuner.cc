@@ -61,17 +61,11 @@ void UnsetSizes(const ColumnFamilyOptions& sized,
 
 }  // namespace
 
-Tuner::Tuner(const TunerDeps& deps)
+Tuner::Tuner(const DbDeps& deps, FamilyManager& family_manager, Options given)
     : deps_(deps),
-      mu_(deps.state.mu()),
-      given_(std::move(deps.given)),
-      file_({.files = *deps.options.file_system,
-             .path = deps.path,
-             .log = *deps.options.info_log,
-             .state = deps.state,
-             .families = deps.families,
-             .options = [this] { return OptionsToSave(); },
-             .syncs_directory = deps.options.use_saved_options}) {
+      family_manager_(family_manager),
+      given_(std::move(given)),
+      file_(deps, [this] { return OptionsToSave(); }) {
   for (const auto& [name, its] : deps.options.column_families) {
     if (!GiveSameResults(its, deps.options)) has_saved_special_ = true;
   }
@@ -79,9 +73,12 @@ Tuner::Tuner(const TunerDeps& deps)
 
 absl::StatusOr<ColumnFamily> Tuner::CreateFamily(
     const ColumnFamilyOptions& options, std::string_view name) {
-  if (!deps_.options.use_saved_options) {
-    return deps_.family_manager.Create(options, name);
-  }
+  const auto create = [&] {
+    absl::StatusOr<ColumnFamily> family = family_manager_.Create(options, name);
+    if (family.ok()) NoteFamilies();
+    return family;
+  };
+  if (!deps_.options.use_saved_options) return create();
   LISSOM_RETURN_IF_ERROR(CheckFamilyName(name));
   LISSOM_ASSIGN_OR_RETURN(ColumnFamilyOptions sized,
                           SizedFamilyOptions(deps_.options, options, name));
@@ -89,20 +86,20 @@ absl::StatusOr<ColumnFamily> Tuner::CreateFamily(
   LISSOM_ASSIGN_OR_RETURN(const bool must_save,
                           Announce(key, std::move(sized)));
   const absl::Cleanup end = [&] {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     announced_.erase(key);
     deps_.state.SignalAll();
   };
   if (must_save) LISSOM_RETURN_IF_ERROR(file_.SaveNow());
-  return deps_.family_manager.Create(options, name);
+  return create();
 }
 
 absl::StatusOr<bool> Tuner::Announce(const std::string& name,
                                      ColumnFamilyOptions sized) {
   const bool is_special = !GiveSameResults(sized, deps_.options);
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   const auto is_free = [&] {
-    mu_.AssertHeld();
+    deps_.mu.AssertHeld();
     return !announced_.contains(name);
   };
   while (!is_free()) deps_.state.Await(is_free);
@@ -117,7 +114,7 @@ absl::StatusOr<bool> Tuner::Announce(const std::string& name,
 
 absl::Status Tuner::SetOptions(const Family& family, const Changes& changes) {
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     if (deps_.state.closing()) return ClosedError();
     if (deps_.families.Find(family.id) == nullptr) return DroppedFamilyError();
     if (changes.empty()) return absl::OkStatus();
@@ -139,7 +136,7 @@ absl::Status Tuner::SetOptions(const Family& family, const Changes& changes) {
 
 void Tuner::ReadLimits(DBOptions& options) const {
   options.max_space_bytes = deps_.space.limit();
-  options.max_total_wal_size = deps_.family_manager.max_total_wal_size();
+  options.max_total_wal_size = family_manager_.max_total_wal_size();
   options.max_subcompactions = deps_.compactions.max_parts();
 }
 
@@ -179,7 +176,7 @@ void Tuner::Apply(const Family& family, Options options) {
     // If there is a limit, NoteOptions sets the pressure again.
     deps_.writes.throttle().Set(StallCause::kSpaceLimit, 0);
   }
-  deps_.family_manager.set_max_total_wal_size(options.max_total_wal_size);
+  family_manager_.set_max_total_wal_size(options.max_total_wal_size);
   deps_.compactions.set_max_parts(options.max_subcompactions);
   family.keyspace().SetOptions(
       std::move(static_cast<ColumnFamilyOptions&>(options)));
@@ -191,7 +188,7 @@ void Tuner::Apply(const Family& family, Options options) {
 
 Options Tuner::GetOptions() {
   Options options = given_.WithSizesOf(deps_.options);
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   ReadLimits(options);
   static_cast<ColumnFamilyOptions&>(options) =
       deps_.families.default_keyspace().current_options();
@@ -208,7 +205,7 @@ Options Tuner::OptionsToSave() {
   const Options given = given_.Get();
   std::map<std::string, ColumnFamilyOptions> announced;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     announced = announced_;  // First, or a family could be missed by both.
   }
   Options options = GetOptions();
@@ -226,7 +223,7 @@ Options Tuner::OptionsToSave() {
 std::vector<LiveTable> Tuner::GetLiveTables() {
   FamilySet::Families families;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     deps_.families.ForEach([&families](const std::shared_ptr<Family>& family) {
       families.push_back(family);
     });
@@ -240,7 +237,7 @@ std::vector<LiveTable> Tuner::GetLiveTables() {
 
 void Tuner::NoteFamilies() {
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     file_.NoteChange();
   }
   file_.SaveSoon();

@@ -18,37 +18,23 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "db/family/db_deps.h"
 #include "db/family/family_manager.h"
-#include "db/family/family_registry.h"
-#include "db/files/disk_space.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
 #include "db/tuning/given_options.h"
 #include "db/tuning/options_file.h"
-#include "db/write/write_path.h"
 #include "lissom/db.h"
 
 namespace lissom {
-
-struct TunerDeps {  // Everything that it may touch.
-  Options& given;   // As the user has passed them. The constructor takes them.
-  const Options& options;
-  const std::string& path;
-  DbState& state;
-  WritePath& writes;
-  FamilyRegistry& families;
-  DiskSpace& space;
-  CompactionManager& compactions;
-  FamilyManager& family_manager;
-  FileCleaner& cleaner;
-};
 
 class Tuner {
  public:
   using Changes = std::map<std::string, std::string>;
 
-  explicit Tuner(const TunerDeps& deps);
+  // `given`: the options as the user has passed them.
+  Tuner(const DbDeps& deps, FamilyManager& family_manager, Options given);
 
   // As in lissom/db.h.
   absl::Status SetOptions(const Family& family, const Changes& changes);
@@ -83,8 +69,8 @@ class Tuner {
   absl::StatusOr<bool> Announce(const std::string& name,
                                 ColumnFamilyOptions sized);
 
-  const TunerDeps deps_;
-  DbMutex& mu_;
+  const DbDeps deps_;
+  FamilyManager& family_manager_;
   const GivenOptions given_;
   OptionsFile file_;
   // The families that CreateFamily is creating.

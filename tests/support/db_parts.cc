@@ -20,13 +20,6 @@ void MustSucceed(const absl::Status& status) {
   std::abort();
 }
 
-std::shared_ptr<Family> NewFamily(uint32_t id, std::string name) {
-  auto family = std::make_shared<Family>(OpenMark::Users::kProcess);
-  family->id = id;
-  family->name = std::move(name);
-  return family;
-}
-
 }  // namespace
 
 Options DbParts::SmallOptions() {
@@ -52,7 +45,15 @@ OpenedDb DbParts::Open(Options given) {
   return result;
 }
 
-ReaderDeps DbParts::ReadsOf(std::shared_ptr<const TableSource> source) {
+std::shared_ptr<Family> DbParts::NewFamily(uint32_t id, std::string name) {
+  auto family = std::make_shared<Family>(OpenMark::Users::kProcess);
+  family->id = id;
+  family->name = std::move(name);
+  return family;
+}
+
+ReaderDeps DbParts::ReadsOf(std::shared_ptr<const TableSource> source,
+                            const ColumnFamilyOptions& /*its*/) {
   return {.source = std::move(source),
           .visible = writes->visible(),
           .snapshots = snapshots,
@@ -106,96 +107,38 @@ DbParts::DbParts(const Options& given)
                {.options = options,
                 .versions = versions,
                 .mu = state.mu(),
-                .reads = ReadsOf(opened.source)},
-               std::move(opened.memtable)),
-      cleaner({.options = options,
-               .source = *opened.source,
-               .state = state,
-               .versions = versions,
-               .writes = *writes,
-               .families = families,
-               .events = events,
-               .space = space,
-               .logs = logs,
-               .on_error = [](const absl::Status&) {},
-               .poke_compactions = [] {},
-               .after_task = [] {}}),
-      output({.options = options,
-              .path = opened.path,
-              .state = state,
-              .versions = versions,
-              .metrics = metrics,
-              .events = events,
-              .reserve = reserve,
-              .remover = cleaner.remover()}),
-      compactions(
-          {.options = options,
-           .source = *opened.source,
-           .state = state,
-           .versions = *opened.versions,
-           .writes = *writes,
-           .families = families,
-           .snapshots = *snapshots,
-           .metrics = metrics,
-           .events = events,
-           .reserve = reserve,
-           .space = space,
-           .cleaner = cleaner,
-           .output = output,
-           .puts_wait = [] { return false; },
-           .sealed_bytes =
-               [this]()
-                   LISSOM_DB_LOCKED { return flushes.queue().sealed_bytes(); },
-           .on_shape = [this] { hooks.on_shape(); },
-           .log_metrics = [] {},
-           .on_result =
-               [this](const absl::Status& end) { hooks.on_compaction(end); }}),
-      flushes({.options = options,
-               .path = opened.path,
-               .state = state,
-               .writes = *writes,
-               .families = families,
-               .snapshots = *snapshots,
-               .metrics = metrics,
-               .events = events,
-               .reserve = reserve,
-               .space = space,
-               .cleaner = cleaner,
-               .output = output,
-               .compactions = compactions,
-               .pin_tables = [this] { hooks.pin_tables(); },
-               .log_metrics = [] {}}),
-      sealer({.executor = *executor,
-              .state = state,
-              .writes = *writes,
-              .families = families,
-              .metrics = metrics,
-              .logs = logs,
-              .flushes = flushes,
-              .on_sealed = [] {}}),
-      family_manager(
-          {.options = options,
-           .source = *opened.source,
-           .mu = state.mu(),
-           .versions = versions,
-           .writes = *writes,
-           .families = families,
-           .new_family = NewFamily,
-           .reads_of =
-               [this](std::shared_ptr<const TableSource> source,
-                      const ColumnFamilyOptions&) {
-                 return ReadsOf(std::move(source));
-               },
-           .apply =
-               [this](const VersionEdit& edit) { return output.Apply(edit); },
-           .lead =
-               [this](absl::FunctionRef<absl::Status()> change) {
-                 const absl::Status status = hooks.before_family_change();
-                 return status.ok() ? writes->RunExclusive(change) : status;
-               },
-           .on_dropped = [] {}}) {
+                .reads = ReadsOf(opened.source, options)},
+               std::move(opened.memtable)) {
   state.SetOwner(owner_);
   family_manager.AddExisting({});
+}
+
+DbDeps DbParts::SharedDeps() {
+  return {.owner = *this,
+          .options = options,
+          .path = opened.path,
+          .lock = opened.lock,
+          .source = *opened.source,
+          .executor = *executor,
+          .versions = versions,
+          .memory = *writes->memtable()->memory(),
+          .member = *this,
+          .metrics = metrics,
+          .events = events,
+          .reserve = reserve,
+          .space = space,
+          .logs = logs,
+          .writes = *writes,
+          .snapshots = *snapshots,
+          .state = state,
+          .mu = state.mu(),
+          .families = families,
+          .locks = locks,
+          .cleaner = cleaner,
+          .output = output,
+          .compactions = compactions,
+          .flushes = flushes,
+          .sealer = sealer};
 }
 
 DbParts::~DbParts() {

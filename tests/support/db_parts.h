@@ -3,9 +3,9 @@
 // the jobs, on a file system in memory that can fail, with a manual clock and
 // an executor that runs tasks only when the test waits or says so.
 //
-// All that DbImpl would connect to a class further up is a hook, which does
-// nothing unless the test sets it. So nothing seals a memtable, stalls a write
-// or resumes after a failure by itself.
+// All that DbImpl would pass on to a class further up does nothing, unless the
+// test sets its hook. So nothing seals a memtable, stalls a write or resumes
+// after a failure by itself.
 //
 // Threads: one.
 #ifndef LISSOM_TESTS_SUPPORT_DB_PARTS_H_
@@ -21,6 +21,7 @@
 
 #include "db/control/memtable_sealer.h"
 #include "db/family/family_manager.h"
+#include "db/locks/lock_table.h"
 #include "db/open/open.h"
 #include "lissom/event_listener.h"
 #include "lissom/testing/fault_injection_file_system.h"
@@ -55,7 +56,7 @@ class EventRecorder final : public EventListener {
   std::vector<ResumedEvent> resumes;
 };
 
-struct DbParts final : RoomMaker {
+struct DbParts final : DbOwner, RoomMaker, MemtableMemory::Member {
   // Memtables have 64 KiB, and there are at most three. Level 0 is compacted
   // from two tables on, slows writes down from three, and stops them at four.
   static Options SmallOptions();
@@ -83,10 +84,6 @@ struct DbParts final : RoomMaker {
   // How many files of the database have this suffix.
   size_t CountFiles(std::string_view suffix);
 
-  absl::Status MakeRoom(bool seal, const Patience& patience) override {
-    return hooks.make_room(seal, patience);
-  }
-
   struct Hooks {
     std::function<absl::Status(bool, const Patience&)> make_room =
         [](bool, const Patience&) { return absl::OkStatus(); };
@@ -95,6 +92,7 @@ struct DbParts final : RoomMaker {
     std::function<void(const absl::Status&)> on_compaction =
         [](const absl::Status&) {};
     std::function<void()> on_shape = [] {};
+    std::function<void(SequenceNumber)> on_restart = [](SequenceNumber) {};
     std::function<void()> pin_tables = [] {};
     std::function<absl::Status()> before_family_change = [] {
       return absl::OkStatus();
@@ -112,7 +110,6 @@ struct DbParts final : RoomMaker {
   OpenedDb opened;
   const Options& options = opened.options;
   VersionSet& versions = *opened.versions;
-  MemtableMemory& memory = *opened.memtable->memory();
   MetricsRecorder metrics;
   EventQueue events;
   DiskReserve reserve;
@@ -122,16 +119,47 @@ struct DbParts final : RoomMaker {
   const std::shared_ptr<SnapshotList> snapshots;
   DbState state;
   FamilyRegistry families;
-  FileCleaner cleaner;
-  JobOutput output;
-  CompactionManager compactions;
-  FlushManager flushes;
-  MemtableSealer sealer;
-  FamilyManager family_manager;
+  LockTable locks{*executor, *clock};
+  const DbDeps deps = SharedDeps();
+  FileCleaner cleaner{deps};
+  JobOutput output{deps};
+  CompactionManager compactions{deps};
+  FlushManager flushes{deps};
+  MemtableSealer sealer{deps};
+  FamilyManager family_manager{deps};
 
  private:
   OpenedDb Open(Options given);
-  ReaderDeps ReadsOf(std::shared_ptr<const TableSource> source);
+  DbDeps SharedDeps();
+
+  absl::Status MakeRoom(bool seal, const Patience& patience) override {
+    return hooks.make_room(seal, patience);
+  }
+  void FlushSoon() override {}
+  bool PutsWait() override { return false; }
+  void OnShape() override { hooks.on_shape(); }
+  void OnSealed() override {}
+  void OnFamilyDropped() override {}
+  void OnRestart(SequenceNumber last) override { hooks.on_restart(last); }
+  void OnJobResult(const absl::Status& end) override {
+    hooks.on_compaction(end);
+  }
+  void PinTables() override { hooks.pin_tables(); }
+  void LogMetrics(bool /*closing*/) override {}
+  absl::Status SealForCheckpoint(Options* /*options*/) override {
+    return sealer.SealMemtables(sealer.ChangedKeyspaces(), /*more=*/false);
+  }
+  absl::Status LeadWithoutPins(
+      absl::FunctionRef<absl::Status()> change) override {
+    const absl::Status status = hooks.before_family_change();
+    return status.ok() ? writes->RunExclusive(change) : status;
+  }
+  absl::Status ApplyAsLeader(const VersionEdit& edit) override {
+    return output.Apply(edit);
+  }
+  std::shared_ptr<Family> NewFamily(uint32_t id, std::string name) override;
+  ReaderDeps ReadsOf(std::shared_ptr<const TableSource> source,
+                     const ColumnFamilyOptions& its) override;
 
   const std::shared_ptr<int> owner_ = std::make_shared<int>();  // Of tasks.
 };

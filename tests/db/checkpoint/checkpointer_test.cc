@@ -11,19 +11,7 @@ namespace {
 
 TEST(Checkpointer, HasTheChangesBeforeTheCallAndNoLaterOnes) {
   DbParts db;
-  Checkpointer checkpointer({.source = *db.opened.source,
-                             .lock = *db.opened.lock,
-                             .log = *db.options.info_log,
-                             .state = db.state,
-                             .versions = db.versions,
-                             .writes = *db.writes,
-                             .families = db.families,
-                             .cleaner = db.cleaner,
-                             .seal_changed = [&] {
-                               return db.sealer.SealMemtables(
-                                   db.sealer.ChangedKeyspaces(),
-                                   /*more=*/false);
-                             }});
+  Checkpointer checkpointer(db.deps);
   ASSERT_TRUE(db.Put("a", "before").ok());
   const SequenceNumber last = db.writes->last_sequence();
   // While the call waits for its flush, another memtable is filled and sealed.

@@ -20,6 +20,9 @@ class ErrorHandlerTest : public ::testing::Test {
     db_.hooks.on_latched = [this](const absl::Status& why) {
       errors_.OnLatched(why);
     };
+    db_.hooks.on_restart = [this](SequenceNumber last) {
+      restarts_.push_back(last);
+    };
     EXPECT_TRUE(db_.Put("a", "1").ok());
   }
 
@@ -34,26 +37,8 @@ class ErrorHandlerTest : public ::testing::Test {
   bool Refuses() const { return !db_.writes->latched().ok(); }
 
   DbParts db_;
-  bool job_runs_ = false;
   std::vector<SequenceNumber> restarts_;
-  ErrorHandler errors_{
-      {.path = db_.opened.path,
-       .log = *db_.options.info_log,
-       .state = db_.state,
-       .versions = db_.versions,
-       .writes = *db_.writes,
-       .families = db_.families,
-       .metrics = db_.metrics,
-       .events = db_.events,
-       .reserve = db_.reserve,
-       .logs = db_.logs,
-       .cleaner = db_.cleaner,
-       .output = db_.output,
-       .compactions = db_.compactions,
-       .flushes = db_.flushes,
-       .any_job_runs = [this] { return job_runs_; },
-       .on_restart = [this](SequenceNumber last) { restarts_.push_back(last); },
-       .pin_tables = [] {}}};
+  ErrorHandler errors_{db_.deps};
 };
 
 TEST_F(ErrorHandlerTest, ResumeContinuesInNewFiles) {
@@ -96,12 +81,15 @@ TEST_F(ErrorHandlerTest, EachFailedAttemptDoublesTheDelay) {
 }
 
 TEST_F(ErrorHandlerTest, AnAttemptCancelsRunningJobsAndComesBackLater) {
-  FailAWrite(EIO);
-  job_runs_ = true;
-  db_.Advance(absl::Seconds(1));
+  db_.hooks.pin_tables = [this] {  // The job of the flush calls it.
+    FailAWrite(EIO);
+    db_.Advance(absl::Seconds(1));
+  };
+  ASSERT_TRUE(db_.Seal().ok());
+  db_.RunTasks();
   EXPECT_TRUE(Refuses());
   EXPECT_TRUE(db_.state.stopping());
-  job_runs_ = false;
+  db_.hooks.pin_tables = [] {};
   db_.Advance(absl::Milliseconds(10));
   EXPECT_FALSE(Refuses());
   EXPECT_FALSE(db_.state.stopping());

@@ -15,7 +15,7 @@ using ::testing::ElementsAre;
 
 // The parts of a database with a WriteController, whose jobs run only while a
 // write waits for them.
-struct Controlled final : MemtableMemory::Member {
+struct Controlled {
   explicit Controlled(const Options& options = DbParts::SmallOptions())
       : db(options) {
     db.hooks.make_room = [this](bool seal, const Patience& patience) {
@@ -24,7 +24,6 @@ struct Controlled final : MemtableMemory::Member {
     db.hooks.on_shape = [this]()
                             LISSOM_DB_LOCKED { controller.UpdateStalls(); };
   }
-  void FlushSoon() override {}
 
   // Writes until a write fails, or `memtables` are sealed.
   absl::Status FillUntil(size_t memtables) {
@@ -44,21 +43,7 @@ struct Controlled final : MemtableMemory::Member {
   }
 
   DbParts db;
-  WriteController controller{{.options = db.options,
-                              .path = db.opened.path,
-                              .state = db.state,
-                              .writes = *db.writes,
-                              .families = db.families,
-                              .metrics = db.metrics,
-                              .events = db.events,
-                              .reserve = db.reserve,
-                              .space = db.space,
-                              .memory = db.memory,
-                              .member = *this,
-                              .cleaner = db.cleaner,
-                              .compactions = db.compactions,
-                              .flushes = db.flushes,
-                              .sealer = db.sealer}};
+  WriteController controller{db.deps};
 };
 
 TEST(WriteController, SealsFullMemtablesUntilThereAreTooMany) {

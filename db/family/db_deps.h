@@ -1,0 +1,117 @@
+// DbDeps has what the parts of a writable database share. Each part keeps a
+// copy of it. A part that needs another one which is not here gets that as an
+// argument of its constructor.
+//
+// A part calls those of its own folder and of lower ones directly. It reaches
+// higher ones only through DbOwner, which a test can replace.
+//
+// The members from `cleaner` on are parts themselves. They are constructed in
+// this order, so the constructor of one may use only those before it.
+#ifndef LISSOM_DB_FAMILY_DB_DEPS_H_
+#define LISSOM_DB_FAMILY_DB_DEPS_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "db/family/family_registry.h"
+#include "db/files/disk_reserve.h"
+#include "db/files/disk_space.h"
+#include "db/files/log_set.h"
+#include "db/keyspace/db_mutex.h"
+#include "db/memtable/memtable_memory.h"
+#include "db/metrics/event_queue.h"
+#include "db/metrics/metrics_recorder.h"
+#include "db/read/snapshot_list.h"
+#include "db/version/version_set.h"
+#include "db/write/write_path.h"
+#include "lissom/options.h"
+
+namespace lissom {
+
+class CompactionManager;
+class DbState;
+class FileCleaner;
+class FlushManager;
+class JobOutput;
+class LockTable;
+class MemtableSealer;
+
+// The object that owns the parts. It passes their calls on to higher ones.
+class DbOwner {
+ public:
+  // Do writes wait for space?
+  virtual bool PutsWait() LISSOM_DB_LOCKED = 0;
+  // Called at the end of CompactionManager::NoteShape.
+  virtual void OnShape() LISSOM_DB_LOCKED = 0;
+  // Called after a seal, before its flush begins.
+  virtual void OnSealed() LISSOM_DB_LOCKED = 0;
+  // Called when the tables of a family are gone.
+  virtual void OnFamilyDropped() LISSOM_DB_LOCKED = 0;
+  // Resume has written all changes up to `last` to tables, and is about to
+  // accept writes.
+  virtual void OnRestart(SequenceNumber last) LISSOM_DB_LOCKED = 0;
+
+  // The mutex is not held during the other calls.
+  //
+  // Gets the status of each compaction, before any thread that waits for it
+  // continues, and the first error of each file that could not be removed.
+  virtual void OnJobResult(const absl::Status& status) = 0;
+  // Called after each flush and each Resume, before the next flush begins.
+  // Throws no exception, like the next one.
+  virtual void PinTables() = 0;
+  // Called after each flush and compaction, and by Close.
+  virtual void LogMetrics(bool closing) = 0;
+  // The leader seals all memtables that have changes, and sets the options that
+  // a checkpoint of this moment saves.
+  virtual absl::Status SealForCheckpoint(Options* options) = 0;
+
+  // As WritePath::RunExclusive, at a moment when no checkpoint waits for its
+  // flush. Only then may a family be created or dropped, or a table ingested.
+  virtual absl::Status LeadWithoutPins(
+      absl::FunctionRef<absl::Status()> change) = 0;
+  // The leader makes an edit durable.
+  virtual absl::Status ApplyAsLeader(const VersionEdit& edit) = 0;
+  // Returns a Family of this database that has no Keyspace yet.
+  virtual std::shared_ptr<Family> NewFamily(uint32_t id, std::string name) = 0;
+  // Returns what the Reader of a family may touch.
+  virtual ReaderDeps ReadsOf(std::shared_ptr<const TableSource> source,
+                             const ColumnFamilyOptions& options) = 0;
+
+ protected:
+  ~DbOwner() = default;
+};
+
+struct DbDeps {
+  DbOwner& owner;
+  const Options& options;
+  const std::string& path;
+  std::unique_ptr<FileLock>& lock;  // Close releases it.
+  const TableSource& source;        // Of the default family.
+  Executor& executor;
+  VersionSet& versions;
+  MemtableMemory& memory;
+  MemtableMemory::Member& member;  // The database in `memory`.
+  MetricsRecorder& metrics;
+  EventQueue& events;
+  DiskReserve& reserve;
+  DiskSpace& space;
+  LogSet& logs;
+  WritePath& writes;
+  SnapshotList& snapshots;
+  DbState& state;
+  DbMutex& mu;  // That of `state`.
+  FamilyRegistry& families;
+  LockTable& locks;
+  FileCleaner& cleaner;
+  JobOutput& output;
+  CompactionManager& compactions;
+  FlushManager& flushes;
+  MemtableSealer& sealer;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_FAMILY_DB_DEPS_H_
