@@ -13,44 +13,24 @@
 #define LISSOM_DB_CHECKPOINT_CHECKPOINTER_H_
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/checkpoint/frozen_db.h"
-#include "db/family/family_registry.h"
+#include "db/family/db_deps.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
-#include "db/version/version_set.h"
-#include "db/write/write_path.h"
 #include "lissom/options.h"
 
 namespace lissom {
 
-struct CheckpointerDeps {  // Everything that it may touch.
-  const TableSource& source;
-  const FileLock& lock;  // Must exist until the database closes and idle().
-  Logger& log;
-  DbState& state;
-  VersionSet& versions;
-  WritePath& writes;
-  FamilyRegistry& families;
-  FileCleaner& cleaner;
-  // The leader calls this. It seals all memtables that have changes.
-  std::function<absl::Status()> seal_changed;
-  // The leader calls this, too. It returns the options that a copy saves.
-  std::function<Options()> options = [] { return Options(); };
-};
-
 class Checkpointer {
  public:
-  explicit Checkpointer(CheckpointerDeps deps)
-      : deps_(std::move(deps)), mu_(deps_.state.mu()) {}
+  explicit Checkpointer(const DbDeps& deps) : deps_(deps) {}
 
   // Makes a checkpoint of the families with these ids, or of all if there are
   // none. Returns its last sequence. For the errors see DB::CreateCheckpoint.
@@ -67,15 +47,8 @@ class Checkpointer {
   // moment. So this first waits for such checkpoints, while writes go on.
   absl::Status LeadWithoutPins(absl::FunctionRef<absl::Status()> change);
 
-  // Resume has written all changes up to `sequence` to tables. Requires, like
-  // the next one: the mutex is held.
-  void NoteRestart(SequenceNumber sequence);
-  // False: a checkpoint or a backup is being written. Close waits for it,
-  // because it must remove its files after an error.
-  bool idle() const {
-    mu_.AssertHeld();
-    return writing_ == 0;
-  }
+  // Resume has written all changes up to `sequence` to tables.
+  void NoteRestart(SequenceNumber sequence) LISSOM_DB_LOCKED;
 
  private:
   // The tables of a checkpoint. They exist as long as the Pin.
@@ -94,18 +67,16 @@ class Checkpointer {
       absl::FunctionRef<absl::Status(ManifestState, std::string options)> use);
   absl::StatusOr<std::shared_ptr<Pin>> FlushAndPin(Options* options);
   // If a change waits, waits until no checkpoint waits for a flush.
-  void AwaitNoPins() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void AwaitNoPins() LISSOM_DB_LOCKED;
   // Are all memtables flushed that have changes up to the sequence of `pin`?
-  bool IsFlushed(const Pin& pin) const;
+  bool IsFlushed(const Pin& pin) const LISSOM_DB_LOCKED;
   absl::Status CheckpointTables(ManifestState state, std::string options,
                                 const std::string& path);
 
-  const CheckpointerDeps deps_;
-  Mutex& mu_;
-  int writing_ ABSL_GUARDED_BY(mu_) = 0;          // How many checkpoints.
-  int changes_waiting_ ABSL_GUARDED_BY(mu_) = 0;  // In LeadWithoutPins.
+  const DbDeps deps_;
+  int changes_waiting_ ABSL_GUARDED_BY(db_mutex) = 0;  // In LeadWithoutPins.
   // Of the checkpoints that wait for a flush.
-  std::vector<std::shared_ptr<Pin>> pins_ ABSL_GUARDED_BY(mu_);
+  std::vector<std::shared_ptr<Pin>> pins_ ABSL_GUARDED_BY(db_mutex);
 };
 
 }  // namespace lissom

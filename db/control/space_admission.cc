@@ -118,13 +118,13 @@ absl::Status SpaceAdmission::AdmitCopies(
     deps_.space.MeasureFree();
     return copy([&](uint64_t written) {
       loan.NoteWritten(written);
-      MutexLock lock(mu_);
+      MutexLock lock(deps_.mu);
       written = std::min(written, left);
       left -= written;
       deps_.compactions.NoteCopied(written);
     });
   });
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   deps_.compactions.EndCopy(left);
   return status;
 }
@@ -133,12 +133,12 @@ absl::Status SpaceAdmission::AdmitCopies(
 // the disk does not show it.
 absl::Status SpaceAdmission::BeginCopies(uint64_t bytes, bool frees_space) {
   const Patience patience = IngestPatience();
-  const auto may_begin = [&] {
+  const auto may_begin = [&]() LISSOM_DB_LOCKED {
     return deps_.state.closing() || deps_.compactions.LeavesRoomForCopy(bytes);
   };
   while (true) {
     absl::Status room = WaitForTables(bytes, patience);
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     if (room.ok() && !may_begin()) {
       if (deps_.state.AwaitUntil(patience.deadline, may_begin)) continue;
       room = WithDetail(absl::ResourceExhaustedError(absl::StrCat(
@@ -182,12 +182,12 @@ absl::Status SpaceAdmission::AdmitToDisk(const DiskAllowance::Write& write,
   }
   Waiters::iterator place;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     place = waiters_.emplace(write.size(), false);
   }
   absl::Status status =
       CountAsWaiting([&] { return WaitForDisk(write, place, patience); });
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   waiters_.erase(place);
   if (!status.ok() || !write.has_put) return status;
   for (auto& [bytes, was_overtaken] : waiters_) {
@@ -202,7 +202,7 @@ absl::Status SpaceAdmission::CountAsWaiting(
   puts_waiting_.fetch_add(1, std::memory_order_relaxed);
   absl::Status status = Guarded(wait);
   if (absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status)) {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     gave_up_at_ = deps_.cleaner.deletions();
   }
   puts_waiting_.fetch_sub(1, std::memory_order_relaxed);
@@ -217,9 +217,9 @@ bool SpaceAdmission::MayFreeSpace() {
 
 bool SpaceAdmission::FlushMayFreeSpace() {
   return deps_.writes.wal_bytes() >= MemtableSealer::kMinLogBytesToFree ||
-         deps_.families.AnyKeyspace([](const Keyspace& keyspace) {
-           return !keyspace.active_is_empty();
-         });
+         deps_.families.AnyKeyspace(
+             [](const Keyspace& keyspace)
+                 LISSOM_DB_LOCKED { return !keyspace.active_is_empty(); });
 }
 
 absl::Status SpaceAdmission::WaitForSpace(uint64_t bytes,
@@ -228,8 +228,10 @@ absl::Status SpaceAdmission::WaitForSpace(uint64_t bytes,
   while (IsOverLimit(bytes)) {
     bool may_flush;
     {
-      MutexLock lock(mu_);
-      const auto over = [&] { return !IsOverLimit(bytes) || !MayFreeSpace(); };
+      MutexLock lock(deps_.mu);
+      const auto over = [&]() LISSOM_DB_LOCKED {
+        return !IsOverLimit(bytes) || !MayFreeSpace();
+      };
       if (!over()) {
         deps_.flushes.PokeWithCompactions();
         if (patience.no_slowdown) return StalledError(StallCause::kSpaceLimit);
@@ -249,7 +251,7 @@ absl::Status SpaceAdmission::WaitForSpace(uint64_t bytes,
       LISSOM_RETURN_IF_ERROR(FlushToMakeRoom(patience));
     } else if (!RetryRemovals()) {
       if (std::exchange(includes_expired, true)) break;
-      MutexLock lock(mu_);
+      MutexLock lock(deps_.mu);
       deps_.compactions.IncludeExpiredValues();
     }
   }
@@ -298,8 +300,8 @@ std::string SpaceAdmission::WhatHoldsSpace() {
   uint64_t for_snapshots = 0;
   uint64_t largest = 0;
   bool is_paused = false;
-  MutexLock lock(mu_);
-  deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
+  MutexLock lock(deps_.mu);
+  deps_.families.ForEach([&](const auto& family) LISSOM_DB_LOCKED {
     is_paused |= family->keyspace().current_options().disable_auto_compactions;
     const std::shared_ptr<const Version> version = family->keyspace().version();
     for (int n = 0; n < Version::kLevels; ++n) {
@@ -349,7 +351,7 @@ absl::Status SpaceAdmission::WaitForDisk(const DiskAllowance::Write& write,
     bool found_disk_full;
     bool gives_way;  // Small puts would take all room from a large one.
     {
-      MutexLock lock(mu_);
+      MutexLock lock(deps_.mu);
       // In both cases the write queue returns the error.
       if (deps_.state.closing() || !deps_.writes.latched().ok())
         return absl::OkStatus();
@@ -378,7 +380,7 @@ absl::Status SpaceAdmission::WaitForDisk(const DiskAllowance::Write& write,
       return FullDiskError(write, room.lacking);
     RetryRemovals();
     LISSOM_RETURN_IF_ERROR(FlushToMakeRoom(patience));
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     if (attempts == 1) deps_.compactions.IncludeExpiredValues();
     if (may_compact) deps_.compactions.NoteSpace();
   }
@@ -389,14 +391,15 @@ absl::Status SpaceAdmission::WaitForDeletion(uint64_t deletions,
   // Look again after this time: other programs may have freed space.
   constexpr absl::Duration kMaxWait = absl::Seconds(1);
   const absl::Duration start = deps_.options.clock->Monotonic();
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   deps_.flushes.PokeWithCompactions();
   if (patience.no_slowdown) return StalledError(StallCause::kSpaceLimit);
   if (start >= patience.deadline)
     return StallTimeoutError(StallCause::kSpaceLimit);
-  deps_.state.AwaitUntil(std::min(patience.deadline, start + kMaxWait), [&] {
-    return deps_.cleaner.deletions() != deletions || !MayFreeSpace();
-  });
+  deps_.state.AwaitUntil(
+      std::min(patience.deadline, start + kMaxWait), [&]() LISSOM_DB_LOCKED {
+        return deps_.cleaner.deletions() != deletions || !MayFreeSpace();
+      });
   deps_.metrics.AddStall(StallCause::kSpaceLimit,
                          deps_.options.clock->Monotonic() - start);
   return absl::OkStatus();
@@ -406,9 +409,9 @@ absl::Status SpaceAdmission::WaitForLevel0(const WriteBatch& batch,
                                            const Patience& patience) {
   FamilySet::Families full;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     deps_.compactions.VisitStrained(
-        Strain::kStopsWrites, [&full](const std::shared_ptr<Family>& family) {
+        Strain::kStopsWrites, [&full](const auto& family) LISSOM_DB_LOCKED {
           const Keyspace& keyspace = family->keyspace();
           if (keyspace.Level0IsFull(*keyspace.version())) {
             full.push_back(family);
@@ -429,16 +432,16 @@ absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
                                            const Patience& patience) {
   // A put waits only if the next attempt is due within this time.
   constexpr absl::Duration kMaxWait = absl::Seconds(2);
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   const CompactionScheduler& compactions = keyspace.compactions();
   const uint64_t failures = compactions.failures();
   const auto has_failed = [&] { return compactions.failures() != failures; };
-  const auto over = [&] {
+  const auto over = [&]() LISSOM_DB_LOCKED {
     return deps_.state.closing() || !deps_.writes.latched().ok() ||
            compactions.error().ok() ||
            !keyspace.Level0IsFull(*keyspace.version());
   };
-  const auto is_compacting = [&] {
+  const auto is_compacting = [&]() LISSOM_DB_LOCKED {
     return deps_.compactions.Compacting(keyspace, deps_.compactions.Moment());
   };
   while (!over()) {
@@ -461,9 +464,10 @@ absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
       return StallTimeoutError(StallCause::kLevel0Files);
     }
     deps_.compactions.job().Poke();  // Without timers nothing else starts it.
-    deps_.state.AwaitUntil(std::min(patience.deadline, until), [&] {
-      return over() || has_failed() || (compacting && !is_compacting());
-    });
+    deps_.state.AwaitUntil(
+        std::min(patience.deadline, until), [&]() LISSOM_DB_LOCKED {
+          return over() || has_failed() || (compacting && !is_compacting());
+        });
     deps_.metrics.AddStall(StallCause::kLevel0Files,
                            deps_.options.clock->Monotonic() - now);
   }
@@ -476,7 +480,7 @@ absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
 // flush. Returns an error if the put cannot wait until it is the leader.
 absl::Status SpaceAdmission::FlushToMakeRoom(const Patience& patience) {
   const auto flushing = [this] {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     return deps_.state.closing() || !deps_.flushes.queue().empty();
   };
   if (flushing()) return absl::OkStatus();
@@ -503,7 +507,7 @@ bool SpaceAdmission::RetryRemovals() {
   const uint64_t before = deps_.cleaner.remover().unremoved_bytes();
   if (before == 0) {
     // Another thread may have removed them, and not counted the space yet.
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     deps_.cleaner.CountSpace();
     return false;
   }

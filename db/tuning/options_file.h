@@ -4,7 +4,7 @@
 //
 //   OPTIONS.tmp: written, synced --> renamed to OPTIONS
 //
-// After a power cut the file is complete. Without `syncs_directory` it may be
+// After a power cut the file is complete. Without `use_saved_options` it may be
 // an older one.
 //
 // The file has a section for each column family. If every change wrote it,
@@ -24,37 +24,24 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "db/family/family_registry.h"
+#include "db/family/db_deps.h"
 #include "db/jobs/db_state.h"
 #include "lissom/file_system.h"
-#include "lissom/logger.h"
 #include "lissom/options.h"
-#include "util/mutex.h"
 
 namespace lissom {
 
-struct OptionsFileDeps {  // Everything that it may touch.
-  FileSystem& files;
-  const std::string& path;
-  Logger& log;
-  DbState& state;
-  const FamilyRegistry& families;
-  // Returns the options to save. Called without the mutex.
-  std::function<Options()> options;
-  bool syncs_directory = false;
-};
-
 class OptionsFile {
  public:
-  explicit OptionsFile(OptionsFileDeps deps)
-      : deps_(std::move(deps)), mu_(deps_.state.mu()) {}
+  // `options` returns those to save. It is called without the mutex.
+  OptionsFile(const DbDeps& deps, std::function<Options()> options)
+      : deps_(deps),
+        files_(*deps.options.file_system),
+        options_(std::move(options)) {}
 
-  // Call SaveSoon afterwards. Requires: the database's mutex is held. The other
-  // functions require that it is not.
-  void NoteChange() {
-    mu_.AssertHeld();
-    ++unsaved_;
-  }
+  // Call SaveSoon afterwards. The other functions require that the database's
+  // mutex is not held.
+  void NoteChange() LISSOM_DB_LOCKED { ++unsaved_; }
   void SaveSoon() { Save(When::kSoon); }
   // OK: the file has the options of a moment during this call.
   absl::Status SaveNow();
@@ -68,19 +55,20 @@ class OptionsFile {
   enum class When : uint8_t { kSoon, kNow, kAtClose };
 
   void Save(When when);
-  void AwaitIdle() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void AwaitIdle() LISSOM_DB_LOCKED;
   // Requires: this thread has set is_saving_.
   absl::Status FinishSave();
   void SetTimer();
   absl::Status Write(const std::string& text);
   bool FileHas(const std::string& text);
 
-  const OptionsFileDeps deps_;
-  Mutex& mu_;
-  size_t unsaved_ ABSL_GUARDED_BY(mu_) = 0;       // Changes.
-  bool has_failed_ ABSL_GUARDED_BY(mu_) = false;  // The last attempt.
-  bool is_saving_ ABSL_GUARDED_BY(mu_) = false;
-  bool has_timer_ ABSL_GUARDED_BY(mu_) = false;
+  const DbDeps deps_;
+  FileSystem& files_;
+  const std::function<Options()> options_;
+  size_t unsaved_ ABSL_GUARDED_BY(db_mutex) = 0;       // Changes.
+  bool has_failed_ ABSL_GUARDED_BY(db_mutex) = false;  // The last attempt.
+  bool is_saving_ ABSL_GUARDED_BY(db_mutex) = false;
+  bool has_timer_ ABSL_GUARDED_BY(db_mutex) = false;
 };
 
 }  // namespace lissom

@@ -18,37 +18,23 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "db/family/db_deps.h"
 #include "db/family/family_manager.h"
-#include "db/family/family_registry.h"
-#include "db/files/disk_space.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
 #include "db/tuning/given_options.h"
 #include "db/tuning/options_file.h"
-#include "db/write/write_path.h"
 #include "lissom/db.h"
 
 namespace lissom {
-
-struct TunerDeps {  // Everything that it may touch.
-  Options& given;   // As the user has passed them. The constructor takes them.
-  const Options& options;
-  const std::string& path;
-  DbState& state;
-  WritePath& writes;
-  FamilyRegistry& families;
-  DiskSpace& space;
-  CompactionManager& compactions;
-  FamilyManager& family_manager;
-  FileCleaner& cleaner;
-};
 
 class Tuner {
  public:
   using Changes = std::map<std::string, std::string>;
 
-  explicit Tuner(const TunerDeps& deps);
+  // `given`: the options as the user has passed them.
+  Tuner(const DbDeps& deps, FamilyManager& family_manager, Options given);
 
   // As in lissom/db.h.
   absl::Status SetOptions(const Family& family, const Changes& changes);
@@ -71,30 +57,29 @@ class Tuner {
 
  private:
   // Sets the current values of the DBOptions that can change.
-  void ReadLimits(DBOptions& options) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void ReadLimits(DBOptions& options) const LISSOM_DB_LOCKED;
   // Returns the current options of the family with the changes, if it may have
   // them.
-  absl::StatusOr<Options> Changed(const Family& family,
-                                  const Changes& changes) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  absl::StatusOr<Options> Changed(
+      const Family& family, const Changes& changes) const LISSOM_DB_LOCKED;
   // Throws no exception.
-  void Apply(const Family& family, Options options)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Apply(const Family& family, Options options) LISSOM_DB_LOCKED;
   // Adds the family to announced_. False: the file can wait, because a family
   // that it does not name would give the same results.
   absl::StatusOr<bool> Announce(const std::string& name,
                                 ColumnFamilyOptions sized);
 
-  const TunerDeps deps_;
-  Mutex& mu_;
+  const DbDeps deps_;
+  FamilyManager& family_manager_;
   const GivenOptions given_;
   OptionsFile file_;
   // The families that CreateFamily is creating.
-  std::map<std::string, ColumnFamilyOptions> announced_ ABSL_GUARDED_BY(mu_);
+  std::map<std::string, ColumnFamilyOptions> announced_
+      ABSL_GUARDED_BY(db_mutex);
   // May the file have a family that gives other results than the default one?
   // It may have been dropped, and a new one of its name must not get its
   // options.
-  bool has_saved_special_ ABSL_GUARDED_BY(mu_) = false;
+  bool has_saved_special_ ABSL_GUARDED_BY(db_mutex) = false;
 };
 
 }  // namespace lissom
