@@ -112,8 +112,9 @@ inline uint32_t CountInBatch(std::string_view bytes) {
 }
 
 // Is the batch one put that NextSmallPut reads, and nothing else? Most are.
-inline bool IsOneSmallPut(std::string_view bytes, std::string_view* key,
-                          std::string_view* value) {
+[[gnu::always_inline]] inline bool IsOneSmallPut(std::string_view bytes,
+                                                 std::string_view* key,
+                                                 std::string_view* value) {
   if (bytes.size() < kBatchHeaderBytes || bytes[0] != kBatchVersion ||
       CountInBatch(bytes) != 1) {
     return false;

@@ -6,6 +6,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "db/batch/batch_format.h"
@@ -28,11 +29,6 @@ void NameOperatorsOf(std::span<const uint32_t> merged, WriteRequest& request) {
   request.merged = merged;
   request.features &= ~kNewMergeOperator;
   if (!merged.empty()) request.features |= kNewMergeOperator;
-}
-
-// Is this the answer of WritePath::Write to a request that is out of date?
-bool MustPrepareAgain(const absl::Status& status) {
-  return absl::IsAborted(status) && status.message().empty();
 }
 
 }  // namespace
@@ -71,17 +67,17 @@ Submitter::Submitter(const SubmitterDeps& deps)
   }
   MetricsRecorder::Local metrics = deps_.metrics.local();
   const LatencyTimer timer(deps_.metrics, Operation::kWrite);
-  absl::Status status = (request.features & kColumnFamilies) == 0
-                            ? deps_.writes.Write(request)
-                            : Enqueue(batch, request, terms);
-  if (!status.ok()) [[unlikely]] {
-    if (MustPrepareAgain(status)) status = Enqueue(batch, request, terms);
-    if (!status.ok()) return status;
+  WriteOutcome outcome = (request.features & kColumnFamilies) == 0
+                             ? deps_.writes.Write(request)
+                             : WriteOutcome{Enqueue(batch, request, terms)};
+  if (!outcome.status.ok()) [[unlikely]] {
+    if (outcome.must_prepare_again) outcome = {Enqueue(batch, request, terms)};
+    if (!outcome.status.ok()) return std::move(outcome.status);
   }
   metrics.Add(Counter::kBatchesWritten);
   metrics.Add(Counter::kKeysWritten, request.count);
   metrics.Add(Counter::kBytesWritten, request.bytes());
-  return status;
+  return std::move(outcome.status);
 }
 
 absl::Status Submitter::Write(const WriteOptions& options,
@@ -224,7 +220,7 @@ absl::Status Submitter::PutLarge(const WriteOptions& options,
   std::optional<LockTable::Pass> pass;
   while (true) {
     if ((request.features & kColumnFamilies) != 0) {
-      request.drops = deps_.writes.drops();  // First: see WritePath::NoteDrop.
+      request.drops = deps_.writes.drops();  // First: see WriteQueue::drops.
       merged.clear();
       LISSOM_RETURN_IF_ERROR(checker_.CheckFamilies(batch, &merged));
       NameOperatorsOf(merged, request);
@@ -235,10 +231,10 @@ absl::Status Submitter::PutLarge(const WriteOptions& options,
       request.honours_locks = true;
       LISSOM_SYNC_POINT("Submitter:Passed");
     }
-    absl::Status status = deps_.writes.Write(request);
+    WriteOutcome outcome = deps_.writes.Write(request);
     // A family was dropped meanwhile, perhaps one of the batch; or a
     // transaction has taken the first lock.
-    if (status.ok() || !MustPrepareAgain(status)) return status;
+    if (!outcome.must_prepare_again) return std::move(outcome.status);
   }
 }
 

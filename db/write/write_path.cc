@@ -1,10 +1,11 @@
 #include "db/write/write_path.h"
 
 #include <algorithm>
-#include <new>
 #include <string>
+#include <string_view>
 #include <utility>
 
+#include "absl/base/attributes.h"
 #include "db/batch/batch_format.h"
 #include "db/write/queued_writer.h"
 #include "util/check.h"
@@ -17,29 +18,40 @@
 namespace lissom {
 namespace {
 
-// A group has at most kMaxGroupBytes, so that one write does not take long. If
-// the leader's own batch has at most kSmallBatchBytes, the other batches have
-// at most kSmallBatchBytes together, so that the leader does not wait for
-// megabytes of others.
-constexpr size_t kMaxGroupBytes = size_t{1} << 20;
-constexpr size_t kSmallBatchBytes = size_t{128} << 10;
-
-// A batch may fill a memtable to one and a half times `write_buffer_size`. A
-// larger batch gets a memtable of its own.
-size_t MostFilled(size_t write_buffer_size) {
-  return write_buffer_size > SIZE_MAX / 2
-             ? SIZE_MAX
-             : write_buffer_size + write_buffer_size / 2;
-}
-
 // When the logs reach max_wal_bytes, the memtable is sealed early, but only if
 // the current log has at least 1/8 of max_wal_bytes. Ending a smaller log would
 // release almost nothing.
 constexpr uint64_t kLeastLogShare = 8;
 
-// The same as CopyForThread, which most statuses do not need.
-absl::Status CopyError(const absl::Status& status) {
-  return status.ok() ? absl::OkStatus() : CopyForThread(status);
+// From this size on, the leader wakes up the other writers of its group, so
+// that they insert their batches themselves. It would need about 100
+// microseconds to insert so much, and a thread wakes up in 5 to 50.
+constexpr size_t kMuchToInsert = size_t{32} << 10;
+
+// Can the batch be inserted while other threads insert?
+bool IsShareable(const WriteRequest& request) {
+  return request.drops == 0 && request.large_value.empty() &&
+         (request.features & kRangeDeletes) == 0;
+}
+
+// Which writers of a group insert their own batches.
+enum class Sharing { kNone, kWithAwake, kWithAll };
+
+// Decides how the group is inserted. The writers that are awake can help with
+// little cost. After a sync they sleep, and for a few entries it is faster to
+// let them sleep.
+Sharing SharingOf(const QueuedWriter& first, const QueuedWriter& last) {
+  if (&first == &last || SpinTries() == 0) return Sharing::kNone;
+  bool synced = false;
+  size_t bytes = 0;
+  for (const QueuedWriter* writer = &first;; writer = writer->next) {
+    if (!IsShareable(writer->request)) return Sharing::kNone;
+    synced = synced || writer->request.sync;
+    if (writer != &first) bytes += writer->request.bytes();
+    if (writer == &last) break;
+  }
+  if (bytes >= kMuchToInsert) return Sharing::kWithAll;
+  return synced ? Sharing::kNone : Sharing::kWithAwake;
 }
 
 }  // namespace
@@ -48,291 +60,207 @@ WritePath::WritePath(WritePathDeps deps, Ref<Memtable> memtable,
                      std::unique_ptr<LogWriter> log,
                      SequenceNumber last_sequence)
     : deps_(std::move(deps)),
-      stand_in_(std::make_unique<Writer>(no_request_)),
-      log_number_(log->header().number),
-      write_buffer_size_(deps_.write_buffer_size),
-      most_filled_(MostFilled(write_buffer_size_)),
-      unnamed_features_(~deps_.features | kHasCheck),
-      memtable_(std::move(memtable)),
+      queue_({.executor = deps_.executor,
+              .clock = deps_.clock,
+              .metrics = deps_.metrics,
+              .committer = *this,
+              .throttle = throttle_,
+              .unnamed_features = unnamed_features_},
+             log->header().number),
+      memtables_({.on_growth = deps_.on_growth,
+                  .begin_memtable = deps_.begin_memtable,
+                  .on_family_growth = deps_.on_family_growth,
+                  .need_room = need_room_},
+                 std::move(memtable), deps_.write_buffer_size),
       logs_({.executor = deps_.executor,
              .lock = deps_.lock,
              .metrics = deps_.metrics},
             std::move(log)),
+      unnamed_features_(~deps_.features | kHasCheck),
       last_sequence_(last_sequence),
       max_wal_bytes_(deps_.max_wal_bytes),
       visible_(last_sequence) {}
 
 WritePath::~WritePath() = default;
 
-absl::Status WritePath::WriteInQueue(const WriteRequest& request) {
-  Writer writer(request);
-  MutexLock lock(mu_);
-  if (is_restricted_) {
-    if (!hold_.families.empty()) LISSOM_RETURN_IF_ERROR(AwaitHold(writer));
-    if (requires_locks() && !request.honours_locks) {
-      return absl::AbortedError("");
+[[gnu::always_inline]] inline bool WritePath::MustWait(
+    const WriteRequest& request) const {
+  return memtables_.MayNeedRoom(request) ||
+         need_room_.load(std::memory_order_relaxed) ||
+         last_memtable_.load(std::memory_order_relaxed) || throttle_.active() ||
+         (logs_over_limit() && logs_are_full()) ||
+         (request.features & unnamed_features_) != 0;
+}
+
+template <typename Append, typename Insert>
+[[gnu::always_inline]] inline absl::Status WritePath::Commit(Append append,
+                                                             Insert insert) {
+  const SequenceNumber before = last_sequence_;
+  bool is_logged = false;
+  // Not Guarded: g++ does not inline it here, which costs 20 instructions.
+  absl::Status status = [&]() ABSL_ATTRIBUTE_ALWAYS_INLINE -> absl::Status {
+    try {
+      LISSOM_RETURN_IF_ERROR(append());
+      is_logged = true;
+      LISSOM_SYNC_POINT("WritePath:Logged");
+      return insert(before);
+    } catch (...) {
+      return StatusOfException();
     }
+  }();
+  if (status.ok()) [[likely]] {
+    visible_.store(last_sequence_, std::memory_order_release);
+    return status;
   }
-  if (IsOutOfDate(request)) return absl::AbortedError("");
-  if (!Join(writer)) return writer.status;
-  // A large write would wait for others that cannot join.
-  const bool gathers = request.sync && request.bytes() <= kSmallBatchBytes &&
-                       !request.patience.no_slowdown &&
-                       request.patience.deadline == absl::InfiniteDuration();
-  if (gathers) gathering_.Await(mu_);
-  absl::Status status = CopyError(refusal_);
-  if (status.ok() && MustWait(request)) {
-    writer.stay.Begin(this);
-    {
-      MutexUnlock unlock(mu_);
-      status = Guarded([&] { return Admit(request); });
-    }
-    stalled_.reset();
-    if (status.ok()) status = CopyError(refusal_);
-  }
-  Writer* last = &writer;
-  if (status.ok()) {
-    last = &GatherGroup(writer);
-    MutexUnlock unlock(mu_);
-    status = CommitGroup(writer, *last);
-  }
-  if (gathers && status.ok()) gathering_.NoteGroup(writer.CountUpTo(*last));
-  Leave(*last, status);
+  if (is_logged) half_inserted_.store(true, std::memory_order_relaxed);
+  // The group, or a part of it, may be in the log. Only recovery can find out,
+  // so no later write may follow it in this log.
+  Latch(status);
   return status;
 }
 
-absl::Status WritePath::RunExclusive(absl::FunctionRef<absl::Status()> action,
-                                     const Patience& patience) {
-  WriteRequest request;
-  request.patience = patience;
-  Writer writer(request, /*is_exclusive=*/true);
-  MutexLock lock(mu_);
-  // An exclusive writer never joins a group. So it becomes the leader, unless
-  // its patience ends before that.
-  if (!Join(writer)) return writer.status;
-  return LeadExclusive(writer, action);
+// Call this before anything is added to the log, because the log must write
+// everything that was added.
+inline absl::Status WritePath::BeginAppend(uint64_t count, size_t bytes) {
+  // Sequences have far fewer than 64 bits, so the sum cannot overflow.
+  if (last_sequence_ + count > kMaxSequence) [[unlikely]] {
+    return absl::InternalError("sequence numbers are used up");
+  }
+  if (throttle_.active()) [[unlikely]] {
+    throttle_.Charge(bytes);
+  }
+  return absl::OkStatus();
+}
+
+inline void WritePath::AddToLog(const WriteRequest& request) {
+  if (request.disable_wal) {
+    logs_.Skip(request.count);
+    // Of other batches, only the insert knows which families they change.
+    if (request.drops == 0) memtables_.NoteUnlogged();
+  } else {
+    logs_.Add(last_sequence_ + 1, request.batch, request.large_value);
+  }
+  last_sequence_ += request.count;
+}
+
+[[gnu::always_inline]] inline absl::Status WritePath::InsertRequest(
+    const WriteRequest& request, SequenceNumber first) {
+  std::string_view key;
+  std::string_view value;
+  if (request.drops != 0 || !request.large_value.empty() ||
+      !IsOneSmallPut(request.batch, &key, &value)) [[unlikely]] {
+    return memtables_.Insert(request, first);
+  }
+  memtable()->Add(first, EntryKind::kPut, key, value);
+  return absl::OkStatus();
+}
+
+// Requires: this thread has taken the gate.
+[[gnu::always_inline]] inline absl::Status WritePath::CommitAlone(
+    const WriteRequest& request) {
+  absl::Status status = Commit(
+      [&]() -> absl::Status {
+        LISSOM_RETURN_IF_ERROR(BeginAppend(request.count, request.bytes()));
+        AddToLog(request);
+        return logs_.Write();
+      },
+      [&](SequenceNumber before) {
+        return InsertRequest(request, before + 1);
+      });
+  queue_.ReleaseGate();
+  return status;
+}
+
+WriteOutcome WritePath::Write(const WriteRequest& request) {
+  if (!queue_.TryTakeGate(request)) return queue_.Write(request);
+  LISSOM_SYNC_POINT("WritePath:Joined");
+  // A drop that is noted after this check waits for this write.
+  if (queue_.IsOutOfDate(request) || MustWait(request)) [[unlikely]] {
+    queue_.ReleaseGate();
+    return queue_.Write(request);
+  }
+  return {CommitAlone(request)};
+}
+
+[[gnu::always_inline]] inline absl::Status WritePath::AppendGroup(
+    Writer& first, Writer& last) {
+  bool sync = false;
+  uint64_t count = 0;
+  size_t bytes = 0;
+  for (Writer* writer = &first;; writer = writer->next) {
+    count += writer->request.count;
+    bytes += writer->request.bytes();
+    sync = sync || writer->request.sync;
+    if (writer == &last) break;
+  }
+  LISSOM_RETURN_IF_ERROR(BeginAppend(count, bytes));
+  for (Writer* writer = &first;; writer = writer->next) {
+    AddToLog(writer->request);
+    if (writer == &last) break;
+  }
+  LISSOM_RETURN_IF_ERROR(logs_.Write());
+  if (!sync) return absl::OkStatus();
+  first.stay.Begin(&queue_);  // It may wait for a flush that syncs a log.
+  return SyncLogs();
+}
+
+[[gnu::always_inline]] inline absl::Status WritePath::InsertGroup(
+    Writer& first, Writer& last, SequenceNumber sequence) {
+  const Sharing sharing = SharingOf(first, last);
+  if (sharing != Sharing::kNone) {
+    return InsertTogether(first, last, sequence, sharing == Sharing::kWithAll);
+  }
+  for (Writer* writer = &first;; writer = writer->next) {
+    LISSOM_RETURN_IF_ERROR(InsertRequest(writer->request, sequence + 1));
+    sequence += writer->request.count;
+    if (writer == &last) break;
+  }
+  LISSOM_DCHECK(sequence == last_sequence_);
+  return absl::OkStatus();
+}
+
+absl::Status WritePath::CommitGroup(Writer& first, Writer& last) {
+  return Commit(
+      [&] { return AppendGroup(first, last); },
+      [&](SequenceNumber before) { return InsertGroup(first, last, before); });
+}
+
+// Offers each batch to its writer, and inserts those that no writer has begun
+// to insert. Returns when all of them are finished, because only then the group
+// may become visible, or fail.
+absl::Status WritePath::InsertTogether(Writer& first, Writer& last,
+                                       SequenceNumber sequence, bool wakes) {
+  const SequenceNumber before = sequence;
+  for (Writer* writer = &first;; writer = writer->next) {
+    const WriteRequest& request = writer->request;
+    writer->insert.Offer(request.batch, sequence + 1, *memtable());
+    sequence += request.count;
+    if (writer == &last) break;
+  }
+  LISSOM_DCHECK(sequence == last_sequence_);
+  queue_.RunInserts(first, last, wakes);
+  for (Writer* writer = &first;; writer = writer->next) {
+    const absl::Status& status = writer->insert.status();
+    if (!status.ok()) return CopyForThread(status);
+    if (writer == &last) break;
+  }
+  if (sequence > before) memtable()->NoteInserted(sequence - before, sequence);
+  return absl::OkStatus();
 }
 
 bool WritePath::TryRunExclusive(absl::FunctionRef<absl::Status()> action) {
-  WriteRequest request;
-  Writer writer(request, /*is_exclusive=*/true);
-  MutexLock lock(mu_);
-  CloseGate();
-  if (front_ != nullptr) {
+  return queue_.TryRunExclusive(action, [this] {
     seal_wanted_.store(true, std::memory_order_relaxed);
-    // Release, pairs with the acquire in Admit, which does not hold mu_. A
-    // leader that took only the second flag would not come back for the first.
+    // Release, pairs with the acquire in Admit, which holds no lock. A leader
+    // that took only the second flag would not come back for the first.
     need_room_.store(true, std::memory_order_release);
-    return false;
-  }
-  Join(writer);
-  LeadExclusive(writer, action).IgnoreError();  // `action` knows its status.
-  return true;
+  });
 }
-
-bool WritePath::HasThisThread() const { return QueueStay::IsIn(this); }
-
-absl::Status WritePath::LeadExclusive(
-    Writer& writer, absl::FunctionRef<absl::Status()> action) {
-  absl::Status status;
-  if (absl::IsCancelled(refusal_)) {
-    status = CopyForThread(refusal_);
-  } else {
-    writer.stay.Begin(this);
-    MutexUnlock unlock(mu_);
-    status = Guarded(action);
-  }
-  stalled_.reset();
-  Leave(writer, status);
-  return status;
-}
-
-void WritePath::CloseGate() {
-  if (gate_.load(std::memory_order_relaxed) == Gate::kClosed ||
-      gate_.exchange(Gate::kClosed, std::memory_order_acquire) == Gate::kOpen) {
-    return;
-  }
-  LISSOM_DCHECK(front_ == nullptr);
-  stand_in_->next = nullptr;
-  front_ = back_ = stand_in_.get();
-}
-
-void WritePath::RemoveStandIn() {
-  MutexLock lock(mu_);
-  LISSOM_DCHECK(front_ == stand_in_.get());
-  Leave(*stand_in_, absl::OkStatus());
-}
-
-bool WritePath::Join(Writer& writer) {
-  CloseGate();
-  if (back_ == nullptr) {
-    front_ = &writer;
-  } else {
-    back_->next = &writer;
-  }
-  back_ = &writer;
-  gathering_.NoteJoin();
-  LISSOM_SYNC_POINT("WritePath:Joined");
-  if (front_ == &writer) return true;
-  writer.stay.Begin(this);
-  if (writer.request.patience.no_slowdown && throttle_.active()) {
-    cv_.SignalAll();  // For PayThrottle.
-  }
-  // A sync takes long, and so does a leader that waits for room.
-  if (!writer.request.sync && !stalled_.has_value()) Watch(writer);
-  while (!writer.done && front_ != &writer) {
-    AwaitCall(writer);
-    if (writer.must_insert) {
-      writer.must_insert = false;
-      Watch(writer);
-    } else if (!writer.done && front_ != &writer) {
-      GiveUp(writer);
-      return false;
-    }
-  }
-  return !writer.done;
-}
-
-// The writer leaves the queue because its patience has ended.
-void WritePath::GiveUp(Writer& writer) {
-  const bool will_not_wait = WillNotWait(writer);
-  Unlink(writer);  // First, because creating a status may throw.
-  if (will_not_wait) {
-    writer.status = StalledError(*stalled_);
-  } else if (stalled_.has_value()) {
-    writer.status = StallTimeoutError(*stalled_);
-  } else {
-    writer.status = absl::DeadlineExceededError(
-        "the write's timeout passed while others were written");
-  }
-}
-
-// Most commits take about a microsecond, which is less than a thread needs to
-// wake up. So the writer does not sleep at once. While it watches for its turn,
-// it can also insert its own batch.
-void WritePath::Watch(Writer& writer) {
-  MutexUnlock unlock(mu_);
-  const auto is_called = [&] {
-    return writer.called.load(std::memory_order_acquire);
-  };
-  while (SpinUntil([&] { return is_called() || writer.insert.is_offered(); }) &&
-         !is_called()) {
-    RunInsert(writer);
-  }
-}
-
-// Sleeps until the writer leads, is done, must insert its batch, or may not
-// wait any longer.
-void WritePath::AwaitCall(Writer& writer) {
-  const auto over = [&]() {
-    mu_.AssertHeld();
-    return writer.done || front_ == &writer || writer.must_insert ||
-           WillNotWait(writer);
-  };
-  const absl::Duration deadline = writer.request.patience.deadline;
-  if (deadline == absl::InfiniteDuration()) {
-    return Await(deps_.executor, mu_, cv_, over);
-  }
-  AwaitUntil(deps_.executor, deps_.clock, deadline, mu_, cv_, over);
-  // It must wait as long as it is in a group, however long that takes.
-  if (writer.taken) {
-    Await(deps_.executor, mu_, cv_, [&] { return over() || !writer.taken; });
-  }
-}
-
-bool WritePath::WillNotWait(const Writer& writer) const {
-  return stalled_.has_value() && writer.request.patience.no_slowdown &&
-         !writer.taken;
-}
-
-bool WritePath::IsNoSlowdownQueued() const {
-  for (const Writer* writer = front_; writer != nullptr;
-       writer = writer->next) {
-    if (writer->request.patience.no_slowdown) return true;
-  }
-  return false;
-}
-
-void WritePath::Unlink(Writer& writer) {
-  Writer* before = front_;
-  while (before->next != &writer) before = before->next;
-  before->next = writer.next;
-  if (back_ == &writer) back_ = before;
-}
-
-void WritePath::Leave(Writer& last, const absl::Status& status) {
-  bool alone = true;
-  while (true) {
-    Writer* writer = front_;
-    front_ = writer->next;
-    if (!status.ok()) writer->status = CopyForThread(status);
-    writer->done = true;
-    writer->Call();
-    LISSOM_SYNC_POINT("WritePath:Left");
-    if (writer == &last) break;
-    alone = false;
-  }
-  if (front_ == nullptr) {
-    back_ = nullptr;
-    if (refusal_.ok() && !is_restricted_) {
-      gate_.store(Gate::kOpen, std::memory_order_release);
-    }
-  } else {
-    front_->Call();
-  }
-  if (!alone || front_ != nullptr) cv_.SignalAll();
-}
-
-WritePath::Writer& WritePath::GatherGroup(Writer& leader) {
-  size_t bytes = leader.request.memtable_bytes();
-  const size_t limit =
-      bytes <= kSmallBatchBytes ? bytes + kSmallBatchBytes : kMaxGroupBytes;
-  Writer* last = &leader;
-  leader.taken = true;
-  while (last->next != nullptr && !last->next->exclusive) {
-    // A write with a new feature must lead: only Admit names it. So does one
-    // with a check, unless it can share a sync.
-    if (UsesNewFeature(last->next->request)) {
-      if (!leader.request.sync || bytes > limit) break;
-      return ExtendGroup(leader, *last, limit - bytes);
-    }
-    bytes += last->next->request.memtable_bytes();
-    if (bytes > limit) break;
-    last = last->next;
-    last->taken = true;
-  }
-  return *last;
-}
-
-// --- Room -------------------------------------------------------------------
 
 bool WritePath::logs_are_full() const {
   return logs_over_limit() &&
          logs_.current().size() >= max_wal_bytes_ / kLeastLogShare &&
-         (!memtable_->empty() || !family_memtables_.empty());
-}
-
-// Must the memtable of the default column family be sealed? If there are other
-// ones, and the logs are full, the RoomMaker chooses a family.
-bool WritePath::MustSeal(const WriteRequest& request) const {
-  const size_t filled = memtable_->memory_bytes();
-  return filled >= write_buffer_size_ ||
-         (request.memtable_bytes() > most_filled_ - filled &&
-          request.drops == 0 && !memtable_->empty()) ||
-         (family_memtables_.empty() && logs_are_full());
-}
-
-void WritePath::set_write_buffer_size(size_t bytes) {
-  if (bytes == write_buffer_size_) return;
-  write_buffer_size_ = bytes;
-  most_filled_ = MostFilled(bytes);
-  next_growth_ = 0;
-}
-
-bool WritePath::NoteGrowth() {
-  const size_t bytes = memtable_->CountMemory();
-  next_growth_ = std::min(write_buffer_size_, GrowthAfter(bytes, kLeastStep));
-  return deps_.on_growth != nullptr && deps_.on_growth(bytes);
+         (!memtable()->empty() || !family_memtables().empty());
 }
 
 void WritePath::SetLastMemtable(bool last) {
@@ -351,8 +279,8 @@ void WritePath::SetFamilyPressure(double pressure) {
 // While the first half of the last memtable is filled, writes are not slowed
 // down.
 void WritePath::UpdateThrottle() {
-  const double fill = static_cast<double>(memtable_->memory_bytes()) /
-                      static_cast<double>(write_buffer_size_);
+  const double fill = static_cast<double>(memtable()->memory_bytes()) /
+                      static_cast<double>(memtables_.write_buffer_size());
   const double families = family_pressure_.load(std::memory_order_relaxed);
   LISSOM_SYNC_POINT("WritePath:PressureRead");
   throttle_.Set(StallCause::kMemtables, std::max(2 * fill - 1, families));
@@ -367,14 +295,17 @@ void WritePath::UpdateThrottle() {
 }
 
 absl::Status WritePath::Admit(const WriteRequest& request) {
-  const bool grown = memtable_->memory_bytes() >= next_growth_ && NoteGrowth();
+  const bool grown = memtables_.ReportGrowth();
   // Acquire, pairs with the release in TryRunExclusive: seal_wanted_ is seen.
   const bool asked = need_room_.exchange(false, std::memory_order_acquire);
   const bool wanted = seal_wanted_.exchange(false, std::memory_order_relaxed);
-  const bool seal =
-      MustSeal(request) || ((grown || wanted) && !memtable_->empty());
+  // `seal` is for the default column family. If the logs are full and other
+  // families have memtables, the RoomMaker chooses a family.
+  const bool seal = memtables_.IsFullFor(request) ||
+                    (family_memtables().empty() && logs_are_full()) ||
+                    ((grown || wanted) && !memtable()->empty());
   Patience patience = request.patience;
-  if (request.memtable_bytes() > most_filled_) {
+  if (memtables_.IsLarge(request)) {
     patience.large_bytes = request.memtable_bytes();
   }
   if (asked || seal || patience.large_bytes != 0 || logs_are_full()) {
@@ -429,35 +360,12 @@ absl::Status WritePath::PayThrottle(const WriteRequest& request) {
   const bool accepts_all = cause == StallCause::kSpaceLimit;
   if (!accepts_all) NoteStall(cause);
   const absl::Duration start = deps_.clock.Monotonic();
-  const absl::Duration end = start + wait;
-  bool in_time = true;
-  {
-    MutexLock lock(mu_);
-    Pause(deps_.executor, deps_.clock, std::min(end, request.patience.deadline),
-          mu_, cv_, [this, accepts_all] {
-            mu_.AssertHeld();
-            return !refusal_.ok() || throttling_ended_ ||
-                   (accepts_all && IsNoSlowdownQueued());
-          });
-    in_time = accepts_all || end <= request.patience.deadline ||
-              !refusal_.ok() || throttling_ended_;
-  }
+  const bool in_time =
+      queue_.AwaitThrottle(start + wait, request.patience, accepts_all);
   const absl::Duration waited = deps_.clock.Monotonic() - start;
   throttle_.Paid(waited);
   if (deps_.on_stall != nullptr) deps_.on_stall(cause, waited);
   return in_time ? absl::OkStatus() : StallTimeoutError(cause);
-}
-
-void WritePath::EndThrottling() {
-  MutexLock lock(mu_);
-  throttling_ended_ = true;
-  cv_.SignalAll();
-}
-
-void WritePath::NoteStall(StallCause cause) {
-  MutexLock lock(mu_);
-  stalled_ = cause;
-  cv_.SignalAll();
 }
 
 absl::Status WritePath::Stall(StallCause cause, const Patience& patience,
@@ -466,34 +374,12 @@ absl::Status WritePath::Stall(StallCause cause, const Patience& patience,
   const absl::Duration start = deps_.clock.Monotonic();
   NoteStall(cause);
   const bool in_time = wait();
-  {
-    MutexLock lock(mu_);
-    stalled_.reset();
-  }
+  queue_.EndStall();
   if (deps_.on_stall != nullptr) {
     deps_.on_stall(cause, deps_.clock.Monotonic() - start);
   }
   return in_time ? absl::OkStatus() : StallTimeoutError(cause);
 }
-
-bool WritePath::stopped() const {
-  MutexLock lock(mu_);
-  return stalled_.has_value();
-}
-
-void WritePath::NoteDrop() {
-  MutexLock lock(mu_);
-  drops_.fetch_add(1, std::memory_order_release);
-}
-
-void WritePath::RequireLocks() {
-  MutexLock lock(mu_);
-  CloseGate();
-  is_restricted_ = true;
-  requires_locks_.store(true, std::memory_order_relaxed);
-}
-
-// --- Logs -------------------------------------------------------------------
 
 void WritePath::TakeSequence() {
   ++last_sequence_;
@@ -533,80 +419,36 @@ absl::Status WritePath::EndLog() {
                                        std::unique_ptr<LogWriter> log) {
   // First, so that SyncEndedLogs finds the old log when it sees the new number.
   logs_.SwitchTo(std::move(log));
-  {
-    MutexLock lock(mu_);
-    log_number_ = log_number();
-    cv_.SignalAll();
-  }
-  if (memtable.get() != memtable_.get()) {
-    memtable_->CountMemory();
-    memtable_ = std::move(memtable);
-    memtable_has_unlogged_ = false;
-    next_growth_ = 0;
-  }
+  queue_.NoteLog(log_number());
+  memtables_.SwitchTo(std::move(memtable));
 }
 
 [[gnu::cold]] absl::Status WritePath::SyncEndedLogs(uint64_t number) {
-  {
-    // A memtable may be flushed before the leader that has sealed it has
-    // switched to the next log.
-    MutexLock lock(mu_);
-    const auto has_ended = [this, number] {
-      mu_.AssertHeld();
-      return log_number_ >= number || !refusal_.ok();
-    };
-    if (!has_ended()) Await(deps_.executor, mu_, cv_, has_ended);
-    if (log_number_ < number) return CopyForThread(refusal_);
-  }
+  // A memtable may be flushed before the leader that has sealed it has switched
+  // to the next log.
+  LISSOM_RETURN_IF_ERROR(queue_.AwaitLog(number));
   return logs_.SyncEnded(number);
 }
 
 [[gnu::cold]] void WritePath::Restart(Ref<Memtable> memtable,
                                       std::unique_ptr<LogWriter> log) {
-  memtable_ = std::move(memtable);
-  memtable_has_unlogged_ = false;
-  next_growth_ = 0;
-  family_memtables_.clear();
-  set_family_bytes(0);
-  empty_family_bytes_ = next_family_growth_ = 0;
+  memtables_.Restart(std::move(memtable));
   // No entry has a sequence of the failed writes, so readers may see all
   // sequences up to the last one that was used.
   visible_.store(last_sequence_, std::memory_order_release);
   logs_.Restart(std::move(log));
-  MutexLock lock(mu_);
-  log_number_ = log_number();
-  if (!absl::IsCancelled(refusal_)) refusal_ = absl::OkStatus();
+  queue_.Restart(log_number());
 }
 
 [[gnu::cold]] absl::Status WritePath::CloseLogs(
     absl::FunctionRef<void(const LogWriter&)> visit) {
-  {
-    MutexLock lock(mu_);
-    if (refusal_.ok()) refusal_ = ClosedError();
-  }
+  queue_.Close();
   return logs_.Close(visit);
 }
 
 void WritePath::Latch(const absl::Status& cause) {
-  {
-    MutexLock lock(mu_);
-    if (!refusal_.ok()) return;
-    CloseGate();
-    // First set a status without a message. It needs no memory, so writes are
-    // refused even if LatchedError throws.
-    refusal_ = absl::Status(absl::StatusCode::kFailedPrecondition, "");
-    try {
-      refusal_ = LatchedError(cause);
-    } catch (const std::bad_alloc&) {
-    }
-    cv_.SignalAll();
-  }
+  if (!queue_.Refuse(cause)) return;
   if (deps_.on_latched != nullptr) Quietly([&] { deps_.on_latched(cause); });
-}
-
-absl::Status WritePath::latched() const {
-  MutexLock lock(mu_);
-  return CopyForThread(refusal_);
 }
 
 }  // namespace lissom

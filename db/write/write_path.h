@@ -1,41 +1,17 @@
 // WritePath writes batches to the WAL and to the memtables, and makes them
 // visible.
 //
-// Writers wait in a queue. The writer at the front is the leader. It forms a
-// group from its own batch and those of the writers behind it. It gives the
-// group its sequences, appends it to the log with one write and at most one
-// sync, adds it to the memtable, publishes the last sequence, and wakes the
-// other writers. So only one thread at a time uses the log, and the writers of
-// a group share the cost of a sync. They can also insert their batches into the
-// memtable at the same time (batch_insert.h).
-//
-//   queued --front--> leading --commit--> done (and all writers of its group)
+// WriteQueue chooses one leader at a time, and forms its group. WritePath is
+// what the leader does: it waits for room and for the throttle, gives the group
+// its sequences, and commits it with one write and at most one sync. WriteLogs
+// has the logs, and ActiveMemtables the memtables.
 //
 // Order of a commit: append to the log, [sync older logs, sync this log],
 // memtable, publish. A failure before publish fails the whole group and
 // latches: no later write is acknowledged, and the sequences of the group are
 // never used again (P6).
 //
-// A write without sync that finds no other writer, and has nothing to wait for,
-// skips the queue and its mutex. It leads a group of one (write_commit.cc).
-//
-// Work that must not run at the same time as a write (sealing the memtable,
-// syncing, closing, resuming) becomes the leader itself: RunExclusive.
-//
-// A writer with no_slowdown or a timeout leaves the queue by itself when it may
-// not wait any longer, unless a leader has already added it to a group. So a
-// leader that waits for background work must say so, with Stall or NoteStall.
-//
-// WriteLogs has the logs. WritePath decides when they are written and synced,
-// and latches their failures.
-//
-// The default column family always has an active memtable, and most writes
-// change only that one. Each other family has a memtable from its first change
-// on, until the memtable is sealed.
-//
-// Threads: thread-safe. mu_ protects only the queue, and is never held during
-// I/O or a commit. Some members are used only by the leader; a comment there
-// says so.
+// Threads: thread-safe, except for the functions that are for the leader.
 #ifndef LISSOM_DB_WRITE_WRITE_PATH_H_
 #define LISSOM_DB_WRITE_WRITE_PATH_H_
 
@@ -43,39 +19,26 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <span>
-#include <string>
-#include <string_view>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "db/memtable/memtable.h"
 #include "db/metrics/metrics_recorder.h"
 #include "db/version/feature.h"
 #include "db/wal/log_writer.h"
-#include "db/write/sync_gathering.h"
+#include "db/write/active_memtables.h"
 #include "db/write/write_logs.h"
+#include "db/write/write_queue.h"
+#include "db/write/write_request.h"
 #include "db/write/write_throttle.h"
 #include "lissom/clock.h"
 #include "lissom/executor.h"
 #include "lissom/file_system.h"
 #include "table/internal_key.h"
-#include "util/mutex.h"
 
 namespace lissom {
-
-// What a writer may wait for, and how long.
-struct Patience {
-  bool no_slowdown = false;
-  absl::Duration deadline = absl::InfiniteDuration();  // Clock::Monotonic().
-  // The size of a batch that is larger than a memtable should be; otherwise 0.
-  // Such a batch waits until the memtables that are being flushed leave room
-  // for it.
-  size_t large_bytes = 0;
-};
 
 // Makes room for more writes. The leader calls it without holding a lock. It
 // may wait, and may give the write path a new memtable and log (SwitchTo). An
@@ -87,21 +50,6 @@ class RoomMaker {
   // sealed. Otherwise NeedRoom was called, the batch is large, or
   // logs_are_full.
   virtual absl::Status MakeRoom(bool seal, const Patience& patience) = 0;
-};
-
-// The active memtable of another column family than the default one.
-struct FamilyMemtable {
-  uint32_t family = 0;
-  Ref<Memtable> memtable = nullptr;
-  size_t write_buffer_size = SIZE_MAX;  // The memtable is full at this size.
-  // WritePath sets the members from here on.
-  bool has_unlogged = false;      // It has changes that no log has.
-  SequenceNumber last_batch = 0;  // The first sequence of the last batch in it.
-  size_t empty_bytes = 0;         // Of its memory when it was new.
-  size_t bytes = 0;               // Of its memory after the last batch.
-  size_t next_growth = 0;  // The size at which its memory is counted again.
-
-  bool is_full() const { return bytes >= write_buffer_size; }
 };
 
 struct WritePathDeps {
@@ -149,119 +97,59 @@ struct WritePathDeps {
   std::function<void()> on_family_growth = nullptr;
 };
 
-// Not a feature of the database: the request has a check. No manifest names it,
-// so such a request leaves the path of plain writes.
-inline constexpr Features kHasCheck = Features{1} << 30;
-
-class GroupChanges;
-// Every write before the checked one is visible, or in `earlier`. If that is
-// null, the writer leads, and an error fails only its own write. Otherwise the
-// call is on the leader's thread, and after an error the write is checked again
-// behind this group.
-using WriteCheck = absl::FunctionRef<absl::Status(GroupChanges* earlier)>;
-
-// A request to write a batch. The batch must be valid and must outlive the
-// call.
-struct WriteRequest {
-  std::string_view batch;
-  // The value of a large put, in the memory of the caller. `batch` then has
-  // only what comes before the value (BatchBeforeValue).
-  std::string_view large_value = {};
-  uint32_t count = 0;     // Changes in the batch.
-  Features features = 0;  // That these changes need.
-  bool sync = false;
-  bool disable_wal = false;
-  // The writer holds the locks of its keys, or has waited for them.
-  bool honours_locks = false;
-  Patience patience = {};
-  // If the batch changes other column families than the default one: what
-  // drops() returned before it was checked that these families exist.
-  uint64_t drops = 0;
-  // With kNewMergeOperator: the column families into which the batch merges,
-  // and whose merge operators the manifest does not name yet.
-  std::span<const uint32_t> merged = {};
-  // What a memtable needs for the range deletes, besides their keys.
-  size_t range_tree_bytes = 0;
-  // With kHasCheck: the batch is written only if this returns OK.
-  const WriteCheck* check = nullptr;
-
-  size_t bytes() const { return batch.size() + large_value.size(); }
-  // An estimate of what the batch adds to the memtables.
-  size_t memtable_bytes() const { return bytes() + range_tree_bytes; }
-};
-
 // The padding keeps what writers change out of the cache lines of readers.
 // NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding)
-class WritePath {
+class WritePath final : private GroupCommitter {
  public:
   // Requires: `memtable` is empty. `log` is registered in the manifest, and its
   // header is durable. `last_sequence` is the last sequence that was used
   // before.
   WritePath(WritePathDeps deps, Ref<Memtable> memtable,
             std::unique_ptr<LogWriter> log, SequenceNumber last_sequence);
-  ~WritePath();
+  ~WritePath() override;
 
   // Applies a batch atomically. kFailedPrecondition: an earlier failure has
   // latched. kCancelled: the logs were closed. kUnavailable (no_slowdown) or
   // kDeadlineExceeded (timeout): the write would have to wait longer than it
-  // may; nothing was written. kAborted, without a message: a column family was
-  // dropped since request.drops was read, or the request must honour locks.
-  // Prepare it again.
-  absl::Status Write(const WriteRequest& request);
+  // may; nothing was written.
+  WriteOutcome Write(const WriteRequest& request);
 
-  // From now on only requests with honours_locks join the queue. A later
-  // RunExclusive comes after all others. Both are thread-safe.
-  void RequireLocks();
-  bool requires_locks() const {
-    return requires_locks_.load(std::memory_order_relaxed);
-  }
-
-  // Runs `action`, and returns its status. Meanwhile new writes that change one
-  // of `families` wait outside the queue, as in a stall. So a RunExclusive of
-  // `action` comes after the last of their changes. Calls take turns.
-  // Requires: `families` is sorted and not empty. The caller is not the leader.
-  absl::Status HoldWrites(std::span<const uint32_t> families,
-                          absl::FunctionRef<absl::Status()> action);
-
-  // Before a column family is dropped, new batches for it are refused. Then
-  // NoteDrop is called, and then the family is dropped by RunExclusive. So all
-  // batches that were checked earlier are written before. Thread-safe.
-  uint64_t drops() const { return drops_.load(std::memory_order_acquire); }
-  void NoteDrop();
-
-  // Becomes the leader and runs `action`, so no write runs at the same time.
-  // `action` may call the functions for the leader, below. Returns the status
-  // of `action`, or kCancelled if the logs were closed. If the patience ends in
-  // the queue, returns the same error as Write, and `action` does not run.
+  // These are described in WriteQueue.
   absl::Status RunExclusive(absl::FunctionRef<absl::Status()> action,
-                            const Patience& patience = {});
-  // Does the same if no writer is in the queue. Otherwise it returns false at
+                            const Patience& patience = {}) {
+    return queue_.RunExclusive(action, patience);
+  }
+  absl::Status HoldWrites(std::span<const uint32_t> families,
+                          absl::FunctionRef<absl::Status()> action) {
+    return queue_.HoldWrites(families, action);
+  }
+  bool HasThisThread() const { return queue_.HasThisThread(); }
+  bool busy() const { return queue_.busy(); }
+  void RequireLocks() { queue_.RequireLocks(); }
+  bool requires_locks() const { return queue_.requires_locks(); }
+  uint64_t drops() const { return queue_.drops(); }
+  void NoteDrop() { queue_.NoteDrop(); }
+  void NoteStall(StallCause cause) { queue_.NoteStall(cause); }
+  bool stopped() const { return queue_.stopped(); }
+  void EndThrottling() { queue_.EndThrottling(); }
+  // As RunExclusive if no writer is in the queue. Otherwise it returns false at
   // once, and the next leader seals the memtable.
   bool TryRunExclusive(absl::FunctionRef<absl::Status()> action);
-  // Is the calling thread in the queue already, as the leader or behind it?
-  // This is possible in a task of the executor, which a thread may run while it
-  // waits. Such a task must not call RunExclusive: its thread would wait for
-  // itself. Thread-safe.
-  bool HasThisThread() const;
 
   // The functions from here to CloseLogs are for the leader: for MakeRoom, or
-  // for an action of RunExclusive.
-  const Ref<Memtable>& memtable() const { return memtable_; }
-  SequenceNumber last_sequence() const { return last_sequence_; }
-  // Does the memtable hold changes that no log has?
-  bool memtable_has_unlogged() const { return memtable_has_unlogged_; }
-  // By id. All of them have changes.
+  // for an action of RunExclusive. ActiveMemtables describes the first ones.
+  const Ref<Memtable>& memtable() const { return memtables_.memtable(); }
+  bool memtable_has_unlogged() const { return memtables_.has_unlogged(); }
   const std::vector<FamilyMemtable>& family_memtables() const {
-    return family_memtables_;
+    return memtables_.families();
   }
-  // What these memtables use together, and what they used when they were new.
-  // Other threads may call the first one, too.
-  size_t family_bytes() const {
-    return family_bytes_.load(std::memory_order_relaxed);
+  size_t family_bytes() const { return memtables_.family_bytes(); }
+  size_t empty_family_bytes() const { return memtables_.empty_family_bytes(); }
+  void ForgetMemtable(uint32_t family) { memtables_.Forget(family); }
+  void set_write_buffer_size(size_t bytes) {
+    memtables_.set_write_buffer_size(bytes);
   }
-  size_t empty_family_bytes() const { return empty_family_bytes_; }
-  // The memtable of this family was sealed, or the family was dropped.
-  void ForgetMemtable(uint32_t family);
+  SequenceNumber last_sequence() const { return last_sequence_; }
   uint64_t log_number() const { return logs_.current().header().number; }
   // Do the logs have more bytes than they should?
   bool logs_over_limit() const {
@@ -271,8 +159,6 @@ class WritePath {
   bool logs_are_full() const;
   // See WritePathDeps::max_wal_bytes.
   void set_max_wal_bytes(uint64_t bytes) { max_wal_bytes_ = bytes; }
-  // See WritePathDeps::write_buffer_size.
-  void set_write_buffer_size(size_t bytes);
   // Uses up a sequence for a change that no log and no memtable has.
   void TakeSequence();
   // Takes `sequences` for an ingestion, writes its marker, and syncs the logs.
@@ -304,9 +190,6 @@ class WritePath {
   // are in durable tables, so that no older log is needed. The failed writes
   // stay failed, and their sequences are not used again.
   void Restart(Ref<Memtable> memtable, std::unique_ptr<LogWriter> log);
-  // The leader is about to wait because of `cause`. Queued writes with
-  // `no_slowdown` leave the queue.
-  void NoteStall(StallCause cause);
   // Runs `wait`, in which the leader waits for background work, as a stall:
   // queued writes with `no_slowdown` leave, and on_stall gets the time. `wait`
   // returns false if the deadline of `patience` has passed. With `no_slowdown`
@@ -320,16 +203,12 @@ class WritePath {
   // Syncs the logs below `number`, oldest first, and closes their files. They
   // have ended, so writes do not wait for this. One thread at a time may call
   // it, and not during Restart or CloseLogs.
-  absl::Status SyncEndedLogs(uint64_t number) ABSL_LOCKS_EXCLUDED(mu_);
+  absl::Status SyncEndedLogs(uint64_t number);
   // Releases the logs below `number`: they are not needed any more, because
   // their changes are in durable tables. Thread-safe.
   void ReleaseLogsBelow(uint64_t number) { logs_.ReleaseBelow(number); }
   // Closes the released logs, which may take milliseconds. Thread-safe.
-  void CloseReleasedLogs() ABSL_LOCKS_EXCLUDED(mu_) { logs_.CloseReleased(); }
-
-  // Ends all waits for the throttle, because the database is being closed.
-  // Thread-safe.
-  void EndThrottling();
+  void CloseReleasedLogs() { logs_.CloseReleased(); }
 
   // Makes the next leader call MakeRoom. Thread-safe.
   void NeedRoom() { need_room_.store(true, std::memory_order_relaxed); }
@@ -338,7 +217,7 @@ class WritePath {
   // the first cause stays. Thread-safe.
   void Latch(const absl::Status& cause);
   // Returns OK, or why writes are refused.
-  absl::Status latched() const;
+  absl::Status latched() const { return queue_.refusal(); }
 
   WriteThrottle& throttle() { return throttle_; }
   // `last`: there is no room for another memtable after the active one. Then
@@ -348,14 +227,6 @@ class WritePath {
   // the size at which writes wait for a flush (WriteThrottle::Set).
   // Thread-safe.
   void SetFamilyPressure(double pressure);
-  // Is the leader waiting for room or for the throttle?
-  bool stopped() const;
-  // Is any writer in the queue? The leader is in it, too.
-  bool busy() const {
-    MutexLock lock(mu_);
-    return front_ != nullptr ||
-           gate_.load(std::memory_order_acquire) == Gate::kTaken;
-  }
 
   // Bytes of the logs that are needed. Thread-safe.
   uint64_t wal_bytes() const { return logs_.bytes(); }
@@ -364,62 +235,17 @@ class WritePath {
   const std::atomic<SequenceNumber>& visible() const { return visible_; }
 
  private:
-  struct Writer;
+  using Writer = QueuedWriter;
 
-  absl::Status WriteInQueue(const WriteRequest& request);
-  absl::Status AwaitHold(Writer& writer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool IsOutOfDate(const WriteRequest& request) const {
-    return request.drops != 0 &&
-           request.drops != drops_.load(std::memory_order_relaxed);
-  }
-  // Makes later writes use the queue. If a write has skipped it and is still
-  // running, puts stand_in_ into the queue as the leader.
-  void CloseGate() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void ReleaseGate() ABSL_LOCKS_EXCLUDED(mu_);
-  void RemoveStandIn() ABSL_LOCKS_EXCLUDED(mu_);
-
-  // Adds `writer` to the queue and waits. Returns true when it is the leader.
-  // Returns false when it is done: its group has ended, or it has left the
-  // queue because it may not wait any longer.
-  bool Join(Writer& writer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void Watch(Writer& writer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void AwaitCall(Writer& writer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void GiveUp(Writer& writer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool WillNotWait(const Writer& writer) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool IsNoSlowdownQueued() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void Unlink(Writer& writer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Removes the writers from the front up to `last` from the queue, and gives
-  // them `status`. The next writer becomes the leader.
-  void Leave(Writer& last, const absl::Status& status)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Forms the group of `leader`, and returns the last writer in it.
-  Writer& GatherGroup(Writer& leader) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Adds writers with checks, and those among them, to the group that ends with
-  // `last`. They may have `room` bytes. Returns the new last writer, as
-  // MoveFailedBehind does.
-  Writer& ExtendGroup(Writer& leader, Writer& last, size_t room)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  static void CheckGroup(Writer& leader, Writer& end);
-  Writer& MoveFailedBehind(Writer& last, Writer& end)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  absl::Status LeadExclusive(Writer& writer,
-                             absl::FunctionRef<absl::Status()> action)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool MustSeal(const WriteRequest& request) const;
-  bool MustWait(const WriteRequest& request) const;
-  bool NoteGrowth();
-  // Waits for room and for the throttle. The leader calls it for its group.
-  absl::Status Admit(const WriteRequest& request);
+  bool MustWait(const WriteRequest& request) const override;
+  // Waits for room and for the throttle, runs the check, and names features.
+  absl::Status Admit(const WriteRequest& request) override;
   absl::Status PayThrottle(const WriteRequest& request);
-  bool UsesNewFeature(const WriteRequest& request) const {
-    return (request.features & unnamed_features_) != 0;
-  }
   absl::Status NameFeatures(const WriteRequest& request);
 
   template <typename Append, typename Insert>
   absl::Status Commit(Append append, Insert insert);
-  absl::Status CommitGroup(Writer& first, Writer& last);
+  absl::Status CommitGroup(Writer& first, Writer& last) override;
   absl::Status CommitAlone(const WriteRequest& request);
   absl::Status BeginAppend(uint64_t count, size_t bytes);
   void AddToLog(const WriteRequest& request);
@@ -427,89 +253,22 @@ class WritePath {
   absl::Status AppendGroup(Writer& first, Writer& last);
   absl::Status InsertGroup(Writer& first, Writer& last,
                            SequenceNumber sequence);
-  // Which writers of a group insert their own batches.
-  enum class Sharing { kNone, kWithAwake, kWithAll };
-  static Sharing SharingOf(const Writer& first, const Writer& last);
   absl::Status InsertTogether(Writer& first, Writer& last,
-                              SequenceNumber sequence, Sharing sharing);
-  void WakeInserters(Writer& first, Writer& last) ABSL_LOCKS_EXCLUDED(mu_);
-  void RunInsert(Writer& writer) ABSL_LOCKS_EXCLUDED(mu_);
-  void AwaitInsert(Writer& leader, Writer& writer) ABSL_LOCKS_EXCLUDED(mu_);
-  absl::Status InsertAny(const WriteRequest& request, SequenceNumber first);
-  absl::Status InsertIntoFamilies(const WriteRequest& request,
-                                  SequenceNumber first);
-  std::vector<FamilyMemtable>::iterator PlaceOf(uint32_t family);
-  FamilyMemtable* MemtableOfFamily(uint32_t family);
-  void NoteFamilyGrowth();
-  void set_family_bytes(size_t bytes) {
-    family_bytes_.store(bytes, std::memory_order_relaxed);
-  }
+                              SequenceNumber sequence, bool wakes);
   absl::Status Latching(absl::FunctionRef<absl::Status()> step);
   void UpdateThrottle();
 
   const WritePathDeps deps_;
+  WriteQueue queue_;
 
-  // Protects the queue. No other lock is taken under it, except in Await. The
-  // short wait of gathering_ reads the clock under it, and runs no tasks.
-  mutable Mutex mu_;
-  CondVar cv_;
-  // The way past the queue.
-  //
-  //   open <--Write, ReleaseGate--> taken
-  //   open, taken --CloseGate--> closed --Leave--> open
-  //
-  // It is closed while the queue has a writer, or writes are refused or
-  // restricted. It is closed and opened again only under mu_. Release when it
-  // opens, acquire when it is taken or closed: the members of the leader.
-  enum class Gate : uint8_t { kOpen, kTaken, kClosed };
-  std::atomic<Gate> gate_{Gate::kOpen};
-  const WriteRequest no_request_;
-  const std::unique_ptr<Writer> stand_in_;
-  Writer* front_ ABSL_GUARDED_BY(mu_) = nullptr;
-  Writer* back_ ABSL_GUARDED_BY(mu_) = nullptr;
-  SyncGathering gathering_ ABSL_GUARDED_BY(mu_){deps_.clock};
-  // OK, or why writes are refused: a latched error, or kCancelled after
-  // CloseLogs.
-  absl::Status refusal_ ABSL_GUARDED_BY(mu_);
-  // Set while the leader waits.
-  std::optional<StallCause> stalled_ ABSL_GUARDED_BY(mu_);
-  bool throttling_ended_ ABSL_GUARDED_BY(mu_) = false;
-  // The number of the current log, for SyncEndedLogs.
-  uint64_t log_number_ ABSL_GUARDED_BY(mu_);
-  // Begins at 1. Changes under mu_.
-  std::atomic<uint64_t> drops_{1};
-  std::atomic<bool> requires_locks_{false};  // Changes under mu_, too.
-  // Locks are required, or writes are held.
-  bool is_restricted_ ABSL_GUARDED_BY(mu_) = false;
-  struct Hold {
-    std::span<const uint32_t> families;  // Empty: no writes are held.
-    uint64_t asked = 0;                  // The calls of HoldWrites.
-    uint64_t ended = 0;
-    uint32_t writers = 0;  // Those that wait.
-    CondVar changed;
-  };
-  Hold hold_ ABSL_GUARDED_BY(mu_);
-
-  // Only the leader uses the members from here to throttle_.
-  size_t write_buffer_size_;
-  size_t most_filled_;         // Bytes up to which a batch may fill a memtable.
-  Features unnamed_features_;  // Those that the manifest does not name yet.
-  Ref<Memtable> memtable_;
-  WriteLogs logs_;  // Some of its functions are for other threads, too.
+  // Only the leader uses the members from here to throttle_, except for those
+  // of their functions that allow other threads.
+  ActiveMemtables memtables_;
+  WriteLogs logs_;
+  Features unnamed_features_;     // Those that the manifest does not name yet.
   SequenceNumber last_sequence_;  // The last one that was used.
-  bool memtable_has_unlogged_ = false;
-  std::vector<FamilyMemtable> family_memtables_;
-  size_t empty_family_bytes_ = 0;
-  size_t next_family_growth_ = 0;  // The family_bytes_ for on_family_growth.
-  // The families, without the default one, that the last batch has changed. It
-  // has room for all of family_memtables_.
-  std::vector<uint32_t> changed_families_;
   uint64_t max_wal_bytes_;
-  size_t next_growth_ = 0;  // Memtable size at which on_growth is called.
   WriteThrottle throttle_;
-
-  // Only the leader sets it. Relaxed: the exact value is not needed.
-  std::atomic<size_t> family_bytes_{0};
 
   // Release in Commit and Restart, acquire in readers. Every read loads it. So
   // it is in another cache line than the members above, which a commit changes

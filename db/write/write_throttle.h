@@ -45,7 +45,7 @@ class WriteThrottle {
   }
 
   // Are writes slowed down at all? One relaxed load.
-  bool active() const { return nanos_per_kib() != 0; }
+  bool active() const { return price_.load(std::memory_order_relaxed) != 0; }
   // Returns the cause with the highest pressure. Requires: active() was true.
   StallCause cause() const {
     return static_cast<StallCause>(price_.load(std::memory_order_relaxed) >>
@@ -69,8 +69,8 @@ class WriteThrottle {
 
   Mutex mu_;
   std::array<double, kStallCauses> pressure_ ABSL_GUARDED_BY(mu_) = {};
-  // The cause and the nanoseconds per KiB in one value. Relaxed: a write may
-  // still use the previous value.
+  // The cause and the nanoseconds per KiB in one value, or 0 if there is no
+  // delay. Relaxed: a write may still use the previous value.
   std::atomic<uint64_t> price_{0};
   // The delay that is due. Below 0 if waits took too long. Only the leader uses
   // it.

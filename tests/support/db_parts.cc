@@ -212,7 +212,7 @@ absl::Status DbParts::Put(std::string_view key, std::string_view value,
       batch.Put(FamilyAccess::HandleOf(other), key, value);
     }
   }
-  return writes->Write(
+  const WriteOutcome outcome = writes->Write(
       {.batch = batch.data(),
        .count = 1,
        .features = BatchAccess::FeaturesOf(batch),
@@ -220,6 +220,7 @@ absl::Status DbParts::Put(std::string_view key, std::string_view value,
        .patience = {.no_slowdown = write_options.no_slowdown,
                     .deadline = clock->Monotonic() + write_options.timeout},
        .drops = family == nullptr ? 0 : writes->drops()});
+  return outcome.status;
 }
 
 std::string DbParts::Get(std::string_view key, const Family* family) {

@@ -83,6 +83,7 @@ TEST_F(WriteCommitTest, NoLaterWriteIgnoresRequiredLocks) {
   Start();
   path_->RequireLocks();
   EXPECT_TRUE(absl::IsAborted(Write(Puts({"a"}))));
+  EXPECT_EQ(sent_back_.load(), 2);
 }
 
 TEST_F(WriteCommitTest, AFailedInsertLatchesAndShowsNothing) {
@@ -121,6 +122,7 @@ TEST_F(WriteCommitTest, WritesThatFailTheirChecksDoNotDivideASyncedGroup) {
     EXPECT_EQ(visible(), written);
     EXPECT_EQ(syncs(), 1u);
   }
+  EXPECT_EQ(sent_back_.load(), 0) << "a conflict is final";
 }
 
 #ifdef LISSOM_CHECKS

@@ -164,6 +164,7 @@ TEST_F(WriteFamiliesTest, ADropEndsBatchesThatWereCheckedBeforeIt) {
   const absl::Status status = Write(request);
   EXPECT_TRUE(absl::IsAborted(status)) << status;
   EXPECT_EQ(status.message(), "");
+  EXPECT_EQ(sent_back_.load(), 1);
   EXPECT_EQ(appends(), 0u);
   EXPECT_EQ(visible(), 0u);
   EXPECT_TRUE(Write(Puts({"a"})).ok()) << "the default family is not dropped";

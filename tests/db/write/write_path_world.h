@@ -156,7 +156,9 @@ class WritePathTest : public ::testing::Test, protected RoomMaker {
     return Write(RequestOf(batch, sync));
   }
   absl::Status Write(const WriteRequest& request) {
-    return path_->Write(request);
+    WriteOutcome outcome = path_->Write(request);
+    if (outcome.must_prepare_again) ++sent_back_;
+    return std::move(outcome.status);
   }
   static WriteRequest RequestOf(const WriteBatch& batch, bool sync = false) {
     return {.batch = batch.data(),
@@ -279,6 +281,7 @@ class WritePathTest : public ::testing::Test, protected RoomMaker {
       std::make_shared<HookedComparator>();
   std::function<absl::Status()> make_room_;
   int made_room_ = 0;
+  std::atomic<int> sent_back_{0};  // Writes with must_prepare_again.
   bool asked_to_seal_ = false;
   Patience last_patience_;
   uint64_t max_wal_bytes_ = 0;

@@ -1,0 +1,167 @@
+#include "db/write/active_memtables.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "db/batch/batch_format.h"
+#include "util/check.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+namespace {
+
+// A batch may fill a memtable to one and a half times `write_buffer_size`. A
+// larger batch gets a memtable of its own.
+size_t MostFilled(size_t write_buffer_size) {
+  return write_buffer_size > SIZE_MAX / 2
+             ? SIZE_MAX
+             : write_buffer_size + write_buffer_size / 2;
+}
+
+// Returns the next size to report of a memtable that has `bytes`: after an
+// eighth more, and at least `least_step`.
+size_t GrowthAfter(size_t bytes, size_t least_step) {
+  return bytes + std::max(bytes / 8, least_step);
+}
+constexpr size_t kLeastStep = size_t{32} << 10;
+// There may be many column families, each with a small memtable.
+constexpr size_t kLeastFamilyStep = size_t{4} << 10;
+
+}  // namespace
+
+ActiveMemtables::ActiveMemtables(const ActiveMemtablesDeps& deps,
+                                 Ref<Memtable> memtable,
+                                 size_t write_buffer_size)
+    : deps_(deps),
+      memtable_(std::move(memtable)),
+      write_buffer_size_(write_buffer_size),
+      most_filled_(MostFilled(write_buffer_size)) {}
+
+[[gnu::cold]] void ActiveMemtables::Restart(Ref<Memtable> memtable) {
+  memtable_ = std::move(memtable);
+  has_unlogged_ = false;
+  next_growth_ = 0;
+  families_.clear();
+  set_family_bytes(0);
+  empty_family_bytes_ = next_family_growth_ = 0;
+}
+
+[[gnu::cold]] void ActiveMemtables::SwitchTo(Ref<Memtable> memtable) {
+  if (memtable.get() == memtable_.get()) return;
+  memtable_->CountMemory();
+  memtable_ = std::move(memtable);
+  has_unlogged_ = false;
+  next_growth_ = 0;
+}
+
+void ActiveMemtables::set_write_buffer_size(size_t bytes) {
+  if (bytes == write_buffer_size_) return;
+  write_buffer_size_ = bytes;
+  most_filled_ = MostFilled(bytes);
+  next_growth_ = 0;
+}
+
+bool ActiveMemtables::NoteGrowth() {
+  const size_t bytes = memtable_->CountMemory();
+  next_growth_ = std::min(write_buffer_size_, GrowthAfter(bytes, kLeastStep));
+  return deps_.on_growth != nullptr && deps_.on_growth(bytes);
+}
+
+absl::Status ActiveMemtables::Insert(const WriteRequest& request,
+                                     SequenceNumber first) {
+  if (request.drops != 0) return InsertIntoFamilies(request, first);
+  if (request.large_value.empty()) {
+    return InsertBatch(request.batch, first, *memtable_);
+  }
+  InsertLargePut(request.batch, request.large_value, first,
+                 [this](uint32_t) { return memtable_.get(); });
+  return absl::OkStatus();
+}
+
+absl::Status ActiveMemtables::InsertIntoFamilies(const WriteRequest& request,
+                                                 SequenceNumber first) {
+  changed_families_.clear();
+  const auto memtable_of = [&](uint32_t family) -> Memtable* {
+    if (family == 0) {
+      has_unlogged_ = has_unlogged_ || request.disable_wal;
+      return memtable_.get();
+    }
+    FamilyMemtable* const to = MemtableOfFamily(family);
+    if (to == nullptr) return nullptr;
+    if (std::exchange(to->last_batch, first) != first) {
+      changed_families_.push_back(family);
+    }
+    to->has_unlogged = to->has_unlogged || request.disable_wal;
+    return to->memtable.get();
+  };
+  if (request.large_value.empty()) {
+    LISSOM_RETURN_IF_ERROR(InsertBatch(request.batch, first, memtable_of));
+  } else {
+    InsertLargePut(request.batch, request.large_value, first, memtable_of);
+  }
+  NoteFamilyGrowth();
+  return absl::OkStatus();
+}
+
+// There may be thousands of families, so this looks only at those that the
+// batch has changed.
+void ActiveMemtables::NoteFamilyGrowth() {
+  for (const uint32_t family : changed_families_) {
+    FamilyMemtable& changed = *PlaceOf(family);
+    const size_t before =
+        std::exchange(changed.bytes, changed.memtable->memory_bytes());
+    set_family_bytes(family_bytes() + changed.bytes - before);
+    if (changed.bytes >= changed.next_growth) {
+      changed.next_growth =
+          GrowthAfter(changed.memtable->CountMemory(), kLeastFamilyStep);
+    }
+    if (changed.is_full())
+      deps_.need_room.store(true, std::memory_order_relaxed);
+  }
+  if (family_bytes() < next_family_growth_) return;
+  next_family_growth_ =
+      family_bytes() + std::max(family_bytes() / 32, kLeastFamilyStep);
+  deps_.on_family_growth();
+}
+
+// Returns where the memtable of the family is, or where it would be.
+std::vector<FamilyMemtable>::iterator ActiveMemtables::PlaceOf(
+    uint32_t family) {
+  return std::lower_bound(families_.begin(), families_.end(), family,
+                          [](const FamilyMemtable& active, uint32_t wanted) {
+                            return active.family < wanted;
+                          });
+}
+
+// Null: there is no such family.
+FamilyMemtable* ActiveMemtables::MemtableOfFamily(uint32_t family) {
+  const auto found = PlaceOf(family);
+  if (found != families_.end() && found->family == family) {
+    return &*found;
+  }
+  // Reads see the new memtable at once. So nothing may throw after that.
+  const size_t count = families_.size() + 1;
+  if (count > families_.capacity()) {
+    families_.reserve(2 * count);
+  }
+  changed_families_.reserve(families_.capacity());
+  FamilyMemtable begun = deps_.begin_memtable(family);
+  LISSOM_DCHECK(begun.memtable);
+  if (!begun.memtable) return nullptr;
+  begun.empty_bytes = begun.bytes = begun.memtable->memory_bytes();
+  set_family_bytes(family_bytes() + begun.bytes);
+  empty_family_bytes_ += begun.empty_bytes;
+  return &*families_.insert(PlaceOf(family), std::move(begun));
+}
+
+void ActiveMemtables::Forget(uint32_t family) {
+  const auto found = PlaceOf(family);
+  if (found == families_.end() || found->family != family) return;
+  found->memtable->CountMemory();
+  set_family_bytes(family_bytes() - found->bytes);
+  empty_family_bytes_ -= found->empty_bytes;
+  next_family_growth_ = 0;
+  families_.erase(found);
+}
+
+}  // namespace lissom

@@ -1,0 +1,540 @@
+#include "db/write/write_queue.h"
+
+#include <algorithm>
+#include <new>
+#include <utility>
+
+#include "db/batch/batch_format.h"
+#include "db/write/group_changes.h"
+#include "db/write/queued_writer.h"
+#include "util/check.h"
+#include "util/error.h"
+#include "util/guarded.h"
+#include "util/spin.h"
+
+namespace lissom {
+namespace {
+
+// A group has at most kMaxGroupBytes, so that one write does not take long. If
+// the leader's own batch has at most kSmallBatchBytes, the other batches have
+// at most kSmallBatchBytes together, so that the leader does not wait for
+// megabytes of others.
+constexpr size_t kMaxGroupBytes = size_t{1} << 20;
+constexpr size_t kSmallBatchBytes = size_t{128} << 10;
+
+// The same as CopyForThread, which most statuses do not need.
+absl::Status CopyError(const absl::Status& status) {
+  return status.ok() ? absl::OkStatus() : CopyForThread(status);
+}
+
+WriteOutcome PrepareAgain() {
+  return {.status = absl::AbortedError(""), .must_prepare_again = true};
+}
+
+bool ChangesOneOf(std::span<const uint32_t> families,
+                  const WriteRequest& request) {
+  if (request.drops == 0) return request.count != 0 && families.front() == 0;
+  bool changes = false;
+  // Without a memtable nothing is inserted.
+  const auto note = [&](uint32_t family) -> Memtable* {
+    changes =
+        changes || std::binary_search(families.begin(), families.end(), family);
+    return nullptr;
+  };
+  if (request.large_value.empty()) {
+    return !InsertBatch(request.batch, 1, note).ok() || changes;
+  }
+  InsertLargePut(request.batch, request.large_value, 1, note);
+  return changes;
+}
+
+}  // namespace
+
+WriteQueue::WriteQueue(const WriteQueueDeps& deps, uint64_t log_number)
+    : deps_(deps),
+      stand_in_(std::make_unique<Writer>(no_request_)),
+      log_number_(log_number) {}
+
+WriteQueue::~WriteQueue() = default;
+
+WriteOutcome WriteQueue::Write(const WriteRequest& request) {
+  Writer writer(request);
+  MutexLock lock(mu_);
+  if (is_restricted_) {
+    if (!hold_.families.empty()) {
+      absl::Status status = AwaitHold(writer);
+      if (!status.ok()) return {std::move(status)};
+    }
+    if (requires_locks() && !request.honours_locks) return PrepareAgain();
+  }
+  if (IsOutOfDate(request)) return PrepareAgain();
+  if (!Join(writer)) return {writer.status};
+  // A large write would wait for others that cannot join.
+  const bool gathers = request.sync && request.bytes() <= kSmallBatchBytes &&
+                       !request.patience.no_slowdown &&
+                       request.patience.deadline == absl::InfiniteDuration();
+  if (gathers) gathering_.Await(mu_);
+  absl::Status status = CopyError(refusal_);
+  if (status.ok() && deps_.committer.MustWait(request)) {
+    writer.stay.Begin(this);
+    {
+      MutexUnlock unlock(mu_);
+      status = Guarded([&] { return deps_.committer.Admit(request); });
+    }
+    stalled_.reset();
+    if (status.ok()) status = CopyError(refusal_);
+  }
+  Writer* last = &writer;
+  if (status.ok()) {
+    last = &GatherGroup(writer);
+    MutexUnlock unlock(mu_);
+    status = deps_.committer.CommitGroup(writer, *last);
+  }
+  if (gathers && status.ok()) gathering_.NoteGroup(writer.CountUpTo(*last));
+  Leave(*last, status);
+  return {std::move(status)};
+}
+
+absl::Status WriteQueue::RunExclusive(absl::FunctionRef<absl::Status()> action,
+                                      const Patience& patience) {
+  WriteRequest request;
+  request.patience = patience;
+  Writer writer(request, /*is_exclusive=*/true);
+  MutexLock lock(mu_);
+  // An exclusive writer never joins a group. So it becomes the leader, unless
+  // its patience ends before that.
+  if (!Join(writer)) return writer.status;
+  return LeadExclusive(writer, action);
+}
+
+bool WriteQueue::TryRunExclusive(absl::FunctionRef<absl::Status()> action,
+                                 absl::FunctionRef<void()> if_busy) {
+  WriteRequest request;
+  Writer writer(request, /*is_exclusive=*/true);
+  MutexLock lock(mu_);
+  CloseGate();
+  if (front_ != nullptr) {
+    if_busy();
+    return false;
+  }
+  Join(writer);
+  LeadExclusive(writer, action).IgnoreError();  // `action` knows its status.
+  return true;
+}
+
+bool WriteQueue::HasThisThread() const { return QueueStay::IsIn(this); }
+
+absl::Status WriteQueue::LeadExclusive(
+    Writer& writer, absl::FunctionRef<absl::Status()> action) {
+  absl::Status status;
+  if (absl::IsCancelled(refusal_)) {
+    status = CopyForThread(refusal_);
+  } else {
+    writer.stay.Begin(this);
+    MutexUnlock unlock(mu_);
+    status = Guarded(action);
+  }
+  stalled_.reset();
+  Leave(writer, status);
+  return status;
+}
+
+void WriteQueue::CloseGate() {
+  if (gate_.load(std::memory_order_relaxed) == Gate::kClosed ||
+      gate_.exchange(Gate::kClosed, std::memory_order_acquire) == Gate::kOpen) {
+    return;
+  }
+  LISSOM_DCHECK(front_ == nullptr);
+  stand_in_->next = nullptr;
+  front_ = back_ = stand_in_.get();
+}
+
+void WriteQueue::RemoveStandIn() {
+  MutexLock lock(mu_);
+  LISSOM_DCHECK(front_ == stand_in_.get());
+  Leave(*stand_in_, absl::OkStatus());
+}
+
+bool WriteQueue::Join(Writer& writer) {
+  CloseGate();
+  if (back_ == nullptr) {
+    front_ = &writer;
+  } else {
+    back_->next = &writer;
+  }
+  back_ = &writer;
+  gathering_.NoteJoin();
+  LISSOM_SYNC_POINT("WritePath:Joined");
+  if (front_ == &writer) return true;
+  writer.stay.Begin(this);
+  if (writer.request.patience.no_slowdown && deps_.throttle.active()) {
+    cv_.SignalAll();  // For AwaitThrottle.
+  }
+  // A sync takes long, and so does a leader that waits for room.
+  if (!writer.request.sync && !stalled_.has_value()) Watch(writer);
+  while (!writer.done && front_ != &writer) {
+    AwaitCall(writer);
+    if (writer.must_insert) {
+      writer.must_insert = false;
+      Watch(writer);
+    } else if (!writer.done && front_ != &writer) {
+      GiveUp(writer);
+      return false;
+    }
+  }
+  return !writer.done;
+}
+
+// The writer leaves the queue because its patience has ended.
+void WriteQueue::GiveUp(Writer& writer) {
+  const bool will_not_wait = WillNotWait(writer);
+  Unlink(writer);  // First, because creating a status may throw.
+  if (will_not_wait) {
+    writer.status = StalledError(*stalled_);
+  } else if (stalled_.has_value()) {
+    writer.status = StallTimeoutError(*stalled_);
+  } else {
+    writer.status = absl::DeadlineExceededError(
+        "the write's timeout passed while others were written");
+  }
+}
+
+// Most commits take about a microsecond, which is less than a thread needs to
+// wake up. So the writer does not sleep at once. While it watches for its turn,
+// it can also insert its own batch.
+void WriteQueue::Watch(Writer& writer) {
+  MutexUnlock unlock(mu_);
+  const auto is_called = [&] {
+    return writer.called.load(std::memory_order_acquire);
+  };
+  while (SpinUntil([&] { return is_called() || writer.insert.is_offered(); }) &&
+         !is_called()) {
+    RunInsert(writer);
+  }
+}
+
+// Sleeps until the writer leads, is done, must insert its batch, or may not
+// wait any longer.
+void WriteQueue::AwaitCall(Writer& writer) {
+  const auto over = [&]() {
+    mu_.AssertHeld();
+    return writer.done || front_ == &writer || writer.must_insert ||
+           WillNotWait(writer);
+  };
+  const absl::Duration deadline = writer.request.patience.deadline;
+  if (deadline == absl::InfiniteDuration()) {
+    return Await(deps_.executor, mu_, cv_, over);
+  }
+  AwaitUntil(deps_.executor, deps_.clock, deadline, mu_, cv_, over);
+  // It must wait as long as it is in a group, however long that takes.
+  if (writer.taken) {
+    Await(deps_.executor, mu_, cv_, [&] { return over() || !writer.taken; });
+  }
+}
+
+bool WriteQueue::WillNotWait(const Writer& writer) const {
+  return stalled_.has_value() && writer.request.patience.no_slowdown &&
+         !writer.taken;
+}
+
+bool WriteQueue::IsNoSlowdownQueued() const {
+  for (const Writer* writer = front_; writer != nullptr;
+       writer = writer->next) {
+    if (writer->request.patience.no_slowdown) return true;
+  }
+  return false;
+}
+
+void WriteQueue::Unlink(Writer& writer) {
+  Writer* before = front_;
+  while (before->next != &writer) before = before->next;
+  before->next = writer.next;
+  if (back_ == &writer) back_ = before;
+}
+
+void WriteQueue::Leave(Writer& last, const absl::Status& status) {
+  bool alone = true;
+  while (true) {
+    Writer* writer = front_;
+    front_ = writer->next;
+    if (!status.ok()) writer->status = CopyForThread(status);
+    writer->done = true;
+    writer->Call();
+    LISSOM_SYNC_POINT("WritePath:Left");
+    if (writer == &last) break;
+    alone = false;
+  }
+  if (front_ == nullptr) {
+    back_ = nullptr;
+    if (refusal_.ok() && !is_restricted_) {
+      gate_.store(Gate::kOpen, std::memory_order_release);
+    }
+  } else {
+    front_->Call();
+  }
+  if (!alone || front_ != nullptr) cv_.SignalAll();
+}
+
+QueuedWriter& WriteQueue::GatherGroup(Writer& leader) {
+  size_t bytes = leader.request.memtable_bytes();
+  const size_t limit =
+      bytes <= kSmallBatchBytes ? bytes + kSmallBatchBytes : kMaxGroupBytes;
+  Writer* last = &leader;
+  leader.taken = true;
+  while (last->next != nullptr && !last->next->exclusive) {
+    // A write with a new feature must lead: only Admit names it. So does one
+    // with a check, unless it can share a sync.
+    if ((last->next->request.features & deps_.unnamed_features) != 0) {
+      if (!leader.request.sync || bytes > limit) break;
+      return ExtendGroup(leader, *last, limit - bytes);
+    }
+    bytes += last->next->request.memtable_bytes();
+    if (bytes > limit) break;
+    last = last->next;
+    last->taken = true;
+  }
+  return *last;
+}
+
+[[gnu::cold]] QueuedWriter& WriteQueue::ExtendGroup(Writer& leader,
+                                                    Writer& last, size_t room) {
+  Writer* end = &last;
+  for (; end->next != nullptr && !end->next->exclusive; end = end->next) {
+    const WriteRequest& request = end->next->request;
+    if ((request.features & deps_.unnamed_features & ~kHasCheck) != 0 ||
+        request.memtable_bytes() > room) {
+      break;
+    }
+    room -= request.memtable_bytes();
+    end->next->taken = true;
+  }
+  if (end == &last) return last;
+  leader.stay.Begin(this);  // A check may wait for a table.
+  {
+    MutexUnlock unlock(mu_);
+    CheckGroup(leader, *end);
+  }
+  return MoveFailedBehind(last, *end);
+}
+
+// The writers up to `end` are taken, so their links do not change meanwhile.
+[[gnu::cold]] void WriteQueue::CheckGroup(Writer& leader, Writer& end) {
+  GroupChanges earlier;
+  for (Writer* writer = &leader; writer != &end;) {
+    if (!writer->failed_check) earlier.Add(writer->request.batch);
+    writer = writer->next;
+    const WriteCheck* const check = writer->request.check;
+    writer->failed_check =
+        check != nullptr && !Guarded([&] { return (*check)(&earlier); }).ok();
+  }
+}
+
+// Such a writer gets no error yet, because the write in its way may still fail.
+// It also could not see that write if it began again at once.
+[[gnu::cold]] QueuedWriter& WriteQueue::MoveFailedBehind(Writer& last,
+                                                         Writer& end) {
+  Writer* const rest = end.next;
+  Writer* last_passed = &last;
+  Writer* first_failed = nullptr;
+  Writer* last_failed = nullptr;
+  for (Writer* writer = last.next; writer != rest; writer = writer->next) {
+    if (std::exchange(writer->failed_check, false)) {
+      writer->taken = false;
+      (last_failed == nullptr ? first_failed : last_failed->next) = writer;
+      last_failed = writer;
+    } else {
+      last_passed->next = writer;
+      last_passed = writer;
+    }
+  }
+  if (last_failed == nullptr) return end;
+  last_passed->next = first_failed;
+  last_failed->next = rest;
+  if (rest == nullptr) back_ = last_failed;
+  cv_.SignalAll();  // Their patience may have ended.
+  return *last_passed;
+}
+
+void WriteQueue::RunInserts(Writer& first, Writer& last, bool wakes) {
+  if (wakes) WakeInserters(first, last);
+  for (Writer* writer = &first;; writer = writer->next) {
+    RunInsert(*writer);
+    if (writer == &last) break;
+  }
+  for (Writer* writer = &first;; writer = writer->next) {
+    AwaitInsert(first, *writer);
+    if (writer == &last) break;
+  }
+}
+
+void WriteQueue::WakeInserters(Writer& first, Writer& last) {
+  MutexLock lock(mu_);
+  for (Writer* writer = &first; writer != &last;) {
+    writer = writer->next;
+    writer->must_insert = true;
+  }
+  cv_.SignalAll();
+}
+
+// Inserts the batch of `writer`, unless another thread has begun to.
+void WriteQueue::RunInsert(Writer& writer) {
+  if (!writer.insert.Run()) return;
+  MutexLock lock(mu_);
+  cv_.SignalAll();
+}
+
+// The leader waits until the batch of `writer` is inserted.
+void WriteQueue::AwaitInsert(Writer& leader, Writer& writer) {
+  const auto is_finished = [&] { return writer.insert.is_finished(); };
+  if (is_finished() || SpinUntil(is_finished)) return;
+  leader.stay.Begin(this);
+  MutexLock lock(mu_);
+  if (writer.insert.BeginWait()) {
+    Await(deps_.executor, mu_, cv_, is_finished);
+  }
+}
+
+void WriteQueue::NoteStall(StallCause cause) {
+  MutexLock lock(mu_);
+  stalled_ = cause;
+  cv_.SignalAll();
+}
+
+void WriteQueue::EndStall() {
+  MutexLock lock(mu_);
+  stalled_.reset();
+}
+
+bool WriteQueue::stopped() const {
+  MutexLock lock(mu_);
+  return stalled_.has_value();
+}
+
+bool WriteQueue::AwaitThrottle(absl::Duration end, const Patience& patience,
+                               bool accepts_all) {
+  MutexLock lock(mu_);
+  Pause(deps_.executor, deps_.clock, std::min(end, patience.deadline), mu_, cv_,
+        [this, accepts_all] {
+          mu_.AssertHeld();
+          return !refusal_.ok() || throttling_ended_ ||
+                 (accepts_all && IsNoSlowdownQueued());
+        });
+  return accepts_all || end <= patience.deadline || !refusal_.ok() ||
+         throttling_ended_;
+}
+
+void WriteQueue::EndThrottling() {
+  MutexLock lock(mu_);
+  throttling_ended_ = true;
+  cv_.SignalAll();
+}
+
+void WriteQueue::NoteDrop() {
+  MutexLock lock(mu_);
+  drops_.fetch_add(1, std::memory_order_release);
+}
+
+void WriteQueue::RequireLocks() {
+  MutexLock lock(mu_);
+  CloseGate();
+  is_restricted_ = true;
+  requires_locks_.store(true, std::memory_order_relaxed);
+}
+
+[[gnu::cold]] absl::Status WriteQueue::HoldWrites(
+    std::span<const uint32_t> families,
+    absl::FunctionRef<absl::Status()> action) {
+  MutexLock lock(mu_);
+  // The writers of the last hold go first, or a series of holds starved them.
+  const auto may_begin = [this, turn = hold_.asked++] {
+    mu_.AssertHeld();
+    return hold_.ended == turn && hold_.writers == 0;
+  };
+  if (!may_begin()) Await(deps_.executor, mu_, hold_.changed, may_begin);
+  CloseGate();
+  hold_.families = families;
+  is_restricted_ = true;
+  absl::Status status;
+  {
+    MutexUnlock unlock(mu_);
+    status = Guarded(action);
+  }
+  hold_.families = {};
+  is_restricted_ = requires_locks();
+  ++hold_.ended;
+  hold_.changed.SignalAll();
+  return status;
+}
+
+[[gnu::cold]] absl::Status WriteQueue::AwaitHold(Writer& writer) {
+  constexpr StallCause kCause = StallCause::kMemtables;
+  if (!ChangesOneOf(hold_.families, writer.request)) return absl::OkStatus();
+  const Patience& patience = writer.request.patience;
+  if (patience.no_slowdown) return StalledError(kCause);
+  const absl::Duration start = deps_.clock.Monotonic();
+  const auto has_ended = [this] {
+    mu_.AssertHeld();
+    return hold_.families.empty();
+  };
+  writer.stay.Begin(this);
+  ++hold_.writers;
+  Quietly([&] {  // The clock may throw.
+    mu_.AssertHeld();
+    AwaitUntil(deps_.executor, deps_.clock, patience.deadline, mu_,
+               hold_.changed, has_ended);
+  });
+  if (--hold_.writers == 0) hold_.changed.SignalAll();
+  if (deps_.metrics != nullptr) {
+    deps_.metrics->AddStall(kCause, deps_.clock.Monotonic() - start);
+  }
+  return has_ended() ? absl::OkStatus() : StallTimeoutError(kCause);
+}
+
+[[gnu::cold]] bool WriteQueue::Refuse(const absl::Status& cause) {
+  MutexLock lock(mu_);
+  if (!refusal_.ok()) return false;
+  CloseGate();
+  // First set a status without a message. It needs no memory, so writes are
+  // refused even if LatchedError throws.
+  refusal_ = absl::Status(absl::StatusCode::kFailedPrecondition, "");
+  try {
+    refusal_ = LatchedError(cause);
+  } catch (const std::bad_alloc&) {
+  }
+  cv_.SignalAll();
+  return true;
+}
+
+[[gnu::cold]] void WriteQueue::Close() {
+  MutexLock lock(mu_);
+  if (refusal_.ok()) refusal_ = ClosedError();
+}
+
+[[gnu::cold]] void WriteQueue::Restart(uint64_t log_number) {
+  MutexLock lock(mu_);
+  log_number_ = log_number;
+  if (!absl::IsCancelled(refusal_)) refusal_ = absl::OkStatus();
+}
+
+absl::Status WriteQueue::refusal() const {
+  MutexLock lock(mu_);
+  return CopyForThread(refusal_);
+}
+
+[[gnu::cold]] void WriteQueue::NoteLog(uint64_t number) {
+  MutexLock lock(mu_);
+  log_number_ = number;
+  cv_.SignalAll();
+}
+
+[[gnu::cold]] absl::Status WriteQueue::AwaitLog(uint64_t number) {
+  MutexLock lock(mu_);
+  const auto has_ended = [this, number] {
+    mu_.AssertHeld();
+    return log_number_ >= number || !refusal_.ok();
+  };
+  if (!has_ended()) Await(deps_.executor, mu_, cv_, has_ended);
+  return log_number_ < number ? CopyForThread(refusal_) : absl::OkStatus();
+}
+
+}  // namespace lissom

@@ -1,0 +1,77 @@
+// What a writer asks of the write path, and what it gets back.
+#ifndef LISSOM_DB_WRITE_WRITE_REQUEST_H_
+#define LISSOM_DB_WRITE_WRITE_REQUEST_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string_view>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "db/version/feature.h"
+
+namespace lissom {
+
+// What a writer may wait for, and how long.
+struct Patience {
+  bool no_slowdown = false;
+  absl::Duration deadline = absl::InfiniteDuration();  // Clock::Monotonic().
+  // The size of a batch that is larger than a memtable should be; otherwise 0.
+  // Such a batch waits until the memtables that are being flushed leave room
+  // for it.
+  size_t large_bytes = 0;
+};
+
+// Not a feature of the database: the request has a check. No manifest names it,
+// so such a request leaves the path of plain writes.
+inline constexpr Features kHasCheck = Features{1} << 30;
+
+class GroupChanges;
+// Every write before the checked one is visible, or in `earlier`. If that is
+// null, the writer leads, and an error fails only its own write. Otherwise the
+// call is on the leader's thread, and after an error the write is checked again
+// behind this group.
+using WriteCheck = absl::FunctionRef<absl::Status(GroupChanges* earlier)>;
+
+// A request to write a batch. The batch must be valid and must outlive the
+// call.
+struct WriteRequest {
+  std::string_view batch;
+  // The value of a large put, in the memory of the caller. `batch` then has
+  // only what comes before the value (BatchBeforeValue).
+  std::string_view large_value = {};
+  uint32_t count = 0;     // Changes in the batch.
+  Features features = 0;  // That these changes need.
+  bool sync = false;
+  bool disable_wal = false;
+  // The writer holds the locks of its keys, or has waited for them.
+  bool honours_locks = false;
+  Patience patience = {};
+  // If the batch changes other column families than the default one: what
+  // drops() returned before it was checked that these families exist.
+  uint64_t drops = 0;
+  // With kNewMergeOperator: the column families into which the batch merges,
+  // and whose merge operators the manifest does not name yet.
+  std::span<const uint32_t> merged = {};
+  // What a memtable needs for the range deletes, besides their keys.
+  size_t range_tree_bytes = 0;
+  // With kHasCheck: the batch is written only if this returns OK.
+  const WriteCheck* check = nullptr;
+
+  size_t bytes() const { return batch.size() + large_value.size(); }
+  // An estimate of what the batch adds to the memtables.
+  size_t memtable_bytes() const { return bytes() + range_tree_bytes; }
+};
+
+struct [[nodiscard]] WriteOutcome {
+  absl::Status status;
+  // Nothing was written, and `status` is kAborted: a column family was dropped
+  // since WriteRequest::drops was read, or the request must honour locks.
+  bool must_prepare_again = false;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_WRITE_WRITE_REQUEST_H_
