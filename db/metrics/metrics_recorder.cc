@@ -1,7 +1,9 @@
 #include "db/metrics/metrics_recorder.h"
 
 #include <algorithm>
+#include <variant>
 
+#include "db/metrics/metric_fields.h"
 #include "util/guarded.h"
 
 namespace lissom {
@@ -149,59 +151,15 @@ void MetricsRecorder::ReadInto(Metrics* metrics) const {
                           .p99_micros = times.p99 / 1000,
                           .max_micros = times.max / 1000};
   }
-  const std::array<LatencySummary*, kOperations> summaries = {
-      &metrics->get_latency,       &metrics->multiget_latency,
-      &metrics->write_latency,     &metrics->seek_latency,
-      &metrics->wal_sync_latency,  &metrics->flush_latency,
-      &metrics->compaction_latency};
-  for (size_t i = 0; i < summaries.size(); ++i) {
-    *summaries[i] = Summary(latencies_[i].Read());
+  for (size_t i = 0; i < kOperations; ++i) {
+    metrics->*kTimedOperations[i].member = Summary(latencies_[i].Read());
   }
 }
 
 void MetricsRecorder::ReadCounters(Metrics* metrics) const {
-  const std::array<uint64_t*, static_cast<size_t>(Counter::kLevelHits)> values =
-      {&metrics->keys_written,
-       &metrics->batches_written,
-       &metrics->bytes_written,
-       &metrics->wal_writes,
-       &metrics->wal_bytes,
-       &metrics->wal_syncs,
-       &metrics->gets,
-       &metrics->multigets,
-       &metrics->multiget_keys,
-       &metrics->keys_found,
-       &metrics->keys_not_found,
-       &metrics->memtable_hits,
-       &metrics->filter_useful,
-       &metrics->filter_false_positives,
-       &metrics->iterators_created,
-       &metrics->seeks,
-       &metrics->nexts,
-       &metrics->background_errors,
-       &metrics->rate_limited_bytes,
-       &metrics->rate_limit_wait_micros,
-       &metrics->unread_iterator_errors,
-       &metrics->merge_failures,
-       &metrics->hidden_tables_removed,
-       &metrics->entries_expired,
-       &metrics->expired_tables_removed,
-       &metrics->entries_filtered,
-       &metrics->values_changed_by_filter,
-       &metrics->transactions_committed,
-       &metrics->transaction_conflicts,
-       &metrics->deadlocks,
-       &metrics->lock_timeouts,
-       &metrics->ingestions,
-       &metrics->ingested_tables,
-       &metrics->ingested_bytes,
-       &metrics->catch_ups,
-       &metrics->prefix_filter_useful,
-       &metrics->blob_bytes_written,
-       &metrics->blob_bytes_read,
-       &metrics->values_not_filtered};
-  for (size_t i = 0; i < values.size(); ++i) {
-    *values[i] = Sum(static_cast<Counter>(i));
+  for (const MetricField<Metrics>& field : kMetricFields) {
+    if (!field.counter.has_value()) continue;
+    metrics->*std::get<uint64_t Metrics::*>(field.member) = Sum(*field.counter);
   }
   metrics->flushes = Get(flushes_);
   metrics->flush_bytes = Get(flush_bytes_);

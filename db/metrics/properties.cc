@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <variant>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -22,24 +23,16 @@ constexpr std::array<std::string_view, 3> kPrefixes = {kOurPrefix, "rocksdb.",
 // database or one level.
 struct Property {
   using NumberFn = uint64_t (*)(const PropertySource&);
-  using LevelNumberFn = uint64_t (*)(const LevelMetrics&);
   using TextFn = std::string (*)(const PropertySource&);
   using LevelTextFn = std::string (*)(const PropertySource&, int level);
 
-  constexpr Property(std::string_view n, NumberFn f) : name(n), number(f) {}
-  constexpr Property(std::string_view n, uint64_t Metrics::*m)
-      : name(n), member(m) {}
-  constexpr Property(std::string_view n, LevelNumberFn f)
-      : name(n), level_number(f) {}
-  constexpr Property(std::string_view n, TextFn f) : name(n), text(f) {}
-  constexpr Property(std::string_view n, LevelTextFn f)
-      : name(n), level_text(f) {}
-
   bool per_level() const {
-    return level_number != nullptr || level_text != nullptr;
+    return std::holds_alternative<uint64_t LevelMetrics::*>(value) ||
+           std::holds_alternative<LevelTextFn>(value);
   }
   bool is_number() const {
-    return number != nullptr || member != nullptr || level_number != nullptr;
+    return !std::holds_alternative<TextFn>(value) &&
+           !std::holds_alternative<LevelTextFn>(value);
   }
   // The name as it is shown to users: "num-files-at-level<N>".
   std::string Shown() const {
@@ -47,12 +40,9 @@ struct Property {
   }
 
   std::string_view name;
-  // One of these is set.
-  NumberFn number = nullptr;
-  uint64_t Metrics::*member = nullptr;
-  LevelNumberFn level_number = nullptr;
-  TextFn text = nullptr;
-  LevelTextFn level_text = nullptr;
+  std::variant<uint64_t Metrics::*, bool Metrics::*, uint64_t LevelMetrics::*,
+               NumberFn, TextFn, LevelTextFn>
+      value;
 };
 
 std::string Stats(const PropertySource& s) { return StatsText(s.metrics); }
@@ -82,17 +72,6 @@ uint64_t MemoryUsage(const PropertySource& s) {
 uint64_t AllTableBytes(const PropertySource& s) {
   return s.metrics.table_bytes + s.metrics.obsolete_bytes;
 }
-uint64_t FlushPending(const PropertySource& s) {
-  return s.metrics.flush_pending;
-}
-uint64_t CompactionPending(const PropertySource& s) {
-  return s.metrics.compaction_pending;
-}
-uint64_t WritesStopped(const PropertySource& s) {
-  return s.metrics.writes_stopped;
-}
-uint64_t TablesOfLevel(const LevelMetrics& level) { return level.tables; }
-uint64_t BytesOfLevel(const LevelMetrics& level) { return level.bytes; }
 
 const std::vector<Property>& Properties() {
   // Never destroyed. The texts come first, then the numbers.
@@ -117,8 +96,8 @@ const std::vector<Property>& Properties() {
       {"compression-ratio-at-level", RatioOfLevel},
       {"properties", ListProperties},
 
-      {"num-files-at-level", TablesOfLevel},
-      {"size-at-level", BytesOfLevel},
+      {"num-files-at-level", &LevelMetrics::tables},
+      {"size-at-level", &LevelMetrics::bytes},
       {"base-level", &Metrics::base_level},
       {"estimate-num-keys", &Metrics::estimated_keys},
       {"estimate-live-data-size", &Metrics::estimated_live_bytes},
@@ -140,13 +119,13 @@ const std::vector<Property>& Properties() {
       {"num-immutable-mem-table", SealedMemtables},
       {"num-entries-active-mem-table", &Metrics::active_memtable_entries},
       {"num-entries-imm-mem-tables", SealedEntries},
-      {"mem-table-flush-pending", FlushPending},
+      {"mem-table-flush-pending", &Metrics::flush_pending},
       {"num-running-flushes", &Metrics::running_flushes},
-      {"compaction-pending", CompactionPending},
+      {"compaction-pending", &Metrics::compaction_pending},
       {"num-running-compactions", &Metrics::running_compactions},
       {"estimate-pending-compaction-bytes", &Metrics::pending_compaction_bytes},
       {"background-errors", &Metrics::background_errors},
-      {"is-write-stopped", WritesStopped},
+      {"is-write-stopped", &Metrics::writes_stopped},
       {"actual-delayed-write-rate", &Metrics::delayed_write_rate},
       {"min-log-number-to-keep", &Metrics::min_log_number},
       {"num-wal-files", &Metrics::wal_files},
@@ -230,11 +209,17 @@ absl::StatusOr<Found> Find(std::string_view name) {
 
 // Requires: the property is a number.
 uint64_t NumberOf(const Found& found, const PropertySource& source) {
-  const Property& property = *found.property;
-  if (property.member != nullptr) return source.metrics.*property.member;
-  if (property.number != nullptr) return property.number(source);
-  return property.level_number(
-      source.metrics.levels[static_cast<size_t>(found.level)]);
+  const auto& value = found.property->value;
+  if (const auto* member = std::get_if<uint64_t Metrics::*>(&value)) {
+    return source.metrics.**member;
+  }
+  if (const auto* flag = std::get_if<bool Metrics::*>(&value)) {
+    return source.metrics.**flag;
+  }
+  if (const auto* member = std::get_if<uint64_t LevelMetrics::*>(&value)) {
+    return source.metrics.levels[static_cast<size_t>(found.level)].**member;
+  }
+  return std::get<Property::NumberFn>(value)(source);
 }
 
 }  // namespace
@@ -244,8 +229,10 @@ absl::StatusOr<std::string> PropertyText(std::string_view name,
   LISSOM_ASSIGN_OR_RETURN(const Found found, Find(name));
   const Property& property = *found.property;
   if (property.is_number()) return absl::StrCat(NumberOf(found, source));
-  if (property.text != nullptr) return property.text(source);
-  return property.level_text(source, found.level);
+  if (const auto* text = std::get_if<Property::TextFn>(&property.value)) {
+    return (*text)(source);
+  }
+  return std::get<Property::LevelTextFn>(property.value)(source, found.level);
 }
 
 absl::StatusOr<uint64_t> PropertyInt(std::string_view name,

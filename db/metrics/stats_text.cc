@@ -1,15 +1,14 @@
 #include "db/metrics/stats_text.h"
 
 #include <algorithm>
-#include <array>
 #include <cmath>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"
+#include "db/metrics/metric_fields.h"
 #include "util/strings.h"
 
 namespace lissom {
@@ -20,6 +19,7 @@ std::string Counted(uint64_t count, const char* noun) {
 
 namespace {
 
+using internal::Ratio;
 using Row = std::vector<std::string>;
 
 // Formats rows as a table. The columns are two spaces apart. The first one is
@@ -48,10 +48,6 @@ std::string Fixed(double value) { return absl::StrFormat("%.2f", value); }
 std::string Percent(double part) {
   return absl::StrFormat("%.1f %%", part * 100);
 }
-std::string Percent(uint64_t part, uint64_t whole) {
-  return Percent(
-      whole == 0 ? 0 : static_cast<double>(part) / static_cast<double>(whole));
-}
 std::string Number(uint64_t value) { return absl::StrCat(value); }
 std::string MicrosText(uint64_t micros) {
   return DurationText(absl::Microseconds(micros));
@@ -64,12 +60,6 @@ std::string NanosText(uint64_t nanos) {
 bool IsOfInterest(const LevelMetrics& level) {
   return level.tables > 0 || level.target_bytes > 0 || level.compactions > 0 ||
          level.moves > 0 || level.get_hits > 0;
-}
-
-double BytesWrittenAByte(const Metrics& m, uint64_t bytes) {
-  return m.bytes_written == 0 ? 0
-                              : static_cast<double>(bytes) /
-                                    static_cast<double>(m.bytes_written);
 }
 
 std::string LevelTable(const Metrics& m) {
@@ -92,7 +82,7 @@ std::string LevelTable(const Metrics& m) {
          Fixed(level.score), Fixed(level.CompressionRatio()),
          Number(level.get_hits), Number(level.compactions), Number(level.moves),
          BytesText(level.read_bytes), BytesText(level.written_bytes),
-         Fixed(BytesWrittenAByte(m, level.written_bytes)),
+         Fixed(Ratio(level.written_bytes, m.bytes_written)),
          MicrosText(level.micros)});
   }
   rows.push_back({"sum", Number(m.tables), BytesText(m.table_bytes), "", "",
@@ -125,7 +115,7 @@ std::string ReadsText(const Metrics& m) {
       " found, ", m.keys_not_found, " not, ", m.memtable_hits,
       " decided in memtables\n", "filters     ", m.filter_useful,
       " tables ruled out, ", passed_in_vain, " searched in vain (",
-      Percent(passed_in_vain, passed_in_vain + m.filter_useful), ")\n",
+      Percent(Ratio(passed_in_vain, passed_in_vain + m.filter_useful)), ")\n",
       "iterators   ", m.iterators_created, " made, ", m.open_iterators,
       " open; ", Counted(m.seeks, "seek"), ", ", Counted(m.nexts, "move"), "\n",
       "snapshots   ", m.snapshots,
@@ -219,21 +209,15 @@ std::string BackgroundText(const Metrics& m) {
 }
 
 std::string LatenciesText(const Metrics& m) {
-  const std::array<std::pair<const char*, const LatencySummary*>, 7> all = {
-      {{"get", &m.get_latency},
-       {"multiget", &m.multiget_latency},
-       {"write", &m.write_latency},
-       {"seek", &m.seek_latency},
-       {"log sync", &m.wal_sync_latency},
-       {"flush", &m.flush_latency},
-       {"compaction", &m.compaction_latency}}};
   std::vector<Row> rows = {
       {"latency", "samples", "p50", "p90", "p99", "p99.9", "max"}};
-  for (const auto& [name, latency] : all) {
-    if (latency->count == 0) continue;
-    rows.push_back({name, Number(latency->count), NanosText(latency->p50),
-                    NanosText(latency->p90), NanosText(latency->p99),
-                    NanosText(latency->p999), NanosText(latency->max)});
+  for (const TimedOperation& operation : kTimedOperations) {
+    const LatencySummary& latency = m.*operation.member;
+    if (latency.count == 0) continue;
+    rows.push_back({operation.label, Number(latency.count),
+                    NanosText(latency.p50), NanosText(latency.p90),
+                    NanosText(latency.p99), NanosText(latency.p999),
+                    NanosText(latency.max)});
   }
   return rows.size() == 1 ? "latency: no samples\n" : TableText("", rows);
 }

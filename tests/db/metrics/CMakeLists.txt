@@ -1,5 +1,8 @@
 lissom_test(event_queue_test DEPS lissom::metrics THREADS)
 lissom_test(event_test DEPS lissom::metrics)
+lissom_test(metric_fields_test DEPS lissom::metrics)
+target_compile_definitions(db_metrics_metric_fields_test PRIVATE
+  LISSOM_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 lissom_test(metrics_line_test DEPS lissom::db lissom::test_support THREADS)
 lissom_test(metrics_recorder_test DEPS lissom::metrics THREADS)
 lissom_test(metrics_test DEPS lissom::metrics)
