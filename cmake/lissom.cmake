@@ -106,15 +106,10 @@ function(lissom_library name)
   # Only what LISSOM_EXPORT marks is seen from outside of what this ends up in.
   set_target_properties(lissom_${name} PROPERTIES
     CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON)
-  # lissom_product joins the objects. With unique symbols the inline data of the
-  # standard library in them could not be joined with those of a user's program.
-  # A function's unlikely part stays at its end: in a section of its own it would need
-  # a relocation for each jump, and a second entry in the tables for unwinding.
-  # A constant that the linker may merge with others would need a symbol of its own.
-  set(flags -fno-gnu-unique -fno-reorder-blocks-and-partition -fno-align-jumps
-    -fno-merge-constants)
+  # GCC would export inline data of the standard library as unique symbols, and dlclose
+  # never unloads a shared object that has one.
   target_compile_options(lissom_${name} PRIVATE
-    "$<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release>>:${flags}>")
+    $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release>>:-fno-gnu-unique>)
   if(BUILD_SHARED_LIBS)
     set_target_properties(lissom_${name} PROPERTIES POSITION_INDEPENDENT_CODE ON)
   endif()

@@ -4,30 +4,6 @@
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
-# join_objects(name LIST): makes one object of those that LIST holds, if GCC builds
-# a static library for others. Each object brings its own copy of the inline
-# functions that it uses, a third of all the code. A linker would drop the copies
-# from a program, but a static library has them all. The one copy that stays is made
-# local: a user's program has its own, and these names would be two thirds of the
-# archive's index.
-function(join_objects name list)
-  if(NOT LISSOM_INSTALL OR BUILD_SHARED_LIBS OR CMAKE_INTERPROCEDURAL_OPTIMIZATION
-     OR NOT CMAKE_BUILD_TYPE STREQUAL "Release" OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    return()
-  endif()
-  set(script ${PROJECT_SOURCE_DIR}/cmake/one_object.ld)
-  set(joined ${PROJECT_BINARY_DIR}/${name}.o)
-  add_custom_command(OUTPUT ${joined}
-    COMMAND ${CMAKE_CXX_COMPILER} -r -nostdlib -fuse-ld=bfd
-      -Wl,--force-group-allocation,-T,${script} -o ${joined} ${${list}}
-    COMMAND ${CMAKE_NM} --defined-only ${joined} | sed -n "s/.* W //p" > ${joined}.inline
-    COMMAND ${CMAKE_OBJCOPY} --localize-symbols=${joined}.inline ${joined}
-    DEPENDS ${${list}} ${script}
-    COMMENT "Joining the objects of ${name}" COMMAND_EXPAND_LISTS VERBATIM)
-  set_source_files_properties(${joined} PROPERTIES EXTERNAL_OBJECT ON GENERATED ON)
-  set(${list} ${joined} PARENT_SCOPE)
-endfunction()
-
 # lissom_product(lissom_x PARTS ...): the library lissom-x of the objects of these
 # libraries.
 function(lissom_product target)
@@ -35,7 +11,6 @@ function(lissom_product target)
   foreach(part ${arg_PARTS})
     list(APPEND objects $<TARGET_OBJECTS:lissom_${part}>)
   endforeach()
-  join_objects(${target} objects)
   add_library(${target} ${objects})
   target_compile_features(${target} PUBLIC cxx_std_20)
   string(REPLACE "_" "-" name ${target})
