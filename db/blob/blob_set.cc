@@ -82,11 +82,6 @@ absl::StatusOr<const BlobFile*> BlobSet::FileOf(
   return entry->file.get();
 }
 
-const BlobValue* BlobSet::FindCached(const BlobReference& reference) const {
-  const Entry* const entry = Find(reference.file);
-  return entry == nullptr ? nullptr : entry->file->Find(reference);
-}
-
 // Returns the file from which the value must still be loaded, or null.
 const BlobFile* BlobSet::TryCache(BlobRead& read) const {
   const absl::StatusOr<const BlobFile*> file = FileOf(read.reference);

@@ -61,8 +61,6 @@ class BlobSet {
   // each value by itself. Expiry is the caller's concern. Requires: the caller
   // is outside of any EpochGuard, unless options.cache_only is set.
   void Read(std::span<BlobRead> reads, const TableReadOptions& options) const;
-  // As BlobFile::Find.
-  const BlobValue* FindCached(const BlobReference& reference) const;
 
  private:
   const BlobFile* TryCache(BlobRead& read) const;

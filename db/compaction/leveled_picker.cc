@@ -520,11 +520,4 @@ PickAgain WhenToPickAgain(const Version& version,
   return again;
 }
 
-bool NeedsCompaction(const std::shared_ptr<const Version>& version,
-                     const ColumnFamilyOptions& options,
-                     const PickContext& context,
-                     const LeveledPickerState& state) {
-  return LeveledPicker(version, options, context, state).Pick().has_value();
-}
-
 }  // namespace lissom

@@ -106,12 +106,6 @@ std::optional<CompactionPlan> PickLeveledCompaction(
     std::shared_ptr<const Version> version, const ColumnFamilyOptions& options,
     const PickContext& context, LeveledPickerState& state);
 
-// Would PickLeveledCompaction return a plan?
-bool NeedsCompaction(const std::shared_ptr<const Version>& version,
-                     const ColumnFamilyOptions& options,
-                     const PickContext& context,
-                     const LeveledPickerState& state);
-
 // When a plan may become due although the tree stays the same.
 struct PickAgain {
   // When no reader reads at an older sequence than this. kMaxSequence: no plan

@@ -201,10 +201,8 @@ std::string Answer(const Case& c) {
   }
   out += '\n';
   for (int i = 0; i < s.picks; ++i) {
-    const bool needed = NeedsCompaction(version, s.options, s.context, s.state);
     const auto plan =
         PickLeveledCompaction(version, s.options, s.context, s.state);
-    EXPECT_EQ(needed, plan.has_value());
     if (!plan.has_value()) {
       return absl::StrCat(
           out, "  nothing",
