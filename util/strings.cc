@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 
@@ -16,6 +17,14 @@ void AppendHex(std::string* to, char byte) {
   static constexpr char kHex[] = "0123456789abcdef";
   const auto c = static_cast<unsigned char>(byte);
   *to += {'\\', 'x', kHex[c >> 4], kHex[c & 15]};
+}
+
+// Returns -1 if `c` is not a hexadecimal digit.
+int HexDigit(char c) {
+  if (c >= '0' && c <= '9') return c - '0';
+  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
+  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
+  return -1;
 }
 
 }  // namespace
@@ -58,6 +67,32 @@ std::optional<uint32_t> TakeUtf8(std::string_view* bytes) {
   return code;
 }
 
+bool IsUtf8(std::string_view bytes) {
+  while (!bytes.empty()) {
+    if (!TakeUtf8(&bytes).has_value()) return false;
+  }
+  return true;
+}
+
+std::optional<char> HexByte(std::string_view text) {
+  if (text.size() < 2) return std::nullopt;
+  const int high = HexDigit(text[0]);
+  const int low = HexDigit(text[1]);
+  if (high < 0 || low < 0) return std::nullopt;
+  return static_cast<char>(high * 16 + low);
+}
+
+std::optional<std::string> HexBytes(std::string_view digits) {
+  std::string bytes;
+  bytes.reserve(digits.size() / 2);
+  for (; !digits.empty(); digits.remove_prefix(2)) {
+    const std::optional<char> byte = HexByte(digits);
+    if (!byte.has_value()) return std::nullopt;
+    bytes += *byte;
+  }
+  return bytes;
+}
+
 std::string PrintableText(std::string_view bytes) {
   std::string out;
   while (!bytes.empty()) {
@@ -91,6 +126,20 @@ std::string BytesText(uint64_t bytes, ByteUnits units) {
   const int decimals = !is_binary && prefix >= 2 ? 2 : 1;
   return absl::StrFormat("%.*f %c%s", decimals, amount, kPrefixes[prefix],
                          is_binary ? "iB" : "B");
+}
+
+uint64_t BytesOfUnit(std::string_view text) {
+  const std::string unit = absl::AsciiStrToUpper(ToAbsl(text));
+  if (unit.empty() || unit == "B") return 1;
+  const size_t letter = std::string_view("KMGTP").find(unit[0]);
+  const std::string_view rest = std::string_view(unit).substr(1);
+  if (letter == std::string_view::npos ||
+      !(rest.empty() || rest == "B" || rest == "IB")) {
+    return 0;
+  }
+  uint64_t bytes = 1;
+  for (size_t i = 0; i <= letter; ++i) bytes *= rest == "B" ? 1000u : 1024u;
+  return bytes;
 }
 
 std::string DurationText(absl::Duration time) {

@@ -32,6 +32,16 @@ std::string Escape(std::string_view bytes, size_t max_bytes = 64);
 // Requires: `bytes` is not empty.
 std::optional<uint32_t> TakeUtf8(std::string_view* bytes);
 
+// True if `bytes` are UTF-8 as RFC 3629 has it: no overlong forms, no
+// surrogates, nothing above U+10FFFF.
+bool IsUtf8(std::string_view bytes);
+
+// Returns the byte that the first two characters of `text` encode, or nullopt
+// if they are not two hexadecimal digits. Letters may have either case.
+std::optional<char> HexByte(std::string_view text);
+// The same for all of `digits`, two for each byte.
+std::optional<std::string> HexBytes(std::string_view digits);
+
 // Returns `bytes` with control characters and everything that is not UTF-8
 // written as \xNN. For paths in messages.
 std::string PrintableText(std::string_view bytes);
@@ -41,6 +51,10 @@ std::string PrintableText(std::string_view bytes);
 enum class ByteUnits : uint8_t { kPowersOfTwo, kPowersOfTen };
 std::string BytesText(uint64_t bytes,
                       ByteUnits units = ByteUnits::kPowersOfTwo);
+
+// Returns the bytes of a unit up to "PiB", in either case, or 0 if `text` is no
+// unit. "" and "B" are 1, "K" and "KiB" are 1024, and "KB" is 1000.
+uint64_t BytesOfUnit(std::string_view text);
 
 // "0 ns", "950 ns", "1.2 us", "34.0 ms", "7.1 s", "7200 s". The text is also
 // short for an infinite or negative time.

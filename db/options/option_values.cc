@@ -16,21 +16,6 @@ namespace {
 constexpr std::string_view kUnitLetters = "KMGTP";
 constexpr size_t kCompressionLevels = Version::kLevels;
 
-// The bytes of a unit. 0: it is none.
-uint64_t BytesOfUnit(std::string_view text) {
-  const std::string unit = absl::AsciiStrToUpper(ToAbsl(text));
-  if (unit.empty() || unit == "B") return 1;
-  const size_t letter = kUnitLetters.find(unit[0]);
-  const std::string_view rest = std::string_view(unit).substr(1);
-  if (letter == std::string_view::npos ||
-      !(rest.empty() || rest == "B" || rest == "IB")) {
-    return 0;
-  }
-  uint64_t bytes = 1;
-  for (size_t i = 0; i <= letter; ++i) bytes *= rest == "B" ? 1000u : 1024u;
-  return bytes;
-}
-
 // Removes and returns the text up to the next `separator`, without its blanks.
 // After the last part `text` is nullopt.
 std::string_view TakePart(std::optional<std::string_view>& text,
@@ -165,15 +150,10 @@ std::optional<std::string> ParseNameValue(std::string_view text) {
       text.remove_prefix(1);
       continue;
     }
-    const auto is_digit = [text](size_t i) {
-      return absl::ascii_isxdigit(static_cast<unsigned char>(text[i]));
-    };
-    uint32_t byte = 0;
-    if (text.size() < 4 || text[1] != 'x' || !is_digit(2) || !is_digit(3) ||
-        !absl::SimpleHexAtoi(ToAbsl(text.substr(2, 2)), &byte)) {
-      return std::nullopt;
-    }
-    name += static_cast<char>(byte);
+    const std::optional<char> byte =
+        text.starts_with("\\x") ? HexByte(text.substr(2)) : std::nullopt;
+    if (!byte.has_value()) return std::nullopt;
+    name += *byte;
     text.remove_prefix(4);
   }
   return name;

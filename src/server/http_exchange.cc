@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <optional>
 #include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
@@ -32,11 +32,9 @@ std::string DecodeHttpPath(absl::string_view target) {
   absl::string_view rest = target.substr(0, target.find_first_of("?#"));
   std::string path;
   while (!rest.empty()) {
-    int byte = 0;
-    if (rest.size() >= 3 && rest[0] == '%' && absl::ascii_isxdigit(rest[1]) &&
-        absl::ascii_isxdigit(rest[2]) &&
-        absl::SimpleHexAtoi(rest.substr(1, 2), &byte)) {
-      path += static_cast<char>(byte);
+    const std::optional<char> byte = HexByte(ToStd(rest.substr(1)));
+    if (rest[0] == '%' && byte.has_value()) {
+      path += *byte;
       rest.remove_prefix(3);
     } else {
       path += rest[0];

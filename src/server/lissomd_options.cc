@@ -64,20 +64,13 @@ absl::StatusOr<uint64_t> ParseSize(std::string_view option,
                                    std::string_view text) {
   const size_t digits =
       std::min(text.find_first_not_of("0123456789."), text.size());
-  const std::string unit = absl::AsciiStrToLower(
-      absl::StripAsciiWhitespace(ToAbsl(text.substr(digits))));
-  double factor = unit.empty() || unit == "b" ? 1 : 0;
-  double binary = 1;
-  double decimal = 1;
-  for (const std::string letter : {"k", "m", "g", "t"}) {
-    binary *= 1024;
-    decimal *= 1000;
-    if (unit == letter || unit == letter + "i" || unit == letter + "ib")
-      factor = binary;
-    if (unit == letter + "b") factor = decimal;
-  }
+  std::string unit(absl::StripAsciiWhitespace(ToAbsl(text.substr(digits))));
+  // These flags also take "Mi", as Kubernetes writes it, but no unit above TiB.
+  if (unit.ends_with('i') || unit.ends_with('I')) unit += 'B';
+  const auto factor = static_cast<double>(BytesOfUnit(unit));
   double number = 0;
-  if (absl::SimpleAtod(ToAbsl(text.substr(0, digits)), &number) &&
+  if (factor <= 0x1p40 &&
+      absl::SimpleAtod(ToAbsl(text.substr(0, digits)), &number) &&
       number * factor >= (4 << 20) && number * factor < 0x1p62) {
     return static_cast<uint64_t>(number * factor);
   }

@@ -35,13 +35,6 @@ absl::StatusOr<std::string> ReadSmallFile(const std::string& path) {
   return bytes;
 }
 
-bool IsUtf8(std::string_view text) {
-  while (!text.empty()) {
-    if (!TakeUtf8(&text).has_value()) return false;
-  }
-  return true;
-}
-
 }  // namespace
 
 absl::Status SettingsLine::Error(std::string_view problem) const {

@@ -79,29 +79,14 @@ absl::StatusOr<uint8_t> ParseRights(std::string_view list) {
   return rights;
 }
 
-// Empty: it is not `bytes` bytes in hexadecimal.
-std::string FromHex(const std::string& hex, size_t bytes) {
-  const bool is_hex = hex.size() == 2 * bytes &&
-                      std::all_of(hex.begin(), hex.end(), absl::ascii_isxdigit);
-  if (!is_hex) return "";
-  // No form of absl::HexStringToBytes suits both old and new versions.
-  std::string result;
-  for (size_t at = 0; at < hex.size(); at += 2) {
-    int byte = 0;
-    if (!absl::SimpleHexAtoi(hex.substr(at, 2), &byte)) return "";
-    result += static_cast<char>(byte);
-  }
-  return result;
-}
-
 std::optional<User::Hash> ParseHash(const std::string& text) {
   const std::vector<std::string> parts = absl::StrSplit(text, ':');
   if (parts.size() != 4 || parts[0] != kHashMethod) return std::nullopt;
-  User::Hash hash = {.salt = FromHex(parts[2], kSaltBytes),
-                     .digest = FromHex(parts[3], kDigestBytes)};
+  User::Hash hash = {.salt = HexBytes(parts[2]).value_or(""),
+                     .digest = HexBytes(parts[3]).value_or("")};
   if (!absl::SimpleAtoi(parts[1], &hash.iterations) || hash.iterations == 0 ||
-      hash.iterations > kMaxIterations || hash.salt.empty() ||
-      hash.digest.empty()) {
+      hash.iterations > kMaxIterations || hash.salt.size() != kSaltBytes ||
+      hash.digest.size() != kDigestBytes) {
     return std::nullopt;
   }
   return hash;

@@ -1,5 +1,6 @@
 #include "util/strings.h"
 
+#include <optional>
 #include <string>
 
 #include "gtest/gtest.h"
@@ -83,6 +84,26 @@ TEST(DurationText, HasTheUnitThatFits) {
   EXPECT_EQ(DurationText(absl::Hours(2)), "7200 s");
   EXPECT_EQ(DurationText(absl::InfiniteDuration()), "inf s");
   EXPECT_EQ(DurationText(-absl::Seconds(1)), "-1000000000 ns");
+}
+
+TEST(HexBytes, NeedsTwoDigitsForEachByte) {
+  EXPECT_EQ(HexBytes(""), "");
+  EXPECT_EQ(HexBytes("09afAF"), "\x09\xaf\xaf");
+  for (const char* bad : {"6", "616", "6g", "g6", "0x61", "+6", " 6"}) {
+    EXPECT_EQ(HexBytes(bad), std::nullopt) << bad;
+  }
+  EXPECT_EQ(HexByte("61 and more"), 'a');
+}
+
+TEST(BytesOfUnit, KnowsPowersOfTwoAndOfTen) {
+  EXPECT_EQ(BytesOfUnit(""), 1u);
+  EXPECT_EQ(BytesOfUnit("b"), 1u);
+  EXPECT_EQ(BytesOfUnit("k"), 1024u);
+  EXPECT_EQ(BytesOfUnit("MB"), 1'000'000u);
+  EXPECT_EQ(BytesOfUnit("PiB"), uint64_t{1} << 50);
+  for (const char* bad : {"Mi", "iB", "E", "KBs", " K"}) {
+    EXPECT_EQ(BytesOfUnit(bad), 0u) << bad;
+  }
 }
 
 }  // namespace

@@ -1,1 +1,1 @@
-lissom_library(resp SRCS inline_arguments.cc reader.cc writer.cc DEPS absl::strings)
+lissom_library(resp SRCS inline_arguments.cc reader.cc writer.cc DEPS lissom::util absl::strings)

@@ -3,6 +3,7 @@
 #include <cstddef>
 
 #include "absl/strings/ascii.h"
+#include "util/strings.h"
 
 namespace lissom::resp {
 namespace {
@@ -73,12 +74,10 @@ class LineSplitter {
 
   // Decodes the escape sequence that follows a backslash.
   char TakeEscaped() {
-    if (rest_.size() >= 3 && rest_[0] == 'x') {
-      const int high = HexDigit(rest_[1]);
-      const int low = HexDigit(rest_[2]);
-      if (high >= 0 && low >= 0) {
+    if (rest_.starts_with('x')) {
+      if (const std::optional<char> byte = HexByte(rest_.substr(1))) {
         rest_.remove_prefix(3);
-        return static_cast<char>(high * 16 + low);
+        return *byte;
       }
     }
     const char character = TakeCharacter();
@@ -96,14 +95,6 @@ class LineSplitter {
       default:
         return character;
     }
-  }
-
-  // Returns -1 if `character` is not a hex digit.
-  static int HexDigit(char character) {
-    if (character >= '0' && character <= '9') return character - '0';
-    if (character >= 'a' && character <= 'f') return character - 'a' + 10;
-    if (character >= 'A' && character <= 'F') return character - 'A' + 10;
-    return -1;
   }
 
   std::string_view rest_;

@@ -14,6 +14,7 @@
 #include "src/tools/terminal.h"
 #include "util/json_line.h"
 #include "util/status_macros.h"
+#include "util/strings.h"
 
 namespace lissom::tools {
 namespace {

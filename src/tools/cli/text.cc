@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
@@ -12,22 +13,6 @@ namespace lissom::tools {
 namespace {
 
 constexpr char kDigits[] = "0123456789ABCDEF";
-
-// 0 to 15; -1: `c` is no digit.
-int DigitOf(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
-// Returns the byte that the two hex digits at `at` encode, or -1.
-int ByteAt(std::string_view text, size_t at) {
-  if (at + 2 > text.size()) return -1;
-  const int high = DigitOf(text[at]);
-  const int low = DigitOf(text[at + 1]);
-  return high < 0 || low < 0 ? -1 : high * 16 + low;
-}
 
 absl::Status BadEscape(std::string_view text, size_t at) {
   // Show the escape as it was typed, with one backslash.
@@ -129,9 +114,9 @@ absl::StatusOr<std::string> FromEscaped(std::string_view text) {
     }
     const char kind = at + 1 < text.size() ? text[at + 1] : '\0';
     if (kind == 'x') {
-      const int byte = ByteAt(text, at + 2);
-      if (byte < 0) return BadEscape(text, at);
-      bytes += static_cast<char>(byte);
+      const std::optional<char> byte = HexByte(text.substr(at + 2));
+      if (!byte.has_value()) return BadEscape(text, at);
+      bytes += *byte;
       at += 3;
       continue;
     }
@@ -171,26 +156,12 @@ std::string ToBareHex(std::string_view bytes) {
 absl::StatusOr<std::string> FromHex(std::string_view text) {
   const std::string_view digits =
       text.starts_with("0x") || text.starts_with("0X") ? text.substr(2) : text;
-  std::string bytes;
-  bytes.reserve(digits.size() / 2);
-  for (size_t at = 0; at < digits.size(); at += 2) {
-    const int byte = ByteAt(digits, at);
-    if (byte < 0) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "'", Escape(text),
-          "' is not hexadecimal: write two digits for each byte, with or "
-          "without 0x before them"));
-    }
-    bytes += static_cast<char>(byte);
-  }
-  return bytes;
-}
-
-bool IsUtf8(std::string_view bytes) {
-  while (!bytes.empty()) {
-    if (!TakeUtf8(&bytes).has_value()) return false;
-  }
-  return true;
+  std::optional<std::string> bytes = HexBytes(digits);
+  if (bytes.has_value()) return *std::move(bytes);
+  return absl::InvalidArgumentError(absl::StrCat(
+      "'", Escape(text),
+      "' is not hexadecimal: write two digits for each byte, with or "
+      "without 0x before them"));
 }
 
 }  // namespace lissom::tools

@@ -39,10 +39,6 @@ std::string ToBareHex(std::string_view bytes);
 // kInvalidArgument: an odd number of them, or something else among them.
 absl::StatusOr<std::string> FromHex(std::string_view text);
 
-// True if `bytes` are UTF-8 as RFC 3629 has it: no overlong forms, no
-// surrogates, nothing above U+10FFFF.
-bool IsUtf8(std::string_view bytes);
-
 }  // namespace lissom::tools
 
 #endif  // LISSOM_SRC_TOOLS_CLI_TEXT_H_

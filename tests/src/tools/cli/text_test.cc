@@ -8,6 +8,7 @@
 #include "src/tools/cli/words.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
+#include "util/strings.h"
 
 namespace lissom::tools::text_test {
 namespace {
