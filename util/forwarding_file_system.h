@@ -155,6 +155,34 @@ class ForwardingRandomAccessFile : public RandomAccessFile {
   const std::unique_ptr<RandomAccessFile> base_;
 };
 
+// A file that passes all writes on to another one.
+class ForwardingWritableFile : public WritableFile {
+ public:
+  explicit ForwardingWritableFile(std::unique_ptr<WritableFile> base)
+      : base_(std::move(base)) {}
+
+  absl::Status Append(std::span<const std::string_view> pieces,
+                      const IoContext& context) override {
+    absl::Status status = base_->Append(pieces, context);
+    size_ = base_->size();
+    return status;
+  }
+  absl::Status Sync(const IoContext& context) override {
+    return base_->Sync(context);
+  }
+  absl::Status Allocate(uint64_t size, const IoContext& context) override {
+    return base_->Allocate(size, context);
+  }
+  absl::Status TrimToSize(const IoContext& context) override {
+    return base_->TrimToSize(context);
+  }
+  absl::Status Close() override { return base_->Close(); }
+  void AllowMapping() override { base_->AllowMapping(); }
+
+ private:
+  const std::unique_ptr<WritableFile> base_;
+};
+
 }  // namespace lissom
 
 #endif  // LISSOM_UTIL_FORWARDING_FILE_SYSTEM_H_

@@ -34,31 +34,20 @@ class WriteMeter final : public ForwardingFileSystem {
   }
 
  private:
-  class File final : public WritableFile {
+  class File final : public ForwardingWritableFile {
    public:
     File(std::unique_ptr<WritableFile> base, OnWritten on_written)
-        : base_(std::move(base)), on_written_(on_written) {}
+        : ForwardingWritableFile(std::move(base)), on_written_(on_written) {}
 
     absl::Status Append(std::span<const std::string_view> pieces,
                         const IoContext& context) override {
-      absl::Status status = base_->Append(pieces, context);
-      const uint64_t before = std::exchange(size_, base_->size());
+      const uint64_t before = size_;
+      absl::Status status = ForwardingWritableFile::Append(pieces, context);
       on_written_(size_ - before);
       return status;
     }
-    absl::Status Sync(const IoContext& context) override {
-      return base_->Sync(context);
-    }
-    absl::Status Allocate(uint64_t size, const IoContext& context) override {
-      return base_->Allocate(size, context);
-    }
-    absl::Status TrimToSize(const IoContext& context) override {
-      return base_->TrimToSize(context);
-    }
-    absl::Status Close() override { return base_->Close(); }
 
    private:
-    const std::unique_ptr<WritableFile> base_;
     const OnWritten on_written_;
   };
 

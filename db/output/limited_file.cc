@@ -7,15 +7,17 @@
 #include <vector>
 
 #include "util/check.h"
+#include "util/forwarding_file_system.h"
 #include "util/status_macros.h"
 
 namespace lissom {
 namespace {
 
-class LimitedFile final : public WritableFile {
+class LimitedFile final : public ForwardingWritableFile {
  public:
   LimitedFile(std::unique_ptr<WritableFile> file, MayAppend may_append)
-      : file_(std::move(file)), may_append_(std::move(may_append)) {}
+      : ForwardingWritableFile(std::move(file)),
+        may_append_(std::move(may_append)) {}
 
   absl::Status Append(std::span<const std::string_view> pieces,
                       const IoContext& context) override {
@@ -26,23 +28,11 @@ class LimitedFile final : public WritableFile {
       LISSOM_ASSIGN_OR_RETURN(const uint64_t now, may_append_(left));
       LISSOM_DCHECK(now > 0 && now <= left);
       const std::vector<std::string_view> part = Take(now, rest);
-      const absl::Status status = file_->Append(part, context);
-      size_ = file_->size();
-      LISSOM_RETURN_IF_ERROR(status);
+      LISSOM_RETURN_IF_ERROR(ForwardingWritableFile::Append(part, context));
       left -= now;
     }
     return absl::OkStatus();
   }
-  absl::Status Sync(const IoContext& context) override {
-    return file_->Sync(context);
-  }
-  absl::Status Allocate(uint64_t size, const IoContext& context) override {
-    return file_->Allocate(size, context);
-  }
-  absl::Status TrimToSize(const IoContext& context) override {
-    return file_->TrimToSize(context);
-  }
-  absl::Status Close() override { return file_->Close(); }
 
  private:
   // Removes the first `bytes` from `rest` and returns them.
@@ -61,7 +51,6 @@ class LimitedFile final : public WritableFile {
     return taken;
   }
 
-  const std::unique_ptr<WritableFile> file_;
   const MayAppend may_append_;
 };
 

@@ -1,8 +1,5 @@
 #include "src/server/slow_disk.h"
 
-#include <cstdint>
-#include <span>
-#include <string_view>
 #include <utility>
 
 #include "lissom/clock.h"
@@ -10,32 +7,17 @@
 
 namespace lissom::server {
 
-class SlowDisk::File final : public WritableFile {
+class SlowDisk::File final : public ForwardingWritableFile {
  public:
   File(std::unique_ptr<WritableFile> base, SlowDisk& disk)
-      : base_(std::move(base)), disk_(disk) {}
+      : ForwardingWritableFile(std::move(base)), disk_(disk) {}
 
-  absl::Status Append(std::span<const std::string_view> pieces,
-                      const IoContext& context) override {
-    absl::Status status = base_->Append(pieces, context);
-    size_ = base_->size();
-    return status;
-  }
   absl::Status Sync(const IoContext& context) override {
     disk_.Wait();
-    return base_->Sync(context);
+    return ForwardingWritableFile::Sync(context);
   }
-  absl::Status Allocate(uint64_t size, const IoContext& context) override {
-    return base_->Allocate(size, context);
-  }
-  absl::Status TrimToSize(const IoContext& context) override {
-    return base_->TrimToSize(context);
-  }
-  absl::Status Close() override { return base_->Close(); }
-  void AllowMapping() override { base_->AllowMapping(); }
 
  private:
-  const std::unique_ptr<WritableFile> base_;
   SlowDisk& disk_;
 };
 

@@ -85,5 +85,18 @@ TEST_F(ForwardingFileSystemTest, AFileIsReadThrough) {
   EXPECT_EQ(request.result, "tes");
 }
 
+TEST_F(ForwardingFileSystemTest, AFileIsWrittenThrough) {
+  ForwardingWritableFile file(*files_->Create("/d/b", kIo));
+  const std::string_view bytes = "abc";
+  EXPECT_TRUE(file.Allocate(100, kIo).ok());
+  EXPECT_TRUE(file.Append({&bytes, 1}, kIo).ok());
+  EXPECT_EQ(file.size(), 3u);
+  EXPECT_EQ(files_->GetFileInfo("/d/b")->size, 100u);
+  EXPECT_TRUE(file.TrimToSize(kIo).ok());
+  EXPECT_TRUE(file.Sync(kIo).ok());
+  EXPECT_TRUE(file.Close().ok());
+  EXPECT_EQ(*files_->GetBytes("/d/b"), "abc");
+}
+
 }  // namespace
 }  // namespace lissom::forwarding_file_system_test
