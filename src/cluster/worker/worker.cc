@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <functional>
 #include <string>
-#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -357,74 +356,73 @@ void Worker::Take(const Event& event) {
       !IsPossible(message, *turn_.map, Highest(message.partition).round)) {
     return;
   }
-  std::visit(
-      [&](const auto& body) {
-        using Type = std::decay_t<decltype(body)>;
-        if constexpr (std::is_same_v<Type, ClientCall>) {
-          if (body.timeout <= absl::ZeroDuration()) {
-            turn_.Answer(event.from, message.partition, message.call,
-                         ClientAnswer{absl::UnavailableError(
-                             "nothing was written: the server had no time for "
-                             "the call")});
-          } else if (event.from == 0) {
-            TakeClientCall(message, body);
-          } else {
-            TakeForwardedCall(event, body);
-          }
-        } else if constexpr (std::is_same_v<Type, Done>) {
-          quorum_calls_.Take(event.from, message.call, StrongRecord());
-        } else if constexpr (std::is_same_v<Type, Found>) {
-          Learn(message.partition, body.promised);
-          quorum_calls_.Take(event.from, message.call, body.record);
-          client_calls_.TakeFound(message.call, body.record);
-        } else if constexpr (std::is_same_v<Type, MergeRequest>) {
-          std::optional<Merged> merged =
-              version_replica_.Take(message.partition, body);
-          if (!merged.has_value()) return anti_entropy_.Want(message.partition);
-          turn_.AnswerAtOnce(event, *std::move(merged));
-        } else if constexpr (std::is_same_v<Type, Merged>) {
-          copy_calls_.Take(event.from, message.call, body.other);
-          anti_entropy_.Take(message.partition, message.call, body);
-        } else if constexpr (std::is_same_v<Type, Refused>) {
-          Learn(message.partition, body.promised);
-          routes_.ForgetRelay(client_calls_.RelayedTo(message.call));
-          client_calls_.TakeRefusal(message.call);
-          transfer_.Take(message.partition, message.call, body);
-          relay_.PassBack(message.call, message.body);
-          anti_entropy_.Take(message.partition, message.call, body);
-          replica_check_.Take(message.call, body);
-        } else if constexpr (std::is_same_v<Type, Finished>) {
-          if (turn_.partition(message.partition).HasCopy(turn_.options.self)) {
-            LeaderOf(message.partition).LastHasFinished(body.ballot);
-          }
-        } else if constexpr (std::is_same_v<Type, ClientAnswer>) {
-          client_calls_.TakeAnswer(message.call, body);
-          relay_.PassBack(message.call, message.body);
-        } else if constexpr (std::is_same_v<Type, Probe>) {
-          TakeProbe(event, body);
-        } else if constexpr (std::is_same_v<Type, Probed>) {
-          TakeProbed(event, body);
-        } else if constexpr (std::is_same_v<Type, Listed>) {
-          key_pages_.Take(event.from, message.call, body);
-          anti_entropy_.Take(message.partition, message.call, body);
-          transfer_.Take(message.partition, message.call, body);
-          replica_check_.Take(message.call, body);
-        } else if constexpr (std::is_same_v<Type, List>) {
-          TakeList(event, body);
-        } else if constexpr (std::is_same_v<Type, SweepQuestion> ||
-                             std::is_same_v<Type, SweepAnswer>) {
-          sweeper_.Take(event, body);
-        } else if constexpr (!std::is_same_v<Type, Heartbeats> &&
-                             !std::is_same_v<Type, HealthCheck> &&
-                             !std::is_same_v<Type, SweepPoll> &&
-                             !std::is_same_v<Type, SweepReport> &&
-                             !std::is_same_v<Type, BackupMessage> &&
-                             !std::is_same_v<Type, MapMessage> &&
-                             !std::is_same_v<Type, CaughtUp>) {
-          ServeOwner(event, body);
-        }
-      },
-      message.body);
+  std::visit([&](const auto& body) { Handle(event, body); }, message.body);
+}
+
+void Worker::Handle(const Event& event, const ClientCall& request) {
+  const Message& message = event.message;
+  if (request.timeout <= absl::ZeroDuration()) {
+    turn_.Answer(
+        event.from, message.partition, message.call,
+        ClientAnswer{absl::UnavailableError(
+            "nothing was written: the server had no time for the call")});
+  } else if (event.from == 0) {
+    TakeClientCall(message, request);
+  } else {
+    TakeForwardedCall(event, request);
+  }
+}
+
+void Worker::Handle(const Event& event, const ClientAnswer& answer) {
+  client_calls_.TakeAnswer(event.message.call, answer);
+  relay_.PassBack(event.message.call, event.message.body);
+}
+
+void Worker::Handle(const Event& event, const Done&) {
+  quorum_calls_.Take(event.from, event.message.call, StrongRecord());
+}
+
+void Worker::Handle(const Event& event, const Found& found) {
+  Learn(event.message.partition, found.promised);
+  quorum_calls_.Take(event.from, event.message.call, found.record);
+  client_calls_.TakeFound(event.message.call, found.record);
+}
+
+void Worker::Handle(const Event& event, const MergeRequest& request) {
+  const PartitionNumber partition = event.message.partition;
+  std::optional<Merged> merged = version_replica_.Take(partition, request);
+  if (!merged.has_value()) return anti_entropy_.Want(partition);
+  turn_.AnswerAtOnce(event, *std::move(merged));
+}
+
+void Worker::Handle(const Event& event, const Merged& merged) {
+  copy_calls_.Take(event.from, event.message.call, merged.other);
+  anti_entropy_.Take(event.message.partition, event.message.call, merged);
+}
+
+void Worker::Handle(const Event& event, const Refused& refused) {
+  const Message& message = event.message;
+  Learn(message.partition, refused.promised);
+  routes_.ForgetRelay(client_calls_.RelayedTo(message.call));
+  client_calls_.TakeRefusal(message.call);
+  transfer_.Take(message.partition, message.call, refused);
+  relay_.PassBack(message.call, message.body);
+  anti_entropy_.Take(message.partition, message.call, refused);
+  replica_check_.Take(message.call, refused);
+}
+
+void Worker::Handle(const Event& event, const Finished& finished) {
+  if (turn_.partition(event.message.partition).HasCopy(turn_.options.self)) {
+    LeaderOf(event.message.partition).LastHasFinished(finished.ballot);
+  }
+}
+
+void Worker::Handle(const Event& event, const Listed& listed) {
+  const Message& message = event.message;
+  key_pages_.Take(event.from, message.call, listed);
+  anti_entropy_.Take(message.partition, message.call, listed);
+  transfer_.Take(message.partition, message.call, listed);
+  replica_check_.Take(message.call, listed);
 }
 
 Message Worker::RefusalWithoutWorker(const Message& call) {
@@ -503,7 +501,7 @@ void Worker::ServeOwner(const Event& event, const Request& request) {
 // which the leader runs. If only the link between the sender and the leader is
 // broken, the sender must not replace the leader for this: the clients of other
 // servers would notice it.
-void Worker::TakeList(const Event& event, const List& list) {
+void Worker::Handle(const Event& event, const List& list) {
   if (list.level == List::Level::kNames) return key_pages_.Serve(event, list);
   const PartitionNumber partition = event.message.partition;
   if (sweeper_.IsSweeping(partition) &&
@@ -574,7 +572,7 @@ void Worker::TakeClientCall(const Message& message, const ClientCall& request) {
                    "use another one")});
 }
 
-void Worker::TakeProbe(const Event& event, const Probe& probe) {
+void Worker::Handle(const Event& event, const Probe& probe) {
   const PartitionNumber partition = event.message.partition;
   turn_.peers.SetRetires(event.from, partition, probe.retires);
   succession_.PassOn(partition);
@@ -585,7 +583,7 @@ void Worker::TakeProbe(const Event& event, const Probe& probe) {
                             .retires = turn_.retires});
 }
 
-void Worker::TakeProbed(const Event& event, const Probed& probed) {
+void Worker::Handle(const Event& event, const Probed& probed) {
   const PartitionNumber partition = event.message.partition;
   turn_.peers.SetRetires(event.from, partition, probed.retires);
   Learn(partition, probed.highest);

@@ -31,6 +31,7 @@
 #define LISSOM_SRC_CLUSTER_WORKER_WORKER_H_
 
 #include <algorithm>
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -73,6 +74,9 @@
 #include "src/cluster/worker/worker_health.h"
 
 namespace lissom::cluster {
+
+template <typename Type, typename... Types>
+concept OneOf = (std::same_as<Type, Types> || ...);
 
 class Worker {
  public:
@@ -180,15 +184,38 @@ class Worker {
   template <typename Request>
   void ServeOwner(const Event& event, const Request& request);
   void WantAsLeader(PartitionNumber partition);
-  void TakeList(const Event& event, const List& list);
   bool IsNewCall(const Event& event);
   void RefuseEarlyCalls(const Event& last);
   void TakeForwardedCall(const Event& event, const ClientCall& request);
   void TakeClientCall(const Message& message, const ClientCall& request);
-  void TakeProbe(const Event& event, const Probe& probe);
-  void TakeProbed(const Event& event, const Probed& probed);
   void ReadRepair(PartitionNumber partition, Database database,
                   const std::string& key);
+
+  // Take calls these with the body of `event`. Each kind of body needs one.
+  void Handle(const Event& event, const ClientCall& request);
+  void Handle(const Event& event, const ClientAnswer& answer);
+  void Handle(const Event& event, const Done&);
+  void Handle(const Event& event, const Found& found);
+  void Handle(const Event& event, const MergeRequest& request);
+  void Handle(const Event& event, const Merged& merged);
+  void Handle(const Event& event, const Refused& refused);
+  void Handle(const Event& event, const Finished& finished);
+  void Handle(const Event& event, const Listed& listed);
+  void Handle(const Event& event, const List& list);
+  void Handle(const Event& event, const Probe& probe);
+  void Handle(const Event& event, const Probed& probed);
+  void Handle(const Event& event,
+              const OneOf<Promise, Write, Read, Copy> auto& request) {
+    ServeOwner(event, request);
+  }
+  void Handle(const Event& event,
+              const OneOf<SweepQuestion, SweepAnswer> auto& body) {
+    sweeper_.Take(event, body);
+  }
+  // These are for other parts of the server.
+  void Handle(const Event&,
+              const OneOf<Heartbeats, HealthCheck, SweepPoll, SweepReport,
+                          BackupMessage, MapMessage, CaughtUp> auto&) {}
 
   // Returns the owner that leads the partition, or that substitutes for a
   // silent leader.
