@@ -13,7 +13,7 @@ target_include_directories(lissom_cluster_proto SYSTEM PUBLIC $<BUILD_INTERFACE:
 
 # The messages as bytes. Code that uses only the structs does not need protobuf.
 lissom_library(cluster_frames
-  SRCS call_bytes.cc element_budget.cc first_level.cc frames.cc health_check_bytes.cc
-    message_bytes.cc sweep_bytes.cc
+  SRCS call_bytes.cc element_budget.cc frames.cc health_check_bytes.cc message_bytes.cc
+    sweep_bytes.cc
   DEPS lissom::cluster_wire lissom::util)
 target_link_libraries(lissom_cluster_frames PRIVATE lissom::cluster_proto)

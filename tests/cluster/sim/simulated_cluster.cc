@@ -12,8 +12,8 @@
 #include "src/cluster/map/plan.h"
 #include "src/cluster/map/voters.h"
 #include "src/cluster/store/stored_keys.h"
-#include "src/cluster/wire/first_level.h"
 #include "tests/cluster/sim/rolling_upgrade.h"
+#include "tests/cluster/wire/first_level.h"
 #include "util/strings.h"
 
 namespace lissom::cluster {

@@ -1,5 +1,5 @@
 // frames_test.cc checks that each released message passes.
-#include "src/cluster/wire/first_level.h"
+#include "tests/cluster/wire/first_level.h"
 
 #include <string>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "src/cluster/wire/first_level.h"
+#include "tests/cluster/wire/first_level.h"
 
 #include <algorithm>
 #include <cstdint>

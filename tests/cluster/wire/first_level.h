@@ -5,8 +5,8 @@
 // The check walks the encoded message along a frozen table of the released
 // fields. So it refuses a new body, field or value of an enum without a change
 // here. Add a rule only if a released field gets a new meaning.
-#ifndef LISSOM_SRC_CLUSTER_WIRE_FIRST_LEVEL_H_
-#define LISSOM_SRC_CLUSTER_WIRE_FIRST_LEVEL_H_
+#ifndef LISSOM_TESTS_CLUSTER_WIRE_FIRST_LEVEL_H_
+#define LISSOM_TESTS_CLUSTER_WIRE_FIRST_LEVEL_H_
 
 #include "absl/status/status.h"
 #include "src/cluster/wire/message.h"
@@ -19,4 +19,4 @@ absl::Status CheckFirstLevel(Message message);
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_SRC_CLUSTER_WIRE_FIRST_LEVEL_H_
+#endif  // LISSOM_TESTS_CLUSTER_WIRE_FIRST_LEVEL_H_
