@@ -1,6 +1,6 @@
 lissom_library(cluster_node
   SRCS node_keys.cc ordered_calls.cc result_groups.cc vitals.cc worker_thread.cc worker_threads.cc
-    worker_turn.cc bypass.cc health_checks.cc open_calls.cc watchdog.cc
+    worker_turn.cc bypass.cc health_checks.cc inbox.cc open_calls.cc watchdog.cc
   COLD address_book.cc level_rise.cc lone_start.cc relocation.cc
     autoscaling.cc backups.cc controller.cc map_updates.cc membership.cc node.cc node_place.cc
     dead_bytes.cc range_compactor.cc standing.cc sweeps.cc

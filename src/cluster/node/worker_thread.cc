@@ -14,7 +14,6 @@
 #include "src/cluster/node/timed_store.h"
 #include "src/cluster/node/worker_turn.h"
 #include "src/cluster/store/db_store.h"
-#include "src/cluster/wire/body_size.h"
 #include "util/background_thread.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -23,19 +22,7 @@
 namespace lissom::cluster {
 namespace {
 
-// The limits of one turn. They keep its first answer from waiting for too many
-// others.
-constexpr size_t kMaxTurnEvents = 256;
-constexpr size_t kMaxTurnBytes = size_t{8} << 20;
-// The limit of the inbox. Beyond it, messages are dropped and calls are
-// refused, because they arrive faster than the database writes.
-constexpr size_t kMaxInboxBytes = size_t{64} << 20;
-
 constexpr absl::Duration kRetryWait = absl::Seconds(1);
-
-size_t BytesOf(const Message& message) {
-  return sizeof(Event) + BytesOf(message.body);
-}
 
 bool IsCallOrResult(const Body& body) {
   return std::holds_alternative<ClientCall>(body) ||
@@ -50,11 +37,6 @@ absl::Status NoWritesError(const absl::Status& cause) {
 
 absl::Status TooMuchToDoError() {
   return absl::UnavailableError("the server has too much to do");
-}
-
-// What `done` throws must not keep other callers waiting.
-void Answer(const WorkerThread::Done& done, absl::StatusOr<Reply> reply) {
-  Quietly([&] { done(std::move(reply)); });
 }
 
 }  // namespace
@@ -105,10 +87,7 @@ void WorkerThread::AwaitRetired(absl::Duration end) {
 
 void WorkerThread::NoteRetired() {
   MutexLock lock(mu_);
-  has_retired_ =
-      batches_.empty() && ordered_.idle() &&
-      std::none_of(inbox_.begin(), inbox_.end(),
-                   [](const Item& item) { return item.done != nullptr; });
+  has_retired_ = batches_.empty() && ordered_.idle() && !inbox_.HasCalls();
   retired_.SignalAll();
 }
 
@@ -127,45 +106,12 @@ void WorkerThread::RescueCalls() {
   const absl::Status unknown = absl::UnknownError(
       "it may have been written: the server's disk is too slow");
   const Time now = parts_.clock.Monotonic();
-  const auto is_rescued = [&](const Item& item) {
-    const Message& message = item.event.message;
-    if (item.done == nullptr) return false;
-    const ClientCall& call = std::get<ClientCall>(message.body);
-    return item.arrived + call.timeout <= now ||
-           parts_.bypass->Wants(call.command, message.partition);
-  };
   std::vector<Item> rescued;
   {
     MutexLock lock(mu_);
-    // All that needs memory comes before the inbox changes.
-    std::vector<bool> chosen(inbox_.size());
-    std::transform(inbox_.begin(), inbox_.end(), chosen.begin(), is_rescued);
-    rescued.reserve(
-        static_cast<size_t>(std::count(chosen.begin(), chosen.end(), true)));
-    size_t kept = 0;
-    for (size_t i = 0; i < chosen.size(); ++i) {
-      Item& item = inbox_[i];
-      if (!chosen[i]) {
-        if (kept != i) inbox_[kept] = std::move(item);
-        ++kept;
-        continue;
-      }
-      if (kept < events_before_links_) --events_before_links_;
-      inbox_bytes_ -= item.bytes;
-      rescued.push_back(std::move(item));
-    }
-    inbox_.resize(kept);
+    rescued = inbox_.TakeRescued(*parts_.bypass, now);
   }
-  for (Item& item : rescued) {
-    ClientCall& call = std::get<ClientCall>(item.event.message.body);
-    const absl::Duration left = item.arrived + call.timeout - now;
-    Quietly([&] {
-      if (left <= absl::ZeroDuration()) return;
-      parts_.bypass->Call(item.event.message.partition, std::move(call.command),
-                          left, &item.done);
-    });
-    if (item.done != nullptr) Answer(item.done, CopyOf(wrote_nothing));
-  }
+  Inbox::Rescue(std::move(rescued), *parts_.bypass, now, wrote_nothing);
   clients_.EndOverdue(now, wrote_nothing, unknown);
   RescueOrderedCalls(wrote_nothing, unknown);
 }
@@ -206,7 +152,8 @@ absl::Status WorkerThread::Accept(Item* call) {
       !HasOtherCopy(message.partition)) {
     return NoWritesError(failure_);
   }
-  return Add(call) ? absl::OkStatus() : TooMuchToDoError();
+  return inbox_.Add(call, parts_.clock.Monotonic()) ? absl::OkStatus()
+                                                    : TooMuchToDoError();
 }
 
 void WorkerThread::Call(PartitionNumber partition, Command command,
@@ -295,7 +242,8 @@ void WorkerThread::Receive(ServerNumber from, uint64_t link,
       if (!failure_.ok() && !IsCallOrResult(message.body)) continue;
       Item item = {.event = {.from = from, .message = std::move(message)},
                    .done = nullptr};
-      if (!Add(&item) && parts_.vitals != nullptr) parts_.vitals->Doubt();
+      const bool is_added = inbox_.Add(&item, parts_.clock.Monotonic());
+      if (!is_added && parts_.vitals != nullptr) parts_.vitals->Doubt();
     }
   }
   changed_.Signal();
@@ -310,36 +258,14 @@ void WorkerThread::Adopt(std::shared_ptr<const Map> map) {
 
 void WorkerThread::LoseLink(ServerNumber server) {
   MutexLock lock(mu_);
-  NewestLinks().Lose(server);
+  inbox_.NewestLinks().Lose(server);
   changed_.Signal();
 }
 
 void WorkerThread::GainLink(ServerNumber server) {
   MutexLock lock(mu_);
-  NewestLinks().Gain(server);
+  inbox_.NewestLinks().Gain(server);
   changed_.Signal();
-}
-
-LinkChanges& WorkerThread::NewestLinks() {
-  if (!links_.empty()) return later_links_;
-  events_before_links_ = inbox_.size();
-  return links_;
-}
-
-bool WorkerThread::Add(Item* item) {
-  if (!inbox_.empty() &&
-      inbox_bytes_ + BytesOf(item->event.message) > kMaxInboxBytes) {
-    return false;
-  }
-  AddAnyway(item);
-  return true;
-}
-
-void WorkerThread::AddAnyway(Item* item) {
-  item->bytes = BytesOf(item->event.message);
-  item->arrived = parts_.clock.Monotonic();
-  inbox_.push_back(std::move(*item));
-  inbox_bytes_ += inbox_.back().bytes;
 }
 
 // --- The thread --------------------------------------------------------------
@@ -404,7 +330,7 @@ absl::Status WorkerThread::RunWorker() {
     if (output.newer_map.has_value()) parts_.on_newer_map(*output.newer_map);
     if (absl::Status status = Commit(store); !status.ok()) {
       for (const Event& event : work->events)
-        failed_bytes_ += BytesOf(event.message);
+        failed_bytes_ += Inbox::SizeOf(event);
       return status;
     }
     store.EndTurn();
@@ -462,8 +388,8 @@ std::shared_ptr<const Map> WorkerThread::TakeMap() {
 std::optional<WorkerThread::Work> WorkerThread::TakeWork(Time timer) {
   results_.Deliver();
   MutexLock lock(mu_);
-  while (!stopped_ && inbox_.empty() && links_.empty() && !map_is_new_ &&
-         worker_retires_ == retires_ && interruption_.ok() &&
+  while (!stopped_ && !inbox_.has_events() && !inbox_.has_links() &&
+         !map_is_new_ && worker_retires_ == retires_ && interruption_.ok() &&
          batches_.empty() && !ordered_.can_run()) {
     const absl::Duration left = timer - parts_.clock.Monotonic();
     if (left <= absl::ZeroDuration()) break;
@@ -474,30 +400,11 @@ std::optional<WorkerThread::Work> WorkerThread::TakeWork(Time timer) {
   Work work;
   work.retires = worker_retires_ = retires_;
   if (std::exchange(map_is_new_, false)) work.new_map = map_;
-  const Time now = parts_.clock.Monotonic();
-  size_t bytes = 0;
-  // A slow disk keeps up with the others only in large turns.
-  const bool is_slow =
+  const bool is_disk_slow =
       parts_.health != nullptr && IsOfDisk(parts_.health->slowness());
-  while (!inbox_.empty() && (work.events.size() < kMaxTurnEvents || is_slow) &&
-         bytes < kMaxTurnBytes) {
-    Item& item = inbox_.front();
-    bytes += item.bytes;
-    // The caller has been waiting since the call arrived.
-    if (auto* call = std::get_if<ClientCall>(&item.event.message.body)) {
-      call->timeout -= now - item.arrived;
-    }
-    // If there is no memory for the entry, `done` is still in the inbox.
-    if (item.done != nullptr) clients_.Add(item.event.message, now, &item.done);
-    work.events.push_back(std::move(item.event));
-    inbox_.pop_front();
-    if (events_before_links_ > 0) --events_before_links_;
-  }
-  inbox_bytes_ -= bytes;
-  if (events_before_links_ == 0) {
-    work.links = std::exchange(links_, std::exchange(later_links_, {}));
-    events_before_links_ = inbox_.size();
-  }
+  work.events =
+      inbox_.TakeEvents(parts_.clock.Monotonic(), is_disk_slow, clients_);
+  work.links = inbox_.TakeLinks();
   return work;
 }
 
@@ -529,14 +436,9 @@ void WorkerThread::SendTo(ServerNumber server, std::vector<Message> messages) {
   MutexLock lock(mu_);
   for (Event& event : if_unsent) {
     Item item = {.event = std::move(event), .done = nullptr};
-    AddAnyway(&item);  // There are not more of them than calls.
+    // There are not more of them than calls.
+    inbox_.AddAnyway(&item, parts_.clock.Monotonic());
   }
-}
-
-void WorkerThread::TakeInbox() {
-  taken_.swap(inbox_);
-  inbox_bytes_ = 0;
-  events_before_links_ = 0;
 }
 
 uint64_t WorkerThread::WallClockMs() const {
@@ -555,7 +457,7 @@ void WorkerThread::EndWorker(const absl::Status& cause) {
     retired_.SignalAll();
     first_link_ = parts_.newest_link.load() + 1;
     wrote_nothing = ending_;
-    TakeInbox();
+    inbox_.TakeAll(&taken_);
     batches.swap(batches_);
   }
   if (!cause.ok()) {
@@ -567,7 +469,7 @@ void WorkerThread::EndWorker(const absl::Status& cause) {
         "the server that had the call ended it before it was done");
   });
   for (const Item& item : taken_) {
-    if (item.done != nullptr) Answer(item.done, CopyOf(wrote_nothing));
+    if (item.done != nullptr) item.Answer(CopyOf(wrote_nothing));
   }
   taken_.clear();
   clients_.EndAll(wrote_nothing, unknown);
@@ -679,11 +581,11 @@ bool WorkerThread::AwaitDatabase(const absl::Status& cause) {
 bool WorkerThread::TakeCalls(Time end) {
   results_.Deliver();
   MutexLock lock(mu_);
-  while (!stopped_ && inbox_.empty() && parts_.clock.Monotonic() < end) {
+  while (!stopped_ && !inbox_.has_events() && parts_.clock.Monotonic() < end) {
     changed_.WaitFor(mu_, end - parts_.clock.Monotonic());
   }
   if (stopped_) return false;
-  TakeInbox();
+  inbox_.TakeAll(&taken_);
   return true;
 }
 
@@ -692,14 +594,13 @@ void WorkerThread::ServeWithoutWorker(const Item& call,
   const Event& event = call.event;
   if (call.done != nullptr) {
     const Command& command = std::get<ClientCall>(event.message.body).command;
-    return Answer(call.done, Guarded([&]() -> absl::StatusOr<Reply> {
-                    {
-                      MutexLock lock(mu_);
-                      if (!CanReadHere(event.message))
-                        return NoWritesError(cause);
-                    }
-                    return ReadHere(command);
-                  }));
+    return call.Answer(Guarded([&]() -> absl::StatusOr<Reply> {
+      {
+        MutexLock lock(mu_);
+        if (!CanReadHere(event.message)) return NoWritesError(cause);
+      }
+      return ReadHere(command);
+    }));
   }
   if (!std::holds_alternative<ClientCall>(event.message.body)) return;
   Quietly([&] {

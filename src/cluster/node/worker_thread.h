@@ -35,6 +35,7 @@
 #include "lissom/logger.h"
 #include "src/cluster/node/bypass.h"
 #include "src/cluster/node/health_checks.h"
+#include "src/cluster/node/inbox.h"
 #include "src/cluster/node/key_access.h"
 #include "src/cluster/node/open_calls.h"
 #include "src/cluster/node/ordered_calls.h"
@@ -131,13 +132,7 @@ class WorkerThread {
   void Fail(const absl::Status& why);
 
  private:
-  // An entry of the inbox. `done` is null unless it is a client's call.
-  struct Item {
-    Event event;
-    Done done;
-    size_t bytes = 0;
-    Time arrived = absl::ZeroDuration();
-  };
+  using Item = Inbox::Item;
   // What a turn begins with.
   struct Work {
     std::vector<Event> events;
@@ -148,7 +143,8 @@ class WorkerThread {
 
   static Item ItemOf(PartitionNumber partition, Command command,
                      absl::Duration timeout, Done done);
-  // Adds a client's call to the inbox, or returns why not.
+  // Adds a client's call to the inbox, or returns why not. The caller then
+  // signals changed_, outside the lock, which the worker needs at once.
   absl::Status Accept(Item* call) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // The same for calls that keep their order. Their callers limit them, so
   // there is always room. False: there is no worker; `calls` is unchanged.
@@ -195,16 +191,6 @@ class WorkerThread {
   bool HasOtherCopy(PartitionNumber partition) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
-  // Moves the inbox to taken_, which is empty.
-  void TakeInbox() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Where the next change of a link is noted.
-  LinkChanges& NewestLinks() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-
-  // Adds to the inbox unless that is full. The caller then signals changed_,
-  // outside the lock, which the worker needs at once.
-  bool Add(Item* item) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void AddAnyway(Item* item) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-
   const Parts parts_;
   const uint64_t seed_;
   Vitals::Gauge* const gauge_;  // Null without Parts::vitals.
@@ -232,18 +218,11 @@ class WorkerThread {
   CondVar changed_;
   std::shared_ptr<const Map> map_ ABSL_GUARDED_BY(mu_);
   bool map_is_new_ ABSL_GUARDED_BY(mu_) = false;  // For the worker.
-  std::deque<Item> inbox_ ABSL_GUARDED_BY(mu_);
-  size_t inbox_bytes_ ABSL_GUARDED_BY(mu_) = 0;
+  Inbox inbox_ ABSL_GUARDED_BY(mu_);
   std::vector<OrderedCalls::Batch> batches_
       ABSL_GUARDED_BY(mu_);                              // For ordered_.
   absl::Duration ordered_timeout_ ABSL_GUARDED_BY(mu_);  // Of the last batch.
-  // The worker learns of changes when it has taken the events that came before
-  // them. Changes that come meanwhile wait in later_links_, so that they do not
-  // delay the first ones.
-  LinkChanges links_ ABSL_GUARDED_BY(mu_);
-  LinkChanges later_links_ ABSL_GUARDED_BY(mu_);
-  size_t events_before_links_ ABSL_GUARDED_BY(mu_) = 0;
-  uint64_t calls_ ABSL_GUARDED_BY(mu_) = 0;  // Ever made.
+  uint64_t calls_ ABSL_GUARDED_BY(mu_) = 0;              // Ever made.
   // What came on earlier links was sent to an earlier worker.
   uint64_t first_link_ ABSL_GUARDED_BY(mu_) = 0;
   absl::Status failure_ ABSL_GUARDED_BY(mu_);  // Not OK: there is no worker.

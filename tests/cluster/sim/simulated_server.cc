@@ -267,11 +267,12 @@ void SimulatedServer::ForwardTurn(size_t index) {
   SendRequests(index, output);
   SendAnswers(index, std::move(output.answers));
   if (!worker.forwarder->done()) {
-    return WakeAt(index, worker.inbox.empty() ? worker.forwarder->NextTimer()
-                                              : world_.now());
+    return WakeAt(index, !worker.inbox.has_events()
+                             ? worker.forwarder->NextTimer()
+                             : world_.now());
   }
   for (Event& call : worker.forwarder->CallsLeft(world_.now())) {
-    worker.inbox.push_back(std::move(call));
+    AddToInbox(index, std::move(call));
   }
   worker.links = std::exchange(worker.forwarder_links, {});
   worker.forwarder.reset();
@@ -285,7 +286,7 @@ void SimulatedServer::SendRequests(size_t index, Output& output) {
     // NOLINTNEXTLINE(bugprone-use-after-move): an unsent message is unchanged.
     const Message& unsent = request.message;
     std::optional<Event> event = Worker::EventOfUnsent(options_.number, unsent);
-    if (event.has_value()) workers_[index].inbox.push_back(*std::move(event));
+    if (event.has_value()) AddToInbox(index, *std::move(event));
   }
 }
 
@@ -304,16 +305,34 @@ void SimulatedServer::AnswerClient(CallId call, absl::StatusOr<Reply> reply) {
          .message = {.call = call, .body = ClientAnswer{std::move(reply)}}});
 }
 
+void SimulatedServer::AddToInbox(size_t index, Event event) {
+  WorkerOfServer& worker = workers_[index];
+  Inbox::Item item = {.event = std::move(event), .done = nullptr};
+  Message& message = item.event.message;
+  const auto client = worker.clients.find(message.call);
+  if (item.event.from == 0 && client != worker.clients.end()) {
+    std::get<ClientCall>(message.body).timeout = client->second - world_.now();
+    item.done = [this, call = message.call](absl::StatusOr<Reply> reply) {
+      AnswerClient(call, std::move(reply));
+    };
+  }
+  worker.inbox.AddAnyway(&item, world_.now());
+}
+
 // A client has been waiting since its call arrived.
 std::vector<Event> SimulatedServer::TakeInbox(size_t index) {
-  WorkerOfServer& worker = workers_[index];
-  for (Event& event : worker.inbox) {
-    const auto client = worker.clients.find(event.message.call);
-    if (event.from != 0 || client == worker.clients.end()) continue;
-    std::get<ClientCall>(event.message.body).timeout =
-        client->second - world_.now();
+  std::vector<Event> events;
+  if (!workers_[index].inbox.has_events()) return events;
+  std::deque<Inbox::Item> items;
+  workers_[index].inbox.TakeAll(&items);
+  for (Inbox::Item& item : items) {
+    if (item.done != nullptr) {
+      std::get<ClientCall>(item.event.message.body).timeout -=
+          world_.now() - item.arrived;
+    }
+    events.push_back(std::move(item.event));
   }
-  return std::exchange(worker.inbox, {});
+  return events;
 }
 
 // Calls that keep their order have no timeout while they wait.
@@ -330,8 +349,14 @@ void SimulatedServer::RescueCalls(Bypass& bypass) {
     return;
   }
   for (size_t index = 0; index < workers_.size(); ++index) {
-    RescueWaitingCalls(index, bypass);
     WorkerOfServer& worker = workers_[index];
+    std::vector<Inbox::Item> waiting = worker.inbox.TakeRescued(bypass, now);
+    for (const Inbox::Item& item : waiting) {
+      worker.clients.erase(item.event.message.call);
+    }
+    Inbox::Rescue(std::move(waiting), bypass, now,
+                  absl::UnavailableError("the disk is too slow"));
+    // Unlike OpenCalls, this ends calls in the order of their numbers.
     std::vector<CallId> overdue;
     for (const auto& [call, deadline] : worker.clients) {
       if (deadline <= now) overdue.push_back(call);
@@ -340,36 +365,6 @@ void SimulatedServer::RescueCalls(Bypass& bypass) {
       worker.clients.erase(call);
       worker.rescued.insert(call);
       AnswerClient(call, absl::UnknownError("the disk is too slow"));
-    }
-  }
-}
-
-// A client that gets its answer may call again at once.
-void SimulatedServer::RescueWaitingCalls(size_t index, Bypass& bypass) {
-  WorkerOfServer& worker = workers_[index];
-  std::vector<Message> rescued;
-  for (Event& event : TakeInbox(index)) {
-    const Message& message = event.message;
-    const auto* const call = std::get_if<ClientCall>(&message.body);
-    if (event.from == 0 && worker.clients.contains(message.call) &&
-        (call->timeout <= absl::ZeroDuration() ||
-         bypass.Wants(call->command, message.partition))) {
-      worker.clients.erase(message.call);
-      rescued.push_back(std::move(event.message));
-    } else {
-      worker.inbox.push_back(std::move(event));
-    }
-  }
-  for (Message& message : rescued) {
-    ClientCall& call = std::get<ClientCall>(message.body);
-    OpenCalls::Done done = [this, id = message.call](auto reply) {
-      AnswerClient(id, std::move(reply));
-    };
-    if (call.timeout <= absl::ZeroDuration()) {
-      done(absl::UnavailableError("the disk is too slow"));
-    } else {
-      bypass.Call(message.partition, std::move(call.command), call.timeout,
-                  &done);
     }
   }
 }
@@ -445,7 +440,7 @@ void SimulatedServer::Receive(Event event) {
     worker.clients[message.call] =
         world_.now() + std::get<ClientCall>(message.body).timeout;
   }
-  worker.inbox.push_back(std::move(event));
+  AddToInbox(index, std::move(event));
   WakeAt(index, world_.now());
 }
 
@@ -581,7 +576,7 @@ void SimulatedServer::EndTurn(size_t index) {
                   [](const WorkerOfServer& each) { return each.is_empty; });
   if (caught_up != CaughtUp()) options_.on_caught_up(caught_up);
   worker.in_turn = false;
-  const bool idle = worker.inbox.empty() && worker.links.empty() &&
+  const bool idle = !worker.inbox.has_events() && worker.links.empty() &&
                     !worker.has_map && !worker.needs_turn &&
                     !worker.ordered->can_run();
   WakeAt(index, idle ? worker.worker->NextTimer() : world_.now());

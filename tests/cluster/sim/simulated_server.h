@@ -27,6 +27,7 @@
 #include "src/cluster/calls/timers.h"
 #include "src/cluster/node/bypass.h"
 #include "src/cluster/node/health_checks.h"
+#include "src/cluster/node/inbox.h"
 #include "src/cluster/node/node_options.h"
 #include "src/cluster/node/ordered_calls.h"
 #include "src/cluster/node/vitals.h"
@@ -210,7 +211,7 @@ class SimulatedServer {
     uint64_t start = 0;
     std::map<CallId, Time> clients;  // The deadlines of open calls.
     std::set<CallId> rescued;        // Their answers are to be dropped.
-    std::vector<Event> inbox;
+    Inbox inbox;                     // Only for events. A turn takes them all.
     LinkChanges links;
     Output output;  // Of the present turn.
     bool in_turn = false;
@@ -229,8 +230,8 @@ class SimulatedServer {
   template <typename Change>
   void ChangeLinks(Change change);
   void ReceiveInOrder(Message call);
+  void AddToInbox(size_t index, Event event);
   std::vector<Event> TakeInbox(size_t index);
-  void RescueWaitingCalls(size_t index, Bypass& bypass);
   void AnswerClient(CallId call, absl::StatusOr<Reply> reply);
   void BeginTurn(size_t index);
   void Commit(size_t index);
