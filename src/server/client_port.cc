@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "lissom/clock.h"
+#include "src/net/sockets/address.h"
 #include "src/net/sockets/insist.h"
 #include "src/net/sockets/port.h"
 #include "src/net/sockets/refusal_log.h"
@@ -101,9 +102,7 @@ class ClientPort::Impl final : private Logger {
 // --- Begin and end -----------------------------------------------------------
 
 absl::Status ClientPort::Impl::Bind(const std::string& host, uint16_t port) {
-  const std::string address = host.find(':') == std::string::npos
-                                  ? absl::StrCat(host, ":", port)
-                                  : absl::StrCat("[", host, "]:", port);
+  const std::string address = net::JoinAddress(host, port);
   const std::optional<net::Resolved> known = net::ResolveAtOnce(address);
   if (!known.has_value() || !known->ok()) {
     return absl::InvalidArgumentError(

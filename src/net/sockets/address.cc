@@ -2,8 +2,8 @@
 
 #include <arpa/inet.h>
 #include <netdb.h>
-#include <netinet/in.h>
 
+#include <algorithm>
 #include <cstring>
 #include <limits>
 #include <memory>
@@ -12,6 +12,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "util/status_macros.h"
+#include "util/strings.h"
 
 namespace lissom::net {
 namespace {
@@ -21,21 +22,16 @@ struct HostAndPort {
   std::string port;
 };
 
-// "[::1]:7000" has brackets, since the host has colons.
-absl::StatusOr<HostAndPort> SplitAddress(const std::string& address) {
-  const size_t colon = address.rfind(':');
+absl::StatusOr<HostAndPort> ParseAddress(const std::string& address) {
+  const AddressParts parts = SplitAddress(address);
   int port = 0;
-  if (colon == std::string::npos || colon == 0 ||
-      !absl::SimpleAtoi(address.substr(colon + 1), &port) || port < 0 ||
+  if ((parts.host.empty() && !parts.has_brackets) ||
+      !absl::SimpleAtoi(ToAbsl(parts.port), &port) || port < 0 ||
       port > std::numeric_limits<uint16_t>::max()) {
     return absl::InvalidArgumentError(
         absl::StrCat("not an address like HOST:PORT: ", address));
   }
-  std::string host = address.substr(0, colon);
-  if (host.front() == '[' && host.back() == ']') {
-    host = host.substr(1, host.size() - 2);
-  }
-  return HostAndPort{.host = std::move(host), .port = absl::StrCat(port)};
+  return HostAndPort{std::string(parts.host), absl::StrCat(port)};
 }
 
 // Appends the addresses to `found`. Returns the result of getaddrinfo.
@@ -65,20 +61,40 @@ Form InForm(const SocketAddress& address) {
   return form;
 }
 
+std::string TextOf(int family, const void* address) {
+  char text[INET6_ADDRSTRLEN] = {};
+  inet_ntop(family, address, text, sizeof text);
+  return text;
+}
+
 }  // namespace
 
+AddressParts SplitAddress(std::string_view address) {
+  const size_t colon = std::min(address.rfind(':'), address.size());
+  const std::string_view host = address.substr(0, colon);
+  const bool has_brackets = host.starts_with('[') && host.ends_with(']');
+  return {.host = has_brackets ? host.substr(1, host.size() - 2) : host,
+          .port = address.substr(std::min(colon + 1, address.size())),
+          .has_brackets = has_brackets};
+}
+
+std::string JoinAddress(const std::string& host, uint16_t port) {
+  return host.find(':') == std::string::npos
+             ? absl::StrCat(host, ":", port)
+             : absl::StrCat("[", host, "]:", port);
+}
+
+std::string HostText(const in6_addr& address) {
+  return IN6_IS_ADDR_V4MAPPED(&address) ? TextOf(AF_INET, &address.s6_addr[12])
+                                        : TextOf(AF_INET6, &address);
+}
+
 std::string SocketAddress::host() const {
-  char text[INET6_ADDRSTRLEN] = {};
-  const in_addr four = InForm<sockaddr_in>(*this).sin_addr;
-  const in6_addr six = InForm<sockaddr_in6>(*this).sin6_addr;
-  if (storage.ss_family != AF_INET6) {
-    inet_ntop(AF_INET, &four, text, sizeof text);
-  } else if (IN6_IS_ADDR_V4MAPPED(&six)) {  // It has connected to [::].
-    inet_ntop(AF_INET, &six.s6_addr[12], text, sizeof text);
-  } else {
-    inet_ntop(AF_INET6, &six, text, sizeof text);
+  if (storage.ss_family == AF_INET6) {
+    return HostText(InForm<sockaddr_in6>(*this).sin6_addr);
   }
-  return text;
+  const in_addr address = InForm<sockaddr_in>(*this).sin_addr;
+  return TextOf(AF_INET, &address);
 }
 
 uint16_t SocketAddress::port() const {
@@ -87,15 +103,8 @@ uint16_t SocketAddress::port() const {
                    : InForm<sockaddr_in>(*this).sin_port);
 }
 
-std::string SocketAddress::ToString() const {
-  const std::string text = host();
-  return text.find(':') == std::string::npos
-             ? absl::StrCat(text, ":", port())
-             : absl::StrCat("[", text, "]:", port());
-}
-
 std::optional<Resolved> ResolveAtOnce(const std::string& address) {
-  const absl::StatusOr<HostAndPort> parts = SplitAddress(address);
+  const absl::StatusOr<HostAndPort> parts = ParseAddress(address);
   if (!parts.ok()) return Resolved(parts.status());
   std::vector<SocketAddress> found;
   if (parts->host == "localhost") {
@@ -111,7 +120,7 @@ std::optional<Resolved> ResolveAtOnce(const std::string& address) {
 Resolved Resolve(const std::string& address) {
   std::optional<Resolved> known = ResolveAtOnce(address);
   if (known.has_value()) return *std::move(known);
-  LISSOM_ASSIGN_OR_RETURN(const HostAndPort parts, SplitAddress(address));
+  LISSOM_ASSIGN_OR_RETURN(const HostAndPort parts, ParseAddress(address));
   std::vector<SocketAddress> found;
   const int error = FindAddresses(parts, 0, &found);
   if (error == 0) return found;

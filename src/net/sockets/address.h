@@ -3,17 +3,33 @@
 #ifndef LISSOM_SRC_NET_SOCKETS_ADDRESS_H_
 #define LISSOM_SRC_NET_SOCKETS_ADDRESS_H_
 
+#include <netinet/in.h>
 #include <sys/socket.h>
 
 #include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
 
 namespace lissom::net {
+
+// The parts of HOST:PORT or [HOST]:PORT. An IPv6 address has brackets, because
+// it has colons itself.
+struct AddressParts {
+  std::string_view host;  // Without brackets.
+  std::string_view port;  // Empty if there is no colon.
+  bool has_brackets = false;
+};
+// Returns views of `address`. It checks neither part.
+AddressParts SplitAddress(std::string_view address);
+std::string JoinAddress(const std::string& host, uint16_t port);
+
+// Returns the canonical text. That of ::ffff:127.0.0.1 is 127.0.0.1.
+std::string HostText(const in6_addr& address);
 
 struct SocketAddress {
   sockaddr_storage storage = {};
@@ -26,7 +42,7 @@ struct SocketAddress {
 
   std::string host() const;  // Numeric, and without brackets.
   uint16_t port() const;
-  std::string ToString() const;  // 127.0.0.1:6379 or [::1]:6379.
+  std::string ToString() const { return JoinAddress(host(), port()); }
 };
 
 // At least one address. kInvalidArgument: the text is not HOST:PORT. kNotFound:
