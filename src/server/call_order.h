@@ -10,7 +10,7 @@
 // Calls on different keys run at the same time, unless the order is strict.
 // Then a command also waits for all earlier commands on other keys.
 //
-// Nobody knows the size of a reply beforehand. So a read whose reply finds no
+// The size of a reply is not known in advance. So a read whose reply finds no
 // room is made again when all earlier calls have their results. On a server
 // that is alone, later calls could have changed its key by then, so they come
 // back instead (TaggedCall). A write cannot be made again.
@@ -120,7 +120,7 @@ class CallOrder {
   void Send(KeyQueue& queue, std::vector<cluster::TaggedCall>* calls);
   void TakeOfKey(uint64_t key_hash, CallResult& result, HasRoom has_room,
                  Deliver deliver);
-  // Whether the read has failed because of large values that nobody expected.
+  // Whether the read has failed because of unexpectedly large values.
   bool IsCrowdedOut(const KeyQueue& queue, const CallResult& result);
   void TakeReplies(KeyQueue& queue, const cluster::Reply& reply,
                    Deliver deliver);

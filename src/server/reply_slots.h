@@ -1,5 +1,5 @@
 // ReplySlots limits, for all clients together, the calls under way that return
-// values, because nobody knows the size of such a reply beforehand. A client's
+// values, because the size of such a reply is not known in advance. A client's
 // oldest call needs no slot, so no client waits for another one.
 //
 // Threads: thread-compatible, together with its slots. It outlives them.
