@@ -235,13 +235,6 @@ void AppendCommand(Arguments args, std::string* request) {
   }
 }
 
-void DropCommands(size_t count, std::string* request) {
-  Decoder decoder(std::string_view(*request).substr(1));
-  ArgumentList args;
-  while (count > 0 && ReadCommand(&decoder, &args)) --count;
-  request->erase(1, request->size() - 1 - decoder.rest().size());
-}
-
 size_t CountPipelined(std::string_view request) {
   if (!IsPipeline(request)) return 0;
   Decoder decoder(request.substr(1));

@@ -27,8 +27,6 @@ namespace lissom::commands {
 // Returns a request without commands.
 std::string NewRequest(resp::Protocol protocol, bool is_transaction = false);
 void AppendCommand(Arguments args, std::string* request);
-// Removes the first `count` commands. Requires: it has so many.
-void DropCommands(size_t count, std::string* request);
 // Returns the number of its commands, or 0 if it is a transaction.
 size_t CountPipelined(std::string_view request);
 

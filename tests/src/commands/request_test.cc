@@ -57,12 +57,12 @@ TEST(Request, IsBlindOnlyIfItOverwritesBeforeItLooks) {
 TEST(Request, ACostlyPipelineStopsEarlyAndCanGoOn) {
   const std::string large(size_t{1} << 20, 'x');
   Key key({.value = large}, {});
-  std::string request = RequestOf({{"get", "k"}, {"del", "k"}, {"get", "k"}});
-  const std::string reply = Reply(request, key);
+  Commands commands = {{"get", "k"}, {"del", "k"}, {"get", "k"}};
+  const std::string reply = Reply(RequestOf(commands), key);
   EXPECT_EQ(resp::FirstReplySize(reply), reply.size());
   EXPECT_FALSE(key.changed());
-  DropCommands(1, &request);
-  EXPECT_EQ(Reply(request, key), ":1\r\n$-1\r\n");
+  commands.erase(commands.begin());
+  EXPECT_EQ(Reply(RequestOf(commands), key), ":1\r\n$-1\r\n");
 }
 
 TEST(Request, ACostlyTransactionChangesNothing) {
