@@ -323,12 +323,14 @@ constexpr Command kBitCommands[] = {
      "AND|OR|XOR|NOT destination key [key ...]",
      "Combines the bits of a string with themselves; different keys are "
      "refused",
+     kNoTraits,
      {.first = 2, .last = -1}},
     {"bitpos", -3, BitPos, "readonly", "key bit [start [end [BYTE|BIT]]]",
      "Finds the first bit that is 0 or 1"},
-    {"getbit", 3, GetBit, "readonly fast", "key offset", "One bit of a string"},
+    {"getbit", 3, GetBit, "readonly fast", "key offset", "One bit of a string",
+     kInPlace},
     {"setbit", 4, SetBit, "write denyoom", "key offset value",
-     "Sets one bit and returns the old one"},
+     "Sets one bit and returns the old one", kInPlace},
 };
 
 }  // namespace

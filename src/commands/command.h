@@ -52,6 +52,34 @@ enum class Split : uint8_t {
   kOk,
 };
 
+// What a server must know of a command beyond Redis's flags. A row combines
+// them with |.
+enum Trait : uint16_t {
+  kNoTraits = 0,
+
+  // A write is expected to have a small reply, unless it has one of these.
+  kReturnsValues = 1 << 0,
+  kHasGetOption = 1 << 1,  // It returns a value if GET is among its options.
+  // The reply may repeat a part of the value many times: if a negative count
+  // follows the key, or once for each argument.
+  kRepeatsByCount = 1 << 2,
+  kRepeatsByArguments = 1 << 3,
+
+  // A command costs about one pass over the value, unless it has one of these.
+  kCostly = 1 << 4,   // It sorts or combines values.
+  kAtStart = 1 << 5,  // It changes the start, and only moves the rest.
+  kInPlace = 1 << 6,  // It touches only a few bytes.
+
+  // On a hash, a set or a sorted set it needs only the entries that its
+  // arguments name, so it can run on an Excerpt.
+  kNamesFields = 1 << 7,
+  kNamesMembers = 1 << 8,
+  kNamesScores = 1 << 9,
+  kNeedsNoEntries = kNamesFields | kNamesMembers | kNamesScores,
+  // There it may store a number that is far longer than its arguments.
+  kStoresFloat = 1 << 10,
+};
+
 // NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the order of a row.
 struct Command {
   std::string_view name;  // "get", or "object|encoding" for a subcommand.
@@ -62,6 +90,7 @@ struct Command {
   std::string_view flags = {};
   std::string_view syntax = {};   // Of the arguments.
   std::string_view summary = {};  // One sentence without a full stop.
+  unsigned traits = kNoTraits;
   KeyPositions keys = {};
   Split split = Split::kNever;
   // For a command that only reads several keys. It gets them in the order of
@@ -70,6 +99,7 @@ struct Command {
                     Writer& out) = nullptr;
 
   bool only_reads() const { return flags.starts_with('r'); }
+  bool Has(Trait trait) const { return (traits & trait) != 0; }
 };
 
 // The commands of one file.

@@ -1,26 +1,14 @@
 #include "src/commands/excerpt.h"
 
-#include <algorithm>
 #include <bitset>
 #include <cstddef>
 #include <optional>
-#include <span>
 #include <utility>
 
 #include "util/hash.h"
 
 namespace lissom::commands {
 namespace {
-
-constexpr std::string_view kOnExpiry[] = {"expire", "expireat", "pexpire",
-                                          "pexpireat"};
-constexpr std::string_view kOnFields[] = {
-    "hdel",  "hexists", "hget", "hincrby", "hincrbyfloat",
-    "hmget", "hmset",   "hset", "hsetnx",  "hstrlen"};
-constexpr std::string_view kOnMembers[] = {"sadd", "sismember", "smismember",
-                                           "srem"};
-constexpr std::string_view kOnScores[] = {"zadd", "zincrby", "zmscore", "zrem",
-                                          "zscore"};
 
 // Tells quickly whether a name is among some.
 class NameSet {
@@ -46,20 +34,16 @@ class NameSet {
 }  // namespace
 
 bool Excerpt::Suits(const Command& command, ValueType type) {
-  const auto is_in = [&](std::span<const std::string_view> names) {
-    return std::find(names.begin(), names.end(), command.name) != names.end();
-  };
-  if (type == ValueType::kHash) return is_in(kOnFields) || is_in(kOnExpiry);
-  if (type == ValueType::kSet) return is_in(kOnMembers) || is_in(kOnExpiry);
-  return type == ValueType::kSortedSet &&
-         (is_in(kOnScores) || is_in(kOnExpiry));
+  if (type == ValueType::kHash) return command.Has(kNamesFields);
+  if (type == ValueType::kSet) return command.Has(kNamesMembers);
+  return type == ValueType::kSortedSet && command.Has(kNamesScores);
 }
 
 size_t Excerpt::MaxGrowth(const Command& command, Arguments args) {
   constexpr size_t kLengthsOrNumber = 32;
   constexpr size_t kLongestFloat = 5120;
   if (command.only_reads()) return 0;
-  size_t bytes = command.name == "hincrbyfloat" ? kLongestFloat : 0;
+  size_t bytes = command.Has(kStoresFloat) ? kLongestFloat : 0;
   for (const std::string_view argument : args.subspan(2)) {
     bytes += argument.size() + kLengthsOrNumber;
   }

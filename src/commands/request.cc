@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <iterator>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -61,14 +60,8 @@ bool IsPipeline(std::string_view request) {
 
 // How many times less than a pass over the value a command costs.
 uint64_t DiscountOf(const Command& command) {
-  constexpr std::string_view kAtTheEnd[] = {
-      "append", "expire", "getbit", "hlen",   "llen", "pexpire", "rpop",
-      "rpush",  "scard",  "setbit", "strlen", "ttl",  "zcard"};
-  if (command.name == "lpush" || command.name == "lpop") return 8;
-  return std::find(std::begin(kAtTheEnd), std::end(kAtTheEnd), command.name) ==
-                 std::end(kAtTheEnd)
-             ? 1
-             : 1024;
+  if (command.Has(kInPlace)) return 1024;
+  return command.Has(kAtStart) ? 8 : 1;
 }
 
 // Runs requests on one key until they have become costly.
@@ -171,8 +164,7 @@ bool RequestRun::RunNext(Writer& out) {
   Run(*command, key, args, out);
   reply_bytes_ += out.size() - start;
   uint64_t cost = std::max(size_before, key.size());
-  if (command->name.starts_with("sort") || command->name.ends_with("store") ||
-      command->read_keys != nullptr) {
+  if (command->Has(kCostly)) {
     cost *= kWorkOfSorting;
   } else if (excerpt_ != nullptr) {
     cost /= kDiscountOfExcerpt;

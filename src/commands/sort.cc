@@ -121,10 +121,11 @@ void OnSortable(Key& key, Arguments args, Writer& out) {
 constexpr Command kSortCommands[] = {
     {"sort", -2, OnSortable<SortCollection<true>>, "write denyoom movablekeys",
      "key [BY nosort] [LIMIT offset count] [GET #] [ASC|DESC] [ALPHA]",
-     "The elements of a list, set or sorted set in order"},
+     "The elements of a list, set or sorted set in order",
+     kReturnsValues | kRepeatsByArguments | kCostly},
     {"sort_ro", -2, OnSortable<SortCollection<false>>, "readonly movablekeys",
      "key [BY nosort] [LIMIT offset count] [GET #] [ASC|DESC] [ALPHA]",
-     "The same as SORT, with the right to read"},
+     "The same as SORT, with the right to read", kRepeatsByArguments | kCostly},
 };
 
 }  // namespace

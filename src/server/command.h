@@ -86,6 +86,10 @@ struct CommandInfo {
   // What a user needs to run it. If a row names none, AllCommands() takes it
   // from the flags "readonly", "write" and "admin".
   std::optional<Right> right = std::nullopt;
+  // It runs a script. Its second argument counts the keys that follow.
+  bool is_script = false;
+  // A password may follow its third word, so the slow log leaves the rest out.
+  bool may_have_password = false;
 
   // AllCommands() sets the rest.
   bool needs_user = true;  // False: it has the flag "no_auth".

@@ -125,8 +125,7 @@ void RunCommandGetKeys(Invocation& call) {
     return call.reply.Error("ERR Invalid command specified");
   commands::Command shape = {.name = command->name,
                              .keys = {command->first_key, command->last_key}};
-  if (command->name.starts_with("eval"))
-    shape.keys = {.first = 0, .count_at = 2};
+  if (command->is_script) shape.keys = {.first = 0, .count_at = 2};
   if (command->on_keys != nullptr) shape = *command->on_keys;
   if (shape.keys.first == 0 && shape.keys.count_at == 0) {
     return call.reply.Error("ERR The command has no key arguments");
@@ -136,7 +135,7 @@ void RunCommandGetKeys(Invocation& call) {
         "ERR Invalid number of arguments specified for command");
   }
   const commands::Keys keys = commands::KeysOf(shape, words);
-  if (keys.empty() && !command->name.starts_with("eval")) {
+  if (keys.empty() && !command->is_script) {
     return call.reply.Error("ERR Invalid arguments specified for command");
   }
   call.reply.Array(keys.size());
@@ -185,7 +184,8 @@ constexpr CommandInfo kCommandCommands[] = {
      .group = "server",
      .syntax = "command [argument ...]",
      .summary = "The keys among the arguments of a command",
-     .flags = "loading stale"},
+     .flags = "loading stale",
+     .may_have_password = true},
     {.name = "command|help",
      .arity = 2,
      .run = RunHelp,

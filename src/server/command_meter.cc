@@ -58,10 +58,7 @@ void HideSecrets(const CommandInfo& command,
   // The third word names a setting or another command. A password in the rest
   // may have become several words.
   constexpr size_t kShown = 3;
-  if (arguments->size() <= kShown ||
-      (command.name != "config|set" && command.name != "command|getkeys")) {
-    return;
-  }
+  if (arguments->size() <= kShown || !command.may_have_password) return;
   if (arguments->size() == kShown + 1 &&
       absl::EqualsIgnoreCase((*arguments)[2], "slowlog-log-slower-than")) {
     return;

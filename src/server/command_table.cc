@@ -32,14 +32,6 @@ constexpr RowsOfFile kFilesOfCommands[] = {
 };
 // clang-format on
 
-// Writes that return values have one of these words in their names.
-bool ReturnsValues(const commands::Command& command) {
-  for (const std::string_view word : {"get", "pop", "move", "sort"}) {
-    if (command.name.find(word) != std::string_view::npos) return true;
-  }
-  return command.only_reads();
-}
-
 CommandInfo RowOf(const commands::Command& command, std::string_view group) {
   const commands::KeyPositions& keys = command.keys;
   return {.name = command.name,
@@ -51,7 +43,8 @@ CommandInfo RowOf(const commands::Command& command, std::string_view group) {
           .first_key = keys.first,
           .last_key = keys.first == 0 ? 0 : keys.last,
           .key_step = keys.step,
-          .returns_values = ReturnsValues(command),
+          .returns_values =
+              command.only_reads() || command.Has(commands::kReturnsValues),
           .on_keys = &command};
 }
 

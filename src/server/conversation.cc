@@ -158,7 +158,7 @@ void Conversation::RunOnOneKey(const CommandInfo& command,
   entry.has_run = true;
   order_.Add({.command = entries_.next() - 1},
              RequestCall(row, args, key, TargetOf(session_)),
-             MayRepeatValues(command.name, args)
+             MayRepeatValues(row, args)
                  ? kMaxBytes
                  : ExpectedReplyBytes(MayReturnValues(command, args)),
              /*may_merge=*/true);

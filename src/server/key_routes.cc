@@ -228,19 +228,18 @@ cluster::Command RequestCall(const commands::Command& command,
   return call;
 }
 
-bool MayRepeatValues(std::string_view name, commands::Arguments args) {
+bool MayRepeatValues(const commands::Command& command,
+                     commands::Arguments args) {
   constexpr size_t kManyArguments = 128;
   if (args.size() < 3) return false;
-  if (name.ends_with("randmember") || name == "hrandfield") {
-    return args[2].starts_with('-');
-  }
+  if (command.Has(commands::kRepeatsByCount)) return args[2].starts_with('-');
   return args.size() > kManyArguments &&
-         (name == "hmget" || name.starts_with("sort"));
+         command.Has(commands::kRepeatsByArguments);
 }
 
 bool MayReturnValues(const CommandInfo& command, commands::Arguments args) {
   if (command.returns_values) return true;
-  return args.size() > 3 && command.name == "set" &&
+  return args.size() > 3 && command.on_keys->Has(commands::kHasGetOption) &&
          std::any_of(args.begin() + 3, args.end(), [](std::string_view word) {
            return commands::IsWord(word, "get");
          });

@@ -32,7 +32,8 @@ bool MayReturnValues(const CommandInfo& command, commands::Arguments args);
 
 // Whether the reply may repeat a part of the value many times. A small value
 // can then make a huge reply.
-bool MayRepeatValues(std::string_view name, commands::Arguments args);
+bool MayRepeatValues(const commands::Command& command,
+                     commands::Arguments args);
 
 }  // namespace lissom::server
 

@@ -46,10 +46,8 @@ commands::UpdateCall::Parts UpdatePartsOf(const ServerFacts& server);
 
 class ScriptCall final : private scripts::ScriptHost {
  public:
-  static bool IsScript(const CommandInfo& command) {
-    return command.name.starts_with("eval");
-  }
-  // Takes the arguments of such a command. Null: it has written an error.
+  // Takes the arguments of a command with `is_script`. Null: it has written an
+  // error.
   static std::unique_ptr<ScriptCall> Parse(Invocation& call);
 
   // The key that the script will probably touch. nullopt: it declares none.

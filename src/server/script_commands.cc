@@ -189,7 +189,8 @@ constexpr CommandInfo EvalRow(std::string_view name, std::string_view summary) {
                     "movablekeys"
                   : "noscript stale skip_monitor no_mandatory_keys movablekeys",
           .only_in = cluster::Database::kStrong,
-          .right = Right::kScript};
+          .right = Right::kScript,
+          .is_script = true};
 }
 
 constexpr CommandInfo kScriptCommands[] = {

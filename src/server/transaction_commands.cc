@@ -85,7 +85,7 @@ std::string RefusalOfKeysInMulti(const Invocation& call) {
 // Why the command cannot be part of a transaction. Empty: it can.
 std::string RefusalInMulti(const Invocation& call) {
   const Session& session = call.session;
-  if (call.info.on_keys != nullptr || ScriptCall::IsScript(call.info)) {
+  if (call.info.on_keys != nullptr || call.info.is_script) {
     if (!cluster::IsStrong(session.database)) {
       return WrongDatabaseError("MULTI", cluster::Database::kStrong);
     }
@@ -224,7 +224,7 @@ class Transaction final : public CommandQueue {
           .server = exec.server,
           .reply = resp::Writer(&answer.reply, exec.session.protocol),
           .answer = answer};
-      if (!ScriptCall::IsScript(call.info)) {
+      if (!call.info.is_script) {
         call.info.run(call);
       } else if (std::unique_ptr<ScriptCall> script = ScriptCall::Parse(call)) {
         plan.AddScript(std::move(script));

@@ -127,8 +127,7 @@ size_t TransactionPlan::CountValues(size_t index) const {
     if (info != nullptr && !MayReturnValues(*info, step.args)) {
       ++small_replies;
     } else {
-      values +=
-          MayRepeatValues(step.command->name, step.args) ? kManyValues : 1;
+      values += MayRepeatValues(*step.command, step.args) ? kManyValues : 1;
     }
   }
   return values + small_replies / kSmallRepliesInValue;
