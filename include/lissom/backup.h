@@ -39,10 +39,13 @@ namespace lissom {
 class DB;
 class KeptFileIndex;
 
+// The options of BackupEngine::Open.
 struct BackupOptions {
-  // Has the directory of the backups. Null: FileSystem::Posix().
+  // The file system that has the directory of the backups. Null:
+  // FileSystem::Posix().
   std::shared_ptr<FileSystem> file_system = nullptr;
-  std::shared_ptr<Clock> clock = nullptr;  // Null: Clock::System().
+  // Gives each backup its time. Null: Clock::System().
+  std::shared_ptr<Clock> clock = nullptr;
   // Create the directory if it does not exist. Its parent must exist.
   bool create_if_missing = true;
   // CreateBackup reads each stored table that it is going to share, and copies
@@ -54,23 +57,25 @@ struct BackupOptions {
   std::function<bool()> should_stop = nullptr;
 };
 
+// Describes one backup.
 struct BackupInfo {
-  uint64_t id = 0;  // 1, 2, 3, ... No id is used twice in a directory.
-  // kDataLoss: the backup's own file is damaged, so the other fields are not
-  // known. Only VerifyBackup looks at the tables.
+  uint64_t id = 0;  // Its number, from 1 on. A directory uses none twice.
+  // OK, or kDataLoss if the backup's own file is damaged. Then the fields below
+  // are not known. Only VerifyBackup looks at the tables.
   absl::Status status = {};
   absl::Time time = absl::UnixEpoch();  // When it was begun.
   uint64_t last_sequence = 0;           // It has all changes up to this one.
-  uint64_t tables = 0;
-  uint64_t bytes = 0;         // Of all its files, shared or not.
-  uint64_t copied_bytes = 0;  // Of those that had to be written for it.
-  uint64_t blob_files = 0;
+  uint64_t tables = 0;                  // The number of its tables.
+  uint64_t bytes = 0;         // The size of all its files, shared or not.
+  uint64_t copied_bytes = 0;  // The size of those that were written for it.
+  uint64_t blob_files = 0;    // The number of its blob files.
 };
 
 class LISSOM_EXPORT BackupEngine {
  public:
-  // kInvalidArgument: `path` has other files and no backups (kForeignFiles), or
-  // there is nothing and create_if_missing is off (kNoDatabase).
+  // Opens the directory of backups at `path`. kInvalidArgument: `path` has
+  // other files and no backups (kForeignFiles), or there is nothing and
+  // create_if_missing is off (kNoDatabase).
   static absl::StatusOr<std::unique_ptr<BackupEngine>> Open(
       const BackupOptions& options, const std::string& path);
   BackupEngine(const BackupEngine&) = delete;
@@ -83,17 +88,19 @@ class LISSOM_EXPORT BackupEngine {
   // was closed. kUnavailable: see DB::OpenReadOnly.
   absl::StatusOr<BackupInfo> CreateBackup(DB& db);
 
-  // Oldest first.
+  // Returns all backups, the oldest first.
   absl::StatusOr<std::vector<BackupInfo>> ListBackups() const;
 
-  // Reads every byte of a backup. kDataLoss names the first damaged file.
+  // Reads and checks every byte of a backup. kDataLoss names the first damaged
+  // file.
   absl::Status VerifyBackup(uint64_t id) const;
 
-  // Makes a durable database in `path`, and verifies all that it copies. Null
-  // for `file_system`: that of the backups. kAlreadyExists: `path` exists and
-  // is not an empty directory. kDataLoss: the backup is damaged. After an error
+  // Makes a durable database in `path` from a backup, and verifies all that it
+  // copies. If `file_system` is null, it is that of the backups. After an error
   // nothing is left in `path`. A power cut may leave an unfinished checkpoint
-  // there, which DB::Open refuses and DB::Destroy removes.
+  // there, which DB::Open refuses and DB::Destroy removes. kAlreadyExists:
+  // `path` exists and is not an empty directory. kDataLoss: the backup is
+  // damaged.
   absl::Status RestoreBackup(
       uint64_t id, const std::string& path,
       const std::shared_ptr<FileSystem>& file_system = nullptr) const;

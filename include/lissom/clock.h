@@ -14,15 +14,15 @@ class LISSOM_EXPORT Clock {
  public:
   virtual ~Clock() = default;
 
-  // The wall clock, which may jump in both directions. It is used only in logs,
-  // in properties, for expiry and for the `ttl` option.
+  // Returns the time of the wall clock, which may jump in both directions. It
+  // is used only in logs, in properties, for expiry and for the `ttl` option.
   virtual absl::Time Now() = 0;
 
-  // The time since an arbitrary start. It never goes backwards. It is used for
-  // every interval and deadline.
+  // Returns the time since an arbitrary start. It never goes backwards. It is
+  // used for every interval and deadline.
   virtual absl::Duration Monotonic() = 0;
 
-  // The machine's clock: CLOCK_REALTIME and CLOCK_MONOTONIC.
+  // Returns the machine's clock: CLOCK_REALTIME and CLOCK_MONOTONIC.
   static std::shared_ptr<Clock> System();
 };
 

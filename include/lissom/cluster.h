@@ -74,6 +74,20 @@
 //
 // Keys are any bytes up to 64 KiB, values any bytes up to 16 MiB.
 //
+// The calls on keys return these errors:
+// kUnavailable: nothing was written. Not enough servers answered in time, or
+// this server's database refuses writes. The same call may succeed later.
+// kUnknown: it may have been written, or it may still be written later.
+// kInvalidArgument: the key or a value is too large, or CallOptions has an r or
+// w that is not allowed.
+// kCancelled: the cluster was closed, and nothing was written.
+// kCancelled, too: this server has left the cluster. Close it.
+// kDataLoss: this server has stopped for good, and nothing was written. It was
+// replaced, or its directory is not the one that it had, or has lost writes.
+// The message says what to do.
+// kResourceExhausted: there was no memory for the call, and nothing was
+// written.
+//
 // Threads: thread-safe. Calls block, except those whose names end in Async. The
 // servers talk to each other in threads of the library. The library throws no
 // exceptions.
@@ -107,17 +121,19 @@ namespace lissom {
 // servers the same values. Load is the percentage of the time in which a
 // server's workers are busy, without the work for its busiest partition.
 struct ScalingOptions {
-  // A spare is taken in when the average load has been above `up_load` for
-  // `up_after`, or when a disk is `up_disk` percent full.
+  // A spare is taken in when the average load has been above this percentage
+  // for `up_after`.
   int up_load = 70;
+  // How long the load must have been above `up_load`.
   absl::Duration up_after = absl::Minutes(10);
+  // A spare is also taken in when a disk is so many percent full.
   int up_disk = 80;
 
-  // A spare is released when the load of the others would have been below
-  // `down_load` for `down_after` without it, and their disks have room. The
-  // load is at least 10 less than `up_load`, and the time is at least
-  // `up_after`.
+  // A spare is released when the load of the others would have been below this
+  // percentage for `down_after` without it, and their disks have room. It is at
+  // least 10 less than `up_load`.
   int down_load = 50;
+  // How long the load must have been that low. It is at least `up_after`.
   absl::Duration down_after = absl::Hours(1);
 
   // A spare replaces a server that has been down for so long, as Replace does.
@@ -139,11 +155,13 @@ struct TlsOptions {
   // which a running cluster changes to TLS, and gives no protection.
   bool allow_plain_links = false;
 
+  // Returns whether this server has TLS.
   bool enabled() const { return !directory.empty(); }
-  // Whether every link is encrypted and authenticated.
+  // Returns whether every link is encrypted and authenticated.
   bool required() const { return enabled() && !allow_plain_links; }
 };
 
+// The options of one server, for Cluster::Open and Cluster::Restore.
 struct ClusterOptions {
   // Where this server listens for the others: a numeric IP address or
   // localhost, and a port. With `advertise` it may be 0.0.0.0 or [::]. A
@@ -181,12 +199,12 @@ struct ClusterOptions {
   // Only the first start counts; later, SetWeight changes the weight.
   double weight = 1;
 
-  // The location of the server. The copies of a key are placed in different
-  // data centres, and in different racks, if there are enough. A later start
-  // with other values moves the copies; an empty one keeps the old value, and
-  // "-" clears it.
+  // The rack in which the server stands. The copies of a key are placed in
+  // different data centres, and in different racks, if there are enough. A
+  // later start with other values moves the copies; an empty one keeps the old
+  // value, and "-" clears it.
   std::string rack = {};
-  std::string data_center = {};
+  std::string data_center = {};  // Its data centre, with the same rules.
 
   // How many servers keep each key: 1, 3, 5 or 7. With 3 copies one server may
   // fail, with 5 two. A list of servers needs at least so many. A cluster that
@@ -212,8 +230,8 @@ struct ClusterOptions {
   // read and write all keys. Use this only in a network where that is allowed.
   bool trusted_network = false;
 
-  // Options for the database in this server's directory. It is created if it is
-  // missing, whatever create_if_missing says. The comparator must be the
+  // The options of the database in this server's directory. It is created if it
+  // is missing, whatever create_if_missing says. The comparator must be the
   // default. The messages of the cluster go to info_log, too.
   Options db = {};
 
@@ -221,9 +239,9 @@ struct ClusterOptions {
   // `weight`. SetWeight makes it an ordinary server. Call Leave before you
   // remove its machine.
   bool spare = false;
-  ScalingOptions scaling = {};
+  ScalingOptions scaling = {};  // When the cluster uses its spares.
 
-  TlsOptions tls = {};
+  TlsOptions tls = {};  // The encryption of the links between servers.
 
   // Where this server writes its parts of backups. The directory above it must
   // exist. Servers may share one. Empty: PATH.backups, beside its own
@@ -240,41 +258,46 @@ struct ClusterOptions {
   // cluster that is created with this option begins at level 1.
   bool keep_level = false;
 
-  // So often the cluster sweeps the partitions in which at least 5 % of the
+  // How often the cluster sweeps the partitions in which at least 5 % of the
   // records are those of deleted keys: see Sweep. At least a second; infinite:
   // never. Give all servers the same value.
   absl::Duration sweep_interval = absl::Hours(1);
 };
 
+// Says from what Cluster::Restore makes a new cluster.
 struct RestoreOptions {
   // The parts of one backup, or directories that contain them. Or else the
   // directories that are left of a cluster, whose servers have stopped.
   std::vector<std::string> sources = {};
-  // Needed if the new cluster has several servers: any word that is the same
-  // for all of them, and that no earlier restore had.
+  // Any word that is the same for all servers of the new cluster, and that no
+  // earlier restore had. It is needed if there are several servers.
   std::string id = {};
   // Go on even if acknowledged writes may be missing, and deleted keys may come
   // back, because a part or a directory is missing, old or damaged.
   bool accept_loss = false;
 };
 
+// The options of a call on keys.
 struct CallOptions {
-  // Values for r and w: more than half of the copies of a key, or all of them.
+  // A value for r and w: more than half of the copies of a key.
   static constexpr int kQuorum = 0;
+  // A value for r and w: all copies of a key.
   static constexpr int kAll = -1;
-  // More than half of the copies in this server's data centre, or of all copies
-  // if it has none. And more than half in each data centre that has a copy.
-  // Calls with these return kUnavailable below feature level 2.
+  // A value for r and w: more than half of the copies in this server's data
+  // centre, or of all copies if it has none. Calls with it return kUnavailable
+  // below feature level 2.
   static constexpr int kLocalQuorum = -2;
+  // Like kLocalQuorum, but more than half in each data centre that has a copy.
   static constexpr int kEachQuorum = -3;
 
-  // For the eventual database: how many copies must answer a read (r), and how
-  // many must have stored a write (w). One of the above, or a number from 1 to
-  // ClusterOptions::copies. With 1 a server can answer even if it reaches no
-  // other. Some writes read first, and then need r copies, too. While a growing
-  // cluster has fewer copies, calls that need more return kUnavailable.
-  // Calls on strong keys always need a quorum, and refuse other values.
+  // How many copies must answer a read of the eventual database. It is one of
+  // the constants, or a number from 1 to ClusterOptions::copies. With 1 a
+  // server can answer even if it reaches no other. While a growing cluster has
+  // fewer copies, calls that need more return kUnavailable. Calls on strong
+  // keys always need a quorum, and refuse other values.
   int r = kQuorum;
+  // How many copies must have stored a write, with the same rules as `r`. Some
+  // writes read first, and then need `r` copies, too.
   int w = kQuorum;
 
   // For the eventual database: only servers that keep the key may answer. If
@@ -292,8 +315,8 @@ struct CallOptions {
 
 // The values of a key in the eventual database.
 struct Versions {
-  // The newest first, by the clocks of the servers that were called. More than
-  // one: siblings. None: there is no such key.
+  // The values, the newest first by the clocks of the servers that were called.
+  // Several values are siblings. If there is none, there is no such key.
   std::vector<std::string> values = {};
   // Stands for these values, also if there are none. Pass it to the write that
   // replaces them. It has only letters and digits, and is valid for this key at
@@ -301,19 +324,22 @@ struct Versions {
   std::string context = {};
 };
 
+// The options of Cluster::Scan.
 struct ScanOptions {
-  // Not empty: only the keys whose first {tag} is this, without the braces.
-  // They are stored together, so the scan reads little else.
+  // If it is not empty, the scan visits only the keys whose first {tag} is
+  // this, without the braces. They are stored together, so the scan reads
+  // little else.
   std::string tag = {};
-  bool eventual = false;  // The keys of the eventual database.
-  absl::Duration timeout = absl::Seconds(2);  // For each page of keys.
+  bool eventual = false;  // Scan the eventual database instead.
+  // How long the scan may wait for each page of keys.
+  absl::Duration timeout = absl::Seconds(2);
 };
 
 class LISSOM_EXPORT Cluster final {
  public:
   // Starts this server, with its part of the keys in the directory `path`. The
-  // directory above it must exist. Does not wait for the other servers, unless
-  // ClusterOptions::rejoin names this one.
+  // directory above it must exist. It does not wait for the other servers,
+  // unless ClusterOptions::rejoin names this one.
   // kInvalidArgument: the options are wrong, or the directory contains other
   // files.
   // kFailedPrecondition: the address or the directory is in use; or the
@@ -356,34 +382,22 @@ class LISSOM_EXPORT Cluster final {
   // Errors: those of DB::Close.
   absl::Status Close();
 
-  // The calls on keys return these errors:
-  // kUnavailable: nothing was written. Not enough servers answered in time, or
-  // this server's database refuses writes. The same call may succeed later.
-  // kUnknown: it may have been written, or it may still be written later.
-  // kInvalidArgument: the key or a value is too large, or CallOptions has an r
-  // or w that is not allowed.
-  // kCancelled: the cluster was closed, and nothing was written.
-  // kCancelled, too: this server has left the cluster. Close it.
-  // kDataLoss: this server has stopped for good, and nothing was written. It
-  // was replaced, or its directory is not the one that it had, or has lost
-  // writes. The message says what to do.
-  // kResourceExhausted: there was no memory for the call, and nothing was
-  // written.
-
-  // kNotFound: there is no such key. Never kUnknown.
-  // kFailedPrecondition: a Redis client has made it a list, hash or set.
+  // Returns the value of a strong key. The error is never kUnknown.
+  // kNotFound: there is no such key.
+  // kFailedPrecondition: a Redis client has made it a list, hash, set or sorted
+  // set.
   absl::StatusOr<std::string> Get(std::string_view key,
                                   const CallOptions& options = {});
-  // Put and PutIf remove the key's expiry.
+  // Sets the value of a strong key, and removes its expiry.
   absl::Status Put(std::string_view key, std::string_view value,
                    const CallOptions& options = {});
-  // OK if there was no such key, too.
+  // Deletes a strong key. It is no error if there is no such key.
   absl::Status Delete(std::string_view key, const CallOptions& options = {});
 
-  // Puts `value` only if the key has the value `expected`; nullopt: if there is
-  // no such key. Returns false, and writes nothing, if the key has another
-  // value. So a program can read a value and change it without losing what
-  // others write meanwhile.
+  // Does a Put only if the key has the value `expected`, or, with nullopt, if
+  // there is no such key. Returns false, and writes nothing, if the key has
+  // another value. So a program can read a value and change it without losing
+  // what others write meanwhile.
   // After kUnknown the same call may return false because the first one has
   // written the value.
   absl::StatusOr<bool> PutIf(std::string_view key,
@@ -398,47 +412,51 @@ class LISSOM_EXPORT Cluster final {
       const std::vector<std::string_view>& keys,
       const CallOptions& options = {});
 
-  // The next four need feature level 2, except for an Increment by 1.
-
   // Puts a key that is deleted after `time_to_live`, by the clock of the server
-  // that orders its writes. The time is rounded up to milliseconds; infinite:
-  // never. kInvalidArgument: it is not positive, or over a million years.
+  // that orders its writes. The time is rounded up to milliseconds. If it is
+  // infinite, this is a Put; otherwise it needs feature level 2.
+  // kInvalidArgument: the time is not positive, or over a million years.
   absl::Status PutWithExpiry(std::string_view key, std::string_view value,
                              absl::Duration time_to_live,
                              const CallOptions& options = {});
-  // Infinite: the key does not expire. kNotFound: there is no such key.
+  // Returns the time until the key expires, which is infinite if it never does.
+  // It needs feature level 2. kNotFound: there is no such key.
   absl::StatusOr<absl::Duration> TimeToLive(std::string_view key,
                                             const CallOptions& options = {});
 
   // Adds `amount` to the decimal number in the key, and returns the sum. An
   // absent key counts as 0. The expiry stays. After kUnknown the same call may
-  // count twice.
+  // count twice. Other amounts than 1 need feature level 2.
   // kFailedPrecondition: the value is not such a number, or would overflow.
   absl::StatusOr<int64_t> Increment(std::string_view key, int64_t amount = 1,
                                     const CallOptions& options = {});
 
-  // A key as Update shows it.
+  // A key as Cluster::Update shows it.
   struct Entry {
-    std::optional<std::string> value = std::nullopt;  // nullopt: no such key.
-    // If it is set to zero or less, the key is deleted.
+    // Its value; nullopt: there is no such key, or it is to be deleted.
+    std::optional<std::string> value = std::nullopt;
+    // The time until it expires. If it is set to zero or less, the key is
+    // deleted.
     absl::Duration time_to_live = absl::InfiniteDuration();
   };
+  // Changes an entry for Cluster::Update.
   using UpdateFunction = std::function<absl::Status(Entry& entry)>;
 
   // Reads the key, lets `function` change the entry, and writes that, all as
   // one step. If another write comes between, it begins again. So `function`
   // may be called several times, in this thread, and only its last call counts.
-  // If it returns an error, nothing is written, and Update returns that error.
-  // After kUnknown the change was made once or not at all. kFailedPrecondition:
-  // as for Get. kInternal: `function` has thrown.
+  // If it returns an error, nothing is written, and that is the result.
+  // It needs feature level 2. After kUnknown the change was made once or not at
+  // all. kFailedPrecondition: as for Get. kInternal: `function` has thrown.
   absl::Status Update(std::string_view key, const UpdateFunction& function,
                       const CallOptions& options = {});
 
-  // These begin the call of the same name and return at once, so that one
-  // thread can keep many calls under way. They copy their arguments. Calls that
-  // are under way together may take effect in any order, even on one key. They
-  // do not wait until the server is ready, and end with kUnavailable if it is
-  // not, or if it has too many calls.
+  // Receives the result of a function whose name ends in Async. These functions
+  // begin a call and return at once, so that one thread can keep many calls
+  // under way. They copy their arguments. Calls that are under way together may
+  // take effect in any order, even on one key. They do not wait until the
+  // server is ready, and end with kUnavailable if it is not, or if it has too
+  // many calls.
   //
   // `done` gets the result exactly once, also if the cluster is closed. One
   // thread of the library runs all callbacks, and the functions of UpdateAsync.
@@ -447,45 +465,53 @@ class LISSOM_EXPORT Cluster final {
   // must not destroy the Cluster. Its exceptions are ignored.
   template <typename Result>
   using Callback = std::function<void(Result)>;
+  // Begins a Get. Callback has the rules for all such functions.
   void GetAsync(std::string_view key,
                 const Callback<absl::StatusOr<std::string>>& done,
                 const CallOptions& options = {});
+  // Begins a Put; see Callback.
   void PutAsync(std::string_view key, std::string_view value,
                 const Callback<absl::Status>& done,
                 const CallOptions& options = {});
+  // Begins a PutWithExpiry; see Callback.
   void PutWithExpiryAsync(std::string_view key, std::string_view value,
                           absl::Duration time_to_live,
                           const Callback<absl::Status>& done,
                           const CallOptions& options = {});
+  // Begins a TimeToLive; see Callback.
   void TimeToLiveAsync(std::string_view key,
                        const Callback<absl::StatusOr<absl::Duration>>& done,
                        const CallOptions& options = {});
+  // Begins a Delete; see Callback.
   void DeleteAsync(std::string_view key, const Callback<absl::Status>& done,
                    const CallOptions& options = {});
+  // Begins a PutIf; see Callback.
   void PutIfAsync(std::string_view key,
                   std::optional<std::string_view> expected,
                   std::string_view value,
                   const Callback<absl::StatusOr<bool>>& done,
                   const CallOptions& options = {});
+  // Begins an Increment; see Callback.
   void IncrementAsync(std::string_view key, int64_t amount,
                       const Callback<absl::StatusOr<int64_t>>& done,
                       const CallOptions& options = {});
+  // Begins a Cluster::Update. `function` runs in the thread of the callbacks.
   void UpdateAsync(std::string_view key, const UpdateFunction& function,
                    const Callback<absl::Status>& done,
                    const CallOptions& options = {});
 
-  // Reads the eventual database. If there is no such key, the result has no
-  // values. Never kNotFound or kUnknown.
+  // Returns the values of a key in the eventual database. If there is no such
+  // key, the result has no values. The error is never kNotFound or kUnknown.
   absl::StatusOr<Versions> GetVersions(std::string_view key,
                                        const CallOptions& options = {});
 
-  // PutVersion puts `value` in place of the values that `context` stands for.
-  // DeleteVersions only removes these. Other values of the key stay. If
-  // `context` is nullopt, all values that the answering copies have are
-  // replaced. The context "damaged" replaces only this server's copy, if that
-  // is damaged: use it for a key that is damaged on a majority of its servers.
-  // Both return the context for this program's next write to the key. It stands
-  // for the new value, too.
+  // Puts `value` into the eventual database, in place of the values that
+  // `context` stands for. Other values of the key stay. If `context` is
+  // nullopt, all values that the answering copies have are replaced. The
+  // context "damaged" replaces only this server's copy, if that is damaged: use
+  // it for a key that is damaged on a majority of its servers. It returns the
+  // context for this program's next write to the key. It stands for the new
+  // value, too.
   // If a call with a context is repeated after kUnknown, the key may have the
   // new value twice.
   // kInvalidArgument: the context is damaged, or of another key or cluster.
@@ -495,8 +521,9 @@ class LISSOM_EXPORT Cluster final {
   absl::StatusOr<std::string> PutVersion(
       std::string_view key, std::string_view value,
       std::optional<std::string_view> context, const CallOptions& options = {});
-  // OK if there was no such key, too. A deleted key takes a little space on
-  // disk until the next sweep.
+  // Removes the values that `context` stands for, as PutVersion does, but puts
+  // none. It is no error if there is no such key. A deleted key takes a little
+  // space on disk until the next sweep.
   absl::StatusOr<std::string> DeleteVersions(
       std::string_view key, std::optional<std::string_view> context,
       const CallOptions& options = {});
@@ -515,16 +542,16 @@ class LISSOM_EXPORT Cluster final {
   // if one of them is down. The first start takes until all servers have met:
   // then the cluster is created. Calls wait, too, but not longer than their
   // timeout.
-  // kUnavailable: not ready yet; the message says why. Wait again.
-  // kDataLoss, kCancelled: it will never be ready; see the calls above.
+  // kUnavailable: not ready yet; the message says why. Try again.
+  // kDataLoss, kCancelled: it will never be ready; see the calls on keys.
   absl::Status WaitUntilReady(absl::Duration timeout);
 
-  // The addresses of the servers that this one is not connected to, in the
-  // order of their numbers.
+  // Returns the addresses of the servers that this one is not connected to, in
+  // the order of their numbers.
   std::vector<std::string> MissingServers() const;
 
-  // What this server knows of the cluster, as JSON. LISSOM STATUS of lissomd
-  // shows the same.
+  // Returns what this server knows of the cluster, as JSON. LISSOM STATUS of
+  // lissomd shows the same.
   //   version      of the map, which says who keeps what; changes add one
   //   server       the number of this server; 0: it has not joined yet
   //   ready        whether it can answer calls; if not, `problem` says why
@@ -560,18 +587,19 @@ class LISSOM_EXPORT Cluster final {
   // "{}": the cluster is closed.
   std::string DescribeJson() const;
 
-  // For programs with an HTTP server: the status page of lissomd, and its
-  // metrics in the text format of Prometheus, with the counts of the calls on
-  // keys and of their errors in place of those of Redis clients.
-  // Empty: the cluster is closed.
+  // Returns the status page of lissomd, for programs with an HTTP server. It is
+  // empty if the cluster is closed.
   std::string DescribeHtml() const;
+  // Returns the metrics of lissomd in the text format of Prometheus. They count
+  // the calls on keys and their errors in place of those of Redis clients. The
+  // result is empty if the cluster is closed.
   std::string DescribeMetrics() const;
 
   // Waits until all data are where they belong, no server is leaving, and all
   // work and have the writes that they missed. Then one more server may fail or
   // be stopped, if there are enough.
   // kUnavailable: not settled yet. The message says what is left, which servers
-  // are down, and what to do about them. Wait again.
+  // are down, and what to do about them. Try again.
   // kDataLoss, kCancelled: waiting will not help; see the calls on keys.
   absl::Status WaitUntilSettled(absl::Duration timeout);
 
@@ -585,10 +613,12 @@ class LISSOM_EXPORT Cluster final {
   // kDataLoss, kCancelled: as for the calls on keys.
   absl::Status Sweep(absl::Duration timeout = absl::Hours(1));
 
-  // Leave, Replace and SetWeight change the cluster, through any of its
-  // servers. They return when the change is decided, after 2 seconds at most.
-  // The data move later: see WaitUntilSettled. They also return OK if the
-  // change was already made.
+  // Moves the data of a server to the others, and then removes it from the
+  // cluster. It is refused if the server is down, or if there would be too few
+  // servers for the copies.
+  // Leave, Replace and SetWeight can be called at any server. They return when
+  // the change is decided, after 2 seconds at most. The data move later: see
+  // WaitUntilSettled. They also return OK if the change was already made.
   // kNotFound: the cluster has never had a server with this number.
   // kFailedPrecondition: it cannot be done now. The message says why, and what
   // to do instead.
@@ -596,22 +626,20 @@ class LISSOM_EXPORT Cluster final {
   // take effect, and the same call can be made again.
   // kDataLoss, kCancelled: as for the calls on keys. But the change may still
   // take effect.
-
-  // Moves the data of a server to the others, and then removes it from the
-  // cluster. Refused if the server is down, or if there would be too few
-  // servers for the copies.
   absl::Status Leave(int server);
 
   // Removes a server that is lost with its data. Others make new copies from
-  // those that are left. Refused while the server is up, or if it may have the
-  // only copy of some data. If some partitions have no majority without it, it
-  // is replaced only in the others, and DescribeJson shows it as "leaving"; it
-  // is refused if there are no others, or at feature level 1.
+  // those that are left. It is refused while the server is up, or if it may
+  // have the only copy of some data. If some partitions have no majority
+  // without it, it is replaced only in the others, and DescribeJson shows it as
+  // "leaving"; it is refused if there are no others, or at feature level 1.
   // If the server is only cut off, programs that still reach it may read old
-  // values there, if they call with an r below a quorum.
+  // values there, if they call with an r below a quorum. The errors are those
+  // of Cluster::Leave.
   absl::Status Replace(int server);
 
-  // Gives a server another share of the data: see ClusterOptions::weight.
+  // Gives a server another share of the data: see ClusterOptions::weight. The
+  // errors are those of Cluster::Leave, and this one:
   // kInvalidArgument: `weight` is not a valid weight.
   absl::Status SetWeight(int server, double weight);
 
@@ -629,10 +657,11 @@ class LISSOM_EXPORT Cluster final {
   // kDataLoss, kCancelled: as for the calls on keys.
   absl::Status Backup(const std::string& name,
                       absl::Duration timeout = absl::Hours(1));
-  // As Backup, but leaves out the servers that are down or refuse writes, and
-  // returns those of them that may have data. If there are any, the backup has
-  // every acknowledged write to strong keys, but may lack eventual writes and
-  // deletes, and its restore needs RestoreOptions::accept_loss.
+  // Makes a backup as Backup does, but leaves out the servers that are down or
+  // refuse writes, and returns those of them that may have data. If there are
+  // any, the backup has every acknowledged write to strong keys, but may lack
+  // eventual writes and deletes, and its restore needs
+  // RestoreOptions::accept_loss.
   // kFailedPrecondition: also if the others are no majority of some partition.
   absl::StatusOr<std::vector<int>> BackupMajority(
       const std::string& name, absl::Duration timeout = absl::Hours(1));

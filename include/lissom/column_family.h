@@ -30,18 +30,20 @@ namespace lissom {
 
 class LISSOM_EXPORT ColumnFamily {
  public:
-  // Refers to no family. Calls with it return kInvalidArgument.
+  // Makes a handle that refers to no family. Calls with it return
+  // kInvalidArgument.
   ColumnFamily() = default;
 
+  // Returns the name of the family; it is empty if the handle refers to none.
   std::string_view name() const {
     return core_ == nullptr ? std::string_view() : core_->name;
   }
-  // The number of the family in the database, as WriteBatch::Handler gets it.
-  // The default family has 0. The number of a dropped family is never used
-  // again.
+  // Returns the number of the family in the database, as WriteBatch::Handler
+  // gets it. The default family has 0. The number of a dropped family is never
+  // used again.
   uint32_t id() const { return core_ == nullptr ? 0 : core_->id; }
 
-  // Do both refer to the same family?
+  // Returns whether both refer to the same family.
   friend bool operator==(const ColumnFamily& a, const ColumnFamily& b) {
     return a.core_ == b.core_;
   }

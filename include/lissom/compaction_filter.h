@@ -36,29 +36,33 @@
 
 namespace lissom {
 
-// One thread uses a filter, with ascending keys.
+// One thread calls a filter, with ascending keys.
 class LISSOM_EXPORT CompactionFilter {
  public:
+  // What becomes of a value: it stays, its key is deleted, or it is replaced.
   enum class Decision : uint8_t { kKeep, kRemove, kChangeValue };
 
-  // What a filter is made for.
+  // Describes the compaction that a filter is made for.
   struct Context {
-    std::string_view family;  // Its name. Valid as long as the filter lives.
-    int output_level = 0;
+    // The name of the column family. It is valid as long as the filter lives.
+    std::string_view family;
+    int output_level = 0;     // The level that the compaction writes to.
     bool bottommost = false;  // No older table has keys of this compaction.
     bool manual = false;      // DB::CompactRange has requested it.
   };
 
   virtual ~CompactionFilter() = default;
 
-  // For kChangeValue, write the value to *new_value, which is empty before the
-  // call. It keeps the expiry of the old one, and may have at most 1 GiB. The
-  // views are valid only during the call.
+  // Decides what becomes of the value of `key`. For kChangeValue, write the new
+  // value to *new_value, which is empty before the call. It keeps the expiry of
+  // the old one, and may have at most 1 GiB. The views are valid only during
+  // the call.
   virtual Decision Filter(std::string_view key, std::string_view value,
                           std::string* new_value) = 0;
 };
 
-// Must be thread-safe. The database shares ownership of it.
+// Makes the filters for compactions. It must be thread-safe. The database
+// shares ownership of it.
 class LISSOM_EXPORT CompactionFilterFactory {
  public:
   virtual ~CompactionFilterFactory() = default;
@@ -68,8 +72,8 @@ class LISSOM_EXPORT CompactionFilterFactory {
   virtual std::unique_ptr<CompactionFilter> Create(
       const CompactionFilter::Context& context) = 0;
 
-  // True: the filters also get values that snapshots and transactions see, as
-  // in RocksDB. What these read may then change.
+  // Returns whether the filters also get values that snapshots and transactions
+  // see, as in RocksDB. What these read may then change. The default is false.
   virtual bool IgnoresSnapshots() const { return false; }
 };
 

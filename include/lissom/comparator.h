@@ -41,7 +41,8 @@ class LISSOM_EXPORT Comparator {
   // a positive number if `a` comes after `b`.
   virtual int Compare(std::string_view a, std::string_view b) const = 0;
 
-  // The name of the order, not of the class. A changed order needs a new name.
+  // Returns the name of the order, not of the class. A changed order needs a
+  // new name.
   virtual std::string_view Name() const = 0;
 
   // May replace *start by a shorter key k with *start <= k < limit. This makes
@@ -53,19 +54,20 @@ class LISSOM_EXPORT Comparator {
   // changes nothing.
   virtual void FindShortSuccessor(std::string* key) const;
 
-  // Optional, for speed: Head returns an integer for the rest of a key after a
-  // prefix. With it the engine compares most keys as integers. HasHeads may
-  // return true only if for all keys p+x and p+y with any common prefix p,
+  // Returns whether Head is implemented, which is optional and only for speed.
+  // It may return true only if for all keys p+x and p+y with any prefix p,
   //   Head(x) < Head(y)  implies  Compare(p+x, p+y) < 0.
   virtual bool HasHeads() const { return false; }
+  // Returns an integer for the rest of a key after a prefix. With it the engine
+  // compares most keys as integers.
   virtual uint64_t Head(std::string_view /*suffix*/) const { return 0; }
 };
 
-// The default: compares keys as unsigned bytes. If one key is the beginning of
-// another, the shorter one comes first.
+// Returns the default comparator, which compares keys as unsigned bytes. If one
+// key is the beginning of another, the shorter one comes first.
 LISSOM_EXPORT std::shared_ptr<const Comparator> BytewiseComparator();
 
-// The reverse of BytewiseComparator.
+// Returns the comparator with the reverse order of BytewiseComparator.
 LISSOM_EXPORT std::shared_ptr<const Comparator> ReverseBytewiseComparator();
 
 }  // namespace lissom

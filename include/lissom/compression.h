@@ -9,14 +9,15 @@ namespace lissom {
 
 class Compression {
  public:
+  // Stores blocks as they are.
   static constexpr Compression None() { return Compression(false, 0, 0); }
 
-  // zstd at `level`, -7 to 22. 0 is zstd's default, level 3, and does not mean
-  // "no compression". Negative levels are fast (about 1 GB/s to compress, 4
-  // GB/s to decompress); 1 to 3 are the usual compromise. A block that does
-  // not shrink by at least an eighth is stored uncompressed.
+  // Compresses with zstd at `level`, -7 to 22. 0 is zstd's default, level 3,
+  // and does not mean "no compression". Negative levels are fast (about 1 GB/s
+  // to compress, 4 GB/s to decompress); 1 to 3 are the usual compromise. A
+  // block that does not shrink by at least an eighth is stored uncompressed.
   //
-  // `dictionary_bytes`: 0 for no dictionary, or 1 KiB to 256 KiB. Then each
+  // `dictionary_bytes` is 0 for no dictionary, or 1 KiB to 256 KiB. Then each
   // table gets a dictionary of at most that size, which is made from its own
   // first blocks. Use it for blocks of 4 KiB with many small, similar values; 4
   // to 16 KiB are enough. Larger blocks gain little from a dictionary. A table
@@ -31,9 +32,13 @@ class Compression {
     return Compression(true, level, dictionary_bytes);
   }
 
+  // Returns false for None(), and true for Zstd().
   constexpr bool enabled() const { return enabled_; }
+  // Returns the `level` that was given to Zstd(), or 0.
   constexpr int level() const { return level_; }
+  // Returns the `dictionary_bytes` that were given to Zstd(), or 0.
   constexpr size_t dictionary_bytes() const { return dictionary_bytes_; }
+  // Returns whether both have the same settings.
   friend constexpr bool operator==(Compression, Compression) = default;
 
  private:

@@ -18,7 +18,9 @@
 // and options of its own (lissom/column_family.h). Most calls take a
 // ColumnFamily after the options. Without one they work on the default family,
 // but Flush, SyncWal, WaitForIdle, VerifyChecksums, GetMetrics and GetProperty
-// on all families. Open opens all of them.
+// on all families. Open opens all of them. A call returns kInvalidArgument for
+// a handle of another DB, and kFailedPrecondition for a family that was
+// dropped.
 //
 // Threads: thread-safe. The library throws no exceptions.
 // Lifetime: iterators, snapshots and pinned values may outlive the DB.
@@ -77,22 +79,22 @@ struct RepairReport;   // lissom/repair.h
 
 // A table that the database consists of at the moment (DB::GetLiveTables).
 struct LiveTable {
-  std::string file_name;  // In the directory of the database.
-  std::string family;
-  int level = 0;
-  uint64_t bytes = 0;
-  uint64_t entries = 0;    // With deletions and merge operands.
-  uint64_t deletions = 0;  // Of single keys.
-  // Its keys and range deletes lie between these two, both included. For long
-  // keys they may be shortened, so that the span is a little wider.
+  std::string file_name;   // Its name in the directory of the database.
+  std::string family;      // The name of its column family.
+  int level = 0;           // Its level in the tree.
+  uint64_t bytes = 0;      // The size of the file.
+  uint64_t entries = 0;    // Its values, deletions and merge operands.
+  uint64_t deletions = 0;  // Its deletions of single keys.
+  // No key or range delete of the table begins before this key. A long key may
+  // be shortened, so that the span is a little wider.
   std::string smallest_key;
-  std::string largest_key;
-  uint64_t smallest_sequence = 0;
-  uint64_t largest_sequence = 0;
-  // The blob files that have values of this table (min_blob_size), and the
-  // bytes of these values in them. Several tables may name the same file.
+  std::string largest_key;  // The other end of that span, which includes it.
+  uint64_t smallest_sequence = 0;  // The sequence number of its oldest change.
+  uint64_t largest_sequence = 0;   // That of its newest change.
+  // The blob files that have values of this table (min_blob_size). Several
+  // tables may name the same file.
   std::vector<std::string> blob_files = {};
-  uint64_t blob_bytes = 0;
+  uint64_t blob_bytes = 0;  // The bytes of its values in these files.
 };
 
 class LISSOM_EXPORT DB final {
@@ -127,8 +129,8 @@ class LISSOM_EXPORT DB final {
   // could be opened, or created and dropped column families all the time. Try
   // again.
   //
-  // In the opened database Put, Delete, DeleteRange, Merge, Write, Flush,
-  // SyncWal and CompactRange return kFailedPrecondition, and Resume and
+  // In the opened database all calls that would change it return
+  // kFailedPrecondition, as do Flush, SyncWal and CompactRange. Resume and
   // WaitForIdle do nothing. If merge_operator is missing or is for other
   // operands, reads of keys that have merge operands return kInvalidArgument;
   // all others work.
@@ -136,28 +138,29 @@ class LISSOM_EXPORT DB final {
   // A table that is open stays readable after the writer has removed it. This
   // call opens up to 4,096 tables, fewer if max_open_files or the block cache
   // is small. If the database has more, a table may be gone when it is first
-  // read: the read returns kUnavailable, and the database must be opened again.
-  // VerifyChecksums skips tables that the writer has replaced.
+  // read: the read returns kUnavailable until you call CatchUp. VerifyChecksums
+  // skips tables that the writer has replaced.
   static absl::StatusOr<std::unique_ptr<DB>> OpenReadOnly(
       const Options& options, const std::string& path);
 
-  // Returns the names of the column families, "default" first. Needs no lock,
-  // so the database may be open. Of the options, only file_system is used. The
-  // errors are those of OpenReadOnly.
+  // Returns the names of the column families, "default" first. It needs no
+  // lock, so the database may be open. Of the options, only file_system is
+  // used. The errors are those of OpenReadOnly.
   static absl::StatusOr<std::vector<std::string>> ListColumnFamilies(
       const Options& options, const std::string& path);
 
   // Removes the database in `path`, and the directory if it contains nothing
-  // else and the process can remove it. OK if there is nothing at `path`.
+  // else and the process can remove it. Returns OK if there is nothing at
+  // `path`.
   // kInvalidArgument: it is not a lissom database. kFailedPrecondition: the
   // database is open.
   static absl::Status Destroy(const Options& options, const std::string& path);
 
   // Saves what can be saved of a database that does not open, or whose tables
   // are damaged. It deletes nothing: files that it cannot use go to the
-  // directory `lost` in `path`. The report says which ranges of keys were hurt
-  // (lissom/repair.h). A database without damage is left as it is. After an
-  // error or a power cut, call it again.
+  // directory `lost` in `path`. The report says which keys may be missing or
+  // wrong (lissom/repair.h). A database without damage is left as it is. After
+  // an error or a power cut, call it again.
   // kFailedPrecondition: the database is open, or is an unfinished checkpoint.
   // kInvalidArgument: there is no database, or the options lack a comparator or
   // a merge operator that it needs.
@@ -178,32 +181,22 @@ class LISSOM_EXPORT DB final {
   // each time.
   absl::Status Close();
 
-  // Put, Delete, DeleteRange, Merge and Write return these errors:
-  // kInvalidArgument: a key, a value or a batch is too large (see WriteBatch),
-  // a range ends before it begins, the WriteOptions contradict each other, or a
-  // merge needs Options::merge_operator, which is not set.
-  // kFailedPrecondition: writes are refused because of an earlier failure (see
-  // Resume), or the database was opened for reading only.
-  // kResourceExhausted, kInternal, kPermissionDenied: this write failed. Reads
-  // do not show it, but it may be there after a crash.
-  // kResourceExhausted is also returned, and nothing was written, if
-  // max_space_bytes is used up, if the disk has no room for a put, or if level
-  // 0 is full and cannot be compacted.
-  // kUnavailable, kDeadlineExceeded: the write would have had to wait longer
-  // than WriteOptions allow. Nothing was written.
-  // All calls with a column family return kInvalidArgument if the handle is of
-  // another DB, and kFailedPrecondition if the family was dropped.
+  // Sets the value of `key`, and replaces the one that it had. The errors are
+  // those of DB::Write.
   absl::Status Put(const WriteOptions& options, std::string_view key,
                    std::string_view value);
   absl::Status Put(const WriteOptions& options, const ColumnFamily& family,
                    std::string_view key, std::string_view value);
+  // Deletes `key`. It is no error if there is no such key. The errors are those
+  // of DB::Write.
   absl::Status Delete(const WriteOptions& options, std::string_view key);
   absl::Status Delete(const WriteOptions& options, const ColumnFamily& family,
                       std::string_view key);
   // Deletes all keys from `begin` on and before `end`. If both are equal, it
-  // does nothing. Cost: that of a single Delete, however many keys there are.
-  // The disk space is free soon after the next flush. If that frees much, it
-  // begins by itself. Tables that lose less than about a quarter of their bytes
+  // does nothing. It costs as much as a single Delete, however many keys there
+  // are. The errors are those of DB::Write.
+  // The disk space is free soon after the next flush, which begins by itself if
+  // it frees much. Tables that lose less than about a quarter of their bytes
   // are not rewritten for it. As long as a snapshot needs the keys, they stay.
   // Once a database has used this function, versions of lissom without it
   // refuse to open the database.
@@ -212,21 +205,33 @@ class LISSOM_EXPORT DB final {
   absl::Status DeleteRange(const WriteOptions& options,
                            const ColumnFamily& family, std::string_view begin,
                            std::string_view end);
-  // Changes the value of a key without reading it: the merge_operator of the
-  // options computes the new value from the old one and the operand, when the
-  // key is read. See lissom/merge_operator.h.
+  // Changes the value of a key without reading it. Options::merge_operator
+  // computes the new value from the old one and the operand, when the key is
+  // read (lissom/merge_operator.h). The errors are those of DB::Write.
   absl::Status Merge(const WriteOptions& options, std::string_view key,
                      std::string_view operand);
   absl::Status Merge(const WriteOptions& options, const ColumnFamily& family,
                      std::string_view key, std::string_view operand);
   // Applies the batch atomically, in all column families that it changes.
+  // kInvalidArgument: a key, a value or the batch is too large (see
+  // WriteBatch), a range ends before it begins, the WriteOptions contradict
+  // each other, or a merge needs Options::merge_operator, which is not set.
+  // kFailedPrecondition: writes are refused because of an earlier failure (see
+  // Resume), or the database was opened for reading only.
+  // kResourceExhausted, kInternal, kPermissionDenied: this write failed. Reads
+  // do not show it, but it may be there after a crash.
+  // kResourceExhausted, too: max_space_bytes is used up, the disk has no room
+  // for a put, or level 0 is full and cannot be compacted. Nothing was written.
+  // kUnavailable, kDeadlineExceeded: the write would have had to wait longer
+  // than WriteOptions allow. Nothing was written.
   absl::Status Write(const WriteOptions& options, const WriteBatch& batch);
-  // A Put that counts as a Delete from `expires_at` on, by Options::clock. A
-  // snapshot keeps the time at which it was taken. kInvalidArgument: the family
-  // has a merge operator. kFailedPrecondition: the clock has gone back, and the
-  // value would be gone at once although its time has not come; see
-  // reset_expiry_time. Once a database has used expiry, versions of lissom
-  // without it refuse to open the database.
+  // Puts a value that counts as deleted from `expires_at` on, by
+  // Options::clock. A snapshot keeps the time at which it was taken. Once a
+  // database has used expiry, versions of lissom without it refuse to open the
+  // database. The errors are those of DB::Write, and these:
+  // kInvalidArgument: the family has a merge operator.
+  // kFailedPrecondition: the clock has gone back, and the value would be gone
+  // at once although its time has not come; see Options::reset_expiry_time.
   absl::Status PutWithExpiry(const WriteOptions& options, std::string_view key,
                              std::string_view value, absl::Time expires_at);
   absl::Status PutWithExpiry(const WriteOptions& options,
@@ -234,33 +239,42 @@ class LISSOM_EXPORT DB final {
                              std::string_view value, absl::Time expires_at);
 
   // Begins a transaction, which reads the current state (lissom/transaction.h).
-  // Null only if memory runs out. Other errors are returned by its calls.
+  // The result is null only if memory runs out. Other errors are returned by
+  // the calls of the transaction.
   std::unique_ptr<Transaction> BeginTransaction(
       const TransactionOptions& options);
   std::unique_ptr<Transaction> BeginTransaction();
 
-  // Adds tables that SstFileWriter has written (lissom/sst_file.h), all of them
-  // or none. Their entries are newer than all earlier writes. When this returns
-  // OK, they are durable, and so are those writes, except those with
-  // disable_wal. If files of one family overlap, the later one counts; at most
-  // 64 may overlap an earlier one. Every byte is checked first. Once a database
-  // has used this function, versions of lissom without it refuse to open the
-  // database. kDataLoss: a file is damaged. kInvalidArgument: a file is
-  // missing, was not written by SstFileWriter, or has another order of keys
-  // than its family. kResourceExhausted: max_space_bytes or the disk has no
-  // room. After an error that makes the database refuse writes, the files may
-  // be there after a crash, like a write that has failed. kDeadlineExceeded: a
-  // transaction has kept keys of the files locked for 10 seconds.
+  // Adds tables that SstFileWriter has written, all of them or none. Their
+  // entries are newer than all earlier writes. When this returns OK, they are
+  // durable, and so are those writes, except those with disable_wal. If files
+  // of one family overlap, the later one counts; at most 64 may overlap an
+  // earlier one. Every byte is checked first. Once a database has used this
+  // function, versions of lissom without it refuse to open the database.
+  // After an error that makes the database refuse writes, the files may be
+  // there after a crash, like a write that has failed.
+  // kDataLoss: a file is damaged.
+  // kInvalidArgument: a file is missing, was not written by SstFileWriter, or
+  // has another order of keys than its family; or a range of
+  // IngestOptions::replace ends before it begins.
+  // kFailedPrecondition: as for Write; or, with apply_expire_after, as for
+  // PutWithExpiry.
+  // kResourceExhausted: max_space_bytes or the disk has no room.
+  // kDeadlineExceeded: a transaction has kept keys of the files locked for 10
+  // seconds.
   absl::Status IngestExternalFiles(const IngestOptions& options,
                                    std::span<const std::string> paths);
   absl::Status IngestExternalFiles(
       const IngestOptions& options,
       std::span<const std::pair<ColumnFamily, std::string>> files);
 
-  // kNotFound: there is no such key. kInvalidArgument: the key is over 1 MiB,
-  // or the snapshot is of another database. kInternal, naming the key: the
-  // merge operator has failed. After any error *value is unspecified.
-  // If `value` is null, the call only says whether the key exists.
+  // Reads the value of `key`. If `value` is null, the call only says whether
+  // the key exists. After an error *value is unspecified.
+  // kNotFound: there is no such key.
+  // kInvalidArgument: the key is over 1 MiB, or the snapshot is of another
+  // database.
+  // kDataLoss: a file that the read needs is damaged or missing.
+  // kInternal, naming the key: the merge operator has failed.
   absl::Status Get(const ReadOptions& options, std::string_view key,
                    std::string* value);
   absl::Status Get(const ReadOptions& options, std::string_view key,
@@ -272,14 +286,14 @@ class LISSOM_EXPORT DB final {
                    std::string_view key, PinnedValue* value);
   absl::StatusOr<std::string> Get(const ColumnFamily& family,
                                   std::string_view key);
-  // When the value of the key expires; absl::InfiniteFuture(): never. The
-  // errors are those of Get.
+  // Returns when the value of the key expires, or absl::InfiniteFuture() if it
+  // never does. The errors are those of DB::Get.
   absl::StatusOr<absl::Time> GetExpiry(const ReadOptions& options,
                                        std::string_view key);
   absl::StatusOr<absl::Time> GetExpiry(const ReadOptions& options,
                                        const ColumnFamily& family,
                                        std::string_view key);
-  // Gets all keys from the same state of the database. values[i] and
+  // Reads several keys from the same state of the database. values[i] and
   // statuses[i] are the answer for keys[i]. The keys must not be views into
   // `values`. This is faster than one Get for each key, because the waits for
   // memory and disk overlap. If the spans differ in length nothing is read, and
@@ -293,25 +307,31 @@ class LISSOM_EXPORT DB final {
                 std::span<PinnedValue> values,
                 std::span<absl::Status> statuses);
 
-  // The same for keys of several column families: keys[i] is in families[i].
+  // Reads keys of several column families in the same way: keys[i] is in
+  // families[i].
   void MultiGet(const ReadOptions& options,
                 std::span<const ColumnFamily> families,
                 std::span<const std::string_view> keys,
                 std::span<PinnedValue> values,
                 std::span<absl::Status> statuses);
 
-  // Never null. An error is in the status() of the iterator.
+  // Returns an iterator over the current state, or over ReadOptions::snapshot.
+  // It is not Valid before its first seek. The result is never null: an error
+  // is in its status().
   std::unique_ptr<Iterator> NewIterator(const ReadOptions& options = {});
-  // The iterator continues if the family is dropped; only Refresh fails then.
+  // Returns an iterator over `family`. It continues if the family is dropped;
+  // only Refresh fails then.
   std::unique_ptr<Iterator> NewIterator(const ReadOptions& options,
                                         const ColumnFamily& family);
-  // One iterator for each family. All of them show the same moment: a batch is
-  // there in all its families, or in none. Refresh does not change that moment.
+  // Returns one iterator for each family. All of them show the same moment: a
+  // batch is there in all its families, or in none. Refresh does not change
+  // that moment.
   absl::StatusOr<std::vector<std::unique_ptr<Iterator>>> NewIterators(
       const ReadOptions& options, std::span<const ColumnFamily> families);
 
-  // The current state. Null after Close, and if memory runs out. Check for null
-  // before you use it: in ReadOptions::snapshot null means the current state.
+  // Returns a snapshot of the current state. The result is null after Close,
+  // and if memory runs out. Check for that, because a null
+  // ReadOptions::snapshot reads the latest state without an error.
   std::unique_ptr<const Snapshot> GetSnapshot();
 
   // Creates a column family, which is empty and durable when this returns. Its
@@ -322,35 +342,37 @@ class LISSOM_EXPORT DB final {
   // name does not have 1 to 1024 bytes, or the options are wrong.
   absl::StatusOr<ColumnFamily> CreateColumnFamily(
       const ColumnFamilyOptions& options, std::string_view name);
-  // kFailedPrecondition: there is no family of this name.
+  // Returns the handle of the family `name`. kFailedPrecondition: there is no
+  // family of this name.
   absl::StatusOr<ColumnFamily> GetColumnFamily(std::string_view name) const;
   // Removes the family with all its keys. Its disk space is free as soon as no
   // iterator reads it any more. A family that is created later under the same
   // name is another one, and empty. kInvalidArgument: it is the default family.
   absl::Status DropColumnFamily(const ColumnFamily& family);
+  // Returns the handle of the family "default", which always exists.
   ColumnFamily DefaultColumnFamily() const;
-  // "default" first.
+  // Returns the names of all families, "default" first.
   std::vector<std::string> ColumnFamilyNames() const;
 
   // Writes all memtables to tables. If there are already
   // max_write_buffer_number memtables, it first waits for a flush, as a write
   // does.
   absl::Status Flush(const FlushOptions& options = {});
-  // The same for one column family. (Others are flushed with it if they have
-  // changes of writes with disable_wal, so that no batch is lost in part.)
+  // Flushes one column family. Others are flushed with it if they have changes
+  // of writes with disable_wal, so that no batch is lost in part.
   absl::Status Flush(const FlushOptions& options, const ColumnFamily& family);
   // Makes every acknowledged write durable, except those with disable_wal.
   absl::Status SyncWal();
-  // Compacts all keys from `begin` to `end`, both included; nullopt: no limit
-  // on that side. All entries of the range, including those in memory, move to
-  // the deepest level that contains any of them, so that deleted, expired and
-  // overwritten entries leave the disk, and all values pass the compaction
-  // filter. (One exception: entries that only a snapshot needed may stay in a
-  // table that is not merged with any other. Set rewrite_last_level to remove
-  // these too, and to apply a new compression or Bloom filter.) At the end,
-  // neighbouring tables that are much smaller than target_file_size_base are
-  // merged. Returns when this is done. Entries that are written meanwhile may
-  // stay in higher levels.
+  // Compacts all keys from `begin` to `end`, both included. With nullopt that
+  // side has no limit. All entries of the range, including those in memory,
+  // move to the deepest level that contains any of them, so that deleted,
+  // expired and overwritten entries leave the disk, and all values pass the
+  // compaction filter. (One exception: entries that only a snapshot needed may
+  // stay in a table that is not merged with any other. Set rewrite_last_level
+  // to remove these too, and to apply a new compression or Bloom filter.) At
+  // the end, neighbouring tables that are much smaller than
+  // target_file_size_base are merged. Returns when this is done. Entries that
+  // are written meanwhile may stay in higher levels.
   // kInvalidArgument: `begin` comes after `end`. kCancelled: options.stop
   // requested it, or the database was closed. If a compaction fails, its error
   // is returned.
@@ -380,7 +402,7 @@ class LISSOM_EXPORT DB final {
   // max_space_bytes is nearly used up, a put may have to wait until the call
   // returns.
   //
-  // Of a database that was opened read-only, the checkpoint has what reads
+  // The checkpoint of a database that was opened read-only has what its reads
   // show, whatever the writer does meanwhile. What was only in the logs becomes
   // new tables in `path`, and tables that the writer has removed are copied.
   // kUnavailable: such a table was not open here; see OpenReadOnly.
@@ -401,41 +423,43 @@ class LISSOM_EXPORT DB final {
   absl::StatusOr<uint64_t> CreateCheckpoint(const CheckpointOptions& options,
                                             const std::string& path);
 
-  // Changes options of the open database, by their names and with values as in
-  // Options::ToText: all of them, or none. docs/changing-options.md lists those
-  // that can change. Without a family it is for the default one, and for the
-  // options of the whole database. The next Open takes the options that it is
-  // given, unless it has use_saved_options. kInvalidArgument: a name is
-  // unknown, the option cannot change, or its value is wrong.
+  // Changes options of the open database, all of them or none. Names and values
+  // are as in Options::ToText. docs/changing-options.md lists those that can
+  // change. Without a family it is for the default one, and for the options of
+  // the whole database. The next Open takes the options that it is given,
+  // unless it has use_saved_options. kInvalidArgument: a name is unknown, the
+  // option cannot change, or its value is wrong.
   absl::Status SetOptions(const std::map<std::string, std::string>& changes);
   absl::Status SetOptions(const ColumnFamily& family,
                           const std::map<std::string, std::string>& changes);
-  // The options that hold now, with all sizes set.
+  // Returns the options that hold now, with all sizes set.
   absl::StatusOr<Options> GetOptions() const;
   absl::StatusOr<ColumnFamilyOptions> GetOptions(
       const ColumnFamily& family) const;
 
-  // The tables of all column families, by family, level and position.
+  // Returns the tables of all column families, ordered by family, level and
+  // position.
   absl::StatusOr<std::vector<LiveTable>> GetLiveTables() const;
 
-  // For a database that was opened read-only: makes reads show what its writer
-  // has acknowledged since. Iterators and snapshots keep their state. After an
+  // Makes a database that was opened read-only show what its writer has
+  // acknowledged since. Iterators and snapshots keep their state. After an
   // error reads show what they showed before. kUnavailable: the writer was
-  // faster; try again. kFailedPrecondition: this database is the writer;
-  // or its files were removed, or replaced by another or an older database.
+  // faster; try again. kFailedPrecondition: this database is the writer; or its
+  // files were removed, or replaced by another or an older database.
+  // docs/followers.md has more.
   absl::Status CatchUp();
-  // The batches in the write-ahead logs, beginning with the one that has
-  // `sequence` (lissom/update_iterator.h). kUnavailable: the logs no longer
-  // reach back so far; see Options::keep_wal_bytes. kInvalidArgument:
+  // Returns a feed of the batches in the write-ahead logs, beginning with the
+  // one that has `sequence` (lissom/update_iterator.h). kUnavailable: the logs
+  // no longer reach back so far; see Options::keep_wal_bytes. kInvalidArgument:
   // `sequence` is above LatestSequence() + 1. kFailedPrecondition: the database
   // is read-only.
   absl::StatusOr<std::unique_ptr<UpdateIterator>> GetUpdatesSince(
       uint64_t sequence);
 
-  // After some failures the database refuses all writes (kFailedPrecondition).
-  // Resume makes it accept writes again: it writes what is in memory to new
-  // files and continues with those. If writes are not refused, it does nothing
-  // and returns OK.
+  // Makes the database accept writes again when it refuses them after a failure
+  // (kFailedPrecondition). It writes what is in memory to new files and
+  // continues with those. If writes are not refused, it does nothing and
+  // returns OK.
   // The database calls this itself, after 1, 2, 4 ... 256 seconds, if the cause
   // may have passed: a full disk, or an I/O error such as EIO.
   // If Resume fails, nothing has changed, and the error says what still
@@ -443,45 +467,49 @@ class LISSOM_EXPORT DB final {
   // write, it always returns that cause: close the database and open it again.
   absl::Status Resume();
 
-  // Counters and the current state: as a struct, or by name as a text or a
-  // number, for example "lissom.stats". "lissom.properties" lists the names.
-  // You can also use the names of RocksDB ("rocksdb.estimate-num-keys") and
-  // LevelDB ("leveldb.sstables"). Their numbers have the same meaning as there,
-  // but the texts have another format. kInvalidArgument: there is no such
-  // property, or GetIntProperty was called for a text. After Close these
-  // functions show the last state.
+  // Returns the counters and the current state. After Close, the metrics and
+  // the properties show the last state.
   Metrics GetMetrics() const;
+  // Returns the property `name` as text, for example "lissom.stats".
+  // "lissom.properties" lists the names. You can also use the names of RocksDB
+  // ("rocksdb.estimate-num-keys") and LevelDB ("leveldb.sstables"). Their
+  // numbers have the same meaning as there, but the texts have another format.
+  // kInvalidArgument: there is no such property.
   absl::StatusOr<std::string> GetProperty(std::string_view name) const;
+  // Returns a property that is a number; see GetProperty.
+  // kInvalidArgument: there is no such property, or it is a text.
   absl::StatusOr<uint64_t> GetIntProperty(std::string_view name) const;
-  // The same for one column family. Levels, tables and memtables are its own;
-  // everything else is of the whole database. (Without a family, levels, tables
-  // and memtables are added up, and texts that list single tables show those of
-  // the default family.)
+  // Returns the metrics of one column family. Levels, tables and memtables are
+  // its own; everything else is of the whole database. Without a family,
+  // levels, tables and memtables are added up.
   absl::StatusOr<Metrics> GetMetrics(const ColumnFamily& family) const;
+  // Returns a property of one column family, in the same sense as GetMetrics.
+  // Without a family, texts that list single tables show the default family.
   absl::StatusOr<std::string> GetProperty(const ColumnFamily& family,
                                           std::string_view name) const;
+  // Returns a property of one column family that is a number.
   absl::StatusOr<uint64_t> GetIntProperty(const ColumnFamily& family,
                                           std::string_view name) const;
-  // Reads the manifest, every table and every blob file from the disk, not from
-  // the cache. Checks the checksums, the order of the keys, and whether the
-  // files agree with each other. It checks the tables that exist when it is
-  // called, but not the write-ahead logs. kDataLoss: the first error, with file
-  // and offset. kCancelled: the database was closed before the end. The reads
-  // have low priority (IoContext); the call takes as long as it takes to read
-  // everything.
+  // Checks the manifest, every table and every blob file, and returns the first
+  // error. It reads them from the disk, not from the cache, and checks the
+  // checksums, the order of the keys, and whether the files agree with each
+  // other. It covers the tables that exist when it is called, but not the
+  // write-ahead logs. The reads have low priority (IoContext).
+  // kDataLoss: a file is damaged. The error has its name and the offset.
+  // kCancelled: the database was closed before the end.
   absl::Status VerifyChecksums();
 
-  // The approximate number of bytes that each range has in the tables, accurate
-  // to about a block. Only indexes are read. Entries in memory are not counted,
-  // nor those of a table if range deletes have removed all that the table has
-  // in the range. kInvalidArgument: a range ends before it begins; the message
-  // names the first one.
+  // Returns the approximate number of bytes that each range has in the tables,
+  // accurate to about a block. Only indexes are read. Entries in memory are not
+  // counted, nor those of a table if range deletes have removed all that the
+  // table has in the range. kInvalidArgument: a range ends before it begins;
+  // the message names the first one.
   absl::StatusOr<std::vector<uint64_t>> ApproximateSizes(
       std::span<const KeyRange> ranges);
   absl::StatusOr<std::vector<uint64_t>> ApproximateSizes(
       const ColumnFamily& family, std::span<const KeyRange> ranges);
 
-  // The sequence number of the last acknowledged change.
+  // Returns the sequence number of the last acknowledged change.
   uint64_t LatestSequence() const;
 
  private:

@@ -44,83 +44,82 @@
 
 namespace lissom {
 
-// Events have the name of the column family that they are about: "default", or
-// that of another one. It is empty if they are about the whole database.
-
-// A flush writes memtables to a table of level 0.
+// Describes a flush, which writes memtables to a table of level 0. The fields
+// from `table` to `status` are set only in OnFlushCompleted.
 struct FlushEvent {
   // A number for this flush, the same in both events. The numbers begin anew
   // each time the database is opened.
   uint64_t job = 0;
-  uint64_t memtables = 0;  // How many are flushed together.
-  uint64_t memtable_bytes = 0;
-  uint64_t memtable_entries = 0;
+  uint64_t memtables = 0;         // How many are flushed together.
+  uint64_t memtable_bytes = 0;    // Their memory.
+  uint64_t memtable_entries = 0;  // The number of their entries.
 
-  // Set in OnFlushCompleted only.
-  // Number of the new table, or of the first one if the range deletes have
-  // needed several. None if no entry was left.
+  // The number of the new table, or of the first one if the range deletes have
+  // needed several. There is none if no entry was left.
   std::optional<uint64_t> table = std::nullopt;
-  uint64_t written_bytes = 0;
-  uint64_t entries_written = 0;
-  absl::Duration time = absl::ZeroDuration();
-  absl::Status status = absl::OkStatus();  // Not OK: nothing was changed.
+  uint64_t written_bytes = 0;                  // The size of the new tables.
+  uint64_t entries_written = 0;                // The number of their entries.
+  absl::Duration time = absl::ZeroDuration();  // How long the flush took.
+  absl::Status status = absl::OkStatus();  // After an error nothing changed.
 
-  std::string family = {};  // Set in both.
+  std::string family = {};  // The name of the column family.
 };
 
-// A compaction merges tables of `start_level` and `output_level` into new
-// tables of `output_level`. One of level 0 may also merge some ranges with the
-// level below that, and write them there: TableEvent has each table's level.
+// Describes a compaction, which merges tables of `start_level` and
+// `output_level` into new tables of `output_level`. One of level 0 may also
+// merge some ranges with the level below that, and write them there: TableEvent
+// has each table's level. The fields from `outputs` to `status` are set only in
+// OnCompactionCompleted.
 struct CompactionEvent {
-  uint64_t job = 0;         // As in FlushEvent.
-  std::string reason = {};  // "level0-count", "level-size", "manual", ...
-  int start_level = 0;
-  int output_level = 0;
+  uint64_t job = 0;  // Its number, as in FlushEvent.
+  // Why it runs: "level0-count", "level-size", "manual", ...
+  std::string reason = {};
+  int start_level = 0;                // The level that it takes tables from.
+  int output_level = 0;               // The level that it writes to.
   bool move = false;                  // The tables only change their level.
-  std::vector<uint64_t> inputs = {};  // Numbers of the tables that are merged.
-  uint64_t read_bytes = 0;            // Sum of their sizes.
+  std::vector<uint64_t> inputs = {};  // The numbers of the merged tables.
+  uint64_t read_bytes = 0;            // The sum of their sizes.
 
-  // Set in OnCompactionCompleted only.
-  std::vector<uint64_t> outputs = {};  // Numbers of the new tables.
-  uint64_t written_bytes = 0;
-  uint64_t entries_in = 0;
-  uint64_t entries_out = 0;
-  absl::Duration time = absl::ZeroDuration();
-  // Not OK: the inputs of `start_level` are still there.
+  std::vector<uint64_t> outputs = {};          // The numbers of the new tables.
+  uint64_t written_bytes = 0;                  // The sum of their sizes.
+  uint64_t entries_in = 0;                     // The entries that were read.
+  uint64_t entries_out = 0;                    // The entries that were written.
+  absl::Duration time = absl::ZeroDuration();  // How long it took.
+  // Its result. After an error the inputs of `start_level` are still there.
   absl::Status status = absl::OkStatus();
 
-  std::string family = {};  // Set in both.
+  std::string family = {};  // The name of the column family.
 };
 
-// A flush or compaction has written a table, which is durable and part of the
-// tree; or a table's file was removed. There is no event for the tables into
-// which Open, Resume and Close write logs and memtables.
+// Describes a table that was added or removed. The fields from `job` to
+// `entries` are set only in OnTableCreated. There is no event for the tables
+// into which Open, Resume and Close write logs and memtables.
 struct TableEvent {
-  uint64_t number = 0;
-  std::string path = {};
-  // Set in OnTableCreated only: the job that wrote the table, and its level,
-  // size and number of entries.
-  uint64_t job = 0;
-  int level = 0;
-  uint64_t bytes = 0;
-  uint64_t entries = 0;
-  // Not OK: the file could not be removed. The database tries again later,
+  uint64_t number = 0;    // The number in the name of its file.
+  std::string path = {};  // The path of that file.
+  uint64_t job = 0;       // The number of the job that added it.
+  int level = 0;          // Its level in the tree.
+  uint64_t bytes = 0;     // The size of its file.
+  uint64_t entries = 0;   // The number of its entries.
+  // An error if the file could not be removed. The database tries again later,
   // without another event; at the latest the next Open removes it.
   absl::Status status = absl::OkStatus();
-  // Set in both. In OnTableDeleted it may be empty if the family was dropped
-  // before the table was finished.
+  // The name of the column family. In OnTableDeleted it may be empty if the
+  // family was dropped before the table was finished.
   std::string family = {};
 };
 
+// How much writes are held back.
 enum class StallCondition : uint8_t {
-  kNormal,
+  kNormal,   // Not at all.
   kDelayed,  // Each write waits some microseconds.
   kStopped,  // Writes wait until background work has caught up.
 };
 
+// Says that writes are now held back more, or less.
 struct StallEvent {
-  StallCondition before = StallCondition::kNormal;
-  StallCondition now = StallCondition::kNormal;
+  StallCondition before = StallCondition::kNormal;  // The old condition.
+  StallCondition now = StallCondition::kNormal;     // The new condition.
   // The cause of the worse of these two.
   StallCause cause = StallCause::kMemtables;
   // The column family that is the cause. All writes wait for it. Empty: the
@@ -128,18 +127,20 @@ struct StallEvent {
   std::string family = {};
 };
 
+// Describes a failure of background work, or one that stops all writes.
 struct BackgroundErrorEvent {
-  // "writes", "compaction", or "merge": the merge operator has failed for a
-  // key. That stops nothing, and only the first time is reported
-  // (Metrics::merge_failures).
+  // What has failed: "writes", "compaction" or "merge". With "merge", the merge
+  // operator has failed for a key. That stops nothing, and only the first time
+  // is reported (Metrics::merge_failures).
   std::string operation = {};
-  // The status has a detail (DetailOf). If its severity is kWrites, writes are
-  // refused from now on.
+  // The error, which has a detail (DetailOf). If its severity is kWrites,
+  // writes are refused from now on.
   absl::Status status = absl::OkStatus();
+  // The name of the column family. Empty: it concerns the whole database.
   std::string family = {};
 };
 
-// Writes are accepted again after a background error.
+// Says that writes are accepted again after a background error.
 struct ResumedEvent {
   absl::Status cause = absl::OkStatus();  // Why writes had been refused.
   bool automatic = false;                 // False: DB::Resume was called.
@@ -150,14 +151,23 @@ class LISSOM_EXPORT EventListener {
  public:
   virtual ~EventListener() = default;
 
+  // A flush has begun.
   virtual void OnFlushBegin(const FlushEvent&) {}
+  // A flush has ended, with or without success.
   virtual void OnFlushCompleted(const FlushEvent&) {}
+  // A compaction has begun.
   virtual void OnCompactionBegin(const CompactionEvent&) {}
+  // A compaction has ended, with or without success.
   virtual void OnCompactionCompleted(const CompactionEvent&) {}
+  // A flush, a compaction or an ingestion has added a table, which is durable.
   virtual void OnTableCreated(const TableEvent&) {}
+  // The file of a table was removed, or could not be removed.
   virtual void OnTableDeleted(const TableEvent&) {}
+  // Writes are now slowed down, stopped, or free again.
   virtual void OnStallConditionChanged(const StallEvent&) {}
+  // Background work has failed, or writes are refused from now on.
   virtual void OnBackgroundError(const BackgroundErrorEvent&) {}
+  // Writes are accepted again.
   virtual void OnResumed(const ResumedEvent&) {}
 };
 

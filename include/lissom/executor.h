@@ -20,18 +20,20 @@ namespace lissom {
 class LISSOM_EXPORT Wait {
  public:
   virtual ~Wait() = default;
-  virtual bool Done() = 0;    // Is the wait over? Requires: lock held.
-  virtual void Block() = 0;   // Releases the lock, sleeps until something may
-                              // have changed, takes the lock again.
-  virtual void Unlock() = 0;  // For executors that run tasks meanwhile.
-  virtual void Lock() = 0;
-  // The time at which the wait ends by itself, on the injected clock
-  // (Clock::Monotonic). For executors that simulate time and advance that
-  // clock.
+  // Returns whether the wait is over. Requires: the lock is held.
+  virtual bool Done() = 0;
+  // Releases the lock, sleeps until something may have changed, and takes the
+  // lock again.
+  virtual void Block() = 0;
+  // Releases the lock, so that the executor can run a task meanwhile.
+  virtual void Unlock() = 0;
+  virtual void Lock() = 0;  // Takes the lock again after Unlock.
+  // Returns the time of Clock::Monotonic at which the wait ends by itself. This
+  // is for executors that simulate time and advance that clock.
   virtual absl::Duration Until() const { return absl::InfiniteDuration(); }
-  // True if the wait only lets time pass, so that it ends without any queued
-  // task. Executors with threads should then run no other task on this thread,
-  // because that task could wait for the one that waits here.
+  // Returns true if the wait only lets time pass, so that it ends without any
+  // queued task. Executors with threads should then run no other task on this
+  // thread, because that task could wait for the one that waits here.
   virtual bool IsPause() const { return false; }
 };
 
@@ -66,7 +68,7 @@ class LISSOM_EXPORT Executor {
     while (!wait.Done()) wait.Block();
   }
 
-  // A new pool with one thread for kHigh and up to `low_threads` for kLow.
+  // Makes a pool with one thread for kHigh and up to `low_threads` for kLow.
   // While a task waits in Await, of this pool or of another one, another thread
   // takes its place. So the pool may get an additional thread for each task
   // that waits at the same time. It keeps them until it is destroyed. The

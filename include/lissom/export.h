@@ -7,6 +7,7 @@
 #ifdef LISSOM_SHARED  // Set by the CMake target and the pkg-config file.
 #define LISSOM_EXPORT __attribute__((visibility("default")))
 #else
+// Marks a symbol of the public interface.
 #define LISSOM_EXPORT
 #endif
 

@@ -40,6 +40,7 @@ namespace lissom {
 
 // What a call is for: the kind of file, and how urgent it is.
 struct IoContext {
+  // The kinds of files of a database. Blob files count as kTable.
   enum class Kind : uint8_t {
     kOther,
     kWal,
@@ -50,22 +51,26 @@ struct IoContext {
     kInfoLog,
     kDirectory
   };
+  // For whom the call is made. kCompaction is the least urgent.
   enum class Priority : uint8_t { kForeground, kFlush, kCompaction };
 
-  Kind kind = Kind::kOther;
-  Priority priority = Priority::kForeground;
-  absl::Duration deadline = absl::InfiniteDuration();  // On the injected clock.
+  Kind kind = Kind::kOther;                   // The kind of the file.
+  Priority priority = Priority::kForeground;  // How urgent the call is.
+  // The time of Clock::Monotonic after which the result is no longer needed.
+  absl::Duration deadline = absl::InfiniteDuration();
 };
 
+// One read of RandomAccessFile::ReadBatch, and its result.
 struct ReadRequest {
-  uint64_t offset = 0;
-  size_t size = 0;
-  char* scratch = nullptr;  // `size` bytes, owned by the caller.
+  uint64_t offset = 0;      // Where in the file the read begins.
+  size_t size = 0;          // How many bytes to read.
+  char* scratch = nullptr;  // A buffer of `size` bytes, owned by the caller.
   // What was read, in `scratch`. Shorter than `size` only where the file ends.
   std::string_view result;
-  absl::Status status;
+  absl::Status status;  // The error of this read, if it has failed.
 };
 
+// A file that is open for reading. It is thread-safe.
 class LISSOM_EXPORT RandomAccessFile {
  public:
   virtual ~RandomAccessFile() = default;
@@ -80,13 +85,15 @@ class LISSOM_EXPORT RandomAccessFile {
   virtual void ReadBatch(std::span<ReadRequest> requests,
                          const IoContext& context) const;
 
-  // A hint: the range will be read soon. The default does nothing.
+  // Gives the hint that the range will be read soon. The default does nothing.
   virtual void Prefetch(uint64_t offset, uint64_t size,
                         const IoContext& context) const;
 
+  // Returns the length of the file.
   virtual absl::StatusOr<uint64_t> Size() const = 0;
 };
 
+// A new file that is written from front to back, by one thread at a time.
 class LISSOM_EXPORT WritableFile {
  public:
   // Closes the file if that was not done, and ignores errors.
@@ -111,17 +118,19 @@ class LISSOM_EXPORT WritableFile {
   // not sync. Call it before Close if Allocate was used.
   virtual absl::Status TrimToSize(const IoContext& context) = 0;
 
+  // Closes the file. It does not sync it.
   virtual absl::Status Close() = 0;
 
-  // A hint (Options::map_wal): later appends may store their bytes through a
-  // shared memory mapping of the space that Allocate has reserved. What Append
-  // and Sync promise must still hold. The default does nothing.
+  // Gives the hint (Options::map_wal) that later appends may store their bytes
+  // through a shared memory mapping of the space that Allocate has reserved.
+  // What Append and Sync promise must still hold. The default does nothing.
   virtual void AllowMapping();
 
-  uint64_t size() const { return size_; }  // Bytes appended so far.
+  // Returns the number of bytes that were appended so far.
+  uint64_t size() const { return size_; }
 
  protected:
-  uint64_t size_ = 0;
+  uint64_t size_ = 0;  // What size() returns. Append must add to it.
 };
 
 // A lock on a file, held until this object is destroyed. See
@@ -130,23 +139,26 @@ class LISSOM_EXPORT FileLock {
  public:
   virtual ~FileLock() = default;
 
-  // OK if the path that was locked still leads to the locked file.
+  // Returns OK if the path that was locked still leads to the locked file.
   // kFailedPrecondition: it leads to another file, or to none. The engine calls
   // this before it creates, links, renames or removes a file in the same
   // directory. The default returns OK.
   virtual absl::Status CheckInPlace() const;
 };
 
+// What FileSystem::GetFileInfo has found at a path.
 struct FileInfo {
+  // Nothing, a regular file, a directory, or something else such as a socket.
   enum class Type : uint8_t { kAbsent, kFile, kDirectory, kOther };
-  Type type = Type::kAbsent;
-  uint64_t size = 0;  // Only of a kFile.
+  Type type = Type::kAbsent;  // What is at the path.
+  uint64_t size = 0;          // The length of a kFile.
 };
 
 class LISSOM_EXPORT FileSystem {
  public:
   virtual ~FileSystem() = default;
 
+  // Opens an existing file for reading.
   virtual absl::StatusOr<std::unique_ptr<RandomAccessFile>> OpenForRead(
       const std::string& path, const IoContext& context) = 0;
 
@@ -155,17 +167,19 @@ class LISSOM_EXPORT FileSystem {
   virtual absl::StatusOr<std::unique_ptr<WritableFile>> Create(
       const std::string& path, const IoContext& context) = 0;
 
+  // Removes the name `path` of a file. Open files must stay readable.
   virtual absl::Status RemoveFile(const std::string& path,
                                   const IoContext& context) = 0;
+  // Gives a file another name. It replaces a file of that name in one step.
   virtual absl::Status RenameFile(const std::string& from,
                                   const std::string& to,
                                   const IoContext& context) = 0;
 
-  // What `path` leads to; symbolic links are followed. If there is nothing, the
-  // status is OK and the type is kAbsent.
+  // Returns what `path` leads to; symbolic links are followed. If there is
+  // nothing, the status is OK and the type is kAbsent.
   virtual absl::StatusOr<FileInfo> GetFileInfo(const std::string& path) = 0;
 
-  // The names in a directory without "." and "..", in any order.
+  // Returns the names in a directory without "." and "..", in any order.
   virtual absl::StatusOr<std::vector<std::string>> ListDirectory(
       const std::string& path) = 0;
 
@@ -174,6 +188,7 @@ class LISSOM_EXPORT FileSystem {
   virtual absl::Status CreateDirectory(const std::string& path) = 0;
   // Removes an empty directory.
   virtual absl::Status RemoveDirectory(const std::string& path) = 0;
+  // Makes the changes of names in the directory durable.
   virtual absl::Status SyncDirectory(const std::string& path) = 0;
 
   // Locks the file `path`, and creates it if it does not exist. Until the lock
@@ -195,8 +210,8 @@ class LISSOM_EXPORT FileSystem {
   virtual absl::StatusOr<std::shared_ptr<FileSystem>> OpenDirectory(
       const std::string& path);
 
-  // How many bytes can still be written to the disk that holds `path`. The
-  // default returns nullopt: this is not known.
+  // Returns how many bytes can still be written to the disk that holds `path`.
+  // The default returns nullopt: this is not known.
   virtual std::optional<uint64_t> FreeBytes(const std::string& path);
 
   // Gives the file `from` a second name, `to`: a hard link. The file then
@@ -213,7 +228,7 @@ class LISSOM_EXPORT FileSystem {
   virtual absl::Status SyncFile(const std::string& path,
                                 const IoContext& context);
 
-  // The machine's files.
+  // Returns the file system of the machine.
   static std::shared_ptr<FileSystem> Posix();
 };
 

@@ -33,13 +33,15 @@ class DB;
 
 class LISSOM_EXPORT IndexedBatch final : public WriteBatch {
  public:
-  IndexedBatch();
+  IndexedBatch();  // Makes an empty batch.
   ~IndexedBatch();
+  // Copies the changes of `other`, or takes them.
   IndexedBatch(const IndexedBatch& other);
   IndexedBatch& operator=(const IndexedBatch& other);
   IndexedBatch(IndexedBatch&& other) noexcept;
   IndexedBatch& operator=(IndexedBatch&& other) noexcept;
 
+  // Reads a key as DB::Get would after the batch had been written to `db`.
   absl::Status Get(DB& db, const ReadOptions& options, std::string_view key,
                    std::string* value);
   absl::Status Get(DB& db, const ReadOptions& options, std::string_view key,
@@ -51,8 +53,8 @@ class LISSOM_EXPORT IndexedBatch final : public WriteBatch {
                    const ColumnFamily& family, std::string_view key,
                    PinnedValue* value);
 
-  // Never null. The iterator shows the batch as it is now, also after Refresh,
-  // and may outlive it.
+  // Returns an iterator over `db` and the batch, never null. It shows the batch
+  // as it is now, also after Refresh, and may outlive it.
   std::unique_ptr<Iterator> NewIterator(DB& db,
                                         const ReadOptions& options = {});
   std::unique_ptr<Iterator> NewIterator(DB& db, const ReadOptions& options,

@@ -33,21 +33,24 @@ class LISSOM_EXPORT Iterator {
   Iterator(const Iterator&) = delete;
   Iterator& operator=(const Iterator&) = delete;
 
-  // After a move the iterator is either Valid() and at an entry, or not
-  // Valid(). If it is not Valid(), there is no such entry (status() is OK) or
-  // there was an error. The Seek functions also work after an error.
+  // Moves to the first entry. Like every seek, it also works after an error.
   virtual void SeekToFirst() = 0;
+  // Moves to the last entry.
   virtual void SeekToLast() = 0;
-  virtual void Seek(std::string_view target) = 0;  // First key >= target.
-  virtual void SeekForPrev(std::string_view target) = 0;  // Last key <= target.
-  virtual void Next() = 0;                                // Requires: Valid().
-  virtual void Prev() = 0;                                // Requires: Valid().
+  // Moves to the first key that is not before `target`.
+  virtual void Seek(std::string_view target) = 0;
+  // Moves to the last key that is not after `target`.
+  virtual void SeekForPrev(std::string_view target) = 0;
+  virtual void Next() = 0;  // Moves to the next entry. Requires: Valid().
+  virtual void Prev() = 0;  // Moves to the previous one. Requires: Valid().
 
+  // Returns whether the last move has ended at an entry. If not, there is no
+  // such entry (status() is OK), or there was an error.
   virtual bool Valid() const = 0;
 
-  // The current entry. The views are valid until the next move.
-  // Requires: Valid().
+  // Returns the current key, valid until the next move. Requires: Valid().
   virtual std::string_view key() const = 0;
+  // Returns the current value, valid until the next move. Requires: Valid().
   virtual std::string_view value() = 0;
 
   // Loads a value that was not read yet, so that value() cannot fail. After an
@@ -57,7 +60,8 @@ class LISSOM_EXPORT Iterator {
   // error, and the iterator is not Valid until the next seek.
   virtual absl::Status PrepareValue() = 0;
 
-  // The error of the last move; OK if it only reached the end of the range.
+  // Returns the error of the last move, or OK if it only reached the end of the
+  // range.
   virtual absl::Status status() const = 0;
 
   // Switches to the current state of the database; an iterator that was created

@@ -11,11 +11,13 @@
 
 namespace lissom {
 
+// How serious a message is.
 enum class LogLevel : uint8_t { kInfo, kWarning, kError };
 
 class LISSOM_EXPORT Logger {
  public:
   virtual ~Logger() = default;
+  // Receives one message. The view is valid only during the call.
   virtual void Log(LogLevel level, std::string_view line) = 0;
 };
 

@@ -56,13 +56,14 @@ namespace lissom {
 
 class LISSOM_EXPORT MergeOperator {
  public:
-  // The views are valid only during the call.
+  // What FullMerge is to merge. The views are valid only during the call.
   struct Input {
-    std::string_view key;
+    std::string_view key;  // The key whose value is computed.
     // The value before the operands. Unset: the key had no value, because it
     // was never written or was deleted. An empty value is set.
     std::optional<std::string_view> existing = std::nullopt;
-    std::span<const std::string_view> operands;  // Oldest first, at least one.
+    // The operands, oldest first. There is at least one.
+    std::span<const std::string_view> operands;
   };
 
   virtual ~MergeOperator() = default;
@@ -72,40 +73,42 @@ class LISSOM_EXPORT MergeOperator {
   // key return kInternal until it is written or deleted again.
   virtual bool FullMerge(const Input& input, std::string* result) const = 0;
 
-  // Optional, to save space and time: combines operands while the value before
-  // them is not known. Writes one operand to *result, which is empty before the
-  // call. For every value, and also for none, this operand must have the same
-  // effect as `operands` have together. They are the oldest first, at least
-  // two. Returns false if there is no such operand: the engine then keeps
-  // `operands`. The default returns false.
+  // Combines operands while the value before them is not known. This is
+  // optional, and saves space and time. It writes one operand to *result, which
+  // is empty before the call. For every value, and also for none, this operand
+  // must have the same effect as `operands` have together. They are the oldest
+  // first, at least two. Returns false if there is no such operand: the engine
+  // then keeps `operands`. The default returns false.
   virtual bool PartialMerge(std::string_view key,
                             std::span<const std::string_view> operands,
                             std::string* result) const;
 
-  // The name of what the operator does, not of the class. An operator that
-  // gives stored operands another meaning needs a new name.
+  // Returns the name of what the operator does, not of the class. An operator
+  // that gives stored operands another meaning needs a new name.
   virtual std::string_view Name() const = 0;
 
-  // The names of other operators whose values and operands this one can merge,
-  // for example its own former names. The default returns none.
+  // Returns the names of other operators whose values and operands this one can
+  // merge, for example its own former names. The default returns none.
   virtual std::vector<std::string> CompatibleNames() const;
 
-  // Adds numbers. Each value and operand is an unsigned integer of eight bytes,
-  // the lowest byte first. If there is no value, it begins at 0. The sum wraps
-  // around at 2^64, so to subtract n, add 2^64 - n. The merge fails if a value
-  // or an operand has another length. Its name is "lissom.UInt64Add".
+  // Returns an operator that adds numbers. Each value and operand is an
+  // unsigned integer of eight bytes, the lowest byte first. If there is no
+  // value, it begins at 0. The sum wraps around at 2^64, so to subtract n, add
+  // 2^64 - n. The merge fails if a value or an operand has another length. Its
+  // name is "lissom.UInt64Add".
   static std::shared_ptr<const MergeOperator> UInt64Add();
 
-  // Appends each operand to the value, with `separator` between the two. If
-  // there is no value, the first operand becomes the value. Empty strings are
-  // not skipped: an empty value and the operand "a" give ",a". Separators
-  // within operands are not escaped. Its name ends with the separator as two
-  // hexadecimal digits: "lissom.StringAppend:2c" for a comma.
+  // Returns an operator that appends each operand to the value, with
+  // `separator` between the two. If there is no value, the first operand
+  // becomes the value. Empty strings are not skipped: an empty value and the
+  // operand "a" give ",a". Separators within operands are not escaped. Its name
+  // ends with the separator as two hexadecimal digits: "lissom.StringAppend:2c"
+  // for a comma.
   static std::shared_ptr<const MergeOperator> StringAppend(char separator);
 
-  // Keeps the largest of the value and the operands, in the order of
-  // BytewiseComparator. So numbers need a fixed length and the highest byte
-  // first, unlike those of UInt64Add. Its name is "lissom.Max".
+  // Returns an operator that keeps the largest of the value and the operands,
+  // in the order of BytewiseComparator. So numbers need a fixed length and the
+  // highest byte first, unlike those of UInt64Add. Its name is "lissom.Max".
   static std::shared_ptr<const MergeOperator> Max();
 };
 

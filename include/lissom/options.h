@@ -76,12 +76,14 @@ enum class MemtableRep : uint8_t {
 class CompactionFilterFactory;  // lissom/compaction_filter.h
 class EventListener;            // lissom/event_listener.h
 
+// The options of a whole database, which all its column families share.
 struct DBOptions {
   // Create the database if it does not exist. Its parent directory must exist.
   bool create_if_missing = false;
   // Return kAlreadyExists if the database exists.
   bool error_if_exists = false;
 
+  // What DB::Open does if the end of the write-ahead log cannot be read.
   WalRecoveryMode wal_recovery_mode = WalRecoveryMode::kPointInTime;
 
   // The memory for everything: memtables, cache, indexes and filters, open
@@ -150,16 +152,19 @@ struct DBOptions {
   // is compacted sooner, but there are a few more small tables.
   int max_subcompactions = 1;
 
-  // Replacements for the machine's files and clock, for the thread pool of the
-  // database, and for the LOG file in its directory. Null: the usual ones.
+  // The files in which the database is kept. Null: FileSystem::Posix().
   std::shared_ptr<FileSystem> file_system;
+  // The source of the time. Null: Clock::System().
   std::shared_ptr<Clock> clock;
+  // Runs the background work. Null: a thread pool of the database's own.
   std::shared_ptr<Executor> executor;
+  // Receives the messages. Null: the file LOG in the database's directory.
   std::shared_ptr<Logger> info_log;
 
   // A background task tells these listeners about flushes, compactions, stalls
   // and errors, in order (lissom/event_listener.h). None may be null.
   std::vector<std::shared_ptr<EventListener>> listeners;
+  // For which calls the latency is measured.
   StatisticsLevel statistics_level = StatisticsLevel::kSampled;
 
   // The seed for random numbers (ids of files); 0: from the system. Set it only
@@ -195,12 +200,13 @@ struct DBOptions {
   // own, such as a compaction filter (docs/changing-options.md).
   bool use_saved_options = false;
 
-  // For one Open after the clock was ahead: the time up to which values count
-  // as expired goes back to the clock. Values that have expired too early come
-  // back, unless a compaction has removed them (docs/expiry.md).
+  // Set this for one Open after the clock was ahead. The time up to which
+  // values count as expired goes back to the clock. Values that have expired
+  // too early come back, unless a compaction has removed them (docs/expiry.md).
   bool reset_expiry_time = false;
 };
 
+// The options of one column family.
 struct ColumnFamilyOptions {
   // The order of keys. Fixed when the database or the column family is created.
   std::shared_ptr<const Comparator> comparator = BytewiseComparator();
@@ -240,23 +246,25 @@ struct ColumnFamilyOptions {
   // The size at which a compaction starts its next output table, 16 KiB to 64
   // GiB.
   size_t target_file_size_base = size_t{64} << 20;
-  // The largest target size of the level that level 0 is compacted into (16 KiB
-  // to 1 PiB), and how many times larger the target of each next level is (2 to
-  // 100). The actual targets are derived from the size of the last level.
+  // The largest target size of the level that level 0 is compacted into, 16 KiB
+  // to 1 PiB. The actual targets are derived from the size of the last level.
   uint64_t max_bytes_for_level_base = uint64_t{256} << 20;
+  // How many times larger the target of each next level is, 2 to 100.
   double max_bytes_for_level_multiplier = 10;
 
-  // The numbers of level-0 tables at which a compaction starts (1 to 1000), at
-  // which writes are slowed down, and at which they wait (both up to 10000). If
-  // compactions then fail or have no disk space, puts return kResourceExhausted
-  // with the cause; deletes are accepted.
+  // The number of level-0 tables at which a compaction starts, 1 to 1000.
   int level0_file_num_compaction_trigger = 4;
+  // The number of level-0 tables at which writes are slowed down, 1 to 10000.
   int level0_slowdown_writes_trigger = 20;
+  // The number of level-0 tables at which writes wait: more than
+  // level0_file_num_compaction_trigger, and at most 10000. If compactions then
+  // fail or have no disk space, puts return kResourceExhausted with the cause;
+  // deletes are accepted.
   int level0_stop_writes_trigger = 36;
 
-  // The numbers of bytes that compactions still have to rewrite at which writes
-  // are slowed down, and at which they wait.
+  // Writes are slowed down when compactions have so many bytes left to rewrite.
   uint64_t soft_pending_compaction_bytes_limit = uint64_t{64} << 30;
+  // Writes wait at this number of such bytes. It is at least the soft limit.
   uint64_t hard_pending_compaction_bytes_limit = uint64_t{256} << 30;
   // Entries that are older than this are compacted into the last level. So
   // deleted and overwritten data leaves the disk even if nothing is written any
@@ -293,8 +301,8 @@ struct ColumnFamilyOptions {
   // with DB::SetOptions to pause them.
   bool disable_auto_compactions = false;
 
-  // Flushes and compactions store values of at least this size in blob files,
-  // apart from their keys, so that later compactions need not rewrite them
+  // Flushes and compactions store values of at least this size in blob files
+  // instead of tables, so that later compactions need not rewrite them
   // (docs/large-values.md). 16 bytes to 1 GiB; 0: all values stay in tables.
   // Releases without this option cannot open a database that has used it.
   size_t min_blob_size = 0;
@@ -307,30 +315,33 @@ struct LISSOM_EXPORT Options : DBOptions, ColumnFamilyOptions {
   // exist are ignored; DB::CreateColumnFamily has options of its own.
   std::map<std::string, ColumnFamilyOptions> column_families;
 
-  // OK, or kInvalidArgument with every wrong or contradictory field.
+  // Returns OK, or kInvalidArgument with every wrong or contradictory field.
   absl::Status Validate() const;
 
-  // A copy in which every size is set, as Open would set it.
+  // Returns a copy in which every size is set, as Open would set it.
   Options WithSizes() const;
 
-  // The options as lines of `name = value`, as in the file OPTIONS of a
+  // Returns the options as lines of `name = value`, as in the file OPTIONS of a
   // database (docs/changing-options.md).
   std::string ToText() const;
-  // A copy of `base` with the options that the text names. Objects of your own,
-  // such as a comparator, come from `base`. kInvalidArgument names the line.
+  // Returns a copy of `base` with the options that the text names. Objects of
+  // your own, such as a comparator, come from `base`. kInvalidArgument names
+  // the line.
   static absl::StatusOr<Options> FromText(std::string_view text,
                                           const Options& base);
+  // Does the same with the default options as `base`.
   static absl::StatusOr<Options> FromText(std::string_view text);
 };
 
 // Where a read may look for the answer.
 enum class ReadTier : uint8_t {
-  kAll,
+  kAll,  // In memory and in the files.
   // Only in memory: in memtables and in cached blocks of open tables. A read
   // that would need I/O returns kUnavailable.
   kCacheOnly,
 };
 
+// The options of a Get, a MultiGet or an iterator.
 struct ReadOptions {
   // Read the state of this snapshot; null: the current state. The snapshot must
   // be of the same database and outlive the call. An iterator does not need it
@@ -343,14 +354,15 @@ struct ReadOptions {
   // Put blocks that this call reads into the cache. Turn it off for bulk scans.
   bool fill_cache = true;
 
-  // An iterator shows only keys k with lower <= k < upper. The bounds are
-  // copied.
+  // An iterator shows no key before this one. It copies the bound.
   std::optional<std::string> iterate_lower_bound = std::nullopt;
+  // An iterator shows only keys before this one. It copies the bound.
   std::optional<std::string> iterate_upper_bound = std::nullopt;
 
-  // With kCacheOnly, Get (and MultiGet for each key) returns kUnavailable if
-  // the answer is not in memory. An iterator that would need I/O is not Valid()
-  // and has that status; it may seek again.
+  // Where the read may look for the answer. With kCacheOnly, Get (and MultiGet
+  // for each key) returns kUnavailable if the answer is not in memory. An
+  // iterator that would need I/O is not Valid() and has that status; it may
+  // seek again.
   ReadTier read_tier = ReadTier::kAll;
 
   // A time of Clock::Monotonic() after which the read stops with
@@ -385,10 +397,11 @@ struct ReadOptions {
 
 // The keys k with begin <= k < end.
 struct KeyRange {
-  std::string_view begin;
-  std::string_view end;
+  std::string_view begin;  // The first key of the range.
+  std::string_view end;    // The first key after the range.
 };
 
+// The options of a write, or of the commit of a transaction.
 struct WriteOptions {
   // Return only when the write survives a power cut. If this is off, a write
   // survives the death of the process, but a power cut may undo the last
@@ -400,8 +413,8 @@ struct WriteOptions {
   // affected. With `sync` the write returns kInvalidArgument.
   bool disable_wal = false;
 
-  // Do not wait for flushes or compactions: return kUnavailable with the cause
-  // instead. Nothing was written then.
+  // Do not wait for flushes, compactions or the locks of transactions: return
+  // kUnavailable with the cause instead. Nothing was written then.
   bool no_slowdown = false;
 
   // How long the write may wait until it begins: in the queue, for flushes and
@@ -411,12 +424,14 @@ struct WriteOptions {
   absl::Duration timeout = absl::InfiniteDuration();
 };
 
+// The options of DB::Flush.
 struct FlushOptions {
   // Return when the tables are durable. False: return as soon as the flush is
   // scheduled.
   bool wait = true;
 };
 
+// The options of DB::CompactRange.
 struct CompactRangeOptions {
   // When a stop is requested, running compactions of this call are cancelled,
   // no further one begins, and the call returns kCancelled.
@@ -427,18 +442,22 @@ struct CompactRangeOptions {
   bool rewrite_last_level = false;
 };
 
+// The options of DB::CreateCheckpoint.
 struct CheckpointOptions {
   // The column families that the checkpoint has; empty: all. The default one is
   // there in any case, without keys if it is not named here.
   std::vector<ColumnFamily> families;
 };
 
+// The options of DB::BeginTransaction (docs/transactions.md).
 struct TransactionOptions {
+  // How a transaction keeps other writes from changing its keys unnoticed.
   enum class Concurrency : uint8_t {
     kLocks,  // A change or a GetForUpdate waits for the lock of its key.
     // Commit finds the conflicts. Only it waits for the locks of others.
     kOptimistic,
   };
+  // Whether this transaction locks its keys or is optimistic.
   Concurrency concurrency = Concurrency::kLocks;
   // Commit also fails if a key or a range that was read has changed, so that
   // transactions are serialisable. Off: snapshot isolation.
@@ -450,11 +469,13 @@ struct TransactionOptions {
   // transactions that wait for one key all succeed, one after the other.
   bool move_snapshot = false;
   // Each read sees the latest state, or ReadOptions::snapshot, as in RocksDB. A
-  // key conflicts only from its first change or GetForUpdate on, and a call
-  // that fails does not end the transaction (docs/transactions.md).
+  // key conflicts only from its first change or GetForUpdate on, and a deadlock
+  // or a failed Commit does not end the transaction. With track_reads, its
+  // calls return kInvalidArgument.
   bool read_latest = false;
 };
 
+// The options of DB::IngestExternalFiles.
 struct IngestOptions {
   // Take the files instead of copying them: after a success they are gone from
   // their old places.

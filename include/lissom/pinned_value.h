@@ -22,14 +22,18 @@ class LISSOM_EXPORT PinnedValue {
   // Values up to this size are copied inline, larger ones are pinned.
   static constexpr size_t kInlineBytes = 256;
 
-  PinnedValue() = default;
+  PinnedValue() = default;  // Makes an empty value.
   ~PinnedValue() { Reset(); }
+  // Takes the value of `other`, which is then empty. Its views are not valid
+  // any more.
   PinnedValue(PinnedValue&& other) noexcept { *this = std::move(other); }
   PinnedValue& operator=(PinnedValue&& other) noexcept;
   PinnedValue(const PinnedValue&) = delete;
   PinnedValue& operator=(const PinnedValue&) = delete;
 
+  // Returns the bytes of the value, without copying them.
   std::string_view view() const { return view_; }
+  // Returns a copy of the value.
   std::string ToString() const { return std::string(view_); }
   void Reset();  // Makes it empty and releases the memory that it has pinned.
 

@@ -11,16 +11,19 @@ namespace lissom {
 
 class PrefixExtractor {
  public:
-  // Filters contain only whole keys.
+  // Chooses no prefixes, so that filters contain only whole keys.
   static constexpr PrefixExtractor None() { return PrefixExtractor(0); }
 
-  // The first `length` bytes of each key that has so many, at most 1 MiB. It
-  // helps reads whose prefix is at least as long. 0 is the same as None().
+  // Chooses the first `length` bytes of each key that has so many, at most 1
+  // MiB. It helps reads whose prefix is at least as long. 0 is the same as
+  // None().
   static constexpr PrefixExtractor FixedLength(size_t length) {
     return PrefixExtractor(length);
   }
 
+  // Returns the length of the prefixes, or 0 for None().
   constexpr size_t length() const { return length_; }
+  // Returns whether both choose the same prefixes.
   friend constexpr bool operator==(PrefixExtractor, PrefixExtractor) = default;
 
  private:

@@ -46,6 +46,7 @@
 
 namespace lissom {
 
+// The options of RateLimiter::NewTokenBucket.
 struct TokenBucketOptions {
   // The bucket can hold as many bytes as the rate allows in this period, 1 ms
   // to 10 s. That many may be written at once after a pause, and half as many
@@ -54,15 +55,14 @@ struct TokenBucketOptions {
   // While both flushes and compactions wait, every `fairness`-th grant goes to
   // a compaction and the others go to flushes. 2 to 1000.
   int fairness = 10;
-  // Null: the machine's clock. Use the same clock as the databases.
+  // The clock of the databases that use the limiter. Null: Clock::System().
   std::shared_ptr<Clock> clock = nullptr;
 };
 
 class LISSOM_EXPORT RateLimiter {
  public:
-  // lissom passes a Waiter to Request. Request uses it to wait, only during
-  // that call and only on the thread of that call. Hold no lock of your own
-  // while you call it.
+  // Lets Request wait. Use it only during that call and only on the thread of
+  // that call. Hold no lock of your own while you call it.
   class Waiter {
    public:
     virtual ~Waiter() = default;
@@ -74,8 +74,8 @@ class LISSOM_EXPORT RateLimiter {
 
   virtual ~RateLimiter() = default;
 
-  // The largest number of bytes that one Request asks for. Larger writes are
-  // requested and written in parts. It may change; 0 counts as 1.
+  // Returns the largest number of bytes that one Request asks for. Larger
+  // writes are requested and written in parts. It may change; 0 counts as 1.
   virtual uint64_t MostBytes() const = 0;
 
   // Waits until `bytes` may be written, counts them and returns true. Returns
@@ -85,15 +85,15 @@ class LISSOM_EXPORT RateLimiter {
                        Waiter& waiter) = 0;
 
   // Changes the rate. It soon applies to requests that are already waiting,
-  // too. kInvalidArgument: not a valid rate. The default returns
+  // too. kInvalidArgument: it is not a valid rate. The default returns
   // kUnimplemented: this limiter has no rate that can be set.
   virtual absl::Status SetBytesPerSecond(uint64_t bytes_per_second);
 
-  // A token bucket: during any time t it grants at most bytes_per_second * t
-  // plus the content of a full bucket. Flushes go before compactions (but see
-  // `fairness`), and requests of one kind are served in their order. The rate
-  // is 1 KiB to 2^50 bytes a second. kInvalidArgument: a bad rate or option,
-  // which the message names.
+  // Makes a token bucket. During any time t it grants at most t times
+  // bytes_per_second, plus the content of a full bucket. Flushes go before
+  // compactions (but see `fairness`), and requests of one kind are served in
+  // their order. The rate is 1 KiB to 2^50 bytes a second. kInvalidArgument:
+  // the rate or an option is wrong; the message names it.
   static absl::StatusOr<std::shared_ptr<RateLimiter>> NewTokenBucket(
       uint64_t bytes_per_second, const TokenBucketOptions& options = {});
 };

@@ -11,6 +11,7 @@ namespace lissom {
 
 // Keys that may read differently than before the damage.
 struct HurtRange {
+  // Why the keys may read differently.
   enum class Kind : uint8_t {
     // Changes of these keys were lost. A key may be missing or have an older
     // value, and a deleted key may be back.
@@ -23,26 +24,30 @@ struct HurtRange {
     kUnconfirmed,
   };
 
-  Kind kind = Kind::kLost;
+  Kind kind = Kind::kLost;  // What has happened to these keys.
   // The name of the column family. Empty: it may be any of them.
   std::string family = {};
-  // Both keys belong to the range, which is in the order of the family.
-  // nullopt: there is no limit on that side.
+  // The first key of the range, in the order of the family; nullopt: no limit.
   std::optional<std::string> first = std::nullopt;
+  // The last key that belongs to the range; nullopt: no limit.
   std::optional<std::string> last = std::nullopt;
-  std::string reason = {};  // For people. It names the file.
+  std::string reason = {};  // The cause, for people. It names the file.
 
+  // Returns whether all fields are equal.
   friend bool operator==(const HurtRange&, const HurtRange&) = default;
 };
 
+// What DB::Repair has done, and which keys to check.
 struct RepairReport {
-  // False: nothing was damaged, and nothing was changed.
+  // Whether there was damage. If not, nothing was changed.
   bool repaired = false;
-  // Every key outside of these ranges reads as before. They may overlap.
+  // The keys that may be missing or wrong. Every key outside of these ranges
+  // reads as before. They may overlap.
   std::vector<HurtRange> hurt = {};
-  // The directory with the files that the database does not use any more, and
-  // their names. The file REPORT there has the ranges as text.
+  // The directory with the files that the database does not use any more. The
+  // file REPORT there has the ranges as text.
   std::string lost_directory = {};
+  // The names of the files that were moved there.
   std::vector<std::string> moved_files = {};
 };
 

@@ -40,8 +40,8 @@ namespace lissom {
 
 class LISSOM_EXPORT ResourceManager {
  public:
-  // `memory_budget`: bytes, as in DBOptions. kInvalidArgument: it is not 4 MiB
-  // to 64 TiB.
+  // Makes a manager with a budget of so many bytes. kInvalidArgument: it is not
+  // 4 MiB to 64 TiB.
   static absl::StatusOr<std::shared_ptr<ResourceManager>> Create(
       size_t memory_budget);
 
@@ -49,12 +49,14 @@ class LISSOM_EXPORT ResourceManager {
   ResourceManager(const ResourceManager&) = delete;
   ResourceManager& operator=(const ResourceManager&) = delete;
 
+  // Returns the budget that was given to Create.
   virtual size_t memory_budget() const = 0;
-  // The bytes that cached blocks may take, and those that they take now.
+  // Returns the bytes that cached blocks may take.
   virtual size_t block_cache_capacity() const = 0;
+  // Returns the bytes that they take now.
   virtual size_t block_cache_usage() const = 0;
-  // The bytes that the memtables of all databases hold. Each is counted to
-  // within an eighth of its size.
+  // Returns the bytes that the memtables of all databases hold. Each is counted
+  // to within an eighth of its size.
   virtual size_t memtable_bytes() const = 0;
 
  private:

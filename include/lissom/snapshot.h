@@ -20,7 +20,7 @@ class LISSOM_EXPORT Snapshot {
   Snapshot(const Snapshot&) = delete;
   Snapshot& operator=(const Snapshot&) = delete;
 
-  // The sequence number of the last write that the snapshot includes.
+  // Returns the sequence number of the last write that the snapshot includes.
   virtual uint64_t sequence() const = 0;
 
  protected:

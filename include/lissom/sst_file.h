@@ -41,11 +41,13 @@ class LISSOM_EXPORT SstFileWriter {
   // Removes the file, unless Finish has succeeded.
   virtual ~SstFileWriter() = default;
 
-  // Each key must come after the key of the last Put or Delete, in the order of
-  // the comparator. kInvalidArgument: it does not, or the key or the value is
-  // over its limit (WriteBatch). The values expire only with
+  // Adds a value. Its key must come after the key of the last Put or Delete, in
+  // the order of the comparator. It expires only with
   // IngestOptions::apply_expire_after.
+  // kInvalidArgument: the key is out of order, or the key or the value is over
+  // its limit (WriteBatch).
   virtual absl::Status Put(std::string_view key, std::string_view value) = 0;
+  // Adds the deletion of a key. The order and the errors are those of Put.
   virtual absl::Status Delete(std::string_view key) = 0;
 
   // Deletes the keys in [begin, end) that the database has before it gets the
@@ -58,7 +60,7 @@ class LISSOM_EXPORT SstFileWriter {
   // has no changes.
   virtual absl::Status Finish() = 0;
 
-  // The size of the file. Before Finish it is an estimate.
+  // Returns the size of the file. Before Finish it is an estimate.
   virtual uint64_t FileSize() const = 0;
 };
 

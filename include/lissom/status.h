@@ -1,8 +1,9 @@
 // What each absl::StatusCode means when lissom returns it, and the
 // machine-readable detail that an error carries.
 //
-//   kNotFound            There is no such key. Nothing else returns this code,
-//                        and it carries no message.
+//   kNotFound            There is no such key; the status has no message. The
+//                        only other use is for an unknown server in
+//                        Cluster::Leave, Replace and SetWeight.
 //   kDataLoss            A file of the database is damaged, malformed or
 //                        missing. Message and detail name the file and the
 //                        offset.
@@ -14,7 +15,9 @@
 //   kFailedPrecondition  The database is already open elsewhere; or it was
 //                        opened read-only; or writes are refused after an
 //                        earlier failure, until Resume; or a forked child used
-//                        a database of its parent.
+//                        a database of its parent. Or the column family or the
+//                        backup does not exist, the transaction has ended, or
+//                        the clock has gone back (DB::PutWithExpiry).
 //   kPermissionDenied    The system reported EROFS, EACCES or EPERM.
 //   kInvalidArgument     An argument or option is wrong, and nothing was
 //                        changed. The functions that open or destroy a database
@@ -22,19 +25,27 @@
 //                        database that they need. ErrorDetail::kind says why:
 //                        kNoDatabase, kForeignFiles, kComparator or
 //                        kMergeOperator.
-//   kAlreadyExists       The database exists, and error_if_exists is set. Or a
-//                        checkpoint was to be made where something else is.
+//   kAlreadyExists       The database exists, and error_if_exists is set. Or
+//                        the name of a new column family, file, checkpoint or
+//                        restored database is taken.
 //   kUnimplemented       A newer release wrote the data, and nothing was
 //                        changed. Or a RateLimiter has no rate that can be set.
-//   kDeadlineExceeded    ReadOptions::deadline or WriteOptions::timeout passed.
+//   kDeadlineExceeded    ReadOptions::deadline, WriteOptions::timeout or the
+//                        time to wait for a lock has passed.
 //   kUnavailable         The options of the call forbid what it would have had
 //                        to do: read from disk, skip more entries, or wait
 //                        (no_slowdown). Or the writer has removed a file that a
-//                        database opened read-only needs: open it again.
+//                        database opened read-only needs: call DB::CatchUp. Or
+//                        the logs no longer have what a feed needs.
 //   kAborted             A transaction has a conflict, or would deadlock.
-//                        ErrorDetail::kind says which.
-//   kCancelled           The database was closed, or CompactRangeOptions::stop
-//                        was requested.
+//                        ErrorDetail::kind says which. Or Cluster::Backup has
+//                        failed after it had begun.
+//   kCancelled           The database was closed, or you stopped the call
+//                        (CompactRangeOptions::stop,
+//                        BackupOptions::should_stop).
+//
+// Cluster also returns kUnknown, and gives some codes a meaning of its own: see
+// lissom/cluster.h. docs/errors.md says what to do about each error.
 #ifndef LISSOM_STATUS_H_
 #define LISSOM_STATUS_H_
 
@@ -51,7 +62,7 @@ namespace lissom {
 // What went wrong, more precisely than the status code. The values never
 // change, but later releases may add some.
 enum class ErrorKind : uint8_t {
-  kOther = 0,
+  kOther = 0,        // None of the following.
   kIo = 1,           // The system call failed with error_number.
   kCorruption = 2,   // The bytes of a file are wrong.
   kMissingFile = 3,  // A file that must exist does not.
@@ -82,15 +93,16 @@ enum class Severity : uint8_t {
   kWrites = 2,  // Writes are refused from now on; reads go on.
 };
 
-// The payload of an error status.
+// What an error status says beyond its code and its message; see DetailOf.
 struct ErrorDetail {
+  // The `offset` of an error that concerns no particular place in a file.
   static constexpr uint64_t kNoOffset = std::numeric_limits<uint64_t>::max();
 
-  ErrorKind kind = ErrorKind::kOther;
-  int error_number = 0;   // errno, or 0.
-  std::string file = {};  // Path of the file concerned, or empty.
-  uint64_t offset = kNoOffset;
-  Severity severity = Severity::kCall;
+  ErrorKind kind = ErrorKind::kOther;  // What went wrong.
+  int error_number = 0;                // The errno, or 0.
+  std::string file = {};        // The path of the file concerned, or empty.
+  uint64_t offset = kNoOffset;  // The position in that file.
+  Severity severity = Severity::kCall;  // What the failure affects.
   // The whole key whose merge operands could not be merged, or empty. Messages
   // have only its beginning.
   std::string key = {};
@@ -101,15 +113,19 @@ struct ErrorDetail {
 using absl::IsDataLoss;
 using absl::IsNotFound;
 
-// True if the same call may succeed later without a repair: there was no disk
-// space, file descriptor or memory (every kResourceExhausted, with or without a
-// detail), an I/O error that may pass (EIO, EINTR, EAGAIN, ETIMEDOUT), or
-// writes had to wait. False for a write that is refused because of an earlier
-// failure.
+// Returns whether the same call may succeed later without a repair. That is so
+// if there was no disk space, file descriptor or memory (every
+// kResourceExhausted, with or without a detail), after an I/O error that may
+// pass (EIO, EINTR, EAGAIN, ETIMEDOUT), and if writes had to wait for flushes,
+// compactions or space (ErrorKind::kStalled).
+// It is false for a write that is refused because of an earlier failure. It is
+// also false for a conflict, a deadlock, and a timeout in the wait for a lock
+// or behind other writes, although a new attempt may succeed: look at their
+// codes.
 LISSOM_EXPORT bool IsTransient(const absl::Status& s);
 
-// The detail that `s` carries; nullopt if it carries none (an OK status, a bare
-// kNotFound, most errors about arguments).
+// Returns the detail that `s` carries, or nullopt if it carries none (an OK
+// status, a bare kNotFound, most errors about arguments).
 LISSOM_EXPORT std::optional<ErrorDetail> DetailOf(const absl::Status& s);
 
 // Returns `status` with `detail`, which replaces the detail that it had. Use it

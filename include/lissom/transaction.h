@@ -21,8 +21,8 @@
 // kAborted: a conflict (ErrorKind::kConflict), or waiting for a lock would be a
 //   deadlock (kDeadlock). The changes are dropped and the locks released. Later
 //   calls return the same status, until Commit or Rollback has ended it.
-// kDeadlineExceeded: lock_timeout has passed. The call has changed no key, and
-//   the transaction can continue.
+// kDeadlineExceeded: lock_timeout has passed. The call has changed no key.
+//   Unless it was Commit, the transaction can continue.
 // kFailedPrecondition: it has ended, or the database is read-only.
 // kCancelled: the database was closed.
 //
@@ -50,34 +50,46 @@ class LISSOM_EXPORT Transaction {
   Transaction(const Transaction&) = delete;
   Transaction& operator=(const Transaction&) = delete;
 
-  // As in DB. A call with a wrong argument changes nothing.
+  // Adds a put to the changes. Like the other changes, it locks its key unless
+  // the transaction is optimistic, and has no effect if an argument is wrong.
   virtual absl::Status Put(std::string_view key, std::string_view value) = 0;
+  // Adds a put whose value expires; see DB::PutWithExpiry.
   virtual absl::Status PutWithExpiry(std::string_view key,
                                      std::string_view value,
                                      absl::Time expires_at) = 0;
+  // Adds the deletion of a key, which need not exist.
   virtual absl::Status Delete(std::string_view key) = 0;
+  // Adds the deletion of all keys from `begin` on and before `end`. A write to
+  // any key of the range is a conflict, even if that key did not exist.
   virtual absl::Status DeleteRange(std::string_view begin,
                                    std::string_view end) = 0;
+  // Adds a merge operand; see DB::Merge.
   virtual absl::Status Merge(std::string_view key,
                              std::string_view operand) = 0;
+  // Adds a put in `family`.
   virtual absl::Status Put(const ColumnFamily& family, std::string_view key,
                            std::string_view value) = 0;
+  // Adds a put in `family` whose value expires.
   virtual absl::Status PutWithExpiry(const ColumnFamily& family,
                                      std::string_view key,
                                      std::string_view value,
                                      absl::Time expires_at) = 0;
+  // Adds the deletion of a key in `family`.
   virtual absl::Status Delete(const ColumnFamily& family,
                               std::string_view key) = 0;
+  // Adds the deletion of a range in `family`.
   virtual absl::Status DeleteRange(const ColumnFamily& family,
                                    std::string_view begin,
                                    std::string_view end) = 0;
+  // Adds a merge operand in `family`.
   virtual absl::Status Merge(const ColumnFamily& family, std::string_view key,
                              std::string_view operand) = 0;
-  // As in WriteBatch.
+  // Adds bytes for the write-ahead log only; see WriteBatch::PutLogData.
   virtual absl::Status PutLogData(std::string_view blob) = 0;
 
-  // As in IndexedBatch. kInvalidArgument: options.snapshot is set without
-  // read_latest.
+  // Reads a key as DB::Get does, but with the transaction's own changes. It
+  // takes no lock.
+  // kInvalidArgument: options.snapshot is set without read_latest.
   virtual absl::Status Get(const ReadOptions& options, std::string_view key,
                            std::string* value) = 0;
   virtual absl::Status Get(const ReadOptions& options, std::string_view key,
@@ -88,15 +100,18 @@ class LISSOM_EXPORT Transaction {
   virtual absl::Status Get(const ReadOptions& options,
                            const ColumnFamily& family, std::string_view key,
                            PinnedValue* value) = 0;
-  // The iterator shows the changes made before this call. It may outlive the
-  // transaction.
+  // Returns an iterator that shows what Get would read now. It does not show
+  // later changes of the transaction, and may outlive it. The result is never
+  // null: an error is in its status().
   virtual std::unique_ptr<Iterator> NewIterator(const ReadOptions& options) = 0;
   virtual std::unique_ptr<Iterator> NewIterator(const ReadOptions& options,
                                                 const ColumnFamily& family) = 0;
   std::unique_ptr<Iterator> NewIterator() { return NewIterator(ReadOptions()); }
 
-  // The same as Get, and Commit succeeds only if no other write has changed the
-  // key since the snapshot. This includes a key that does not exist.
+  // Reads a key as Get does, and guards it as a change would. So Commit
+  // succeeds only if no other write has changed the key since the snapshot,
+  // even if the key did not exist. If `value` is null, the call only guards the
+  // key, and returns OK even if it does not exist.
   virtual absl::Status GetForUpdate(const ReadOptions& options,
                                     std::string_view key,
                                     std::string* value) = 0;
@@ -112,17 +127,20 @@ class LISSOM_EXPORT Transaction {
                                     std::string_view key,
                                     PinnedValue* value) = 0;
 
-  // As in WriteBatch. A rollback to a save point removes only changes: locks
-  // stay, and so do the reads that Commit checks.
+  // Marks this point for RollbackToSavePoint. Save points can be nested.
   virtual absl::Status SetSavePoint() = 0;
+  // Removes the changes since the last save point, and the save point itself.
+  // Locks stay, and so do the reads that Commit checks.
+  // kInvalidArgument: there is no save point.
   virtual absl::Status RollbackToSavePoint() = 0;
 
-  // Applies the changes as DB::Write does, and ends the transaction whatever it
-  // returns. Without changes it writes nothing, and checks only the keys of
-  // GetForUpdate.
+  // Applies the changes as DB::Write does, and ends the transaction. It also
+  // ends it if it fails, except with read_latest: then the transaction keeps
+  // its changes and locks until a Commit succeeds or it is rolled back. Without
+  // changes it writes nothing, and checks only the keys of GetForUpdate.
   virtual absl::Status Commit(const WriteOptions& options) = 0;
   absl::Status Commit() { return Commit(WriteOptions()); }
-  // Drops the changes and ends the transaction.
+  // Drops the changes, releases the locks, and ends the transaction.
   virtual absl::Status Rollback() = 0;
 
  protected:

@@ -19,7 +19,9 @@
 
 namespace lissom {
 
+// One step of a feed: a batch, or sequence numbers that no batch explains.
 struct Update {
+  // What the sequence numbers of an update were used for.
   enum class Kind : uint8_t {
     // A write. Its changes may be for a column family that was dropped later.
     // Batches without any change have no sequence, and are not returned.
@@ -32,10 +34,10 @@ struct Update {
     kNotLogged,
   };
 
-  Kind kind = Kind::kBatch;
-  uint64_t first_sequence = 0;
-  uint64_t next_sequence = 0;  // Where a new feed would continue.
-  WriteBatch batch = {};       // Empty unless the kind is kBatch.
+  Kind kind = Kind::kBatch;     // What this update is.
+  uint64_t first_sequence = 0;  // The first sequence number that it covers.
+  uint64_t next_sequence = 0;   // Where a new feed would continue.
+  WriteBatch batch = {};        // The changes; empty unless it is a kBatch.
 };
 
 class LISSOM_EXPORT UpdateIterator {
@@ -44,10 +46,11 @@ class LISSOM_EXPORT UpdateIterator {
   UpdateIterator(const UpdateIterator&) = delete;
   UpdateIterator& operator=(const UpdateIterator&) = delete;
 
-  // Returns true and the next update, or false if there is none at the moment.
-  // It does not wait: call it again later, and it continues where it was. The
-  // same holds after an error. kUnavailable: the logs no longer have the next
-  // update (Options::keep_wal_bytes). kDataLoss: a log is damaged.
+  // Writes the next update to *update and returns true, or returns false if
+  // there is none at the moment. It does not wait: call it again later, and it
+  // continues where it was. The same holds after an error. kUnavailable: the
+  // logs no longer have the next update (Options::keep_wal_bytes). kDataLoss: a
+  // log is damaged.
   virtual absl::StatusOr<bool> Next(Update* update) = 0;
 
  protected:

@@ -13,19 +13,22 @@
 
 #include "lissom/export.h"
 
-// The build reads the version from these three lines.
+// The first number of the version. The build reads these three definitions.
 #define LISSOM_VERSION_MAJOR 0
+// The second number of the version.
 #define LISSOM_VERSION_MINOR 4
+// The third number of the version.
 #define LISSOM_VERSION_PATCH 0
 
-// A later version has a larger number. 1.2.3 is 1002003.
+// Makes one number of a version, for comparisons: 1.2.3 is 1002003.
 #define LISSOM_MAKE_VERSION(major, minor, patch) \
   (1000000 * (major) + 1000 * (minor) + (patch))
+// The version of these headers as such a number.
 #define LISSOM_VERSION_NUMBER                                     \
   LISSOM_MAKE_VERSION(LISSOM_VERSION_MAJOR, LISSOM_VERSION_MINOR, \
                       LISSOM_VERSION_PATCH)
 
-// A string literal such as "1.2.3".
+// The version as a string literal, such as "1.2.3".
 #define LISSOM_VERSION                                             \
   LISSOM_INTERNAL_JOIN(LISSOM_VERSION_MAJOR, LISSOM_VERSION_MINOR, \
                        LISSOM_VERSION_PATCH)

@@ -28,104 +28,116 @@ namespace lissom {
 
 class LISSOM_EXPORT WriteBatch {
  public:
-  // Iterate calls these functions for each change of a batch, in order. The
-  // views are valid during the call. Returning an error ends the iteration.
+  // Receives the changes of a batch from Iterate, in order. The views are valid
+  // during the call. Returning an error ends the iteration. The optional
+  // functions, except LogData, return kUnimplemented by default, so that a
+  // handler cannot overlook a kind of change that it does not know.
   class Handler {
    public:
     virtual ~Handler() = default;
+    // Receives a put in the default column family.
     virtual absl::Status Put(std::string_view key, std::string_view value) = 0;
+    // Receives a deletion in the default family.
     virtual absl::Status Delete(std::string_view key) = 0;
+    // Receives the bytes of PutLogData. The default ignores them.
     virtual absl::Status LogData(std::string_view /*blob*/) {
       return absl::OkStatus();
     }
-    // The keys in [begin, end) were deleted. A handler that does not know this
-    // change must not miss it, so by default it ends the iteration.
+    // Receives the deletion of the keys in [begin, end) of the default family.
     virtual absl::Status DeleteRange(std::string_view /*begin*/,
                                      std::string_view /*end*/) {
       return absl::UnimplementedError(
           "the batch contains a range delete, which this WriteBatch::Handler "
           "does not handle");
     }
-    // The default refuses, so that no merge is overlooked.
+    // Receives a merge operand of the default family.
     virtual absl::Status Merge(std::string_view /*key*/,
                                std::string_view /*operand*/) {
       return absl::UnimplementedError(
           "the batch contains a merge, which this WriteBatch::Handler does not "
           "handle");
     }
-    // Changes of other column families than the default one; `family` is
-    // ColumnFamily::id. By default they return kUnimplemented, so that no
-    // change is taken for one of the default family.
+    // Receives a put in another family. `family` is its ColumnFamily::id.
     virtual absl::Status PutCF(uint32_t family, std::string_view key,
                                std::string_view value);
+    // Receives a deletion in another family.
     virtual absl::Status DeleteCF(uint32_t family, std::string_view key);
+    // Receives the deletion of a range in another family.
     virtual absl::Status DeleteRangeCF(uint32_t family, std::string_view begin,
                                        std::string_view end);
+    // Receives a merge operand of another family.
     virtual absl::Status MergeCF(uint32_t family, std::string_view key,
                                  std::string_view operand);
-    // A put that expires. By default both return kUnimplemented, so that the
-    // value is not taken for one that stays.
+    // Receives an expiring put in the default family.
     virtual absl::Status PutWithExpiry(std::string_view key,
                                        std::string_view value,
                                        absl::Time expires_at);
+    // Receives an expiring put in another family.
     virtual absl::Status PutWithExpiryCF(uint32_t family, std::string_view key,
                                          std::string_view value,
                                          absl::Time expires_at);
   };
 
-  // Limits of one entry. If a key or value is larger, the batch is invalid, and
-  // DB::Write returns kInvalidArgument.
+  // The limit of a key, 1 MiB. A batch that exceeds one of these limits is
+  // invalid, and DB::Write returns kInvalidArgument.
   static constexpr size_t kMaxKeyBytes = size_t{1} << 20;
+  // The limit of a value or a merge operand, 1 GiB.
   static constexpr size_t kMaxValueBytes = size_t{1} << 30;
-  // Limit of the whole batch.
+  // The limit of the whole batch, nearly 4 GiB.
   static constexpr size_t kMaxBatchBytes =
       (size_t{1} << 32) - (size_t{1} << 20);
-  // Limit of the keys in all DeleteRange of a batch together.
+  // The limit of the keys in all DeleteRange of a batch together, 256 MiB.
   static constexpr size_t kMaxRangeKeyBytes = size_t{256} << 20;
 
-  WriteBatch();
+  WriteBatch();  // Makes an empty batch.
   WriteBatch(const WriteBatch&) = default;
   WriteBatch& operator=(const WriteBatch&) = default;
-  // After a move `other` is empty and may be used again.
+  // Takes the changes of `other`, which is then empty and may be used again.
   WriteBatch(WriteBatch&& other) noexcept;
   WriteBatch& operator=(WriteBatch&& other) noexcept;
 
+  // Sets the value of `key`. Like all changes, it copies its arguments.
   void Put(std::string_view key, std::string_view value);
-  void Delete(std::string_view key);  // Deleting an absent key is no error.
+  // Deletes `key`. It is no error if there is no such key.
+  void Delete(std::string_view key);
   // Deletes all keys from `begin` on and before `end`, in the order of the
   // database. If both are equal, nothing is added. If `end` comes before
   // `begin`, or if these keys have more than kMaxRangeKeyBytes in the whole
   // batch, DB::Write refuses it with kInvalidArgument. Cost: that of a single
   // change, however many keys there are.
   void DeleteRange(std::string_view begin, std::string_view end);
-  // See DB::Merge. Operands have the same limits as values.
+  // Adds a merge operand for `key`; see DB::Merge.
   void Merge(std::string_view key, std::string_view operand);
-  // See DB::PutWithExpiry. The time is rounded down to a microsecond. With
-  // absl::InfiniteFuture() the value stays, even if its family has
-  // `expire_after`.
+  // Puts a value that expires; see DB::PutWithExpiry. The time is rounded down
+  // to a microsecond. With absl::InfiniteFuture() the value stays, even if its
+  // family has `expire_after`.
   void PutWithExpiry(std::string_view key, std::string_view value,
                      absl::Time expires_at);
-  // The same for keys of `family`. All families of a batch must be of one
+  // Sets the value of a key in `family`. All families of a batch must be of one
   // database. DB::Write returns kInvalidArgument if they are of another one,
   // and kFailedPrecondition if one of them was dropped.
   void Put(const ColumnFamily& family, std::string_view key,
            std::string_view value);
+  // Deletes a key in `family`.
   void Delete(const ColumnFamily& family, std::string_view key);
+  // Deletes a range of keys in `family`.
   void DeleteRange(const ColumnFamily& family, std::string_view begin,
                    std::string_view end);
+  // Adds a merge operand for a key in `family`.
   void Merge(const ColumnFamily& family, std::string_view key,
              std::string_view operand);
+  // Puts a value that expires in `family`.
   void PutWithExpiry(const ColumnFamily& family, std::string_view key,
                      std::string_view value, absl::Time expires_at);
   // Adds bytes that are written to the write-ahead log, but not to the
   // database. Only Iterate shows them.
   void PutLogData(std::string_view blob);
 
-  void Clear();
+  void Clear();  // Makes the batch empty, and valid if it was not.
   void Append(const WriteBatch& other);  // Adds the changes of `other`.
 
-  size_t Count() const;     // The number of changes, without log data.
-  size_t ByteSize() const;  // Size of data().
+  size_t Count() const;     // Returns the number of changes, without log data.
+  size_t ByteSize() const;  // Returns the size of data().
 
   // Marks this point for RollbackToSavePoint. There may be several save points,
   // one inside the other. Clear removes all of them.
@@ -139,15 +151,16 @@ class LISSOM_EXPORT WriteBatch {
   // of Validate.
   absl::Status Iterate(Handler* handler) const;
 
-  // The batch as bytes, valid until the next change.
+  // Returns the batch as bytes, which are valid until the next change.
   std::string_view data() const { return rep_; }
-  // A batch from the bytes of data(). kInvalidArgument: not a batch.
-  // kUnimplemented: written by a newer lissom.
+  // Makes a batch from the bytes of data(). kInvalidArgument: they are not a
+  // batch.
+  // kUnimplemented: a newer lissom has written them.
   static absl::StatusOr<WriteBatch> FromData(std::string_view data);
 
-  // OK, or the error with which Write would refuse the batch. kInvalidArgument:
-  // an entry is over its limit, or the column families are of several
-  // databases. kResourceExhausted: no memory for an entry.
+  // Returns OK, or the error with which DB::Write would refuse the batch.
+  // kInvalidArgument: an entry is over its limit, or the column families are of
+  // several databases. kResourceExhausted: there was no memory for an entry.
   absl::Status Validate() const;
 
  private:

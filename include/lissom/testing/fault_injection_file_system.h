@@ -35,6 +35,7 @@
 
 namespace lissom {
 
+// The kinds of calls that are counted and can fail.
 enum class FileOp : uint8_t {
   kOpen,
   kCreate,
@@ -54,12 +55,15 @@ enum class FileOp : uint8_t {
   kSyncDirectory,
   kLock,
 };
+// The number of values of FileOp.
 inline constexpr size_t kFileOpCount = static_cast<size_t>(FileOp::kLock) + 1;
 
+// Returns the name of a kind of call, such as "append".
 LISSOM_EXPORT const char* ToString(FileOp op);
 
 // Which calls fail, and how.
 struct Fault {
+  // What a failing call does.
   enum class Effect : uint8_t {
     kNothing,      // Does nothing and returns the error.
     kHalf,         // As kNothing, but an append writes half its bytes.
@@ -68,48 +72,52 @@ struct Fault {
     kCorruptRead,  // Reads only: returns OK, with a flipped bit in the middle.
   };
 
-  // A call must match all three. An unset or empty field matches every call. Of
-  // a rename or a link, either path may match.
+  // Only calls of this kind match. Unset: all do.
   std::optional<FileOp> op = std::nullopt;
+  // Only calls on files of this kind match. Unset: all do.
   std::optional<IoContext::Kind> kind = std::nullopt;
+  // Only calls whose path contains this text match. Of a rename or a link,
+  // either path may contain it.
   std::string path_contains = {};
 
-  uint64_t skip = 0;    // This many matching calls are passed on first.
-  bool sticky = false;  // All later matching calls fail, not just one.
-  int error_number = EIO;
-  Effect effect = Effect::kNothing;
+  uint64_t skip = 0;       // This many matching calls are passed on first.
+  bool sticky = false;     // All later matching calls fail, not just one.
+  int error_number = EIO;  // The errno of the error.
+  Effect effect = Effect::kNothing;  // What the failing call does.
   // Called with the path before the call fails. May be empty.
   std::function<void(const std::string& path)> on_hit = nullptr;
 };
 
 class LISSOM_EXPORT FaultInjectionFileSystem final : public FileSystem {
  public:
+  // Passes all calls on to `base`, until a fault is armed.
   explicit FaultInjectionFileSystem(std::shared_ptr<FileSystem> base);
   ~FaultInjectionFileSystem() override;
 
-  // Several faults may be armed at once. Each counts its own matching calls. If
-  // several apply to one call, the one that was armed first is used. Returns a
-  // number for Disarm and hits.
+  // Adds a fault, and returns a number for Disarm and hits. Several faults may
+  // be armed at once. Each counts its own matching calls. If several apply to
+  // one call, the one that was armed first is used.
   uint64_t Arm(Fault fault);
-  void Disarm(uint64_t fault);
-  void DisarmAll();
-  // The number of calls that this fault has made fail. 0 for an unknown number.
+  void Disarm(uint64_t fault);  // Removes a fault.
+  void DisarmAll();             // Removes all faults.
+  // Returns how many calls this fault has made fail; 0 for an unknown number.
   uint64_t hits(uint64_t fault) const;
 
-  // The number of calls since the start or ResetCounters, including failed
-  // ones.
+  // Returns the number of calls since the start or ResetCounters, including
+  // failed ones.
   uint64_t count(FileOp op) const;
   uint64_t count(FileOp op, IoContext::Kind kind) const;
-  // Bytes that successful appends wrote, and bytes that reads returned.
+  // Returns the bytes that successful appends wrote.
   uint64_t bytes_appended(IoContext::Kind kind) const;
+  // Returns the bytes that reads returned.
   uint64_t bytes_read(IoContext::Kind kind) const;
-  // How often a file was appended to or synced after a failed Sync of it. This
-  // is always a bug of the caller, because the content of the file is unknown
-  // then.
+  // Returns how often a file was appended to or synced after a failed Sync of
+  // it. This is always a bug of the caller, because the content of the file is
+  // unknown then.
   uint64_t uses_after_failed_sync() const;
-  void ResetCounters();
+  void ResetCounters();  // Sets the counters to 0, but not the hits of faults.
 
-  FileSystem& base() const;
+  FileSystem& base() const;  // Returns the file system that gets the calls.
 
   absl::StatusOr<std::unique_ptr<RandomAccessFile>> OpenForRead(
       const std::string& path, const IoContext& context) override;

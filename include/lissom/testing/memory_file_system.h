@@ -52,6 +52,7 @@ namespace lissom {
 
 // Which unsynced changes survive a crash.
 struct CrashPolicy {
+  // Which pages, lengths and names that were not synced are kept.
   enum class Kind : uint8_t {
     kSyncedOnly,    // None.
     kEverything,    // All, as after kill -9.
@@ -59,21 +60,27 @@ struct CrashPolicy {
     kTorn,          // The same, and pages may be torn, even inside a sector.
   };
 
-  Kind kind = Kind::kSyncedOnly;
-  uint64_t seed = 0;  // The same seed gives the same result.
+  Kind kind = Kind::kSyncedOnly;  // What survives.
+  uint64_t seed = 0;              // The same seed gives the same result.
 
+  // Returns the policy that keeps only what was synced.
   static CrashPolicy SyncedOnly() { return {Kind::kSyncedOnly, 0}; }
+  // Returns the policy that keeps all changes.
   static CrashPolicy Everything() { return {Kind::kEverything, 0}; }
+  // Returns a policy that keeps some changes, chosen by `seed`.
   static CrashPolicy RandomSubset(uint64_t seed) {
     return {Kind::kRandomSubset, seed};
   }
+  // Returns a policy that also keeps parts of pages.
   static CrashPolicy Torn(uint64_t seed) { return {Kind::kTorn, seed}; }
 };
 
+// Describes a policy, for the message of a test.
 LISSOM_EXPORT std::string ToString(const CrashPolicy& policy);
 
 // One change of a MemoryFileSystem, as its log records it.
 struct MemoryOperation {
+  // The calls that change a file system.
   enum class Kind : uint8_t {
     kCreate,
     kAppend,
@@ -92,27 +99,31 @@ struct MemoryOperation {
     kSyncFile,      // By its name.
   };
 
-  Kind kind = Kind::kCreate;
-  std::string path;     // Of an open file: the path when it was created.
-  std::string to;       // kRename, kLink.
-  uint64_t handle = 0;  // kCreate to kClose: the open file.
-  uint64_t offset = 0;  // kAppend: the position. kAllocate, kTrim: the size.
-  std::string bytes;    // kAppend, kSetBytes.
+  Kind kind = Kind::kCreate;  // What was done.
+  // The path concerned. An open file has the path with which it was created.
+  std::string path;
+  std::string to;       // The new name, for kRename and kLink.
+  uint64_t handle = 0;  // The open file, for kCreate to kClose.
+  // Where kAppend wrote, or the size to allocate or trim to.
+  uint64_t offset = 0;
+  std::string bytes;  // The bytes of kAppend and kSetBytes.
 };
 
-// "append /db/000003.log 120 bytes at 4096".
+// Describes an operation: "append /db/000003.log 120 bytes at 4096".
 LISSOM_EXPORT std::string ToString(const MemoryOperation& operation);
 
 class MemoryDisk;
 
 class LISSOM_EXPORT MemoryFileSystem final : public FileSystem {
  public:
+  // The options of a MemoryFileSystem.
   struct Options {
-    // If false, there is no log. Then CrashImageNow works, but CrashImage and
-    // CrashReplayer do not.
+    // Keep a log of the operations. Without it CrashImageNow works, but
+    // CrashImage and CrashReplayer do not.
     bool record_operations = true;
   };
 
+  // Makes a file system that has only an empty root directory.
   MemoryFileSystem();
   explicit MemoryFileSystem(const Options& options);
   MemoryFileSystem(const MemoryFileSystem&) = delete;
@@ -141,13 +152,11 @@ class LISSOM_EXPORT MemoryFileSystem final : public FileSystem {
   absl::Status SyncFile(const std::string& path,
                         const IoContext& context) override;
 
-  // Crashes.
-
-  // The number of operations that have succeeded. Crash point n lies after the
-  // first n operations.
+  // Returns the number of operations that have succeeded. Crash point n lies
+  // after the first n operations.
   size_t operation_count() const;
-  // Operation `index` of the log. Requires: index < operation_count(), and
-  // operations are recorded.
+  // Returns operation `index` of the log. Requires: index < operation_count(),
+  // and operations are recorded.
   MemoryOperation operation(size_t index) const;
 
   // Returns what a power cut after the first `after_operations` operations
@@ -155,10 +164,10 @@ class LISSOM_EXPORT MemoryFileSystem final : public FileSystem {
   // replays all of them. If you need many images, use a CrashReplayer.
   std::shared_ptr<MemoryFileSystem> CrashImage(size_t after_operations,
                                                const CrashPolicy& policy) const;
-  // The same for the current state, without replaying.
+  // Returns what a power cut at this moment might leave, without replaying.
   std::shared_ptr<MemoryFileSystem> CrashImageNow(
       const CrashPolicy& policy) const;
-  // A copy of the current state.
+  // Returns a copy of the current state.
   std::shared_ptr<MemoryFileSystem> Clone() const;
 
   // Does to a file what a failed fsync does: its dirty pages stay readable but
@@ -166,15 +175,16 @@ class LISSOM_EXPORT MemoryFileSystem final : public FileSystem {
   // kDataLoss: the file does not exist.
   absl::Status DropUnsynced(const std::string& path);
 
-  // For tests that damage files. What these functions write is durable at once.
-
+  // Returns the whole content of a file.
   absl::StatusOr<std::string> GetBytes(const std::string& path) const;
-  // Creates the file if it does not exist. The directory must exist.
+  // Replaces the content of a file, or creates the file in an existing
+  // directory. The change is durable at once.
   absl::Status SetBytes(const std::string& path, std::string_view bytes);
-  // Both return kInvalidArgument for a position after the end of the file.
+  // Inverts one bit of a file, durably. kInvalidArgument: the file is shorter.
   absl::Status FlipBit(const std::string& path, uint64_t bit);
+  // Shortens a file, durably. kInvalidArgument: it has fewer than `size` bytes.
   absl::Status Truncate(const std::string& path, uint64_t size);
-  // The full paths of all files, ordered by name in each directory.
+  // Returns the full paths of all files, ordered by name in each directory.
   std::vector<std::string> Files() const;
 
  private:
@@ -201,9 +211,12 @@ class LISSOM_EXPORT CrashReplayer {
   CrashReplayer& operator=(const CrashReplayer&) = delete;
   ~CrashReplayer();
 
+  // Returns the number of operations that were replayed.
   size_t position() const { return position_; }
-  // Requires: position() <= after_operations <= the log's length.
+  // Replays the log up to this number of operations. Requires: position() <=
+  // after_operations <= the log's length.
   void AdvanceTo(size_t after_operations);
+  // Returns what a power cut at position() might have left.
   std::shared_ptr<MemoryFileSystem> Image(const CrashPolicy& policy) const;
 
  private:
