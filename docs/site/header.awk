@@ -2,12 +2,14 @@
 # into Doxygen's. It needs text.awk.
 #
 # - The first comment describes the file, and the class that it or the file is named for.
-# - A comment describes the next declaration. It is repeated for those that follow without
-#   an empty line, if they are overloads or if it names them.
+# - A comment describes the declaration on the next line, and the overloads that follow it
+#   without an empty line. Its first sentence is the summary in the list of members.
 # - A comment at the end of a line describes that line.
+# - A sentence such as "kNotFound: ..." begins a paragraph.
 # - "- " begins an item of a list, and "--- " a group of members, up to the next empty line.
 # - Indented lines are an example or a table.
-# - Private parts are left out.
+# - Private parts are left out. So are destructors, assignments, and deleted or defaulted
+#   functions, unless they have a comment. Any other declaration must have one.
 
 function html(text) {
   gsub(/&/, "\\&amp;", text)
@@ -34,6 +36,13 @@ function begins_paragraph(line, previous) {
   return indent + length("// " previous) + index(line " ", " ") <= 80
 }
 
+function with_error_paragraphs(text) {
+  while (match(text, /\. k[A-Z][A-Za-z]+[,:]/)) {
+    text = substr(text, 1, RSTART) "\n///\n/// " substr(text, RSTART + 2)
+  }
+  return text
+}
+
 # Returns the collected lines as a comment for Doxygen, and forgets them.
 function take_comment(    i, line, previous, out, end) {
   for (i = 1; i <= count; i++) {
@@ -54,7 +63,7 @@ function take_comment(    i, line, previous, out, end) {
       end = "</ul>"
     } else {
       if (line ~ /^[^ ]/ && begins_paragraph(line, previous)) out = out "///\n"
-      out = out "/// " html(line) "\n"
+      out = out "/// " with_error_paragraphs(html(line)) "\n"
     }
   }
   count = 0
@@ -120,7 +129,8 @@ count && opening == "" {
 
 /^(class|struct) [A-Za-z]+;/ { count = 0; next }
 /^};|^$/ { end_group() }
-/^$/ { comment = "" }
+/^$/ { count = 0; described = "" }
+!count && !/\/\// && /= (delete|default);$|^ +(virtual )?~|operator=\(/ { next }
 
 {
   code = $0
@@ -133,12 +143,11 @@ count && opening == "" {
   name = declared(code)
   if (code ~ /^(class|struct) / && is_subject_of_file(name)) printf "%s///\n", opening
   if (count) {
-    comment = take_comment()
+    printf "%s", take_comment()
     described = name
-    printf "%s", comment
-  } else if (name != "" && !trailing && match(code, /[^ ]/) == indent + 1) {
-    if (name != described && comment !~ "[^A-Za-z_]" name "[^A-Za-z_]") comment = ""
-    printf "%s", comment
+  } else if (name != "" && match(code, /[^ ]/) == indent + 1) {
+    if (name != described) described = ""
+    else if (!trailing) print "/// \\details See the overload above."
   }
   if (trailing && code ~ /^(#|}  )/) trailing = 0
   print code (trailing ? "///< " html(substr($0, trailing + 3)) : "")

@@ -12,7 +12,7 @@ function quoted(text) {
 }
 
 function end_entry() {
-  if (address != "") {
+  if (address != "" && text !~ /See the overload above/) {
     print "[" quoted(address) "," quoted(page) "," quoted(title) "," quoted(text) "],"
   }
   address = text = ""

@@ -14,8 +14,8 @@
       <publicstaticattributes title="Constants"/>
       <publicstaticmethods title="Static functions"/>
       <publicmethods title="Functions"/>
-      <publicattributes title="Fields"/>
       <membergroups/>
+      <publicattributes title="Fields"/>
       <protectedmethods title="Protected functions"/>
       <friends title=""/>
     </memberdecl>

@@ -16,16 +16,17 @@ const maxResults = 50;
 function score(entry, words) {
   const [address, page, title, text] = entry.map(field => field.toLowerCase());
   const name = title.replace(/^lissom::|\(\)$/g, '');
-  let sum = name === words.join(' ') ? 20 : 0;
+  let sum = [name, `${page} ${name}`].includes(words.join(' ')) ? 20 : 0;
+  if (page === 'db') sum += 2;  // Many classes have a Put or a Get.
   for (const word of words) {
     const count = text.split(word).length - 1;
     const points = 8 * Number(title.includes(word)) + 3 * Number(page.includes(word)) +
         5 * count / (count + 2);
     if (points === 0) return 0;
-    sum += points;
+    sum += points + 4 * Number(title.split(/\W+/).includes(word));
   }
-  // Most readers use lissom and do not change it.
-  return /internals|-readme|-format|changelog/.test(address) ? sum / 3 : sum;
+  // Most readers use lissom and do not change it. The page of a header repeats its class.
+  return /internals|-readme|-format|changelog|_8h/.test(address) ? sum / 3 : sum;
 }
 
 /**
@@ -52,10 +53,10 @@ function search(query) {
   const found = searchEntries.map(entry => ({entry, points: score(entry, words)}))
       .filter(({points}) => points > 0)
       .sort((a, b) => b.points - a.points);
-  // Overloads often have the same text.
+  // A derived class repeats the members of its base.
   const best = new Map();
   for (const {entry} of found) {
-    const key = entry.slice(1).join();
+    const key = entry.slice(2).join();
     if (best.size < maxResults && !best.has(key)) best.set(key, result(entry, words[0]));
   }
   return [...best.values()].join('') || '<p>No section contains all of these words.</p>';
