@@ -73,7 +73,7 @@ absl::StatusOr<FlushResult> RunFlush(const OutputDeps& deps,
   const size_t min_blob_size = input.options.min_blob_size;
   absl::StatusOr<FlushResult> result = FlushOnce(deps, input, min_blob_size);
   // The disk reserve is only as large as tables need. Values take more space
-  // apart, for their records and references.
+  // in a blob file, for their records and references.
   if (min_blob_size != 0 &&
       DetailOf(result.status()).value_or(ErrorDetail{}).kind ==
           ErrorKind::kNoSpace) {

@@ -16,6 +16,8 @@
 
 namespace lissom {
 
+// These words must stay, although use_saved_options does apply the file: the
+// readers of release 0.3 compare them. OptionsFileBytes adds a correction.
 inline constexpr const char* kOptionsHeading =
     "# The options with which this lissom database was last used. It replaces\n"
     "# this file and never applies it. Options::FromText reads it.\n";

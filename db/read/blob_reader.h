@@ -1,4 +1,4 @@
-// How reads get the values that are apart (db/blob). BlobReader reads them for
+// How reads get the values in blob files (db/blob). BlobReader reads them for
 // one call, and ShownBlob is the one at which an iterator is.
 //
 // Lifetime: the caller holds the View in which it found a reference, because

@@ -604,7 +604,7 @@ class DbIterator final : public Iterator {
     return true;
   }
 
-  // Requires: inner_ is at a value that is apart. Returns false if that has
+  // Requires: inner_ is at a value in a blob file. Returns false if that has
   // expired, and after an error, which it sets.
   [[gnu::noinline]] bool TakeReference() {
     if (!blob_.MoveTo(inner_.value())) {
@@ -636,7 +636,8 @@ class DbIterator final : public Iterator {
     return blob_.value();
   }
 
-  // Going forwards, shows a put that is apart or has an expiry, if it can.
+  // Going forwards, shows a put that is in a blob file or has an expiry, if it
+  // can.
   bool TakeSpecialPut(EntryKind kind) {
     if (Expires(kind)) return IsUnexpired();
     return TakeReference() && (allows_unprepared_ || LoadBlob());

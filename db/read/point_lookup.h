@@ -53,11 +53,12 @@ absl::Status PointLookup(ReadView& view, const LookupKey& key,
                          const TableReadOptions& options, LookupResult* result);
 
 // Ends a lookup that has set result->expires, for a reader at `time`. Returns
-// kNotFound, or OK; then result->value is the user's value, unless it is apart.
+// kNotFound, or OK; then result->value is the user's value, unless `apart` is
+// set.
 absl::Status TakeUnlessExpired(ExpiryClock& clock, ExpiryTime time,
                                LookupResult* result);
 // Returns when the value of a lookup that has ended with OK expires. Requires:
-// if it is apart, it was not resolved.
+// if it is in a blob file, it was not resolved.
 ExpiryTime ExpiryOfResult(const LookupResult& result);
 // The same for a lookup that has set result.expires, and has not ended yet.
 ExpiryTime PendingExpiry(const LookupResult& result);

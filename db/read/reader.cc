@@ -301,7 +301,7 @@ absl::StatusOr<bool> Reader::LookupAll(const ReadOptions& options,
           keys[begin + i].substr(0, WriteBatch::kMaxKeyBytes + 1), sequence);
     }
     PointLookups(view, std::span(requests).first(count), table_options);
-    uint32_t left = 0;  // Bit i: key i has merge operands, or is apart.
+    uint32_t left = 0;  // Bit i: key i has merge operands, or a blob.
     for (size_t i = 0; i < count; ++i) {
       PinnedValue& value = values[begin + i];
       absl::Status& status = statuses[begin + i];

@@ -147,7 +147,7 @@ class Reader {
   }
 
  private:
-  // With kExpiry a value that is apart is not read.
+  // With kExpiry a value in a blob file is not read.
   enum class Wanted : uint8_t { kValue, kExpiry };
   // The keys of a MultiGet that are looked up together, and their results.
   struct Batch {
@@ -168,17 +168,17 @@ class Reader {
                         const ReadOptions& read,
                         MetricsRecorder::Local& metrics, Use use) const;
   // Continues a lookup that has found an operand, a put with expiry or a
-  // value that is apart.
+  // value in a blob file.
   absl::Status FinishLookup(ReadView& view, const LookupKey& key,
                             const TableReadOptions& options,
                             const ReadOptions& read, LookupResult* result,
                             Wanted wanted) const;
   // Ends the requests of a batch that have found an operand or a value that is
-  // apart: bit i of `left` stands for request i. Leaves the epoch.
+  // in a blob file: bit i of `left` stands for request i. Leaves the epoch.
   void FinishBatch(ReadView& view, const Batch& batch, uint32_t left,
                    const TableReadOptions& options, const ReadOptions& read,
                    MetricsRecorder::Local& metrics) const;
-  // Does that for those that are apart. Their reads overlap.
+  // Does that for those in blob files. Their reads overlap.
   void FinishBlobs(ReadView& view, const Batch& batch, uint32_t apart,
                    const TableReadOptions& options,
                    MetricsRecorder::Local& metrics) const;

@@ -1,5 +1,5 @@
 // RepairJob is what the steps of one repair share: the state that the database
-// will have, the places of old and new tables, and the ranges that were hurt.
+// will have, the places of old and new tables, and the damaged key ranges.
 // Threads: thread-compatible.
 #ifndef LISSOM_DB_REPAIR_REPAIR_JOB_H_
 #define LISSOM_DB_REPAIR_REPAIR_JOB_H_

@@ -250,7 +250,7 @@ class TableSalvager {
     return absl::OkStatus();
   }
 
-  // The versions of a key can be in two blocks, so both ends count as hurt.
+  // The versions of a key can be in two blocks, so both ends are in doubt.
   void ReportLoss(std::string_view up_to) {
     loss_.Update(absl::DataLossError(
         TableFileName(source_.directory, table_.number) + ": lacks entries"));

@@ -333,8 +333,8 @@ void RestorePlan::FindWeakPartitions() {
   }
 }
 
-// The number of hurt sources rises only where a range begins. So it is enough
-// to look at these keys, and at the beginnings of partitions.
+// The number of damaged sources rises only where a range begins. So it is
+// enough to look at these keys, and at the beginnings of partitions.
 void RestorePlan::FindSharedDamage() {
   std::vector<PartitionNumber> weak;
   for (PartitionNumber p = 0; p < map_->partitions.size(); ++p) {

@@ -16,13 +16,13 @@ namespace lissom::cluster {
 // Errors: those of DB::Repair. Requires: `source->space` is set.
 absl::Status RepairSource(RestoreSource* source);
 
-// Whether a hurt range of `source` has a stored key from `first` to `last`.
+// Whether a damaged range of `source` has a stored key from `first` to `last`.
 bool IsHurt(const RestoreSource& source, std::string_view first,
             std::string_view last);
 
 struct SourceView {
   DB& db;
-  bool has_damage = false;  // Otherwise the hurt ranges do not matter.
+  bool has_damage = false;  // Otherwise RestoreSource::hurt does not matter.
 };
 // Returns what to read for the stored keys in [begin, end). That is the source
 // as it was given, if it has no damage there: a repair also reports some keys
@@ -30,7 +30,7 @@ struct SourceView {
 SourceView ViewOfSource(const RestoreSource& source, const std::string& begin,
                         const std::string& end);
 
-// Returns a sentence that names the hurt keys. Empty: there are none.
+// Returns a sentence that names the damaged keys. Empty: there are none.
 std::string DescribeDamage(const RestoreSource& source);
 
 }  // namespace lissom::cluster

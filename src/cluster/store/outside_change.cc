@@ -14,7 +14,7 @@ constexpr char kDatabaseIdKey[] = "sdatabase";
 constexpr char kChangedKey[] = "schanged";
 constexpr char kDatabaseIdProperty[] = "lissom.database-id";
 
-// A report lists the hurt ranges first, and then the files that were moved.
+// A report lists the damaged ranges first, and then the files that were moved.
 absl::StatusOr<bool> ReportsHurtKeys(FileSystem& files,
                                      const std::string& repair) {
   constexpr std::string_view kMoved = "moved\t";

@@ -3,7 +3,7 @@
 //
 //   a checkpoint, a restored backup    the database has another id than the one
 //   of the engine, a repair that       that the server has stored in it
-//   has hurt keys
+//   may have lost or changed keys
 //   such a repair, by any release      lost/N/REPORT names ranges of keys
 //   `lissom ... --force`, such a       the key `schanged`
 //   repair by `lissom repair`

@@ -34,7 +34,7 @@ class LoadRun {
   static constexpr uint64_t kSmallInputBytes = uint64_t{16} << 20;
   static constexpr size_t kFullBytes = size_t{32} << 20;
 
-  // False: the family stores values apart or lets them expire, which a run
+  // False: the family uses blob files or lets values expire, which a run
   // cannot.
   static bool Suits(const DB& db, const ColumnFamily& family) {
     const absl::StatusOr<ColumnFamilyOptions> options = db.GetOptions(family);

@@ -32,7 +32,7 @@ namespace lissom::tools {
 class LoadTarget {
  public:
   // With `create`, the database and the families are created if need be.
-  // Without `may_ingest`, or with values that expire or are stored apart, each
+  // Without `may_ingest`, or with values that expire or go to blob files, each
   // batch is written at once.
   LoadTarget(Cli& cli, bool create, bool may_ingest, size_t memory_budget)
       : cli_(cli),

@@ -93,8 +93,8 @@ void AddRepair(Cli& cli) {
   auto flags = std::make_shared<RepairFlags>();
   Arguments verb = cli.AddVerb(
       {.name = "repair",
-       .what = "Save what can be saved of a damaged database, and say which "
-               "keys were hurt.",
+       .what = "Save what can be saved of a damaged database, and list the "
+               "keys to check.",
        .footer = "No file is deleted: those that are not used any more are "
                  "moved to DIR/lost.\nIf it is interrupted, run it again.",
        .hex = true},

@@ -23,9 +23,9 @@ absl::Status PrepareChange(DB& db, const std::string& directory, bool force);
 absl::Status CheckRepairIsNeeded(const Options& options,
                                  const std::string& directory);
 
-// Call it after a repair that has hurt keys. In the database of a server, or a
-// part of its backup, it stores a key that says so. Errors: those of DB::Open
-// and DB::Put.
+// Call it after a repair that may have lost or changed keys. In the database of
+// a server, or a part of its backup, it stores a key that says so. Errors:
+// those of DB::Open and DB::Put.
 absl::Status MarkAsRepaired(const Options& options,
                             const std::string& directory);
 
