@@ -228,7 +228,7 @@ void ErrorHandler::ResumeByItself() {
   bool working = false;
   {
     MutexLock lock(deps_.mu);
-    may_queue = !leader_waits_ && !deps_.writes.HasThisThread() &&
+    may_queue = !leader_waits_ && !deps_.writes.queue().HasThisThread() &&
                 absl::IsFailedPrecondition(deps_.writes.latched());
     if (may_queue) {
       // Cancel running jobs, and try again a little later. Do not wait for them

@@ -203,7 +203,7 @@ void FlushTriggers::ScheduleRequested() {
 // they wait for the next write.
 void FlushTriggers::FlushRequested() {
   constexpr absl::Duration kDelay = absl::Milliseconds(100);
-  if (!deps_.writes.busy()) {
+  if (!deps_.writes.queue().busy()) {
     deps_.writes.TryRunExclusive([this]() -> absl::Status {
       LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
       const Keyspaces requested = controller_.RequestedKeyspaces();
@@ -249,7 +249,7 @@ void FlushTriggers::FlushSkippedTombstones(uint32_t family,
            keyspace->active()->log_number() == log_number &&
            deps_.snapshots.ForJob().front() > keyspace->sealed_sequence();
   };
-  if (deps_.writes.busy() || !helps()) return;
+  if (deps_.writes.queue().busy() || !helps()) return;
   // This never queues for leadership: the leader may wait for a compaction that
   // needs this thread.
   deps_.writes.TryRunExclusive([&]() -> absl::Status {

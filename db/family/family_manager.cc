@@ -119,7 +119,7 @@ absl::Status FamilyManager::Drop(Family& family) {
   // From now on batches for the family are refused. Those that were accepted
   // before are in the queue of writes when NoteDrop returns.
   if (family.leaving.exchange(true)) return DroppedFamilyError();
-  deps_.writes.NoteDrop();
+  deps_.writes.queue().NoteDrop();
   absl::Status status =
       deps_.owner.LeadWithoutPins([&] { return DropAsLeader(family); });
   if (!status.ok()) family.leaving.store(false);  // It still exists.

@@ -268,7 +268,7 @@ class Ingestion {
     // The locks come first, because a transaction whose commit is held would
     // not release its own.
     return WithLocks(
-        [&] { return deps_.writes.HoldWrites(families, attempts); });
+        [&] { return deps_.writes.queue().HoldWrites(families, attempts); });
   }
 
   absl::Status Attempt(bool holds_writes) {

@@ -224,12 +224,13 @@ absl::Status Submitter::PutLarge(const WriteOptions& options,
   std::optional<LockTable::Pass> pass;
   while (true) {
     if ((request.features & kColumnFamilies) != 0) {
-      request.drops = deps_.writes.drops();  // First: see WriteQueue::drops.
+      // This comes first: see WriteQueue::drops.
+      request.drops = deps_.writes.queue().drops();
       merged.clear();
       LISSOM_RETURN_IF_ERROR(checker_.CheckFamilies(batch, &merged));
       NameOperatorsOf(merged, request);
     }
-    if (deps_.writes.requires_locks() && !request.honours_locks) {
+    if (deps_.writes.queue().requires_locks() && !request.honours_locks) {
       LISSOM_RETURN_IF_ERROR(
           AwaitPass(batch, request.patience, terms, pass.emplace(deps_.locks)));
       request.honours_locks = true;
@@ -272,7 +273,7 @@ absl::Status Submitter::Lock(LockTable::Owner& owner, const LockedKeys& keys,
     Patience patience;
     patience.deadline =
         deps_.options.clock->Monotonic() + std::max(timeout, kDefaultLockWait);
-    deps_.writes.RequireLocks();
+    deps_.writes.queue().RequireLocks();
     LISSOM_RETURN_IF_ERROR(
         deps_.writes.RunExclusive([] { return absl::OkStatus(); }, patience));
     locks_hold_.store(true, std::memory_order_release);

@@ -114,24 +114,15 @@ class WritePath final : private GroupCommitter {
   // may; nothing was written.
   WriteOutcome Write(const WriteRequest& request);
 
+  // Writes must not go to the queue directly, but through Write.
+  WriteQueue& queue() { return queue_; }
   // These are described in WriteQueue.
   absl::Status RunExclusive(absl::FunctionRef<absl::Status()> action,
                             const Patience& patience = {}) {
     return queue_.RunExclusive(action, patience);
   }
-  absl::Status HoldWrites(std::span<const uint32_t> families,
-                          absl::FunctionRef<absl::Status()> action) {
-    return queue_.HoldWrites(families, action);
-  }
-  bool HasThisThread() const { return queue_.HasThisThread(); }
-  bool busy() const { return queue_.busy(); }
-  void RequireLocks() { queue_.RequireLocks(); }
-  bool requires_locks() const { return queue_.requires_locks(); }
-  uint64_t drops() const { return queue_.drops(); }
-  void NoteDrop() { queue_.NoteDrop(); }
   void NoteStall(StallCause cause) { queue_.NoteStall(cause); }
   bool stopped() const { return queue_.stopped(); }
-  void EndThrottling() { queue_.EndThrottling(); }
   // As RunExclusive if no writer is in the queue. Otherwise it returns false at
   // once, and the next leader seals the memtable.
   bool TryRunExclusive(absl::FunctionRef<absl::Status()> action);

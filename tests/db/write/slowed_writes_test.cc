@@ -51,7 +51,7 @@ TEST_F(SlowedWritesTest, TheNextLeaderPays) {
 TEST_F(SlowedWritesTest, ACloseIsNotHeldUp) {
   path_->throttle().Set(StallCause::kLevel0Files, 0.5);
   ASSERT_TRUE(Write(PutOf("a", 64 * kKiB)).ok());
-  path_->EndThrottling();
+  path_->queue().EndThrottling();
   ASSERT_TRUE(Write(Puts({"b"})).ok());
   EXPECT_EQ(now(), absl::ZeroDuration());
 }

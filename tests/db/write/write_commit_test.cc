@@ -52,7 +52,7 @@ TEST_F(WriteCommitTest, LaterWritersWaitForItAndFormAGroup) {
     };
     EXPECT_TRUE(WriteWhile(meanwhile).ok());
     EXPECT_EQ(appends(), 2u);
-    EXPECT_FALSE(path_->busy());
+    EXPECT_FALSE(path_->queue().busy());
   }
   EXPECT_THAT(OrdinalsIn(kFirstLog), ElementsAre(1, 2, 3, 4, 5, 6, 7));
 }
@@ -63,7 +63,7 @@ TEST_F(WriteCommitTest, NoExclusiveActionRunsBesideIt) {
     return absl::OkStatus();
   };
   const auto meanwhile = [&] {
-    EXPECT_TRUE(path_->busy());
+    EXPECT_TRUE(path_->queue().busy());
     EXPECT_FALSE(path_->TryRunExclusive(look));
     Queue([&] { return path_->RunExclusive(look); });
   };
@@ -73,15 +73,15 @@ TEST_F(WriteCommitTest, NoExclusiveActionRunsBesideIt) {
 TEST_F(WriteCommitTest, AFailureMeanwhileRefusesOnlyLaterWrites) {
   const absl::Status cause = absl::InternalError("a flush failed");
   EXPECT_TRUE(WriteWhile([&] { path_->Latch(cause); }).ok());
-  EXPECT_FALSE(path_->busy());
+  EXPECT_FALSE(path_->queue().busy());
   ExpectLatched(cause);
 }
 
 TEST_F(WriteCommitTest, NoLaterWriteIgnoresRequiredLocks) {
-  EXPECT_TRUE(WriteWhile([&] { path_->RequireLocks(); }).ok());
+  EXPECT_TRUE(WriteWhile([&] { path_->queue().RequireLocks(); }).ok());
   EXPECT_TRUE(absl::IsAborted(Write(Puts({"a"}))));
   Start();
-  path_->RequireLocks();
+  path_->queue().RequireLocks();
   EXPECT_TRUE(absl::IsAborted(Write(Puts({"a"}))));
   EXPECT_EQ(sent_back_.load(), 2);
 }

@@ -39,7 +39,7 @@ class WriteFamiliesTest : public WritePathTest {
   // As DbImpl does it, which checks the families before.
   WriteRequest Checked(const WriteBatch& batch) const {
     WriteRequest request = RequestOf(batch);
-    request.drops = path_->drops();
+    request.drops = path_->queue().drops();
     return request;
   }
   absl::Status WriteChecked(const WriteBatch& batch) {
@@ -160,7 +160,7 @@ TEST_F(WriteFamiliesTest, KnowsWhatTheMemtablesUseTogether) {
 TEST_F(WriteFamiliesTest, ADropEndsBatchesThatWereCheckedBeforeIt) {
   const WriteBatch batch = PutIn(3, "a");
   const WriteRequest request = Checked(batch);
-  path_->NoteDrop();
+  path_->queue().NoteDrop();
   const absl::Status status = Write(request);
   EXPECT_TRUE(absl::IsAborted(status)) << status;
   EXPECT_EQ(status.message(), "");
@@ -177,7 +177,7 @@ TEST_F(WriteFamiliesTest, ButNotThoseThatAreInTheQueue) {
   SequenceNumber seen = 0;
   const auto statuses = Queued({[&] { return Write(request); },
                                 [&] {
-                                  path_->NoteDrop();
+                                  path_->queue().NoteDrop();
                                   return path_->RunExclusive([&] {
                                     seen = visible();
                                     return absl::OkStatus();
@@ -245,7 +245,7 @@ TEST_F(WriteFamiliesTest, ASyncedWriteThatWaitsForAFlushIsKnownToBeInTheQueue) {
   std::atomic<bool> waiting = false;
   bool in_queue = false;
   WatchedExecutor watched([&] {
-    in_queue = path_->HasThisThread();
+    in_queue = path_->queue().HasThisThread();
     waiting = true;
     waiting.notify_all();
   });
@@ -270,7 +270,7 @@ TEST_F(WriteFamiliesTest, ASyncedWriteThatWaitsForAFlushIsKnownToBeInTheQueue) {
   EXPECT_TRUE(flushed.ok()) << flushed;
   EXPECT_TRUE(written.ok()) << written;
   EXPECT_TRUE(in_queue);
-  EXPECT_FALSE(path_->HasThisThread());
+  EXPECT_FALSE(path_->queue().HasThisThread());
 }
 #endif
 
