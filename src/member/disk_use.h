@@ -8,7 +8,7 @@
 
 #include "lissom/db.h"
 #include "lissom/options.h"
-#include "src/cluster/node/node_options.h"
+#include "src/cluster/wire/server_report.h"
 
 namespace lissom {
 

@@ -17,6 +17,7 @@
 #include "lissom/logger.h"
 #include "src/cluster/calls/request_runner.h"
 #include "src/cluster/map/map.h"
+#include "src/cluster/wire/server_report.h"
 
 namespace lissom::cluster {
 
@@ -31,12 +32,6 @@ struct JoinOptions {
   // EncodeMap of an earlier map of the cluster. Servers of another one refuse.
   // Empty: any cluster will do.
   std::string map = {};
-};
-
-// See ServerReport.
-struct DiskUse {
-  uint8_t disk_percent = 0;
-  uint8_t data_percent = 0;
 };
 
 struct NodeOptions {

@@ -19,7 +19,6 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "src/cluster/node/node_options.h"
 #include "src/cluster/wire/message.h"
 #include "src/cluster/wire/server_report.h"
 #include "src/cluster/worker/worker_health.h"

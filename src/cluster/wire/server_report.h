@@ -35,6 +35,12 @@ struct ServerReport {
   bool operator==(const ServerReport&) const = default;
 };
 
+// See ServerReport.
+struct DiskUse {
+  uint8_t disk_percent = 0;
+  uint8_t data_percent = 0;
+};
+
 }  // namespace lissom::cluster
 
 #endif  // LISSOM_SRC_CLUSTER_WIRE_SERVER_REPORT_H_
