@@ -17,10 +17,10 @@
 #include "lissom/transaction.h"
 #include "lissom/update_iterator.h"
 #include "util/error.h"
-#include "util/fork.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
+#include "util/threads/fork.h"
 
 namespace lissom {
 namespace {

@@ -30,7 +30,7 @@
 #include "lissom/metrics.h"
 #include "lissom/options.h"
 #include "lissom/write_batch.h"
-#include "util/fork.h"
+#include "util/threads/fork.h"
 
 namespace lissom {
 

@@ -5,7 +5,7 @@
 
 #include "db/compaction/level_targets.h"
 #include "db/metrics/tree_metrics.h"
-#include "util/block_cache.h"
+#include "util/memory/block_cache.h"
 
 namespace lissom {
 namespace {

@@ -20,12 +20,12 @@
 #include "db/version/version_set.h"
 #include "lissom/status.h"
 #include "lissom/update_iterator.h"
-#include "util/epoch.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/merge_operator.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
+#include "util/threads/epoch.h"
 
 namespace lissom {
 namespace {

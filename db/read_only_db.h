@@ -34,8 +34,8 @@
 #include "db/recovery/read_only_state.h"
 #include "db/tuning/given_options.h"
 #include "lissom/options.h"
-#include "util/mutex.h"
-#include "util/published.h"
+#include "util/threads/mutex.h"
+#include "util/threads/published.h"
 
 namespace lissom {
 

@@ -1,33 +1,13 @@
 # Tables (immutable sorted files), and the iterator that merges several of them.
 lissom_library(table
-  SRCS
-    blob_reference.cc
-    block_fetcher.cc
-    bloom_filter.cc
-    cache_filler.cc
-    data_block.cc
-    data_block_builder.cc
-    data_block_cursor.cc
-    format.cc
-    index_block.cc
-    internal_key.cc
-    merging_iterator.cc
-    multi_get.cc
-    range_delete_tree.cc
-    range_delete_stream.cc
-    range_deletes.cc
-    range_deletes_builder.cc
-    table_builder.cc
-    table_iterator.cc
-    table_reader.cc
-    table_verifier.cc
-  COLD
-    block_dictionary.cc
-    hot_blocks.cc
-    key_prefix.cc
-    lone_entry.cc
-    properties.cc
-    table_ends.cc
-    table_in_cache.cc
-    table_range_deletes.cc
+  SRCS block_fetcher.cc merging_iterator.cc multi_get.cc table_builder.cc table_iterator.cc
+    table_reader.cc table_verifier.cc
+    block/bloom_filter.cc block/cache_filler.cc block/data_block.cc block/data_block_builder.cc
+    block/data_block_cursor.cc block/index_block.cc
+    format/blob_reference.cc format/format.cc format/internal_key.cc
+    range_delete/range_delete_stream.cc range_delete/range_delete_tree.cc
+    range_delete/range_deletes.cc range_delete/range_deletes_builder.cc
+  COLD hot_blocks.cc key_prefix.cc properties.cc table_range_deletes.cc
+    block/block_dictionary.cc block/lone_entry.cc block/table_in_cache.cc
+    format/table_ends.cc
   DEPS lissom::util)

@@ -8,10 +8,10 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "table/lone_entry.h"
+#include "table/block/lone_entry.h"
 #include "util/check.h"
-#include "util/compression.h"
 #include "util/error.h"
+#include "util/memory/compression.h"
 #include "util/status_macros.h"
 
 namespace lissom {

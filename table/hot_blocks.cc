@@ -5,8 +5,8 @@
 
 #include "table/block_fetcher.h"
 #include "table/table_iterator.h"
-#include "util/epoch.h"
 #include "util/status_macros.h"
+#include "util/threads/epoch.h"
 
 namespace lissom {
 namespace {

@@ -10,13 +10,13 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "table/block/data_block.h"
+#include "table/block/index_block.h"
 #include "table/block_fetcher.h"
-#include "table/data_block.h"
-#include "table/index_block.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 #include "table/table_iterator.h"
 #include "table/table_reader.h"
-#include "util/ref_counted.h"
+#include "util/threads/ref_counted.h"
 
 namespace lissom {
 

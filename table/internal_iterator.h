@@ -20,7 +20,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 
 namespace lissom {
 

@@ -15,8 +15,8 @@
 #include <string>
 #include <string_view>
 
+#include "table/format/internal_key.h"
 #include "table/internal_iterator.h"
-#include "table/internal_key.h"
 #include "util/hash.h"
 
 namespace lissom {

@@ -24,8 +24,8 @@
 #include <memory>
 #include <vector>
 
+#include "table/format/internal_key.h"
 #include "table/internal_iterator.h"
-#include "table/internal_key.h"
 
 namespace lissom {
 

@@ -5,9 +5,9 @@
 #include <span>
 
 #include "absl/status/status.h"
+#include "table/block/index_block.h"
 #include "table/block_fetcher.h"
-#include "table/format.h"
-#include "table/index_block.h"
+#include "table/format/format.h"
 #include "table/indexed_table.h"
 #include "table/table_reader.h"
 #include "util/check.h"

@@ -1,6 +1,6 @@
 #include "table/properties.h"
 
-#include "table/table_ends.h"
+#include "table/format/table_ends.h"
 #include "util/coding.h"
 
 namespace lissom {

@@ -13,10 +13,10 @@
 #include <string_view>
 #include <vector>
 
-#include "table/blob_reference.h"
-#include "table/bloom_filter.h"
-#include "table/format.h"
-#include "table/internal_key.h"
+#include "table/block/bloom_filter.h"
+#include "table/format/blob_reference.h"
+#include "table/format/format.h"
+#include "table/format/internal_key.h"
 #include "util/file_id.h"
 
 namespace lissom {

@@ -22,10 +22,10 @@
 #include "lissom/file_system.h"
 #include "lissom/filter_policy.h"
 #include "lissom/prefix_extractor.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
+#include "table/format/table_ends.h"
 #include "table/properties.h"
-#include "table/range_deletes.h"
-#include "table/table_ends.h"
+#include "table/range_delete/range_deletes.h"
 #include "util/file_id.h"
 
 namespace lissom {

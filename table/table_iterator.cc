@@ -6,10 +6,10 @@
 #include <string>
 #include <utility>
 
-#include "table/lone_entry.h"
+#include "table/block/lone_entry.h"
 #include "util/check.h"
-#include "util/epoch.h"
 #include "util/status_macros.h"
+#include "util/threads/epoch.h"
 
 namespace lissom {
 namespace {

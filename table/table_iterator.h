@@ -15,14 +15,14 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "table/block/data_block.h"
+#include "table/block/data_block_cursor.h"
+#include "table/block/entry_estimate.h"
+#include "table/block/index_block.h"
 #include "table/block_fetcher.h"
-#include "table/data_block.h"
-#include "table/data_block_cursor.h"
-#include "table/entry_estimate.h"
-#include "table/index_block.h"
 #include "table/internal_iterator.h"
 #include "table/table_reader.h"
-#include "util/ref_counted.h"
+#include "util/threads/ref_counted.h"
 
 namespace lissom {
 

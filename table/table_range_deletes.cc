@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <memory>
 
+#include "table/block/table_in_cache.h"
 #include "table/block_fetcher.h"
-#include "table/range_deletes_builder.h"
-#include "table/table_in_cache.h"
+#include "table/range_delete/range_deletes_builder.h"
 #include "table/table_reader.h"
 #include "util/coding.h"
-#include "util/epoch.h"
 #include "util/status_macros.h"
+#include "util/threads/epoch.h"
 
 namespace lissom {
 namespace {

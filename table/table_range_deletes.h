@@ -20,11 +20,11 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "table/format.h"
-#include "table/internal_key.h"
-#include "table/range_deletes.h"
-#include "util/block_cache.h"
-#include "util/ref_counted.h"
+#include "table/format/format.h"
+#include "table/format/internal_key.h"
+#include "table/range_delete/range_deletes.h"
+#include "util/memory/block_cache.h"
+#include "util/threads/ref_counted.h"
 
 namespace lissom {
 

@@ -7,12 +7,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "table/block_dictionary.h"
+#include "table/block/block_dictionary.h"
+#include "table/block/data_block.h"
+#include "table/block/filter_places.h"
+#include "table/block/index_block.h"
 #include "table/block_fetcher.h"
-#include "table/data_block.h"
-#include "table/filter_places.h"
-#include "table/format.h"
-#include "table/index_block.h"
+#include "table/format/format.h"
 #include "table/indexed_table.h"
 #include "table/properties.h"
 #include "table/table_iterator.h"
@@ -20,7 +20,7 @@
 #include "util/check.h"
 #include "util/error.h"
 #include "util/guarded.h"
-#include "util/prefetch.h"
+#include "util/memory/prefetch.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 

@@ -21,15 +21,15 @@
 #include "absl/status/statusor.h"
 #include "lissom/clock.h"
 #include "lissom/file_system.h"
-#include "table/entry_counts.h"
+#include "table/format/entry_counts.h"
+#include "table/format/internal_key.h"
 #include "table/internal_iterator.h"
-#include "table/internal_key.h"
 #include "table/properties.h"
-#include "table/range_deletes.h"
+#include "table/range_delete/range_deletes.h"
 #include "table/table_range_deletes.h"
-#include "util/block_cache.h"
 #include "util/file_id.h"
-#include "util/ref_counted.h"
+#include "util/memory/block_cache.h"
+#include "util/threads/ref_counted.h"
 
 namespace lissom {
 

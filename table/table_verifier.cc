@@ -5,12 +5,12 @@
 #include <string_view>
 
 #include "lissom/write_batch.h"
+#include "table/block/data_block.h"
+#include "table/block/data_block_cursor.h"
+#include "table/block/index_block.h"
 #include "table/block_fetcher.h"
-#include "table/data_block.h"
-#include "table/data_block_cursor.h"
-#include "table/index_block.h"
+#include "table/format/table_ends.h"
 #include "table/key_prefix.h"
-#include "table/table_ends.h"
 #include "util/status_macros.h"
 
 namespace lissom {

@@ -294,7 +294,7 @@ TEST(Layering, IncludesPointDown) {
   }
 }
 
-// util/prefetch.h says why.
+// util/memory/prefetch.h says why.
 TEST(Layering, OnlyOneFileUsesTheCompilersPrefetch) {
   std::vector<std::string> users;
   for (const auto& [file, includes] : ReadSources()) {
@@ -304,7 +304,7 @@ TEST(Layering, OnlyOneFileUsesTheCompilersPrefetch) {
       users.push_back(file);
     }
   }
-  EXPECT_THAT(users, testing::ElementsAre("util/prefetch.h"));
+  EXPECT_THAT(users, testing::ElementsAre("util/memory/prefetch.h"));
 }
 
 TEST(Layering, HeadersFormNoCycle) {

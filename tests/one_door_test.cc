@@ -25,7 +25,8 @@ struct Door {
   std::vector<std::string> prefixes;  // Of demangled names.
 };
 
-// Mutexes and condition variables are util/mutex.h's and need no entry here.
+// Mutexes and condition variables are util/threads/mutex.h's and need no entry
+// here.
 const std::vector<Door>& Doors() {
   static const auto* doors = new std::vector<Door>{
       {"files: go through FileSystem",
@@ -138,7 +139,7 @@ const std::vector<Door>& Doors() {
        {"pthread_create", "thrd_create", "fork", "vfork", "posix_spawn",
         "clone", "system", "popen"},
        {"std::thread::_M_start_thread"}},
-      {"mappings: belong to util/mapping, those who give them back, and "
+      {"mappings: belong to util/memory/mapping, those who give them back, and "
        "FileWindow",
        {"arena.cc", "block_memory.cc", "mapping.cc", "page_buffer.cc",
         "pages_ahead.cc", "posix_window.cc"},

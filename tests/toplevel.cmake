@@ -38,10 +38,10 @@ endif()
 
 # support/test_main.cc does not let a test pass that runs nothing, or that starts a
 # thread without saying so.
-add_test(NAME support/test_main_file COMMAND util_executor_test --file=other_test.cc)
+add_test(NAME support/test_main_file COMMAND util_threads_executor_test --file=other_test.cc)
 set_tests_properties(support/test_main_file PROPERTIES WILL_FAIL ON)
 if(NOT LISSOM_SANITIZE)
-  add_test(NAME support/test_main_threads COMMAND util_executor_test --no_threads)
+  add_test(NAME support/test_main_threads COMMAND util_threads_executor_test --no_threads)
   set_tests_properties(support/test_main_threads PROPERTIES
     PASS_REGULAR_EXPRESSION "This test starts a thread")
 endif()
@@ -51,11 +51,9 @@ endif()
 if(LISSOM_SANITIZE)
   return()
 endif()
-file(GLOB headers CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
-  ${PROJECT_SOURCE_DIR}/include/lissom/*.h ${PROJECT_SOURCE_DIR}/util/*.h
-  ${PROJECT_SOURCE_DIR}/table/*.h ${PROJECT_SOURCE_DIR}/db/*.h
-  ${PROJECT_SOURCE_DIR}/db/*/*.h ${PROJECT_SOURCE_DIR}/include/lissom/testing/*.h
-  ${PROJECT_SOURCE_DIR}/src/testing/*.h)
+file(GLOB_RECURSE headers CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
+  ${PROJECT_SOURCE_DIR}/include/*.h ${PROJECT_SOURCE_DIR}/util/*.h ${PROJECT_SOURCE_DIR}/table/*.h
+  ${PROJECT_SOURCE_DIR}/db/*.h ${PROJECT_SOURCE_DIR}/src/testing/*.h)
 if(LISSOM_CLUSTER)
   file(GLOB cluster_headers CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
     ${PROJECT_SOURCE_DIR}/src/cluster/*/*.h)

@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <limits>
 
-#include "util/latency_histogram.h"
+#include "util/threads/latency_histogram.h"
 
 namespace lissom::bench {
 

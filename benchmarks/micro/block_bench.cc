@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "benchmark/benchmark.h"
-#include "table/data_block.h"
-#include "table/data_block_builder.h"
-#include "table/data_block_cursor.h"
+#include "table/block/data_block.h"
+#include "table/block/data_block_builder.h"
+#include "table/block/data_block_cursor.h"
 #include "util/coding.h"
 #include "util/random.h"
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "benchmark/benchmark.h"
-#include "util/block_cache.h"
+#include "util/memory/block_cache.h"
 #include "util/random.h"
 
 namespace lissom {

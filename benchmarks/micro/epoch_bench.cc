@@ -1,8 +1,8 @@
 // What does it cost to use a shared object without owning it? The figure is a
 // thread's own time.
 #include "benchmark/benchmark.h"
-#include "util/epoch.h"
-#include "util/ref_counted.h"
+#include "util/threads/epoch.h"
+#include "util/threads/ref_counted.h"
 
 namespace lissom {
 namespace {

@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "benchmark/benchmark.h"
-#include "table/bloom_filter.h"
+#include "table/block/bloom_filter.h"
 #include "util/random.h"
 
 namespace lissom {

@@ -19,8 +19,8 @@
 #include "benchmarks/micro/key_shapes.h"
 #include "db/memtable/memtable.h"
 #include "db/memtable/memtable_memory.h"
-#include "util/arena.h"
 #include "util/coding.h"
+#include "util/memory/arena.h"
 #include "util/random.h"
 
 namespace lissom {

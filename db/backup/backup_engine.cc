@@ -12,10 +12,10 @@
 #include "db/open/paths.h"
 #include "lissom/backup.h"
 #include "util/error.h"
-#include "util/fork.h"
 #include "util/guarded.h"
 #include "util/random.h"
 #include "util/status_macros.h"
+#include "util/threads/fork.h"
 
 namespace lissom {
 namespace {

@@ -8,14 +8,14 @@
 #include "db/blob/blob_format.h"
 #include "db/checkpoint/checkpoint.h"
 #include "lissom/comparator.h"
-#include "table/format.h"
-#include "table/index_block.h"
+#include "table/block/index_block.h"
+#include "table/format/format.h"
 #include "table/properties.h"
 #include "util/coding.h"
 #include "util/error.h"
 #include "util/hash.h"
-#include "util/ref_counted.h"
 #include "util/status_macros.h"
+#include "util/threads/ref_counted.h"
 
 namespace lissom {
 namespace {

@@ -30,7 +30,7 @@
 #include "db/version/feature.h"
 #include "lissom/column_family.h"
 #include "lissom/write_batch.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 #include "util/coding.h"
 
 namespace lissom {

@@ -10,8 +10,8 @@
 #include "db/filename.h"
 #include "lissom/status.h"
 #include "util/check.h"
-#include "util/epoch.h"
 #include "util/status_macros.h"
+#include "util/threads/epoch.h"
 
 namespace lissom {
 

@@ -26,10 +26,10 @@
 #include "absl/status/statusor.h"
 #include "db/tables/open_tables.h"
 #include "db/tables/table_file.h"
-#include "table/blob_reference.h"
+#include "table/format/blob_reference.h"
 #include "table/table_reader.h"
-#include "util/block_cache.h"
-#include "util/mutex.h"
+#include "util/memory/block_cache.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 

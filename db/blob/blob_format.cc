@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <cstring>
 
-#include "table/format.h"
+#include "table/format/format.h"
 #include "util/coding.h"
-#include "util/compression.h"
 #include "util/error.h"
+#include "util/memory/compression.h"
 #include "util/status_macros.h"
 
 namespace lissom {

@@ -22,9 +22,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "lissom/file_system.h"
-#include "table/blob_reference.h"
+#include "table/format/blob_reference.h"
 #include "util/file_id.h"
-#include "util/page_buffer.h"
+#include "util/memory/page_buffer.h"
 
 namespace lissom {
 

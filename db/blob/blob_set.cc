@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "util/epoch.h"
+#include "util/threads/epoch.h"
 
 namespace lissom {
 namespace {

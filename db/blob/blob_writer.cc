@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "db/blob/blob_format.h"
-#include "table/block_dictionary.h"
-#include "table/format.h"
+#include "table/block/block_dictionary.h"
+#include "table/format/format.h"
 #include "util/coding.h"
-#include "util/compression.h"
+#include "util/memory/compression.h"
 #include "util/status_macros.h"
 
 namespace lissom {

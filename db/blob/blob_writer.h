@@ -19,8 +19,8 @@
 #include "absl/status/statusor.h"
 #include "lissom/file_system.h"
 #include "lissom/options.h"
-#include "table/blob_reference.h"
-#include "util/page_buffer.h"
+#include "table/format/blob_reference.h"
+#include "util/memory/page_buffer.h"
 
 namespace lissom {
 

@@ -11,10 +11,10 @@
 #include "db/open/options_io.h"
 #include "db/options/family_options.h"
 #include "db/recovery/data_files.h"
-#include "util/block_cache.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/hash.h"
+#include "util/memory/block_cache.h"
 #include "util/random.h"
 #include "util/status_macros.h"
 

@@ -5,8 +5,8 @@
 
 #include "db/compaction/plan_maker.h"
 #include "db/output/table_output.h"
-#include "table/block_dictionary.h"
-#include "util/sync_point.h"
+#include "table/block/block_dictionary.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 

@@ -28,7 +28,7 @@
 #include "absl/functional/function_ref.h"
 #include "db/compaction/compaction.h"
 #include "lissom/options.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 

@@ -13,7 +13,7 @@
 #include "db/filename.h"
 #include "util/check.h"
 #include "util/error.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {

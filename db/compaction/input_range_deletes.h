@@ -15,8 +15,8 @@
 
 #include "absl/status/status.h"
 #include "db/compaction/compaction.h"
-#include "table/internal_key.h"
-#include "table/range_delete_stream.h"
+#include "table/format/internal_key.h"
+#include "table/range_delete/range_delete_stream.h"
 
 namespace lissom {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "util/guarded.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 namespace {

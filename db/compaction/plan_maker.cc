@@ -5,8 +5,8 @@
 
 #include "db/compaction/level_targets.h"
 #include "db/output/table_output.h"
-#include "table/bloom_filter.h"
-#include "table/format.h"
+#include "table/block/bloom_filter.h"
+#include "table/format/format.h"
 #include "util/check.h"
 
 namespace lissom {

@@ -8,7 +8,7 @@
 #include "db/jobs/manifest_wait.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {

@@ -5,9 +5,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "db/batch/batch_format.h"
-#include "util/epoch.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
+#include "util/threads/epoch.h"
 
 namespace lissom {
 

@@ -21,7 +21,7 @@
 #include "db/read/reader.h"
 #include "lissom/column_family.h"
 #include "lissom/options.h"
-#include "util/fork.h"
+#include "util/threads/fork.h"
 
 namespace lissom {
 

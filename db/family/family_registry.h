@@ -26,8 +26,8 @@
 #include "db/family/family_set.h"
 #include "db/keyspace/db_mutex.h"
 #include "db/keyspace/keyspace.h"
-#include "util/published.h"
-#include "util/sync_point.h"
+#include "util/threads/published.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "db/family/family.h"
-#include "util/ref_counted.h"
+#include "util/threads/ref_counted.h"
 
 namespace lissom {
 

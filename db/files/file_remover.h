@@ -39,7 +39,7 @@
 #include "db/version/version_set.h"
 #include "lissom/file_system.h"
 #include "lissom/logger.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 

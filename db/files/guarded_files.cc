@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "util/error.h"
-#include "util/forwarding_file_system.h"
-#include "util/mutex.h"
+#include "util/os/forwarding_file_system.h"
 #include "util/status_macros.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 namespace {

@@ -17,7 +17,7 @@
 
 #include "db/wal/log_format.h"
 #include "lissom/file_system.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 

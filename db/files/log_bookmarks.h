@@ -12,8 +12,8 @@
 #include <iterator>
 #include <map>
 
-#include "table/internal_key.h"
-#include "util/mutex.h"
+#include "table/format/internal_key.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 

@@ -38,7 +38,7 @@
 #include "db/files/log_bookmarks.h"
 #include "db/version/version_set.h"
 #include "db/wal/log_writer.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 

@@ -7,7 +7,7 @@
 #include "db/output/cache_use.h"
 #include "lissom/status.h"
 #include "table/merging_iterator.h"
-#include "table/range_delete_stream.h"
+#include "table/range_delete/range_delete_stream.h"
 #include "util/status_macros.h"
 
 namespace lissom {

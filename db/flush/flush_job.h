@@ -24,7 +24,7 @@
 #include "db/tables/table_file.h"
 #include "db/version/version.h"
 #include "lissom/options.h"
-#include "table/format.h"
+#include "table/format/format.h"
 
 namespace lissom {
 

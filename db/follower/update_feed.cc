@@ -11,10 +11,10 @@
 #include "db/recovery/log_replay.h"
 #include "db/wal/log_tail.h"
 #include "util/error.h"
-#include "util/fork.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
+#include "util/threads/fork.h"
 
 namespace lissom {
 namespace {

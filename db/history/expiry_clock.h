@@ -16,7 +16,7 @@
 
 #include "absl/status/status.h"
 #include "lissom/clock.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 
 namespace lissom {
 

@@ -26,8 +26,8 @@
 #include "absl/status/statusor.h"
 #include "db/history/operand_run.h"
 #include "lissom/merge_operator.h"
+#include "table/format/internal_key.h"
 #include "table/internal_iterator.h"
-#include "table/internal_key.h"
 
 namespace lissom {
 

@@ -33,7 +33,7 @@
 #include <vector>
 
 #include "db/history/visibility.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 
 namespace lissom {
 

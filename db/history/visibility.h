@@ -31,7 +31,7 @@
 #ifndef LISSOM_DB_HISTORY_VISIBILITY_H_
 #define LISSOM_DB_HISTORY_VISIBILITY_H_
 
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 
 namespace lissom {
 

@@ -31,7 +31,7 @@
 #include "lissom/options.h"
 #include "lissom/pinned_value.h"
 #include "lissom/write_batch.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 
 namespace lissom {
 

@@ -16,7 +16,7 @@
 #include "db/read/reader.h"
 #include "lissom/iterator.h"
 #include "lissom/options.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 
 namespace lissom {
 

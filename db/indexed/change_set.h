@@ -22,8 +22,8 @@
 #include <vector>
 
 #include "lissom/merge_operator.h"
-#include "table/internal_key.h"
-#include "util/ref_counted.h"
+#include "table/format/internal_key.h"
+#include "util/threads/ref_counted.h"
 
 namespace lissom {
 

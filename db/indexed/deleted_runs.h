@@ -16,8 +16,8 @@
 #include <string>
 #include <string_view>
 
-#include "table/internal_key.h"
-#include "util/mutex.h"
+#include "table/format/internal_key.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 

@@ -9,8 +9,8 @@
 #include "db/indexed/batch_index.h"
 #include "db/indexed/memory_charge.h"
 #include "db/read/error_iterator.h"
-#include "util/fork.h"
 #include "util/guarded.h"
+#include "util/threads/fork.h"
 
 namespace lissom {
 

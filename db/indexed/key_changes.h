@@ -16,7 +16,7 @@
 #include "absl/status/statusor.h"
 #include "db/indexed/change_set.h"
 #include "lissom/merge_operator.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 
 namespace lissom {
 

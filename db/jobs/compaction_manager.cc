@@ -12,13 +12,13 @@
 #include "db/jobs/flush_manager.h"
 #include "db/open/resources.h"
 #include "db/output/cache_use.h"
-#include "util/block_cache.h"
-#include "util/compression.h"
 #include "util/error.h"
 #include "util/guarded.h"
-#include "util/on_stop.h"
+#include "util/memory/block_cache.h"
+#include "util/memory/compression.h"
 #include "util/status_macros.h"
-#include "util/sync_point.h"
+#include "util/threads/on_stop.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {

@@ -88,8 +88,8 @@ class DbState {
   // Waits until as many edits have ended as have begun by now. So later ones
   // cannot make the wait endless. False: the deadline came first.
   bool AwaitEdits(absl::Duration deadline) LISSOM_DB_LOCKED;
-  // As the functions of util/mutex.h. A deadline is a time of Clock::Monotonic,
-  // and that of AwaitUntil may be infinite.
+  // As the functions of util/threads/mutex.h. A deadline is a time of
+  // Clock::Monotonic, and that of AwaitUntil may be infinite.
   void Await(absl::FunctionRef<bool()> done) LISSOM_DB_LOCKED;
   bool AwaitUntil(absl::Duration deadline,
                   absl::FunctionRef<bool()> done) LISSOM_DB_LOCKED;

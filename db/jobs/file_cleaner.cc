@@ -8,7 +8,7 @@
 
 #include "db/jobs/compaction_manager.h"
 #include "util/guarded.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 

@@ -20,7 +20,7 @@
 #include "absl/functional/function_ref.h"
 #include "db/family/family_registry.h"
 #include "db/keyspace/db_mutex.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 
 namespace lissom {
 

@@ -13,7 +13,7 @@
 #ifndef LISSOM_DB_KEYSPACE_DB_MUTEX_H_
 #define LISSOM_DB_KEYSPACE_DB_MUTEX_H_
 
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 // The caller of the function must hold the database's mutex, or must not.
 #define LISSOM_DB_LOCKED ABSL_EXCLUSIVE_LOCKS_REQUIRED(db_mutex)

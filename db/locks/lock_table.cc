@@ -10,10 +10,10 @@
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/hash.h"
-#include "util/spin.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
-#include "util/sync_point.h"
+#include "util/threads/spin.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {

@@ -43,8 +43,8 @@
 #include "db/locks/locked_keys.h"
 #include "lissom/clock.h"
 #include "lissom/executor.h"
-#include "table/internal_key.h"
-#include "util/mutex.h"
+#include "table/format/internal_key.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 

@@ -13,8 +13,8 @@
 #include <new>
 #include <string_view>
 
-#include "table/internal_key.h"
-#include "util/arena.h"
+#include "table/format/internal_key.h"
+#include "util/memory/arena.h"
 
 namespace lissom {
 

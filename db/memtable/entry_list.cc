@@ -1,11 +1,11 @@
 #include "db/memtable/entry_list.h"
 
 #include "util/check.h"
-#include "util/mutex.h"
-#include "util/prefetch.h"
+#include "util/memory/prefetch.h"
 #include "util/search.h"
-#include "util/spin.h"
-#include "util/sync_point.h"
+#include "util/threads/mutex.h"
+#include "util/threads/spin.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 

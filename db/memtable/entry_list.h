@@ -37,8 +37,8 @@
 #include "db/memtable/entry_tree.h"
 #include "db/memtable/node_store.h"
 #include "lissom/options.h"
-#include "table/internal_key.h"
-#include "util/arena.h"
+#include "table/format/internal_key.h"
+#include "util/memory/arena.h"
 
 namespace lissom {
 

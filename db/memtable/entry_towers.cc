@@ -7,8 +7,8 @@
 
 #include "util/check.h"
 #include "util/guarded.h"
-#include "util/prefetch.h"
-#include "util/sync_point.h"
+#include "util/memory/prefetch.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {

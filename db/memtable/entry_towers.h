@@ -41,8 +41,8 @@
 
 #include "db/memtable/fence_array.h"
 #include "db/memtable/node_store.h"
-#include "table/internal_key.h"
-#include "util/arena.h"
+#include "table/format/internal_key.h"
+#include "util/memory/arena.h"
 #include "util/random.h"
 
 namespace lissom {

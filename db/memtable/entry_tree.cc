@@ -3,7 +3,7 @@
 #include <string_view>
 
 #include "util/check.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 

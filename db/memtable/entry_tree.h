@@ -28,8 +28,8 @@
 #include <string_view>
 
 #include "db/memtable/node_store.h"
-#include "table/internal_key.h"
-#include "util/arena.h"
+#include "table/format/internal_key.h"
+#include "util/memory/arena.h"
 
 namespace lissom {
 

@@ -5,7 +5,7 @@
 #include <new>
 
 #include "util/check.h"
-#include "util/prefetch.h"
+#include "util/memory/prefetch.h"
 
 namespace lissom {
 

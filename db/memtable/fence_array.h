@@ -26,8 +26,8 @@
 
 #include "absl/functional/function_ref.h"
 #include "db/memtable/node_store.h"
-#include "table/internal_key.h"
-#include "util/arena.h"
+#include "table/format/internal_key.h"
+#include "util/memory/arena.h"
 
 namespace lissom {
 

@@ -6,7 +6,7 @@
 #include <new>
 
 #include "util/hash.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {

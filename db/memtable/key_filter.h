@@ -19,8 +19,8 @@
 #include <cstdint>
 
 #include "db/memtable/entry_list.h"
-#include "util/arena.h"
-#include "util/prefetch.h"
+#include "util/memory/arena.h"
+#include "util/memory/prefetch.h"
 
 namespace lissom {
 

@@ -8,10 +8,10 @@
 #include "db/memtable/entry_list.h"
 #include "db/memtable/key_filter.h"
 #include "db/memtable/memtable_memory.h"
-#include "util/arena.h"
 #include "util/check.h"
 #include "util/hash.h"
-#include "util/mutex.h"
+#include "util/memory/arena.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 

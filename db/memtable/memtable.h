@@ -19,11 +19,11 @@
 #include <string_view>
 
 #include "lissom/options.h"
+#include "table/format/internal_key.h"
 #include "table/internal_iterator.h"
-#include "table/internal_key.h"
-#include "table/range_delete_tree.h"
-#include "util/arena.h"
-#include "util/ref_counted.h"
+#include "table/range_delete/range_delete_tree.h"
+#include "util/memory/arena.h"
+#include "util/threads/ref_counted.h"
 
 namespace lissom {
 

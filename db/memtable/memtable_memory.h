@@ -28,10 +28,10 @@
 #include <utility>
 #include <vector>
 
-#include "util/arena.h"
-#include "util/block_cache.h"
-#include "util/fork.h"
-#include "util/mutex.h"
+#include "util/memory/arena.h"
+#include "util/memory/block_cache.h"
+#include "util/threads/fork.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 

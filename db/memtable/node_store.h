@@ -18,10 +18,10 @@
 
 #include "db/memtable/entry.h"
 #include "db/memtable/slot_node.h"
-#include "table/internal_key.h"
-#include "util/arena.h"
+#include "table/format/internal_key.h"
 #include "util/check.h"
 #include "util/coding.h"
+#include "util/memory/arena.h"
 
 namespace lissom {
 

@@ -42,8 +42,8 @@
 #include <cstdint>
 #include <cstring>
 
-#include "util/arena.h"
-#include "util/prefetch.h"
+#include "util/memory/arena.h"
+#include "util/memory/prefetch.h"
 
 namespace lissom {
 

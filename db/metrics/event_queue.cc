@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "util/guarded.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 

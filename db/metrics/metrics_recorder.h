@@ -23,8 +23,8 @@
 #include "lissom/clock.h"
 #include "lissom/metrics.h"
 #include "lissom/options.h"
-#include "util/latency_histogram.h"
-#include "util/striped_counter.h"
+#include "util/threads/latency_histogram.h"
+#include "util/threads/striped_counter.h"
 
 namespace lissom {
 

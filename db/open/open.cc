@@ -29,7 +29,7 @@
 #include "lissom/executor.h"
 #include "util/error.h"
 #include "util/guarded.h"
-#include "util/info_log.h"
+#include "util/os/info_log.h"
 #include "util/random.h"
 #include "util/status_macros.h"
 #include "util/strings.h"

@@ -5,9 +5,9 @@
 #include <atomic>
 #include <utility>
 
-#include "util/fork.h"
-#include "util/mutex.h"
 #include "util/status_macros.h"
+#include "util/threads/fork.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 namespace {

@@ -13,7 +13,7 @@
 #include "db/memtable/memtable_memory.h"
 #include "lissom/options.h"
 #include "lissom/resource_manager.h"
-#include "util/block_cache.h"
+#include "util/memory/block_cache.h"
 
 namespace lissom {
 

@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "db/version/version_edit.h"
 #include "lissom/options.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 
 namespace lissom {
 

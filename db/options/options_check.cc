@@ -9,9 +9,9 @@
 #include "db/options/family_options.h"
 #include "lissom/options.h"
 #include "lissom/write_batch.h"
-#include "table/internal_key.h"
-#include "util/file_limit.h"
-#include "util/memory_limit.h"
+#include "table/format/internal_key.h"
+#include "util/memory/memory_limit.h"
+#include "util/os/file_limit.h"
 
 namespace lissom {
 namespace {

@@ -7,7 +7,7 @@
 #include "db/history/visibility.h"
 #include "lissom/write_batch.h"
 #include "util/coding.h"
-#include "util/page_buffer.h"
+#include "util/memory/page_buffer.h"
 #include "util/status_macros.h"
 
 namespace lissom {

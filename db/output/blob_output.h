@@ -32,8 +32,8 @@
 #include "db/blob/blob_set.h"
 #include "db/blob/blob_writer.h"
 #include "lissom/options.h"
-#include "table/blob_reference.h"
-#include "table/internal_key.h"
+#include "table/format/blob_reference.h"
+#include "table/format/internal_key.h"
 
 namespace lissom {
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "table/hot_blocks.h"
-#include "util/epoch.h"
 #include "util/status_macros.h"
+#include "util/threads/epoch.h"
 
 namespace lissom {
 namespace {

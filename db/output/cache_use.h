@@ -1,5 +1,5 @@
 // Decides whether a flush or a compaction puts its new blocks into the block
-// cache (table/cache_filler.h).
+// cache (table/block/cache_filler.h).
 //
 // When a compaction is installed, the blocks of its inputs leave the cache. If
 // nothing replaced them, all reads of these keys would go to the files at once.

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "table/table_ends.h"
+#include "table/format/table_ends.h"
 
 namespace lissom {
 namespace {

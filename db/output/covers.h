@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "db/version/version.h"
-#include "table/range_deletes.h"
+#include "table/range_delete/range_deletes.h"
 
 namespace lissom {
 

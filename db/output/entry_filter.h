@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "db/history/retention.h"
-#include "table/internal_key.h"
-#include "table/range_delete_stream.h"
+#include "table/format/internal_key.h"
+#include "table/range_delete/range_delete_stream.h"
 
 namespace lissom {
 

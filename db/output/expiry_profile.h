@@ -11,7 +11,7 @@
 #include <array>
 #include <cstdint>
 
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 
 namespace lissom {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "util/check.h"
-#include "util/forwarding_file_system.h"
+#include "util/os/forwarding_file_system.h"
 #include "util/status_macros.h"
 
 namespace lissom {

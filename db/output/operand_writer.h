@@ -25,7 +25,7 @@
 #include "absl/status/status.h"
 #include "db/history/operand_chain.h"
 #include "db/output/table_output.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 
 namespace lissom {
 

@@ -8,7 +8,7 @@
 #include "db/history/visibility.h"
 #include "db/output/covers.h"
 #include "db/output/operand_writer.h"
-#include "table/cache_filler.h"
+#include "table/block/cache_filler.h"
 #include "util/check.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"

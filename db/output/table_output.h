@@ -46,13 +46,13 @@
 #include "db/tables/table_file.h"
 #include "db/version/version.h"
 #include "lissom/options.h"
+#include "table/format/table_ends.h"
 #include "table/internal_iterator.h"
 #include "table/properties.h"
-#include "table/range_delete_stream.h"
-#include "table/range_deletes.h"
-#include "table/range_deletes_builder.h"
+#include "table/range_delete/range_delete_stream.h"
+#include "table/range_delete/range_deletes.h"
+#include "table/range_delete/range_deletes_builder.h"
 #include "table/table_builder.h"
-#include "table/table_ends.h"
 
 namespace lissom {
 

@@ -11,7 +11,7 @@
 
 #include "absl/status/status.h"
 #include "lissom/compaction_filter.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 
 namespace lissom {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "db/history/visibility.h"
-#include "table/blob_reference.h"
+#include "table/format/blob_reference.h"
 
 namespace lissom {
 namespace {

@@ -16,9 +16,9 @@
 #include <string>
 
 #include "db/blob/blob_set.h"
-#include "table/data_block.h"
-#include "table/data_block_cursor.h"
-#include "table/internal_key.h"
+#include "table/block/data_block.h"
+#include "table/block/data_block_cursor.h"
+#include "table/format/internal_key.h"
 #include "table/table_reader.h"
 
 namespace lissom {

@@ -18,10 +18,10 @@
 #include "db/read/blob_readahead.h"
 #include "db/read/point_lookup.h"
 #include "db/read/view.h"
-#include "table/blob_reference.h"
+#include "table/format/blob_reference.h"
 #include "table/internal_iterator.h"
 #include "table/table_reader.h"
-#include "util/ref_counted.h"
+#include "util/threads/ref_counted.h"
 
 namespace lissom {
 

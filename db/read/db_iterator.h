@@ -38,9 +38,9 @@
 #include "lissom/logger.h"
 #include "lissom/merge_operator.h"
 #include "lissom/options.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 #include "util/error.h"
-#include "util/fork.h"
+#include "util/threads/fork.h"
 
 namespace lissom {
 

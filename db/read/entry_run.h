@@ -19,9 +19,9 @@
 #include <string_view>
 
 #include "db/history/visibility.h"
-#include "table/data_block_cursor.h"
+#include "table/block/data_block_cursor.h"
+#include "table/format/internal_key.h"
 #include "table/internal_iterator.h"
-#include "table/internal_key.h"
 
 namespace lissom {
 

@@ -1,7 +1,7 @@
 #include "db/read/fold_cache.h"
 
-#include "util/epoch.h"
 #include "util/hash.h"
+#include "util/threads/epoch.h"
 
 namespace lissom {
 

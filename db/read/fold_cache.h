@@ -28,9 +28,9 @@
 #include <string_view>
 #include <utility>
 
-#include "table/internal_key.h"
-#include "util/block_cache.h"
-#include "util/ref_counted.h"
+#include "table/format/internal_key.h"
+#include "util/memory/block_cache.h"
+#include "util/threads/ref_counted.h"
 
 namespace lissom {
 

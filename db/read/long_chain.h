@@ -14,10 +14,10 @@
 #include "db/read/blob_reader.h"
 #include "db/read/fold_cache.h"
 #include "lissom/merge_operator.h"
+#include "table/format/internal_key.h"
 #include "table/internal_iterator.h"
-#include "table/internal_key.h"
 #include "table/table_reader.h"
-#include "util/ref_counted.h"
+#include "util/threads/ref_counted.h"
 
 namespace lissom {
 

@@ -11,7 +11,7 @@
 #include "db/read/point_lookup.h"
 #include "db/read/view.h"
 #include "lissom/merge_operator.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 #include "table/table_reader.h"
 
 namespace lissom {

@@ -12,8 +12,8 @@
 #include "absl/status/status.h"
 #include "db/history/expiry_clock.h"
 #include "db/read/view.h"
-#include "table/blob_reference.h"
-#include "table/internal_key.h"
+#include "table/format/blob_reference.h"
+#include "table/format/internal_key.h"
 #include "table/table_reader.h"
 
 namespace lissom {

@@ -135,7 +135,7 @@ class Reader {
   // True: the result of a read is no answer. Never in a read-only database: its
   // snapshots keep the family, so each read finds out itself whether it fails.
   bool dropped() const { return dropped_.load(std::memory_order_acquire); }
-  // See util/published.h. Call it without holding a lock.
+  // See util/threads/published.h. Call it without holding a lock.
   bool Reclaim() { return views_.Reclaim(); }
   // Iterators may still need files of replaced Views, so these files cannot be
   // deleted now. If there are iterators, the next one that releases its View

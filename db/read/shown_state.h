@@ -6,8 +6,8 @@
 #define LISSOM_DB_READ_SHOWN_STATE_H_
 
 #include "db/read/view.h"
-#include "table/internal_key.h"
-#include "util/ref_counted.h"
+#include "table/format/internal_key.h"
+#include "util/threads/ref_counted.h"
 
 namespace lissom {
 

@@ -10,7 +10,7 @@
 #include "db/read/db_iterator.h"
 #include "db/read/view.h"
 #include "db/read/view_sources.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 
 namespace lissom {
 

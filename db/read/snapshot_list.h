@@ -26,10 +26,10 @@
 #include "db/read/shown_state.h"
 #include "lissom/clock.h"
 #include "lissom/snapshot.h"
-#include "table/internal_key.h"
-#include "util/fork.h"
-#include "util/mutex.h"
-#include "util/ref_counted.h"
+#include "table/format/internal_key.h"
+#include "util/threads/fork.h"
+#include "util/threads/mutex.h"
+#include "util/threads/ref_counted.h"
 
 namespace lissom {
 

@@ -2,8 +2,8 @@
 // read sees the same state from beginning to end. A new View is published
 // whenever the active memtable is replaced or a version is installed.
 //
-// ViewHolder publishes the current View (util/published.h). A reader that needs
-// the View longer than an epoch, such as an iterator, takes a Ref.
+// ViewHolder publishes the current View (util/threads/published.h). A reader
+// that needs the View longer than an epoch, such as an iterator, takes a Ref.
 //
 // Rule for readers: take the View first, then the visible sequence. In the
 // other order, a flush or compaction between the two steps could drop versions
@@ -21,9 +21,9 @@
 
 #include "db/memtable/memtable.h"
 #include "db/version/version.h"
-#include "util/epoch.h"
-#include "util/published.h"
-#include "util/ref_counted.h"
+#include "util/threads/epoch.h"
+#include "util/threads/published.h"
+#include "util/threads/ref_counted.h"
 
 namespace lissom {
 

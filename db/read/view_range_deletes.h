@@ -19,10 +19,10 @@
 
 #include "absl/status/statusor.h"
 #include "db/read/view_sources.h"
-#include "table/range_deletes.h"
+#include "table/range_delete/range_deletes.h"
 #include "table/table_range_deletes.h"
 #include "table/table_reader.h"
-#include "util/ref_counted.h"
+#include "util/threads/ref_counted.h"
 
 namespace lissom {
 

@@ -16,8 +16,8 @@
 #include "db/read/view.h"
 #include "db/version/version.h"
 #include "lissom/options.h"
+#include "table/format/internal_key.h"
 #include "table/internal_iterator.h"
-#include "table/internal_key.h"
 #include "table/table_reader.h"
 
 namespace lissom {

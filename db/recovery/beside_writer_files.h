@@ -27,8 +27,8 @@
 #include <vector>
 
 #include "lissom/file_system.h"
-#include "util/forwarding_file_system.h"
-#include "util/mutex.h"
+#include "util/os/forwarding_file_system.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 

@@ -11,7 +11,7 @@
 #include "absl/status/status.h"
 #include "db/tables/table_file.h"
 #include "db/version/version_edit.h"
-#include "table/blob_reference.h"
+#include "table/format/blob_reference.h"
 #include "util/file_id.h"
 
 namespace lissom {

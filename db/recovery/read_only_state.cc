@@ -20,7 +20,7 @@
 #include "util/error.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {

@@ -9,12 +9,12 @@
 #include "db/recovery/data_files.h"
 #include "db/version/version_builder.h"
 #include "lissom/write_batch.h"
-#include "table/format.h"
+#include "table/format/format.h"
 #include "util/error.h"
 #include "util/merge_operator.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {

@@ -5,8 +5,8 @@
 
 #include "db/batch/batch_format.h"
 #include "db/memtable/memtable_memory.h"
-#include "util/arena.h"
 #include "util/coding.h"
+#include "util/memory/arena.h"
 #include "util/status_macros.h"
 
 namespace lissom {

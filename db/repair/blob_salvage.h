@@ -21,7 +21,7 @@
 #include "absl/status/statusor.h"
 #include "db/blob/blob_format.h"
 #include "db/repair/repair_job.h"
-#include "util/page_buffer.h"
+#include "util/memory/page_buffer.h"
 
 namespace lissom {
 

@@ -7,9 +7,9 @@
 #include "db/options/family_options.h"
 #include "db/recovery/replay_memtables.h"
 #include "lissom/comparator.h"
-#include "util/block_cache.h"
 #include "util/error.h"
 #include "util/hash.h"
+#include "util/memory/block_cache.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 

@@ -11,7 +11,7 @@
 #include "db/filename.h"
 #include "db/version/level_iterator.h"
 #include "table/merging_iterator.h"
-#include "table/range_delete_stream.h"
+#include "table/range_delete/range_delete_stream.h"
 #include "util/status_macros.h"
 
 namespace lissom {

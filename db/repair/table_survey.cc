@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
 #include "db/tables/table_check.h"
-#include "table/table_ends.h"
+#include "table/format/table_ends.h"
 #include "util/error.h"
 #include "util/status_macros.h"
 

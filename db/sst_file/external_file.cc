@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "lissom/status.h"
-#include "table/format.h"
+#include "table/format/format.h"
 #include "table/table_reader.h"
 #include "util/coding.h"
 #include "util/error.h"

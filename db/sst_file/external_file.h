@@ -16,7 +16,7 @@
 #include "db/tables/table_file.h"
 #include "lissom/file_system.h"
 #include "lissom/sst_file.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 
 namespace lissom {
 

@@ -12,15 +12,15 @@
 #include "lissom/sst_file.h"
 #include "lissom/status.h"
 #include "lissom/write_batch.h"
-#include "table/range_deletes_builder.h"
+#include "table/range_delete/range_deletes_builder.h"
 #include "table/table_builder.h"
 #include "util/coding.h"
 #include "util/error.h"
-#include "util/fork.h"
 #include "util/guarded.h"
 #include "util/random.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
+#include "util/threads/fork.h"
 
 namespace lissom {
 namespace {

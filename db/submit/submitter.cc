@@ -11,17 +11,18 @@
 
 #include "db/batch/batch_format.h"
 #include "db/db_core.h"
-#include "util/epoch.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
-#include "util/sync_point.h"
+#include "util/threads/epoch.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {
 
 // A range delete copies a path of its memtable's tree. This is about the size
-// of a path if there are 100,000 of them (table/range_delete_tree.h).
+// of a path if there are 100,000 of them
+// (table/range_delete/range_delete_tree.h).
 constexpr size_t kTreeBytesOfRangeDelete = 700;
 
 // Tells the leader to name the merge operators of these families.

@@ -4,7 +4,7 @@
 #include <array>
 
 #include "util/check.h"
-#include "util/file_limit.h"
+#include "util/os/file_limit.h"
 
 namespace lissom {
 namespace {

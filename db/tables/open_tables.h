@@ -40,10 +40,10 @@
 #include <utility>
 
 #include "table/table_reader.h"
-#include "util/block_cache.h"
-#include "util/epoch.h"
-#include "util/mutex.h"
-#include "util/ref_counted.h"
+#include "util/memory/block_cache.h"
+#include "util/threads/epoch.h"
+#include "util/threads/mutex.h"
+#include "util/threads/ref_counted.h"
 
 namespace lissom {
 

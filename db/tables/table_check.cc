@@ -4,14 +4,14 @@
 #include <string_view>
 #include <utility>
 
-#include "table/format.h"
+#include "table/format/format.h"
+#include "table/format/table_ends.h"
 #include "table/table_builder.h"
-#include "table/table_ends.h"
 #include "table/table_iterator.h"
 #include "table/table_reader.h"
-#include "util/block_cache.h"
 #include "util/check.h"
 #include "util/error.h"
+#include "util/memory/block_cache.h"
 #include "util/status_macros.h"
 
 namespace lissom {

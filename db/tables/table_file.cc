@@ -5,7 +5,7 @@
 #include "db/filename.h"
 #include "db/tables/reopened_file.h"
 #include "lissom/status.h"
-#include "table/cache_filler.h"
+#include "table/block/cache_filler.h"
 #include "table/table_builder.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"

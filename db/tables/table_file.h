@@ -13,12 +13,12 @@
 #include "absl/status/statusor.h"
 #include "db/tables/open_tables.h"
 #include "lissom/file_system.h"
-#include "table/blob_reference.h"
-#include "table/internal_key.h"
+#include "table/format/blob_reference.h"
+#include "table/format/internal_key.h"
 #include "table/table_reader.h"
-#include "util/block_cache.h"
 #include "util/file_id.h"
-#include "util/mutex.h"
+#include "util/memory/block_cache.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 
@@ -59,7 +59,7 @@ struct TableMetadata {
   uint64_t size = 0;
   uint64_t tail_size = 0;
   FileId id;
-  InternalKey smallest;  // The ends: see table/table_ends.h.
+  InternalKey smallest;  // The ends: see table/format/table_ends.h.
   InternalKey largest;
   // The largest end is the end of a range delete. So the table has nothing for
   // this key.

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "db/read/view_range_deletes.h"
-#include "util/epoch.h"
 #include "util/status_macros.h"
-#include "util/sync_point.h"
+#include "util/threads/epoch.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {

@@ -18,8 +18,8 @@
 #include "db/read/view.h"
 #include "db/read/view_sources.h"
 #include "db/write/group_changes.h"
+#include "table/format/internal_key.h"
 #include "table/internal_iterator.h"
-#include "table/internal_key.h"
 
 namespace lissom {
 

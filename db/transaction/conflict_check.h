@@ -24,7 +24,7 @@
 #include "db/transaction/key_list.h"
 #include "db/transaction/scan_log.h"
 #include "lissom/write_batch.h"
-#include "util/ref_counted.h"
+#include "util/threads/ref_counted.h"
 
 namespace lissom {
 

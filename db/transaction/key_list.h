@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 
 namespace lissom {
 

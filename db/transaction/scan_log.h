@@ -20,7 +20,7 @@
 #include "db/transaction/change_finder.h"
 #include "lissom/iterator.h"
 #include "lissom/options.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 
 namespace lissom {
 

@@ -20,10 +20,10 @@
 #include "db/transaction/key_list.h"
 #include "db/transaction/scan_log.h"
 #include "util/error.h"
-#include "util/fork.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
-#include "util/sync_point.h"
+#include "util/threads/fork.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {

@@ -14,7 +14,7 @@
 #include "db/filename.h"
 #include "db/version/synced_edit.h"
 #include "db/wal/log_reader.h"
-#include "table/table_ends.h"
+#include "table/format/table_ends.h"
 #include "util/error.h"
 #include "util/hash.h"
 #include "util/status_macros.h"

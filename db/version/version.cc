@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "table/table_ends.h"
+#include "table/format/table_ends.h"
 #include "util/check.h"
 #include "util/search.h"
 #include "util/status_macros.h"

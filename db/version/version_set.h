@@ -27,8 +27,8 @@
 #include "db/version/manifest.h"
 #include "db/version/version.h"
 #include "db/version/version_edit.h"
-#include "util/mutex.h"
 #include "util/random.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 

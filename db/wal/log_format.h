@@ -20,7 +20,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "lissom/file_system.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 #include "util/file_id.h"
 
 namespace lissom {

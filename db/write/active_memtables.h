@@ -18,7 +18,7 @@
 #include "absl/status/status.h"
 #include "db/memtable/memtable.h"
 #include "db/write/write_request.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 
 namespace lissom {
 

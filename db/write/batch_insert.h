@@ -20,7 +20,7 @@
 #include "absl/status/status.h"
 #include "db/batch/batch_format.h"
 #include "db/memtable/memtable.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 #include "util/guarded.h"
 
 namespace lissom {

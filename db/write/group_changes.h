@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 
 namespace lissom {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "util/guarded.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {

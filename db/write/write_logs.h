@@ -33,9 +33,9 @@
 #include "db/wal/log_writer.h"
 #include "lissom/executor.h"
 #include "lissom/file_system.h"
-#include "table/internal_key.h"
-#include "util/mutex.h"
+#include "table/format/internal_key.h"
 #include "util/status_macros.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 

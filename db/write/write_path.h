@@ -36,7 +36,7 @@
 #include "lissom/clock.h"
 #include "lissom/executor.h"
 #include "lissom/file_system.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 
 namespace lissom {
 

@@ -10,7 +10,7 @@
 #include "util/check.h"
 #include "util/error.h"
 #include "util/guarded.h"
-#include "util/spin.h"
+#include "util/threads/spin.h"
 
 namespace lissom {
 namespace {

@@ -35,8 +35,8 @@
 #include "db/write/write_throttle.h"
 #include "lissom/clock.h"
 #include "lissom/executor.h"
-#include "util/mutex.h"
-#include "util/sync_point.h"
+#include "util/threads/mutex.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 

@@ -29,7 +29,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "lissom/metrics.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 

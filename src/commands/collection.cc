@@ -6,7 +6,7 @@
 
 #include "src/commands/replies.h"
 #include "util/coding.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::commands {
 namespace {

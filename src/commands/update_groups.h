@@ -19,7 +19,7 @@
 #include "src/cluster/record/database.h"
 #include "src/cluster/record/key_state.h"
 #include "src/commands/update_call.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::commands {
 

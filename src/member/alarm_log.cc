@@ -1,8 +1,8 @@
 #include "src/member/alarm_log.h"
 
 #include "absl/strings/str_cat.h"
-#include "util/background_thread.h"
 #include "util/guarded.h"
+#include "util/threads/background_thread.h"
 
 namespace lissom {
 

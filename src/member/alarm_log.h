@@ -17,7 +17,7 @@
 #include "lissom/clock.h"
 #include "lissom/logger.h"
 #include "src/member/cluster_status.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 

@@ -20,8 +20,8 @@
 #include "src/net/sockets/loop.h"
 #include "src/net/sockets/refusal_log.h"
 #include "util/error.h"
-#include "util/mutex.h"
 #include "util/status_macros.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 namespace {

@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "util/background_thread.h"
 #include "util/error.h"
 #include "util/guarded.h"
+#include "util/threads/background_thread.h"
 
 namespace lissom {
 

@@ -16,10 +16,10 @@
 #include "src/member/status_page.h"
 #include "src/member/weight.h"
 #include "src/net/sockets/queued_log.h"
-#include "util/fork.h"
 #include "util/guarded.h"
-#include "util/mutex.h"
 #include "util/status_macros.h"
+#include "util/threads/fork.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 namespace {

@@ -27,9 +27,9 @@
 #include "src/member/callback_thread.h"
 #include "src/member/member.h"
 #include "util/error.h"
-#include "util/fork.h"
 #include "util/guarded.h"
-#include "util/mutex.h"
+#include "util/threads/fork.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 

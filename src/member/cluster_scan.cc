@@ -10,8 +10,8 @@
 #include "lissom/cluster.h"
 #include "src/cluster/keyspace/key_walk.h"
 #include "src/member/cluster_impl.h"
-#include "util/mutex.h"
 #include "util/status_macros.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 namespace {

@@ -1,7 +1,7 @@
 #include "src/member/directory_log.h"
 
 #include "absl/status/statusor.h"
-#include "util/info_log.h"
+#include "util/os/info_log.h"
 
 namespace lissom {
 

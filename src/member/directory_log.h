@@ -17,7 +17,7 @@
 #include "lissom/clock.h"
 #include "lissom/file_system.h"
 #include "lissom/logger.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 

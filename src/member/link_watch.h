@@ -20,7 +20,7 @@
 #include "lissom/clock.h"
 #include "src/cluster/map/map.h"
 #include "src/cluster/node/transport.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 

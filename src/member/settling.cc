@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 namespace {

@@ -21,8 +21,8 @@
 #include "src/server/large_calls.h"
 #include "src/server/late_work.h"
 #include "util/guarded.h"
-#include "util/mutex.h"
 #include "util/status_macros.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::server {
 namespace {

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::server {
 

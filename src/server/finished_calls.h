@@ -13,7 +13,7 @@
 
 #include "src/cluster/node/key_access.h"
 #include "src/net/sockets/insist.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::server {
 

@@ -7,8 +7,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/server/sessions.h"
-#include "util/background_thread.h"
 #include "util/guarded.h"
+#include "util/threads/background_thread.h"
 
 namespace lissom::server {
 

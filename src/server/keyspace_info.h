@@ -22,7 +22,7 @@
 #include "lissom/clock.h"
 #include "src/cluster/store/key_estimate.h"
 #include "src/server/settled_waits.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::server {
 

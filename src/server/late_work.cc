@@ -7,8 +7,8 @@
 #include "absl/status/status.h"
 #include "src/server/large_calls.h"
 #include "src/server/shared_watches.h"
-#include "util/background_thread.h"
 #include "util/guarded.h"
+#include "util/threads/background_thread.h"
 
 namespace lissom::server {
 namespace {

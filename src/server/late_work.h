@@ -14,7 +14,7 @@
 #include "src/cluster/node/key_access.h"
 #include "src/server/key_calls.h"
 #include "src/server/server_facts.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::server {
 

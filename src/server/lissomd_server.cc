@@ -12,7 +12,7 @@
 #include "src/net/links/link_fault.h"
 #include "src/net/links/link_parts.h"
 #include "src/server/process.h"
-#include "util/file_limit.h"
+#include "util/os/file_limit.h"
 #include "util/status_macros.h"
 
 namespace lissom::server {

@@ -20,7 +20,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "src/cluster/wire/key_page.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::server {
 

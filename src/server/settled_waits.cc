@@ -4,9 +4,9 @@
 #include <cstddef>
 #include <iterator>
 
-#include "util/background_thread.h"
 #include "util/error.h"
 #include "util/guarded.h"
+#include "util/threads/background_thread.h"
 
 namespace lissom::server {
 

@@ -17,7 +17,7 @@
 #include "src/cluster/wire/message.h"
 #include "src/server/key_calls.h"
 #include "util/guarded.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::server {
 

@@ -12,8 +12,8 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "lissom/file_system.h"
-#include "util/forwarding_file_system.h"
-#include "util/mutex.h"
+#include "util/os/forwarding_file_system.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::server {
 

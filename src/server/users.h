@@ -21,7 +21,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::server {
 

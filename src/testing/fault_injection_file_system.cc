@@ -5,8 +5,8 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "util/error.h"
-#include "util/mutex.h"
 #include "util/status_macros.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 namespace {

@@ -9,8 +9,8 @@
 #include "src/testing/memory_disk.h"
 #include "util/check.h"
 #include "util/error.h"
-#include "util/mutex.h"
 #include "util/status_macros.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 

@@ -11,7 +11,7 @@
 #include "gmock/gmock.h"
 #include "lissom/merge_operator.h"
 #include "lissom/testing/fault_injection_file_system.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::bounded_disk {
 namespace {

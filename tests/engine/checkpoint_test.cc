@@ -26,7 +26,7 @@
 #include "tests/support/simulated_executor.h"
 #include "tests/support/small_disk.h"
 #include "tests/support/test_env.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::checkpoint_test {
 namespace {

@@ -19,7 +19,7 @@
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/forwarding_file_system.h"
+#include "util/os/forwarding_file_system.h"
 
 namespace lissom {
 

@@ -18,7 +18,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
-#include "util/forwarding_file_system.h"
+#include "util/os/forwarding_file_system.h"
 
 namespace lissom::directory_test {
 namespace {

@@ -25,7 +25,7 @@
 #include "tests/support/allocation_counter.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/forwarding_file_system.h"
+#include "util/os/forwarding_file_system.h"
 
 namespace lissom::exception_test {
 namespace {

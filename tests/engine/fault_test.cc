@@ -36,7 +36,7 @@
 #include "tests/support/operations/write_ways.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 #include "util/random.h"
 
 namespace lissom::fault_test {

@@ -16,8 +16,8 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "tests/support/in_child.h"
-#include "util/manual_clock.h"
-#include "util/sync_point.h"
+#include "util/os/manual_clock.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::fork_test {
 namespace {

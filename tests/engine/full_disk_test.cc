@@ -19,7 +19,7 @@
 #include "tests/support/simulated_executor.h"
 #include "tests/support/small_disk.h"
 #include "tests/support/test_env.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 #include "util/random.h"
 
 namespace lissom::full_disk_test {

@@ -13,7 +13,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::limits_test {
 namespace {

@@ -29,8 +29,8 @@
 #include "tests/support/simulated_executor.h"
 #include "tests/support/temporary_directory.h"
 #include "tests/support/test_env.h"
-#include "util/posix_descriptor.h"
-#include "util/posix_window.h"
+#include "util/os/posix_descriptor.h"
+#include "util/os/posix_window.h"
 #include "util/random.h"
 
 namespace lissom::mapped_log_crash_test {

@@ -34,7 +34,7 @@
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/hash.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 #include "util/random.h"
 #include "util/strings.h"
 

@@ -15,7 +15,7 @@
 #include "tests/support/hooked_executor.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom::next_log_test {
 namespace {

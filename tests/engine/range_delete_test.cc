@@ -24,7 +24,7 @@
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::range_delete_test {
 namespace {

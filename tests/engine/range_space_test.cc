@@ -12,7 +12,7 @@
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom::range_space_test {
 namespace {

@@ -14,7 +14,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/forwarding_file_system.h"
+#include "util/os/forwarding_file_system.h"
 
 namespace lissom::read_across_close_test {
 namespace {

@@ -16,8 +16,8 @@
 #include "tests/support/open_db.h"
 #include "tests/support/shape.h"
 #include "tests/support/test_env.h"
-#include "util/mutex.h"
-#include "util/sync_point.h"
+#include "util/threads/mutex.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::shared_compactions_test {
 namespace {

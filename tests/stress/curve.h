@@ -15,7 +15,7 @@
 #include "lissom/metrics.h"
 #include "tests/stress/session.h"
 #include "tests/stress/tally.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::stress {
 

@@ -17,8 +17,8 @@
 #include "tests/stress/temporary_family.h"
 #include "tests/stress/upkeep.h"
 #include "tests/stress/worker.h"
-#include "util/mutex.h"
 #include "util/random.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::stress {
 namespace {

@@ -16,7 +16,7 @@
 #include "tests/stress/oracle.h"
 #include "tests/stress/stress_flags.h"
 #include "tests/stress/tally.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::stress {
 

@@ -15,8 +15,8 @@
 #include "tests/stress/picture.h"
 #include "tests/stress/stage.h"
 #include "tests/stress/temporary_family.h"
-#include "util/mutex.h"
 #include "util/random.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::stress {
 

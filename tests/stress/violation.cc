@@ -5,8 +5,8 @@
 #include <cstdio>
 #include <utility>
 
-#include "util/mutex.h"
 #include "util/strings.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::stress {
 namespace {

@@ -14,7 +14,7 @@
 
 #include "lissom/file_system.h"
 #include "util/error.h"
-#include "util/forwarding_file_system.h"
+#include "util/os/forwarding_file_system.h"
 
 namespace lissom {
 

@@ -26,7 +26,7 @@
 #include "lissom/event_listener.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/support/simulated_executor.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom {
 

@@ -33,7 +33,7 @@
 
 #include "lissom/executor.h"
 #include "util/random.h"
-#include "util/thread_scheduler.h"
+#include "util/threads/thread_scheduler.h"
 
 namespace lissom {
 

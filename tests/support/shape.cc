@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "table/table_ends.h"
+#include "table/format/table_ends.h"
 #include "util/strings.h"
 
 namespace lissom::testing {

@@ -19,8 +19,8 @@
 #include "lissom/file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "util/error.h"
-#include "util/forwarding_file_system.h"
-#include "util/mutex.h"
+#include "util/os/forwarding_file_system.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 

@@ -200,7 +200,7 @@ for page in 16 64; do
   step "tests with pages of $page KiB"
   export QEMU_PAGESIZE=$((page * 1024))
   [[ $(page_bytes) == "$QEMU_PAGESIZE" ]] || fail "this qemu cannot change the size of a page"
-  run_tests '^util/(arena|block_cache|block_memory|mapping|memory_limit|page_buffer|pages_ahead|posix_)'
+  run_tests '^util/(memory/(arena|block_|mapping|memory_limit|page)|os/posix_)'
   run_engine_test released_data_test
 done
 unset QEMU_PAGESIZE

@@ -15,8 +15,8 @@
 #include "table/merging_iterator.h"
 #include "table/table_reader.h"
 #include "tests/table/table_testing.h"
-#include "util/epoch.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
+#include "util/threads/epoch.h"
 
 namespace lissom::table_io_test {
 namespace {

@@ -11,8 +11,8 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "lissom/status.h"
-#include "table/bloom_filter.h"
-#include "table/data_block_builder.h"
+#include "table/block/bloom_filter.h"
+#include "table/block/data_block_builder.h"
 #include "tests/table/table_testing.h"
 
 namespace lissom::table_verifier_test {

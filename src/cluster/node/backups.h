@@ -29,8 +29,8 @@
 #include "src/cluster/node/node_options.h"
 #include "src/cluster/node/transport.h"
 #include "src/cluster/wire/backup_message.h"
-#include "util/mutex.h"
 #include "util/random.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::cluster {
 

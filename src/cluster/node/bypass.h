@@ -28,7 +28,7 @@
 #include "src/cluster/node/transport.h"
 #include "src/cluster/worker/forwarder.h"
 #include "src/cluster/worker/link_changes.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::cluster {
 

@@ -52,8 +52,8 @@
 #include "src/cluster/sweep/sweep_ledger.h"
 #include "src/cluster/wire/hello.h"
 #include "src/cluster/wire/message.h"
-#include "util/mutex.h"
 #include "util/random.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::cluster {
 

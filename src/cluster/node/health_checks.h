@@ -32,7 +32,7 @@
 #include "src/cluster/node/stopwatch.h"
 #include "src/cluster/node/transport.h"
 #include "src/cluster/wire/health_check.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::cluster {
 

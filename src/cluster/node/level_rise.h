@@ -28,7 +28,7 @@
 #include "src/cluster/node/node_options.h"
 #include "src/cluster/node/transport.h"
 #include "src/cluster/wire/message.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::cluster {
 

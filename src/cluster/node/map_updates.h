@@ -30,7 +30,7 @@
 #include "src/cluster/map/map.h"
 #include "src/cluster/node/transport.h"
 #include "src/cluster/wire/message.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::cluster {
 

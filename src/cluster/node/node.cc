@@ -6,10 +6,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/cluster/map/plan.h"
-#include "util/background_thread.h"
 #include "util/guarded.h"
 #include "util/random.h"
 #include "util/status_macros.h"
+#include "util/threads/background_thread.h"
 
 namespace lissom::cluster {
 namespace {

@@ -56,7 +56,7 @@
 #include "src/cluster/node/worker_threads.h"
 #include "src/cluster/store/numbers.h"
 #include "src/cluster/sweep/sweep_ledger.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::cluster {
 

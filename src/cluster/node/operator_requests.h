@@ -15,7 +15,7 @@
 #include "absl/time/time.h"
 #include "lissom/clock.h"
 #include "util/guarded.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::cluster {
 

@@ -6,10 +6,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "lissom/metrics.h"
-#include "util/background_thread.h"
 #include "util/guarded.h"
-#include "util/on_stop.h"
 #include "util/status_macros.h"
+#include "util/threads/background_thread.h"
+#include "util/threads/on_stop.h"
 
 namespace lissom::cluster {
 

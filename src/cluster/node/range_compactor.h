@@ -16,7 +16,7 @@
 #include "absl/status/status.h"
 #include "lissom/db.h"
 #include "lissom/logger.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::cluster {
 

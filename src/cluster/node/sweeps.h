@@ -29,7 +29,7 @@
 #include "src/cluster/sweep/sweep_coordinator.h"
 #include "src/cluster/sweep/sweep_ledger.h"
 #include "src/cluster/wire/message.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::cluster {
 

@@ -22,7 +22,7 @@
 #include "src/cluster/wire/message.h"
 #include "src/cluster/wire/server_report.h"
 #include "src/cluster/worker/worker_health.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::cluster {
 

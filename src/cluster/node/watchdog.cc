@@ -4,8 +4,8 @@
 #include <memory>
 
 #include "lissom/clock.h"
-#include "util/background_thread.h"
 #include "util/guarded.h"
+#include "util/threads/background_thread.h"
 
 namespace lissom::cluster {
 

@@ -15,7 +15,7 @@
 #include "src/cluster/node/operator_requests.h"
 #include "src/cluster/node/transport.h"
 #include "src/cluster/node/worker_threads.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::cluster {
 

@@ -14,10 +14,10 @@
 #include "src/cluster/node/timed_store.h"
 #include "src/cluster/node/worker_turn.h"
 #include "src/cluster/store/db_store.h"
-#include "util/background_thread.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
+#include "util/threads/background_thread.h"
 
 namespace lissom::cluster {
 namespace {

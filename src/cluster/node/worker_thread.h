@@ -46,7 +46,7 @@
 #include "src/cluster/worker/forwarder.h"
 #include "src/cluster/worker/link_changes.h"
 #include "src/cluster/worker/worker.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::cluster {
 

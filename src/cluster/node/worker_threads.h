@@ -19,7 +19,7 @@
 #include "src/cluster/map/map.h"
 #include "src/cluster/node/worker_thread.h"
 #include "src/cluster/wire/message.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::cluster {
 

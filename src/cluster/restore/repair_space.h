@@ -22,8 +22,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "lissom/file_system.h"
-#include "util/forwarding_file_system.h"
-#include "util/mutex.h"
+#include "util/os/forwarding_file_system.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::cluster {
 

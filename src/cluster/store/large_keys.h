@@ -22,7 +22,7 @@
 #include "lissom/clock.h"
 #include "lissom/logger.h"
 #include "src/cluster/record/database.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::cluster {
 

@@ -17,7 +17,7 @@
 #include "absl/base/thread_annotations.h"
 #include "src/cluster/map/map.h"
 #include "src/cluster/wire/sweep_messages.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::cluster {
 

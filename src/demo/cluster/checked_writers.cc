@@ -12,8 +12,8 @@
 #include "absl/strings/str_cat.h"
 #include "lissom/clock.h"
 #include "src/demo/cluster/redis_client.h"
-#include "util/mutex.h"
 #include "util/random.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::tools {
 namespace {

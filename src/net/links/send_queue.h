@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "src/cluster/wire/message.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::links {
 

@@ -40,7 +40,7 @@
 #include "src/net/sockets/loop.h"
 #include "src/net/sockets/port.h"
 #include "src/net/sockets/refusal_log.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::links {
 

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "src/net/sockets/insist.h"
-#include "util/background_thread.h"
 #include "util/guarded.h"
-#include "util/mutex.h"
+#include "util/threads/background_thread.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::net {
 

@@ -20,9 +20,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/net/sockets/insist.h"
-#include "util/background_thread.h"
 #include "util/guarded.h"
-#include "util/mutex.h"
+#include "util/threads/background_thread.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::net {
 namespace {

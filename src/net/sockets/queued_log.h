@@ -25,9 +25,9 @@
 #include "absl/time/time.h"
 #include "lissom/clock.h"
 #include "lissom/logger.h"
-#include "util/background_thread.h"
 #include "util/guarded.h"
-#include "util/mutex.h"
+#include "util/threads/background_thread.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::net {
 

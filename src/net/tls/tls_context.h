@@ -13,7 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 struct ssl_ctx_st;  // SSL_CTX of OpenSSL.
 

@@ -18,7 +18,7 @@
 #include "src/server/scripts/lua_redis.h"
 #include "src/server/scripts/script.h"
 #include "src/server/scripts/script_host.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::scripts {
 

@@ -14,7 +14,7 @@
 #include <string_view>
 
 #include "src/server/scripts/script.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::scripts {
 

@@ -23,7 +23,7 @@
 #include "absl/status/status.h"
 #include "lissom/db.h"
 #include "lissom/file_system.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 
 namespace lissom::tools {
 

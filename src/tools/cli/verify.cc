@@ -8,9 +8,9 @@
 #include "src/tools/cli/state.h"
 #include "src/tools/inspect/beside_writer.h"
 #include "src/tools/terminal.h"
-#include "util/mutex.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::tools {
 namespace {

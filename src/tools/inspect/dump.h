@@ -16,8 +16,8 @@
 
 #include "absl/status/status.h"
 #include "lissom/file_system.h"
-#include "table/blob_reference.h"
-#include "table/internal_key.h"
+#include "table/format/blob_reference.h"
+#include "table/format/internal_key.h"
 #include "util/file_id.h"
 #include "util/json_line.h"
 

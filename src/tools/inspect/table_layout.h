@@ -16,10 +16,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "lissom/file_system.h"
-#include "table/format.h"
-#include "table/index_block.h"
+#include "table/block/index_block.h"
+#include "table/format/format.h"
 #include "table/properties.h"
-#include "util/ref_counted.h"
+#include "util/threads/ref_counted.h"
 
 namespace lissom::tools {
 

@@ -14,7 +14,7 @@
 #include "src/tools/report/html.h"
 #include "src/tools/report/key_axis.h"
 #include "src/tools/report/sections.h"
-#include "table/format.h"
+#include "table/format/format.h"
 #include "util/strings.h"
 
 namespace lissom::tools {

@@ -13,7 +13,7 @@
 #include "tests/support/allocation_counter.h"
 #include "tests/support/test_env.h"
 #include "util/guarded.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom::cluster::map_updates_test {
 namespace {

@@ -22,7 +22,7 @@
 #include "tests/cluster/node/test_server.h"
 #include "tests/support/allocation_counter.h"
 #include "tests/support/test_env.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom::cluster::node_test {
 namespace {

@@ -13,7 +13,7 @@
 #include "src/cluster/calls/timers.h"
 #include "tests/cluster/sim/event_queue.h"
 #include "tests/support/simulated_executor.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 #include "util/random.h"
 
 namespace lissom::cluster {

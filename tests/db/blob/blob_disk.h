@@ -18,8 +18,8 @@
 #include "lissom/status.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
-#include "table/blob_reference.h"
-#include "util/block_cache.h"
+#include "table/format/blob_reference.h"
+#include "util/memory/block_cache.h"
 
 namespace lissom::blob_disk {
 

@@ -8,7 +8,7 @@
 
 #include "gtest/gtest.h"
 #include "tests/db/blob/blob_disk.h"
-#include "util/epoch.h"
+#include "util/threads/epoch.h"
 
 namespace lissom::blob_file_test {
 namespace {

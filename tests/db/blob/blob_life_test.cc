@@ -11,7 +11,7 @@
 #include "lissom/transaction.h"
 #include "tests/db/backup/db_on_disk.h"
 #include "tests/support/small_disk.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 #include "util/random.h"
 
 namespace lissom::blob_life_test {

@@ -16,7 +16,7 @@
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::closer_test {
 namespace {

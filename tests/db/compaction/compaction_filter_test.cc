@@ -18,7 +18,7 @@
 #include "tests/db/read/expiry_world.h"
 #include "tests/support/shape.h"
 #include "util/error.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::compaction_filter_test {
 namespace {

@@ -10,7 +10,7 @@
 #include "gtest/gtest.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::part_runner_test {
 namespace {

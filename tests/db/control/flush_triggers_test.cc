@@ -13,8 +13,8 @@
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/manual_clock.h"
-#include "util/sync_point.h"
+#include "util/os/manual_clock.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::flush_triggers_test {
 namespace {

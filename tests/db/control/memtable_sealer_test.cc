@@ -5,7 +5,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "tests/support/db_parts.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::memtable_sealer_test {
 namespace {

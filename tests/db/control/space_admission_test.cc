@@ -20,9 +20,9 @@
 #include "tests/support/hooked_executor.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 #include "util/random.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::space_admission_test {
 namespace {

@@ -21,8 +21,8 @@
 #include "tests/db/version/version_set_testing.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/manual_clock.h"
-#include "util/thread_scheduler.h"
+#include "util/os/manual_clock.h"
+#include "util/threads/thread_scheduler.h"
 
 namespace lissom::file_remover_test {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "tests/db/follower/writer_world.h"
-#include "util/forwarding_file_system.h"
+#include "util/os/forwarding_file_system.h"
 #include "util/random.h"
 
 namespace lissom::state_follower_test {

@@ -14,7 +14,7 @@
 
 #include "gtest/gtest.h"
 #include "lissom/comparator.h"
-#include "table/internal_key.h"
+#include "table/format/internal_key.h"
 #include "util/check.h"
 
 namespace lissom::change_set_test {

@@ -19,7 +19,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom {
 

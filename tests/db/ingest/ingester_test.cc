@@ -18,7 +18,7 @@
 #include "lissom/transaction.h"
 #include "tests/db/ingest/ingest_world.h"
 #include "tests/support/counting_file_system.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::ingester_test {
 namespace {

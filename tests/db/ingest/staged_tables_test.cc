@@ -10,7 +10,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/ingest/ingest_world.h"
 #include "tests/support/small_disk.h"
-#include "util/forwarding_file_system.h"
+#include "util/os/forwarding_file_system.h"
 
 namespace lissom::staged_tables_test {
 namespace {

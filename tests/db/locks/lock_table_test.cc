@@ -14,8 +14,8 @@
 #include "gtest/gtest.h"
 #include "lissom/write_batch.h"
 #include "tests/support/test_env.h"
-#include "util/manual_clock.h"
-#include "util/sync_point.h"
+#include "util/os/manual_clock.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::lock_table_test {
 namespace {

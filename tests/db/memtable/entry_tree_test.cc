@@ -19,10 +19,10 @@
 #include "gtest/gtest.h"
 #include "tests/db/memtable/key_shapes.h"
 #include "tests/support/test_env.h"
-#include "util/arena.h"
-#include "util/mutex.h"
+#include "util/memory/arena.h"
 #include "util/random.h"
-#include "util/sync_point.h"
+#include "util/threads/mutex.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::entry_tree_test {
 namespace {

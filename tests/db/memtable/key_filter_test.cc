@@ -12,7 +12,7 @@
 #include "db/memtable/memtable_memory.h"
 #include "gtest/gtest.h"
 #include "util/hash.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::key_filter_test {
 namespace {

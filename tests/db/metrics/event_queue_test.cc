@@ -16,8 +16,8 @@
 #include "gtest/gtest.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/manual_clock.h"
-#include "util/mutex.h"
+#include "util/os/manual_clock.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::event_queue_test {
 namespace {

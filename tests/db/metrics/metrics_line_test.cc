@@ -13,8 +13,8 @@
 #include "lissom/logger.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/db/metrics/sample_metrics.h"
-#include "util/manual_clock.h"
-#include "util/mutex.h"
+#include "util/os/manual_clock.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::metrics_line_test {
 namespace {

@@ -19,7 +19,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/db/output/failing_file_system.h"
 #include "tests/table/vector_iterator.h"
-#include "util/block_cache.h"
+#include "util/memory/block_cache.h"
 #include "util/random.h"
 
 namespace lissom {

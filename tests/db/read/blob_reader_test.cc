@@ -13,7 +13,7 @@
 #include "lissom/indexed_batch.h"
 #include "lissom/merge_operator.h"
 #include "lissom/transaction.h"
-#include "table/blob_reference.h"
+#include "table/format/blob_reference.h"
 #include "tests/db/read/expiry_world.h"
 
 namespace lissom::blob_reader_test {

@@ -21,7 +21,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/read/db_iterator_world.h"
 #include "tests/db/read/view_world.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::db_iterator_test {
 namespace {

@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "tests/support/test_env.h"
-#include "tests/table/data_block_testing.h"
+#include "tests/table/block/data_block_testing.h"
 #include "util/random.h"
 
 namespace lissom::entry_run_test {

@@ -13,7 +13,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/read/view_world.h"
 #include "tests/support/test_env.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom::merged_lookup_test {
 namespace {

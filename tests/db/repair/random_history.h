@@ -18,7 +18,7 @@
 #include "tests/db/backup/db_on_disk.h"
 #include "tests/support/operations/wall_clock.h"
 #include "util/random.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::db_on_disk {
 

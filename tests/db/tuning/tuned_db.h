@@ -13,7 +13,7 @@
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom {
 

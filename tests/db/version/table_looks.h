@@ -7,7 +7,7 @@
 #include <cstdint>
 
 #include "absl/functional/function_ref.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 

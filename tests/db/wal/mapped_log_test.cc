@@ -16,8 +16,8 @@
 #include "lissom/update_iterator.h"
 #include "tests/support/in_child.h"
 #include "tests/support/temporary_directory.h"
-#include "util/posix_descriptor.h"
-#include "util/posix_window.h"
+#include "util/os/posix_descriptor.h"
+#include "util/os/posix_window.h"
 
 namespace lissom::mapped_log_test {
 namespace {

@@ -9,7 +9,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/write/write_path_world.h"
 #include "tests/support/simulated_executor.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::slowed_writes_test {
 namespace {

@@ -4,8 +4,8 @@
 #include <cstdint>
 
 #include "gtest/gtest.h"
-#include "util/manual_clock.h"
-#include "util/mutex.h"
+#include "util/os/manual_clock.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::sync_gathering_test {
 namespace {

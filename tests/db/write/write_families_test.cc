@@ -14,7 +14,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/batch/family_handle.h"
 #include "tests/db/write/write_path_world.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::write_families_test {
 namespace {

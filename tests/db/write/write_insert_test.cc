@@ -14,7 +14,7 @@
 #include "tests/db/write/write_path_world.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
-#include "util/spin.h"
+#include "util/threads/spin.h"
 
 namespace lissom::write_insert_test {
 namespace {

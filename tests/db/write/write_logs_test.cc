@@ -10,7 +10,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/db/write/write_path_world.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::write_logs_test {
 namespace {

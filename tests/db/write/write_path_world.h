@@ -21,7 +21,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "lissom/write_batch.h"
 #include "tests/db/wal/log_test_util.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom {
 

@@ -15,7 +15,7 @@
 #include "tests/src/commands/command_shapes.h"
 #include "tests/src/commands/local_keys.h"
 #include "tests/support/test_env.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::commands::collection_test {
 namespace {

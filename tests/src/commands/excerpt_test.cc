@@ -13,7 +13,7 @@
 #include "src/commands/request.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::commands::excerpt_test {
 namespace {

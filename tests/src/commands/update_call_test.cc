@@ -12,7 +12,7 @@
 
 #include "gtest/gtest.h"
 #include "src/commands/update_groups.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom::commands::update_call_test {
 namespace {

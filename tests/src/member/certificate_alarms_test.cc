@@ -13,7 +13,7 @@
 #include "src/member/status_page.h"
 #include "tests/src/member/test_member.h"
 #include "tests/src/net/tls/test_certificates.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom::certificate_alarms_test {
 namespace {

@@ -4,7 +4,7 @@
 #include "gtest/gtest.h"
 #include "src/cluster/node/membership.h"
 #include "tests/src/net/links/recording_receiver.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom::link_watch_test {
 namespace {

@@ -15,7 +15,7 @@
 #include "src/cluster/node/node_place.h"
 #include "src/cluster/store/stored_map.h"
 #include "tests/support/test_env.h"
-#include "util/forwarding_file_system.h"
+#include "util/os/forwarding_file_system.h"
 
 namespace lissom::rejoin_test {
 namespace {

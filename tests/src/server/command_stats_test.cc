@@ -13,7 +13,7 @@
 #include "src/server/conversation.h"
 #include "src/server/server_metrics.h"
 #include "tests/src/server/fake_cluster.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom::server::command_stats_test {
 namespace {

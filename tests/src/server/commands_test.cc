@@ -16,7 +16,7 @@
 #include "src/server/command.h"
 #include "src/server/link_faults.h"
 #include "tests/cluster/map/created_map.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom::server::commands_test {
 namespace {

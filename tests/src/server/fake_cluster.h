@@ -31,7 +31,7 @@
 #include "src/cluster/wire/message.h"
 #include "src/commands/request.h"
 #include "src/server/conversation.h"
-#include "util/mutex.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::server {
 

@@ -16,7 +16,7 @@
 #include "tests/src/server/test_client.h"
 #include "tests/support/temporary_directory.h"
 #include "tests/support/test_env.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom::server::http_port_test {
 namespace {

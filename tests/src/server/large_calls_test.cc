@@ -14,7 +14,7 @@
 #include "gtest/gtest.h"
 #include "src/server/shared_watches.h"
 #include "tests/src/server/fake_cluster.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom::server::large_calls_test {
 namespace {

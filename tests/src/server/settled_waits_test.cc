@@ -9,8 +9,8 @@
 
 #include "absl/status/status.h"
 #include "gtest/gtest.h"
-#include "util/manual_clock.h"
-#include "util/mutex.h"
+#include "util/os/manual_clock.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::server::settled_waits_test {
 namespace {

@@ -12,7 +12,7 @@
 #include "src/server/scripts/script.h"
 #include "src/server/users.h"
 #include "tests/src/server/fake_cluster.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom::server::transactions_test {
 namespace {

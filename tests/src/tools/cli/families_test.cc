@@ -12,7 +12,7 @@
 #include "lissom/merge_operator.h"
 #include "tests/src/tools/cli/transcript.h"
 #include "tests/support/by_length.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom::tools::families_test {
 namespace {

@@ -21,8 +21,8 @@
 #include "tests/db/wal/log_test_util.h"
 #include "tests/support/by_length.h"
 #include "tests/support/test_env.h"
-#include "util/forwarding_file_system.h"
-#include "util/manual_clock.h"
+#include "util/os/forwarding_file_system.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom::tools::dump_test {
 namespace {

@@ -9,7 +9,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom::tools::history_test {
 namespace {

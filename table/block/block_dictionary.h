@@ -1,0 +1,63 @@
+// MakeBlockDictionary makes the dictionary of a table from its first blocks, if
+// a dictionary saves enough space.
+//
+// The dictionary consists of pieces that are taken from the blocks at regular
+// distances, in the order of the keys. zstd adds statistics of the data that is
+// compressed with it (ZDICT_finalizeDictionary). zstd can also search for the
+// best pieces itself (ZDICT_trainFromBuffer). Measured once on blocks of 4 KiB,
+// that changes the compression ratio by at most 3 %, but takes 50 ms instead of
+// 1.5 ms for a dictionary of 4 KiB, and 160 ms instead of 5 ms for one of 16
+// KiB. 160 ms are half of the time that it takes to compress a table of 64 MiB.
+#ifndef LISSOM_TABLE_BLOCK_BLOCK_DICTIONARY_H_
+#define LISSOM_TABLE_BLOCK_BLOCK_DICTIONARY_H_
+
+#include <algorithm>
+#include <cstddef>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "lissom/compression.h"
+
+namespace lissom {
+
+// The maximum size of a dictionary. A table with a larger one is refused.
+inline constexpr size_t kMaxDictionaryBytes = size_t{256} << 10;
+
+// How many bytes of blocks a builder collects in memory before it makes the
+// dictionary: 32 times the size of the dictionary, at most 4 MiB. 0: no
+// dictionary. With 100 times the size, ratios were from 3 % worse to 2 %
+// better.
+constexpr size_t DictionarySampleBytes(const Compression& compression) {
+  constexpr size_t kSamples = 32;
+  constexpr size_t kMost = size_t{4} << 20;
+  if (!compression.enabled()) return 0;
+  return std::min(kMost, kSamples * std::min(compression.dictionary_bytes(),
+                                             kMaxDictionaryBytes));
+}
+
+// Returns a dictionary for a table whose first blocks are `blocks`. The result
+// is empty if the table should have no dictionary:
+// - there are fewer than kLeastDictionaryBlocks blocks;
+// - the blocks have fewer than 8 times the bytes of the dictionary;
+// - zstd could not make a dictionary;
+// - the dictionary does not save enough in a trial. The trial uses every fourth
+//   block, and the dictionary is made without these blocks. It must make them
+//   at least 5 % smaller than compression without a dictionary does.
+// `is_all`: the table has no other blocks. Then the trial also counts the size
+// of the dictionary itself. The result depends only on the arguments.
+inline constexpr size_t kLeastDictionaryBlocks = 8;
+std::string MakeBlockDictionary(const Compression& compression,
+                                std::span<const std::string_view> blocks,
+                                bool is_all);
+
+// True if a block of `raw` bytes should be stored compressed when its
+// compressed size is `shrunk`. A block that does not shrink by at least an
+// eighth is stored uncompressed.
+constexpr bool IsWorthStoring(size_t raw, size_t shrunk) {
+  return shrunk <= raw - raw / 8 && shrunk < raw;
+}
+
+}  // namespace lissom
+
+#endif  // LISSOM_TABLE_BLOCK_BLOCK_DICTIONARY_H_

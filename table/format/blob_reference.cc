@@ -1,0 +1,106 @@
+#include "table/format/blob_reference.h"
+
+#include <algorithm>
+
+#include "lissom/write_batch.h"
+#include "table/format/format.h"
+#include "util/coding.h"
+
+namespace lissom {
+
+bool BlobReference::HasValidSizes() const {
+  return stored_size > 0 && stored_size <= size &&
+         size <= WriteBatch::kMaxValueBytes && size <= MaxRawSize(stored_size);
+}
+
+void BlobReference::AppendTo(std::string* to) const {
+  AppendVarint64(to, file);
+  AppendVarint64(to, offset);
+  AppendVarint64(to, stored_size);
+  AppendVarint64(to, size);
+  if (expiry != 0) AppendFixed64(to, expiry);
+}
+
+bool BlobReference::Decode(std::string_view bytes) {
+  Decoder in(bytes);
+  expiry = 0;
+  if (!in.ReadVarint64(&file) || !in.ReadVarint64(&offset) ||
+      !in.ReadVarint32(&stored_size) || !in.ReadVarint32(&size) || file == 0 ||
+      !HasValidSizes()) {
+    return false;
+  }
+  return in.empty() || (in.ReadFixed64(&expiry) && expiry != 0 && in.empty());
+}
+
+size_t BlobUseIndex(std::span<const BlobUse> uses, uint64_t number) {
+  const auto at = std::partition_point(
+      uses.begin(), uses.end(),
+      [number](const BlobUse& use) { return use.file.number < number; });
+  return static_cast<size_t>(at - uses.begin());
+}
+
+const BlobUse* FindBlobUse(std::span<const BlobUse> uses, uint64_t number) {
+  const size_t i = BlobUseIndex(uses, number);
+  return i < uses.size() && uses[i].file.number == number ? &uses[i] : nullptr;
+}
+
+uint64_t BlobBytesOf(std::span<const BlobUse> uses) {
+  uint64_t bytes = 0;
+  for (const BlobUse& use : uses) bytes += use.bytes;
+  return bytes;
+}
+
+uint64_t BlobBytesIn(std::span<const BlobUse> uses,
+                     std::span<const uint64_t> files) {
+  uint64_t bytes = 0;
+  for (const BlobUse& use : uses) {
+    if (std::binary_search(files.begin(), files.end(), use.file.number)) {
+      bytes += use.bytes;
+    }
+  }
+  return bytes;
+}
+
+void AppendBlobUses(std::span<const BlobUse> uses, std::string* to) {
+  for (const BlobUse& use : uses) {
+    AppendVarint64(to, use.file.number);
+    AppendVarint64(to, use.file.size);
+    AppendFixed64(to, use.file.id.high);
+    AppendFixed64(to, use.file.id.low);
+    AppendVarint64(to, use.bytes);
+  }
+}
+
+bool DecodeBlobUses(std::string_view bytes, std::vector<BlobUse>* uses) {
+  constexpr uint64_t kMaxFileBytes = uint64_t{1} << 48;  // Sums must fit.
+  Decoder in(bytes);
+  do {
+    BlobUse use;
+    BlobFileInfo& file = use.file;
+    if (!in.ReadVarint64(&file.number) || !in.ReadVarint64(&file.size) ||
+        !in.ReadFixed64(&file.id.high) || !in.ReadFixed64(&file.id.low) ||
+        !in.ReadVarint64(&use.bytes) ||
+        file.number <= (uses->empty() ? 0 : uses->back().file.number) ||
+        file.size <= kBlobHeaderBytes || file.size > kMaxFileBytes ||
+        use.bytes == 0 || use.bytes > file.size - kBlobHeaderBytes) {
+      return false;
+    }
+    uses->push_back(use);
+  } while (!in.empty());
+  return true;
+}
+
+bool BlobUseCheck::Add(std::string_view value) {
+  BlobReference reference;
+  if (!reference.Decode(value)) return false;
+  const size_t i = BlobUseIndex(left_, reference.file);
+  if (i == left_.size() || left_[i].file.number != reference.file ||
+      !left_[i].file.Holds(reference) ||
+      left_[i].bytes < reference.record_bytes()) {
+    return false;
+  }
+  left_[i].bytes -= reference.record_bytes();
+  return true;
+}
+
+}  // namespace lissom

@@ -1,0 +1,8 @@
+lissom_test(cache_filler_test DEPS lissom::table)
+lissom_test(data_block_cursor_test DEPS lissom::table)
+lissom_test(entry_estimate_test DEPS lissom::table)
+lissom_test(index_block_test DEPS lissom::table)
+lissom_test(lone_entry_test DEPS lissom::table)
+lissom_test(bloom_filter_test DEPS lissom::table)
+lissom_test(filter_places_test DEPS lissom::table THREADS)
+lissom_test(block_dictionary_test DEPS lissom::table)

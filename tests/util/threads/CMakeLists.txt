@@ -1,0 +1,8 @@
+lissom_test(epoch_test DEPS lissom::util ALONE THREADS)
+lissom_test(fork_test DEPS lissom::util ALONE)
+lissom_test(executor_test DEPS lissom::util ALONE THREADS)
+lissom_test(latency_histogram_test DEPS lissom::util THREADS)
+lissom_test(mutex_test DEPS lissom::util THREADS)
+lissom_test(ref_counted_test DEPS lissom::util THREADS)
+lissom_test(striped_counter_test DEPS lissom::util THREADS)
+lissom_test(sync_point_test DEPS lissom::util)

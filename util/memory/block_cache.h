@@ -1,0 +1,353 @@
+// BlockCache keeps blocks of files in memory that are likely to be read again,
+// up to a limit in bytes. Users cannot replace it by a cache of their own.
+//
+// A hit takes no lock and writes no memory that other threads read, except for
+// the first few hits of a block. A hash table of tagged pointers leads to the
+// block: a lookup reads at most two cache lines of it, which are neighbours. If
+// the block is evicted meanwhile, an epoch (util/threads/epoch.h) keeps it
+// alive. A miss has to read a file anyway, and takes a lock to insert the
+// block.
+//
+// With BlockSlots a hit needs no search. An index has one slot for each block
+// that it names. The first hit of a block stores a pointer to it in the slot,
+// under the lock. Eviction clears the slot before it retires the block.
+//
+// Eviction: the S3-FIFO policy (Yang et al., "FIFO queues are all you need for
+//   cache eviction", SOSP 2023). New blocks enter a small queue, which has a
+//   tenth of the bytes. At its end, blocks that were hit move on to the main
+//   queue, and the others are evicted. The cache remembers evicted blocks for a
+//   while: if one of them is inserted again, it goes to the main queue at once.
+//   So a scan, which reads each block once, does not change the main queue. In
+//   the main queue each hit gives a block another round, up to three.
+// Admission: to keep a block costs about a microsecond, mostly in waits for
+//   memory. So while most blocks leave the small queue without a hit, a full
+//   cache admits most blocks only at their second miss. The first miss is
+//   remembered like an eviction. When most blocks are hit again, it admits all
+//   of them.
+// Slow readers: while a thread stays inside an EpochGuard, for this cache or
+//   anything else, evicted blocks are not freed. If they take an eighth of the
+//   capacity, new blocks are not kept, so that no more need to be evicted.
+// Charge: the bytes of a block and its share of the hash table. A full cache
+//   never makes a read fail: a block that does not fit, or for which there is
+//   no memory, is just not kept.
+// Shards: the hash of the key selects a shard. Each shard has its own lock,
+//   queues and hash table, and an equal share of the bytes.
+// Threads: thread-safe.
+#ifndef LISSOM_UTIL_MEMORY_BLOCK_CACHE_H_
+#define LISSOM_UTIL_MEMORY_BLOCK_CACHE_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <utility>
+
+#include "util/memory/block_memory.h"
+#include "util/memory/prefetch.h"
+#include "util/threads/epoch.h"
+#include "util/threads/ref_counted.h"
+#include "util/threads/striped_counter.h"
+
+namespace lissom {
+
+// Identifies a block. `file` is a number from BlockCache::NewFileKey. Each
+// table has its own, keeps it when it is opened again, and no other file gets
+// it while the process runs. `offset` is the position of the block in the file.
+struct BlockKey {
+  uint64_t file = 0;
+  uint64_t offset = 0;
+  friend bool operator==(const BlockKey&, const BlockKey&) = default;
+};
+
+class CachedBlock;
+
+// An array of pointers to cached blocks, with a slot for each block that an
+// index names. Only the cache writes to it. A cached block whose pointer is in
+// a slot holds a reference to the array, so the index may be destroyed first.
+class BlockSlots final : public RefCounted {
+ public:
+  // Returns null if there is no memory.
+  static Ref<BlockSlots> Create(size_t count);
+  static void operator delete(void* slots);
+
+  size_t charge() const { return kObjectSize + count_ * sizeof(Slot); }
+  // Prefetch a slot, the block that it points to, or only the first members of
+  // that block, into the processor's caches.
+  void FetchAhead(size_t slot) const {
+    PrefetchLine(this, kObjectSize + slot * sizeof(Slot));
+  }
+  void FetchBlock(size_t slot) const;
+  void FetchMembers(size_t slot) const;
+  // The address of the block, or null. It is only for prefetches: the block may
+  // be destroyed at any time. Relaxed, because the block is not read.
+  const void* AddressIn(size_t slot) const {
+    return at(slot).load(std::memory_order_relaxed);
+  }
+
+ private:
+  friend class BlockCache;
+  // Read with acquire, which pairs with the cache's release: the block is
+  // complete.
+  using Slot = std::atomic<const CachedBlock*>;
+  // The slots follow the object. So a reader that knows where the object is
+  // finds a slot without reading the object. They begin at a cache line.
+  static constexpr size_t kObjectSize = 64;
+
+  explicit BlockSlots(size_t count);
+  Slot& at(size_t slot) const {
+    char* const object = reinterpret_cast<char*>(const_cast<BlockSlots*>(this));
+    return reinterpret_cast<Slot*>(object + kObjectSize)[slot];
+  }
+
+  const size_t count_;
+};
+
+// Base class of everything that a cache holds. It is reference-counted and
+// knows its size in memory.
+class CachedBlock : public RefCounted {
+ public:
+  // The bytes of memory that it takes, including the object itself. Constant.
+  virtual size_t charge() const = 0;
+
+  // How often the block may still be replaced by one of a new table without
+  // being read (table/hot_blocks.h). Requires: it has left the cache.
+  static constexpr uint8_t kMaxRenewals = 4;
+  uint8_t renewals() const {
+    return uses_.load(std::memory_order_relaxed) != 0 ? kMaxRenewals
+                                                      : renewals_;
+  }
+
+  // Prefetches what a reader of the block needs next: the counter of its
+  // references, and the data, which is usually in the lines after that one.
+  // Nothing is read, so the block may have been destroyed.
+  static void FetchAhead(const void* block) {
+    PrefetchLines(block, 7 * kCacheLine);
+  }
+  // Prefetches only the line with the first members of the derived class.
+  static void FetchMembers(const void* block) {
+    PrefetchLine(block, kCacheLine);
+  }
+
+ private:
+  friend class BlockCache;
+
+  // These fields belong to the cache. key_ is written once, before other
+  // threads can see the block. The lock of the shard guards the queue of the
+  // block, its neighbours there, its renewals, and the slot that points to it.
+  mutable uint32_t home_slot_ = 0;  // Index in home_.
+  mutable BlockKey key_;
+  mutable const CachedBlock* newer_ = nullptr;
+  mutable const CachedBlock* older_ = nullptr;
+  mutable Ref<BlockSlots> home_ = nullptr;
+  mutable bool in_main_ = false;  // Which queue it is in.
+  mutable uint8_t renewals_ = 0;
+  // Relaxed: only a hint. Each hit reads this. Therefore it is behind the first
+  // cache line, together with the first members of the derived class.
+  alignas(8) mutable std::atomic<uint8_t> uses_{0};
+};
+
+inline void BlockSlots::FetchMembers(size_t slot) const {
+  if (const void* block = AddressIn(slot)) CachedBlock::FetchMembers(block);
+}
+
+class BlockCache final {
+ public:
+  using Key = BlockKey;
+
+  // Where a new block starts. Indexes and filters (kIndex) serve many reads
+  // each, so they go to the main queue at once.
+  enum class Rank { kData, kIndex };
+
+  // How Find uses BlockSlots. kSearch ignores them: a test compares both modes
+  // to show that the slots do not change the results.
+  enum class Slots { kDirect, kSearch };
+
+  explicit BlockCache(size_t capacity_bytes, Slots slots = Slots::kDirect);
+  ~BlockCache();
+  BlockCache(const BlockCache&) = delete;
+  BlockCache& operator=(const BlockCache&) = delete;
+
+  // Returns the block, or null if it is not in the cache. Requires: the caller
+  // is inside an EpochGuard. The block may be used until the guard ends, or
+  // longer if the caller takes a Ref to it before that.
+  const CachedBlock* Find(const Key& key);
+  // The same, but looks first at the slot of the block. `slots` may be null.
+  const CachedBlock* Find(const Key& key, const Ref<BlockSlots>& slots,
+                          uint32_t slot);
+  // The same, but looks only at the slot, and prefetches nothing. If this
+  // returns null, the block may still be in the cache. Requires: no other cache
+  // uses `slots`.
+  const CachedBlock* FindInSlot(const Ref<BlockSlots>& slots, uint32_t slot) {
+    if (!slots) return nullptr;
+    const CachedBlock* block = slots->at(slot).load(std::memory_order_acquire);
+    return block == nullptr ? nullptr : Hit(block);
+  }
+  // Like Find(key), but it counts neither a hit nor a miss, and does not keep
+  // the block in the cache any longer.
+  const CachedBlock* Peek(const Key& key) const;
+  // Like Find(key), but needs no EpochGuard, because it returns a Ref.
+  Ref<const CachedBlock> Lookup(const Key& key) {
+    EpochGuard guard;
+    return Ref<const CachedBlock>(Find(key));
+  }
+
+  // Should a reader insert this data block, which it has just missed? If not,
+  // the cache remembers the miss. Takes no lock.
+  bool Admits(const Key& key);
+
+  // Adds `block` to the cache if it fits, and evicts other blocks for it.
+  // Returns `block`. If the cache has a block for `key` already, because two
+  // readers missed it at the same time, returns that one and does not add
+  // `block`. Requires: `block` was never inserted into a cache.
+  Ref<const CachedBlock> Insert(const Key& key, Ref<const CachedBlock> block,
+                                Rank rank = Rank::kData);
+
+  // Adds `block` only if no other block has to be evicted for it. Returns
+  // whether it was added. Requires: as for Insert.
+  bool InsertIfRoom(const Key& key, const CachedBlock& block,
+                    Rank rank = Rank::kData);
+
+  // Stores a pointer to the block in its slot, if the block is in the cache.
+  // The first hit would do the same. `slots` may be null.
+  void Link(const Key& key, const Ref<BlockSlots>& slots, uint32_t slot);
+
+  // Says that the block replaces one that was often read. It goes to the main
+  // queue and has at least these renewals. It need not be in the cache.
+  void Renew(const Key& key, uint8_t renewals);
+
+  // Removes a block that will not be read again. Returns it, or null if it was
+  // not in the cache. Reclaim frees the memory: call it after the last Erase.
+  Ref<const CachedBlock> Erase(const Key& key);
+
+  // Call this when the owner of `slots` is destroyed. The blocks stay in the
+  // cache and can be found by a search, but no longer keep `slots` in memory.
+  // Requires: no other thread uses `slots`.
+  void Release(const BlockSlots& slots);
+
+  // Frees evicted and erased blocks that no reader uses any more. Insert also
+  // does this from time to time.
+  void Reclaim();
+
+  uint64_t NewFileKey();  // 1, 2, 3, ...
+
+  // Blocks for this cache should be allocated here.
+  BlockMemory& memory() const { return *memory_; }
+
+  // Reserves a part of the capacity for other memory than blocks, or releases
+  // it. The blocks always keep at least an eighth of the capacity. Thread-safe.
+  void Reserve(size_t bytes);
+  void Release(size_t bytes);
+  size_t reserved() const { return reserved_.load(std::memory_order_relaxed); }
+  // The number of databases that reserve memory here.
+  void AddSharer() { sharers_.fetch_add(1, std::memory_order_relaxed); }
+  void RemoveSharer() { sharers_.fetch_sub(1, std::memory_order_relaxed); }
+  size_t sharers() const { return sharers_.load(std::memory_order_relaxed); }
+  // Like Reserve, for a single caller that passes its current total each time.
+  void SetLent(size_t bytes) {
+    if (lent_.exchange(bytes, std::memory_order_acq_rel) != bytes) SetRoom();
+  }
+
+  // Has it ever been too small for the blocks that were read?
+  bool has_evicted() const {
+    return has_evicted_.load(std::memory_order_relaxed);
+  }
+  size_t capacity() const { return capacity_; }
+  size_t usage() const;  // Bytes charged.
+  struct Counters {
+    uint64_t hits = 0;
+    uint64_t misses = 0;
+    uint64_t evictions = 0;
+  };
+  Counters counters() const;
+
+  // Charged for each block in addition to its own bytes.
+  static constexpr size_t kOverhead = 40;
+
+ private:
+  class Table;
+  class Queue;
+  class Shard;
+  enum Counter : size_t { kHits, kMisses, kEvictions, kCounters };
+
+  static constexpr uint8_t kMostUses = 3;
+  static constexpr size_t kLeastMostRetired = 1024;
+  // Many shards keep the hash table of each shard small: a miss may have to
+  // wait until the table has doubled. This matters more than waiting for the
+  // locks.
+  static constexpr size_t kMaxShards = 64;
+  // A small cache has fewer shards, so that a block still fits into one.
+  static constexpr size_t kMinShardBytes = size_t{8} << 20;
+
+  Shard& ShardOf(uint64_t hash) const;
+  size_t Room() const;  // For blocks: the capacity without what is reserved.
+  void SetRoom();
+  void KeepEmptyMemory();
+  const CachedBlock* Hit(const CachedBlock* block) {
+    counters_.Add(kHits);
+    const uint8_t uses = block->uses_.load(std::memory_order_relaxed);
+    if (uses < kMostUses) {
+      block->uses_.store(uses + 1, std::memory_order_relaxed);
+    }
+    return block;
+  }
+  void RetireEvicted(const CachedBlock* chain);
+  bool TooMuchWaits();
+  void Retire(const CachedBlock* block) {
+    Ref<const RefCounted> last(block);
+    block->Unref();  // The reference of the cache.
+    retired_.Add(std::move(last));
+  }
+
+  StripedCounters<kCounters> counters_;
+  const size_t capacity_;
+  const Ref<BlockMemory> memory_ = MakeRef<BlockMemory>(capacity_);
+  const bool direct_;
+  std::atomic<bool> has_evicted_{false};  // Relaxed: only a hint.
+  size_t shard_count_;                    // A power of two.
+  std::atomic<size_t> reserved_{0};  // Relaxed: SetRoom follows each change.
+  std::atomic<size_t> lent_{0};      // Likewise.
+  std::atomic<size_t> sharers_{0};   // Relaxed: only a count.
+  RetireList retired_;               // Blocks and hash tables.
+  // The average size of evicted blocks, in which recent ones count more.
+  // Relaxed: an estimate.
+  std::atomic<size_t> average_evicted_{4096};
+  // If retired_ has more objects than this, new blocks are not kept. Relaxed:
+  // an approximate limit.
+  std::atomic<size_t> most_retired_{kLeastMostRetired};
+  std::unique_ptr<Shard[]> shards_;
+  std::atomic<uint64_t> next_file_{1};  // Relaxed: only uniqueness matters.
+};
+
+// Reserves a part of a cache's capacity as long as it exists.
+// Thread-compatible.
+class CacheReservation {
+ public:
+  CacheReservation() = default;
+  // If `cache` is null, only stores the number.
+  CacheReservation(std::shared_ptr<BlockCache> cache, size_t bytes)
+      : cache_(std::move(cache)), bytes_(bytes) {
+    if (cache_ != nullptr) cache_->Reserve(bytes_);
+  }
+  CacheReservation(CacheReservation&& other) noexcept
+      : cache_(std::move(other.cache_)),
+        bytes_(std::exchange(other.bytes_, 0)) {}
+  CacheReservation& operator=(CacheReservation&& other) noexcept {
+    std::swap(cache_, other.cache_);
+    std::swap(bytes_, other.bytes_);
+    return *this;
+  }
+  ~CacheReservation() {
+    if (cache_ != nullptr) cache_->Release(bytes_);
+  }
+
+  size_t bytes() const { return bytes_; }
+  BlockCache* cache() const { return cache_.get(); }
+
+ private:
+  std::shared_ptr<BlockCache> cache_;
+  size_t bytes_ = 0;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_UTIL_MEMORY_BLOCK_CACHE_H_

@@ -1,0 +1,300 @@
+#include "util/memory/block_memory.h"
+
+#include <sched.h>
+#include <sys/mman.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <new>
+#include <utility>
+
+#include "util/check.h"
+#include "util/memory/mapping.h"
+#include "util/threads/sync_point.h"
+
+#if defined(__has_feature)
+#if __has_feature(address_sanitizer)
+#define LISSOM_ASAN 1
+#endif
+#elif defined(__SANITIZE_ADDRESS__)
+#define LISSOM_ASAN 1
+#endif
+
+namespace lissom {
+namespace {
+
+#ifdef LISSOM_ASAN
+constexpr bool kActive = false;
+#else
+constexpr bool kActive = true;
+#endif
+
+constexpr size_t kHeaderBytes = 64;
+constexpr size_t kRoom = BlockMemory::kSlabBytes - kHeaderBytes;
+constexpr size_t kLeastObjects = 4;
+// How many empty slabs are kept for later, and how many bytes are ready in huge
+// pages: more in a large cache, but no more than this.
+constexpr size_t kLeastEmpty = 4;
+constexpr size_t kMostEmpty = 64;
+constexpr size_t kMostReady = size_t{16} << 20;
+constexpr size_t kMostObjects = 500;
+
+constexpr size_t SizeFor(size_t objects) {
+  return kRoom / objects / BlockMemory::kAlignment * BlockMemory::kAlignment;
+}
+
+// Returns how many objects a slab of the next class has: an eighth more, and at
+// least one more.
+constexpr size_t NextCount(size_t objects) {
+  return objects + std::max<size_t>(1, objects / 8);
+}
+
+constexpr size_t CountClasses() {
+  size_t classes = 0;
+  for (size_t n = kLeastObjects; n <= kMostObjects; n = NextCount(n)) ++classes;
+  return classes;
+}
+
+constexpr size_t kClasses = CountClasses();
+
+// The object sizes of all classes, in ascending order.
+constexpr std::array<size_t, kClasses> MakeSizes() {
+  std::array<size_t, kClasses> sizes{};
+  size_t at = kClasses;
+  for (size_t n = kLeastObjects; n <= kMostObjects; n = NextCount(n)) {
+    sizes[--at] = SizeFor(n);
+  }
+  return sizes;
+}
+
+constexpr std::array<size_t, kClasses> kSizes = MakeSizes();
+static_assert(kSizes.back() == BlockMemory::kMaxBytes);
+
+// Requires: bytes <= kMaxBytes.
+size_t ClassOf(size_t bytes) {
+  return static_cast<size_t>(
+      std::lower_bound(kSizes.begin(), kSizes.end(), bytes) - kSizes.begin());
+}
+
+// Large objects of all caches in the process. Relaxed: only a count.
+constinit std::atomic<size_t> large_objects{0};
+
+}  // namespace
+
+// The header of a slab, at the start of its memory.
+struct BlockMemory::Slab {
+  struct FreeObject {
+    FreeObject* next;
+  };
+
+  BlockMemory* owner = nullptr;  // Null: the slab is one large object.
+  size_t which = 0;              // Index of its class.
+  size_t live = 0;   // Allocated objects. Of a large object: mapped bytes.
+  size_t fresh = 0;  // Objects at the end that were never allocated.
+  FreeObject* free = nullptr;
+  // The next slab of its class that has room, or the next empty slab.
+  Slab* next = nullptr;
+  Slab* previous = nullptr;
+
+  char* object(size_t index) {
+    return reinterpret_cast<char*>(this) + kHeaderBytes + index * kSizes[which];
+  }
+  bool full() const { return free == nullptr && fresh == 0; }
+};
+
+// A list of the slabs of one class that contain objects and have room for more.
+// A circular list would avoid the branches, but there are few of them.
+struct BlockMemory::Class {
+  Mutex mu;
+  Slab* first ABSL_GUARDED_BY(mu) = nullptr;  // Filled first.
+
+  void Prepend(Slab* slab) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) {
+    slab->previous = nullptr;
+    slab->next = first;
+    if (first != nullptr) first->previous = slab;
+    first = slab;
+  }
+  void Remove(Slab* slab) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) {
+    (slab->previous == nullptr ? first : slab->previous->next) = slab->next;
+    if (slab->next != nullptr) slab->next->previous = slab->previous;
+  }
+};
+
+BlockMemory::BlockMemory(size_t most_bytes)
+    : most_bytes_(most_bytes), classes_(new Class[kClasses]) {
+  static_assert(sizeof(Slab) <= kHeaderBytes);
+  static_assert(kSlabBytes == PagesAhead::kPieceBytes);
+}
+
+BlockMemory::~BlockMemory() {
+  if (mark_.made_elsewhere()) KeepForever(std::move(pages_ahead_));
+  // No object is left, because it would have held a reference.
+  MutexLock lock(empty_mu_);
+  while (empty_ != nullptr) {
+    Slab* const slab = empty_;
+    empty_ = slab->next;
+    munmap(slab, kSlabBytes);
+  }
+}
+
+bool BlockMemory::Suits(size_t bytes) {
+  return kActive && bytes >= kSizes.front() && bytes <= kMaxBytes;
+}
+
+size_t BlockMemory::TakenBy(size_t bytes) {
+  return kActive && bytes <= kMaxBytes ? kSizes[ClassOf(bytes)] : bytes;
+}
+
+BlockMemory::Slab* BlockMemory::TakeSlab() {
+  {
+    MutexLock lock(empty_mu_);
+    if (empty_ != nullptr) {
+      Slab* const slab = empty_;
+      empty_ = slab->next;
+      --empty_count_;
+      return slab;
+    }
+  }
+  LISSOM_SYNC_POINT("BlockMemory:MapSlab");
+  void* memory = nullptr;
+  const size_t mapped = mapped_bytes();
+  if (mapped >= kLeastForHugePages) {
+    const size_t room = most_bytes_ - std::min(most_bytes_, mapped);
+    memory = pages_ahead_->Take(std::min({room, mapped / 32, kMostReady}));
+  }
+  if (memory == nullptr) memory = MapAligned(kSlabBytes, kSlabBytes);
+  if (memory == nullptr) return nullptr;
+  slabs_.fetch_add(1, std::memory_order_relaxed);
+  return ::new (memory) Slab;
+}
+
+size_t BlockMemory::MaxEmpty() const {
+  return std::max(allowed_empty_.load(std::memory_order_relaxed),
+                  std::clamp<size_t>(mapped_bytes() / kSlabBytes / 64,
+                                     kLeastEmpty, kMostEmpty));
+}
+
+void BlockMemory::KeepEmpty(size_t bytes) {
+  const size_t slabs = bytes / kSlabBytes;
+  if (allowed_empty_.exchange(slabs, std::memory_order_relaxed) <= slabs)
+    return;
+  while (Lock(empty_mu_)) {
+    Slab* const slab = empty_count_ > MaxEmpty() ? empty_ : nullptr;
+    if (slab != nullptr) {
+      empty_ = slab->next;
+      --empty_count_;
+    }
+    empty_mu_.Unlock();
+    if (slab == nullptr) return;
+    Unmap(slab);
+  }
+}
+
+void BlockMemory::GiveBack(Slab* slab) {
+  if (!Lock(empty_mu_)) return;
+  const bool keep = empty_count_ < MaxEmpty();
+  if (keep) {
+    slab->next = empty_;
+    empty_ = slab;
+    ++empty_count_;
+  }
+  empty_mu_.Unlock();
+  if (!keep) Unmap(slab);
+}
+
+void BlockMemory::Unmap(Slab* slab) {
+  UnmapPart(slab, kSlabBytes);
+  slabs_.fetch_sub(1, std::memory_order_relaxed);
+}
+
+void* BlockMemory::MapLarge(size_t bytes) {
+  const size_t mapped = (bytes + kHeaderBytes + kMaxPageBytes - 1) /
+                        kMaxPageBytes * kMaxPageBytes;
+  if (mapped < bytes) return nullptr;
+  const size_t others = large_objects.fetch_add(1, std::memory_order_relaxed);
+  void* const memory =
+      others < kMaxLargeObjects ? MapAligned(mapped, kSlabBytes) : nullptr;
+  if (memory == nullptr) {
+    large_objects.fetch_sub(1, std::memory_order_relaxed);
+    return nullptr;
+  }
+  ::new (memory) Slab{.live = mapped};
+  return static_cast<char*>(memory) + kHeaderBytes;
+}
+
+void* BlockMemory::Allocate(size_t bytes) {
+  if (!kActive) return nullptr;
+  if (bytes > kMaxBytes) {
+    KeepEmpty(0);
+    return bytes >= kLargeBytes ? MapLarge(bytes) : nullptr;
+  }
+  const size_t which = ClassOf(bytes);
+  Class& of = classes_[which];
+  MutexLock lock(of.mu);
+  Slab* slab = of.first;
+  if (slab == nullptr) {
+    slab = TakeSlab();
+    if (slab == nullptr) return nullptr;
+    *slab = Slab{.owner = this, .which = which, .fresh = kRoom / kSizes[which]};
+    of.Prepend(slab);
+    AddRef();
+  }
+  ++slab->live;
+  void* object = slab->free;
+  if (object != nullptr) {
+    slab->free = slab->free->next;
+  } else {
+    object = slab->object(kRoom / kSizes[which] - slab->fresh--);
+  }
+  if (slab->full()) of.Remove(slab);
+  return object;
+}
+
+void BlockMemory::Free(void* object) {
+  const size_t offset = reinterpret_cast<uintptr_t>(object) % kSlabBytes;
+  auto* const slab =
+      reinterpret_cast<Slab*>(static_cast<char*>(object) - offset);
+  if (slab->owner == nullptr) {
+    // munmap fails if it has to split a mapping and the process has reached its
+    // limit of mappings. Then at least give the pages back.
+    if (munmap(slab, slab->live) != 0) madvise(slab, slab->live, MADV_DONTNEED);
+    large_objects.fetch_sub(1, std::memory_order_relaxed);
+  } else {
+    slab->owner->FreeFrom(slab, object);
+  }
+}
+
+// Locks `mu`. Returns false in a forked child if a thread of the parent held
+// the lock, because that thread does not exist here and never releases it. The
+// memory that was to be freed then leaks.
+bool BlockMemory::Lock(Mutex& mu) {
+  if (!mark_.inherited()) {
+    mu.Lock();
+    return true;
+  }
+  constexpr int kAttempts = 1000;
+  for (int i = 0; i < kAttempts; ++i) {
+    if (mu.TryLock()) return true;
+    ::sched_yield();
+  }
+  return false;
+}
+
+void BlockMemory::FreeFrom(Slab* slab, void* object) {
+  Class& of = classes_[slab->which];
+  if (!Lock(of.mu)) return;
+  const bool was_full = slab->full();
+  slab->free = ::new (object) Slab::FreeObject{slab->free};
+  // The next object is this one again. If it was used only for a moment, it is
+  // still in the processor's caches.
+  if (was_full) of.Prepend(slab);
+  const bool empty = --slab->live == 0;
+  if (empty) of.Remove(slab);
+  of.mu.Unlock();
+  if (!empty) return;
+  GiveBack(slab);
+  Unref();  // Last, because it may delete this.
+}
+
+}  // namespace lissom

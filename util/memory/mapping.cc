@@ -1,0 +1,51 @@
+#include "util/memory/mapping.h"
+
+#include <sys/mman.h>
+
+#include <cstdint>
+
+#include "util/check.h"
+
+namespace lissom {
+namespace {
+
+// The kernel takes the address as a hint, and follows it if the page is free.
+// mincore could tell that, too, but systemd's filter for services forbids it.
+bool IsUnmapped(void* page) {
+  void* const probe =
+      mmap(page, 1, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  if (probe != MAP_FAILED) munmap(probe, 1);
+  return probe == page;
+}
+
+}  // namespace
+
+void* MapAligned(size_t bytes, size_t alignment) {
+  LISSOM_DCHECK(bytes % kMaxPageBytes == 0 && alignment % kMaxPageBytes == 0);
+  if (bytes + alignment < bytes) return nullptr;
+  void* const memory = mmap(nullptr, bytes + alignment, PROT_READ | PROT_WRITE,
+                            MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  if (memory == MAP_FAILED) return nullptr;
+  char* const begin = static_cast<char*>(memory);
+  const size_t past = reinterpret_cast<uintptr_t>(begin) % alignment;
+  size_t before = alignment - past;
+  // If both ends are suitable, use the one next to the earlier mappings. Most
+  // kernels map downwards, but with the legacy layout the room above is free.
+  if (past == 0 && IsUnmapped(begin + bytes + alignment)) before = 0;
+  if (before != 0) munmap(begin, before);
+  if (before != alignment) munmap(begin + before + bytes, alignment - before);
+  return begin + before;
+}
+
+void* MapHuge(size_t bytes) {
+  void* const memory = MapAligned(bytes, kHugePageBytes);
+  if (memory != nullptr) madvise(memory, bytes, MADV_HUGEPAGE);  // Only advice.
+  return memory;
+}
+
+void UnmapPart(void* memory, size_t bytes) {
+  madvise(memory, bytes, MADV_FREE);  // Splits a huge page at once.
+  munmap(memory, bytes);
+}
+
+}  // namespace lissom

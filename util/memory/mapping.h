@@ -1,0 +1,31 @@
+// Maps fresh memory at aligned addresses.
+#ifndef LISSOM_UTIL_MEMORY_MAPPING_H_
+#define LISSOM_UTIL_MEMORY_MAPPING_H_
+
+#include <cstddef>
+
+namespace lissom {
+
+// The largest page size that Linux machines have by default (ppc64el, some
+// arm64). munmap accepts only addresses that are multiples of the page size.
+inline constexpr size_t kMaxPageBytes = size_t{64} << 10;
+// As on most machines; SystemHugePageBytes knows the real size.
+inline constexpr size_t kHugePageBytes = size_t{2} << 20;
+
+// Maps `bytes` bytes at a multiple of `alignment`. Returns null if this fails.
+// Several of these mappings become neighbours, whether the kernel maps
+// downwards or upwards, and it counts them as one. Requires: both are multiples
+// of kMaxPageBytes.
+void* MapAligned(size_t bytes, size_t alignment);
+
+// The same at a multiple of kHugePageBytes, with huge pages if the system has
+// any. The first access to each huge page can take several milliseconds.
+void* MapHuge(size_t bytes);
+
+// Unmaps memory that may be a part of a huge page. After a plain munmap such a
+// part stays charged to the process until the system lacks memory.
+void UnmapPart(void* memory, size_t bytes);
+
+}  // namespace lissom
+
+#endif  // LISSOM_UTIL_MEMORY_MAPPING_H_

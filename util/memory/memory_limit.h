@@ -1,0 +1,30 @@
+// How many bytes of memory the process may use. This is the minimum of the
+// machine's memory, the limits of the process's control group and of every
+// group above it, and the process's own limit on its address space.
+#ifndef LISSOM_UTIL_MEMORY_MEMORY_LIMIT_H_
+#define LISSOM_UTIL_MEMORY_MEMORY_LIMIT_H_
+
+#include <cstdint>
+
+#include "lissom/file_system.h"
+
+namespace lissom {
+
+// The minimum of these three. `machine_files` are the machine's files, or those
+// of a test.
+uint64_t ProcessMemoryLimit(FileSystem& machine_files);
+
+// The limit that control groups of version 1 and 2 set. UINT64_MAX: they set
+// none. /proc/self/cgroup names the groups of the process, and
+// /proc/self/mountinfo says where their hierarchies are mounted. The result is
+// the minimum of all memory.max and memory.high (version 2) or
+// memory.limit_in_bytes (version 1), from the process's group up to the root of
+// the mount. A file that cannot be read sets no limit.
+uint64_t ControlGroupMemoryLimit(FileSystem& machine_files);
+
+// The size of the system's transparent huge pages. 0: it is unknown.
+uint64_t SystemHugePageBytes(FileSystem& machine_files);
+
+}  // namespace lissom
+
+#endif  // LISSOM_UTIL_MEMORY_MEMORY_LIMIT_H_

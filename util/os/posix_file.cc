@@ -1,0 +1,349 @@
+// Reads and writes files with plain system calls: pread, pwritev, fdatasync.
+// After AllowMapping, small appends are stores into a FileWindow.
+#include "util/os/posix_file.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <climits>
+#include <utility>
+
+#include "absl/base/attributes.h"
+#include "util/error.h"
+#include "util/os/file_limit.h"
+#include "util/os/posix_window.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+namespace {
+
+class PosixRandomAccessFile final : public RandomAccessFile {
+ public:
+  PosixRandomAccessFile(std::string path, Descriptor file)
+      : path_(std::move(path)), file_(std::move(file)) {}
+
+  absl::StatusOr<std::string_view> Read(uint64_t offset, size_t size,
+                                        char* scratch,
+                                        const IoContext&) const override {
+    if (offset > static_cast<uint64_t>(INT64_MAX)) {
+      return std::string_view();  // No file is that long.
+    }
+    size_t done = 0;
+    while (done < size) {
+      const ssize_t n = RetryInterrupted([&] {
+        return ::pread(file_.get(), scratch + done, size - done,
+                       static_cast<off_t>(offset + done));
+      });
+      if (n < 0) return ErrnoError(errno, "read", path_, offset + done);
+      if (n == 0) break;
+      done += static_cast<size_t>(n);
+    }
+    return std::string_view(scratch, done);
+  }
+
+  // Takes ranges from the kernel's cache until one is not there. Lets the
+  // kernel start to read all the others before we wait for the first one.
+  void ReadBatch(std::span<ReadRequest> requests,
+                 const IoContext& context) const override {
+    while (!requests.empty() && ReadIfCached(requests.front())) {
+      requests = requests.subspan(1);
+    }
+    if (requests.size() > 1) {
+      for (const ReadRequest& request : requests) {
+        Advise(request.offset, request.size);
+      }
+    }
+    RandomAccessFile::ReadBatch(requests, context);
+  }
+
+  // The advice for a block costs a third as much as reading it from the
+  // kernel's cache. So it is left out while the file seems to be there. Read
+  // does not tell whether it has waited, so some calls try to read one byte.
+  void Prefetch(uint64_t offset, uint64_t size,
+                const IoContext&) const override {
+    if (size >= kLargeRead ||
+        cached_in_a_row_.load(std::memory_order_relaxed) < kSeemsCached) {
+      Advise(offset, size);
+    }
+    // The offset chooses them, because threads would contend for a counter.
+    if (offset * kGoldenRatio > UINT64_MAX / kCallsPerProbe) return;
+    char byte = 0;
+    ReadRequest probe;
+    probe.offset = offset + size / 2;
+    probe.size = 1;
+    probe.scratch = &byte;
+    ReadIfCached(probe, kWeightOfProbe);
+  }
+
+  absl::StatusOr<uint64_t> Size() const override {
+    struct stat info;
+    if (::fstat(file_.get(), &info) < 0) {
+      return ErrnoError(errno, "stat", path_);
+    }
+    return static_cast<uint64_t>(info.st_size);
+  }
+
+ private:
+  static constexpr uint64_t kLargeRead = 1 << 20;
+  static constexpr int kSeemsCached = 32;
+  static constexpr uint64_t kCallsPerProbe = 8;
+  static constexpr int kWeightOfProbe = 4;  // It counts as so many reads.
+  static constexpr uint64_t kGoldenRatio = 0x9e3779b97f4a7c15;  // Mixes bits.
+
+  // For one call Linux reads at most the device's read-ahead or its largest
+  // request. The default of the first is 128 KiB.
+  void Advise(uint64_t offset, uint64_t size) const {
+    constexpr uint64_t kStep = 128 << 10;
+    constexpr uint64_t kMaxBytes = 1 << 30;  // A caller may name any size.
+    for (uint64_t done = 0; done < std::min(size, kMaxBytes); done += kStep) {
+      // A hint, so its result does not matter.
+      (void)::posix_fadvise(file_.get(), static_cast<off_t>(offset + done),
+                            static_cast<off_t>(std::min(kStep, size - done)),
+                            POSIX_FADV_WILLNEED);
+    }
+  }
+
+  // Returns false if that needs the disk, or fails for any reason. Some kernels
+  // and file systems cannot do it at all. Read then reports real errors.
+  bool ReadIfCached(ReadRequest& request, int weight = 1) const {
+    const iovec to = {.iov_base = request.scratch, .iov_len = request.size};
+    const bool done =
+        request.offset <= static_cast<uint64_t>(INT64_MAX) &&
+        ::preadv2(file_.get(), &to, 1, static_cast<off_t>(request.offset),
+                  RWF_NOWAIT) == static_cast<ssize_t>(request.size);
+    const int before = cached_in_a_row_.load(std::memory_order_relaxed);
+    const int now = done ? std::min(before + weight, kSeemsCached) : 0;
+    if (now != before) cached_in_a_row_.store(now, std::memory_order_relaxed);
+    if (!done) return false;
+    request.result = {request.scratch, request.size};
+    request.status = absl::OkStatus();
+    return true;
+  }
+
+  const std::string path_;
+  const Descriptor file_;
+  // How many of the last calls of ReadIfCached needed no disk, by their
+  // weights. Relaxed: only a hint.
+  mutable std::atomic<int> cached_in_a_row_{0};
+};
+
+class PosixWritableFile final : public WritableFile {
+ public:
+  PosixWritableFile(std::string path, Descriptor file)
+      : path_(std::move(path)), file_(std::move(file)) {}
+
+  absl::Status Append(std::span<const std::string_view> pieces,
+                      const IoContext& context) override {
+    const bool is_small =
+        maps_ && pieces.size() == 1 && pieces[0].size() <= kMaxStoredBytes;
+    if (is_small && size_ + pieces[0].size() < window_.end()) {
+      window_.Store(size_, pieces[0]);
+      size_ += pieces[0].size();
+      return absl::OkStatus();
+    }
+    // Writes at size_ and not at the end of the file, because Allocate moves
+    // the end.
+    uint64_t at = size_;
+    if (pieces.size() == 1 && !pieces[0].empty()) {
+      iovec one = {const_cast<char*>(pieces[0].data()), pieces[0].size()};
+      LISSOM_RETURN_IF_ERROR(WriteAll(&one, 1, &at));
+    } else {
+      LISSOM_RETURN_IF_ERROR(WritePieces(pieces, &at));
+    }
+    size_ = at;
+    if (context.kind == IoContext::Kind::kTable) StartWriteBack();
+    if (is_small && size_ >= next_window_) MoveWindow();
+    return absl::OkStatus();
+  }
+
+  absl::Status Sync(const IoContext&) override {
+    // After a sync each store would fault, which is slower than a write. So the
+    // file is mapped again only if no further sync comes soon.
+    window_.Unmap();
+    next_window_ = size_ + FileWindow::kBytes;
+    // Not retried, not even after EINTR: a second fsync may report success for
+    // pages that the first one lost. fdatasync also writes the length.
+    if (::fdatasync(file_.get()) < 0) {
+      return ErrnoError(errno, "fdatasync", path_);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Allocate(uint64_t size, const IoContext&) override {
+    // If a file grows beyond the process's limit for file sizes, the process
+    // gets a signal that ends it.
+    size = std::min(size, ProcessFileSizeLimit());
+    if (size == 0) return absl::OkStatus();
+    const int error = Reserve(static_cast<off_t>(size));
+    if (error == 0) reserved_ = std::max(reserved_, size);
+    if (error == 0 || error == EINTR || error == EOPNOTSUPP ||
+        error == EINVAL || error == ENOSYS) {
+      return absl::OkStatus();
+    }
+    absl::Status status = ErrnoError(error, "fallocate", path_, size);
+    // Some file systems keep the space that they had reserved before the disk
+    // was full, and others need it now. If the trim fails, too, the file is
+    // only larger than necessary.
+    TrimToSize({}).IgnoreError();
+    return status;
+  }
+
+  absl::Status TrimToSize(const IoContext&) override {
+    window_.Unmap();
+    reserved_ = 0;
+    const int result = RetryInterrupted(
+        [&] { return ::ftruncate(file_.get(), static_cast<off_t>(size_)); });
+    if (result < 0) return ErrnoError(errno, "ftruncate", path_, size_);
+    return absl::OkStatus();
+  }
+
+  absl::Status Close() override {
+    window_.Unmap();
+    const int error = file_.Close();
+    return error == 0 ? absl::OkStatus() : ErrnoError(error, "close", path_);
+  }
+
+  void AllowMapping() override {
+    maps_ = FileWindow::IsSafeFor(file_.get());
+    next_window_ = 0;
+  }
+
+ private:
+  static constexpr size_t kMaxPieces = IOV_MAX;  // 1024: 16 KiB of stack.
+  static constexpr uint64_t kWriteBackStep = uint64_t{1} << 20;
+  // For more bytes, preparing their pages costs more than a system call.
+  static constexpr size_t kMaxStoredBytes = 2048;
+
+  // Maps the reserved space that follows the appended bytes. After a failure,
+  // appends are written until they reach the next window, so the write that
+  // needs the space reports the error.
+  ABSL_ATTRIBUTE_NOINLINE void MoveWindow() {
+    static constexpr char kZeros[1024] = {};
+    window_.Unmap();
+    const uint64_t end = std::min(
+        reserved_, size_ - size_ % FileWindow::kBytes + FileWindow::kBytes);
+    if (end <= size_) return;
+    next_window_ = end;
+    // Writing zeros first puts the pages into the kernel's cache faster than
+    // faults do, and it fails if the file system accepts no more writes.
+    std::string_view zeros[FileWindow::kBytes / sizeof kZeros];
+    uint64_t left = end - size_;
+    for (std::string_view& piece : zeros) {
+      piece = {kZeros, std::min<size_t>(left, sizeof kZeros)};
+      left -= piece.size();
+    }
+    uint64_t at = size_;
+    if (WritePieces(zeros, &at).ok()) window_.Map(file_.get(), end);
+  }
+
+  // Calls fallocate and returns 0 or an errno. Mode 0: the length grows now, so
+  // that later syncs need not write it. If signals interrupt the call, it is
+  // tried only a few times: before Linux 6.11, tmpfs starts from the beginning
+  // each time, and would never finish if a timer interrupts it often enough.
+  int Reserve(off_t size) {
+    constexpr int kAttempts = 5;
+    for (int attempt = 1; ::fallocate(file_.get(), 0, 0, size) < 0; ++attempt) {
+      if (errno != EINTR || attempt == kAttempts) return errno;
+    }
+    return 0;
+  }
+
+  // Starts to write a table to the device before it is synced. Otherwise the
+  // device would get tens of megabytes at once, and a sync of the WAL or the
+  // manifest would have to wait for them.
+  void StartWriteBack() {
+    if (size_ - written_back_ < kWriteBackStep) return;
+    // A hint: Sync reports the errors.
+    (void)::sync_file_range(file_.get(), static_cast<off_t>(written_back_),
+                            static_cast<off_t>(size_ - written_back_),
+                            SYNC_FILE_RANGE_WRITE);
+    written_back_ = size_;
+  }
+
+  // Writes the pieces at *at and advances *at.
+  ABSL_ATTRIBUTE_NOINLINE absl::Status WritePieces(
+      std::span<const std::string_view> pieces, uint64_t* at) {
+    while (!pieces.empty()) {
+      iovec vector[kMaxPieces];
+      const size_t taken = std::min(pieces.size(), kMaxPieces);
+      int count = 0;
+      for (std::string_view piece : pieces.first(taken)) {
+        if (piece.empty()) continue;
+        vector[count].iov_base = const_cast<char*>(piece.data());
+        vector[count].iov_len = piece.size();
+        ++count;
+      }
+      LISSOM_RETURN_IF_ERROR(WriteAll(vector, count, at));
+      pieces = pieces.subspan(taken);
+    }
+    return absl::OkStatus();
+  }
+
+  // Writes all pieces of the vector at *at and advances *at. Changes the
+  // vector.
+  ABSL_ATTRIBUTE_ALWAYS_INLINE absl::Status WriteAll(iovec* vector, int count,
+                                                     uint64_t* at) {
+    while (count > 0) {
+      // A write that begins at the process's limit for file sizes causes a
+      // signal that ends the process. A write that crosses the limit is cut
+      // short there.
+      if (*at >= size_limit_ && *at >= (size_limit_ = ProcessFileSizeLimit())) {
+        return ErrnoError(EFBIG, "write", path_, *at);
+      }
+      const ssize_t n = RetryInterrupted([&] {
+        // The kernel has less to do for pwrite.
+        const auto offset = static_cast<off_t>(*at);
+        return count == 1 ? ::pwrite(file_.get(), vector->iov_base,
+                                     vector->iov_len, offset)
+                          : ::pwritev(file_.get(), vector, count, offset);
+      });
+      if (n < 0) return ErrnoError(errno, "write", path_, *at);
+      // Nothing was written, but there is no error: trying again might never
+      // end.
+      if (n == 0) return ErrnoError(EIO, "write", path_, *at);
+      *at += static_cast<uint64_t>(n);
+      size_t left = static_cast<size_t>(n);
+      while (count > 0 && left >= vector->iov_len) {
+        left -= vector->iov_len;
+        ++vector;
+        --count;
+      }
+      // The limit may have been lowered: read it again.
+      if (count > 0) {
+        size_limit_ = 0;
+        vector->iov_base = static_cast<char*>(vector->iov_base) + left;
+        vector->iov_len -= left;
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  const std::string path_;
+  Descriptor file_;
+  uint64_t written_back_ = 0;  // Written, or being written, to the device.
+  uint64_t size_limit_ = ProcessFileSizeLimit();  // As it was last read.
+  uint64_t reserved_ = 0;  // The disk has space for the bytes before this.
+  bool maps_ = false;
+  FileWindow window_;         // It never begins after size_.
+  uint64_t next_window_ = 0;  // No window is mapped before size_ reaches this.
+};
+
+}  // namespace
+
+std::unique_ptr<RandomAccessFile> NewPosixReader(std::string path,
+                                                 Descriptor file) {
+  return std::make_unique<PosixRandomAccessFile>(std::move(path),
+                                                 std::move(file));
+}
+
+std::unique_ptr<WritableFile> NewPosixWriter(std::string path,
+                                             Descriptor file) {
+  return std::make_unique<PosixWritableFile>(std::move(path), std::move(file));
+}
+
+}  // namespace lissom

@@ -1,0 +1,235 @@
+// Opens, links, renames, removes and lists the machine's files. posix_file.cc
+// reads and writes open files, and posix_file_lock.cc locks them.
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "lissom/file_system.h"
+#include "util/error.h"
+#include "util/os/posix_descriptor.h"
+#include "util/os/posix_file.h"
+#include "util/os/posix_file_lock.h"
+
+namespace lissom {
+namespace {
+
+// Looks up paths from the working directory. The result of OpenDirectory looks
+// up paths below that directory in the open directory instead.
+class PosixFileSystem final : public FileSystem {
+ public:
+  PosixFileSystem() = default;
+  PosixFileSystem(std::string root, Descriptor directory)
+      : root_(std::move(root)),
+        directory_(std::make_shared<const Descriptor>(std::move(directory))) {
+    while (root_.ends_with('/')) root_.pop_back();
+  }
+
+  absl::StatusOr<std::unique_ptr<RandomAccessFile>> OpenForRead(
+      const std::string& path, const IoContext& context) override {
+    // O_NONBLOCK: the call must not hang if the path is a FIFO.
+    Descriptor file = Open(Find(path), O_RDONLY | O_NONBLOCK);
+    if (!file.open()) return ErrnoError(errno, "open", path);
+    struct stat info;
+    if (::fstat(file.get(), &info) < 0) return ErrnoError(errno, "stat", path);
+    if (!S_ISREG(info.st_mode)) {
+      return CorruptionError(path, 0, "not a regular file");
+    }
+    // Reads of single blocks must not cause megabytes of read-ahead. Scans call
+    // Prefetch.
+    if (context.kind == IoContext::Kind::kTable &&
+        context.priority == IoContext::Priority::kForeground) {
+      (void)::posix_fadvise(file.get(), 0, 0, POSIX_FADV_RANDOM);
+    }
+    return NewPosixReader(path, std::move(file));
+  }
+
+  absl::StatusOr<std::unique_ptr<WritableFile>> Create(
+      const std::string& path, const IoContext& context) override {
+    // A log may be mapped, which needs both kinds of access.
+    const int access =
+        context.kind == IoContext::Kind::kWal ? O_RDWR : O_WRONLY;
+    Descriptor file = Open(Find(path), access | O_CREAT | O_EXCL);
+    if (!file.open()) return ErrnoError(errno, "create", path);
+    return NewPosixWriter(path, std::move(file));
+  }
+
+  absl::Status RemoveFile(const std::string& path, const IoContext&) override {
+    const Place place = Find(path);
+    return Result(::unlinkat(place.at(), place.name.c_str(), 0), "unlink",
+                  path);
+  }
+
+  absl::Status RenameFile(const std::string& from, const std::string& to,
+                          const IoContext&) override {
+    const Place old_place = Find(from);
+    const Place place = Find(to);
+    if (::renameat(old_place.at(), old_place.name.c_str(), place.at(),
+                   place.name.c_str()) < 0) {
+      return ErrnoError(errno, absl::StrCat("rename to ", to), from);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<FileInfo> GetFileInfo(const std::string& path) override {
+    const Place place = Find(path);
+    struct stat info;
+    if (::fstatat(place.at(), place.name.c_str(), &info, 0) < 0) {
+      if (errno == ENOENT || errno == ENOTDIR) return FileInfo{};
+      return ErrnoError(errno, "stat", path);
+    }
+    if (S_ISDIR(info.st_mode)) {
+      return FileInfo{.type = FileInfo::Type::kDirectory};
+    }
+    if (!S_ISREG(info.st_mode)) return FileInfo{.type = FileInfo::Type::kOther};
+    return FileInfo{.type = FileInfo::Type::kFile,
+                    .size = static_cast<uint64_t>(info.st_size)};
+  }
+
+  absl::StatusOr<std::vector<std::string>> ListDirectory(
+      const std::string& path) override {
+    Descriptor file = Open(Find(path), O_RDONLY | O_DIRECTORY);
+    const std::unique_ptr<DIR, int (*)(DIR*)> directory(
+        file.open() ? ::fdopendir(file.get()) : nullptr,
+        [](DIR* open) { return ::closedir(open); });
+    if (directory == nullptr) return ErrnoError(errno, "opendir", path);
+    file.Release();
+    std::vector<std::string> names;
+    int error = 0;
+    for (;;) {
+      errno = 0;
+      // Only this thread uses the stream.
+      // NOLINTNEXTLINE(concurrency-mt-unsafe)
+      const dirent* entry = ::readdir(directory.get());
+      if (entry == nullptr) {
+        error = errno;
+        break;
+      }
+      std::string name = entry->d_name;
+      if (name != "." && name != "..") names.push_back(std::move(name));
+    }
+    if (error != 0) return ErrnoError(error, "readdir", path);
+    return names;
+  }
+
+  absl::Status CreateDirectory(const std::string& path) override {
+    constexpr mode_t kDirectoryMode = 0700;
+    const Place place = Find(path);
+    return Result(::mkdirat(place.at(), place.name.c_str(), kDirectoryMode),
+                  "mkdir", path);
+  }
+
+  absl::Status RemoveDirectory(const std::string& path) override {
+    Place place = Find(path);
+    // rmdir does not accept ".", so this uses the path. If another directory is
+    // there now, it is removed only if it is empty.
+    if (place.name == ".") place = {.directory = nullptr, .name = path};
+    return Result(::unlinkat(place.at(), place.name.c_str(), AT_REMOVEDIR),
+                  "rmdir", path);
+  }
+
+  absl::Status SyncDirectory(const std::string& path) override {
+    const Descriptor directory = Open(Find(path), O_RDONLY | O_DIRECTORY);
+    if (!directory.open()) {
+      // The process may not be allowed to read this directory, for example the
+      // parent of the database's directory. Then sync the whole file system,
+      // which includes the names in the directory.
+      if (errno != EACCES || directory_ == nullptr) {
+        return ErrnoError(errno, "open directory", path);
+      }
+      return Result(::syncfs(directory_->get()), "syncfs", path);
+    }
+    int result = ::fsync(directory.get());
+    // Some file systems (vboxsf, some FUSE and network file systems) cannot
+    // fsync a directory.
+    if (result < 0 && (errno == EINVAL || errno == EBADF ||
+                       errno == EOPNOTSUPP || errno == ENOSYS)) {
+      result = ::syncfs(directory.get());
+    }
+    return Result(result, "fsync", path);
+  }
+
+  absl::StatusOr<std::unique_ptr<FileLock>> LockFile(
+      const std::string& path) override {
+    return LockPosixFile(path, Find(path), Clock::System());
+  }
+
+  absl::StatusOr<std::shared_ptr<FileSystem>> OpenDirectory(
+      const std::string& path) override {
+    Descriptor directory = Open(Find(path), O_RDONLY | O_DIRECTORY);
+    if (!directory.open()) return ErrnoError(errno, "open directory", path);
+    return std::make_shared<PosixFileSystem>(path, std::move(directory));
+  }
+
+  std::optional<uint64_t> FreeBytes(const std::string& path) override {
+    const Place place = Find(path);
+    struct statvfs info;
+    const int result = place.directory == nullptr
+                           ? ::statvfs(path.c_str(), &info)
+                           : ::fstatvfs(place.at(), &info);
+    // f_blocks is 0 if there is no limit or the limit is unknown.
+    if (result < 0 || info.f_blocks == 0) return std::nullopt;
+    // Not f_bfree: it also counts blocks that ext4 gives to nobody, not even
+    // root.
+    return uint64_t{info.f_bavail} * info.f_frsize;
+  }
+
+  absl::Status SyncFile(const std::string& path, const IoContext&) override {
+    const Descriptor file = Open(Find(path), O_RDONLY | O_NONBLOCK);
+    if (!file.open()) return ErrnoError(errno, "open", path);
+    return Result(::fsync(file.get()), "fsync", path);
+  }
+
+  absl::Status LinkFile(const std::string& from, const std::string& to,
+                        const IoContext&) override {
+    const Place old_place = Find(from);
+    const Place place = Find(to);
+    // If `from` is a symbolic link, link the file that it leads to. A second
+    // name of the symbolic link would lead nowhere once that file is removed.
+    if (::linkat(old_place.at(), old_place.name.c_str(), place.at(),
+                 place.name.c_str(), AT_SYMLINK_FOLLOW) == 0) {
+      return absl::OkStatus();
+    }
+    if (errno == EEXIST) return ErrnoError(EEXIST, "link", to);
+    return ErrnoError(errno, absl::StrCat("link to ", to), from);
+  }
+
+ private:
+  static absl::Status Result(int result, std::string_view call,
+                             const std::string& path) {
+    return result < 0 ? ErrnoError(errno, call, path) : absl::OkStatus();
+  }
+
+  Place Find(const std::string& path) const {
+    if (directory_ == nullptr || !path.starts_with(root_)) return {{}, path};
+    std::string_view name = std::string_view(path).substr(root_.size());
+    if (!name.empty() && name.front() != '/') return {{}, path};
+    name.remove_prefix(std::min(name.find_first_not_of('/'), name.size()));
+    return {directory_, name.empty() ? "." : std::string(name)};
+  }
+
+  // The path of the open directory, and the directory. Null: there is none.
+  std::string root_;
+  std::shared_ptr<const Descriptor> directory_;
+};
+
+}  // namespace
+
+std::shared_ptr<FileSystem> FileSystem::Posix() {
+  // It has no state, so each call returns a new one: no singleton is needed.
+  return std::make_shared<PosixFileSystem>();
+}
+
+}  // namespace lissom

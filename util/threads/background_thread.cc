@@ -1,0 +1,52 @@
+#include "util/threads/background_thread.h"
+
+#include <pthread.h>
+#include <signal.h>
+
+#include <utility>
+
+namespace lissom {
+namespace {
+
+// Our threads block most signals, so that signal handlers of the host run on
+// the host's own threads. They do not block the signals that a fault of the
+// thread itself raises: if these were blocked, Linux would end the process
+// without calling the handler. They also do not block SIGPROF, with which
+// profilers interrupt working threads.
+sigset_t BlockedSignals() {
+  sigset_t blocked;
+  sigfillset(&blocked);
+  for (const int signal :
+       {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGSYS, SIGABRT, SIGPROF}) {
+    sigdelset(&blocked, signal);
+  }
+  return blocked;
+}
+
+// Blocks these signals for a scope. A thread that is started in the scope
+// inherits the blocked signals.
+class BlockSignals {
+ public:
+  BlockSignals() {
+    const sigset_t blocked = BlockedSignals();
+    pthread_sigmask(SIG_SETMASK, &blocked, &before_);
+  }
+  ~BlockSignals() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
+  BlockSignals(const BlockSignals&) = delete;
+  BlockSignals& operator=(const BlockSignals&) = delete;
+
+ private:
+  sigset_t before_;
+};
+
+}  // namespace
+
+std::thread StartBackgroundThread(const char* name, std::function<void()> run) {
+  const BlockSignals block;
+  return std::thread([name, run = std::move(run)] {
+    pthread_setname_np(pthread_self(), name);
+    run();
+  });
+}
+
+}  // namespace lissom

@@ -1,0 +1,224 @@
+// Mutex, MutexLock and CondVar wrap the standard library's classes. They add
+// clang's thread-safety annotations and a check that the right thread holds a
+// lock. They also call the ThreadScheduler of a test, which can switch threads
+// there.
+//
+// This is not absl::Mutex, for two reasons. The packaged Abseil looks for lock
+// cycles even in release builds, which took a sixth of the instructions of a
+// Put. And it is not built for ThreadSanitizer, which then does not see that
+// its locks order memory accesses.
+#ifndef LISSOM_UTIL_THREADS_MUTEX_H_
+#define LISSOM_UTIL_THREADS_MUTEX_H_
+
+#include <condition_variable>
+#include <mutex>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/functional/function_ref.h"
+#include "absl/time/time.h"
+#include "lissom/clock.h"
+#include "lissom/executor.h"
+#include "util/threads/thread_scheduler.h"
+
+#ifdef LISSOM_CHECKS
+#include <atomic>
+#include <thread>
+
+#include "util/check.h"
+#endif
+
+namespace lissom {
+
+class ABSL_LOCKABLE Mutex {
+ public:
+  Mutex() = default;
+  Mutex(const Mutex&) = delete;
+  Mutex& operator=(const Mutex&) = delete;
+
+  void Lock() ABSL_EXCLUSIVE_LOCK_FUNCTION() {
+    LockAsScheduled();
+    NoteLocked();
+  }
+  // Returns false if another thread holds the lock. Does not call the
+  // ThreadScheduler.
+  bool TryLock() ABSL_EXCLUSIVE_TRYLOCK_FUNCTION(true) {
+    if (!mu_.try_lock()) return false;
+    NoteLocked();
+    return true;
+  }
+  void Unlock() ABSL_UNLOCK_FUNCTION() {
+    NoteRelease();
+    mu_.unlock();
+    NoteUnlocked();
+  }
+  // Requires: this thread holds the lock. Builds with LISSOM_CHECKS check this,
+  // and -Wthread-safety relies on it.
+  void AssertHeld() const ABSL_ASSERT_EXCLUSIVE_LOCK() { CheckHeld(); }
+
+ private:
+  friend class CondVar;
+
+#ifdef LISSOM_CHECKS
+  void LockAsScheduled() ABSL_NO_THREAD_SAFETY_ANALYSIS {
+    ThreadScheduler* const scheduler = ThreadScheduler::current;
+    if (scheduler == nullptr) return mu_.lock();
+    scheduler->Reach("lock");
+    while (!mu_.try_lock()) scheduler->Block(this);
+  }
+  void NoteUnlocked() {
+    ThreadScheduler* const scheduler = ThreadScheduler::current;
+    if (scheduler != nullptr) scheduler->Unblock(this);
+  }
+  void NoteLocked() {
+    holder_.store(std::this_thread::get_id(), std::memory_order_relaxed);
+  }
+  void NoteRelease() {
+    CheckHeld();
+    holder_.store(std::thread::id(), std::memory_order_relaxed);
+  }
+  void CheckHeld() const {
+    LISSOM_DCHECK(holder_.load(std::memory_order_relaxed) ==
+                  std::this_thread::get_id());
+  }
+
+  std::atomic<std::thread::id> holder_;
+#else
+  void LockAsScheduled() { mu_.lock(); }
+  void NoteUnlocked() {}
+  void NoteLocked() {}
+  void NoteRelease() {}
+  void CheckHeld() const {}
+#endif
+
+  std::mutex mu_;
+};
+
+// Holds a Mutex for a scope.
+class ABSL_SCOPED_LOCKABLE MutexLock {
+ public:
+  explicit MutexLock(Mutex& mu) ABSL_EXCLUSIVE_LOCK_FUNCTION(mu) : mu_(mu) {
+    mu_.Lock();
+  }
+  ~MutexLock() ABSL_UNLOCK_FUNCTION() { mu_.Unlock(); }
+  MutexLock(const MutexLock&) = delete;
+  MutexLock& operator=(const MutexLock&) = delete;
+
+ private:
+  Mutex& mu_;
+};
+
+// The attribute release_capability, for which the packaged Abseil has no macro.
+// Its ABSL_UNLOCK_FUNCTION does not tell the analysis that a MutexUnlock takes
+// the lock again at the end of its scope.
+#if defined(__clang__)
+#define LISSOM_RELEASE(...) __attribute__((release_capability(__VA_ARGS__)))
+#else
+#define LISSOM_RELEASE(...)
+#endif
+
+// Releases a held Mutex for a scope, for example for I/O in the middle of a
+// function that holds it.
+class ABSL_SCOPED_LOCKABLE MutexUnlock {
+ public:
+  explicit MutexUnlock(Mutex& mu) LISSOM_RELEASE(mu) : mu_(mu) { mu_.Unlock(); }
+  // The constructor has released the lock, so for the analysis this attribute
+  // of the destructor means that it takes the lock again.
+  ~MutexUnlock() LISSOM_RELEASE() { mu_.Lock(); }
+  MutexUnlock(const MutexUnlock&) = delete;
+  MutexUnlock& operator=(const MutexUnlock&) = delete;
+
+ private:
+  Mutex& mu_;
+};
+
+class CondVar {
+ public:
+  // Releases `mu`, sleeps, and takes it again. May return without a signal.
+  void Wait(Mutex& mu) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) {
+    if (WaitAsScheduled(mu)) return;
+    Sleep(mu, [this](std::unique_lock<std::mutex>& lock) { cv_.wait(lock); });
+  }
+  // The same, but for at most about `time`, and at most a day.
+  void WaitFor(Mutex& mu, absl::Duration time)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) {
+    if (PauseAsScheduled(mu)) return;
+    SleepFor(mu, time);
+  }
+  void Signal() {
+    cv_.notify_one();
+    NoteSignal();
+  }
+  void SignalAll() {
+    cv_.notify_all();
+    NoteSignal();
+  }
+
+ private:
+  // The caller holds the lock before and after this.
+  template <typename Sleeping>
+  static void Sleep(Mutex& mu, const Sleeping& sleeping) {
+    std::unique_lock<std::mutex> lock(mu.mu_, std::adopt_lock);
+    mu.NoteRelease();
+    sleeping(lock);
+    mu.NoteLocked();
+    lock.release();
+  }
+  void SleepFor(Mutex& mu, absl::Duration time);
+
+#ifdef LISSOM_CHECKS
+  // Under a scheduler no other thread runs between Unlock and Block, so no
+  // signal is missed. Every signal wakes all threads that wait here. This is
+  // allowed, because any wait may end without a signal.
+  bool WaitAsScheduled(Mutex& mu) ABSL_NO_THREAD_SAFETY_ANALYSIS {
+    ThreadScheduler* const scheduler = ThreadScheduler::current;
+    if (scheduler == nullptr) return false;
+    mu.Unlock();
+    scheduler->Block(this);
+    mu.Lock();
+    return true;
+  }
+  // The time may be over whenever other threads have run.
+  static bool PauseAsScheduled(Mutex& mu) ABSL_NO_THREAD_SAFETY_ANALYSIS {
+    ThreadScheduler* const scheduler = ThreadScheduler::current;
+    if (scheduler == nullptr) return false;
+    mu.Unlock();
+    scheduler->Reach("timed wait");
+    mu.Lock();
+    return true;
+  }
+  void NoteSignal() {
+    ThreadScheduler* const scheduler = ThreadScheduler::current;
+    if (scheduler != nullptr) scheduler->Unblock(this);
+  }
+#else
+  static bool WaitAsScheduled(Mutex&) { return false; }
+  static bool PauseAsScheduled(Mutex&) { return false; }
+  void NoteSignal() {}
+#endif
+
+  std::condition_variable cv_;
+};
+
+// Waits until done() is true. Requires: `mu` is held; it is released while
+// waiting. A thread that makes done() true must signal `cv` while it holds
+// `mu`. Every wait for other work uses this function, so that `executor`
+// decides how the thread waits. Never throws: if the executor throws, the
+// thread just blocks.
+void Await(Executor& executor, Mutex& mu, CondVar& cv,
+           absl::FunctionRef<bool()> done) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu);
+
+// The same, but waits at most until `deadline` on `clock`. Returns done().
+bool AwaitUntil(Executor& executor, Clock& clock, absl::Duration deadline,
+                Mutex& mu, CondVar& cv, absl::FunctionRef<bool()> done)
+    ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu);
+
+// Waits until `deadline`, or until called_off() is true. Returns called_off().
+// The executor should not run tasks on this thread meanwhile: see
+// Wait::IsPause.
+bool Pause(Executor& executor, Clock& clock, absl::Duration deadline, Mutex& mu,
+           CondVar& cv, absl::FunctionRef<bool()> called_off)
+    ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu);
+
+}  // namespace lissom
+
+#endif  // LISSOM_UTIL_THREADS_MUTEX_H_
