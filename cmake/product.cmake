@@ -19,9 +19,9 @@ function(lissom_product target)
     VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR})
 endfunction()
 
-lissom_product(lissom PARTS util table filename wal memtable batch tables blob version history output
-  metrics write read flush compaction recovery files keyspace options family open jobs checkpoint control
-  core sst_file close tuning locks ingest submit indexed transaction follower backup repair db)
+lissom_product(lissom PARTS util table filename wal memtable batch data_files version history output
+  metrics write read compaction open files family options jobs backup control ingest transaction
+  read_only repair db)
 add_library(lissom::lissom ALIAS lissom)
 target_include_directories(lissom PUBLIC
   $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>

@@ -1,20 +1,8 @@
-# The engine. Each folder is a library of its own, so that it can link only what it
-# may use. The folders of the first list are components, which keep state. Those of
-# the second list are paths through these components, such as a write. README.md
-# describes both.
+# The engine. Each folder is a library of its own, so that it can link only those
+# before it. README.md describes them.
 lissom_library(filename COLD filename.cc DEPS lissom::util)
-
-foreach(component wal memtable batch tables blob version history output metrics)
-  add_subdirectory(${component})
-endforeach()
-foreach(path write read flush compaction recovery files)
-  add_subdirectory(${path})
-endforeach()
-# What writable and read-only databases have in common.
-lissom_library(core COLD db_core.cc DEPS lissom_api lissom::family lissom::read lissom::util)
-# Each of these may use the paths, and the folders before it.
-foreach(folder options sst_file keyspace family open jobs checkpoint control tuning locks
-        close ingest submit indexed transaction follower backup repair)
+foreach(folder wal memtable history data_files version metrics batch output files compaction read
+        write options family open jobs backup control transaction repair read_only ingest)
   add_subdirectory(${folder})
 endforeach()
 
@@ -22,18 +10,9 @@ endforeach()
 # cmake/product.cmake combines this library and those below it into the one that
 # users link.
 lissom_library(db
-  SRCS
-    db.cc
-  COLD
-    db_impl.cc
-    db_metrics.cc
-    metrics_reporter.cc
-    read_only_db.cc
-  DEPS
-    lissom::repair lissom::backup lissom::follower lissom::transaction lissom::indexed
-    lissom::submit lissom::ingest lissom::locks lissom::tuning lissom::close lissom::core
-    lissom::sst_file lissom_api lissom::control lissom::checkpoint lissom::jobs lissom::open lissom::family
-    lissom::options
-    lissom::keyspace lissom::write lissom::read lissom::flush lissom::compaction
-    lissom::recovery lissom::files lissom::version lissom::output lissom::metrics lissom::batch
-    lissom::wal lissom::filename lissom::table lissom::util)
+  SRCS db.cc
+  COLD db_impl.cc
+  DEPS lissom::ingest lissom::read_only lissom::repair lissom::transaction lissom::control
+    lissom::backup lissom::jobs lissom::open lissom::family lissom::options lissom::write
+    lissom::read lissom::compaction lissom::files lissom::output lissom::batch lissom::metrics
+    lissom::version lissom::wal lissom::filename lissom::table lissom::util)

@@ -10,7 +10,7 @@
 #include "db/db_impl.h"
 #include "db/open/destroy.h"
 #include "db/open/options_io.h"
-#include "db/read_only_db.h"
+#include "db/read_only/read_only_db.h"
 #include "db/repair/repair.h"
 #include "db/transaction/transaction_impl.h"
 #include "lissom/repair.h"

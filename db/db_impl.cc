@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "db/checkpoint/checkpoint.h"
-#include "db/follower/update_feed.h"
+#include "db/backup/checkpoint.h"
 #include "db/jobs/manifest_wait.h"
 #include "db/metrics/properties.h"
 #include "db/open/paths.h"
+#include "db/read_only/update_feed.h"
 #include "db/write/queue_stay.h"
 #include "lissom/update_iterator.h"
 #include "util/error.h"

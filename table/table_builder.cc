@@ -536,7 +536,7 @@ BlockHandle TableBuilderImpl::WriteBlock(std::string_view raw,
   if (raw_.empty()) range_deletes_.EncodeTo(&raw_);
   if (raw_.size() > kMaxRangeDeletesSize) {
     // Jobs begin another table long before (db/output), and a replay flushes
-    // its memtables early enough (db/recovery).
+    // its memtables early enough (db/open).
     return Fail(absl::InternalError(absl::StrCat(
         path_, ": range deletes of ", raw_.size(), " bytes are too large")));
   }

@@ -1,10 +1,10 @@
 # The folders of the tests are those of the sources. Each test is one line in the
 # CMakeLists.txt of its folder.
 include(declare.cmake)
-foreach(folder support util table db/wal db/memtable db/batch db/tables db/blob db/version db/history db/output
-        db/metrics db/flush db/compaction db/write db/read db/recovery db/files db/keyspace
-        db/options db/family db/jobs db/checkpoint db/control db/close db/sst_file db/tuning db/locks
-        db/ingest db/indexed db/transaction db/follower db/backup db/repair db engine stress src/testing)
+foreach(folder support util table db/wal db/memtable db/history db/data_files db/version db/metrics
+        db/batch db/output db/files db/compaction db/read db/write db/options db/family db/open
+        db/jobs db/backup db/control db/transaction db/repair db/read_only db/ingest db engine
+        stress src/testing)
   add_subdirectory(${folder})
 endforeach()
 if(LISSOM_BUILD_TOOLS)

@@ -1,11 +1,6 @@
-# Backups of databases, which share their tables.
+# Checkpoints and backups, which share the tables of a database.
 lissom_library(backup
-  COLD
-    backup_directory.cc
-    backup_engine.cc
-    backup_file.cc
-    backup_writer.cc
-    checked_copy.cc
-    stored_file_index.cc
-  DEPS lissom::core lissom::checkpoint lissom::open lissom::files lissom::version
-    lissom::filename lissom::table lissom::util)
+  COLD backup_directory.cc backup_engine.cc backup_file.cc backup_writer.cc checked_copy.cc
+    checkpoint.cc checkpointer.cc stored_file_index.cc
+  DEPS lissom::jobs lissom::open lissom::family lissom::options lissom::read lissom::files
+    lissom::output lissom::version lissom::filename lissom::table lissom::util)

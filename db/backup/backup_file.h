@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "db/recovery/data_files.h"
+#include "db/open/data_files.h"
 #include "db/version/manifest.h"
 #include "lissom/backup.h"
 #include "lissom/file_system.h"

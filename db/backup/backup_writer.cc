@@ -11,7 +11,7 @@
 #include "absl/time/time.h"
 #include "db/backup/backup_file.h"
 #include "db/backup/checked_copy.h"
-#include "db/checkpoint/checkpoint.h"
+#include "db/backup/checkpoint.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"

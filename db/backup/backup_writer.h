@@ -13,7 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/backup/backup_directory.h"
-#include "db/checkpoint/frozen_db.h"
+#include "db/backup/frozen_db.h"
 #include "lissom/backup.h"
 
 namespace lissom {

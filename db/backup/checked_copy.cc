@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "db/blob/blob_format.h"
-#include "db/checkpoint/checkpoint.h"
+#include "db/backup/checkpoint.h"
+#include "db/data_files/blob_format.h"
 #include "lissom/comparator.h"
 #include "table/block/index_block.h"
 #include "table/format/format.h"

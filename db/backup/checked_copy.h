@@ -12,7 +12,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "db/recovery/data_files.h"
+#include "db/open/data_files.h"
 #include "lissom/file_system.h"
 
 namespace lissom {

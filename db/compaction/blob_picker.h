@@ -1,5 +1,5 @@
 // Picks compactions that free the dead bytes of blob files
-// (db/blob/blob_set.h). The functions here do no I/O.
+// (db/data_files/blob_set.h). The functions here do no I/O.
 //
 // A file is freed by *emptying* it: each table that refers to it is rewritten,
 // and the live values move to the blob file of the new table. This is due when

@@ -1,14 +1,8 @@
-# When memtables are sealed, and when writes wait or are refused.
+# Admits, stalls and resumes writes, changes options, and closes a database.
 lissom_library(control
-  COLD
-    disk_allowance.cc
-    error_handler.cc
-    flush_triggers.cc
-    idle_watch.cc
-    memtable_budget.cc
-    memtable_sealer.cc
-    space_admission.cc
-    write_controller.cc
-  DEPS
-    lissom::jobs lissom::family lissom::options lissom::compaction lissom::write lissom::files
-    lissom::metrics lissom::batch lissom::util)
+  SRCS submitter.cc
+  COLD closer.cc disk_allowance.cc error_handler.cc flush_triggers.cc idle_watch.cc live_tables.cc
+    memtable_budget.cc memtable_sealer.cc metrics_reporter.cc options_file.cc space_admission.cc
+    tuner.cc write_controller.cc
+  DEPS lissom::jobs lissom::open lissom::family lissom::options lissom::write lissom::compaction
+    lissom::files lissom::batch lissom::metrics lissom::version lissom::filename lissom::util)

@@ -16,11 +16,11 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "db/family/db_mutex.h"
 #include "db/family/family_registry.h"
 #include "db/files/disk_reserve.h"
 #include "db/files/disk_space.h"
 #include "db/files/log_set.h"
-#include "db/keyspace/db_mutex.h"
 #include "db/memtable/memtable_memory.h"
 #include "db/metrics/event_queue.h"
 #include "db/metrics/metrics_recorder.h"

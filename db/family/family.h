@@ -17,7 +17,7 @@
 #include <utility>
 
 #include "db/batch/batch_format.h"
-#include "db/keyspace/keyspace.h"
+#include "db/family/keyspace.h"
 #include "db/read/reader.h"
 #include "lissom/column_family.h"
 #include "lissom/options.h"

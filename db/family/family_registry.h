@@ -22,10 +22,10 @@
 #include <string_view>
 #include <vector>
 
+#include "db/family/db_mutex.h"
 #include "db/family/family.h"
 #include "db/family/family_set.h"
-#include "db/keyspace/db_mutex.h"
-#include "db/keyspace/keyspace.h"
+#include "db/family/keyspace.h"
 #include "util/threads/published.h"
 #include "util/threads/sync_point.h"
 

@@ -1,10 +1,6 @@
-# Adds tables that were written apart to an open database.
+# Writes tables without a database, and adds them to an open one.
 lissom_library(ingest
-  COLD
-    ingester.cc
-    placement.cc
-    staged_tables.cc
-  DEPS
-    lissom::core lissom::control lissom::sst_file lissom::locks lissom::jobs
-    lissom::open lissom::family lissom::compaction lissom::write lissom::files lissom::output
-    lissom::version lissom::filename lissom::util)
+  COLD external_file.cc ingester.cc placement.cc sst_file_writer.cc staged_tables.cc
+  DEPS lissom::control lissom::jobs lissom::open lissom::family lissom::options lissom::write
+    lissom::compaction lissom::files lissom::output lissom::version lissom::data_files
+    lissom::filename lissom::table lissom::util)

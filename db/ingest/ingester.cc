@@ -10,11 +10,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/compaction/level_targets.h"
+#include "db/data_files/table_check.h"
 #include "db/family/batch_checker.h"
 #include "db/ingest/placement.h"
 #include "db/ingest/staged_tables.h"
 #include "db/jobs/manifest_wait.h"
-#include "db/tables/table_check.h"
 #include "db/write/queue_stay.h"
 #include "lissom/write_batch.h"
 #include "util/error.h"

@@ -27,14 +27,14 @@
 
 #include "absl/status/status.h"
 #include "db/control/write_controller.h"
-#include "db/db_core.h"
+#include "db/family/db_core.h"
 #include "db/family/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
 #include "db/jobs/flush_manager.h"
 #include "db/jobs/job_output.h"
-#include "db/locks/lock_table.h"
+#include "db/write/lock_table.h"
 #include "lissom/options.h"
 
 namespace lissom {

@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
-#include "db/tables/table_check.h"
+#include "db/data_files/table_check.h"
 
 namespace lissom {
 namespace {

@@ -20,8 +20,8 @@
 
 #include "absl/status/statusor.h"
 #include "db/compaction/plan_maker.h"
+#include "db/data_files/table_file.h"
 #include "db/memtable/memtable.h"
-#include "db/tables/table_file.h"
 #include "db/version/version.h"
 
 namespace lissom {

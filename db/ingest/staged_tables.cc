@@ -8,14 +8,14 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "db/checkpoint/checkpoint.h"
+#include "db/backup/checkpoint.h"
 #include "db/compaction/part_runner.h"
+#include "db/data_files/table_check.h"
 #include "db/filename.h"
+#include "db/ingest/external_file.h"
 #include "db/ingest/write_meter.h"
 #include "db/open/paths.h"
 #include "db/output/covers.h"
-#include "db/sst_file/external_file.h"
-#include "db/tables/table_check.h"
 #include "lissom/sst_file.h"
 #include "util/error.h"
 #include "util/guarded.h"

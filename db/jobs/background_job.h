@@ -14,7 +14,7 @@
 
 #include <functional>
 
-#include "db/keyspace/db_mutex.h"
+#include "db/family/db_mutex.h"
 #include "lissom/executor.h"
 
 namespace lissom {

@@ -3,7 +3,7 @@
 // It also makes the tasks that an executor may run after the database is gone.
 //
 // The mutex guards the memtables and the schedulers of all column families, and
-// the state of the classes in db/jobs, db/checkpoint and db/control. It is one
+// the state of the classes in db/jobs, db/backup and db/control. It is one
 // mutex because their decisions depend on each other: a writer waits only while
 // a job runs or is due. These classes call it "the database's mutex".
 //
@@ -25,7 +25,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
-#include "db/keyspace/db_mutex.h"
+#include "db/family/db_mutex.h"
 #include "lissom/clock.h"
 #include "lissom/executor.h"
 #include "lissom/metrics.h"

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "db/flush/flush_job.h"
+#include "db/output/flush_job.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"

@@ -18,8 +18,8 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "db/family/db_mutex.h"
 #include "db/family/family_registry.h"
-#include "db/keyspace/db_mutex.h"
 #include "table/format/internal_key.h"
 
 namespace lissom {

@@ -14,8 +14,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/family/db_deps.h"
-#include "db/flush/flush_job.h"
 #include "db/jobs/db_state.h"
+#include "db/output/flush_job.h"
 #include "db/output/table_output.h"
 
 namespace lissom {

@@ -14,7 +14,7 @@
 #include "db/open/open.h"
 #include "db/open/options_heading.h"
 #include "db/open/paths.h"
-#include "db/recovery/recovery.h"
+#include "db/open/recovery.h"
 #include "db/version/manifest.h"
 #include "util/error.h"
 #include "util/status_macros.h"

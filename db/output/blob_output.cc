@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "db/blob/blob_format.h"
+#include "db/data_files/blob_format.h"
 #include "db/history/visibility.h"
 #include "lissom/write_batch.h"
 #include "util/coding.h"

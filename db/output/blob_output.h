@@ -1,4 +1,5 @@
-// BlobOutput is the part of a TableOutput that deals with blob files (db/blob).
+// BlobOutput is the part of a TableOutput that deals with blob files
+// (db/data_files).
 //
 //   a large value     goes into the blob file of the current table, and the
 //                     table gets a reference
@@ -29,8 +30,8 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "db/blob/blob_set.h"
-#include "db/blob/blob_writer.h"
+#include "db/data_files/blob_set.h"
+#include "db/data_files/blob_writer.h"
 #include "lissom/options.h"
 #include "table/format/blob_reference.h"
 #include "table/format/internal_key.h"

@@ -15,7 +15,7 @@
 #include <cstdint>
 #include <string>
 
-#include "db/blob/blob_set.h"
+#include "db/data_files/blob_set.h"
 #include "table/block/data_block.h"
 #include "table/block/data_block_cursor.h"
 #include "table/format/internal_key.h"

@@ -1,5 +1,5 @@
-// How reads get the values in blob files (db/blob). BlobReader reads them for
-// one call, and ShownBlob is the one at which an iterator is.
+// How reads get the values in blob files (db/data_files). BlobReader reads them
+// for one call, and ShownBlob is the one at which an iterator is.
 //
 // Lifetime: the caller holds the View in which it found a reference, because
 //   only that keeps the blob file. A value that was read needs nothing.
@@ -13,7 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "db/blob/blob_set.h"
+#include "db/data_files/blob_set.h"
 #include "db/metrics/metrics_recorder.h"
 #include "db/read/blob_readahead.h"
 #include "db/read/point_lookup.h"

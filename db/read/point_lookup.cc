@@ -3,7 +3,7 @@
 #include <array>
 #include <utility>
 
-#include "db/blob/blob_set.h"
+#include "db/data_files/blob_set.h"
 #include "db/history/visibility.h"
 #include "util/check.h"
 

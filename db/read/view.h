@@ -45,7 +45,7 @@ class View final : public RefCounted {
   }
   const Version& version() const { return *version_; }
   // Returns the cache for the merges of this View: its own, or else `shared`.
-  // Only Views of a read-only database have their own (db/follower).
+  // Only Views of a read-only database have their own (db/read_only).
   FoldCache* folds(FoldCache* shared) const {
     return folds_ != nullptr ? folds_.get() : shared;
   }

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "db/blob/blob_set.h"
+#include "db/data_files/blob_set.h"
 #include "db/filename.h"
 #include "util/coding.h"
 #include "util/status_macros.h"

@@ -19,7 +19,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "db/blob/blob_format.h"
+#include "db/data_files/blob_format.h"
 #include "db/repair/repair_job.h"
 #include "util/memory/page_buffer.h"
 

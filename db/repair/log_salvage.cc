@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "db/batch/batch_format.h"
 #include "db/filename.h"
-#include "db/flush/flush_job.h"
+#include "db/output/flush_job.h"
 #include "util/error.h"
 #include "util/status_macros.h"
 

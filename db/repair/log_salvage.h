@@ -14,7 +14,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
-#include "db/recovery/replay_memtables.h"
+#include "db/open/replay_memtables.h"
 #include "db/repair/repair_job.h"
 #include "db/wal/log_format.h"
 #include "db/wal/log_reader.h"

@@ -10,7 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "db/checkpoint/checkpoint.h"
+#include "db/backup/checkpoint.h"
 #include "db/filename.h"
 #include "db/open/paths.h"
 #include "lissom/status.h"

@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/open/open.h"
+#include "db/open/replay_memtables.h"
 #include "db/options/family_options.h"
-#include "db/recovery/replay_memtables.h"
 #include "lissom/comparator.h"
 #include "util/error.h"
 #include "util/hash.h"

@@ -13,8 +13,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "db/data_files/table_file.h"
 #include "db/output/table_output.h"
-#include "db/tables/table_file.h"
 #include "db/version/manifest.h"
 #include "db/version/version_builder.h"
 #include "lissom/options.h"

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "db/blob/blob_set.h"
+#include "db/data_files/blob_set.h"
 #include "db/filename.h"
 #include "db/version/level_iterator.h"
 #include "table/merging_iterator.h"

@@ -9,9 +9,9 @@
 #include <string_view>
 #include <utility>
 
-#include "db/blob/blob_set.h"
+#include "db/data_files/blob_set.h"
 #include "db/filename.h"
-#include "db/flush/flush_job.h"
+#include "db/output/flush_job.h"
 #include "table/block/data_block_cursor.h"
 #include "table/block_fetcher.h"
 #include "table/range_delete/range_delete_stream.h"

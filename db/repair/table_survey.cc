@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "db/data_files/table_check.h"
 #include "db/filename.h"
-#include "db/tables/table_check.h"
 #include "table/format/table_ends.h"
 #include "util/error.h"
 #include "util/status_macros.h"

@@ -10,7 +10,7 @@
 
 #include <memory>
 
-#include "db/db_core.h"
+#include "db/family/db_core.h"
 #include "lissom/options.h"
 #include "lissom/transaction.h"
 

@@ -13,7 +13,7 @@
 #include <set>
 #include <vector>
 
-#include "db/tables/table_file.h"
+#include "db/data_files/table_file.h"
 #include "db/version/version_builder.h"
 #include "db/version/version_edit.h"
 

@@ -20,8 +20,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "db/blob/blob_set.h"
-#include "db/tables/table_file.h"
+#include "db/data_files/blob_set.h"
+#include "db/data_files/table_file.h"
 #include "util/search.h"
 
 namespace lissom {

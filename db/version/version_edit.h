@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "db/tables/table_file.h"
+#include "db/data_files/table_file.h"
 #include "db/version/feature.h"
 
 namespace lissom {

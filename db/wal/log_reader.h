@@ -5,7 +5,7 @@
 //   anything follows the last record
 //
 // It does not decide whether an invalid end is a torn tail or damage. That
-// depends on all logs together and on the recovery mode (db/recovery).
+// depends on all logs together and on the recovery mode (db/open).
 // Memory: one record and a read buffer. A length that goes beyond the end of
 // the file makes a record invalid; no memory is allocated for it.
 // Threads: thread-compatible.

@@ -1,4 +1,4 @@
-// What tables know of values that are stored in blob files (db/blob).
+// What tables know of values that are stored in blob files (db/data_files).
 //
 // The value of a kBlobReference entry is a BlobReference:
 //

@@ -30,7 +30,7 @@ refuses() {  # refuses TEXT COMMAND...
 commit() { git add -A && git -c user.name=test -c user.email=test@localhost commit -q -m change; }
 undo() { git reset -q --hard && git ls-files --others --exclude-standard | xargs -r rm; }
 
-mkdir -p include util table db/flush src benchmarks examples tests/{util,db,engine} build
+mkdir -p include util table db/output src benchmarks examples tests/{util,db,engine} build
 cp -r "$root"/{.ci,.clang-tidy,.gitignore} .
 rm -rf .ci/passed
 cat >dev <<'TEXT'
@@ -41,7 +41,7 @@ chmod +x dev
 touch tests/{util,db,engine}/CMakeLists.txt
 echo 'inline int Divisor() { return 1; }' >util/divide.h
 printf '#include "util/divide.h"\nint Divide(int n) { return n / Divisor(); }\n' >util/divide.cc
-echo 'int flushes;' >db/flush/flush.cc
+echo 'int flushes;' >db/output/flush.cc
 git init -q -b main
 commit
 
@@ -70,7 +70,7 @@ echo 'int More();' >>util/divide.h
 prints util/divide.cc .ci/changes sources tidy-engine
 prints '' .ci/changes sources tidy-cluster
 prints util .ci/changes tests asan
-echo 'int more;' >>db/flush/flush.cc
+echo 'int more;' >>db/output/flush.cc
 prints 'engine util' .ci/changes tests tsan
 undo
 echo 'int more;' | tee db/db.cc >examples/first.cc
@@ -82,10 +82,10 @@ refuses '.ci/long tidy-programs' .ci/fits
 undo
 
 # What tidy-changes has passed is read again if the source, a header or a setting changes.
-echo 'int more;' | tee -a util/divide.cc >>db/flush/flush.cc
+echo 'int more;' | tee -a util/divide.cc >>db/output/flush.cc
 commit
 DEV=false refuses FAILED .ci/long tidy-changes
-both='db/flush/flush.cc util/divide.cc'
+both='db/output/flush.cc util/divide.cc'
 prints "$both" .ci/changes sources tidy-engine
 .ci/long tidy-changes >/dev/null
 commit
@@ -97,7 +97,7 @@ for file in util/divide.cc util/divide.h; do
   undo
 done
 echo '# An option.' >db/CMakeLists.txt
-prints db/flush/flush.cc .ci/changes sources tidy-engine
+prints db/output/flush.cc .ci/changes sources tidy-engine
 undo
 echo '# A setting.' >>.clang-tidy
 prints "$both" .ci/changes sources tidy-engine

@@ -1,5 +1,5 @@
 // DbParts is an open database without a DbImpl, for the tests of the classes in
-// db/family, db/jobs, db/checkpoint and db/control. It has the components and
+// db/family, db/jobs, db/backup and db/control. It has the components and
 // the jobs, on a file system in memory that can fail, with a manual clock and
 // an executor that runs tasks only when the test waits or says so.
 //
@@ -21,8 +21,8 @@
 
 #include "db/control/memtable_sealer.h"
 #include "db/family/family_manager.h"
-#include "db/locks/lock_table.h"
 #include "db/open/open.h"
+#include "db/write/lock_table.h"
 #include "lissom/event_listener.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/support/simulated_executor.h"

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "db/blob/blob_format.h"
+#include "db/data_files/blob_format.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "db/recovery/beside_writer_files.h"
+#include "db/open/beside_writer_files.h"
 #include "db/wal/log_reader.h"
 #include "lissom/file_system.h"
 

@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
-#include "db/recovery/recovery.h"
+#include "db/open/recovery.h"
 #include "db/version/manifest.h"
 #include "db/version/version.h"
 #include "db/version/version_set.h"

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "db/recovery/data_files.h"
+#include "db/open/data_files.h"
 #include "db/version/version.h"
 #include "src/tools/report/html.h"
 #include "src/tools/report/sections.h"

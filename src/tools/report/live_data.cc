@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "db/blob/blob_format.h"
-#include "db/recovery/data_files.h"
+#include "db/data_files/blob_format.h"
+#include "db/open/data_files.h"
 #include "lissom/clock.h"
 #include "src/tools/terminal.h"
 #include "util/status_macros.h"

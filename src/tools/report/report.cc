@@ -10,8 +10,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
+#include "db/open/recovery.h"
 #include "db/options/family_options.h"
-#include "db/recovery/recovery.h"
 #include "lissom/db.h"
 #include "src/tools/cli/new_file.h"
 #include "src/tools/cli/output.h"

@@ -1,1 +1,2 @@
 lissom_test(family_manager_test DEPS lissom::db_parts)
+lissom_test(keyspace_test DEPS lissom::family lissom::test_support)

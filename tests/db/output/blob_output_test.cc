@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "db/history/visibility.h"
 #include "gtest/gtest.h"
-#include "tests/db/blob/blob_disk.h"
+#include "tests/db/data_files/blob_disk.h"
 #include "util/coding.h"
 
 namespace lissom::blob_output_test {

@@ -5,7 +5,7 @@
 
 #include "db/history/visibility.h"
 #include "gtest/gtest.h"
-#include "tests/db/blob/blob_disk.h"
+#include "tests/db/data_files/blob_disk.h"
 #include "util/coding.h"
 
 namespace lissom::blob_salvage_test {

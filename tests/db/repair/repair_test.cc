@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "db/recovery/read_only_state.h"
+#include "db/open/read_only_state.h"
 #include "db/wal/log_format.h"
 #include "db/wal/log_reader.h"
 #include "gtest/gtest.h"

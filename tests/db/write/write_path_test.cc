@@ -1,6 +1,6 @@
 // The path of a batch: who goes together, what a group costs, in which order
 // its steps come, and what a failure of each leaves behind. What recovery makes
-// of the logs is left to tests/db/recovery and tests/engine.
+// of the logs is left to tests/db/open and tests/engine.
 #include "db/write/write_path.h"
 
 #include <algorithm>

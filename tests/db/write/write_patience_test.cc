@@ -15,7 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "db/batch/batch_format.h"
 #include "db/memtable/memtable_memory.h"
-#include "db/recovery/log_replay.h"
+#include "db/open/log_replay.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/db/write/write_path_world.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
-#include "tests/db/blob/blob_disk.h"
+#include "tests/db/data_files/blob_disk.h"
 
 namespace lissom::tools::blob_dump_test {
 namespace {

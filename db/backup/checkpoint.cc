@@ -1,0 +1,274 @@
+#include "db/backup/checkpoint.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "db/filename.h"
+#include "db/files/guarded_files.h"
+#include "db/open/data_files.h"
+#include "db/open/destroy.h"
+#include "db/open/options_io.h"
+#include "db/open/paths.h"
+#include "db/options/option_values.h"
+#include "db/read/reader.h"
+#include "util/error.h"
+#include "util/guarded.h"
+#include "util/random.h"
+#include "util/status_macros.h"
+#include "util/strings.h"
+#include "util/threads/sync_point.h"
+
+namespace lissom {
+namespace {
+
+absl::Status TakenPathError(const std::string& path, std::string_view what) {
+  return WithDetail(
+      absl::AlreadyExistsError(absl::StrCat(path, ": ", ToAbsl(what))),
+      {.file = path});
+}
+
+// Does a directory with this file count as empty? LOCK and a temporary CURRENT
+// are left if the power fails in the first steps of a checkpoint.
+bool CountsAsNothing(const std::string& name) {
+  const std::optional<ParsedFileName> file = ParseFileName(name);
+  if (!file.has_value()) return name == "lost+found";
+  return file->type == FileType::kLock || file->type == FileType::kCurrentTemp;
+}
+
+// Returns the text of options without the sections of families that `state`
+// lacks.
+std::string OptionsOfFamiliesIn(const ManifestState& state,
+                                std::string_view text) {
+  constexpr char kSection[] = "\n[family ";
+  std::set<std::string, std::less<>> wanted;
+  for (const VersionEdit::Family& family : state.families) {
+    wanted.insert(absl::StrCat(kSection, NameValueText(family.name), "]"));
+  }
+  std::string kept;
+  while (!text.empty()) {
+    const std::string_view part = text.substr(0, text.find(kSection, 1));
+    if (kept.empty() || wanted.contains(part.substr(0, part.find('\n', 1)))) {
+      kept += part;
+    }
+    text.remove_prefix(part.size());
+  }
+  return kept;
+}
+
+class CheckpointWriter {
+ public:
+  CheckpointWriter(const CheckpointDeps& deps, ManifestState state,
+                   const std::string& path)
+      : deps_(deps), files_(deps.files), path_(path), state_(std::move(state)) {
+    state_.database_id = deps.id;
+    state_.manifest_number = state_.next_file_number++;
+    LeaveOutLogs(state_);
+  }
+
+  absl::Status Write() {
+    LISSOM_RETURN_IF_ERROR(EnterDirectory());
+    absl::Status status = Guarded([this] { return Fill(); });
+    if (status.ok()) return status;
+    // If some of the files cannot be removed, the rest must not look like a
+    // damaged database.
+    if (is_named_) Quietly([this] { MarkUnfinished().IgnoreError(); });
+    Quietly([this] {
+      // What cannot be removed now can be destroyed later.
+      RemoveDatabase(*files_, path_, std::move(lock_),
+                     /*keep_directory=*/!is_new_)
+          .IgnoreError();
+    });
+    return status;
+  }
+
+ private:
+  absl::Status EnterDirectory() {
+    LISSOM_ASSIGN_OR_RETURN(is_new_, MakeDirectory(*files_, path_));
+    absl::Status status = Guarded([this] { return LockDirectory(); });
+    if (status.ok()) return status;
+    // Others may have created a database here meanwhile. So remove only LOCK,
+    // which a closed database does not need, and an empty directory.
+    Quietly([this] {
+      if (lock_ != nullptr) {
+        files_->RemoveFile(LockFileName(path_), IoContext{}).IgnoreError();
+      }
+      lock_.reset();
+      if (is_new_) files_->RemoveDirectory(path_).IgnoreError();
+    });
+    return status;
+  }
+
+  // During the call, another process may remove the directory and create a
+  // database there. From here on, the call does not change that database.
+  absl::Status LockDirectory() {
+    LISSOM_ASSIGN_OR_RETURN(lock_, files_->LockFile(LockFileName(path_)));
+    GuardedDirectory guarded = GuardDirectory(files_, std::move(lock_));
+    files_ = std::move(guarded.files);
+    lock_ = std::move(guarded.lock);
+    // Look again now that the directory is locked.
+    return CheckCheckpointPath(*files_, path_);
+  }
+
+  absl::Status Fill() {
+    // Make LOCK durable before any other file. A directory that has neither
+    // LOCK nor CURRENT is not one that Destroy removes.
+    LISSOM_RETURN_IF_ERROR(files_->SyncDirectory(path_));
+    LISSOM_RETURN_IF_ERROR(SyncNameOf(*files_, path_));
+    LISSOM_RETURN_IF_ERROR(MarkUnfinished());
+    LISSOM_SYNC_POINT("Checkpoint:BeforeTables");
+    for (const DataFile& file : DataFilesOf(state_.tables)) {
+      if (deps_.cancelled()) return ClosedError();
+      LISSOM_RETURN_IF_ERROR(AddFile(file));
+    }
+    if (deps_.add_tables != nullptr) {
+      LISSOM_RETURN_IF_ERROR(deps_.add_tables(files_, state_));
+    }
+    if (!deps_.options.empty()) {
+      LISSOM_RETURN_IF_ERROR(WriteSavedText(
+          *files_, path_, OptionsOfFamiliesIn(state_, deps_.options)));
+    }
+    return WriteManifest();
+  }
+
+  absl::Status MarkUnfinished() {
+    return MarkUnfinishedCheckpoint(*files_, path_, state_.manifest_number);
+  }
+
+  absl::Status AddFile(const DataFile& data) {
+    const std::string from = data.PathIn(deps_.source);
+    const std::string to = data.PathIn(path_);
+    absl::Status linked = files_->LinkFile(from, to, kCheckpointIo);
+    if (!IsLinkImpossible(linked)) return linked;
+    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
+                            files_->OpenForRead(from, kCheckpointIo));
+    return CopyTable(*file, from, data.size, *files_, to, deps_.cancelled);
+  }
+
+  // Makes the names of the tables durable, too, before CURRENT names the
+  // manifest.
+  absl::Status WriteManifest() {
+    const VersionEdit edit = SnapshotOf(state_);
+    // A manifest that Open would refuse must not be written.
+    LISSOM_RETURN_IF_ERROR(ManifestNumbers().Apply(edit));
+    LISSOM_ASSIGN_OR_RETURN(const std::string record, EncodeChecked(edit));
+    LISSOM_ASSIGN_OR_RETURN(
+        const std::unique_ptr<ManifestWriter> manifest,
+        ManifestWriter::Install(*files_, path_, state_.manifest_number,
+                                Random(deps_.id.low).NextFileId(), record,
+                                &is_named_));
+    return manifest->Close();
+  }
+
+  const CheckpointDeps& deps_;
+  std::shared_ptr<FileSystem> files_;
+  const std::string& path_;
+  ManifestState state_;  // Of the new database.
+  std::unique_ptr<FileLock> lock_;
+  bool is_new_ = false;    // The directory did not exist before.
+  bool is_named_ = false;  // CURRENT may name the manifest.
+};
+
+}  // namespace
+
+absl::Status CheckCheckpointPath(FileSystem& files, const std::string& path) {
+  LISSOM_RETURN_IF_ERROR(CheckPath(path));
+  // In the directory of a database, such a name would be in the way of its
+  // files.
+  if (ParseFileName(path.substr(path.rfind('/') + 1)).has_value()) {
+    return PathError(ErrorKind::kOther, path,
+                     "a checkpoint cannot have the name of a database's file");
+  }
+  LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(path));
+  if (info.type == FileInfo::Type::kAbsent) {
+    // Other errors here are better reported by MakeDirectory.
+    const absl::StatusOr<FileInfo> parent = files.GetFileInfo(ParentOf(path));
+    return parent.ok() && parent->type != FileInfo::Type::kDirectory
+               ? MissingParentError(path)
+               : absl::OkStatus();
+  }
+  if (info.type != FileInfo::Type::kDirectory) {
+    return TakenPathError(path, "exists and is not a directory");
+  }
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                          files.ListDirectory(path));
+  if (std::all_of(names.begin(), names.end(), CountsAsNothing)) {
+    return absl::OkStatus();
+  }
+  return TakenPathError(path, IsUnfinishedCheckpoint(files, path)
+                                  ? "contains an unfinished checkpoint, or one "
+                                    "that is being made"
+                                  : "the directory is not empty");
+}
+
+absl::Status KeepFamilies(std::vector<uint32_t> wanted, ManifestState& state) {
+  if (wanted.empty()) return absl::OkStatus();
+  std::sort(wanted.begin(), wanted.end());
+  wanted.erase(std::unique(wanted.begin(), wanted.end()), wanted.end());
+  const auto unwanted = [&wanted](uint32_t family) {
+    return !std::binary_search(wanted.begin(), wanted.end(), family);
+  };
+  std::erase_if(state.families, [&](const VersionEdit::Family& family) {
+    return unwanted(family.id);
+  });
+  std::erase_if(state.tables, [&](const VersionEdit::NewTable& added) {
+    return unwanted(added.table.family);
+  });
+  // The default family exists even if the state does not describe it.
+  const bool lacks_default =
+      wanted.front() == 0 &&
+      (state.families.empty() || state.families.front().id != 0);
+  return state.families.size() + (lacks_default ? 1 : 0) == wanted.size()
+             ? absl::OkStatus()
+             : DroppedFamilyError();
+}
+
+void LeaveOutLogs(ManifestState& state) {
+  state.last_sequence = state.flushed_sequence;
+  state.min_log_number = state.next_file_number;
+  state.logs.clear();
+  state.closed_logs.clear();
+  state.flushed_families.clear();
+}
+
+// The process may not be allowed to read the parent directory. Then the file
+// system that has opened a directory syncs the whole disk of that directory. So
+// this must be the directory `path`, not that of a database.
+absl::Status SyncNameOf(FileSystem& files, const std::string& path) {
+  LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<FileSystem> opened,
+                          files.OpenDirectory(path));
+  return (opened == nullptr ? files : *opened).SyncDirectory(ParentOf(path));
+}
+
+absl::Status CopyTable(const RandomAccessFile& table, const std::string& from,
+                       uint64_t size, FileSystem& files, const std::string& to,
+                       const std::function<bool()>& cancelled) {
+  constexpr uint64_t kStepBytes = uint64_t{1} << 20;
+  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> copy,
+                          files.Create(to, kCheckpointIo));
+  std::string buffer(std::min(size, kStepBytes), '\0');
+  while (copy->size() < size) {
+    if (cancelled()) return ClosedError();
+    const uint64_t at = copy->size();
+    LISSOM_ASSIGN_OR_RETURN(
+        const std::string_view bytes,
+        table.Read(at, std::min<uint64_t>(size - at, buffer.size()),
+                   buffer.data(), kCheckpointIo));
+    if (bytes.empty()) return CorruptionError(from, at, "ends too early");
+    LISSOM_RETURN_IF_ERROR(copy->Append({&bytes, 1}, kCheckpointIo));
+  }
+  LISSOM_RETURN_IF_ERROR(copy->Sync(kCheckpointIo));
+  return copy->Close();
+}
+
+absl::Status WriteCheckpoint(const CheckpointDeps& deps, ManifestState state,
+                             const std::string& path) {
+  return CheckpointWriter(deps, std::move(state), path).Write();
+}
+
+}  // namespace lissom

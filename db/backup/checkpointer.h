@@ -1,0 +1,84 @@
+// Checkpointer makes checkpoints of an open database while writes go on. It has
+// the memtables flushed, pins the tables that the database has at that moment,
+// and keeps them until WriteCheckpoint has linked or copied them.
+//
+//   Create: seal --> wait --------------------------> WriteCheckpoint
+//   flush job:         +--> flush --> PinTables --+
+//
+// Invariant: the pinned tables have all changes up to the sequence of the
+//   checkpoint, and no later ones.
+// Threads: thread-safe. Functions require that the database's mutex is not
+//   held, unless they say otherwise.
+#ifndef LISSOM_DB_BACKUP_CHECKPOINTER_H_
+#define LISSOM_DB_BACKUP_CHECKPOINTER_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "db/backup/frozen_db.h"
+#include "db/family/db_deps.h"
+#include "db/jobs/db_state.h"
+#include "db/jobs/file_cleaner.h"
+#include "lissom/options.h"
+
+namespace lissom {
+
+class Checkpointer {
+ public:
+  explicit Checkpointer(const DbDeps& deps) : deps_(deps) {}
+
+  // Makes a checkpoint of the families with these ids, or of all if there are
+  // none. Returns its last sequence. For the errors see DB::CreateCheckpoint.
+  absl::StatusOr<uint64_t> Create(const std::string& path,
+                                  const std::vector<uint32_t>& families);
+  // Lends `use` the same state of all families, and returns its result.
+  absl::Status Freeze(FrozenDbUser use);
+
+  // Gives the checkpoints whose memtables are flushed their tables. Throws no
+  // exception. Requires: no other thread is in this function.
+  void PinTables();
+  // Runs `change`, which creates or drops a column family, as the leader of the
+  // writes. A checkpoint that waits for a flush must get the families of its
+  // moment. So this first waits for such checkpoints, while writes go on.
+  absl::Status LeadWithoutPins(absl::FunctionRef<absl::Status()> change);
+
+  // Resume has written all changes up to `sequence` to tables.
+  void NoteRestart(SequenceNumber sequence) LISSOM_DB_LOCKED;
+
+ private:
+  // The tables of a checkpoint. They exist as long as the Pin.
+  struct Pin {
+    SequenceNumber sequence = 0;
+    bool is_due = false;  // The memtables with these changes are flushed.
+    // One of these is set when the Pin leaves pins_.
+    std::shared_ptr<const VersionSet::Pinned> tables;
+    absl::Status error;
+  };
+
+  // Calls `use` with the state of this moment, whose tables stay meanwhile.
+  // Returns its last sequence.
+  absl::StatusOr<uint64_t> WithTables(
+      const std::vector<uint32_t>& families,
+      absl::FunctionRef<absl::Status(ManifestState, std::string options)> use);
+  absl::StatusOr<std::shared_ptr<Pin>> FlushAndPin(Options* options);
+  // If a change waits, waits until no checkpoint waits for a flush.
+  void AwaitNoPins() LISSOM_DB_LOCKED;
+  // Are all memtables flushed that have changes up to the sequence of `pin`?
+  bool IsFlushed(const Pin& pin) const LISSOM_DB_LOCKED;
+  absl::Status CheckpointTables(ManifestState state, std::string options,
+                                const std::string& path);
+
+  const DbDeps deps_;
+  int changes_waiting_ ABSL_GUARDED_BY(db_mutex) = 0;  // In LeadWithoutPins.
+  // Of the checkpoints that wait for a flush.
+  std::vector<std::shared_ptr<Pin>> pins_ ABSL_GUARDED_BY(db_mutex);
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_BACKUP_CHECKPOINTER_H_

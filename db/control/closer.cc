@@ -1,0 +1,123 @@
+#include "db/control/closer.h"
+
+#include <memory>
+
+#include "absl/strings/str_cat.h"
+#include "db/write/lock_table.h"
+#include "util/error.h"
+#include "util/guarded.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+
+bool JobsAreIdle(const DbDeps& deps) {
+  return deps.sealer.log_job().idle() && deps.flushes.job().idle() &&
+         deps.compactions.job().idle();
+}
+
+// Writes the memtables to tables if some of their changes are in no log: those
+// would be lost. Called by the leader when no job runs any more.
+absl::Status Closer::FlushUnlogged() {
+  if (!deps_.sealer.HasUnlogged()) return absl::OkStatus();
+  if (const Keyspaces changed = deps_.sealer.ChangedKeyspaces();
+      !changed.empty()) {
+    LISSOM_RETURN_IF_ERROR(deps_.sealer.SealMemtables(changed, /*more=*/false));
+  }
+  return deps_.flushes.FlushAllSealed();
+}
+
+absl::Status Closer::Close() {
+  absl::Status status;
+  if (BeginClose(&status)) {
+    deps_.locks.Close();  // Ends the waits for locks of keys.
+    {
+      MutexLock lock(deps_.mu);
+      deps_.state.Await([this]() LISSOM_DB_LOCKED {
+        return JobsAreIdle(deps_) && deps_.cleaner.job().idle() &&
+               !deps_.state.has_file_work();
+      });
+    }
+    Quietly([this] { deps_.compactions.CompactLittle(); });
+    status = FinishClose();
+  }
+  // Every call of Close does this, and as its last step. The caller may be a
+  // listener, which can get the remaining events only after it has returned.
+  deps_.events.Close();
+  return status;
+}
+
+// True: the caller must finish the close. False: another call has done that,
+// and *status is its result.
+bool Closer::BeginClose(absl::Status* status) {
+  MutexLock lock(deps_.mu);
+  if (deps_.state.closing()) {
+    deps_.state.Await([this] {
+      deps_.mu.AssertHeld();
+      return close_status_.has_value();
+    });
+    *status = *close_status_;
+    return false;
+  }
+  deps_.state.BeginClose();
+  deps_.families.CloseReaders();
+  deps_.state.set_stopping(true);
+  deps_.writes.queue().EndThrottling();
+  deps_.sealer.log_job().Stop();
+  deps_.flushes.job().Stop();
+  deps_.compactions.job().Stop();
+  deps_.cleaner.job().Stop();
+  deps_.state.SignalAll();
+  return true;
+}
+
+absl::Status Closer::FinishClose() {
+  // No exception may leave this function: other threads wait for close_status_.
+  absl::Status status = Guarded([this] { return CloseDurably(); });
+  // If the files were removed or replaced meanwhile, what was written to them
+  // is lost.
+  if (status.ok()) {
+    status = Guarded([this] { return deps_.lock->CheckInPlace(); });
+  }
+  // These steps need the lock of the directory, and throw no exception.
+  deps_.owner.LogMetrics(/*closing=*/true);
+  deps_.cleaner.DeleteObsoleteFiles();
+  deps_.reserve.Leave(deps_.space.WantedReserve(deps_.writes.wal_bytes()));
+  tuner_.Close();
+  Quietly([&] {
+    deps_.options.info_log->Log(LogLevel::kInfo,
+                                absl::StrCat("closed: ", PlainText(status)));
+  });
+  deps_.lock.reset();
+  MutexLock lock(deps_.mu);
+  close_status_ = status;
+  deps_.state.SignalAll();
+  return status;
+}
+
+absl::Status Closer::CloseDurably() {
+  VersionEdit edit;
+  absl::Status status = deps_.writes.RunExclusive([&]() -> absl::Status {
+    LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+    if (absl::Status flushed = Guarded([this] { return FlushUnlogged(); });
+        !flushed.ok()) {
+      deps_.writes.Latch(flushed);  // Later writes must not succeed.
+      return flushed;
+    }
+    const auto visit = [&](const LogWriter& log) {
+      edit.logs_closed.push_back({.number = log.header().number,
+                                  .length = log.size(),
+                                  .chain_hash = log.chain_hash()});
+    };
+    LISSOM_RETURN_IF_ERROR(deps_.writes.CloseLogs(visit));
+    const std::unique_ptr<LogWriter> next = deps_.logs.TakeNext();
+    if (next == nullptr) return absl::OkStatus();
+    LISSOM_RETURN_IF_ERROR(next->Close());
+    visit(*next);
+    return absl::OkStatus();
+  });
+  if (status.ok()) status = deps_.output.Apply(edit);
+  const absl::Status closed = deps_.versions.Close();
+  return status.ok() ? closed : status;
+}
+
+}  // namespace lissom

@@ -1,0 +1,48 @@
+// Closer closes a writable database: background work ends, changes that are in
+// no log are flushed, and the logs and the manifest are closed so that the next
+// open can detect damage.
+//
+// Threads: thread-safe. The first call of Close does the work, and the others
+// wait for its result. The database's mutex must not be held.
+#ifndef LISSOM_DB_CONTROL_CLOSER_H_
+#define LISSOM_DB_CONTROL_CLOSER_H_
+
+#include <optional>
+
+#include "absl/status/status.h"
+#include "db/control/memtable_sealer.h"
+#include "db/control/tuner.h"
+#include "db/family/db_deps.h"
+#include "db/jobs/compaction_manager.h"
+#include "db/jobs/db_state.h"
+#include "db/jobs/file_cleaner.h"
+#include "db/jobs/flush_manager.h"
+#include "db/jobs/job_output.h"
+
+namespace lissom {
+
+// Are the jobs idle that create logs, flush and compact?
+bool JobsAreIdle(const DbDeps& deps) LISSOM_DB_LOCKED;
+
+class Closer {
+ public:
+  Closer(const DbDeps& deps, Tuner& tuner) : deps_(deps), tuner_(tuner) {}
+
+  // DB::Close.
+  absl::Status Close();
+
+ private:
+  bool BeginClose(absl::Status* status);
+  absl::Status FinishClose();
+  absl::Status CloseDurably();
+  absl::Status FlushUnlogged();
+
+  const DbDeps deps_;
+  Tuner& tuner_;
+  // Set when Close has ended.
+  std::optional<absl::Status> close_status_ ABSL_GUARDED_BY(db_mutex);
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_CONTROL_CLOSER_H_

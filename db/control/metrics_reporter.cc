@@ -1,0 +1,107 @@
+#include "db/control/metrics_reporter.h"
+
+#include <memory>
+#include <vector>
+
+#include "db/family/db_metrics.h"
+#include "db/metrics/metrics_line.h"
+#include "util/guarded.h"
+
+namespace lissom {
+namespace {
+
+void AddMemtables(Keyspace& keyspace, Metrics* metrics) LISSOM_DB_LOCKED {
+  if (keyspace.active()) {
+    metrics->active_memtable_bytes += keyspace.active()->memory_bytes();
+    metrics->active_memtable_entries += keyspace.active()->entries();
+  }
+  for (const Ref<const Memtable>& memtable : keyspace.Memtables()) {
+    metrics->memtable_bytes += memtable->memory_bytes();
+    metrics->memtable_entries += memtable->entries();
+    ++metrics->memtables;
+  }
+  metrics->running_compactions +=
+      static_cast<uint64_t>(keyspace.compactions().running());
+  if (keyspace.current_options().disable_auto_compactions) {
+    ++metrics->paused_families;
+  }
+  metrics->flush_pending = metrics->flush_pending || !keyspace.sealed().empty();
+  metrics->pending_compaction_bytes +=
+      keyspace.compactions().PendingBytes(*keyspace.version());
+}
+
+}  // namespace
+
+void MetricsReporter::AddGauges(Metrics* metrics) {
+  metrics->running_flushes =
+      static_cast<uint64_t>(deps_.flushes.job().running());
+  metrics->compaction_pending = deps_.compactions.job().scheduled();
+  metrics->writes_stopped = controller_.writes_stopped();
+  metrics->wal_files = deps_.logs.count();
+  metrics->kept_wal_bytes = deps_.logs.kept().bytes();
+}
+
+Metrics MetricsReporter::GetMetrics(const Family* only) {
+  Metrics metrics;
+  deps_.metrics.ReadInto(&metrics);
+  std::vector<MeasuredTree> trees;
+  {
+    MutexLock lock(deps_.mu);
+    AddGauges(&metrics);
+    const auto add = [&](const auto& family) LISSOM_DB_LOCKED {
+      Keyspace& keyspace = family->keyspace();
+      AddMemtables(keyspace, &metrics);
+      trees.push_back({.version = keyspace.version(),
+                       .options = keyspace.current_options()});
+    };
+    if (only == nullptr) {
+      deps_.families.ForEach(add);
+    } else if (deps_.families.Find(only->id) != nullptr) {
+      add(deps_.families.FindShared(only->id));
+    }
+  }
+  // The family was dropped: its tree is empty.
+  if (trees.empty()) {
+    trees.push_back({.version = only->keyspace().version(),
+                     .options = only->keyspace().options()});
+  }
+  AddTreeMetrics(trees, deps_.source, &metrics);
+  AddReaderMetrics(deps_.snapshots, deps_.families.default_keyspace().reader(),
+                   &metrics);
+  metrics.open_iterators +=
+      deps_.families.other_iterators().load(std::memory_order_relaxed);
+  metrics.obsolete_bytes = deps_.versions.ObsoleteBytes();
+  metrics.live_versions = deps_.versions.LiveVersions();
+  metrics.min_log_number = deps_.versions.min_log_number();
+  metrics.wal_file_bytes = deps_.writes.wal_bytes();
+  metrics.writes_refused = !deps_.writes.latched().ok();
+  const uint64_t price = deps_.writes.throttle().nanos_per_kib();
+  if (price != 0) {
+    metrics.delayed_write_rate = uint64_t{1'000'000'000} * 1024 / price;
+  }
+  submitter_.AddMetrics(&metrics);
+  metrics.indexed_batch_bytes = batch_bytes_.load();
+  return metrics;
+}
+
+void MetricsReporter::LogMetrics(bool closing) noexcept {
+  if (!closing) {
+    const absl::Duration now = deps_.metrics.Now();
+    int64_t next = next_metrics_.load(std::memory_order_relaxed);
+    // Infinite: the clock has thrown an exception.
+    if (now == absl::InfiniteDuration() ||
+        absl::ToInt64Microseconds(now) < next ||
+        !next_metrics_.compare_exchange_strong(
+            next, absl::ToInt64Microseconds(now + kMetricsLineInterval),
+            std::memory_order_relaxed)) {
+      return;
+    }
+  }
+  Quietly([this] {
+    deps_.options.info_log->Log(
+        LogLevel::kInfo,
+        MetricsAsJson(GetMetrics(nullptr), deps_.options.clock->Now()));
+  });
+}
+
+}  // namespace lissom

@@ -1,0 +1,53 @@
+// MetricsReporter puts the metrics of a writable database together: what its
+// parts have counted, and their current state. It also writes them to the info
+// log.
+//
+// Threads: thread-safe. No lock may be held.
+#ifndef LISSOM_DB_CONTROL_METRICS_REPORTER_H_
+#define LISSOM_DB_CONTROL_METRICS_REPORTER_H_
+
+#include <atomic>
+#include <cstdint>
+#include <limits>
+
+#include "db/control/submitter.h"
+#include "db/control/write_controller.h"
+#include "db/family/db_deps.h"
+#include "db/jobs/compaction_manager.h"
+#include "db/jobs/flush_manager.h"
+#include "lissom/metrics.h"
+
+namespace lissom {
+
+class MetricsReporter {
+ public:
+  // `batch_bytes`: as in DbCore.
+  MetricsReporter(const DbDeps& deps, const WriteController& controller,
+                  const Submitter& submitter,
+                  const std::atomic<uint64_t>& batch_bytes)
+      : deps_(deps),
+        controller_(controller),
+        submitter_(submitter),
+        batch_bytes_(batch_bytes) {}
+
+  // Null: of all families.
+  Metrics GetMetrics(const Family* only);
+  // Writes the metrics to the info log, unless that was done a short time ago
+  // and the database is not `closing`.
+  void LogMetrics(bool closing) noexcept;
+
+ private:
+  void AddGauges(Metrics* metrics) LISSOM_DB_LOCKED;
+
+  const DbDeps deps_;
+  const WriteController& controller_;
+  const Submitter& submitter_;
+  const std::atomic<uint64_t>& batch_bytes_;
+  // When the metrics may be logged again, in microseconds of the monotonic
+  // clock. Relaxed: the thread that changes it logs them.
+  std::atomic<int64_t> next_metrics_{std::numeric_limits<int64_t>::min()};
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_CONTROL_METRICS_REPORTER_H_

@@ -1,0 +1,76 @@
+// OptionsFile keeps the file OPTIONS of an open database up to date. A failure
+// to write it is only a line in the log, except in SaveNow; the next change and
+// Close try again.
+//
+//   OPTIONS.tmp: written, synced --> renamed to OPTIONS
+//
+// After a power cut the file is complete. Without `use_saved_options` it may be
+// an older one.
+//
+// The file has a section for each column family. If every change wrote it,
+// changing n families would write n * n sections. So it is written at once only
+// if there are at most 16 families. Otherwise a timer writes it a second after
+// the first change.
+//
+// Threads: thread-safe. One thread at a time writes, without a lock; the others
+//   leave their changes to its timer. Only SaveNow throws exceptions.
+#ifndef LISSOM_DB_CONTROL_OPTIONS_FILE_H_
+#define LISSOM_DB_CONTROL_OPTIONS_FILE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "db/family/db_deps.h"
+#include "db/jobs/db_state.h"
+#include "lissom/file_system.h"
+#include "lissom/options.h"
+
+namespace lissom {
+
+class OptionsFile {
+ public:
+  // `options` returns those to save. It is called without the mutex.
+  OptionsFile(const DbDeps& deps, std::function<Options()> options)
+      : deps_(deps),
+        files_(*deps.options.file_system),
+        options_(std::move(options)) {}
+
+  // Call SaveSoon afterwards. The other functions require that the database's
+  // mutex is not held.
+  void NoteChange() LISSOM_DB_LOCKED { ++unsaved_; }
+  void SaveSoon() { Save(When::kSoon); }
+  // OK: the file has the options of a moment during this call.
+  absl::Status SaveNow();
+  // Saves at once, unless the file has these options already.
+  void Start();
+  // Saves what is left. Requires: the database closes, so nothing is written
+  // afterwards.
+  void Close();
+
+ private:
+  enum class When : uint8_t { kSoon, kNow, kAtClose };
+
+  void Save(When when);
+  void AwaitIdle() LISSOM_DB_LOCKED;
+  // Requires: this thread has set is_saving_.
+  absl::Status FinishSave();
+  void SetTimer();
+  absl::Status Write(const std::string& text);
+  bool FileHas(const std::string& text);
+
+  const DbDeps deps_;
+  FileSystem& files_;
+  const std::function<Options()> options_;
+  size_t unsaved_ ABSL_GUARDED_BY(db_mutex) = 0;       // Changes.
+  bool has_failed_ ABSL_GUARDED_BY(db_mutex) = false;  // The last attempt.
+  bool is_saving_ ABSL_GUARDED_BY(db_mutex) = false;
+  bool has_timer_ ABSL_GUARDED_BY(db_mutex) = false;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_CONTROL_OPTIONS_FILE_H_

@@ -1,0 +1,298 @@
+#include "db/control/submitter.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "db/batch/batch_format.h"
+#include "db/family/db_core.h"
+#include "util/error.h"
+#include "util/guarded.h"
+#include "util/status_macros.h"
+#include "util/threads/epoch.h"
+#include "util/threads/sync_point.h"
+
+namespace lissom {
+namespace {
+
+// A range delete copies a path of its memtable's tree. This is about the size
+// of a path if there are 100,000 of them
+// (table/range_delete/range_delete_tree.h).
+constexpr size_t kTreeBytesOfRangeDelete = 700;
+
+// Tells the leader to name the merge operators of these families.
+void NameOperatorsOf(std::span<const uint32_t> merged, WriteRequest& request) {
+  request.merged = merged;
+  request.features &= ~kNewMergeOperator;
+  if (!merged.empty()) request.features |= kNewMergeOperator;
+}
+
+}  // namespace
+
+Submitter::Submitter(const DbDeps& deps, uint64_t database,
+                     WriteController& controller, FlushTriggers& triggers)
+    : deps_(deps),
+      database_(database),
+      controller_(controller),
+      triggers_(triggers),
+      reader_(deps.families.default_keyspace().reader()),
+      has_stock_order_(deps.families.default_keyspace().order().is_stock()),
+      checker_(deps.families) {}
+
+[[gnu::always_inline]] inline absl::Status Submitter::Submit(
+    const WriteOptions& options, const WriteBatch& batch, WriteRequest& request,
+    const CommitTerms* terms) {
+  if (options.sync && options.disable_wal) {
+    return absl::InvalidArgumentError(
+        "a write with sync needs the log: disable_wal must be off");
+  }
+  // If the batch changes several families, CheckFamilies checks their orders.
+  if (!has_stock_order_ && (request.features & kColumnFamilies) == 0)
+      [[unlikely]] {
+    LISSOM_RETURN_IF_ERROR(checker_.CheckOrder(batch));
+  }
+  request.sync = options.sync;
+  request.disable_wal = options.disable_wal;
+  request.patience.no_slowdown = options.no_slowdown;
+  if (options.timeout != absl::InfiniteDuration()) {
+    request.patience.deadline =
+        deps_.options.clock->Monotonic() + options.timeout;
+  }
+  DiskAllowance::Claim claim;
+  if (deps_.space.checks_writes() || controller_.level0_is_full() ||
+      deps_.reserve.held() < deps_.space.WantedReserve(
+                                 deps_.writes.wal_bytes() + request.bytes())) {
+    LISSOM_RETURN_IF_ERROR(
+        controller_.AdmitPut(batch, request.bytes(), request.patience, &claim));
+  }
+  MetricsRecorder::Local metrics = deps_.metrics.local();
+  const LatencyTimer timer(deps_.metrics, Operation::kWrite);
+  WriteOutcome outcome = (request.features & kColumnFamilies) == 0
+                             ? deps_.writes.Write(request)
+                             : WriteOutcome{Enqueue(batch, request, terms)};
+  if (!outcome.status.ok()) [[unlikely]] {
+    if (outcome.must_prepare_again) outcome = {Enqueue(batch, request, terms)};
+    if (!outcome.status.ok()) return std::move(outcome.status);
+  }
+  metrics.Add(Counter::kBatchesWritten);
+  metrics.Add(Counter::kKeysWritten, request.count);
+  metrics.Add(Counter::kBytesWritten, request.bytes());
+  return std::move(outcome.status);
+}
+
+absl::Status Submitter::Write(const WriteOptions& options,
+                              const WriteBatch& batch) {
+  if (reader_.closed()) return ClosedError();
+  if (!BatchAccess::IsPlain(batch) || deps_.families.may_expire())
+      [[unlikely]] {
+    return SubmitAny(options, batch, nullptr);
+  }
+  // g++ would clear a new one with a slow instruction, so this copies one.
+  WriteRequest request = blank_;
+  request.batch = batch.data();
+  request.count = CountInBatch(batch.data());
+  return Submit(options, batch, request, nullptr);
+}
+
+absl::Status Submitter::Commit(const WriteOptions& options,
+                               const WriteBatch& batch,
+                               const CommitTerms& terms) {
+  if (reader_.closed()) return ClosedError();
+  return SubmitAny(options, batch, &terms);
+}
+
+// Zero if there is no such family; CheckFamilies refuses its changes.
+absl::Duration Submitter::ExpireAfterOf(uint32_t id) const {
+  const EpochGuard guard;
+  const Family* const family = id == 0
+                                   ? &deps_.families.default_family()
+                                   : deps_.families.current().Find(id).get();
+  return family == nullptr ? absl::ZeroDuration()
+                           : family->keyspace().options().expire_after;
+}
+
+// Has the valid batch a plain put into a family with expire_after?
+bool Submitter::NeedsExpiry(const WriteBatch& batch) const {
+  absl::StatusOr<BatchReader> reader = BatchReader::Open(batch.data());
+  BatchEntry entry;
+  while (reader.ok() && reader->Next(&entry).value_or(false)) {
+    if (entry.kind == EntryKind::kPut &&
+        ExpireAfterOf(entry.family) != absl::ZeroDuration()) {
+      return true;
+    }
+  }
+  return false;
+}
+
+[[gnu::noinline]] absl::Status Submitter::SubmitAny(const WriteOptions& options,
+                                                    const WriteBatch& given,
+                                                    const CommitTerms* terms) {
+  LISSOM_RETURN_IF_ERROR(given.Validate());
+  std::optional<WriteBatch> expiring;
+  ExpiryClock::Reading time;
+  if (deps_.families.may_expire() && NeedsExpiry(given)) {
+    time = reader_.expiry_clock().Read();
+    const absl::Time now = FromExpiryTime(time.start());
+    const auto expiry_of = [&](uint32_t family) -> ExpiryTime {
+      const absl::Duration after = ExpireAfterOf(family);
+      return after == absl::ZeroDuration() ? 0 : ToExpiryTime(now + after);
+    };
+    BatchAccess::AddExpiry(given, expiry_of, &expiring.emplace());
+    LISSOM_RETURN_IF_ERROR(expiring->Validate());
+  } else if ((BatchAccess::FeaturesOf(given) & kExpiry) != 0 &&
+             reader_.expiry_clock().expired_time() != 0) {
+    time = reader_.expiry_clock().Read();
+  }
+  const uint64_t database = BatchAccess::DatabaseOf(given);
+  if (database != 0 && database != database_) return ForeignFamilyError();
+  const WriteBatch& batch = expiring.has_value() ? *expiring : given;
+  if (time.has_gone_back()) [[unlikely]] {
+    LISSOM_RETURN_IF_ERROR(BatchChecker::CheckTimes(batch, time));
+  }
+  WriteRequest request{.batch = batch.data(),
+                       .count = CountInBatch(batch.data()),
+                       .features = BatchAccess::FeaturesOf(batch)};
+  if (terms != nullptr) {
+    request.honours_locks = terms->holds_locks;
+    request.check = terms->check;
+    if (terms->check != nullptr) request.features |= kHasCheck;
+  }
+  return SubmitSpecial(options, batch, request, terms);
+}
+
+[[gnu::noinline]] absl::Status Submitter::SubmitSpecial(
+    const WriteOptions& options, const WriteBatch& batch, WriteRequest& request,
+    const CommitTerms* terms) {
+  std::vector<uint32_t> merged;
+  // If the batch changes several families, CheckFamilies looks at these.
+  if ((request.features & (kMergeOperators | kColumnFamilies)) ==
+      kMergeOperators) {
+    LISSOM_RETURN_IF_ERROR(
+        BatchChecker::CheckMerge(deps_.families.default_family(), &merged));
+    NameOperatorsOf(merged, request);
+  }
+  if ((request.features & (kExpiry | kColumnFamilies)) == kExpiry) {
+    LISSOM_RETURN_IF_ERROR(
+        BatchChecker::CheckExpiry(deps_.families.default_family()));
+  }
+  const bool has_ranges = (request.features & kRangeDeletes) != 0;
+  if (has_ranges) {
+    LISSOM_ASSIGN_OR_RETURN(const size_t ranges, checker_.CheckRanges(batch));
+    request.range_tree_bytes = ranges * kTreeBytesOfRangeDelete;
+  }
+  LISSOM_RETURN_IF_ERROR(Submit(options, batch, request, terms));
+  if (has_ranges) {
+    Quietly([&] { triggers_.FlushIfTablesAreHidden(batch); });
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Submitter::PutLarge(const WriteOptions& options,
+                                 const ColumnFamily& family,
+                                 std::string_view key, std::string_view value) {
+  if (reader_.closed()) return ClosedError();
+  WriteBatch batch;
+  // An expiry follows the value, so the value must be copied for it.
+  if (value.size() > WriteBatch::kMaxValueBytes ||
+      ExpireAfterOf(family.id()) != absl::ZeroDuration()) {
+    batch.Put(family, key, value);
+    return SubmitAny(options, batch, nullptr);
+  }
+  batch.Put(family, key, "");  // For checks and locks.
+  LISSOM_RETURN_IF_ERROR(batch.Validate());
+  if (BatchAccess::DatabaseOf(batch) != database_) {
+    return ForeignFamilyError();
+  }
+  const std::string before_value =
+      BatchBeforeValue(family.id(), key, value.size());
+  WriteRequest request{.batch = before_value,
+                       .large_value = value,
+                       .count = 1,
+                       .features = BatchAccess::FeaturesOf(batch)};
+  return SubmitSpecial(options, batch, request, nullptr);
+}
+
+// Writes a request that changes other families, or must honour locks.
+[[gnu::noinline]] absl::Status Submitter::Enqueue(const WriteBatch& batch,
+                                                  WriteRequest& request,
+                                                  const CommitTerms* terms) {
+  std::vector<uint32_t> merged;
+  std::optional<LockTable::Pass> pass;
+  while (true) {
+    if ((request.features & kColumnFamilies) != 0) {
+      // This comes first: see WriteQueue::drops.
+      request.drops = deps_.writes.queue().drops();
+      merged.clear();
+      LISSOM_RETURN_IF_ERROR(checker_.CheckFamilies(batch, &merged));
+      NameOperatorsOf(merged, request);
+    }
+    if (deps_.writes.queue().requires_locks() && !request.honours_locks) {
+      LISSOM_RETURN_IF_ERROR(
+          AwaitPass(batch, request.patience, terms, pass.emplace(deps_.locks)));
+      request.honours_locks = true;
+      LISSOM_SYNC_POINT("Submitter:Passed");
+    }
+    WriteOutcome outcome = deps_.writes.Write(request);
+    // A family was dropped meanwhile, perhaps one of the batch; or a
+    // transaction has taken the first lock.
+    if (!outcome.must_prepare_again) return std::move(outcome.status);
+  }
+}
+
+[[gnu::noinline]] absl::Status Submitter::AwaitPass(const WriteBatch& batch,
+                                                    const Patience& patience,
+                                                    const CommitTerms* terms,
+                                                    LockTable::Pass& pass) {
+  absl::Duration timeout = kDefaultLockWait;
+  if (patience.deadline != absl::InfiniteDuration()) {
+    timeout = patience.deadline - deps_.options.clock->Monotonic();
+    if (terms != nullptr) timeout = std::min(timeout, terms->lock_timeout);
+  } else if (terms != nullptr) {
+    timeout = terms->lock_timeout;
+  }
+  absl::Status status = pass.Await(
+      batch.data(), patience.no_slowdown ? absl::ZeroDuration() : timeout);
+  if (!absl::IsDeadlineExceeded(status)) return status;
+  if (patience.no_slowdown) {
+    return absl::UnavailableError(
+        "the write would have to wait for the lock of a transaction");
+  }
+  deps_.metrics.Add(Counter::kLockTimeouts);
+  return status;
+}
+
+absl::Status Submitter::Lock(LockTable::Owner& owner, const LockedKeys& keys,
+                             absl::Duration timeout) {
+  if (!locks_hold_.load(std::memory_order_acquire)) {
+    // A transaction that does not wait for locks still has to get through the
+    // queue this once.
+    Patience patience;
+    patience.deadline =
+        deps_.options.clock->Monotonic() + std::max(timeout, kDefaultLockWait);
+    deps_.writes.queue().RequireLocks();
+    LISSOM_RETURN_IF_ERROR(
+        deps_.writes.RunExclusive([] { return absl::OkStatus(); }, patience));
+    locks_hold_.store(true, std::memory_order_release);
+  }
+  absl::Status status = owner.Lock(keys, timeout);
+  if (absl::IsAborted(status)) deps_.metrics.Add(Counter::kDeadlocks);
+  if (absl::IsDeadlineExceeded(status)) {
+    deps_.metrics.Add(Counter::kLockTimeouts);
+  }
+  return status;
+}
+
+void Submitter::AddMetrics(Metrics* metrics) const {
+  const LockTable::Usage usage = deps_.locks.usage();
+  metrics->open_transactions =
+      open_transactions_.load(std::memory_order_relaxed);
+  metrics->transaction_locks = usage.locks;
+  metrics->lock_bytes = usage.bytes;
+}
+
+}  // namespace lissom

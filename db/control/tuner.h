@@ -1,0 +1,87 @@
+// Tuner changes the options of an open database, and says which options and
+// tables it has now.
+//
+// A change is parsed, checked and made in one hold of the database's mutex, so
+// it is all or nothing, and two calls cannot combine into options that are not
+// valid. It does not join the queue of writes: it must work while writes are
+// stalled, because it may be what ends the stall. The next leader takes the new
+// limits over (FamilyManager::SetWriteLimits).
+//
+// Threads: thread-safe. The database's mutex must not be held.
+#ifndef LISSOM_DB_CONTROL_TUNER_H_
+#define LISSOM_DB_CONTROL_TUNER_H_
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "db/control/options_file.h"
+#include "db/family/db_deps.h"
+#include "db/family/family_manager.h"
+#include "db/jobs/compaction_manager.h"
+#include "db/jobs/db_state.h"
+#include "db/jobs/file_cleaner.h"
+#include "db/options/given_options.h"
+#include "lissom/db.h"
+
+namespace lissom {
+
+class Tuner {
+ public:
+  using Changes = std::map<std::string, std::string>;
+
+  // `given`: the options as the user has passed them.
+  Tuner(const DbDeps& deps, FamilyManager& family_manager, Options given);
+
+  // As in lissom/db.h.
+  absl::Status SetOptions(const Family& family, const Changes& changes);
+  Options GetOptions();
+  ColumnFamilyOptions GetOptions(const Family& family) {
+    return family.keyspace().CopyOfOptions();
+  }
+  std::vector<LiveTable> GetLiveTables();
+  // With use_saved_options it saves the options first, so that no crash leaves
+  // the family without them.
+  absl::StatusOr<ColumnFamily> CreateFamily(const ColumnFamilyOptions& options,
+                                            std::string_view name);
+  // For the file OPTIONS, also that of a checkpoint.
+  Options OptionsToSave();
+
+  // These keep the file OPTIONS up to date, and throw no exception.
+  void Start() { file_.Start(); }
+  void NoteFamilies();  // One was created or dropped.
+  void Close() { file_.Close(); }
+
+ private:
+  // Sets the current values of the DBOptions that can change.
+  void ReadLimits(DBOptions& options) const LISSOM_DB_LOCKED;
+  // Returns the current options of the family with the changes, if it may have
+  // them.
+  absl::StatusOr<Options> Changed(
+      const Family& family, const Changes& changes) const LISSOM_DB_LOCKED;
+  // Throws no exception.
+  void Apply(const Family& family, Options options) LISSOM_DB_LOCKED;
+  // Adds the family to announced_. False: the file can wait, because a family
+  // that it does not name would give the same results.
+  absl::StatusOr<bool> Announce(const std::string& name,
+                                ColumnFamilyOptions sized);
+
+  const DbDeps deps_;
+  FamilyManager& family_manager_;
+  const GivenOptions given_;
+  OptionsFile file_;
+  // The families that CreateFamily is creating.
+  std::map<std::string, ColumnFamilyOptions> announced_
+      ABSL_GUARDED_BY(db_mutex);
+  // May the file have a family that gives other results than the default one?
+  // It may have been dropped, and a new one of its name must not get its
+  // options.
+  bool has_saved_special_ ABSL_GUARDED_BY(db_mutex) = false;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_CONTROL_TUNER_H_

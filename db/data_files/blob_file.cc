@@ -1,0 +1,201 @@
+#include "db/data_files/blob_file.h"
+
+#include <array>
+#include <cstring>
+#include <new>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "db/data_files/blob_format.h"
+#include "db/filename.h"
+#include "lissom/status.h"
+#include "util/check.h"
+#include "util/status_macros.h"
+#include "util/threads/epoch.h"
+
+namespace lissom {
+
+Ref<BlobValue> BlobValue::Allocate(uint32_t size, BlockMemory& memory) {
+  const size_t bytes = sizeof(BlobValue) + size + kBlobFramingBytes;
+  void* place = BlockMemory::Suits(bytes) || bytes >= BlockMemory::kLargeBytes
+                    ? memory.Allocate(bytes)
+                    : nullptr;
+  const bool pooled = place != nullptr;
+  if (!pooled) place = ::operator new(bytes, std::nothrow);
+  if (place == nullptr) return nullptr;
+  return Ref<BlobValue>(::new (place) BlobValue(size, pooled));
+}
+
+void BlobValue::operator delete(BlobValue* value, std::destroying_delete_t) {
+  const bool pooled = value->pooled_;
+  value->~BlobValue();
+  if (pooled) return BlockMemory::Free(value);
+  ::operator delete(value);
+}
+
+size_t BlobValue::charge() const {
+  const size_t bytes = sizeof(BlobValue) + size_ + kBlobFramingBytes;
+  return pooled_ ? BlockMemory::TakenBy(bytes) : bytes;
+}
+
+// A value while it is read.
+struct BlobFile::Loading {
+  BlobRead* read = nullptr;
+  Ref<BlobValue> value = nullptr;
+  std::unique_ptr<char[]> record = nullptr;  // Only of a compressed value.
+};
+
+BlobFile::BlobFile(std::shared_ptr<const TableSource> source,
+                   const BlobFileInfo& info)
+    : source_(std::move(source)),
+      info_(info),
+      path_(BlobFileName(source_->directory, info.number)),
+      cache_key_(source_->cache == nullptr ? 0 : source_->cache->NewFileKey()),
+      // With its entries in the sets of a few versions.
+      share_(source_->cache, sizeof(BlobFile) + path_.capacity() + 128) {
+  source_->open_tables->AddMetadata(share_.bytes());
+}
+
+BlobFile::~BlobFile() {
+  source_->open_tables->Forget(place_);
+  source_->open_tables->SubtractMetadata(share_.bytes());
+}
+
+const BlobValue* BlobFile::Find(const BlobReference& reference) const {
+  const auto* const value = static_cast<const BlobValue*>(
+      source_->cache->Find({.file = cache_key_, .offset = reference.offset}));
+  return value != nullptr && value->size_ == reference.size ? value : nullptr;
+}
+
+TablePin BlobFile::PinOpen() const {
+  const EpochGuard guard;
+  const OpenTable* open = place_.table.load(std::memory_order_acquire);
+  if (open != nullptr) place_.Touch();
+  return TablePin(Ref<const OpenTable>(open));
+}
+
+absl::StatusOr<std::unique_ptr<RandomAccessFile>> BlobFile::OpenFile(
+    const IoContext& io) const {
+  const auto open = [&] {
+    return source_->file_system->OpenForRead(path_, io);
+  };
+  absl::StatusOr<std::unique_ptr<RandomAccessFile>> file = open();
+  if (LacksResources(file.status()) && source_->open_tables->CloseSome()) {
+    file = open();
+  }
+  return file;
+}
+
+absl::StatusOr<TablePin> BlobFile::Pin(const TableReadOptions& options) const {
+  TablePin pin = PinOpen();
+  if (pin.blob_file() != nullptr) return pin;
+  LISSOM_RETURN_IF_ERROR(CheckMayRead(options));
+  MutexLock lock(mu_);
+  pin = PinOpen();
+  if (pin.blob_file() != nullptr) return pin;
+  TableSlot slot = source_->open_tables->MakeRoom(0);
+  // All readers share the file, so it is opened as for the foreground.
+  LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<RandomAccessFile> file,
+                          OpenFile({.kind = IoContext::Kind::kTable,
+                                    .deadline = options.io.deadline}));
+  LISSOM_RETURN_IF_ERROR(CheckBlobIdentity(
+      {.file = *file, .path = path_, .info = info_, .io = options.io}));
+  const auto open = MakeRef<const OpenTable>(std::move(slot), std::move(file));
+  source_->open_tables->Show(place_, open);
+  return TablePin(open);
+}
+
+absl::Status BlobFile::Begin(const BlobReference& reference, Loading& loading,
+                             ReadRequest& request) const {
+  loading.value = BlobValue::Allocate(reference.size, source_->cache->memory());
+  request.offset = reference.offset;
+  request.size = reference.record_bytes();
+  request.scratch = loading.value ? loading.value->bytes() : nullptr;
+  if (loading.value && reference.is_compressed()) {
+    loading.record.reset(new (std::nothrow) char[request.size]);
+    request.scratch = loading.record.get();
+  }
+  if (request.scratch != nullptr) return absl::OkStatus();
+  return WithDetail(
+      absl::ResourceExhaustedError(absl::StrCat(
+          path_, ": no memory for the value at offset ", reference.offset)),
+      {.kind = ErrorKind::kNoResources,
+       .file = path_,
+       .offset = reference.offset});
+}
+
+absl::Status BlobFile::Finish(const RandomAccessFile& file,
+                              const ReadRequest& request,
+                              const TableReadOptions& options,
+                              Loading& loading) const {
+  LISSOM_RETURN_IF_ERROR(request.status);
+  BlobRead& read = *loading.read;
+  LISSOM_ASSIGN_OR_RETURN(
+      const std::string_view stored,
+      OpenBlobRecord({.file = file, .path = path_, .info = info_},
+                     read.reference, request.result, options.verify_checksums));
+  char* const to = loading.value->bytes() + kBlobSizesBytes;
+  if (read.reference.is_compressed()) {
+    LISSOM_RETURN_IF_ERROR(InflateBlob(path_, read.reference, stored, to));
+    loading.record.reset();
+  } else if (stored.data() != to) {  // The file may return other memory.
+    std::memcpy(to, stored.data(), stored.size());
+  }
+  read.from_file = true;
+  read.value = std::move(loading.value);
+  // Only verified values enter the cache: later readers do not verify again.
+  if (options.fill_cache && options.verify_checksums) {
+    source_->cache->Insert({.file = cache_key_, .offset = request.offset},
+                           read.value);
+  }
+  return absl::OkStatus();
+}
+
+void BlobFile::Load(std::span<BlobRead* const> reads,
+                    const TableReadOptions& options) const {
+  LISSOM_DCHECK(reads.size() <= kMaxBatch);
+  absl::Status may_read = CheckMayRead(options);
+  const absl::StatusOr<TablePin> pin =
+      may_read.ok() ? Pin(options) : std::move(may_read);
+  std::array<Loading, kMaxBatch> loadings;
+  std::array<ReadRequest, kMaxBatch> requests;
+  size_t count = 0;
+  for (BlobRead* const read : reads) {
+    read->status =
+        pin.ok() ? Begin(read->reference, loadings[count], requests[count])
+                 : pin.status();
+    if (read->status.ok()) loadings[count++].read = read;
+  }
+  if (count == 0) return;
+  const RandomAccessFile& file = *pin->blob_file();
+  if (count == 1) {
+    // A batch would take a value that was requested ahead as a sign that the
+    // file needs no such requests. The default of ReadBatch only calls Read.
+    file.RandomAccessFile::ReadBatch(std::span(requests).first(1), options.io);
+  } else {
+    file.ReadBatch(std::span(requests).first(count), options.io);
+  }
+  for (size_t i = 0; i < count; ++i) {
+    loadings[i].read->status = Finish(file, requests[i], options, loadings[i]);
+  }
+}
+
+void BlobFile::Prefetch(uint64_t offset, uint64_t size,
+                        const TableReadOptions& options) const {
+  const TablePin pin = PinOpen();
+  if (pin.blob_file() == nullptr || !CheckMayRead(options).ok()) return;
+  pin.blob_file()->Prefetch(offset, size, options.io);
+}
+
+absl::Status BlobFile::Verify(
+    const TableReadOptions& options,
+    absl::FunctionRef<absl::Status()> may_go_on) const {
+  // The open descriptor would not show that the file was removed or replaced.
+  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
+                          OpenFile(options.io));
+  return CheckBlobFile(
+      {.file = *file, .path = path_, .info = info_, .io = options.io}, nullptr,
+      [&](const BlobReference&, std::string_view) { return may_go_on(); });
+}
+
+}  // namespace lissom

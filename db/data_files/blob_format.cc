@@ -1,0 +1,195 @@
+#include "db/data_files/blob_format.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "table/format/format.h"
+#include "util/coding.h"
+#include "util/error.h"
+#include "util/memory/compression.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+namespace {
+
+constexpr uint32_t kBlobVersion = 0;
+constexpr size_t kBlobChecksumBytes = kBlobFramingBytes - kBlobSizesBytes;
+
+absl::Status ReadBlobBytes(const BlobSource& source, uint64_t offset,
+                           size_t size, char* to) {
+  LISSOM_ASSIGN_OR_RETURN(const std::string_view got,
+                          source.file.Read(offset, size, to, source.io));
+  if (got.size() != size) {
+    return CorruptionError(source.path, offset, "file cut short");
+  }
+  if (got.data() != to) std::memcpy(to, got.data(), size);
+  return absl::OkStatus();
+}
+
+// Do `bytes`, which are at `offset`, end with the checksum of the others?
+bool EndsWithChecksum(const FileId& id, uint64_t offset,
+                      std::string_view bytes) {
+  const size_t covered = bytes.size() - kBlobChecksumBytes;
+  return FileChecksum(id, offset, bytes.substr(0, covered)) ==
+         DecodeFixed64(bytes.data() + covered);
+}
+
+// Reads the header into the kBlobHeaderBytes at `header`. Ignores source.info.
+absl::StatusOr<BlobFileInfo> ReadBlobHeader(const BlobSource& source,
+                                            char* header) {
+  LISSOM_ASSIGN_OR_RETURN(const uint64_t size, source.file.Size());
+  LISSOM_RETURN_IF_ERROR(ReadBlobBytes(source, 0, kBlobHeaderBytes, header));
+  const std::string_view bytes(header, kBlobHeaderBytes);
+  const FileId id = {.high = DecodeFixed64(header + 8),
+                     .low = DecodeFixed64(header + 16)};
+  Flaw flaw;
+  if (!bytes.starts_with(kBlobMagic)) {
+    flaw = {.what = "not a blob file: bad magic number"};
+  } else if (!EndsWithChecksum(id, 0, bytes)) {
+    flaw = {.what = "header checksum mismatch"};
+  } else if (DecodeFixed32(header + 28) > kBlobVersion) {
+    flaw = {.what = "blob file of a newer format", .newer = true};
+  }
+  if (flaw) return FlawError(source.path, 0, flaw);
+  return BlobFileInfo{.size = size, .id = id};
+}
+
+absl::Status CheckBlobHeader(const BlobSource& source, char* header) {
+  LISSOM_ASSIGN_OR_RETURN(const BlobFileInfo found,
+                          ReadBlobHeader(source, header));
+  if (found.id != source.info.id) {
+    return CorruptionError(source.path, 0,
+                           "another blob file stands here: wrong id");
+  }
+  if (found.size == source.info.size) return absl::OkStatus();
+  return CorruptionError(source.path, std::min(found.size, source.info.size),
+                         found.size < source.info.size
+                             ? "file cut short"
+                             : "bytes after the last record");
+}
+
+// Visits the records that are completely in `window`, which begins with one at
+// `offset`. Returns their bytes, and sets *next_bytes to those of the record
+// after them if the window has its sizes.
+absl::StatusOr<size_t> VisitBlobs(const BlobSource& source, uint64_t offset,
+                                  std::string_view window, VisitBlob visit,
+                                  uint64_t* next_bytes) {
+  size_t used = 0;
+  while (window.size() - used >= kBlobSizesBytes) {
+    const char* const sizes = window.data() + used;
+    const BlobReference record = {.file = source.info.number,
+                                  .offset = offset + used,
+                                  .stored_size = DecodeFixed32(sizes),
+                                  .size = DecodeFixed32(sizes + 4)};
+    if (!record.HasValidSizes() || !source.info.Holds(record)) {
+      return CorruptionError(source.path, record.offset,
+                             "record of an impossible size");
+    }
+    if (record.record_bytes() > window.size() - used) {
+      *next_bytes = record.record_bytes();
+      break;
+    }
+    LISSOM_ASSIGN_OR_RETURN(
+        const std::string_view stored,
+        OpenBlobRecord(source, record, {sizes, record.record_bytes()}, true));
+    LISSOM_RETURN_IF_ERROR(visit(record, stored));
+    used += record.record_bytes();
+  }
+  return used;
+}
+
+}  // namespace
+
+void AppendBlobHeader(const FileId& id, std::string* to) {
+  const size_t start = to->size();
+  to->append(kBlobMagic);
+  AppendFixed64(to, id.high);
+  AppendFixed64(to, id.low);
+  AppendFixed32(to, kBlobVersion);
+  AppendFixed32(to, kBlobVersion);
+  AppendFixed64(to, FileChecksum(id, 0, std::string_view(*to).substr(start)));
+}
+
+absl::StatusOr<BlobFileInfo> ReadBlobFileInfo(const RandomAccessFile& file,
+                                              const std::string& path,
+                                              const IoContext& io) {
+  char header[kBlobHeaderBytes];
+  return ReadBlobHeader({.file = file, .path = path, .info = {}, .io = io},
+                        header);
+}
+
+absl::Status CheckBlobIdentity(const BlobSource& source) {
+  char header[kBlobHeaderBytes];
+  return CheckBlobHeader(source, header);
+}
+
+absl::StatusOr<std::string_view> OpenBlobRecord(const BlobSource& source,
+                                                const BlobReference& reference,
+                                                std::string_view record,
+                                                bool verify) {
+  const char* flaw = nullptr;
+  if (record.size() != reference.record_bytes()) {
+    flaw = "file cut short";
+  } else if (verify &&
+             !EndsWithChecksum(source.info.id, reference.offset, record)) {
+    flaw = "record checksum mismatch";
+  } else if (DecodeFixed32(record.data()) != reference.stored_size ||
+             DecodeFixed32(record.data() + 4) != reference.size) {
+    flaw = "record does not match its reference";
+  }
+  if (flaw != nullptr) {
+    return CorruptionError(source.path, reference.offset, flaw);
+  }
+  return record.substr(kBlobSizesBytes, reference.stored_size);
+}
+
+absl::StatusOr<std::string_view> ReadBlobRecord(const BlobSource& source,
+                                                const BlobReference& reference,
+                                                PageBuffer* buffer) {
+  buffer->Resize(reference.record_bytes());
+  LISSOM_RETURN_IF_ERROR(
+      ReadBlobBytes(source, reference.offset, buffer->size(), buffer->data()));
+  return OpenBlobRecord(source, reference, {buffer->data(), buffer->size()},
+                        /*verify=*/true);
+}
+
+absl::Status InflateBlob(const std::string& path,
+                         const BlobReference& reference,
+                         std::string_view stored, char* to) {
+  absl::Status status = Decompress(stored, reference.size, to);
+  if (!absl::IsDataLoss(status)) return status;
+  return CorruptionError(path, reference.offset, "record does not decompress");
+}
+
+absl::Status CheckBlobFile(const BlobSource& source, WritableFile* copy,
+                           VisitBlob visit) {
+  constexpr uint64_t kWindowBytes = uint64_t{1} << 20;
+  const auto append = [&](std::string_view bytes) {
+    return copy == nullptr || bytes.empty()
+               ? absl::OkStatus()
+               : copy->Append({&bytes, 1}, source.io);
+  };
+  char header[kBlobHeaderBytes];
+  LISSOM_RETURN_IF_ERROR(CheckBlobHeader(source, header));
+  LISSOM_RETURN_IF_ERROR(append({header, sizeof header}));
+  PageBuffer buffer;
+  uint64_t next_bytes = 0;
+  for (uint64_t offset = kBlobHeaderBytes; offset < source.info.size;) {
+    const uint64_t left = source.info.size - offset;
+    if (left < kBlobFramingBytes) {
+      return CorruptionError(source.path, offset, "record cut short");
+    }
+    buffer.Resize(std::min(left, std::max(kWindowBytes, next_bytes)));
+    LISSOM_RETURN_IF_ERROR(
+        ReadBlobBytes(source, offset, buffer.size(), buffer.data()));
+    const std::string_view window(buffer.data(), buffer.size());
+    LISSOM_ASSIGN_OR_RETURN(
+        const size_t used,
+        VisitBlobs(source, offset, window, visit, &next_bytes));
+    LISSOM_RETURN_IF_ERROR(append(window.substr(0, used)));
+    offset += used;
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace lissom

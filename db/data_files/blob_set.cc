@@ -1,0 +1,130 @@
+#include "db/data_files/blob_set.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "util/threads/epoch.h"
+
+namespace lissom {
+namespace {
+
+std::vector<BlobUse> SortedUsesOf(BlobSet::Tables tables) {
+  std::vector<BlobUse> uses;
+  for (const TableMetadata* table : tables) {
+    uses.insert(uses.end(), table->blob_files.begin(), table->blob_files.end());
+  }
+  std::sort(uses.begin(), uses.end(), [](const BlobUse& a, const BlobUse& b) {
+    return a.file.number < b.file.number;
+  });
+  return uses;
+}
+
+}  // namespace
+
+absl::Status MalformedBlobReferenceError() {
+  return absl::DataLossError("a table has a malformed reference to a value");
+}
+
+absl::StatusOr<BlobSet> BlobSet::With(
+    const std::shared_ptr<const TableSource>& source, Tables removed,
+    Tables added) const {
+  BlobSet next;
+  next.files_.reserve(files_.size());
+  auto old = files_.begin();
+  for (const BlobUse& use : SortedUsesOf(added)) {
+    const uint64_t number = use.file.number;
+    for (; old != files_.end() && old->number <= number; ++old) {
+      next.files_.push_back(*old);
+    }
+    if (next.empty() || next.files_.back().number != number) {
+      next.files_.push_back(
+          {.number = number,
+           .file = std::make_shared<const BlobFile>(source, use.file)});
+    }
+    if (next.files_.back().file->info() != use.file) {
+      return absl::InternalError(absl::StrCat("two tables describe blob file ",
+                                              number, " differently"));
+    }
+    next.files_.back().live_bytes += use.bytes;
+  }
+  next.files_.insert(next.files_.end(), old, files_.end());
+  const std::vector<BlobUse> ended = SortedUsesOf(removed);
+  auto use = ended.begin();
+  for (Entry& entry : next.files_) {
+    for (; use != ended.end() && use->file.number == entry.number; ++use) {
+      entry.live_bytes -= use->bytes;
+    }
+    if (entry.live_bytes == 0) continue;
+    next.file_bytes_ += entry.file->info().size;
+    next.live_bytes_ += entry.live_bytes;
+    next.dead_bytes_ += entry.dead_bytes();
+  }
+  std::erase_if(next.files_,
+                [](const Entry& entry) { return entry.live_bytes == 0; });
+  return next;
+}
+
+const BlobSet::Entry* BlobSet::Find(uint64_t number) const {
+  const auto at = std::partition_point(
+      files_.begin(), files_.end(),
+      [number](const Entry& entry) { return entry.number < number; });
+  return at != files_.end() && at->number == number ? &*at : nullptr;
+}
+
+absl::StatusOr<const BlobFile*> BlobSet::FileOf(
+    const BlobReference& reference) const {
+  const Entry* const entry = Find(reference.file);
+  if (entry == nullptr || !entry->file->info().Holds(reference)) {
+    return MalformedBlobReferenceError();
+  }
+  return entry->file.get();
+}
+
+// Returns the file from which the value must still be loaded, or null.
+const BlobFile* BlobSet::TryCache(BlobRead& read) const {
+  const absl::StatusOr<const BlobFile*> file = FileOf(read.reference);
+  read.status = file.status();
+  read.from_file = false;
+  const EpochGuard guard;
+  read.value =
+      Ref<const BlobValue>(file.ok() ? (*file)->Find(read.reference) : nullptr);
+  return file.ok() && !read.value ? *file : nullptr;
+}
+
+void BlobSet::Read(std::span<BlobRead> reads,
+                   const TableReadOptions& options) const {
+  if (reads.size() == 1) {  // Allocates no list.
+    BlobRead* const read = reads.data();
+    if (const BlobFile* file = TryCache(*read)) file->Load({&read, 1}, options);
+    return;
+  }
+  std::vector<BlobRead*> missed;
+  for (BlobRead& read : reads) {
+    if (TryCache(read) != nullptr) missed.push_back(&read);
+  }
+  std::sort(missed.begin(), missed.end(), [](const auto* a, const auto* b) {
+    return std::pair(a->reference.file, a->reference.offset) <
+           std::pair(b->reference.file, b->reference.offset);
+  });
+  // The other files begin their reads before we wait for the first one.
+  for (const BlobRead* const read : missed) {
+    const BlobReference& reference = read->reference;
+    if (reference.file == missed.front()->reference.file) continue;
+    Find(reference.file)
+        ->file->Prefetch(reference.offset, reference.record_bytes(), options);
+  }
+  for (std::span<BlobRead* const> rest = missed; !rest.empty();) {
+    const uint64_t number = rest[0]->reference.file;
+    size_t count = 1;
+    while (count < std::min(rest.size(), BlobFile::kMaxBatch) &&
+           rest[count]->reference.file == number) {
+      ++count;
+    }
+    Find(number)->file->Load(rest.first(count), options);
+    rest = rest.subspan(count);
+  }
+}
+
+}  // namespace lissom

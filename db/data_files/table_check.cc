@@ -1,0 +1,156 @@
+#include "db/data_files/table_check.h"
+
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "table/format/format.h"
+#include "table/format/table_ends.h"
+#include "table/table_builder.h"
+#include "table/table_iterator.h"
+#include "table/table_reader.h"
+#include "util/check.h"
+#include "util/error.h"
+#include "util/memory/block_cache.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+namespace {
+
+constexpr TableReadOptions kWholeTable = {
+    .fill_cache = false,
+    .readahead_bytes = size_t{256} << 10,
+    .io = {.kind = IoContext::Kind::kTable,
+           .priority = IoContext::Priority::kCompaction}};
+
+absl::StatusOr<std::string> ReadTablePart(const RandomAccessFile& file,
+                                          const std::string& path,
+                                          uint64_t offset, size_t size) {
+  std::string scratch(size, '\0');
+  LISSOM_ASSIGN_OR_RETURN(
+      const std::string_view bytes,
+      file.Read(offset, size, scratch.data(), kWholeTable.io));
+  if (bytes.size() != size) {
+    return CorruptionError(path, offset, "file cut short");
+  }
+  return std::string(bytes);
+}
+
+absl::StatusOr<TableProperties> ReadProperties(const RandomAccessFile& file,
+                                               const std::string& path,
+                                               const Footer& footer,
+                                               uint64_t footer_at) {
+  const BlockHandle& handle = footer.properties;
+  const uint64_t size = uint64_t{handle.stored_size} + kBlockTrailerSize;
+  if (size > footer_at || handle.offset > footer_at - size ||
+      size > kMaxBlockSize) {
+    return CorruptionError(path, footer_at, "footer names an impossible block");
+  }
+  LISSOM_ASSIGN_OR_RETURN(const std::string block,
+                          ReadTablePart(file, path, handle.offset, size));
+  if (!BlockChecksumHolds(footer.id, handle.offset, block)) {
+    return CorruptionError(path, handle.offset, "block checksum mismatch");
+  }
+  TableProperties properties;
+  if (Flaw flaw = properties.Decode({block.data(), handle.stored_size})) {
+    return FlawError(path, handle.offset, flaw);
+  }
+  return properties;
+}
+
+uint64_t BytesWithTrailer(const BlockHandle& handle) {
+  return handle.stored_size + kBlockTrailerSize;
+}
+
+// Returns what the builder of the table has returned.
+absl::StatusOr<TableSummary> SummaryOf(const TableReader& table, uint64_t size,
+                                       const EntryCounts& counts) {
+  const TableRangeDeletes& ranges = table.range_deletes();
+  LISSOM_ASSIGN_OR_RETURN(const Ref<const RangeDeleteBlock> all,
+                          ranges.FetchAll(kWholeTable));
+  uint64_t range_bytes = 0;
+  for (const BlockHandle& block : ranges.handles()) {
+    range_bytes += BytesWithTrailer(block);
+  }
+  const IndexBlock& top = *table.index().top;
+  const BlockHandle last = top.handle(top.count() - 1);
+  const uint64_t tail_at =
+      last.offset + (top.count() == 1 ? 0 : BytesWithTrailer(last));
+  const TableProperties& properties = table.properties();
+  return TableSummary{.file_size = size,
+                      .tail_size = size - tail_at,
+                      .smallest = properties.smallest,
+                      .largest = properties.largest,
+                      .smallest_sequence = properties.smallest_sequence,
+                      .largest_sequence = properties.largest_sequence,
+                      .entries = properties.entries,
+                      .tombstones = properties.tombstones,
+                      .merge_operands = counts.merge_operands(),
+                      .range_deletes = TableRangeDeletes::CountOf(
+                          all->set, ranges.is_divided()),
+                      .range_delete_bytes = range_bytes,
+                      .raw_key_bytes = properties.raw_key_bytes,
+                      .raw_value_bytes = properties.raw_value_bytes,
+                      .codec = static_cast<uint8_t>(properties.codec),
+                      .filter_id = static_cast<uint8_t>(properties.filter),
+                      .first_expiry = counts.first_expiry(),
+                      .last_expiry = counts.last_expiry(),
+                      .blob_files = properties.blob_files};
+}
+
+}  // namespace
+
+absl::StatusOr<TableIdentity> ReadTableIdentity(FileSystem& file_system,
+                                                const std::string& path) {
+  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
+                          file_system.OpenForRead(path, kWholeTable.io));
+  LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
+  if (size < Footer::kSize) {
+    return CorruptionError(path, 0, "too short for a table");
+  }
+  const uint64_t footer_at = size - Footer::kSize;
+  LISSOM_ASSIGN_OR_RETURN(const std::string bytes,
+                          ReadTablePart(*file, path, footer_at, Footer::kSize));
+  Footer footer;
+  if (Flaw flaw = footer.Decode(Footer::IdIn(bytes), footer_at, bytes)) {
+    return FlawError(path, footer_at, flaw);
+  }
+  LISSOM_ASSIGN_OR_RETURN(TableProperties properties,
+                          ReadProperties(*file, path, footer, footer_at));
+  return TableIdentity{
+      .id = footer.id, .size = size, .properties = std::move(properties)};
+}
+
+absl::StatusOr<TableMetadata> CheckTableFile(
+    FileSystem& file_system, const std::string& path, const KeyOrder& order,
+    const TableIdentity& identity,
+    absl::FunctionRef<absl::Status()> may_go_on) {
+  LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<RandomAccessFile> file,
+                          file_system.OpenForRead(path, kWholeTable.io));
+  LISSOM_ASSIGN_OR_RETURN(
+      const std::unique_ptr<TableReader> table,
+      TableReader::Open({.order = order,
+                         .cache = std::make_shared<BlockCache>(0),
+                         .id = identity.id,
+                         .file_size = identity.size,
+                         .io = kWholeTable.io},
+                        path, std::move(file)));
+  LISSOM_ASSIGN_OR_RETURN(const EntryCounts counts,
+                          table->VerifyAndCount(kWholeTable, may_go_on));
+  LISSOM_ASSIGN_OR_RETURN(TableSummary summary,
+                          SummaryOf(*table, identity.size, counts));
+  TableMetadata metadata = TableMetadataOf(0, identity.id, std::move(summary));
+  metadata.family = static_cast<uint32_t>(table->properties().family);
+  return metadata;
+}
+
+void AssignSequence(SequenceNumber sequence, TableMetadata* table) {
+  LISSOM_DCHECK(sequence >= SequencesOf(*table));
+  const uint64_t shift = sequence - table->largest_sequence;  // May wrap.
+  table->smallest_sequence += shift;
+  table->largest_sequence = table->global_sequence = sequence;
+  ShiftEnd(shift, &table->smallest);
+  ShiftEnd(shift, &table->largest);
+}
+
+}  // namespace lissom

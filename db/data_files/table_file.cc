@@ -1,0 +1,198 @@
+#include "db/data_files/table_file.h"
+
+#include <utility>
+
+#include "db/data_files/reopened_file.h"
+#include "db/filename.h"
+#include "lissom/status.h"
+#include "table/block/cache_filler.h"
+#include "table/table_builder.h"
+#include "util/guarded.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+namespace {
+
+// The approximate memory for a table that is not open, including its pointers
+// in the lists of a few versions.
+size_t MetadataBytes(const TableMetadata& table) {
+  constexpr size_t kInLists = 128;
+  size_t bytes = sizeof(TableFile) + kInLists +
+                 table.smallest.user_key.capacity() +
+                 table.largest.user_key.capacity() +
+                 table.blob_files.capacity() * sizeof(BlobUse);
+  for (const Cover& cover : table.covers) {
+    bytes += sizeof(Cover) + cover.begin.capacity() + cover.end.capacity();
+  }
+  return bytes;
+}
+
+std::shared_ptr<BlockCache> CacheOf(const TableSource* source) {
+  return source == nullptr ? nullptr : source->cache;
+}
+
+uint64_t CacheKeyOf(const TableSource* source, const CacheFiller* filler) {
+  if (filler != nullptr) return filler->cache_key();
+  const std::shared_ptr<BlockCache> cache = CacheOf(source);
+  return cache == nullptr ? 0 : cache->NewFileKey();
+}
+
+TableReaderOptions ReaderOptionsOf(const TableSource& source,
+                                   const TableMetadata& table,
+                                   std::shared_ptr<BlockCache> cache,
+                                   uint64_t cache_key, const IoContext& io) {
+  return {.order = source.order,
+          .cache = std::move(cache),
+          .cache_key = cache_key,
+          .id = table.id,
+          .file_size = table.size,
+          .tail_size = table.tail_size,
+          .io = io,
+          .global_sequence = table.global_sequence};
+}
+
+[[gnu::cold]] absl::StatusOr<std::unique_ptr<TableReader>>
+OpenWithoutDescriptor(const TableSource& source, const TableMetadata& table,
+                      uint64_t cache_key, const IoContext& io) {
+  const std::string path = TableFileName(source.directory, table.number);
+  return TableReader::Open(
+      ReaderOptionsOf(source, table, source.cache, cache_key, io), path,
+      std::make_unique<ReopenedFile>(source.file_system, path));
+}
+
+}  // namespace
+
+bool LacksResources(const absl::Status& status) {
+  const std::optional<ErrorDetail> detail = DetailOf(status);
+  return detail.has_value() && detail->kind == ErrorKind::kNoResources;
+}
+
+[[gnu::cold]] TableMetadata TableMetadataOf(uint64_t number, const FileId& id,
+                                            TableSummary summary) {
+  TableMetadata table;
+  table.number = number;
+  table.size = summary.file_size;
+  table.tail_size = summary.tail_size;
+  table.id = id;
+  table.smallest = std::move(summary.smallest);
+  table.largest = std::move(summary.largest);
+  table.largest_exclusive = table.largest.trailer == kRangeEnd;
+  table.smallest_sequence = summary.smallest_sequence;
+  table.largest_sequence = summary.largest_sequence;
+  table.entries = summary.entries;
+  table.tombstones = summary.tombstones;
+  table.merge_operands = summary.merge_operands;
+  table.range_deletes = summary.range_deletes;
+  table.range_delete_bytes = summary.range_delete_bytes;
+  table.raw_key_bytes = summary.raw_key_bytes;
+  table.raw_value_bytes = summary.raw_value_bytes;
+  table.codec = summary.codec;
+  table.filter_id = summary.filter_id;
+  table.first_expiry = summary.first_expiry;
+  table.last_expiry = summary.last_expiry;
+  table.blob_files = std::move(summary.blob_files);
+  table.blob_bytes = BlobBytesOf(table.blob_files);
+  return table;
+}
+
+TableFile::TableFile(std::shared_ptr<const TableSource> source,
+                     TableMetadata metadata)
+    : source_(std::move(source)),
+      filler_(std::move(metadata.filled.filler)),
+      cache_key_(CacheKeyOf(source_.get(), filler_.get())),
+      metadata_(std::move(metadata)),
+      share_(CacheOf(source_.get()), MetadataBytes(metadata_)) {
+  if (source_ == nullptr) return;
+  source_->open_tables->AddMetadata(share_.bytes());
+  if (metadata_.range_deletes > 0) set_hidden_bytes(kNotMeasured);
+}
+
+TableFile::~TableFile() {
+  if (source_ == nullptr) return;
+  // No version has this table any more, and its cache_key_ is not used again.
+  // So remove its blocks, which would only take up space in the cache. (If
+  // there is no memory for the thread's first epoch, they stay until they are
+  // evicted.)
+  Quietly([this] {
+    if (const TablePin pin = PinOpen(); pin.get() != nullptr) {
+      pin->EraseBlocks();
+    }
+  });
+  source_->open_tables->Forget(place_);
+  source_->open_tables->SubtractMetadata(share_.bytes());
+}
+
+[[gnu::cold]] std::shared_ptr<const TableSource> SourceForFamily(
+    const TableSource& source, uint32_t family, std::string name,
+    KeyOrder order) {
+  return std::make_shared<const TableSource>(
+      TableSource{.file_system = source.file_system,
+                  .directory = source.directory,
+                  .order = std::move(order),
+                  .cache = source.cache,
+                  .open_tables = source.open_tables,
+                  .family = family,
+                  .family_name = std::move(name)});
+}
+
+absl::StatusOr<std::unique_ptr<TableReader>> OpenTableReader(
+    const TableSource& source, const TableMetadata& table,
+    std::shared_ptr<BlockCache> cache, uint64_t cache_key,
+    const IoContext& io) {
+  std::string path = TableFileName(source.directory, table.number);
+  // All readers of the table share the file. So it is always opened as for a
+  // read in the foreground, even if a compaction is the first to need it.
+  LISSOM_ASSIGN_OR_RETURN(
+      std::unique_ptr<RandomAccessFile> file,
+      source.file_system->OpenForRead(
+          path, {.kind = IoContext::Kind::kTable, .deadline = io.deadline}));
+  return TableReader::Open(
+      ReaderOptionsOf(source, table, std::move(cache), cache_key, io),
+      std::move(path), std::move(file));
+}
+
+TablePin TableFile::PinOpen() const {
+  const EpochGuard guard;
+  const OpenTable* table = place_.table.load(std::memory_order_acquire);
+  if (table != nullptr) place_.Touch();
+  return TablePin(Ref<const OpenTable>(table));
+}
+
+absl::StatusOr<TablePin> TableFile::Pin(const TableReadOptions& options) const {
+  TablePin pin = PinOpen();
+  if (pin.get() != nullptr) return pin;
+  return Open(options);
+}
+
+absl::StatusOr<TablePin> TableFile::Open(
+    const TableReadOptions& options) const {
+  LISSOM_RETURN_IF_ERROR(CheckMayRead(options));
+  // The file is read under the lock. Other threads that need the table must
+  // wait for its tail anyway, and so it is read only once.
+  MutexLock lock(mu_);
+  TablePin pin = PinOpen();
+  if (pin.get() != nullptr) return pin;
+  OpenTables& open_tables = *source_->open_tables;
+  TableSlot slot = open_tables.MakeRoom(metadata_.tail_size);
+  const bool reopens = open_tables.LacksDescriptors();
+  const auto open = [&] {
+    if (reopens) {
+      return OpenWithoutDescriptor(*source_, metadata_, cache_key_, options.io);
+    }
+    return OpenTableReader(*source_, metadata_, source_->cache, cache_key_,
+                           options.io);
+  };
+  absl::StatusOr<std::unique_ptr<TableReader>> reader = open();
+  if (LacksResources(reader.status()) && open_tables.CloseSome()) {
+    reader = open();
+  }
+  if (!reader.ok()) return std::move(reader).status();
+  slot.SetBytes((*reader)->memory_bytes());
+  CacheReservation share(source_->cache, slot.bytes());
+  const auto table = MakeRef<const OpenTable>(std::move(slot), std::move(share),
+                                              *std::move(reader));
+  if (!reopens) open_tables.Show(place_, table);
+  return TablePin(table);
+}
+
+}  // namespace lissom

@@ -1,0 +1,260 @@
+// TableMetadata is what the manifest says about a table. TableFile is a table
+// in one or more Versions. It opens its reader when that is first needed.
+#ifndef LISSOM_DB_DATA_FILES_TABLE_FILE_H_
+#define LISSOM_DB_DATA_FILES_TABLE_FILE_H_
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "db/data_files/open_tables.h"
+#include "lissom/file_system.h"
+#include "table/format/blob_reference.h"
+#include "table/format/internal_key.h"
+#include "table/table_reader.h"
+#include "util/file_id.h"
+#include "util/memory/block_cache.h"
+#include "util/threads/mutex.h"
+
+namespace lissom {
+
+class CacheFiller;
+struct TableSummary;
+
+// Keys under range deletes of a table that hide whole older tables. Such tables
+// are removed without being read (db/compaction/hidden_tables.h).
+struct Cover {
+  std::string begin;
+  std::string end;  // Exclusive.
+  // The newest range delete over each key is one of these or between them.
+  SequenceNumber oldest = 0;
+  SequenceNumber newest = 0;
+  friend bool operator==(const Cover&, const Cover&) = default;
+};
+
+inline constexpr uint64_t kHiddenByRangeDelete = 1000;
+
+// How much values in blob files add to the weight of a table. If they added
+// nothing, a few tiny tables would stand for all data, and each compaction
+// would concern all of it. They do not count in full, because a compaction that
+// only carries references spends its time on syncs, one or two for each table.
+constexpr uint64_t BlobWeight(uint64_t blob_bytes) { return blob_bytes / 4; }
+
+// The blocks of a new table that were put into the cache while it was written.
+// The TableFile takes them over. They are not in the manifest, so they do not
+// count when tables are compared.
+struct FilledBlocks {
+  std::shared_ptr<const CacheFiller> filler = nullptr;  // Null: there are none.
+  friend bool operator==(const FilledBlocks&, const FilledBlocks&) {
+    return true;
+  }
+};
+
+struct TableMetadata {
+  uint64_t number = 0;
+  uint64_t size = 0;
+  uint64_t tail_size = 0;
+  FileId id;
+  InternalKey smallest;  // The ends: see table/format/table_ends.h.
+  InternalKey largest;
+  // The largest end is the end of a range delete. So the table has nothing for
+  // this key.
+  bool largest_exclusive = false;
+  SequenceNumber smallest_sequence = 0;
+  SequenceNumber largest_sequence = 0;
+  // Not 0: the table was ingested, and this is its largest sequence. The file
+  // has other sequences, which its reader moves (AssignSequence).
+  SequenceNumber global_sequence = 0;
+  uint64_t entries = 0;
+  uint64_t tombstones = 0;
+  uint64_t merge_operands = 0;
+  uint64_t range_deletes = 0;  // TableRangeDeletes::CountOf.
+  // The size of their blocks. 0: they are in the tail, or there are none.
+  uint64_t range_delete_bytes = 0;
+  uint64_t raw_key_bytes = 0;
+  uint64_t raw_value_bytes = 0;
+  uint8_t codec = 0;
+  uint8_t filter_id = 0;
+  uint8_t temperature = 0;  // Reserved.
+  // When the oldest entry was flushed, in seconds since 1970. 0: unknown. Only
+  // used to choose compactions.
+  uint64_t creation_time = 0;
+  std::vector<BlobUse> blob_files;  // Those that its references name.
+  uint32_t family = 0;              // The id of its column family.
+  std::vector<Cover> covers;        // Only guides compactions.
+  FilledBlocks filled = {};
+  ExpiryTime first_expiry = 0;  // See EntryCounts.
+  ExpiryTime last_expiry = 0;
+  // When so much has expired that a compaction is due. 0: never.
+  ExpiryTime expiry_due = 0;
+  uint64_t blob_bytes = 0;  // Always BlobBytesOf(blob_files).
+  // What snapshots have made the table keep: the raw bytes of replaced
+  // versions, with their blobs, and the newest value that the compaction filter
+  // did not get. 0: none.
+  uint64_t old_version_bytes = 0;
+  SequenceNumber unfiltered_sequence = 0;
+  // With old versions: how many snapshots were before largest_sequence when a
+  // compaction wrote the table. 0: unknown.
+  uint64_t older_snapshots = 0;
+  friend bool operator==(const TableMetadata&, const TableMetadata&) = default;
+
+  // For choosing compactions: how many entries the table probably hides in
+  // deeper levels. A tombstone hides one. How many a range delete hides is not
+  // known, and kHiddenByRangeDelete stands for it.
+  uint64_t Hides() const {
+    return tombstones + kHiddenByRangeDelete * range_deletes;
+  }
+
+  // The size by which levels become due and tables end (BlobWeight).
+  uint64_t weight() const { return size + BlobWeight(blob_bytes); }
+
+  // The blob file that was written together with the table, or null. Only this
+  // one is younger than the table.
+  const BlobFileInfo* own_blob_file() const {
+    return !blob_files.empty() && blob_files.back().file.number > number
+               ? &blob_files.back().file
+               : nullptr;
+  }
+  uint64_t own_blob_bytes() const {
+    return own_blob_file() == nullptr ? 0 : own_blob_file()->size;
+  }
+
+  // Are all keys of the table before `user_key`?
+  bool EndsBefore(const KeyOrder& order, std::string_view user_key) const {
+    const int c = order.CompareUser(largest.user_key, user_key);
+    return c < 0 || (c == 0 && largest_exclusive);
+  }
+};
+
+// Returns the metadata of a finished table, without family, creation time,
+// covers and expiry_due.
+TableMetadata TableMetadataOf(uint64_t number, const FileId& id,
+                              TableSummary summary);
+
+// Everything that is needed to open a table. All TableFiles of a column family
+// share it, because an iterator may open a table after the database was closed.
+// The families of a database have the same cache and the same OpenTables.
+struct TableSource {
+  std::shared_ptr<FileSystem> file_system;
+  std::string directory;
+  KeyOrder order;
+  std::shared_ptr<BlockCache> cache;
+  std::shared_ptr<OpenTables> open_tables = std::make_shared<OpenTables>();
+  // The column family whose tables these are. 0: the default one.
+  uint32_t family = 0;
+  std::string family_name = {};  // Empty: the default one.
+};
+
+// Returns the source for another column family of the same database.
+std::shared_ptr<const TableSource> SourceForFamily(const TableSource& source,
+                                                   uint32_t family,
+                                                   std::string name,
+                                                   KeyOrder order);
+
+// Opens the table's file and reads its tail. Returns the errors of
+// TableReader::Open, and kDataLoss (kMissingFile) if there is no such file.
+// TableReaderOptions explains `cache_key`.
+absl::StatusOr<std::unique_ptr<TableReader>> OpenTableReader(
+    const TableSource& source, const TableMetadata& table,
+    std::shared_ptr<BlockCache> cache, uint64_t cache_key, const IoContext& io);
+
+// Did a call fail because descriptors or memory ran out? Closing tables frees
+// both.
+bool LacksResources(const absl::Status& status);
+
+// Returns how many skipped tombstones cost reads about as much time as a
+// compaction that writes `entries` entries. Skipping a tombstone and the entry
+// that it hides takes about a quarter of the time in which a compaction writes
+// an entry. The syncs of a compaction take as long as some ten thousand skips.
+constexpr uint64_t SkipsWorthWriting(uint64_t entries) {
+  return (uint64_t{1} << 15) + 4 * entries;
+}
+
+// Immutable, except for the reader and two figures that guide compactions. The
+// reader is opened when it is needed, and may be closed to make room for other
+// tables (open_tables.h). Thread-safe.
+class TableFile {
+ public:
+  // `source` may be null if nothing reads the table, as in some tests.
+  TableFile(std::shared_ptr<const TableSource> source, TableMetadata metadata);
+  ~TableFile();
+  TableFile(const TableFile&) = delete;
+  TableFile& operator=(const TableFile&) = delete;
+
+  const TableMetadata& meta() const { return metadata_; }
+
+  // Returns the reader if the table is open, else null; then Pin can open it.
+  // Takes no lock. Requires: the caller is inside an EpochGuard, and uses the
+  // reader only there.
+  const TableReader* Borrow() const {
+    const TableReader* reader = Peek();
+    if (reader != nullptr) place_.Touch();
+    return reader;
+  }
+  // Like Borrow, but this is no use that keeps the table open any longer.
+  const TableReader* Peek() const {
+    return place_.reader.load(std::memory_order_acquire);
+  }
+
+  // Opens the table if it is not open, and keeps it open as long as the pin
+  // lives. After a failure the next call tries again. kUnavailable,
+  // kDeadlineExceeded: the table would have to be opened, and `options` do not
+  // allow that. Call this outside of any EpochGuard: the guard would keep the
+  // tables open that are closed to make room.
+  absl::StatusOr<TablePin> Pin(const TableReadOptions& options = {}) const;
+
+  // How many times iterators have skipped a tombstone of this table. The count
+  // is only in memory. It stays when the table moves to another level.
+  uint64_t skipped_tombstones() const {
+    return skipped_tombstones_.load(std::memory_order_relaxed);
+  }
+  // Adds `count` skipped tombstones. Returns true each time the total reaches
+  // another multiple of SkipsWorthWriting for this table's entries. Then a
+  // compaction may be due.
+  bool AddSkippedTombstones(uint64_t count) const {
+    const uint64_t before =
+        skipped_tombstones_.fetch_add(count, std::memory_order_relaxed);
+    const uint64_t worth = SkipsWorthWriting(metadata_.entries);
+    return before / worth != (before + count) / worth;
+  }
+
+  // The bytes that the range deletes of this table hide in older tables and in
+  // itself (db/compaction/hidden_bytes.h). The estimate is only in memory.
+  static constexpr uint64_t kNotMeasured = UINT64_MAX;
+  bool is_measured() const {
+    return hidden_bytes_.load(std::memory_order_relaxed) != kNotMeasured;
+  }
+  uint64_t hidden_bytes() const {  // 0 if it is not measured.
+    const uint64_t bytes = hidden_bytes_.load(std::memory_order_relaxed);
+    return bytes == kNotMeasured ? 0 : bytes;
+  }
+  void set_hidden_bytes(uint64_t bytes) const {
+    hidden_bytes_.store(bytes, std::memory_order_relaxed);
+  }
+
+ private:
+  absl::StatusOr<TablePin> Open(const TableReadOptions& options) const;
+  TablePin PinOpen() const;
+
+  const std::shared_ptr<const TableSource> source_;
+  const std::shared_ptr<const CacheFiller> filler_;  // May be null.
+  // The key stays the same when the table is closed and opened again, so its
+  // blocks in the cache stay usable.
+  const uint64_t cache_key_;
+  const TableMetadata metadata_;
+  // Reserves the memory for the metadata in the block cache.
+  const CacheReservation share_;
+  mutable Mutex mu_;  // Serialises opening. Taken before OpenTables::mu_.
+  mutable TablePlace place_;
+  // Relaxed: they are only used to choose compactions.
+  mutable std::atomic<uint64_t> skipped_tombstones_{0};
+  mutable std::atomic<uint64_t> hidden_bytes_{0};
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_DATA_FILES_TABLE_FILE_H_

@@ -1,0 +1,187 @@
+// DbCore is an open database, to which the class DB forwards all calls. It is
+// writable (DbImpl) or read-only (ReadOnlyDb). Reads are the same for both, so
+// DB passes them directly to the Reader. All other calls are virtual.
+//
+// The DB and its iterators share a DbCore, so it may outlive Close and the DB.
+// A forked child has a copy of it. The DB does not use that copy, and never
+// destroys it: the destructor would wait for threads that exist only in the
+// parent.
+#ifndef LISSOM_DB_FAMILY_DB_CORE_H_
+#define LISSOM_DB_FAMILY_DB_CORE_H_
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "db/family/family.h"
+#include "db/read/reader.h"
+#include "lissom/column_family.h"
+#include "lissom/db.h"
+#include "lissom/metrics.h"
+#include "lissom/options.h"
+#include "lissom/write_batch.h"
+#include "util/threads/fork.h"
+
+namespace lissom {
+
+class Submitter;
+struct FrozenDb;
+
+// kInvalidArgument: the error for a handle of another database.
+absl::Status ForeignFamilyError();
+
+class DbCore : public std::enable_shared_from_this<DbCore> {
+ public:
+  explicit DbCore(OpenMark::Users users = OpenMark::Users::kProcess);
+  virtual ~DbCore();
+  DbCore(const DbCore&) = delete;
+  DbCore& operator=(const DbCore&) = delete;
+
+  // Takes ownership of `core`.
+  template <typename Core>
+  static std::shared_ptr<Core> Share(Core* core) {
+    return std::shared_ptr<Core>(core, [](Core* last) {
+      last->mark_.made_elsewhere() ? KeepForever(last) : delete last;
+    });
+  }
+
+  // Is this the copy in a child that was forked from the process that opened
+  // the database?
+  bool inherited() const { return mark_.inherited(); }
+
+  // --- Column families
+  //
+  // A number that no other DbCore of this process has.
+  uint64_t number() const { return number_; }
+  ColumnFamily DefaultFamily() const {
+    return FamilyAccess::HandleOf(default_family_);
+  }
+  // Returns the family of a handle, even if it was dropped. Null: the handle is
+  // of another database.
+  Family* FamilyOf(const ColumnFamily& handle) const {
+    FamilyAccess::Core* const core = FamilyAccess::CoreOf(handle).get();
+    if (core == nullptr || core->database != number_) return nullptr;
+    return static_cast<Family*>(core);
+  }
+  // The same. kFailedPrecondition: the family was dropped.
+  absl::StatusOr<std::shared_ptr<Family>> UseFamily(
+      const ColumnFamily& handle) const;
+  std::unique_ptr<Iterator> NewIterator(const ReadOptions& options,
+                                        const ColumnFamily& family);
+  // All families but the default one, by id.
+  virtual std::vector<std::shared_ptr<Family>> OtherFamilies() = 0;
+  // The one of these that has this name, or null.
+  virtual std::shared_ptr<Family> FindFamily(std::string_view name) = 0;
+  virtual absl::StatusOr<ColumnFamily> CreateColumnFamily(
+      const ColumnFamilyOptions& options, std::string_view name) = 0;
+  virtual absl::Status DropColumnFamily(const ColumnFamily& family) = 0;
+
+  // Get, MultiGet, ... of lissom/db.h, for the default family.
+  Reader& reader() const { return *reader_; }
+  std::unique_ptr<Iterator> NewIterator(const ReadOptions& options) {
+    // The iterator keeps this object alive, and with it the reader.
+    return reader_->NewIterator(
+        options, std::shared_ptr<Reader>(shared_from_this(), reader_));
+  }
+
+  // As in lissom/db.h.
+  virtual absl::Status Close() = 0;
+  virtual absl::Status Write(const WriteOptions& options,
+                             const WriteBatch& batch) = 0;
+  // A value of this size or more is not copied into a batch. PutLarge writes
+  // it.
+  static constexpr size_t kLargeValueBytes = size_t{256} << 10;
+  virtual absl::Status PutLarge(const WriteOptions& options,
+                                const ColumnFamily& family,
+                                std::string_view key, std::string_view value) {
+    WriteBatch batch;
+    batch.Put(family, key, value);
+    return Write(options, batch);
+  }
+  // Null: all families.
+  virtual absl::Status Flush(const FlushOptions& options,
+                             const ColumnFamily* family) = 0;
+  virtual absl::Status SyncWal() = 0;
+  virtual absl::Status Resume() = 0;
+  virtual absl::Status WaitForIdle() = 0;
+  virtual absl::Status CompactRange(const CompactRangeOptions& options,
+                                    const ColumnFamily& family,
+                                    std::optional<std::string_view> begin,
+                                    std::optional<std::string_view> end) = 0;
+  virtual absl::Status VerifyChecksums() = 0;
+  virtual absl::StatusOr<uint64_t> CreateCheckpoint(
+      const CheckpointOptions& options, const std::string& path) = 0;
+  // Null: of all families.
+  virtual Metrics GetMetrics(const Family* family) = 0;
+  virtual absl::StatusOr<std::string> GetProperty(const Family* family,
+                                                  std::string_view name) = 0;
+  virtual absl::StatusOr<uint64_t> GetIntProperty(const Family* family,
+                                                  std::string_view name) = 0;
+
+  virtual absl::Status Ingest(
+      const IngestOptions& options,
+      std::span<const std::pair<ColumnFamily, std::string>> files) = 0;
+  virtual absl::Status SetOptions(
+      const ColumnFamily& family,
+      const std::map<std::string, std::string>& changes) = 0;
+  virtual absl::StatusOr<Options> GetOptions() = 0;
+  virtual absl::StatusOr<ColumnFamilyOptions> GetOptions(
+      const ColumnFamily& family) = 0;
+  virtual absl::StatusOr<std::vector<LiveTable>> GetLiveTables() = 0;
+  virtual absl::Status CatchUp() = 0;
+  virtual absl::StatusOr<std::unique_ptr<UpdateIterator>> GetUpdatesSince(
+      uint64_t sequence) = 0;
+  // Lends the state of this moment to `use`, for a backup.
+  virtual absl::Status Freeze(
+      absl::FunctionRef<absl::Status(const FrozenDb&)> use) = 0;
+
+  virtual Logger& log() = 0;
+  virtual Submitter* submitter() { return nullptr; }  // Null: it is read-only.
+  bool closed() const { return reader_->closed(); }
+  // The derived class sets its parts.
+  const std::shared_ptr<Family>& default_family() const {
+    return default_family_;
+  }
+  // The memory of indexed batches and transactions, which may outlive this
+  // object.
+  const std::shared_ptr<std::atomic<uint64_t>>& batch_bytes() const {
+    return batch_bytes_;
+  }
+
+ protected:
+  // A family of this database, whose parts are still missing.
+  std::shared_ptr<Family> NewFamily(uint32_t id, std::string name) const;
+
+  // Set by the constructor of the derived class, which owns the Reader. Every
+  // read uses this pointer, so that it takes the shortest way.
+  Reader* reader_ = nullptr;
+
+ private:
+  const OpenMark mark_;
+  const OpenMark::Users users_;
+  const uint64_t number_;
+  const std::shared_ptr<Family> default_family_;
+  const std::shared_ptr<std::atomic<uint64_t>> batch_bytes_ =
+      std::make_shared<std::atomic<uint64_t>>(0);
+};
+
+// For the public classes that work on a DB. They must look at inherited().
+struct DbAccess {
+  static const std::shared_ptr<DbCore>& CoreOf(const DB& db) {
+    return db.impl_;
+  }
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_FAMILY_DB_CORE_H_

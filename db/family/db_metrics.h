@@ -1,0 +1,35 @@
+// The metrics that writable and read-only databases have in common.
+#ifndef LISSOM_DB_FAMILY_DB_METRICS_H_
+#define LISSOM_DB_FAMILY_DB_METRICS_H_
+
+#include <memory>
+#include <span>
+
+#include "db/read/reader.h"
+#include "db/read/snapshot_list.h"
+#include "db/version/version.h"
+#include "lissom/metrics.h"
+#include "lissom/options.h"
+
+namespace lissom {
+
+// The tables of a column family.
+struct MeasuredTree {
+  std::shared_ptr<const Version> version;
+  ColumnFamilyOptions options;  // A copy: SetOptions may change them.
+};
+
+// Adds those of the levels, the tables and the block cache. If there are
+// several trees, the values are their sums, but a score is that of the tree
+// which needs a compaction most. Requires: memtable_entries is set, and there
+// is a tree.
+void AddTreeMetrics(std::span<const MeasuredTree> trees,
+                    const TableSource& source, Metrics* metrics);
+
+// Adds those of snapshots and iterators.
+void AddReaderMetrics(SnapshotList& snapshots, const Reader& reader,
+                      Metrics* metrics);
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_FAMILY_DB_METRICS_H_

@@ -1,0 +1,188 @@
+#include "db/family/keyspace.h"
+
+#include <array>
+#include <iterator>
+#include <utility>
+
+#include "db/write/write_throttle.h"
+
+namespace lissom {
+
+Keyspace::Keyspace(KeyspaceDeps deps, Ref<const Memtable> memtable)
+    : options_(deps.options),
+      source_(*deps.reads.source),
+      order_(source_.order),
+      versions_(deps.versions),
+      mu_(deps.mu),
+      before_new_view_(std::move(deps.before_new_view)),
+      active_(std::move(memtable)),
+      current_options_(deps.options),
+      write_buffer_size_(*deps.options.write_buffer_size),
+      compactions_(current_options_),
+      reader_(std::move(deps.reads)) {
+  MutexLock lock(mu_);
+  Show(versions_.flushed(family()));
+}
+
+std::shared_ptr<const Version> Keyspace::version() const {
+  std::shared_ptr<const Version> version = versions_.current(family());
+  if (version != nullptr) return version;
+  return std::make_shared<const Version>(
+      order_, std::array<Version::Level, Version::kLevels>());
+}
+
+ColumnFamilyOptions Keyspace::CopyOfOptions() const {
+  MutexLock lock(mu_);
+  return current_options_;
+}
+
+void Keyspace::SetOptions(ColumnFamilyOptions options) {
+  write_buffer_size_.store(*options.write_buffer_size,
+                           std::memory_order_relaxed);
+  current_options_ = std::move(options);
+}
+
+// --- Limits of the tree -----------------------------------------------------
+
+bool Keyspace::Level0IsFull(const Version& version) const {
+  const ColumnFamilyOptions& options = current_options();
+  return !options.disable_auto_compactions &&
+         std::ssize(version.level(0)) >= options.level0_stop_writes_trigger;
+}
+
+std::optional<StallCause> Keyspace::LimitReached(const Version& version) const {
+  if (current_options_.disable_auto_compactions) return std::nullopt;
+  if (Level0IsFull(version)) return StallCause::kLevel0Files;
+  if (compactions_.PendingBytes(version) >=
+      current_options_.hard_pending_compaction_bytes_limit) {
+    return StallCause::kPendingCompaction;
+  }
+  return std::nullopt;
+}
+
+// Level 0 and the pending compactions each count from the limit at which writes
+// are slowed down to the limit at which they stop.
+Keyspace::Pressure Keyspace::PressureOf(const Version& version) const {
+  const ColumnFamilyOptions& options = current_options_;
+  if (options.disable_auto_compactions) return {};
+  return {
+      .level0 =
+          WriteThrottle::Pressure(static_cast<double>(version.level(0).size()),
+                                  options.level0_slowdown_writes_trigger - 1,
+                                  options.level0_stop_writes_trigger),
+      .pending = WriteThrottle::Pressure(
+          static_cast<double>(compactions_.PendingBytes(version)),
+          static_cast<double>(options.soft_pending_compaction_bytes_limit),
+          static_cast<double>(options.hard_pending_compaction_bytes_limit))};
+}
+
+// --- Memtables --------------------------------------------------------------
+
+size_t Keyspace::active_bytes() const {
+  return active_ ? active_->memory_bytes() : 0;
+}
+
+bool Keyspace::active_is_empty() const { return !active_ || active_->empty(); }
+
+bool Keyspace::flush_requested() const {
+  return !active_is_empty() && active_->log_number() == requested_log_;
+}
+
+uint64_t Keyspace::OldestLogAfter(SequenceNumber flushed) const {
+  for (auto it = sealed_.rbegin(); it != sealed_.rend(); ++it) {
+    if (it->last_sequence > flushed) return it->memtable->log_number();
+  }
+  return active_is_empty() ? kNoLog : active_->log_number();
+}
+
+size_t Keyspace::sealed_bytes() const {
+  size_t bytes = 0;
+  for (const Sealed& sealed : sealed_) bytes += sealed.memtable->memory_bytes();
+  return bytes;
+}
+
+std::vector<Ref<const Memtable>> Keyspace::Memtables() const {
+  std::vector<Ref<const Memtable>> memtables;
+  for (auto it = sealed_.rbegin(); it != sealed_.rend(); ++it) {
+    memtables.push_back(it->memtable);
+  }
+  if (active_) memtables.push_back(active_);
+  return memtables;
+}
+
+bool Keyspace::IsFlushedThrough(SequenceNumber sequence) const {
+  return sealed_.empty() || sealed_.back().last_sequence > sequence;
+}
+
+bool Keyspace::MaySeal() const {
+  return static_cast<int>(sealed_.size()) + 1 <
+         *current_options_.max_write_buffer_number;
+}
+
+bool Keyspace::HasRoomFor(size_t bytes) const {
+  return bytes + sealed_bytes() <=
+         write_buffer_size() *
+             static_cast<size_t>(*current_options().max_write_buffer_number);
+}
+
+void Keyspace::Seal(SequenceNumber last_sequence, bool has_unlogged,
+                    uint64_t next_log_number, Ref<const Memtable> next) {
+  sealed_.insert(sealed_.begin(), Sealed{.memtable = active_,
+                                         .next_log_number = next_log_number,
+                                         .last_sequence = last_sequence,
+                                         .has_unlogged = has_unlogged});
+  active_ = std::move(next);
+  PublishView();
+  sealed_sequence_ = last_sequence;
+}
+
+void Keyspace::Begin(Ref<const Memtable> memtable) {
+  active_ = std::move(memtable);
+  PublishView();
+}
+
+void Keyspace::DropFlushed() {
+  sealed_.pop_back();
+  PublishView();
+}
+
+void Keyspace::DropAllSealed() {
+  sealed_.clear();
+  PublishView();
+}
+
+void Keyspace::RestartWith(Ref<const Memtable> memtable) {
+  sealed_.clear();
+  active_ = std::move(memtable);
+}
+
+void Keyspace::Drop() {
+  reader_.Drop();  // First: see there.
+  RestartWith(nullptr);
+  PublishView();
+}
+
+void Keyspace::PublishView() {
+  VersionSet::Flushed current = versions_.flushed(family());
+  // The family is being dropped: its tables are gone, but reads do not know it
+  // yet. Until Drop is called they continue with the old View.
+  if (current.version == nullptr && !reader_.dropped()) return;
+  if (before_new_view_ != nullptr) before_new_view_();
+  Show(std::move(current));
+}
+
+void Keyspace::Show(VersionSet::Flushed current) {
+  // The family does not exist yet, or was dropped.
+  if (current.version == nullptr) current.version = version();
+  std::vector<Ref<const Memtable>> memtables;
+  if (active_) memtables.push_back(active_);
+  for (const Sealed& sealed : sealed_) {
+    // A flush may have installed its table, but not dropped it yet.
+    if (sealed.last_sequence <= current.sequence) break;
+    memtables.push_back(sealed.memtable);
+  }
+  reader_.Publish(Ref<const View>(
+      new View(std::move(memtables), std::move(current.version))));
+}
+
+}  // namespace lissom

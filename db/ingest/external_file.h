@@ -1,0 +1,48 @@
+// An external file is a table that SstFileWriter has written. Its range deletes
+// have the sequence 1. Its entries have the sequence 2, and each key is there
+// once. (If it has only range deletes, its one entry has the sequence 1.) So
+// the range deletes never remove the file's own entries, by the same rule as in
+// any other table. AssignSequence moves both sequences when it is ingested.
+#ifndef LISSOM_DB_INGEST_EXTERNAL_FILE_H_
+#define LISSOM_DB_INGEST_EXTERNAL_FILE_H_
+
+#include <memory>
+#include <string>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "db/data_files/table_check.h"
+#include "db/data_files/table_file.h"
+#include "lissom/file_system.h"
+#include "lissom/sst_file.h"
+#include "table/format/internal_key.h"
+
+namespace lissom {
+
+// Checks every byte of the file. Returns what the manifest has to say of it,
+// without number, family, creation time, covers and AssignSequence. Its ends
+// are its first and last key, not shortened ones. Calls `may_go_on` before each
+// block, and stops with its error.
+// kInvalidArgument: there is no such file, it is not a finished table, it is
+// the table of a database, or it has another order. kDataLoss: it is damaged or
+// not sorted. kUnimplemented: it has a newer format. `has_expiry`: it is a
+// result of CopyWithExpiry.
+absl::StatusOr<TableMetadata> CheckExternalFile(
+    FileSystem& file_system, const std::string& path, const KeyOrder& order,
+    absl::FunctionRef<absl::Status()> may_go_on, bool has_expiry = false);
+
+// As SstFileWriter::Create. All puts expire at `expiry`, unless that is 0.
+absl::StatusOr<std::unique_ptr<SstFileWriter>> CreateExternalFile(
+    const Options& options, const std::string& path, ExpiryTime expiry);
+
+// Checks the external file `from`, and writes its changes to the new one `to`,
+// where the puts expire at `expiry`. The errors are those of both functions
+// above.
+absl::Status CopyWithExpiry(const Options& options, const std::string& from,
+                            const std::string& to, ExpiryTime expiry,
+                            absl::FunctionRef<absl::Status()> may_go_on);
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_INGEST_EXTERNAL_FILE_H_

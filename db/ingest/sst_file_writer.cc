@@ -1,0 +1,265 @@
+// The writer of external files. external_file.h says what they contain.
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "db/ingest/external_file.h"
+#include "lissom/sst_file.h"
+#include "lissom/status.h"
+#include "lissom/write_batch.h"
+#include "table/range_delete/range_deletes_builder.h"
+#include "table/table_builder.h"
+#include "util/coding.h"
+#include "util/error.h"
+#include "util/guarded.h"
+#include "util/random.h"
+#include "util/status_macros.h"
+#include "util/strings.h"
+#include "util/threads/fork.h"
+
+namespace lissom {
+namespace {
+
+constexpr SequenceNumber kExternalRangeSequence = 1;
+constexpr SequenceNumber kExternalEntrySequence = 2;
+constexpr IoContext kExternalIo = {.kind = IoContext::Kind::kTable};
+
+std::string DirectoryOfFile(const std::string& path) {
+  const size_t slash = path.rfind('/');
+  if (slash == std::string::npos) return ".";
+  return path.substr(0, std::max<size_t>(slash, 1));
+}
+
+absl::Status CheckKeySize(std::string_view key) {
+  if (key.size() <= WriteBatch::kMaxKeyBytes) return absl::OkStatus();
+  return absl::InvalidArgumentError("the key is over 1 MiB");
+}
+
+class ExternalFileWriter final : public SstFileWriter {
+ public:
+  ExternalFileWriter(const Options& options, std::string path,
+                     ExpiryTime expiry)
+      : file_system_(options.file_system != nullptr ? options.file_system
+                                                    : FileSystem::Posix()),
+        path_(std::move(path)),
+        expiry_(expiry),
+        // The id is not from Options::random_seed. Else all files that are
+        // written with these options would have the same one.
+        options_{.order = KeyOrder(options.comparator),
+                 .id = Random(SystemSeed()).NextFileId(),
+                 .block_size = options.block_size,
+                 .compression = options.compression.back(),
+                 .filter_policy = options.filter_policy,
+                 .io = kExternalIo,
+                 .prefix_extractor = options.prefix_extractor,
+                 .external = true} {}
+  ~ExternalFileWriter() override {
+    if (!mark_.inherited()) {
+      Discard();
+      return;
+    }
+    // The file belongs to the parent process.
+    KeepForever(std::make_pair(std::move(builder_), std::move(file_)));
+  }
+
+  absl::Status CreateFile() {
+    absl::StatusOr<std::unique_ptr<WritableFile>> file =
+        file_system_->Create(path_, kExternalIo);
+    if (IsMissingFile(file.status())) {
+      return PathError(ErrorKind::kMissingFile, path_,
+                       "is in a directory that does not exist");
+    }
+    if (!file.ok()) return std::move(file).status();
+    file_ = *std::move(file);
+    unfinished_ = true;
+    return absl::OkStatus();
+  }
+
+  absl::Status Put(std::string_view key, std::string_view value) override {
+    return Call([&] { return AddEntry(key, EntryKind::kPut, value); });
+  }
+  absl::Status Delete(std::string_view key) override {
+    return Call([&] { return AddEntry(key, EntryKind::kDelete, {}); });
+  }
+  absl::Status DeleteRange(std::string_view begin,
+                           std::string_view end) override {
+    return Call([&] { return AddRange(begin, end); });
+  }
+  absl::Status Finish() override {
+    return Call([&] { return FinishFile(); });
+  }
+
+  uint64_t FileSize() const override {
+    return builder_ == nullptr ? finished_size_ : builder_->EstimatedFileSize();
+  }
+
+ private:
+  using Range = std::pair<std::string, std::string>;
+
+  // Runs a step. It returns kInvalidArgument before it has changed anything,
+  // and passes all errors of later work to Fail.
+  template <typename Step>
+  absl::Status Call(Step step) {
+    if (!status_.ok()) return status_;
+    try {
+      if (mark_.inherited()) return InheritedError();
+      if (!unfinished_) {
+        return absl::FailedPreconditionError("the file is finished");
+      }
+      return step();
+    } catch (...) {
+      return Fail(StatusOfException());
+    }
+  }
+
+  absl::Status Fail(absl::Status status) {
+    Discard();
+    return status_ = std::move(status);
+  }
+
+  void Discard() {
+    builder_.reset();
+    file_.reset();
+    if (!std::exchange(unfinished_, false)) return;
+    // If the file stays, it is incomplete or not acknowledged, as after a
+    // crash.
+    Quietly(
+        [&] { file_system_->RemoveFile(path_, kExternalIo).IgnoreError(); });
+  }
+
+  absl::Status AddEntry(std::string_view key, EntryKind kind,
+                        std::string_view value) {
+    LISSOM_RETURN_IF_ERROR(CheckKeySize(key));
+    if (value.size() > WriteBatch::kMaxValueBytes) {
+      return absl::InvalidArgumentError("the value is over 1 GiB");
+    }
+    if (builder_ != nullptr && options_.order.CompareUser(last_, key) >= 0) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "the key ", Escape(key), " does not come after ", Escape(last_)));
+    }
+    if (expiry_ != 0 && kind == EntryKind::kPut) {
+      expiring_.assign(value);
+      AppendFixed64(&expiring_, expiry_);
+      kind = EntryKind::kPutWithExpiry;
+      value = expiring_;
+    }
+    return Append({key, PackTrailer(kExternalEntrySequence, kind)}, value);
+  }
+
+  absl::Status Append(const InternalKeyView& key, std::string_view value) {
+    if (builder_ == nullptr) {
+      // The limits keep long ends from being shortened. Otherwise files that
+      // have no key in common could seem to overlap.
+      first_ = key.user_key;
+      options_.smallest_limit = EndLimit{.user_key = first_, .inclusive = true};
+      builder_ = TableBuilder::Create(options_, path_, std::move(file_));
+    }
+    absl::Status status = builder_->Add(key, value);
+    if (!status.ok()) return Fail(std::move(status));
+    last_.assign(key.user_key);
+    return status;
+  }
+
+  absl::Status AddRange(std::string_view begin, std::string_view end) {
+    LISSOM_RETURN_IF_ERROR(CheckKeySize(begin));
+    LISSOM_RETURN_IF_ERROR(CheckKeySize(end));
+    const int c = options_.order.CompareUser(begin, end);
+    if (c > 0) {
+      return absl::InvalidArgumentError("the range ends before it begins");
+    }
+    if (c < 0) ranges_.emplace_back(begin, end);
+    return absl::OkStatus();
+  }
+
+  // Returns the union of the ranges.
+  RangeDeletes TakeRanges() {
+    const KeyOrder& order = options_.order;
+    std::vector<Range> ranges = std::move(ranges_);
+    // A heap sort stays in bounds even if a comparator contradicts itself.
+    const auto before = [&order](const Range& a, const Range& b) {
+      return order.CompareUser(a.first, b.first) < 0;
+    };
+    std::make_heap(ranges.begin(), ranges.end(), before);
+    std::sort_heap(ranges.begin(), ranges.end(), before);
+    RangeDeletesBuilder set(order);
+    for (size_t i = 0; i < ranges.size();) {
+      set.Add(ranges[i].first, RangeEdge::Begin(kExternalRangeSequence));
+      std::string_view end = ranges[i].second;
+      for (++i;
+           i < ranges.size() && order.CompareUser(ranges[i].first, end) <= 0;
+           ++i) {
+        if (order.CompareUser(ranges[i].second, end) > 0)
+          end = ranges[i].second;
+      }
+      set.Add(end, RangeEdge::End(kExternalRangeSequence));
+    }
+    return set.Finish();
+  }
+
+  absl::Status FinishFile() {
+    if (builder_ == nullptr && ranges_.empty()) {
+      return absl::InvalidArgumentError("the file has no changes");
+    }
+    RangeDeletes ranges = TakeRanges();
+    if (builder_ == nullptr) {
+      // Every table has an entry (table/FORMAT.md).
+      LISSOM_RETURN_IF_ERROR(
+          Append({ranges.extent().begin,
+                  PackTrailer(kExternalRangeSequence, EntryKind::kDelete)},
+                 {}));
+    }
+    builder_->SetRangeDeletes(std::move(ranges));
+    const absl::StatusOr<TableSummary> summary =
+        builder_->Finish(EndLimit{.user_key = last_, .inclusive = true});
+    if (!summary.ok()) return Fail(summary.status());
+    absl::Status status = file_system_->SyncDirectory(DirectoryOfFile(path_));
+    if (!status.ok()) return Fail(std::move(status));
+    unfinished_ = false;
+    finished_size_ = summary->file_size;
+    builder_.reset();
+    return status;
+  }
+
+  const std::shared_ptr<FileSystem> file_system_;
+  const std::string path_;
+  const ExpiryTime expiry_;  // Of all puts, or 0.
+  std::string expiring_;     // The last value with its expiry.
+  OpenMark mark_;
+  TableBuilderOptions options_;
+  std::unique_ptr<WritableFile> file_;     // Until the builder takes it.
+  std::unique_ptr<TableBuilder> builder_;  // Null before the first entry.
+  std::string first_;                      // The keys of the entries.
+  std::string last_;
+  std::vector<Range> ranges_;
+  bool unfinished_ = false;  // The file exists, and Finish has not succeeded.
+  uint64_t finished_size_ = 0;
+  absl::Status status_;  // The error that has ended the writer.
+};
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<SstFileWriter>> SstFileWriter::Create(
+    const Options& options, const std::string& path) {
+  return CreateExternalFile(options, path, /*expiry=*/0);
+}
+
+absl::StatusOr<std::unique_ptr<SstFileWriter>> CreateExternalFile(
+    const Options& options, const std::string& path, ExpiryTime expiry) {
+  return Guarded([&]() -> absl::StatusOr<std::unique_ptr<SstFileWriter>> {
+    LISSOM_RETURN_IF_ERROR(options.Validate());
+    if (path.empty() || path.find('\0') != std::string::npos) {
+      return absl::InvalidArgumentError(
+          "the path is empty or contains a zero byte");
+    }
+    auto writer = std::make_unique<ExternalFileWriter>(options, path, expiry);
+    LISSOM_RETURN_IF_ERROR(writer->CreateFile());
+    return writer;
+  });
+}
+
+}  // namespace lissom

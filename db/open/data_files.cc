@@ -1,0 +1,57 @@
+#include "db/open/data_files.h"
+
+#include <algorithm>
+#include <map>
+
+#include "absl/strings/str_cat.h"
+#include "db/filename.h"
+#include "util/error.h"
+
+namespace lissom {
+
+std::string DataFile::PathIn(const std::string& directory) const {
+  return is_blob ? BlobFileName(directory, number)
+                 : TableFileName(directory, number);
+}
+
+absl::Status DataFile::SizeError(const std::string& path,
+                                 uint64_t found) const {
+  return CorruptionError(path, std::min(found, size),
+                         absl::StrCat("the ", DataFileNoun(path), " has ",
+                                      found, " bytes and should have ", size));
+}
+
+DataFile DataFileOf(const TableMetadata& table) {
+  return {.number = table.number, .size = table.size, .id = table.id};
+}
+
+DataFile DataFileOf(const BlobFileInfo& blob) {
+  return {
+      .number = blob.number, .size = blob.size, .id = blob.id, .is_blob = true};
+}
+
+std::vector<DataFile> DataFilesOf(
+    std::span<const VersionEdit::NewTable> tables) {
+  std::vector<DataFile> files;
+  std::map<uint64_t, const BlobFileInfo*> blobs;
+  for (const VersionEdit::NewTable& entry : tables) {
+    files.push_back(DataFileOf(entry.table));
+    for (const BlobUse& use : entry.table.blob_files) {
+      blobs[use.file.number] = &use.file;
+    }
+  }
+  for (const auto& [number, blob] : blobs) files.push_back(DataFileOf(*blob));
+  return files;
+}
+
+const char* DataFileNoun(const std::string& path) {
+  return path.ends_with(".blob") ? "blob file" : "table";
+}
+
+absl::Status GoneFileError(const std::string& path) {
+  return MissingFileError(
+      path, absl::StrCat("the manifest names this ", DataFileNoun(path),
+                         ", and it is gone"));
+}
+
+}  // namespace lissom

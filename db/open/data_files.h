@@ -1,0 +1,46 @@
+// The data files of a database are its tables, and the blob files that these
+// refer to. Code that checks, links or copies files treats both kinds alike.
+#ifndef LISSOM_DB_OPEN_DATA_FILES_H_
+#define LISSOM_DB_OPEN_DATA_FILES_H_
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "db/data_files/table_file.h"
+#include "db/version/version_edit.h"
+#include "table/format/blob_reference.h"
+#include "util/file_id.h"
+
+namespace lissom {
+
+struct DataFile {
+  uint64_t number = 0;
+  uint64_t size = 0;
+  FileId id = {};
+  bool is_blob = false;
+
+  std::string PathIn(const std::string& directory) const;
+  // kDataLoss: the file at `path` has `found` bytes instead of `size`.
+  absl::Status SizeError(const std::string& path, uint64_t found) const;
+};
+
+DataFile DataFileOf(const TableMetadata& table);
+DataFile DataFileOf(const BlobFileInfo& blob);
+
+// Returns the tables in their order, and then each of their blob files once, by
+// number.
+std::vector<DataFile> DataFilesOf(
+    std::span<const VersionEdit::NewTable> tables);
+
+// "table" or "blob file", according to the name.
+const char* DataFileNoun(const std::string& path);
+
+// kDataLoss (kMissingFile): the manifest names this data file, and it is gone.
+absl::Status GoneFileError(const std::string& path);
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_OPEN_DATA_FILES_H_

@@ -1,0 +1,260 @@
+#include "db/open/recovery.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "db/batch/batch_format.h"
+#include "db/filename.h"
+#include "db/open/data_files.h"
+#include "db/version/version_builder.h"
+#include "lissom/write_batch.h"
+#include "table/format/format.h"
+#include "util/error.h"
+#include "util/merge_operator.h"
+#include "util/status_macros.h"
+#include "util/strings.h"
+#include "util/threads/sync_point.h"
+
+namespace lissom {
+namespace {
+
+// Can this file be left by a crash during the creation of a database? CURRENT
+// is written after the first manifest, and logs and tables are created only
+// after CURRENT is durable.
+bool MayBeUnfinishedCreation(const ParsedFileName& file) {
+  switch (file.type) {
+    case FileType::kLock:
+    case FileType::kInfoLog:
+    case FileType::kCurrentTemp:
+    case FileType::kOptions:
+    case FileType::kOptionsTemp:
+    case FileType::kSyncedEdit:  // The Destroy of release 0.3.0 leaves it.
+      return true;
+    case FileType::kManifest:
+      return file.number == kFirstManifestNumber;
+    default:
+      return false;
+  }
+}
+
+// Checks that every data file of the manifest exists and has the right size.
+absl::Status CheckDataFiles(FileSystem& file_system,
+                            const std::string& directory,
+                            const ManifestState& manifest) {
+  for (const DataFile& file : DataFilesOf(manifest.tables)) {
+    const std::string path = file.PathIn(directory);
+    LISSOM_ASSIGN_OR_RETURN(const FileInfo info, file_system.GetFileInfo(path));
+    if (info.type == FileInfo::Type::kAbsent) return GoneFileError(path);
+    if (info.type != FileInfo::Type::kFile || info.size != file.size) {
+      return file.SizeError(path, info.size);
+    }
+  }
+  return absl::OkStatus();
+}
+
+// The replay flushes memtables when they have this size, even if
+// write_buffer_size is larger. So the range deletes of a memtable fit into one
+// table, where they take less space than in memory. One more batch adds at most
+// kMaxRangeKeyBytes. A table adds up to 12 bytes to each of these keys. So it
+// needs at most five times their size: only a few keys have less than 3 bytes.
+constexpr size_t kMaxMemtableBytes = size_t{2} << 30;
+static_assert(kMaxMemtableBytes + 5 * WriteBatch::kMaxRangeKeyBytes <
+              kMaxRangeDeletesSize);
+
+// Inserts the batches of the logs into memtables, and writes these to tables.
+class Replayer {
+ public:
+  Replayer(const RecoveryDeps& deps, RecoveredState& state)
+      : deps_(deps),
+        state_(state),
+        max_bytes_(std::min(
+            std::max(deps.write_buffer_size,
+                     state.sources.size() > 1 ? deps.families_bytes : 0),
+            kMaxMemtableBytes)),
+        memtables_(state.manifest, state.sources) {}
+
+  absl::Status Apply(std::string_view batch, SequenceNumber first) {
+    LISSOM_RETURN_IF_ERROR(memtables_.Add(batch, first, &state_.features));
+    if (memtables_.content_bytes() <= max_bytes_) return absl::OkStatus();
+    // Free a quarter of the memory. With many families a single one frees
+    // little, and the search for the largest would follow nearly every batch.
+    for (ReplayMemtables::Family* const family :
+         memtables_.Largest(memtables_.content_bytes() - max_bytes_ / 4 * 3)) {
+      LISSOM_RETURN_IF_ERROR(Flush(*family));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status FlushAll() {
+    for (auto& [id, family] : memtables_.families()) {
+      LISSOM_RETURN_IF_ERROR(Flush(family));
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  absl::Status Flush(ReplayMemtables::Family& family) {
+    const Ref<const Memtable> memtable = memtables_.Take(family);
+    if (!memtable) return absl::OkStatus();
+    const auto new_number = [this] {
+      return state_.manifest.next_file_number++;
+    };
+    std::shared_ptr<const Version> version;
+    if (!memtable->range_deletes().empty()) {
+      LISSOM_ASSIGN_OR_RETURN(version, VersionOf(family.source->family));
+    }
+    LISSOM_ASSIGN_OR_RETURN(
+        std::optional<TableMetadata> table,
+        deps_.flush(*family.source, memtable, version, new_number));
+    if (table.has_value()) state_.tables.push_back(*std::move(table));
+    LISSOM_SYNC_POINT("Recovery:Flushed");
+    return absl::OkStatus();
+  }
+
+  // Returns the tables that the manifest has for a family.
+  absl::StatusOr<std::shared_ptr<const Version>> VersionOf(uint32_t family) {
+    if (versions_.empty()) {
+      LISSOM_ASSIGN_OR_RETURN(versions_,
+                              VersionsOf(state_.manifest, state_.sources));
+    }
+    return versions_[family];
+  }
+
+  const RecoveryDeps& deps_;
+  RecoveredState& state_;
+  const size_t max_bytes_;  // Of all memtables together.
+  ReplayMemtables memtables_;
+  FamilyVersions versions_;  // Empty until one of them is needed.
+};
+
+}  // namespace
+
+absl::StatusOr<DirectoryState> InspectDirectory(FileSystem& file_system,
+                                                const std::string& directory) {
+  LISSOM_ASSIGN_OR_RETURN(const FileInfo info,
+                          file_system.GetFileInfo(directory));
+  if (info.type == FileInfo::Type::kAbsent) return DirectoryState::kAbsent;
+  if (info.type != FileInfo::Type::kDirectory) {
+    return PathError(ErrorKind::kForeignFiles, directory,
+                     "exists and is not a directory");
+  }
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                          file_system.ListDirectory(directory));
+  std::string ours;
+  std::string foreign;
+  for (const std::string& name : names) {
+    const std::optional<ParsedFileName> file = ParseFileName(name);
+    if (file.has_value() && file->type == FileType::kCurrent) {
+      return DirectoryState::kDatabase;
+    }
+    if (file.has_value()) {
+      if (!MayBeUnfinishedCreation(*file)) ours = name;
+    } else if (name != "lost+found" && name != "lost") {
+      // Destroy leaves what a repair has put aside in "lost".
+      foreign = name;
+    }
+  }
+  if (!ours.empty()) {
+    return MissingFileError(CurrentFileName(directory),
+                            absl::StrCat("the file is gone, but ", ours,
+                                         " of a database is there"));
+  }
+  if (!foreign.empty()) {
+    return PathError(
+        ErrorKind::kForeignFiles, directory,
+        absl::StrCat("is not a lissom database, and contains other files (",
+                     foreign, ")"));
+  }
+  return DirectoryState::kEmpty;
+}
+
+absl::Status CheckComparator(const ManifestState& manifest,
+                             const KeyOrder& order,
+                             const std::string& directory) {
+  const std::string_view name = order.comparator().Name();
+  if (manifest.comparator == name) return absl::OkStatus();
+  return PathError(
+      ErrorKind::kComparator, directory,
+      absl::StrCat("was created with comparator ", manifest.comparator,
+                   ", and is opened with ", ToAbsl(name)));
+}
+
+absl::Status CheckMergeOperator(const VersionEdit::Family& family,
+                                const MergeOperator* merge_operator,
+                                const std::string& directory) {
+  const std::string& stored = family.merge_operator;
+  if (stored.empty() ||
+      (merge_operator != nullptr && CanMerge(*merge_operator, stored))) {
+    return absl::OkStatus();
+  }
+  return PathError(
+      ErrorKind::kMergeOperator, directory,
+      absl::StrCat(
+          family.id == 0
+              ? ""
+              : absl::StrCat("column family ", Escape(family.name), " "),
+          "has data of the merge operator ", stored, ", and is opened ",
+          merge_operator == nullptr
+              ? "without a merge operator"
+              : absl::StrCat("with ", ToAbsl(merge_operator->Name()))));
+}
+
+absl::StatusOr<RecoveredState> Recover(const RecoveryDeps& deps) {
+  FileSystem& file_system = *deps.source->file_system;
+  const std::string& directory = deps.source->directory;
+  RecoveredState state;
+  LISSOM_ASSIGN_OR_RETURN(state.manifest, ReadManifest(file_system, directory));
+  LISSOM_RETURN_IF_ERROR(
+      CheckComparator(state.manifest, deps.source->order, directory));
+  for (const VersionEdit::Family& family : state.manifest.families) {
+    if (family.id != 0) continue;  // deps.order_of checks the others.
+    LISSOM_RETURN_IF_ERROR(
+        CheckMergeOperator(family, deps.merge_operator, directory));
+  }
+  LISSOM_ASSIGN_OR_RETURN(
+      state.sources,
+      SourcesOfFamilies(state.manifest, deps.source, deps.order_of));
+  LISSOM_RETURN_IF_ERROR(
+      CheckDataFiles(file_system, directory, state.manifest));
+
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                          file_system.ListDirectory(directory));
+  std::vector<uint64_t> logs;
+  for (const std::string& file_name : names) {
+    const std::optional<ParsedFileName> file = ParseFileName(file_name);
+    if (!file.has_value()) continue;
+    // The number of an existing file is never used again, even if the manifest
+    // does not know the file.
+    state.manifest.next_file_number =
+        std::max(state.manifest.next_file_number, file->number + 1);
+    if (file->type == FileType::kWal &&
+        file->number >= state.manifest.min_log_number) {
+      logs.push_back(file->number);
+    }
+  }
+  std::sort(logs.begin(), logs.end());
+
+  // ReplayLogs gets a copy, because the Replayer changes state.manifest.
+  const ManifestState manifest = state.manifest;
+  Replayer replayer(deps, state);
+  LISSOM_ASSIGN_OR_RETURN(
+      state.replay,
+      ReplayLogs({.file_system = file_system,
+                  .directory = directory,
+                  .mode = deps.mode,
+                  .manifest = manifest,
+                  .present = std::move(logs)},
+                 [&](std::string_view batch, SequenceNumber first) {
+                   return replayer.Apply(batch, first);
+                 }));
+  LISSOM_RETURN_IF_ERROR(CheckHasIngestions(manifest, state.replay, directory));
+  LISSOM_RETURN_IF_ERROR(replayer.FlushAll());
+  for (const std::string& warning :
+       WarningsOfEnds(manifest, state.replay, directory)) {
+    deps.log.Log(LogLevel::kWarning, "recovery: " + warning);
+  }
+  return state;
+}
+
+}  // namespace lissom

@@ -1,0 +1,60 @@
+// TableKeeper opens the tables and blob files of a read-only database, and
+// keeps them open. An open file stays readable when the writer removes it.
+//
+// The pins belong to the Version, so a table stays open as long as a View, an
+// iterator or a snapshot has it. All of them together stay within the limit.
+// Threads: thread-compatible. Any thread may release a Version.
+#ifndef LISSOM_DB_OPEN_TABLE_KEEPER_H_
+#define LISSOM_DB_OPEN_TABLE_KEEPER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <span>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "db/data_files/open_tables.h"
+#include "db/open/data_files.h"
+#include "db/open/read_only_state.h"
+
+namespace lissom {
+
+struct KeptVersion {
+  struct Pin {
+    TablePin pin;
+    std::shared_ptr<const void> ticket;  // See TableKeeper::ticket_.
+  };
+
+  std::shared_ptr<const Version> version;
+  // Of all its tables and blob files, by number. Null: the file is not kept
+  // open.
+  std::map<uint64_t, std::shared_ptr<const Pin>> pins = {};
+};
+
+class TableKeeper {
+ public:
+  // See ReadOnlyDeps::open_tables.
+  TableKeeper(size_t max_tables, const OpenTableLimits& limits);
+
+  // Checks that the new files of the trees exist, and opens as many as allowed:
+  // upper levels first, blob files last. Sets `kept` of each tree, and makes
+  // its `version` own the pins. The errors say that a file is gone.
+  absl::Status Keep(std::span<ReadOnlyTree* const> trees) const;
+
+ private:
+  absl::StatusOr<std::shared_ptr<const KeptVersion::Pin>> PinOf(
+      const ReadOnlyTree& tree, const DataFile& file,
+      absl::FunctionRef<absl::StatusOr<TablePin>()> open, bool* may_open) const;
+
+  const size_t max_tables_;
+  const uint64_t max_bytes_;
+  // Each pin has a copy, so its owners are one more than there are pins.
+  const std::shared_ptr<const void> ticket_ = std::make_shared<int>();
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_OPEN_TABLE_KEEPER_H_

@@ -1,0 +1,526 @@
+#include "db/read_only/read_only_db.h"
+
+#include <algorithm>
+#include <array>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "db/backup/checkpoint.h"
+#include "db/control/live_tables.h"
+#include "db/family/db_metrics.h"
+#include "db/metrics/properties.h"
+#include "db/open/data_files.h"
+#include "db/open/open.h"
+#include "db/open/paths.h"
+#include "db/open/recovery.h"
+#include "db/open/resources.h"
+#include "db/options/family_options.h"
+#include "db/read_only/read_only_checkpoint.h"
+#include "db/version/version_set.h"
+#include "lissom/status.h"
+#include "lissom/update_iterator.h"
+#include "util/error.h"
+#include "util/guarded.h"
+#include "util/merge_operator.h"
+#include "util/status_macros.h"
+#include "util/strings.h"
+#include "util/threads/epoch.h"
+
+namespace lissom {
+namespace {
+
+// A read-only database writes nothing, so it has no LOG. The user may pass in a
+// logger.
+class NoLog final : public Logger {
+ public:
+  void Log(LogLevel, std::string_view) override {}
+};
+
+// Returns the merge operator of a column family. Null: the options have none
+// that can merge its operands. All keys can be read that have no operands.
+std::shared_ptr<const MergeOperator> OperatorFor(const Options& options,
+                                                 const ReadOnlyTree& tree) {
+  const std::string& name = tree.source->family_name;
+  const std::shared_ptr<const MergeOperator>& given =
+      FamilyOptionsOf(options, name).merge_operator;
+  if (tree.merge_operator.empty() ||
+      (given != nullptr && CanMerge(*given, tree.merge_operator))) {
+    return given;
+  }
+  Quietly([&] {
+    options.info_log->Log(
+        LogLevel::kWarning,
+        absl::StrCat("opened without the merge operator ", tree.merge_operator,
+                     ": keys with merge operands cannot be read",
+                     name.empty() ? "" : " in column family ", Escape(name)));
+  });
+  return nullptr;
+}
+
+// Calls visit(family) for all but the default one, also for dropped ones.
+template <typename Visit>
+void ForEachHandle(const ShownFamilies& families, Visit visit) {
+  for (const std::shared_ptr<Family>& family : families.by_id) visit(*family);
+  for (const std::weak_ptr<Family>& dropped : families.dropped) {
+    if (const std::shared_ptr<Family> family = dropped.lock()) visit(*family);
+  }
+}
+
+// Has `next` the family that has this index in `before`?
+bool StaysIn(const FollowerState& next, const FollowerState& before,
+             size_t index) {
+  return next.ViewOf(*(*before.trees)[index + 1]->source) != nullptr;
+}
+
+}  // namespace
+
+absl::StatusOr<std::shared_ptr<DbCore>> OpenReadOnlyDb(
+    const Options& given, const std::string& given_path) {
+  Options options = given;
+  // A read-only open ignores both, so their combination must not be refused.
+  options.create_if_missing = options.error_if_exists = false;
+  LISSOM_RETURN_IF_ERROR(options.Validate());
+  const std::string path = WithoutTrailingSlashes(given_path);
+  LISSOM_RETURN_IF_ERROR(CheckPath(path));
+  const auto resources =
+      SharedResources::For(options, SharedResources::Access::kRead);
+  options.resources = resources;
+  FillIn(options);
+  if (options.info_log == nullptr) options.info_log = std::make_shared<NoLog>();
+  // Read all files from this directory, even if another one takes its place. If
+  // it cannot be opened, LoadReadOnlyState returns the reason.
+  if (auto opened = options.file_system->OpenDirectory(path);
+      opened.ok() && *opened != nullptr) {
+    options.file_system = *std::move(opened);
+  }
+  ReadOnlyDeps deps{
+      .file_system = options.file_system,
+      .directory = path,
+      .order = KeyOrder(options.comparator),
+      .cache = resources->cache(),
+      .memtable_bytes = *options.write_buffer_size,
+      .limits = TableLimits(options),
+      .order_of = [options, path](const VersionEdit::Family& family) {
+        return OrderOfSavedFamily(options, path, family);
+      }};
+  LISSOM_ASSIGN_OR_RETURN(ReadOnlyState state, LoadReadOnlyState(deps));
+  Quietly([&] {
+    options.info_log->Log(
+        LogLevel::kInfo,
+        absl::StrCat("opened read-only ", path, ": ",
+                     state.version->TableCount(), " tables, last sequence ",
+                     state.last_sequence));
+  });
+  return DbCore::Share(
+      new ReadOnlyDb(given, options, std::move(deps), std::move(state)));
+}
+
+absl::StatusOr<std::vector<std::string>> ListFamilies(
+    const Options& given, const std::string& given_path) {
+  const std::string path = WithoutTrailingSlashes(given_path);
+  LISSOM_RETURN_IF_ERROR(CheckPath(path));
+  const std::shared_ptr<FileSystem> files =
+      given.file_system == nullptr ? FileSystem::Posix() : given.file_system;
+  LISSOM_ASSIGN_OR_RETURN(const ManifestState state, LoadManifest(files, path));
+  std::vector<std::string> names = {std::string(kDefaultFamilyName)};
+  for (const VersionEdit::Family& family : state.families) {
+    if (family.id != 0) names.push_back(family.name);
+  }
+  return names;
+}
+
+ReadOnlyDb::ReadOnlyDb(const Options& given, const Options& options,
+                       ReadOnlyDeps deps, ReadOnlyState state)
+    : DbCore(OpenMark::Users::kChildrenToo),
+      given_(given),
+      options_(options),
+      source_(state.source),
+      metrics_(options.statistics_level, *options.clock),
+      log_(options.info_log),
+      snapshots_(std::make_shared<SnapshotList>(
+          visible_, OpenMark::Users::kChildrenToo, options.clock)),
+      own_reader_(NewReader(state)),
+      follower_(std::move(deps), std::move(state),
+                [this] { return closed(); }) {
+  reader_ = own_reader_.get();
+  default_family()->Borrow(reader_);
+  Ref<FollowerState> first = follower_.Show();
+  first->families = FamiliesOf(*first, nullptr);
+  Show(first);
+}
+
+ReadOnlyDb::~ReadOnlyDb() {
+  // Not State(): an epoch may need memory.
+  const auto& state = static_cast<const FollowerState&>(*shown_.owner());
+  ForEachHandle(*state.families, [](Family& family) { family.Release(); });
+}
+
+Ref<const FollowerState> ReadOnlyDb::State() const {
+  const EpochGuard guard;
+  return Ref<const FollowerState>(
+      static_cast<const FollowerState*>(shown_.current()));
+}
+
+std::unique_ptr<Reader> ReadOnlyDb::NewReader(const ReadOnlyTree& tree) {
+  auto reader = std::make_unique<Reader>(
+      ReaderDeps{.source = tree.source,
+                 .visible = visible_,
+                 .snapshots = snapshots_,
+                 .log = log_,
+                 .clock = options_.clock,
+                 .delete_obsolete_files = {},
+                 .metrics = metrics_,
+                 .users = OpenMark::Users::kChildrenToo,
+                 .merge_operator = OperatorFor(options_, tree),
+                 // The Views have their own caches for the results of merges,
+                 // because a CatchUp may change what is under an operand.
+                 .has_compaction_filter = true,
+                 .shown = &shown_});
+  // For states that do not have this family.
+  reader->Publish(Ref<const View>(
+      new View({}, std::make_shared<const Version>(
+                       tree.source->order,
+                       std::array<Version::Level, Version::kLevels>()))));
+  return reader;
+}
+
+// --- Catching up ------------------------------------------------------------
+
+absl::Status ReadOnlyDb::CatchUp() {
+  MutexLock lock(catch_up_mu_);
+  const absl::Status status = follower_.Advance();
+  // After Close the owner may have removed the files.
+  if (closed()) return ClosedError();
+  LISSOM_RETURN_IF_ERROR(status);
+  {
+    const Ref<const FollowerState> before = State();
+    Ref<FollowerState> next = follower_.Show();
+    next->families = before->families;
+    if (next->manifest != before->manifest) {
+      LISSOM_RETURN_IF_ERROR(CheckMergeOperators(*before, *next));
+      next->families = FamiliesOf(*next, before.get());
+    }
+    // Nothing can fail from here on. A read that no longer finds its family
+    // must see why.
+    if (next->families != before->families) {
+      for (size_t i = 0; i < before->families->by_id.size(); ++i) {
+        if (StaysIn(*next, *before, i)) continue;
+        before->families->by_id[i]->leaving.store(true);
+        before->families->by_id[i]->reader().Drop();
+      }
+    }
+    Show(next);
+  }
+  Quietly([this] {
+    shown_.Reclaim();
+    metrics_.Add(Counter::kCatchUps);
+  });
+  return absl::OkStatus();
+}
+
+// A Reader keeps the operator that it was made with. So it must not get the
+// operands of another one.
+absl::Status ReadOnlyDb::CheckMergeOperators(const FollowerState& before,
+                                             const FollowerState& next) const {
+  for (const VersionEdit::Family& family : next.manifest->families) {
+    const ShownTree* const old = before.TreeOf(family.id);
+    if (old == nullptr || old->merge_operator == family.merge_operator)
+      continue;
+    const MergeOperator* const given =
+        FamilyOptionsOf(options_, family.name).merge_operator.get();
+    if (given == nullptr || (!old->merge_operator.empty() &&
+                             !CanMerge(*given, old->merge_operator))) {
+      continue;
+    }
+    LISSOM_RETURN_IF_ERROR(
+        CheckMergeOperator(family, given, source_->directory));
+  }
+  return absl::OkStatus();
+}
+
+std::shared_ptr<const ShownFamilies> ReadOnlyDb::FamiliesOf(
+    const FollowerState& next, const FollowerState* before) {
+  auto families = std::make_shared<ShownFamilies>();
+  std::map<uint32_t, std::shared_ptr<Family>> staying;
+  if (before != nullptr) {
+    const ShownFamilies& old = *before->families;
+    for (size_t i = 0; i < old.by_id.size(); ++i) {
+      if (!StaysIn(next, *before, i)) families->dropped.push_back(old.by_id[i]);
+    }
+    if (families->dropped.empty() &&
+        next.trees->size() == before->trees->size()) {
+      return before->families;
+    }
+    for (size_t i = 0; i < old.by_id.size(); ++i) {
+      if (StaysIn(next, *before, i)) staying[old.by_id[i]->id] = old.by_id[i];
+    }
+    for (const std::weak_ptr<Family>& dropped : old.dropped) {
+      if (!dropped.expired()) families->dropped.push_back(dropped);
+    }
+  }
+  for (const std::shared_ptr<const ShownTree>& tree : *next.trees) {
+    const TableSource& source = *tree->source;
+    if (source.family == 0) continue;
+    std::shared_ptr<Family> family = staying[source.family];
+    if (family == nullptr) {
+      family = NewFamily(source.family, source.family_name);
+      family->options = FamilyOptionsOf(options_, source.family_name);
+      family->Own(NewReader(*tree));
+    }
+    families->index_by_name[family->name] = families->by_id.size();
+    families->by_id.push_back(std::move(family));
+  }
+  return families;
+}
+
+// Throws no exception.
+void ReadOnlyDb::Show(const Ref<FollowerState>& next) {
+  // The writer's compactions may have dropped what expired by this time.
+  snapshots_->expiry_clock().Raise(next->manifest->expired_time);
+  shown_.Publish(next);
+  visible_.store(next->last_sequence, std::memory_order_release);
+  if (closing_.fetch_add(0) == 0) return;
+  ForEachHandle(*next->families,
+                [](Family& family) { family.reader().Close(); });
+}
+
+absl::Status ReadOnlyDb::Close() {
+  reader_->Close();
+  closing_.exchange(1);
+  ForEachHandle(*State()->families,
+                [](Family& family) { family.reader().Close(); });
+  return absl::OkStatus();
+}
+
+// --- Queries ----------------------------------------------------------------
+
+std::vector<std::shared_ptr<Family>> ReadOnlyDb::OtherFamilies() {
+  return State()->families->by_id;
+}
+
+std::shared_ptr<Family> ReadOnlyDb::FindFamily(std::string_view name) {
+  const std::shared_ptr<const ShownFamilies> families = State()->families;
+  const auto found = families->index_by_name.find(name);
+  return found == families->index_by_name.end()
+             ? nullptr
+             : families->by_id[found->second];
+}
+
+Metrics ReadOnlyDb::MetricsOf(const FollowerState& state,
+                              const Family* family) {
+  Metrics metrics;
+  metrics_.ReadInto(&metrics);
+  std::vector<MeasuredTree> trees;
+  for (const std::shared_ptr<const ShownTree>& tree : *state.trees) {
+    if (family != nullptr && family->id != tree->source->family) continue;
+    metrics.memtables += tree->memtables.size();
+    for (const Ref<const Memtable>& memtable : tree->memtables) {
+      metrics.memtable_bytes += memtable->memory_bytes();
+      metrics.memtable_entries += memtable->entries();
+    }
+    trees.push_back(
+        {.version = tree->version,
+         .options = FamilyOptionsOf(options_, tree->source->family_name)});
+  }
+  // The family may just have been dropped.
+  if (!trees.empty()) AddTreeMetrics(trees, *source_, &metrics);
+  AddReaderMetrics(*snapshots_, *reader_, &metrics);
+  for (const std::shared_ptr<Family>& other : state.families->by_id) {
+    metrics.open_iterators += other->reader().open_iterators();
+  }
+  metrics.live_versions = state.trees->size();
+  metrics.min_log_number = state.logs.least;
+  metrics.wal_files = state.logs.files;
+  metrics.wal_file_bytes = state.logs.bytes;
+  metrics.indexed_batch_bytes = batch_bytes()->load(std::memory_order_relaxed);
+  return metrics;
+}
+
+Metrics ReadOnlyDb::GetMetrics(const Family* family) {
+  return MetricsOf(*State(), family);
+}
+
+absl::StatusOr<std::string> ReadOnlyDb::GetProperty(const Family* family,
+                                                    std::string_view name) {
+  const Ref<const FollowerState> state = State();
+  if (name == "lissom.database-id") {  // As in DbImpl.
+    if (closed()) return ClosedError();
+    const FileId& id = state->manifest->database_id;
+    return absl::StrCat(absl::Hex(id.high, absl::kZeroPad16),
+                        absl::Hex(id.low, absl::kZeroPad16));
+  }
+  const ShownTree* const tree =
+      state->TreeOf(family == nullptr ? 0 : family->id);
+  if (tree == nullptr) return DroppedFamilyError();
+  const Metrics metrics = MetricsOf(*state, family);
+  return PropertyText(name, {.metrics = metrics, .version = *tree->version});
+}
+
+absl::StatusOr<uint64_t> ReadOnlyDb::GetIntProperty(const Family* family,
+                                                    std::string_view name) {
+  const Ref<const FollowerState> state = State();
+  const ShownTree* const tree =
+      state->TreeOf(family == nullptr ? 0 : family->id);
+  if (tree == nullptr) return DroppedFamilyError();
+  const Metrics metrics = MetricsOf(*state, family);
+  return PropertyInt(name, {.metrics = metrics, .version = *tree->version});
+}
+
+absl::StatusOr<Options> ReadOnlyDb::GetOptions() {
+  if (closed()) return ClosedError();
+  Options options = given_.WithSizesOf(options_);
+  for (const std::shared_ptr<Family>& family : OtherFamilies()) {
+    LISSOM_ASSIGN_OR_RETURN(
+        options.column_families[family->name],
+        SizedFamilyOptions(options_, family->options, family->name));
+  }
+  return options;
+}
+
+absl::StatusOr<ColumnFamilyOptions> ReadOnlyDb::GetOptions(
+    const ColumnFamily& handle) {
+  if (closed()) return ClosedError();
+  LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Family> family,
+                          UseFamily(handle));
+  if (family->id == 0) return static_cast<const ColumnFamilyOptions&>(options_);
+  return SizedFamilyOptions(options_, family->options, family->name);
+}
+
+absl::StatusOr<std::vector<LiveTable>> ReadOnlyDb::GetLiveTables() {
+  if (closed()) return ClosedError();
+  const Ref<const FollowerState> state = State();
+  std::vector<LiveTable> tables;
+  for (const std::shared_ptr<const ShownTree>& tree : *state->trees) {
+    AddLiveTables(*tree->version, FamilyNameOf(*tree->source), &tables);
+  }
+  return tables;
+}
+
+absl::Status ReadOnlyDb::Refusal() const {
+  if (closed()) return ClosedError();
+  return absl::FailedPreconditionError("the database was opened read-only");
+}
+
+absl::Status ReadOnlyDb::VerifyChecksums() {
+  absl::Status status = VerifyFiles();
+  // After Close the owner may have removed the files, so an error means
+  // nothing.
+  return closed() ? ClosedError() : status;
+}
+
+absl::Status ReadOnlyDb::VerifyFiles() {
+  if (closed()) return ClosedError();
+  LISSOM_RETURN_IF_ERROR(ReadPresentManifest().status());
+  std::set<uint64_t> gone;
+  LISSOM_RETURN_IF_ERROR(reader_->VerifyTables(&gone));
+  for (const std::shared_ptr<Family>& family : OtherFamilies()) {
+    LISSOM_RETURN_IF_ERROR(family->reader().VerifyTables(&gone));
+  }
+  if (gone.empty()) return absl::OkStatus();
+  // The writer has read every table that it has replaced, so a replaced table
+  // needs no check. But a missing table that the manifest still names was not
+  // replaced.
+  LISSOM_ASSIGN_OR_RETURN(const ManifestState state, ReadPresentManifest());
+  for (const DataFile& named : DataFilesOf(state.tables)) {
+    if (gone.contains(named.number)) {
+      return GoneFileError(named.PathIn(source_->directory));
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Reads the manifest that is valid now. The one that was valid at the open may
+// have been removed.
+absl::StatusOr<ManifestState> ReadOnlyDb::ReadPresentManifest() const {
+  // The writer may remove the manifest while it is being opened here.
+  constexpr int kAttempts = 10;
+  absl::StatusOr<ManifestState> state;
+  for (int i = 0; i < kAttempts; ++i) {
+    state = ReadManifest(*source_->file_system, source_->directory);
+    if (!IsMissingFile(state.status())) break;
+  }
+  return state;
+}
+
+absl::Status ReadOnlyDb::Resume() {
+  return closed() ? ClosedError() : absl::OkStatus();
+}
+absl::Status ReadOnlyDb::WaitForIdle() {
+  return closed() ? ClosedError() : absl::OkStatus();
+}
+
+absl::Status ReadOnlyDb::Write(const WriteOptions&, const WriteBatch&) {
+  return Refusal();
+}
+absl::Status ReadOnlyDb::Flush(const FlushOptions&, const ColumnFamily*) {
+  return Refusal();
+}
+absl::Status ReadOnlyDb::SyncWal() { return Refusal(); }
+absl::StatusOr<ColumnFamily> ReadOnlyDb::CreateColumnFamily(
+    const ColumnFamilyOptions&, std::string_view) {
+  return Refusal();
+}
+absl::Status ReadOnlyDb::DropColumnFamily(const ColumnFamily&) {
+  return Refusal();
+}
+absl::Status ReadOnlyDb::CompactRange(const CompactRangeOptions&,
+                                      const ColumnFamily&,
+                                      std::optional<std::string_view>,
+                                      std::optional<std::string_view>) {
+  return Refusal();
+}
+absl::Status ReadOnlyDb::Ingest(
+    const IngestOptions&,
+    std::span<const std::pair<ColumnFamily, std::string>>) {
+  return Refusal();
+}
+absl::Status ReadOnlyDb::SetOptions(const ColumnFamily&,
+                                    const std::map<std::string, std::string>&) {
+  return Refusal();
+}
+// Only the writer knows which records of the logs were acknowledged.
+absl::StatusOr<std::unique_ptr<UpdateIterator>> ReadOnlyDb::GetUpdatesSince(
+    uint64_t) {
+  return Refusal();
+}
+
+absl::StatusOr<uint64_t> ReadOnlyDb::CreateCheckpoint(
+    const CheckpointOptions& options, const std::string& given_path) {
+  if (closed()) return ClosedError();
+  const std::string path = WithoutTrailingSlashes(given_path);
+  LISSOM_RETURN_IF_ERROR(CheckCheckpointPath(*options_.file_system, path));
+  // First, so that it has every family that is not dropped afterwards.
+  const ReadOnlyState state = StateToCopy();
+  std::vector<uint32_t> families;
+  for (const ColumnFamily& family : options.families) {
+    LISSOM_RETURN_IF_ERROR(UseFamily(family).status());
+    families.push_back(family.id());
+  }
+  LISSOM_RETURN_IF_ERROR(
+      WriteReadOnlyCheckpoint({.options = options_,
+                               .state = state,
+                               .cancelled = [this] { return closed(); }},
+                              std::move(families), path));
+  return state.last_sequence;
+}
+
+absl::Status ReadOnlyDb::Freeze(
+    absl::FunctionRef<absl::Status(const FrozenDb&)> use) {
+  if (closed()) return ClosedError();
+  const ReadOnlyState state = StateToCopy();
+  return FreezeReadOnly({.options = options_,
+                         .state = state,
+                         .cancelled = [this] { return closed(); }},
+                        use);
+}
+
+ReadOnlyState ReadOnlyDb::StateToCopy() const {
+  ReadOnlyState state = State()->ToCopy();
+  // What reads have taken for expired must not come back in the copy.
+  state.manifest.expired_time = std::max(
+      state.manifest.expired_time, snapshots_->expiry_clock().expired_time());
+  return state;
+}
+
+}  // namespace lissom

@@ -1,0 +1,140 @@
+// ReadOnlyDb is a database that was opened read-only. It shows the state at the
+// moment when it was opened, or of the last CatchUp. Another process may go on
+// writing to the database.
+//
+// It does not lock the directory, writes nothing to it and has no background
+// work, so forked children can use it, too. If the writer removes a table, the
+// table stays readable if it is open here. If there were too many tables to
+// open this one, its reads return kUnavailable until the next CatchUp. The same
+// is true for blob files.
+//
+// Threads: thread-safe. CatchUp publishes a new FollowerState in one step. All
+// other calls use one such state, and never wait for a CatchUp.
+#ifndef LISSOM_DB_READ_ONLY_READ_ONLY_DB_H_
+#define LISSOM_DB_READ_ONLY_READ_ONLY_DB_H_
+
+#include <atomic>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "db/family/db_core.h"
+#include "db/metrics/metrics_recorder.h"
+#include "db/open/read_only_state.h"
+#include "db/options/given_options.h"
+#include "db/read/reader.h"
+#include "db/read/snapshot_list.h"
+#include "db/read_only/follower_state.h"
+#include "db/read_only/state_follower.h"
+#include "lissom/options.h"
+#include "util/threads/mutex.h"
+#include "util/threads/published.h"
+
+namespace lissom {
+
+// DB::OpenReadOnly without the facade.
+absl::StatusOr<std::shared_ptr<DbCore>> OpenReadOnlyDb(const Options& options,
+                                                       const std::string& path);
+
+// DB::ListColumnFamilies.
+absl::StatusOr<std::vector<std::string>> ListFamilies(const Options& options,
+                                                      const std::string& path);
+
+class ReadOnlyDb final : public DbCore {
+ public:
+  // `options.info_log` is set. `state` was loaded with `deps`.
+  ReadOnlyDb(const Options& given, const Options& options, ReadOnlyDeps deps,
+             ReadOnlyState state);
+  ~ReadOnlyDb() override;
+
+  absl::Status Close() override;
+  absl::Status CatchUp() override;
+  absl::Status VerifyChecksums() override;
+  absl::Status Freeze(
+      absl::FunctionRef<absl::Status(const FrozenDb&)> use) override;
+  absl::StatusOr<Options> GetOptions() override;
+  absl::StatusOr<ColumnFamilyOptions> GetOptions(
+      const ColumnFamily& family) override;
+  absl::StatusOr<std::vector<LiveTable>> GetLiveTables() override;
+  absl::StatusOr<uint64_t> CreateCheckpoint(const CheckpointOptions& options,
+                                            const std::string& path) override;
+  Metrics GetMetrics(const Family* family) override;
+  absl::StatusOr<std::string> GetProperty(const Family* family,
+                                          std::string_view name) override;
+  absl::StatusOr<uint64_t> GetIntProperty(const Family* family,
+                                          std::string_view name) override;
+  std::vector<std::shared_ptr<Family>> OtherFamilies() override;
+  std::shared_ptr<Family> FindFamily(std::string_view name) override;
+
+  // These do nothing.
+  absl::Status Resume() override;
+  absl::Status WaitForIdle() override;
+
+  // These return kFailedPrecondition.
+  absl::Status Write(const WriteOptions& options,
+                     const WriteBatch& batch) override;
+  absl::Status Flush(const FlushOptions& options,
+                     const ColumnFamily* family) override;
+  absl::Status SyncWal() override;
+  absl::StatusOr<ColumnFamily> CreateColumnFamily(
+      const ColumnFamilyOptions& options, std::string_view name) override;
+  absl::Status DropColumnFamily(const ColumnFamily& family) override;
+  absl::Status CompactRange(const CompactRangeOptions& options,
+                            const ColumnFamily& family,
+                            std::optional<std::string_view> begin,
+                            std::optional<std::string_view> end) override;
+  absl::Status Ingest(
+      const IngestOptions& options,
+      std::span<const std::pair<ColumnFamily, std::string>> files) override;
+  absl::Status SetOptions(
+      const ColumnFamily& family,
+      const std::map<std::string, std::string>& changes) override;
+  absl::StatusOr<std::unique_ptr<UpdateIterator>> GetUpdatesSince(
+      uint64_t sequence) override;
+
+  Logger& log() override { return *log_; }
+
+ private:
+  absl::Status Refusal() const;
+  Ref<const FollowerState> State() const;
+  // For a checkpoint or a backup.
+  ReadOnlyState StateToCopy() const;
+  std::unique_ptr<Reader> NewReader(const ReadOnlyTree& tree);
+  absl::Status CheckMergeOperators(const FollowerState& before,
+                                   const FollowerState& next) const;
+  // `before` is null for the first state.
+  std::shared_ptr<const ShownFamilies> FamiliesOf(const FollowerState& next,
+                                                  const FollowerState* before);
+  void Show(const Ref<FollowerState>& next);
+  // Of `family`, or of all.
+  Metrics MetricsOf(const FollowerState& state, const Family* family);
+  absl::Status VerifyFiles();
+  absl::StatusOr<ManifestState> ReadPresentManifest() const;
+
+  const GivenOptions given_;
+  const Options options_;
+  const std::shared_ptr<const TableSource> source_;  // Of the default family.
+  MetricsRecorder metrics_;
+  const std::shared_ptr<Logger> log_;
+  // For LatestSequence. Stored with release after its state was published.
+  std::atomic<SequenceNumber> visible_{0};
+  const std::shared_ptr<SnapshotList> snapshots_;
+  Published<ShownState> shown_;  // A FollowerState.
+  // Close and CatchUp both change it, so one of them sees what the other did
+  // before: Close sees new families, or CatchUp closes them.
+  std::atomic<int> closing_{0};
+  std::unique_ptr<Reader> own_reader_;  // reader_ points to it.
+  Mutex catch_up_mu_;  // Held during I/O. Only CatchUp takes it.
+  StateFollower follower_ ABSL_GUARDED_BY(catch_up_mu_);
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_READ_ONLY_READ_ONLY_DB_H_

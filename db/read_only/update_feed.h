@@ -1,0 +1,40 @@
+// The UpdateIterator of a writable database. It reads the logs with a LogTail,
+// and shows a record only when the visible sequence has passed it.
+//
+// A sequence that has no record is explained in one of three ways, and is then
+// reported as Update::Kind::kNotLogged:
+//   - the next record says that it was skipped,
+//   - a later log says that it was abandoned (LogHeader), or
+//   - it comes after the last record, and no flush has covered it yet. So its
+//     log has not ended, and is not removed.
+// Otherwise its record is gone, which is kUnavailable.
+#ifndef LISSOM_DB_READ_ONLY_UPDATE_FEED_H_
+#define LISSOM_DB_READ_ONLY_UPDATE_FEED_H_
+
+#include <cstdint>
+#include <memory>
+
+#include "absl/status/statusor.h"
+#include "db/files/log_set.h"
+#include "db/read/reader.h"
+#include "db/version/version_set.h"
+#include "lissom/update_iterator.h"
+
+namespace lissom {
+
+struct UpdateFeedDeps {               // Everything that a feed may touch.
+  std::shared_ptr<const void> owner;  // Keeps the others alive.
+  const Reader& reader;  // Has the visible sequence, and knows of Close.
+  const TableSource& source;
+  const VersionSet& versions;
+  const LogSet& logs;
+};
+
+// DB::GetUpdatesSince. Cost: it reads the log that has `sequence` up to there,
+// from the last place where another feed has begun.
+absl::StatusOr<std::unique_ptr<UpdateIterator>> NewUpdateIterator(
+    UpdateFeedDeps deps, uint64_t sequence);
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_READ_ONLY_UPDATE_FEED_H_

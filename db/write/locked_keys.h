@@ -1,0 +1,48 @@
+// The keys of one lock, and sets of them.
+#ifndef LISSOM_DB_WRITE_LOCKED_KEYS_H_
+#define LISSOM_DB_WRITE_LOCKED_KEYS_H_
+
+#include <cstdint>
+#include <vector>
+
+#include "db/version/version.h"
+#include "table/format/internal_key.h"
+
+namespace lissom {
+
+// One key or a range of keys, which is not empty.
+struct LockedKeys {
+  uint32_t family = 0;
+  const KeyOrder* order = nullptr;  // Outlives the owner of the lock.
+  KeySpan span = {};
+
+  bool is_one_key() const {
+    return !span.end_exclusive && span.begin == span.end;
+  }
+};
+
+// Do all keys of `a` come before those of `b`? One of them has an order.
+inline bool AllBefore(const LockedKeys& a, const LockedKeys& b) {
+  if (a.family != b.family) return a.family < b.family;
+  const KeyOrder& order = a.order != nullptr ? *a.order : *b.order;
+  const int c = order.CompareUser(a.span.end, b.span.begin);
+  return c < 0 || (c == 0 && a.span.end_exclusive);
+}
+
+// Its members need no order, and their bytes must outlive it.
+class LockedKeySet {
+ public:
+  explicit LockedKeySet(std::vector<LockedKeys> members);
+
+  // One key is compared with the ranges, and looked up by a hash of 64 bits. A
+  // range is compared with all members. Requires: `keys` has an order.
+  bool Overlaps(const LockedKeys& keys) const;
+
+ private:
+  std::vector<LockedKeys> members_;  // The ranges come first.
+  std::vector<uint64_t> hashes_;     // Of the others, sorted.
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_WRITE_LOCKED_KEYS_H_

@@ -1,5 +1,0 @@
-lissom_test(blob_file_test DEPS lissom::blob)
-lissom_test(blob_format_test DEPS lissom::blob)
-lissom_test(blob_life_test DEPS lissom::db)
-lissom_test(blob_set_test DEPS lissom::blob)
-lissom_test(blob_writer_test DEPS lissom::blob)

@@ -1,1 +1,0 @@
-lissom_test(closer_test DEPS lissom::db THREADS)

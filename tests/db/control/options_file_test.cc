@@ -1,0 +1,180 @@
+#include <cerrno>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "tests/db/control/tuned_db.h"
+
+namespace lissom::options_file_test {
+namespace {
+
+using ::testing::ElementsAre;
+
+constexpr const char* kFile = "/db/OPTIONS";
+constexpr const char* kTemp = "/db/OPTIONS.tmp";
+
+class OptionsFileTest : public TunedDb {
+ protected:
+  Options Saved() {
+    absl::StatusOr<Options> saved =
+        Options::FromText(memory_->GetBytes(kFile).value_or("no file"));
+    EXPECT_TRUE(saved.ok()) << saved.status();
+    return saved.value_or(Options());
+  }
+  // How many bytes of OPTIONS were written since this operation.
+  uint64_t BytesSince(size_t first) {
+    uint64_t bytes = 0;
+    for (size_t i = first; i < memory_->operation_count(); ++i) {
+      const MemoryOperation operation = memory_->operation(i);
+      if (operation.path == kTemp) bytes += operation.bytes.size();
+    }
+    return bytes;
+  }
+};
+
+TEST_F(OptionsFileTest, FollowsEveryChangeAndHasNoDerivedSizes) {
+  Open();
+  EXPECT_EQ(Saved().ToText(), options_.ToText());
+  ColumnFamilyOptions& expected = options_.column_families["a\n"];
+  expected.max_write_buffer_number = 3;
+  const ColumnFamily family = *db_->CreateColumnFamily(expected, "a\n");
+  EXPECT_EQ(Saved().ToText(), options_.ToText());
+  ASSERT_TRUE(db_->SetOptions(family, {{"ttl", "1h"}}).ok());
+  Set({{"write_buffer_size", "64K"}, {"max_space_bytes", "1G"}});
+  expected.ttl = absl::Hours(1);
+  expected.write_buffer_size = size_t{1} << 20;  // It has kept the old one.
+  options_.write_buffer_size = size_t{64} << 10;
+  options_.max_space_bytes = uint64_t{1} << 30;
+  EXPECT_EQ(Saved().ToText(), options_.ToText());
+
+  const size_t before = memory_->operation_count();
+  Open();
+  EXPECT_EQ(BytesSince(before), 0u) << "the options are the same";
+  ASSERT_TRUE(db_->DropColumnFamily(*db_->GetColumnFamily("a\n")).ok());
+  EXPECT_TRUE(Saved().column_families.empty());
+}
+
+TEST_F(OptionsFileTest, OpenReplacesADamagedOne) {
+  Open();
+  const std::string good = *memory_->GetBytes(kFile);
+  for (const std::string& bad :
+       {std::string(), std::string(good.size(), '\0'), good + "ttl = 1h"}) {
+    db_.reset();
+    ASSERT_TRUE(memory_->SetBytes(kFile, bad).ok() &&
+                memory_->SetBytes(kTemp, bad).ok());
+    Open();
+    EXPECT_EQ(db_->GetOptions()->ttl, absl::ZeroDuration());
+    EXPECT_EQ(*memory_->GetBytes(kFile), good);
+    EXPECT_FALSE(memory_->GetBytes(kTemp).ok());
+  }
+}
+
+TEST_F(OptionsFileTest, AFailureAtAnyStepFailsNoCallAndLeavesTheOldFile) {
+  Open();
+  for (const FileOp op : {FileOp::kCreate, FileOp::kAppend, FileOp::kSync,
+                          FileOp::kClose, FileOp::kRename}) {
+    SCOPED_TRACE(ToString(op));
+    const size_t old_size = Saved().block_size;
+    files_->Arm({.op = op,
+                 .path_contains = "OPTIONS",
+                 .sticky = true,
+                 .error_number = ENOSPC,
+                 .effect = Fault::Effect::kHalf});
+    options_.block_size = 2 * old_size;
+    Open();
+    ASSERT_NE(db_, nullptr);
+    Set({{"block_size", absl::StrCat(old_size + 1)}});
+    EXPECT_TRUE(db_->Put({.sync = true}, "a", "").ok());
+    EXPECT_EQ(Saved().block_size, old_size);
+    EXPECT_FALSE(memory_->GetBytes(kTemp).ok());
+    files_->DisarmAll();
+    EXPECT_TRUE(db_->Close().ok());
+    EXPECT_EQ(Saved().block_size, old_size + 1);
+  }
+}
+
+TEST_F(OptionsFileTest, APowerCutLeavesACompleteOneOrNone) {
+  std::vector<std::string> texts = {"none"};
+  Open();
+  texts.push_back(*memory_->GetBytes(kFile));
+  Set({{"ttl", "1h"}});
+  texts.push_back(*memory_->GetBytes(kFile));
+  db_.reset();
+  ASSERT_TRUE(DB::Destroy(options_, "/db").ok());
+  EXPECT_TRUE(memory_->Files().empty());
+  CrashReplayer replayer(*memory_);
+  const uint64_t seed = TestSeed();
+  for (size_t n = 0; n <= memory_->operation_count(); ++n) {
+    replayer.AdvanceTo(n);
+    const auto image = replayer.Image(CrashPolicy::Torn(seed + n));
+    EXPECT_THAT(texts,
+                testing::Contains(image->GetBytes(kFile).value_or("none")))
+        << n;
+    // Destroy refuses some early images, whose files could be foreign ones.
+    if (!image->GetBytes(kFile).ok() && !image->GetBytes(kTemp).ok()) continue;
+    options_.file_system = image;
+    EXPECT_TRUE(DB::Destroy(options_, "/db").ok()) << n;
+    EXPECT_TRUE(image->Files().empty()) << n;
+  }
+}
+
+// Destroy of version 0.2 does not know the file.
+TEST_F(OptionsFileTest, ADirectoryWithOnlyThisFileIsNoDatabaseButMayGetOne) {
+  ASSERT_TRUE(memory_->CreateDirectory("/db").ok() &&
+              memory_->SetBytes(kFile, "# The options with").ok());
+  EXPECT_FALSE(DB::Destroy(options_, "/db").ok());
+  Open();
+  EXPECT_EQ(Saved().ToText(), options_.ToText());
+
+  // What Repair has put aside may be the only copy.
+  db_.reset();
+  ASSERT_TRUE(memory_->CreateDirectory("/db/lost").ok() &&
+              memory_->SetBytes("/db/lost/000007.sst", "data").ok() &&
+              DB::Destroy(options_, "/db").ok());
+  EXPECT_THAT(memory_->Files(), ElementsAre("/db/lost/000007.sst"));
+  Open();
+}
+
+TEST_F(OptionsFileTest, AFileOfTheUserIsLeftAlone) {
+  Open();
+  ASSERT_TRUE(memory_->SetBytes(kFile, "mine").ok());
+  Open();
+  Set({{"ttl", "1h"}});
+  db_.reset();
+  ASSERT_TRUE(DB::Destroy(options_, "/db").ok());
+  EXPECT_EQ(memory_->GetBytes(kFile).value_or("gone"), "mine");
+}
+
+TEST_F(OptionsFileTest, ChangingManyFamiliesWritesLittleForEach) {
+  Open();
+  std::vector<ColumnFamily> families;
+  const auto bytes_for_each = [&](size_t count) {
+    const size_t first = memory_->operation_count();
+    const size_t before = families.size();
+    while (families.size() < count) {
+      families.push_back(
+          *db_->CreateColumnFamily({}, absl::StrCat(1000 + families.size())));
+      EXPECT_TRUE(db_->SetOptions(families.back(), {{"ttl", "1h"}}).ok());
+    }
+    return BytesSince(first) / (count - before);
+  };
+  const uint64_t few = bytes_for_each(40);
+  EXPECT_LT(bytes_for_each(400), 2 * few);
+
+  // A change that is not saved at once is saved a second later, or by Close.
+  Set({{"ttl", "1h"}});
+  clock_->Advance(absl::Seconds(1));
+  RunTasks();
+  EXPECT_EQ(Saved().ttl, absl::Hours(1));
+  Set({{"ttl", "2h"}});
+  EXPECT_EQ(Saved().ttl, absl::Hours(1));
+  ASSERT_TRUE(db_->Close().ok());
+  EXPECT_EQ(Saved().ttl, absl::Hours(2));
+}
+
+}  // namespace
+}  // namespace lissom::options_file_test

@@ -1,0 +1,203 @@
+// Settings are not lost: by an Open, a crash, a checkpoint or a backup.
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "lissom/backup.h"
+#include "lissom/compaction_filter.h"
+#include "tests/db/backup/db_on_disk.h"
+#include "tests/db/control/tuned_db.h"
+
+namespace lissom::use_saved_options_test {
+namespace {
+
+using db_on_disk::Must;
+using ::testing::HasSubstr;
+
+struct Lines final : Logger {
+  void Log(LogLevel, std::string_view line) override {
+    text.append(line).append("\n");
+  }
+  std::string text;
+};
+
+struct NoFilters final : CompactionFilterFactory {
+  std::unique_ptr<CompactionFilter> Create(
+      const CompactionFilter::Context&) override {
+    return nullptr;
+  }
+};
+
+ColumnFamilyOptions Living(int hours) {
+  ColumnFamilyOptions options;
+  options.expire_after = absl::Hours(hours);
+  return options;
+}
+
+// -1: there is no family "carts".
+int64_t HoursOfCarts(DB& db) {
+  const absl::StatusOr<ColumnFamily> carts = db.GetColumnFamily("carts");
+  if (!carts.ok()) return -1;
+  return absl::ToInt64Hours(Must(db.GetOptions(*carts)).expire_after);
+}
+
+class UseSavedOptions : public TunedDb {
+ protected:
+  UseSavedOptions() {
+    options_.use_saved_options = true;
+    options_.info_log = log_;
+  }
+  ColumnFamily OpenWithCarts() {
+    Open();
+    return Must(db_->CreateColumnFamily(Living(1), "carts"));
+  }
+  absl::Status TryOpen() {
+    db_.reset();
+    return DB::Open(options_, "/db").status();
+  }
+
+  const std::shared_ptr<Lines> log_ = std::make_shared<Lines>();
+};
+
+TEST_F(UseSavedOptions, TheSecondRunIsLikeTheFirst) {
+  options_.merge_operator = MergeOperator::Max();
+  const ColumnFamily carts = OpenWithCarts();
+  Must(db_->Put({}, carts, "ada", "plush"));
+  Set({{"max_space_bytes", "1G"}, {"compression", "zstd:3"}});
+  const std::string first = Must(db_->GetOptions()).ToText();
+  Open();
+  EXPECT_EQ(Must(db_->GetOptions()).ToText(), first);
+  EXPECT_EQ(
+      Must(Must(DB::OpenReadOnly(options_, "/db"))->GetOptions()).ToText(),
+      first);
+  EXPECT_THAT(log_->text, ::testing::Not(HasSubstr("saved")));
+}
+
+TEST_F(UseSavedOptions, WhatIsSetWinsForItsFamilyAndMemoryIsNotTaken) {
+  options_.write_buffer_size = 64 << 10;
+  OpenWithCarts();
+  options_.write_buffer_size.reset();
+  options_.expire_after = absl::Hours(2);
+  options_.column_families["carts"].block_size = 512;
+  Open();
+  const Options now = Must(db_->GetOptions());
+  EXPECT_EQ(now.expire_after, absl::Hours(2));
+  EXPECT_EQ(now.write_buffer_size, size_t{1} << 20);
+  EXPECT_EQ(now.column_families.at("carts").block_size, 512u);
+  EXPECT_EQ(HoursOfCarts(*db_), 1);
+  options_.column_families["carts"] = Living(3);
+  Open();
+  EXPECT_EQ(HoursOfCarts(*db_), 3);
+}
+
+TEST_F(UseSavedOptions, APlainOpenLogsWhatItDrops) {
+  OpenWithCarts();
+  options_.use_saved_options = false;
+  Open();
+  EXPECT_EQ(HoursOfCarts(*db_), 0);
+  EXPECT_THAT(
+      log_->text,
+      HasSubstr(
+          "column family carts drops its saved expire_after = 1h for 0\n"));
+}
+
+TEST_F(UseSavedOptions, AFilterMustBeGivenAgainAndReachesNoOtherFamily) {
+  ColumnFamilyOptions own;
+  own.compaction_filter_factory = std::make_shared<NoFilters>();
+  options_.compaction_filter_factory = std::make_shared<NoFilters>();
+  OpenWithCarts();
+  Must(db_->CreateColumnFamily(options_, "same"));
+  Must(db_->CreateColumnFamily(own, "own"));
+  EXPECT_THAT(TryOpen().ToString(), HasSubstr("own was last used with"));
+  options_.column_families["own"] = own;
+  Open();
+  const auto now = Must(db_->GetOptions()).column_families;
+  EXPECT_EQ(now.at("carts").compaction_filter_factory, nullptr);
+  EXPECT_EQ(now.at("same").compaction_filter_factory,
+            options_.compaction_filter_factory);
+  options_.compaction_filter_factory = nullptr;
+  EXPECT_THAT(TryOpen().ToString(), HasSubstr("default was last used with"));
+}
+
+TEST_F(UseSavedOptions, DamageIsAnErrorAndAMissingFileIsLogged) {
+  OpenWithCarts();
+  db_.reset();
+  const std::string good = Must(memory_->GetBytes("/db/OPTIONS"));
+  for (size_t at = 0; at < good.size(); ++at) {
+    std::string flipped = good;
+    flipped[at] ^= 1;
+    for (const std::string& bad : {flipped, good.substr(0, at)}) {
+      Must(memory_->SetBytes("/db/OPTIONS", bad));
+      ASSERT_TRUE(absl::IsDataLoss(TryOpen())) << at;
+    }
+  }
+  Must(memory_->RemoveFile("/db/OPTIONS", {}));
+  Open();
+  EXPECT_THAT(log_->text, HasSubstr("carts has no saved options"));
+}
+
+TEST_F(UseSavedOptions, NoPowerCutLeavesAFamilyWithoutItsOwnSettings) {
+  const uint64_t seed = TestSeed();
+  Open();
+  // With so many, a timer saves other changes.
+  for (int i = 0; i < 17; ++i) {
+    Must(db_->CreateColumnFamily({}, std::to_string(i)));
+  }
+  const size_t begin = memory_->operation_count();
+  Must(
+      db_->DropColumnFamily(Must(db_->CreateColumnFamily(Living(1), "carts"))));
+  const size_t dropped = memory_->operation_count();
+  Must(db_->CreateColumnFamily({}, "carts"));
+  const size_t end = memory_->operation_count();
+  db_.reset();
+  CrashReplayer replayer(*memory_);
+  for (size_t n = begin; n <= end; ++n) {
+    replayer.AdvanceTo(n);
+    for (const CrashPolicy& policy : db_on_disk::PowerCuts(seed + n)) {
+      options_.file_system = replayer.Image(policy);
+      Open();
+      ASSERT_THAT(HoursOfCarts(*db_), ::testing::AnyOf(-1, n < dropped ? 1 : 0))
+          << n;
+    }
+  }
+}
+
+TEST_F(UseSavedOptions, AFamilyIsNotCreatedIfItsSettingsCannotBeSaved) {
+  Open();
+  files_->Arm({.op = FileOp::kSync, .path_contains = "OPTIONS"});
+  EXPECT_FALSE(db_->CreateColumnFamily(Living(1), "carts").ok());
+  Must(db_->CreateColumnFamily(Living(2), "carts"));
+  EXPECT_TRUE(absl::IsAlreadyExists(
+      db_->CreateColumnFamily(Living(3), "carts").status()));
+  Open();
+  EXPECT_EQ(HoursOfCarts(*db_), 2);
+}
+
+TEST_F(UseSavedOptions, CheckpointsAndBackupsHaveThoseOfTheWriter) {
+  OpenWithCarts();
+  Must(db_->CreateColumnFamily({}, "secret"));
+  Options plain;
+  plain.file_system = memory_;
+  const auto reader = Must(DB::OpenReadOnly(plain, "/db"));
+  const auto backups =
+      Must(BackupEngine::Open({.file_system = memory_}, "/backups"));
+  for (DB* const db : {db_.get(), reader.get()}) {
+    Must(db->CreateCheckpoint(
+        {.families = {Must(db->GetColumnFamily("carts"))}}, "/copy"));
+    EXPECT_THAT(Must(memory_->GetBytes("/copy/OPTIONS")),
+                ::testing::Not(HasSubstr("secret")));
+    Must(backups->RestoreBackup(Must(backups->CreateBackup(*db)).id, "/new"));
+    options_.file_system = memory_->CrashImageNow(CrashPolicy::SyncedOnly());
+    for (const char* const path : {"/copy", "/new"}) {
+      EXPECT_EQ(HoursOfCarts(*Must(DB::Open(options_, path))), 1) << path;
+      Must(DB::Destroy(plain, path));
+    }
+  }
+}
+
+}  // namespace
+}  // namespace lissom::use_saved_options_test

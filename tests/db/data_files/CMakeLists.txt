@@ -1,0 +1,8 @@
+lissom_test(blob_file_test DEPS lissom::data_files)
+lissom_test(blob_format_test DEPS lissom::data_files)
+lissom_test(blob_life_test DEPS lissom::db)
+lissom_test(blob_set_test DEPS lissom::data_files)
+lissom_test(blob_writer_test DEPS lissom::data_files)
+lissom_test(open_tables_test DEPS lissom::data_files lissom::output THREADS)
+lissom_test(table_file_test DEPS lissom::data_files lissom::output THREADS)
+lissom_test(reopened_file_test DEPS lissom::db ALONE)

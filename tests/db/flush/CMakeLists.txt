@@ -1,1 +1,0 @@
-lissom_test(flush_job_test DEPS lissom::flush)

@@ -1,1 +1,0 @@
-lissom_test(keyspace_test DEPS lissom::keyspace lissom::test_support)

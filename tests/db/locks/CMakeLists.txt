@@ -1,1 +1,0 @@
-lissom_test(lock_table_test DEPS lissom::locks THREADS)

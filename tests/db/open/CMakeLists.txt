@@ -1,0 +1,6 @@
+lissom_test(data_files_test DEPS lissom::open)
+lissom_test(log_replay_test DEPS lissom::open)
+lissom_test(obsolete_files_test DEPS lissom::open)
+lissom_test(recovery_test DEPS lissom::open lissom::test_support)
+lissom_test(beside_writer_files_test DEPS lissom::open)
+lissom_test(read_only_state_test DEPS lissom::open lissom::db)

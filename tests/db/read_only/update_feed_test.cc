@@ -1,0 +1,376 @@
+#include "db/read_only/update_feed.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "tests/db/read_only/writer_world.h"
+#include "tests/support/small_disk.h"
+
+namespace lissom::update_feed_test {
+namespace {
+
+class FeedTest : public WriterWorld {
+ protected:
+  FeedTest() {
+    options_.keep_wal_bytes = 1 << 20;
+    Reopen();
+  }
+
+  // The first sequence of each update: a batch plain, an ingestion with "i",
+  // others with "?". Then the code of the error, if there is one.
+  static std::string Drain(UpdateIterator& feed) {
+    std::string text;
+    for (Update update;;) {
+      const absl::StatusOr<bool> more = feed.Next(&update);
+      if (!more.ok())
+        return text + absl::StatusCodeToString(more.status().code());
+      if (!*more) return text;
+      const char* const marks[] = {" ", "i ", "? "};
+      absl::StrAppend(&text, update.first_sequence,
+                      marks[static_cast<int>(update.kind)]);
+    }
+  }
+  std::string Since(uint64_t sequence) {
+    const auto feed = writer_->GetUpdatesSince(sequence);
+    return feed.ok() ? Drain(**feed)
+                     : absl::StatusCodeToString(feed.status().code());
+  }
+  void PutAndFlush(size_t bytes) {
+    Put("a", std::string(bytes, 'v'));
+    Ok(writer_->Flush());
+    Ok(writer_->WaitForIdle());
+  }
+};
+
+TEST_F(FeedTest, AccountsForEverySequenceAlsoAfterARestart) {
+  const auto feed = *writer_->GetUpdatesSince(0);
+  EXPECT_EQ(Drain(*feed), "");
+  WriteBatch batch;
+  batch.Put("a", "1");
+  batch.DeleteRange("b", "c");
+  Ok(writer_->Write({}, batch));
+  Ok(writer_->Put({.disable_wal = true}, "b", "1"));
+  EXPECT_EQ(Drain(*feed), "1 3? ");
+  PutAndFlush(1);
+  Ingest("z", "1");
+  const ColumnFamily family = *writer_->CreateColumnFamily({}, "f");
+  Ok(writer_->Put({}, family, "a", "1"));
+  Ok(writer_->DropColumnFamily(family));
+  EXPECT_EQ(Drain(*feed), "4 5i 6? 7 8? ");
+  Reopen();
+  EXPECT_EQ(Drain(*feed), "CANCELLED");
+  Put("c");
+  Reopen();
+  EXPECT_EQ(Since(2), "1 3? 4 5i 6? 7 8? 9 ");
+  EXPECT_EQ(Since(7), "7 8? 9 ");
+  EXPECT_EQ(Since(10), "");
+  EXPECT_EQ(Since(11), "INVALID_ARGUMENT");
+  Update update;
+  Ok((*writer_->GetUpdatesSince(1))->Next(&update).status());
+  EXPECT_EQ(update.batch.data(), batch.data());
+  EXPECT_EQ(update.next_sequence, 3u);
+}
+
+TEST_F(FeedTest, NeverShowsAWriteThatFailed) {
+  for (const uint64_t keep : {0, 1 << 20}) {
+    writer_.reset();
+    Ok(DB::Destroy(options_, "/db"));
+    options_.keep_wal_bytes = keep;
+    Reopen();
+    Put("a");
+    const auto feed = *writer_->GetUpdatesSince(1);
+    FailAWrite();
+    EXPECT_EQ(Drain(*feed), "1 ");
+    Ok(writer_->Resume());
+    Put("b");
+    EXPECT_EQ(Drain(*feed), "2? 3 ");
+    Reopen();
+    EXPECT_EQ(Since(1), keep == 0 ? "UNAVAILABLE" : "1 2? 3 ");
+  }
+}
+
+TEST_F(FeedTest, IsUnavailableWhenALogIsGone) {
+  PutAndFlush(600 << 10);
+  const auto feed = *writer_->GetUpdatesSince(1);
+  for (int i = 0; i < 4; ++i) PutAndFlush(600 << 10);
+  EXPECT_EQ(Drain(*feed), "1 UNAVAILABLE");
+  EXPECT_EQ(Since(3), "UNAVAILABLE");
+  EXPECT_EQ(Since(5), "5 ");
+  options_.keep_wal_bytes = 0;
+  Reopen();
+  EXPECT_EQ(Since(5), "UNAVAILABLE");
+  EXPECT_EQ(Files(".log").size(), 1u);
+}
+
+TEST_F(FeedTest, DamageIsNotTakenForWritesWithoutTheLog) {
+  for (const char* key : {"a", "damaged", "b"}) Put(key);
+  Damage("damaged");
+  EXPECT_EQ(Since(1), "1 DATA_LOSS");
+}
+
+TEST_F(FeedTest, ContinuesAfterAnErrorAtAnyStep) {
+  for (int i = 0; i < 3; ++i) PutAndFlush(5000);
+  for (uint64_t skip = 0, hits = 1; hits > 0; ++skip) {
+    const auto feed = *writer_->GetUpdatesSince(1);
+    const uint64_t fault = files_->Arm({.skip = skip});
+    std::string text = Drain(*feed);
+    hits = files_->hits(fault);
+    files_->DisarmAll();
+    text = text.substr(0, text.find("INTERNAL")) + Drain(*feed);
+    EXPECT_EQ(text, "1 2 3 ") << skip;
+  }
+}
+
+TEST_F(FeedTest, KeptLogsGiveWayToWrites) {
+  options_.keep_wal_bytes = 1 << 30;
+  options_.max_space_bytes = 2 << 20;
+  options_.write_buffer_size = 256 << 10;
+  Reopen();
+  for (int i = 0; i < 20; ++i) PutAndFlush(200 << 10);
+  uint64_t bytes = 0;
+  for (const std::string& log : Files(".log")) {
+    bytes += memory_->GetFileInfo(log)->size;
+  }
+  EXPECT_LT(bytes, options_.max_space_bytes);
+  EXPECT_EQ(Since(19), "19 20 ");
+  Put("large", std::string(1500 << 10, 'v'));
+  EXPECT_EQ(Since(20), "UNAVAILABLE");
+}
+
+TEST_F(FeedTest, TailsALogOfAnyLengthAtTheSameCost) {
+  const auto feed = *writer_->GetUpdatesSince(1);
+  for (const int writes : {50, 500}) {
+    for (int i = 0; i < writes; ++i) Put("a", std::string(1000, 'v'));
+    Drain(*feed);
+    Put("b");
+    Drain(*feed);
+    files_->ResetCounters();
+    EXPECT_EQ(Drain(*feed), "");
+    EXPECT_EQ(files_->count(FileOp::kRead), 0u);
+    Put("c");
+    EXPECT_EQ(Drain(*feed), absl::StrCat(writer_->LatestSequence(), " "));
+    EXPECT_LE(files_->bytes_read(IoContext::Kind::kWal), 8u << 10);
+    EXPECT_EQ(files_->count(FileOp::kOpen), 0u);
+  }
+}
+
+TEST_F(FeedTest, ANewFeedForEachPollReadsALogOfAnyLengthAtTheSameCost) {
+  const auto bytes_for = [this](int polls) {
+    files_->ResetCounters();
+    for (int i = 0; i < polls; ++i) {
+      const uint64_t next = writer_->LatestSequence() + 1;
+      Put("a", std::string(1000, 'v'));
+      for (int reader = 0; reader < 2; ++reader) {
+        EXPECT_EQ(Since(next), absl::StrCat(next, " "));
+      }
+      Update update;  // Of a reader that falls behind.
+      Ok((*writer_->GetUpdatesSince(next / 2 + 1))->Next(&update).status());
+      EXPECT_EQ(update.first_sequence, next / 2 + 1);
+    }
+    return files_->bytes_read(IoContext::Kind::kWal);
+  };
+  const uint64_t few = bytes_for(60);
+  EXPECT_LE(bytes_for(600), 13 * few);
+}
+
+// The key of each write is its sequence. So the database itself says what a
+// feed must show.
+class KeptLogsFeed : public FeedTest {
+ protected:
+  WriteBatch BatchOf(uint64_t sequence, const std::string& value) const {
+    WriteBatch batch;
+    batch.Put(absl::StrCat(sequence), value);
+    batch.PutLogData(padding_);
+    return batch;
+  }
+  absl::Status Append(const std::string& value, bool sync = false) {
+    WriteBatch batch = BatchOf(writer_->LatestSequence() + 1, value);
+    return writer_->Write({.sync = sync}, batch);
+  }
+  void Flush() {
+    Ok(writer_->Flush());
+    Ok(writer_->WaitForIdle());
+  }
+
+  // Those that a write may have, and the next one. Recovery skips billions of
+  // sequences after lost records.
+  std::vector<uint64_t> Sequences() const {
+    std::vector<uint64_t> all;
+    const uint64_t latest = writer_->LatestSequence();
+    for (uint64_t n = 1; n <= latest + 1; ++n) {
+      if (n > last_before_cut_) n = std::max(n, latest);
+      all.push_back(n);
+    }
+    return all;
+  }
+  // Is the update the write that the database has, or a gap where it has none?
+  bool Agrees(const Update& update) {
+    for (const uint64_t n : Sequences()) {
+      if (n < update.first_sequence || n >= update.next_sequence) continue;
+      std::string value;
+      const absl::Status status = writer_->Get({}, absl::StrCat(n), &value);
+      const bool agrees =
+          update.kind == Update::Kind::kBatch
+              ? status.ok() && update.batch.data() == BatchOf(n, value).data()
+              : absl::IsNotFound(status);
+      if (!agrees) return false;
+    }
+    return true;
+  }
+  // Checks a feed that must have no gap, and must end with the latest write or
+  // with kUnavailable. Returns true in the first case.
+  bool Reaches(uint64_t next) {
+    const auto feed = writer_->GetUpdatesSince(next);
+    absl::StatusOr<bool> more = true;
+    if (!feed.ok()) more = feed.status();
+    for (Update update; more.ok(); next = update.next_sequence) {
+      more = (*feed)->Next(&update);
+      if (!more.value_or(false)) break;
+      EXPECT_TRUE(update.first_sequence == next && Agrees(update))
+          << "at " << next << ": kind " << static_cast<int>(update.kind);
+    }
+    EXPECT_TRUE(more.ok() ? next == writer_->LatestSequence() + 1
+                          : absl::IsUnavailable(more.status()))
+        << "at " << next << ": " << more.status();
+    return more.ok();
+  }
+  // Checks the feeds from all sequences. Returns the first one that is whole.
+  uint64_t CheckFeeds() {
+    uint64_t first = 0;
+    for (const uint64_t n : Sequences()) {
+      if (Reaches(n) && first == 0) first = n;
+    }
+    return first;
+  }
+
+  // Flushes, a restart, and a failed write that a Resume abandons.
+  void WriteHistory(bool sync) {
+    for (int round = 0; round < 4; ++round) {
+      for (int i = 0; i < 2; ++i) Ok(Append("before", sync));
+      if (round == 1) {
+        Reopen();
+      } else if (round == 2) {
+        files_->Arm({.op = FileOp::kSync, .kind = IoContext::Kind::kWal});
+        EXPECT_FALSE(Append("failed", true).ok());
+        Ok(writer_->Resume());
+      } else {
+        Flush();
+      }
+    }
+  }
+  // Cuts the power at each step of that history. `whole`: no feed may fail.
+  void CutAtEachStep(uint64_t keep, bool sync, bool whole) {
+    const uint64_t seed = TestSeed();
+    options_.keep_wal_bytes = keep;
+    Reopen();
+    const size_t first = memory_->operation_count();
+    WriteHistory(sync);
+    ASSERT_EQ(CheckFeeds() == 1, keep > 9 * padding_.size());
+    last_before_cut_ = writer_->LatestSequence();
+    writer_.reset();
+    CrashReplayer replayer(*memory_);
+    for (size_t cut = first + seed % ScaledStride();
+         cut <= memory_->operation_count(); cut += ScaledStride()) {
+      replayer.AdvanceTo(cut);
+      for (const CrashPolicy& policy :
+           {CrashPolicy::SyncedOnly(), CrashPolicy::Everything(),
+            CrashPolicy::Torn(seed + cut)}) {
+        SCOPED_TRACE(absl::StrCat("cut ", cut, " after ",
+                                  ToString(memory_->operation(cut - 1)), ", ",
+                                  ToString(policy)));
+        options_.file_system = replayer.Image(policy);
+        CheckAfterCut(whole);
+      }
+    }
+  }
+  void CheckAfterCut(bool whole) {
+    Reopen();
+    ASSERT_NE(writer_, nullptr);
+    CheckFeeds();
+    // It may get the sequence of a lost write that a kept log still has.
+    Ok(Append("after"));
+    EXPECT_LE(CheckFeeds(), whole ? 1 : writer_->LatestSequence());
+  }
+
+  std::string padding_ = std::string(3000, 'p');  // Only logs have it.
+  uint64_t last_before_cut_ = UINT64_MAX;
+};
+
+TEST_F(KeptLogsFeed, APowerCutTakesNoSyncedWriteFromIt) {
+  CutAtEachStep(1 << 20, /*sync=*/true, /*whole=*/true);
+}
+
+TEST_F(KeptLogsFeed, APowerCutThatTearsLogsLeavesNoSilentGap) {
+  CutAtEachStep(1 << 20, /*sync=*/false, /*whole=*/false);
+}
+
+TEST_F(KeptLogsFeed, APowerCutWhileLogsAreRemovedLeavesNoSilentGap) {
+  CutAtEachStep(10'000, /*sync=*/false, /*whole=*/false);
+}
+
+TEST_F(KeptLogsFeed, ASecondPowerCutBringsNoLostWriteBack) {
+  for (const char* value : {"stays", "torn"}) Ok(Append(value));
+  Ok(writer_->Flush({.wait = false}));
+  for (int i = 0; i < 2; ++i) Ok(Append("in the next log"));
+  last_before_cut_ = writer_->LatestSequence();
+  const std::shared_ptr<MemoryFileSystem> image = memory_->Clone();
+  const std::string log = Files(".log").front();
+  Ok(image->Truncate(log, image->GetBytes(log)->find("torn")));
+  const size_t first = image->operation_count();
+  options_.file_system = image;
+  Reopen();
+  ASSERT_TRUE(absl::IsNotFound(writer_->Get("3").status()));
+  writer_.reset();
+  for (size_t cut = first; cut <= image->operation_count(); ++cut) {
+    SCOPED_TRACE(cut);
+    options_.file_system = image->CrashImage(cut, CrashPolicy::SyncedOnly());
+    CheckAfterCut(/*whole=*/false);
+  }
+}
+
+TEST_F(KeptLogsFeed, LogsGiveWayOnAFullDisk) {
+  options_.keep_wal_bytes = 1 << 30;
+  options_.write_buffer_size = 64 << 10;
+  padding_.assign(50 << 10, 'p');
+  for (const bool tells : {true, false}) {
+    SCOPED_TRACE(tells ? "free bytes are known" : "free bytes are unknown");
+    const auto disk = std::make_shared<SmallDisk>(1 << 20);
+    disk->set_tells_free_bytes(tells);
+    options_.file_system = disk;
+    Reopen();
+    // More than fits.
+    for (int i = 0; i < 30 && !HasFailure(); ++i) {
+      SCOPED_TRACE(i);
+      Ok(Append("fits"));
+      Flush();
+      EXPECT_TRUE(i != 2 || Reaches(1));
+    }
+    EXPECT_GT(CheckFeeds(), 1u);
+    // Other programs take the rest.
+    disk->set_capacity(disk->used());
+    Reopen();
+    ASSERT_NE(writer_, nullptr);
+    Ok(Append("in the place of kept logs"));
+    CheckFeeds();
+    absl::Status status;
+    for (int i = 0; i < 30 && status.ok(); ++i) {
+      disk->set_capacity(disk->used());
+      status = Append("until nothing is left");
+    }
+    EXPECT_TRUE(absl::IsResourceExhausted(status)) << status;
+    const uint64_t refused = writer_->LatestSequence() + 1;
+    EXPECT_GE(CheckFeeds(), refused - 1);
+    disk->set_capacity(4 << 20);
+    Ok(writer_->Resume());
+    Ok(Append("with space again"));
+    Flush();
+    EXPECT_LE(CheckFeeds(), refused);
+  }
+}
+
+}  // namespace
+}  // namespace lissom::update_feed_test

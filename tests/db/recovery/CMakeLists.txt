@@ -1,6 +1,0 @@
-lissom_test(data_files_test DEPS lissom::recovery)
-lissom_test(log_replay_test DEPS lissom::recovery)
-lissom_test(obsolete_files_test DEPS lissom::recovery)
-lissom_test(recovery_test DEPS lissom::recovery lissom::test_support)
-lissom_test(beside_writer_files_test DEPS lissom::recovery)
-lissom_test(read_only_state_test DEPS lissom::recovery lissom::db)
