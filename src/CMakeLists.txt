@@ -3,7 +3,7 @@
 if(LISSOM_CLUSTER)
   add_subdirectory(cluster)
   add_subdirectory(net)
-  add_subdirectory(commands)
+  add_subdirectory(types)
   add_subdirectory(member)
   if(LISSOM_SERVER)
     add_subdirectory(server)

@@ -8,13 +8,13 @@ foreach(folder support util table db/wal db/memtable db/history db/data_files db
   add_subdirectory(${folder})
 endforeach()
 if(LISSOM_BUILD_TOOLS)
-  foreach(folder src/tools src/tools/cli src/tools/import src/tools/inspect src/tools/report
-          src/demo)
+  foreach(folder src/tools src/tools/formats src/tools/cli src/tools/import src/tools/inspect
+          src/tools/report src/demo)
     add_subdirectory(${folder})
   endforeach()
 endif()
 if(LISSOM_CLUSTER)
-  foreach(folder cluster fuzz src/commands src/net/links src/net/resp src/net/sockets src/net/tls src/member
+  foreach(folder cluster fuzz src/types src/net/links src/net/resp src/net/sockets src/net/tls src/member
           src/server)
     add_subdirectory(${folder})
   endforeach()

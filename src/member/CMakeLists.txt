@@ -1,12 +1,13 @@
 # One server of a cluster with its sockets: what a program opens.
 lissom_library(member
-  COLD alarms.cc call_counts.cc disk_use.cc status_text.cc
-    ask_others.cc cluster.cc cluster_status.cc directory_log.cc link_watch.cc lone_directory.cc member.cc
-    host_address.cc member_options.cc member_place.cc numeric_address.cc rejoin.cc restore_member.cc
-    callback_thread.cc cluster_keys.cc key_operations.cc
-    alarm_log.cc certificate_alarms.cc changed_directory.cc cluster_scan.cc
-    member_metrics.cc overview.cc prometheus.cc settling.cc status_page.cc
-  DEPS lissom::cluster_node lissom::cluster_restore lissom::commands lissom::links)
+  COLD alarm_log.cc alarms.cc ask_others.cc certificate_alarms.cc changed_directory.cc
+    cluster_status.cc directory_log.cc disk_use.cc link_watch.cc lone_directory.cc member.cc
+    member_options.cc member_place.cc rejoin.cc restore_member.cc settling.cc
+    api/call_counts.cc api/callback_thread.cc api/cluster.cc api/cluster_keys.cc api/cluster_scan.cc
+    api/key_operations.cc
+    status/member_metrics.cc status/overview.cc status/prometheus.cc status/status_page.cc
+    status/status_text.cc
+  DEPS lissom::cluster_node lissom::cluster_restore lissom::types lissom::links)
 target_link_libraries(lissom_member PRIVATE nlohmann_json::nlohmann_json)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # With -O3 GCC 12 sees it in options that are moved.

@@ -14,7 +14,7 @@
 #include "lissom/logger.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map_bytes.h"
-#include "src/cluster/node/transport.h"
+#include "src/cluster/threads/transport.h"
 #include "src/net/links/link_parts.h"
 #include "src/net/links/outgoing_link.h"
 #include "src/net/sockets/loop.h"

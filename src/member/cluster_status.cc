@@ -10,7 +10,7 @@
 #include "nlohmann/json.hpp"
 #include "src/cluster/map/plan.h"
 #include "src/member/alarms.h"
-#include "src/member/host_address.h"
+#include "src/net/sockets/host_address.h"
 
 namespace lissom {
 namespace {

@@ -1,6 +1,6 @@
 #include "src/member/link_watch.h"
 
-#include "src/cluster/node/membership.h"
+#include "src/cluster/controller/membership.h"
 #include "util/strings.h"
 
 namespace lissom {

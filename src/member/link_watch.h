@@ -19,7 +19,7 @@
 #include "absl/time/time.h"
 #include "lissom/clock.h"
 #include "src/cluster/map/map.h"
-#include "src/cluster/node/transport.h"
+#include "src/cluster/threads/transport.h"
 #include "util/threads/mutex.h"
 
 namespace lissom {

@@ -8,9 +8,8 @@
 #include "lissom/file_system.h"
 #include "lissom/status.h"
 #include "src/cluster/backup/backup_part.h"
-#include "src/cluster/node/relocation.h"
+#include "src/cluster/controller/relocation.h"
 #include "src/cluster/store/outside_change.h"
-#include "src/commands/request.h"
 #include "src/member/alarm_log.h"
 #include "src/member/alarms.h"
 #include "src/member/certificate_alarms.h"
@@ -18,9 +17,10 @@
 #include "src/member/disk_use.h"
 #include "src/member/lone_directory.h"
 #include "src/member/member_place.h"
-#include "src/member/numeric_address.h"
 #include "src/member/rejoin.h"
 #include "src/member/settling.h"
+#include "src/net/sockets/numeric_address.h"
+#include "src/types/request.h"
 #include "util/status_macros.h"
 
 namespace lissom {

@@ -9,9 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "lissom/comparator.h"
 #include "src/cluster/control/scaler.h"
-#include "src/member/host_address.h"
 #include "src/member/member_place.h"
-#include "src/member/numeric_address.h"
+#include "src/net/sockets/host_address.h"
+#include "src/net/sockets/numeric_address.h"
 #include "util/status_macros.h"
 
 namespace lissom {

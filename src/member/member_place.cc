@@ -9,8 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "lissom/iterator.h"
-#include "src/cluster/node/node_place.h"
-#include "src/cluster/node/relocation.h"
+#include "src/cluster/controller/node_place.h"
+#include "src/cluster/controller/relocation.h"
 #include "src/cluster/store/stored_map.h"
 #include "util/status_macros.h"
 

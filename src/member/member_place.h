@@ -8,8 +8,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "lissom/db.h"
+#include "src/cluster/controller/node_options.h"
 #include "src/cluster/map/map.h"
-#include "src/cluster/node/node_options.h"
 #include "src/member/member_options.h"
 
 namespace lissom {

@@ -12,8 +12,8 @@
 #include "lissom/db.h"
 #include "lissom/file_system.h"
 #include "lissom/status.h"
+#include "src/cluster/controller/relocation.h"
 #include "src/cluster/map/map_bytes.h"
-#include "src/cluster/node/relocation.h"
 #include "src/cluster/store/stored_map.h"
 #include "util/status_macros.h"
 

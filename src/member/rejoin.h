@@ -17,7 +17,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "src/cluster/node/node_options.h"
+#include "src/cluster/controller/node_options.h"
 #include "src/member/ask_others.h"
 #include "src/member/member_options.h"
 

@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 #include "lissom/file_system.h"
-#include "src/cluster/node/node_place.h"
+#include "src/cluster/controller/node_place.h"
 #include "src/cluster/restore/repair_space.h"
 #include "src/cluster/restore/restore.h"
 #include "src/cluster/restore/restore_plan.h"

@@ -10,7 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "src/server/settings_file.h"
+#include "src/server/context/settings_file.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 

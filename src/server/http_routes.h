@@ -19,8 +19,8 @@
 
 #include "absl/time/time.h"
 #include "lissom/clock.h"
-#include "src/server/http_exchange.h"
-#include "src/server/users.h"
+#include "src/net/http/http_exchange.h"
+#include "src/server/context/users.h"
 
 namespace lissom::server {
 

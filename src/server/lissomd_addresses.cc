@@ -10,8 +10,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "src/member/cluster_status.h"
-#include "src/member/host_address.h"
-#include "src/member/numeric_address.h"
+#include "src/net/sockets/host_address.h"
+#include "src/net/sockets/numeric_address.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 

@@ -12,8 +12,8 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "src/member/member_options.h"
-#include "src/member/numeric_address.h"
-#include "src/server/users.h"
+#include "src/net/sockets/numeric_address.h"
+#include "src/server/context/users.h"
 
 namespace lissom::server {
 

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "lissom/version.h"
 #include "src/member/cluster_status.h"
-#include "src/member/status_text.h"
+#include "src/member/status/status_text.h"
 #include "src/net/links/link_fault.h"
 #include "src/net/links/link_parts.h"
 #include "src/server/process.h"

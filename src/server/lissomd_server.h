@@ -14,12 +14,12 @@
 #include "absl/status/statusor.h"
 #include "lissom/logger.h"
 #include "src/member/member.h"
-#include "src/server/client_port.h"
-#include "src/server/keyspace_info.h"
-#include "src/server/link_faults.h"
+#include "src/server/clients/client_port.h"
+#include "src/server/commands/keyspace_info.h"
+#include "src/server/commands/settled_waits.h"
+#include "src/server/context/link_faults.h"
 #include "src/server/lissomd_options.h"
 #include "src/server/monitor.h"
-#include "src/server/settled_waits.h"
 #include "src/server/slow_disk.h"
 
 namespace lissom::server {

@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/member/cluster_status.h"
-#include "src/member/member_metrics.h"
-#include "src/member/status_page.h"
+#include "src/member/status/member_metrics.h"
+#include "src/member/status/status_page.h"
 #include "src/server/http_routes.h"
 #include "src/server/server_metrics.h"
 #include "util/status_macros.h"

@@ -12,8 +12,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "src/member/member.h"
-#include "src/server/command_stats.h"
-#include "src/server/http_port.h"
+#include "src/net/http/http_port.h"
+#include "src/server/context/command_stats.h"
 #include "src/server/lissomd_options.h"
 
 namespace lissom::server {

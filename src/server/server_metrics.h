@@ -3,8 +3,8 @@
 #ifndef LISSOM_SRC_SERVER_SERVER_METRICS_H_
 #define LISSOM_SRC_SERVER_SERVER_METRICS_H_
 
-#include "src/member/prometheus.h"
-#include "src/server/command_stats.h"
+#include "src/member/status/prometheus.h"
+#include "src/server/context/command_stats.h"
 
 namespace lissom::server {
 

@@ -19,6 +19,16 @@ if(NOT LISSOM_BUILD_TOOLS)
   return()
 endif()
 
+# What the folders of `lissom` share.
+lissom_library(text
+  SRCS output.cc text.cc
+  COLD new_file.cc signals.cc words.cc
+  DEPS lissom::util absl::status absl::statusor absl::strings)
+lissom_library(load_run
+  SRCS load_run.cc
+  DEPS lissom::db lissom::filename lissom::table lissom::util absl::status)
+
+add_subdirectory(formats)
 add_subdirectory(import)
 add_subdirectory(inspect)
 add_subdirectory(report)

@@ -1,10 +1,19 @@
+# A node, its threads and its controller. They are one library for the reason that
+# ../worker/CMakeLists.txt gives.
 lissom_library(cluster_node
-  SRCS node_keys.cc ordered_calls.cc result_groups.cc vitals.cc worker_thread.cc worker_threads.cc
-    worker_turn.cc bypass.cc health_checks.cc inbox.cc open_calls.cc watchdog.cc
-  COLD address_book.cc level_rise.cc lone_start.cc relocation.cc
-    autoscaling.cc backups.cc controller.cc map_updates.cc membership.cc node.cc node_place.cc
-    dead_bytes.cc range_compactor.cc standing.cc sweeps.cc
-  DEPS lissom::cluster_backup lissom::cluster_control lissom::cluster_worker lissom::cluster_store lissom::db)
+  SRCS node_keys.cc
+    ../threads/bypass.cc ../threads/health_checks.cc ../threads/inbox.cc ../threads/open_calls.cc
+    ../threads/ordered_calls.cc ../threads/result_groups.cc ../threads/vitals.cc
+    ../threads/watchdog.cc ../threads/worker_thread.cc ../threads/worker_threads.cc
+    ../threads/worker_turn.cc
+  COLD node.cc
+    ../controller/address_book.cc ../controller/autoscaling.cc ../controller/backups.cc
+    ../controller/controller.cc ../controller/dead_bytes.cc ../controller/level_rise.cc
+    ../controller/lone_start.cc ../controller/map_updates.cc ../controller/membership.cc
+    ../controller/node_place.cc ../controller/range_compactor.cc ../controller/relocation.cc
+    ../controller/standing.cc ../controller/sweeps.cc
+  DEPS lissom::cluster_backup lissom::cluster_control lissom::cluster_worker lissom::cluster_store
+    lissom::db)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # With -O3 GCC 12 sees it in optional texts that are moved.
   target_compile_options(lissom_cluster_node PRIVATE -Wno-maybe-uninitialized)

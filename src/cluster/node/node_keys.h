@@ -16,10 +16,10 @@
 #include <vector>
 
 #include "lissom/db.h"
+#include "src/cluster/controller/controller.h"
 #include "src/cluster/map/map.h"
-#include "src/cluster/node/controller.h"
-#include "src/cluster/node/key_access.h"
-#include "src/cluster/node/worker_threads.h"
+#include "src/cluster/threads/key_access.h"
+#include "src/cluster/threads/worker_threads.h"
 
 namespace lissom::cluster {
 

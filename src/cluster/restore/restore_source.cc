@@ -7,7 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "lissom/status.h"
-#include "src/cluster/node/standing.h"
+#include "src/cluster/controller/standing.h"
 #include "src/cluster/restore/source_damage.h"
 #include "src/cluster/store/outside_change.h"
 #include "src/cluster/store/stored_map.h"

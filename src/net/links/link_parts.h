@@ -9,7 +9,7 @@
 #include "absl/time/time.h"
 #include "lissom/clock.h"
 #include "src/cluster/map/map.h"
-#include "src/cluster/node/transport.h"
+#include "src/cluster/threads/transport.h"
 #include "src/net/links/link_fault.h"
 #include "src/net/sockets/address.h"
 #include "src/net/sockets/loop.h"

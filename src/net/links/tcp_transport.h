@@ -30,7 +30,7 @@
 #include "lissom/clock.h"
 #include "lissom/logger.h"
 #include "src/cluster/map/map.h"
-#include "src/cluster/node/transport.h"
+#include "src/cluster/threads/transport.h"
 #include "src/cluster/wire/message.h"
 #include "src/net/links/incoming_links.h"
 #include "src/net/links/link_fault.h"

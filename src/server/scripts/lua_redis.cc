@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "src/server/redis_version.h"
+#include "src/server/context/redis_version.h"
 #include "src/server/scripts/lua_limits.h"
 #include "src/server/scripts/lua_replies.h"
 #include "src/server/scripts/script.h"

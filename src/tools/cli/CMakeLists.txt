@@ -1,19 +1,5 @@
-# `lissom`, the command line program. No other program uses the libraries here.
-lissom_library(cli_text
-  SRCS text.cc output.cc
-  COLD new_file.cc signals.cc words.cc
-  DEPS lissom::util absl::status absl::statusor absl::strings)
-
-lissom_library(cli_record
-  SRCS line_format.cc line_reader.cc record.cc record_csv.cc record_deb822.cc
-    record_json.cc row.cc text_source.cc
-  COLD binary_files.cc
-  DEPS lissom::cli_text lissom_api lissom::util absl::status absl::statusor
-    absl::strings absl::time nlohmann_json::nlohmann_json Iconv::Iconv)
-
+# `lissom`, the command line program.
 lissom_library(cli_replacements SRCS replacements.cc DEPS lissom::db absl::status)
-lissom_library(cli_load_run SRCS load_run.cc
-  DEPS lissom::db lissom::filename lissom::table lissom::util absl::status)
 
 add_executable(lissom_cli)
 lissom_cold_sources(lissom_cli main.cc command.cc checkpoint.cc compact.cc dump.cc dumps.cc
@@ -23,9 +9,9 @@ lissom_cold_sources(lissom_cli main.cc command.cc checkpoint.cc compact.cc dump.
   shell.cc state.cc state_json.cc verify.cc walk.cc)
 set_target_properties(lissom_cli PROPERTIES OUTPUT_NAME lissom)
 target_link_libraries(lissom_cli PRIVATE
-  lissom::db lissom::util lissom::terminal lissom::cli_record lissom::inspect lissom::report
+  lissom::db lissom::util lissom::terminal lissom::formats lissom::inspect lissom::report
   lissom::cli_replacements lissom::import lissom::arguments nlohmann_json::nlohmann_json
-  lissom::cli_load_run PkgConfig::libedit lissom_flags)
+  lissom::load_run PkgConfig::libedit lissom_flags)
 
 # The program writes its own manual page. If it is built for another machine, it can
 # do that only with an emulator.

@@ -4,9 +4,9 @@
 #include <string>
 #include <thread>
 
-#include "src/tools/cli/signals.h"
 #include "src/tools/cli/state.h"
 #include "src/tools/inspect/beside_writer.h"
+#include "src/tools/signals.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {

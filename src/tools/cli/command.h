@@ -47,7 +47,7 @@
 #include "lissom/db.h"
 #include "lissom/options.h"
 #include "src/tools/arguments.h"
-#include "src/tools/cli/output.h"
+#include "src/tools/output.h"
 
 namespace lissom::tools {
 

@@ -9,16 +9,16 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/tools/cli/expiry.h"
-#include "src/tools/cli/new_file.h"
 #include "src/tools/cli/other_families.h"
 #include "src/tools/cli/range_flags.h"
-#include "src/tools/cli/record.h"
 #include "src/tools/cli/saved_options.h"
-#include "src/tools/cli/signals.h"
-#include "src/tools/cli/text.h"
 #include "src/tools/cli/transfer.h"
 #include "src/tools/cli/walk.h"
+#include "src/tools/formats/record.h"
+#include "src/tools/new_file.h"
+#include "src/tools/signals.h"
 #include "src/tools/terminal.h"
+#include "src/tools/text.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {

@@ -17,7 +17,7 @@
 #include "src/tools/cli/merge.h"
 #include "src/tools/cli/other_families.h"
 #include "src/tools/cli/range_flags.h"
-#include "src/tools/cli/record_formats.h"
+#include "src/tools/formats/record_formats.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {

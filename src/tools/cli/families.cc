@@ -9,8 +9,8 @@
 #include "lissom/file_system.h"
 #include "src/tools/cli/state.h"
 #include "src/tools/cli/state_json.h"
-#include "src/tools/cli/text.h"
 #include "src/tools/report/report.h"
+#include "src/tools/text.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {

@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "src/tools/cli/signals.h"
-#include "src/tools/cli/text.h"
 #include "src/tools/import/import.h"
 #include "src/tools/import/merge_rule.h"
+#include "src/tools/signals.h"
 #include "src/tools/terminal.h"
+#include "src/tools/text.h"
 #include "util/json_line.h"
 #include "util/status_macros.h"
 #include "util/strings.h"

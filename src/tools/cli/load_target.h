@@ -23,9 +23,9 @@
 #include "absl/status/status.h"
 #include "lissom/db.h"
 #include "src/tools/cli/command.h"
-#include "src/tools/cli/load_run.h"
-#include "src/tools/cli/record.h"
 #include "src/tools/cli/replacements.h"
+#include "src/tools/formats/record.h"
+#include "src/tools/load_run.h"
 
 namespace lissom::tools {
 

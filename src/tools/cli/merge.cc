@@ -9,8 +9,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "lissom/db.h"
-#include "src/tools/cli/text.h"
 #include "src/tools/import/merge_rule.h"
+#include "src/tools/text.h"
 #include "util/coding.h"
 #include "util/merge_operator.h"
 #include "util/status_macros.h"

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "src/tools/cli/text.h"
 #include "src/tools/terminal.h"
+#include "src/tools/text.h"
 #include "util/strings.h"
 
 namespace lissom::tools {

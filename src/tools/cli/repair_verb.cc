@@ -9,7 +9,7 @@
 #include "lissom/repair.h"
 #include "src/tools/cli/server_directory.h"
 #include "src/tools/cli/state.h"
-#include "src/tools/cli/text.h"
+#include "src/tools/text.h"
 #include "util/merge_operator.h"
 #include "util/status_macros.h"
 #include "util/strings.h"

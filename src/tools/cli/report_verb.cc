@@ -6,9 +6,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "lissom/file_system.h"
-#include "src/tools/cli/new_file.h"
-#include "src/tools/cli/signals.h"
+#include "src/tools/new_file.h"
 #include "src/tools/report/report.h"
+#include "src/tools/signals.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {

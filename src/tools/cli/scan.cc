@@ -7,9 +7,9 @@
 #include "src/tools/cli/expiry.h"
 #include "src/tools/cli/other_families.h"
 #include "src/tools/cli/range_flags.h"
-#include "src/tools/cli/record_formats.h"
 #include "src/tools/cli/transfer.h"
 #include "src/tools/cli/walk.h"
+#include "src/tools/formats/record_formats.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {

@@ -9,7 +9,7 @@
 
 #include "db/metrics/metric_fields.h"
 #include "nlohmann/json.hpp"
-#include "src/tools/cli/text.h"
+#include "src/tools/text.h"
 #include "util/strings.h"
 
 namespace lissom::tools {

@@ -7,7 +7,7 @@
 
 #include "absl/status/status.h"
 #include "src/tools/cli/command.h"
-#include "src/tools/cli/record.h"
+#include "src/tools/formats/record.h"
 
 namespace lissom::tools {
 

@@ -15,7 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "lissom/db.h"
-#include "src/tools/cli/load_run.h"
+#include "src/tools/load_run.h"
 
 namespace lissom::tools {
 

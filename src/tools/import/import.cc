@@ -12,12 +12,12 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "lissom/db.h"
-#include "src/tools/cli/text.h"
 #include "src/tools/import/family_copy.h"
 #include "src/tools/import/source_db.h"
 #include "src/tools/import/source_files.h"
 #include "src/tools/import/store_library.h"
 #include "src/tools/import/target_directory.h"
+#include "src/tools/text.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {

@@ -5,8 +5,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "src/tools/cli/text.h"
 #include "src/tools/import/ttl_values.h"
+#include "src/tools/text.h"
 #include "util/merge_operator.h"
 
 namespace lissom::tools {

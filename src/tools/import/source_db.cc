@@ -4,7 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "src/tools/cli/text.h"
+#include "src/tools/text.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 

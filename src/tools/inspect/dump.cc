@@ -3,7 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"
-#include "src/tools/cli/text.h"
+#include "src/tools/text.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 

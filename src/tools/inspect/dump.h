@@ -42,7 +42,7 @@ struct DumpStyle {
   bool hex = false;   // Keys and values as hexadecimal digits.
 };
 
-// Bytes for people: "key\x00" in quotes, as src/tools/cli/text.h escapes them
+// Bytes for people: "key\x00" in quotes, as src/tools/text.h escapes them
 // (a quote as \x22); or, with style.hex, 0x6B657900.
 std::string Shown(std::string_view bytes, const DumpStyle& style);
 

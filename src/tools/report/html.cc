@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "src/tools/cli/text.h"
 #include "src/tools/terminal.h"
+#include "src/tools/text.h"
 
 namespace lissom::tools {
 

@@ -10,10 +10,10 @@
 #include "absl/strings/str_cat.h"
 #include "db/version/version.h"
 #include "lissom/comparator.h"
-#include "src/tools/cli/text.h"
 #include "src/tools/report/html.h"
 #include "src/tools/report/key_axis.h"
 #include "src/tools/report/sections.h"
+#include "src/tools/text.h"
 #include "table/format/format.h"
 #include "util/strings.h"
 

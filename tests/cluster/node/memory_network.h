@@ -24,7 +24,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "src/cluster/node/transport.h"
+#include "src/cluster/threads/transport.h"
 #include "util/threads/mutex.h"
 
 namespace lissom::cluster {

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "src/cluster/node/relocation.h"
+#include "src/cluster/controller/relocation.h"
 #include "tests/cluster/sim/simulated_cluster.h"
 #include "tests/support/test_env.h"
 

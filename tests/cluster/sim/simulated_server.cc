@@ -7,12 +7,12 @@
 #include <utility>
 #include <variant>
 
-#include "src/cluster/node/key_access.h"
 #include "src/cluster/node/node_keys.h"
-#include "src/cluster/node/worker_turn.h"
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/store/stored_map.h"
-#include "src/commands/request.h"
+#include "src/cluster/threads/key_access.h"
+#include "src/cluster/threads/worker_turn.h"
+#include "src/types/request.h"
 #include "tests/support/test_env.h"
 #include "util/status_macros.h"
 

@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "absl/time/time.h"
-#include "src/cluster/node/bypass.h"
-#include "src/cluster/node/health_checks.h"
-#include "src/cluster/node/transport.h"
+#include "src/cluster/threads/bypass.h"
+#include "src/cluster/threads/health_checks.h"
+#include "src/cluster/threads/transport.h"
 #include "tests/cluster/sim/simulated_server.h"
 #include "tests/cluster/sim/world.h"
 

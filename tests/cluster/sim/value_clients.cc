@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "src/commands/request.h"
+#include "src/types/request.h"
 
 namespace lissom::cluster {
 namespace {

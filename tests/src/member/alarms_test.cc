@@ -9,7 +9,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "src/member/disk_use.h"
-#include "src/member/status_text.h"
+#include "src/member/status/status_text.h"
 #include "tests/cluster/map/created_map.h"
 
 namespace lissom::alarms_test {

@@ -2,7 +2,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "src/cluster/node/membership.h"
+#include "src/cluster/controller/membership.h"
 #include "tests/src/net/links/recording_receiver.h"
 #include "util/os/manual_clock.h"
 

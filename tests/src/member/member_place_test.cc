@@ -9,7 +9,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
-#include "src/cluster/node/node_place.h"
+#include "src/cluster/controller/node_place.h"
 #include "src/cluster/store/stored_map.h"
 #include "tests/support/test_env.h"
 

@@ -5,8 +5,8 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "src/cluster/calls/eventual_command.h"
-#include "src/server/command_stats.h"
-#include "src/server/key_calls.h"
+#include "src/server/context/command_stats.h"
+#include "src/server/context/key_calls.h"
 #include "tests/src/server/fake_cluster.h"
 
 namespace lissom::server::error_replies_test {

@@ -27,10 +27,10 @@
 #include "absl/time/time.h"
 #include "lissom/clock.h"
 #include "src/cluster/calls/command.h"
-#include "src/cluster/node/key_access.h"
+#include "src/cluster/threads/key_access.h"
 #include "src/cluster/wire/message.h"
-#include "src/commands/request.h"
-#include "src/server/conversation.h"
+#include "src/server/clients/conversation.h"
+#include "src/types/request.h"
 #include "util/threads/mutex.h"
 
 namespace lissom::server {

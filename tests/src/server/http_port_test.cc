@@ -1,6 +1,6 @@
 // HttpPort with AnswerHttp and HttpRoutes. tests/cluster/tasks/start.sh tests
 // them with TLS.
-#include "src/server/http_port.h"
+#include "src/net/http/http_port.h"
 
 #include <deque>
 #include <memory>

@@ -10,7 +10,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
-#include "src/cluster/node/node_place.h"
+#include "src/cluster/controller/node_place.h"
 #include "src/cluster/store/stored_map.h"
 #include "tests/src/member/reserved_port.h"
 #include "tests/src/server/test_client.h"

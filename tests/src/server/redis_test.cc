@@ -15,7 +15,7 @@
 #include "absl/strings/str_split.h"
 #include "gtest/gtest.h"
 #include "src/net/resp/inline_arguments.h"
-#include "src/server/client_port.h"
+#include "src/server/clients/client_port.h"
 #include "tests/src/server/fake_cluster.h"
 #include "tests/src/server/test_client.h"
 #include "tests/support/test_env.h"

@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "src/demo/cluster/local_cluster.h"
-#include "src/member/numeric_address.h"
+#include "src/net/sockets/numeric_address.h"
 #include "tests/src/server/test_client.h"
 #include "tests/support/temporary_directory.h"
 

@@ -21,7 +21,7 @@
 #include "absl/time/time.h"
 #include "gtest/gtest.h"
 #include "lissom/logger.h"
-#include "src/cluster/node/transport.h"
+#include "src/cluster/threads/transport.h"
 #include "tests/src/net/links/raw_peer.h"
 #include "util/error.h"
 

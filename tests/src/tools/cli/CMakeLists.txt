@@ -8,10 +8,7 @@ target_compile_definitions(lissom_transcript
 lissom_test(transcript_test DEPS lissom::transcript THREADS)
 lissom_test(bad_input_test DEPS lissom::transcript THREADS)
 lissom_test(families_test DEPS lissom::transcript lissom::db THREADS)
-lissom_test(load_test DEPS lissom::transcript lissom::cli_load_run THREADS)
-lissom_test(text_test DEPS lissom::cli_text)
-lissom_test(record_test DEPS lissom::cli_record lissom::util)
-lissom_test(files_test DEPS lissom::cli_text)
+lissom_test(load_test DEPS lissom::transcript lissom::load_run THREADS)
 lissom_test(replacements_test DEPS lissom::cli_replacements lissom::testing THREADS)
 lissom_test(saved_options_test DEPS lissom::db lissom::filename lissom::testing)
 target_sources(src_tools_cli_saved_options_test PRIVATE

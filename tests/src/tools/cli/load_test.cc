@@ -10,7 +10,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
-#include "src/tools/cli/load_run.h"
+#include "src/tools/load_run.h"
 #include "tests/src/tools/cli/transcript.h"
 
 namespace lissom::tools::load_test {

@@ -1,0 +1,681 @@
+#include "src/cluster/controller/controller.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "lissom/logger.h"
+#include "src/cluster/controller/node_place.h"
+#include "src/cluster/map/map_bytes.h"
+#include "src/cluster/store/stored_map.h"
+#include "util/error.h"
+#include "util/guarded.h"
+#include "util/status_macros.h"
+#include "util/strings.h"
+
+namespace lissom::cluster {
+namespace {
+
+std::vector<Server> OthersOf(const Map& map, ServerNumber self) {
+  std::vector<Server> others;
+  for (const Server& server : map.servers) {
+    if (server.number != self && server.state != Server::State::kGone) {
+      others.push_back(server);
+    }
+  }
+  return others;
+}
+
+// The control thread waits for such a disk, so it could not even end an
+// operator's request at its timeout.
+absl::Status CheckDiskAnswers(const HealthChecks& health) {
+  if (health.slowness() != Slowness::kDiskHangs) return absl::OkStatus();
+  return absl::UnavailableError(
+      "the disk of this server hangs: ask another server");
+}
+
+}  // namespace
+
+Controller::Controller(Parts parts)
+    : parts_(std::move(parts)),
+      options_(parts_.options),
+      db_(parts_.db),
+      opened_(options_.clock->Monotonic()),
+      updates_({.db = db_,
+                .workers_sync = options_.sync_every_write,
+                .clock = *options_.clock,
+                .adopt = [this](const auto& map) { Adopt(map); },
+                .wake = parts_.wake}),
+      random_(parts_.seed) {}
+
+// --- Open and Start ----------------------------------------------------------
+
+absl::Status Controller::Open() {
+  constexpr absl::Duration kTimeToMeet = absl::Minutes(1);
+  LISSOM_ASSIGN_OR_RETURN(const StoredPlace stored, ReadPlace(db_));
+  LISSOM_ASSIGN_OR_RETURN(const StoredPlace place,
+                          ChoosePlace(stored, options_, random_.Next()));
+  if (place.directory != stored.directory || place.map != stored.map) {
+    LISSOM_RETURN_IF_ERROR(StorePlace(db_, place));
+  }
+  Membership::Options membership = {.directory = place.directory,
+                                    .map = place.map};
+  if (place.map == nullptr) {
+    membership.joining = options_.join->server;
+    membership.joining.address = options_.address;
+    membership.old_map = options_.join->map;
+  } else {
+    membership.self = FindAddress(*place.map, options_.address);
+    const bool was_created = stored.map != nullptr && stored.map->cluster != 0;
+    if (!was_created && place.map->cluster != 0) {
+      membership.alone_until = opened_ + kTimeToMeet;
+    }
+  }
+  membership.keep_level = options_.keep_level;
+  LISSOM_RETURN_IF_ERROR(OpenAt(membership, stored.vote));
+  if (options_.join.has_value() && place.map != nullptr &&
+      place.map->servers.size() == 1) {
+    MutexLock lock(mu_);
+    standing_->AskBeforeBegin(options_.join->through.front());
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Controller::OpenAt(const Membership::Options& membership,
+                                std::optional<std::string> vote) {
+  vote_ = std::move(vote);
+  LISSOM_RETURN_IF_ERROR(level_rise_.Load());
+  MutexLock lock(mu_);
+  standing_.emplace(
+      membership,
+      [this] {
+        mu_.AssertHeld();
+        if (!standing_->failure().ok()) ready_.store(false);
+        parts_.wake();
+      },
+      AddressBook::Options{.address = options_.address,
+                           .contacts = options_.contacts});
+  return standing_->LoadHeartbeats(db_, opened_);
+}
+
+absl::Status Controller::Start(Transport& transport, Numbers& numbers) {
+  transport_ = &transport;
+  numbers_ = &numbers;
+  if (map() != nullptr) SetLinks();
+  return StartWorkersWhenMet();
+}
+
+// --- Step --------------------------------------------------------------------
+
+// A server that can store nothing still tells the others why.
+absl::Status Controller::Step() {
+  sweeps_.EndOverdue();
+  absl::Status status = StepInOrder();
+  if (!status.ok()) Heartbeat().IgnoreError();  // It has the same cause.
+  return status;
+}
+
+absl::Status Controller::StepInOrder() {
+  FollowAddresses();
+  updates_.EndOverdue();  // The rest may fail for as long as the disk is full.
+  if (ready()) backups_.Step(self(), *transport_, random_);
+  LISSOM_RETURN_IF_ERROR(ResumeWrites());
+  AskToJoin();
+  LISSOM_RETURN_IF_ERROR(TakeLearnedMap());
+  LISSOM_RETURN_IF_ERROR(StartWorkersWhenMet());
+  if (ready()) relocation_.Step(*map(), self());
+  LISSOM_RETURN_IF_ERROR(UpdateMap());
+  LISSOM_RETURN_IF_ERROR(RaiseLevel());
+  Scale();
+  RunSweeps();
+  return Heartbeat();
+}
+
+absl::Duration Controller::NextWait() const {
+  const absl::Duration until_heartbeat =
+      next_heartbeat_ - parts_.heartbeat_clock->Monotonic();
+  if (!ready()) return until_heartbeat;  // Until then UpdateMap runs no timers.
+  return std::min(until_heartbeat,
+                  std::min({updates_.NextTimer(), backups_.NextTimer(),
+                            level_rise_.NextTimer(), sweeps_.NextTimer()}) -
+                      options_.clock->Monotonic());
+}
+
+// The database resumes automatically only after transient errors. Each attempt
+// may write new files, so the wait grows after each failure.
+absl::Status Controller::ResumeWrites() {
+  constexpr absl::Duration kMaxWait = absl::Minutes(1);
+  const absl::Duration now = options_.clock->Monotonic();
+  if (now < next_resume_) return absl::OkStatus();
+  absl::Status status = db_.Resume();
+  resume_wait_ =
+      status.ok()
+          ? absl::ZeroDuration()
+          : std::clamp(2 * resume_wait_, options_.heartbeat_interval, kMaxWait);
+  next_resume_ = now + resume_wait_;
+  return status;
+}
+
+// Any server of the cluster can forward the request to the others. The servers
+// are asked in turn, because one may be down.
+void Controller::AskToJoin() {
+  constexpr absl::Duration kTimeToAnswer = absl::Seconds(3);
+  const absl::Duration now = options_.clock->Monotonic();
+  if (map() != nullptr || now < next_ask_) return;
+  next_ask_ = now + kTimeToAnswer;
+  const std::vector<std::string>& through = options_.join->through;
+  transport_->SetServers(
+      {{.number = 0, .address = through[asked_++ % through.size()]}});
+}
+
+void Controller::FollowAddresses() {
+  {
+    MutexLock lock(mu_);
+    standing_->addresses().Step(options_.clock->Monotonic());
+    if (standing_->addresses().changes() == address_changes_) return;
+  }
+  SetLinks();
+}
+
+void Controller::SetLinks() {
+  std::vector<Server> links;
+  uint64_t changes = 0;
+  {
+    MutexLock lock(mu_);
+    links = standing_->addresses().Links();
+    changes = standing_->addresses().changes();
+  }
+  transport_->SetServers(std::move(links));
+  address_changes_ = changes;
+}
+
+absl::Status Controller::TakeLearnedMap() {
+  std::shared_ptr<const Map> learned;
+  {
+    MutexLock lock(mu_);
+    learned = standing_->TakeLearned();
+  }
+  if (learned == nullptr) return absl::OkStatus();
+  if (updates_.has_begun()) {
+    updates_.Learn(EncodeMap(*learned));
+    return absl::OkStatus();
+  }
+  StoredPlace place = {.map = learned};
+  if (learned->level != kFirstLevel) {  // See LevelRise.
+    place.directory = OwnHello().directory;
+    place.accepted = learned->level;
+  }
+  LISSOM_RETURN_IF_ERROR(StorePlace(db_, place));
+  Adopt(learned);
+  return absl::OkStatus();
+}
+
+// The workers get the map last, so that their messages find links to the new
+// servers.
+void Controller::Adopt(const std::shared_ptr<const Map>& map) {
+  bool belongs = false;
+  {
+    MutexLock lock(mu_);
+    standing_->Adopt(map, options_.clock->Monotonic());
+    belongs = map->Find(standing_->self()) != nullptr;
+  }
+  parts_.on_map(map);
+  SetLinks();
+  if (belongs) health_.Adopt(map, self());
+  // A server that was replaced must not delete what may exist nowhere else.
+  if (belongs) parts_.workers.AdoptMap(map);
+  if (belongs) backups_.Adopt(map);
+}
+
+absl::Status Controller::StartWorkersWhenMet() {
+  if (has_workers_) return absl::OkStatus();
+  {
+    MutexLock lock(mu_);
+    if (!standing_->MayBegin(options_.clock->Monotonic(),
+                             options_.handshake_time)) {
+      return absl::OkStatus();
+    }
+  }
+  return StartWorkers();
+}
+
+absl::Status Controller::StartWorkers() {
+  const std::shared_ptr<const Map> map = this->map();
+  const ServerNumber self = this->self();
+  health_.Adopt(map, self);
+  LISSOM_RETURN_IF_ERROR(parts_.workers.StartWorkers(map, self));
+  has_workers_ = true;
+  backups_.Adopt(map);
+  {
+    MutexLock lock(mu_);
+    standing_->Begin(options_.clock->Monotonic());
+    if (!standing_->ready()) return absl::OkStatus();
+    ready_.store(true, std::memory_order_release);
+  }
+  if (parts_.on_ready != nullptr) parts_.on_ready();
+  transport_->Hurry();
+  Quietly([&] {
+    options_.log->Log(
+        LogLevel::kInfo,
+        absl::StrCat("server ", self, " is ready, in a cluster of ",
+                     OthersOf(*map, self).size() + 1));
+  });
+  return absl::OkStatus();
+}
+
+// A server that does not work yet has no links. So it only takes the maps that
+// others have.
+absl::Status Controller::UpdateMap() {
+  std::shared_ptr<const Map> map;
+  ServerNumber self = 0;
+  std::optional<std::vector<ServerNumber>> down;
+  std::vector<ServerNumber> unreachable;
+  {
+    MutexLock lock(mu_);
+    if (!standing_->membership().created()) return absl::OkStatus();
+    map = standing_->map();
+    self = standing_->self();
+    if (standing_->ready()) {
+      const absl::Duration now = options_.clock->Monotonic();
+      down = standing_->Down(now);
+      unreachable = standing_->Unreachable(now);
+    }
+  }
+  if (!updates_.has_begun()) {
+    LISSOM_ASSIGN_OR_RETURN(const uint64_t start, numbers_->Next());
+    absl::Status status = updates_.Begin({.self = self,
+                                          .start = start,
+                                          .seed = random_.Next(),
+                                          .left_out = parts_.left_out},
+                                         std::move(map), vote_, *transport_);
+    MutexLock lock(mu_);
+    LISSOM_RETURN_IF_ERROR(standing_->NoteFailure(std::move(status)));
+  }
+  return updates_.Run(down, unreachable);
+}
+
+absl::Status Controller::RaiseLevel() {
+  if (!ready()) return absl::OkStatus();
+  return level_rise_.Step(*map(), self(), DownServers(), *transport_);
+}
+
+void Controller::RunSweeps() {
+  if (!ready()) return;
+  const std::shared_ptr<const Map> now = map();
+  const std::vector<ServerNumber> down = DownServers();
+  sweeps_.Step({.map = *now,
+                .down = down,
+                .now = options_.clock->Monotonic(),
+                .refused_writes = down.empty() ? "" : DescribeRefusedWrites()},
+               self(), *transport_);
+}
+
+void Controller::Scale() {
+  if (!ready() || parts_.heartbeat_clock->Monotonic() < next_heartbeat_) return;
+  const std::shared_ptr<const Map> now = map();
+  autoscaling_.Step({.map = *now, .reports = Reports(), .down = DownServers()},
+                    self());
+}
+
+// A server without links, such as the only server of a cluster, stores no
+// heartbeat.
+absl::Status Controller::Heartbeat() {
+  const absl::Duration now = parts_.heartbeat_clock->Monotonic();
+  if (now < next_heartbeat_) return heartbeat_write_;
+  // The process was paused, and the others may have dropped messages to it.
+  if (now - next_heartbeat_ > absl::Seconds(1)) vitals_.Doubt();
+  next_heartbeat_ = now + options_.heartbeat_interval;
+  vitals_.Sample(options_.clock->Monotonic(), options_.measure_disk == nullptr
+                                                  ? DiskUse()
+                                                  : options_.measure_disk());
+  vitals_.HasCaughtUp();  // It stays true, even if a new check begins.
+  heartbeat_write_ = absl::OkStatus();
+  HeartbeatTable::Heartbeat heartbeat;
+  {
+    MutexLock lock(mu_);
+    heartbeat = standing_->NextHeartbeat(random_);
+  }
+  if (heartbeat.receivers.empty()) {
+    vitals_.NoteWrite(absl::OkStatus());
+    if (options_.sync_every_write) return absl::OkStatus();
+    return Timed([this] { return db_.SyncWal(); });
+  }
+  if (parts_.defer_heartbeat == nullptr) return StoreAndSend(heartbeat);
+  parts_.defer_heartbeat([this, heartbeat] { return StoreAndSend(heartbeat); });
+  return absl::OkStatus();
+}
+
+// The synced write comes first, so that a server with a hanging disk sends no
+// heartbeats. It also makes the earlier writes of the workers durable. If it
+// fails, the server sends only its report: no other server may learn a number
+// that the directory does not have.
+absl::Status Controller::StoreAndSend(
+    const HeartbeatTable::Heartbeat& heartbeat) {
+  heartbeat_write_ = Timed([&] {
+    return db_.Put({.sync = true}, Standing::kHeartbeatsKey, heartbeat.stored);
+  });
+  vitals_.NoteWrite(heartbeat_write_);
+  if (IsDiskFull(heartbeat_write_)) {
+    parts_.workers.InterruptWorkers(heartbeat_write_);
+  }
+  Heartbeats sent = heartbeat.heartbeats;
+  {
+    MutexLock lock(mu_);
+    const Map& map = *standing_->map();
+    const ServerNumber self = standing_->self();
+    if (!heartbeat_write_.ok()) sent.newest[self - 1] = 0;
+    if (map.level >= kSecondLevel) {
+      sent.reports = reports_.Next(self, OwnReport(map), sent.newest[self - 1],
+                                   options_.clock->Monotonic());
+    } else if (!heartbeat_write_.ok()) {
+      return heartbeat_write_;
+    }
+  }
+  for (const ServerNumber receiver : heartbeat.receivers) {
+    Message message;
+    message.body = sent;
+    transport_->Send(receiver, {std::move(message)});
+  }
+  return heartbeat_write_;
+}
+
+absl::Status Controller::Timed(absl::FunctionRef<absl::Status()> write) {
+  heartbeat_watch_.Start();
+  absl::Status status = Guarded(write);
+  health_.NoteHeartbeatWrite(heartbeat_watch_.Elapsed());
+  heartbeat_watch_.Stop();
+  return status;
+}
+
+// No link opens again, because Handshake refuses all servers.
+absl::Status Controller::GiveUp() {
+  const absl::Status why = Guarded([this] { return failure(); });
+  if (why.ok()) return absl::OkStatus();
+  transport_->Reconnect();
+  parts_.workers.FailWorkers(why);
+  Stop(why);
+  Quietly([&] {
+    options_.log->Log(
+        absl::IsCancelled(why) ? LogLevel::kInfo : LogLevel::kError,
+        ToStd(why.message()));
+    if (options_.on_failure != nullptr) options_.on_failure();
+  });
+  // Only the options were wrong: see LoneStart.
+  if (absl::IsFailedPrecondition(why)) return absl::OkStatus();
+  // The reason is stored, because the server could be started again while the
+  // others are down and cannot refuse it.
+  return StorePlace(db_, {.failure = why});
+}
+
+// --- The state ---------------------------------------------------------------
+
+std::shared_ptr<const Map> Controller::map() const {
+  MutexLock lock(mu_);
+  return standing_->map();
+}
+
+ServerNumber Controller::self() const {
+  MutexLock lock(mu_);
+  return standing_->self();
+}
+
+bool Controller::has_failed() const {
+  MutexLock lock(mu_);
+  return !standing_->failure().ok();
+}
+
+absl::Status Controller::failure() const {
+  MutexLock lock(mu_);
+  return CopyForThread(standing_->failure());
+}
+
+absl::Status Controller::NotReadyError() const {
+  MutexLock lock(mu_);
+  return standing_->NotReadyError();
+}
+
+std::string Controller::refusal() const {
+  MutexLock lock(mu_);
+  return standing_->membership().refusal();
+}
+
+std::vector<ServerNumber> Controller::DownServers() const {
+  MutexLock lock(mu_);
+  return standing_->Down(options_.clock->Monotonic());
+}
+
+std::vector<ServerNumber> Controller::UnheardServers() const {
+  const ServerSet slow = health_.SlowServers();
+  MutexLock lock(mu_);
+  const absl::Duration now = options_.clock->Monotonic();
+  std::vector<ServerNumber> unheard;
+  for (const ServerNumber server : standing_->Down(now)) {
+    if (!reports_.Of(server, now).refuses_writes && !slow.Contains(server))
+      unheard.push_back(server);
+  }
+  return unheard;
+}
+
+// A server that is alone has nothing to check, also before its first turn.
+ServerReport Controller::OwnReport(const Map& map) const {
+  ServerReport report = vitals_.Report();
+  if (map.servers.size() == 1) report.partitions_to_repair = 0;
+  return report;
+}
+
+std::vector<ServerReport> Controller::Reports() const {
+  MutexLock lock(mu_);
+  std::vector<ServerReport> reports;
+  if (standing_->map() == nullptr) return reports;
+  const Map& map = *standing_->map();
+  const absl::Duration now = options_.clock->Monotonic();
+  for (const Server& server : map.servers) {
+    reports.resize(server.number);
+    reports.back() = server.number == standing_->self()
+                         ? OwnReport(map)
+                         : reports_.Of(server.number, now);
+  }
+  return reports;
+}
+
+std::string Controller::DescribeRefusedWrites() const {
+  const std::vector<ServerReport> reports = Reports();
+  for (ServerNumber server = 1; server <= reports.size(); ++server) {
+    const ServerReport& report = reports[server - 1];
+    if (!report.refuses_writes || map()->Find(server) == nullptr) continue;
+    return report.is_disk_full
+               ? absl::StrCat("the disk of server ", server,
+                              " is full: free some space there")
+               : absl::StrCat("the database of server ", server,
+                              " refuses writes: its log names the cause");
+  }
+  return "";
+}
+
+std::vector<ServerNumber> Controller::LevelHeldBackBy() const {
+  if (!ready()) return {};
+  return level_rise_.HeldBackBy(*map(), self());
+}
+
+// --- From other servers ------------------------------------------------------
+
+Hello Controller::OwnHello() const {
+  MutexLock lock(mu_);
+  return standing_->OwnHello();
+}
+
+absl::StatusOr<uint64_t> Controller::Handshake(const Hello& peer) {
+  if (peer.joins.has_value()) return PassOnJoin(peer);
+  MutexLock lock(mu_);
+  LISSOM_RETURN_IF_ERROR(
+      standing_->Handshake(peer, options_.clock->Monotonic()));
+  // Messages were lost while there was no link.
+  vitals_.Doubt();
+  const std::vector<uint64_t>& newest = peer.heartbeats.newest;
+  reports_.NoteHandshake(
+      peer.server, peer.server <= newest.size() ? newest[peer.server - 1] : 0);
+  level_rise_.NoteOffer(peer.server, peer.levels.offered);
+  return ++newest_link_;
+}
+
+// The refusal carries the map, from which the server learns that it has joined.
+absl::Status Controller::PassOnJoin(const Hello& hello) {
+  constexpr absl::Duration kTimeout = absl::Seconds(5);
+  MapChange change = {.kind = MapChange::Kind::kJoin, .joining = *hello.joins};
+  change.level = hello.levels.max;
+  std::shared_ptr<const Map> map;
+  {
+    MutexLock lock(mu_);
+    if (!standing_->ready()) {
+      standing_->TakeEarlyJoin(hello);
+      return standing_->NotReadyError();
+    }
+    LISSOM_RETURN_IF_ERROR(standing_->membership().CheckJoining(hello));
+    map = standing_->map();
+  }
+  LISSOM_RETURN_IF_ERROR(
+      CheckMissing(*map, FindDirectory(*map, hello.directory), DownServers()));
+  const ServerNumber before = change.joining.number;
+  if (map->Find(before) != nullptr) {
+    if (!Contains(DownServers(), before)) {
+      return absl::UnavailableError(
+          absl::StrCat("server ", before,
+                       " is up, or was some seconds ago, so the server that "
+                       "is to replace it has to wait"));
+    }
+    // The old server is removed first. The new one joins at a later handshake.
+    change = {.kind = MapChange::Kind::kReplace,
+              .server = before,
+              .only_whole = true};
+  }
+  LISSOM_RETURN_IF_ERROR(Apply(*map, change).status());
+  bool is_asked = false;
+  {
+    MutexLock lock(mu_);
+    is_asked = std::exchange(join_is_asked_, true);
+  }
+  if (!is_asked) {
+    updates_.Change(std::move(change), kTimeout, [this](const absl::Status&) {
+      MutexLock lock(mu_);
+      join_is_asked_ = false;
+    });
+  }
+  return absl::UnavailableError("the cluster decides whether the server joins");
+}
+
+void Controller::TakeRefusal(ServerNumber server, const absl::Status& why,
+                             const std::string& map) {
+  MutexLock lock(mu_);
+  standing_->TakeRefusal(server, why, map);
+}
+
+bool Controller::IsControlMessage(const Body& body) {
+  return std::holds_alternative<Heartbeats>(body) ||
+         std::holds_alternative<HealthCheck>(body) ||
+         std::holds_alternative<BackupMessage>(body) ||
+         std::holds_alternative<MapMessage>(body) ||
+         std::holds_alternative<SweepPoll>(body) ||
+         std::holds_alternative<SweepReport>(body) ||
+         std::holds_alternative<CaughtUp>(body);
+}
+
+void Controller::Receive(ServerNumber from, Body body) {
+  if (const Heartbeats* const heartbeats = std::get_if<Heartbeats>(&body)) {
+    TakeHeartbeats(from, *heartbeats);
+  } else if (const HealthCheck* const check = std::get_if<HealthCheck>(&body)) {
+    health_.Take(from, *check);
+  } else if (std::holds_alternative<SweepPoll>(body) ||
+             std::holds_alternative<SweepReport>(body)) {
+    sweeps_.Take(from, std::move(body));
+  } else if (auto* const backup = std::get_if<BackupMessage>(&body)) {
+    backups_.Take(from, std::move(*backup));
+  } else {
+    // An acceptance also asks for a newer map. Take wakes the driver.
+    level_rise_.TakeAcceptance(from, body);
+    updates_.Take(from, std::move(body));
+  }
+}
+
+void Controller::TakeHeartbeats(ServerNumber from,
+                                const Heartbeats& heartbeats) {
+  {
+    MutexLock lock(mu_);
+    reports_.Take(heartbeats.reports, *standing_->map(),
+                  options_.clock->Monotonic());
+    if (!standing_->TakeHeartbeats(from, heartbeats,
+                                   options_.clock->Monotonic()))
+      return;
+  }
+  updates_.Hear(from, heartbeats.map);
+}
+
+void Controller::SetLinked(ServerNumber server, bool linked) {
+  if (!linked) level_rise_.ForgetOffer(server);
+  health_.SetLinked(server, linked);
+  MutexLock lock(mu_);
+  standing_->SetLinked(server, linked, options_.clock->Monotonic());
+}
+
+// --- From workers and operators ----------------------------------------------
+
+void Controller::NoteOwnCaughtUp(CaughtUp caught_up) {
+  updates_.NoteOwnCaughtUp(std::move(caught_up));
+}
+
+void Controller::NoteNewerMap(ServerNumber server, uint64_t version) {
+  updates_.Hear(server, version);
+}
+
+// If this server refuses writes, Step would not even begin the run.
+void Controller::Sweep(absl::Duration timeout, Sweeps::Done done) {
+  if (!ready()) return done(NotReadyError());
+  if (absl::Status disk = CheckDiskAnswers(health_); !disk.ok()) {
+    return done(std::move(disk));
+  }
+  if (const std::string why = DescribeRefusedWrites(); !why.empty()) {
+    return done(absl::UnavailableError("there is no sweep while " + why));
+  }
+  sweeps_.Request(timeout, std::move(done));
+}
+
+// A server that refuses writes can write no part, and cannot store the pause.
+void Controller::Backup(const BackupRequest& request, Backups::Done done) {
+  if (absl::Status disk = CheckDiskAnswers(health_); !disk.ok()) {
+    return done(std::move(disk));
+  }
+  const std::shared_ptr<const Map> now = map();
+  std::vector<ServerNumber> absent = DownServers();
+  const std::vector<ServerReport> reports = Reports();
+  for (ServerNumber server = 1; server <= reports.size(); ++server) {
+    if (reports[server - 1].refuses_writes && now->Find(server) != nullptr &&
+        !Contains(absent, server)) {
+      absent.push_back(server);
+    }
+  }
+  const std::string why = DescribeRefusedWrites();
+  if (Contains(absent, self()) ||
+      (!why.empty() &&
+       !CheckMayLeaveOut(*now, absent, request.majority, parts_.left_out)
+            .ok())) {
+    return done(absl::FailedPreconditionError(absl::StrCat(
+        "there is no backup while ", why,
+        request.majority && !Contains(absent, self())
+            ? ""
+            : ". A server that works may still make one with MAJORITY")));
+  }
+  backups_.Begin(request, *now, absent, std::move(done));
+}
+
+absl::Status Controller::CheckChange(const MapChange& change) const {
+  LISSOM_RETURN_IF_ERROR(CheckDiskAnswers(health_));
+  MutexLock lock(mu_);
+  return standing_->CheckChange(change, options_.clock->Monotonic());
+}
+
+void Controller::Change(MapChange change, absl::Duration timeout,
+                        MapUpdates::Done done) {
+  updates_.Change(std::move(change), timeout, std::move(done));
+}
+
+}  // namespace lissom::cluster

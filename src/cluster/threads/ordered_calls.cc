@@ -1,0 +1,206 @@
+#include "src/cluster/threads/ordered_calls.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "src/cluster/calls/command.h"
+#include "src/cluster/map/hash_slot.h"
+#include "src/cluster/threads/copy_of.h"
+#include "src/cluster/wire/body_size.h"
+#include "util/guarded.h"
+
+namespace lissom::cluster {
+namespace {
+
+// A write whose result is unknown may still take effect, so the writes behind
+// it must not. Without time they fail, and write nothing.
+void EndTimeOf(OrderedCalls::Batch& batch) {
+  for (TaggedCall& call : batch.calls) call.timeout = absl::ZeroDuration();
+}
+
+}  // namespace
+
+void OrderedCalls::Add(std::vector<Batch> batches) {
+  for (Batch& batch : batches) queue_.push_back({.batch = std::move(batch)});
+}
+
+void OrderedCalls::Run(Worker& worker, Time now, Output* output) {
+  constexpr size_t kMaxChangedBytes = size_t{4} << 20;
+  constexpr absl::Duration kLongestTurn = absl::Milliseconds(5);
+  constexpr size_t kCallsPerLook = 8;
+  partitions_.clear();
+  alone_count_ = 0;
+  TakeAnswers(now, output);
+  if (queue_.empty()) return;
+  const Time end = clock_.Monotonic() + kLongestTurn;
+  for (size_t count = 1; !queue_.empty(); ++count) {
+    if (count % kCallsPerLook == 0 && clock_.Monotonic() > end) return;
+    if (count > 1 && worker.uncommitted_bytes() >= kMaxChangedBytes) return;
+    Rest& rest = queue_.front();
+    if (rest.next == rest.batch.calls.size()) {
+      queue_.pop_front();
+      continue;
+    }
+    TaggedCall& call = rest.batch.calls[rest.next];
+    if (HasEnoughReplies(call)) {
+      GiveBack(call.tag.stream);
+      continue;
+    }
+    if (RunTogether(worker, now, rest)) continue;
+    RunCall(worker, now, rest.batch, call, output);
+    ++rest.next;
+    // This may put calls in front of `rest`.
+    if (!blocked_.empty()) TakeAnswers(now, output);
+  }
+}
+
+bool OrderedCalls::HasEnoughReplies(const TaggedCall& call) {
+  constexpr size_t kEnoughBytes = size_t{1} << 20;
+  if (call.tag.stream != last_stream_) return false;
+  if (!call.may_come_back) reply_bytes_ = 0;
+  return reply_bytes_ >= kEnoughBytes && !blocked_.contains(call.tag.stream);
+}
+
+void OrderedCalls::GiveBack(uint64_t stream) {
+  for (Rest& rest : queue_) {
+    std::vector<TaggedCall>& calls = rest.batch.calls;
+    const auto others = std::stable_partition(
+        calls.begin() + static_cast<std::ptrdiff_t>(rest.next), calls.end(),
+        [stream](const TaggedCall& call) { return call.tag.stream == stream; });
+    for (; calls.begin() + static_cast<std::ptrdiff_t>(rest.next) != others;
+         ++rest.next) {
+      TaggedCall& call = calls[rest.next];
+      results_.Add(
+          rest.batch.sink,
+          {.tag = call.tag,
+           .reply = Reply(),
+           .came_back = std::make_shared<Command>(std::move(call.command))});
+    }
+  }
+}
+
+bool OrderedCalls::RunTogether(Worker& worker, Time now, Rest& rest) {
+  const std::span<TaggedCall> calls =
+      std::span(rest.batch.calls).subspan(rest.next);
+  const Command& first = calls[0].command;
+  const auto joins = [&](size_t i) {
+    return i < calls.size() && calls[i].command.key == first.key &&
+           calls[i].command.database == first.database &&
+           IsPlainRequest(calls[i].command) &&
+           calls[i].timeout > absl::ZeroDuration() &&
+           !blocked_.contains(calls[i].tag.stream);
+  };
+  if (!joins(1) || !joins(0)) return false;
+  std::vector<const Command*> requests;
+  while (requests.size() < CallGroup::kMaxCalls && joins(requests.size())) {
+    requests.push_back(&calls[requests.size()].command);
+  }
+  const PartitionNumber partition = map_.PartitionOf(first.slot());
+  std::vector<std::string> replies = worker.RunAlone(now, partition, requests);
+  for (size_t i = 0; i < replies.size(); ++i, ++rest.next, ++alone_count_) {
+    partitions_.push_back(partition);
+    AddResult(rest.batch.sink, calls[i].tag, calls[i].command.only_reads(),
+              Reply{.value = std::move(replies[i])});
+  }
+  return !replies.empty();
+}
+
+void OrderedCalls::RunCall(Worker& worker, Time now, const Batch& batch,
+                           TaggedCall& call, Output* output) {
+  if (const auto it = blocked_.find(call.tag.stream); it != blocked_.end()) {
+    std::vector<Batch>& later = it->second.later;
+    if (later.empty() || later.back().arrived != batch.arrived ||
+        later.back().sink != batch.sink) {
+      later.push_back(
+          {.calls = {}, .sink = batch.sink, .arrived = batch.arrived});
+    }
+    return later.back().calls.push_back(std::move(call));
+  }
+  const PartitionNumber partition = map_.PartitionOf(call.command.slot());
+  partitions_.push_back(partition);
+  const bool only_reads = call.command.only_reads();
+  if (call.timeout > absl::ZeroDuration()) {
+    std::optional<absl::StatusOr<Reply>> reply =
+        worker.RunAlone(now, partition, call.command);
+    if (reply.has_value()) {
+      ++alone_count_;
+      return AddResult(batch.sink, call.tag, only_reads, *std::move(reply));
+    }
+  }
+  const Event event = {
+      .from = 0,
+      .message = {.partition = partition,
+                  .call = {.number = ++last_call_number_},
+                  .body = ClientCall{.command = std::move(call.command),
+                                     .timeout = call.timeout}}};
+  worker.Step(now, {&event, 1}, LinkChanges(), output);
+  blocked_[call.tag.stream] = {.call_number = last_call_number_,
+                               .tag = call.tag,
+                               .only_reads = only_reads,
+                               .sink = batch.sink,
+                               .since = now};
+}
+
+void OrderedCalls::TakeAnswers(Time now, Output* output) {
+  std::vector<Outgoing>& answers = output->answers;
+  const auto take = [this, now](Outgoing& answer) {
+    if (answer.to != 0) return false;
+    const auto it =
+        std::find_if(blocked_.begin(), blocked_.end(), [&](const auto& each) {
+          return each.second.call_number == answer.message.call.number;
+        });
+    if (it == blocked_.end()) return false;
+    Blocked& stream = it->second;
+    absl::StatusOr<Reply>& reply =
+        std::get<ClientAnswer>(answer.message.body).reply;
+    for (; !stream.later.empty(); stream.later.pop_back()) {
+      Batch& batch = stream.later.back();
+      const absl::Duration waited = now - std::max(batch.arrived, stream.since);
+      for (TaggedCall& call : batch.calls) call.timeout -= waited;
+      if (absl::IsUnknown(reply.status())) EndTimeOf(batch);
+      queue_.push_front({.batch = std::move(batch)});
+    }
+    AddResult(stream.sink, stream.tag, stream.only_reads, std::move(reply));
+    blocked_.erase(it);
+    return true;
+  };
+  for (auto it = answers.begin(); it != answers.end() && !blocked_.empty();) {
+    it = take(*it) ? answers.erase(it) : it + 1;
+  }
+}
+
+void OrderedCalls::AddResult(const std::shared_ptr<ResultSink>& sink,
+                             CallTag tag, bool only_read,
+                             absl::StatusOr<Reply> reply) {
+  if (std::exchange(last_stream_, tag.stream) != tag.stream) reply_bytes_ = 0;
+  if (reply.ok()) reply_bytes_ += BodySize::SizeOf(reply->value);
+  results_.Add(sink, {.tag = tag, .reply = std::move(reply)}, !only_read);
+}
+
+// The call that was running when memory ran out may have written, too. But its
+// turn is not committed.
+void OrderedCalls::Fail(const absl::Status& wrote_nothing,
+                        const absl::Status& unknown) {
+  results_.Revoke(wrote_nothing, unknown);
+  const auto refuse = [&](const Batch& batch, size_t first) {
+    for (size_t i = first; i < batch.calls.size(); ++i) {
+      AddResult(batch.sink, batch.calls[i].tag, true, CopyOf(wrote_nothing));
+    }
+  };
+  Quietly([&] {
+    for (const auto& [number, stream] : blocked_) {
+      AddResult(stream.sink, stream.tag, stream.only_reads,
+                CopyOf(stream.only_reads ? wrote_nothing : unknown));
+      for (const Batch& batch : stream.later) refuse(batch, 0);
+    }
+    for (const Rest& rest : queue_) refuse(rest.batch, rest.next);
+  });
+  blocked_.clear();
+  queue_.clear();
+  Deliver();
+}
+
+}  // namespace lissom::cluster

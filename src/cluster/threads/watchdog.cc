@@ -1,0 +1,66 @@
+#include "src/cluster/threads/watchdog.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "lissom/clock.h"
+#include "util/guarded.h"
+#include "util/threads/background_thread.h"
+
+namespace lissom::cluster {
+
+void Watchdog::Start(const Parts& parts) {
+  thread_ =
+      StartBackgroundThread("lissom-watchdog", [this, parts] { Run(parts); });
+}
+
+void Watchdog::Wake() {
+  MutexLock lock(mu_);
+  woken_ = true;
+  changed_.Signal();
+}
+
+void Watchdog::Stop() {
+  {
+    MutexLock lock(mu_);
+    stopped_ = true;
+    changed_.Signal();
+  }
+  if (thread_.joinable()) thread_.join();
+}
+
+// Without memory a step is left out, and the next one does its work.
+void Watchdog::Run(const Parts& parts) {
+  const std::shared_ptr<Clock> clock = Clock::System();
+  absl::Duration next_check = clock->Monotonic();
+  absl::Duration wait = absl::ZeroDuration();
+  while (Wait(std::min(wait, next_check - clock->Monotonic()))) {
+    if (const absl::Duration now = clock->Monotonic(); now >= next_check) {
+      next_check = now + SlownessCheck::kInterval;
+      Quietly([&] { parts.health.Step(); });
+      if (IsOfDisk(parts.health.slowness()))
+        Quietly([&] { parts.workers.RescueCalls(); });
+      if (parts.health.slowness() == Slowness::kDiskHangs) {
+        Quietly([&] {
+          parts.requests.EndOverdue(absl::UnavailableError(
+              "the disk of this server hangs, and the request may still take "
+              "effect: ask another server"));
+        });
+      }
+    }
+    Quietly([&] { parts.health.Send(parts.transport); });
+    wait = parts.bypass.Step();
+  }
+  parts.bypass.End();
+}
+
+bool Watchdog::Wait(absl::Duration time) {
+  MutexLock lock(mu_);
+  if (!stopped_ && !woken_ && time > absl::ZeroDuration()) {
+    changed_.WaitFor(mu_, time);
+  }
+  woken_ = false;
+  return !stopped_;
+}
+
+}  // namespace lissom::cluster

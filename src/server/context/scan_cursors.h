@@ -1,0 +1,45 @@
+// ScanCursors turns a place among the keys into the cursor of SCAN, and back.
+// Clients keep cursors in floating-point numbers, so a cursor has 53 bits:
+//
+//   handle (39 bits) | hash slot (14 bits)
+//
+// The handle is a hash of the key at which the scan goes on, or 0 where the
+// hash slot begins. Only the newest handles are remembered, and only by this
+// server. An unknown handle begins its hash slot again, so keys may be repeated
+// but none is missed.
+//
+// Threads: thread-safe.
+#ifndef LISSOM_SRC_SERVER_CONTEXT_SCAN_CURSORS_H_
+#define LISSOM_SRC_SERVER_CONTEXT_SCAN_CURSORS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+
+#include "absl/base/thread_annotations.h"
+#include "src/cluster/wire/key_page.h"
+#include "util/threads/mutex.h"
+
+namespace lissom::server {
+
+class ScanCursors {
+ public:
+  static constexpr size_t kMaxBytes = size_t{8} << 20;
+
+  // Returns 0 only for the place before all keys.
+  uint64_t CursorOf(const cluster::KeyPosition& position);
+  // Takes any number.
+  cluster::KeyPosition PositionOf(uint64_t cursor) const;
+
+ private:
+  mutable Mutex mu_;
+  std::map<uint64_t, std::string> keys_ ABSL_GUARDED_BY(mu_);  // By cursor.
+  std::deque<uint64_t> oldest_first_ ABSL_GUARDED_BY(mu_);
+  size_t bytes_ ABSL_GUARDED_BY(mu_) = 0;
+};
+
+}  // namespace lissom::server
+
+#endif  // LISSOM_SRC_SERVER_CONTEXT_SCAN_CURSORS_H_

@@ -1,0 +1,85 @@
+#include "src/tools/formats/row.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "src/tools/formats/line_reader.h"
+
+namespace lissom::tools {
+
+void Row::Clear() {
+  size_ = 0;
+  bytes_ = 0;
+  open_ = false;
+}
+
+Row::Field& Row::NewField() {
+  if (size_ == fields_.size()) fields_.emplace_back();
+  Field& field = fields_[size_++];
+  field.text.clear();
+  field.quoted = false;
+  return field;
+}
+
+absl::Status Row::AddLine(std::string_view line) {
+  bytes_ += line.size();
+  size_t at = 0;
+  while (true) {
+    if (!open_) {
+      Field& field = NewField();
+      open_ = field.quoted = line.substr(at).starts_with('"');
+      if (!open_) {
+        const size_t end = std::min(line.find(delimiter_, at), line.size());
+        field.text = line.substr(at, end - at);
+        const size_t text = field.text.find_first_not_of(' ');
+        if (text != 0 && text != std::string::npos && field.text[text] == '"') {
+          return absl::InvalidArgumentError(absl::StrCat(
+              Quoted(field.text),
+              ": a blank stands before the quote: take it away if the field is "
+              "in quotes, or write all of it in quotes"));
+        }
+        if (end == line.size()) return absl::OkStatus();
+        at = end + 1;
+        continue;
+      }
+      ++at;
+    }
+    std::string& text = fields_[size_ - 1].text;
+    size_t quote = line.find('"', at);
+    while (line.substr(std::min(quote, line.size())).starts_with("\"\"")) {
+      text.append(line, at, quote + 1 - at);
+      at = quote + 2;
+      quote = line.find('"', at);
+    }
+    text.append(line, at, std::min(quote, line.size()) - at);
+    if (quote == std::string_view::npos) return absl::OkStatus();
+    open_ = false;
+    at = quote + 1;
+    if (at == line.size()) return absl::OkStatus();
+    if (line[at] != delimiter_) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          Quoted(line.substr(at)),
+          " follows the closing quote of a field; a quote within the text is "
+          "written twice"));
+    }
+    ++at;
+  }
+}
+
+void Row::AddLineEnd(std::string_view line_end) {
+  bytes_ += line_end.size();
+  fields_[size_ - 1].text += line_end;
+}
+
+const Row::Field& Row::operator[](size_t i) const {
+  static const Field kNone;
+  return i < size_ ? fields_[i] : kNone;
+}
+
+bool Row::empty() const {
+  return std::all_of(
+      fields_.begin(), fields_.begin() + static_cast<long>(size_),
+      [](const Field& f) { return f.text.empty() && !f.quoted; });
+}
+
+}  // namespace lissom::tools

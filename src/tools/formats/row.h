@@ -1,0 +1,61 @@
+// Row splits a row of delimited text into fields, as spreadsheets write them
+// (RFC 4180). A field that begins with a quote ends with one, and may contain
+// any bytes; a quote inside it is doubled. Elsewhere a quote is ordinary text.
+//
+//   Row row(',');
+//   LISSOM_RETURN_IF_ERROR(row.AddLine("1,\"two"));    // row.open()
+//   row.AddLineEnd("\n");
+//   LISSOM_RETURN_IF_ERROR(row.AddLine("lines\",3"));  // 1 | two\nlines | 3
+//
+// Thread-compatible.
+#ifndef LISSOM_SRC_TOOLS_FORMATS_ROW_H_
+#define LISSOM_SRC_TOOLS_FORMATS_ROW_H_
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+
+namespace lissom::tools {
+
+class Row {
+ public:
+  struct Field {
+    std::string text;
+    bool quoted = false;
+  };
+
+  explicit Row(char delimiter) : delimiter_(delimiter) {}
+
+  void Clear();
+  // Takes the next line of the row, without its end. kInvalidArgument: the line
+  // breaks the rules above. The caller must then call Clear().
+  absl::Status AddLine(std::string_view line);
+  // The end of a line within quotes. Requires: open().
+  void AddLineEnd(std::string_view line_end);
+
+  // Is there a quote whose end must come in the next line?
+  bool open() const { return open_; }
+  size_t size() const { return size_; }
+  size_t bytes() const { return bytes_; }  // Of the text that was added.
+  // Returns field `i`, or an empty field if `i` is past the last one.
+  const Field& operator[](size_t i) const;
+  // True if there is nothing but delimiters.
+  bool empty() const;
+
+ private:
+  Field& NewField();
+
+  const char delimiter_;
+  // The first size_ are those of the row; the others keep their memory.
+  std::vector<Field> fields_;
+  size_t size_ = 0;
+  size_t bytes_ = 0;
+  bool open_ = false;
+};
+
+}  // namespace lissom::tools
+
+#endif  // LISSOM_SRC_TOOLS_FORMATS_ROW_H_

@@ -1,0 +1,1 @@
+lissom_test(status_page_test DEPS lissom::member)

@@ -1,0 +1,240 @@
+// The commands on all keys, and their cursors, over one real worker.
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "gtest/gtest.h"
+#include "src/cluster/worker/worker.h"
+#include "src/server/context/command.h"
+#include "src/server/context/scan_cursors.h"
+#include "tests/cluster/store/map_store.h"
+
+namespace lissom::server::scan_commands_test {
+namespace {
+
+using cluster::Database;
+using Done = std::function<void(absl::StatusOr<cluster::Reply>)>;
+
+class AllKeys : public testing::Test {
+ protected:
+  AllKeys() {
+    facts_.map = [this] { return map_; };
+    facts_.compute = [](const std::function<void()>& task) { task(); };
+    facts_.call = [this](cluster::Command command, absl::Duration timeout,
+                         Done done) {
+      if (command.kind == cluster::Command::Kind::kDelete &&
+          command.key == "stays") {
+        return done(absl::UnavailableError("no majority"));
+      }
+      waiting_[++calls_] = std::move(done);
+      const cluster::PartitionNumber partition =
+          map_->PartitionOf(command.slot());
+      inbox_.push_back({.message = {.partition = partition,
+                                    .call = {0, calls_},
+                                    .body = cluster::ClientCall{
+                                        std::move(command), timeout}}});
+    };
+    worker_.SetWallClock(1000);
+  }
+  static std::shared_ptr<const cluster::Map> LoneMap() {
+    cluster::Map map =
+        *cluster::FixedMap({.addresses = {"a"}, .copies = 1, .partitions = 64});
+    map.level = cluster::kSecondLevel;
+    return std::make_shared<const cluster::Map>(map);
+  }
+
+  void Set(const std::string& key, int database = 0,
+           cluster::ValueType type = cluster::ValueType::kString) {
+    cluster::Command set = {.kind = cluster::Command::Kind::kSet,
+                            .key = key,
+                            .value = "v",
+                            .database = static_cast<Database>(database),
+                            .type = type};
+    if (key == "brief") set.expiry_ms = 2000;
+    facts_.call(set, absl::Seconds(1), [](const auto& reply) {
+      EXPECT_TRUE(reply.ok()) << reply.status();
+    });
+    RunCalls();
+  }
+  void RunCalls() {
+    while (!inbox_.empty()) {
+      cluster::Output output;
+      worker_.Step(absl::ZeroDuration(), std::exchange(inbox_, {}), {},
+                   &output);
+      ASSERT_TRUE(store_.Commit().ok());
+      for (cluster::Outgoing& answer : output.answers) {
+        waiting_.extract(answer.message.call.number)
+            .mapped()(
+                std::get<cluster::ClientAnswer>(answer.message.body).reply);
+      }
+    }
+  }
+  // Returns the lines of the reply without those that only have a length.
+  std::vector<std::string> Lines(const std::string& command) {
+    std::vector<std::string> words = absl::StrSplit(command, ' ');
+    Answer answer;
+    Invocation call = {
+        *FindCommand(words[0]),      words, session_, sessions_, facts_,
+        resp::Writer(&answer.reply), answer};
+    call.info.run(call);
+    if (answer.late != nullptr) {
+      answer.late(absl::Seconds(1),
+                  [&](std::string reply) { answer.reply = std::move(reply); });
+    }
+    RunCalls();
+    std::vector<std::string> lines =
+        absl::StrSplit(answer.reply, "\r\n", absl::SkipEmpty());
+    std::erase_if(lines, [](const std::string& line) {
+      return line[0] == '*' || (line[0] == '$' && line != "$-1");
+    });
+    return lines;
+  }
+  std::string Ask(const std::string& command) {
+    std::string text;
+    for (const std::string& line : Lines(command)) {
+      absl::StrAppend(&text, text.empty() ? "" : " ", line);
+    }
+    return text;
+  }
+
+  const std::shared_ptr<const cluster::Map> map_ = LoneMap();
+  cluster::MapStore::Disk disk_;
+  cluster::MapStore store_{disk_};
+  uint64_t numbers_ = 1;
+  cluster::Worker worker_{store_,
+                          {.self = 1,
+                           .map = map_,
+                           .start = 1,
+                           .next_number = [this] { return ++numbers_; }},
+                          /*seed=*/1};
+  std::vector<cluster::Event> inbox_;
+  std::map<uint64_t, Done> waiting_;
+  uint64_t calls_ = 0;
+  ServerFacts facts_;
+  Sessions sessions_;
+  Session session_;
+};
+
+TEST_F(AllKeys, AnswerAsRedisDoes) {
+  EXPECT_EQ(Ask("randomkey"), "$-1");
+  for (const char* key : {"b", "a", "{b}1", "brief"}) Set(key);
+  Set("c", 0, cluster::ValueType::kHash);
+  Set("other", 7);
+  worker_.SetWallClock(3000);
+  const std::pair<const char*, const char*> cases[] = {
+      {"dbsize", ":4"},
+      {"keys *", "b {b}1 c a"},
+      {"keys [ab]", "b a"},
+      {"keys a", "a"},
+      {"keys {b}*", "{b}1"},
+      {"scan 0", "0 b {b}1 c a"},
+      {"scan 3301 type HASH", "0 c"},
+      {"scan 0 type stream", "0"},
+      {"scan 16000 match {b}*", "0"},
+      {"scan -1", "0"},
+      {"scan x", "-ERR invalid cursor"},
+      {"scan 18446744073709551616", "-ERR invalid cursor"},
+      {"scan 0 count 0", "-ERR syntax error"},
+      {"scan 0 count x", "-ERR value is not an integer or out of range"},
+      {"scan 0 match", "-ERR syntax error"},
+      {"flushdb now", "-ERR syntax error"},
+      {"flushdb ASYNC", "+OK"},
+      {"dbsize", ":0"},
+  };
+  for (const auto& [command, reply] : cases) {
+    EXPECT_EQ(Ask(command), reply) << command;
+  }
+  session_.database = static_cast<Database>(7);
+  EXPECT_EQ(Ask("randomkey"), "other");
+}
+
+TEST_F(AllKeys, AScanReturnsEachKeyOnce) {
+  for (int i = 0; i < 200; ++i) Set(absl::StrCat(i < 100 ? "{t}" : "k", i));
+  std::multiset<std::string> found;
+  std::string cursor = "0";
+  int commands = 0;
+  do {
+    const std::vector<std::string> lines = Lines("scan " + cursor);
+    cursor = lines.at(0);
+    EXPECT_LT(std::stoull(cursor), uint64_t{1} << 53);
+    found.insert(lines.begin() + 1, lines.end());
+  } while (++commands < 100 && cursor != "0");
+  EXPECT_EQ(found.size(), 200u);
+  EXPECT_EQ(std::set<std::string>(found.begin(), found.end()).size(), 200u);
+  EXPECT_TRUE(commands > 5 && commands < 40) << commands;
+  // An unknown handle begins its hash slot again, and a tag needs one page.
+  const uint64_t before = calls_;
+  const uint64_t unknown = (77 << 14) + cluster::HashSlotOf("t");
+  EXPECT_EQ(Lines(absl::StrCat("scan ", unknown, " match {t}*")).size(), 101u);
+  EXPECT_EQ(calls_, before + 1);
+}
+
+TEST_F(AllKeys, WithRedirectOnlyTheOwnPartitionsAreListed) {
+  Set("a");
+  Set("b");
+  facts_.redirect = true;
+  facts_.leaders = [] {
+    std::vector<cluster::ServerNumber> leaders(32, 1);
+    leaders.resize(64, 2);
+    return leaders;
+  };
+  EXPECT_EQ(Ask("scan 0"), "0 b");
+  EXPECT_EQ(Ask("dbsize"), ":1");
+}
+
+TEST_F(AllKeys, FlushAllDeletesAllDatabasesOrSaysThatItHasNot) {
+  for (const int database : {0, 1, 15}) Set(absl::StrCat(database), database);
+  EXPECT_EQ(Ask("flushall"), "+OK");
+  for (const int database : {1, 15, 0}) {
+    session_.database = static_cast<Database>(database);
+    EXPECT_EQ(Ask("dbsize"), ":0") << database;
+  }
+  // The eventual database is deleted key by key.
+  session_.database = Database::kEventual;
+  Set("stays", 1);
+  EXPECT_TRUE(Ask("flushdb").starts_with("-TRYAGAIN nothing was written"));
+  Set("{stays}", 1);
+  EXPECT_TRUE(Ask("flushdb").starts_with("-UNKNOWN only a part"));
+}
+
+TEST_F(AllKeys, InAClusterAFlushThatCannotListHasWrittenNothing) {
+  facts_.map = [] {
+    return std::make_shared<const cluster::Map>(
+        *cluster::FixedMap({.addresses = {"a", "b", "c"}, .partitions = 64}));
+  };
+  facts_.call = [](const cluster::Command& command, absl::Duration,
+                   const Done& done) {
+    done(command.only_reads() ? absl::UnavailableError("closed")
+                              : absl::UnknownError("closed"));
+  };
+  EXPECT_TRUE(Ask("flushall").starts_with("-TRYAGAIN nothing was written"));
+}
+
+TEST_F(AllKeys, TheRepliesOfKeysHaveALimitTogether) {
+  Set("a");
+  *facts_.listed_bytes = size_t{256} << 20;
+  EXPECT_NE(Ask("keys *").find("256 MiB: use SCAN"), std::string::npos);
+  EXPECT_EQ(*facts_.listed_bytes, size_t{256} << 20);
+}
+
+TEST(ScanCursors, ForgetTheOldestKeys) {
+  ScanCursors cursors;
+  EXPECT_EQ(cursors.CursorOf({5, ""}), 5u);
+  const uint64_t first = cursors.CursorOf({5, "key"});
+  EXPECT_EQ(cursors.PositionOf(first).key, "key");
+  for (size_t size = 60'000; size < 60'150; ++size) {
+    cursors.CursorOf({5, std::string(size, 'k')});
+  }
+  EXPECT_TRUE(cursors.PositionOf(first) == (cluster::KeyPosition{5, ""}));
+}
+
+}  // namespace
+}  // namespace lissom::server::scan_commands_test

@@ -1,0 +1,1 @@
+lissom_test(record_test DEPS lissom::formats lissom::util)

@@ -1,0 +1,5 @@
+lissom_test(collection_test DEPS lissom::types)
+lissom_test(excerpt_test DEPS lissom::types)
+lissom_test(like_redis_test DEPS lissom::types lissom::child_process COMPUTES)
+lissom_test(request_test DEPS lissom::types)
+lissom_test(update_call_test DEPS lissom::types)
