@@ -1,9 +1,6 @@
-// Checks that every file includes only files of its own layer or of lower ones.
-// For each include line that does not, it says what to do instead. The layers
-// (db/README.md describes them):
-//
-//   7 src/   6 db/*.cc   5 db/options/ to db/repair/   4 db/<path>/
-//   3 db/<component>/   2 table/   1 util/   0 include/
+// Checks that every file includes only files of its own folder or of lower
+// layers. For each include line that does not, it says what to do instead.
+// db/README.md and src/README.md describe the folders.
 #include <algorithm>
 #include <array>
 #include <filesystem>
@@ -23,192 +20,153 @@
 namespace lissom::layering_test {
 namespace {
 
-const std::set<std::string> kComponents = {
-    "filename", "wal",     "memtable", "batch",   "tables",
-    "version",  "history", "output",   "metrics", "blob"};
-// `files` is a component: it keeps state. But it uses other components, so it
-// is in the layer of the paths, and their rules hold for it, too.
-const std::set<std::string> kPaths = {"write",      "read",     "flush",
-                                      "compaction", "recovery", "files"};
-// The folders between the paths and the files of db/ itself, from the lowest to
-// the highest. They use several paths, which no path may do, and each may
-// include those before it. DbImpl uses them, and they do not know DbImpl.
-const std::vector<std::string> kAbovePaths = {
-    "options",     "sst_file", "keyspace",   "family",  "core",
-    "open",        "jobs",     "checkpoint", "control", "tuning",
-    "locks",       "close",    "ingest",     "submit",  "indexed",
-    "transaction", "follower", "backup",     "repair"};
-
-size_t RankAbovePaths(const std::string& name) {
-  return std::find(kAbovePaths.begin(), kAbovePaths.end(), name) -
-         kAbovePaths.begin();
-}
-
-// The folders of src/cluster from the lowest to the highest. Each may include
-// those below it.
-const std::vector<std::string> kClusterFolders = {
-    "map",      "record",    "store",  "wire",   "calls",    "strong",
-    "eventual", "rebalance", "repair", "sweep",  "keyspace", "worker",
-    "control",  "backup",    "node",   "restore"};
-
-// Components do not include one another, with these exceptions. (Any may
-// include db/filename.h.)
-const std::set<std::pair<std::string, std::string>> kComponentMayUse = {
-    {"batch", "memtable"},   // A batch is inserted there.
-    {"batch", "version"},    // Its header feature.h: what the changes need.
-    {"blob", "tables"},      // Blob files are opened and closed like tables.
-    {"version", "blob"},     // A Version has the blob files of its tables.
-    {"output", "blob"},      // Large values are written there.
-    {"metrics", "blob"},     // Properties describe the blob files, too.
-    {"version", "tables"},   // It says which ones are on which level.
-    {"version", "wal"},      // A manifest is a log.
-    {"output", "history"},   // It says which entries a compaction keeps.
-    {"output", "tables"},    // A finished table is described as a TableFile.
-    {"output", "version"},   // Its levels say what a compaction may drop.
-    {"metrics", "version"},  // Properties describe the tree.
+// All folders, from the lowest layer to the highest.
+const std::vector<std::vector<std::string>> kLayers = {
+    {"include/"},
+    {"util/"},
+    {"util/threads/"},
+    {"util/memory/"},
+    {"util/os/"},
+    {"table/format/"},
+    {"table/block/", "table/range_delete/"},
+    {"table/"},
+    {"db/filename.h"},
+    // The components, which keep state.
+    {"db/wal/", "db/memtable/", "db/history/", "db/data_files/", "db/version/",
+     "db/metrics/", "db/batch/", "db/output/"},
+    // The paths through them. `files` keeps state, but uses several components.
+    {"db/files/", "db/compaction/", "db/read/", "db/write/"},
+    {"db/options/"},
+    {"db/family/"},
+    {"db/open/"},
+    {"db/jobs/"},
+    {"db/backup/"},
+    {"db/control/"},
+    {"db/transaction/", "db/repair/", "db/read_only/", "db/ingest/"},
+    {"db/"},
+    {"src/cluster/map/"},
+    {"src/cluster/record/"},
+    {"src/cluster/store/"},
+    {"src/cluster/wire/"},
+    {"src/cluster/calls/"},
+    {"src/cluster/strong/"},
+    {"src/cluster/eventual/"},
+    {"src/cluster/rebalance/"},
+    {"src/cluster/repair/"},
+    {"src/cluster/sweep/"},
+    {"src/cluster/keyspace/"},
+    {"src/cluster/worker/"},
+    {"src/cluster/control/"},
+    {"src/cluster/backup/"},
+    {"src/cluster/threads/"},
+    {"src/cluster/controller/"},
+    {"src/cluster/node/"},
+    {"src/cluster/restore/"},
+    {"src/net/tls/"},
+    {"src/net/sockets/"},
+    {"src/net/links/", "src/net/resp/", "src/net/http/"},
+    {"src/types/"},
+    {"src/member/"},
+    {"src/member/status/"},
+    {"src/member/api/"},
+    {"src/tools/"},
+    {"src/server/context/"},
+    {"src/server/routing/", "src/server/scripts/"},
+    {"src/server/commands/"},
+    {"src/server/clients/"},
+    {"src/server/"},
+    {"src/tools/formats/", "src/tools/import/", "src/tools/inspect/"},
+    {"src/tools/report/"},
+    {"src/tools/cli/", "src/demo/"},
+    {"src/demo/cluster/", "src/testing/"},
 };
 
-// The layer that a file belongs to. `folder` is what messages call it; `name`
-// tells components and paths apart.
-struct Place {
-  int layer = 0;
-  std::string name;
-  std::string folder;
+// The folders of one layer do not include one another, with these exceptions.
+const std::set<std::pair<std::string, std::string>> kExceptions = {
+    {"db/version/", "db/data_files/"},  // It says which files a tree has.
+    {"db/version/", "db/wal/"},         // A manifest is a log.
+    {"db/metrics/", "db/data_files/"},  // Properties describe the files,
+    {"db/metrics/", "db/version/"},     // and the tree.
+    {"db/batch/", "db/memtable/"},      // A batch is inserted there.
+    {"db/batch/", "db/version/"},       // feature.h: what the changes need.
+    {"db/output/", "db/data_files/"},   // It writes tables and blob files.
+    {"db/output/", "db/history/"},  // It says which entries a compaction keeps.
+    {"db/output/", "db/memtable/"},  // A flush reads memtables.
+    {"db/output/", "db/version/"},   // Its levels say what may be dropped.
 };
 
-bool StartsWith(const std::string& text, const std::string& start) {
-  return text.compare(0, start.size(), start) == 0;
-}
-
-// The place of a path as include lines write it ("lissom/x.h" is include/'s);
-// nullopt: none of our folders.
-std::optional<Place> PlaceOf(const std::string& path) {
-  if (StartsWith(path, "include/") || StartsWith(path, "lissom/")) {
-    return Place{0, "include", "include/"};
+// The folder of a path as include lines write it. db/filename.h is below all
+// folders of db/, so it counts as one.
+std::string FolderOf(const std::string& path) {
+  if (path.starts_with("include/") || path.starts_with("lissom/")) {
+    return "include/";
   }
-  if (StartsWith(path, "util/")) return Place{1, "util", "util/"};
-  if (StartsWith(path, "table/")) return Place{2, "table", "table/"};
-  if (StartsWith(path, "src/")) return Place{7, "src", "src/"};
-  if (!StartsWith(path, "db/")) return std::nullopt;
-  const std::string rest = path.substr(3);
-  const size_t slash = rest.find('/');
-  if (slash == std::string::npos) {
-    if (StartsWith(rest, "filename.")) return Place{3, "filename", path};
-    if (StartsWith(rest, "db_core.")) return Place{5, "core", path};
-    return Place{6, "db", "db/ itself"};
-  }
-  const std::string name = rest.substr(0, slash);
-  const std::string folder = "db/" + name + "/";
-  if (kComponents.count(name) != 0) return Place{3, name, folder};
-  if (kPaths.count(name) != 0) return Place{4, name, folder};
-  if (RankAbovePaths(name) < kAbovePaths.size()) return Place{5, name, folder};
-  return std::nullopt;
+  if (path.starts_with("db/filename.")) return "db/filename.h";
+  return path.substr(0, path.rfind('/') + 1);
 }
 
-// The cluster, the programs that run it and the fake file systems use util,
-// too, so that mutexes, coding, hashes and random numbers exist once.
-bool MayUseUtil(const std::string& file) {
-  return StartsWith(file, "src/cluster/") || StartsWith(file, "src/net/") ||
-         StartsWith(file, "src/member/") || StartsWith(file, "src/server/") ||
-         StartsWith(file, "src/commands/") || StartsWith(file, "src/testing/");
-}
-
-// The layer of a file within src/cluster, from 0; nullopt: it is not in one of
-// its folders.
-std::optional<size_t> ClusterLayer(const std::string& path) {
-  for (size_t i = 0; i < kClusterFolders.size(); ++i) {
-    if (StartsWith(path, "src/cluster/" + kClusterFolders[i] + "/")) return i;
+// Returns nullopt if kLayers does not have the folder.
+std::optional<size_t> LayerOf(const std::string& folder) {
+  for (size_t i = 0; i < kLayers.size(); ++i) {
+    if (std::count(kLayers[i].begin(), kLayers[i].end(), folder) > 0) return i;
   }
   return std::nullopt;
 }
 
-// What is wrong within src/cluster with `file` including `target`.
-std::optional<std::string> ClusterComplaint(const std::string& file,
-                                            const std::string& target) {
-  if (!StartsWith(file, "src/cluster/")) return std::nullopt;
-  const std::optional<size_t> from = ClusterLayer(file);
-  if (!from.has_value()) {
-    return file +
-           ": unknown folder: say in tests/layering_test.cc where it stands "
-           "in src/cluster";
-  }
-  if (!StartsWith(target, "src/")) return std::nullopt;
-  const std::optional<size_t> to = ClusterLayer(target);
-  if (to.has_value() && *to <= *from) return std::nullopt;
-  return file + " includes " + target +
-         ": folders of src/cluster include only those below them: move the "
-         "type down or pass it in";
+bool IsOfEngine(const std::string& path) {
+  return path.starts_with("table/") || path.starts_with("db/");
 }
 
 // What is wrong with `file` including `target`; nullopt: nothing.
 std::optional<std::string> Complaint(const std::string& file,
                                      const std::string& target) {
   const std::string start = file + " includes " + target + ": ";
-  const std::optional<Place> from = PlaceOf(file);
-  const std::optional<Place> to = PlaceOf(target);
-  if (!from.has_value()) {
-    return file +
-           ": unknown folder: say in tests/layering_test.cc which layer "
-           "it belongs to, and whether it is a component or a path";
+  const std::string from = FolderOf(file);
+  const std::string to = FolderOf(target);
+  const std::optional<size_t> from_layer = LayerOf(from);
+  const std::optional<size_t> to_layer = LayerOf(to);
+  if (!from_layer.has_value()) {
+    return file + ": unknown folder: give it a layer in tests/layering_test.cc";
   }
-  if (StartsWith(target, "lissom/testing/") && from->layer != 7 &&
-      !StartsWith(file, "include/lissom/testing/")) {
+  if (target.starts_with("lissom/testing/") && !file.starts_with("src/") &&
+      !file.starts_with("include/lissom/testing/")) {
     return start +
            "the engine does not link lissom::testing: take a FileSystem as an "
            "argument";
   }
-  if (from->layer == 0) {
-    if (StartsWith(target, "lissom/") || StartsWith(target, "absl/")) {
-      return std::nullopt;
-    }
+  if (from == to || target.starts_with("absl/")) return std::nullopt;
+  if (from == "include/") {
     return start +
            "public headers include only std, absl and lissom/: forward-"
            "declare it, or move what users need into include/lissom/";
   }
-  if (!to.has_value()) {
-    if (StartsWith(target, "db/")) {
-      return start +
-             "there is no such folder: if it is new, say in "
-             "tests/layering_test.cc whether it is a component or a path";
-    }
-    if (StartsWith(target, "tests/") || StartsWith(target, "benchmarks/")) {
-      return start + "sources may not include tests or benchmarks";
-    }
-    return std::nullopt;  // Somebody else's header.
+  if (target.starts_with("tests/") || target.starts_with("benchmarks/")) {
+    return start + "sources may not include tests or benchmarks";
   }
-  if (from->layer == 7) {
-    if (auto complaint = ClusterComplaint(file, target)) return complaint;
-    if (to->layer == 7 || to->layer == 0) return std::nullopt;
-    if (to->layer == 1 && MayUseUtil(file)) return std::nullopt;
-    if (StartsWith(file, "src/tools/") || StartsWith(file, "src/demo/")) {
-      return std::nullopt;
-    }
+  if (!to_layer.has_value()) {
+    const bool is_ours = IsOfEngine(target) || target.starts_with("util/") ||
+                         target.starts_with("src/");
+    if (!is_ours) return std::nullopt;
     return start +
-           "programs use the public headers only (tools may look "
+           "there is no such folder: if it is new, give it a layer in "
+           "tests/layering_test.cc";
+  }
+  if (IsOfEngine(target) && file.starts_with("src/") &&
+      !file.starts_with("src/tools/") && !file.starts_with("src/demo/")) {
+    return start +
+           "programs use the public headers only, and util/ (tools may look "
            "inside): extend include/lissom/ if something is missing";
   }
-  if (to->layer == 7) return start + "nothing may include src/";
-  if (to->layer > from->layer ||
-      (from->layer == 5 && to->layer == 5 &&
-       RankAbovePaths(to->name) > RankAbovePaths(from->name))) {
-    return start + from->folder + " may not include " + to->folder +
+  if (*to_layer > *from_layer) {
+    return start + from + " may not include " + to +
            ": move the type down or pass it in";
   }
-  if (to->layer < from->layer || to->name == from->name || from->layer == 5) {
-    return std::nullopt;
-  }
-  if (from->layer == 4) {
-    return start +
-           "one path may not include another: move what both need to a "
-           "component, or let db/ pass it in";
-  }
-  if (to->name == "filename" ||
-      kComponentMayUse.count({from->name, to->name}) != 0) {
+  if (*to_layer < *from_layer || kExceptions.count({from, to}) != 0) {
     return std::nullopt;
   }
   return start +
-         "one component may not include another: move the type to table/ "
-         "or util/, or do this in a path";
+         "the folders of one layer may not include one another: move what "
+         "both need down, or let a higher layer pass it in";
 }
 
 // A public header's #include <target>: only the standard library's, which have
@@ -286,7 +244,7 @@ TEST(Layering, IncludesPointDown) {
       const auto complaint = Complaint(file, target);
       EXPECT_FALSE(complaint.has_value()) << *complaint;
     }
-    if (!StartsWith(file, "include/")) continue;
+    if (!file.starts_with("include/")) continue;
     for (const std::string& target : includes.angled) {
       const auto complaint = PublicAngleComplaint(file, target);
       EXPECT_FALSE(complaint.has_value()) << *complaint;
@@ -310,10 +268,24 @@ TEST(Layering, OnlyOneFileUsesTheCompilersPrefetch) {
 TEST(Layering, HeadersFormNoCycle) {
   Graph graph;
   for (const auto& [file, includes] : ReadSources()) {
-    const bool is_public = StartsWith(file, "include/");
+    const bool is_public = file.starts_with("include/");
     graph[is_public ? file.substr(8) : file] = includes.quoted;
   }
   EXPECT_EQ(FindCycle(graph), "");
+}
+
+TEST(Layering, TheExceptionsFormNoCycle) {
+  Graph graph;
+  for (const auto& [from, to] : kExceptions) graph[from].push_back(to);
+  EXPECT_EQ(FindCycle(graph), "");
+}
+
+TEST(Layering, TheLayersHaveExactlyTheFoldersOfTheTree) {
+  std::set<std::string> listed;
+  for (const auto& layer : kLayers) listed.insert(layer.begin(), layer.end());
+  std::set<std::string> found;
+  for (const auto& source : ReadSources()) found.insert(FolderOf(source.first));
+  EXPECT_EQ(listed, found);
 }
 
 // The checker itself, with made-up lines.
@@ -336,19 +308,19 @@ TEST(LayeringRules, AllowWhatPointsDown) {
            {"db/output/a.cc", "db/version/b.h"},
            {"db/metrics/a.cc", "db/version/b.h"},
            {"db/write/a.cc", "db/metrics/b.h"},
-           {"db/flush/a.cc", "db/output/b.h"},
-           {"db/flush/a.cc", "db/flush/b.h"},
-           {"db/flush/a.cc", "db/filename.h"},
-           {"db/keyspace/a.cc", "db/read/b.h"},
-           {"db/keyspace/a.cc", "db/compaction/b.h"},
-           {"db/keyspace/a.cc", "db/version/b.h"},
-           {"db/keyspace/a.cc", "db/keyspace/b.h"},
-           {"db/db.cc", "db/keyspace/b.h"},
-           {"db/db.cc", "db/flush/b.h"},
+           {"db/compaction/a.cc", "db/output/b.h"},
+           {"db/compaction/a.cc", "db/compaction/b.h"},
+           {"db/compaction/a.cc", "db/filename.h"},
+           {"db/family/a.cc", "db/read/b.h"},
+           {"db/family/a.cc", "db/compaction/b.h"},
+           {"db/family/a.cc", "db/version/b.h"},
+           {"db/family/a.cc", "db/family/b.h"},
+           {"db/db.cc", "db/family/b.h"},
+           {"db/db.cc", "db/compaction/b.h"},
            {"db/db.cc", "db/db_impl.h"},
            {"db/control/a.cc", "db/jobs/b.h"},
            {"src/server/a.cc", "lissom/db.h"},
-           {"src/server/a.cc", "src/net/b.h"},
+           {"src/server/a.cc", "src/net/sockets/b.h"},
            {"src/server/a.cc", "util/b.h"},
            {"src/member/a.cc", "util/b.h"},
            {"src/testing/a.cc", "util/b.h"},
@@ -377,30 +349,36 @@ TEST(LayeringRules, RefuseWhatPointsUpOrAside) {
            {"include/lissom/a.h", "gtest/gtest.h", "public headers"},
            {"util/a.cc", "db/filename.h", "may not include db/filename.h"},
            {"table/a.cc", "db/wal/b.h", "may not include db/wal/"},
-           {"db/filename.cc", "db/wal/b.h", "one component"},
-           {"db/wal/a.cc", "db/version/b.h", "one component"},
-           {"db/memtable/a.cc", "db/wal/b.h", "one component"},
-           {"db/version/a.cc", "db/output/b.h", "one component"},
-           {"db/version/a.cc", "db/metrics/b.h", "one component"},
+           {"db/filename.cc", "db/wal/b.h", "may not include db/wal/"},
+           {"db/wal/a.cc", "db/version/b.h", "one layer"},
+           {"db/memtable/a.cc", "db/wal/b.h", "one layer"},
+           {"db/version/a.cc", "db/output/b.h", "one layer"},
+           {"db/version/a.cc", "db/metrics/b.h", "one layer"},
            {"db/wal/a.cc", "db/write/b.h", "may not include db/write/"},
-           {"db/flush/a.cc", "db/compaction/b.h", "one path"},
-           {"db/flush/a.cc", "db/db_impl.h", "may not include db/ itself"},
-           {"db/wal/a.cc", "db/db_impl.h", "may not include db/ itself"},
-           {"db/read/a.cc", "db/keyspace/b.h", "may not include db/keyspace/"},
-           {"db/keyspace/a.cc", "db/db_impl.h", "may not include db/ itself"},
+           {"db/read/a.cc", "db/compaction/b.h", "one layer"},
+           {"db/compaction/a.cc", "db/db_impl.h", "may not include db/:"},
+           {"db/wal/a.cc", "db/db_impl.h", "may not include db/:"},
+           {"db/read/a.cc", "db/family/b.h", "may not include db/family/"},
+           {"db/family/a.cc", "db/db_impl.h", "may not include db/:"},
            {"db/jobs/a.cc", "db/control/b.h", "may not include db/control/"},
-           {"db/db.cc", "src/tools/b.h", "nothing may include src/"},
-           {"util/a.cc", "src/tools/b.h", "nothing may include src/"},
+           {"db/db.cc", "src/tools/b.h", "may not include src/"},
+           {"util/a.cc", "src/tools/b.h", "may not include src/"},
            {"util/a.cc", "tests/support/b.h", "may not include tests"},
            {"db/db.cc", "lissom/testing/b.h", "does not link"},
            {"include/lissom/a.h", "lissom/testing/b.h", "does not link"},
            {"src/testing/a.cc", "db/db_impl.h", "public headers only"},
-           {"src/viewer/a.cc", "util/b.h", "public headers only"},
+           {"src/viewer/a.cc", "util/b.h", "unknown folder"},
            {"src/server/a.cc", "table/b.h", "public headers only"},
            {"src/cluster/store/a.cc", "db/db_impl.h", "public headers only"},
-           {"src/cluster/map/a.cc", "src/cluster/worker/b.h", "below them"},
-           {"src/cluster/worker/a.cc", "src/net/b.h", "below them"},
+           {"src/cluster/map/a.cc", "src/cluster/worker/b.h",
+            "may not include src/"},
+           {"src/cluster/worker/a.cc", "src/net/sockets/b.h",
+            "may not include src/"},
            {"src/cluster/attic/a.cc", "util/b.h", "unknown folder"},
+           {"util/a.cc", "util/os/b.h", "may not include util/os/"},
+           {"table/block/a.cc", "table/b.h", "may not include table/:"},
+           {"src/tools/report/a.cc", "src/tools/cli/b.h", "may not include"},
+           {"src/server/scripts/a.cc", "src/server/b.h", "may not include"},
            {"db/attic/a.cc", "util/b.h", "unknown folder"},
            {"db/db.cc", "db/attic/b.h", "no such folder"}}) {
     EXPECT_THAT(Complaint(file, target), Optional(HasSubstr(words)));
