@@ -4,7 +4,7 @@
 #include <optional>
 #include <vector>
 
-#include "src/cluster/calls/eventual_command.h"
+#include "src/cluster/calls/eventual_rules.h"
 #include "src/cluster/wire/message.h"
 
 namespace lissom::cluster {

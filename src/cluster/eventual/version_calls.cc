@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "src/cluster/calls/eventual_command.h"
+#include "src/cluster/calls/eventual_rules.h"
 #include "src/cluster/map/sweep_step.h"
 
 namespace lissom::cluster {

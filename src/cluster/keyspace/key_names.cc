@@ -8,7 +8,7 @@
 #include <string_view>
 #include <tuple>
 
-#include "src/cluster/calls/eventual_command.h"
+#include "src/cluster/calls/eventual_rules.h"
 #include "src/cluster/calls/listing.h"
 #include "src/cluster/store/stored_keys.h"
 #include "util/status_macros.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "src/cluster/calls/command.h"
+#include "src/cluster/calls/call_rules.h"
 #include "src/cluster/wire/body_size.h"
 
 namespace lissom::cluster {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "src/cluster/calls/command.h"
+#include "src/cluster/calls/call_rules.h"
 #include "src/cluster/calls/token.h"
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/strong/leader_inquiry.h"

@@ -6,7 +6,7 @@
 #include <utility>
 #include <variant>
 
-#include "src/cluster/calls/command.h"
+#include "src/cluster/calls/call_rules.h"
 #include "src/cluster/map/hash_slot.h"
 #include "src/cluster/threads/copy_of.h"
 #include "src/cluster/wire/body_size.h"

@@ -7,8 +7,8 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "src/cluster/calls/command.h"
-#include "src/cluster/calls/eventual_command.h"
+#include "src/cluster/calls/call_rules.h"
+#include "src/cluster/calls/eventual_rules.h"
 #include "src/cluster/map/hash_slot.h"
 #include "src/cluster/store/db_store.h"
 #include "src/cluster/threads/copy_of.h"

@@ -4,7 +4,7 @@
 #include <variant>
 
 #include "absl/status/status.h"
-#include "src/cluster/calls/command.h"
+#include "src/cluster/calls/call_rules.h"
 #include "src/cluster/worker/worker.h"
 
 namespace lissom::cluster {

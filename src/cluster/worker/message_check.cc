@@ -7,7 +7,7 @@
 #include <variant>
 #include <vector>
 
-#include "src/cluster/calls/command.h"
+#include "src/cluster/calls/call_rules.h"
 #include "src/cluster/store/slot_hashes.h"
 #include "src/cluster/store/stored_keys.h"
 

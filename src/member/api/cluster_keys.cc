@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "lissom/cluster.h"
-#include "src/cluster/calls/command.h"
-#include "src/cluster/calls/eventual_command.h"
+#include "src/cluster/calls/call_rules.h"
+#include "src/cluster/calls/eventual_rules.h"
 #include "src/member/api/cluster_impl.h"
 #include "src/member/api/key_operations.h"
 #include "src/types/update_call.h"

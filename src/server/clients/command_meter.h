@@ -13,7 +13,7 @@
 #include <string>
 #include <string_view>
 
-#include "src/server/context/command.h"
+#include "src/server/context/command_info.h"
 #include "src/server/context/server_facts.h"
 #include "src/server/context/sessions.h"
 #include "src/types/command.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "src/cluster/calls/command.h"
+#include "src/cluster/calls/call_rules.h"
 #include "src/net/resp/writer.h"
 #include "src/server/clients/call_order.h"
 #include "src/server/context/key_calls.h"

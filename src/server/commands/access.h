@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "src/server/context/command.h"
+#include "src/server/context/command_info.h"
 
 namespace lissom::server {
 

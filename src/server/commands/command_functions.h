@@ -4,7 +4,7 @@
 
 #include <span>
 
-#include "src/server/context/command.h"
+#include "src/server/context/command_info.h"
 
 namespace lissom::server {
 

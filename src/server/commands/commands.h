@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "src/server/context/command.h"
+#include "src/server/context/command_info.h"
 #include "src/server/context/server_facts.h"
 #include "src/server/context/sessions.h"
 

@@ -8,7 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
-#include "src/cluster/calls/command.h"
+#include "src/cluster/calls/call_rules.h"
 #include "src/server/commands/command_functions.h"
 #include "src/server/routing/plain_calls.h"
 

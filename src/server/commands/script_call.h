@@ -17,7 +17,7 @@
 #include "absl/time/time.h"
 #include "lissom/clock.h"
 #include "lissom/logger.h"
-#include "src/server/context/command.h"
+#include "src/server/context/command_info.h"
 #include "src/server/scripts/interpreter.h"
 #include "src/server/scripts/script.h"
 #include "src/server/scripts/script_cache.h"

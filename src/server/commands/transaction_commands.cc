@@ -14,7 +14,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "src/cluster/calls/command.h"
+#include "src/cluster/calls/call_rules.h"
 #include "src/net/resp/integer.h"
 #include "src/server/commands/command_functions.h"
 #include "src/server/commands/keyspace_info.h"

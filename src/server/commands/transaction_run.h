@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "src/server/commands/transaction_plan.h"
-#include "src/server/context/command.h"
+#include "src/server/context/command_info.h"
 #include "src/types/update_call.h"
 
 namespace lissom::server {

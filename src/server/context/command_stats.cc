@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
-#include "src/server/context/command.h"
+#include "src/server/context/command_info.h"
 
 namespace lissom::server {
 namespace {

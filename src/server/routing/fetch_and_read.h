@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "src/server/context/command.h"
+#include "src/server/context/command_info.h"
 #include "src/types/command.h"
 
 namespace lissom::server {

@@ -12,7 +12,7 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "src/cluster/calls/command.h"
+#include "src/cluster/calls/call_rules.h"
 #include "src/net/resp/integer.h"
 #include "src/server/routing/fetch_and_read.h"
 #include "src/types/replies.h"

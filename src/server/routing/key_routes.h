@@ -13,7 +13,7 @@
 #include <string_view>
 
 #include "src/cluster/wire/message.h"
-#include "src/server/context/command.h"
+#include "src/server/context/command_info.h"
 #include "src/server/routing/plain_calls.h"
 #include "src/types/command.h"
 

@@ -14,7 +14,7 @@
 
 #include "src/cluster/wire/message.h"
 #include "src/net/resp/writer.h"
-#include "src/server/context/command.h"
+#include "src/server/context/command_info.h"
 #include "src/types/command.h"
 
 namespace lissom::server {

@@ -2,7 +2,7 @@
 lissom_library(cli_replacements SRCS replacements.cc DEPS lissom::db absl::status)
 
 add_executable(lissom_cli)
-lissom_cold_sources(lissom_cli main.cc command.cc checkpoint.cc compact.cc dump.cc dumps.cc
+lissom_cold_sources(lissom_cli main.cc verb.cc checkpoint.cc compact.cc dump.cc dumps.cc
   backup_verb.cc expiry.cc repair_verb.cc
   entries.cc families.cc format_flags.cc import_verb.cc load.cc load_target.cc man_page.cc merge.cc
   other_families.cc range_flags.cc read_meter.cc report_verb.cc saved_options.cc scan.cc server_directory.cc

@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "lissom/db.h"
-#include "src/tools/cli/command.h"
+#include "src/tools/cli/verb.h"
 
 namespace lissom::tools {
 

@@ -22,8 +22,8 @@
 
 #include "absl/status/status.h"
 #include "lissom/db.h"
-#include "src/tools/cli/command.h"
 #include "src/tools/cli/replacements.h"
+#include "src/tools/cli/verb.h"
 #include "src/tools/formats/record.h"
 #include "src/tools/load_run.h"
 

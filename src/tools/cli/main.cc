@@ -1,6 +1,5 @@
-// lissom, the command line program: docs/cli.md shows every verb, command.h how
+// lissom, the command line program: docs/cli.md shows every verb, verb.h how
 // one is added.
-#include "src/tools/cli/command.h"
 #include "src/tools/cli/dumps.h"
 #include "src/tools/cli/entries.h"
 #include "src/tools/cli/expiry.h"
@@ -10,6 +9,7 @@
 #include "src/tools/cli/shell.h"
 #include "src/tools/cli/state.h"
 #include "src/tools/cli/transfer.h"
+#include "src/tools/cli/verb.h"
 
 namespace lissom::tools {
 namespace {

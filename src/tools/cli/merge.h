@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "lissom/merge_operator.h"
-#include "src/tools/cli/command.h"
+#include "src/tools/cli/verb.h"
 
 namespace lissom::tools {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "lissom/db.h"
-#include "src/tools/cli/command.h"
+#include "src/tools/cli/verb.h"
 
 namespace lissom::tools {
 

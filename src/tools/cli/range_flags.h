@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "lissom/options.h"
-#include "src/tools/cli/command.h"
+#include "src/tools/cli/verb.h"
 
 namespace lissom::tools {
 

@@ -2,7 +2,7 @@
 #ifndef LISSOM_SRC_TOOLS_CLI_REPORT_VERB_H_
 #define LISSOM_SRC_TOOLS_CLI_REPORT_VERB_H_
 
-#include "src/tools/cli/command.h"
+#include "src/tools/cli/verb.h"
 
 namespace lissom::tools {
 

@@ -3,7 +3,7 @@
 #ifndef LISSOM_SRC_TOOLS_CLI_SHELL_H_
 #define LISSOM_SRC_TOOLS_CLI_SHELL_H_
 
-#include "src/tools/cli/command.h"
+#include "src/tools/cli/verb.h"
 
 namespace lissom::tools {
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "src/tools/cli/command.h"
+#include "src/tools/cli/verb.h"
 
 namespace lissom::tools {
 

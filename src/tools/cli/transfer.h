@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "src/tools/cli/command.h"
+#include "src/tools/cli/verb.h"
 #include "src/tools/formats/record.h"
 
 namespace lissom::tools {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "src/cluster/calls/eventual_command.h"
+#include "src/cluster/calls/eventual_rules.h"
 #include "src/cluster/map/hash_slot.h"
 
 namespace lissom::cluster {

@@ -14,7 +14,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
-#include "src/cluster/calls/eventual_command.h"
+#include "src/cluster/calls/eventual_rules.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/check_step.h"
 #include "src/cluster/record/context.h"

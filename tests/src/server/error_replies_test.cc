@@ -4,7 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "src/cluster/calls/eventual_command.h"
+#include "src/cluster/calls/eventual_rules.h"
 #include "src/server/context/command_stats.h"
 #include "src/server/context/key_calls.h"
 #include "tests/src/server/fake_cluster.h"

@@ -26,7 +26,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "lissom/clock.h"
-#include "src/cluster/calls/command.h"
+#include "src/cluster/calls/call_rules.h"
 #include "src/cluster/threads/key_access.h"
 #include "src/cluster/wire/message.h"
 #include "src/server/clients/conversation.h"

@@ -16,7 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "src/cluster/calls/command.h"
+#include "src/cluster/calls/call_rules.h"
 #include "src/server/routing/fetch_and_read.h"
 #include "tests/src/server/fake_cluster.h"
 #include "tests/support/test_env.h"

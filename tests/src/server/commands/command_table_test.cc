@@ -4,7 +4,7 @@
 #include <string>
 
 #include "gtest/gtest.h"
-#include "src/server/context/command.h"
+#include "src/server/context/command_info.h"
 
 namespace lissom::server::command_table_test {
 namespace {

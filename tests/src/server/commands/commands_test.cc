@@ -13,7 +13,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "src/net/resp/inline_arguments.h"
-#include "src/server/context/command.h"
+#include "src/server/context/command_info.h"
 #include "src/server/context/link_faults.h"
 #include "tests/cluster/map/created_map.h"
 #include "util/os/manual_clock.h"

@@ -13,7 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "gtest/gtest.h"
 #include "src/cluster/worker/worker.h"
-#include "src/server/context/command.h"
+#include "src/server/context/command_info.h"
 #include "src/server/context/scan_cursors.h"
 #include "tests/cluster/store/map_store.h"
 

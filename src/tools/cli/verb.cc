@@ -1,4 +1,4 @@
-#include "src/tools/cli/command.h"
+#include "src/tools/cli/verb.h"
 
 #include <sys/resource.h>
 #include <unistd.h>

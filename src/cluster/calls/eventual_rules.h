@@ -1,7 +1,7 @@
 // What is special about commands on the eventual database: which of them are
 // possible, how many copies they need, and what a read answers.
-#ifndef LISSOM_SRC_CLUSTER_CALLS_EVENTUAL_COMMAND_H_
-#define LISSOM_SRC_CLUSTER_CALLS_EVENTUAL_COMMAND_H_
+#ifndef LISSOM_SRC_CLUSTER_CALLS_EVENTUAL_RULES_H_
+#define LISSOM_SRC_CLUSTER_CALLS_EVENTUAL_RULES_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -33,4 +33,4 @@ Reply ReplyToGet(const Command& command, const VersionedRecord& record,
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_SRC_CLUSTER_CALLS_EVENTUAL_COMMAND_H_
+#endif  // LISSOM_SRC_CLUSTER_CALLS_EVENTUAL_RULES_H_

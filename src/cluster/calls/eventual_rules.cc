@@ -1,4 +1,4 @@
-#include "src/cluster/calls/eventual_command.h"
+#include "src/cluster/calls/eventual_rules.h"
 
 #include <algorithm>
 #include <tuple>

@@ -29,8 +29,8 @@
 // code, and its message a line on stderr "lissom: VERB: message".
 //
 // Thread-compatible. A process has one Cli.
-#ifndef LISSOM_SRC_TOOLS_CLI_COMMAND_H_
-#define LISSOM_SRC_TOOLS_CLI_COMMAND_H_
+#ifndef LISSOM_SRC_TOOLS_CLI_VERB_H_
+#define LISSOM_SRC_TOOLS_CLI_VERB_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -253,4 +253,4 @@ void AddNumber(Arguments verb, const std::string& flag,
 
 }  // namespace lissom::tools
 
-#endif  // LISSOM_SRC_TOOLS_CLI_COMMAND_H_
+#endif  // LISSOM_SRC_TOOLS_CLI_VERB_H_

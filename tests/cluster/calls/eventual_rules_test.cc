@@ -1,9 +1,9 @@
-#include "src/cluster/calls/eventual_command.h"
+#include "src/cluster/calls/eventual_rules.h"
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace lissom::cluster::eventual_command_test {
+namespace lissom::cluster::eventual_rules_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -80,4 +80,4 @@ TEST(EventualCommand, AnExpiredVersionUncoversNoOlderOne) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster::eventual_command_test
+}  // namespace lissom::cluster::eventual_rules_test

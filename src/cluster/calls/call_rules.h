@@ -1,6 +1,6 @@
 // Which commands are possible, and what they do to the value of their key.
-#ifndef LISSOM_SRC_CLUSTER_CALLS_COMMAND_H_
-#define LISSOM_SRC_CLUSTER_CALLS_COMMAND_H_
+#ifndef LISSOM_SRC_CLUSTER_CALLS_CALL_RULES_H_
+#define LISSOM_SRC_CLUSTER_CALLS_CALL_RULES_H_
 
 #include <span>
 #include <string>
@@ -57,4 +57,4 @@ std::vector<std::string> ApplyRequests(std::span<const Command* const> commands,
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_SRC_CLUSTER_CALLS_COMMAND_H_
+#endif  // LISSOM_SRC_CLUSTER_CALLS_CALL_RULES_H_

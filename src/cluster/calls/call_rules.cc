@@ -1,4 +1,4 @@
-#include "src/cluster/calls/command.h"
+#include "src/cluster/calls/call_rules.h"
 
 #include <charconv>
 #include <cstddef>
@@ -10,7 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "src/cluster/calls/eventual_command.h"
+#include "src/cluster/calls/eventual_rules.h"
 #include "src/cluster/calls/token.h"
 #include "util/status_macros.h"
 

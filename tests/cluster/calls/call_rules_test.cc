@@ -1,4 +1,4 @@
-#include "src/cluster/calls/command.h"
+#include "src/cluster/calls/call_rules.h"
 
 #include <optional>
 #include <string>
@@ -9,7 +9,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace lissom::cluster::command_test {
+namespace lissom::cluster::call_rules_test {
 namespace {
 
 using Condition = Command::Condition;
@@ -196,4 +196,4 @@ TEST(Command, KeysAndValuesHaveLimits) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster::command_test
+}  // namespace lissom::cluster::call_rules_test

@@ -4,8 +4,8 @@
 // src/server/commands, in the file of its subject (connection_commands.cc,
 // ...). A new file adds the function that returns its rows to
 // command_functions.h and to the list in command_table.cc.
-#ifndef LISSOM_SRC_SERVER_CONTEXT_COMMAND_H_
-#define LISSOM_SRC_SERVER_CONTEXT_COMMAND_H_
+#ifndef LISSOM_SRC_SERVER_CONTEXT_COMMAND_INFO_H_
+#define LISSOM_SRC_SERVER_CONTEXT_COMMAND_INFO_H_
 
 #include <cstddef>
 #include <functional>
@@ -146,4 +146,4 @@ std::string SecondLevelError(std::string_view what, bool is_ready = true);
 
 }  // namespace lissom::server
 
-#endif  // LISSOM_SRC_SERVER_CONTEXT_COMMAND_H_
+#endif  // LISSOM_SRC_SERVER_CONTEXT_COMMAND_INFO_H_
