@@ -100,8 +100,8 @@ WritePathDeps DbImpl::WriteDeps() {
             return family_manager_.NameFeatures(features, merged);
           },
       .with_manifest =
-          [this](const Patience& patience, auto use) {
-            return WithManifest(state_, *writes_, patience, use);
+          [this](const WaitLimit& wait_limit, auto use) {
+            return WithManifest(state_, *writes_, wait_limit, use);
           },
       .begin_memtable =
           [this](uint32_t family) { return sealer_.BeginMemtable(family); },

@@ -125,9 +125,9 @@ class DbImpl final : public DbCore,
   DbDeps SharedDeps();
 
   void FlushSoon() override { triggers_.FlushSoon(); }
-  absl::Status MakeRoom(bool seal, const Patience& patience) override {
+  absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit) override {
     family_manager_.SetWriteLimits();
-    return controller_.MakeRoom(seal, patience);
+    return controller_.MakeRoom(seal, wait_limit);
   }
 
   // As in DbOwner.

@@ -44,7 +44,7 @@ class MemtableBudget {
   bool MaySeal(const Keyspaces& sealing) LISSOM_DB_LOCKED;
   // Do the memtables that are being flushed need so much memory that writes
   // must wait? Every flush ends at some time, and the wait with it.
-  // `large_bytes` as in Patience.
+  // `large_bytes` as in WaitLimit.
   bool FlushesHoldTooMuch(size_t large_bytes) LISSOM_DB_LOCKED;
 
  private:

@@ -160,9 +160,9 @@ bool MemtableSealer::HasUnlogged() {
 }
 
 absl::Status MemtableSealer::SealMemtables(const Keyspaces& sealing, bool more,
-                                           const Patience& patience) {
+                                           const WaitLimit& wait_limit) {
   try {
-    return TrySealMemtables(sealing, more, patience);
+    return TrySealMemtables(sealing, more, wait_limit);
   } catch (...) {
     // The log and the memtables may not match any more, so no write may follow.
     absl::Status status = StatusOfException();
@@ -171,21 +171,21 @@ absl::Status MemtableSealer::SealMemtables(const Keyspaces& sealing, bool more,
   }
 }
 
-absl::Status MemtableSealer::SealToFreeSpace(const Patience& patience) {
+absl::Status MemtableSealer::SealToFreeSpace(const WaitLimit& wait_limit) {
   const Keyspaces changed = ChangedKeyspaces();
   if (changed.empty() && deps_.writes.wal_bytes() < kMinLogBytesToFree) {
     return absl::OkStatus();
   }
-  return SealMemtables(changed, /*more=*/false, patience);
+  return SealMemtables(changed, /*more=*/false, wait_limit);
 }
 
 absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
-                                              const Patience& patience) {
+                                              const WaitLimit& wait_limit) {
   // NextLog waits, too. But then a sequence may have been used up, and the log
   // job does not create the log any more.
   if (!deps_.logs.has_next()) {
     LISSOM_RETURN_IF_ERROR(
-        WaitForManifest(deps_.state, deps_.writes, patience));
+        WaitForManifest(deps_.state, deps_.writes, wait_limit));
     LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
   }
   FlushQueue& queue = deps_.flushes.queue();
@@ -205,7 +205,7 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
   last_seal_ = deps_.writes.last_sequence();
   LISSOM_RETURN_IF_ERROR(deps_.writes.EndLog());
   const SequenceNumber last = deps_.writes.last_sequence();
-  absl::StatusOr<std::unique_ptr<LogWriter>> log = NextLog(patience);
+  absl::StatusOr<std::unique_ptr<LogWriter>> log = NextLog(wait_limit);
   LISSOM_RETURN_IF_ERROR(log.status());
   const uint64_t number = (*log)->header().number;
   const bool seals_default = HasFamily(sealing, 0);
@@ -248,7 +248,7 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
   return absl::OkStatus();
 }
 
-absl::Status MemtableSealer::WaitForLogJob(const Patience& patience) {
+absl::Status MemtableSealer::WaitForLogJob(const WaitLimit& wait_limit) {
   const auto has_ended = [this]() LISSOM_DB_LOCKED {
     return log_job_.running() == 0;
   };
@@ -256,24 +256,25 @@ absl::Status MemtableSealer::WaitForLogJob(const Patience& patience) {
     MutexLock lock(deps_.mu);
     if (has_ended() || deps_.logs.has_next()) return absl::OkStatus();
   }
-  return deps_.writes.Stall(StallCause::kMemtables, patience, [&] {
+  return deps_.writes.Stall(StallCause::kMemtables, wait_limit, [&] {
     MutexLock lock(deps_.mu);
-    return deps_.state.AwaitUntil(patience.deadline, has_ended);
+    return deps_.state.AwaitUntil(wait_limit.deadline, has_ended);
   });
 }
 
 absl::StatusOr<std::unique_ptr<LogWriter>> MemtableSealer::NextLog(
-    const Patience& patience) {
+    const WaitLimit& wait_limit) {
   // If the job has not begun, it leaves the log to us.
   deps_.logs.CancelNext();
-  LISSOM_RETURN_IF_ERROR(WaitForLogJob(patience));
+  LISSOM_RETURN_IF_ERROR(WaitForLogJob(wait_limit));
   absl::StatusOr<std::unique_ptr<LogWriter>> log = deps_.logs.TakeNext();
   if (*log != nullptr) return log;
   LISSOM_SYNC_POINT("MemtableSealer:BeforeOwnLog");
-  LISSOM_RETURN_IF_ERROR(WithManifest(deps_.state, deps_.writes, patience, [&] {
-    log = deps_.logs.CreateRegistered(deps_.writes.last_sequence());
-    return absl::OkStatus();
-  }));
+  LISSOM_RETURN_IF_ERROR(
+      WithManifest(deps_.state, deps_.writes, wait_limit, [&] {
+        log = deps_.logs.CreateRegistered(deps_.writes.last_sequence());
+        return absl::OkStatus();
+      }));
   if (!log.ok()) deps_.writes.Latch(log.status());
   return log;
 }

@@ -41,14 +41,14 @@ class MemtableSealer {
 
   // Seals these, and others as the invariants demand. After an error writes are
   // refused. `more`: more memtables will probably be sealed soon, so the next
-  // log is created in the background. If `patience` ends while jobs keep the
+  // log is created in the background. If `wait_limit` ends while jobs keep the
   // seal from getting its log, nothing is sealed, and writes are not refused.
   absl::Status SealMemtables(const Keyspaces& sealing, bool more,
-                             const Patience& patience = {});
+                             const WaitLimit& wait_limit = {});
   // The same for all memtables that have changes. Without any, it still frees
   // logs from this size on, which dropped column families have left.
   static constexpr uint64_t kMinLogBytesToFree = uint64_t{64} << 10;
-  absl::Status SealToFreeSpace(const Patience& patience);
+  absl::Status SealToFreeSpace(const WaitLimit& wait_limit);
   // As WritePathDeps::begin_memtable.
   FamilyMemtable BeginMemtable(uint32_t family);
 
@@ -59,10 +59,11 @@ class MemtableSealer {
   void AddKeepersOfLogsBelow(uint64_t number, Keyspaces* sealing);
   void AddUnlogged(Keyspaces* sealing);
   absl::Status TrySealMemtables(Keyspaces sealing, bool more,
-                                const Patience& patience);
+                                const WaitLimit& wait_limit);
   // A registered log for the next memtable. Latches a failure to create it.
-  absl::StatusOr<std::unique_ptr<LogWriter>> NextLog(const Patience& patience);
-  absl::Status WaitForLogJob(const Patience& patience);
+  absl::StatusOr<std::unique_ptr<LogWriter>> NextLog(
+      const WaitLimit& wait_limit);
+  absl::Status WaitForLogJob(const WaitLimit& wait_limit);
   void RunLogJob();
 
   const DbDeps deps_;

@@ -50,7 +50,7 @@ absl::Status Level0Error(const absl::Status& cause) {
 }  // namespace
 
 absl::Status SpaceAdmission::AdmitPut(const WriteBatch& batch, uint64_t bytes,
-                                      const Patience& patience,
+                                      const WaitLimit& wait_limit,
                                       bool level0_is_full,
                                       DiskAllowance::Claim* claim) {
   // Deletes also need a reserve, because they make the logs longer.
@@ -59,17 +59,17 @@ absl::Status SpaceAdmission::AdmitPut(const WriteBatch& batch, uint64_t bytes,
   if (!level0_is_full && has_room && !IsOverLimit(bytes))
     return absl::OkStatus();
   if (!HoldsPut(batch)) {
-    if (!has_room) AdmitDeletes(bytes, patience);
+    if (!has_room) AdmitDeletes(bytes, wait_limit);
     return absl::OkStatus();
   }
   if (!has_room)
     LISSOM_RETURN_IF_ERROR(
-        AdmitToDisk({.bytes = bytes, .claim = claim}, patience));
-  LISSOM_RETURN_IF_ERROR(WaitUnderLimit(bytes, patience));
-  return level0_is_full ? WaitForLevel0(batch, patience) : absl::OkStatus();
+        AdmitToDisk({.bytes = bytes, .claim = claim}, wait_limit));
+  LISSOM_RETURN_IF_ERROR(WaitUnderLimit(bytes, wait_limit));
+  return level0_is_full ? WaitForLevel0(batch, wait_limit) : absl::OkStatus();
 }
 
-void SpaceAdmission::AdmitDeletes(uint64_t bytes, Patience patience) {
+void SpaceAdmission::AdmitDeletes(uint64_t bytes, WaitLimit wait_limit) {
   // The compactions may take long, and this delete may be the cure.
   constexpr absl::Duration kMaxWait = absl::Seconds(1);
   if (!deps_.space.disk_is_tight() && deps_.reserve.Hold(ReserveWith(bytes)))
@@ -77,9 +77,10 @@ void SpaceAdmission::AdmitDeletes(uint64_t bytes, Patience patience) {
   if (allowance_.TakeForDeletes(bytes)) return;
   // The rest of its time is for the queue.
   const absl::Duration now = deps_.options.clock->Monotonic();
-  patience.deadline = now + std::min((patience.deadline - now) / 2, kMaxWait);
+  wait_limit.deadline =
+      now + std::min((wait_limit.deadline - now) / 2, kMaxWait);
   const absl::Status status =
-      AdmitToDisk({.bytes = bytes, .has_put = false}, patience);
+      AdmitToDisk({.bytes = bytes, .has_put = false}, wait_limit);
   if (absl::IsResourceExhausted(status)) {
     allowance_.AllowDeletes();
   } else if (!status.ok()) {
@@ -88,7 +89,7 @@ void SpaceAdmission::AdmitDeletes(uint64_t bytes, Patience patience) {
 }
 
 // Small writes may still fit, and keep background work going without an end.
-Patience SpaceAdmission::IngestPatience() const {
+WaitLimit SpaceAdmission::IngestWaitLimit() const {
   return {.deadline = deps_.options.clock->Monotonic() + absl::Seconds(30)};
 }
 
@@ -97,7 +98,7 @@ absl::Status SpaceAdmission::AdmitTables(uint64_t bytes,
   LISSOM_RETURN_IF_ERROR(AdmitToDisk({}, {}));
   if (IsOverLimit(bytes)) {
     if (bytes > deps_.space.limit()) return SpaceLimitError(bytes);
-    const absl::Status status = WaitUnderLimit(bytes, IngestPatience());
+    const absl::Status status = WaitUnderLimit(bytes, IngestWaitLimit());
     LISSOM_RETURN_IF_ERROR(absl::IsDeadlineExceeded(status) ? CheckLimit(bytes)
                                                             : status);
   }
@@ -132,15 +133,15 @@ absl::Status SpaceAdmission::AdmitCopies(
 // A plan that was picked a moment ago has borrowed nothing yet, so a look at
 // the disk does not show it.
 absl::Status SpaceAdmission::BeginCopies(uint64_t bytes, bool frees_space) {
-  const Patience patience = IngestPatience();
+  const WaitLimit wait_limit = IngestWaitLimit();
   const auto may_begin = [&]() LISSOM_DB_LOCKED {
     return deps_.state.closing() || deps_.compactions.LeavesRoomForCopy(bytes);
   };
   while (true) {
-    absl::Status room = WaitForTables(bytes, patience);
+    absl::Status room = WaitForTables(bytes, wait_limit);
     MutexLock lock(deps_.mu);
     if (room.ok() && !may_begin()) {
-      if (deps_.state.AwaitUntil(patience.deadline, may_begin)) continue;
+      if (deps_.state.AwaitUntil(wait_limit.deadline, may_begin)) continue;
       room = WithDetail(absl::ResourceExhaustedError(absl::StrCat(
                             deps_.path,
                             ": compactions or other ingestions need the free "
@@ -154,7 +155,7 @@ absl::Status SpaceAdmission::BeginCopies(uint64_t bytes, bool frees_space) {
 }
 
 absl::Status SpaceAdmission::WaitForTables(uint64_t bytes,
-                                           const Patience& patience) {
+                                           const WaitLimit& wait_limit) {
   const DiskAllowance::Write write = {.table_bytes = bytes,
                                       .is_ingestion = true};
   // Puts give way to a larger write, so it must not wait without hope.
@@ -162,20 +163,20 @@ absl::Status SpaceAdmission::WaitForTables(uint64_t bytes,
   if (lacking == 0) return absl::OkStatus();
   if (lacking > deps_.space.UsedBytes(deps_.writes.wal_bytes()))
     return FullDiskError(write, lacking);
-  absl::Status status = AdmitToDisk(write, patience);
+  absl::Status status = AdmitToDisk(write, wait_limit);
   if (!absl::IsDeadlineExceeded(status)) return status;
   lacking = allowance_.Measure(write).lacking;
   return lacking == 0 ? absl::OkStatus() : FullDiskError(write, lacking);
 }
 
 absl::Status SpaceAdmission::WaitUnderLimit(uint64_t bytes,
-                                            const Patience& patience) {
+                                            const WaitLimit& wait_limit) {
   if (!IsOverLimit(bytes)) return absl::OkStatus();
-  return CountAsWaiting([&] { return WaitForSpace(bytes, patience); });
+  return CountAsWaiting([&] { return WaitForSpace(bytes, wait_limit); });
 }
 
 absl::Status SpaceAdmission::AdmitToDisk(const DiskAllowance::Write& write,
-                                         const Patience& patience) {
+                                         const WaitLimit& wait_limit) {
   if (puts_waiting_.load(std::memory_order_relaxed) == 0 &&
       allowance_.Measure(write).lacking == 0) {
     return absl::OkStatus();
@@ -186,7 +187,7 @@ absl::Status SpaceAdmission::AdmitToDisk(const DiskAllowance::Write& write,
     place = waiters_.emplace(write.size(), false);
   }
   absl::Status status =
-      CountAsWaiting([&] { return WaitForDisk(write, place, patience); });
+      CountAsWaiting([&] { return WaitForDisk(write, place, wait_limit); });
   MutexLock lock(deps_.mu);
   waiters_.erase(place);
   if (!status.ok() || !write.has_put) return status;
@@ -223,7 +224,7 @@ bool SpaceAdmission::FlushMayFreeSpace() {
 }
 
 absl::Status SpaceAdmission::WaitForSpace(uint64_t bytes,
-                                          const Patience& patience) {
+                                          const WaitLimit& wait_limit) {
   bool includes_expired = false;
   while (IsOverLimit(bytes)) {
     bool may_flush;
@@ -234,9 +235,10 @@ absl::Status SpaceAdmission::WaitForSpace(uint64_t bytes,
       };
       if (!over()) {
         deps_.flushes.PokeWithCompactions();
-        if (patience.no_slowdown) return StalledError(StallCause::kSpaceLimit);
+        if (wait_limit.no_slowdown)
+          return StalledError(StallCause::kSpaceLimit);
         const absl::Duration start = deps_.options.clock->Monotonic();
-        const bool in_time = deps_.state.AwaitUntil(patience.deadline, over);
+        const bool in_time = deps_.state.AwaitUntil(wait_limit.deadline, over);
         deps_.metrics.AddStall(StallCause::kSpaceLimit,
                                deps_.options.clock->Monotonic() - start);
         if (!in_time) return StallTimeoutError(StallCause::kSpaceLimit);
@@ -248,7 +250,7 @@ absl::Status SpaceAdmission::WaitForSpace(uint64_t bytes,
       may_flush = FlushMayFreeSpace();
     }
     if (may_flush) {
-      LISSOM_RETURN_IF_ERROR(FlushToMakeRoom(patience));
+      LISSOM_RETURN_IF_ERROR(FlushToMakeRoom(wait_limit));
     } else if (!RetryRemovals()) {
       if (std::exchange(includes_expired, true)) break;
       MutexLock lock(deps_.mu);
@@ -339,7 +341,7 @@ std::string SpaceAdmission::WhatHoldsSpace() {
 // nothing more.
 absl::Status SpaceAdmission::WaitForDisk(const DiskAllowance::Write& write,
                                          Waiters::iterator place,
-                                         const Patience& patience) {
+                                         const WaitLimit& wait_limit) {
   // Other writes may take the room that an attempt has made.
   constexpr int kMaxAttempts = 4;
   for (int attempts = 0;;) {
@@ -370,8 +372,8 @@ absl::Status SpaceAdmission::WaitForDisk(const DiskAllowance::Write& write,
                                          ? DiskAllowance::Room{.lacking = 1}
                                          : allowance_.Measure(write);
     if (room.lacking == 0) return absl::OkStatus();
-    if (is_busy || (patience.no_slowdown && deps_.writes.stopped())) {
-      LISSOM_RETURN_IF_ERROR(WaitForDeletion(deletions, patience));
+    if (is_busy || (wait_limit.no_slowdown && deps_.writes.stopped())) {
+      LISSOM_RETURN_IF_ERROR(WaitForDeletion(deletions, wait_limit));
       continue;
     }
     const bool may_compact = found_disk_full && room.step_fits;
@@ -379,7 +381,7 @@ absl::Status SpaceAdmission::WaitForDisk(const DiskAllowance::Write& write,
         attempts++ >= (may_flush || may_compact ? kMaxAttempts : 1))
       return FullDiskError(write, room.lacking);
     RetryRemovals();
-    LISSOM_RETURN_IF_ERROR(FlushToMakeRoom(patience));
+    LISSOM_RETURN_IF_ERROR(FlushToMakeRoom(wait_limit));
     MutexLock lock(deps_.mu);
     if (attempts == 1) deps_.compactions.IncludeExpiredValues();
     if (may_compact) deps_.compactions.NoteSpace();
@@ -387,17 +389,17 @@ absl::Status SpaceAdmission::WaitForDisk(const DiskAllowance::Write& write,
 }
 
 absl::Status SpaceAdmission::WaitForDeletion(uint64_t deletions,
-                                             const Patience& patience) {
+                                             const WaitLimit& wait_limit) {
   // Look again after this time: other programs may have freed space.
   constexpr absl::Duration kMaxWait = absl::Seconds(1);
   const absl::Duration start = deps_.options.clock->Monotonic();
   MutexLock lock(deps_.mu);
   deps_.flushes.PokeWithCompactions();
-  if (patience.no_slowdown) return StalledError(StallCause::kSpaceLimit);
-  if (start >= patience.deadline)
+  if (wait_limit.no_slowdown) return StalledError(StallCause::kSpaceLimit);
+  if (start >= wait_limit.deadline)
     return StallTimeoutError(StallCause::kSpaceLimit);
   deps_.state.AwaitUntil(
-      std::min(patience.deadline, start + kMaxWait), [&]() LISSOM_DB_LOCKED {
+      std::min(wait_limit.deadline, start + kMaxWait), [&]() LISSOM_DB_LOCKED {
         return deps_.cleaner.deletions() != deletions || !MayFreeSpace();
       });
   deps_.metrics.AddStall(StallCause::kSpaceLimit,
@@ -406,7 +408,7 @@ absl::Status SpaceAdmission::WaitForDeletion(uint64_t deletions,
 }
 
 absl::Status SpaceAdmission::WaitForLevel0(const WriteBatch& batch,
-                                           const Patience& patience) {
+                                           const WaitLimit& wait_limit) {
   FamilySet::Families full;
   {
     MutexLock lock(deps_.mu);
@@ -421,7 +423,7 @@ absl::Status SpaceAdmission::WaitForLevel0(const WriteBatch& batch,
   }
   for (const std::shared_ptr<Family>& family : full) {
     if (!HoldsPut(batch, family->id)) continue;
-    LISSOM_RETURN_IF_ERROR(WaitForLevel0(family->keyspace(), patience));
+    LISSOM_RETURN_IF_ERROR(WaitForLevel0(family->keyspace(), wait_limit));
   }
   return absl::OkStatus();
 }
@@ -429,7 +431,7 @@ absl::Status SpaceAdmission::WaitForLevel0(const WriteBatch& batch,
 // Waits for level 0 only after a compaction has failed. As long as compactions
 // succeed, the leader of the write queue waits for it.
 absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
-                                           const Patience& patience) {
+                                           const WaitLimit& wait_limit) {
   // A put waits only if the next attempt is due within this time.
   constexpr absl::Duration kMaxWait = absl::Seconds(2);
   MutexLock lock(deps_.mu);
@@ -459,13 +461,13 @@ absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
                                          until > now + kMaxWait))) {
       return Level0Error(cause);
     }
-    if (patience.no_slowdown) return StalledError(StallCause::kLevel0Files);
-    if (now >= patience.deadline) {
+    if (wait_limit.no_slowdown) return StalledError(StallCause::kLevel0Files);
+    if (now >= wait_limit.deadline) {
       return StallTimeoutError(StallCause::kLevel0Files);
     }
     deps_.compactions.job().Poke();  // Without timers nothing else starts it.
     deps_.state.AwaitUntil(
-        std::min(patience.deadline, until), [&]() LISSOM_DB_LOCKED {
+        std::min(wait_limit.deadline, until), [&]() LISSOM_DB_LOCKED {
           return over() || has_failed() || (compacting && !is_compacting());
         });
     deps_.metrics.AddStall(StallCause::kLevel0Files,
@@ -478,7 +480,7 @@ absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
 // table than in the log, and deletes free space when they are compacted. While
 // puts are refused, no memtable becomes full, so no write would start the
 // flush. Returns an error if the put cannot wait until it is the leader.
-absl::Status SpaceAdmission::FlushToMakeRoom(const Patience& patience) {
+absl::Status SpaceAdmission::FlushToMakeRoom(const WaitLimit& wait_limit) {
   const auto flushing = [this] {
     MutexLock lock(deps_.mu);
     return deps_.state.closing() || !deps_.flushes.queue().empty();
@@ -488,9 +490,9 @@ absl::Status SpaceAdmission::FlushToMakeRoom(const Patience& patience) {
       [&]() -> absl::Status {
         LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
         return flushing() ? absl::OkStatus()
-                          : deps_.sealer.SealToFreeSpace(patience);
+                          : deps_.sealer.SealToFreeSpace(wait_limit);
       },
-      patience);
+      wait_limit);
   // If sealing has failed, the write queue returns the error.
   return absl::IsFailedPrecondition(deps_.writes.latched()) ? absl::OkStatus()
                                                             : status;

@@ -38,7 +38,7 @@ class SpaceAdmission {
   // closes or refuses writes, this returns OK and leaves the error to the
   // queue. Requires: no lock is held.
   absl::Status AdmitPut(const WriteBatch& batch, uint64_t bytes,
-                        const Patience& patience, bool level0_is_full,
+                        const WaitLimit& wait_limit, bool level0_is_full,
                         DiskAllowance::Claim* claim);
   // The same for tables of `bytes` that these families are about to ingest.
   absl::Status AdmitTables(uint64_t bytes, const Keyspaces& keyspaces);
@@ -51,7 +51,7 @@ class SpaceAdmission {
                            absl::FunctionRef<absl::Status(OnWritten)> copy);
   // Waits until the disk has room for the next step beside the copied or linked
   // files of an ingestion. kResourceExhausted: it has not.
-  absl::Status AdmitStaged() { return WaitForTables(0, IngestPatience()); }
+  absl::Status AdmitStaged() { return WaitForTables(0, IngestWaitLimit()); }
   // kResourceExhausted: `bytes` more would exceed max_space_bytes. Does not
   // wait.
   absl::Status CheckLimit(uint64_t bytes) LISSOM_DB_UNLOCKED;
@@ -66,25 +66,27 @@ class SpaceAdmission {
   // The value: a put that is as large was admitted, so there is hope.
   using Waiters = std::multimap<uint64_t, bool>;
 
-  void AdmitDeletes(uint64_t bytes, Patience patience);
-  Patience IngestPatience() const;
-  absl::Status WaitForTables(uint64_t bytes, const Patience& patience);
+  void AdmitDeletes(uint64_t bytes, WaitLimit wait_limit);
+  WaitLimit IngestWaitLimit() const;
+  absl::Status WaitForTables(uint64_t bytes, const WaitLimit& wait_limit);
   absl::Status BeginCopies(uint64_t bytes, bool frees_space);
-  absl::Status WaitUnderLimit(uint64_t bytes, const Patience& patience);
-  absl::Status WaitForSpace(uint64_t bytes, const Patience& patience);
+  absl::Status WaitUnderLimit(uint64_t bytes, const WaitLimit& wait_limit);
+  absl::Status WaitForSpace(uint64_t bytes, const WaitLimit& wait_limit);
   absl::Status AdmitToDisk(const DiskAllowance::Write& write,
-                           const Patience& patience);
+                           const WaitLimit& wait_limit);
   absl::Status WaitForDisk(const DiskAllowance::Write& write,
-                           Waiters::iterator place, const Patience& patience);
-  absl::Status WaitForDeletion(uint64_t deletions, const Patience& patience);
+                           Waiters::iterator place,
+                           const WaitLimit& wait_limit);
+  absl::Status WaitForDeletion(uint64_t deletions, const WaitLimit& wait_limit);
   absl::Status CountAsWaiting(absl::FunctionRef<absl::Status()> wait);
-  absl::Status WaitForLevel0(const WriteBatch& batch, const Patience& patience);
-  absl::Status WaitForLevel0(Keyspace& keyspace, const Patience& patience);
+  absl::Status WaitForLevel0(const WriteBatch& batch,
+                             const WaitLimit& wait_limit);
+  absl::Status WaitForLevel0(Keyspace& keyspace, const WaitLimit& wait_limit);
   // May background work that runs, or is due, free space?
   bool MayFreeSpace() LISSOM_DB_LOCKED;
   // The same for a flush.
   bool FlushMayFreeSpace() LISSOM_DB_LOCKED;
-  absl::Status FlushToMakeRoom(const Patience& patience);
+  absl::Status FlushToMakeRoom(const WaitLimit& wait_limit);
   bool RetryRemovals();
   absl::Status SpaceLimitError(uint64_t bytes);
   absl::Status FullDiskError(const DiskAllowance::Write& write,

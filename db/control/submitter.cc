@@ -58,17 +58,17 @@ Submitter::Submitter(const DbDeps& deps, uint64_t database,
   }
   request.sync = options.sync;
   request.disable_wal = options.disable_wal;
-  request.patience.no_slowdown = options.no_slowdown;
+  request.wait_limit.no_slowdown = options.no_slowdown;
   if (options.timeout != absl::InfiniteDuration()) {
-    request.patience.deadline =
+    request.wait_limit.deadline =
         deps_.options.clock->Monotonic() + options.timeout;
   }
   DiskAllowance::Claim claim;
   if (deps_.space.checks_writes() || controller_.level0_is_full() ||
       deps_.reserve.held() < deps_.space.WantedReserve(
                                  deps_.writes.wal_bytes() + request.bytes())) {
-    LISSOM_RETURN_IF_ERROR(
-        controller_.AdmitPut(batch, request.bytes(), request.patience, &claim));
+    LISSOM_RETURN_IF_ERROR(controller_.AdmitPut(batch, request.bytes(),
+                                                request.wait_limit, &claim));
   }
   MetricsRecorder::Local metrics = deps_.metrics.local();
   const LatencyTimer timer(deps_.metrics, Operation::kWrite);
@@ -232,8 +232,8 @@ absl::Status Submitter::PutLarge(const WriteOptions& options,
       NameOperatorsOf(merged, request);
     }
     if (deps_.writes.queue().requires_locks() && !request.honours_locks) {
-      LISSOM_RETURN_IF_ERROR(
-          AwaitPass(batch, request.patience, terms, pass.emplace(deps_.locks)));
+      LISSOM_RETURN_IF_ERROR(AwaitPass(batch, request.wait_limit, terms,
+                                       pass.emplace(deps_.locks)));
       request.honours_locks = true;
       LISSOM_SYNC_POINT("Submitter:Passed");
     }
@@ -245,20 +245,20 @@ absl::Status Submitter::PutLarge(const WriteOptions& options,
 }
 
 [[gnu::noinline]] absl::Status Submitter::AwaitPass(const WriteBatch& batch,
-                                                    const Patience& patience,
+                                                    const WaitLimit& wait_limit,
                                                     const CommitTerms* terms,
                                                     LockTable::Pass& pass) {
   absl::Duration timeout = kDefaultLockWait;
-  if (patience.deadline != absl::InfiniteDuration()) {
-    timeout = patience.deadline - deps_.options.clock->Monotonic();
+  if (wait_limit.deadline != absl::InfiniteDuration()) {
+    timeout = wait_limit.deadline - deps_.options.clock->Monotonic();
     if (terms != nullptr) timeout = std::min(timeout, terms->lock_timeout);
   } else if (terms != nullptr) {
     timeout = terms->lock_timeout;
   }
   absl::Status status = pass.Await(
-      batch.data(), patience.no_slowdown ? absl::ZeroDuration() : timeout);
+      batch.data(), wait_limit.no_slowdown ? absl::ZeroDuration() : timeout);
   if (!absl::IsDeadlineExceeded(status)) return status;
-  if (patience.no_slowdown) {
+  if (wait_limit.no_slowdown) {
     return absl::UnavailableError(
         "the write would have to wait for the lock of a transaction");
   }
@@ -271,12 +271,12 @@ absl::Status Submitter::Lock(LockTable::Owner& owner, const LockedKeys& keys,
   if (!locks_hold_.load(std::memory_order_acquire)) {
     // A transaction that does not wait for locks still has to get through the
     // queue this once.
-    Patience patience;
-    patience.deadline =
+    WaitLimit wait_limit;
+    wait_limit.deadline =
         deps_.options.clock->Monotonic() + std::max(timeout, kDefaultLockWait);
     deps_.writes.queue().RequireLocks();
     LISSOM_RETURN_IF_ERROR(
-        deps_.writes.RunExclusive([] { return absl::OkStatus(); }, patience));
+        deps_.writes.RunExclusive([] { return absl::OkStatus(); }, wait_limit));
     locks_hold_.store(true, std::memory_order_release);
   }
   absl::Status status = owner.Lock(keys, timeout);

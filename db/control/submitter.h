@@ -75,7 +75,7 @@ class Submitter {
                          const CommitTerms* terms);
   absl::Status Enqueue(const WriteBatch& batch, WriteRequest& request,
                        const CommitTerms* terms);
-  absl::Status AwaitPass(const WriteBatch& batch, const Patience& patience,
+  absl::Status AwaitPass(const WriteBatch& batch, const WaitLimit& wait_limit,
                          const CommitTerms* terms, LockTable::Pass& pass);
   absl::Duration ExpireAfterOf(uint32_t family) const;
   bool NeedsExpiry(const WriteBatch& batch) const;

@@ -11,41 +11,41 @@
 
 namespace lissom {
 
-absl::Status WriteController::MakeRoom(bool seal, const Patience& patience) {
+absl::Status WriteController::MakeRoom(bool seal, const WaitLimit& wait_limit) {
   Keyspaces full = deps_.sealer.FullKeyspaces(seal, budget_.TakeSealLargest());
   // A large batch would have to wait until these are flushed.
-  if (full.empty() && patience.large_bytes == 0) full = RequestedKeyspaces();
-  LISSOM_RETURN_IF_ERROR(WaitForRoom(full, patience));
+  if (full.empty() && wait_limit.large_bytes == 0) full = RequestedKeyspaces();
+  LISSOM_RETURN_IF_ERROR(WaitForRoom(full, wait_limit));
   LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
   if (full.empty()) return absl::OkStatus();
   LISSOM_RETURN_IF_ERROR(
-      deps_.sealer.SealMemtables(full, /*more=*/true, patience));
+      deps_.sealer.SealMemtables(full, /*more=*/true, wait_limit));
   // The memtable that was just sealed may be large, too.
-  return patience.large_bytes == 0 ? absl::OkStatus()
-                                   : WaitForRoom(/*sealing=*/{}, patience);
+  return wait_limit.large_bytes == 0 ? absl::OkStatus()
+                                     : WaitForRoom(/*sealing=*/{}, wait_limit);
 }
 
 absl::Status WriteController::WaitForRoom(const Keyspaces& sealing,
-                                          const Patience& patience) {
+                                          const WaitLimit& wait_limit) {
   std::optional<Stall> stall;
   {
     MutexLock lock(deps_.mu);
-    stall = Obstacle(sealing, patience.large_bytes);
+    stall = Obstacle(sealing, wait_limit.large_bytes);
     if (deps_.state.closing()) return ClosedError();
   }
   if (!stall.has_value()) return absl::OkStatus();
   const StallCause cause = stall->cause;
-  if (patience.no_slowdown) return StalledError(cause);
+  if (wait_limit.no_slowdown) return StalledError(cause);
   deps_.writes.NoteStall(cause);
   const absl::Duration start = deps_.options.clock->Monotonic();
   MutexLock lock(deps_.mu);
   deps_.flushes.PokeWithCompactions();
   NoteStallCondition(StallCondition::kStopped, *stall);
   const auto over = [&]() LISSOM_DB_LOCKED {
-    return !Obstacle(sealing, patience.large_bytes).has_value() ||
+    return !Obstacle(sealing, wait_limit.large_bytes).has_value() ||
            deps_.state.closing() || !deps_.writes.latched().ok();
   };
-  const bool in_time = deps_.state.AwaitUntil(patience.deadline, over);
+  const bool in_time = deps_.state.AwaitUntil(wait_limit.deadline, over);
   NoteStallCondition(StallCondition::kNormal, *stall);
   deps_.metrics.AddStall(cause, deps_.options.clock->Monotonic() - start);
   if (deps_.state.closing()) return ClosedError();

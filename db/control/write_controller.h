@@ -48,14 +48,15 @@ class WriteController {
   }
   // As in SpaceAdmission.
   absl::Status AdmitPut(const WriteBatch& batch, uint64_t bytes,
-                        const Patience& patience,
+                        const WaitLimit& wait_limit,
                         DiskAllowance::Claim* claim = nullptr) {
-    return admission_.AdmitPut(batch, bytes, patience, level0_is_full(), claim);
+    return admission_.AdmitPut(batch, bytes, wait_limit, level0_is_full(),
+                               claim);
   }
   bool puts_wait() const LISSOM_DB_LOCKED { return admission_.puts_wait(); }
 
   // As RoomMaker::MakeRoom. This and the next one are for the leader.
-  absl::Status MakeRoom(bool seal, const Patience& patience);
+  absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit);
   // Seals the memtables that have changes: all, or that of one family. Waits
   // until there is room for them.
   absl::Status SealChanged(const Family* only);
@@ -82,10 +83,11 @@ class WriteController {
     const Keyspace* keyspace = nullptr;
   };
 
-  // What writes must wait for; nullopt: nothing. `large_bytes` as in Patience.
+  // What writes must wait for; nullopt: nothing. `large_bytes` as in WaitLimit.
   std::optional<Stall> Obstacle(const Keyspaces& sealing,
                                 size_t large_bytes = 0) LISSOM_DB_LOCKED;
-  absl::Status WaitForRoom(const Keyspaces& sealing, const Patience& patience);
+  absl::Status WaitForRoom(const Keyspaces& sealing,
+                           const WaitLimit& wait_limit);
   absl::Status WaitForMemtables(const Keyspaces& sealing);
   void UpdateThrottle() LISSOM_DB_LOCKED;
   // Tells the listeners if the condition has changed.

@@ -13,17 +13,17 @@
 namespace lissom {
 
 // The leader waits for the edits that have begun, as a stall with the cause of
-// the last one. Only `patience` can make this fail. Requires: the database's
+// the last one. Only `wait_limit` can make this fail. Requires: the database's
 // mutex is not held.
 absl::Status WaitForManifest(DbState& state, WritePath& writes,
-                             const Patience& patience);
+                             const WaitLimit& wait_limit);
 
 // The leader runs `use`, which needs the manifest's lock, and returns its
 // status. It waits for the edits of other threads only in a stall, even for
-// those that begin meanwhile. If `patience` ends, `use` does not run. Requires:
-// the database's mutex is not held, and `use` does not call Await.
+// those that begin meanwhile. If `wait_limit` ends, `use` does not run.
+// Requires: the database's mutex is not held, and `use` does not call Await.
 absl::Status WithManifest(DbState& state, WritePath& writes,
-                          const Patience& patience,
+                          const WaitLimit& wait_limit,
                           absl::FunctionRef<absl::Status()> use);
 
 }  // namespace lissom

@@ -20,7 +20,7 @@ struct QueuedWriter {
   explicit QueuedWriter(const WriteRequest& r, bool is_exclusive = false)
       : request(r), exclusive(is_exclusive) {}
 
-  const WriteRequest& request;  // An exclusive one has only its patience.
+  const WriteRequest& request;  // An exclusive one has only its wait limit.
   const bool exclusive;
   bool taken = false;  // It is in the group of a leader, and cannot leave it.
   bool done = false;

@@ -304,12 +304,12 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
   const bool seal = memtables_.IsFullFor(request) ||
                     (family_memtables().empty() && logs_are_full()) ||
                     ((grown || wanted) && !memtable()->empty());
-  Patience patience = request.patience;
+  WaitLimit wait_limit = request.wait_limit;
   if (memtables_.IsLarge(request)) {
-    patience.large_bytes = request.memtable_bytes();
+    wait_limit.large_bytes = request.memtable_bytes();
   }
-  if (asked || seal || patience.large_bytes != 0 || logs_are_full()) {
-    absl::Status status = deps_.room_maker.MakeRoom(seal, patience);
+  if (asked || seal || wait_limit.large_bytes != 0 || logs_are_full()) {
+    absl::Status status = deps_.room_maker.MakeRoom(seal, wait_limit);
     // The next leader may be allowed to wait longer, so it has to try again.
     if (absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status)) {
       NeedRoom();
@@ -327,7 +327,7 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
   const auto name = [&] { return NameFeatures(request); };
   return deps_.with_manifest == nullptr
              ? name()
-             : deps_.with_manifest(request.patience, name);
+             : deps_.with_manifest(request.wait_limit, name);
 }
 
 absl::Status WritePath::NameFeatures(const WriteRequest& request) {
@@ -345,7 +345,7 @@ absl::Status WritePath::NameFeatures(const WriteRequest& request) {
 // writers behind it in the queue.
 absl::Status WritePath::PayThrottle(const WriteRequest& request) {
   const StallCause cause = throttle_.cause();
-  if (request.patience.no_slowdown) {
+  if (request.wait_limit.no_slowdown) {
     // Near max_space_bytes, a write with `no_slowdown` is accepted without a
     // wait. Writes should only become slower there, and deletes, which free
     // space, must not be refused.
@@ -361,16 +361,16 @@ absl::Status WritePath::PayThrottle(const WriteRequest& request) {
   if (!accepts_all) NoteStall(cause);
   const absl::Duration start = deps_.clock.Monotonic();
   const bool in_time =
-      queue_.AwaitThrottle(start + wait, request.patience, accepts_all);
+      queue_.AwaitThrottle(start + wait, request.wait_limit, accepts_all);
   const absl::Duration waited = deps_.clock.Monotonic() - start;
   throttle_.Paid(waited);
   if (deps_.on_stall != nullptr) deps_.on_stall(cause, waited);
   return in_time ? absl::OkStatus() : StallTimeoutError(cause);
 }
 
-absl::Status WritePath::Stall(StallCause cause, const Patience& patience,
+absl::Status WritePath::Stall(StallCause cause, const WaitLimit& wait_limit,
                               absl::FunctionRef<bool()> wait) {
-  if (patience.no_slowdown) return StalledError(cause);
+  if (wait_limit.no_slowdown) return StalledError(cause);
   const absl::Duration start = deps_.clock.Monotonic();
   NoteStall(cause);
   const bool in_time = wait();

@@ -49,7 +49,7 @@ class RoomMaker {
   // If `seal` is true, the memtable of the default column family must be
   // sealed. Otherwise NeedRoom was called, the batch is large, or
   // logs_are_full.
-  virtual absl::Status MakeRoom(bool seal, const Patience& patience) = 0;
+  virtual absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit) = 0;
 };
 
 struct WritePathDeps {
@@ -83,8 +83,9 @@ struct WritePathDeps {
   std::function<absl::Status(Features, std::span<const uint32_t> merged)>
       name_features = nullptr;
   // The leader calls name_features through this, which waits for the manifest.
-  // If the patience ends first, only the leader's own write fails. May be null.
-  std::function<absl::Status(const Patience&,
+  // If the wait limit ends first, only the leader's own write fails. May be
+  // null.
+  std::function<absl::Status(const WaitLimit&,
                              absl::FunctionRef<absl::Status()>)>
       with_manifest = nullptr;
   // The leader calls this for the first change of a column family that has no
@@ -118,8 +119,8 @@ class WritePath final : private GroupCommitter {
   WriteQueue& queue() { return queue_; }
   // These are described in WriteQueue.
   absl::Status RunExclusive(absl::FunctionRef<absl::Status()> action,
-                            const Patience& patience = {}) {
-    return queue_.RunExclusive(action, patience);
+                            const WaitLimit& wait_limit = {}) {
+    return queue_.RunExclusive(action, wait_limit);
   }
   void NoteStall(StallCause cause) { queue_.NoteStall(cause); }
   bool stopped() const { return queue_.stopped(); }
@@ -183,9 +184,9 @@ class WritePath final : private GroupCommitter {
   void Restart(Ref<Memtable> memtable, std::unique_ptr<LogWriter> log);
   // Runs `wait`, in which the leader waits for background work, as a stall:
   // queued writes with `no_slowdown` leave, and on_stall gets the time. `wait`
-  // returns false if the deadline of `patience` has passed. With `no_slowdown`
-  // it is not called. The errors are those of Write.
-  absl::Status Stall(StallCause cause, const Patience& patience,
+  // returns false if the deadline of `wait_limit` has passed. With
+  // `no_slowdown` it is not called. The errors are those of Write.
+  absl::Status Stall(StallCause cause, const WaitLimit& wait_limit,
                      absl::FunctionRef<bool()> wait);
   // Syncs, trims and closes every log, oldest first. Calls `visit` for each one
   // when its length and hash are final. Later writes return kCancelled.

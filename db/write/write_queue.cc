@@ -71,8 +71,8 @@ WriteOutcome WriteQueue::Write(const WriteRequest& request) {
   if (!Join(writer)) return {writer.status};
   // A large write would wait for others that cannot join.
   const bool gathers = request.sync && request.bytes() <= kSmallBatchBytes &&
-                       !request.patience.no_slowdown &&
-                       request.patience.deadline == absl::InfiniteDuration();
+                       !request.wait_limit.no_slowdown &&
+                       request.wait_limit.deadline == absl::InfiniteDuration();
   if (gathers) gathering_.Await(mu_);
   absl::Status status = CopyError(refusal_);
   if (status.ok() && deps_.committer.MustWait(request)) {
@@ -96,13 +96,13 @@ WriteOutcome WriteQueue::Write(const WriteRequest& request) {
 }
 
 absl::Status WriteQueue::RunExclusive(absl::FunctionRef<absl::Status()> action,
-                                      const Patience& patience) {
+                                      const WaitLimit& wait_limit) {
   WriteRequest request;
-  request.patience = patience;
+  request.wait_limit = wait_limit;
   Writer writer(request, /*is_exclusive=*/true);
   MutexLock lock(mu_);
   // An exclusive writer never joins a group. So it becomes the leader, unless
-  // its patience ends before that.
+  // its wait limit ends before that.
   if (!Join(writer)) return writer.status;
   return LeadExclusive(writer, action);
 }
@@ -167,7 +167,7 @@ bool WriteQueue::Join(Writer& writer) {
   LISSOM_SYNC_POINT("WritePath:Joined");
   if (front_ == &writer) return true;
   writer.stay.Begin(this);
-  if (writer.request.patience.no_slowdown && deps_.throttle.active()) {
+  if (writer.request.wait_limit.no_slowdown && deps_.throttle.active()) {
     cv_.SignalAll();  // For AwaitThrottle.
   }
   // A sync takes long, and so does a leader that waits for room.
@@ -185,7 +185,7 @@ bool WriteQueue::Join(Writer& writer) {
   return !writer.done;
 }
 
-// The writer leaves the queue because its patience has ended.
+// The writer leaves the queue because its wait limit has ended.
 void WriteQueue::GiveUp(Writer& writer) {
   const bool will_not_wait = WillNotWait(writer);
   Unlink(writer);  // First, because creating a status may throw.
@@ -221,7 +221,7 @@ void WriteQueue::AwaitCall(Writer& writer) {
     return writer.done || front_ == &writer || writer.must_insert ||
            WillNotWait(writer);
   };
-  const absl::Duration deadline = writer.request.patience.deadline;
+  const absl::Duration deadline = writer.request.wait_limit.deadline;
   if (deadline == absl::InfiniteDuration()) {
     return Await(deps_.executor, mu_, cv_, over);
   }
@@ -233,14 +233,14 @@ void WriteQueue::AwaitCall(Writer& writer) {
 }
 
 bool WriteQueue::WillNotWait(const Writer& writer) const {
-  return stalled_.has_value() && writer.request.patience.no_slowdown &&
+  return stalled_.has_value() && writer.request.wait_limit.no_slowdown &&
          !writer.taken;
 }
 
 bool WriteQueue::IsNoSlowdownQueued() const {
   for (const Writer* writer = front_; writer != nullptr;
        writer = writer->next) {
-    if (writer->request.patience.no_slowdown) return true;
+    if (writer->request.wait_limit.no_slowdown) return true;
   }
   return false;
 }
@@ -351,7 +351,7 @@ QueuedWriter& WriteQueue::GatherGroup(Writer& leader) {
   last_passed->next = first_failed;
   last_failed->next = rest;
   if (rest == nullptr) back_ = last_failed;
-  cv_.SignalAll();  // Their patience may have ended.
+  cv_.SignalAll();  // Their wait limit may have ended.
   return *last_passed;
 }
 
@@ -410,16 +410,16 @@ bool WriteQueue::stopped() const {
   return stalled_.has_value();
 }
 
-bool WriteQueue::AwaitThrottle(absl::Duration end, const Patience& patience,
+bool WriteQueue::AwaitThrottle(absl::Duration end, const WaitLimit& wait_limit,
                                bool accepts_all) {
   MutexLock lock(mu_);
-  Pause(deps_.executor, deps_.clock, std::min(end, patience.deadline), mu_, cv_,
-        [this, accepts_all] {
+  Pause(deps_.executor, deps_.clock, std::min(end, wait_limit.deadline), mu_,
+        cv_, [this, accepts_all] {
           mu_.AssertHeld();
           return !refusal_.ok() || throttling_ended_ ||
                  (accepts_all && IsNoSlowdownQueued());
         });
-  return accepts_all || end <= patience.deadline || !refusal_.ok() ||
+  return accepts_all || end <= wait_limit.deadline || !refusal_.ok() ||
          throttling_ended_;
 }
 
@@ -469,8 +469,8 @@ void WriteQueue::RequireLocks() {
 [[gnu::cold]] absl::Status WriteQueue::AwaitHold(Writer& writer) {
   constexpr StallCause kCause = StallCause::kMemtables;
   if (!ChangesOneOf(hold_.families, writer.request)) return absl::OkStatus();
-  const Patience& patience = writer.request.patience;
-  if (patience.no_slowdown) return StalledError(kCause);
+  const WaitLimit& wait_limit = writer.request.wait_limit;
+  if (wait_limit.no_slowdown) return StalledError(kCause);
   const absl::Duration start = deps_.clock.Monotonic();
   const auto has_ended = [this] {
     mu_.AssertHeld();
@@ -480,7 +480,7 @@ void WriteQueue::RequireLocks() {
   ++hold_.writers;
   Quietly([&] {  // The clock may throw.
     mu_.AssertHeld();
-    AwaitUntil(deps_.executor, deps_.clock, patience.deadline, mu_,
+    AwaitUntil(deps_.executor, deps_.clock, wait_limit.deadline, mu_,
                hold_.changed, has_ended);
   });
   if (--hold_.writers == 0) hold_.changed.SignalAll();

@@ -94,10 +94,11 @@ class WriteQueue {
   }
 
   // Becomes the leader and runs `action`, so no write runs at the same time.
-  // Returns the status of `action`, or kCancelled after Close. If the patience
-  // ends in the queue, returns the error of a write, and `action` does not run.
+  // Returns the status of `action`, or kCancelled after Close. If the wait
+  // limit ends in the queue, returns the error of a write, and `action` does
+  // not run.
   absl::Status RunExclusive(absl::FunctionRef<absl::Status()> action,
-                            const Patience& patience);
+                            const WaitLimit& wait_limit);
   // Does the same if no writer is in the queue. Otherwise it calls `if_busy`,
   // before any of them can leave, and returns false.
   bool TryRunExclusive(absl::FunctionRef<absl::Status()> action,
@@ -161,9 +162,9 @@ class WriteQueue {
   // Is the leader waiting for room or for the throttle?
   bool stopped() const;
   // The leader waits for the throttle until `end`. A refusal and EndThrottling
-  // end the wait. Returns false if the deadline of `patience` ends it. With
+  // end the wait. Returns false if the deadline of `wait_limit` ends it. With
   // `accepts_all` it returns true, and a write with `no_slowdown` ends it, too.
-  bool AwaitThrottle(absl::Duration end, const Patience& patience,
+  bool AwaitThrottle(absl::Duration end, const WaitLimit& wait_limit,
                      bool accepts_all);
   // Ends all waits for the throttle, because the database is being closed.
   void EndThrottling();

@@ -15,7 +15,7 @@
 namespace lissom {
 
 // What a writer may wait for, and how long.
-struct Patience {
+struct WaitLimit {
   bool no_slowdown = false;
   absl::Duration deadline = absl::InfiniteDuration();  // Clock::Monotonic().
   // The size of a batch that is larger than a memtable should be; otherwise 0.
@@ -48,7 +48,7 @@ struct WriteRequest {
   bool disable_wal = false;
   // The writer holds the locks of its keys, or has waited for them.
   bool honours_locks = false;
-  Patience patience = {};
+  WaitLimit wait_limit = {};
   // If the batch changes other column families than the default one: what
   // drops() returned before it was checked that these families exist.
   uint64_t drops = 0;

@@ -1,7 +1,7 @@
 // Member is one server of a cluster: its database, its node, and its links to
 // the other servers over TCP.
 //
-//   callers --Call--> Node --TcpTransport--> other members
+//   callers --Submit--> Node --TcpTransport--> other members
 //                      |
 //                   database
 //
@@ -69,10 +69,10 @@ class Member final {
 
   cluster::KeyAccess& keys() { return node_->keys(); }
 
-  // As cluster::Node::Call: calls `done` once, in this thread or another.
+  // As cluster::Node::Submit: calls `done` once, in this thread or another.
   // `done` must not block.
-  void Call(cluster::Command command, absl::Duration timeout, Done done) {
-    node_->Call(std::move(command), timeout, std::move(done));
+  void Submit(cluster::Call call, absl::Duration timeout, Done done) {
+    node_->Submit(std::move(call), timeout, std::move(done));
   }
 
   // As Node::Change. Also fails with kFailedPrecondition if the server that is

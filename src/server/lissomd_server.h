@@ -1,7 +1,7 @@
 // LissomdServer is what lissomd runs: a member of a cluster, and a port for
 // Redis clients whose commands it executes.
 //
-//   client <--Redis's protocol--> ClientPort --Call--> Member <--> others
+//   client <--Redis's protocol--> ClientPort --Submit--> Member <--> others
 //
 // Threads: only the owner may call it.
 #ifndef LISSOM_SRC_SERVER_LISSOMD_SERVER_H_

@@ -38,9 +38,9 @@ void UpdateCall::Run(Step step) noexcept {
 
 std::optional<absl::Status> UpdateCall::Fetch() {
   if (IsTooLate()) return TooLateError();
-  cluster::Command fetch = NewCommand(cluster::Command::Kind::kFetch);
+  cluster::Call fetch = NewCall(cluster::Call::Kind::kFetch);
   fetch.reserves = reserves();
-  Call(std::move(fetch), &UpdateCall::TakeValue);
+  Submit(std::move(fetch), &UpdateCall::TakeValue);
   return std::nullopt;
 }
 
@@ -72,19 +72,19 @@ std::optional<absl::Status> UpdateCall::Compute() {
 
   only_checks_ = !key.changed();
   if (only_checks_) {
-    Call(NewCheck(), &UpdateCall::TakeWrite);
+    Submit(NewCheck(), &UpdateCall::TakeWrite);
     return std::nullopt;
   }
   cluster::StrongRecord record = std::move(key).ToRecord();
-  cluster::Command write = NewCommand(cluster::Command::Kind::kDelete);
+  cluster::Call write = NewCall(cluster::Call::Kind::kDelete);
   if (record.value.has_value()) {
-    write.kind = cluster::Command::Kind::kSet;
+    write.kind = cluster::Call::Kind::kSet;
     write.value = *std::move(record.value);
     write.type = record.type;
     write.expiry_ms = record.expiry_ms;
   }
   SetCondition(&write);
-  Call(std::move(write), &UpdateCall::TakeWrite);
+  Submit(std::move(write), &UpdateCall::TakeWrite);
   return std::nullopt;
 }
 
@@ -98,36 +98,36 @@ std::optional<absl::Status> UpdateCall::TakeWrite() {
   return Fetch();
 }
 
-void UpdateCall::Call(cluster::Command command, Step next) {
+void UpdateCall::Submit(cluster::Call call, Step next) {
   parts_.call(
-      std::move(command), end_ - parts_.clock->Monotonic(),
+      std::move(call), end_ - parts_.clock->Monotonic(),
       [self = shared_from_this(), next](absl::StatusOr<cluster::Reply> result) {
         self->result_ = std::move(result);
         self->Run(next);
       });
 }
 
-cluster::Command UpdateCall::NewCommand(cluster::Command::Kind kind) const {
-  cluster::Command command;
-  command.kind = kind;
-  command.database = task_.database;
-  command.key = task_.key;
-  return command;
+cluster::Call UpdateCall::NewCall(cluster::Call::Kind kind) const {
+  cluster::Call call;
+  call.kind = kind;
+  call.database = task_.database;
+  call.key = task_.key;
+  return call;
 }
 
-cluster::Command UpdateCall::NewCheck() const {
-  cluster::Command check = NewCommand(cluster::Command::Kind::kWrite);
+cluster::Call UpdateCall::NewCheck() const {
+  cluster::Call check = NewCall(cluster::Call::Kind::kWrite);
   check.value = NewRequest(resp::Protocol::kResp2, /*is_transaction=*/true);
   SetCondition(&check);
   return check;
 }
 
 // A key that is untouched since the WATCH is also as it was fetched after that.
-void UpdateCall::SetCondition(cluster::Command* command) const {
-  command->condition = task_.watch.has_value()
-                           ? cluster::Command::Condition::kIfUntouched
-                           : cluster::Command::Condition::kIfSame;
-  command->expected = task_.watch.value_or(result_->context);
+void UpdateCall::SetCondition(cluster::Call* call) const {
+  call->condition = task_.watch.has_value()
+                        ? cluster::Call::Condition::kIfUntouched
+                        : cluster::Call::Condition::kIfSame;
+  call->expected = task_.watch.value_or(result_->context);
 }
 
 // If this fails, the reservation ends by itself a little later.

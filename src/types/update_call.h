@@ -33,8 +33,8 @@ class UpdateCall : public std::enable_shared_from_this<UpdateCall> {
  public:
   using TakeResult = std::function<void(absl::StatusOr<cluster::Reply>)>;
   struct Parts {
-    // It has the contract of cluster::Node::Call.
-    std::function<void(cluster::Command, absl::Duration, TakeResult)> call;
+    // It has the contract of cluster::Node::Submit.
+    std::function<void(cluster::Call, absl::Duration, TakeResult)> call;
     // Runs the task where the function is to run.
     std::function<void(std::function<void()> task)> compute;
     std::shared_ptr<Clock> clock;
@@ -68,11 +68,11 @@ class UpdateCall : public std::enable_shared_from_this<UpdateCall> {
   std::optional<absl::Status> Compute();
   std::optional<absl::Status> TakeWrite();
 
-  void Call(cluster::Command command, Step next);
-  cluster::Command NewCommand(cluster::Command::Kind kind) const;
+  void Submit(cluster::Call call, Step next);
+  cluster::Call NewCall(cluster::Call::Kind kind) const;
   // A call that only checks the condition.
-  cluster::Command NewCheck() const;
-  void SetCondition(cluster::Command* command) const;
+  cluster::Call NewCheck() const;
+  void SetCondition(cluster::Call* call) const;
   void EndReservation();
   bool reserves() const;
   bool IsTooLate() const;

@@ -162,8 +162,8 @@ absl::Status DbParts::Put(std::string_view key, std::string_view value,
        .count = 1,
        .features = BatchAccess::FeaturesOf(batch),
        .disable_wal = write_options.disable_wal,
-       .patience = {.no_slowdown = write_options.no_slowdown,
-                    .deadline = clock->Monotonic() + write_options.timeout},
+       .wait_limit = {.no_slowdown = write_options.no_slowdown,
+                      .deadline = clock->Monotonic() + write_options.timeout},
        .drops = family == nullptr ? 0 : writes->queue().drops()});
   return outcome.status;
 }

@@ -85,8 +85,8 @@ struct DbParts final : DbOwner, RoomMaker, MemtableMemory::Member {
   size_t CountFiles(std::string_view suffix);
 
   struct Hooks {
-    std::function<absl::Status(bool, const Patience&)> make_room =
-        [](bool, const Patience&) { return absl::OkStatus(); };
+    std::function<absl::Status(bool, const WaitLimit&)> make_room =
+        [](bool, const WaitLimit&) { return absl::OkStatus(); };
     std::function<void(const absl::Status&)> on_latched =
         [](const absl::Status&) {};
     std::function<void(const absl::Status&)> on_compaction =
@@ -132,8 +132,8 @@ struct DbParts final : DbOwner, RoomMaker, MemtableMemory::Member {
   OpenedDb Open(Options given);
   DbDeps SharedDeps();
 
-  absl::Status MakeRoom(bool seal, const Patience& patience) override {
-    return hooks.make_room(seal, patience);
+  absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit) override {
+    return hooks.make_room(seal, wait_limit);
   }
   void FlushSoon() override {}
   bool PutsWait() override { return false; }

@@ -49,34 +49,34 @@ absl::StatusOr<Reply> ApplyIncrement(KeyState& key) {
   return Reply{.number = *number + 1};
 }
 
-bool IsMet(const Command& command, KeyState& key) {
-  switch (command.condition) {
-    case Command::Condition::kNone:
-    case Command::Condition::kIfUntouched:
-    case Command::Condition::kIfSame:
+bool IsMet(const Call& call, KeyState& key) {
+  switch (call.condition) {
+    case Call::Condition::kNone:
+    case Call::Condition::kIfUntouched:
+    case Call::Condition::kIfSame:
       return true;
-    case Command::Condition::kIfAbsent:
+    case Call::Condition::kIfAbsent:
       return !key.exists();
-    case Command::Condition::kIfPresent:
+    case Call::Condition::kIfPresent:
       return key.exists();
-    case Command::Condition::kIfEqual:
+    case Call::Condition::kIfEqual:
       return key.exists() && key.type() == ValueType::kString &&
-             key.bytes() == command.expected;
+             key.bytes() == call.expected;
   }
   return false;
 }
 
-Reply ApplySet(const Command& command, KeyState& key) {
-  if (!IsMet(command, key)) return {.number = 0};
-  key.Overwrite(command.type, command.value);
-  key.SetExpiry(command.expiry_ms);
+Reply ApplySet(const Call& call, KeyState& key) {
+  if (!IsMet(call, key)) return {.number = 0};
+  key.Overwrite(call.type, call.value);
+  key.SetExpiry(call.expiry_ms);
   return {.number = 1};
 }
 
-Reply ApplyDelete(const Command& command, KeyState& key) {
+Reply ApplyDelete(const Call& call, KeyState& key) {
   const bool existed = key.exists();
   key.Delete();
-  return {.number = existed || HasToken(command) ? 1 : 0};
+  return {.number = existed || HasToken(call) ? 1 : 0};
 }
 
 Reply ApplyGet(KeyState& key) {
@@ -86,15 +86,15 @@ Reply ApplyGet(KeyState& key) {
 }
 
 // A kRead runs on a view of the key, so that no request can make it write.
-absl::StatusOr<Reply> ApplyRequest(const Command& command, KeyState& key,
+absl::StatusOr<Reply> ApplyRequest(const Call& call, KeyState& key,
                                    RunRequest run_request) {
   if (run_request == nullptr) {
     return absl::FailedPreconditionError("this server runs no requests");
   }
   Reply reply;
   std::string* const bytes = &reply.value.emplace();
-  const std::string_view request = command.value;
-  if (command.kind == Command::Kind::kWrite) {
+  const std::string_view request = call.value;
+  if (call.kind == Call::Kind::kWrite) {
     run_request({&request, 1}, key, {bytes, 1});
     return reply;
   }
@@ -118,97 +118,96 @@ absl::Status CannotListError() {
       "a server whose database takes no writes cannot list keys");
 }
 
-// Returns the part of the command that the first level does not have; null:
+// Returns the part of the call that the first level does not have; null:
 // there is none.
-const char* PartOfSecondLevel(const Command& command) {
-  if (command.database > Database::kEventual) return "a database from 2 on";
-  if (command.kind > Command::Kind::kIncrement) return "this command";
-  if (HasToken(command)) return "this condition";
-  if (command.type != ValueType::kString) return "this type of value";
-  if (command.expiry_ms.has_value()) return "an expiry";
-  if (command.any_replica) return "a read from one replica";
+const char* PartOfSecondLevel(const Call& call) {
+  if (call.database > Database::kEventual) return "a database from 2 on";
+  if (call.kind > Call::Kind::kIncrement) return "this command";
+  if (HasToken(call)) return "this condition";
+  if (call.type != ValueType::kString) return "this type of value";
+  if (call.expiry_ms.has_value()) return "an expiry";
+  if (call.any_replica) return "a read from one replica";
   return nullptr;
 }
 
 }  // namespace
 
-absl::Status CheckSize(const Command& command) {
-  const bool is_request = command.kind == Command::Kind::kRead ||
-                          command.kind == Command::Kind::kWrite;
-  LISSOM_RETURN_IF_ERROR(CheckPart("key", command.key, kMaxKeyBytes));
+absl::Status CheckSize(const Call& call) {
+  const bool is_request =
+      call.kind == Call::Kind::kRead || call.kind == Call::Kind::kWrite;
+  LISSOM_RETURN_IF_ERROR(CheckPart("key", call.key, kMaxKeyBytes));
   LISSOM_RETURN_IF_ERROR(
-      is_request ? CheckPart("request", command.value, kMaxRequestBytes)
-                 : CheckPart("value", command.value, kMaxValueBytes));
+      is_request ? CheckPart("request", call.value, kMaxRequestBytes)
+                 : CheckPart("value", call.value, kMaxValueBytes));
   LISSOM_RETURN_IF_ERROR(
-      CheckPart("expected value", command.expected, kMaxValueBytes));
-  if (!command.context.has_value()) return absl::OkStatus();
-  return CheckPart("context", *command.context, kMaxValueBytes);
+      CheckPart("expected value", call.expected, kMaxValueBytes));
+  if (!call.context.has_value()) return absl::OkStatus();
+  return CheckPart("context", *call.context, kMaxValueBytes);
 }
 
-absl::Status CheckForm(const Command& command, int copies) {
-  if (command.kind == Command::Kind::kList) return CannotListError();
-  LISSOM_RETURN_IF_ERROR(CheckSize(command));
-  LISSOM_RETURN_IF_ERROR(CheckEventual(command, static_cast<size_t>(copies)));
-  if (static_cast<int>(command.database) >= kDatabaseCount) {
+absl::Status CheckForm(const Call& call, int copies) {
+  if (call.kind == Call::Kind::kList) return CannotListError();
+  LISSOM_RETURN_IF_ERROR(CheckSize(call));
+  LISSOM_RETURN_IF_ERROR(CheckEventual(call, static_cast<size_t>(copies)));
+  if (static_cast<int>(call.database) >= kDatabaseCount) {
     return absl::InvalidArgumentError("there is no such database");
   }
-  if (command.type > ValueType::kHash) {
+  if (call.type > ValueType::kHash) {
     return absl::InvalidArgumentError("there is no such type of value");
   }
-  if (command.kind != Command::Kind::kFetch &&
-      (command.watches || command.reserves)) {
+  if (call.kind != Call::Kind::kFetch && (call.watches || call.reserves)) {
     return absl::InvalidArgumentError("only a fetch watches or reserves a key");
   }
-  if (!HasToken(command)) return absl::OkStatus();
-  if (command.only_reads() || command.kind == Command::Kind::kIncrement) {
+  if (!HasToken(call)) return absl::OkStatus();
+  if (call.only_reads() || call.kind == Call::Kind::kIncrement) {
     return absl::InvalidArgumentError("this command takes no token");
   }
-  if (!DecodeToken(command.expected).has_value()) {
+  if (!DecodeToken(call.expected).has_value()) {
     return absl::InvalidArgumentError("the token is damaged");
   }
   return absl::OkStatus();
 }
 
-absl::Status CheckLevel(const Command& command, FeatureLevel level) {
+absl::Status CheckLevel(const Call& call, FeatureLevel level) {
   if (level >= kSecondLevel) return absl::OkStatus();
-  const char* const part = PartOfSecondLevel(command);
+  const char* const part = PartOfSecondLevel(call);
   if (part == nullptr) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
       part, " needs feature level 2, which the cluster has not reached"));
 }
 
-absl::Status CheckCommand(const Command& command, const Map& map) {
-  LISSOM_RETURN_IF_ERROR(CheckForm(command, map.copies));
-  return CheckLevel(command, map.level);
+absl::Status CheckCall(const Call& call, const Map& map) {
+  LISSOM_RETURN_IF_ERROR(CheckForm(call, map.copies));
+  return CheckLevel(call, map.level);
 }
 
-absl::StatusOr<Reply> Apply(const Command& command, KeyState& key,
+absl::StatusOr<Reply> Apply(const Call& call, KeyState& key,
                             RunRequest run_request) {
-  switch (command.kind) {
-    case Command::Kind::kGet:
-    case Command::Kind::kFetch:
+  switch (call.kind) {
+    case Call::Kind::kGet:
+    case Call::Kind::kFetch:
       return ApplyGet(key);
-    case Command::Kind::kSet:
-      return ApplySet(command, key);
-    case Command::Kind::kDelete:
-      return ApplyDelete(command, key);
-    case Command::Kind::kIncrement:
+    case Call::Kind::kSet:
+      return ApplySet(call, key);
+    case Call::Kind::kDelete:
+      return ApplyDelete(call, key);
+    case Call::Kind::kIncrement:
       return ApplyIncrement(key);
-    case Command::Kind::kRead:
-    case Command::Kind::kWrite:
-      return ApplyRequest(command, key, run_request);
-    case Command::Kind::kList:
+    case Call::Kind::kRead:
+    case Call::Kind::kWrite:
+      return ApplyRequest(call, key, run_request);
+    case Call::Kind::kList:
       return CannotListError();
   }
   return absl::InternalError("unknown command");
 }
 
-std::vector<std::string> ApplyRequests(std::span<const Command* const> commands,
+std::vector<std::string> ApplyRequests(std::span<const Call* const> calls,
                                        KeyState& key, RunRequest run_request) {
   std::vector<std::string_view> requests;
-  requests.reserve(commands.size());
-  for (const Command* const command : commands) {
-    requests.emplace_back(command->value);
+  requests.reserve(calls.size());
+  for (const Call* const call : calls) {
+    requests.emplace_back(call->value);
   }
   std::vector<std::string> replies(requests.size());
   replies.resize(run_request(requests, key, replies));

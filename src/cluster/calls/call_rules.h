@@ -1,4 +1,4 @@
-// Which commands are possible, and what they do to the value of their key.
+// Which calls are possible, and what they do to the value of their key.
 #ifndef LISSOM_SRC_CLUSTER_CALLS_CALL_RULES_H_
 #define LISSOM_SRC_CLUSTER_CALLS_CALL_RULES_H_
 
@@ -17,42 +17,41 @@ namespace lissom::cluster {
 
 // kInvalidArgument: the key, a value or the request is over its limit
 // (message.h), or the context is over that of a value.
-absl::Status CheckSize(const Command& command);
+absl::Status CheckSize(const Call& call);
 
-// kInvalidArgument: no cluster with so many copies could run the command.
+// kInvalidArgument: no cluster with so many copies could run the call.
 // Includes CheckSize and CheckEventual. kUnavailable: it is a kList.
-absl::Status CheckForm(const Command& command, int copies);
+absl::Status CheckForm(const Call& call, int copies);
 
-// kFailedPrecondition: the command needs a higher feature level.
-absl::Status CheckLevel(const Command& command, FeatureLevel level);
+// kFailedPrecondition: the call needs a higher feature level.
+absl::Status CheckLevel(const Call& call, FeatureLevel level);
 
 // CheckForm and CheckLevel.
-absl::Status CheckCommand(const Command& command, const Map& map);
+absl::Status CheckCall(const Call& call, const Map& map);
 
 // Whether its condition is kIfUntouched or kIfSame.
-inline bool HasToken(const Command& command) {
-  return command.condition == Command::Condition::kIfUntouched ||
-         command.condition == Command::Condition::kIfSame;
+inline bool HasToken(const Call& call) {
+  return call.condition == Call::Condition::kIfUntouched ||
+         call.condition == Call::Condition::kIfSame;
 }
 
-// Applies a command that has passed CheckForm, as Redis does. A condition with
+// Applies a call that has passed CheckForm, as Redis does. A condition with
 // a token counts as met, and a kFetch as a kGet: the rest of those is the
 // leader's work. After an error the key is as it was.
 // kFailedPrecondition: kIncrement finds no integer or would overflow, or there
 // is a request and `run_request` is null.
-absl::StatusOr<Reply> Apply(const Command& command, KeyState& key,
+absl::StatusOr<Reply> Apply(const Call& call, KeyState& key,
                             RunRequest run_request);
 
 // Whether it is a kRead or a kWrite without a token.
-inline bool IsPlainRequest(const Command& command) {
-  return (command.kind == Command::Kind::kRead ||
-          command.kind == Command::Kind::kWrite) &&
-         !HasToken(command);
+inline bool IsPlainRequest(const Call& call) {
+  return (call.kind == Call::Kind::kRead || call.kind == Call::Kind::kWrite) &&
+         !HasToken(call);
 }
-// Applies the first of `commands`, at least one, and returns their
+// Applies the first of `calls`, at least one, and returns their
 // Reply::value. Requires: they are plain requests, and `run_request` is not
 // null.
-std::vector<std::string> ApplyRequests(std::span<const Command* const> commands,
+std::vector<std::string> ApplyRequests(std::span<const Call* const> calls,
                                        KeyState& key, RunRequest run_request);
 
 }  // namespace lissom::cluster

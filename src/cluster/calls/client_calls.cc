@@ -18,20 +18,21 @@ constexpr absl::Duration kTimeInQueues = absl::Seconds(10);
 
 void ClientCalls::Begin(PartitionNumber partition, CallId id,
                         const ClientCall& request) {
-  Call& call = calls_[id];
-  call.partition = partition;
-  call.command = request.command;
-  call.deadline = turn_.now + request.timeout;
-  absl::Status status = CheckCommand(call.command, *turn_.map);
+  PendingCall& pending = calls_[id];
+  pending.partition = partition;
+  pending.call = request.call;
+  pending.deadline = turn_.now + request.timeout;
+  absl::Status status = CheckCall(pending.call, *turn_.map);
   if (!status.ok()) return Finish(calls_.find(id), std::move(status));
-  call.expiry = turn_.timers.At(call.deadline, [this, id] { Expire(id); });
-  if (!IsStrong(call.command.database) && call.command.expiry_ms.has_value() &&
+  pending.expiry =
+      turn_.timers.At(pending.deadline, [this, id] { Expire(id); });
+  if (!IsStrong(pending.call.database) && pending.call.expiry_ms.has_value() &&
       (!turn_.knows_time || turn_.now - turn_.learned_time < kTimeInQueues)) {
     AwaitTime(id, turn_.now);
-  } else if (!call.command.only_reads() || !IsStrong(call.command.database) ||
-             call.command.kind == Command::Kind::kFetch) {
+  } else if (!pending.call.only_reads() || !IsStrong(pending.call.database) ||
+             pending.call.kind == Call::Kind::kFetch) {
     Forward(id);
-  } else if (call.command.any_replica) {
+  } else if (pending.call.any_replica) {
     AskOneReplica(id);
   } else {
     AskOwners(id);
@@ -48,10 +49,9 @@ void ClientCalls::AwaitTime(CallId id, Time begin) {
                     [this, id, begin] { AwaitTime(id, begin); });
     return;
   }
-  const absl::Duration error =
-      absl::Milliseconds(
-          static_cast<int64_t>(it->second.command.time_ms - turn_.wall_ms)) +
-      (turn_.now - begin);
+  const absl::Duration error = absl::Milliseconds(static_cast<int64_t>(
+                                   it->second.call.time_ms - turn_.wall_ms)) +
+                               (turn_.now - begin);
   if (turn_.knows_time && error <= kMaxClockError &&
       -error <= kMaxClockError + kTimeInQueues) {
     return Forward(id);
@@ -62,13 +62,13 @@ void ClientCalls::AwaitTime(CallId id, Time begin) {
 }
 
 void ClientCalls::AskOneReplica(CallId id) {
-  Call& call = calls_.at(id);
-  const ServerNumber replica = NearestReplica(call.partition);
+  PendingCall& pending = calls_.at(id);
+  const ServerNumber replica = NearestReplica(pending.partition);
   if (replica == 0) return AskOwners(id);
-  call.forwarded_as = turn_.NextCall();
-  forwarded_[call.forwarded_as] = id;
-  turn_.Request(replica, call.partition, call.forwarded_as,
-                Read{call.command.key, {}, call.command.database});
+  pending.forwarded_as = turn_.NextCall();
+  forwarded_[pending.forwarded_as] = id;
+  turn_.Request(replica, pending.partition, pending.forwarded_as,
+                Read{pending.call.key, {}, pending.call.database});
   ForwardAt(turn_.now + Peers::kMinTimeout, id);
 }
 
@@ -101,20 +101,20 @@ void ClientCalls::TakeFound(CallId asked_as, const StrongRecord& record) {
 void ClientCalls::RunRead(Calls::iterator it, const StrongRecord& record) {
   KeyState key(ViewOf(record), turn_.KeyContext());
   if (LargeKeys* const large_keys = turn_.options.large_keys) {
-    const Command& command = it->second.command;
-    large_keys->Note(command.database, command.key, key.size());
+    const Call& call = it->second.call;
+    large_keys->Note(call.database, call.key, key.size());
   }
   if ((key.changed() && turn_.options.left_out != Rule::kE1) ||
       (!turn_.knows_time && record.expiry_ms.has_value())) {
     return Forward(it->first);
   }
-  Finish(it, Apply(it->second.command, key, turn_.options.run_request));
+  Finish(it, Apply(it->second.call, key, turn_.options.run_request));
 }
 
 void ClientCalls::AskOwners(CallId id) {
-  Call& call = calls_.at(id);
-  call.read = quorum_calls_.Ask(
-      call.partition, Read{call.command.key, {}, call.command.database},
+  PendingCall& pending = calls_.at(id);
+  pending.read = quorum_calls_.Ask(
+      pending.partition, Read{pending.call.key, {}, pending.call.database},
       [this, id](const QuorumAnswers& answers) {
         return TakeRead(id, answers);
       });
@@ -152,52 +152,54 @@ bool ClientCalls::TakeRead(CallId id, const QuorumAnswers& answers) {
   return false;
 }
 
-Destination ClientCalls::FindServer(const Call& call) const {
-  return IsStrong(call.command.database)
-             ? find_leader_(call.partition)
-             : find_coordinator_(call.partition, call.command, call.refusals);
+Destination ClientCalls::FindServer(const PendingCall& pending) const {
+  return IsStrong(pending.call.database)
+             ? find_leader_(pending.partition)
+             : find_coordinator_(pending.partition, pending.call,
+                                 pending.refusals);
 }
 
 void ClientCalls::Forward(CallId id) {
   const auto it = calls_.find(id);
   if (it == calls_.end()) return;
-  Call& call = it->second;
-  if (waiting_.erase({call.partition, id}) != 0)
-    turn_.timers.Cancel(call.retry);
-  if (call.deadline <= turn_.now) return;  // Expire runs in this step.
-  forwarded_.erase(call.forwarded_as);
-  const Destination to = FindServer(call);
-  if (turn_.IsSilent(to.server, call.partition)) {
-    for (const ServerNumber owner : turn_.partition(call.partition).owners()) {
-      TrySilentServer(owner, call);
+  PendingCall& pending = it->second;
+  if (waiting_.erase({pending.partition, id}) != 0)
+    turn_.timers.Cancel(pending.retry);
+  if (pending.deadline <= turn_.now) return;  // Expire runs in this step.
+  forwarded_.erase(pending.forwarded_as);
+  const Destination to = FindServer(pending);
+  if (turn_.IsSilent(to.server, pending.partition)) {
+    for (const ServerNumber owner :
+         turn_.partition(pending.partition).owners()) {
+      TrySilentServer(owner, pending);
     }
     return Postpone(it);
   }
   // A failed attempt to open the first link is reported as a broken link, which
   // would leave the write in doubt. If the link never opens, the unanswered
   // probe makes the server silent.
-  if (!turn_.peers.HasLink(to.server) && !MayRepeat(call)) {
-    TrySilentServer(to.server, call);
+  if (!turn_.peers.HasLink(to.server) && !MayRepeat(pending)) {
+    TrySilentServer(to.server, pending);
     return Postpone(it);
   }
-  call.forwarded_as = turn_.NextCall();
-  call.away = true;
-  forwarded_[call.forwarded_as] = id;
-  call.leader = to.server;
-  call.relay_to = to.relay_to;
+  pending.forwarded_as = turn_.NextCall();
+  pending.away = true;
+  forwarded_[pending.forwarded_as] = id;
+  pending.leader = to.server;
+  pending.relay_to = to.relay_to;
   // The leader times out a little earlier, so that its answer arrives in time.
   // Only the leader knows whether something was written.
-  const absl::Duration timeout = (call.deadline - turn_.now) * 7 / 8;
-  turn_.Request(to.server, call.partition, call.forwarded_as,
-                ClientCall{.command = call.command,
+  const absl::Duration timeout = (pending.deadline - turn_.now) * 7 / 8;
+  turn_.Request(to.server, pending.partition, pending.forwarded_as,
+                ClientCall{.call = pending.call,
                            .timeout = timeout,
                            .highest = to.highest,
                            .take_over = to.instead_of != 0,
                            .relay_to = to.relay_to});
-  if (to.instead_of != 0) TrySilentServer(to.instead_of, call);
+  if (to.instead_of != 0) TrySilentServer(to.instead_of, pending);
   // A reservation waits for earlier ones, and a second one would hold the key
   // in vain.
-  if (MayRepeat(call) && !call.command.reserves) {
+  if (MayRepeat(pending) && !pending.call.reserves) {
     ForwardAt(turn_.now + 2 * Peers::kMinTimeout, id);
   }
 }
@@ -207,10 +209,11 @@ void ClientCalls::Forward(CallId id) {
 void ClientCalls::Postpone(Calls::iterator it) {
   constexpr absl::Duration kRetry = absl::Milliseconds(25);
   const CallId id = it->first;
-  Call& call = it->second;
-  call.away = false;
-  waiting_.emplace(call.partition, id);
-  call.retry = turn_.timers.At(turn_.now + kRetry, [this, id] { Forward(id); });
+  PendingCall& pending = it->second;
+  pending.away = false;
+  waiting_.emplace(pending.partition, id);
+  pending.retry =
+      turn_.timers.At(turn_.now + kRetry, [this, id] { Forward(id); });
 }
 
 void ClientCalls::ForwardAt(Time when, CallId id) {
@@ -230,24 +233,26 @@ void ClientCalls::Resume(PartitionNumber partition) {
 }
 
 // The request changes nothing, whether it is answered or not.
-void ClientCalls::TrySilentServer(ServerNumber server, const Call& call) {
-  if (!turn_.ShouldTry(server, call.partition)) return;
-  if (turn_.HasProbes()) return turn_.Ping(server, call.partition);
-  turn_.Request(server, call.partition, turn_.NextCall(),
-                Read{.key = call.command.key, .ballot = {}});
+void ClientCalls::TrySilentServer(ServerNumber server,
+                                  const PendingCall& pending) {
+  if (!turn_.ShouldTry(server, pending.partition)) return;
+  if (turn_.HasProbes()) return turn_.Ping(server, pending.partition);
+  turn_.Request(server, pending.partition, turn_.NextCall(),
+                Read{.key = pending.call.key, .ballot = {}});
 }
 
 // This server coordinates reads of the eventual database itself, so they cannot
 // be lost on a link.
-bool ClientCalls::MayRepeat(const Call& call) const {
-  return (call.command.only_reads() && IsStrong(call.command.database)) ||
+bool ClientCalls::MayRepeat(const PendingCall& pending) const {
+  return (pending.call.only_reads() && IsStrong(pending.call.database)) ||
          turn_.options.left_out == Rule::kS6;
 }
 
 void ClientCalls::LoseServer(ServerNumber server, CallId first) {
   std::vector<CallId> lost;
-  for (const auto& [id, call] : calls_) {
-    if (call.away && call.leader == server && call.forwarded_as < first) {
+  for (const auto& [id, pending] : calls_) {
+    if (pending.away && pending.leader == server &&
+        pending.forwarded_as < first) {
       lost.push_back(id);
     }
   }
@@ -283,13 +288,13 @@ ServerNumber ClientCalls::RelayedTo(CallId forwarded_as) const {
 void ClientCalls::TakeRefusal(CallId forwarded_as) {
   const auto it = TakeForwarded(forwarded_as);
   if (it == calls_.end()) return;
-  Call& call = it->second;
-  call.away = false;
+  PendingCall& pending = it->second;
+  pending.away = false;
   // The first refusals name the leader. Further refusals mean that the servers
   // disagree about the leader and need time.
-  call.refusals = std::min(call.refusals + 1, 6);
-  if (call.refusals <= 2) return Forward(it->first);
-  const absl::Duration most = absl::Milliseconds(2 << call.refusals);
+  pending.refusals = std::min(pending.refusals + 1, 6);
+  if (pending.refusals <= 2) return Forward(it->first);
+  const absl::Duration most = absl::Milliseconds(2 << pending.refusals);
   turn_.timers.At(turn_.now + most * turn_.random.Uniform(1000) / 1000,
                   [this, id = it->first] { Forward(id); });
 }
@@ -297,7 +302,7 @@ void ClientCalls::TakeRefusal(CallId forwarded_as) {
 void ClientCalls::Expire(CallId id) {
   const auto it = calls_.find(id);
   if (it == calls_.end()) return;
-  const bool perhaps = it->second.away && !it->second.command.only_reads();
+  const bool perhaps = it->second.away && !it->second.call.only_reads();
   Finish(it, perhaps ? absl::UnknownError("it may have been written: the "
                                           "server that has the call is silent")
                      : absl::UnavailableError(

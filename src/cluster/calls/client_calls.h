@@ -47,7 +47,7 @@ class ClientCalls {
   // Chooses the coordinator of a call on the eventual database that other
   // servers have refused `refusals` times.
   using FindCoordinator =
-      std::function<Destination(PartitionNumber, const Command&, int refusals)>;
+      std::function<Destination(PartitionNumber, const Call&, int refusals)>;
 
   ClientCalls(QuorumCalls& quorum_calls, Turn& turn, FindLeader find_leader,
               FindCoordinator find_coordinator)
@@ -57,7 +57,7 @@ class ClientCalls {
         find_coordinator_(std::move(find_coordinator)) {}
 
   // Answers the client's call `id`, at the latest when it times out. The answer
-  // is an error if CheckCommand fails, or if the context is wrong.
+  // is an error if CheckCall fails, or if the context is wrong.
   void Begin(PartitionNumber partition, CallId id, const ClientCall& request);
 
   // These take the response to a forwarded call. Unknown ids are ignored.
@@ -77,9 +77,9 @@ class ClientCalls {
   void LoseServer(ServerNumber server, CallId first);
 
  private:
-  struct Call {
+  struct PendingCall {
     PartitionNumber partition = 0;
-    Command command;
+    Call call;
     Time deadline;
     Timers::Id expiry;
     CallId read;              // The read request to all owners.
@@ -90,7 +90,7 @@ class ClientCalls {
     int refusals = 0;
     Timers::Id retry;  // Set while it is in waiting_.
   };
-  using Calls = std::map<CallId, Call>;  // By the client's id.
+  using Calls = std::map<CallId, PendingCall>;  // By the client's id.
 
   void AwaitTime(CallId id, Time begin);
   void AskOwners(CallId id);
@@ -103,11 +103,11 @@ class ClientCalls {
   void Postpone(Calls::iterator it);
   // Forwards the call at `when`, unless it was answered or forwarded by then.
   void ForwardAt(Time when, CallId id);
-  Destination FindServer(const Call& call) const;
-  void TrySilentServer(ServerNumber server, const Call& call);
+  Destination FindServer(const PendingCall& pending) const;
+  void TrySilentServer(ServerNumber server, const PendingCall& pending);
   void Expire(CallId id);
   // Whether a forwarded call may be sent to another server as well.
-  bool MayRepeat(const Call& call) const;
+  bool MayRepeat(const PendingCall& pending) const;
   void Finish(Calls::iterator it, absl::StatusOr<Reply> reply);
   // Removes the entry from forwarded_ and returns its call, or calls_.end() if
   // no call waits for that answer.

@@ -10,24 +10,24 @@
 
 namespace lissom::cluster {
 
-absl::Status CheckEventual(const Command& command, size_t copies) {
-  if (IsStrong(command.database)) return absl::OkStatus();
-  if (command.kind == Command::Kind::kIncrement) {
+absl::Status CheckEventual(const Call& call, size_t copies) {
+  if (IsStrong(call.database)) return absl::OkStatus();
+  if (call.kind == Call::Kind::kIncrement) {
     return absl::InvalidArgumentError("INCR needs a strong database: SELECT 0");
   }
-  if (command.kind > Command::Kind::kIncrement ||
-      command.type != ValueType::kString) {
+  if (call.kind > Call::Kind::kIncrement || call.type != ValueType::kString) {
     return absl::InvalidArgumentError(
         "this command needs a strong database: SELECT 0");
   }
-  if (command.condition != Command::Condition::kNone) {
+  if (call.condition != Call::Condition::kNone) {
     return absl::InvalidArgumentError(
         "SET with NX, XX or IFEQ needs a strong database: SELECT 0");
   }
-  const Level& level = command.level;
+  const Consistency& level = call.level;
   for (const auto& [name, wanted] :
        {std::pair("R", level.read), std::pair("W", level.write)}) {
-    if (wanted >= Level::kEachQuorum && wanted <= static_cast<int>(copies))
+    if (wanted >= Consistency::kEachQuorum &&
+        wanted <= static_cast<int>(copies))
       continue;
     return absl::InvalidArgumentError(
         absl::StrCat(name, " must be from 1 to ", copies, ", not ", wanted));
@@ -37,25 +37,25 @@ absl::Status CheckEventual(const Command& command, size_t copies) {
 
 size_t CopiesOf(int wanted, size_t copies) {
   switch (wanted) {
-    case Level::kQuorum:
+    case Consistency::kQuorum:
       return copies / 2 + 1;
-    case Level::kAll:
+    case Consistency::kAll:
       return copies;
     default:
       return static_cast<size_t>(wanted);
   }
 }
 
-ContextScope ScopeOf(const Command& command, uint64_t hash_seed) {
-  return {.key = command.key, .secret = Hash64("context", hash_seed)};
+ContextScope ScopeOf(const Call& call, uint64_t hash_seed) {
+  return {.key = call.key, .secret = Hash64("context", hash_seed)};
 }
 
-Reply ReplyToGet(const Command& command, const VersionedRecord& record,
+Reply ReplyToGet(const Call& call, const VersionedRecord& record,
                  uint64_t hash_seed) {
   const std::vector<const Version*> versions =
-      NewestFirst(record, command.time_ms);
+      NewestFirst(record, call.time_ms);
   Reply reply;
-  if (!command.all_versions) {
+  if (!call.all_versions) {
     // An expired version hides older siblings, as a tombstone does. They would
     // otherwise seem to come back.
     const auto is_newer = [&](const Version& each) {
@@ -73,7 +73,7 @@ Reply ReplyToGet(const Command& command, const VersionedRecord& record,
     if (version->value.has_value()) reply.values.push_back(*version->value);
   }
   reply.context =
-      EncodeContext({.clock = record.clock}, ScopeOf(command, hash_seed));
+      EncodeContext({.clock = record.clock}, ScopeOf(call, hash_seed));
   return reply;
 }
 

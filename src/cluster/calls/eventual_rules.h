@@ -1,4 +1,4 @@
-// What is special about commands on the eventual database: which of them are
+// What is special about calls on the eventual database: which of them are
 // possible, how many copies they need, and what a read answers.
 #ifndef LISSOM_SRC_CLUSTER_CALLS_EVENTUAL_RULES_H_
 #define LISSOM_SRC_CLUSTER_CALLS_EVENTUAL_RULES_H_
@@ -13,22 +13,23 @@
 
 namespace lissom::cluster {
 
-// kInvalidArgument: the eventual database does not support the command, or the
-// command wants more copies than a key has. Commands for the strong database
+// kInvalidArgument: the eventual database does not support the call, or the
+// call wants more copies than a key has. Calls for the strong database
 // always pass.
-absl::Status CheckEventual(const Command& command, size_t copies);
+absl::Status CheckEventual(const Call& call, size_t copies);
 
 // Returns the number of copies that `wanted` means. Requires: `wanted` is a
-// field of a Level that passed CheckEventual, and is not about data centres.
+// field of a Consistency that passed CheckEventual, and is not about data
+// centres.
 size_t CopiesOf(int wanted, size_t copies);
 
-// Where contexts of the command's key are valid. `hash_seed` is that of
+// Where contexts of the call's key are valid. `hash_seed` is that of
 // WorkerOptions.
-ContextScope ScopeOf(const Command& command, uint64_t hash_seed);
+ContextScope ScopeOf(const Call& call, uint64_t hash_seed);
 
 // Returns the reply to a kGet whose key has `record`. Versions expire by
-// Command::time_ms.
-Reply ReplyToGet(const Command& command, const VersionedRecord& record,
+// Call::time_ms.
+Reply ReplyToGet(const Call& call, const VersionedRecord& record,
                  uint64_t hash_seed);
 
 }  // namespace lissom::cluster

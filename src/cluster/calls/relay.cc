@@ -19,7 +19,7 @@ void Relay::Forward(ServerNumber from, CallId name, PartitionNumber partition,
                 .name = name,
                 .partition = partition,
                 .leader = leader,
-                .only_reads = request.command.only_reads(),
+                .only_reads = request.call.only_reads(),
                 .expiry = turn_.timers.At(turn_.now + request.timeout,
                                           [this, id] { Abandon(id); })};
   request.timeout = request.timeout * 7 / 8;  // As in ClientCalls::Forward.
@@ -29,7 +29,7 @@ void Relay::Forward(ServerNumber from, CallId name, PartitionNumber partition,
 void Relay::PassBack(CallId forwarded_as, const Body& answer) {
   const auto it = calls_.find(forwarded_as);
   if (it == calls_.end()) return;
-  const Call& call = it->second;
+  const RelayedCall& call = it->second;
   turn_.timers.Cancel(call.expiry);
   turn_.Answer(call.from, call.partition, call.name, answer);
   calls_.erase(it);

@@ -35,7 +35,7 @@ class Relay {
   bool idle() const { return calls_.empty(); }
 
  private:
-  struct Call {
+  struct RelayedCall {
     ServerNumber from = 0;
     CallId name = {};  // The id by which `from` knows the call.
     PartitionNumber partition = 0;
@@ -48,7 +48,7 @@ class Relay {
   void Abandon(CallId forwarded_as);
 
   Turn& turn_;
-  std::map<CallId, Call> calls_;  // By the ids that the leaders know.
+  std::map<CallId, RelayedCall> calls_;  // By the ids that the leaders know.
 };
 
 }  // namespace lissom::cluster

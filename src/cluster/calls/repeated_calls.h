@@ -72,7 +72,7 @@ class RepeatedCalls {
   }
   // Asks one more server. Requires: the call is open.
   void AlsoAsk(CallId id, ServerNumber server) {
-    Call& call = calls_.at(id);
+    RepeatedCall& call = calls_.at(id);
     call.answers.AddServer(server);
     turn_.Request(server, call.partition, id, call.request);
   }
@@ -89,7 +89,7 @@ class RepeatedCalls {
   }
 
  private:
-  struct Call {
+  struct RepeatedCall {
     PartitionNumber partition;
     Body request;
     Listener listener;
@@ -98,9 +98,9 @@ class RepeatedCalls {
     absl::Duration wait = absl::Milliseconds(100);
     Timers::Id timer = {};
   };
-  using Calls = std::map<CallId, Call>;
+  using Calls = std::map<CallId, RepeatedCall>;
 
-  CallId Begin(Call call) {
+  CallId Begin(RepeatedCall call) {
     call.wait += TimeToAnswer(call.request);
     const CallId id = turn_.NextCall();
     calls_.emplace(id, std::move(call));
@@ -133,7 +133,7 @@ void RepeatedCalls<Answers>::AskSilentOnes(CallId id) {
   constexpr absl::Duration kMaxWait = absl::Seconds(1);
   const auto it = calls_.find(id);
   if (it == calls_.end()) return;
-  Call& call = it->second;
+  RepeatedCall& call = it->second;
   // If this server has not answered, its store has failed and may work now. The
   // others must then answer again. Otherwise this server's answer would
   // complete their majority before it is durable.

@@ -37,8 +37,8 @@ std::optional<size_t> CountMissingNear(ServerNumber near, const Map& map,
 
 Quorum QuorumOf(int wanted, const PartitionMap& partition,
                 ServerNumber caller) {
-  if (wanted == Level::kLocalQuorum) return {.local_to = caller};
-  if (wanted == Level::kEachQuorum) return {.each = true};
+  if (wanted == Consistency::kLocalQuorum) return {.local_to = caller};
+  if (wanted == Consistency::kEachQuorum) return {.each = true};
   return {.copies = CopiesOf(wanted, partition.replicas().size())};
 }
 

@@ -22,8 +22,8 @@ struct Quorum {
   bool each = false;          // A majority in each that has a replica.
 };
 
-// `wanted` is a field of a Level that passed CheckEventual, and `caller` is the
-// server that the client has called.
+// `wanted` is a field of a Consistency that passed CheckEventual, and `caller`
+// is the server that the client has called.
 Quorum QuorumOf(int wanted, const PartitionMap& partition, ServerNumber caller);
 
 // Returns a quorum that satisfies both. Requires: they are for one caller.

@@ -25,20 +25,20 @@ ServerSet PreferFit(const ServerSet& servers, const ServerSet& slow) {
 // Prefers an owner that is not silent. A fallback deletes its copy later, so it
 // must make versions under new actors, and each actor makes the clock longer.
 Destination VersionCalls::FindCoordinator(PartitionNumber number,
-                                          const Command& command,
+                                          const Call& call,
                                           int refusals) const {
   const PartitionMap& partition = turn_.partition(number);
   Destination to;
   to.server = turn_.options.self;
-  if (command.kind == Command::Kind::kGet || !IsAllowed(command.level) ||
+  if (call.kind == Call::Kind::kGet || !IsAllowed(call.level) ||
       (refusals == 0 && partition.HasCopy(to.server))) {
     return to;
   }
   ServerSet awake = Awake(number, partition.owners());
-  if (awake.empty() && !command.level.strict) {
+  if (awake.empty() && !call.level.strict) {
     awake = Awake(number, PreferenceList(*turn_.map, number));
   }
-  if (command.level.write == Level::kLocalQuorum) {
+  if (call.level.write == Consistency::kLocalQuorum) {
     awake = Nearest(awake, refusals);
   }
   if (!turn_.slow.empty()) awake = PreferFit(awake, turn_.slow);
@@ -62,27 +62,27 @@ void VersionCalls::Submit(ServerNumber from, CallId name,
                           PartitionNumber partition,
                           const ClientCall& request) {
   const CallId id = turn_.NextCall();
-  Call& call = calls_[id];
-  call.from = from;
-  call.name = name;
-  call.partition = partition;
-  call.command = request.command;
-  call.expiry =
+  VersionCall& pending = calls_[id];
+  pending.from = from;
+  pending.name = name;
+  pending.partition = partition;
+  pending.call = request.call;
+  pending.expiry =
       turn_.timers.At(turn_.now + request.timeout, [this, id] { Expire(id); });
-  call.half_time = turn_.now + request.timeout / 2;
-  if (!IsAllowed(call.command.level)) {
+  pending.half_time = turn_.now + request.timeout / 2;
+  if (!IsAllowed(pending.call.level)) {
     return End(id, ClientAnswer{absl::UnavailableError(
                        "nothing was written: LOCAL_QUORUM and EACH_QUORUM need "
                        "feature level 2, which the cluster has not reached")});
   }
   // The caller has just joined, and its data centre is not known here yet.
-  if (call.command.level.write == Level::kLocalQuorum ||
-      call.command.level.read == Level::kLocalQuorum) {
+  if (pending.call.level.write == Consistency::kLocalQuorum ||
+      pending.call.level.read == Consistency::kLocalQuorum) {
     if (from > turn_.map->servers.size()) return End(id, Refused());
   }
   const size_t copies = turn_.partition(partition).replicas().size();
-  const bool reads = call.command.kind == Command::Kind::kGet;
-  if ((reads ? ReadQuorum(call) : WriteQuorum(call)).copies > copies) {
+  const bool reads = pending.call.kind == Call::Kind::kGet;
+  if ((reads ? ReadQuorum(pending) : WriteQuorum(pending)).copies > copies) {
     return End(id,
                ClientAnswer{absl::UnavailableError(absl::StrCat(
                    "nothing was written: the cluster still grows, and keeps "
@@ -93,37 +93,37 @@ void VersionCalls::Submit(ServerNumber from, CallId name,
   // The caller's map may be old. The copy of a former owner would count as that
   // of a fallback, so a read could miss the write although no server is silent.
   if (!turn_.partition(partition).IsOwner(turn_.options.self) &&
-      (call.command.level.strict || !request.take_over)) {
+      (pending.call.level.strict || !request.take_over)) {
     return End(id, Refused());
   }
-  if (call.command.context == kDamagedContext) {
-    call.seen = Context();
+  if (pending.call.context == kDamagedContext) {
+    pending.seen = Context();
     return Write(id, VersionedRecord());  // A read may get too few answers.
   }
-  if (call.command.context.has_value()) {
+  if (pending.call.context.has_value()) {
     absl::StatusOr<Context> seen = DecodeContext(
-        *call.command.context, ScopeOf(call.command, turn_.options.hash_seed));
+        *pending.call.context, ScopeOf(pending.call, turn_.options.hash_seed));
     if (!seen.ok()) return End(id, ClientAnswer{seen.status()});
-    call.seen = *std::move(seen);
+    pending.seen = *std::move(seen);
   }
   BeginWrite(id);
 }
 
 void VersionCalls::Adopt(const Map& before) {
   std::vector<CallId> changed;
-  for (const auto& [id, call] : calls_) {
-    if (turn_.HasChanged(call.partition, before)) changed.push_back(id);
+  for (const auto& [id, pending] : calls_) {
+    if (turn_.HasChanged(pending.partition, before)) changed.push_back(id);
   }
   for (const CallId& id : changed) {
-    const Call& call = calls_.at(id);
-    std::optional<Body> request = copies_.Withdraw(call.asked);
+    const VersionCall& pending = calls_.at(id);
+    std::optional<Body> request = copies_.Withdraw(pending.asked);
     const bool is_owner =
-        turn_.partition(call.partition).IsOwner(turn_.options.self);
-    if (call.command.kind == Command::Kind::kGet) {
+        turn_.partition(pending.partition).IsOwner(turn_.options.self);
+    if (pending.call.kind == Call::Kind::kGet) {
       Read(id);
-    } else if (!call.has_written && !is_owner) {
+    } else if (!pending.has_written && !is_owner) {
       End(id, Refused());  // As in Submit.
-    } else if (!call.has_written) {
+    } else if (!pending.has_written) {
       BeginWrite(id);
     } else {
       SendWritten(id, std::get<MergeRequest>(*std::move(request)).record,
@@ -135,27 +135,27 @@ void VersionCalls::Adopt(const Map& before) {
 // --- Reads -------------------------------------------------------------------
 
 void VersionCalls::Read(CallId id) {
-  const Call& call = calls_.at(id);
-  Ask(id, VersionedRecord(), CopyAnswers(turn_.partition(call.partition)),
-      ReadQuorum(call),
+  const VersionCall& pending = calls_.at(id);
+  Ask(id, VersionedRecord(), CopyAnswers(turn_.partition(pending.partition)),
+      ReadQuorum(pending),
       [this, id](const CopyAnswers& answers) { TakeRead(id, answers); });
 }
 
 void VersionCalls::TakeRead(CallId id, const CopyAnswers& answers) {
-  Call& call = calls_.at(id);
+  VersionCall& pending = calls_.at(id);
   const VersionedRecord record = answers.MergeAll();
   if (record.versions.size() > 1) ++turn_.output->conflicts;
-  call.reply = ReplyToGet(call.command, record, turn_.options.hash_seed);
-  NoteFallbacks(&call, answers, ReadQuorum(call));
+  pending.reply = ReplyToGet(pending.call, record, turn_.options.hash_seed);
+  NoteFallbacks(&pending, answers, ReadQuorum(pending));
   std::vector<ServerNumber> behind;  // Owners that lack a part of `record`.
   for (const CopyAnswers::Answer& answer : answers.all()) {
     const bool has_all = answer.other.has_value() ? *answer.other == record
                                                   : record == VersionedRecord();
-    if (!has_all && turn_.partition(call.partition).IsOwner(answer.from)) {
+    if (!has_all && turn_.partition(pending.partition).IsOwner(answer.from)) {
       behind.push_back(answer.from);
     }
   }
-  if (behind.empty()) return End(id, ClientAnswer{std::move(call.reply)});
+  if (behind.empty()) return End(id, ClientAnswer{std::move(pending.reply)});
   Repair(id, record, behind);
 }
 
@@ -164,19 +164,20 @@ void VersionCalls::TakeRead(CallId id, const CopyAnswers& answers) {
 // the read begins again without that owner.
 void VersionCalls::Repair(CallId id, const VersionedRecord& record,
                           const std::vector<ServerNumber>& behind) {
-  Call& call = calls_.at(id);
-  call.asked = copies_.Ask(
-      call.partition, MergeRequest{.key = call.command.key, .record = record},
-      CopyAnswers(behind), [this, id](const CopyAnswers& answers) {
-        if (answers.size() < answers.servers().size()) return false;
-        End(id, ClientAnswer{std::move(calls_.at(id).reply)});
-        return true;
-      });
+  VersionCall& pending = calls_.at(id);
+  pending.asked =
+      copies_.Ask(pending.partition,
+                  MergeRequest{.key = pending.call.key, .record = record},
+                  CopyAnswers(behind), [this, id](const CopyAnswers& answers) {
+                    if (answers.size() < answers.servers().size()) return false;
+                    End(id, ClientAnswer{std::move(calls_.at(id).reply)});
+                    return true;
+                  });
   Time due = turn_.now;
   for (const ServerNumber server : behind) {
     due = std::max(due, turn_.peers.DueAt(server, turn_.now));
   }
-  turn_.timers.At(due, [this, id, asked = call.asked] {
+  turn_.timers.At(due, [this, id, asked = pending.asked] {
     if (copies_.Find(asked) == nullptr) return;
     copies_.Cancel(asked);
     Read(id);
@@ -186,52 +187,53 @@ void VersionCalls::Repair(CallId id, const VersionedRecord& record,
 // --- Writes ------------------------------------------------------------------
 
 void VersionCalls::BeginWrite(CallId id) {
-  const Call& call = calls_.at(id);
-  if (MustReadFirst(call)) {
-    Quorum to_read = ReadQuorum(call);
+  const VersionCall& pending = calls_.at(id);
+  if (MustReadFirst(pending)) {
+    Quorum to_read = ReadQuorum(pending);
     to_read.copies = std::min(
-        to_read.copies, turn_.partition(call.partition).replicas().size());
-    ReadFirst(id, BothOf(to_read, WriteQuorum(call)));
-  } else if (!call.seen.has_value() && !IsOwnCopyEnough(call)) {
-    ReadFirst(id, WriteQuorum(call));
+        to_read.copies, turn_.partition(pending.partition).replicas().size());
+    ReadFirst(id, BothOf(to_read, WriteQuorum(pending)));
+  } else if (!pending.seen.has_value() && !IsOwnCopyEnough(pending)) {
+    ReadFirst(id, WriteQuorum(pending));
   } else {
     Write(id, VersionedRecord());
   }
 }
 
-bool VersionCalls::IsOwnCopyEnough(const Call& call) const {
+bool VersionCalls::IsOwnCopyEnough(const VersionCall& pending) const {
   ServerSet own;
   own.Insert(turn_.options.self);
-  return turn_.partition(call.partition).IsOwner(turn_.options.self) &&
-         Missing(call.partition, own, WriteQuorum(call)) == 0;
+  return turn_.partition(pending.partition).IsOwner(turn_.options.self) &&
+         Missing(pending.partition, own, WriteQuorum(pending)) == 0;
 }
 
 // Any write reads first in two cases. If too many servers are silent, enough
 // must answer before anything is written, so that a failure has a known outcome
 // for the client. And if this server lacks the client's own last write, that
 // write would remain as a sibling of the new version.
-bool VersionCalls::MustReadFirst(const Call& call) {
-  if (call.seen.has_value() && call.seen->own.has_value() &&
-      !replica_.Knows(call.command.key, *call.seen->own)) {
+bool VersionCalls::MustReadFirst(const VersionCall& pending) {
+  if (pending.seen.has_value() && pending.seen->own.has_value() &&
+      !replica_.Knows(pending.call.key, *pending.seen->own)) {
     return true;
   }
-  const Quorum quorum = WriteQuorum(call);
+  const Quorum quorum = WriteQuorum(pending);
   const auto has_enough = [&](const std::vector<ServerNumber>& servers) {
-    return Missing(call.partition, Awake(call.partition, servers), quorum) == 0;
+    return Missing(pending.partition, Awake(pending.partition, servers),
+                   quorum) == 0;
   };
-  if (has_enough(turn_.partition(call.partition).owners())) return false;
-  return call.command.level.strict ||
-         !has_enough(PreferenceList(*turn_.map, call.partition));
+  if (has_enough(turn_.partition(pending.partition).owners())) return false;
+  return pending.call.level.strict ||
+         !has_enough(PreferenceList(*turn_.map, pending.partition));
 }
 
 void VersionCalls::ReadFirst(CallId id, const Quorum& quorum) {
-  const Call& call = calls_.at(id);
-  Ask(id, VersionedRecord(), CopyAnswers(turn_.partition(call.partition)),
+  const VersionCall& pending = calls_.at(id);
+  Ask(id, VersionedRecord(), CopyAnswers(turn_.partition(pending.partition)),
       quorum, [this, id, quorum](const CopyAnswers& answers) {
-        Call& read = calls_.at(id);
+        VersionCall& read = calls_.at(id);
         NoteFallbacks(&read, answers, quorum);
         VersionedRecord reported = answers.MergeAll();
-        if (read.command.kind == Command::Kind::kDelete &&
+        if (read.call.kind == Call::Kind::kDelete &&
             !KnowsOwnWrite(read, reported)) {
           if (quorum.copies <
               turn_.partition(read.partition).replicas().size()) {
@@ -253,15 +255,16 @@ void VersionCalls::ReadFirst(CallId id, const Quorum& quorum) {
 // handoff may have come between two answers. A write that none of them knows is
 // gone.
 void VersionCalls::SearchOwnWrite(CallId id, bool asks_all_servers) {
-  Call& call = calls_.at(id);
-  CopyAnswers asked(turn_.partition(call.partition));
+  VersionCall& pending = calls_.at(id);
+  CopyAnswers asked(turn_.partition(pending.partition));
   for (const Server& server : turn_.map->servers) {
     if (asks_all_servers && server.state != Server::State::kGone) {
       asked.AddServer(server.number);
     }
   }
-  call.asked = copies_.Ask(
-      call.partition, MergeRequest{.key = call.command.key}, std::move(asked),
+  pending.asked = copies_.Ask(
+      pending.partition, MergeRequest{.key = pending.call.key},
+      std::move(asked),
       [this, id, asks_all_servers](const CopyAnswers& answers) {
         if (answers.size() < answers.servers().size()) return false;
         VersionedRecord reported = answers.MergeAll();
@@ -276,26 +279,26 @@ void VersionCalls::SearchOwnWrite(CallId id, bool asks_all_servers) {
 
 // A delete can replace the client's own last write only if this server or one
 // that has answered knows that write. Otherwise the value would come back.
-bool VersionCalls::KnowsOwnWrite(const Call& call,
+bool VersionCalls::KnowsOwnWrite(const VersionCall& pending,
                                  const VersionedRecord& reported) {
-  if (!call.seen.has_value() || !call.seen->own.has_value()) return true;
-  return reported.clock.Covers(*call.seen->own) ||
-         replica_.Knows(call.command.key, *call.seen->own);
+  if (!pending.seen.has_value() || !pending.seen->own.has_value()) return true;
+  return reported.clock.Covers(*pending.seen->own) ||
+         replica_.Knows(pending.call.key, *pending.seen->own);
 }
 
 // Rule T8 (sweeper.h).
 void VersionCalls::Write(CallId id, VersionedRecord reported) {
-  const Call& call = calls_.at(id);
-  const bool may_be_hidden = call.command.kind == Command::Kind::kSet &&
-                             LastSweepOf(*turn_.map, call.partition) != 0;
+  const VersionCall& pending = calls_.at(id);
+  const bool may_be_hidden = pending.call.kind == Call::Kind::kSet &&
+                             LastSweepOf(*turn_.map, pending.partition) != 0;
   const uint64_t swept_before =
-      may_be_hidden ? replica_.SweptBefore(call.partition) : 0;
-  if (call.command.time_ms >= swept_before) {
-    return WriteAt(id, std::move(reported), call.command.time_ms);
+      may_be_hidden ? replica_.SweptBefore(pending.partition) : 0;
+  if (pending.call.time_ms >= swept_before) {
+    return WriteAt(id, std::move(reported), pending.call.time_ms);
   }
   const std::vector<ServerNumber>& owners =
-      turn_.partition(call.partition).owners();
-  if (Awake(call.partition, owners).size() < owners.size()) {
+      turn_.partition(pending.partition).owners();
+  if (Awake(pending.partition, owners).size() < owners.size()) {
     return WriteAt(id, std::move(reported), swept_before);
   }
   SearchTombstones(id, std::move(reported), swept_before);
@@ -306,33 +309,33 @@ void VersionCalls::Write(CallId id, VersionedRecord reported) {
 // what is found.
 void VersionCalls::SearchTombstones(CallId id, VersionedRecord reported,
                                     uint64_t swept_before) {
-  Call& call = calls_.at(id);
-  const PartitionMap& partition = turn_.partition(call.partition);
+  VersionCall& pending = calls_.at(id);
+  const PartitionMap& partition = turn_.partition(pending.partition);
   const auto take = [this, id, reported,
                      swept_before](const CopyAnswers& answers) {
     if (answers.size() < answers.servers().size()) return false;
-    const Call& write = calls_.at(id);
+    const VersionCall& write = calls_.at(id);
     VersionedRecord all = answers.MergeAll();
     Merge(&all, reported);
     const bool has_later_sibling =
         write.seen.has_value() &&
         std::any_of(all.versions.begin(), all.versions.end(),
                     [&write](const Version& each) {
-                      return each.time_ms >= write.command.time_ms;
+                      return each.time_ms >= write.call.time_ms;
                     });
     WriteAt(id, std::move(all),
-            has_later_sibling ? swept_before : write.command.time_ms);
+            has_later_sibling ? swept_before : write.call.time_ms);
     return true;
   };
-  call.asked =
-      copies_.Ask(call.partition, MergeRequest{.key = call.command.key},
+  pending.asked =
+      copies_.Ask(pending.partition, MergeRequest{.key = pending.call.key},
                   CopyAnswers(partition), take);
   Time due = turn_.now;
   for (const ServerNumber owner : partition.owners()) {
     due = std::max(due, turn_.peers.DueAt(owner, turn_.now));
   }
-  turn_.timers.At(std::clamp(call.half_time, turn_.now, due),
-                  [this, id, asked = call.asked, swept_before,
+  turn_.timers.At(std::clamp(pending.half_time, turn_.now, due),
+                  [this, id, asked = pending.asked, swept_before,
                    reported = std::move(reported)] {
                     if (copies_.Find(asked) == nullptr) return;
                     copies_.Cancel(asked);
@@ -343,46 +346,46 @@ void VersionCalls::SearchTombstones(CallId id, VersionedRecord reported,
 // Merges what other servers have reported, and makes a version.
 void VersionCalls::WriteAt(CallId id, VersionedRecord reported,
                            uint64_t time_ms) {
-  Call& call = calls_.at(id);
-  const bool sets = call.command.kind == Command::Kind::kSet;
+  VersionCall& pending = calls_.at(id);
+  const bool sets = pending.call.kind == Call::Kind::kSet;
   Version version;
   version.time_ms = time_ms;
   if (sets) {
-    version.value = call.command.value;
-    version.expiry_ms = call.command.expiry_ms;
+    version.value = pending.call.value;
+    version.expiry_ms = pending.call.expiry_ms;
   }
   absl::StatusOr<VersionReplica::Written> written = replica_.Write(
-      call.partition,
-      {.key = call.command.key,
-       .seen = call.seen,
+      pending.partition,
+      {.key = pending.call.key,
+       .seen = pending.seen,
        .reported = std::move(reported),
        .version = std::move(version),
-       .replaces_damage = call.command.context == kDamagedContext});
+       .replaces_damage = pending.call.context == kDamagedContext});
   if (!written.ok()) return EndFailedWrite(id, written.status());
-  call.has_written = true;
-  if (sets || written->replaces_value) call.reply.number = 1;
-  call.reply.context = EncodeContext(
-      written->context, ScopeOf(call.command, turn_.options.hash_seed));
+  pending.has_written = true;
+  if (sets || written->replaces_value) pending.reply.number = 1;
+  pending.reply.context = EncodeContext(
+      written->context, ScopeOf(pending.call, turn_.options.hash_seed));
   SendWritten(id, std::move(written->record), /*has_copy=*/true);
 }
 
 void VersionCalls::SendWritten(CallId id, VersionedRecord record,
                                bool has_copy) {
-  const Call& call = calls_.at(id);
-  CopyAnswers answers(turn_.partition(call.partition));
+  const VersionCall& pending = calls_.at(id);
+  CopyAnswers answers(turn_.partition(pending.partition));
   if (has_copy) {
     answers.AddServer(turn_.options.self);
     answers.Add(turn_.options.self, std::nullopt);
   }
-  Ask(id, std::move(record), std::move(answers), WriteQuorum(call),
+  Ask(id, std::move(record), std::move(answers), WriteQuorum(pending),
       [this, id](const CopyAnswers& now) { TakeWritten(id, now); });
-  copies_.Tell(call.asked);  // This server's copy may be enough.
+  copies_.Tell(pending.asked);  // This server's copy may be enough.
 }
 
 void VersionCalls::TakeWritten(CallId id, const CopyAnswers& answers) {
-  Call& call = calls_.at(id);
-  NoteFallbacks(&call, answers, WriteQuorum(call));
-  End(id, ClientAnswer{std::move(call.reply)});
+  VersionCall& pending = calls_.at(id);
+  NoteFallbacks(&pending, answers, WriteQuorum(pending));
+  End(id, ClientAnswer{std::move(pending.reply)});
 }
 
 void VersionCalls::EndFailedWrite(CallId id, const absl::Status& status) {
@@ -397,10 +400,10 @@ void VersionCalls::EndFailedWrite(CallId id, const absl::Status& status) {
 
 void VersionCalls::Ask(CallId id, VersionedRecord record, CopyAnswers answers,
                        const Quorum& quorum, Listener listener) {
-  Call& call = calls_.at(id);
-  call.asked = copies_.Ask(
-      call.partition,
-      MergeRequest{.key = call.command.key, .record = std::move(record)},
+  VersionCall& pending = calls_.at(id);
+  pending.asked = copies_.Ask(
+      pending.partition,
+      MergeRequest{.key = pending.call.key, .record = std::move(record)},
       std::move(answers),
       [this, id, quorum,
        listener = std::move(listener)](const CopyAnswers& now) {
@@ -408,8 +411,8 @@ void VersionCalls::Ask(CallId id, VersionedRecord record, CopyAnswers answers,
         listener(now);
         return true;
       });
-  if (!call.command.level.strict) {
-    AskFallbacks(call.partition, call.asked, quorum);
+  if (!pending.call.level.strict) {
+    AskFallbacks(pending.partition, pending.asked, quorum);
   }
 }
 
@@ -447,25 +450,26 @@ void VersionCalls::AskFallbacks(PartitionNumber partition, CallId asked,
 // An empty answer from a fallback does not prove that the key is missing: an
 // owner that sends a large value may only look silent. So a read counts such an
 // answer only after half of its timeout, or when no more owners can answer.
-bool VersionCalls::HasQuorum(const Call& call, const CopyAnswers& answers,
+bool VersionCalls::HasQuorum(const VersionCall& pending,
+                             const CopyAnswers& answers,
                              const Quorum& quorum) const {
-  const PartitionMap& partition = turn_.partition(call.partition);
+  const PartitionMap& partition = turn_.partition(pending.partition);
   const bool may_come = std::any_of(
       partition.owners().begin(), partition.owners().end(),
       [&](ServerNumber owner) {
         return !answers.HasAnswerOf(owner) && !turn_.peers.IsLost(owner);
       });
-  const bool all_count = call.command.kind != Command::Kind::kGet ||
-                         !may_come || turn_.now >= call.half_time;
+  const bool all_count = pending.call.kind != Call::Kind::kGet || !may_come ||
+                         turn_.now >= pending.half_time;
   if (all_count)
-    return Missing(call.partition, answers.answered(), quorum) == 0;
+    return Missing(pending.partition, answers.answered(), quorum) == 0;
   ServerSet counted;
   for (const CopyAnswers::Answer& answer : answers.all()) {
     if (answer.other.has_value() || partition.IsOwner(answer.from)) {
       counted.Insert(answer.from);
     }
   }
-  return Missing(call.partition, counted, quorum) == 0;
+  return Missing(pending.partition, counted, quorum) == 0;
 }
 
 size_t VersionCalls::Missing(PartitionNumber partition,
@@ -474,14 +478,16 @@ size_t VersionCalls::Missing(PartitionNumber partition,
   return CountMissing(quorum, *turn_.map, turn_.partition(partition), servers);
 }
 
-void VersionCalls::NoteFallbacks(Call* call, const CopyAnswers& answers,
+void VersionCalls::NoteFallbacks(VersionCall* pending,
+                                 const CopyAnswers& answers,
                                  const Quorum& quorum) {
   ServerSet owners;
   for (const ServerNumber server : answers.answered().all()) {
-    if (turn_.partition(call->partition).IsOwner(server)) owners.Insert(server);
+    if (turn_.partition(pending->partition).IsOwner(server))
+      owners.Insert(server);
   }
-  if (Missing(call->partition, owners, quorum) > 0) {
-    call->reply.has_fallback = true;
+  if (Missing(pending->partition, owners, quorum) > 0) {
+    pending->reply.has_fallback = true;
   }
 }
 
@@ -506,20 +512,20 @@ void VersionCalls::End(CallId id, Body answer) {
   calls_.erase(it);
 }
 
-Quorum VersionCalls::ReadQuorum(const Call& call) const {
-  return QuorumOf(call.command.level.read, turn_.partition(call.partition),
-                  call.from);
+Quorum VersionCalls::ReadQuorum(const VersionCall& pending) const {
+  return QuorumOf(pending.call.level.read, turn_.partition(pending.partition),
+                  pending.from);
 }
 
-Quorum VersionCalls::WriteQuorum(const Call& call) const {
-  return QuorumOf(call.command.level.write, turn_.partition(call.partition),
-                  call.from);
+Quorum VersionCalls::WriteQuorum(const VersionCall& pending) const {
+  return QuorumOf(pending.call.level.write, turn_.partition(pending.partition),
+                  pending.from);
 }
 
 // A server of the first level would drop the call without an answer.
-bool VersionCalls::IsAllowed(const Level& level) const {
+bool VersionCalls::IsAllowed(const Consistency& level) const {
   return turn_.map->level >= kSecondLevel ||
-         std::min(level.read, level.write) >= Level::kAll;
+         std::min(level.read, level.write) >= Consistency::kAll;
 }
 
 // Returns those in this server's data centre, unless all of them have refused.

@@ -52,7 +52,7 @@ class VersionCalls {
       : replica_(replica), copies_(copies), turn_(turn) {}
 
   // See ClientCalls::FindCoordinator.
-  Destination FindCoordinator(PartitionNumber partition, const Command& command,
+  Destination FindCoordinator(PartitionNumber partition, const Call& call,
                               int refusals) const;
 
   // Answers `from` with a ClientAnswer, or with Refused if this server cannot
@@ -69,20 +69,20 @@ class VersionCalls {
   void VisitOpenWrites(
       absl::FunctionRef<void(PartitionNumber, const std::string&)> visit)
       const {
-    for (const auto& [id, call] : calls_) {
-      if (call.has_written) visit(call.partition, call.command.key);
+    for (const auto& [id, pending] : calls_) {
+      if (pending.has_written) visit(pending.partition, pending.call.key);
     }
   }
 
  private:
-  struct Call {
+  struct VersionCall {
     ServerNumber from = 0;
     CallId name;  // The id by which `from` knows the call.
     PartitionNumber partition = 0;
-    Command command;
+    Call call;
     Timers::Id expiry;
     Time half_time = absl::ZeroDuration();  // Half of the timeout is over.
-    std::optional<Context> seen;            // The decoded command.context.
+    std::optional<Context> seen;            // The decoded call.context.
     CallId asked;                           // The request in flight.
     bool has_written = false;               // It has made its version.
     Reply reply;
@@ -95,8 +95,8 @@ class VersionCalls {
               const std::vector<ServerNumber>& behind);
 
   void BeginWrite(CallId id);
-  bool IsOwnCopyEnough(const Call& call) const;
-  bool MustReadFirst(const Call& call);
+  bool IsOwnCopyEnough(const VersionCall& pending) const;
+  bool MustReadFirst(const VersionCall& pending);
   void ReadFirst(CallId id, const Quorum& quorum);
   void SearchOwnWrite(CallId id, bool asks_all_servers);
   void Write(CallId id, VersionedRecord reported);
@@ -106,7 +106,8 @@ class VersionCalls {
   // Sends the record with the new version. `has_copy` says whether this server
   // has already stored it.
   void SendWritten(CallId id, VersionedRecord record, bool has_copy);
-  bool KnowsOwnWrite(const Call& call, const VersionedRecord& reported);
+  bool KnowsOwnWrite(const VersionCall& pending,
+                     const VersionedRecord& reported);
   void TakeWritten(CallId id, const CopyAnswers& answers);
   void EndFailedWrite(CallId id, const absl::Status& status);
 
@@ -117,20 +118,20 @@ class VersionCalls {
   void AskFallbacks(PartitionNumber partition, CallId asked,
                     const Quorum& quorum);
   // Whether those of the answers that count for the call are a quorum.
-  bool HasQuorum(const Call& call, const CopyAnswers& answers,
+  bool HasQuorum(const VersionCall& pending, const CopyAnswers& answers,
                  const Quorum& quorum) const;
   // See CountMissing.
   size_t Missing(PartitionNumber partition, const ServerSet& servers,
                  const Quorum& quorum) const;
-  void NoteFallbacks(Call* call, const CopyAnswers& answers,
+  void NoteFallbacks(VersionCall* pending, const CopyAnswers& answers,
                      const Quorum& quorum);
   void Expire(CallId id);
   void End(CallId id, Body answer);
 
-  Quorum ReadQuorum(const Call& call) const;
-  Quorum WriteQuorum(const Call& call) const;
+  Quorum ReadQuorum(const VersionCall& pending) const;
+  Quorum WriteQuorum(const VersionCall& pending) const;
   // Whether the feature level of the cluster allows the call's R and W.
-  bool IsAllowed(const Level& level) const;
+  bool IsAllowed(const Consistency& level) const;
   ServerSet Nearest(const ServerSet& servers, int refusals) const;
   ServerSet Awake(PartitionNumber partition,
                   const std::vector<ServerNumber>& servers) const;
@@ -138,7 +139,7 @@ class VersionCalls {
   VersionReplica& replica_;
   CopyCalls& copies_;
   Turn& turn_;
-  std::map<CallId, Call> calls_;  // The ids are this worker's own.
+  std::map<CallId, VersionCall> calls_;  // The ids are this worker's own.
 };
 
 }  // namespace lissom::cluster

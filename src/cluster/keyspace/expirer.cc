@@ -195,7 +195,7 @@ bool Expirer::Verify(const std::string& entry) {
 // A read deletes an expired key. A server that is alone needs no messages.
 void Expirer::Expire(PartitionNumber partition, const std::string& entry) {
   const ExpiryEntry parsed = EntryAt(entry);
-  Command read;
+  Call read;
   read.key = parsed.key;
   read.database = parsed.database;
   Leader& leader = parts_.leader_of(partition);

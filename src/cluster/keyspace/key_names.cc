@@ -61,7 +61,7 @@ std::optional<ListedKey> JudgeVersions(NamesOfKey names, uint64_t now_ms) {
   for (const NameOfOwner& name : names) {
     if (name.versions != nullptr) Merge(&merged, *name.versions);
   }
-  Command read;
+  Call read;
   read.time_ms = now_ms;
   const bool exists =
       now_ms != 0 ? ReplyToGet(read, merged, /*hash_seed=*/0).value.has_value()

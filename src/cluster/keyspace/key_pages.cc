@@ -15,29 +15,29 @@ KeyPages::KeyPages(Store& store, Turn& turn)
 
 void KeyPages::Begin(PartitionNumber partition, CallId id,
                      const ClientCall& request) {
-  const Command& command = request.command;
-  const PageRequest& page = command.page;
-  Call& call = calls_[id];
-  call = {.partition = partition, .has_all_values = command.all_versions};
+  const Call& call = request.call;
+  const PageRequest& page = call.page;
+  PageCall& pending = calls_[id];
+  pending = {.partition = partition, .has_all_values = call.all_versions};
   if (turn_.map->level < kSecondLevel) {
     return Finish(id, absl::FailedPreconditionError(
                           "a scan of the keys needs feature level 2"));
   }
-  if (page.first_slot > page.last_slot || command.key.size() > kMaxKeyBytes ||
+  if (page.first_slot > page.last_slot || call.key.size() > kMaxKeyBytes ||
       turn_.map->PartitionOf(page.last_slot) != partition) {
     return Finish(id, absl::InvalidArgumentError(
                           "a page of keys must lie in one partition"));
   }
-  call.timeout = turn_.timers.At(turn_.now + request.timeout, [this, id] {
+  pending.timeout = turn_.timers.At(turn_.now + request.timeout, [this, id] {
     Finish(id, absl::UnavailableError(
                    "too few of the servers of some keys answer"));
   });
-  call.asked = requests_.Ask(
+  pending.asked = requests_.Ask(
       partition,
       List{.level = List::Level::kNames,
            .parts = {page.first_slot, page.last_slot},
-           .from = PlaceOfKey(page.first_slot, command.database, command.key),
-           .database = command.database,
+           .from = PlaceOfKey(page.first_slot, call.database, call.key),
+           .database = call.database,
            .max_records = page.records},
       [this, id](const NameLists& lists) {
         return TakeLists(id, lists, /*may_wait=*/true);
@@ -49,19 +49,20 @@ void KeyPages::Begin(PartitionNumber partition, CallId id,
 bool KeyPages::TakeLists(CallId id, const NameLists& lists, bool may_wait) {
   constexpr absl::Duration kWaitForAll = absl::Milliseconds(10);
   if (!lists.HasMajority() && turn_.options.left_out != Rule::kL1) return false;
-  const Call& call = calls_.at(id);
+  const PageCall& pending = calls_.at(id);
   const auto look_again = [&] {
-    turn_.timers.At(turn_.now + kWaitForAll, [this, id, asked = call.asked] {
+    turn_.timers.At(turn_.now + kWaitForAll, [this, id, asked = pending.asked] {
       const NameLists* const so_far = requests_.Find(asked);
       if (so_far != nullptr) TakeLists(id, *so_far, /*may_wait=*/false);
     });
     return false;
   };
-  if (!turn_.knows_time && !call.has_all_values) return look_again();  // E4.
+  if (!turn_.knows_time && !pending.has_all_values) return look_again();  // E4.
   KeyPage page = lists.MakePage(
-      call.has_all_values ? 0 : std::max(turn_.wall_ms, uint64_t{1}));
+      pending.has_all_values ? 0 : std::max(turn_.wall_ms, uint64_t{1}));
   const auto may_answer = [&](ServerNumber owner) {
-    return !lists.HasAnswerOf(owner) && !turn_.IsSilent(owner, call.partition);
+    return !lists.HasAnswerOf(owner) &&
+           !turn_.IsSilent(owner, pending.partition);
   };
   if (may_wait &&
       std::any_of(page.keys.begin(), page.keys.end(),
@@ -76,11 +77,11 @@ bool KeyPages::TakeLists(CallId id, const NameLists& lists, bool may_wait) {
 }
 
 void KeyPages::Finish(CallId id, absl::StatusOr<Reply> reply) {
-  const Call call = calls_.at(id);
+  const PageCall pending = calls_.at(id);
   calls_.erase(id);
-  requests_.Cancel(call.asked);
-  turn_.timers.Cancel(call.timeout);
-  turn_.Answer(0, call.partition, id, ClientAnswer{std::move(reply)});
+  requests_.Cancel(pending.asked);
+  turn_.timers.Cancel(pending.timeout);
+  turn_.Answer(0, pending.partition, id, ClientAnswer{std::move(reply)});
 }
 
 // A refusal shows that this server is not silent. The request comes again.

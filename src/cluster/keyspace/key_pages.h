@@ -1,5 +1,5 @@
 // KeyPages serves the calls of this server's clients that ask for a page of
-// keys (Command::Kind::kList). It asks all owners of the partition, and merges
+// keys (Call::Kind::kList). It asks all owners of the partition, and merges
 // the lists of a majority. No leader takes part.
 // Thread-compatible.
 #ifndef LISSOM_SRC_CLUSTER_KEYSPACE_KEY_PAGES_H_
@@ -36,9 +36,9 @@ class KeyPages {
   void Linked(ServerNumber server);
 
  private:
-  struct Call {
+  struct PageCall {
     PartitionNumber partition = 0;
-    bool has_all_values = false;  // Command::all_versions.
+    bool has_all_values = false;  // Call::all_versions.
     CallId asked = {};
     Timers::Id timeout = {};
   };
@@ -50,7 +50,7 @@ class KeyPages {
   Store& store_;
   Turn& turn_;
   RepeatedCalls<NameLists> requests_;
-  std::map<CallId, Call> calls_;  // By the client's id.
+  std::map<CallId, PageCall> calls_;  // By the client's id.
 };
 
 }  // namespace lissom::cluster

@@ -52,11 +52,10 @@ class KeyWalker : public std::enable_shared_from_this<KeyWalker> {
       End();
       return absl::OkStatus();
     }
-    std::vector<Command> calls;
+    std::vector<Call> calls;
     for (size_t i = 0; i < std::min(width_, open_.size()); ++i) {
       const KeyPosition& from = open_[i];
-      Command& call =
-          calls.emplace_back(CallOn(Command::Kind::kList, from.key));
+      Call& call = calls.emplace_back(CallOn(Call::Kind::kList, from.key));
       call.all_versions = deletes();
       call.page = {.first_slot = from.slot,
                    .last_slot = static_cast<HashSlot>(EndOf(from.slot) - 1),
@@ -89,8 +88,8 @@ class KeyWalker : public std::enable_shared_from_this<KeyWalker> {
     return found_ >= walk_.count || records_ - found_ >= kMaxDeleted ||
            found_bytes_ >= kMaxBytes;
   }
-  Command CallOn(Command::Kind kind, const std::string& key) const {
-    Command call = walk_.model;
+  Call CallOn(Call::Kind kind, const std::string& key) const {
+    Call call = walk_.model;
     call.kind = kind;
     call.key = key;
     call.any_replica = false;
@@ -98,7 +97,7 @@ class KeyWalker : public std::enable_shared_from_this<KeyWalker> {
   }
 
   // Nothing may touch this object after the last call: the next step may run.
-  absl::Status CallAll(std::vector<Command> calls, Step then) {
+  absl::Status CallAll(std::vector<Call> calls, Step then) {
     results_.assign(calls.size(), Reply());
     awaited_ = calls.size();
     const std::shared_ptr<KeyWalker> self = shared_from_this();
@@ -183,14 +182,13 @@ class KeyWalker : public std::enable_shared_from_this<KeyWalker> {
 
   absl::Status CallKeys() {
     const size_t max_calls = deletes() ? 512 : 32;  // A read brings the value.
-    std::vector<Command> calls;
+    std::vector<Call> calls;
     asked_.clear();
     for (; called_ < keys_.size() && calls.size() < max_calls; ++called_) {
       if (!deletes() && !keys_[called_].is_unsure) continue;
       asked_.push_back(called_);
-      calls.push_back(
-          CallOn(deletes() ? Command::Kind::kDelete : Command::Kind::kGet,
-                 keys_[called_].key));
+      calls.push_back(CallOn(deletes() ? Call::Kind::kDelete : Call::Kind::kGet,
+                             keys_[called_].key));
     }
     if (!calls.empty()) {
       return CallAll(std::move(calls), &KeyWalker::TakeResults);

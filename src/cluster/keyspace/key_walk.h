@@ -26,8 +26,8 @@
 namespace lissom::cluster {
 
 struct KeyWalk {
-  // It has the contract of Node::Call.
-  std::function<void(Command, absl::Duration,
+  // It has the contract of Node::Submit.
+  std::function<void(Call, absl::Duration,
                      std::function<void(absl::StatusOr<Reply>)>)>
       call = nullptr;
   // Runs the task, at once or later, in any thread.
@@ -36,7 +36,7 @@ struct KeyWalk {
   size_t partitions = 0;                          // Of the map.
 
   // The calls get their database, level and time from this one.
-  Command model = {};
+  Call model = {};
   KeyPosition from = {};
   uint32_t end_slot = kHashSlotCount;  // The first one that is left out.
   // By partition: whether it is walked. Empty: all are.

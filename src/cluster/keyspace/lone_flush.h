@@ -15,12 +15,12 @@
 
 namespace lissom::cluster {
 
-// `command` is the kList of the client's `call`. Deletes the keys of its hash
+// `call` is the kList of the client's `message`. Deletes the keys of its hash
 // slots, and answers with a page without keys. Returns false and does nothing
 // if they must be deleted one by one.
 // Requires: the partition has neither open calls nor a sweep.
 bool FlushAlone(Store& store, LoneTombstones& tombstones, Turn& turn,
-                const Message& call, const Command& command);
+                const Message& message, const Call& call);
 
 }  // namespace lissom::cluster
 

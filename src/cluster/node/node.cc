@@ -346,9 +346,9 @@ absl::Status Node::AwaitReady(absl::Duration timeout) {
   }
 }
 
-void Node::Call(Command command, absl::Duration timeout, Done done) {
+void Node::Submit(Call call, absl::Duration timeout, Done done) {
   if (!ready()) return done(controller_.NotReadyError());
-  workers_.Call(std::move(command), timeout, std::move(done));
+  workers_.Submit(std::move(call), timeout, std::move(done));
 }
 
 void Node::Change(MapChange change, absl::Duration timeout,

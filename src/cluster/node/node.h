@@ -1,7 +1,7 @@
 // Node is one server of a cluster, without its network: workers over a
 // database, the map of the cluster, and heartbeats.
 //
-//   clients --Call--> worker --Transport--> other nodes
+//   clients --Submit--> worker --Transport--> other nodes
 //                      |
 //                   database
 //
@@ -90,9 +90,9 @@ class Node final : public Receiver, private Controller::Workers {
 
   // Calls `done` once, in this thread or another. It must not block or throw.
   // kUnavailable: nothing was written, try again. kUnknown: it may have been
-  // written. kInvalidArgument, kFailedPrecondition: of the command.
+  // written. kInvalidArgument, kFailedPrecondition: of the call.
   // kCancelled: stopped before the call began. Or it is failure().
-  void Call(Command command, absl::Duration timeout, Done done);
+  void Submit(Call call, absl::Duration timeout, Done done);
 
   KeyAccess& keys() { return keys_; }  // For many calls at once.
 
@@ -105,7 +105,8 @@ class Node final : public Receiver, private Controller::Workers {
   // now, or it was so already. kNotFound, kInvalidArgument,
   // kFailedPrecondition: those of Apply, or the server that is to be replaced
   // is up. kUnavailable: the voters have not agreed in time, or this server is
-  // not ready; the change may still come. kCancelled, or failure(): as in Call.
+  // not ready; the change may still come. kCancelled, or failure(): as in
+  // Submit.
   void Change(MapChange change, absl::Duration timeout,
               std::function<void(absl::Status)> done);
 

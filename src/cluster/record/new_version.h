@@ -9,7 +9,7 @@
 // handoff, one event could stand for two values. All copies would then keep one
 // of them and lose the other.
 //
-// Plain commands: a SET or DEL without a context replaces what its write quorum
+// Plain calls: a SET or DEL without a context replaces what its write quorum
 // knows. The server that coordinates the call reads that many copies, merges
 // them with Receive, calls MakePlainVersion, and sends the record to the
 // owners. Versions that appear meanwhile stay: their writes are concurrent with

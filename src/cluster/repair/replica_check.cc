@@ -114,7 +114,7 @@ void ReplicaCheck::ProbeSilentServers() {
     if (turn_.peers.IsLost(server.number)) continue;
     // Any server answers a call that has no time left, and does nothing.
     turn_.Request(server.number, partition, turn_.NextCall(),
-                  ClientCall{.command = {.key = probe_key_, .value = ""},
+                  ClientCall{.call = {.key = probe_key_, .value = ""},
                              .timeout = absl::ZeroDuration()});
   }
 }

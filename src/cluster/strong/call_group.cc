@@ -13,11 +13,11 @@ namespace lissom::cluster {
 namespace {
 
 // `before` describes the record that `key` began with.
-bool IsTokenMet(const Command& command, KeyState& key, const Token& before,
+bool IsTokenMet(const Call& call, KeyState& key, const Token& before,
                 const WorkerOptions& options) {
-  const std::optional<Token> token = DecodeToken(command.expected);
+  const std::optional<Token> token = DecodeToken(call.expected);
   if (!token.has_value()) return false;
-  if (command.condition == Command::Condition::kIfSame) {
+  if (call.condition == Call::Condition::kIfSame) {
     return token->exists == key.exists() &&
            token->contents == HashContents(key, options.hash_seed);
   }
@@ -26,9 +26,9 @@ bool IsTokenMet(const Command& command, KeyState& key, const Token& before,
   return IsUntouched(*token, before);
 }
 
-size_t WorkOf(const LeaderCall& call, const KeyState& key) {
-  return call.command.value.size() + key.size() +
-         (call.reply.ok() ? BodySize::SizeOf(*call.reply) : 0);
+size_t WorkOf(const LeaderCall& queued, const KeyState& key) {
+  return queued.call.value.size() + key.size() +
+         (queued.reply.ok() ? BodySize::SizeOf(*queued.reply) : 0);
 }
 
 // Runs the requests that may write from `*next` on together, if there are
@@ -36,23 +36,22 @@ size_t WorkOf(const LeaderCall& call, const KeyState& key) {
 size_t RunWritesTogether(LeaderCalls::iterator* next, LeaderCalls::iterator end,
                          KeyState& key, RunRequest run_request) {
   const auto joins = [end](LeaderCalls::iterator it) {
-    return it != end && IsPlainRequest(it->command) &&
-           !it->command.only_reads();
+    return it != end && IsPlainRequest(it->call) && !it->call.only_reads();
   };
   if (run_request == nullptr || !joins(*next) || !joins(std::next(*next))) {
     return 0;
   }
-  std::vector<const Command*> commands;
+  std::vector<const Call*> calls;
   size_t bytes = 0;
   for (auto it = *next; joins(it) && bytes < CallGroup::kMaxWorkBytes; ++it) {
-    commands.push_back(&it->command);
-    bytes += it->command.value.size();
+    calls.push_back(&it->call);
+    bytes += it->call.value.size();
   }
   size_t work = 1 + key.size();
-  for (std::string& reply : ApplyRequests(commands, key, run_request)) {
-    LeaderCall& call = *(*next)++;
-    work += call.command.value.size() + reply.size();
-    call.reply = Reply{.value = std::move(reply)};
+  for (std::string& reply : ApplyRequests(calls, key, run_request)) {
+    LeaderCall& queued = *(*next)++;
+    work += queued.call.value.size() + reply.size();
+    queued.reply = Reply{.value = std::move(reply)};
   }
   return work + key.size();
 }
@@ -60,9 +59,9 @@ size_t RunWritesTogether(LeaderCalls::iterator* next, LeaderCalls::iterator end,
 }  // namespace
 
 bool CallGroup::only_reads() const {
-  return std::all_of(calls_.begin(), calls_.end(), [](const LeaderCall& call) {
-    return call.command.only_reads();
-  });
+  return std::all_of(
+      calls_.begin(), calls_.end(),
+      [](const LeaderCall& queued) { return queued.call.only_reads(); });
 }
 
 bool CallGroup::repairs() const {
@@ -82,11 +81,11 @@ void CallGroup::Run(const StrongRecord& present, const Token::Era& era,
 
 bool CallGroup::RunBlind(Turn& turn, LeaderCalls* waiting) {
   LeaderCall& first = calls_.front();
-  if (needs_value_ || first.command.only_reads() || HasToken(first.command)) {
+  if (needs_value_ || first.call.only_reads() || HasToken(first.call)) {
     return false;
   }
   KeyState key = KeyState::Unknown(turn.KeyContext());
-  first.reply = Apply(first.command, key, turn.options.run_request);
+  first.reply = Apply(first.call, key, turn.options.run_request);
   const bool may_look = turn.options.left_out == Rule::kG2 && calls_.size() > 1;
   needs_value_ = (key.needs_value() && !may_look) || !key.changed();
   if (needs_value_) return false;
@@ -101,8 +100,8 @@ void CallGroup::RunFrom(LeaderCalls::iterator next, KeyState& key,
   size_t work = next == calls_.begin() ? 0 : WorkOf(calls_.front(), key);
   LeaderCalls fetches;
   while (next != calls_.end() && work < kMaxWorkBytes) {
-    LeaderCall& call = *next;
-    if (call.command.kind == Command::Kind::kFetch) {
+    LeaderCall& queued = *next;
+    if (queued.call.kind == Call::Kind::kFetch) {
       fetches.splice(fetches.end(), calls_, next++);
       work += key.size();
       continue;
@@ -112,13 +111,13 @@ void CallGroup::RunFrom(LeaderCalls::iterator next, KeyState& key,
     work += together;
     if (together != 0) continue;
     work += key.size();
-    if (HasToken(call.command) &&
-        !IsTokenMet(call.command, key, before, options)) {
-      call.reply = Reply();
+    if (HasToken(queued.call) &&
+        !IsTokenMet(queued.call, key, before, options)) {
+      queued.reply = Reply();
     } else {
-      call.reply = Apply(call.command, key, options.run_request);
+      queued.reply = Apply(queued.call, key, options.run_request);
     }
-    work += WorkOf(call, key);
+    work += WorkOf(queued, key);
     ++next;
   }
   waiting->splice(waiting->begin(), calls_, next, calls_.end());
@@ -126,7 +125,7 @@ void CallGroup::RunFrom(LeaderCalls::iterator next, KeyState& key,
   if (!fetches.empty()) contents_ = HashContents(key, options.hash_seed);
   for (work = 0; !fetches.empty() && work < kMaxWorkBytes; work += key.size()) {
     Reply& reply = fetches.front().reply.emplace(
-        *Apply(fetches.front().command, key, options.run_request));
+        *Apply(fetches.front().call, key, options.run_request));
     reply.time_ms = key.now_ms();
     calls_.splice(calls_.end(), fetches, fetches.begin());
   }

@@ -28,7 +28,7 @@ namespace lissom::cluster {
 struct LeaderCall {
   ServerNumber from = 0;
   CallId id = {};
-  Command command = {};
+  Call call = {};
   Time deadline = {};
   Timers::Id expiry = {};
   bool repairs = false;  // It writes even if it changes nothing.

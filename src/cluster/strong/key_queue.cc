@@ -4,12 +4,12 @@
 
 namespace lissom::cluster {
 
-void KeyQueue::Add(LeaderCall call) {
-  if (is_reserved() && call.command.expected == token_) {
+void KeyQueue::Add(LeaderCall queued) {
+  if (is_reserved() && queued.call.expected == token_) {
     EndReservation();
-    calls_.push_front(std::move(call));
+    calls_.push_front(std::move(queued));
   } else {
-    calls_.push_back(std::move(call));
+    calls_.push_back(std::move(queued));
   }
 }
 
@@ -18,7 +18,7 @@ void KeyQueue::MoveNextGroup(LeaderCalls* group) {
   bool has_reservation = false;
   for (auto it = calls_.begin();
        it != calls_.end() && group->size() < CallGroup::kMaxCalls;) {
-    if (it->command.reserves && std::exchange(has_reservation, true)) {
+    if (it->call.reserves && std::exchange(has_reservation, true)) {
       ++it;
     } else {
       group->splice(group->end(), calls_, it++);

@@ -33,8 +33,8 @@ bool NeedsTime(CallGroup& group, const StrongRecord& present) {
   return present.expiry_ms.has_value() ||
          (group.has_changed() && group.result().expiry_ms.has_value()) ||
          std::any_of(group.calls().begin(), group.calls().end(),
-                     [](const LeaderCall& call) {
-                       return call.command.kind == Command::Kind::kFetch;
+                     [](const LeaderCall& queued) {
+                       return queued.call.kind == Call::Kind::kFetch;
                      });
 }
 
@@ -49,10 +49,10 @@ Leader::Leader(PartitionNumber partition, const Ballot& highest, Store& store,
       turn_(turn),
       highest_(highest) {}
 
-void Leader::Submit(ServerNumber from, CallId call, const ClientCall& request) {
+void Leader::Submit(ServerNumber from, CallId id, const ClientCall& request) {
   Add({.from = from,
-       .id = call,
-       .command = request.command,
+       .id = id,
+       .call = request.call,
        .deadline = turn_.now + request.timeout});
 }
 
@@ -73,36 +73,35 @@ void Leader::AddOwnRead(const std::string& key, Database database,
   if (keys_.contains(RecordKey(key, database))) return;
   Add({.from = turn_.options.self,
        .id = turn_.NextCall(),
-       .command = {.key = key, .value = "", .database = database},
+       .call = {.key = key, .value = "", .database = database},
        .deadline = turn_.now + kTimeout,
        .repairs = repairs});
 }
 
-std::optional<absl::StatusOr<Reply>> Leader::RunAlone(const Command& command) {
+std::optional<absl::StatusOr<Reply>> Leader::RunAlone(const Call& call) {
   std::optional<absl::StatusOr<Reply>> reply;
-  RunAlone(command, [&](KeyState& key) {
-    reply = Apply(command, key, turn_.options.run_request);
+  RunAlone(call, [&](KeyState& key) {
+    reply = Apply(call, key, turn_.options.run_request);
   });
   return reply;
 }
 
 // This server's promise is a majority, and its copy is the present value.
-bool Leader::RunAlone(const Command& command,
+bool Leader::RunAlone(const Call& call,
                       absl::FunctionRef<void(KeyState&)> run) {
   if (state_ != State::kLeading) return false;
-  if (has_calls() && keys_.contains(RecordKey(command.key, command.database))) {
+  if (has_calls() && keys_.contains(RecordKey(call.key, call.database))) {
     return false;
   }
   Store::Loaded present;
-  if (!store_.Load(command.key, command.database, &present).ok()) return false;
+  if (!store_.Load(call.key, call.database, &present).ok()) return false;
   KeyState key(present.record(), turn_.KeyContext());
   run(key);
   if (!key.changed()) return true;
   StrongRecord record = std::move(key).ToRecord();
   record.stamp = {ballot_, ++count_};
   if (record.value.has_value() ||
-      !tombstones_.MayRemove(partition_,
-                             RecordKey(command.key, command.database))) {
+      !tombstones_.MayRemove(partition_, RecordKey(call.key, call.database))) {
     store_.Overwrite(&present, record);
   } else if (present.is_stored()) {
     store_.Erase(&present);
@@ -110,19 +109,19 @@ bool Leader::RunAlone(const Command& command,
   return true;
 }
 
-void Leader::Add(LeaderCall call) {
-  const Command& command = call.command;
+void Leader::Add(LeaderCall queued) {
+  const Call& call = queued.call;
   const auto [it, is_new] =
-      keys_.try_emplace(RecordKey(command.key, command.database));
+      keys_.try_emplace(RecordKey(call.key, call.database));
   Key& key = it->second;
   if (is_new) {
-    key.name = command.key;
-    key.database = command.database;
+    key.name = call.key;
+    key.database = call.database;
   }
-  call.expiry = turn_.timers.At(
-      call.deadline, [this, stored_key = it->first, from = call.from,
-                      id = call.id] { Expire(stored_key, from, id); });
-  key.waiting.Add(std::move(call));
+  queued.expiry = turn_.timers.At(
+      queued.deadline, [this, stored_key = it->first, from = queued.from,
+                        id = queued.id] { Expire(stored_key, from, id); });
+  key.waiting.Add(std::move(queued));
   if (state_ == State::kIdle) {
     TakeOverSoon();
   } else if (key.group.empty()) {
@@ -235,22 +234,22 @@ void Leader::GiveUp() {
     key.writing = false;
     turn_.timers.Cancel(key.reservation_end);
     key.waiting.EndReservation();
-    key.group.calls().remove_if([&](const LeaderCall& call) {
-      if (!key.group.has_written() || call.command.only_reads()) {
-        Answer(call, Refused{highest_});
+    key.group.calls().remove_if([&](const LeaderCall& queued) {
+      if (!key.group.has_written() || queued.call.only_reads()) {
+        Answer(queued, Refused{highest_});
         return true;
       }
       // A call that has timed out is no reason to take the partition back, and
       // a slow server would hold up all other calls.
-      if (call.deadline > turn_.now &&
+      if (queued.deadline > turn_.now &&
           !turn_.IsAvoided(turn_.options.self, partition_)) {
         return false;
       }
-      Answer(call, ClientAnswer{PerhapsWritten()});
+      Answer(queued, ClientAnswer{PerhapsWritten()});
       return true;
     });
-    for (const LeaderCall& call : key.waiting.calls()) {
-      Answer(call, Refused{highest_});
+    for (const LeaderCall& queued : key.waiting.calls()) {
+      Answer(queued, Refused{highest_});
     }
     key.waiting.calls().clear();
     it = key.group.empty() ? keys_.erase(it) : std::next(it);
@@ -434,16 +433,16 @@ void Leader::TakeWritten(Keys::iterator it, Stamp stamp) {
 }
 
 void Leader::Finish(Keys::iterator it, const Stamp& stamp) {
-  for (LeaderCall& call : it->second.group.calls()) {
-    if (call.command.kind == Command::Kind::kFetch) {
-      call.reply->context = GiveToken(it, call.command, stamp);
+  for (LeaderCall& queued : it->second.group.calls()) {
+    if (queued.call.kind == Call::Kind::kFetch) {
+      queued.reply->context = GiveToken(it, queued.call, stamp);
     }
-    Answer(call, ClientAnswer{std::move(call.reply)});
+    Answer(queued, ClientAnswer{std::move(queued.reply)});
   }
   Continue(it);
 }
 
-std::string Leader::GiveToken(Keys::iterator it, const Command& fetch,
+std::string Leader::GiveToken(Keys::iterator it, const Call& fetch,
                               const Stamp& stamp) {
   Key& key = it->second;
   Token token = {.stamp = stamp,

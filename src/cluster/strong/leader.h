@@ -80,11 +80,11 @@ class Leader {
   // if the value has expired.
   void ExpireKey(const std::string& key, Database database);
 
-  // See Worker::RunAlone. Requires: Turn::IsAlone, and the command is strong
-  // and has passed CheckCommand. The second form calls `run` with the value of
-  // the command's key instead, or returns false.
-  std::optional<absl::StatusOr<Reply>> RunAlone(const Command& command);
-  bool RunAlone(const Command& command, absl::FunctionRef<void(KeyState&)> run);
+  // See Worker::RunAlone. Requires: Turn::IsAlone, and the call is strong
+  // and has passed CheckCall. The second form calls `run` with the value of
+  // the call's key instead, or returns false.
+  std::optional<absl::StatusOr<Reply>> RunAlone(const Call& call);
+  bool RunAlone(const Call& call, absl::FunctionRef<void(KeyState&)> run);
 
   // Reports that some server has promised this ballot.
   void Learn(const Ballot& ballot);
@@ -133,7 +133,7 @@ class Leader {
   void TakeWritten(Keys::iterator it, Stamp stamp);
   // Answers the calls. The key's record has this stamp.
   void Finish(Keys::iterator it, const Stamp& stamp);
-  std::string GiveToken(Keys::iterator it, const Command& fetch,
+  std::string GiveToken(Keys::iterator it, const Call& fetch,
                         const Stamp& stamp);
 
   void Answer(const LeaderCall& call, Body answer);

@@ -7,12 +7,12 @@
 
 namespace lissom::cluster {
 
-void Bypass::Call(PartitionNumber partition, Command command,
-                  absl::Duration timeout, OpenCalls::Done* done) {
+void Bypass::Submit(PartitionNumber partition, Call call,
+                    absl::Duration timeout, OpenCalls::Done* done) {
   Event event = {.from = 0,
                  .message = {.partition = partition,
                              .call = {},
-                             .body = ClientCall{.command = std::move(command),
+                             .body = ClientCall{.call = std::move(call),
                                                 .timeout = timeout}}};
   bool has_ended = false;
   {

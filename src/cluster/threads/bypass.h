@@ -49,15 +49,15 @@ class Bypass {
 
   // Whether the call should take the bypass. It costs one load while the disk
   // is healthy.
-  bool Wants(const Command& command, PartitionNumber partition) const {
+  bool Wants(const Call& call, PartitionNumber partition) const {
     return IsOfDisk(parts_.health.slowness()) && parts_.start != 0 &&
-           !retires_.load() && command.kind != Command::Kind::kList &&
+           !retires_.load() && call.kind != Call::Kind::kList &&
            parts_.health.HasFitCopy(partition) &&
            parts_.health.clock()->KnownMs().has_value();
   }
-  // As WorkerThread::Call. Takes `*done`, unless it throws.
-  void Call(PartitionNumber partition, Command command, absl::Duration timeout,
-            OpenCalls::Done* done);
+  // As WorkerThread::Submit. Takes `*done`, unless it throws.
+  void Submit(PartitionNumber partition, Call call, absl::Duration timeout,
+              OpenCalls::Done* done);
 
   // The server is about to stop: it wants no more calls.
   void Retire() { retires_.store(true); }

@@ -85,9 +85,9 @@ std::vector<Inbox::Item> Inbox::TakeRescued(const Bypass& bypass, Time now) {
   const auto is_rescued = [&](const Item& item) {
     const Message& message = item.event.message;
     if (item.done == nullptr) return false;
-    const ClientCall& call = std::get<ClientCall>(message.body);
-    return item.arrived + call.timeout <= now ||
-           bypass.Wants(call.command, message.partition);
+    const ClientCall& request = std::get<ClientCall>(message.body);
+    return item.arrived + request.timeout <= now ||
+           bypass.Wants(request.call, message.partition);
   };
   // All that needs memory comes before the inbox changes.
   std::vector<bool> chosen(items_.size());
@@ -114,12 +114,12 @@ std::vector<Inbox::Item> Inbox::TakeRescued(const Bypass& bypass, Time now) {
 void Inbox::Rescue(std::vector<Item> calls, Bypass& bypass, Time now,
                    const absl::Status& wrote_nothing) {
   for (Item& item : calls) {
-    ClientCall& call = std::get<ClientCall>(item.event.message.body);
-    const absl::Duration left = item.arrived + call.timeout - now;
+    ClientCall& request = std::get<ClientCall>(item.event.message.body);
+    const absl::Duration left = item.arrived + request.timeout - now;
     Quietly([&] {
       if (left <= absl::ZeroDuration()) return;
-      bypass.Call(item.event.message.partition, std::move(call.command), left,
-                  &item.done);
+      bypass.Submit(item.event.message.partition, std::move(request.call), left,
+                    &item.done);
     });
     if (item.done != nullptr) item.Answer(CopyOf(wrote_nothing));
   }

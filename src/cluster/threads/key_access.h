@@ -33,7 +33,7 @@ struct CallTag {
 
 struct TaggedCall {
   CallTag tag;
-  Command command;
+  Call call;
   absl::Duration timeout;
   // Set it only after KeyAccess::Mode::alone was true. The call then takes
   // effect after the earlier ones of its stream that have it set, too. That
@@ -49,9 +49,9 @@ struct TaggedCall {
 
 struct TaggedResult {
   CallTag tag;
-  absl::StatusOr<Reply> reply;  // With the errors of Node::Call.
+  absl::StatusOr<Reply> reply;  // With the errors of Node::Submit.
   // Not null: the call has come back, and `reply` means nothing.
-  std::shared_ptr<Command> came_back = nullptr;
+  std::shared_ptr<Call> came_back = nullptr;
 };
 
 class ResultSink {

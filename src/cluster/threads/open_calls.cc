@@ -9,12 +9,12 @@
 
 namespace lissom::cluster {
 
-void OpenCalls::Add(const Message& call, absl::Duration now, Done* done) {
-  const ClientCall& request = std::get<ClientCall>(call.body);
+void OpenCalls::Add(const Message& message, absl::Duration now, Done* done) {
+  const ClientCall& request = std::get<ClientCall>(message.body);
   MutexLock lock(mu_);
-  Call& added = calls_[call.call.number];
+  OpenCall& added = calls_[message.call.number];
   added.done = std::exchange(*done, nullptr);
-  added.only_reads = request.command.only_reads();
+  added.only_reads = request.call.only_reads();
   added.deadline = now + request.timeout;
 }
 
@@ -55,7 +55,7 @@ void OpenCalls::EndAll(const absl::Status& wrote_nothing,
     ended.swap(calls_);
   }
   for (const auto& each : ended) {
-    const Call& call = each.second;
+    const OpenCall& call = each.second;
     Quietly(
         [&] { call.done(CopyOf(call.only_reads ? wrote_nothing : unknown)); });
   }

@@ -37,12 +37,12 @@ class OpenCalls {
   }
 
  private:
-  struct Call {
+  struct OpenCall {
     Done done;
     bool only_reads = false;
     absl::Duration deadline;
   };
-  using Calls = std::unordered_map<uint64_t, Call>;  // By CallId::number.
+  using Calls = std::unordered_map<uint64_t, OpenCall>;  // By CallId::number.
 
   Mutex mu_;
   Calls calls_ ABSL_GUARDED_BY(mu_);

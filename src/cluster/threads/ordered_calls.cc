@@ -69,15 +69,17 @@ void OrderedCalls::GiveBack(uint64_t stream) {
     std::vector<TaggedCall>& calls = rest.batch.calls;
     const auto others = std::stable_partition(
         calls.begin() + static_cast<std::ptrdiff_t>(rest.next), calls.end(),
-        [stream](const TaggedCall& call) { return call.tag.stream == stream; });
+        [stream](const TaggedCall& tagged) {
+          return tagged.tag.stream == stream;
+        });
     for (; calls.begin() + static_cast<std::ptrdiff_t>(rest.next) != others;
          ++rest.next) {
-      TaggedCall& call = calls[rest.next];
+      TaggedCall& tagged = calls[rest.next];
       results_.Add(
           rest.batch.sink,
-          {.tag = call.tag,
+          {.tag = tagged.tag,
            .reply = Reply(),
-           .came_back = std::make_shared<Command>(std::move(call.command))});
+           .came_back = std::make_shared<Call>(std::move(tagged.call))});
     }
   }
 }
@@ -85,63 +87,63 @@ void OrderedCalls::GiveBack(uint64_t stream) {
 bool OrderedCalls::RunTogether(Worker& worker, Time now, Rest& rest) {
   const std::span<TaggedCall> calls =
       std::span(rest.batch.calls).subspan(rest.next);
-  const Command& first = calls[0].command;
+  const Call& first = calls[0].call;
   const auto joins = [&](size_t i) {
-    return i < calls.size() && calls[i].command.key == first.key &&
-           calls[i].command.database == first.database &&
-           IsPlainRequest(calls[i].command) &&
+    return i < calls.size() && calls[i].call.key == first.key &&
+           calls[i].call.database == first.database &&
+           IsPlainRequest(calls[i].call) &&
            calls[i].timeout > absl::ZeroDuration() &&
            !blocked_.contains(calls[i].tag.stream);
   };
   if (!joins(1) || !joins(0)) return false;
-  std::vector<const Command*> requests;
+  std::vector<const Call*> requests;
   while (requests.size() < CallGroup::kMaxCalls && joins(requests.size())) {
-    requests.push_back(&calls[requests.size()].command);
+    requests.push_back(&calls[requests.size()].call);
   }
   const PartitionNumber partition = map_.PartitionOf(first.slot());
   std::vector<std::string> replies = worker.RunAlone(now, partition, requests);
   for (size_t i = 0; i < replies.size(); ++i, ++rest.next, ++alone_count_) {
     partitions_.push_back(partition);
-    AddResult(rest.batch.sink, calls[i].tag, calls[i].command.only_reads(),
+    AddResult(rest.batch.sink, calls[i].tag, calls[i].call.only_reads(),
               Reply{.value = std::move(replies[i])});
   }
   return !replies.empty();
 }
 
 void OrderedCalls::RunCall(Worker& worker, Time now, const Batch& batch,
-                           TaggedCall& call, Output* output) {
-  if (const auto it = blocked_.find(call.tag.stream); it != blocked_.end()) {
+                           TaggedCall& tagged, Output* output) {
+  if (const auto it = blocked_.find(tagged.tag.stream); it != blocked_.end()) {
     std::vector<Batch>& later = it->second.later;
     if (later.empty() || later.back().arrived != batch.arrived ||
         later.back().sink != batch.sink) {
       later.push_back(
           {.calls = {}, .sink = batch.sink, .arrived = batch.arrived});
     }
-    return later.back().calls.push_back(std::move(call));
+    return later.back().calls.push_back(std::move(tagged));
   }
-  const PartitionNumber partition = map_.PartitionOf(call.command.slot());
+  const PartitionNumber partition = map_.PartitionOf(tagged.call.slot());
   partitions_.push_back(partition);
-  const bool only_reads = call.command.only_reads();
-  if (call.timeout > absl::ZeroDuration()) {
+  const bool only_reads = tagged.call.only_reads();
+  if (tagged.timeout > absl::ZeroDuration()) {
     std::optional<absl::StatusOr<Reply>> reply =
-        worker.RunAlone(now, partition, call.command);
+        worker.RunAlone(now, partition, tagged.call);
     if (reply.has_value()) {
       ++alone_count_;
-      return AddResult(batch.sink, call.tag, only_reads, *std::move(reply));
+      return AddResult(batch.sink, tagged.tag, only_reads, *std::move(reply));
     }
   }
   const Event event = {
       .from = 0,
       .message = {.partition = partition,
                   .call = {.number = ++last_call_number_},
-                  .body = ClientCall{.command = std::move(call.command),
-                                     .timeout = call.timeout}}};
+                  .body = ClientCall{.call = std::move(tagged.call),
+                                     .timeout = tagged.timeout}}};
   worker.Step(now, {&event, 1}, LinkChanges(), output);
-  blocked_[call.tag.stream] = {.call_number = last_call_number_,
-                               .tag = call.tag,
-                               .only_reads = only_reads,
-                               .sink = batch.sink,
-                               .since = now};
+  blocked_[tagged.tag.stream] = {.call_number = last_call_number_,
+                                 .tag = tagged.tag,
+                                 .only_reads = only_reads,
+                                 .sink = batch.sink,
+                                 .since = now};
 }
 
 void OrderedCalls::TakeAnswers(Time now, Output* output) {

@@ -132,16 +132,14 @@ void WorkerThread::RescueOrderedCalls(const absl::Status& wrote_nothing,
 
 // --- What comes in -----------------------------------------------------------
 
-WorkerThread::Item WorkerThread::ItemOf(PartitionNumber partition,
-                                        Command command, absl::Duration timeout,
-                                        Done done) {
-  return {
-      .event = {.from = 0,
-                .message = {.partition = partition,
-                            .call = {},
-                            .body = ClientCall{.command = std::move(command),
-                                               .timeout = timeout}}},
-      .done = std::move(done)};
+WorkerThread::Item WorkerThread::ItemOf(PartitionNumber partition, Call call,
+                                        absl::Duration timeout, Done done) {
+  return {.event = {.from = 0,
+                    .message = {.partition = partition,
+                                .call = {},
+                                .body = ClientCall{.call = std::move(call),
+                                                   .timeout = timeout}}},
+          .done = std::move(done)};
 }
 
 absl::Status WorkerThread::Accept(Item* call) {
@@ -156,12 +154,12 @@ absl::Status WorkerThread::Accept(Item* call) {
                                                     : TooMuchToDoError();
 }
 
-void WorkerThread::Call(PartitionNumber partition, Command command,
-                        absl::Duration timeout, Done done) {
-  if (parts_.bypass != nullptr && parts_.bypass->Wants(command, partition)) {
-    return parts_.bypass->Call(partition, std::move(command), timeout, &done);
+void WorkerThread::Submit(PartitionNumber partition, Call call,
+                          absl::Duration timeout, Done done) {
+  if (parts_.bypass != nullptr && parts_.bypass->Wants(call, partition)) {
+    return parts_.bypass->Submit(partition, std::move(call), timeout, &done);
   }
-  Item item = ItemOf(partition, std::move(command), timeout, std::move(done));
+  Item item = ItemOf(partition, std::move(call), timeout, std::move(done));
   absl::Status refusal;
   {
     MutexLock lock(mu_);
@@ -177,12 +175,12 @@ void WorkerThread::CallAll(std::vector<TaggedCall> calls,
   if (calls.empty() || (calls[0].alone && AcceptInOrder(&calls, sink))) return;
   std::vector<Item> items;
   items.reserve(calls.size());
-  for (TaggedCall& call : calls) {
+  for (TaggedCall& tagged : calls) {
     const PartitionNumber partition =
-        parts_.map->PartitionOf(call.command.slot());
+        parts_.map->PartitionOf(tagged.call.slot());
     items.push_back(
-        ItemOf(partition, std::move(call.command), call.timeout,
-               [this, sink, tag = call.tag](absl::StatusOr<Reply> reply) {
+        ItemOf(partition, std::move(tagged.call), tagged.timeout,
+               [this, sink, tag = tagged.tag](absl::StatusOr<Reply> reply) {
                  TaggedResult result = {.tag = tag, .reply = std::move(reply)};
                  if (std::this_thread::get_id() != thread_id_.load()) {
                    return sink->Take({std::move(result)});
@@ -193,10 +191,10 @@ void WorkerThread::CallAll(std::vector<TaggedCall> calls,
   if (parts_.bypass != nullptr && !calls[0].alone) {
     for (Item& item : items) {
       Message& message = item.event.message;
-      ClientCall& call = std::get<ClientCall>(message.body);
-      if (!parts_.bypass->Wants(call.command, message.partition)) continue;
-      parts_.bypass->Call(message.partition, std::move(call.command),
-                          call.timeout, &item.done);
+      ClientCall& request = std::get<ClientCall>(message.body);
+      if (!parts_.bypass->Wants(request.call, message.partition)) continue;
+      parts_.bypass->Submit(message.partition, std::move(request.call),
+                            request.timeout, &item.done);
     }
   }
   std::vector<TaggedResult> refused;
@@ -545,9 +543,9 @@ void WorkerThread::ServeOwnReads(std::vector<Event>* events) {
       MutexLock lock(mu_);
       if (event.from != 0 || !CanReadHere(event.message)) return false;
     }
-    const Command& command = std::get<ClientCall>(event.message.body).command;
+    const Call& call = std::get<ClientCall>(event.message.body).call;
     clients_.Answer(
-        {.call = event.message.call, .body = ClientAnswer{ReadHere(command)}});
+        {.call = event.message.call, .body = ClientAnswer{ReadHere(call)}});
     return true;
   });
 }
@@ -589,17 +587,17 @@ bool WorkerThread::TakeCalls(Time end) {
   return true;
 }
 
-void WorkerThread::ServeWithoutWorker(const Item& call,
+void WorkerThread::ServeWithoutWorker(const Item& item,
                                       const absl::Status& cause) {
-  const Event& event = call.event;
-  if (call.done != nullptr) {
-    const Command& command = std::get<ClientCall>(event.message.body).command;
-    return call.Answer(Guarded([&]() -> absl::StatusOr<Reply> {
+  const Event& event = item.event;
+  if (item.done != nullptr) {
+    const Call& call = std::get<ClientCall>(event.message.body).call;
+    return item.Answer(Guarded([&]() -> absl::StatusOr<Reply> {
       {
         MutexLock lock(mu_);
         if (!CanReadHere(event.message)) return NoWritesError(cause);
       }
-      return ReadHere(command);
+      return ReadHere(call);
     }));
   }
   if (!std::holds_alternative<ClientCall>(event.message.body)) return;
@@ -610,13 +608,12 @@ void WorkerThread::ServeWithoutWorker(const Item& call,
 }
 
 // With one copy, what the database has is what a majority holds (rule B3).
-bool WorkerThread::CanReadHere(const Message& call) const {
-  const Command& command = std::get<ClientCall>(call.body).command;
+bool WorkerThread::CanReadHere(const Message& message) const {
+  const Call& call = std::get<ClientCall>(message.body).call;
   const std::vector<Replica>& replicas =
-      map_->partitions[call.partition].replicas();
-  return (command.kind == Command::Kind::kGet ||
-          command.kind == Command::Kind::kRead) &&
-         command.level.read <= 1 && replicas.size() == 1 &&
+      map_->partitions[message.partition].replicas();
+  return (call.kind == Call::Kind::kGet || call.kind == Call::Kind::kRead) &&
+         call.level.read <= 1 && replicas.size() == 1 &&
          replicas[0] == Replica{.server = parts_.self};
 }
 
@@ -625,23 +622,23 @@ bool WorkerThread::HasOtherCopy(PartitionNumber partition) const {
   return replicas.size() > 1 || replicas[0].server != parts_.self;
 }
 
-absl::StatusOr<Reply> WorkerThread::ReadHere(const Command& command) {
-  LISSOM_RETURN_IF_ERROR(CheckForm(command, parts_.map->copies));
+absl::StatusOr<Reply> WorkerThread::ReadHere(const Call& call) {
+  LISSOM_RETURN_IF_ERROR(CheckForm(call, parts_.map->copies));
   DbStore store(parts_.db);
-  if (command.database == Database::kEventual) {
+  if (call.database == Database::kEventual) {
     LISSOM_ASSIGN_OR_RETURN(const StoredVersions copy,
-                            store.GetVersions(command.key));
-    return ReplyToGet(command, copy.record, parts_.hash_seed);
+                            store.GetVersions(call.key));
+    return ReplyToGet(call, copy.record, parts_.hash_seed);
   }
   LISSOM_ASSIGN_OR_RETURN(const StrongRecord record,
-                          store.Get(command.key, command.database));
+                          store.Get(call.key, call.database));
   KeyState key(ViewOf(record),
                {.now_ms = WallClockMs(), .seed = ++reads_here_});
   if (key.changed()) {
     return absl::UnavailableError(
         "the key has expired, and the server's database takes no writes");
   }
-  return Apply(command, key, parts_.run_request);
+  return Apply(call, key, parts_.run_request);
 }
 
 }  // namespace lissom::cluster

@@ -93,8 +93,8 @@ class WorkerThread {
   // Calls `done` once, from the worker's thread or from this one. The errors
   // are those of ClientAnswer, and kCancelled: it was stopped before the call
   // began.
-  void Call(PartitionNumber partition, Command command, absl::Duration timeout,
-            Done done);
+  void Submit(PartitionNumber partition, Call call, absl::Duration timeout,
+              Done done);
 
   // As KeyAccess::CallAll, for calls on this worker's partitions. Either all of
   // them are TaggedCall::alone or none is.
@@ -141,7 +141,7 @@ class WorkerThread {
     bool retires = false;
   };
 
-  static Item ItemOf(PartitionNumber partition, Command command,
+  static Item ItemOf(PartitionNumber partition, Call call,
                      absl::Duration timeout, Done done);
   // Adds a client's call to the inbox, or returns why not. The caller then
   // signals changed_, outside the lock, which the worker needs at once.
@@ -185,7 +185,7 @@ class WorkerThread {
   bool TakeCalls(Time end);
   // Serves a call as far as possible while the database refuses writes.
   void ServeWithoutWorker(const Item& call, const absl::Status& cause);
-  absl::StatusOr<Reply> ReadHere(const Command& command);
+  absl::StatusOr<Reply> ReadHere(const Call& call);
   bool CanReadHere(const Message& call) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool HasOtherCopy(PartitionNumber partition) const

@@ -40,27 +40,27 @@ void WorkerThreads::Report(size_t worker, CaughtUp caught_up) {
   if (caught_up != CaughtUp()) on_caught_up_(std::move(caught_up));
 }
 
-void WorkerThreads::Call(Command command, absl::Duration timeout,
-                         WorkerThread::Done done) {
-  const PartitionNumber partition = first_map_->PartitionOf(command.slot());
-  WorkerOf(partition).Call(partition, std::move(command), timeout,
-                           std::move(done));
+void WorkerThreads::Submit(Call call, absl::Duration timeout,
+                           WorkerThread::Done done) {
+  const PartitionNumber partition = first_map_->PartitionOf(call.slot());
+  WorkerOf(partition).Submit(partition, std::move(call), timeout,
+                             std::move(done));
 }
 
 void WorkerThreads::CallAll(std::vector<TaggedCall> calls,
                             const std::shared_ptr<ResultSink>& sink) {
-  const auto is_alone = [](const TaggedCall& call) { return call.alone; };
+  const auto is_alone = [](const TaggedCall& tagged) { return tagged.alone; };
   if (workers_.size() == 1 &&
       std::all_of(calls.begin(), calls.end(), is_alone)) {
     return workers_[0]->CallAll(std::move(calls), sink);
   }
   std::vector<TaggedCall> in_order;
   std::vector<std::vector<TaggedCall>> by_worker(workers_.size());
-  for (TaggedCall& call : calls) {
+  for (TaggedCall& tagged : calls) {
     const PartitionNumber partition =
-        first_map_->PartitionOf(call.command.slot());
-    (call.alone ? in_order : by_worker[partition % workers_.size()])
-        .push_back(std::move(call));
+        first_map_->PartitionOf(tagged.call.slot());
+    (tagged.alone ? in_order : by_worker[partition % workers_.size()])
+        .push_back(std::move(tagged));
   }
   workers_[0]->CallAll(std::move(in_order), sink);
   for (size_t i = 0; i < workers_.size(); ++i) {

@@ -3,8 +3,8 @@
 // whichever servers own the partitions.
 //
 // Threads: Start is for one thread, and comes first. The rest is thread-safe,
-// also if there are no workers yet: then it has no effect, but Call and Receive
-// need them.
+// also if there are no workers yet: then it has no effect, but Submit and
+// Receive need them.
 #ifndef LISSOM_SRC_CLUSTER_THREADS_WORKER_THREADS_H_
 #define LISSOM_SRC_CLUSTER_THREADS_WORKER_THREADS_H_
 
@@ -32,7 +32,7 @@ class WorkerThreads {
   bool empty() const { return workers_.empty(); }
 
   // See WorkerThread. A message for a partition that does not exist is dropped.
-  void Call(Command command, absl::Duration timeout, WorkerThread::Done done);
+  void Submit(Call call, absl::Duration timeout, WorkerThread::Done done);
   void CallAll(std::vector<TaggedCall> calls,
                const std::shared_ptr<ResultSink>& sink);
   void Receive(ServerNumber from, uint64_t link, std::vector<Message> messages);

@@ -25,9 +25,9 @@ struct BodySize {
   size_t operator()(const List& list) const {
     return list.parts.size() * sizeof(list.parts[0]) + SizeOf(list.from);
   }
-  size_t operator()(const ClientCall& call) const {
-    return call.command.key.size() + call.command.value.size() +
-           call.command.expected.size() + SizeOf(call.command.context);
+  size_t operator()(const ClientCall& request) const {
+    return request.call.key.size() + request.call.value.size() +
+           request.call.expected.size() + SizeOf(request.call.context);
   }
   size_t operator()(const Done&) const { return 0; }
   size_t operator()(const Found& found) const {

@@ -10,12 +10,12 @@
 namespace lissom::cluster {
 namespace {
 
-static_assert(static_cast<int>(Command::Kind::kFetch) + 1 ==
+static_assert(static_cast<int>(Call::Kind::kFetch) + 1 ==
               proto::ClientCall::FETCH);
-static_assert(static_cast<int>(Command::Condition::kIfSame) ==
+static_assert(static_cast<int>(Call::Condition::kIfSame) ==
               proto::ClientCall::IF_SAME);
 
-// `Struct` is Command or Reply.
+// `Struct` is Call or Reply.
 template <typename Struct, typename Proto>
 void EncodeTypeAndExpiry(const Struct& from, Proto* to) {
   if (from.type != ValueType::kString) {
@@ -41,52 +41,50 @@ absl::Status DecodeValue(std::string* from, std::string* value,
   return CheckLimit("value", value->size(), max);
 }
 
-void EncodeEventual(Command& command, proto::Eventual* to) {
-  to->set_read(command.level.read);
-  to->set_write(command.level.write);
-  to->set_strict(command.level.strict);
-  to->set_all_versions(command.all_versions);
-  if (command.context.has_value()) {
-    to->set_context(*std::move(command.context));
+void EncodeEventual(Call& call, proto::Eventual* to) {
+  to->set_read(call.level.read);
+  to->set_write(call.level.write);
+  to->set_strict(call.level.strict);
+  to->set_all_versions(call.all_versions);
+  if (call.context.has_value()) {
+    to->set_context(*std::move(call.context));
   }
-  to->set_time_ms(command.time_ms);
+  to->set_time_ms(call.time_ms);
 }
 
-absl::Status DecodeEventual(proto::Eventual* from, Command* command) {
+absl::Status DecodeEventual(proto::Eventual* from, Call* call) {
   LISSOM_RETURN_IF_ERROR(CheckFields(*from));
-  command->database = Database::kEventual;
-  command->level = {
+  call->database = Database::kEventual;
+  call->level = {
       .read = from->read(), .write = from->write(), .strict = from->strict()};
-  command->all_versions = from->all_versions();
+  call->all_versions = from->all_versions();
   if (from->has_context()) {
-    command->context = std::move(*from->mutable_context());
+    call->context = std::move(*from->mutable_context());
   }
-  command->time_ms = from->time_ms();
+  call->time_ms = from->time_ms();
   return absl::OkStatus();
 }
 
 }  // namespace
 
-void EncodeCall(ClientCall& call, proto::ClientCall* to) {
-  Command& command = call.command;
+void EncodeCall(ClientCall& request, proto::ClientCall* to) {
+  Call& call = request.call;
   to->set_kind(
-      static_cast<proto::ClientCall::Kind>(static_cast<int>(command.kind) + 1));
-  to->set_condition(
-      static_cast<proto::ClientCall::Condition>(command.condition));
-  to->set_key(std::move(command.key));
-  to->set_value(std::move(command.value));
-  to->set_timeout(absl::ToInt64Nanoseconds(call.timeout));
-  to->set_highest(EncodeBallot(call.highest));
-  to->set_take_over(call.take_over);
-  if (call.relay_to != 0) to->set_relay_to(call.relay_to);
-  to->set_expected(std::move(command.expected));
-  if (!IsStrong(command.database))
-    EncodeEventual(command, to->mutable_eventual());
-  EncodeDatabase(command.database, to);
-  EncodeTypeAndExpiry(command, to);
-  if (command.any_replica) to->set_any_replica(true);
-  if (command.watches) to->set_watches(true);
-  if (command.reserves) to->set_reserves(true);
+      static_cast<proto::ClientCall::Kind>(static_cast<int>(call.kind) + 1));
+  to->set_condition(static_cast<proto::ClientCall::Condition>(call.condition));
+  to->set_key(std::move(call.key));
+  to->set_value(std::move(call.value));
+  to->set_timeout(absl::ToInt64Nanoseconds(request.timeout));
+  to->set_highest(EncodeBallot(request.highest));
+  to->set_take_over(request.take_over);
+  if (request.relay_to != 0) to->set_relay_to(request.relay_to);
+  to->set_expected(std::move(call.expected));
+  if (!IsStrong(call.database)) EncodeEventual(call, to->mutable_eventual());
+  EncodeDatabase(call.database, to);
+  EncodeTypeAndExpiry(call, to);
+  if (call.any_replica) to->set_any_replica(true);
+  if (call.watches) to->set_watches(true);
+  if (call.reserves) to->set_reserves(true);
 }
 
 void EncodeReply(Reply& reply, proto::Reply* to) {
@@ -104,32 +102,31 @@ void EncodeReply(Reply& reply, proto::Reply* to) {
 }
 
 absl::StatusOr<Body> DecodeCall(proto::ClientCall* from) {
-  ClientCall call;
-  Command& command = call.command;
+  ClientCall request;
+  Call& call = request.call;
   // Protobuf treats an unknown enum value as an unknown field.
-  command.kind = static_cast<Command::Kind>(from->kind() - 1);
-  command.condition = static_cast<Command::Condition>(from->condition());
-  const bool is_request = command.kind == Command::Kind::kRead ||
-                          command.kind == Command::Kind::kWrite;
-  LISSOM_RETURN_IF_ERROR(DecodeKey(from->mutable_key(), &command.key));
+  call.kind = static_cast<Call::Kind>(from->kind() - 1);
+  call.condition = static_cast<Call::Condition>(from->condition());
+  const bool is_request =
+      call.kind == Call::Kind::kRead || call.kind == Call::Kind::kWrite;
+  LISSOM_RETURN_IF_ERROR(DecodeKey(from->mutable_key(), &call.key));
   LISSOM_RETURN_IF_ERROR(
-      DecodeValue(from->mutable_value(), &command.value,
+      DecodeValue(from->mutable_value(), &call.value,
                   is_request ? kMaxRequestBytes : kMaxValueBytes));
-  call.timeout = absl::Nanoseconds(from->timeout());
-  LISSOM_ASSIGN_OR_RETURN(call.highest, DecodeBallot(from->highest()));
-  call.take_over = from->take_over();
-  call.relay_to = from->relay_to();
-  LISSOM_RETURN_IF_ERROR(
-      DecodeValue(from->mutable_expected(), &command.expected));
-  LISSOM_RETURN_IF_ERROR(DecodeDatabase(from->database(), &command.database));
+  request.timeout = absl::Nanoseconds(from->timeout());
+  LISSOM_ASSIGN_OR_RETURN(request.highest, DecodeBallot(from->highest()));
+  request.take_over = from->take_over();
+  request.relay_to = from->relay_to();
+  LISSOM_RETURN_IF_ERROR(DecodeValue(from->mutable_expected(), &call.expected));
+  LISSOM_RETURN_IF_ERROR(DecodeDatabase(from->database(), &call.database));
   if (from->has_eventual()) {
-    LISSOM_RETURN_IF_ERROR(DecodeEventual(from->mutable_eventual(), &command));
+    LISSOM_RETURN_IF_ERROR(DecodeEventual(from->mutable_eventual(), &call));
   }
-  LISSOM_RETURN_IF_ERROR(DecodeTypeAndExpiry(*from, &command));
-  command.any_replica = from->any_replica();
-  command.watches = from->watches();
-  command.reserves = from->reserves();
-  return call;
+  LISSOM_RETURN_IF_ERROR(DecodeTypeAndExpiry(*from, &call));
+  call.any_replica = from->any_replica();
+  call.watches = from->watches();
+  call.reserves = from->reserves();
+  return request;
 }
 
 absl::StatusOr<Reply> DecodeReply(proto::Reply* from) {

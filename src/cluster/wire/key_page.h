@@ -1,4 +1,4 @@
-// What a call of the kind Command::Kind::kList asks for, and what it gets. The
+// What a call of the kind Call::Kind::kList asks for, and what it gets. The
 // keys of a database are in the order of their hash slots, then of their bytes.
 #ifndef LISSOM_SRC_CLUSTER_WIRE_KEY_PAGE_H_
 #define LISSOM_SRC_CLUSTER_WIRE_KEY_PAGE_H_

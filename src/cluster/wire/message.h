@@ -67,7 +67,7 @@ inline constexpr size_t kMaxKeyBytes = size_t{64} << 10;
 inline constexpr size_t kMaxStoredKeyBytes = kMaxKeyBytes + 4;
 
 // How many copies must answer a call on the eventual database.
-struct Level {
+struct Consistency {
   static constexpr int kQuorum = 0;  // A majority.
   static constexpr int kAll = -1;
   // See eventual/quorum.h. These two need the second feature level.
@@ -78,11 +78,11 @@ struct Level {
   int write = kQuorum;
   bool strict = false;  // Only owners of the key may answer, no fallbacks.
 
-  bool operator==(const Level&) const = default;
+  bool operator==(const Consistency&) const = default;
 };
 
 // What a client wants of one key, and what it gets.
-struct Command {
+struct Call {
   enum class Kind : uint8_t {
     // These are all that the first feature level has. The eventual database has
     // only the first three.
@@ -121,7 +121,7 @@ struct Command {
 
   Database database = Database::kStrong;
   // The rest is for the eventual database.
-  Level level = {};
+  Consistency level = {};
   bool all_versions = false;  // kGet: not only the newest one.
   // kSet and kDelete: what the client has seen, and replaces. nullopt: whatever
   // its write quorum knows.
@@ -150,7 +150,7 @@ struct Command {
            (kind == Kind::kList && !page.deletes);
   }
 
-  bool operator==(const Command&) const = default;
+  bool operator==(const Call&) const = default;
 };
 struct Reply {
   // kGet and kFetch: the value of any type; nullopt: absent or expired.
@@ -243,7 +243,7 @@ struct List {
 
 // A call that comes from a client, or is forwarded by the client's server.
 struct ClientCall {
-  Command command;
+  Call call;
   absl::Duration timeout;  // How long the caller still waits for the answer.
   // A server that forwards the call sets these: the highest ballot that it
   // knows, and whether it has found the leader of that ballot silent and asks

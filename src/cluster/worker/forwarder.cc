@@ -42,20 +42,20 @@ void Forwarder::Step(Time now, std::span<const Event> events,
 
 void Forwarder::Begin(const Message& message, const ClientCall& request) {
   const auto it = calls_.try_emplace(message.call).first;
-  Call& call = it->second;
-  call.partition = message.partition;
-  call.command = request.command;
-  call.deadline = now_ + request.timeout;
-  absl::Status status = CheckCommand(call.command, *map_);
-  const Level& level = call.command.level;
+  ForwardedCall& pending = it->second;
+  pending.partition = message.partition;
+  pending.call = request.call;
+  pending.deadline = now_ + request.timeout;
+  absl::Status status = CheckCall(pending.call, *map_);
+  const Consistency& level = pending.call.level;
   if (status.ok() && map_->level < kSecondLevel &&
-      std::min(level.read, level.write) < Level::kAll) {
+      std::min(level.read, level.write) < Consistency::kAll) {
     status = absl::UnavailableError(
         "nothing was written: this quorum needs feature level 2");
   }
   if (!status.ok()) return Finish(it, std::move(status));
-  call.expiry =
-      timers_.At(call.deadline, [this, id = message.call] { GiveUp(id); });
+  pending.expiry =
+      timers_.At(pending.deadline, [this, id = message.call] { GiveUp(id); });
   Forward(message.call);
 }
 
@@ -80,22 +80,24 @@ void Forwarder::Take(const Event& event) {
   }
   const auto* const refused = std::get_if<Refused>(&message.body);
   if (refused == nullptr) return;
-  Call& call = it->second;
-  Ballot& highest = highest_[call.partition];
+  ForwardedCall& pending = it->second;
+  Ballot& highest = highest_[pending.partition];
   // The first refusal that names a later leader is no reason to try others.
-  call.refusals = refused->promised > highest ? 0 : call.refusals + 1;
+  pending.refusals = refused->promised > highest ? 0 : pending.refusals + 1;
   highest = std::max(highest, refused->promised);
   forwarded_.erase(forwarded);
-  call.server = 0;
-  timers_.At(now_ + absl::Milliseconds(5) * std::min<size_t>(call.refusals, 10),
-             [this, id = it->first] { Forward(id); });
+  pending.server = 0;
+  timers_.At(
+      now_ + absl::Milliseconds(5) * std::min<size_t>(pending.refusals, 10),
+      [this, id = it->first] { Forward(id); });
 }
 
 // The leader may be no owner in this server's map, if that is old.
-std::vector<ServerNumber> Forwarder::ServersFor(const Call& call) const {
-  const PartitionMap& partition = map_->partitions[call.partition];
+std::vector<ServerNumber> Forwarder::ServersFor(
+    const ForwardedCall& pending) const {
+  const PartitionMap& partition = map_->partitions[pending.partition];
   std::vector<ServerNumber> servers;
-  const auto known = highest_.find(call.partition);
+  const auto known = highest_.find(pending.partition);
   if (known != highest_.end() && map_->Find(known->second.server) != nullptr &&
       (partition.HasCopy(known->second.server) ||
        known->second.epoch > partition.epoch())) {
@@ -113,8 +115,8 @@ std::vector<ServerNumber> Forwarder::ServersFor(const Call& call) const {
 void Forwarder::Forward(CallId id) {
   const auto it = calls_.find(id);
   if (it == calls_.end() || is_closed_ || it->second.deadline <= now_) return;
-  Call& call = it->second;
-  const std::vector<ServerNumber> all = ServersFor(call);
+  ForwardedCall& pending = it->second;
+  const std::vector<ServerNumber> all = ServersFor(pending);
   std::vector<ServerNumber> awake;
   for (const ServerNumber server : all) {
     if (!peers_.IsSilent(server, now_)) {
@@ -122,8 +124,8 @@ void Forwarder::Forward(CallId id) {
     } else if (!peers_.IsLost(server) && peers_.ShouldTry(server, now_)) {
       // Any server answers a call that has no time left, and does nothing.
       ++last_call_.number;
-      Send(server, call, last_call_,
-           {.command = {.key = call.command.key, .value = ""},
+      Send(server, pending, last_call_,
+           {.call = {.key = pending.call.key, .value = ""},
             .timeout = absl::ZeroDuration()});
     }
   }
@@ -132,30 +134,30 @@ void Forwarder::Forward(CallId id) {
     return;
   }
   ++last_call_.number;
-  call.forwarded_as = last_call_;
-  call.server = awake[call.refusals % awake.size()];
-  forwarded_[call.forwarded_as] = id;
-  Send(call.server, call, call.forwarded_as,
-       {.command = call.command,
-        .timeout = (call.deadline - now_) * 7 / 8,
-        .highest = highest_[call.partition],
-        .take_over = awake.front() != all.front() || call.refusals > 2});
-  if (!call.command.only_reads() || call.command.reserves) return;
-  timers_.At(now_ + 2 * Peers::kMinTimeout, [this, as = call.forwarded_as] {
+  pending.forwarded_as = last_call_;
+  pending.server = awake[pending.refusals % awake.size()];
+  forwarded_[pending.forwarded_as] = id;
+  Send(pending.server, pending, pending.forwarded_as,
+       {.call = pending.call,
+        .timeout = (pending.deadline - now_) * 7 / 8,
+        .highest = highest_[pending.partition],
+        .take_over = awake.front() != all.front() || pending.refusals > 2});
+  if (!pending.call.only_reads() || pending.call.reserves) return;
+  timers_.At(now_ + 2 * Peers::kMinTimeout, [this, as = pending.forwarded_as] {
     const auto again = forwarded_.find(as);
     if (again != forwarded_.end()) GiveUp(again->second);
   });
 }
 
 // The receiver would drop a ballot of an epoch that it does not know yet.
-void Forwarder::Send(ServerNumber to, const Call& call, CallId as,
+void Forwarder::Send(ServerNumber to, const ForwardedCall& pending, CallId as,
                      ClientCall request) {
-  if (request.highest.epoch > map_->partitions[call.partition].epoch()) {
+  if (request.highest.epoch > map_->partitions[pending.partition].epoch()) {
     request.highest = Ballot();
   }
   peers_.Asked(to, now_, BodySize()(request));
   output_->requests.push_back({.to = to,
-                               .message = {.partition = call.partition,
+                               .message = {.partition = pending.partition,
                                            .epoch = 0,
                                            .call = as,
                                            .sent = now_,
@@ -164,18 +166,18 @@ void Forwarder::Send(ServerNumber to, const Call& call, CallId as,
 
 void Forwarder::GiveUp(CallId id) {
   const auto it = calls_.find(id);
-  Call& call = it->second;
-  if (call.server != 0 && !call.command.only_reads()) {
+  ForwardedCall& pending = it->second;
+  if (pending.server != 0 && !pending.call.only_reads()) {
     return Finish(it, absl::UnknownError("it may have been written: the server "
                                          "that has the call does not answer"));
   }
-  if (call.deadline <= now_) {
+  if (pending.deadline <= now_) {
     return Finish(it, absl::UnavailableError(
                           "nothing was written: the server's database takes no "
                           "writes, and too few of the key's servers answer"));
   }
-  forwarded_.erase(call.forwarded_as);
-  call.server = 0;
+  forwarded_.erase(pending.forwarded_as);
+  pending.server = 0;
   Forward(id);
 }
 
@@ -200,13 +202,13 @@ void Forwarder::Close(Time now) {
 std::vector<Event> Forwarder::CallsLeft(Time now) const {
   std::vector<Event> events;
   events.reserve(calls_.size());
-  for (const auto& [id, call] : calls_) {
+  for (const auto& [id, pending] : calls_) {
     events.push_back(
         {.from = 0,
-         .message = {.partition = call.partition,
+         .message = {.partition = pending.partition,
                      .call = id,
-                     .body = ClientCall{.command = call.command,
-                                        .timeout = call.deadline - now}}});
+                     .body = ClientCall{.call = pending.call,
+                                        .timeout = pending.deadline - now}}});
   }
   return events;
 }

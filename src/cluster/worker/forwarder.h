@@ -49,23 +49,24 @@ class Forwarder {
   std::vector<Event> CallsLeft(Time now) const;
 
  private:
-  struct Call {
+  struct ForwardedCall {
     PartitionNumber partition = 0;
-    Command command;
+    Call call;
     Time deadline;
     Timers::Id expiry;
     CallId forwarded_as;
     ServerNumber server = 0;  // That has it. 0: none has.
     size_t refusals = 0;
   };
-  using Calls = std::map<CallId, Call>;  // By the client's id.
+  using Calls = std::map<CallId, ForwardedCall>;  // By the client's id.
 
   void Begin(const Message& message, const ClientCall& request);
   void Take(const Event& event);
   void Forward(CallId id);
   // The servers that may run the call, the most likely one first.
-  std::vector<ServerNumber> ServersFor(const Call& call) const;
-  void Send(ServerNumber to, const Call& call, CallId as, ClientCall request);
+  std::vector<ServerNumber> ServersFor(const ForwardedCall& pending) const;
+  void Send(ServerNumber to, const ForwardedCall& pending, CallId as,
+            ClientCall request);
   // The server that has the call will not answer.
   void GiveUp(CallId id);
   void Finish(Calls::iterator it, absl::StatusOr<Reply> reply);

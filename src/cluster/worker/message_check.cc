@@ -58,10 +58,10 @@ class Checker {
            std::is_sorted(list.parts.begin(), list.parts.end()) &&
            std::all_of(list.parts.begin(), list.parts.end(), is_here);
   }
-  bool operator()(const ClientCall& call) const {
-    return IsHere(call.command.key) && IsNoneOrDrawn(call.highest) &&
-           (call.relay_to == 0 || map_.level >= kSecondLevel) &&
-           CheckForm(call.command, map_.copies).ok();
+  bool operator()(const ClientCall& request) const {
+    return IsHere(request.call.key) && IsNoneOrDrawn(request.highest) &&
+           (request.relay_to == 0 || map_.level >= kSecondLevel) &&
+           CheckForm(request.call, map_.copies).ok();
   }
   bool operator()(const Found& found) const {
     return IsNoneOrDrawn(found.record.stamp.ballot) &&

@@ -44,9 +44,8 @@ Worker::Worker(Store& store, WorkerOptions options, uint64_t seed,
       client_calls_(
           quorum_calls_, turn_,
           [this](PartitionNumber partition) { return RouteCall(partition); },
-          [this](PartitionNumber partition, const Command& command,
-                 int refusals) {
-            return version_calls_.FindCoordinator(partition, command, refusals);
+          [this](PartitionNumber partition, const Call& call, int refusals) {
+            return version_calls_.FindCoordinator(partition, call, refusals);
           }),
       anti_entropy_(
           store, turn_,
@@ -129,12 +128,11 @@ void Worker::TakeMessages(Time now, std::span<const Event> messages,
   turn_.output = nullptr;
 }
 
-Leader* Worker::LoneLeaderOf(PartitionNumber partition,
-                             const Command& command) {
+Leader* Worker::LoneLeaderOf(PartitionNumber partition, const Call& call) {
   const auto leader = leaders_.find(partition);
   if (leader == leaders_.end() || next_map_ != nullptr ||
-      !turn_.IsAlone(partition) || !IsStrong(command.database) ||
-      command.kind >= Command::Kind::kFetch || HasToken(command)) {
+      !turn_.IsAlone(partition) || !IsStrong(call.database) ||
+      call.kind >= Call::Kind::kFetch || HasToken(call)) {
     return nullptr;
   }
   return leader->second.get();
@@ -142,22 +140,22 @@ Leader* Worker::LoneLeaderOf(PartitionNumber partition,
 
 std::optional<absl::StatusOr<Reply>> Worker::RunAlone(Time now,
                                                       PartitionNumber partition,
-                                                      const Command& command) {
-  Leader* const leader = LoneLeaderOf(partition, command);
+                                                      const Call& call) {
+  Leader* const leader = LoneLeaderOf(partition, call);
   if (leader == nullptr) return std::nullopt;
   turn_.now = now;
-  absl::Status status = CheckCommand(command, *turn_.map);
+  absl::Status status = CheckCall(call, *turn_.map);
   if (!status.ok()) return absl::StatusOr<Reply>(std::move(status));
-  return leader->RunAlone(command);
+  return leader->RunAlone(call);
 }
 
 std::vector<std::string> Worker::RunAlone(
     Time now, PartitionNumber partition,
-    std::span<const Command* const> requests) {
+    std::span<const Call* const> requests) {
   requests = {requests.begin(),
               std::find_if(requests.begin(), requests.end(),
-                           [this](const Command* request) {
-                             return !CheckCommand(*request, *turn_.map).ok();
+                           [this](const Call* request) {
+                             return !CheckCall(*request, *turn_.map).ok();
                            })};
   std::vector<std::string> replies;
   if (requests.empty() || turn_.options.run_request == nullptr) return replies;
@@ -556,10 +554,10 @@ bool Worker::IsNewCall(const Event& event) {
 
 void Worker::TakeClientCall(const Message& message, const ClientCall& request) {
   if (!IsAboutToLeave()) {
-    if (request.command.kind == Command::Kind::kList) {
-      if (request.command.page.deletes && !IsBusy(message.partition) &&
+    if (request.call.kind == Call::Kind::kList) {
+      if (request.call.page.deletes && !IsBusy(message.partition) &&
           !sweeper_.IsSweeping(message.partition) &&
-          FlushAlone(store_, tombstones_, turn_, message, request.command)) {
+          FlushAlone(store_, tombstones_, turn_, message, request.call)) {
         return;
       }
       return key_pages_.Begin(message.partition, message.call, request);
@@ -612,30 +610,30 @@ void Worker::ReadRepair(PartitionNumber partition, Database database,
 
 void Worker::TakeForwardedCall(const Event& event, const ClientCall& request) {
   const PartitionNumber partition = event.message.partition;
-  const CallId call = event.message.call;
+  const CallId id = event.message.call;
   if (!IsNewCall(event)) return;
   // A Forwarder's call has no epoch, so it does not wait for the next level.
-  if (!CheckLevel(request.command, turn_.map->level).ok()) {
-    return turn_.Answer(event.from, partition, call, Refused());
+  if (!CheckLevel(request.call, turn_.map->level).ok()) {
+    return turn_.Answer(event.from, partition, id, Refused());
   }
-  const bool is_eventual = !IsStrong(request.command.database);
+  const bool is_eventual = !IsStrong(request.call.database);
   if ((is_eventual || request.relay_to != 0) &&
       event.from != turn_.options.self && (turn_.retires || IsAboutToLeave())) {
-    return turn_.Answer(event.from, partition, call, Refused());
+    return turn_.Answer(event.from, partition, id, Refused());
   }
   if (request.relay_to != 0) {
-    return relay_.Forward(event.from, call, partition, request);
+    return relay_.Forward(event.from, id, partition, request);
   }
   if (is_eventual) {
-    return version_calls_.Submit(event.from, call, partition, request);
+    return version_calls_.Submit(event.from, id, partition, request);
   }
   // The request may name a ballot of this server that was lost in a crash.
   Learn(partition, request.highest);
   succession_.PassOn(partition);
   if (ShouldLead(event.from, partition, request)) {
-    LeaderOf(partition).Submit(event.from, call, request);
+    LeaderOf(partition).Submit(event.from, id, request);
   } else {
-    turn_.Answer(event.from, partition, call, Refused{Highest(partition)});
+    turn_.Answer(event.from, partition, id, Refused{Highest(partition)});
   }
 }
 

@@ -110,20 +110,20 @@ class Worker {
   // These servers are too slow to lead, for the following steps.
   void SetSlowServers(ServerSet slow) { turn_.slow = std::move(slow); }
 
-  // The short path of a server that is alone: runs a strong command at once,
+  // The short path of a server that is alone: runs a strong call at once,
   // with one read of the store and without a message. It is called outside
   // Step, and the reply may leave after Store::Commit. Returns nullopt and does
-  // nothing if the command needs a usual call: the server is not alone or has a
-  // new map, the command is a kFetch or kList or has a token, the partition has
+  // nothing if the call needs the usual path: the server is not alone or has a
+  // new map, the call is a kFetch or kList or has a token, the partition has
   // no ballot yet, the key has calls or is reserved, or its record is
   // unreadable.
   std::optional<absl::StatusOr<Reply>> RunAlone(Time now,
                                                 PartitionNumber partition,
-                                                const Command& command);
+                                                const Call& call);
   // The same for plain requests on one key, with one read and one write for all
   // that it runs. Returns their Reply::value, or nothing.
   std::vector<std::string> RunAlone(Time now, PartitionNumber partition,
-                                    std::span<const Command* const> requests);
+                                    std::span<const Call* const> requests);
   // The size of the records that were stored since the last commit.
   size_t uncommitted_bytes() const { return store_.uncommitted_bytes(); }
 
@@ -166,8 +166,8 @@ class Worker {
   // any moment.
   bool IsAboutToLeave() const;
   bool HasCalls() const;
-  // Returns null if the command cannot take the short path.
-  Leader* LoneLeaderOf(PartitionNumber partition, const Command& command);
+  // Returns null if the call cannot take the short path.
+  Leader* LoneLeaderOf(PartitionNumber partition, const Call& call);
   void TakeMap();
   void TellSweeperOpenWrites();
   void Take(const Event& event);

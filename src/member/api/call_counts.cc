@@ -2,8 +2,8 @@
 
 namespace lissom {
 
-void CallCounts::Note(Call call, const absl::Status& result) {
-  calls_[static_cast<size_t>(call)].fetch_add(1, std::memory_order_relaxed);
+void CallCounts::Note(Function function, const absl::Status& result) {
+  calls_[static_cast<size_t>(function)].fetch_add(1, std::memory_order_relaxed);
   if (result.ok() || absl::IsNotFound(result)) return;
   errors_[static_cast<size_t>(result.code())].fetch_add(
       1, std::memory_order_relaxed);

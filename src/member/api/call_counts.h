@@ -19,7 +19,7 @@ class CallCounts {
  public:
   // MultiGet counts as Get, PutWithExpiry as Put, and a form with a callback as
   // the one without.
-  enum class Call : uint8_t {
+  enum class Function : uint8_t {
     kGet,
     kPut,
     kDelete,
@@ -33,11 +33,11 @@ class CallCounts {
   };
 
   // A key that is not found is no error.
-  void Note(Call call, const absl::Status& result);
+  void Note(Function function, const absl::Status& result);
   void Write(PrometheusText& out) const;
 
  private:
-  static constexpr size_t kCalls = static_cast<size_t>(Call::kUpdate) + 1;
+  static constexpr size_t kCalls = static_cast<size_t>(Function::kUpdate) + 1;
   static constexpr size_t kCodes =
       static_cast<size_t>(absl::StatusCode::kUnauthenticated) + 1;
 

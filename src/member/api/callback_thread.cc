@@ -9,7 +9,7 @@
 namespace lissom {
 
 absl::StatusOr<CallbackThread::Place> CallbackThread::Begin(Callback callback) {
-  std::list<Call> call(1);
+  std::list<PendingCall> call(1);
   call.front().callback = std::move(callback);
   const auto place = call.begin();
   MutexLock lock(mu_);
@@ -34,7 +34,7 @@ void CallbackThread::Finish(Place place,
 }
 
 void CallbackThread::Post(std::function<void()> task) {
-  std::list<Call> call(1);
+  std::list<PendingCall> call(1);
   call.front().callback =
       [task = std::move(task)](const absl::StatusOr<cluster::Reply>& /*none*/) {
         task();
@@ -62,7 +62,7 @@ bool CallbackThread::IsThisThread() const {
 
 void CallbackThread::Run() {
   while (true) {
-    std::list<Call> calls;
+    std::list<PendingCall> calls;
     {
       MutexLock lock(mu_);
       while (finished_.empty() && !(closed_ && begun_.empty())) {
@@ -75,8 +75,8 @@ void CallbackThread::Run() {
       calls.splice(calls.end(), finished_);
     }
     for (; !calls.empty(); calls.pop_front()) {
-      Call& call = calls.front();
-      Quietly([&] { call.callback(std::move(call.result)); });
+      PendingCall& pending = calls.front();
+      Quietly([&] { pending.callback(std::move(pending.result)); });
     }
   }
 }

@@ -20,11 +20,11 @@ namespace lissom {
 class CallbackThread {
  public:
   using Callback = std::function<void(absl::StatusOr<cluster::Reply>)>;
-  struct Call {
+  struct PendingCall {
     Callback callback;
     absl::StatusOr<cluster::Reply> result;
   };
-  using Place = std::list<Call>::iterator;
+  using Place = std::list<PendingCall>::iterator;
 
   CallbackThread() = default;
   ~CallbackThread() { Close(); }
@@ -48,8 +48,8 @@ class CallbackThread {
 
   mutable Mutex mu_;
   CondVar changed_;
-  std::list<Call> begun_ ABSL_GUARDED_BY(mu_);
-  std::list<Call> finished_ ABSL_GUARDED_BY(mu_);
+  std::list<PendingCall> begun_ ABSL_GUARDED_BY(mu_);
+  std::list<PendingCall> finished_ ABSL_GUARDED_BY(mu_);
   bool closed_ ABSL_GUARDED_BY(mu_) = false;
   std::thread::id id_ ABSL_GUARDED_BY(mu_);  // Of the thread, while it runs.
   std::thread thread_ ABSL_GUARDED_BY(mu_);

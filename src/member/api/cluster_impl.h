@@ -81,42 +81,42 @@ class Cluster::Impl {
 
   // The same for a call on a key, which it counts.
   template <typename Body>
-  auto Run(CallCounts::Call call, Body body) -> decltype(body()) {
+  auto Run(CallCounts::Function function, Body body) -> decltype(body()) {
     auto result = Run(std::move(body));
-    Count(call, result);
+    Count(function, result);
     return result;
   }
   template <typename Result>
-  void Count(CallCounts::Call call, const Result& result) {
+  void Count(CallCounts::Function function, const Result& result) {
     if constexpr (std::is_same_v<Result, absl::Status>) {
-      counts_.Note(call, result);
+      counts_.Note(function, result);
     } else {
-      counts_.Note(call, result.status());
+      counts_.Note(function, result.status());
     }
   }
 
   // cluster_keys.cc
-  absl::StatusOr<cluster::Reply> CallStrong(cluster::Command command,
+  absl::StatusOr<cluster::Reply> CallStrong(cluster::Call call,
                                             const CallOptions& options);
-  absl::StatusOr<cluster::Reply> CallEventual(cluster::Command command,
+  absl::StatusOr<cluster::Reply> CallEventual(cluster::Call call,
                                               const CallOptions& options);
   // Implements PutVersion and DeleteVersions. Returns the new context.
-  absl::StatusOr<std::string> Replace(cluster::Command command,
+  absl::StatusOr<std::string> Replace(cluster::Call call,
                                       std::optional<std::string_view> context,
                                       const CallOptions& options);
   absl::Status Update(std::string_view key, const UpdateFunction& function,
                       const CallOptions& options);
   // These two begin a call. Unless they fail or throw, `done` gets its result.
-  absl::Status BeginCall(cluster::Command command, const CallOptions& options,
+  absl::Status BeginCall(cluster::Call call, const CallOptions& options,
                          CallbackThread::Callback done);
   absl::Status BeginUpdate(std::string_view key, UpdateFunction function,
                            const CallOptions& options,
                            CallbackThread::Callback done);
-  // Implements a function with a callback. `make` returns the command or an
+  // Implements a function with a callback. `make` returns the call or an
   // error, and `convert` turns the result of the call into that for `done`.
   template <typename Result>
-  void CallAsync(CallCounts::Call call,
-                 absl::FunctionRef<absl::StatusOr<cluster::Command>()> make,
+  void CallAsync(CallCounts::Function function,
+                 absl::FunctionRef<absl::StatusOr<cluster::Call>()> make,
                  const CallOptions& options,
                  Result (*convert)(absl::StatusOr<cluster::Reply>),
                  const std::function<void(Result)>& done);
@@ -129,8 +129,8 @@ class Cluster::Impl {
   void CloseAndLog();
 
  private:
-  absl::StatusOr<cluster::Reply> Call(cluster::Command command,
-                                      absl::Duration timeout);
+  absl::StatusOr<cluster::Reply> Submit(cluster::Call call,
+                                        absl::Duration timeout);
 
   OpenMark opened_;
   CallCounts counts_;

@@ -24,26 +24,25 @@
 namespace lissom {
 namespace {
 
-using cluster::Command;
-using cluster::Level;
+using cluster::Call;
+using cluster::Consistency;
 using cluster::Reply;
 
-static_assert(CallOptions::kQuorum == Level::kQuorum);
-static_assert(CallOptions::kAll == Level::kAll);
-static_assert(CallOptions::kLocalQuorum == Level::kLocalQuorum);
-static_assert(CallOptions::kEachQuorum == Level::kEachQuorum);
+static_assert(CallOptions::kQuorum == Consistency::kQuorum);
+static_assert(CallOptions::kAll == Consistency::kAll);
+static_assert(CallOptions::kLocalQuorum == Consistency::kLocalQuorum);
+static_assert(CallOptions::kEachQuorum == Consistency::kEachQuorum);
 
 // MultiGet has at most so many calls under way.
 constexpr size_t kReadsAtOnce = 256;
 
-absl::Status CheckStrongCall(const Command& command,
-                             const CallOptions& options) {
+absl::Status CheckStrongCall(const Call& call, const CallOptions& options) {
   if (options.r != CallOptions::kQuorum || options.w != CallOptions::kQuorum) {
     return absl::InvalidArgumentError(
         "Get, Put, Delete and PutIf always need a quorum: r and w are only "
         "for the eventual database");
   }
-  return cluster::CheckSize(command);
+  return cluster::CheckSize(call);
 }
 
 // Reads as many keys as `values` has room for, at the same time.
@@ -54,12 +53,12 @@ void ReadTogether(Member& member, const std::string_view* keys,
   for (size_t i = 0; i < values.size(); ++i) {
     PendingReply& pending = replies[i];
     absl::Status begun = Guarded([&] {
-      Command get = CommandOf(Command::Kind::kGet, keys[i]);
+      Call get = CallOf(Call::Kind::kGet, keys[i]);
       LISSOM_RETURN_IF_ERROR(cluster::CheckSize(get));
-      member.Call(std::move(get), timeout,
-                  [&pending](absl::StatusOr<Reply> reply) {
-                    pending.Set(std::move(reply));
-                  });
+      member.Submit(std::move(get), timeout,
+                    [&pending](absl::StatusOr<Reply> reply) {
+                      pending.Set(std::move(reply));
+                    });
       return absl::OkStatus();
     });
     if (!begun.ok()) pending.Set(std::move(begun));
@@ -74,42 +73,40 @@ void ReadTogether(Member& member, const std::string_view* keys,
 
 // --- Cluster::Impl -----------------------------------------------------------
 
-absl::StatusOr<Reply> Cluster::Impl::Call(Command command,
-                                          absl::Duration timeout) {
+absl::StatusOr<Reply> Cluster::Impl::Submit(Call call, absl::Duration timeout) {
   const absl::Duration end = clock_->Monotonic() + timeout;
   LISSOM_RETURN_IF_ERROR(member_->AwaitReady(timeout));
   PendingReply pending;
-  member_->Call(std::move(command), end - clock_->Monotonic(),
-                [&pending](absl::StatusOr<Reply> reply) {
-                  pending.Set(std::move(reply));
-                });
+  member_->Submit(std::move(call), end - clock_->Monotonic(),
+                  [&pending](absl::StatusOr<Reply> reply) {
+                    pending.Set(std::move(reply));
+                  });
   return pending.Wait();
 }
 
-absl::StatusOr<Reply> Cluster::Impl::CallStrong(Command command,
+absl::StatusOr<Reply> Cluster::Impl::CallStrong(Call call,
                                                 const CallOptions& options) {
-  LISSOM_RETURN_IF_ERROR(CheckStrongCall(command, options));
-  return Call(std::move(command), options.timeout);
+  LISSOM_RETURN_IF_ERROR(CheckStrongCall(call, options));
+  return Submit(std::move(call), options.timeout);
 }
 
-absl::StatusOr<Reply> Cluster::Impl::CallEventual(Command command,
+absl::StatusOr<Reply> Cluster::Impl::CallEventual(Call call,
                                                   const CallOptions& options) {
-  command.database = cluster::Database::kEventual;
-  command.level = {
+  call.database = cluster::Database::kEventual;
+  call.level = {
       .read = options.r, .write = options.w, .strict = options.strict};
-  command.time_ms = static_cast<uint64_t>(absl::ToUnixMillis(clock_->Now()));
+  call.time_ms = static_cast<uint64_t>(absl::ToUnixMillis(clock_->Now()));
   LISSOM_RETURN_IF_ERROR(
-      cluster::CheckEventual(command, static_cast<size_t>(member_->copies())));
-  LISSOM_RETURN_IF_ERROR(cluster::CheckSize(command));
-  return Call(std::move(command), options.timeout);
+      cluster::CheckEventual(call, static_cast<size_t>(member_->copies())));
+  LISSOM_RETURN_IF_ERROR(cluster::CheckSize(call));
+  return Submit(std::move(call), options.timeout);
 }
 
 absl::StatusOr<std::string> Cluster::Impl::Replace(
-    Command command, std::optional<std::string_view> context,
+    Call call, std::optional<std::string_view> context,
     const CallOptions& options) {
-  if (context.has_value()) command.context.emplace(*context);
-  LISSOM_ASSIGN_OR_RETURN(Reply reply,
-                          CallEventual(std::move(command), options));
+  if (context.has_value()) call.context.emplace(*context);
+  LISSOM_ASSIGN_OR_RETURN(Reply reply, CallEventual(std::move(call), options));
   return std::move(reply.context);
 }
 
@@ -119,14 +116,14 @@ absl::Status Cluster::Impl::Update(std::string_view key,
                                    const UpdateFunction& function,
                                    const CallOptions& options) {
   LISSOM_RETURN_IF_ERROR(
-      CheckStrongCall(CommandOf(Command::Kind::kFetch, key), options));
+      CheckStrongCall(CallOf(Call::Kind::kFetch, key), options));
   std::function<void()> next;
   absl::Status result;
   commands::UpdateCall::Start(
       {.call =
-           [this](Command command, absl::Duration timeout,
+           [this](Call call, absl::Duration timeout,
                   const commands::UpdateCall::TakeResult& take) {
-             take(Call(std::move(command), timeout));
+             take(Submit(std::move(call), timeout));
            },
        .compute =
            [&next](std::function<void()> task) { next = std::move(task); },
@@ -142,17 +139,16 @@ absl::Status Cluster::Impl::Update(std::string_view key,
   return result;
 }
 
-absl::Status Cluster::Impl::BeginCall(Command command,
-                                      const CallOptions& options,
+absl::Status Cluster::Impl::BeginCall(Call call, const CallOptions& options,
                                       CallbackThread::Callback done) {
-  LISSOM_RETURN_IF_ERROR(CheckStrongCall(command, options));
+  LISSOM_RETURN_IF_ERROR(CheckStrongCall(call, options));
   LISSOM_ASSIGN_OR_RETURN(const CallbackThread::Place place,
                           callbacks_.Begin(std::move(done)));
   try {
-    member_->Call(std::move(command), options.timeout,
-                  [this, place](absl::StatusOr<Reply> reply) {
-                    callbacks_.Finish(place, std::move(reply));
-                  });
+    member_->Submit(std::move(call), options.timeout,
+                    [this, place](absl::StatusOr<Reply> reply) {
+                      callbacks_.Finish(place, std::move(reply));
+                    });
   } catch (...) {
     callbacks_.Finish(place, StatusOfException());
   }
@@ -164,15 +160,14 @@ absl::Status Cluster::Impl::BeginUpdate(std::string_view key,
                                         const CallOptions& options,
                                         CallbackThread::Callback done) {
   LISSOM_RETURN_IF_ERROR(
-      CheckStrongCall(CommandOf(Command::Kind::kFetch, key), options));
+      CheckStrongCall(CallOf(Call::Kind::kFetch, key), options));
   LISSOM_ASSIGN_OR_RETURN(const CallbackThread::Place place,
                           callbacks_.Begin(std::move(done)));
   try {
     updates_->Start(
         {.call =
-             [this](Command command, absl::Duration timeout,
-                    Member::Done take) {
-               member_->Call(std::move(command), timeout, std::move(take));
+             [this](Call call, absl::Duration timeout, Member::Done take) {
+               member_->Submit(std::move(call), timeout, std::move(take));
              },
          .compute =
              [this](std::function<void()> task) {
@@ -197,23 +192,23 @@ absl::Status Cluster::Impl::BeginUpdate(std::string_view key,
 }
 
 template <typename Result>
-void Cluster::Impl::CallAsync(CallCounts::Call call,
-                              absl::FunctionRef<absl::StatusOr<Command>()> make,
+void Cluster::Impl::CallAsync(CallCounts::Function function,
+                              absl::FunctionRef<absl::StatusOr<Call>()> make,
                               const CallOptions& options,
                               Result (*convert)(absl::StatusOr<Reply>),
                               const std::function<void(Result)>& done) {
   absl::Status begun = Run([&]() -> absl::Status {
-    LISSOM_ASSIGN_OR_RETURN(Command command, make());
-    return BeginCall(std::move(command), options,
-                     [this, call, convert, done](absl::StatusOr<Reply> reply) {
-                       Result result =
-                           Guarded([&] { return convert(std::move(reply)); });
-                       Count(call, result);
-                       done(std::move(result));
-                     });
+    LISSOM_ASSIGN_OR_RETURN(Call call, make());
+    return BeginCall(
+        std::move(call), options,
+        [this, function, convert, done](absl::StatusOr<Reply> reply) {
+          Result result = Guarded([&] { return convert(std::move(reply)); });
+          Count(function, result);
+          done(std::move(result));
+        });
   });
   if (begun.ok()) return;
-  Count(call, begun);
+  Count(function, begun);
   Quietly([&] { done(std::move(begun)); });
 }
 
@@ -221,9 +216,9 @@ void Cluster::Impl::CallAsync(CallCounts::Call call,
 
 absl::StatusOr<std::string> Cluster::Get(std::string_view key,
                                          const CallOptions& options) {
-  return impl_->Run(CallCounts::Call::kGet, [&] {
+  return impl_->Run(CallCounts::Function::kGet, [&] {
     return ResultOfGet(
-        impl_->CallStrong(CommandOf(Command::Kind::kGet, key), options));
+        impl_->CallStrong(CallOf(Call::Kind::kGet, key), options));
   });
 }
 
@@ -248,15 +243,15 @@ std::vector<absl::StatusOr<std::string>> Cluster::MultiGet(
     });
   });
   for (; read < values.size(); ++read) values[read] = status;
-  for (const auto& value : values) impl_->Count(CallCounts::Call::kGet, value);
+  for (const auto& value : values)
+    impl_->Count(CallCounts::Function::kGet, value);
   return values;
 }
 
 absl::Status Cluster::Put(std::string_view key, std::string_view value,
                           const CallOptions& options) {
-  return impl_->Run(CallCounts::Call::kPut, [&] {
-    return impl_
-        ->CallStrong(CommandOf(Command::Kind::kSet, key, value), options)
+  return impl_->Run(CallCounts::Function::kPut, [&] {
+    return impl_->CallStrong(CallOf(Call::Kind::kSet, key, value), options)
         .status();
   });
 }
@@ -265,25 +260,23 @@ absl::Status Cluster::PutWithExpiry(std::string_view key,
                                     std::string_view value,
                                     absl::Duration time_to_live,
                                     const CallOptions& options) {
-  return impl_->Run(CallCounts::Call::kPut, [&]() -> absl::Status {
-    LISSOM_ASSIGN_OR_RETURN(Command command,
-                            PutWithExpiryCommand(key, value, time_to_live));
-    return ResultOfPutWithExpiry(
-        impl_->CallStrong(std::move(command), options));
+  return impl_->Run(CallCounts::Function::kPut, [&]() -> absl::Status {
+    LISSOM_ASSIGN_OR_RETURN(Call call,
+                            PutWithExpiryCall(key, value, time_to_live));
+    return ResultOfPutWithExpiry(impl_->CallStrong(std::move(call), options));
   });
 }
 
 absl::StatusOr<absl::Duration> Cluster::TimeToLive(std::string_view key,
                                                    const CallOptions& options) {
-  return impl_->Run(CallCounts::Call::kTimeToLive, [&] {
-    return ResultOfTimeToLive(
-        impl_->CallStrong(TimeToLiveCommand(key), options));
+  return impl_->Run(CallCounts::Function::kTimeToLive, [&] {
+    return ResultOfTimeToLive(impl_->CallStrong(TimeToLiveCall(key), options));
   });
 }
 
 absl::Status Cluster::Delete(std::string_view key, const CallOptions& options) {
-  return impl_->Run(CallCounts::Call::kDelete, [&] {
-    return impl_->CallStrong(CommandOf(Command::Kind::kDelete, key), options)
+  return impl_->Run(CallCounts::Function::kDelete, [&] {
+    return impl_->CallStrong(CallOf(Call::Kind::kDelete, key), options)
         .status();
   });
 }
@@ -292,24 +285,24 @@ absl::StatusOr<bool> Cluster::PutIf(std::string_view key,
                                     std::optional<std::string_view> expected,
                                     std::string_view value,
                                     const CallOptions& options) {
-  return impl_->Run(CallCounts::Call::kPutIf, [&] {
+  return impl_->Run(CallCounts::Function::kPutIf, [&] {
     return ResultOfPutIf(
-        impl_->CallStrong(PutIfCommand(key, expected, value), options));
+        impl_->CallStrong(PutIfCall(key, expected, value), options));
   });
 }
 
 absl::StatusOr<int64_t> Cluster::Increment(std::string_view key, int64_t amount,
                                            const CallOptions& options) {
-  return impl_->Run(CallCounts::Call::kIncrement, [&] {
+  return impl_->Run(CallCounts::Function::kIncrement, [&] {
     return ResultOfIncrement(
-        impl_->CallStrong(IncrementCommand(key, amount), options));
+        impl_->CallStrong(IncrementCall(key, amount), options));
   });
 }
 
 absl::Status Cluster::Update(std::string_view key,
                              const UpdateFunction& function,
                              const CallOptions& options) {
-  return impl_->Run(CallCounts::Call::kUpdate,
+  return impl_->Run(CallCounts::Function::kUpdate,
                     [&] { return impl_->Update(key, function, options); });
 }
 
@@ -319,17 +312,16 @@ void Cluster::GetAsync(std::string_view key,
                        const Callback<absl::StatusOr<std::string>>& done,
                        const CallOptions& options) {
   impl_->CallAsync(
-      CallCounts::Call::kGet,
-      [&] { return CommandOf(Command::Kind::kGet, key); }, options, ResultOfGet,
-      done);
+      CallCounts::Function::kGet, [&] { return CallOf(Call::Kind::kGet, key); },
+      options, ResultOfGet, done);
 }
 
 void Cluster::PutAsync(std::string_view key, std::string_view value,
                        const Callback<absl::Status>& done,
                        const CallOptions& options) {
   impl_->CallAsync(
-      CallCounts::Call::kPut,
-      [&] { return CommandOf(Command::Kind::kSet, key, value); }, options,
+      CallCounts::Function::kPut,
+      [&] { return CallOf(Call::Kind::kSet, key, value); }, options,
       ResultOfWrite, done);
 }
 
@@ -338,8 +330,8 @@ void Cluster::PutWithExpiryAsync(std::string_view key, std::string_view value,
                                  const Callback<absl::Status>& done,
                                  const CallOptions& options) {
   impl_->CallAsync(
-      CallCounts::Call::kPut,
-      [&] { return PutWithExpiryCommand(key, value, time_to_live); }, options,
+      CallCounts::Function::kPut,
+      [&] { return PutWithExpiryCall(key, value, time_to_live); }, options,
       ResultOfPutWithExpiry, done);
 }
 
@@ -347,7 +339,7 @@ void Cluster::TimeToLiveAsync(
     std::string_view key, const Callback<absl::StatusOr<absl::Duration>>& done,
     const CallOptions& options) {
   impl_->CallAsync(
-      CallCounts::Call::kTimeToLive, [&] { return TimeToLiveCommand(key); },
+      CallCounts::Function::kTimeToLive, [&] { return TimeToLiveCall(key); },
       options, ResultOfTimeToLive, done);
 }
 
@@ -355,9 +347,9 @@ void Cluster::DeleteAsync(std::string_view key,
                           const Callback<absl::Status>& done,
                           const CallOptions& options) {
   impl_->CallAsync(
-      CallCounts::Call::kDelete,
-      [&] { return CommandOf(Command::Kind::kDelete, key); }, options,
-      ResultOfWrite, done);
+      CallCounts::Function::kDelete,
+      [&] { return CallOf(Call::Kind::kDelete, key); }, options, ResultOfWrite,
+      done);
 }
 
 void Cluster::PutIfAsync(std::string_view key,
@@ -366,17 +358,17 @@ void Cluster::PutIfAsync(std::string_view key,
                          const Callback<absl::StatusOr<bool>>& done,
                          const CallOptions& options) {
   impl_->CallAsync(
-      CallCounts::Call::kPutIf,
-      [&] { return PutIfCommand(key, expected, value); }, options,
-      ResultOfPutIf, done);
+      CallCounts::Function::kPutIf,
+      [&] { return PutIfCall(key, expected, value); }, options, ResultOfPutIf,
+      done);
 }
 
 void Cluster::IncrementAsync(std::string_view key, int64_t amount,
                              const Callback<absl::StatusOr<int64_t>>& done,
                              const CallOptions& options) {
   impl_->CallAsync(
-      CallCounts::Call::kIncrement,
-      [&] { return IncrementCommand(key, amount); }, options, ResultOfIncrement,
+      CallCounts::Function::kIncrement,
+      [&] { return IncrementCall(key, amount); }, options, ResultOfIncrement,
       done);
 }
 
@@ -387,12 +379,12 @@ void Cluster::UpdateAsync(std::string_view key, const UpdateFunction& function,
     return impl_->BeginUpdate(
         key, function, options,
         [impl = impl_.get(), done](absl::StatusOr<Reply> reply) {
-          impl->Count(CallCounts::Call::kUpdate, reply);
+          impl->Count(CallCounts::Function::kUpdate, reply);
           done(std::move(reply).status());
         });
   });
   if (begun.ok()) return;
-  impl_->Count(CallCounts::Call::kUpdate, begun);
+  impl_->Count(CallCounts::Function::kUpdate, begun);
   Quietly([&] { done(std::move(begun)); });
 }
 
@@ -401,11 +393,11 @@ void Cluster::UpdateAsync(std::string_view key, const UpdateFunction& function,
 absl::StatusOr<Versions> Cluster::GetVersions(std::string_view key,
                                               const CallOptions& options) {
   return impl_->Run(
-      CallCounts::Call::kGetVersions, [&]() -> absl::StatusOr<Versions> {
-        Command command = CommandOf(Command::Kind::kGet, key);
-        command.all_versions = true;
-        LISSOM_ASSIGN_OR_RETURN(
-            Reply reply, impl_->CallEventual(std::move(command), options));
+      CallCounts::Function::kGetVersions, [&]() -> absl::StatusOr<Versions> {
+        Call call = CallOf(Call::Kind::kGet, key);
+        call.all_versions = true;
+        LISSOM_ASSIGN_OR_RETURN(Reply reply,
+                                impl_->CallEventual(std::move(call), options));
         return Versions{.values = std::move(reply.values),
                         .context = std::move(reply.context)};
       });
@@ -414,8 +406,8 @@ absl::StatusOr<Versions> Cluster::GetVersions(std::string_view key,
 absl::StatusOr<std::string> Cluster::PutVersion(
     std::string_view key, std::string_view value,
     std::optional<std::string_view> context, const CallOptions& options) {
-  return impl_->Run(CallCounts::Call::kPutVersion, [&] {
-    return impl_->Replace(CommandOf(Command::Kind::kSet, key, value), context,
+  return impl_->Run(CallCounts::Function::kPutVersion, [&] {
+    return impl_->Replace(CallOf(Call::Kind::kSet, key, value), context,
                           options);
   });
 }
@@ -423,9 +415,8 @@ absl::StatusOr<std::string> Cluster::PutVersion(
 absl::StatusOr<std::string> Cluster::DeleteVersions(
     std::string_view key, std::optional<std::string_view> context,
     const CallOptions& options) {
-  return impl_->Run(CallCounts::Call::kDeleteVersions, [&] {
-    return impl_->Replace(CommandOf(Command::Kind::kDelete, key), context,
-                          options);
+  return impl_->Run(CallCounts::Function::kDeleteVersions, [&] {
+    return impl_->Replace(CallOf(Call::Kind::kDelete, key), context, options);
   });
 }
 

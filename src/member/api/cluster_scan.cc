@@ -59,9 +59,9 @@ absl::Status Cluster::Scan(
     LISSOM_RETURN_IF_ERROR(member.AwaitReady(options.timeout));
     const auto steps = std::make_shared<ScanSteps>();
     cluster::KeyWalk walk;
-    walk.call = [&member](cluster::Command command, absl::Duration timeout,
+    walk.call = [&member](cluster::Call call, absl::Duration timeout,
                           Member::Done done) {
-      member.Call(std::move(command), timeout, std::move(done));
+      member.Submit(std::move(call), timeout, std::move(done));
     };
     walk.compute = [steps](std::function<void()> step) {
       steps->Put(std::move(step));

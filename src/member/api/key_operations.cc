@@ -14,19 +14,19 @@
 namespace lissom {
 namespace {
 
-using cluster::Command;
+using cluster::Call;
 using cluster::Reply;
 using cluster::ValueType;
 
 constexpr absl::Duration kMaxTimeToLive =
     absl::Hours(int64_t{24} * 365 * 1'000'000);
 
-Command RequestOf(Command::Kind kind, std::string_view key,
-                  std::initializer_list<std::string_view> args) {
-  Command command = CommandOf(kind, key);
-  command.value = commands::NewRequest(resp::Protocol::kResp2);
-  commands::AppendCommand({args.begin(), args.size()}, &command.value);
-  return command;
+Call RequestOf(Call::Kind kind, std::string_view key,
+               std::initializer_list<std::string_view> args) {
+  Call call = CallOf(kind, key);
+  call.value = commands::NewRequest(resp::Protocol::kResp2);
+  commands::AppendCommand({args.begin(), args.size()}, &call.value);
+  return call;
 }
 
 // The text of a request's reply, which has one line.
@@ -73,8 +73,7 @@ absl::StatusOr<uint64_t> MillisecondsToLive(absl::Duration time) {
 
 }  // namespace
 
-Command CommandOf(Command::Kind kind, std::string_view key,
-                  std::string_view value) {
+Call CallOf(Call::Kind kind, std::string_view key, std::string_view value) {
   return {.kind = kind, .key = std::string(key), .value = std::string(value)};
 }
 
@@ -89,16 +88,15 @@ absl::Status ResultOfWrite(absl::StatusOr<Reply> reply) {
   return std::move(reply).status();
 }
 
-Command PutIfCommand(std::string_view key,
-                     std::optional<std::string_view> expected,
-                     std::string_view value) {
-  Command command = CommandOf(Command::Kind::kSet, key, value);
-  command.condition = Command::Condition::kIfAbsent;
+Call PutIfCall(std::string_view key, std::optional<std::string_view> expected,
+               std::string_view value) {
+  Call call = CallOf(Call::Kind::kSet, key, value);
+  call.condition = Call::Condition::kIfAbsent;
   if (expected.has_value()) {
-    command.condition = Command::Condition::kIfEqual;
-    command.expected = *expected;
+    call.condition = Call::Condition::kIfEqual;
+    call.expected = *expected;
   }
-  return command;
+  return call;
 }
 
 absl::StatusOr<bool> ResultOfPutIf(absl::StatusOr<Reply> reply) {
@@ -107,15 +105,15 @@ absl::StatusOr<bool> ResultOfPutIf(absl::StatusOr<Reply> reply) {
 }
 
 // It is a request, so that the time counts by the clock of the leader.
-absl::StatusOr<Command> PutWithExpiryCommand(std::string_view key,
-                                             std::string_view value,
-                                             absl::Duration time_to_live) {
+absl::StatusOr<Call> PutWithExpiryCall(std::string_view key,
+                                       std::string_view value,
+                                       absl::Duration time_to_live) {
   if (time_to_live == absl::InfiniteDuration()) {
-    return CommandOf(Command::Kind::kSet, key, value);
+    return CallOf(Call::Kind::kSet, key, value);
   }
   LISSOM_RETURN_IF_ERROR(CheckValueBytes(value.size()));
   LISSOM_ASSIGN_OR_RETURN(const uint64_t ms, MillisecondsToLive(time_to_live));
-  return RequestOf(Command::Kind::kWrite, key,
+  return RequestOf(Call::Kind::kWrite, key,
                    {"set", key, value, "px", std::to_string(ms)});
 }
 
@@ -125,8 +123,8 @@ absl::Status ResultOfPutWithExpiry(absl::StatusOr<Reply> reply) {
   return LineOfReply(*reply).status();
 }
 
-Command TimeToLiveCommand(std::string_view key) {
-  return RequestOf(Command::Kind::kRead, key, {"pttl", key});
+Call TimeToLiveCall(std::string_view key) {
+  return RequestOf(Call::Kind::kRead, key, {"pttl", key});
 }
 
 absl::StatusOr<absl::Duration> ResultOfTimeToLive(absl::StatusOr<Reply> reply) {
@@ -136,10 +134,10 @@ absl::StatusOr<absl::Duration> ResultOfTimeToLive(absl::StatusOr<Reply> reply) {
   return ms == -1 ? absl::InfiniteDuration() : absl::Milliseconds(ms);
 }
 
-Command IncrementCommand(std::string_view key, int64_t amount) {
+Call IncrementCall(std::string_view key, int64_t amount) {
   // The first feature level has this kind, too.
-  if (amount == 1) return CommandOf(Command::Kind::kIncrement, key);
-  return RequestOf(Command::Kind::kWrite, key,
+  if (amount == 1) return CallOf(Call::Kind::kIncrement, key);
+  return RequestOf(Call::Kind::kWrite, key,
                    {"incrby", key, std::to_string(amount)});
 }
 

@@ -1,4 +1,4 @@
-// The commands that Cluster's functions on strong keys send, and what the
+// The calls that Cluster's functions on strong keys send, and what the
 // replies mean. The forms with and without a callback share them.
 #ifndef LISSOM_SRC_MEMBER_API_KEY_OPERATIONS_H_
 #define LISSOM_SRC_MEMBER_API_KEY_OPERATIONS_H_
@@ -17,25 +17,26 @@
 
 namespace lissom {
 
-cluster::Command CommandOf(cluster::Command::Kind kind, std::string_view key,
-                           std::string_view value = {});
+cluster::Call CallOf(cluster::Call::Kind kind, std::string_view key,
+                     std::string_view value = {});
 absl::StatusOr<std::string> ResultOfGet(absl::StatusOr<cluster::Reply> reply);
 absl::Status ResultOfWrite(absl::StatusOr<cluster::Reply> reply);
 
-cluster::Command PutIfCommand(std::string_view key,
-                              std::optional<std::string_view> expected,
-                              std::string_view value);
+cluster::Call PutIfCall(std::string_view key,
+                        std::optional<std::string_view> expected,
+                        std::string_view value);
 absl::StatusOr<bool> ResultOfPutIf(absl::StatusOr<cluster::Reply> reply);
 
-absl::StatusOr<cluster::Command> PutWithExpiryCommand(
-    std::string_view key, std::string_view value, absl::Duration time_to_live);
+absl::StatusOr<cluster::Call> PutWithExpiryCall(std::string_view key,
+                                                std::string_view value,
+                                                absl::Duration time_to_live);
 absl::Status ResultOfPutWithExpiry(absl::StatusOr<cluster::Reply> reply);
 
-cluster::Command TimeToLiveCommand(std::string_view key);
+cluster::Call TimeToLiveCall(std::string_view key);
 absl::StatusOr<absl::Duration> ResultOfTimeToLive(
     absl::StatusOr<cluster::Reply> reply);
 
-cluster::Command IncrementCommand(std::string_view key, int64_t amount);
+cluster::Call IncrementCall(std::string_view key, int64_t amount);
 absl::StatusOr<int64_t> ResultOfIncrement(absl::StatusOr<cluster::Reply> reply);
 
 // Shows `key` to `function`, and makes the changes that it wants.

@@ -14,13 +14,13 @@ namespace lissom::server {
 namespace {
 
 // Both are requests. Their first bytes have the version of RESP.
-bool FitInOneRequest(const cluster::Command& a, const cluster::Command& b) {
+bool FitInOneRequest(const cluster::Call& a, const cluster::Call& b) {
   return a.key == b.key && a.database == b.database &&
          a.any_replica == b.any_replica && a.value[0] == b.value[0];
 }
 
 // Returns whether the call may be made before the earlier ones have results.
-bool TakeSlot(const cluster::Command& call, bool writes,
+bool TakeSlot(const cluster::Call& call, bool writes,
               const CallOrder::Rules& rules, ReplySlots::Slot* slot) {
   if (rules.large_keys != nullptr &&
       rules.large_keys->SizeOf(call.database, call.key) != 0) {
@@ -53,16 +53,16 @@ absl::Status FailureBehind(const absl::Status& status) {
       "an earlier command of this connection has failed: ", CauseOf(status)));
 }
 
-void CallOrder::Add(const Origin& origin, cluster::Command&& command,
+void CallOrder::Add(const Origin& origin, cluster::Call&& call,
                     size_t reply_bytes, bool may_merge) {
   Step& step = steps_.Push();
   step.state = Step::State::kNew;
   step.may_merge = may_merge;
   step.returns_values = reply_bytes >= kValueBytes;
   step.origin = origin;
-  step.bytes = command.key.size() + command.value.size() + reply_bytes +
-               (command.context.has_value() ? command.context->size() : 0);
-  step.command = std::move(command);
+  step.bytes = call.key.size() + call.value.size() + reply_bytes +
+               (call.context.has_value() ? call.context->size() : 0);
+  step.call = std::move(call);
   bytes_ += step.bytes;
 }
 
@@ -75,13 +75,13 @@ void CallOrder::Dispatch(const Rules& rules,
   rules_ = rules;
   for (; first_new_ != steps_.next(); ++first_new_) {
     Step& step = steps_[first_new_];
-    if (!rules.alone || LargeBytesOf(step.command, rules.large_keys) != 0) {
+    if (!rules.alone || LargeBytesOf(step.call, rules.large_keys) != 0) {
       if (sent_alone_ > 0 || !Enqueue(first_new_)) break;
       continue;
     }
     if (!queues_.empty()) break;
     calls->push_back({.tag = {.stream = stream_, .number = first_new_},
-                      .command = std::move(step.command),
+                      .call = std::move(step.call),
                       .timeout = timeout_,
                       .alone = true,
                       .may_come_back = awaits_values_});
@@ -111,13 +111,13 @@ bool CallOrder::ChooseSteps(KeyQueue& queue, const Rules& rules) {
   bool returns_values = false;
   for (const Step* step = &first;; step = &steps_[step->next]) {
     if (step != &first &&
-        (!step->may_merge || !FitInOneRequest(first.command, step->command))) {
+        (!step->may_merge || !FitInOneRequest(first.call, step->call))) {
       break;
     }
-    writes = writes || !step->command.only_reads();
+    writes = writes || !step->call.only_reads();
     returns_values = returns_values || step->returns_values;
     if (returns_values && !is_oldest &&
-        !TakeSlot(first.command, writes, rules, &queue.slot)) {
+        !TakeSlot(first.call, writes, rules, &queue.slot)) {
       break;
     }
     if (++queue.sent == queue.size || !first.may_merge) break;
@@ -127,14 +127,14 @@ bool CallOrder::ChooseSteps(KeyQueue& queue, const Rules& rules) {
 
 bool CallOrder::Enqueue(uint64_t number) {
   Step& step = steps_[number];
-  step.key_hash = Hash64(step.command.key);
+  step.key_hash = Hash64(step.call.key);
   const bool is_only_command =
-      queues_.empty() || only_command_ == step.origin.command;
+      queues_.empty() || only_command_ == step.origin.call;
   if (strict_ && !is_only_command &&
       (queues_.size() > 1 || !queues_.contains(step.key_hash))) {
     return false;
   }
-  only_command_ = is_only_command ? step.origin.command : kNoCommand;
+  only_command_ = is_only_command ? step.origin.call : kNoCommand;
   step.state = Step::State::kInKeyQueue;
   KeyQueue& queue = queues_[step.key_hash];
   if (queue.size++ == 0) {
@@ -151,27 +151,27 @@ bool CallOrder::Enqueue(uint64_t number) {
 // all of them.
 void CallOrder::Send(KeyQueue& queue, std::vector<cluster::TaggedCall>* calls) {
   Step& first = steps_[queue.first];
-  cluster::TaggedCall& call = calls->emplace_back();
-  call.tag = {.stream = stream_, .number = queue.first};
-  call.timeout = timeout_;
-  queue.may_repeat = first.command.kind == cluster::Command::Kind::kRead ||
-                     first.command.kind == cluster::Command::Kind::kGet;
-  queue.was_large = LargeBytesOf(first.command, rules_.large_keys) != 0;
+  cluster::TaggedCall& tagged = calls->emplace_back();
+  tagged.tag = {.stream = stream_, .number = queue.first};
+  tagged.timeout = timeout_;
+  queue.may_repeat = first.call.kind == cluster::Call::Kind::kRead ||
+                     first.call.kind == cluster::Call::Kind::kGet;
+  queue.was_large = LargeBytesOf(first.call, rules_.large_keys) != 0;
   if (rules_.read_slots != nullptr)
     queue.large_keys = rules_.read_slots->large_keys();
   if (queue.sent == 1 && !queue.may_repeat) {
-    call.command = std::move(first.command);
+    tagged.call = std::move(first.call);
     return;
   }
-  call.command = first.command;
+  tagged.call = first.call;
   const Step* step = &first;
   for (size_t i = 1; i < queue.sent; ++i) {
     step = &steps_[step->next];
-    call.command.value.append(step->command.value, 1);
-    if (!step->command.only_reads()) call.command.kind = step->command.kind;
+    tagged.call.value.append(step->call.value, 1);
+    if (!step->call.only_reads()) tagged.call.kind = step->call.kind;
   }
-  if (call.command.only_reads()) return;
-  call.command.any_replica = false;
+  if (tagged.call.only_reads()) return;
+  tagged.call.any_replica = false;
   queue.may_repeat = false;
 }
 
@@ -181,7 +181,7 @@ void CallOrder::Take(cluster::TaggedResult& result, HasRoom has_room,
   if (result.came_back != nullptr) {
     --sent_alone_;
     step.state = Step::State::kNew;
-    step.command = std::move(*result.came_back);
+    step.call = std::move(*result.came_back);
     first_new_ = std::min(first_new_, result.tag.number);
   } else if (step.state == Step::State::kSentAlone) {
     --sent_alone_;
@@ -229,7 +229,7 @@ bool CallOrder::IsCrowdedOut(const KeyQueue& queue, const CallResult& result) {
     return false;
   const bool is_large =
       ValueBytesOf(result) >= queue.sent * cluster::LargeKeys::kMinBytes ||
-      LargeBytesOf(steps_[queue.first].command, rules_.large_keys) != 0;
+      LargeBytesOf(steps_[queue.first].call, rules_.large_keys) != 0;
   if (is_large) rules_.read_slots->NoteLargeKey();
   return absl::IsUnavailable(result.status()) &&
          (is_large ||
@@ -259,7 +259,7 @@ void CallOrder::TakeFailure(KeyQueue& queue, const absl::Status& status,
   for (size_t i = 0; i < queue.sent; ++i) {
     Step& step = Dequeue(queue);
     const bool has_not_written =
-        absl::IsUnknown(status) && queue.sent > 1 && step.command.only_reads();
+        absl::IsUnknown(status) && queue.sent > 1 && step.call.only_reads();
     Finish(step,
            has_not_written ? absl::UnavailableError(CauseOf(status)) : status,
            deliver);
@@ -283,8 +283,8 @@ void CallOrder::Finish(Step& step, CallResult result, Deliver deliver) {
   step.state = Step::State::kDone;
   bytes_ -= step.bytes;
   // An assignment would keep the memory of its strings.
-  cluster::Command dropped;
-  std::swap(step.command, dropped);
+  cluster::Call dropped;
+  std::swap(step.call, dropped);
   deliver(step.origin, result);
 }
 

@@ -54,8 +54,8 @@ class CallOrder {
   static constexpr size_t kValueBytes = size_t{16} << 10;
 
   struct Origin {
-    uint64_t command = 0;  // The client's command.
-    size_t index = 0;      // Among its calls.
+    uint64_t call = 0;  // The client's command.
+    size_t index = 0;   // Among its calls.
   };
   struct Rules {
     bool alone = false;  // KeyAccess::Mode::alone.
@@ -74,7 +74,7 @@ class CallOrder {
 
   // `reply_bytes` is the memory to set aside for the result. `may_merge`: the
   // call is a request of one command, and no transaction.
-  void Add(const Origin& origin, cluster::Command&& command, size_t reply_bytes,
+  void Add(const Origin& origin, cluster::Call&& call, size_t reply_bytes,
            bool may_merge);
   // Appends the calls that may be made now. Call it after Add and Take.
   void Dispatch(const Rules& rules, std::vector<cluster::TaggedCall>* calls);
@@ -99,7 +99,7 @@ class CallOrder {
     size_t bytes = 0;
     uint64_t key_hash = 0;
     uint64_t next = 0;  // In the queue of its key.
-    cluster::Command command = {};
+    cluster::Call call = {};
   };
   struct KeyQueue {
     uint64_t first = 0;

@@ -207,10 +207,10 @@ void Conversation::MakeNextCall() {
   Entry& entry = entries_.back();
   const CallOrder::Origin origin = {.command = entries_.next() - 1,
                                     .index = entry.made++};
-  cluster::Command call = entry.calls->Make(origin.index);
+  cluster::Call call = entry.calls->Make(origin.index);
   const bool may_merge = entry.calls->may_merge();
   makes_calls_ = entry.made < entry.calls->size();
-  if (call.kind == cluster::Command::Kind::kRead && may_merge && mode_.alone &&
+  if (call.kind == cluster::Call::Kind::kRead && may_merge && mode_.alone &&
       order_.empty()) {
     CallResult result = cluster::Reply{.value = std::string()};
     if (ReadAtOnce(call.database, call.key, [&](cluster::KeyState& value) {

@@ -11,8 +11,7 @@
 
 namespace lissom::server {
 
-size_t LargeBytesOf(const cluster::Command& call,
-                    const cluster::LargeKeys* keys) {
+size_t LargeBytesOf(const cluster::Call& call, const cluster::LargeKeys* keys) {
   const size_t bytes =
       std::max(call.value.size(),
                keys == nullptr ? 0 : keys->SizeOf(call.database, call.key));
@@ -22,15 +21,15 @@ size_t LargeBytesOf(const cluster::Command& call,
 void LargeCalls::Admit(std::vector<cluster::TaggedCall>* calls) {
   const cluster::LargeKeys* const sizes = keys_.large_keys();
   size_t kept = 0;
-  for (cluster::TaggedCall& call : *calls) {
-    if (call.alone || LargeBytesOf(call.command, sizes) == 0) {
-      if (&call != &(*calls)[kept]) (*calls)[kept] = std::move(call);
+  for (cluster::TaggedCall& tagged : *calls) {
+    if (tagged.alone || LargeBytesOf(tagged.call, sizes) == 0) {
+      if (&tagged != &(*calls)[kept]) (*calls)[kept] = std::move(tagged);
       ++kept;
       continue;
     }
     const auto [it, is_new] =
-        queues_.try_emplace({call.command.database, call.command.key});
-    it->second.calls.push_back({std::move(call), next_stream_});
+        queues_.try_emplace({tagged.call.database, tagged.call.key});
+    it->second.calls.push_back({std::move(tagged), next_stream_});
     if (is_new) turns_.push_back(it);
   }
   calls->resize(kept);
@@ -41,8 +40,8 @@ void LargeCalls::Admit(std::vector<cluster::TaggedCall>* calls) {
   StopCountingOverdue(now);
   for (; !turns_.empty(); turns_.pop_front()) {
     Queue& queue = turns_.front()->second;
-    const cluster::TaggedCall& first = queue.calls.front().call;
-    queue.bytes = std::max(LargeBytesOf(first.command, sizes),
+    const cluster::TaggedCall& first = queue.calls.front().tagged;
+    queue.bytes = std::max(LargeBytesOf(first.call, sizes),
                            cluster::LargeKeys::kMinBytes);
     if (bytes_ != 0 && bytes_ + queue.bytes > kMaxBytes) return;
     bytes_ += queue.bytes;
@@ -50,7 +49,7 @@ void LargeCalls::Admit(std::vector<cluster::TaggedCall>* calls) {
     under_way_[next_stream_] = turns_.front();
     calls->push_back(
         {.tag = {.stream = next_stream_++},
-         .command = Merge(queue),
+         .call = Merge(queue),
          .timeout = first.timeout + cluster::LargeKeys::TimeFor(queue.bytes),
          .alone = keys_.mode().alone});
   }
@@ -67,12 +66,12 @@ void LargeCalls::StopCountingOverdue(absl::Duration now) {
 
 // Calls that are merged keep their requests, because the reply may not cover
 // all of them.
-cluster::Command LargeCalls::Merge(Queue& queue) {
+cluster::Call LargeCalls::Merge(Queue& queue) {
   constexpr size_t kMaxMergedBytes = size_t{1} << 20;
-  cluster::Command& first = queue.calls.front().call.command;
+  cluster::Call& first = queue.calls.front().tagged.call;
   size_t bytes = 0;
   const auto joins = [&](const Held& held) {
-    const cluster::Command& each = held.call.command;
+    const cluster::Call& each = held.tagged.call;
     bytes += each.value.size();
     return bytes <= kMaxMergedBytes && cluster::IsPlainRequest(each) &&
            commands::CountPipelined(each.value) != 0 &&
@@ -87,9 +86,9 @@ cluster::Command LargeCalls::Merge(Queue& queue) {
     queue.sent = 1;
     return std::move(first);
   }
-  cluster::Command merged = first;
+  cluster::Call merged = first;
   for (size_t i = 1; i < queue.sent; ++i) {
-    const cluster::Command& each = queue.calls[i].call.command;
+    const cluster::Call& each = queue.calls[i].tagged.call;
     merged.value.append(each.value, 1);
     if (!each.only_reads()) merged.kind = each.kind;
   }
@@ -105,7 +104,7 @@ std::vector<cluster::TaggedResult> LargeCalls::Take(
   bytes_ -= queue.bytes;
   const absl::Status status = result.reply.status();
   if (queue.sent == 1) {
-    results.push_back({.tag = queue.calls.front().call.tag,
+    results.push_back({.tag = queue.calls.front().tagged.tag,
                        .reply = std::move(result.reply)});
     queue.calls.pop_front();
   } else if (status.ok()) {
@@ -127,16 +126,16 @@ std::vector<cluster::TaggedResult> LargeCalls::Take(
 void LargeCalls::Split(std::string_view replies, Queue& queue,
                        Results* results) {
   do {
-    const cluster::TaggedCall& call = queue.calls.front().call;
+    const cluster::TaggedCall& tagged = queue.calls.front().tagged;
     size_t bytes = 0;
-    for (size_t count = commands::CountPipelined(call.command.value);
+    for (size_t count = commands::CountPipelined(tagged.call.value);
          count > 0 && bytes < replies.size(); --count) {
       bytes += resp::FirstReplySize(replies.substr(bytes));
     }
     if (bytes == 0) {
       return Fail(absl::UnknownError("the reply is malformed"), queue, results);
     }
-    results->push_back({.tag = call.tag,
+    results->push_back({.tag = tagged.tag,
                         .reply = cluster::Reply{
                             .value = std::string(replies.substr(0, bytes))}});
     replies.remove_prefix(bytes);
@@ -147,10 +146,10 @@ void LargeCalls::Split(std::string_view replies, Queue& queue,
 void LargeCalls::Fail(const absl::Status& status, Queue& queue,
                       Results* results) {
   for (; queue.sent > 0; --queue.sent, queue.calls.pop_front()) {
-    const cluster::TaggedCall& call = queue.calls.front().call;
+    const cluster::TaggedCall& tagged = queue.calls.front().tagged;
     results->push_back(
-        {.tag = call.tag,
-         .reply = absl::IsUnknown(status) && call.command.only_reads()
+        {.tag = tagged.tag,
+         .reply = absl::IsUnknown(status) && tagged.call.only_reads()
                       ? absl::UnavailableError(CauseOf(status))
                       : status});
   }
@@ -162,13 +161,13 @@ void LargeCalls::FailWaiting(const absl::Status& status, uint64_t until,
       "an earlier command on this large key has failed: ", CauseOf(status)));
   std::deque<Held>& calls = queue.calls;
   for (; !calls.empty() && calls.front().since <= until; calls.pop_front()) {
-    results->push_back({.tag = calls.front().call.tag, .reply = behind});
+    results->push_back({.tag = calls.front().tagged.tag, .reply = behind});
   }
 }
 
 void LargeCalls::Abandon(absl::FunctionRef<void(uint64_t stream)> close) {
   for (const auto& [key, queue] : queues_) {
-    for (const Held& held : queue.calls) close(held.call.tag.stream);
+    for (const Held& held : queue.calls) close(held.tagged.tag.stream);
   }
   turns_.clear();
   under_way_.clear();

@@ -36,8 +36,7 @@ namespace lissom::server {
 
 // Returns the size of the call or of its key's value if that is large, and
 // otherwise 0. `keys` may be null.
-size_t LargeBytesOf(const cluster::Command& call,
-                    const cluster::LargeKeys* keys);
+size_t LargeBytesOf(const cluster::Call& call, const cluster::LargeKeys* keys);
 
 class LargeCalls {
  public:
@@ -65,7 +64,7 @@ class LargeCalls {
   static constexpr uint64_t kFirstStream = uint64_t{1} << 63;
 
   struct Held {
-    cluster::TaggedCall call;
+    cluster::TaggedCall tagged;
     uint64_t since = 0;  // next_stream_ when it came.
   };
   struct Queue {
@@ -77,7 +76,7 @@ class LargeCalls {
   using Queues = std::map<std::pair<cluster::Database, std::string>, Queue>;
   using Results = std::vector<cluster::TaggedResult>;
 
-  static cluster::Command Merge(Queue& queue);
+  static cluster::Call Merge(Queue& queue);
   static void Split(std::string_view replies, Queue& queue, Results* results);
   static void Fail(const absl::Status& status, Queue& queue, Results* results);
   static void FailWaiting(const absl::Status& status, uint64_t until,

@@ -33,17 +33,17 @@ class SinkOfOneCall final : public cluster::ResultSink {
 void LateWork::Start(ServerFacts* facts) {
   const std::shared_ptr<LateWork> self = shared_from_this();
   facts->has_second_level = [self] { return self->HasSecondLevel(); };
-  const auto call = [self](cluster::Command command, absl::Duration timeout,
-                           SharedWatches::Done done) {
-    self->Call(std::move(command), timeout, std::move(done));
+  const auto submit = [self](cluster::Call call, absl::Duration timeout,
+                             SharedWatches::Done done) {
+    self->Submit(std::move(call), timeout, std::move(done));
   };
-  facts->call = [self, watches = std::make_shared<SharedWatches>(call)](
-                    cluster::Command command, absl::Duration timeout,
+  facts->call = [self, watches = std::make_shared<SharedWatches>(submit)](
+                    cluster::Call call, absl::Duration timeout,
                     SharedWatches::Done done) {
-    if (command.watches && self->IsLarge(command)) {
-      return watches->Fetch(command, timeout, std::move(done));
+    if (call.watches && self->IsLarge(call)) {
+      return watches->Fetch(call, timeout, std::move(done));
     }
-    self->Call(std::move(command), timeout, std::move(done));
+    self->Submit(std::move(call), timeout, std::move(done));
   };
   facts->compute = [self](std::function<void()> task) {
     self->Compute(std::move(task));
@@ -63,12 +63,12 @@ void LateWork::Stop() {
   if (thread_.joinable()) thread_.join();
 }
 
-void LateWork::Call(cluster::Command command, absl::Duration timeout,
-                    std::function<void(CallResult)> done) {
+void LateWork::Submit(cluster::Call call, absl::Duration timeout,
+                      std::function<void(CallResult)> done) {
   const std::shared_ptr<cluster::ResultSink> sink =
       std::make_shared<SinkOfOneCall>(std::move(done));
   std::vector<cluster::TaggedCall> calls(1);
-  calls[0].command = std::move(command);
+  calls[0].call = std::move(call);
   calls[0].timeout = timeout;
   bool stopped = false;
   {
@@ -88,9 +88,9 @@ void LateWork::Call(cluster::Command command, absl::Duration timeout,
   keys_.CallAll(std::move(calls), sink);
 }
 
-bool LateWork::IsLarge(const cluster::Command& command) {
+bool LateWork::IsLarge(const cluster::Call& call) {
   MutexLock lock(mu_);
-  return !stopped_ && LargeBytesOf(command, keys_.large_keys()) != 0;
+  return !stopped_ && LargeBytesOf(call, keys_.large_keys()) != 0;
 }
 
 bool LateWork::HasSecondLevel() {

@@ -30,9 +30,9 @@ class LateWork : public std::enable_shared_from_this<LateWork> {
   void Stop();
 
  private:
-  void Call(cluster::Command command, absl::Duration timeout,
-            std::function<void(CallResult)> done);
-  bool IsLarge(const cluster::Command& command);
+  void Submit(cluster::Call call, absl::Duration timeout,
+              std::function<void(CallResult)> done);
+  bool IsLarge(const cluster::Call& call);
   bool HasSecondLevel();
   void Compute(std::function<void()> task);
   void Run();

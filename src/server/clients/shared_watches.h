@@ -24,12 +24,12 @@ namespace lissom::server {
 class SharedWatches : public std::enable_shared_from_this<SharedWatches> {
  public:
   using Done = std::function<void(CallResult)>;
-  using Call = std::function<void(cluster::Command, absl::Duration, Done)>;
+  using SubmitCall = std::function<void(cluster::Call, absl::Duration, Done)>;
 
-  explicit SharedWatches(Call call) : call_(std::move(call)) {}
+  explicit SharedWatches(SubmitCall call) : call_(std::move(call)) {}
 
   // The result has no value. If memory runs out, `done` may be dropped.
-  void Fetch(const cluster::Command& fetch, absl::Duration timeout, Done done) {
+  void Fetch(const cluster::Call& fetch, absl::Duration timeout, Done done) {
     Group group;
     group.push_back(std::move(done));
     Queues::iterator queue;
@@ -63,7 +63,7 @@ class SharedWatches : public std::enable_shared_from_this<SharedWatches> {
     bool has_result = false;
   };
 
-  void Send(Queues::iterator queue, const cluster::Command& fetch,
+  void Send(Queues::iterator queue, const cluster::Call& fetch,
             absl::Duration timeout, Group group) {
     if (group.empty()) return;
     std::shared_ptr<Turn> turn;
@@ -94,7 +94,7 @@ class SharedWatches : public std::enable_shared_from_this<SharedWatches> {
     return group;
   }
 
-  const Call call_;
+  const SubmitCall call_;
   Mutex mu_;
   // The keys with a fetch under way, and the clients that wait for the next.
   Queues queues_ ABSL_GUARDED_BY(mu_);

@@ -35,13 +35,13 @@ void WriteContext(const cluster::Reply& reply, resp::Writer& out) {
 }
 
 // Answers with one call for the key, which is the third argument.
-void CallForVersions(Invocation& call, cluster::Command command) {
-  command.key = std::move(call.arguments[2]);
-  const absl::Status size = cluster::CheckSize(command);
+void CallForVersions(Invocation& call, cluster::Call key_call) {
+  key_call.key = std::move(call.arguments[2]);
+  const absl::Status size = cluster::CheckSize(key_call);
   if (!size.ok()) return call.reply.Error(CallErrorText(size));
-  const auto write = command.all_versions ? WriteVersions : WriteContext;
-  std::vector<cluster::Command> calls;
-  calls.push_back(std::move(command));
+  const auto write = key_call.all_versions ? WriteVersions : WriteContext;
+  std::vector<cluster::Call> calls;
+  calls.push_back(std::move(key_call));
   call.answer.calls =
       CallsOf(std::move(calls),
               [write](std::span<CallResult> results, resp::Writer& out) {
@@ -52,35 +52,35 @@ void CallForVersions(Invocation& call, cluster::Command command) {
 
 // Handles LISSOM SET and LISSOM DEL, where "[CONTEXT context]" may follow the
 // required arguments.
-void CallWithContext(Invocation& call, cluster::Command command) {
+void CallWithContext(Invocation& call, cluster::Call key_call) {
   std::vector<std::string>& arguments = call.arguments;
   const auto required = static_cast<size_t>(-call.info.arity);
   if (arguments.size() == required + 2 &&
       absl::EqualsIgnoreCase(arguments[required], "CONTEXT")) {
-    command.context = std::move(arguments.back());
+    key_call.context = std::move(arguments.back());
   } else if (arguments.size() != required) {
     return call.reply.Error("ERR syntax error");
   }
-  CallForVersions(call, std::move(command));
+  CallForVersions(call, std::move(key_call));
 }
 
 void RunLissomDel(Invocation& call) {
-  CallWithContext(call, NewCall(cluster::Command::Kind::kDelete, call.server,
-                                call.session));
+  CallWithContext(
+      call, NewCall(cluster::Call::Kind::kDelete, call.server, call.session));
 }
 
 void RunLissomGet(Invocation& call) {
-  cluster::Command command =
-      NewCall(cluster::Command::Kind::kGet, call.server, call.session);
-  command.all_versions = true;
-  CallForVersions(call, std::move(command));
+  cluster::Call key_call =
+      NewCall(cluster::Call::Kind::kGet, call.server, call.session);
+  key_call.all_versions = true;
+  CallForVersions(call, std::move(key_call));
 }
 
 void RunLissomSet(Invocation& call) {
-  cluster::Command command =
-      NewCall(cluster::Command::Kind::kSet, call.server, call.session);
-  command.value = std::move(call.arguments[3]);
-  CallWithContext(call, std::move(command));
+  cluster::Call key_call =
+      NewCall(cluster::Call::Kind::kSet, call.server, call.session);
+  key_call.value = std::move(call.arguments[3]);
+  CallWithContext(call, std::move(key_call));
 }
 
 // Describes the reply of LISSOM SET and LISSOM DEL.

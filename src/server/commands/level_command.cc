@@ -18,17 +18,17 @@
 namespace lissom::server {
 namespace {
 
-using cluster::Level;
+using cluster::Consistency;
 
 // Parses `text` as the value of the option `name`, which is R or W.
 absl::StatusOr<int> ParseCount(const std::string& name, const std::string& text,
                                int copies) {
   const std::string word = absl::AsciiStrToUpper(text);
   if (word == "ONE") return 1;
-  if (word == "QUORUM") return Level::kQuorum;
-  if (word == "ALL") return Level::kAll;
-  if (word == "LOCAL_QUORUM") return Level::kLocalQuorum;
-  if (word == "EACH_QUORUM") return Level::kEachQuorum;
+  if (word == "QUORUM") return Consistency::kQuorum;
+  if (word == "ALL") return Consistency::kAll;
+  if (word == "LOCAL_QUORUM") return Consistency::kLocalQuorum;
+  if (word == "EACH_QUORUM") return Consistency::kEachQuorum;
   const std::optional<int64_t> number = resp::ParseInteger(text);
   if (number.has_value() && *number >= 1 && *number <= copies) {
     return static_cast<int>(*number);
@@ -42,8 +42,8 @@ absl::StatusOr<int> ParseCount(const std::string& name, const std::string& text,
 
 // Options that are not given return to their defaults. Otherwise there would be
 // no way to turn STRICT off.
-absl::StatusOr<Level> ParseLevel(const std::vector<std::string>& arguments,
-                                 int copies) {
+absl::StatusOr<Consistency> ParseLevel(
+    const std::vector<std::string>& arguments, int copies) {
   std::optional<int> read;
   std::optional<int> write;
   bool strict = false;
@@ -61,20 +61,20 @@ absl::StatusOr<Level> ParseLevel(const std::vector<std::string>& arguments,
     }
     LISSOM_ASSIGN_OR_RETURN(*count, ParseCount(name, arguments[i], copies));
   }
-  return Level{.read = read.value_or(Level::kQuorum),
-               .write = write.value_or(Level::kQuorum),
-               .strict = strict};
+  return Consistency{.read = read.value_or(Consistency::kQuorum),
+                     .write = write.value_or(Consistency::kQuorum),
+                     .strict = strict};
 }
 
 std::string TextOf(int count) {
-  if (count == Level::kQuorum) return "QUORUM";
-  if (count == Level::kLocalQuorum) return "LOCAL_QUORUM";
-  if (count == Level::kEachQuorum) return "EACH_QUORUM";
-  return count == Level::kAll ? "ALL" : absl::StrCat(count);
+  if (count == Consistency::kQuorum) return "QUORUM";
+  if (count == Consistency::kLocalQuorum) return "LOCAL_QUORUM";
+  if (count == Consistency::kEachQuorum) return "EACH_QUORUM";
+  return count == Consistency::kAll ? "ALL" : absl::StrCat(count);
 }
 
 // Writes the arguments that would set `level`.
-void WriteLevel(const Level& level, resp::Writer& reply) {
+void WriteLevel(const Consistency& level, resp::Writer& reply) {
   reply.Array(level.strict ? 5 : 4);
   reply.String("R");
   reply.String(TextOf(level.read));
@@ -87,7 +87,7 @@ void RunLissomLevel(Invocation& call) {
   if (call.arguments.size() == 2) {
     return WriteLevel(call.session.level, call.reply);
   }
-  const absl::StatusOr<Level> level =
+  const absl::StatusOr<Consistency> level =
       ParseLevel(call.arguments, call.server.copies());
   if (!level.ok()) {
     return call.reply.Error(absl::StrCat("ERR ", level.status().message()));

@@ -38,11 +38,11 @@ void LimitDeletingPages(const cluster::Map& map, KeyWalk& walk) {
   const bool is_only_server =
       std::count_if(map.servers.begin(), map.servers.end(), is_present) == 1;
   walk.call = [is_only_server, call = std::move(walk.call)](
-                  cluster::Command command, absl::Duration timeout, auto done) {
-    if (!is_only_server || !cluster::IsStrong(command.database)) {
-      command.page.deletes = false;
+                  cluster::Call key_call, absl::Duration timeout, auto done) {
+    if (!is_only_server || !cluster::IsStrong(key_call.database)) {
+      key_call.page.deletes = false;
     }
-    call(std::move(command), timeout, std::move(done));
+    call(std::move(key_call), timeout, std::move(done));
   };
 }
 

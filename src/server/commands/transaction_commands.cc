@@ -276,8 +276,8 @@ void RunDiscard(Invocation& call) {
 // sent it without waiting for this reply.
 void RunWatch(Invocation& call) {
   std::shared_ptr<WatchedKey>& watched = call.session.watched;
-  cluster::Command fetch;
-  fetch.kind = cluster::Command::Kind::kFetch;
+  cluster::Call fetch;
+  fetch.kind = cluster::Call::Kind::kFetch;
   fetch.database = call.session.database;
   fetch.key = call.arguments[1];
   fetch.watches = true;

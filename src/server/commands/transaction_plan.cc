@@ -133,16 +133,16 @@ size_t TransactionPlan::CountValues(size_t index) const {
   return values + small_replies / kSmallRepliesInValue;
 }
 
-cluster::Command TransactionPlan::Make(size_t index) {
+cluster::Call TransactionPlan::Make(size_t index) {
   const Batch& batch = batches_[index];
-  cluster::Command call;
+  cluster::Call call;
   call.kind = batch.writes || batch.watch.has_value()
-                  ? cluster::Command::Kind::kWrite
-                  : cluster::Command::Kind::kRead;
+                  ? cluster::Call::Kind::kWrite
+                  : cluster::Call::Kind::kRead;
   call.database = database_;
   call.key = batch.key.value_or("");
   if (batch.watch.has_value()) {
-    call.condition = cluster::Command::Condition::kIfUntouched;
+    call.condition = cluster::Call::Condition::kIfUntouched;
     call.expected = *batch.watch;
   }
   call.value = commands::NewRequest(protocol_, /*is_transaction=*/true);

@@ -68,7 +68,7 @@ class TransactionPlan final : public KeyCalls {
   size_t size() const override { return batches_.size(); }  // It may be 0.
   // For a batch that does not compute.
   size_t CountValues(size_t index) const override;
-  cluster::Command Make(size_t index) override;
+  cluster::Call Make(size_t index) override;
   void Take(size_t index, CallResult result) override;
   // For one that does. `key` is null if the batch has none.
   absl::Status Compute(size_t index, commands::Key* key, Clock& clock);

@@ -13,15 +13,13 @@ namespace {
 
 class ListedCalls final : public KeyCalls {
  public:
-  ListedCalls(std::vector<cluster::Command> calls, WriteResults write)
+  ListedCalls(std::vector<cluster::Call> calls, WriteResults write)
       : calls_(std::move(calls)),
         results_(calls_.size()),
         write_(std::move(write)) {}
 
   size_t size() const override { return calls_.size(); }
-  cluster::Command Make(size_t index) override {
-    return std::move(calls_[index]);
-  }
+  cluster::Call Make(size_t index) override { return std::move(calls_[index]); }
   void Take(size_t index, CallResult result) override {
     const size_t bytes =
         result.ok() && result->value.has_value() ? result->value->size() : 0;
@@ -39,7 +37,7 @@ class ListedCalls final : public KeyCalls {
   void Write(resp::Writer& out) override { write_(results_, out); }
 
  private:
-  std::vector<cluster::Command> calls_;
+  std::vector<cluster::Call> calls_;
   std::vector<CallResult> results_;
   size_t bytes_ = 0;  // Of results_.
   const WriteResults write_;
@@ -47,7 +45,7 @@ class ListedCalls final : public KeyCalls {
 
 }  // namespace
 
-std::unique_ptr<KeyCalls> CallsOf(std::vector<cluster::Command> calls,
+std::unique_ptr<KeyCalls> CallsOf(std::vector<cluster::Call> calls,
                                   WriteResults write) {
   return std::make_unique<ListedCalls>(std::move(calls), std::move(write));
 }

@@ -37,7 +37,7 @@ class KeyCalls {
   // The reply of this call may be as large as so many values.
   virtual size_t CountValues(size_t /*index*/) const { return 1; }
   // Is called once for each index, in their order.
-  virtual cluster::Command Make(size_t index) = 0;
+  virtual cluster::Call Make(size_t index) = 0;
   // Is called once for each index, in any order.
   virtual void Take(size_t index, CallResult result) = 0;
   // Writes the one reply, after the last Take.
@@ -49,7 +49,7 @@ class KeyCalls {
 // commands::kMaxCommandReplyBytes, the later ones are replaced by errors.
 using WriteResults =
     std::function<void(std::span<CallResult> results, resp::Writer& out)>;
-std::unique_ptr<KeyCalls> CallsOf(std::vector<cluster::Command> calls,
+std::unique_ptr<KeyCalls> CallsOf(std::vector<cluster::Call> calls,
                                   WriteResults write);
 
 // The cause of a failure, without the words that say what was written.

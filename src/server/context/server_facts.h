@@ -94,8 +94,8 @@ struct ServerFacts {
   // The ClientPort sets these three. They may be called after it is gone.
   // Whether the cluster has the second feature level.
   std::function<bool()> has_second_level = [] { return true; };
-  // For late replies. It has the contract of cluster::Node::Call.
-  std::function<void(cluster::Command, absl::Duration timeout,
+  // For late replies. It has the contract of cluster::Node::Submit.
+  std::function<void(cluster::Call, absl::Duration timeout,
                      std::function<void(absl::StatusOr<cluster::Reply>)>)>
       call = nullptr;
   // Runs the task soon in a thread that may compute for a while. Tasks run

@@ -33,7 +33,7 @@ struct Session {
   absl::Duration since;       // By the monotonic clock.
   std::string name;           // CLIENT SETNAME.
   cluster::Database database = cluster::Database::kStrong;  // SELECT.
-  cluster::Level level = {};                                // LISSOM LEVEL.
+  cluster::Consistency level = {};                          // LISSOM LEVEL.
   std::shared_ptr<const User> user = nullptr;               // AUTH.
   int wrong_passwords = 0;
   resp::Protocol protocol = resp::Protocol::kResp2;  // HELLO.

@@ -26,7 +26,7 @@ class FetchedRead : public std::enable_shared_from_this<FetchedRead> {
               const Session& session)
       : command_(command),
         arguments_(std::move(arguments)),
-        get_(NewCall(cluster::Command::Kind::kGet, server, session)),
+        get_(NewCall(cluster::Call::Kind::kGet, server, session)),
         protocol_(session.protocol),
         clock_(server.clock),
         call_(server.call),
@@ -83,7 +83,7 @@ class FetchedRead : public std::enable_shared_from_this<FetchedRead> {
     round_.resize(count);
     open_.store(count);
     for (size_t i = 0; i < count; ++i) {
-      cluster::Command get = get_;
+      cluster::Call get = get_;
       get.key = distinct_[first + i];
       call_(std::move(get), timeout_,
             [self = shared_from_this(), i](CallResult result) {
@@ -119,7 +119,7 @@ class FetchedRead : public std::enable_shared_from_this<FetchedRead> {
 
   const commands::Command& command_;
   const std::vector<std::string> arguments_;
-  const cluster::Command get_;
+  const cluster::Call get_;
   const resp::Protocol protocol_;
   const std::shared_ptr<Clock> clock_;
   const decltype(ServerFacts::call) call_;

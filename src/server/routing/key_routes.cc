@@ -50,7 +50,7 @@ class SplitCalls final : public KeyCalls {
   size_t size() const override { return size_; }
   bool may_merge() const override { return !plain_ms_.has_value(); }
 
-  cluster::Command Make(size_t index) override {
+  cluster::Call Make(size_t index) override {
     made_ = index + 1;
     const std::string& key = args_[key_ != 0 ? key_ : 1 + index * step()];
     if (!plain_ms_.has_value()) {
@@ -214,16 +214,16 @@ void RouteKeyCommand(Invocation& call) {
                                   call.server, call.session);
 }
 
-cluster::Command RequestCall(const commands::Command& command,
-                             commands::Arguments args, std::string_view key,
-                             const CallTarget& target) {
+cluster::Call RequestCall(const commands::Command& command,
+                          commands::Arguments args, std::string_view key,
+                          const CallTarget& target) {
   const bool only_reads = command.only_reads();
-  cluster::Command call = {.kind = only_reads ? cluster::Command::Kind::kRead
-                                              : cluster::Command::Kind::kWrite,
-                           .key = std::string(key),
-                           .value = commands::NewRequest(target.protocol),
-                           .database = target.database,
-                           .any_replica = only_reads && target.any_replica};
+  cluster::Call call = {.kind = only_reads ? cluster::Call::Kind::kRead
+                                           : cluster::Call::Kind::kWrite,
+                        .key = std::string(key),
+                        .value = commands::NewRequest(target.protocol),
+                        .database = target.database,
+                        .any_replica = only_reads && target.any_replica};
   commands::AppendCommand(args, &call.value);
   return call;
 }

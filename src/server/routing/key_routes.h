@@ -23,9 +23,9 @@ namespace lissom::server {
 void RouteKeyCommand(Invocation& call);
 
 // Returns the call that runs the command on `key`, which is its only key.
-cluster::Command RequestCall(const commands::Command& command,
-                             commands::Arguments args, std::string_view key,
-                             const CallTarget& target);
+cluster::Call RequestCall(const commands::Command& command,
+                          commands::Arguments args, std::string_view key,
+                          const CallTarget& target);
 
 // False: the reply of a command with `on_keys` is a number or a word.
 bool MayReturnValues(const CommandInfo& command, commands::Arguments args);

@@ -9,29 +9,29 @@
 namespace lissom::server {
 namespace {
 
-cluster::Command NewPlainCall(cluster::Command::Kind kind,
-                              const CallTarget& target, uint64_t now_ms) {
-  cluster::Command command;
-  command.kind = kind;
-  command.database = target.database;
-  if (cluster::IsStrong(command.database)) return command;
-  command.level = target.level;
-  command.time_ms = now_ms;
-  return command;
+cluster::Call NewPlainCall(cluster::Call::Kind kind, const CallTarget& target,
+                           uint64_t now_ms) {
+  cluster::Call call;
+  call.kind = kind;
+  call.database = target.database;
+  if (cluster::IsStrong(call.database)) return call;
+  call.level = target.level;
+  call.time_ms = now_ms;
+  return call;
 }
 
 // For a command that has looked at its key.
 void PlanCallOfItsOwn(std::string_view name, commands::Arguments args,
                       PlainCall* plain) {
-  using cluster::Command;
-  Command& call = plain->call;
+  using cluster::Call;
+  Call& call = plain->call;
   plain->form = PlainCall::Form::kNumber;
   if (name == "del" || name == "unlink") {
-    call.kind = Command::Kind::kDelete;
+    call.kind = Call::Kind::kDelete;
   } else if (name == "incr") {
-    call.kind = Command::Kind::kIncrement;
+    call.kind = Call::Kind::kIncrement;
   } else if (name == "setnx") {
-    call.condition = Command::Condition::kIfAbsent;
+    call.condition = Call::Condition::kIfAbsent;
     call.value = args[2];
   } else {
     plain->form = PlainCall::Form::kImpossible;
@@ -40,9 +40,9 @@ void PlanCallOfItsOwn(std::string_view name, commands::Arguments args,
   size_t others = 0;
   for (const std::string_view option : args.subspan(3)) {
     if (commands::IsWord(option, "nx")) {
-      call.condition = Command::Condition::kIfAbsent;
+      call.condition = Call::Condition::kIfAbsent;
     } else if (commands::IsWord(option, "xx")) {
-      call.condition = Command::Condition::kIfPresent;
+      call.condition = Call::Condition::kIfPresent;
     } else {
       ++others;
     }
@@ -58,16 +58,16 @@ uint64_t WallMillis(const ServerFacts& server) {
   return static_cast<uint64_t>(absl::ToUnixMillis(server.clock->Now()));
 }
 
-cluster::Command NewCall(cluster::Command::Kind kind, const ServerFacts& server,
-                         const Session& session) {
-  cluster::Command command =
+cluster::Call NewCall(cluster::Call::Kind kind, const ServerFacts& server,
+                      const Session& session) {
+  cluster::Call call =
       NewPlainCall(kind, TargetOf(session), WallMillis(server));
-  command.any_replica = session.any_replica &&
-                        cluster::IsStrong(session.database) &&
-                        (kind == cluster::Command::Kind::kGet ||
-                         kind == cluster::Command::Kind::kRead) &&
-                        server.has_second_level();
-  return command;
+  call.any_replica = session.any_replica &&
+                     cluster::IsStrong(session.database) &&
+                     (kind == cluster::Call::Kind::kGet ||
+                      kind == cluster::Call::Kind::kRead) &&
+                     server.has_second_level();
+  return call;
 }
 
 // Only the call decides whether the key has expired. Otherwise it could return.
@@ -83,7 +83,7 @@ commands::Key KeyOfReply(const cluster::Reply& reply, uint64_t now_ms) {
 PlainCall PlanPlainCall(const commands::Command& command,
                         commands::Arguments args, const CallTarget& target,
                         uint64_t now_ms) {
-  using Kind = cluster::Command::Kind;
+  using Kind = cluster::Call::Kind;
   if (command.only_reads()) {
     return {.form = PlainCall::Form::kRead,
             .call = NewPlainCall(Kind::kGet, target, now_ms)};
@@ -117,11 +117,11 @@ PlainCall PlanPlainCall(const commands::Command& command,
 std::string RefusalOfPlainCall(const PlainCall& plain, const Invocation& call) {
   const bool is_impossible = plain.form == PlainCall::Form::kImpossible;
   const bool has_condition =
-      plain.call.condition != cluster::Command::Condition::kNone;
+      plain.call.condition != cluster::Call::Condition::kNone;
   const bool is_set = call.info.name == "set";
   if (!cluster::IsStrong(call.session.database) &&
       (is_impossible || has_condition ||
-       plain.call.kind == cluster::Command::Kind::kIncrement)) {
+       plain.call.kind == cluster::Call::Kind::kIncrement)) {
     return WrongDatabaseError(!is_set         ? TypedName(call.info)
                               : has_condition ? "SET with NX or XX"
                                               : "SET with GET or KEEPTTL",

@@ -22,7 +22,7 @@ namespace lissom::server {
 // What calls need to know of a session.
 struct CallTarget {
   cluster::Database database = cluster::Database::kStrong;
-  cluster::Level level = {};
+  cluster::Consistency level = {};
   resp::Protocol protocol = resp::Protocol::kResp2;
   bool any_replica = false;
   bool has_expiries = false;  // The cluster's level has them.
@@ -37,8 +37,8 @@ inline CallTarget TargetOf(const Session& session) {
 uint64_t WallMillis(const ServerFacts& server);  // Since 1970.
 
 // Returns a call without a key, for the database that the client has selected.
-cluster::Command NewCall(cluster::Command::Kind kind, const ServerFacts& server,
-                         const Session& session);
+cluster::Call NewCall(cluster::Call::Kind kind, const ServerFacts& server,
+                      const Session& session);
 
 // Returns the key that a kGet has found, even if it has expired by this clock.
 // It points into `reply`.
@@ -55,8 +55,8 @@ struct PlainCall {
   };
 
   Form form = Form::kImpossible;
-  cluster::Command call = {};  // Without its key.
-  std::string error = {};      // kError: the reply.
+  cluster::Call call = {};  // Without its key.
+  std::string error = {};   // kError: the reply.
 };
 
 // `args` name one key.

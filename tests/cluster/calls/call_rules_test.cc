@@ -12,8 +12,8 @@
 namespace lissom::cluster::call_rules_test {
 namespace {
 
-using Condition = Command::Condition;
-using Kind = Command::Kind;
+using Condition = Call::Condition;
+using Kind = Call::Kind;
 using ::testing::ContainsRegex;
 using ::testing::HasSubstr;
 
@@ -33,19 +33,19 @@ struct Outcome {
   StrongRecord record;
 };
 
-Outcome ApplyTo(const Command& command, const StrongRecord& present) {
+Outcome ApplyTo(const Call& call, const StrongRecord& present) {
   KeyState key(ViewOf(present), {.now_ms = 100});
-  absl::StatusOr<Reply> reply = Apply(command, key, Append);
+  absl::StatusOr<Reply> reply = Apply(call, key, Append);
   const bool writes = key.changed();
   return {std::move(reply), writes, std::move(key).ToRecord()};
 }
-Outcome ApplyToValue(const Command& command,
+Outcome ApplyToValue(const Call& call,
                      const std::optional<std::string>& value) {
-  return ApplyTo(command, {.stamp = {}, .value = value});
+  return ApplyTo(call, {.stamp = {}, .value = value});
 }
-bool IsBlind(const Command& command) {
+bool IsBlind(const Call& call) {
   KeyState key = KeyState::Unknown({});
-  return Apply(command, key, Append).ok() && !key.needs_value();
+  return Apply(call, key, Append).ok() && !key.needs_value();
 }
 
 Outcome Set(Condition condition, const std::optional<std::string>& present) {
@@ -54,7 +54,7 @@ Outcome Set(Condition condition, const std::optional<std::string>& present) {
       present);
 }
 
-TEST(Command, SetKeepsItsCondition) {
+TEST(Call, SetKeepsItsCondition) {
   EXPECT_EQ(Set(Condition::kNone, "old").record.value, "new");
   EXPECT_EQ(Set(Condition::kIfAbsent, kAbsent).record.value, "new");
   EXPECT_EQ(Set(Condition::kIfPresent, "old").record.value, "new");
@@ -65,7 +65,7 @@ TEST(Command, SetKeepsItsCondition) {
   }
 }
 
-TEST(Command, SetComparesTheWholeValue) {
+TEST(Call, SetComparesTheWholeValue) {
   const auto set = [](const std::string& expected,
                       const std::optional<std::string>& present) {
     return ApplyToValue({.kind = Kind::kSet,
@@ -86,60 +86,58 @@ TEST(Command, SetComparesTheWholeValue) {
 }
 
 // Only a blind write may be repeated over a record that it has not seen.
-TEST(Command, OnlyASetWithoutAConditionIsBlind) {
-  Command command = {.kind = Kind::kSet, .key = "k", .value = "v"};
-  EXPECT_TRUE(IsBlind(command));
+TEST(Call, OnlyASetWithoutAConditionIsBlind) {
+  Call call = {.kind = Kind::kSet, .key = "k", .value = "v"};
+  EXPECT_TRUE(IsBlind(call));
   for (const Condition condition :
        {Condition::kIfAbsent, Condition::kIfPresent, Condition::kIfEqual}) {
-    command.condition = condition;
-    EXPECT_FALSE(IsBlind(command));
+    call.condition = condition;
+    EXPECT_FALSE(IsBlind(call));
   }
 }
 
-TEST(Command, DeleteCountsKeys) {
-  const Command command = {.kind = Kind::kDelete, .key = "k", .value = ""};
-  EXPECT_TRUE(ApplyToValue(command, "old").writes);
-  EXPECT_EQ(ApplyToValue(command, "old").record.value, std::nullopt);
-  EXPECT_EQ(ApplyToValue(command, "old").reply->number, 1);
-  EXPECT_FALSE(ApplyToValue(command, kAbsent).writes);
-  EXPECT_EQ(ApplyToValue(command, kAbsent).reply->number, 0);
+TEST(Call, DeleteCountsKeys) {
+  const Call call = {.kind = Kind::kDelete, .key = "k", .value = ""};
+  EXPECT_TRUE(ApplyToValue(call, "old").writes);
+  EXPECT_EQ(ApplyToValue(call, "old").record.value, std::nullopt);
+  EXPECT_EQ(ApplyToValue(call, "old").reply->number, 1);
+  EXPECT_FALSE(ApplyToValue(call, kAbsent).writes);
+  EXPECT_EQ(ApplyToValue(call, kAbsent).reply->number, 0);
 }
 
-TEST(Command, IncrementTakesWhatRedisTakes) {
-  const Command command = {.kind = Kind::kIncrement, .key = "k", .value = ""};
-  EXPECT_EQ(ApplyToValue(command, kAbsent).record.value, "1");
-  EXPECT_EQ(ApplyToValue(command, "-1").reply->number, 0);
+TEST(Call, IncrementTakesWhatRedisTakes) {
+  const Call call = {.kind = Kind::kIncrement, .key = "k", .value = ""};
+  EXPECT_EQ(ApplyToValue(call, kAbsent).record.value, "1");
+  EXPECT_EQ(ApplyToValue(call, "-1").reply->number, 0);
   for (const char* text :
        {"", " 1", "1 ", "+1", "01", "-0", "1.0", "x", "9223372036854775808"}) {
-    const Outcome outcome = ApplyToValue(command, text);
+    const Outcome outcome = ApplyToValue(call, text);
     EXPECT_FALSE(outcome.writes) << text;
     EXPECT_TRUE(absl::IsFailedPrecondition(outcome.reply.status())) << text;
   }
-  EXPECT_THAT(std::string(ApplyToValue(command, "9223372036854775807")
-                              .reply.status()
-                              .message()),
-              HasSubstr("overflow"));
+  EXPECT_THAT(
+      std::string(
+          ApplyToValue(call, "9223372036854775807").reply.status().message()),
+      HasSubstr("overflow"));
 }
 
-TEST(Command, KnowsTypesAndExpiry) {
+TEST(Call, KnowsTypesAndExpiry) {
   const StrongRecord list = {{}, "1", 200, ValueType::kList};
-  Command command = {.kind = Kind::kIncrement, .key = "k", .value = "v"};
-  EXPECT_EQ(ApplyTo(command, {{}, "1", 200}).record,
-            (StrongRecord{{}, "2", 200}));
-  EXPECT_EQ(ApplyTo(command, {{}, "1", 99}).record, (StrongRecord{{}, "1"}));
-  EXPECT_TRUE(
-      absl::IsFailedPrecondition(ApplyTo(command, list).reply.status()));
-  command.kind = Kind::kGet;
-  EXPECT_EQ(*ApplyTo(command, list).reply,
+  Call call = {.kind = Kind::kIncrement, .key = "k", .value = "v"};
+  EXPECT_EQ(ApplyTo(call, {{}, "1", 200}).record, (StrongRecord{{}, "2", 200}));
+  EXPECT_EQ(ApplyTo(call, {{}, "1", 99}).record, (StrongRecord{{}, "1"}));
+  EXPECT_TRUE(absl::IsFailedPrecondition(ApplyTo(call, list).reply.status()));
+  call.kind = Kind::kGet;
+  EXPECT_EQ(*ApplyTo(call, list).reply,
             (Reply{.value = "1", .type = ValueType::kList, .expiry_ms = 200}));
-  command.kind = Kind::kSet;
-  EXPECT_EQ(ApplyTo(command, list).record, (StrongRecord{{}, "v"}));
-  command.condition = Condition::kIfEqual;
-  command.expected = "1";
-  EXPECT_FALSE(ApplyTo(command, list).writes);
+  call.kind = Kind::kSet;
+  EXPECT_EQ(ApplyTo(call, list).record, (StrongRecord{{}, "v"}));
+  call.condition = Condition::kIfEqual;
+  call.expected = "1";
+  EXPECT_FALSE(ApplyTo(call, list).writes);
 }
 
-TEST(Command, ARequestChangesTheKeyOnlyInAWrite) {
+TEST(Call, ARequestChangesTheKeyOnlyInAWrite) {
   for (const Kind kind : {Kind::kRead, Kind::kWrite}) {
     const Outcome outcome =
         ApplyToValue({.kind = kind, .key = "k", .value = "b"}, "a");
@@ -148,38 +146,38 @@ TEST(Command, ARequestChangesTheKeyOnlyInAWrite) {
   }
 }
 
-TEST(Command, AllThatIsNewNamesItsLevel) {
-  std::vector<Command> commands(8);
-  commands[0].kind = Kind::kRead;
-  commands[1].kind = Kind::kWrite;
-  commands[2].kind = Kind::kFetch;
-  commands[3].condition = Condition::kIfSame;
-  commands[4].database = Database{2};
-  commands[5].type = ValueType::kSet;
-  commands[6].expiry_ms = 1;
-  commands[7].any_replica = true;
-  for (const Command& command : commands) {
-    EXPECT_THAT(CheckLevel(command, kFirstLevel).ToString(),
+TEST(Call, AllThatIsNewNamesItsLevel) {
+  std::vector<Call> calls(8);
+  calls[0].kind = Kind::kRead;
+  calls[1].kind = Kind::kWrite;
+  calls[2].kind = Kind::kFetch;
+  calls[3].condition = Condition::kIfSame;
+  calls[4].database = Database{2};
+  calls[5].type = ValueType::kSet;
+  calls[6].expiry_ms = 1;
+  calls[7].any_replica = true;
+  for (const Call& call : calls) {
+    EXPECT_THAT(CheckLevel(call, kFirstLevel).ToString(),
                 ContainsRegex("^FAILED_PRECONDITION: .* feature level 2"));
-    EXPECT_TRUE(CheckLevel(command, kSecondLevel).ok());
+    EXPECT_TRUE(CheckLevel(call, kSecondLevel).ok());
   }
 }
 
-TEST(Command, ImpossibleOnesAreRefused) {
-  std::vector<Command> commands(5);
-  commands[0].database = Database{kDatabaseCount};
-  commands[1].reserves = true;
-  commands[2].condition = Condition::kIfSame;
-  commands[3].condition = Condition::kIfUntouched;
-  commands[3].kind = Kind::kSet;
-  commands[4].database = Database::kEventual;
-  commands[4].kind = Kind::kWrite;
-  for (const Command& command : commands) {
-    EXPECT_TRUE(absl::IsInvalidArgument(CheckForm(command, 3)));
+TEST(Call, ImpossibleOnesAreRefused) {
+  std::vector<Call> calls(5);
+  calls[0].database = Database{kDatabaseCount};
+  calls[1].reserves = true;
+  calls[2].condition = Condition::kIfSame;
+  calls[3].condition = Condition::kIfUntouched;
+  calls[3].kind = Kind::kSet;
+  calls[4].database = Database::kEventual;
+  calls[4].kind = Kind::kWrite;
+  for (const Call& call : calls) {
+    EXPECT_TRUE(absl::IsInvalidArgument(CheckForm(call, 3)));
   }
 }
 
-TEST(Command, KeysAndValuesHaveLimits) {
+TEST(Call, KeysAndValuesHaveLimits) {
   const std::string key(kMaxKeyBytes, 'k');
   const std::string value(kMaxValueBytes, 'v');
   EXPECT_TRUE(CheckSize({.kind = Kind::kSet, .key = key, .value = value}).ok());

@@ -8,39 +8,39 @@ namespace {
 
 using ::testing::ElementsAre;
 
-Command OfEventual(Command::Kind kind) {
-  Command command;
-  command.kind = kind;
-  command.key = "k";
-  command.database = Database::kEventual;
-  return command;
+Call OfEventual(Call::Kind kind) {
+  Call call;
+  call.kind = kind;
+  call.key = "k";
+  call.database = Database::kEventual;
+  return call;
 }
 
-TEST(EventualCommand, LevelsStandForNumbersOfCopies) {
-  EXPECT_EQ(CopiesOf(Level::kQuorum, 1), 1u);
-  EXPECT_EQ(CopiesOf(Level::kQuorum, 5), 3u);
-  EXPECT_EQ(CopiesOf(Level::kAll, 5), 5u);
+TEST(EventualCall, LevelsStandForNumbersOfCopies) {
+  EXPECT_EQ(CopiesOf(Consistency::kQuorum, 1), 1u);
+  EXPECT_EQ(CopiesOf(Consistency::kQuorum, 5), 3u);
+  EXPECT_EQ(CopiesOf(Consistency::kAll, 5), 5u);
   EXPECT_EQ(CopiesOf(2, 5), 2u);
 }
 
-TEST(EventualCommand, ALevelMustBePossible) {
-  Command command = OfEventual(Command::Kind::kSet);
-  for (const int wanted : {Level::kEachQuorum, Level::kLocalQuorum, Level::kAll,
-                           Level::kQuorum, 1, 3}) {
-    command.level = {.read = wanted, .write = wanted};
-    EXPECT_TRUE(CheckEventual(command, 3).ok()) << wanted;
+TEST(EventualCall, ALevelMustBePossible) {
+  Call call = OfEventual(Call::Kind::kSet);
+  for (const int wanted : {Consistency::kEachQuorum, Consistency::kLocalQuorum,
+                           Consistency::kAll, Consistency::kQuorum, 1, 3}) {
+    call.level = {.read = wanted, .write = wanted};
+    EXPECT_TRUE(CheckEventual(call, 3).ok()) << wanted;
   }
   for (const int wanted : {-4, 4}) {
-    command.level = {.read = wanted};
-    EXPECT_TRUE(absl::IsInvalidArgument(CheckEventual(command, 3)));
-    command.level = {.write = wanted};
-    EXPECT_TRUE(absl::IsInvalidArgument(CheckEventual(command, 3)));
+    call.level = {.read = wanted};
+    EXPECT_TRUE(absl::IsInvalidArgument(CheckEventual(call, 3)));
+    call.level = {.write = wanted};
+    EXPECT_TRUE(absl::IsInvalidArgument(CheckEventual(call, 3)));
   }
-  command.database = Database::kStrong;
-  EXPECT_TRUE(CheckEventual(command, 3).ok());
+  call.database = Database::kStrong;
+  EXPECT_TRUE(CheckEventual(call, 3).ok());
 }
 
-TEST(EventualCommand, AGetShowsTheNewestVersionAndPerhapsTheOthers) {
+TEST(EventualCall, AGetShowsTheNewestVersionAndPerhapsTheOthers) {
   VersionedRecord record;
   for (uint64_t count = 1; count <= 3; ++count) {
     Version& version = record.versions.emplace_back();
@@ -49,7 +49,7 @@ TEST(EventualCommand, AGetShowsTheNewestVersionAndPerhapsTheOthers) {
     if (count != 2) version.value = std::to_string(count);
   }
   record.clock = VectorClock(record.versions.back().event);
-  Command get = OfEventual(Command::Kind::kGet);
+  Call get = OfEventual(Call::Kind::kGet);
   EXPECT_EQ(ReplyToGet(get, record, 7), Reply{.value = "3"});
   get.all_versions = true;
   const Reply all = ReplyToGet(get, record, 7);
@@ -61,14 +61,14 @@ TEST(EventualCommand, AGetShowsTheNewestVersionAndPerhapsTheOthers) {
   EXPECT_EQ(ReplyToGet(get, record, 7), Reply());
 }
 
-TEST(EventualCommand, AnExpiredVersionUncoversNoOlderOne) {
+TEST(EventualCall, AnExpiredVersionUncoversNoOlderOne) {
   const VersionedRecord record = {
       .versions = {{.event = {{1, 1}, 1}, .time_ms = 1, .value = "old"},
                    {.event = {{2, 1}, 1},
                     .time_ms = 2,
                     .value = "new",
                     .expiry_ms = 10}}};
-  Command get = OfEventual(Command::Kind::kGet);
+  Call get = OfEventual(Call::Kind::kGet);
   get.time_ms = 9;
   EXPECT_EQ(ReplyToGet(get, record, 7),
             (Reply{.value = "new", .expiry_ms = 10}));

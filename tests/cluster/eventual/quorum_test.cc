@@ -10,8 +10,8 @@
 namespace lissom::cluster::quorum_test {
 namespace {
 
-constexpr int kLocal = Level::kLocalQuorum;
-constexpr int kEach = Level::kEachQuorum;
+constexpr int kLocal = Consistency::kLocalQuorum;
+constexpr int kEach = Consistency::kEachQuorum;
 
 // Servers 1 to 4 are in the north, 5 to 7 in the south, and 8 in the west.
 Map ThreeDataCenters() {
@@ -55,7 +55,7 @@ TEST(Quorum, CountsTheRightCopies) {
       {"one is missing", "1 2 3 5 8", kEach, 1, {1, 2, 3, 4, 5}, false},
       {"a fallback in each", "1 2 3 5 8", kEach, 1, {1, 4, 6, 8}, true},
       {"only where replicas are", "1 2 5", kEach, 8, {1, 2, 5}, true},
-      {"fallbacks anywhere", "1 2 3", Level::kQuorum, 1, {1, 8}, true},
+      {"fallbacks anywhere", "1 2 3", Consistency::kQuorum, 1, {1, 8}, true},
   };
   const Map map = ThreeDataCenters();
   for (const Row& row : rows) {

@@ -28,10 +28,10 @@ class ActiveExpiry : public SeveralWorkers {
 
   void Set(const std::string& prefix, int count, absl::Duration life) {
     for (int i = 0; i < count; ++i) {
-      Command set = {.kind = Kind::kSet,
-                     .key = absl::StrCat(prefix, i),
-                     .value = "v",
-                     .database = kThird};
+      Call set = {.kind = Kind::kSet,
+                  .key = absl::StrCat(prefix, i),
+                  .value = "v",
+                  .database = kThird};
       set.expiry_ms =
           static_cast<uint64_t>(absl::ToInt64Milliseconds(now_ + life));
       servers_[1].inbox.push_back(

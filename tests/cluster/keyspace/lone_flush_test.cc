@@ -17,7 +17,7 @@
 namespace lissom::cluster::lone_flush_test {
 namespace {
 
-using Kind = Command::Kind;
+using Kind = Call::Kind;
 
 constexpr Database kOther{5};
 
@@ -26,14 +26,14 @@ class LoneFlushTest : public testing::Test {
   LoneFlushTest() { map_->level = kSecondLevel; }
 
   // All of them in one turn. Returns the reply of the last.
-  Reply Call(const std::vector<Command>& commands) {
+  Reply Submit(const std::vector<Call>& calls) {
     std::vector<Event> events;
-    events.reserve(commands.size());
-    for (const Command& command : commands) {
+    events.reserve(calls.size());
+    for (const Call& call : calls) {
       events.push_back(
-          {.message = {.partition = map_->PartitionOf(command.slot()),
+          {.message = {.partition = map_->PartitionOf(call.slot()),
                        .call = {0, ++calls_},
-                       .body = ClientCall{command, absl::Seconds(2)}}});
+                       .body = ClientCall{call, absl::Seconds(2)}}});
     }
     Output output;
     worker_.Step(absl::Seconds(1), events, {}, &output);
@@ -41,7 +41,7 @@ class LoneFlushTest : public testing::Test {
     return std::get<ClientAnswer>(output.answers.back().message.body)
         .reply.value();
   }
-  static Command Set(std::string key, Database database = Database::kStrong) {
+  static Call Set(std::string key, Database database = Database::kStrong) {
     return {.kind = Kind::kSet,
             .key = std::move(key),
             .value = "v",
@@ -49,18 +49,18 @@ class LoneFlushTest : public testing::Test {
             .expiry_ms = uint64_t{1} << 50};
   }
   // Returns a write that needs the key untouched from now on.
-  Command WatchAndSet(const std::string& key) {
-    Command watch = {.kind = Kind::kFetch, .key = key, .value = ""};
+  Call WatchAndSet(const std::string& key) {
+    Call watch = {.kind = Kind::kFetch, .key = key, .value = ""};
     watch.watches = true;
-    Command write = Set(key);
-    write.condition = Command::Condition::kIfUntouched;
-    write.expected = Call({watch}).context;
+    Call write = Set(key);
+    write.condition = Call::Condition::kIfUntouched;
+    write.expected = Submit({watch}).context;
     return write;
   }
   // Of the partition of "k".
-  Command Flush(Database database = Database::kStrong) const {
+  Call Flush(Database database = Database::kStrong) const {
     const PartitionNumber partition = map_->PartitionOf(HashSlotOf("k"));
-    Command flush = Set("", database);
+    Call flush = Set("", database);
     flush.kind = Kind::kList;
     flush.page = {
         .first_slot = static_cast<HashSlot>(map_->FirstSlotOf(partition)),
@@ -89,71 +89,71 @@ TEST_F(LoneFlushTest, DeletesOneDatabaseOfOnePartition) {
   std::ptrdiff_t inside = 0;
   for (int i = 0; i < 2000; ++i) {
     const std::string key = std::to_string(i);
-    Call({Set(key), Set(key, kOther)});
+    Submit({Set(key), Set(key, kOther)});
     if (map_->PartitionOf(HashSlotOf(key)) ==
         map_->PartitionOf(Flush().slot())) {
       ++inside;
     }
   }
-  const Reply reply = Call({Flush()});
+  const Reply reply = Submit({Flush()});
   EXPECT_TRUE(reply.page->keys.empty());
   EXPECT_TRUE(reply.page->has_other_databases);
   EXPECT_EQ(Count('d'), 4000 - inside);
   EXPECT_EQ(Count('x'), 4000) << "the other database needs its index";
-  EXPECT_FALSE(Call({Flush(kOther)}).page->has_other_databases);
+  EXPECT_FALSE(Submit({Flush(kOther)}).page->has_other_databases);
   EXPECT_EQ(Count('d'), 4000 - 2 * inside);
   EXPECT_EQ(Count('x'), 4000 - 2 * inside);
 }
 
 TEST_F(LoneFlushTest, TouchesAWatchedKeyThatExists) {
-  Call({Set("k")});
-  const Command write = WatchAndSet("k");
-  EXPECT_EQ(Call({Flush()}).page->deleted, 1U);
-  EXPECT_EQ(Call({write}).number, 0);
+  Submit({Set("k")});
+  const Call write = WatchAndSet("k");
+  EXPECT_EQ(Submit({Flush()}).page->deleted, 1U);
+  EXPECT_EQ(Submit({write}).number, 0);
 }
 
 TEST_F(LoneFlushTest, OnlyListsWhereAnAbsentKeyIsWatched) {
-  const Command write = WatchAndSet("k");
-  Call({Set("k")});
-  EXPECT_EQ(Call({Flush()}).page->keys.size(), 1U);
-  Call({{.kind = Kind::kDelete, .key = "k", .value = ""}});
-  Call({Flush()});
-  EXPECT_EQ(Call({write}).number, 0);
+  const Call write = WatchAndSet("k");
+  Submit({Set("k")});
+  EXPECT_EQ(Submit({Flush()}).page->keys.size(), 1U);
+  Submit({{.kind = Kind::kDelete, .key = "k", .value = ""}});
+  Submit({Flush()});
+  EXPECT_EQ(Submit({write}).number, 0);
 }
 
 TEST_F(LoneFlushTest, DoesNotTouchAnAbsentKeyOfAnotherDatabase) {
-  const Command write = WatchAndSet("k");
-  Call({Set("k", kOther)});
-  EXPECT_EQ(Call({Flush(kOther)}).page->deleted, 1U);
-  EXPECT_EQ(Call({write}).number, 1);
+  const Call write = WatchAndSet("k");
+  Submit({Set("k", kOther)});
+  EXPECT_EQ(Submit({Flush(kOther)}).page->deleted, 1U);
+  EXPECT_EQ(Submit({write}).number, 1);
 }
 
 TEST_F(LoneFlushTest, KeepsAWriteThatFollowsInItsTurn) {
-  Call({Set("k")});
-  Call({Flush(), Set("k")});
+  Submit({Set("k")});
+  Submit({Flush(), Set("k")});
   EXPECT_EQ(Count('d'), 1);
   EXPECT_EQ(Count('x'), 1);
 }
 
 TEST_F(LoneFlushTest, OnlyListsAfterAWriteOfItsTurnOrDuringABackup) {
-  Call({Set("k")});
-  EXPECT_EQ(Call({Set("k"), Flush()}).page->keys.size(), 1U);
+  Submit({Set("k")});
+  EXPECT_EQ(Submit({Set("k"), Flush()}).page->keys.size(), 1U);
   map_->backup = "daily";
-  EXPECT_EQ(Call({Flush()}).page->keys.size(), 1U);
+  EXPECT_EQ(Submit({Flush()}).page->keys.size(), 1U);
   EXPECT_EQ(Count('d'), 1);
 }
 
 TEST_F(LoneFlushTest, OnlyListsWhileAServerJoins) {
-  Call({Set("k")});
+  Submit({Set("k")});
   map_->servers.push_back({.number = 2, .address = "b"});
-  EXPECT_EQ(Call({Flush()}).page->keys.size(), 1U);
+  EXPECT_EQ(Submit({Flush()}).page->keys.size(), 1U);
 }
 
 TEST_F(LoneFlushTest, KeepsTheHashesRight) {
   store_.KeepHashes(1, [](HashSlot) { return true; });
   ASSERT_TRUE(store_.HashMore(1000).ok());
-  Call({Set("k"), Set("{k}2")});
-  Call({Flush(), Set("k")});
+  Submit({Set("k"), Set("{k}2")});
+  Submit({Flush(), Set("k")});
   uint64_t hash = 0;
   ASSERT_TRUE(store_
                   .Visit(HashSlotOf("k"), "",
@@ -164,8 +164,8 @@ TEST_F(LoneFlushTest, KeepsTheHashesRight) {
                   .ok());
   EXPECT_EQ(Count('d'), 1);
   EXPECT_EQ(store_.hashes().Of(HashSlotOf("k")), hash);
-  Call({Set("k", kOther)});
-  EXPECT_EQ(Call({Flush()}).page->keys.size(), 1U);
+  Submit({Set("k", kOther)});
+  EXPECT_EQ(Submit({Flush()}).page->keys.size(), 1U);
 }
 
 }  // namespace

@@ -37,7 +37,7 @@ class Results final : public ResultSink {
   std::vector<TaggedResult> results_ ABSL_GUARDED_BY(mu_);
 };
 
-Command CommandOf(Command::Kind kind, std::string key, std::string value = "") {
+Call CallOf(Call::Kind kind, std::string key, std::string value = "") {
   return {.kind = kind, .key = std::move(key), .value = std::move(value)};
 }
 
@@ -51,16 +51,16 @@ class NodeKeysTest : public testing::Test {
   }
 
   KeyAccess& keys() { return first_.node().keys(); }
-  void Begin(std::vector<Command> commands, uint64_t stream = 1) {
-    std::vector<TaggedCall> calls;
-    calls.reserve(commands.size());
-    for (Command& command : commands) {
-      calls.push_back({.tag = {stream, next_number_++},
-                       .command = std::move(command),
-                       .timeout = TestServer::kTimeout,
-                       .alone = true});
+  void Begin(std::vector<Call> calls, uint64_t stream = 1) {
+    std::vector<TaggedCall> tagged;
+    tagged.reserve(calls.size());
+    for (Call& call : calls) {
+      tagged.push_back({.tag = {stream, next_number_++},
+                        .call = std::move(call),
+                        .timeout = TestServer::kTimeout,
+                        .alone = true});
     }
-    keys().CallAll(std::move(calls), results_);
+    keys().CallAll(std::move(tagged), results_);
   }
   // nullopt: the read needs a call.
   std::optional<std::string> ReadAtOnce(const std::string& key,
@@ -78,10 +78,10 @@ class NodeKeysTest : public testing::Test {
     constexpr size_t kRounds = 100;
     const uint64_t first = next_number_;
     for (size_t i = 0; i < kRounds; ++i) {
-      Command eventual = CommandOf(Command::Kind::kSet, absl::StrCat("e", i));
+      Call eventual = CallOf(Call::Kind::kSet, absl::StrCat("e", i));
       eventual.database = Database::kEventual;
-      Begin({CommandOf(Command::Kind::kIncrement, counter),
-             CommandOf(Command::Kind::kSet, absl::StrCat("k", i)), eventual});
+      Begin({CallOf(Call::Kind::kIncrement, counter),
+             CallOf(Call::Kind::kSet, absl::StrCat("k", i)), eventual});
     }
     const std::vector<TaggedResult> results = results_->Await(3 * kRounds);
     for (size_t i = 0; i < results.size(); ++i) {
@@ -109,9 +109,9 @@ TEST_F(NodeKeysTest, AServerThatIsAloneKeepsTheOrderOfAStream) {
 
 TEST_F(NodeKeysTest, OnlyTheWorkerMayAnswerThatAKeyHasExpired) {
   constexpr uint64_t kExpiry = uint64_t{1} << 60;
-  Command set = CommandOf(Command::Kind::kSet, "k", "v");
+  Call set = CallOf(Call::Kind::kSet, "k", "v");
   set.expiry_ms = kExpiry;
-  ASSERT_TRUE(first_.Call(set).ok());
+  ASSERT_TRUE(first_.Submit(set).ok());
   EXPECT_EQ(ReadAtOnce("k", kExpiry), "v");
   EXPECT_EQ(ReadAtOnce("k", kExpiry + 1), std::nullopt);
 }
@@ -131,13 +131,12 @@ TEST_F(NodeKeysTest, AStreamKeepsItsOrderAfterOthersHaveJoined) {
 }
 
 TEST_F(NodeKeysTest, NoCallOfATurnThatWasNotCommittedSucceeds) {
-  ASSERT_TRUE(first_.Call(CommandOf(Command::Kind::kSet, "k", "old")).ok());
+  ASSERT_TRUE(first_.Submit(CallOf(Call::Kind::kSet, "k", "old")).ok());
   first_.files().Arm({.op = FileOp::kAppend,
                       .kind = IoContext::Kind::kWal,
                       .sticky = true,
                       .error_number = ENOSPC});
-  Begin({CommandOf(Command::Kind::kSet, "k", "new"),
-         CommandOf(Command::Kind::kGet, "k")});
+  Begin({CallOf(Call::Kind::kSet, "k", "new"), CallOf(Call::Kind::kGet, "k")});
   for (const TaggedResult& result : results_->Await(2)) {
     if (result.reply.ok()) {
       EXPECT_EQ(result.reply->value, "old");
@@ -147,9 +146,9 @@ TEST_F(NodeKeysTest, NoCallOfATurnThatWasNotCommittedSucceeds) {
 }
 
 TEST_F(NodeKeysTest, EachCallGetsAResultWhenTheServerStops) {
-  Begin(std::vector<Command>(500, CommandOf(Command::Kind::kIncrement, "k")));
+  Begin(std::vector<Call>(500, CallOf(Call::Kind::kIncrement, "k")));
   first_.node().Stop();
-  Begin({CommandOf(Command::Kind::kGet, "k")});
+  Begin({CallOf(Call::Kind::kGet, "k")});
   const std::vector<TaggedResult> results = results_->Await(501);
   EXPECT_EQ(results.size(), 501u);
   EXPECT_TRUE(absl::IsCancelled(results.back().reply.status()));

@@ -32,22 +32,21 @@ using ::testing::IsEmpty;
 
 constexpr absl::Duration kTimeout = TestServer::kTimeout;
 
-Command Set(std::string key, std::string value) {
-  return {.kind = Command::Kind::kSet,
+Call Set(std::string key, std::string value) {
+  return {.kind = Call::Kind::kSet,
           .key = std::move(key),
           .value = std::move(value)};
 }
-Command Get(std::string key) {
-  return {.kind = Command::Kind::kGet, .key = std::move(key), .value = ""};
+Call Get(std::string key) {
+  return {.kind = Call::Kind::kGet, .key = std::move(key), .value = ""};
 }
-Command Increment(std::string key) {
-  return {
-      .kind = Command::Kind::kIncrement, .key = std::move(key), .value = ""};
+Call Increment(std::string key) {
+  return {.kind = Call::Kind::kIncrement, .key = std::move(key), .value = ""};
 }
 
-Command Eventual(Command command) {
-  command.database = Database::kEventual;
-  return command;
+Call Eventual(Call call) {
+  call.database = Database::kEventual;
+  return call;
 }
 
 class NodeTest : public testing::Test {
@@ -82,13 +81,13 @@ class NodeTest : public testing::Test {
   void WriteKeys(int from, int to, ServerNumber through = 1) {
     for (int i = from; i < to; ++i) {
       const absl::StatusOr<Reply> reply =
-          server(through).Call(Set(absl::StrCat("key", i), absl::StrCat(i)));
+          server(through).Submit(Set(absl::StrCat("key", i), absl::StrCat(i)));
       ASSERT_TRUE(reply.ok()) << reply.status();
     }
   }
   void ExpectKeys(int count, ServerNumber through) {
     for (int i = 0; i < count; ++i) {
-      const auto reply = server(through).Call(Get(absl::StrCat("key", i)));
+      const auto reply = server(through).Submit(Get(absl::StrCat("key", i)));
       ASSERT_TRUE(reply.ok()) << reply.status();
       ASSERT_EQ(reply->value, absl::StrCat(i));
     }
@@ -117,13 +116,13 @@ class NodeTest : public testing::Test {
 
 TEST_F(NodeTest, AServerOfOneKeepsKeysAcrossARestart) {
   StartServers({"a"});
-  EXPECT_EQ(server(1).Call(Set("k", "v"))->number, 1);
-  EXPECT_EQ(server(1).Call(Increment("n"))->number, 1);
+  EXPECT_EQ(server(1).Submit(Set("k", "v"))->number, 1);
+  EXPECT_EQ(server(1).Submit(Increment("n"))->number, 1);
   server(1).Stop();
   server(1).Start();
-  EXPECT_EQ(server(1).Call(Get("k"))->value, "v");
-  EXPECT_EQ(server(1).Call(Increment("n"))->number, 2);
-  EXPECT_EQ(server(1).Call(Get("absent"))->value, std::nullopt);
+  EXPECT_EQ(server(1).Submit(Get("k"))->value, "v");
+  EXPECT_EQ(server(1).Submit(Increment("n"))->number, 2);
+  EXPECT_EQ(server(1).Submit(Get("absent"))->value, std::nullopt);
 }
 
 TEST_F(NodeTest, ThreeServersMeetAndAnswerAlike) {
@@ -133,11 +132,11 @@ TEST_F(NodeTest, ThreeServersMeetAndAnswerAlike) {
     const auto at = [&](int n) -> TestServer& {
       return server(static_cast<ServerNumber>((i + n) % 3 + 1));
     };
-    ASSERT_TRUE(at(0).Call(Set(key, "1")).ok());
-    ASSERT_EQ(at(1).Call(Increment(key))->number, 2);
-    ASSERT_EQ(at(2).Call(Get(key))->value, "2");
-    ASSERT_TRUE(at(0).Call(Eventual(Set(key, "eventual"))).ok());
-    ASSERT_EQ(at(1).Call(Eventual(Get(key)))->value, "eventual");
+    ASSERT_TRUE(at(0).Submit(Set(key, "1")).ok());
+    ASSERT_EQ(at(1).Submit(Increment(key))->number, 2);
+    ASSERT_EQ(at(2).Submit(Get(key))->value, "2");
+    ASSERT_TRUE(at(0).Submit(Eventual(Set(key, "eventual"))).ok());
+    ASSERT_EQ(at(1).Submit(Eventual(Get(key)))->value, "eventual");
   }
 }
 
@@ -146,7 +145,7 @@ TEST_F(NodeTest, TwoOfThreeGoOnAndTheThirdComesBack) {
   const auto count_all = [&](ServerNumber through, int64_t expected) {
     for (int i = 0; i < 20; ++i) {
       const absl::StatusOr<Reply> reply =
-          server(through).Call(Increment(absl::StrCat("n", i)));
+          server(through).Submit(Increment(absl::StrCat("n", i)));
       // The leader may have been stopped in the midst of a call.
       ASSERT_TRUE(reply.ok()) << reply.status();
       ASSERT_EQ(reply->number, expected);
@@ -164,7 +163,7 @@ TEST_F(NodeTest, TwoOfThreeGoOnAndTheThirdComesBack) {
 TEST_F(NodeTest, AServerGetsTheWritesThatItMissed) {
   StartServers({"a", "b", "c"});
   for (const ServerNumber number : {1, 2, 3}) {  // All know the cluster.
-    ASSERT_TRUE(server(number).Call(Get("k")).ok());
+    ASSERT_TRUE(server(number).Submit(Get("k")).ok());
   }
   server(3).Stop();
   const std::string value(100, 'v');
@@ -193,7 +192,7 @@ TEST_F(NodeTest, AServerGetsTheWritesThatItMissed) {
 TEST_F(NodeTest, ANodeWithoutWorkersWantsNoLinks) {
   StartServers({"a", "b", "c"});
   for (const ServerNumber number : {1, 2, 3}) {  // All know the cluster.
-    ASSERT_TRUE(server(number).Call(Get("k")).ok());
+    ASSERT_TRUE(server(number).Submit(Get("k")).ok());
   }
   server(3).Stop();
   server(3).Open();
@@ -207,13 +206,13 @@ TEST_F(NodeTest, ANodeWithoutWorkersWantsNoLinks) {
 
 TEST_F(NodeTest, AnEmptyDirectoryDoesNotReplaceALostOne) {
   StartServers({"a", "b", "c"});
-  ASSERT_TRUE(server(1).Call(Set("k", "v")).ok());
-  ASSERT_TRUE(server(2).Call(Get("k")).ok());
-  ASSERT_TRUE(server(3).Call(Get("k")).ok());  // All know the cluster.
+  ASSERT_TRUE(server(1).Submit(Set("k", "v")).ok());
+  ASSERT_TRUE(server(2).Submit(Get("k")).ok());
+  ASSERT_TRUE(server(3).Submit(Get("k")).ok());  // All know the cluster.
   server(3).Stop();
   server(3).UseDisk(std::make_shared<MemoryFileSystem>());
   server(3).Start();
-  EXPECT_EQ(server(2).Call(Get("k"))->value, "v");
+  EXPECT_EQ(server(2).Submit(Get("k"))->value, "v");
   while (network_.RefusalOf(3, 1).empty()) std::this_thread::yield();
   EXPECT_THAT(network_.RefusalOf(3, 1), HasSubstr("another directory"));
   EXPECT_FALSE(server(3).node().ready());
@@ -242,7 +241,7 @@ TEST_F(NodeTest, ARefusalIsRememberedUntilItsCauseIsGone) {
 
 TEST_F(NodeTest, AnOldCopyOfADirectoryIsRefused) {
   StartServers({"a", "b", "c"});
-  ASSERT_TRUE(server(3).Call(Set("k", "v")).ok());
+  ASSERT_TRUE(server(3).Submit(Set("k", "v")).ok());
   const std::shared_ptr<MemoryFileSystem> copy = server(3).CopyDisk();
   AwaitHeartbeat(/*of=*/3, /*by=*/1);
   server(3).Stop();
@@ -256,12 +255,12 @@ TEST_F(NodeTest, AnOldCopyOfADirectoryIsRefused) {
   const Hello hello = server(1).node().OwnHello();
   EXPECT_FALSE(server(3).node().Handshake(hello).ok());
   EXPECT_EQ(server(3).failures, 1);
-  EXPECT_EQ(server(2).Call(Get("k"))->value, "v");
+  EXPECT_EQ(server(2).Submit(Get("k"))->value, "v");
 }
 
 TEST_F(NodeTest, AnOldCopyIsRefusedAfterAnHourAlone) {
   StartServers({"a", "b", "c"});
-  ASSERT_TRUE(server(3).Call(Set("k", "v")).ok());
+  ASSERT_TRUE(server(3).Submit(Set("k", "v")).ok());
   const std::shared_ptr<MemoryFileSystem> copy = server(3).CopyDisk();
   AwaitHeartbeat(/*of=*/3, /*by=*/1);
   for (const ServerNumber number : {1, 2, 3}) server(number).Stop();
@@ -281,7 +280,7 @@ TEST_F(NodeTest, AnOldCopyIsRefusedAfterAnHourAlone) {
 TEST_F(NodeTest, AnOldCopyIsRefusedByTheLastServerThatItMeets) {
   StartServers({"a", "b", "c"});
   for (const ServerNumber number : {1, 2, 3}) {
-    ASSERT_TRUE(server(number).Call(Get("k")).ok());
+    ASSERT_TRUE(server(number).Submit(Get("k")).ok());
     server(number).handshake_time = absl::ZeroDuration();
   }
   server(1).Stop();
@@ -304,7 +303,7 @@ TEST_F(NodeTest, AnOldCopyIsRefusedByTheLastServerThatItMeets) {
 
 TEST_F(NodeTest, ACrashMakesNoDirectoryOld) {
   StartServers({"a", "b", "c"});
-  ASSERT_TRUE(server(3).Call(Set("k", "v")).ok());
+  ASSERT_TRUE(server(3).Submit(Set("k", "v")).ok());
   for (int i = 0; i < 10; ++i) {
     AwaitHeartbeat(/*of=*/3, /*by=*/1);
     server(3).Crash(i % 2 == 0 ? CrashPolicy::Everything()  // kill -9
@@ -314,14 +313,14 @@ TEST_F(NodeTest, ACrashMakesNoDirectoryOld) {
       std::this_thread::yield();
     }
     ASSERT_EQ(server(3).failures, 0) << server(3).node().failure();
-    ASSERT_EQ(server(3).Call(Get("k"))->value, "v");
+    ASSERT_EQ(server(3).Submit(Get("k"))->value, "v");
   }
 }
 
 // One that does not answer could be the only one that knows of newer writes.
 TEST_F(NodeTest, AStartedServerHandshakesAllOthersBeforeItWorks) {
   StartServers({"a", "b", "c"});
-  ASSERT_TRUE(server(3).Call(Set("k", "v")).ok());
+  ASSERT_TRUE(server(3).Submit(Set("k", "v")).ok());
   server(2).Stop();
   server(3).Stop();
   const auto clock = std::make_shared<ManualClock>();
@@ -337,7 +336,7 @@ TEST_F(NodeTest, AStartedServerHandshakesAllOthersBeforeItWorks) {
 
 TEST_F(NodeTest, NobodyIsDownJustAfterAStart) {
   StartServers({"a", "b", "c"});
-  ASSERT_TRUE(server(1).Call(Get("k")).ok());
+  ASSERT_TRUE(server(1).Submit(Get("k")).ok());
   for (const ServerNumber number : {1, 2, 3}) server(number).Stop();
   const auto clock = std::make_shared<ManualClock>();
   server(1).clock = clock;
@@ -416,8 +415,8 @@ TEST_F(NodeTest, AServerOfOneGrowsToThree) {
 TEST_F(NodeTest, AServerThatLeavesStopsWhenOthersHaveItsData) {
   StartServers({"a", "b", "c"});
   WriteKeys(0, 100);
-  ASSERT_TRUE(server(2).Call(Get("k")).ok());
-  ASSERT_TRUE(server(3).Call(Get("k")).ok());
+  ASSERT_TRUE(server(2).Submit(Get("k")).ok());
+  ASSERT_TRUE(server(3).Submit(Get("k")).ok());
   EXPECT_TRUE(absl::IsFailedPrecondition(
       server(1).Change({.kind = MapChange::Kind::kLeave, .server = 3})));
   Join();
@@ -440,7 +439,7 @@ TEST_F(NodeTest, OnlyAServerThatIsDownIsReplaced) {
   clock_ = std::make_shared<FastClock>();
   StartServers({"a", "b", "c"});
   for (const ServerNumber number : {1, 2, 3}) {  // All know the cluster.
-    ASSERT_TRUE(server(number).Call(Get("k")).ok());
+    ASSERT_TRUE(server(number).Submit(Get("k")).ok());
   }
   WriteKeys(0, 50);
   const MapChange replace = {.kind = MapChange::Kind::kReplace, .server = 3};
@@ -465,7 +464,7 @@ TEST_F(NodeTest, AServerThatCannotBeReachedHasNoPartInThePlan) {
   clock_ = std::make_shared<FastClock>();
   StartServers({"a", "b", "c", "d"}, /*copies=*/3);
   for (const ServerNumber number : {1, 2, 3, 4}) {  // All know the cluster.
-    ASSERT_TRUE(server(number).Call(Get("k")).ok());
+    ASSERT_TRUE(server(number).Submit(Get("k")).ok());
   }
   const std::vector<ServerNumber> others = {1, 2, 4};
   ASSERT_NE(server(1).node().map()->voters, others);
@@ -477,8 +476,8 @@ TEST_F(NodeTest, AServerThatCannotBeReachedHasNoPartInThePlan) {
 TEST_F(NodeTest, AServerThatMissedChangesComesBack) {
   StartServers({"a", "b", "c"});
   WriteKeys(0, 50);
-  ASSERT_TRUE(server(2).Call(Get("k")).ok());
-  ASSERT_TRUE(server(3).Call(Get("k")).ok());
+  ASSERT_TRUE(server(2).Submit(Get("k")).ok());
+  ASSERT_TRUE(server(3).Submit(Get("k")).ok());
   server(2).Stop();
   Join();
   ASSERT_TRUE(
@@ -520,7 +519,7 @@ TEST_F(NodeTest, WhyAServerCannotJoinIsTold) {
 // As with --rejoin, just after the server has stopped.
 TEST_F(NodeTest, AServerThatComesBackWaitsUntilItWasSilent) {
   StartServers({"a", "b", "c"});
-  ASSERT_TRUE(server(1).Call(Get("k")).ok());
+  ASSERT_TRUE(server(1).Submit(Get("k")).ok());
   const Hello hello = {
       .directory = 5,
       .joins = Server{.number = 3, .address = "c", .directory = 5}};
@@ -535,7 +534,7 @@ TEST_F(NodeTest, AServerThatComesBackWaitsUntilItWasSilent) {
 TEST_F(NodeTest, AFullDiskKeepsNoCallsOfOthers) {
   StartServers({"a", "b", "c"});
   WriteKeys(0, 100);
-  ASSERT_TRUE(server(2).Call(Get("k")).ok());
+  ASSERT_TRUE(server(2).Submit(Get("k")).ok());
   server(3).files().Arm({.op = FileOp::kAppend,
                          .kind = IoContext::Kind::kWal,
                          .sticky = true,
@@ -543,7 +542,7 @@ TEST_F(NodeTest, AFullDiskKeepsNoCallsOfOthers) {
   while (!server(3).node().Reports()[2].is_disk_full) std::this_thread::yield();
   // Both of its workers have noticed, and forward the calls.
   for (int successes = 0, i = 0; successes < 20; ++i) {
-    const Command set = Set(absl::StrCat("x", i), "");
+    const Call set = Set(absl::StrCat("x", i), "");
     const bool ok =
         server(3).Begin(i % 2 == 0 ? set : Eventual(set)).get().ok();
     successes = ok ? successes + 1 : 0;
@@ -567,7 +566,7 @@ TEST_F(NodeTest, AFullDiskKeepsNoCallsOfOthers) {
 
 TEST_F(NodeTest, AFullDiskKeepsNobodyWaitingForAChange) {
   StartServers({"a"});
-  ASSERT_TRUE(server(1).Call(Set("k", "v")).ok());
+  ASSERT_TRUE(server(1).Submit(Set("k", "v")).ok());
   const uint64_t version = server(1).node().map()->version;
   MapChange change = {
       .kind = MapChange::Kind::kSetWeight, .server = 1, .weight = 50};
@@ -588,7 +587,7 @@ TEST_F(NodeTest, AFullDiskKeepsNobodyWaitingForAChange) {
 
 TEST_F(NodeTest, AWorkerBeginsAnewAfterAFailedWrite) {
   StartServers({"a"});
-  ASSERT_TRUE(server(1).Call(Set("k", "before")).ok());
+  ASSERT_TRUE(server(1).Submit(Set("k", "before")).ok());
   const uint64_t fault = server(1).files().Arm(
       {.op = FileOp::kSync, .kind = IoContext::Kind::kWal});
   const absl::StatusOr<Reply> reply =
@@ -596,19 +595,19 @@ TEST_F(NodeTest, AWorkerBeginsAnewAfterAFailedWrite) {
   EXPECT_EQ(reply.status().code(), absl::StatusCode::kUnknown)
       << reply.status();
   EXPECT_EQ(server(1).files().hits(fault), 1);
-  ASSERT_TRUE(server(1).Call(Set("k", "after")).ok());
-  EXPECT_EQ(server(1).Call(Get("k"))->value, "after");
+  ASSERT_TRUE(server(1).Submit(Set("k", "after")).ok());
+  EXPECT_EQ(server(1).Submit(Get("k"))->value, "after");
 }
 
 // As after somebody has mounted the disk for reading only, and then as before.
 TEST_F(NodeTest, TheDatabaseTakesWritesAgainWhenTheCauseIsGone) {
   StartServers({"a"});
-  ASSERT_TRUE(server(1).Call(Set("k", "before")).ok());
+  ASSERT_TRUE(server(1).Submit(Set("k", "before")).ok());
   server(1).files().Arm({.op = FileOp::kAppend,
                          .kind = IoContext::Kind::kWal,
                          .error_number = EROFS});
   EXPECT_FALSE(server(1).Begin(Set("k", "perhaps")).get().ok());
-  const absl::StatusOr<Reply> after = server(1).Call(Set("k", "after"));
+  const absl::StatusOr<Reply> after = server(1).Submit(Set("k", "after"));
   EXPECT_TRUE(after.ok()) << after.status();
 }
 
@@ -616,7 +615,7 @@ TEST_F(NodeTest, TheDatabaseTakesWritesAgainWhenTheCauseIsGone) {
 // next.
 TEST_F(NodeTest, AReadWithoutMemoryFailsAlone) {
   StartServers({"a"});
-  ASSERT_TRUE(server(1).Call(Set("k", std::string(100, 'v'))).ok());
+  ASSERT_TRUE(server(1).Submit(Set("k", std::string(100, 'v'))).ok());
   server(1).files().Arm(
       {.op = FileOp::kSync, .kind = IoContext::Kind::kWal, .sticky = true});
   EXPECT_FALSE(server(1).Begin(Set("k", "perhaps")).get().ok());
@@ -629,19 +628,19 @@ TEST_F(NodeTest, AReadWithoutMemoryFailsAlone) {
 
 TEST_F(NodeTest, ASingleCopyCanBeReadWhileTheDatabaseRefusesWrites) {
   StartServers({"a"});
-  ASSERT_TRUE(server(1).Call(Set("k", "before")).ok());
-  ASSERT_TRUE(server(1).Call(Eventual(Set("k", "eventual"))).ok());
+  ASSERT_TRUE(server(1).Submit(Set("k", "before")).ok());
+  ASSERT_TRUE(server(1).Submit(Eventual(Set("k", "eventual"))).ok());
   server(1).files().Arm(
       {.op = FileOp::kSync, .kind = IoContext::Kind::kWal, .sticky = true});
   EXPECT_FALSE(server(1).Begin(Set("k", "perhaps")).get().ok());
   for (int i = 0; i < 3; ++i) {
-    EXPECT_EQ(server(1).Call(Get("k"))->value, "before");
-    EXPECT_EQ(server(1).Call(Eventual(Get("k")))->value, "eventual");
+    EXPECT_EQ(server(1).Submit(Get("k"))->value, "before");
+    EXPECT_EQ(server(1).Submit(Eventual(Get("k")))->value, "eventual");
     EXPECT_FALSE(server(1).Begin(Set("k", "no")).get().ok());
   }
   server(1).files().DisarmAll();
-  ASSERT_TRUE(server(1).Call(Set("k", "after")).ok());
-  EXPECT_EQ(server(1).Call(Get("k"))->value, "after");
+  ASSERT_TRUE(server(1).Submit(Set("k", "after")).ok());
+  EXPECT_EQ(server(1).Submit(Get("k"))->value, "after");
 }
 
 TEST_F(NodeTest, AStrangerDoesNotStopAServerOfOneThatHasWorkedForLong) {
@@ -651,19 +650,19 @@ TEST_F(NodeTest, AStrangerDoesNotStopAServerOfOneThatHasWorkedForLong) {
   const auto clock = std::make_shared<ManualClock>();
   server(1).clock = clock;
   server(1).Start();
-  ASSERT_TRUE(server(1).Call(Set("k", "v")).ok());
+  ASSERT_TRUE(server(1).Submit(Set("k", "v")).ok());
   const Map other =
       CreateCluster(*FixedMap({.addresses = {"x", "y", "a"}}), {4, 5, 6});
   const Hello stranger = {.server = 2, .directory = 5, .map = EncodeMap(other)};
   clock->Advance(absl::Hours(1));
   const absl::Status late = server(1).node().Handshake(stranger).status();
   EXPECT_TRUE(absl::IsFailedPrecondition(late)) << late;
-  EXPECT_EQ(server(1).Call(Get("k"))->value, "v");
+  EXPECT_EQ(server(1).Submit(Get("k"))->value, "v");
 }
 
 TEST_F(NodeTest, StopEndsCallsThatWaitForOthers) {
   StartServers({"a", "b", "c"});
-  ASSERT_TRUE(server(1).Call(Set("k", "v")).ok());
+  ASSERT_TRUE(server(1).Submit(Set("k", "v")).ok());
   server(2).Stop();
   server(3).Stop();
   std::vector<std::future<absl::StatusOr<Reply>>> replies;

@@ -49,10 +49,10 @@ class ReleasedCluster : public testing::Test {
 
   // Returns "-" if there is no value, and "" after an error.
   std::string Get(ServerNumber number, const std::string& key) {
-    Command get;
+    Call get;
     get.key = key;
     std::promise<std::string> value;
-    nodes_[number]->Call(
+    nodes_[number]->Submit(
         get, absl::Seconds(30), [&value](const absl::StatusOr<Reply>& reply) {
           value.set_value(reply.ok() ? reply->value.value_or("-") : "");
         });

@@ -85,21 +85,21 @@ class TestServer {
 
   // The thread that answers calls `on_answer` first, if there is one.
   std::future<absl::StatusOr<Reply>> Begin(
-      Command command, const std::function<void()>& on_answer = nullptr,
+      Call call, const std::function<void()>& on_answer = nullptr,
       absl::Duration timeout = kTimeout) {
     auto promise = std::make_shared<std::promise<absl::StatusOr<Reply>>>();
-    node_->Call(std::move(command), timeout,
-                [promise, on_answer](absl::StatusOr<Reply> reply) {
-                  if (on_answer != nullptr) on_answer();
-                  promise->set_value(std::move(reply));
-                });
+    node_->Submit(std::move(call), timeout,
+                  [promise, on_answer](absl::StatusOr<Reply> reply) {
+                    if (on_answer != nullptr) on_answer();
+                    promise->set_value(std::move(reply));
+                  });
     return promise->get_future();
   }
   // As a client does it: again, if nothing was written.
-  absl::StatusOr<Reply> Call(const Command& command) {
+  absl::StatusOr<Reply> Submit(const Call& call) {
     const absl::Time end = absl::Now() + kTimeout;
     while (true) {
-      absl::StatusOr<Reply> reply = Begin(command).get();
+      absl::StatusOr<Reply> reply = Begin(call).get();
       if (!absl::IsUnavailable(reply.status()) || absl::Now() > end) {
         return reply;
       }

@@ -97,7 +97,7 @@ TEST_P(EachDatabaseTest, ClientsNoticeNothing) {
   SetAll("k", 300, "w");  // All are answered.
   AwaitCatchUp();
   for (int i = 0; i < 10; ++i) {
-    Call(Kind::kSet, absl::StrCat("k", i), "x");
+    Submit(Kind::kSet, absl::StrCat("k", i), "x");
     SetReplicas({{1}, {2}, {4}});
   }
   SetAll("k", 300, "y");
@@ -138,7 +138,7 @@ TEST_F(TransferTest, TheNextLeaderBeginsAtOnce) {
     Run(absl::Milliseconds(5));
     deaf_ = 0;
     const Time begin = now_;
-    Call(Kind::kSet, "k7", "w");
+    Submit(Kind::kSet, "k7", "w");
     while (answered_ < calls_) Run(absl::Milliseconds(1));
     if (is_lost) {
       EXPECT_GT(now_ - begin, absl::Milliseconds(20));
@@ -196,7 +196,7 @@ TEST_F(TransferTest, MessagesOfTheNextEpochWaitForTheMap) {
   const auto late = std::make_shared<const Map>(next);
   servers_[1].worker->Adopt(late);
   servers_[1].links.Gain(1);
-  Call(Kind::kSet, "k1", "w");
+  Submit(Kind::kSet, "k1", "w");
   Run(absl::Milliseconds(50));
   EXPECT_EQ(answered_, calls_ - 1);
   EXPECT_EQ(newer_map_, next.version);

@@ -152,7 +152,7 @@ TEST(MakeVersion, RefusesAPutThatLeavesTooMuch) {
   large.PutPlain("reconciled");
 }
 
-TEST(PlainCommand, ReplacesWhatItsOwnersReport) {
+TEST(PlainCall, ReplacesWhatItsOwnersReport) {
   Server server(1);
   Server behind(2);
   server.PutPlain("old");

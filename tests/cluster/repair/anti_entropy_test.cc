@@ -12,7 +12,7 @@
 namespace lissom::cluster::anti_entropy_test {
 namespace {
 
-using Kind = Command::Kind;
+using Kind = Call::Kind;
 
 using AntiEntropyTest = SeveralWorkers;
 
@@ -36,7 +36,7 @@ TEST_P(AntiEntropyEachDatabaseTest, AnOwnerGetsTheWritesThatItMissed) {
   SetAll("k", 3000, value);
   Stop(3);
   SetAll("k", 6000, value);
-  for (int i = 0; i < 300; ++i) Call(Kind::kDelete, absl::StrCat("k", 7 * i));
+  for (int i = 0; i < 300; ++i) Submit(Kind::kDelete, absl::StrCat("k", 7 * i));
   Run(absl::Seconds(1));
   const size_t missing = BytesMissing();
   EXPECT_GT(missing, 6000 * value.size());
@@ -141,7 +141,7 @@ class OtherLeaderTest : public AntiEntropyTest {
     while (FirstOwnerOf(key_) == 1) key_ += "'";  // Clients call server 1.
     first_ = FirstOwnerOf(key_);
     Stop(first_);
-    Call(Kind::kSet, key_, "v");
+    Submit(Kind::kSet, key_, "v");
     Run(absl::Seconds(1));
     leader_ = RecordOf(1, key_).stamp.ballot.server;
   }
@@ -170,7 +170,7 @@ TEST_F(OtherLeaderTest, AnOwnerWithoutALinkToTheLeaderDoesNotReplaceIt) {
 
   Cut(first_, leader_, true);
   for (int minute = 0; minute < 150; ++minute) {
-    Call(Kind::kSet, key_, absl::StrCat(minute));
+    Submit(Kind::kSet, key_, absl::StrCat(minute));
     Run(absl::Minutes(1));
   }
   EXPECT_EQ(answered_, calls_);
@@ -186,14 +186,14 @@ TEST_F(OtherLeaderTest, TheNextLeaderGoesOnComparing) {
   constexpr absl::Duration kSilence = absl::Milliseconds(500);
   for (int i = 0; i < 40; ++i) {
     Stop(first_);
-    Call(Kind::kSet, key_, absl::StrCat(i));
+    Submit(Kind::kSet, key_, absl::StrCat(i));
     Run(absl::Seconds(1));
     Start(first_);
     Run(absl::Milliseconds(50) * i);
     paused_ = RecordOf(1, key_).stamp.ballot.server;
     called_ = first_;
     for (int call = 0; call < 10; ++call) {
-      Call(Kind::kSet, absl::StrCat("{", key_, "}"), "v");
+      Submit(Kind::kSet, absl::StrCat("{", key_, "}"), "v");
       Run(kSilence / 10);
     }
     paused_ = 0;

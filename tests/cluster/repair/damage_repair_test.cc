@@ -59,7 +59,7 @@ TEST_F(DamageTest, ConstantReadsDoNotDelayTheRepair) {
   Run(absl::Seconds(20));
   Truncate(3);
   for (int i = 0; i < 100; ++i) {
-    Call(Kind::kGet, "k0");
+    Submit(Kind::kGet, "k0");
     Run(absl::Milliseconds(100));
   }
   EXPECT_EQ(answered_, calls_);
@@ -76,7 +76,7 @@ TEST_F(DamageTest, ARecordWaitsForAMajorityOfTheOthers) {
     Stop(2);
     Truncate(1);
     Start(3);
-    Call(Kind::kGet, "k0");
+    Submit(Kind::kGet, "k0");
     Run(absl::Seconds(20));
     EXPECT_EQ(++answered_, calls_) << "the read was answered";
     EXPECT_EQ(HealthOf(1).damaged_records, 1u);
@@ -112,13 +112,13 @@ TEST_F(DamageTest, OnlyAnOperatorReplacesCopiesThatAMajorityHasLost) {
     context_.reset();
     SetAll("k", 1, "old");
     for (ServerNumber number = 1; number <= damaged; ++number) Truncate(number);
-    Call(Kind::kSet, "k0", "plain");
+    Submit(Kind::kSet, "k0", "plain");
     Run(absl::Seconds(20));
     EXPECT_EQ(servers_[1].disk.at(StoredKey()).size(), 2u);
     context_ = "damaged";
     const uint64_t before = answered_;
     for (called_ = 1; called_ < damaged; ++called_) {
-      Call(Kind::kSet, "k0", "new");
+      Submit(Kind::kSet, "k0", "new");
       Run(absl::Seconds(20));
     }
     EXPECT_GT(answered_, before);
@@ -143,7 +143,7 @@ TEST_F(DamageTest, AWriteReplacesARecordButItsLateCopyDoesNot) {
                    .body = late}});
   Run(absl::Milliseconds(10));
   EXPECT_EQ(servers_[other].disk.at(StoredKey()).size(), 2u);
-  Call(Kind::kSet, "k0", "newer");
+  Submit(Kind::kSet, "k0", "newer");
   Run(absl::Milliseconds(10));
   EXPECT_EQ(RecordOf(other, "k0").value, "newer");
 }

@@ -191,21 +191,21 @@ class Scene {
     if (life.begun == 0 && random().OneIn(2)) {
       life.database = Database::kEventual;
     }
-    Command command;
-    command.kind =
-        ++life.begun == 3 ? Command::Kind::kDelete : Command::Kind::kSet;
-    command.key = key;
-    if (life.begun < 3) command.value = absl::StrCat(life.begun);
-    command.database = life.database;
-    command.context = life.context;
-    if (life.database == Database::kEventual) command.level.write = 1;
+    Call call;
+    call.kind = ++life.begun == 3 ? Call::Kind::kDelete : Call::Kind::kSet;
+    call.key = key;
+    if (life.begun < 3) call.value = absl::StrCat(life.begun);
+    call.database = life.database;
+    call.context = life.context;
+    if (life.database == Database::kEventual) call.level.write = 1;
     const auto after = static_cast<ServerNumber>(random().Uniform(4));
-    cluster_.Call(cluster_.NextUp(after), command,
-                  [&life](const absl::StatusOr<Reply>& reply) {
-                    if (!reply.ok()) return;
-                    ++life.acknowledged;
-                    if (!reply->context.empty()) life.context = reply->context;
-                  });
+    cluster_.Submit(cluster_.NextUp(after), call,
+                    [&life](const absl::StatusOr<Reply>& reply) {
+                      if (!reply.ok()) return;
+                      ++life.acknowledged;
+                      if (!reply->context.empty())
+                        life.context = reply->context;
+                    });
   }
 
   Lives lives_;

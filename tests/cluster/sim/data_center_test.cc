@@ -18,18 +18,19 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::UnorderedElementsAre;
 
-constexpr Level kLocal = {.read = Level::kLocalQuorum,
-                          .write = Level::kLocalQuorum};
-constexpr Level kStrictlyLocal = {
-    .read = Level::kLocalQuorum, .write = Level::kLocalQuorum, .strict = true};
-constexpr Level kEach = {.read = Level::kEachQuorum,
-                         .write = Level::kEachQuorum};
-constexpr Level kEverywhere = {.read = Level::kAll, .strict = true};
+constexpr Consistency kLocal = {.read = Consistency::kLocalQuorum,
+                                .write = Consistency::kLocalQuorum};
+constexpr Consistency kStrictlyLocal = {.read = Consistency::kLocalQuorum,
+                                        .write = Consistency::kLocalQuorum,
+                                        .strict = true};
+constexpr Consistency kEach = {.read = Consistency::kEachQuorum,
+                               .write = Consistency::kEachQuorum};
+constexpr Consistency kEverywhere = {.read = Consistency::kAll, .strict = true};
 constexpr int kKeys = 12;
 
 std::string KeyOf(int number) { return absl::StrCat("key", number); }
 
-Command GetOf(const std::string& key, const Level& level) {
+Call GetOf(const std::string& key, const Consistency& level) {
   return {.key = key,
           .value = "",
           .database = Database::kEventual,
@@ -37,9 +38,9 @@ Command GetOf(const std::string& key, const Level& level) {
           .all_versions = true};
 }
 
-Command SetOf(const std::string& key, const std::string& value,
-              const Level& level) {
-  return {.kind = Command::Kind::kSet,
+Call SetOf(const std::string& key, const std::string& value,
+           const Consistency& level) {
+  return {.kind = Call::Kind::kSet,
           .key = key,
           .value = value,
           .database = Database::kEventual,
@@ -91,10 +92,10 @@ class DataCenterTest : public testing::Test {
     }
   }
 
-  Reply Call(ServerNumber server, const Command& command) {
-    const absl::StatusOr<Reply> reply = cluster_.CallAndWait(server, command);
+  Reply Submit(ServerNumber server, const Call& call) {
+    const absl::StatusOr<Reply> reply = cluster_.CallAndWait(server, call);
     EXPECT_TRUE(reply.ok())
-        << command.key << " at " << server << ": " << reply.status();
+        << call.key << " at " << server << ": " << reply.status();
     return reply.ok() ? *reply : Reply();
   }
   const PartitionMap& PartitionOf(const std::string& key) const {
@@ -118,16 +119,16 @@ TEST_F(DataCenterTest, EachGetsOneReplicaOfEveryPartition) {
 
 // The first calls come before any server has noticed the cut.
 TEST_F(DataCenterTest, BothSidesOfACutWorkAndThenBecomeEqual) {
-  for (int i = 0; i < kKeys; ++i) Call(1, SetOf(KeyOf(i), "before", kEach));
+  for (int i = 0; i < kKeys; ++i) Submit(1, SetOf(KeyOf(i), "before", kEach));
   CutOffTheFirst();
   for (int i = 0; i < kKeys; ++i) {
     const std::string key = KeyOf(i);
-    EXPECT_THAT(Call(2, GetOf(key, kStrictlyLocal)).values,
+    EXPECT_THAT(Submit(2, GetOf(key, kStrictlyLocal)).values,
                 ElementsAre("before"));
-    EXPECT_FALSE(Call(1, SetOf(key, "inside", kLocal)).has_fallback);
-    Call(3, SetOf(key, "outside", kStrictlyLocal));
-    EXPECT_THAT(Call(2, GetOf(key, kLocal)).values, ElementsAre("inside"));
-    EXPECT_THAT(Call(4, GetOf(key, kLocal)).values, ElementsAre("outside"));
+    EXPECT_FALSE(Submit(1, SetOf(key, "inside", kLocal)).has_fallback);
+    Submit(3, SetOf(key, "outside", kStrictlyLocal));
+    EXPECT_THAT(Submit(2, GetOf(key, kLocal)).values, ElementsAre("inside"));
+    EXPECT_THAT(Submit(4, GetOf(key, kLocal)).values, ElementsAre("outside"));
   }
   for (const ServerNumber server : {1, 5}) {
     EXPECT_FALSE(cluster_.CallAndWait(server, GetOf("key0", kEach)).ok());
@@ -135,13 +136,13 @@ TEST_F(DataCenterTest, BothSidesOfACutWorkAndThenBecomeEqual) {
   }
   Heal();
   for (int i = 0; i < kKeys; ++i) {
-    EXPECT_THAT(Call(6, GetOf(KeyOf(i), kStrictlyLocal)).values,
+    EXPECT_THAT(Submit(6, GetOf(KeyOf(i), kStrictlyLocal)).values,
                 UnorderedElementsAre("inside", "outside"));
   }
 }
 
 TEST_F(DataCenterTest, OnlyALocalFallbackCountsForALocalOwner) {
-  Call(1, SetOf("old", "value", kEach));
+  Submit(1, SetOf("old", "value", kEach));
   const auto other_than_owner = [this](const std::string& key) {
     return PartitionOf(key).IsOwner(1) ? 2u : 1u;
   };
@@ -149,17 +150,18 @@ TEST_F(DataCenterTest, OnlyALocalFallbackCountsForALocalOwner) {
   cluster_.Kill(3 - caller, /*power_cut=*/false);
   Wait(absl::Seconds(1));
   // The fallback has nothing, so the read waits for the remote owners.
-  EXPECT_THAT(Call(caller, GetOf("old", kLocal)).values, ElementsAre("value"));
+  EXPECT_THAT(Submit(caller, GetOf("old", kLocal)).values,
+              ElementsAre("value"));
   // A remote owner coordinates these, and its own data centre must not count.
   EXPECT_TRUE(absl::IsUnavailable(
       cluster_.CallAndWait(caller, SetOf("old", "no", kStrictlyLocal))
           .status()));
-  EXPECT_TRUE(Call(caller, SetOf("old", "new", kLocal)).has_fallback);
+  EXPECT_TRUE(Submit(caller, SetOf("old", "new", kLocal)).has_fallback);
   CutOffTheFirst();
-  EXPECT_THAT(Call(caller, GetOf("old", kLocal)).values, ElementsAre("new"));
+  EXPECT_THAT(Submit(caller, GetOf("old", kLocal)).values, ElementsAre("new"));
   cluster_.Start(3 - caller);
   Heal();
-  EXPECT_THAT(Call(5, GetOf("old", kEverywhere)).values, ElementsAre("new"));
+  EXPECT_THAT(Submit(5, GetOf("old", kEverywhere)).values, ElementsAre("new"));
 }
 
 TEST_F(DataCenterTest, OneWithoutAReplicaNeedsAMajority) {
@@ -170,8 +172,8 @@ TEST_F(DataCenterTest, OneWithoutAReplicaNeedsAMajority) {
   const std::vector<ServerNumber> owners = PartitionOf(KeyOf(key)).owners();
   cluster_.Kill(owners[0], /*power_cut=*/false);
   Wait(absl::Seconds(1));
-  Call(1, SetOf(KeyOf(key), "value", kStrictlyLocal));
-  EXPECT_THAT(Call(1, GetOf(KeyOf(key), kStrictlyLocal)).values,
+  Submit(1, SetOf(KeyOf(key), "value", kStrictlyLocal));
+  EXPECT_THAT(Submit(1, GetOf(KeyOf(key), kStrictlyLocal)).values,
               ElementsAre("value"));
   cluster_.Kill(owners[1], /*power_cut=*/false);
   Wait(absl::Seconds(1));
@@ -189,7 +191,7 @@ TEST_F(DataCenterTest, NoWriteIsLostWhileReplicasMove) {
       if (cluster_.CallAndWait(1, SetOf(key, key, kStrictlyLocal)).ok()) {
         ++written;
         if (!stays_local) continue;
-        EXPECT_THAT(Call(2, GetOf(key, kStrictlyLocal)).values,
+        EXPECT_THAT(Submit(2, GetOf(key, kStrictlyLocal)).values,
                     ElementsAre(key));
       }
       Wait(absl::Milliseconds(5));
@@ -206,7 +208,7 @@ TEST_F(DataCenterTest, NoWriteIsLostWhileReplicasMove) {
   EXPECT_GT(written, 10);
   Heal();
   for (int i = 0; i < written; ++i) {
-    EXPECT_THAT(Call(4, GetOf(KeyOf(i), kEverywhere)).values,
+    EXPECT_THAT(Submit(4, GetOf(KeyOf(i), kEverywhere)).values,
                 testing::Contains(KeyOf(i)));
   }
 }
@@ -221,12 +223,12 @@ TEST_F(DataCenterTest, AFormerOwnerDoesNotCountAsAFallback) {
   int acknowledged = 0;
   for (int i = 0; i < 5000 && !cluster_.has_settled();) {
     for (const int end = i + 6; i < end; ++i) {
-      cluster_.Call(i % 2 == 0 ? 1 : 2, SetOf(KeyOf(i), "", kStrictlyLocal),
-                    [&](const absl::StatusOr<Reply>& reply) {
-                      if (!reply.ok()) return;
-                      ++acknowledged;
-                      EXPECT_FALSE(reply->has_fallback);
-                    });
+      cluster_.Submit(i % 2 == 0 ? 1 : 2, SetOf(KeyOf(i), "", kStrictlyLocal),
+                      [&](const absl::StatusOr<Reply>& reply) {
+                        if (!reply.ok()) return;
+                        ++acknowledged;
+                        EXPECT_FALSE(reply->has_fallback);
+                      });
     }
     Wait(absl::Milliseconds(3));
   }

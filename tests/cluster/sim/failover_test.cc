@@ -49,8 +49,8 @@ class Scene {
     answered.resize(servers.size() + 1);
   }
 
-  static Command Increment() {
-    return {.kind = Command::Kind::kIncrement, .key = "k", .value = ""};
+  static Call Increment() {
+    return {.kind = Call::Kind::kIncrement, .key = "k", .value = ""};
   }
   void Wait(absl::Duration time) {
     cluster.RunUntil(cluster.world().now() + time);
@@ -63,12 +63,13 @@ class Scene {
     Wait(absl::Milliseconds(10));
   }
   void AddClient(ServerNumber number) {
-    cluster.Call(number, Increment(),
-                 [this, number](const absl::StatusOr<Reply>& reply) {
-                   ++(reply.ok() ? answered[number] : failed);
-                   cluster.world().After(absl::Microseconds(100),
-                                         [this, number] { AddClient(number); });
-                 });
+    cluster.Submit(number, Increment(),
+                   [this, number](const absl::StatusOr<Reply>& reply) {
+                     ++(reply.ok() ? answered[number] : failed);
+                     cluster.world().After(
+                         absl::Microseconds(100),
+                         [this, number] { AddClient(number); });
+                   });
   }
 
   SimulatedCluster cluster;
@@ -113,7 +114,7 @@ TEST(BrokenLink, ARelayedWriteHappensOnce) {
     ASSERT_TRUE(cluster.CallAndWait(origin, Scene::Increment()).ok());
     const Store::Changes before = cluster.server(leader).Records();
     absl::Status status;
-    cluster.Call(
+    cluster.Submit(
         origin, Scene::Increment(),
         [&](const absl::StatusOr<Reply>& reply) { status = reply.status(); });
     while (cluster.server(leader).Records() == before)
@@ -138,22 +139,22 @@ TEST(Pauses, AreNoticedAsQuicklyWithFewCalls) {
   const Map& map = scene.cluster.map();
   int pauses = 0;
   for (int i = 0; pauses < 6; ++i) {
-    Command command = Scene::Increment();
-    command.key = "key" + std::to_string(i);
-    if (map.partitions[map.PartitionOf(HashSlotOf(command.key))]
+    Call call = Scene::Increment();
+    call.key = "key" + std::to_string(i);
+    if (map.partitions[map.PartitionOf(HashSlotOf(call.key))]
             .owners()
             .front() != paused)
       continue;
     ++pauses;
-    ASSERT_TRUE(scene.cluster.CallAndWait(scene.servers[1], command).ok());
+    ASSERT_TRUE(scene.cluster.CallAndWait(scene.servers[1], call).ok());
     const Time end = world.now() + absl::Seconds(4);
     scene.cluster.server(paused).PauseUntil(end);
     bool has_written = false;
     for (int calls = 0; calls < 16 && !has_written; ++calls) {
-      scene.cluster.Call(scene.servers[1], command,
-                         [&](const absl::StatusOr<Reply>& reply) {
-                           has_written |= reply.ok();
-                         });
+      scene.cluster.Submit(scene.servers[1], call,
+                           [&](const absl::StatusOr<Reply>& reply) {
+                             has_written |= reply.ok();
+                           });
       scene.Wait(absl::Milliseconds(50));
     }
     EXPECT_TRUE(has_written) << "in pause " << pauses;
@@ -172,7 +173,7 @@ TEST(BrokenLink, ARelayRefusesImpossibleLeaders) {
          .message = {.partition = map.PartitionOf(HashSlotOf("k")),
                      .epoch = 1,
                      .call = {.start = 1, .number = leader},
-                     .body = ClientCall{.command = Scene::Increment(),
+                     .body = ClientCall{.call = Scene::Increment(),
                                         .timeout = absl::Seconds(1),
                                         .relay_to = leader}}});
   }

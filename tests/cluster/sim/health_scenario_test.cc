@@ -12,7 +12,7 @@
 namespace lissom::cluster::health_scenario_test {
 namespace {
 
-using Kind = Command::Kind;
+using Kind = Call::Kind;
 constexpr Database kDatabases[] = {Database::kStrong, Database::kEventual};
 
 class Health : public testing::Test {
@@ -33,15 +33,14 @@ class Health : public testing::Test {
   void WriteAndRead(ServerNumber through, const std::string& value) {
     for (const Database database : kDatabases) {
       for (int i = 0; i < 12; ++i) {
-        Command command = {.kind = Kind::kSet,
-                           .key = absl::StrCat("key", i),
-                           .value = value,
-                           .database = database};
-        ASSERT_EQ(cluster_.CallAndWait(through, command).status(),
+        Call call = {.kind = Kind::kSet,
+                     .key = absl::StrCat("key", i),
+                     .value = value,
+                     .database = database};
+        ASSERT_EQ(cluster_.CallAndWait(through, call).status(),
                   absl::OkStatus());
-        command.kind = Kind::kGet;
-        const absl::StatusOr<Reply> read =
-            cluster_.CallAndWait(through, command);
+        call.kind = Kind::kGet;
+        const absl::StatusOr<Reply> read = cluster_.CallAndWait(through, call);
         ASSERT_EQ(read.status(), absl::OkStatus());
         EXPECT_EQ(read->value, value);
       }
@@ -72,7 +71,7 @@ class Health : public testing::Test {
 
   // Writes the key again as soon as a write has ended.
   void KeepWriting(Database database) {
-    cluster_.Call(
+    cluster_.Submit(
         1,
         {.kind = Kind::kSet, .key = "hot", .value = "", .database = database},
         [this, database](const absl::StatusOr<Reply>&) {

@@ -17,7 +17,7 @@
 
 namespace lissom::cluster {
 
-struct Call {
+struct RecordedCall {
   enum class Kind : uint8_t {
     kGet,
     kSet,
@@ -43,7 +43,7 @@ class History {
   static constexpr size_t kMaxCalls = 256;
 
   // Requires: there are fewer than kMaxCalls.
-  void Add(const Call& call);
+  void Add(const RecordedCall& call);
 
   size_t size() const { return calls_.size(); }
   size_t unknown() const;
@@ -52,7 +52,7 @@ class History {
   std::string ToString() const;
 
  private:
-  std::vector<Call> calls_;
+  std::vector<RecordedCall> calls_;
 };
 
 }  // namespace lissom::cluster

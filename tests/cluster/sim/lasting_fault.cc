@@ -120,21 +120,21 @@ void LastingFault::CallAll() {
   for (ServerNumber number = 1; number <= cluster_.size(); ++number) {
     if (number == victim_ && kind_ != Kind::kLink) continue;
     for (const char* const tag : {kStruckTag, "{k}"}) {
-      Call(number, Command::Kind::kSet, tag);
-      Call(number, Command::Kind::kGet, tag);
+      Submit(number, Call::Kind::kSet, tag);
+      Submit(number, Call::Kind::kGet, tag);
     }
   }
   world_.After(absl::Milliseconds(100), [this] { CallAll(); });
 }
 
-void LastingFault::Call(ServerNumber number, Command::Kind kind,
-                        const std::string& tag) {
-  const Command command = {.kind = kind,
-                           .key = absl::StrCat(tag, "progress", number),
-                           .value = "",
-                           .database = database_};
-  cluster_.Call(
-      number, command,
+void LastingFault::Submit(ServerNumber number, Call::Kind kind,
+                          const std::string& tag) {
+  const Call call = {.kind = kind,
+                     .key = absl::StrCat(tag, "progress", number),
+                     .value = "",
+                     .database = database_};
+  cluster_.Submit(
+      number, call,
       [this, number, begin = world_.now()](const absl::StatusOr<Reply>& reply) {
         if (begin < good_from_ || world_.now() > good_until_) return;
         ++checked_calls_;

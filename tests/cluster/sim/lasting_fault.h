@@ -49,7 +49,7 @@ class LastingFault {
   void BreakLink();
   void Pause();
   void CallAll();
-  void Call(ServerNumber number, Command::Kind kind, const std::string& tag);
+  void Submit(ServerNumber number, Call::Kind kind, const std::string& tag);
   // The ballot of the newest write in the leader's partition.
   Ballot NewestBallot();
 

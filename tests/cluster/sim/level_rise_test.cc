@@ -80,8 +80,8 @@ TEST_F(LevelRiseTest, AnOfferIsNotEnough) {
   Pass(cluster_, 10);
   EXPECT_EQ(AcceptedBy(3), kFirstLevel);
   EXPECT_EQ(cluster_.map().level, kFirstLevel);
-  Command set;
-  set.kind = Command::Kind::kSet;
+  Call set;
+  set.kind = Call::Kind::kSet;
   EXPECT_TRUE(cluster_.CallAndWait(3, set).ok());
 }
 

@@ -147,7 +147,7 @@ int Run(const Flags& flags) {
     const bool has_bug = flags.without != "nothing" || flags.early;
     if (result.error.empty() || (has_bug && !result.wrong_history)) continue;
     Print(absl::StrCat(result.error, "\nAfter ", i + 1,
-                       " runs. To see it again:\n  ", CommandOf(options)));
+                       " runs. To see it again:\n  ", CallOf(options)));
     return 1;
   }
   const double hours = static_cast<double>(servers * flags.seconds) / 3600;

@@ -10,7 +10,7 @@ namespace lissom::cluster {
 // Fails if something was not right.
 inline SimulationResult RunAndCheck(const SimulationOptions& options) {
   SimulationResult result = Simulation(options).Run();
-  EXPECT_EQ(result.error, "") << "To see it again:\n  " << CommandOf(options);
+  EXPECT_EQ(result.error, "") << "To see it again:\n  " << CallOf(options);
   return result;
 }
 

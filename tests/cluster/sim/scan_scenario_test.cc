@@ -26,9 +26,9 @@ class ScanScene {
     RunFor(absl::Seconds(1));
     for (int i = 0; i < 120; ++i) {
       const std::string key = absl::StrCat(i % 2 == 0 ? "{t}" : "", i);
-      Write(Command::Kind::kSet, key);
+      Write(Call::Kind::kSet, key);
       if (i % 5 == 0) {
-        Write(Command::Kind::kDelete, key);
+        Write(Call::Kind::kDelete, key);
       } else {
         keys_.insert(key);
       }
@@ -67,16 +67,16 @@ class ScanScene {
   void RunFor(absl::Duration time) {
     cluster_.RunUntil(cluster_.world().now() + time);
   }
-  void Write(Command::Kind kind, const std::string& key) {
-    const Command command = {
+  void Write(Call::Kind kind, const std::string& key) {
+    const Call call = {
         .kind = kind, .key = key, .value = "v", .database = database_};
-    ASSERT_TRUE(cluster_.CallAndWait(1, command).ok());
+    ASSERT_TRUE(cluster_.CallAndWait(1, call).ok());
   }
 
   KeyWalkResult Walk(ServerNumber at, KeyWalk walk) {
-    walk.call = [this, at](const Command& command, absl::Duration,
+    walk.call = [this, at](const Call& call, absl::Duration,
                            SimulatedCluster::Answer done) {
-      cluster_.Call(at, command, std::move(done));
+      cluster_.Submit(at, call, std::move(done));
     };
     walk.compute = [this](std::function<void()> task) {
       cluster_.world().After(absl::ZeroDuration(), std::move(task));

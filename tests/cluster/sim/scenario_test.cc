@@ -18,9 +18,9 @@ namespace {
 constexpr absl::Duration kLong = absl::Hours(1);
 const std::string kKey = "k";
 
-Command Get() { return {.key = kKey, .value = ""}; }
-Command Increment() {
-  return {.kind = Command::Kind::kIncrement, .key = kKey, .value = ""};
+Call Get() { return {.key = kKey, .value = ""}; }
+Call Increment() {
+  return {.kind = Call::Kind::kIncrement, .key = kKey, .value = ""};
 }
 
 class ScenarioTest : public testing::Test {
@@ -46,10 +46,10 @@ class ScenarioTest : public testing::Test {
     const Time killed = now();
     Time done = absl::InfiniteDuration();
     for (int i = 0; i < 100; ++i) {
-      cluster_.Call(owners_[1 + i % 2], Increment(),
-                    [&](const absl::StatusOr<Reply>& reply) {
-                      if (reply.ok()) done = std::min(done, now());
-                    });
+      cluster_.Submit(owners_[1 + i % 2], Increment(),
+                      [&](const absl::StatusOr<Reply>& reply) {
+                        if (reply.ok()) done = std::min(done, now());
+                      });
       cluster_.RunUntil(now() + absl::Milliseconds(10));
     }
     return done - killed;
@@ -73,11 +73,11 @@ TEST_F(ScenarioTest, TwiceForwarded) {
 // The same of a SET that compares the value: it was done, so "the value is
 // another one" would be a lie.
 TEST_F(ScenarioTest, ComparedAndLost) {
-  const Command set = {.kind = Command::Kind::kSet,
-                       .condition = Command::Condition::kIfEqual,
-                       .key = kKey,
-                       .value = "2",
-                       .expected = "1"};
+  const Call set = {.kind = Call::Kind::kSet,
+                    .condition = Call::Condition::kIfEqual,
+                    .key = kKey,
+                    .value = "2",
+                    .expected = "1"};
   cluster_.Cut(owners_[0], owners_[1], now() + absl::Seconds(3));
   const absl::StatusOr<Reply> lost = cluster_.CallAndWait(owners_[1], set);
   EXPECT_TRUE(absl::IsUnknown(lost.status())) << lost.status();
@@ -90,7 +90,7 @@ TEST_F(ScenarioTest, ComparedAndLost) {
 TEST_F(ScenarioTest, SameBallotAgain) {
   cluster_.Cut(owners_[0], owners_[1], now() + kLong);
   cluster_.Cut(owners_[0], owners_[2], now() + kLong);
-  cluster_.Call(owners_[0], Increment(), [](const absl::StatusOr<Reply>&) {});
+  cluster_.Submit(owners_[0], Increment(), [](const absl::StatusOr<Reply>&) {});
   cluster_.RunUntil(now() + absl::Milliseconds(100));
   cluster_.Kill(owners_[0], /*power_cut=*/true);
   cluster_.EndCuts();
@@ -114,14 +114,14 @@ TEST_F(ScenarioTest, CutOffLeader) {
   absl::StatusOr<Reply> deleted;
   for (int i = 0; i < 3 && !deleted.ok(); ++i) {
     deleted = cluster_.CallAndWait(
-        owners_[1], {.kind = Command::Kind::kDelete, .key = kKey, .value = ""});
+        owners_[1], {.kind = Call::Kind::kDelete, .key = kKey, .value = ""});
   }
   ASSERT_TRUE(deleted.ok()) << deleted.status();
-  const absl::StatusOr<Reply> set = cluster_.CallAndWait(
-      owners_[0], {.kind = Command::Kind::kSet,
-                   .condition = Command::Condition::kIfAbsent,
-                   .key = kKey,
-                   .value = "x"});
+  const absl::StatusOr<Reply> set =
+      cluster_.CallAndWait(owners_[0], {.kind = Call::Kind::kSet,
+                                        .condition = Call::Condition::kIfAbsent,
+                                        .key = kKey,
+                                        .value = "x"});
   EXPECT_TRUE(absl::IsUnavailable(set.status())) << set.status();
 }
 
@@ -148,7 +148,7 @@ TEST_F(ScenarioTest, AnOwnerGetsTheLastWriteOfTheLeaderThatItHasReplaced) {
   EXPECT_NE(cluster_.FindUnequalCopy(), "");
 
   cluster_.server(leader).PauseUntil(now() + absl::Seconds(5));
-  Command other_key = Increment();
+  Call other_key = Increment();
   other_key.key = "{" + kKey + "}";
   absl::StatusOr<Reply> written;
   for (int i = 0; i < 2 && !written.ok(); ++i) {
@@ -167,10 +167,11 @@ class HalfWrittenSpreadsTest : public ScenarioTest,
                                public testing::WithParamInterface<Rule> {
  protected:
   HalfWrittenSpreadsTest() : ScenarioTest(/*servers=*/3, GetParam()) {
-    Add({.kind = Call::Kind::kIncrement}, /*answer=*/1);  // Already done.
+    Add({.kind = RecordedCall::Kind::kIncrement},
+        /*answer=*/1);  // Already done.
   }
 
-  void Add(Call call, std::optional<int64_t> answer) {
+  void Add(RecordedCall call, std::optional<int64_t> answer) {
     call.begin = ++moments_;
     if (answer.has_value()) call.end = ++moments_;
     call.answer = answer;
@@ -180,14 +181,14 @@ class HalfWrittenSpreadsTest : public ScenarioTest,
     cluster_.RunUntil(now() + absl::Seconds(20));
     const absl::StatusOr<Reply> reply = cluster_.CallAndWait(owners_[2], Get());
     ASSERT_TRUE(reply.ok()) << reply.status();
-    Add({.kind = Call::Kind::kGet}, std::stoll(reply->value.value()));
+    Add({.kind = RecordedCall::Kind::kGet}, std::stoll(reply->value.value()));
   }
   // Ends when the server has stored what it was called for, and no message
   // about it has arrived.
-  void CallUntilStored(ServerNumber number, const Command& command) {
+  void CallUntilStored(ServerNumber number, const Call& call) {
     SimulatedServer& server = cluster_.server(number);
     const Store::Changes before = server.Records();
-    cluster_.Call(number, command, [](const absl::StatusOr<Reply>&) {});
+    cluster_.Submit(number, call, [](const absl::StatusOr<Reply>&) {});
     while (server.Records() == before && cluster_.world().error.empty()) {
       cluster_.RunUntil(now() + absl::Microseconds(20));
     }
@@ -198,10 +199,9 @@ class HalfWrittenSpreadsTest : public ScenarioTest,
 };
 
 TEST_P(HalfWrittenSpreadsTest, IsSeenByClients) {
-  const Command set = {
-      .kind = Command::Kind::kSet, .key = kKey, .value = "100"};
+  const Call set = {.kind = Call::Kind::kSet, .key = kKey, .value = "100"};
   CallUntilStored(owners_[0], set);
-  Add({.kind = Call::Kind::kSet, .argument = 100}, std::nullopt);
+  Add({.kind = RecordedCall::Kind::kSet, .argument = 100}, std::nullopt);
   cluster_.Kill(owners_[1], /*power_cut=*/false);
   cluster_.Kill(owners_[2], /*power_cut=*/false);
   cluster_.Kill(owners_[0], /*power_cut=*/false);
@@ -210,7 +210,7 @@ TEST_P(HalfWrittenSpreadsTest, IsSeenByClients) {
   cluster_.RunUntil(now() + absl::Seconds(1));
 
   CallUntilStored(owners_[1], Increment());
-  Add({.kind = Call::Kind::kIncrement}, std::nullopt);
+  Add({.kind = RecordedCall::Kind::kIncrement}, std::nullopt);
   cluster_.Kill(owners_[2], /*power_cut=*/false);
   cluster_.Kill(owners_[1], /*power_cut=*/false);
   cluster_.Start(owners_[0]);
@@ -266,8 +266,8 @@ TEST(Scenario, MixedEpochs) {
     const ServerNumber reader = taker == servers[3] ? servers[4] : servers[3];
     cluster.Cut(reader, servers[1], kLong);
     std::optional<absl::StatusOr<Reply>> read;
-    cluster.Call(reader, Get(),
-                 [&](const absl::StatusOr<Reply>& reply) { read = reply; });
+    cluster.Submit(reader, Get(),
+                   [&](const absl::StatusOr<Reply>& reply) { read = reply; });
     wait(absl::Milliseconds(100));
 
     cluster.Cut(taker, giver, cluster.world().now());
@@ -327,7 +327,7 @@ TEST_F(ScenarioTest, WritesGoOnAtOnceWhenAProcessIsKilled) {
 TEST_F(ScenarioTest, CallsOfABrokenConnectionEndWithIt) {
   cluster_.Cut(owners_[0], owners_[1], now() + kLong);
   absl::Status status;
-  cluster_.Call(
+  cluster_.Submit(
       owners_[1], Increment(),
       [&](const absl::StatusOr<Reply>& reply) { status = reply.status(); });
   cluster_.RunUntil(now() + absl::Milliseconds(10));
@@ -370,7 +370,8 @@ class StrangerTest : public ScenarioTest {
   }
   void KeepLeaderBusy(Time end) {
     if (now() >= end) return;
-    cluster_.Call(owners_[0], Increment(), [](const absl::StatusOr<Reply>&) {});
+    cluster_.Submit(owners_[0], Increment(),
+                    [](const absl::StatusOr<Reply>&) {});
     cluster_.world().After(absl::Milliseconds(20),
                            [this, end] { KeepLeaderBusy(end); });
   }
@@ -402,12 +403,12 @@ TEST_F(ScenarioTest, SlowLinksAreNotTakenForDeadServers) {
   cluster_.network().latency = absl::Milliseconds(200);
   absl::Duration longest;
   for (int i = 0; i < 30; ++i) {
-    for (const Command& command : {Get(), Increment()}) {
+    for (const Call& call : {Get(), Increment()}) {
       const Time begin = now();
-      cluster_.Call(owners_[1 + i % 2], command,
-                    [&, i, begin](const absl::StatusOr<Reply>&) {
-                      if (i >= 10) longest = std::max(longest, now() - begin);
-                    });
+      cluster_.Submit(owners_[1 + i % 2], call,
+                      [&, i, begin](const absl::StatusOr<Reply>&) {
+                        if (i >= 10) longest = std::max(longest, now() - begin);
+                      });
       cluster_.RunUntil(now() + absl::Milliseconds(300));
     }
     cluster_.RunUntil(now() + absl::Seconds(3));

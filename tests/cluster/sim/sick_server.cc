@@ -51,14 +51,14 @@ SickServer::SickServer(SimulatedCluster& cluster, Slowness cause,
 void SickServer::Write(ServerNumber number) {
   static constexpr absl::Duration kThinking = absl::Milliseconds(5);
   if (world_.now() >= end_) return;
-  const Command command = {
-      .kind = Command::Kind::kSet,
+  const Call call = {
+      .kind = Call::Kind::kSet,
       .key = absl::StrCat("rate", number, ":", world_.random.Uniform(256)),
       .value = "",
       .database = database_};
   const bool waits = number != victim_;
-  cluster_.Call(
-      number, command,
+  cluster_.Submit(
+      number, call,
       [this, number, waits,
        begin = world_.now()](const absl::StatusOr<Reply>& reply) {
         if (waits) world_.After(kThinking, [this, number] { Write(number); });

@@ -50,11 +50,10 @@ class SickTest : public testing::Test {
   }
   // Sets the key ten times a second, whatever became of the last call.
   void AddClient(ServerNumber number) {
-    cluster_.Call(number,
-                  {.kind = Command::Kind::kSet, .key = "k", .value = ""},
-                  [this, begin = now()](const absl::StatusOr<Reply>& reply) {
-                    if (reply.ok()) written_ = std::max(written_, begin);
-                  });
+    cluster_.Submit(number, {.kind = Call::Kind::kSet, .key = "k", .value = ""},
+                    [this, begin = now()](const absl::StatusOr<Reply>& reply) {
+                      if (reply.ok()) written_ = std::max(written_, begin);
+                    });
     cluster_.world().After(absl::Milliseconds(100),
                            [this, number] { AddClient(number); });
   }
@@ -157,7 +156,7 @@ TEST_F(SickTest, AStarvedServerDoesNotMakeItsOnlyPeerLookSlow) {
 // The server that goes on finds answers that have waited for it. They say
 // nothing about how long its successor takes.
 TEST_F(SickTest, APauseDoesNotHideTheNextOne) {
-  const Command set = {.kind = Command::Kind::kSet, .key = "k", .value = ""};
+  const Call set = {.kind = Call::Kind::kSet, .key = "k", .value = ""};
   Wait(3);
   for (int i = 0; i < 3; ++i) {
     ASSERT_TRUE(cluster_.CallAndWait(owners_[0], set).ok());
@@ -165,7 +164,7 @@ TEST_F(SickTest, APauseDoesNotHideTheNextOne) {
   }
   SimulatedServer& leader = cluster_.server(owners_[0]);
   leader.PauseAfterCommit(absl::Seconds(3.5));
-  cluster_.Call(owners_[0], set, [](const absl::StatusOr<Reply>&) {});
+  cluster_.Submit(owners_[0], set, [](const absl::StatusOr<Reply>&) {});
   Wait(0.1);
   AddClient(owners_[2]);
   cluster_.RunUntil(leader.paused_until());

@@ -303,33 +303,33 @@ std::string SimulatedCluster::FindOpenMove() const {
 
 // --- Calls -------------------------------------------------------------------
 
-void SimulatedCluster::Call(ServerNumber number, const Command& command,
-                            Answer answer) {
+void SimulatedCluster::Submit(ServerNumber number, const Call& call,
+                              Answer answer) {
   const CallId id = {.start = number, .number = ++last_call_};
   calls_[id] = {.server = number, .answer = std::move(answer)};
-  const PartitionNumber partition = map_->PartitionOf(command.slot());
+  const PartitionNumber partition = map_->PartitionOf(call.slot());
   SimulatedControl* const control = control_of(number);
   if (control != nullptr && control->is_ready() &&
-      control->bypass().Wants(command, partition)) {
+      control->bypass().Wants(call, partition)) {
     OpenCalls::Done done = [this, id](const absl::StatusOr<Reply>& reply) {
       EndCall(id, reply);
     };
-    return control->bypass().Call(partition, command, options_.timeout, &done);
+    return control->bypass().Submit(partition, call, options_.timeout, &done);
   }
   server(number).Receive(
       {.from = 0,
-       .message = {.partition = partition,
-                   .epoch = 0,
-                   .call = id,
-                   .body = ClientCall{.command = command,
-                                      .timeout = options_.timeout}}});
+       .message = {
+           .partition = partition,
+           .epoch = 0,
+           .call = id,
+           .body = ClientCall{.call = call, .timeout = options_.timeout}}});
 }
 
 absl::StatusOr<Reply> SimulatedCluster::CallAndWait(ServerNumber number,
-                                                    const Command& command) {
+                                                    const Call& call) {
   std::optional<absl::StatusOr<Reply>> result;
-  Call(number, command,
-       [&](const absl::StatusOr<Reply>& reply) { result = reply; });
+  Submit(number, call,
+         [&](const absl::StatusOr<Reply>& reply) { result = reply; });
   const CallId id = {.start = number, .number = last_call_};
   const Time end = world_.now() + 2 * options_.timeout;
   while (world_.error.empty() && !result.has_value() &&

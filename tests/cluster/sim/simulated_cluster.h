@@ -106,10 +106,9 @@ class SimulatedCluster {
   void RunUntil(Time end);
 
   // Calls a server. Requires: it is up.
-  void Call(ServerNumber number, const Command& command, Answer answer);
+  void Submit(ServerNumber number, const Call& call, Answer answer);
   // The same, and waits for the answer.
-  absl::StatusOr<Reply> CallAndWait(ServerNumber number,
-                                    const Command& command);
+  absl::StatusOr<Reply> CallAndWait(ServerNumber number, const Call& call);
   // Of all messages between servers that have found a link.
   uint64_t message_count() const { return message_count_; }
   size_t open_calls() const { return calls_.size(); }

@@ -444,11 +444,11 @@ void SimulatedServer::Receive(Event event) {
   WakeAt(index, world_.now());
 }
 
-void SimulatedServer::ReceiveInOrder(Message call) {
+void SimulatedServer::ReceiveInOrder(Message message) {
   const WorkerOfServer& worker = workers_[0];
-  ClientCall& request = std::get<ClientCall>(call.body);
-  const TaggedCall tagged = {.tag = worker.streams->Begin(call.call),
-                             .command = std::move(request.command),
+  ClientCall& request = std::get<ClientCall>(message.body);
+  const TaggedCall tagged = {.tag = worker.streams->Begin(message.call),
+                             .call = std::move(request.call),
                              .timeout = request.timeout,
                              .alone = true};
   worker.ordered->Add(

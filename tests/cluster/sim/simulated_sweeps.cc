@@ -20,14 +20,13 @@ SimulatedSweeps::SimulatedSweeps(SimulatedCluster& cluster, Database database,
   CallLater();
 }
 
-Command SimulatedSweeps::CommandOf(Command::Kind kind,
-                                   const std::string& key) const {
-  Command command;
-  command.kind = kind;
-  command.key = key;
-  command.database = database_;
-  if (kind == Command::Kind::kSet) command.value = "alive";
-  return command;
+Call SimulatedSweeps::CallOf(Call::Kind kind, const std::string& key) const {
+  Call call;
+  call.kind = kind;
+  call.key = key;
+  call.database = database_;
+  if (kind == Call::Kind::kSet) call.value = "alive";
+  return call;
 }
 
 void SimulatedSweeps::SweepLater() {
@@ -64,10 +63,10 @@ void SimulatedSweeps::CallLater() {
       return WriteAndDelete(number);
     }
     const std::string key = deleted_[random.Uniform(deleted_.size())];
-    cluster_.Call(number, CommandOf(Command::Kind::kGet, key),
-                  [this, key](const absl::StatusOr<Reply>& reply) {
-                    TakeRead(key, reply);
-                  });
+    cluster_.Submit(number, CallOf(Call::Kind::kGet, key),
+                    [this, key](const absl::StatusOr<Reply>& reply) {
+                      TakeRead(key, reply);
+                    });
   });
 }
 
@@ -75,26 +74,25 @@ void SimulatedSweeps::CallLater() {
 void SimulatedSweeps::WriteAndDelete(ServerNumber number) {
   const uint64_t count = ++written_;
   const std::string key = absl::StrCat(kSweptTags[count % 2], "dead", count);
-  const auto remove = [this](const Command& command) {
+  const auto remove = [this](const Call& call) {
     const ServerNumber other = cluster_.DrawServer();
     if (has_ended() || !cluster_.is_up(other)) return;
-    cluster_.Call(
-        other, command,
-        [this, name = command.key](const absl::StatusOr<Reply>& done) {
-          if (done.ok()) deleted_.push_back(name);
-        });
+    cluster_.Submit(other, call,
+                    [this, name = call.key](const absl::StatusOr<Reply>& done) {
+                      if (done.ok()) deleted_.push_back(name);
+                    });
   };
-  cluster_.Call(number, CommandOf(Command::Kind::kSet, key),
-                [this, key, remove](const absl::StatusOr<Reply>& reply) {
-                  if (!reply.ok()) return;
-                  Command command = CommandOf(Command::Kind::kDelete, key);
-                  if (database_ == Database::kEventual) {
-                    command.context = reply->context;
-                  }
-                  World& world = cluster_.world();
-                  world.After(world.Delay({}, absl::Seconds(2)),
-                              [remove, command] { remove(command); });
-                });
+  cluster_.Submit(number, CallOf(Call::Kind::kSet, key),
+                  [this, key, remove](const absl::StatusOr<Reply>& reply) {
+                    if (!reply.ok()) return;
+                    Call call = CallOf(Call::Kind::kDelete, key);
+                    if (database_ == Database::kEventual) {
+                      call.context = reply->context;
+                    }
+                    World& world = cluster_.world();
+                    world.After(world.Delay({}, absl::Seconds(2)),
+                                [remove, call] { remove(call); });
+                  });
 }
 
 void SimulatedSweeps::TakeRead(const std::string& key,
@@ -109,12 +107,12 @@ void SimulatedSweeps::ReadDeletedKeys() {
   ServerNumber number = 0;
   for (const std::string& key : deleted_) {
     number = cluster_.NextUp(number);
-    Command command = CommandOf(Command::Kind::kGet, key);
+    Call call = CallOf(Call::Kind::kGet, key);
     if (database_ == Database::kEventual) {
-      command.level = {.read = Level::kAll, .strict = true};
-      command.all_versions = true;
+      call.level = {.read = Consistency::kAll, .strict = true};
+      call.all_versions = true;
     }
-    const absl::StatusOr<Reply> reply = cluster_.CallAndWait(number, command);
+    const absl::StatusOr<Reply> reply = cluster_.CallAndWait(number, call);
     if (!reply.ok()) return cluster_.world().Fail(reply.status().ToString());
     TakeRead(key, reply);
   }

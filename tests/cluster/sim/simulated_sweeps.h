@@ -34,7 +34,7 @@ class SimulatedSweeps {
 
  private:
   bool has_ended() const { return cluster_.world().now() >= end_; }
-  Command CommandOf(Command::Kind kind, const std::string& key) const;
+  Call CallOf(Call::Kind kind, const std::string& key) const;
   void SweepLater();
   void BeginSweep(const std::string& key);
   void CallLater();

@@ -39,39 +39,39 @@ bool MayBeGoneSoon(const SimulatedServer& server) {
       [&](const PartitionMap& each) { return each.IsOwner(server.number()); });
 }
 
-Command CommandOf(const Call& call, const std::string& key) {
-  using Condition = Command::Condition;
-  Command command;
-  command.key = key;
-  switch (call.kind) {
-    case Call::Kind::kGet:
-      return command;
-    case Call::Kind::kDelete:
-      command.kind = Command::Kind::kDelete;
-      return command;
-    case Call::Kind::kIncrement:
-      command.kind = Command::Kind::kIncrement;
-      return command;
-    case Call::Kind::kSet:
+Call CallOf(const RecordedCall& recorded, const std::string& key) {
+  using Condition = Call::Condition;
+  Call call;
+  call.key = key;
+  switch (recorded.kind) {
+    case RecordedCall::Kind::kGet:
+      return call;
+    case RecordedCall::Kind::kDelete:
+      call.kind = Call::Kind::kDelete;
+      return call;
+    case RecordedCall::Kind::kIncrement:
+      call.kind = Call::Kind::kIncrement;
+      return call;
+    case RecordedCall::Kind::kSet:
       break;
-    case Call::Kind::kSetIfAbsent:
-      command.condition = Condition::kIfAbsent;
+    case RecordedCall::Kind::kSetIfAbsent:
+      call.condition = Condition::kIfAbsent;
       break;
-    case Call::Kind::kSetIfPresent:
-      command.condition = Condition::kIfPresent;
+    case RecordedCall::Kind::kSetIfPresent:
+      call.condition = Condition::kIfPresent;
       break;
-    case Call::Kind::kSetIfEqual:
-      command.condition = Condition::kIfEqual;
-      command.expected = std::to_string(call.expected);
+    case RecordedCall::Kind::kSetIfEqual:
+      call.condition = Condition::kIfEqual;
+      call.expected = std::to_string(recorded.expected);
       break;
   }
-  command.kind = Command::Kind::kSet;
-  command.value = std::to_string(call.argument);
-  return command;
+  call.kind = Call::Kind::kSet;
+  call.value = std::to_string(recorded.argument);
+  return call;
 }
 
-std::optional<int64_t> AnswerOf(Call::Kind kind, const Reply& reply) {
-  if (kind != Call::Kind::kGet) return reply.number;
+std::optional<int64_t> AnswerOf(RecordedCall::Kind kind, const Reply& reply) {
+  if (kind != RecordedCall::Kind::kGet) return reply.number;
   if (!reply.value.has_value()) return std::nullopt;
   return std::stoll(*reply.value);
 }
@@ -468,7 +468,7 @@ void Simulation::CallLater() {
 
 void Simulation::BeginCall(ServerNumber number) {
   if (options_.database == Database::kEventual) {
-    return version_clients_.Call(
+    return version_clients_.Submit(
         number, [this, number,
                  begin = cluster_.world().now()](const absl::Status& status) {
           CheckTime(number, begin);
@@ -483,28 +483,28 @@ void Simulation::BeginCall(ServerNumber number) {
       Count(status);
       if (is_last) CallLater();
     };
-    if (!value_clients_.Call(number, done)) CallLater();
+    if (!value_clients_.Submit(number, done)) CallLater();
     return;
   }
-  using Kind = Call::Kind;
+  using Kind = RecordedCall::Kind;
   constexpr Kind kKinds[] = {
       Kind::kGet,         Kind::kGet,          Kind::kGet,    Kind::kSet,
       Kind::kSetIfAbsent, Kind::kSetIfPresent, Kind::kDelete, Kind::kIncrement,
       Kind::kIncrement,   Kind::kSetIfEqual};
   const std::string key = DrawKey();
-  Call call;
+  RecordedCall call;
   call.kind = kKinds[random_.Uniform(std::size(kKinds))];
   if (options_.sweeps && random_.OneIn(4)) call.kind = Kind::kDelete;
   call.begin = Moment();
   call.argument = static_cast<int64_t>(1000 * call.begin);
   call.expected = last_seen_[key];
-  cluster_.Call(number, CommandOf(call, key),
-                [this, number, begin = cluster_.world().now(), key,
-                 call](const absl::StatusOr<Reply>& reply) {
-                  CheckTime(number, begin);
-                  EndCall(key, call, reply);
-                  CallLater();
-                });
+  cluster_.Submit(number, CallOf(call, key),
+                  [this, number, begin = cluster_.world().now(), key,
+                   call](const absl::StatusOr<Reply>& reply) {
+                    CheckTime(number, begin);
+                    EndCall(key, call, reply);
+                    CallLater();
+                  });
 }
 
 // A server that was not paused answers when the client's timeout ends, at the
@@ -534,17 +534,19 @@ std::string Simulation::DrawKey() {
   return key;
 }
 
-void Simulation::EndCall(const std::string& key, Call call,
+void Simulation::EndCall(const std::string& key, RecordedCall call,
                          const absl::StatusOr<Reply>& reply) {
   Count(reply.status());
   if (reply.ok()) {
     call.end = Moment();
     call.answer = AnswerOf(call.kind, *reply);
-    if (call.kind == Call::Kind::kGet || call.kind == Call::Kind::kIncrement) {
+    if (call.kind == RecordedCall::Kind::kGet ||
+        call.kind == RecordedCall::Kind::kIncrement) {
       last_seen_[key] = call.answer.value_or(0);
     }
     histories_[key].Add(call);
-  } else if (absl::IsUnknown(reply.status()) && call.kind != Call::Kind::kGet) {
+  } else if (absl::IsUnknown(reply.status()) &&
+             call.kind != RecordedCall::Kind::kGet) {
     histories_[key].Add(call);  // A read without an answer says nothing.
   }
 }
@@ -628,11 +630,11 @@ std::string Simulation::FinishSweeps() {
   return error;
 }
 
-bool Simulation::CallAfterAll(ServerNumber number, Call::Kind kind,
+bool Simulation::CallAfterAll(ServerNumber number, RecordedCall::Kind kind,
                               const std::string& key) {
-  const Call call = {.kind = kind, .begin = Moment()};
+  const RecordedCall call = {.kind = kind, .begin = Moment()};
   const absl::StatusOr<Reply> reply =
-      cluster_.CallAndWait(number, CommandOf(call, key));
+      cluster_.CallAndWait(number, CallOf(call, key));
   EndCall(key, call, reply);
   return reply.ok();
 }
@@ -648,7 +650,7 @@ std::string Simulation::CallEveryServer() {
   // Nothing that was written may be lost, of keys that rest for long neither.
   for (const auto& [key, history] : histories_) {
     const ServerNumber number = cluster_.NextUp(DrawServer());
-    if (!CallAfterAll(number, Call::Kind::kGet, key)) {
+    if (!CallAfterAll(number, RecordedCall::Kind::kGet, key)) {
       return silent(number, key);
     }
   }
@@ -656,8 +658,8 @@ std::string Simulation::CallEveryServer() {
     for (ServerNumber number = 1; number <= cluster_.size(); ++number) {
       if (!cluster_.is_up(number)) continue;  // It is gone.
       if (histories_[key].size() + 2 > History::kMaxCalls) key += "'";
-      if (!CallAfterAll(number, Call::Kind::kGet, key) ||
-          !CallAfterAll(number, Call::Kind::kIncrement, key)) {
+      if (!CallAfterAll(number, RecordedCall::Kind::kGet, key) ||
+          !CallAfterAll(number, RecordedCall::Kind::kIncrement, key)) {
         return silent(number, key);
       }
     }

@@ -94,7 +94,7 @@ class Simulation {
   void CallLater();
   void BeginCall(ServerNumber number);
   void Count(const absl::Status& status);
-  void EndCall(const std::string& key, Call call,
+  void EndCall(const std::string& key, RecordedCall call,
                const absl::StatusOr<Reply>& reply);
   void CheckTime(ServerNumber number, Time begin);
   std::string DrawKey();
@@ -107,7 +107,7 @@ class Simulation {
   std::string FinishSweeps();
   std::string CallEveryServer();
   std::string FindWrongHistory() const;
-  bool CallAfterAll(ServerNumber number, Call::Kind kind,
+  bool CallAfterAll(ServerNumber number, RecordedCall::Kind kind,
                     const std::string& key);
 
   const SimulationOptions options_;

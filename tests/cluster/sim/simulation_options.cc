@@ -23,7 +23,7 @@ SimulationOptions DrawOptions(uint64_t seed, absl::Duration length) {
   return options;
 }
 
-std::string CommandOf(const SimulationOptions& options) {
+std::string CallOf(const SimulationOptions& options) {
   return absl::StrCat(
       "lissom_sim --seeds=1 --seed=", options.seed,
       " --seconds=", absl::ToInt64Seconds(options.length),

@@ -44,7 +44,7 @@ struct SimulationOptions {
 SimulationOptions DrawOptions(uint64_t seed, absl::Duration length);
 
 // The call of lissom_sim that runs it again.
-std::string CommandOf(const SimulationOptions& options);
+std::string CallOf(const SimulationOptions& options);
 
 // "S6"; "nothing" of kNone, and kNone of a name that is none.
 std::string ToString(Rule rule);

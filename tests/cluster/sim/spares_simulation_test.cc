@@ -20,8 +20,8 @@ TEST(SparesSimulation, SparesComeAndGoAmongAllOtherFeatures) {
     const SimulationResult result = RunAndCheck(options);
     if (!options.spares) continue;
     ++runs_with_spares;
-    EXPECT_GT(result.spares.taken_in, 0u) << CommandOf(options);
-    EXPECT_GT(result.spares.released, 0u) << CommandOf(options);
+    EXPECT_GT(result.spares.taken_in, 0u) << CallOf(options);
+    EXPECT_GT(result.spares.released, 0u) << CallOf(options);
   }
 }
 

@@ -62,11 +62,11 @@ class SweptCluster {
     cluster.RunUntil(cluster.world().now() + time);
     EXPECT_EQ(cluster.world().error, "");
   }
-  void Write(Command::Kind kind, int first, int end) {
+  void Write(Call::Kind kind, int first, int end) {
     for (int i = first; i < end; ++i) {
-      const Command command = {
+      const Call call = {
           .kind = kind, .key = absl::StrCat("{a}", i), .value = ""};
-      ASSERT_TRUE(cluster.CallAndWait(1, command).ok());
+      ASSERT_TRUE(cluster.CallAndWait(1, call).ok());
     }
     Run(absl::Milliseconds(100));
   }
@@ -99,9 +99,9 @@ TEST(SweepScenario, ACommandAnswersWhenTheTombstonesAreGone) {
       ASSERT_TRUE(swept.cluster.Join().ok());
       swept.Run(absl::Seconds(15));
     }
-    swept.Write(Command::Kind::kSet, 0, 10);
+    swept.Write(Call::Kind::kSet, 0, 10);
     const size_t records = swept.CountRecords();
-    swept.Write(Command::Kind::kDelete, 1, 10);
+    swept.Write(Call::Kind::kDelete, 1, 10);
     EXPECT_EQ(swept.Sweep(), absl::OkStatus());
     EXPECT_EQ(swept.CountRecords(), records / 10);
     swept.Run(absl::Seconds(10));  // Anti-entropy brings none back.
@@ -111,8 +111,8 @@ TEST(SweepScenario, ACommandAnswersWhenTheTombstonesAreGone) {
 
 TEST(SweepScenario, ACommandNamesTheServerThatPreventsIt) {
   SweptCluster swept(4);
-  swept.Write(Command::Kind::kSet, 0, 1);
-  swept.Write(Command::Kind::kDelete, 0, 1);
+  swept.Write(Call::Kind::kSet, 0, 1);
+  swept.Write(Call::Kind::kDelete, 0, 1);
   swept.cluster.Kill(4, /*power_cut=*/true);
   EXPECT_THAT(swept.Sweep().ToString(),
               HasSubstr("server 4 prevents the sweep"));
@@ -143,13 +143,13 @@ TEST(SweepScenario, AServerThatHasPreventedSweepsForADayIsNamed) {
 
 TEST(SweepScenario, APartitionIsSweptWhenFivePercentAreTombstones) {
   SweptCluster swept(3, absl::Seconds(5));
-  swept.Write(Command::Kind::kSet, 0, 100);
+  swept.Write(Call::Kind::kSet, 0, 100);
   swept.Run(absl::Seconds(12));  // The first sweep counts the records.
   const uint64_t version = swept.cluster.map().version;
-  swept.Write(Command::Kind::kDelete, 0, 4);
+  swept.Write(Call::Kind::kDelete, 0, 4);
   swept.Run(absl::Seconds(12));
   EXPECT_EQ(swept.cluster.map().version, version);
-  swept.Write(Command::Kind::kDelete, 4, 5);
+  swept.Write(Call::Kind::kDelete, 4, 5);
   swept.Run(absl::Seconds(12));
   EXPECT_EQ(swept.cluster.map().version, version + 1);
   EXPECT_EQ(swept.CountRecords(), 3 * 95u);

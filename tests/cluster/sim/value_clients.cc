@@ -58,7 +58,7 @@ bool IsPlainSet(const ValueCall& call) {
 
 }  // namespace
 
-bool ValueClients::Call(ServerNumber number, const Done& done) {
+bool ValueClients::Submit(ServerNumber number, const Done& done) {
   if (calls_ahead_ > 0) {
     --calls_ahead_;
     return false;
@@ -69,8 +69,8 @@ bool ValueClients::Call(ServerNumber number, const Done& done) {
   const auto open = std::make_shared<size_t>(count);
   for (size_t i = 0; i < count; ++i) {
     const ValueCall call = DrawCall(key);
-    cluster_.Call(
-        number, CommandOf(key, call),
+    cluster_.Submit(
+        number, CallOf(key, call),
         [this, &key, call, open, done](const absl::StatusOr<Reply>& reply) {
           NoteEnd(key, call, reply);
           done(reply.status(), --*open == 0);
@@ -126,8 +126,8 @@ ValueCall ValueClients::DrawCall(Key& key) {
   if (call.kind != Kind::kFetch && key.fetched.has_value() && random.OneIn(4)) {
     const ValueCall& fetch = key.fetched->call;
     call.condition = key.type == ValueType::kString && random.OneIn(2)
-                         ? Command::Condition::kIfSame
-                         : Command::Condition::kIfUntouched;
+                         ? Call::Condition::kIfSame
+                         : Call::Condition::kIfUntouched;
     call.fetch = fetch.fetch;
     call.fetched = fetch.answer[0];
     call.had_expiry = fetch.had_expiry;
@@ -137,29 +137,28 @@ ValueCall ValueClients::DrawCall(Key& key) {
   return call;
 }
 
-Command ValueClients::CommandOf(const Key& key, const ValueCall& call) {
-  Command command = {.kind = Command::Kind::kWrite,
-                     .condition = call.condition,
-                     .key = key.name,
-                     .value = "",
-                     .database = key.database};
-  const bool has_token = call.condition != Command::Condition::kNone;
-  if (has_token && key.fetched.has_value())
-    command.expected = key.fetched->token;
-  if (call.kind == ValueCall::Kind::kFetch) {
-    command.kind = Command::Kind::kFetch;
-    command.watches = true;
-    command.reserves = cluster_.world().random.OneIn(8);
-  } else if (IsPlainSet(call)) {
-    command.kind = Command::Kind::kSet;
-    command.value = absl::StrCat(call.argument);
+Call ValueClients::CallOf(const Key& key, const ValueCall& recorded) {
+  Call call = {.kind = Call::Kind::kWrite,
+               .condition = recorded.condition,
+               .key = key.name,
+               .value = "",
+               .database = key.database};
+  const bool has_token = recorded.condition != Call::Condition::kNone;
+  if (has_token && key.fetched.has_value()) call.expected = key.fetched->token;
+  if (recorded.kind == ValueCall::Kind::kFetch) {
+    call.kind = Call::Kind::kFetch;
+    call.watches = true;
+    call.reserves = cluster_.world().random.OneIn(8);
+  } else if (IsPlainSet(recorded)) {
+    call.kind = Call::Kind::kSet;
+    call.value = absl::StrCat(recorded.argument);
   } else {
-    if (call.kind == ValueCall::Kind::kRead && !has_token) {
-      command.kind = Command::Kind::kRead;
+    if (recorded.kind == ValueCall::Kind::kRead && !has_token) {
+      call.kind = Call::Kind::kRead;
     }
-    command.value = RequestOf(key.type, call);
+    call.value = RequestOf(key.type, recorded);
   }
-  return command;
+  return call;
 }
 
 void ValueClients::NoteBegin(Key& key, ValueCall* call) {
@@ -223,7 +222,7 @@ std::string ValueClients::ReadAll() {
     ValueCall call;
     NoteBegin(key, &call);
     const absl::StatusOr<Reply> reply =
-        cluster_.CallAndWait(number, CommandOf(key, call));
+        cluster_.CallAndWait(number, CallOf(key, call));
     NoteEnd(key, call, reply);
     if (reply.ok()) continue;
     return absl::StrCat("after all faults have ended, server ", number,

@@ -27,7 +27,7 @@ class ValueClients {
 
   // Makes one or several random calls. Returns false and makes none if earlier
   // bursts have used up this turn. Requires: the server is up.
-  bool Call(ServerNumber number, const Done& done);
+  bool Submit(ServerNumber number, const Done& done);
 
   // These return what is wrong; empty: nothing. ReadAll is for the time after
   // all faults.
@@ -51,7 +51,7 @@ class ValueClients {
 
   Key& DrawKey();
   ValueCall DrawCall(Key& key);
-  Command CommandOf(const Key& key, const ValueCall& call);
+  Call CallOf(const Key& key, const ValueCall& call);
   void NoteBegin(Key& key, ValueCall* call);
   void NoteEnd(Key& key, ValueCall call, const absl::StatusOr<Reply>& reply);
   std::vector<int64_t> NumbersOf(const std::string& resp);

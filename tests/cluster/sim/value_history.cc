@@ -63,10 +63,10 @@ class ValueSearch {
   bool TryCall(uint64_t done, const ValueCall& call, ModelKey key) {
     bool may_run = true;
     bool may_fail = false;
-    if (call.condition == Command::Condition::kIfUntouched) {
+    if (call.condition == Call::Condition::kIfUntouched) {
       may_run = (key.untouched >> call.fetch & 1) != 0;
       may_fail = true;
-    } else if (call.condition == Command::Condition::kIfSame) {
+    } else if (call.condition == Call::Condition::kIfSame) {
       may_run =
           key.first() == call.fetched && key.has_expiry() == call.had_expiry;
       may_fail = !may_run || call.had_expiry;
@@ -168,9 +168,9 @@ std::string ValueHistory::ToString() const {
                     " ms): ", kNames[static_cast<size_t>(call.kind)], " ",
                     call.argument);
     if (call.ttl_ms != 0) absl::StrAppend(&text, " PX ", call.ttl_ms);
-    if (call.condition == Command::Condition::kIfSame) {
+    if (call.condition == Call::Condition::kIfSame) {
       absl::StrAppend(&text, " if still ", call.fetched);
-    } else if (call.condition != Command::Condition::kNone ||
+    } else if (call.condition != Call::Condition::kNone ||
                call.kind == ValueCall::Kind::kFetch) {
       absl::StrAppend(&text, " token ", call.fetch);
     }

@@ -40,7 +40,7 @@ struct ValueCall {
   Kind kind = Kind::kRead;
   int64_t argument = 0;  // Its lowest bit also chooses the field of a hash.
   int64_t ttl_ms = 0;    // Of kExpire, kSet and kLock. 0: none.
-  Command::Condition condition = Command::Condition::kNone;
+  Call::Condition condition = Call::Condition::kNone;
   size_t fetch = 0;         // The number of a kFetch, or of that of the token.
   int64_t fetched = 0;      // kIfSame: what that fetch has returned,
   bool had_expiry = false;  // and whether it had an expiry.

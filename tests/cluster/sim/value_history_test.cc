@@ -61,7 +61,7 @@ TEST(ValueHistory, TellsRightFromWrong) {
       call.kind = step.kind;
       call.argument = step.argument;
       call.ttl_ms = step.kind == Kind::kLock ? 1000 : 0;
-      if (step.if_untouched) call.condition = Command::Condition::kIfUntouched;
+      if (step.if_untouched) call.condition = Call::Condition::kIfUntouched;
       call.begin = 2 * step.at_ms;
       call.end = call.begin + 1;
       call.begin_ms = call.end_ms = step.at_ms;

@@ -17,8 +17,8 @@
 namespace lissom::cluster::value_simulation_test {
 namespace {
 
-using Condition = Command::Condition;
-using Kind = Command::Kind;
+using Condition = Call::Condition;
+using Kind = Call::Kind;
 
 TEST(ValueSimulation, WhateverFailsAnswersHaveAnOrder) {
   const uint64_t seed = TestSeed();
@@ -53,16 +53,16 @@ TEST(ValueSimulation, FindsPlantedBugs) {
   }
 }
 
-Command Of(Kind kind, std::string value = "") {
+Call Of(Kind kind, std::string value = "") {
   return {.kind = kind, .key = "k", .value = std::move(value)};
 }
-Command Watch() {
-  Command fetch = Of(Kind::kFetch);
+Call Watch() {
+  Call fetch = Of(Kind::kFetch);
   fetch.watches = true;
   return fetch;
 }
-Command SetIf(Condition condition, const Reply& fetched, std::string value) {
-  Command set = Of(Kind::kSet, std::move(value));
+Call SetIf(Condition condition, const Reply& fetched, std::string value) {
+  Call set = Of(Kind::kSet, std::move(value));
   set.condition = condition;
   set.expected = fetched.context;
   return set;
@@ -79,7 +79,7 @@ struct Scenario {
                  .level = level}),
         partition(cluster.map().PartitionOf(HashSlotOf("k"))),
         leader(Owner(0)) {
-    Call(leader, Of(Kind::kDelete));
+    Submit(leader, Of(Kind::kDelete));
   }
   ~Scenario() { EXPECT_EQ(cluster.world().error, ""); }
 
@@ -88,14 +88,14 @@ struct Scenario {
   }
   Time now() { return cluster.world().now(); }
   void Wait(int64_t ms) { cluster.RunUntil(now() + absl::Milliseconds(ms)); }
-  Reply Call(ServerNumber server, const Command& command) {
-    const absl::StatusOr<Reply> reply = cluster.CallAndWait(server, command);
+  Reply Submit(ServerNumber server, const Call& call) {
+    const absl::StatusOr<Reply> reply = cluster.CallAndWait(server, call);
     EXPECT_TRUE(reply.ok()) << reply.status();
     return reply.value_or(Reply());
   }
   void SetAndDelete() {
-    Call(leader, Of(Kind::kSet, "x"));
-    Call(leader, Of(Kind::kDelete));
+    Submit(leader, Of(Kind::kSet, "x"));
+    Submit(leader, Of(Kind::kDelete));
   }
   StrongRecord Stored(ServerNumber server) {
     const std::optional<std::string> bytes =
@@ -113,10 +113,10 @@ TEST(ValueScenario, AHotKeyNeedsFewRounds) {
     Scenario s(3, Rule::kNone, level);
     int64_t sum = 0;
     for (ServerNumber i = 0; i < 1000; ++i) {
-      s.cluster.Call(1 + i % 3, Of(Kind::kIncrement),
-                     [&](const absl::StatusOr<Reply>& reply) {
-                       sum += reply.value_or(Reply()).number;
-                     });
+      s.cluster.Submit(1 + i % 3, Of(Kind::kIncrement),
+                       [&](const absl::StatusOr<Reply>& reply) {
+                         sum += reply.value_or(Reply()).number;
+                       });
     }
     s.Wait(100);
     EXPECT_EQ(sum, 1000 * 1001 / 2);
@@ -129,9 +129,9 @@ TEST(ValueScenario, AHotKeyNeedsFewRounds) {
 TEST(ValueScenario, ALateReadJoinsNoGroup) {
   for (const Rule left_out : {Rule::kNone, Rule::kG1}) {
     Scenario s(3, left_out);
-    s.Call(s.leader, Of(Kind::kSet, "old"));
+    s.Submit(s.leader, Of(Kind::kSet, "old"));
     s.Wait(50);
-    s.cluster.Call(s.leader, Watch(), [](const absl::StatusOr<Reply>&) {});
+    s.cluster.Submit(s.leader, Watch(), [](const absl::StatusOr<Reply>&) {});
     s.cluster.RunUntil(s.now() + absl::Microseconds(900));
     s.cluster.network().latency = absl::Milliseconds(1500);
     s.Wait(10);
@@ -140,7 +140,7 @@ TEST(ValueScenario, ALateReadJoinsNoGroup) {
       s.cluster.Cut(s.leader, other, s.now() + absl::Hours(1));
       s.cluster.BreakLink(other, s.leader);
     }
-    s.Call(s.Owner(1), Of(Kind::kSet, "new"));
+    s.Submit(s.Owner(1), Of(Kind::kSet, "new"));
     const absl::StatusOr<Reply> late = s.cluster.CallAndWait(s.leader, Watch());
     EXPECT_EQ(late.ok() && late->value == "old", left_out == Rule::kG1);
   }
@@ -149,7 +149,7 @@ TEST(ValueScenario, ALateReadJoinsNoGroup) {
 TEST(ValueScenario, ASweepHidesNoWriteFromAWatch) {
   for (const Rule left_out : {Rule::kNone, Rule::kW2}) {
     Scenario s(3, left_out);
-    const Reply watched = s.Call(2, Watch());
+    const Reply watched = s.Submit(2, Watch());
     s.SetAndDelete();
     s.Wait(50);
     ASSERT_TRUE(s.cluster
@@ -159,7 +159,7 @@ TEST(ValueScenario, ASweepHidesNoWriteFromAWatch) {
                     .ok());
     s.Wait(10'000);
     EXPECT_EQ(s.Stored(s.leader), StrongRecord());
-    EXPECT_EQ(s.Call(2, SetIf(Condition::kIfUntouched, watched, "y")).number,
+    EXPECT_EQ(s.Submit(2, SetIf(Condition::kIfUntouched, watched, "y")).number,
               left_out == Rule::kW2 ? 1 : 0);
   }
 }
@@ -169,39 +169,40 @@ TEST(ValueScenario, ALoneServerKeepsOnlyTheTombstonesOfWatchedKeys) {
     Scenario s(1, left_out);
     s.SetAndDelete();
     EXPECT_EQ(s.Stored(1), StrongRecord());
-    const Reply watched = s.Call(1, Watch());
+    const Reply watched = s.Submit(1, Watch());
     s.SetAndDelete();
-    EXPECT_EQ(s.Call(1, SetIf(Condition::kIfUntouched, watched, "y")).number,
+    EXPECT_EQ(s.Submit(1, SetIf(Condition::kIfUntouched, watched, "y")).number,
               left_out == Rule::kW3 ? 1 : 0);
   }
 }
 
 TEST(ValueScenario, ALoneServerThatHasForgottenAWatchFailsIt) {
   Scenario s(1);
-  const Reply watched = s.Call(1, Watch());
+  const Reply watched = s.Submit(1, Watch());
   s.cluster.Kill(1, /*power_cut=*/false);
   s.cluster.Start(1);
   s.SetAndDelete();
-  EXPECT_EQ(s.Call(1, SetIf(Condition::kIfUntouched, watched, "y")).number, 0);
+  EXPECT_EQ(s.Submit(1, SetIf(Condition::kIfUntouched, watched, "y")).number,
+            0);
 }
 
 TEST(ValueScenario, AWatchFailsOnlyForAnExpiryThatComesAfterIt) {
   for (const size_t servers : {1u, 3u}) {
     Scenario s(servers);
-    Command set = Of(Kind::kSet, "x");
+    Call set = Of(Kind::kSet, "x");
     set.expiry_ms = s.cluster.server(s.leader).wall_ms() + 100;
-    s.Call(1, set);
-    const Reply alive = s.Call(1, Watch());
+    s.Submit(1, set);
+    const Reply alive = s.Submit(1, Watch());
     EXPECT_EQ(alive.expiry_ms, set.expiry_ms);
     s.Wait(101);
-    const Reply expired = s.Call(1, Watch());
+    const Reply expired = s.Submit(1, Watch());
     EXPECT_EQ(expired.value, std::nullopt);
     EXPECT_GT(expired.time_ms, set.expiry_ms);
     for (const Condition condition :
          {Condition::kIfUntouched, Condition::kIfSame}) {
-      EXPECT_EQ(s.Call(1, SetIf(condition, alive, "y")).number, 0);
+      EXPECT_EQ(s.Submit(1, SetIf(condition, alive, "y")).number, 0);
     }
-    EXPECT_EQ(s.Call(1, SetIf(Condition::kIfUntouched, expired, "y")).number,
+    EXPECT_EQ(s.Submit(1, SetIf(Condition::kIfUntouched, expired, "y")).number,
               1);
   }
 }
@@ -209,65 +210,65 @@ TEST(ValueScenario, AWatchFailsOnlyForAnExpiryThatComesAfterIt) {
 // Each of them reads, adds one and writes, while a counter never rests.
 TEST(ValueScenario, ReservationsLetEveryUpdateOfAHotKeySucceed) {
   Scenario s(3);
-  s.Call(1, Of(Kind::kSet, "0"));
-  Command reserve = Of(Kind::kFetch);
+  s.Submit(1, Of(Kind::kSet, "0"));
+  Call reserve = Of(Kind::kFetch);
   reserve.reserves = true;
   int64_t updates = 0;
   int64_t increments = 0;
   const std::function<void()> count = [&] {
-    s.cluster.Call(s.leader, Of(Kind::kIncrement),
-                   [&](const absl::StatusOr<Reply>& reply) {
-                     increments += reply.ok() ? 1 : 0;
-                     if (updates < 50) count();
-                   });
+    s.cluster.Submit(s.leader, Of(Kind::kIncrement),
+                     [&](const absl::StatusOr<Reply>& reply) {
+                       increments += reply.ok() ? 1 : 0;
+                       if (updates < 50) count();
+                     });
   };
   count();
   // This one never writes, and holds the key only for a moment.
-  s.Call(2, reserve);
+  s.Submit(2, reserve);
   for (ServerNumber i = 0; i < 50; ++i) {
-    s.cluster.Call(
+    s.cluster.Submit(
         1 + i % 3, reserve, [&, i](const absl::StatusOr<Reply>& reply) {
           const Reply& read = reply.value();
           const std::string sum =
               std::to_string(std::stoll(read.value.value()) + 1);
-          s.cluster.Call(1 + i % 3, SetIf(Condition::kIfSame, read, sum),
-                         [&](const absl::StatusOr<Reply>& set) {
-                           updates += set.value().number;
-                         });
+          s.cluster.Submit(1 + i % 3, SetIf(Condition::kIfSame, read, sum),
+                           [&](const absl::StatusOr<Reply>& set) {
+                             updates += set.value().number;
+                           });
         });
   }
   s.Wait(1500);
   EXPECT_EQ(updates, 50);
   EXPECT_GT(increments, 25);
-  EXPECT_EQ(s.Call(3, Of(Kind::kGet)).value,
+  EXPECT_EQ(s.Submit(3, Of(Kind::kGet)).value,
             std::to_string(updates + increments));
 }
 
 TEST(ValueScenario, OneReplicaAnswersWithoutAMajority) {
   Scenario s(4);
-  s.Call(1, Of(Kind::kSet, "x"));
+  s.Submit(1, Of(Kind::kSet, "x"));
   s.Wait(50);
   const ServerNumber router = 10 - s.Owner(0) - s.Owner(1) - s.Owner(2);
   s.cluster.Kill(s.Owner(0), /*power_cut=*/false);
   s.cluster.Kill(s.Owner(1), /*power_cut=*/false);
   s.Wait(50);
-  Command get = Of(Kind::kGet);
+  Call get = Of(Kind::kGet);
   get.any_replica = true;
-  EXPECT_EQ(s.Call(s.Owner(2), get).value, "x");
-  EXPECT_EQ(s.Call(router, get).value, "x");
+  EXPECT_EQ(s.Submit(s.Owner(2), get).value, "x");
+  EXPECT_EQ(s.Submit(router, get).value, "x");
 }
 
 TEST(ValueScenario, AnEventualValueExpiresByTheClockOfItsReader) {
   Scenario s(3);
-  Command command = Of(Kind::kSet, "x");
-  command.database = Database::kEventual;
-  command.expiry_ms = 100;
-  s.Call(1, command);
-  command.kind = Kind::kGet;
-  command.time_ms = 99;
-  EXPECT_EQ(s.Call(2, command), (Reply{.value = "x", .expiry_ms = 100}));
-  command.time_ms = 101;
-  EXPECT_EQ(s.Call(3, command), Reply());
+  Call call = Of(Kind::kSet, "x");
+  call.database = Database::kEventual;
+  call.expiry_ms = 100;
+  s.Submit(1, call);
+  call.kind = Kind::kGet;
+  call.time_ms = 99;
+  EXPECT_EQ(s.Submit(2, call), (Reply{.value = "x", .expiry_ms = 100}));
+  call.time_ms = 101;
+  EXPECT_EQ(s.Submit(3, call), Reply());
 }
 
 TEST(ValueScenario, TheFirstLevelRefusesWhatItDoesNotHave) {

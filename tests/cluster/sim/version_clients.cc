@@ -17,15 +17,15 @@ VersionClients::VersionClients(SimulatedCluster& cluster)
       names_({"{a}1", "{a}2", "{k}1", "{k}2"}) {}
 
 // Clocks are wrong, so the times of versions say nothing.
-Command VersionClients::CommandOf(Command::Kind kind, const std::string& name) {
-  Command command;
-  command.kind = kind;
-  command.key = name;
-  command.database = Database::kEventual;
-  command.level = DrawLevel(OwnersOf(name));
-  command.all_versions = kind == Command::Kind::kGet;
-  command.time_ms = random_.Uniform(1000);
-  return command;
+Call VersionClients::CallOf(Call::Kind kind, const std::string& name) {
+  Call call;
+  call.kind = kind;
+  call.key = name;
+  call.database = Database::kEventual;
+  call.level = DrawLevel(OwnersOf(name));
+  call.all_versions = kind == Call::Kind::kGet;
+  call.time_ms = random_.Uniform(1000);
+  return call;
 }
 
 size_t VersionClients::OwnersOf(const std::string& name) const {
@@ -33,8 +33,8 @@ size_t VersionClients::OwnersOf(const std::string& name) const {
   return map.partitions[map.PartitionOf(HashSlotOf(name))].replicas().size();
 }
 
-Level VersionClients::DrawLevel(size_t owners) {
-  Level level;
+Consistency VersionClients::DrawLevel(size_t owners) {
+  Consistency level;
   level.strict = random_.OneIn(2);
   if (random_.OneIn(2)) return level;
   level.read = static_cast<int>(1 + random_.Uniform(owners));
@@ -59,7 +59,7 @@ std::string VersionClients::DrawKey() {
   return name;
 }
 
-void VersionClients::Call(ServerNumber number, Done done) {
+void VersionClients::Submit(ServerNumber number, Done done) {
   const std::string name = DrawKey();
   if (random_.OneIn(2)) {
     Read(number, name, std::move(done));
@@ -70,17 +70,17 @@ void VersionClients::Call(ServerNumber number, Done done) {
 
 void VersionClients::Read(ServerNumber number, const std::string& name,
                           Done done) {
-  const Command command = CommandOf(Command::Kind::kGet, name);
-  cluster_.Call(number, command,
-                [this, name, begin = Moment(), level = command.level.read,
-                 done = std::move(done)](const absl::StatusOr<Reply>& reply) {
-                  if (reply.ok()) {
-                    TakeRead(name,
-                             {.begin = begin, .copies = Copies(name, level)},
-                             *reply);
-                  }
-                  done(reply.status());
-                });
+  const Call call = CallOf(Call::Kind::kGet, name);
+  cluster_.Submit(number, call,
+                  [this, name, begin = Moment(), level = call.level.read,
+                   done = std::move(done)](const absl::StatusOr<Reply>& reply) {
+                    if (reply.ok()) {
+                      TakeRead(name,
+                               {.begin = begin, .copies = Copies(name, level)},
+                               *reply);
+                    }
+                    done(reply.status());
+                  });
 }
 
 void VersionClients::TakeRead(const std::string& name, VersionRead read,
@@ -109,14 +109,14 @@ void VersionClients::Put(ServerNumber number, const std::string& name,
   }
   VersionPut put;
   put.deletes = random_.OneIn(4);
-  Command command = CommandOf(
-      put.deletes ? Command::Kind::kDelete : Command::Kind::kSet, name);
+  Call call =
+      CallOf(put.deletes ? Call::Kind::kDelete : Call::Kind::kSet, name);
   put.is_plain = may_be_plain && (contexts.empty() || random_.OneIn(2));
   if (!put.is_plain) {
     const Seen& seen = random_.OneIn(2)
                            ? contexts.back()
                            : contexts[random_.Uniform(contexts.size())];
-    command.context = seen.context;
+    call.context = seen.context;
     put.seen = seen.values;
     put.seen_at = seen.read_at;
     put.seen_copies = seen.copies;
@@ -124,11 +124,11 @@ void VersionClients::Put(ServerNumber number, const std::string& name,
   }
   put.begin = Moment();
   put.number = static_cast<int64_t>(put.begin);
-  if (!put.deletes) command.value = std::to_string(put.number);
-  cluster_.Call(
-      number, command,
+  if (!put.deletes) call.value = std::to_string(put.number);
+  cluster_.Submit(
+      number, call,
       [this, name, put, done = std::move(done),
-       level = command.level.write](const absl::StatusOr<Reply>& reply) {
+       level = call.level.write](const absl::StatusOr<Reply>& reply) {
         TakePut(name, put, reply, level);
         done(reply.status());
       });
@@ -163,11 +163,11 @@ std::string VersionClients::ReadAll() {
   ServerNumber number = 0;
   for (const auto& [name, key] : keys_) {
     number = cluster_.NextUp(number);
-    Command command = CommandOf(Command::Kind::kGet, name);
-    command.level = {.read = Level::kAll, .strict = true};
+    Call call = CallOf(Call::Kind::kGet, name);
+    call.level = {.read = Consistency::kAll, .strict = true};
     const VersionRead read = {.begin = Moment(),
                               .copies = key.history.owners() + 1};
-    const absl::StatusOr<Reply> reply = cluster_.CallAndWait(number, command);
+    const absl::StatusOr<Reply> reply = cluster_.CallAndWait(number, call);
     if (!reply.ok()) {
       return absl::StrCat("after all faults have ended, server ", number,
                           " does not answer for ", name);

@@ -23,7 +23,7 @@ class VersionClients {
   explicit VersionClients(SimulatedCluster& cluster);
 
   // Makes a random call. Requires: the server is up.
-  void Call(ServerNumber number, Done done);
+  void Submit(ServerNumber number, Done done);
 
   // After all faults have ended: waits until no server has foreign records, and
   // reads all copies of all keys. Returns what is wrong; empty: nothing.
@@ -51,9 +51,9 @@ class VersionClients {
   // What a call with this quorum, which ends now, counts as in the key's
   // history.
   size_t Copies(const std::string& name, int level) const;
-  Level DrawLevel(size_t owners);
+  Consistency DrawLevel(size_t owners);
   std::string DrawKey();
-  Command CommandOf(Command::Kind kind, const std::string& name);
+  Call CallOf(Call::Kind kind, const std::string& name);
 
   void Read(ServerNumber number, const std::string& name, Done done);
   void TakeRead(const std::string& name, VersionRead read, const Reply& reply);

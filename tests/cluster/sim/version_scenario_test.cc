@@ -19,7 +19,7 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::UnorderedElementsAre;
-using Kind = Command::Kind;
+using Kind = Call::Kind;
 using Values = std::vector<std::string>;
 
 constexpr absl::Duration kLong = absl::Hours(1);
@@ -39,37 +39,37 @@ class VersionScenarioTest : public testing::Test {
     others_.erase(others_.begin(), end);
   }
 
-  Command CommandOf(Kind kind, const std::string& value = "") {
-    Command command;
-    command.kind = kind;
-    command.key = "k";
-    command.value = value;
-    command.database = Database::kEventual;
-    command.time_ms = ++time_ms_;
-    return command;
+  Call CallOf(Kind kind, const std::string& value = "") {
+    Call call;
+    call.kind = kind;
+    call.key = "k";
+    call.value = value;
+    call.database = Database::kEventual;
+    call.time_ms = ++time_ms_;
+    return call;
   }
-  Command Set(const std::string& value,
-              const std::optional<std::string>& context = std::nullopt,
-              int copies = Level::kQuorum) {
-    Command command = CommandOf(Kind::kSet, value);
-    command.context = context;
-    command.level.write = copies;
-    return command;
+  Call Set(const std::string& value,
+           const std::optional<std::string>& context = std::nullopt,
+           int copies = Consistency::kQuorum) {
+    Call call = CallOf(Kind::kSet, value);
+    call.context = context;
+    call.level.write = copies;
+    return call;
   }
-  Reply Call(ServerNumber number, const Command& command) {
-    const absl::StatusOr<Reply> reply = cluster_.CallAndWait(number, command);
+  Reply Submit(ServerNumber number, const Call& call) {
+    const absl::StatusOr<Reply> reply = cluster_.CallAndWait(number, call);
     EXPECT_TRUE(reply.ok()) << reply.status();
     return reply.ok() ? *reply : Reply();
   }
   // All versions that any of `copies` owners knows.
-  Reply Read(ServerNumber number, int copies = Level::kAll) {
-    Command command = CommandOf(Kind::kGet);
-    command.all_versions = true;
-    command.level.read = copies;
-    return Call(number, command);
+  Reply Read(ServerNumber number, int copies = Consistency::kAll) {
+    Call call = CallOf(Kind::kGet);
+    call.all_versions = true;
+    call.level.read = copies;
+    return Submit(number, call);
   }
   std::optional<std::string> Get(ServerNumber number) {
-    return Call(number, CommandOf(Kind::kGet)).value;
+    return Submit(number, CallOf(Kind::kGet)).value;
   }
 
   void Wait(absl::Duration time) {
@@ -97,26 +97,26 @@ class VersionScenarioTest : public testing::Test {
   uint64_t time_ms_ = 0;
 };
 
-// Sets without contexts, through any server. Without the rule of plain commands
+// Sets without contexts, through any server. Without the rule of plain calls
 // they would leave siblings without end.
 TEST_F(VersionScenarioTest, BlindSets) {
   for (int i = 0; i < 30; ++i) {
     const ServerNumber number = owners_[static_cast<size_t>(i) % 3];
-    Call(number, Set(std::to_string(i)));
+    Submit(number, Set(std::to_string(i)));
     EXPECT_EQ(Get(number), std::to_string(i));
   }
   EXPECT_THAT(Read(owners_[0]).values, ElementsAre("29"));
 }
 
 TEST_F(VersionScenarioTest, DeleteByALaggard) {
-  Call(owners_[1], Set("old"));
+  Submit(owners_[1], Set("old"));
   Kill({owners_[0]});
-  Call(owners_[1], Set("new"));
+  Submit(owners_[1], Set("new"));
   Start({owners_[0]});
-  EXPECT_EQ(Call(owners_[0], CommandOf(Kind::kDelete)).number, 1);
+  EXPECT_EQ(Submit(owners_[0], CallOf(Kind::kDelete)).number, 1);
   for (const ServerNumber owner : owners_) EXPECT_EQ(Get(owner), std::nullopt);
   EXPECT_THAT(Read(owners_[1]).values, ElementsAre());
-  EXPECT_EQ(Call(owners_[2], CommandOf(Kind::kDelete)).number, 0);
+  EXPECT_EQ(Submit(owners_[2], CallOf(Kind::kDelete)).number, 0);
 }
 
 // Its writer has seen the version of the SET, which is still waiting for its
@@ -124,8 +124,9 @@ TEST_F(VersionScenarioTest, DeleteByALaggard) {
 TEST_F(VersionScenarioTest, ALaterWriteOutlivesASetThatIsUnderWay) {
   const ServerNumber first = owners_[0];
   bool answered = false;
-  cluster_.Call(first, Set("early"),
-                [&answered](const absl::StatusOr<Reply>&) { answered = true; });
+  cluster_.Submit(
+      first, Set("early"),
+      [&answered](const absl::StatusOr<Reply>&) { answered = true; });
   while (cluster_.server(first).Records().empty()) Wait(absl::Microseconds(20));
   for (const ServerNumber other : {owners_[1], owners_[2]}) {
     cluster_.Cut(other, first, cluster_.world().now() + kLong);
@@ -134,7 +135,7 @@ TEST_F(VersionScenarioTest, ALaterWriteOutlivesASetThatIsUnderWay) {
   const Reply seen = Read(owners_[1], /*copies=*/2);
   EXPECT_THAT(seen.values, ElementsAre("early"));
   EXPECT_FALSE(answered);
-  Call(owners_[1], Set("late", seen.context));
+  Submit(owners_[1], Set("late", seen.context));
   cluster_.EndCuts();
   Wait(absl::Seconds(2));
   EXPECT_TRUE(answered);
@@ -153,14 +154,14 @@ TEST_F(VersionScenarioTest, ASetThatWasReplacedStillWaitsForItsCopies) {
   cluster_.Cut(second, third, now + kLong);
   cluster_.Cut(second, first, now + absl::Milliseconds(50));
   std::optional<absl::Status> status;
-  cluster_.Call(first, Set("early", nothing, Level::kAll),
-                [&status](const absl::StatusOr<Reply>& reply) {
-                  status = reply.status();
-                });
+  cluster_.Submit(first, Set("early", nothing, Consistency::kAll),
+                  [&status](const absl::StatusOr<Reply>& reply) {
+                    status = reply.status();
+                  });
   Wait(absl::Milliseconds(10));
   const Reply seen = Read(second, /*copies=*/1);
   EXPECT_THAT(seen.values, ElementsAre("early"));
-  Call(second, Set("late", seen.context, /*copies=*/1));
+  Submit(second, Set("late", seen.context, /*copies=*/1));
   Wait(absl::Seconds(1));
   EXPECT_TRUE(cluster_.server(third).Records().empty());
   EXPECT_EQ(status, std::nullopt);
@@ -175,14 +176,14 @@ TEST_F(VersionScenarioTest, ASetThatWasReplacedStillWaitsForItsCopies) {
 
 TEST_F(VersionScenarioTest, AContextReplacesWhatItsReaderHasSeen) {
   const std::string nothing = Read(owners_[0]).context;
-  const std::string left = Call(owners_[0], Set("left", nothing)).context;
-  Call(owners_[1], Set("right", nothing));
+  const std::string left = Submit(owners_[0], Set("left", nothing)).context;
+  Submit(owners_[1], Set("right", nothing));
   const Reply both = Read(owners_[2]);
   EXPECT_THAT(both.values, ElementsAre("right", "left"));  // Newest first.
   // The writer of "left" has not seen "right", and knows its own write.
-  Call(owners_[2], Set("left 2", left));
+  Submit(owners_[2], Set("left 2", left));
   EXPECT_THAT(Read(owners_[0]).values, ElementsAre("left 2", "right"));
-  Call(owners_[0], Set("both", Read(owners_[1]).context));
+  Submit(owners_[0], Set("both", Read(owners_[1]).context));
   EXPECT_THAT(Read(owners_[2]).values, ElementsAre("both"));
 }
 
@@ -190,7 +191,7 @@ TEST_F(VersionScenarioTest, AContextReplacesWhatItsReaderHasSeen) {
 // it again, wherever he asks.
 TEST_F(VersionScenarioTest, AReadBringsCopiesUpToDate) {
   Kill({owners_[1], owners_[2]});
-  Call(owners_[0], Set("v", std::nullopt, 1));
+  Submit(owners_[0], Set("v", std::nullopt, 1));
   Start({owners_[1], owners_[2]});
   EXPECT_THAT(Read(owners_[1]).values, ElementsAre("v"));
   Kill({owners_[0]});
@@ -199,28 +200,27 @@ TEST_F(VersionScenarioTest, AReadBringsCopiesUpToDate) {
 }
 
 TEST_F(VersionScenarioTest, BadInputChangesNothing) {
-  Call(owners_[0], Set("v", std::nullopt, Level::kAll));
+  Submit(owners_[0], Set("v", std::nullopt, Consistency::kAll));
   const std::string context = Read(owners_[0]).context;
   const Store::Changes before = cluster_.server(owners_[1]).Records();
-  const auto error = [&](const Command& command) {
-    const absl::Status status =
-        cluster_.CallAndWait(owners_[1], command).status();
+  const auto error = [&](const Call& call) {
+    const absl::Status status = cluster_.CallAndWait(owners_[1], call).status();
     EXPECT_TRUE(absl::IsInvalidArgument(status)) << status;
     return std::string(status.message());
   };
   EXPECT_THAT(error(Set("x", std::nullopt, 4)), HasSubstr("W must be from 1"));
-  Command get = CommandOf(Kind::kGet);
+  Call get = CallOf(Kind::kGet);
   get.level.read = 4;
   EXPECT_THAT(error(get), HasSubstr("R must be from 1 to 3, not 4"));
   std::string changed = context;
   changed.back() = changed.back() == 'x' ? 'y' : 'x';
   EXPECT_THAT(error(Set("x", changed)), HasSubstr("context"));
-  Command other_key = Set("x", context);
+  Call other_key = Set("x", context);
   other_key.key = "{k}2";
   EXPECT_THAT(error(other_key), HasSubstr("context"));
-  EXPECT_THAT(error(CommandOf(Kind::kIncrement)), HasSubstr("SELECT 0"));
-  Command if_absent = Set("x");
-  if_absent.condition = Command::Condition::kIfAbsent;
+  EXPECT_THAT(error(CallOf(Kind::kIncrement)), HasSubstr("SELECT 0"));
+  Call if_absent = Set("x");
+  if_absent.condition = Call::Condition::kIfAbsent;
   EXPECT_THAT(error(if_absent), HasSubstr("SELECT 0"));
   EXPECT_THAT(error(Set(std::string(kMaxValueBytes + 1, 'x'))),
               HasSubstr("bytes"));
@@ -250,21 +250,21 @@ class FallbackTest : public VersionScenarioTest {
 TEST_F(FallbackTest, BothHalvesOfACutClusterWrite) {
   const std::string nothing = Read(owners_[0]).context;
   CutInTwo();
-  EXPECT_FALSE(Call(owners_[0], Set("left", nothing)).has_fallback);
-  EXPECT_TRUE(Call(others_[0], Set("right", nothing)).has_fallback);
+  EXPECT_FALSE(Submit(owners_[0], Set("left", nothing)).has_fallback);
+  EXPECT_TRUE(Submit(others_[0], Set("right", nothing)).has_fallback);
   EXPECT_EQ(Get(owners_[1]), "left");
   EXPECT_EQ(Get(others_[1]), "right");
   cluster_.EndCuts();
   AwaitHandoff();
   const Reply both = Read(others_[0]);
   EXPECT_THAT(both.values, UnorderedElementsAre("left", "right"));
-  Call(others_[1], Set("one", both.context));
+  Submit(others_[1], Set("one", both.context));
   EXPECT_THAT(Read(owners_[2]).values, ElementsAre("one"));
 }
 
 TEST_F(FallbackTest, AStrictCallIsAnsweredByOwnersOnly) {
   CutInTwo();
-  Command set = Set("v");
+  Call set = Set("v");
   set.level.strict = true;
   const absl::Status status = cluster_.CallAndWait(others_[0], set).status();
   EXPECT_TRUE(absl::IsUnavailable(status)) << status;
@@ -272,14 +272,14 @@ TEST_F(FallbackTest, AStrictCallIsAnsweredByOwnersOnly) {
   const absl::Status alone = cluster_.CallAndWait(owners_[0], set).status();
   EXPECT_TRUE(absl::IsUnavailable(alone)) << alone;
   Start({owners_[1]});
-  EXPECT_FALSE(Call(owners_[0], set).has_fallback);
+  EXPECT_FALSE(Submit(owners_[0], set).has_fallback);
   cluster_.EndCuts();
-  EXPECT_FALSE(Call(others_[0], set).has_fallback);
+  EXPECT_FALSE(Submit(others_[0], set).has_fallback);
 }
 
 // Those who could stand in for them do not know the key.
 TEST_F(FallbackTest, ASlowOwnerIsWaitedFor) {
-  Call(owners_[0], Set("v", std::nullopt, Level::kAll));
+  Submit(owners_[0], Set("v", std::nullopt, Consistency::kAll));
   for (const int milliseconds : {100, 600}) {
     for (const ServerNumber owner : owners_) {
       cluster_.server(owner).PauseUntil(cluster_.world().now() +
@@ -293,21 +293,21 @@ TEST_F(FallbackTest, ASlowOwnerIsWaitedFor) {
 TEST_F(FallbackTest, ADeleteOfAnUnknownValueIsNotAcknowledged) {
   const std::string nothing = Read(owners_[0]).context;
   CutInTwo();
-  Call(others_[0], Set("of another client", nothing));
-  Command own = CommandOf(Kind::kDelete);
-  own.context = Call(others_[0], Set("own", nothing)).context;
+  Submit(others_[0], Set("of another client", nothing));
+  Call own = CallOf(Kind::kDelete);
+  own.context = Submit(others_[0], Set("own", nothing)).context;
   const absl::Status status = cluster_.CallAndWait(owners_[0], own).status();
   EXPECT_TRUE(absl::IsUnavailable(status)) << status;
   cluster_.EndCuts();
   AwaitHandoff();
-  EXPECT_EQ(Call(owners_[0], own).number, 1);
+  EXPECT_EQ(Submit(owners_[0], own).number, 1);
   EXPECT_THAT(Read(owners_[1]).values, ElementsAre("of another client"));
 }
 
 // No link between owners changes, so only the fallback knows of the gap.
 TEST_F(FallbackTest, AnOwnerGetsTheWriteThatAFallbackCouldNotSendIt) {
   CutInTwo();
-  EXPECT_TRUE(Call(others_[0], Set("v")).has_fallback);
+  EXPECT_TRUE(Submit(others_[0], Set("v")).has_fallback);
   cluster_.EndCuts();
   const Time end = cluster_.world().now() + absl::Seconds(20);
   for (const ServerNumber other : others_) cluster_.Cut(other, owners_[2], end);
@@ -319,7 +319,7 @@ TEST_F(FallbackTest, AnOwnerGetsTheWriteThatAFallbackCouldNotSendIt) {
 
 TEST_F(FallbackTest, ForeignRecordsSurviveARestart) {
   Kill(owners_);
-  Call(others_[0], Set("v"));
+  Submit(others_[0], Set("v"));
   Kill(others_);
   Start(others_);
   Start(owners_);
@@ -346,16 +346,16 @@ class EventTest : public VersionScenarioTest,
 // Power fails when the others have a write, and its own server has not stored
 // it yet. The server must not give its event to the next write.
 TEST_P(EventTest, SameEventAgain) {
-  Call(owners_[0], Set("base", std::nullopt, Level::kAll));
+  Submit(owners_[0], Set("base", std::nullopt, Consistency::kAll));
   const std::string seen = Read(owners_[0]).context;
   cluster_.server(owners_[0]).PauseBeforeCommit(absl::Seconds(1));
-  cluster_.Call(owners_[0], Set("first", seen),
-                [](const absl::StatusOr<Reply>&) {});
+  cluster_.Submit(owners_[0], Set("first", seen),
+                  [](const absl::StatusOr<Reply>&) {});
   Wait(absl::Milliseconds(100));
   cluster_.Kill(owners_[0], /*power_cut=*/true);
   // At once: a comparison of the copies would bring the first write back.
   cluster_.Start(owners_[0]);
-  Call(owners_[0], Set("second", seen));
+  Submit(owners_[0], Set("second", seen));
   ExpectAll({"first", "second"});
 }
 
@@ -366,18 +366,18 @@ TEST_P(EventTest, DoomedHandoff) {
   const std::string nothing = Read(owners_[0]).context;
   const ServerNumber fallback = others_[0];
   Kill(owners_);
-  Call(fallback, Set("first", nothing, 1));
+  Submit(fallback, Set("first", nothing, 1));
   Start({owners_[0]});
   Read(fallback, 2);  // Read repair: the owner gets it.
   Kill({owners_[0]});
-  Call(fallback, Set("second", nothing, 1));
+  Submit(fallback, Set("second", nothing, 1));
   Start({owners_[1], owners_[2]});
   AwaitHandoff();
   Kill({owners_[1], owners_[2]});
   Start({owners_[0]});
-  EXPECT_TRUE(Call(owners_[0], Set("third", nothing)).has_fallback);
+  EXPECT_TRUE(Submit(owners_[0], Set("third", nothing)).has_fallback);
   Kill({owners_[0]});
-  Call(fallback, Set("fourth", nothing, 1));
+  Submit(fallback, Set("fourth", nothing, 1));
   Start(owners_);
   AwaitHandoff();
   ExpectAll({"first", "second", "third", "fourth"});

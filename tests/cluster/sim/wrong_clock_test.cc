@@ -38,10 +38,10 @@ class Scene {
   // The server computes the expiry, as it does for its clients.
   absl::Status Set(ServerNumber number, int key, absl::Duration life,
                    Database database = Database::kStrong) {
-    Command set = {.kind = Command::Kind::kSet,
-                   .key = absl::StrCat(key),
-                   .value = "",
-                   .database = database};
+    Call set = {.kind = Call::Kind::kSet,
+                .key = absl::StrCat(key),
+                .value = "",
+                .database = database};
     const absl::Time now = HealthOf(number).clock()->Now();
     set.time_ms = static_cast<uint64_t>(absl::ToUnixMillis(now));
     set.expiry_ms = static_cast<uint64_t>(absl::ToUnixMillis(now + life));
@@ -128,12 +128,11 @@ TEST(WrongClock, TwoNewProcessesThatDisagreeWaitForTheThird) {
       EXPECT_TRUE(absl::IsUnavailable(scene.Set(2, kKeys, kDay)));
       EXPECT_TRUE(
           absl::IsUnavailable(scene.Set(2, kKeys, kDay, Database::kEventual)));
-      Command list = {.kind = Command::Kind::kList, .key = "", .value = ""};
+      Call list = {.kind = Call::Kind::kList, .key = "", .value = ""};
       list.page.records = 10;
       EXPECT_TRUE(
           absl::IsUnavailable(scene.cluster.CallAndWait(2, list).status()));
-      const Command set = {
-          .kind = Command::Kind::kSet, .key = "k", .value = ""};
+      const Call set = {.kind = Call::Kind::kSet, .key = "k", .value = ""};
       EXPECT_TRUE(scene.cluster.CallAndWait(2, set).ok());
     }
     scene.cluster.Start(3);
@@ -149,10 +148,10 @@ TEST(WrongClock, AnExpiryFromBeforeTheFirstAnswerIsRefused) {
   const auto stamp = static_cast<uint64_t>(
       absl::ToUnixMillis(scene.HealthOf(2).clock()->Now()));
   scene.Wait(1);
-  Command set = {.kind = Command::Kind::kSet,
-                 .key = "k",
-                 .value = "",
-                 .database = Database::kEventual};
+  Call set = {.kind = Call::Kind::kSet,
+              .key = "k",
+              .value = "",
+              .database = Database::kEventual};
   set.time_ms = stamp;
   set.expiry_ms = stamp + 1000;
   EXPECT_TRUE(absl::IsUnavailable(scene.cluster.CallAndWait(2, set).status()));

@@ -14,16 +14,16 @@
 namespace lissom::cluster::call_group_test {
 namespace {
 
-using Kind = Command::Kind;
+using Kind = Call::Kind;
 
 class CallGroupTest : public testing::Test {
  protected:
   void Add(Kind kind, std::string value = "", bool reserves = false) {
     queue_.Add({.id = {0, ++calls_},
-                .command = {.kind = kind,
-                            .key = "k",
-                            .value = std::move(value),
-                            .reserves = reserves}});
+                .call = {.kind = kind,
+                         .key = "k",
+                         .value = std::move(value),
+                         .reserves = reserves}});
   }
   // Runs the next group, and returns the numbers of its calls.
   std::string RunNext(const StrongRecord& present) {
@@ -107,8 +107,8 @@ TEST_F(CallGroupTest, TheCallWithTheTokenOfAReservationGoesFirst) {
   queue_.Reserve("token");
   Add(Kind::kIncrement);
   EXPECT_EQ(RunNext({}), "");
-  queue_.Add({.id = {0, 4},
-              .command = {.key = "k", .value = "", .expected = "token"}});
+  queue_.Add(
+      {.id = {0, 4}, .call = {.key = "k", .value = "", .expected = "token"}});
   EXPECT_EQ(RunNext({}), "432");
 }
 

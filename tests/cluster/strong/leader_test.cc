@@ -15,28 +15,26 @@
 namespace lissom::cluster::leader_test {
 namespace {
 
-using Kind = Command::Kind;
+using Kind = Call::Kind;
 
 class RunAloneTest : public testing::Test {
  protected:
   RunAloneTest() { map_->level = kSecondLevel; }
 
-  static Command Of(Kind kind) {
-    return {.kind = kind, .key = "k", .value = "1"};
-  }
+  static Call Of(Kind kind) { return {.kind = kind, .key = "k", .value = "1"}; }
   // Returns nullopt if it needs a usual call.
-  std::optional<Reply> RunAlone(const Command& command) {
+  std::optional<Reply> RunAlone(const Call& call) {
     const std::optional<absl::StatusOr<Reply>> reply =
-        worker_.RunAlone(now_, partition_, command);
+        worker_.RunAlone(now_, partition_, call);
     EXPECT_TRUE(store_.Commit().ok());
     if (!reply.has_value()) return std::nullopt;
     return reply->value();
   }
-  Reply Call(const Command& command) {
+  Reply Submit(const Call& call) {
     const std::vector<Event> events = {
         {.message = {.partition = partition_,
                      .call = {0, ++calls_},
-                     .body = ClientCall{command, absl::Seconds(2)}}}};
+                     .body = ClientCall{call, absl::Seconds(2)}}}};
     Output output;
     worker_.Step(now_, events, {}, &output);
     EXPECT_TRUE(store_.Commit().ok());
@@ -57,7 +55,7 @@ class RunAloneTest : public testing::Test {
 TEST_F(RunAloneTest, TakesTurnsWithUsualCalls) {
   EXPECT_EQ(RunAlone(Of(Kind::kIncrement)), std::nullopt);  // No ballot yet.
   for (int64_t i = 1; i < 6; i += 2) {
-    EXPECT_EQ(Call(Of(Kind::kIncrement)).number, i);
+    EXPECT_EQ(Submit(Of(Kind::kIncrement)).number, i);
     EXPECT_EQ(RunAlone(Of(Kind::kIncrement)), Reply{.number = i + 1});
   }
   EXPECT_EQ(RunAlone(Of(Kind::kDelete)), Reply{.number = 1});
@@ -65,9 +63,9 @@ TEST_F(RunAloneTest, TakesTurnsWithUsualCalls) {
 }
 
 TEST_F(RunAloneTest, AnExpiredKeyStaysGoneWhenTheClockGoesBack) {
-  Command set = Of(Kind::kSet);
+  Call set = Of(Kind::kSet);
   set.expiry_ms = 100;
-  Call(set);
+  Submit(set);
   for (const uint64_t ms : {101u, 50u}) {
     worker_.SetWallClock(ms);
     EXPECT_EQ(RunAlone(Of(Kind::kGet)), Reply());
@@ -75,13 +73,13 @@ TEST_F(RunAloneTest, AnExpiredKeyStaysGoneWhenTheClockGoesBack) {
 }
 
 TEST_F(RunAloneTest, LeavesTheRestToUsualCalls) {
-  Command fetch = Of(Kind::kFetch);
+  Call fetch = Of(Kind::kFetch);
   fetch.reserves = true;
-  Command set = Of(Kind::kSet);
-  set.condition = Command::Condition::kIfSame;
-  set.expected = Call(fetch).context;
+  Call set = Of(Kind::kSet);
+  set.condition = Call::Condition::kIfSame;
+  set.expected = Submit(fetch).context;
   EXPECT_EQ(RunAlone(Of(Kind::kSet)), std::nullopt);
-  EXPECT_EQ(Call(set).number, 1);
+  EXPECT_EQ(Submit(set).number, 1);
   EXPECT_EQ(RunAlone(set), std::nullopt);
   EXPECT_EQ(RunAlone(fetch), std::nullopt);
   store_.FailReads(true);

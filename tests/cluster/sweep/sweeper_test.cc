@@ -28,7 +28,7 @@ namespace lissom::cluster::sweeper_test {
 namespace {
 
 using Disk = std::map<std::string, std::string>;
-using Kind = Command::Kind;
+using Kind = Call::Kind;
 
 constexpr char kKey[] = "{a}";
 constexpr ServerNumber kStranger = 4;  // The others own all partitions.
@@ -194,8 +194,8 @@ class Scene {
     Send(to == 1 ? 2 : 1, to, MergeRequest{.key = kKey, .record = record});
     Run(1);
   }
-  void Call(ServerNumber to, const Command& command) {
-    Send(0, to, ClientCall{.command = command, .timeout = absl::Seconds(10)});
+  void Submit(ServerNumber to, const Call& call) {
+    Send(0, to, ClientCall{.call = call, .timeout = absl::Seconds(10)});
   }
   // The server sends what it has to server 1, as a read repair does.
   void SendOwnRecordLate(ServerNumber from) {
@@ -310,14 +310,14 @@ void AFallbackHasTheValue(Scene& scene) {
 void AWriteIsStillBeingSent(Scene& scene) {
   scene.is_late = IsOneOf<MergeRequest>;
   scene.Start();
-  scene.Call(1,
-             {.kind = Kind::kSet,
-              .key = kKey,
-              .value = "v",
-              .database = Database::kEventual,
-              .level = {.write = Level::kAll, .strict = true},
-              .context = EncodeContext(
-                  {}, ScopeOf({.key = kKey, .value = ""}, /*hash_seed=*/0))});
+  scene.Submit(1,
+               {.kind = Kind::kSet,
+                .key = kKey,
+                .value = "v",
+                .database = Database::kEventual,
+                .level = {.write = Consistency::kAll, .strict = true},
+                .context = EncodeContext(
+                    {}, ScopeOf({.key = kKey, .value = ""}, /*hash_seed=*/0))});
   scene.Run(2);
   ASSERT_TRUE(scene.HasValue());
   VersionedRecord deleted = Tombstone();
@@ -441,11 +441,11 @@ TEST(Sweeper, AContextFromBeforeTheSweepReplacesNoLaterValue) {
   Scene scene;
   scene.Start();
   const auto write = [&](Kind kind, std::optional<std::string> context) {
-    scene.Call(1, {.kind = kind,
-                   .key = kKey,
-                   .value = "v",
-                   .database = Database::kEventual,
-                   .context = std::move(context)});
+    scene.Submit(1, {.kind = kind,
+                     .key = kKey,
+                     .value = "v",
+                     .database = Database::kEventual,
+                     .context = std::move(context)});
     scene.Run(20);
     return scene.replies.back().value().context;
   };
@@ -473,16 +473,16 @@ TEST(Sweeper, ATombstoneFromAFastClockHidesNoLaterValue) {
     scene.Start();
     scene.BeginSweep();
     scene.Run(20);
-    Command command = {.kind = Kind::kSet,
-                       .key = kKey,
-                       .value = "new",
-                       .database = Database::kEventual,
-                       .time_ms = 4100};
-    scene.Call(slow, command);
+    Call call = {.kind = Kind::kSet,
+                 .key = kKey,
+                 .value = "new",
+                 .database = Database::kEventual,
+                 .time_ms = 4100};
+    scene.Submit(slow, call);
     scene.Run(20);
     VersionedRecord all = scene.Of(3);
     Merge(&all, scene.Of(1));
-    EXPECT_EQ(ReplyToGet(command, all, /*hash_seed=*/0).value, "new") << slow;
+    EXPECT_EQ(ReplyToGet(call, all, /*hash_seed=*/0).value, "new") << slow;
   }
 }
 
@@ -510,13 +510,13 @@ Version NewestAfterWrite(Scene* scene, ServerNumber writer, bool has_context,
     return IsOneOf<SweepAnswer, List>(sent) ||
            (loses_third && sent.out.to == 3);
   };
-  Command command = {.kind = Kind::kSet,
-                     .key = kKey,
-                     .value = "new",
-                     .database = Database::kEventual,
-                     .time_ms = 4000};
-  if (has_context) command.context = EncodeContext({}, ScopeOf(command, 0));
-  scene->Call(writer, command);
+  Call call = {.kind = Kind::kSet,
+               .key = kKey,
+               .value = "new",
+               .database = Database::kEventual,
+               .time_ms = 4000};
+  if (has_context) call.context = EncodeContext({}, ScopeOf(call, 0));
+  scene->Submit(writer, call);
   scene->Run(6000);
   EXPECT_TRUE(scene->replies.size() == 1 && scene->replies[0].ok());
   VersionedRecord all = scene->Of(3);
@@ -603,13 +603,13 @@ TEST(Sweeper, ADeleteFindsOutWhetherItsOwnWriteWasSwept) {
     if (is_at_a_fallback) scene.Give(kStranger, Value());
     scene.Start();
     scene.BeginSweep();
-    Command command = {.kind = Kind::kDelete,
-                       .key = kKey,
-                       .value = "",
-                       .database = Database::kEventual};
-    command.context =
-        EncodeContext({.own = kWrite}, ScopeOf(command, /*hash_seed=*/0));
-    scene.Call(1, command);
+    Call call = {.kind = Kind::kDelete,
+                 .key = kKey,
+                 .value = "",
+                 .database = Database::kEventual};
+    call.context =
+        EncodeContext({.own = kWrite}, ScopeOf(call, /*hash_seed=*/0));
+    scene.Submit(1, call);
     scene.Run(30);
     ASSERT_EQ(scene.replies.size(), 1u);
     EXPECT_EQ(scene.replies[0].status(), absl::OkStatus());

@@ -40,16 +40,16 @@ TEST(WrongClockOfANode, DeletesNoKey) {
   for (TestServer& server : servers) server.Start();
 
   constexpr int kKeys = 20;
-  Command set = {.kind = Command::Kind::kSet, .key = "", .value = "v"};
+  Call set = {.kind = Call::Kind::kSet, .key = "", .value = "v"};
   set.expiry_ms = absl::ToUnixMillis(absl::Now() + absl::Hours(24));
   for (int key = 0; key < kKeys; ++key) {
     set.key = std::to_string(key);
-    ASSERT_TRUE(wrong.Call(set).ok());
+    ASSERT_TRUE(wrong.Submit(set).ok());
   }
   clock->hours = 20'000;
   for (int key = 0; key < kKeys; ++key) {
     const absl::StatusOr<Reply> reply =
-        wrong.Call({.key = std::to_string(key), .value = ""});
+        wrong.Submit({.key = std::to_string(key), .value = ""});
     ASSERT_TRUE(reply.ok()) << reply.status();
     EXPECT_EQ(reply->value, "v");
   }

@@ -177,17 +177,17 @@ class WorkerThreadTest : public testing::Test {
   }
 
   // The worker's thread calls `on_answer` first, if there is one.
-  std::future<absl::StatusOr<Reply>> Call(
+  std::future<absl::StatusOr<Reply>> Submit(
       absl::Duration timeout, std::string value = "",
       const std::function<void()>& on_answer = nullptr,
-      Command::Kind kind = Command::Kind::kSet) {
+      Call::Kind kind = Call::Kind::kSet) {
     auto promise = std::make_shared<std::promise<absl::StatusOr<Reply>>>();
-    worker_->Call(partition_,
-                  {.kind = kind, .key = "k", .value = std::move(value)},
-                  timeout, [promise, on_answer](absl::StatusOr<Reply> reply) {
-                    if (on_answer != nullptr) on_answer();
-                    promise->set_value(std::move(reply));
-                  });
+    worker_->Submit(partition_,
+                    {.kind = kind, .key = "k", .value = std::move(value)},
+                    timeout, [promise, on_answer](absl::StatusOr<Reply> reply) {
+                      if (on_answer != nullptr) on_answer();
+                      promise->set_value(std::move(reply));
+                    });
     return promise->get_future();
   }
   void Receive(CallId call, Body body) {
@@ -200,7 +200,7 @@ class WorkerThreadTest : public testing::Test {
   // The worker is in the midst of a turn until Release.
   void KeepBusy() {
     transport_.Hold();
-    Call(absl::Hours(1));
+    Submit(absl::Hours(1));
     transport_.AwaitSend();
   }
 
@@ -222,7 +222,7 @@ class WorkerThreadTest : public testing::Test {
 
 TEST_F(WorkerThreadTest, ACallThatFindsNoLinkIsForwardedOnAgain) {
   transport_.FailOnce();
-  std::future<absl::StatusOr<Reply>> reply = Call(absl::Seconds(2));
+  std::future<absl::StatusOr<Reply>> reply = Submit(absl::Seconds(2));
   const Outgoing call = transport_.NextCall();
   EXPECT_EQ(call.to, leader_);
   Receive(call.message.call, ClientAnswer{Reply{.number = 1}});
@@ -231,8 +231,8 @@ TEST_F(WorkerThreadTest, ACallThatFindsNoLinkIsForwardedOnAgain) {
 
 TEST_F(WorkerThreadTest, TimeoutBeginsWhenTheCallArrives) {
   KeepBusy();
-  std::future<absl::StatusOr<Reply>> late = Call(absl::Seconds(1));
-  std::future<absl::StatusOr<Reply>> patient = Call(absl::Seconds(4));
+  std::future<absl::StatusOr<Reply>> late = Submit(absl::Seconds(1));
+  std::future<absl::StatusOr<Reply>> patient = Submit(absl::Seconds(4));
   clock_.Advance(absl::Seconds(2));
   Receive({1, 1}, Done());  // Otherwise the leader would count as silent.
   transport_.Release();
@@ -247,7 +247,7 @@ TEST_F(WorkerThreadTest, TimeoutBeginsWhenTheCallArrives) {
 
 // Otherwise the call would end as "unknown". A turn takes fewer events.
 TEST_F(WorkerThreadTest, WhatCameBeforeALinkBrokeIsTakenFirst) {
-  std::future<absl::StatusOr<Reply>> reply = Call(absl::Hours(1));
+  std::future<absl::StatusOr<Reply>> reply = Submit(absl::Hours(1));
   const CallId call = transport_.NextCall().message.call;
   KeepBusy();
   for (int i = 0; i < 300; ++i) Receive({1, 1}, Done());
@@ -261,10 +261,10 @@ TEST_F(WorkerThreadTest, WhatCameBeforeALinkBrokeIsTakenFirst) {
 
 TEST_F(WorkerThreadTest, ReadsEndWithTheFailureOfTheServer) {
   std::future<absl::StatusOr<Reply>> read =
-      Call(absl::Hours(1), "", nullptr, Command::Kind::kGet);
+      Submit(absl::Hours(1), "", nullptr, Call::Kind::kGet);
   worker_->Fail(absl::DataLossError("an old copy"));
   EXPECT_EQ(read.get().status(), absl::DataLossError("an old copy"));
-  EXPECT_TRUE(absl::IsDataLoss(Call(absl::Hours(1)).get().status()));
+  EXPECT_TRUE(absl::IsDataLoss(Submit(absl::Hours(1)).get().status()));
 }
 
 TEST_F(WorkerThreadTest, SaysThatARecordCannotBeRead) {
@@ -284,18 +284,18 @@ TEST_F(WorkerThreadTest, AMessageOfANewerMapWaitsForIt) {
   next->version = 2;
   next->partitions[partition_] =
       PartitionMap(/*epoch=*/2, map_->partitions[partition_].replicas());
-  const CallId call = {1, 1};
+  const CallId id = {1, 1};
   worker_->Receive(
       leader_, newest_link_,
       {{.partition = partition_,
         .epoch = 2,
-        .call = call,
+        .call = id,
         .body = ClientCall{
-            .command = {.kind = Command::Kind::kGet, .key = "k", .value = {}},
+            .call = {.kind = Call::Kind::kGet, .key = "k", .value = {}},
             .timeout = absl::Hours(1)}}});
   EXPECT_EQ(newer_map_.get_future().get(), 2u);
   worker_->Adopt(next);
-  EXPECT_EQ(transport_.NextAnswer().message.call, call);
+  EXPECT_EQ(transport_.NextAnswer().message.call, id);
 }
 
 TEST_F(WorkerThreadTest, AServerThatStartsWithAFullDiskForwardsCalls) {
@@ -309,7 +309,7 @@ TEST_F(WorkerThreadTest, AServerThatStartsWithAFullDiskForwardsCalls) {
   StartWorker();
   log_.First();    // The worker has ended.
   ++newest_link_;  // The links open again.
-  std::future<absl::StatusOr<Reply>> reply = Call(absl::Hours(1));
+  std::future<absl::StatusOr<Reply>> reply = Submit(absl::Hours(1));
   Receive(transport_.NextCall().message.call, ClientAnswer{Reply{.number = 1}});
   EXPECT_EQ(reply.get()->number, 1);
 }
@@ -354,7 +354,7 @@ class AnswerBeforeSyncTest : public WorkerThreadTest {
   // All that `send` gives the worker is in one turn, because it runs at the end
   // of the turn before.
   void InOneTurn(const std::function<void()>& send) {
-    Call(absl::ZeroDuration(), "", send).wait();
+    Submit(absl::ZeroDuration(), "", send).wait();
   }
   // The same. Returns when the sync of that turn has begun. It lasts until
   // EndSync.
@@ -377,12 +377,12 @@ class AnswerBeforeSyncTest : public WorkerThreadTest {
     changed_.SignalAll();
   }
 
-  Future CallInOrder(Command::Kind kind, std::string value = "") {
+  Future CallInOrder(Call::Kind kind, std::string value = "") {
     const auto sink = std::make_shared<OneResult>();
     Future reply = sink->reply();
     worker_->CallAll(
         {{.tag = {},
-          .command = {.kind = kind, .key = "k", .value = std::move(value)},
+          .call = {.kind = kind, .key = "k", .value = std::move(value)},
           .timeout = absl::Hours(1),
           .alone = true}},
         sink);
@@ -400,7 +400,7 @@ class AnswerBeforeSyncTest : public WorkerThreadTest {
   }
   // Checks that a turn which also has `change` answers nothing early.
   void ExpectNoEarlyAnswerWith(const std::function<void()>& change) {
-    Future reply = Call(absl::Hours(1));
+    Future reply = Submit(absl::Hours(1));
     const CallId call = transport_.NextCall().message.call;
     HoldSyncOf([&] {
       ReceiveWriteAndAnswer(call);
@@ -420,7 +420,7 @@ class AnswerBeforeSyncTest : public WorkerThreadTest {
 
 // The leader has made the result durable, so it need not wait for this server.
 TEST_F(AnswerBeforeSyncTest, AResultLeavesButNoAcknowledgementAndNoRead) {
-  Future reply = Call(absl::Hours(1));
+  Future reply = Submit(absl::Hours(1));
   const CallId call = transport_.NextCall().message.call;
   HoldSyncOf([&] {
     ReceiveWriteAndAnswer(call);
@@ -441,10 +441,10 @@ TEST_F(AnswerBeforeSyncTest, NothingLeavesIfAResultHasStoredSomething) {
   std::swap(parts.self, leader_);  // Receive now speaks for the second owner.
   Restart(std::move(parts));
   worker_->GainLink(leader_);
-  Future first = Call(absl::Hours(1), "first");
+  Future first = Submit(absl::Hours(1), "first");
   Receive(transport_.NextTo<Promise>(leader_).call, Done());
   const CallId write = transport_.NextTo<Write>(leader_).call;
-  Future second = Call(absl::Hours(1), "second");
+  Future second = Submit(absl::Hours(1), "second");
   HoldSyncOf([&] { Receive(write, Done()); });
   EXPECT_FALSE(IsReady(first));
   EXPECT_FALSE(IsReady(second));
@@ -467,7 +467,7 @@ TEST_F(AnswerBeforeSyncTest, NothingLeavesInATurnWithAChangedLink) {
 
 // Only OrderedCalls knows who waits for it.
 TEST_F(AnswerBeforeSyncTest, TheResultOfAnOrderedCallIsNotLost) {
-  Future reply = CallInOrder(Command::Kind::kSet);
+  Future reply = CallInOrder(Call::Kind::kSet);
   const CallId call = transport_.NextCall().message.call;
   HoldSyncOf([&] { ReceiveWriteAndAnswer(call); });
   EXPECT_FALSE(IsReady(reply));
@@ -484,7 +484,7 @@ TEST_F(AnswerBeforeSyncTest, WithoutSyncsNothingLeavesBeforeTheCommit) {
   Restart(std::move(parts));
   worker_->GainLink(leader_);
   absl::Status stored;
-  Future reply = Call(absl::Hours(1), "", [this, &stored] {
+  Future reply = Submit(absl::Hours(1), "", [this, &stored] {
     std::string record;
     stored = db_->Get({}, RecordKey("k"), &record);
   });
@@ -501,13 +501,13 @@ TEST_F(AnswerBeforeSyncTest, ASingleServerAnswersNoWriteAndNoReadOfIt) {
       *FixedMap({.addresses = {"a"}, .copies = 1, .partitions = 64}));
   parts.self = 1;
   Restart(std::move(parts));
-  ASSERT_TRUE(Call(absl::Hours(1), "old").get().ok());
+  ASSERT_TRUE(Submit(absl::Hours(1), "old").get().ok());
   std::vector<Future> replies;
   HoldSyncOf([&] {
-    replies.push_back(Call(absl::Hours(1), "usual"));
-    replies.push_back(Call(absl::Hours(1), "", nullptr, Command::Kind::kGet));
-    replies.push_back(CallInOrder(Command::Kind::kSet, "ordered"));
-    replies.push_back(CallInOrder(Command::Kind::kGet));
+    replies.push_back(Submit(absl::Hours(1), "usual"));
+    replies.push_back(Submit(absl::Hours(1), "", nullptr, Call::Kind::kGet));
+    replies.push_back(CallInOrder(Call::Kind::kSet, "ordered"));
+    replies.push_back(CallInOrder(Call::Kind::kGet));
   });
   for (const Future& reply : replies) EXPECT_FALSE(IsReady(reply));
   EndSync();
@@ -573,8 +573,8 @@ TEST_F(HangingDiskTest, EachRescuedCallEndsOnceEvenWithoutMemory) {
   for (long n = 0;; ++n) {
     StartBusyWorker();
     int answers = 0;
-    auto late = Call(absl::Seconds(1), "", [&answers] { ++answers; });
-    auto patient = Call(absl::Hours(1), "", [&answers] { ++answers; });
+    auto late = Submit(absl::Seconds(1), "", [&answers] { ++answers; });
+    auto patient = Submit(absl::Hours(1), "", [&answers] { ++answers; });
     NoticeHang();
     const bool has_failed = WithFailingAllocation(
         n, [this] { Quietly([this] { worker_->RescueCalls(); }); });
@@ -592,10 +592,10 @@ TEST_F(HangingDiskTest, EachRescuedCallEndsOnceEvenWithoutMemory) {
 TEST_F(HangingDiskTest, ABypassThatRetiresKeepsItsCallsAndTakesNoNewOne) {
   StartBusyWorker();
   NoticeHang();
-  auto earlier = Call(absl::Hours(1));
+  auto earlier = Submit(absl::Hours(1));
   bypass_->Retire();
   worker_->Retire();
-  EXPECT_TRUE(absl::IsCancelled(Call(absl::Hours(1)).get().status()));
+  EXPECT_TRUE(absl::IsCancelled(Submit(absl::Hours(1)).get().status()));
   EXPECT_FALSE(bypass_->idle());
 
   transport_.Release();
@@ -614,9 +614,9 @@ TEST_F(HangingDiskTest, ABypassThatRetiresKeepsItsCallsAndTakesNoNewOne) {
 
 TEST_F(WorkerThreadTest, AnAnswerNeedsNoMemory) {
   std::future<absl::StatusOr<Reply>> first =
-      Call(absl::Hours(1), "", [] { t_allocations_left = 0; });
+      Submit(absl::Hours(1), "", [] { t_allocations_left = 0; });
   const CallId first_call = transport_.NextCall().message.call;
-  std::future<absl::StatusOr<Reply>> second = Call(absl::Hours(1));
+  std::future<absl::StatusOr<Reply>> second = Submit(absl::Hours(1));
   const CallId second_call = transport_.NextCall().message.call;
   KeepBusy();
   const std::string value(100, 'v');
@@ -631,14 +631,14 @@ TEST_F(WorkerThreadTest, AnAnswerNeedsNoMemory) {
 TEST_F(WorkerThreadTest, WithoutMemoryCallsStillEnd) {
   for (long n = 0; n < 40; ++n) {
     StartWorker();
-    Call(absl::ZeroDuration(), "", [n] { t_allocations_left = n; }).wait();
-    EXPECT_FALSE(Call(absl::ZeroDuration()).get().ok()) << n;
+    Submit(absl::ZeroDuration(), "", [n] { t_allocations_left = n; }).wait();
+    EXPECT_FALSE(Submit(absl::ZeroDuration()).get().ok()) << n;
   }
 }
 
 TEST_F(WorkerThreadTest, ACallbackThatThrowsKeepsNobodyWaiting) {
-  Call(absl::Hours(1), "", [] { throw std::bad_alloc(); });
-  std::future<absl::StatusOr<Reply>> other = Call(absl::Hours(1));
+  Submit(absl::Hours(1), "", [] { throw std::bad_alloc(); });
+  std::future<absl::StatusOr<Reply>> other = Submit(absl::Hours(1));
   worker_->Stop();
   EXPECT_FALSE(other.get().ok());
 }
@@ -655,7 +655,7 @@ TEST_F(WorkerThreadTest, TheInboxHasALimitForAllKindsOfMessages) {
     Receive({1, 4}, Read{.key = std::string(kMaxKeyBytes, 'k'), .ballot = {}});
   }
   const std::string value(2 * kMebibyte, 'v');
-  std::future<absl::StatusOr<Reply>> reply = Call(absl::Seconds(2), value);
+  std::future<absl::StatusOr<Reply>> reply = Submit(absl::Seconds(2), value);
   const auto refused = reply.wait_for(std::chrono::seconds(0));
   transport_.Release();
   ASSERT_EQ(refused, std::future_status::ready) << "the call was taken";

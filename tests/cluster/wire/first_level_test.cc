@@ -23,15 +23,15 @@ std::string Problem(Body body) {
 
 TEST(FirstLevel, RefusesNewBodiesFieldsAndValues) {
   EXPECT_THAT(Problem(Probe()), HasSubstr("the field Message.4"));
-  ClientCall call;
-  call.command.database = Database::kEventual;
-  call.command.level.read = Level::kAll;
-  EXPECT_EQ(Problem(call), "");
-  call.relay_to = 2;
-  EXPECT_THAT(Problem(call), HasSubstr("the field Message.13.4"));
-  call.relay_to = 0;
-  call.command.level.write = -2;
-  EXPECT_THAT(Problem(call), HasSubstr("the field Message.13.9.2"));
+  ClientCall request;
+  request.call.database = Database::kEventual;
+  request.call.level.read = Consistency::kAll;
+  EXPECT_EQ(Problem(request), "");
+  request.relay_to = 2;
+  EXPECT_THAT(Problem(request), HasSubstr("the field Message.13.4"));
+  request.relay_to = 0;
+  request.call.level.write = -2;
+  EXPECT_THAT(Problem(request), HasSubstr("the field Message.13.9.2"));
 }
 
 TEST(FirstLevel, RefusesTypesExpiryAndMoreDatabases) {
@@ -43,7 +43,7 @@ TEST(FirstLevel, RefusesTypesExpiryAndMoreDatabases) {
       .clock = VectorClock(event),
       .versions = {{.event = event, .value = "", .expiry_ms = 1}}};
   const ClientCall read = {
-      .command = {.kind = Command::Kind::kRead, .key = "", .value = ""},
+      .call = {.kind = Call::Kind::kRead, .key = "", .value = ""},
       .timeout = {}};
   for (const Body& body :
        {Body(Write{"k", list}), Body(Found{expiring, {}}),

@@ -58,11 +58,11 @@ TEST(Frames, ReleasedMessagesFitTheFirstLevel) {
 
 TEST(Frames, ARequestAndItsReplyMayBeLargerThanAValue) {
   const std::string large(kMaxValueBytes + 1, 'x');
-  const ClientCall call = {
-      .command = {.kind = Command::Kind::kWrite, .key = "", .value = large},
+  const ClientCall request = {
+      .call = {.kind = Call::Kind::kWrite, .key = "", .value = large},
       .timeout = {}};
   for (const Message& message :
-       {Of(call), Of(ClientAnswer{Reply{.value = large}})}) {
+       {Of(request), Of(ClientAnswer{Reply{.value = large}})}) {
     const std::optional<Frame> frame = Decode(EncodeAll({message})).value();
     EXPECT_TRUE(std::get<std::vector<Message>>(frame.value())[0] == message);
   }

@@ -49,40 +49,39 @@ inline std::vector<Message> AllMessages() {
                        .database = kLastDatabase};
   VersionedRecord expiring = Siblings();
   expiring.versions[0].expiry_ms = 9;
-  const ClientCall call = {
-      .command = {.kind = Command::Kind::kSet,
-                  .condition = Command::Condition::kIfAbsent,
-                  .key = "otter",
-                  .value = binary},
+  const ClientCall client_call = {
+      .call = {.kind = Call::Kind::kSet,
+               .condition = Call::Condition::kIfAbsent,
+               .key = "otter",
+               .value = binary},
       .timeout = absl::Milliseconds(-1),
       .highest = kBallot,
       .take_over = true};
-  ClientCall set_present = call;
-  set_present.command.condition = Command::Condition::kIfPresent;
-  ClientCall set_equal = call;
-  set_equal.command.condition = Command::Condition::kIfEqual;
-  set_equal.command.expected = binary;
-  ClientCall eventual = call;
-  eventual.command.database = Database::kEventual;
+  ClientCall set_present = client_call;
+  set_present.call.condition = Call::Condition::kIfPresent;
+  ClientCall set_equal = client_call;
+  set_equal.call.condition = Call::Condition::kIfEqual;
+  set_equal.call.expected = binary;
+  ClientCall eventual = client_call;
+  eventual.call.database = Database::kEventual;
   ClientCall with_context = eventual;
-  with_context.command.level = {
-      .read = 1, .write = Level::kAll, .strict = true};
-  with_context.command.all_versions = true;
-  with_context.command.context = "seen";
-  with_context.command.time_ms = 1'766'000'000'000;
-  ClientCall with_token = call;
-  with_token.command.condition = Command::Condition::kIfSame;
-  with_token.command.expected = binary;
-  with_token.command.database = kLastDatabase;
-  with_token.command.type = ValueType::kList;
-  with_token.command.expiry_ms = 0;
-  ClientCall request = call;
-  request.command.kind = Command::Kind::kWrite;
-  request.command.condition = Command::Condition::kIfUntouched;
-  ClientCall fetch = call;
-  fetch.command.kind = Command::Kind::kFetch;
-  fetch.command.any_replica = fetch.command.watches = fetch.command.reserves =
-      true;
+  with_context.call.level = {
+      .read = 1, .write = Consistency::kAll, .strict = true};
+  with_context.call.all_versions = true;
+  with_context.call.context = "seen";
+  with_context.call.time_ms = 1'766'000'000'000;
+  ClientCall with_token = client_call;
+  with_token.call.condition = Call::Condition::kIfSame;
+  with_token.call.expected = binary;
+  with_token.call.database = kLastDatabase;
+  with_token.call.type = ValueType::kList;
+  with_token.call.expiry_ms = 0;
+  ClientCall request = client_call;
+  request.call.kind = Call::Kind::kWrite;
+  request.call.condition = Call::Condition::kIfUntouched;
+  ClientCall fetch = client_call;
+  fetch.call.kind = Call::Kind::kFetch;
+  fetch.call.any_replica = fetch.call.watches = fetch.call.reserves = true;
   const auto about_map = [&](MapMessage::Kind kind) {
     return Of(MapMessage{.kind = kind,
                          .version = ~uint64_t{0},
@@ -90,8 +89,8 @@ inline std::vector<Message> AllMessages() {
                          .accepted = {.epoch = 1},
                          .map = binary});
   };
-  const auto simple = [](Command::Kind kind) {
-    return Of(ClientCall{.command = {.kind = kind, .key = "", .value = ""},
+  const auto simple = [](Call::Kind kind) {
+    return Of(ClientCall{.call = {.kind = kind, .key = "", .value = ""},
                          .timeout = absl::Seconds(2)});
   };
   return {
@@ -115,7 +114,7 @@ inline std::vector<Message> AllMessages() {
                 .next = ""}),
       Of(Listed{.stamps = {{"otter", record}},
                 .records = {{binary, Siblings()}, {.key = "otter"}}}),
-      Of(call),
+      Of(client_call),
       Of(set_present),
       Of(set_equal),
       Of(eventual),
@@ -126,10 +125,10 @@ inline std::vector<Message> AllMessages() {
       Of(Merged()),
       Of(ClientAnswer{Reply{
           .values = {binary, ""}, .context = "seen", .has_fallback = true}}),
-      simple(Command::Kind::kGet),
-      simple(Command::Kind::kDelete),
-      simple(Command::Kind::kIncrement),
-      simple(Command::Kind::kRead),
+      simple(Call::Kind::kGet),
+      simple(Call::Kind::kDelete),
+      simple(Call::Kind::kIncrement),
+      simple(Call::Kind::kRead),
       Of(with_token),
       Of(request),
       Of(fetch),
@@ -152,7 +151,7 @@ inline std::vector<Message> AllMessages() {
                 .contact = Probed::Contact::kSilent,
                 .highest = kBallot,
                 .retires = true}),
-      Of(ClientCall{.command = {.key = "k", .value = ""},
+      Of(ClientCall{.call = {.key = "k", .value = ""},
                     .timeout = absl::Seconds(1),
                     .relay_to = 2}),
       Of(ClientAnswer{Reply{.value = binary, .number = 0}}),

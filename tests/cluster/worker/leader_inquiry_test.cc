@@ -36,13 +36,13 @@ TEST_F(LeaderInquiry, TheFirstWritesSucceedWhileTheFirstOwnerChanges) {
     StartAnew();
     deaf_ = 2;
     called_ = 1;
-    Call(Kind::kIncrement, "k");
+    Submit(Kind::kIncrement, "k");
     for (int i = 0; i < steps; ++i) StepAll();
     deaf_ = 0;
     paused_ = 1;
     Adopt(MapWith(2, {2, 1, 3}));
     called_ = 2;
-    Call(Kind::kIncrement, "k");
+    Submit(Kind::kIncrement, "k");
     Run(absl::Milliseconds(50));
     paused_ = 0;
     Run(absl::Milliseconds(500));
@@ -55,7 +55,7 @@ TEST_F(LeaderInquiry, DoesNotNeedAllOwners) {
   StartAnew();
   Adopt(MapWith(2, {1, 2, 3}));
   deaf_ = 3;
-  Call(Kind::kIncrement, "k");
+  Submit(Kind::kIncrement, "k");
   Run(absl::Milliseconds(500));
   EXPECT_EQ(answered_, calls_);
 }

@@ -95,16 +95,16 @@ TEST_F(MessageCheckTest, OwnersListOnlyKeysOfThePartition) {
 }
 
 TEST_F(MessageCheckTest, NobodyHandsOnACallThatIsNotAllowed) {
-  ClientCall call;
-  call.command.kind = Command::Kind::kSet;
-  call.command.key = "k";
-  call.command.database = Database::kEventual;
-  EXPECT_TRUE(Allows(call));
-  call.command.level.write = 4;
-  EXPECT_FALSE(Allows(call));
-  call.command.level = {};
-  call.command.kind = Command::Kind::kIncrement;
-  EXPECT_FALSE(Allows(call));
+  ClientCall request;
+  request.call.kind = Call::Kind::kSet;
+  request.call.key = "k";
+  request.call.database = Database::kEventual;
+  EXPECT_TRUE(Allows(request));
+  request.call.level.write = 4;
+  EXPECT_FALSE(Allows(request));
+  request.call.level = {};
+  request.call.kind = Call::Kind::kIncrement;
+  EXPECT_FALSE(Allows(request));
 }
 
 }  // namespace

@@ -25,7 +25,7 @@ namespace lissom::cluster {
 
 class SeveralWorkers : public testing::Test {
  protected:
-  using Kind = Command::Kind;
+  using Kind = Call::Kind;
 
   struct Server {
     MapStore::Disk disk;
@@ -159,24 +159,24 @@ class SeveralWorkers : public testing::Test {
     to.inbox.push_back({.from = from, .message = out.message});
   }
 
-  void Call(Kind kind, const std::string& key, std::string value = "") {
+  void Submit(Kind kind, const std::string& key, std::string value = "") {
     const PartitionNumber partition = map_->PartitionOf(HashSlotOf(key));
     servers_[called_].inbox.push_back(
         {.from = 0,
          .message = {.partition = partition,
                      .epoch = 1,
                      .call = {0, ++calls_},
-                     .body = ClientCall{.command = {.kind = kind,
-                                                    .key = key,
-                                                    .value = std::move(value),
-                                                    .database = database_,
-                                                    .context = context_},
+                     .body = ClientCall{.call = {.kind = kind,
+                                                 .key = key,
+                                                 .value = std::move(value),
+                                                 .database = database_,
+                                                 .context = context_},
                                         .timeout = absl::Seconds(10)}}});
     if (calls_ % 100 == 0) Run(absl::Milliseconds(10));
   }
   void SetAll(const std::string& prefix, int count, const std::string& value) {
     for (int i = 0; i < count; ++i) {
-      Call(Kind::kSet, absl::StrCat(prefix, i), value);
+      Submit(Kind::kSet, absl::StrCat(prefix, i), value);
     }
     Run(absl::Seconds(1));
     ASSERT_EQ(answered_, calls_);

@@ -15,7 +15,7 @@
 namespace lissom::cluster::worker_test {
 namespace {
 
-using Kind = Command::Kind;
+using Kind = Call::Kind;
 
 constexpr Ballot kLow = {.epoch = 1, .round = 5, .server = 2, .start = 1};
 constexpr Ballot kHigh = {.epoch = 1, .round = 9, .server = 3, .start = 1};
@@ -61,15 +61,14 @@ class WorkerTest : public testing::Test {
     return Step({});
   }
   // A client calls this server.
-  std::vector<Outgoing> Call(Kind kind,
-                             absl::Duration timeout = absl::Seconds(2)) {
+  std::vector<Outgoing> Submit(Kind kind,
+                               absl::Duration timeout = absl::Seconds(2)) {
     return Step({EventOfCall(kind, timeout)});
   }
   Event EventOfCall(Kind kind, absl::Duration timeout = absl::Seconds(2)) {
-    return EventOf(
-        0, {0, ++calls_},
-        ClientCall{.command = {.kind = kind, .key = "k", .value = "v"},
-                   .timeout = timeout});
+    return EventOf(0, {0, ++calls_},
+                   ClientCall{.call = {.kind = kind, .key = "k", .value = "v"},
+                              .timeout = timeout});
   }
   // From now on `server` is the leader, as far as this worker knows.
   void Promote(ServerNumber server) {
@@ -177,12 +176,12 @@ TEST_F(WorkerTest, ABadMessageDoesNoLastingHarm) {
   absurd.round = std::numeric_limits<uint64_t>::max();
   for (const Ballot& bad : {other_epoch, no_owner, absurd}) {
     const StrongRecord record = {.stamp = {bad, 1}, .value = "v"};
-    const ClientCall call = {.command = {.key = "k", .value = ""},
-                             .timeout = absl::Seconds(2),
-                             .highest = bad};
+    const ClientCall request = {.call = {.key = "k", .value = ""},
+                                .timeout = absl::Seconds(2),
+                                .highest = bad};
     for (const Body& body :
          {Body(Promise{bad}), Body(Write{"k", record}), Body(Read{"k", bad}),
-          Body(call), Body(Found{record, {}}), Body(Found{{}, bad}),
+          Body(request), Body(Found{record, {}}), Body(Found{{}, bad}),
           Body(Refused{bad}), Body(List{.highest = bad}),
           Body(Copy{.ballot = bad, .records = {}}),
           Body(Copy{.ballot = kLow, .records = {{"k", record}}}),
@@ -228,15 +227,15 @@ TEST_F(WorkerTest, AServerThatWaitsForRecordsDoesNotBecomeTheLeader) {
       PartitionMap(/*epoch=*/1, {{.server = second_}}, /*learners=*/{self_});
   map_ = map;
   Restart();
-  EXPECT_EQ(Only<ClientCall>(Call(Kind::kSet)).size(), 1u);
+  EXPECT_EQ(Only<ClientCall>(Submit(Kind::kSet)).size(), 1u);
   Step({}, {.broken = {second_}});
-  EXPECT_TRUE(Only<Promise>(Call(Kind::kSet)).empty());
+  EXPECT_TRUE(Only<Promise>(Submit(Kind::kSet)).empty());
   // Another server believes that it should be.
-  const ClientCall call = {
-      .command = {.kind = Kind::kIncrement, .key = "k", .value = ""},
+  const ClientCall request = {
+      .call = {.kind = Kind::kIncrement, .key = "k", .value = ""},
       .timeout = absl::Seconds(2),
       .take_over = true};
-  The<Refused>(Take(third_, {7, 1}, call));
+  The<Refused>(Take(third_, {7, 1}, request));
 }
 
 // So a leader that was replaced learns of it, and compares nothing.
@@ -249,7 +248,7 @@ TEST_F(WorkerTest, AListIsRefusedToWhoDoesNotKnowTheHighestBallot) {
 
 // What they were asked before is lost with the old link.
 TEST_F(WorkerTest, OwnersAreAskedAgainWhenTheirLinkOpens) {
-  const std::vector<Outgoing> promises = Only<Promise>(Call(Kind::kSet));
+  const std::vector<Outgoing> promises = Only<Promise>(Submit(Kind::kSet));
   ASSERT_EQ(promises.size(), 2u);
   LinkChanges links;
   links.Gain(second_);
@@ -264,7 +263,7 @@ TEST_F(WorkerTest, OwnersAreAskedAgainWhenTheirLinkOpens) {
 }
 
 TEST_F(WorkerTest, ASetTakesOneRoundOnceTheBallotIsPromised) {
-  const std::vector<Outgoing> promises = Only<Promise>(Call(Kind::kSet));
+  const std::vector<Outgoing> promises = Only<Promise>(Submit(Kind::kSet));
   ASSERT_EQ(promises.size(), 2u);
   std::vector<Outgoing> writes =
       Only<Write>(Take(second_, promises[0].message.call, Done()));
@@ -273,18 +272,18 @@ TEST_F(WorkerTest, ASetTakesOneRoundOnceTheBallotIsPromised) {
       The<ClientAnswer>(Take(third_, writes[0].message.call, Done()));
   EXPECT_EQ(answer.reply->number, 1);
 
-  writes = Only<Write>(Call(Kind::kSet));
+  writes = Only<Write>(Submit(Kind::kSet));
   EXPECT_EQ(writes.size(), 2u);
 }
 
 // Copies of it would only make the link slower, and the owners look silent.
 TEST_F(WorkerTest, ALargeWriteIsNotSentAgainWhileItMayBeUnderWay) {
-  const CallId promise = Only<Promise>(Call(Kind::kSet))[0].message.call;
+  const CallId promise = Only<Promise>(Submit(Kind::kSet))[0].message.call;
   std::vector<Outgoing> out = Take(second_, promise, Done());
   The<ClientAnswer>(Take(second_, Only<Write>(out)[0].message.call, Done()));
 
   Event large = EventOfCall(Kind::kSet);
-  std::get<ClientCall>(large.message.body).command.value.resize(kMaxValueBytes);
+  std::get<ClientCall>(large.message.body).call.value.resize(kMaxValueBytes);
   EXPECT_EQ(Only<Write>(Step({large})).size(), 2u);
   EXPECT_TRUE(Wait(absl::Seconds(1)).empty());
   EXPECT_EQ(Only<Write>(Wait(absl::Milliseconds(101))).size(), 2u);
@@ -292,17 +291,17 @@ TEST_F(WorkerTest, ALargeWriteIsNotSentAgainWhileItMayBeUnderWay) {
 
 // Its own copy is that of an older write then, and must not be used (B4).
 TEST_F(WorkerTest, ALeaderThatCouldNotStoreAWriteAsksTheOthersForIt) {
-  const CallId promise = Only<Promise>(Call(Kind::kSet))[0].message.call;
+  const CallId promise = Only<Promise>(Submit(Kind::kSet))[0].message.call;
   std::vector<Outgoing> out = Take(second_, promise, Done());
   The<ClientAnswer>(Take(second_, Only<Write>(out)[0].message.call, Done()));
 
   store_->FailReads(true);
-  const CallId write = Only<Write>(Call(Kind::kSet))[0].message.call;
+  const CallId write = Only<Write>(Submit(Kind::kSet))[0].message.call;
   EXPECT_TRUE(Take(second_, write, Done()).empty());
   The<ClientAnswer>(Take(third_, write, Done()));
 
   store_->FailReads(false);
-  out = Call(Kind::kDelete);
+  out = Submit(Kind::kDelete);
   EXPECT_EQ(Only<Read>(out).size(), 2u);
   EXPECT_TRUE(Only<Write>(out).empty());
 }
@@ -311,7 +310,7 @@ TEST_F(WorkerTest, ALeaderThatCouldNotStoreAWriteAsksTheOthersForIt) {
 // be the one that completes the majority.
 TEST_F(WorkerTest, ALeaderCountsNoPromiseOfItsOwnBeforeThatIsDurable) {
   store_->FailReads(true);
-  const CallId promise = Only<Promise>(Call(Kind::kSet))[0].message.call;
+  const CallId promise = Only<Promise>(Submit(Kind::kSet))[0].message.call;
   EXPECT_TRUE(Take(second_, promise, Done()).empty());
   store_->FailReads(false);
   const std::vector<Outgoing> again = Wait(absl::Milliseconds(100));
@@ -322,21 +321,21 @@ TEST_F(WorkerTest, ALeaderCountsNoPromiseOfItsOwnBeforeThatIsDurable) {
 
 // Otherwise a client with a short timeout would stop the writes of all others.
 TEST_F(WorkerTest, AnImpatientCallerDoesNotCostTheBallot) {
-  const CallId promise = Only<Promise>(Call(Kind::kSet))[0].message.call;
+  const CallId promise = Only<Promise>(Submit(Kind::kSet))[0].message.call;
   std::vector<Outgoing> out = Take(second_, promise, Done());
   The<ClientAnswer>(Take(second_, Only<Write>(out)[0].message.call, Done()));
 
-  out = Call(Kind::kSet, /*timeout=*/absl::Milliseconds(5));
+  out = Submit(Kind::kSet, /*timeout=*/absl::Milliseconds(5));
   const absl::Status status =
       The<ClientAnswer>(Wait(absl::Milliseconds(5))).reply.status();
   EXPECT_TRUE(absl::IsUnknown(status)) << status;
   Take(second_, Only<Write>(out)[0].message.call, Done());
-  EXPECT_EQ(Only<Write>(Call(Kind::kSet)).size(), 2u);
+  EXPECT_EQ(Only<Write>(Submit(Kind::kSet)).size(), 2u);
 }
 
 // Otherwise each of them would be sent again for ever while a majority is down.
 TEST_F(WorkerTest, AWriteEndsSoonAfterItsCaller) {
-  const CallId promise = Only<Promise>(Call(Kind::kSet))[0].message.call;
+  const CallId promise = Only<Promise>(Submit(Kind::kSet))[0].message.call;
   const std::vector<Outgoing> out = Take(second_, promise, Done());
   ASSERT_EQ(Only<Write>(out).size(), 2u);
   const absl::Status status =
@@ -354,7 +353,7 @@ class RefusedWriteTest : public WorkerTest {
   // Returns what leaves when the worker has a ballot again, and has read the
   // key: `found` is what the second owner has now.
   std::vector<Outgoing> RefuseAndFind(Kind kind, const StrongRecord& found) {
-    const CallId promise = Only<Promise>(Call(kind))[0].message.call;
+    const CallId promise = Only<Promise>(Submit(kind))[0].message.call;
     std::vector<Outgoing> out = Take(second_, promise, Done());
     if (kind == Kind::kIncrement) {  // It reads the present value first.
       out = Take(second_, Only<Read>(out)[0].message.call, Found());
@@ -405,7 +404,7 @@ TEST_F(WorkerTest, AReadAnswersWhatAMajorityHoldsUnderOneStamp) {
   const StrongRecord half_written = {.stamp = {kHigh, 1}, .value = "new"};
   const StrongRecord done = {.stamp = {kLow, 1}, .value = "old"};
   The<Done>(Take(second_, {7, 1}, Write{"k", done}));
-  const std::vector<Outgoing> reads = Only<Read>(Call(Kind::kGet));
+  const std::vector<Outgoing> reads = Only<Read>(Submit(Kind::kGet));
   ASSERT_EQ(reads.size(), 2u);
   const CallId call = reads[0].message.call;
   EXPECT_TRUE(Take(second_, call, Found{half_written, {}}).empty());
@@ -415,11 +414,13 @@ TEST_F(WorkerTest, AReadAnswersWhatAMajorityHoldsUnderOneStamp) {
 
 TEST_F(WorkerTest, ARestartedLeaderTakesANewBallot) {
   const Ballot first =
-      std::get<Promise>(Only<Promise>(Call(Kind::kSet))[0].message.body).ballot;
+      std::get<Promise>(Only<Promise>(Submit(Kind::kSet))[0].message.body)
+          .ballot;
   disk_.clear();  // As if it had been killed before the commit.
   Restart();
   const Ballot second =
-      std::get<Promise>(Only<Promise>(Call(Kind::kSet))[0].message.body).ballot;
+      std::get<Promise>(Only<Promise>(Submit(Kind::kSet))[0].message.body)
+          .ballot;
   EXPECT_NE(first, second);
 }
 
@@ -430,7 +431,7 @@ TEST_F(WorkerTest, AWriteThatWasForwardedOnGoesToNobodyElse) {
   ballot.server = third_;
   ballot.round = 10;
   The<Done>(Take(third_, {7, 2}, Promise{ballot}));
-  const std::vector<Outgoing> forwarded = Call(Kind::kIncrement);
+  const std::vector<Outgoing> forwarded = Submit(Kind::kIncrement);
   ASSERT_EQ(Only<ClientCall>(forwarded).size(), 1u);
   EXPECT_EQ(forwarded[0].to, third_);
   EXPECT_TRUE(Wait(absl::Seconds(1)).empty());
@@ -442,7 +443,7 @@ TEST_F(WorkerTest, ARefusedCallGoesToTheLeaderThatTheRefusalNames) {
   Ballot ballot = kHigh;
   ballot.server = third_;
   The<Done>(Take(third_, {7, 2}, Promise{ballot}));
-  const std::vector<Outgoing> forwarded = Call(Kind::kIncrement);
+  const std::vector<Outgoing> forwarded = Submit(Kind::kIncrement);
   ASSERT_EQ(forwarded.size(), 1u);
   ballot.server = second_;
   ballot.round += 1;
@@ -455,7 +456,7 @@ TEST_F(WorkerTest, ARefusedCallGoesToTheLeaderThatTheRefusalNames) {
 // Its database may refuse writes, so it may never answer anything else.
 TEST_F(WorkerTest, ACallThatAServerWithoutAWorkerRefusesGoesToAnother) {
   Promote(second_);
-  const std::vector<Outgoing> calls = Only<ClientCall>(Call(Kind::kSet));
+  const std::vector<Outgoing> calls = Only<ClientCall>(Submit(Kind::kSet));
   ASSERT_EQ(calls.size(), 1u);
   EXPECT_EQ(calls[0].to, second_);
   const Message refusal = Worker::RefusalWithoutWorker(calls[0].message);
@@ -466,7 +467,7 @@ TEST_F(WorkerTest, ACallThatAServerWithoutAWorkerRefusesGoesToAnother) {
 
 TEST_F(WorkerTest, ACallThatCouldNotLeaveIsForwardedOnAgain) {
   Promote(third_);
-  const std::vector<Outgoing> forwarded = Call(Kind::kIncrement);
+  const std::vector<Outgoing> forwarded = Submit(Kind::kIncrement);
   ASSERT_EQ(Only<ClientCall>(forwarded).size(), 1u);
   const std::optional<Event> unsent =
       Worker::EventOfUnsent(self_, forwarded[0].message);
@@ -493,7 +494,7 @@ TEST_F(WorkerTest, ACallThatCouldNotLeaveIsForwardedOnAgain) {
 
 TEST_F(WorkerTest, ABrokenLinkEndsWhatWasSentOnIt) {
   Promote(third_);
-  ASSERT_EQ(Only<ClientCall>(Call(Kind::kIncrement)).size(), 1u);
+  ASSERT_EQ(Only<ClientCall>(Submit(Kind::kIncrement)).size(), 1u);
   const std::vector<Outgoing> out = Step({}, {.broken = {third_}});
   const absl::Status status = The<ClientAnswer>(out).reply.status();
   EXPECT_TRUE(absl::IsUnknown(status)) << status;
@@ -502,7 +503,7 @@ TEST_F(WorkerTest, ABrokenLinkEndsWhatWasSentOnIt) {
 // The answer and the end of the link were noticed together.
 TEST_F(WorkerTest, AnAnswerFromBeforeTheLinkBrokeCounts) {
   Promote(third_);
-  const std::vector<Outgoing> forwarded = Call(Kind::kIncrement);
+  const std::vector<Outgoing> forwarded = Submit(Kind::kIncrement);
   ASSERT_EQ(Only<ClientCall>(forwarded).size(), 1u);
   const ClientAnswer answer = {Reply{.number = 5}};
   const std::vector<Outgoing> out =
@@ -525,7 +526,7 @@ TEST_F(WorkerTest, ANewCallDoesNotUseABrokenLink) {
 // call has not left yet, so the next link may carry it.
 TEST_F(WorkerTest, ACallThatHasNotLeftIsNotLostWithTheLink) {
   Promote(second_);
-  const std::vector<Outgoing> forwarded = Call(Kind::kIncrement);
+  const std::vector<Outgoing> forwarded = Submit(Kind::kIncrement);
   ASSERT_EQ(Only<ClientCall>(forwarded).size(), 1u);
   Ballot of_third = highest_;
   of_third.server = third_;
@@ -542,18 +543,18 @@ TEST_F(WorkerTest, ACallThatHasNotLeftIsNotLostWithTheLink) {
 // not.
 TEST_F(WorkerTest, AnAnswerWaitsForALink) {
   Promote(third_);
-  const ClientCall call = {
-      .command = {.kind = Kind::kIncrement, .key = "k", .value = ""},
+  const ClientCall request = {
+      .call = {.kind = Kind::kIncrement, .key = "k", .value = ""},
       .timeout = absl::Seconds(2)};
-  EXPECT_TRUE(
-      Step({EventOf(second_, {7, 100}, call)}, {.broken = {second_}}).empty());
+  EXPECT_TRUE(Step({EventOf(second_, {7, 100}, request)}, {.broken = {second_}})
+                  .empty());
   EXPECT_TRUE(Wait(absl::Milliseconds(500)).empty());
   const std::vector<Outgoing> out = Step({}, {.opened = {second_}});
   The<Refused>(out);
   EXPECT_EQ(out[0].message.call, (CallId{7, 100}));
   // Nobody waits for ever.
-  EXPECT_TRUE(
-      Step({EventOf(second_, {7, 101}, call)}, {.broken = {second_}}).empty());
+  EXPECT_TRUE(Step({EventOf(second_, {7, 101}, request)}, {.broken = {second_}})
+                  .empty());
   EXPECT_TRUE(Wait(absl::Seconds(2)).empty());
   EXPECT_TRUE(Step({}, {.opened = {second_}}).empty());
 }
@@ -563,10 +564,10 @@ TEST_F(WorkerTest, AnAnswerWaitsForALink) {
 TEST_F(WorkerTest, AnAnswerWaitsForTheFirstLink) {
   Restart(/*has_links=*/false);
   Promote(third_);
-  const ClientCall call = {
-      .command = {.kind = Kind::kIncrement, .key = "k", .value = ""},
+  const ClientCall request = {
+      .call = {.kind = Kind::kIncrement, .key = "k", .value = ""},
       .timeout = absl::Seconds(2)};
-  EXPECT_TRUE(Take(second_, {7, 100}, call).empty());
+  EXPECT_TRUE(Take(second_, {7, 100}, request).empty());
   The<Refused>(Step({}, {.opened = {second_}}));
 }
 
@@ -574,7 +575,7 @@ TEST_F(WorkerTest, AnAnswerWaitsForTheFirstLink) {
 TEST_F(WorkerTest, ARefusedFirstLinkLeavesNoWriteInDoubt) {
   Restart(/*has_links=*/false);
   Promote(second_);
-  EXPECT_TRUE(Only<ClientCall>(Call(Kind::kIncrement)).empty());
+  EXPECT_TRUE(Only<ClientCall>(Submit(Kind::kIncrement)).empty());
   const LinkChanges second_attempt = {.broken = {second_}, .opened = {second_}};
   EXPECT_TRUE(Only<ClientAnswer>(Step({}, second_attempt)).empty());
   const std::vector<Outgoing> calls =
@@ -587,7 +588,7 @@ TEST_F(WorkerTest, AWriteDoesNotWaitForALinkThatNeverOpens) {
   Restart(/*has_links=*/false);
   Promote(second_);
   Step({}, {.opened = {third_}});
-  EXPECT_TRUE(Only<Promise>(Call(Kind::kIncrement)).empty());
+  EXPECT_TRUE(Only<Promise>(Submit(Kind::kIncrement)).empty());
   // The leader stays silent, so this server replaces it. The third one agrees
   // to everything.
   std::vector<Outgoing> out = Wait(2 * Peers::kMinTimeout);
@@ -612,13 +613,13 @@ TEST_F(WorkerTest, AWriteDoesNotWaitForALinkThatNeverOpens) {
 
 TEST_F(WorkerTest, ACallWithoutTimeLeftIsNotBegun) {
   const absl::Status own =
-      The<ClientAnswer>(Call(Kind::kIncrement, absl::ZeroDuration()))
+      The<ClientAnswer>(Submit(Kind::kIncrement, absl::ZeroDuration()))
           .reply.status();
   EXPECT_TRUE(absl::IsUnavailable(own)) << own;
-  const ClientCall call = {
-      .command = {.kind = Kind::kIncrement, .key = "k", .value = ""},
+  const ClientCall request = {
+      .call = {.kind = Kind::kIncrement, .key = "k", .value = ""},
       .timeout = absl::Milliseconds(-1)};
-  const std::vector<Outgoing> out = Take(second_, {7, 1}, call);
+  const std::vector<Outgoing> out = Take(second_, {7, 1}, request);
   ASSERT_EQ(out.size(), 1u);
   EXPECT_EQ(out[0].to, second_);
   const absl::Status forwarded = The<ClientAnswer>(out).reply.status();
@@ -626,11 +627,11 @@ TEST_F(WorkerTest, ACallWithoutTimeLeftIsNotBegun) {
 }
 
 TEST_F(WorkerTest, ACallThatIsForwardedOnTwiceIsDoneOnce) {
-  const ClientCall call = {
-      .command = {.kind = Kind::kIncrement, .key = "k", .value = ""},
+  const ClientCall request = {
+      .call = {.kind = Kind::kIncrement, .key = "k", .value = ""},
       .timeout = absl::Seconds(2)};
-  EXPECT_FALSE(Take(second_, {7, 1}, call).empty());
-  EXPECT_TRUE(Take(second_, {7, 1}, call).empty());
+  EXPECT_FALSE(Take(second_, {7, 1}, request).empty());
+  EXPECT_TRUE(Take(second_, {7, 1}, request).empty());
 }
 
 // It asked for promises, and was killed before it had stored its own. The
@@ -641,26 +642,26 @@ TEST_F(WorkerTest, AServerThatForgotItsBallotTakesItsCallsAllTheSame) {
   The<Done>(Take(third_, {7, 1}, Promise{of_third}));
   Ballot forgotten = kHigh;
   forgotten.server = self_;
-  const ClientCall call = {
-      .command = {.kind = Kind::kIncrement, .key = "k", .value = ""},
+  const ClientCall request = {
+      .call = {.kind = Kind::kIncrement, .key = "k", .value = ""},
       .timeout = absl::Seconds(2),
       .highest = forgotten};
   const std::vector<Outgoing> promises =
-      Only<Promise>(Take(second_, {7, 2}, call));
+      Only<Promise>(Take(second_, {7, 2}, request));
   ASSERT_EQ(promises.size(), 2u);
   EXPECT_GT(std::get<Promise>(promises[0].message.body).ballot, forgotten);
 }
 
 TEST_F(WorkerTest, ATooLargeKeyIsRefusedAtOnce) {
-  const Command command = {.key = std::string(100'000, 'k'), .value = ""};
-  const ClientCall call = {.command = command, .timeout = absl::Seconds(2)};
-  const ClientAnswer answer = The<ClientAnswer>(Take(0, {0, 1}, call));
+  const Call call = {.key = std::string(100'000, 'k'), .value = ""};
+  const ClientCall request = {.call = call, .timeout = absl::Seconds(2)};
+  const ClientAnswer answer = The<ClientAnswer>(Take(0, {0, 1}, request));
   EXPECT_TRUE(absl::IsInvalidArgument(answer.reply.status()))
       << answer.reply.status();
 }
 
 TEST_F(WorkerTest, WithoutAMajorityAWriteCertainlyDidNothing) {
-  EXPECT_FALSE(Call(Kind::kSet).empty());
+  EXPECT_FALSE(Submit(Kind::kSet).empty());
   const ClientAnswer answer = The<ClientAnswer>(Wait(absl::Seconds(2)));
   EXPECT_TRUE(absl::IsUnavailable(answer.reply.status()))
       << answer.reply.status();

@@ -66,13 +66,13 @@ TEST(MemtableSealer, PatienceEndsTheWaitForAnEditThatBeginsLate) {
   DbParts db;
   db.write_options.disable_wal = true;  // So a record ends the log.
   ASSERT_TRUE(db.Put("a", "1").ok());
-  const auto seal = [&db](const Patience& patience) {
+  const auto seal = [&db](const WaitLimit& wait_limit) {
     std::optional<DbState::Editing> edit;
     SyncPoints::Set("MemtableSealer:BeforeOwnLog",
                     [&] { edit.emplace(db.state, StallCause::kMemtables); });
     absl::Status status = db.writes->RunExclusive([&] {
       return db.sealer.SealMemtables(db.sealer.ChangedKeyspaces(),
-                                     /*more=*/false, patience);
+                                     /*more=*/false, wait_limit);
     });
     SyncPoints::ClearAll();
     return status;

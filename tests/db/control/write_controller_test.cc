@@ -18,8 +18,8 @@ using ::testing::ElementsAre;
 struct Controlled {
   explicit Controlled(const Options& options = DbParts::SmallOptions())
       : db(options) {
-    db.hooks.make_room = [this](bool seal, const Patience& patience) {
-      return controller.MakeRoom(seal, patience);
+    db.hooks.make_room = [this](bool seal, const WaitLimit& wait_limit) {
+      return controller.MakeRoom(seal, wait_limit);
     };
     db.hooks.on_shape = [this]()
                             LISSOM_DB_LOCKED { controller.UpdateStalls(); };

@@ -129,10 +129,10 @@ class WritePathTest : public ::testing::Test, protected RoomMaker {
     made_room_ = 0;
   }
 
-  absl::Status MakeRoom(bool seal, const Patience& patience) override {
+  absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit) override {
     ++made_room_;
     asked_to_seal_ = seal;
-    last_patience_ = patience;
+    last_wait_limit_ = wait_limit;
     return make_room_ ? make_room_() : absl::OkStatus();
   }
 
@@ -169,14 +169,14 @@ class WritePathTest : public ::testing::Test, protected RoomMaker {
     return
         [this, batch = std::move(batch), sync] { return Write(batch, sync); };
   }
-  static Patience Unwilling() { return {.no_slowdown = true}; }
-  Patience Until(absl::Duration from_now) {
+  static WaitLimit Unwilling() { return {.no_slowdown = true}; }
+  WaitLimit Until(absl::Duration from_now) {
     return {.deadline = clock_.Monotonic() + from_now};
   }
-  Call WritingWith(WriteBatch batch, Patience patience) {
-    return [this, batch = std::move(batch), patience] {
+  Call WritingWith(WriteBatch batch, WaitLimit wait_limit) {
+    return [this, batch = std::move(batch), wait_limit] {
       WriteRequest request = RequestOf(batch);
-      request.patience = patience;
+      request.wait_limit = wait_limit;
       return Write(request);
     };
   }
@@ -283,7 +283,7 @@ class WritePathTest : public ::testing::Test, protected RoomMaker {
   int made_room_ = 0;
   std::atomic<int> sent_back_{0};  // Writes with must_prepare_again.
   bool asked_to_seal_ = false;
-  Patience last_patience_;
+  WaitLimit last_wait_limit_;
   uint64_t max_wal_bytes_ = 0;
   std::function<bool(size_t)> on_growth_;
   Features features_ = 0;  // Those that the manifest names, from Start on.

@@ -155,22 +155,23 @@ class WritePatienceTest : public WritePathTest {
   SequenceNumber last_replayed_ = 0;
 };
 
-// --- Out of patience --------------------------------------------------------
+// --- Out of wait limit
+// --------------------------------------------------------
 
 TEST_F(WritePatienceTest, TheRoomMakerKnowsTheLeadersPatience) {
   path_->NeedRoom();
   make_room_ = [] { return StalledError(StallCause::kLevel0Files); };
   const absl::Status status = WritingWith(Puts({"a"}), Unwilling())();
   EXPECT_TRUE(absl::IsUnavailable(status)) << status;
-  EXPECT_TRUE(last_patience_.no_slowdown);
+  EXPECT_TRUE(last_wait_limit_.no_slowdown);
   EXPECT_EQ(visible(), 0u);
   EXPECT_EQ(appends(), 0u);
-  // The next one's patience may be greater: it is asked again.
+  // The next one's wait limit may be greater: it is asked again.
   make_room_ = nullptr;
   EXPECT_TRUE(Write(Puts({"b"})).ok());
   EXPECT_EQ(made_room_, 2);
-  EXPECT_FALSE(last_patience_.no_slowdown);
-  EXPECT_EQ(last_patience_.deadline, absl::InfiniteDuration());
+  EXPECT_FALSE(last_wait_limit_.no_slowdown);
+  EXPECT_EQ(last_wait_limit_.deadline, absl::InfiniteDuration());
 }
 
 TEST_F(WritePatienceTest, ALeaderWhoseTimeIsOverAsksForTheNext) {
@@ -179,7 +180,7 @@ TEST_F(WritePatienceTest, ALeaderWhoseTimeIsOverAsksForTheNext) {
   const absl::Status status =
       WritingWith(Puts({"a"}), Until(absl::Seconds(3)))();
   EXPECT_TRUE(absl::IsDeadlineExceeded(status)) << status;
-  EXPECT_EQ(last_patience_.deadline, clock_.Monotonic() + absl::Seconds(3));
+  EXPECT_EQ(last_wait_limit_.deadline, clock_.Monotonic() + absl::Seconds(3));
   make_room_ = nullptr;
   EXPECT_TRUE(Write(Puts({"b"})).ok());
   EXPECT_EQ(made_room_, 2);
@@ -198,8 +199,8 @@ TEST_F(WritePatienceTest, WithoutAStallNobodyIsTurnedAway) {
 }
 
 TEST_F(WritePatienceTest, WhoWillNotWaitLeavesAStalledQueue) {
-  const auto behind = [&](const char* key, Patience patience) {
-    return WritingWith(Puts({key}), patience);
+  const auto behind = [&](const char* key, WaitLimit wait_limit) {
+    return WritingWith(Puts({key}), wait_limit);
   };
   BeginStall(StallCause::kPendingCompaction);
   EXPECT_TRUE(path_->stopped());
@@ -358,7 +359,7 @@ TEST_F(WritePatienceTest, ManyImpatientWritersLoseNothing) {
   const uint64_t writes = Scaled(400, 40);
   Random room_random(seed);
   make_room_ = [&]() -> absl::Status {
-    if (last_patience_.no_slowdown) {
+    if (last_wait_limit_.no_slowdown) {
       return StalledError(StallCause::kMemtables);
     }
     path_->NoteStall(StallCause::kMemtables);
@@ -366,7 +367,7 @@ TEST_F(WritePatienceTest, ManyImpatientWritersLoseNothing) {
       std::this_thread::yield();
     }
     clock_.Advance(absl::Microseconds(room_random.Uniform(300)));
-    return clock_.Monotonic() < last_patience_.deadline
+    return clock_.Monotonic() < last_wait_limit_.deadline
                ? absl::OkStatus()
                : StallTimeoutError(StallCause::kMemtables);
   };
@@ -379,14 +380,14 @@ TEST_F(WritePatienceTest, ManyImpatientWritersLoseNothing) {
       Random random(seed + 1 + static_cast<uint64_t>(t));
       for (uint64_t i = 0; i < writes; ++i) {
         if (random.OneIn(6)) path_->NeedRoom();
-        Patience patience;
-        if (random.OneIn(3)) patience = Unwilling();
+        WaitLimit wait_limit;
+        if (random.OneIn(3)) wait_limit = Unwilling();
         if (random.OneIn(3)) {
-          patience.deadline =
+          wait_limit.deadline =
               clock_.Monotonic() + absl::Microseconds(random.Uniform(200));
         }
         const std::string key = absl::StrCat("w", t, "n", i, ";");
-        const absl::Status status = WritingWith(Puts({key}), patience)();
+        const absl::Status status = WritingWith(Puts({key}), wait_limit)();
         if (status.ok()) {
           written[t].insert(key);
         } else {
@@ -647,7 +648,7 @@ TEST_F(WritePatienceTest, ABatchLargerThanAMemtableAsksForItsSize) {
   ASSERT_TRUE(Write(large).ok());
   EXPECT_EQ(made_room_, 1) << "others may be in memory that are flushed";
   EXPECT_FALSE(asked_to_seal_) << "it was empty";
-  EXPECT_EQ(last_patience_.large_bytes, large.ByteSize());
+  EXPECT_EQ(last_wait_limit_.large_bytes, large.ByteSize());
 }
 
 // Its log record and its entry are those of a batch with the value in it.

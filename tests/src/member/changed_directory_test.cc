@@ -32,14 +32,14 @@ std::string ValueOf(int key) {
 void WriteKeys(Member& member) {
   ASSERT_TRUE(member.AwaitReady(kDeadline).ok());
   for (int key = 0; key < kKeys; ++key) {
-    ASSERT_TRUE(Call(member, Set(absl::StrCat(key), ValueOf(key))).ok());
+    ASSERT_TRUE(Submit(member, Set(absl::StrCat(key), ValueOf(key))).ok());
   }
 }
 
 int CountKeys(Member& member) {
   int count = 0;
   for (int key = 0; key < kKeys; ++key) {
-    const auto reply = Call(member, Get(absl::StrCat(key)));
+    const auto reply = Submit(member, Get(absl::StrCat(key)));
     if (reply.ok() && reply->value == ValueOf(key)) ++count;
   }
   return count;
@@ -167,7 +167,7 @@ TEST(ChangedDirectory, ARepairIsPastOnceAnEarlierReleaseHasServed) {
   server.options.directory = path;
   server.options.db.file_system = FileSystem::Posix();
   const auto serve_as_earlier_release = [&] {
-    EXPECT_TRUE(Call(*server.Open(), Set("otter", "urchins")).ok());
+    EXPECT_TRUE(Submit(*server.Open(), Set("otter", "urchins")).ok());
     const std::unique_ptr<DB> db = *DB::Open(server.options.db, path);
     EXPECT_TRUE(db->Delete({}, "sdatabase").ok() && db->Flush().ok());
   };
@@ -187,7 +187,7 @@ TEST(ChangedDirectory, ARepairIsPastOnceAnEarlierReleaseHasServed) {
   std::filesystem::rename(scratch.path() + "/lost", path + "/lost");
   const std::unique_ptr<Member> member = server.Open();
   ASSERT_NE(member, nullptr);
-  EXPECT_EQ(Call(*member, Get("otter"))->value, "urchins");
+  EXPECT_EQ(Submit(*member, Get("otter"))->value, "urchins");
 }
 
 TEST_F(LoneServerTest, WhatChangesNoKeyIsNoChange) {

@@ -28,7 +28,7 @@ class Writer {
       : thread_([this, &member] {
           while (!stopped_) {
             const std::string number = absl::StrCat(keys_);
-            if (Call(member, Set("key" + number, number)).ok()) ++keys_;
+            if (Submit(member, Set("key" + number, number)).ok()) ++keys_;
           }
         }) {}
   // Returns how many keys there are.

@@ -18,7 +18,7 @@ class LoneDirectoryTest : public testing::Test {
  protected:
   LoneDirectoryTest() {
     lone_.options.partitions = 64;
-    EXPECT_TRUE(Call(*lone_.Open(), Set("otter", "urchins")).ok());
+    EXPECT_TRUE(Submit(*lone_.Open(), Set("otter", "urchins")).ok());
   }
 
   const ReservedPort lone_port_{"127.0.0.1"};
@@ -44,7 +44,7 @@ TEST_F(LoneDirectoryTest, ItIsNotReadyAndStopsIfTheOtherHasAnotherCluster) {
 
   lone.reset();
   lone_.options.join = "";
-  EXPECT_EQ(Call(*lone_.Open(), Get("otter"))->value, "urchins");
+  EXPECT_EQ(Submit(*lone_.Open(), Get("otter"))->value, "urchins");
 }
 
 TEST_F(LoneDirectoryTest, ItBeginsIfTheOtherJoinsIt) {
@@ -53,7 +53,7 @@ TEST_F(LoneDirectoryTest, ItBeginsIfTheOtherJoinsIt) {
   const std::unique_ptr<Member> other = other_.Open();
   const std::unique_ptr<Member> lone = lone_.Open();
   ASSERT_TRUE(other->AwaitReady(kDeadline).ok());
-  EXPECT_EQ(Call(*other, Get("otter"))->value, "urchins");
+  EXPECT_EQ(Submit(*other, Get("otter"))->value, "urchins");
 }
 
 TEST_F(LoneDirectoryTest, ItBeginsIfItIsToldToJoinItselfAtAnotherAddress) {
@@ -75,7 +75,7 @@ TEST_F(LoneDirectoryTest, ACopyThatIsToldToJoinTheOriginalStops) {
     EXPECT_THAT(other_.Open()->AwaitReady(kDeadline).ToString(),
                 HasSubstr("is a copy of the directory of the server at"));
   }
-  EXPECT_TRUE(Call(*lone, Set("heron", "fish")).ok());
+  EXPECT_TRUE(Submit(*lone, Set("heron", "fish")).ok());
 }
 
 TEST_F(LoneDirectoryTest, ACopyFromBeforeTheOtherJoinedIsNeverReady) {

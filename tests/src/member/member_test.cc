@@ -115,8 +115,8 @@ TEST_F(ThreeMembers, WorkAsLongAsTwoAreThere) {
   StartAll();
   for (int i = 0; i < 20; ++i) {
     const std::string key = absl::StrCat("key", i);
-    ASSERT_TRUE(Call(member(1), Set(key, "1")).ok());
-    ASSERT_EQ(Call(member(2), Get(key))->value, "1");
+    ASSERT_TRUE(Submit(member(1), Set(key, "1")).ok());
+    ASSERT_EQ(Submit(member(2), Get(key))->value, "1");
   }
   ASSERT_TRUE(Await([&] { return member(1).MissingLinks().empty(); }));
 
@@ -125,8 +125,8 @@ TEST_F(ThreeMembers, WorkAsLongAsTwoAreThere) {
   ASSERT_TRUE(Await([&] { return member(1).MissingLinks() == third; }));
   for (int i = 0; i < 20; ++i) {
     const std::string key = absl::StrCat("key", i);
-    ASSERT_TRUE(Call(member(2), Set(key, "2")).ok());
-    ASSERT_EQ(Call(member(1), Get(key))->value, "2");
+    ASSERT_TRUE(Submit(member(2), Set(key, "2")).ok());
+    ASSERT_EQ(Submit(member(1), Get(key))->value, "2");
   }
 
   EXPECT_TRUE(member(2).Close().ok());
@@ -138,23 +138,23 @@ TEST_F(ThreeMembers, WorkAsLongAsTwoAreThere) {
   members_[1].reset();
   directories_[1].options.servers.clear();
   Start(2);
-  EXPECT_EQ(Call(member(1), Get("key0"))->value, "2");
-  EXPECT_EQ(Call(member(2), Get("key19"))->value, "2");
+  EXPECT_EQ(Submit(member(1), Get("key0"))->value, "2");
+  EXPECT_EQ(Submit(member(2), Get("key19"))->value, "2");
 }
 
 TEST_F(ThreeMembers, CanBeCutFromEachOther) {
   StartAll();
-  ASSERT_TRUE(Call(member(1), Set("k", "v")).ok());
+  ASSERT_TRUE(Submit(member(1), Set("k", "v")).ok());
   member(1).SetFault(2, {.drop = true});
   member(1).SetFault(3, {.drop = true});
   ASSERT_TRUE(Await([&] {
     return absl::IsUnavailable(
         CallOnce(member(1), Get("k"), absl::Milliseconds(100)).status());
   }));
-  EXPECT_EQ(Call(member(2), Get("k"))->value, "v");
+  EXPECT_EQ(Submit(member(2), Get("k"))->value, "v");
   member(1).SetFault(2, {});
   member(1).SetFault(3, {});
-  EXPECT_EQ(Call(member(1), Get("k"))->value, "v");
+  EXPECT_EQ(Submit(member(1), Get("k"))->value, "v");
 }
 
 TEST_F(ThreeMembers, TakeACorrectedListUntilTheClusterExists) {
@@ -172,13 +172,13 @@ TEST_F(ThreeMembers, TakeACorrectedListUntilTheClusterExists) {
 
   options = right;
   StartAll();
-  EXPECT_TRUE(Call(member(1), Set("k", "v")).ok());
+  EXPECT_TRUE(Submit(member(1), Set("k", "v")).ok());
 }
 
 TEST_F(ThreeMembers, TakeANewRackAndNameAtARestart) {
   directories_[0].options.rack = "old";
   StartAll();
-  ASSERT_TRUE(Call(member(1), Set("k", "v")).ok());
+  ASSERT_TRUE(Submit(member(1), Set("k", "v")).ok());
   members_[0].reset();
   MemberOptions& options = directories_[0].options;
   options.rack = "new";
@@ -187,14 +187,14 @@ TEST_F(ThreeMembers, TakeANewRackAndNameAtARestart) {
   Start(1);
   ASSERT_TRUE(Await([&] { return member(2).servers()[0].rack == "new"; }));
   EXPECT_EQ(member(2).servers()[0].address, options.advertise);
-  EXPECT_EQ(Call(member(1), Get("k"))->value, "v");
+  EXPECT_EQ(Submit(member(1), Get("k"))->value, "v");
 }
 
 // The first level allows no new addresses.
 TEST_F(ThreeMembers, RefuseOptionsThatTheDirectoryContradicts) {
   directories_[0].options.keep_level = true;
   StartAll();
-  ASSERT_TRUE(Call(member(1), Set("k", "v")).ok());
+  ASSERT_TRUE(Submit(member(1), Set("k", "v")).ok());
   for (std::unique_ptr<Member>& member : members_) member.reset();
 
   struct Row {

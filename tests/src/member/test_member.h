@@ -19,38 +19,37 @@
 
 namespace lissom {
 
-inline cluster::Command Set(std::string key, std::string value) {
-  return {.kind = cluster::Command::Kind::kSet,
+inline cluster::Call Set(std::string key, std::string value) {
+  return {.kind = cluster::Call::Kind::kSet,
           .key = std::move(key),
           .value = std::move(value)};
 }
-inline cluster::Command Get(std::string key) {
+inline cluster::Call Get(std::string key) {
   return {
-      .kind = cluster::Command::Kind::kGet, .key = std::move(key), .value = {}};
+      .kind = cluster::Call::Kind::kGet, .key = std::move(key), .value = {}};
 }
 
 inline std::future<absl::StatusOr<cluster::Reply>> Begin(
-    Member& member, cluster::Command command, absl::Duration timeout) {
+    Member& member, cluster::Call call, absl::Duration timeout) {
   auto promise =
       std::make_shared<std::promise<absl::StatusOr<cluster::Reply>>>();
-  member.Call(std::move(command), timeout,
-              [promise](absl::StatusOr<cluster::Reply> reply) {
-                promise->set_value(std::move(reply));
-              });
+  member.Submit(std::move(call), timeout,
+                [promise](absl::StatusOr<cluster::Reply> reply) {
+                  promise->set_value(std::move(reply));
+                });
   return promise->get_future();
 }
 inline absl::StatusOr<cluster::Reply> CallOnce(
-    Member& member, cluster::Command command,
-    absl::Duration timeout = kDeadline) {
-  return Begin(member, std::move(command), timeout).get();
+    Member& member, cluster::Call call, absl::Duration timeout = kDeadline) {
+  return Begin(member, std::move(call), timeout).get();
 }
 
 // As a client does it whose command may run twice: until it succeeds.
-inline absl::StatusOr<cluster::Reply> Call(Member& member,
-                                           const cluster::Command& command) {
+inline absl::StatusOr<cluster::Reply> Submit(Member& member,
+                                             const cluster::Call& call) {
   absl::StatusOr<cluster::Reply> reply;
   Await([&] {
-    reply = CallOnce(member, command, absl::Seconds(2));
+    reply = CallOnce(member, call, absl::Seconds(2));
     return reply.ok();
   });
   return reply;

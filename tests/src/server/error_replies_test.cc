@@ -78,8 +78,8 @@ TEST(ErrorAdvice, NamesTheFlagThatCures) {
     EXPECT_THAT(client.AskLine(line), HasSubstr("--eventual-db")) << line;
   }
   // The cluster itself refuses the fetch of a script.
-  cluster::Command fetch;
-  fetch.kind = cluster::Command::Kind::kFetch;
+  cluster::Call fetch;
+  fetch.kind = cluster::Call::Kind::kFetch;
   fetch.database = cluster::Database::kEventual;
   EXPECT_THAT(CallErrorText(cluster::CheckEventual(fetch, 3)),
               HasSubstr("--eventual-db"));

@@ -55,13 +55,13 @@ class FakeCluster final : public cluster::KeyAccess {
 
   void CallAll(std::vector<cluster::TaggedCall> calls,
                const std::shared_ptr<cluster::ResultSink>& sink) override {
-    for (cluster::TaggedCall& call : calls) {
-      Call(std::move(call.command), call.timeout,
-           [sink, tag = call.tag](CallResult reply) {
-             std::vector<cluster::TaggedResult> results;
-             results.push_back({.tag = tag, .reply = std::move(reply)});
-             sink->Take(std::move(results));
-           });
+    for (cluster::TaggedCall& tagged : calls) {
+      Submit(std::move(tagged.call), tagged.timeout,
+             [sink, tag = tagged.tag](CallResult reply) {
+               std::vector<cluster::TaggedResult> results;
+               results.push_back({.tag = tag, .reply = std::move(reply)});
+               sink->Take(std::move(results));
+             });
     }
   }
 
@@ -76,18 +76,19 @@ class FakeCluster final : public cluster::KeyAccess {
     return true;
   }
 
-  // As cluster::Node::Call. Answers at once, in this thread, unless calls wait.
-  void Call(cluster::Command command, absl::Duration /*timeout*/, Done done) {
+  // As cluster::Node::Submit. Answers at once, in this thread, unless calls
+  // wait.
+  void Submit(cluster::Call call, absl::Duration /*timeout*/, Done done) {
     {
       MutexLock lock(mu_);
       ++calls_;
       if (holds_) {
-        waiting_.push_back({std::move(command), std::move(done)});
+        waiting_.push_back({std::move(call), std::move(done)});
         changed_.SignalAll();
         return;
       }
     }
-    done(Apply(command));
+    done(Apply(call));
   }
 
   // From now on calls wait until AnswerWaiting, or no longer.
@@ -112,27 +113,27 @@ class FakeCluster final : public cluster::KeyAccess {
       waiting.swap(waiting_);
     }
     for (; !waiting.empty(); waiting.pop_back()) {
-      waiting.back().done(Apply(waiting.back().command));
+      waiting.back().done(Apply(waiting.back().call));
     }
   }
 
   // The calls that wait, the oldest first.
-  std::vector<cluster::Command> waiting() {
+  std::vector<cluster::Call> waiting() {
     MutexLock lock(mu_);
-    std::vector<cluster::Command> commands;
-    commands.reserve(waiting_.size());
-    for (const WaitingCall& call : waiting_) commands.push_back(call.command);
-    return commands;
+    std::vector<cluster::Call> calls;
+    calls.reserve(waiting_.size());
+    for (const WaitingCall& held : waiting_) calls.push_back(held.call);
+    return calls;
   }
   // Answers one of them: with `result`, or else by running it.
   void AnswerOne(size_t index, std::optional<CallResult> result = {}) {
-    WaitingCall call;
+    WaitingCall held;
     {
       MutexLock lock(mu_);
-      call = std::move(waiting_.at(index));
+      held = std::move(waiting_.at(index));
       waiting_.erase(waiting_.begin() + static_cast<std::ptrdiff_t>(index));
     }
-    call.done(result.has_value() ? *std::move(result) : Apply(call.command));
+    held.done(result.has_value() ? *std::move(result) : Apply(held.call));
   }
 
   size_t calls() {
@@ -140,45 +141,44 @@ class FakeCluster final : public cluster::KeyAccess {
     return calls_;
   }
 
-  CallResult Apply(const cluster::Command& command) {
+  CallResult Apply(const cluster::Call& call) {
     MutexLock lock(mu_);
-    if (cluster::IsStrong(command.database)) return ApplyToRecord(command);
-    Versions& versions = versions_[command.key];
-    return command.kind == Kind::kGet ? Read(versions, command.all_versions)
-                                      : Replace(&versions, command);
+    if (cluster::IsStrong(call.database)) return ApplyToRecord(call);
+    Versions& versions = versions_[call.key];
+    return call.kind == Kind::kGet ? Read(versions, call.all_versions)
+                                   : Replace(&versions, call);
   }
 
  private:
-  using Kind = cluster::Command::Kind;
-  using Condition = cluster::Command::Condition;
+  using Kind = cluster::Call::Kind;
+  using Condition = cluster::Call::Condition;
   struct WaitingCall {
-    cluster::Command command = {};
+    cluster::Call call = {};
     Done done = nullptr;
   };
   using Versions = std::map<int, std::string>;  // By number: the newest last.
 
   // The stamp of a record counts its writes.
-  CallResult ApplyToRecord(const cluster::Command& command)
+  CallResult ApplyToRecord(const cluster::Call& call)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    cluster::StrongRecord& record = records_[{command.database, command.key}];
+    cluster::StrongRecord& record = records_[{call.database, call.key}];
     const auto now = static_cast<uint64_t>(absl::ToUnixMillis(clock_->Now()));
     if (cluster::HasExpired(record.expiry_ms, now)) Store({}, &record);
-    const bool watches = command.condition == Condition::kIfUntouched;
-    if (cluster::HasToken(command) &&
-        command.expected != TokenOf(record, watches)) {
+    const bool watches = call.condition == Condition::kIfUntouched;
+    if (cluster::HasToken(call) && call.expected != TokenOf(record, watches)) {
       return cluster::Reply();
     }
-    if (command.kind == Kind::kGet || command.kind == Kind::kFetch) {
-      const bool fetches = command.kind == Kind::kFetch;
+    if (call.kind == Kind::kGet || call.kind == Kind::kFetch) {
+      const bool fetches = call.kind == Kind::kFetch;
       return cluster::Reply{
           .value = record.value,
-          .context = fetches ? TokenOf(record, command.watches) : "",
+          .context = fetches ? TokenOf(record, call.watches) : "",
           .type = record.type,
           .expiry_ms = record.expiry_ms,
           .time_ms = fetches ? now : 0};
     }
     cluster::KeyState key(ViewOf(record), {.now_ms = now, .seed = ++seed_});
-    CallResult reply = cluster::Apply(command, key, commands::RunRequest);
+    CallResult reply = cluster::Apply(call, key, commands::RunRequest);
     if (key.changed()) Store(std::move(key).ToRecord(), &record);
     return reply;
   }
@@ -209,11 +209,11 @@ class FakeCluster final : public cluster::KeyAccess {
 
   // Replaces what the context of `command` covers, or all without a context.
   absl::StatusOr<cluster::Reply> Replace(Versions* versions,
-                                         const cluster::Command& command)
+                                         const cluster::Call& call)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    const bool sets = command.kind == cluster::Command::Kind::kSet;
+    const bool sets = call.kind == cluster::Call::Kind::kSet;
     const bool existed = !versions->empty();
-    const std::string seen = command.context.value_or("");
+    const std::string seen = call.context.value_or("");
     for (const absl::string_view number :
          absl::StrSplit(seen, 'v', absl::SkipEmpty())) {
       int version = 0;
@@ -222,9 +222,9 @@ class FakeCluster final : public cluster::KeyAccess {
       }
       versions->erase(version);
     }
-    if (!command.context.has_value()) versions->clear();
+    if (!call.context.has_value()) versions->clear();
     const int own = ++last_version_;
-    if (sets) versions->emplace(own, command.value);
+    if (sets) versions->emplace(own, call.value);
     return cluster::Reply{.number = sets || existed ? 1 : 0,
                           .context = absl::StrCat(seen, "v", own)};
   }
@@ -251,7 +251,7 @@ class FakeServer {
       : cluster_(facts.clock), commands_(Completed(std::move(facts))) {}
 
   FakeCluster& cluster() { return cluster_; }
-  Commands& commands() { return commands_; }
+  Commands& calls() { return commands_; }
   Conversation::Deps& deps() { return deps_; }
 
   // Makes the calls, runs the tasks, and returns the results for `stream`.
@@ -279,9 +279,9 @@ class FakeServer {
       tasks_.push_back(std::move(task));
     };
     if (facts.call != nullptr) return facts;
-    facts.call = [this](cluster::Command command, absl::Duration timeout,
+    facts.call = [this](cluster::Call call, absl::Duration timeout,
                         FakeCluster::Done done) {
-      cluster_.Call(std::move(command), timeout, std::move(done));
+      cluster_.Submit(std::move(call), timeout, std::move(done));
     };
     return facts;
   }
@@ -291,7 +291,7 @@ class FakeServer {
   const std::shared_ptr<Results> results_ = std::make_shared<Results>();
   std::deque<std::function<void()>> tasks_;
   Conversation::Deps deps_ = {
-      .commands = commands_, .keys = cluster_, .sink = results_};
+      .calls = commands_, .keys = cluster_, .sink = results_};
 };
 
 // Threads: thread-compatible, together with its server.
@@ -301,11 +301,11 @@ class TestConnection {
       : TestConnection(std::make_shared<FakeServer>(std::move(facts))) {}
   explicit TestConnection(std::shared_ptr<FakeServer> server)
       : server_(std::move(server)),
-        session_(server_->commands().sessions().Open(
+        session_(server_->calls().sessions().Open(
             "127.0.0.1:5", "127.0.0.1:7101",
-            server_->commands().facts().clock->Monotonic())),
+            server_->calls().facts().clock->Monotonic())),
         conversation_(server_->deps(), session_) {}
-  ~TestConnection() { server_->commands().sessions().Close(session_.id); }
+  ~TestConnection() { server_->calls().sessions().Close(session_.id); }
 
   const std::shared_ptr<FakeServer>& server() const { return server_; }
   FakeCluster& cluster() { return server_->cluster(); }

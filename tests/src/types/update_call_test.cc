@@ -17,7 +17,7 @@
 namespace lissom::commands::update_call_test {
 namespace {
 
-using cluster::Command;
+using cluster::Call;
 using cluster::KeyState;
 using cluster::Reply;
 using Function = std::function<absl::Status(KeyState&)>;
@@ -38,33 +38,33 @@ std::string Story(const std::string& answers, const Function& function,
   std::string story;
   size_t answered = 0;
   int fetches = 0;
-  const auto call = [&](const Command& command, absl::Duration /*timeout*/,
-                        const UpdateCall::TakeResult& take) {
+  const auto submit = [&](const Call& call, absl::Duration /*timeout*/,
+                          const UpdateCall::TakeResult& take) {
     clock->Advance(absl::Seconds(1));
-    if (command.kind == Command::Kind::kFetch) {
-      story += command.reserves ? "reserve " : "fetch ";
+    if (call.kind == Call::Kind::kFetch) {
+      story += call.reserves ? "reserve " : "fetch ";
       return take(Reply{.value = "v",
                         .context = std::to_string(++fetches),
                         .type = cluster::ValueType::kList,
                         .expiry_ms = 70,
                         .time_ms = 50});
     }
-    if (command.kind == Command::Kind::kSet) {
-      EXPECT_TRUE(command.type == cluster::ValueType::kList &&
-                  command.expiry_ms == 70U);
+    if (call.kind == Call::Kind::kSet) {
+      EXPECT_TRUE(call.type == cluster::ValueType::kList &&
+                  call.expiry_ms == 70U);
     }
-    story += command.kind == Command::Kind::kSet      ? "set:" + command.value
-             : command.kind == Command::Kind::kDelete ? "delete"
-                                                      : "check";
-    story += command.condition == Command::Condition::kIfSame ? "=" : "@";
-    story += command.expected + " ";
+    story += call.kind == Call::Kind::kSet      ? "set:" + call.value
+             : call.kind == Call::Kind::kDelete ? "delete"
+                                                : "check";
+    story += call.condition == Call::Condition::kIfSame ? "=" : "@";
+    story += call.expected + " ";
     const char answer = answers[answered];
     if (answered + 1 < answers.size()) ++answered;
     if (answer == 'u') return take(absl::UnknownError(""));
     take(answer == 'y' ? Reply{.value = "", .number = 1} : Reply());
   };
   UpdateCall::Start(
-      {.call = call,
+      {.call = submit,
        .compute = [](const std::function<void()>& task) { task(); },
        .clock = clock},
       {.key = "k",
@@ -115,12 +115,12 @@ TEST(UpdateCall, WritesOnlyWhatHasChangedAndNeverAgainAfterUnknown) {
 
 TEST(UpdateGroups, UpdatesThatWaitShareOneReadAndOneWrite) {
   const auto clock = std::make_shared<ManualClock>();
-  std::deque<std::pair<Command, UpdateCall::TakeResult>> calls;
+  std::deque<std::pair<Call, UpdateCall::TakeResult>> calls;
   const UpdateCall::Parts parts = {
       .call =
-          [&](Command command, absl::Duration /*timeout*/,
+          [&](Call call, absl::Duration /*timeout*/,
               UpdateCall::TakeResult take) {
-            calls.emplace_back(std::move(command), std::move(take));
+            calls.emplace_back(std::move(call), std::move(take));
           },
       .compute = [](const std::function<void()>& task) { task(); },
       .clock = clock};
@@ -140,11 +140,10 @@ TEST(UpdateGroups, UpdatesThatWaitShareOneReadAndOneWrite) {
   // The key is empty at each read, and the last write ends as unknown.
   const auto answer_all = [&] {
     for (; !calls.empty(); calls.pop_front()) {
-      const Command& command = calls.front().first;
-      story += command.kind == Command::Kind::kFetch ? "fetch "
-                                                     : command.value + " ";
+      const Call& call = calls.front().first;
+      story += call.kind == Call::Kind::kFetch ? "fetch " : call.value + " ";
       absl::StatusOr<Reply> result = Reply{.number = 1};
-      if (command.value == "g") result = absl::UnknownError("");
+      if (call.value == "g") result = absl::UnknownError("");
       calls.front().second(result);
     }
     return std::exchange(story, "");

@@ -24,7 +24,7 @@
 namespace lissom::server::conversation_test {
 namespace {
 
-using cluster::Command;
+using cluster::Call;
 using cluster::Reply;
 using testing::ElementsAre;
 using testing::IsEmpty;
@@ -57,7 +57,7 @@ class ConversationTest : public testing::Test {
     return Hear();
   }
 
-  std::vector<Command> calls() { return cluster().waiting(); }
+  std::vector<Call> calls() { return cluster().waiting(); }
   // Ends the call that is number `index` of those under way.
   void Finish(size_t index, std::optional<CallResult> reply = {}) {
     cluster().AnswerOne(index, std::move(reply));
@@ -66,7 +66,7 @@ class ConversationTest : public testing::Test {
 
   std::vector<std::string> KeysOfCalls() {
     std::vector<std::string> keys;
-    for (const Command& call : calls()) keys.push_back(call.key);
+    for (const Call& call : calls()) keys.push_back(call.key);
     return keys;
   }
 
@@ -89,10 +89,10 @@ TEST_F(ConversationTest, CommandsThatWaitForAKeyTravelTogether) {
   Say("SET a 1\r\n");
   Say("GET a\r\nINCR a\r\nGET b\r\nGET b\r\n");
   EXPECT_THAT(KeysOfCalls(), ElementsAre("a", "b"));
-  EXPECT_EQ(calls()[1].kind, Command::Kind::kRead);
+  EXPECT_EQ(calls()[1].kind, Call::Kind::kRead);
   Finish(0);
   EXPECT_THAT(KeysOfCalls(), ElementsAre("b", "a"));
-  EXPECT_EQ(calls()[1].kind, Command::Kind::kWrite);
+  EXPECT_EQ(calls()[1].kind, Call::Kind::kWrite);
   Finish(1);
   Finish(0);
   EXPECT_EQ(Hear(), "+OK\r\n$1\r\n1\r\n:2\r\n$-1\r\n$-1\r\n");
@@ -196,15 +196,15 @@ TEST_F(ConversationTest, ReadsSeveralKeysWithinALimit) {
 TEST_F(ConversationTest, TheFirstLevelHasOnlyPlainCalls) {
   cluster().set_mode({});
   Say("SET a 1\r\nSET b 1 XX\r\nSETNX c 1\r\nINCR d\r\nDEL e\r\nSTRLEN f\r\n");
-  using Kind = Command::Kind;
-  using Condition = Command::Condition;
-  EXPECT_TRUE(calls() == (std::vector<Command>{
-                             {Kind::kSet, Condition::kNone, "a", "1"},
-                             {Kind::kSet, Condition::kIfPresent, "b", "1"},
-                             {Kind::kSet, Condition::kIfAbsent, "c", "1"},
-                             {Kind::kIncrement, Condition::kNone, "d", ""},
-                             {Kind::kDelete, Condition::kNone, "e", ""},
-                             {Kind::kGet, Condition::kNone, "f", ""}}));
+  using Kind = Call::Kind;
+  using Condition = Call::Condition;
+  EXPECT_TRUE(calls() ==
+              (std::vector<Call>{{Kind::kSet, Condition::kNone, "a", "1"},
+                                 {Kind::kSet, Condition::kIfPresent, "b", "1"},
+                                 {Kind::kSet, Condition::kIfAbsent, "c", "1"},
+                                 {Kind::kIncrement, Condition::kNone, "d", ""},
+                                 {Kind::kDelete, Condition::kNone, "e", ""},
+                                 {Kind::kGet, Condition::kNone, "f", ""}}));
   EXPECT_EQ(Ask("MGET a b"),
             "+OK\r\n$-1\r\n:1\r\n:1\r\n:0\r\n:0\r\n*2\r\n$1\r\n1\r\n$-1\r\n");
   for (const char* const line :
@@ -217,7 +217,7 @@ TEST_F(ConversationTest, TheEventualDatabaseTakesBlindWritesWithExpiry) {
   Say("SELECT 1\r\nSET a 1 PXAT 99999999999999\r\nSET b 1 PXAT 1\r\n");
   EXPECT_EQ(calls().at(0).expiry_ms, 99999999999999U);
   // The readers judge it, because this server's clock may be wrong.
-  EXPECT_EQ(calls().at(1).kind, Command::Kind::kSet);
+  EXPECT_EQ(calls().at(1).kind, Call::Kind::kSet);
   EXPECT_EQ(calls().at(1).expiry_ms, 1U);
 }
 

@@ -50,14 +50,14 @@ class LargeCallsTest : public testing::Test,
   std::vector<TaggedCall> Admit(const std::vector<std::string>& keys) {
     std::vector<TaggedCall> calls;
     for (const std::string& key : keys) {
-      TaggedCall& call = calls.emplace_back();
-      call.tag.stream = ++clients_;
-      call.timeout = absl::Seconds(2);
-      call.command.kind = cluster::Command::Kind::kWrite;
-      call.command.key = key;
-      call.command.value = commands::NewRequest(resp::Protocol::kResp2);
+      TaggedCall& tagged = calls.emplace_back();
+      tagged.tag.stream = ++clients_;
+      tagged.timeout = absl::Seconds(2);
+      tagged.call.kind = cluster::Call::Kind::kWrite;
+      tagged.call.key = key;
+      tagged.call.value = commands::NewRequest(resp::Protocol::kResp2);
       const std::string_view args[] = {"incr", key};
-      commands::AppendCommand(args, &call.command.value);
+      commands::AppendCommand(args, &tagged.call.value);
     }
     large_.Admit(&calls);
     return calls;
@@ -89,13 +89,13 @@ TEST_F(LargeCallsTest, AnotherKeyWaitsForOneCallOfALargeOne) {
   ASSERT_THAT(first, SizeIs(1));
   const std::vector<TaggedCall> small = Admit({"large", "large", "large", "s"});
   ASSERT_THAT(small, SizeIs(1));
-  EXPECT_EQ(small[0].command.key, "s");
+  EXPECT_EQ(small[0].call.key, "s");
   EXPECT_THAT(Finish(first[0], Reply{.value = ":1\r\n"}),
               ElementsAre("1:1\r\n"));
 
   const std::vector<TaggedCall> merged = Admit({});
   ASSERT_THAT(merged, SizeIs(1));
-  EXPECT_EQ(commands::CountPipelined(merged[0].command.value), 3U);
+  EXPECT_EQ(commands::CountPipelined(merged[0].call.value), 3U);
   EXPECT_THAT(Finish(merged[0], Reply{.value = ":2\r\n:3\r\n"}),
               ElementsAre("2:2\r\n", "3:3\r\n"));
   EXPECT_THAT(Finish(Admit({}).at(0), Reply{.value = ":4\r\n"}),
@@ -109,7 +109,7 @@ TEST_F(LargeCallsTest, LargeKeysTakeTurnsWithinALimit) {
   ASSERT_THAT(calls, SizeIs(2));
   EXPECT_THAT(Admit({"a"}), IsEmpty());
   Finish(calls[0], Reply());
-  EXPECT_EQ(Admit({}).at(0).command.key, "c");
+  EXPECT_EQ(Admit({}).at(0).call.key, "c");
 }
 
 TEST_F(LargeCallsTest, AFailureStaysWithItsKey) {
@@ -117,7 +117,7 @@ TEST_F(LargeCallsTest, AFailureStaysWithItsKey) {
   const std::vector<TaggedCall> calls = Admit({"a", "a", "b"});
   EXPECT_THAT(Finish(calls.at(0), absl::UnknownError("silent")),
               ElementsAre("1UNKNOWN", "2UNKNOWN"));
-  EXPECT_EQ(Admit({}).at(0).command.key, "b");
+  EXPECT_EQ(Admit({}).at(0).call.key, "b");
 }
 
 TEST_F(LargeCallsTest, ASilentKeyHoldsUpOthersOnlyForThePlainTimeout) {
@@ -131,7 +131,7 @@ TEST_F(LargeCallsTest, ASilentKeyHoldsUpOthersOnlyForThePlainTimeout) {
   Finish(calls.at(0), absl::UnknownError("silent"));
   EXPECT_THAT(Admit({}), IsEmpty());
   Finish(next[0], Reply());
-  EXPECT_EQ(Admit({}).at(0).command.key, "c");
+  EXPECT_EQ(Admit({}).at(0).call.key, "c");
 }
 
 TEST_F(LargeCallsTest, WritesThatReturnLargeValuesGoOneAtATime) {
@@ -141,20 +141,20 @@ TEST_F(LargeCallsTest, WritesThatReturnLargeValuesGoOneAtATime) {
   CallOrder order(1, absl::Seconds(2));
   uint64_t number = 0;
   for (const char* const key : {"a", "b", "small"}) {
-    order.Add({.command = number++},
-              {.kind = cluster::Command::Kind::kWrite, .key = key, .value = ""},
+    order.Add({.call = number++},
+              {.kind = cluster::Call::Kind::kWrite, .key = key, .value = ""},
               CallOrder::kValueBytes, /*may_merge=*/false);
   }
   std::vector<TaggedCall> calls;
   order.Dispatch(rules, &calls);
   ASSERT_THAT(calls, SizeIs(2));
-  EXPECT_EQ(calls[1].command.key, "small");
+  EXPECT_EQ(calls[1].call.key, "small");
   cluster::TaggedResult result = {.tag = calls[0].tag, .reply = Reply()};
   order.Take(
       result, [](const auto&, size_t) { return true; },
       [](const auto&, auto&) {});
   order.Dispatch(rules, &calls);
-  EXPECT_EQ(calls.at(2).command.key, "b");
+  EXPECT_EQ(calls.at(2).call.key, "b");
 }
 
 TEST_F(LargeCallsTest, TheLargestKeysAreNamedOnce) {
@@ -172,7 +172,7 @@ TEST_F(LargeCallsTest, TheLargestKeysAreNamedOnce) {
 TEST(SharedWatches, ClientsThatComeDuringAFetchShareTheNextOne) {
   std::list<SharedWatches::Done> calls;
   const auto watches = std::make_shared<SharedWatches>(
-      [&](const cluster::Command&, absl::Duration, SharedWatches::Done done) {
+      [&](const cluster::Call&, absl::Duration, SharedWatches::Done done) {
         calls.push_back(std::move(done));
       });
   std::string tokens;

@@ -103,17 +103,17 @@ TEST_F(CommandsTest, SelectDecidesWhereCommandsGo) {
   EXPECT_EQ(Run("get a").calls->Make(0).database, cluster::Database::kStrong);
   EXPECT_EQ(Ask("select 1"), "+OK\r\n");
   EXPECT_EQ(Run("get a").calls->Make(0),
-            (cluster::Command{.key = "a",
-                              .value = {},
-                              .database = cluster::Database::kEventual,
-                              .time_ms = 1234}));
+            (cluster::Call{.key = "a",
+                           .value = {},
+                           .database = cluster::Database::kEventual,
+                           .time_ms = 1234}));
   EXPECT_THAT(Ask("client info"), HasSubstr(" db=1 "));
   EXPECT_EQ(Ask("reset"), "+RESET\r\n");
   EXPECT_THAT(Ask("client info"), HasSubstr(" db=0 "));
 }
 
 TEST_F(CommandsTest, LissomLevelHoldsForTheEventualDatabase) {
-  using cluster::Level;
+  using cluster::Consistency;
   const std::string quorums =
       "*4\r\n$1\r\nR\r\n$6\r\nQUORUM\r\n$1\r\nW\r\n$6\r\nQUORUM\r\n";
   Ask("select 1");
@@ -123,13 +123,14 @@ TEST_F(CommandsTest, LissomLevelHoldsForTheEventualDatabase) {
   EXPECT_EQ(Ask("lissom level"),
             "*5\r\n$1\r\nR\r\n$1\r\n1\r\n$1\r\nW\r\n$3\r\nALL\r\n"
             "$6\r\nSTRICT\r\n");
-  EXPECT_EQ(Run("set a 1").calls->Make(0).level,
-            (Level{.read = 1, .write = Level::kAll, .strict = true}));
+  EXPECT_EQ(
+      Run("set a 1").calls->Make(0).level,
+      (Consistency{.read = 1, .write = Consistency::kAll, .strict = true}));
   Ask("select 0");
-  EXPECT_EQ(Run("set a 1").calls->Make(0).level, Level());
+  EXPECT_EQ(Run("set a 1").calls->Make(0).level, Consistency());
   Ask("select 1");
   EXPECT_EQ(Ask("lissom level r 3"), "+OK\r\n");
-  EXPECT_EQ(Run("lissom get a").calls->Make(0).level, (Level{.read = 3}));
+  EXPECT_EQ(Run("lissom get a").calls->Make(0).level, (Consistency{.read = 3}));
   Ask("reset");
   Ask("select 1");
   EXPECT_EQ(Ask("lissom level"), quorums);

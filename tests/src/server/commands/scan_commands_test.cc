@@ -28,19 +28,17 @@ class AllKeys : public testing::Test {
   AllKeys() {
     facts_.map = [this] { return map_; };
     facts_.compute = [](const std::function<void()>& task) { task(); };
-    facts_.call = [this](cluster::Command command, absl::Duration timeout,
+    facts_.call = [this](cluster::Call call, absl::Duration timeout,
                          Done done) {
-      if (command.kind == cluster::Command::Kind::kDelete &&
-          command.key == "stays") {
+      if (call.kind == cluster::Call::Kind::kDelete && call.key == "stays") {
         return done(absl::UnavailableError("no majority"));
       }
       waiting_[++calls_] = std::move(done);
-      const cluster::PartitionNumber partition =
-          map_->PartitionOf(command.slot());
-      inbox_.push_back({.message = {.partition = partition,
-                                    .call = {0, calls_},
-                                    .body = cluster::ClientCall{
-                                        std::move(command), timeout}}});
+      const cluster::PartitionNumber partition = map_->PartitionOf(call.slot());
+      inbox_.push_back(
+          {.message = {.partition = partition,
+                       .call = {0, calls_},
+                       .body = cluster::ClientCall{std::move(call), timeout}}});
     };
     worker_.SetWallClock(1000);
   }
@@ -53,11 +51,11 @@ class AllKeys : public testing::Test {
 
   void Set(const std::string& key, int database = 0,
            cluster::ValueType type = cluster::ValueType::kString) {
-    cluster::Command set = {.kind = cluster::Command::Kind::kSet,
-                            .key = key,
-                            .value = "v",
-                            .database = static_cast<Database>(database),
-                            .type = type};
+    cluster::Call set = {.kind = cluster::Call::Kind::kSet,
+                         .key = key,
+                         .value = "v",
+                         .database = static_cast<Database>(database),
+                         .type = type};
     if (key == "brief") set.expiry_ms = 2000;
     facts_.call(set, absl::Seconds(1), [](const auto& reply) {
       EXPECT_TRUE(reply.ok()) << reply.status();
@@ -210,10 +208,10 @@ TEST_F(AllKeys, InAClusterAFlushThatCannotListHasWrittenNothing) {
     return std::make_shared<const cluster::Map>(
         *cluster::FixedMap({.addresses = {"a", "b", "c"}, .partitions = 64}));
   };
-  facts_.call = [](const cluster::Command& command, absl::Duration,
+  facts_.call = [](const cluster::Call& call, absl::Duration,
                    const Done& done) {
-    done(command.only_reads() ? absl::UnavailableError("closed")
-                              : absl::UnknownError("closed"));
+    done(call.only_reads() ? absl::UnavailableError("closed")
+                           : absl::UnknownError("closed"));
   };
   EXPECT_TRUE(Ask("flushall").starts_with("-TRYAGAIN nothing was written"));
 }

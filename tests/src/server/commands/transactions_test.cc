@@ -230,8 +230,7 @@ TEST(Scripts, AScriptRunsAgainAfterAConflict) {
   cluster.AnswerOne(0);  // The fetch.
   ASSERT_TRUE(
       cluster
-          .Apply(
-              {.kind = cluster::Command::Kind::kSet, .key = "k", .value = "10"})
+          .Apply({.kind = cluster::Call::Kind::kSet, .key = "k", .value = "10"})
           .ok());
   cluster.Hold(false);
   EXPECT_EQ(client.Hear(), ":11\r\n");
