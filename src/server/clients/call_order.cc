@@ -129,12 +129,12 @@ bool CallOrder::Enqueue(uint64_t number) {
   Step& step = steps_[number];
   step.key_hash = Hash64(step.call.key);
   const bool is_only_command =
-      queues_.empty() || only_command_ == step.origin.call;
+      queues_.empty() || only_command_ == step.origin.command;
   if (strict_ && !is_only_command &&
       (queues_.size() > 1 || !queues_.contains(step.key_hash))) {
     return false;
   }
-  only_command_ = is_only_command ? step.origin.call : kNoCommand;
+  only_command_ = is_only_command ? step.origin.command : kNoCommand;
   step.state = Step::State::kInKeyQueue;
   KeyQueue& queue = queues_[step.key_hash];
   if (queue.size++ == 0) {

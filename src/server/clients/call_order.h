@@ -54,8 +54,8 @@ class CallOrder {
   static constexpr size_t kValueBytes = size_t{16} << 10;
 
   struct Origin {
-    uint64_t call = 0;  // The client's command.
-    size_t index = 0;   // Among its calls.
+    uint64_t command = 0;  // The client's command.
+    size_t index = 0;      // Among its calls.
   };
   struct Rules {
     bool alone = false;  // KeyAccess::Mode::alone.
