@@ -251,7 +251,7 @@ class FakeServer {
       : cluster_(facts.clock), commands_(Completed(std::move(facts))) {}
 
   FakeCluster& cluster() { return cluster_; }
-  Commands& calls() { return commands_; }
+  Commands& commands() { return commands_; }
   Conversation::Deps& deps() { return deps_; }
 
   // Makes the calls, runs the tasks, and returns the results for `stream`.
@@ -291,7 +291,7 @@ class FakeServer {
   const std::shared_ptr<Results> results_ = std::make_shared<Results>();
   std::deque<std::function<void()>> tasks_;
   Conversation::Deps deps_ = {
-      .calls = commands_, .keys = cluster_, .sink = results_};
+      .commands = commands_, .keys = cluster_, .sink = results_};
 };
 
 // Threads: thread-compatible, together with its server.
@@ -301,11 +301,11 @@ class TestConnection {
       : TestConnection(std::make_shared<FakeServer>(std::move(facts))) {}
   explicit TestConnection(std::shared_ptr<FakeServer> server)
       : server_(std::move(server)),
-        session_(server_->calls().sessions().Open(
+        session_(server_->commands().sessions().Open(
             "127.0.0.1:5", "127.0.0.1:7101",
-            server_->calls().facts().clock->Monotonic())),
+            server_->commands().facts().clock->Monotonic())),
         conversation_(server_->deps(), session_) {}
-  ~TestConnection() { server_->calls().sessions().Close(session_.id); }
+  ~TestConnection() { server_->commands().sessions().Close(session_.id); }
 
   const std::shared_ptr<FakeServer>& server() const { return server_; }
   FakeCluster& cluster() { return server_->cluster(); }

@@ -156,7 +156,7 @@ Words ItemsOf(Client& client, const Key& key) {
   if (key.type == "list") return client.Call({"LRANGE", key.name, "0", "-1"});
   if (key.type == "hash") return client.Call({"HGETALL", key.name});
   if (key.type == "set") {
-    Words members = client.Submit({"SMEMBERS", key.name});
+    Words members = client.Call({"SMEMBERS", key.name});
     std::sort(members.begin(), members.end());
     return members;
   }

@@ -141,7 +141,7 @@ TEST_F(LargeCallsTest, WritesThatReturnLargeValuesGoOneAtATime) {
   CallOrder order(1, absl::Seconds(2));
   uint64_t number = 0;
   for (const char* const key : {"a", "b", "small"}) {
-    order.Add({.call = number++},
+    order.Add({.command = number++},
               {.kind = cluster::Call::Kind::kWrite, .key = key, .value = ""},
               CallOrder::kValueBytes, /*may_merge=*/false);
   }
