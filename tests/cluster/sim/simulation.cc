@@ -83,6 +83,23 @@ bool SparesReplace(const SimulationOptions& options) {
          options.database == Database::kStrong && options.seed % 3 != 0;
 }
 
+// A removed server learns that it is gone from the servers that it knows. If
+// all of them have been removed too, only an operator can stop it.
+void StopStrandedServers(SimulatedCluster& cluster) {
+  const auto is_member = [&cluster](const Server& server) {
+    return cluster.map().Find(server.number) != nullptr;
+  };
+  for (ServerNumber number = 1; number <= cluster.map().servers.size();
+       ++number) {
+    if (!cluster.is_up(number) || cluster.map().Find(number) != nullptr)
+      continue;
+    const std::vector<Server>& known = cluster.server(number).map().servers;
+    if (std::none_of(known.begin(), known.end(), is_member)) {
+      cluster.Kill(number, /*power_cut=*/false);
+    }
+  }
+}
+
 }  // namespace
 
 Simulation::Simulation(const SimulationOptions& options)
@@ -587,6 +604,8 @@ std::string Simulation::AwaitOwners() {
                                    cluster_.FindOpenMove()
                              : foreign;
     }
+    if (end - world.now() < absl::Minutes(1) && options_.voters)
+      StopStrandedServers(cluster_);
     if (options_.voters && NeedsServer()) cluster_.Join().IgnoreError();
     cluster_.RunUntil(world.now() + absl::Seconds(10));
     foreign = cluster_.FindForeignRecord();
