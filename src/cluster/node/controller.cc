@@ -629,41 +629,45 @@ void Controller::NoteNewerMap(ServerNumber server, uint64_t version) {
 
 // If this server refuses writes, Step would not even begin the run.
 void Controller::Sweep(absl::Duration timeout, Sweeps::Done done) {
-  if (!ready()) return done(NotReadyError());
-  if (absl::Status disk = CheckDiskAnswers(health_); !disk.ok()) {
-    return done(std::move(disk));
-  }
-  if (const std::string why = DescribeRefusedWrites(); !why.empty()) {
-    return done(absl::UnavailableError("there is no sweep while " + why));
-  }
+  absl::Status refusal = Guarded([&]() -> absl::Status {
+    if (!ready()) return NotReadyError();
+    LISSOM_RETURN_IF_ERROR(CheckDiskAnswers(health_));
+    const std::string why = DescribeRefusedWrites();
+    if (why.empty()) return absl::OkStatus();
+    return absl::UnavailableError("there is no sweep while " + why);
+  });
+  if (!refusal.ok()) return done(std::move(refusal));
   sweeps_.Request(timeout, std::move(done));
 }
 
 // A server that refuses writes can write no part, and cannot store the pause.
 void Controller::Backup(const BackupRequest& request, Backups::Done done) {
-  if (absl::Status disk = CheckDiskAnswers(health_); !disk.ok()) {
-    return done(std::move(disk));
-  }
   const std::shared_ptr<const Map> now = map();
-  std::vector<ServerNumber> absent = DownServers();
-  const std::vector<ServerReport> reports = Reports();
-  for (ServerNumber server = 1; server <= reports.size(); ++server) {
-    if (reports[server - 1].refuses_writes && now->Find(server) != nullptr &&
-        !Contains(absent, server)) {
-      absent.push_back(server);
+  std::vector<ServerNumber> absent;
+  absl::Status refusal = Guarded([&]() -> absl::Status {
+    LISSOM_RETURN_IF_ERROR(CheckDiskAnswers(health_));
+    absent = DownServers();
+    const std::vector<ServerReport> reports = Reports();
+    for (ServerNumber server = 1; server <= reports.size(); ++server) {
+      if (reports[server - 1].refuses_writes && now->Find(server) != nullptr &&
+          !Contains(absent, server)) {
+        absent.push_back(server);
+      }
     }
-  }
-  const std::string why = DescribeRefusedWrites();
-  if (Contains(absent, self()) ||
-      (!why.empty() &&
-       !CheckMayLeaveOut(*now, absent, request.majority, parts_.left_out)
-            .ok())) {
-    return done(absl::FailedPreconditionError(absl::StrCat(
-        "there is no backup while ", why,
-        request.majority && !Contains(absent, self())
-            ? ""
-            : ". A server that works may still make one with MAJORITY")));
-  }
+    const std::string why = DescribeRefusedWrites();
+    if (Contains(absent, self()) ||
+        (!why.empty() &&
+         !CheckMayLeaveOut(*now, absent, request.majority, parts_.left_out)
+              .ok())) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          "there is no backup while ", why,
+          request.majority && !Contains(absent, self())
+              ? ""
+              : ". A server that works may still make one with MAJORITY"));
+    }
+    return absl::OkStatus();
+  });
+  if (!refusal.ok()) return done(std::move(refusal));
   backups_.Begin(request, *now, absent, std::move(done));
 }
 
