@@ -202,7 +202,9 @@ absl::Status Controller::TakeLearnedMap() {
     return absl::OkStatus();
   }
   StoredPlace place = {.map = learned};
-  if (learned->level != kFirstLevel) {  // See LevelRise.
+  LISSOM_ASSIGN_OR_RETURN(const StoredPlace stored, ReadPlace(db_));
+  // See LevelRise. The server may already have accepted the next level.
+  if (learned->level > stored.accepted) {
     place.directory = OwnHello().directory;
     place.accepted = learned->level;
   }

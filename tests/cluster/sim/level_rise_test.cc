@@ -85,6 +85,31 @@ TEST_F(LevelRiseTest, AnOfferIsNotEnough) {
   EXPECT_TRUE(cluster_.CallAndWait(3, set).ok());
 }
 
+// The mark of the directory must never sink, because the voters rely on it.
+TEST(LevelRise, AnAcceptanceSurvivesAMapThatArrivesBeforeTheFirstStep) {
+  SimulatedCluster cluster({.seed = 1, .voters = true, .level = kSecondLevel});
+  Pass(cluster, 1);
+  ASSERT_TRUE(StorePlace(cluster.server(1).db(),
+                         {.directory = 1, .accepted = kThirdLevel})
+                  .ok());
+  cluster.Kill(1, /*power_cut=*/false);
+  Pass(cluster, 10);
+  ASSERT_TRUE(
+      cluster
+          .Change(
+              {.kind = MapChange::Kind::kSetWeight, .server = 2, .weight = 200})
+          .ok());
+  Pass(cluster, 3);
+  ASSERT_GT(cluster.map().version, 1u);
+
+  cluster.Start(1);
+  const Hello hello = cluster.control_of(2)->controller().OwnHello();
+  // Only the map in it matters.
+  cluster.control_of(1)->controller().Handshake(hello).IgnoreError();
+  Pass(cluster, 1);
+  EXPECT_EQ(ReadPlace(cluster.server(1).db())->accepted, kThirdLevel);
+}
+
 TEST_F(LevelRiseTest, AServerThatJoinsHoldsTheLevelBack) {
   ASSERT_TRUE(cluster_.Join().ok());
   Pass(cluster_, 3);
