@@ -237,10 +237,14 @@ void WorkerThread::CallAll(std::vector<TaggedCall> calls,
         ItemOf(partition, std::move(call.command), call.timeout,
                [this, sink, tag = call.tag](absl::StatusOr<Reply> reply) {
                  TaggedResult result = {.tag = tag, .reply = std::move(reply)};
-                 if (std::this_thread::get_id() != thread_id_.load()) {
-                   return sink->Take({std::move(result)});
+                 if (std::this_thread::get_id() == thread_id_.load()) {
+                   return results_.Add(sink, std::move(result));
                  }
-                 results_.Add(sink, std::move(result));
+                 // A list in braces would copy the result, and so share its
+                 // error between threads.
+                 std::vector<TaggedResult> results;
+                 results.push_back(std::move(result));
+                 sink->Take(std::move(results));
                }));
   }
   if (parts_.bypass != nullptr && !calls[0].alone) {
