@@ -14,6 +14,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "lissom/clock.h"
+#include "src/cluster/threads/copy_of.h"
 #include "util/guarded.h"
 #include "util/threads/mutex.h"
 
@@ -42,7 +43,7 @@ class OperatorRequests {
 
   // Ends the requests whose timeouts have passed with `why`.
   void EndOverdue(const absl::Status& why) {
-    while (const End end = TakeOverdue()) end(why);
+    while (const End end = TakeOverdue()) end(CopyOf(why));
   }
 
  private:
