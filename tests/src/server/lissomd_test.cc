@@ -140,15 +140,13 @@ TEST_F(LissomdTest, ServersJoinAndLeaveWhileItWorks) {
   const LissomdProcess first({"--dir", DirectoryOf("1"), "--listen",
                               address + "1", "--partitions=64"});
   std::vector<std::unique_ptr<LissomdProcess>> others;
-  first.Signal(SIGSTOP);  // Otherwise a server may join before its first line.
   for (const std::string number : {"2", "3", "4"}) {
+    first.Signal(SIGSTOP);  // Otherwise it may join before its first line.
     others.push_back(std::make_unique<LissomdProcess>(
         std::vector<std::string>{"--dir", DirectoryOf(number), "--listen",
                                  address + number, "--join", address + "1"}));
-    if (number == "2") {
-      others.back()->ReadLineWith("it answers when it has joined the cluster");
-      first.Signal(SIGCONT);
-    }
+    others.back()->ReadLineWith("it answers when it has joined the cluster");
+    first.Signal(SIGCONT);
     others.back()->ReadLineWith("is ready");
   }
   TestClient client(OwnAddress(), 7101);
