@@ -24,6 +24,7 @@ lissom_test(sick_server_test DEPS lissom::cluster_simulation COMPUTES TIMEOUT 90
 lissom_test(wrong_clock_test DEPS lissom::cluster_simulation COMPUTES)
 lissom_test(scan_scenario_test DEPS lissom::cluster_simulation COMPUTES)
 lissom_test(backup_scenario_test DEPS lissom::cluster_restore lissom::cluster_simulation COMPUTES)
+lissom_test(changed_directory_scenario_test DEPS lissom::cluster_simulation lissom::member COMPUTES)
 lissom_test(dead_server_test DEPS lissom::cluster_simulation lissom::member COMPUTES)
 # A program for long runs. ctest does not run it.
 add_executable(lissom_sim lissom_sim.cc ${PROJECT_SOURCE_DIR}/benchmarks/bench/flag_parser.cc)

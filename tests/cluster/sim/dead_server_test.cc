@@ -101,10 +101,11 @@ class Scene {
     while (map().Find(n) == nullptr) n = cluster_.NextUp(n);
     return cluster_.control_of(n)->controller();
   }
-  std::vector<std::string> Alarms() {
+  std::vector<std::string> Alarms() { return AlarmsOf(controller()); }
+  static std::vector<std::string> AlarmsOf(Controller& server) {
     std::vector<std::string> names;
-    for (const Alarm& alarm : FindAlarms(
-             {.map = controller().map(), .down = controller().DownServers()})) {
+    for (const Alarm& alarm :
+         FindAlarms({.map = server.map(), .down = server.DownServers()})) {
       names.push_back(alarm.name);
     }
     return names;
@@ -173,6 +174,28 @@ TEST(DeadServer, ThatWasToTakeOverFromALeavingOneRaisesAnAlarm) {
   EXPECT_THAT(scene.Alarms(), ElementsAre("too_few_servers"));
   scene.Join();
   EXPECT_TRUE(scene.Heals());
+}
+
+// No server that it knows is left to tell it that it was replaced.
+TEST(DeadServer, ThatReturnsAfterAllOthersHaveLeftSaysWhatItWaitsFor) {
+  Scene scene(TestSeed(), /*servers=*/3, /*spares=*/0, /*replaces=*/false);
+  scene.Kill(3);
+  scene.RunFor(absl::Seconds(10));
+  scene.Change(Kind::kReplace, 3);
+  for (int i = 0; i < 3; ++i) scene.Join();
+  for (const ServerNumber number : {1, 2}) {
+    ASSERT_TRUE(scene.Heals());
+    scene.Change(Kind::kLeave, number);
+    ASSERT_TRUE(scene.Await([&] { return !scene.cluster().is_up(number); }));
+  }
+  scene.cluster().Start(3);
+  scene.RunFor(absl::Seconds(20));
+  EXPECT_THAT(Scene::AlarmsOf(scene.cluster().control_of(3)->controller()),
+              testing::IsSupersetOf({"server_down", "no_majority"}));
+  const Command set = {.kind = Command::Kind::kSet, .key = "k", .value = "v"};
+  EXPECT_TRUE(
+      absl::IsUnavailable(scene.cluster().CallAndWait(3, set).status()));
+  EXPECT_TRUE(scene.cluster().CallAndWait(4, set).ok());
 }
 
 enum class Work : uint8_t { kTakeIn, kJoin, kLeave, kSweep, kBackup };

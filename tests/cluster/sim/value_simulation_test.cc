@@ -176,6 +176,22 @@ TEST(ValueScenario, ALoneServerKeepsOnlyTheTombstonesOfWatchedKeys) {
   }
 }
 
+TEST(ValueScenario, ALoneServerDeletesNoRangeWithAWatchedKey) {
+  for (const Rule left_out : {Rule::kNone, Rule::kW3}) {
+    Scenario s(1, left_out);
+    const Reply watched = s.Call(1, Watch());
+    s.Call(1, Of(Kind::kSet, "x"));
+    Command flush = {.kind = Kind::kList, .key = "", .value = ""};
+    flush.page = {.first_slot = HashSlotOf("k"),
+                  .last_slot = HashSlotOf("k"),
+                  .records = 10,
+                  .deletes = true};
+    s.Call(1, flush);
+    EXPECT_EQ(s.Call(1, SetIf(Condition::kIfUntouched, watched, "y")).number,
+              left_out == Rule::kW3 ? 1 : 0);
+  }
+}
+
 TEST(ValueScenario, ALoneServerThatHasForgottenAWatchFailsIt) {
   Scenario s(1);
   const Reply watched = s.Call(1, Watch());
