@@ -12,5 +12,7 @@ lissom_test(released_cluster_test DEPS lissom::cluster_node THREADS)
 target_compile_definitions(cluster_node_released_cluster_test PRIVATE
   LISSOM_RELEASED_DATA="${PROJECT_SOURCE_DIR}/tests/testdata/released")
 lissom_test(cluster_clock_test DEPS lissom::cluster_node THREADS)
+lissom_test(health_checks_test DEPS lissom::cluster_node)
+lissom_test(operator_requests_test DEPS lissom::cluster_node)
 lissom_test(dead_bytes_test DEPS lissom::cluster_node)
 lissom_test(sweeps_test DEPS lissom::cluster_node lissom::fake_file_systems THREADS)
