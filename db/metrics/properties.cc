@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "db/metrics/metric_fields.h"
 #include "db/metrics/stats_text.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -73,9 +74,9 @@ uint64_t AllTableBytes(const PropertySource& s) {
   return s.metrics.table_bytes + s.metrics.obsolete_bytes;
 }
 
-const std::vector<Property>& Properties() {
-  // Never destroyed. The texts come first, then the numbers.
-  static const auto* properties = new std::vector<Property>{
+// The texts come first, then the numbers.
+std::vector<Property> MakeProperties() {
+  std::vector<Property> properties = {
       {"stats", Stats},
       {"cfstats", Stats},
       {"cfstats-no-file-histogram", Stats},
@@ -96,44 +97,30 @@ const std::vector<Property>& Properties() {
       {"compression-ratio-at-level", RatioOfLevel},
       {"properties", ListProperties},
 
-      {"num-files-at-level", &LevelMetrics::tables},
-      {"size-at-level", &LevelMetrics::bytes},
-      {"base-level", &Metrics::base_level},
-      {"estimate-num-keys", &Metrics::estimated_keys},
-      {"estimate-live-data-size", &Metrics::estimated_live_bytes},
-      {"live-sst-files-size", &Metrics::table_bytes},
-      {"obsolete-sst-files-size", &Metrics::obsolete_bytes},
       {"total-sst-files-size", AllTableBytes},
-      {"num-blob-files", &Metrics::blob_files},
-      {"live-blob-file-size", &Metrics::blob_file_bytes},
-      {"live-blob-file-garbage-size", &Metrics::dead_blob_bytes},
-      {"num-live-versions", &Metrics::live_versions},
-      {"num-open-tables", &Metrics::open_tables},
-      {"estimate-table-readers-mem", &Metrics::table_memory_bytes},
-      {"block-cache-capacity", &Metrics::block_cache_capacity},
-      {"block-cache-usage", &Metrics::block_cache_usage},
       {"approximate-memory-usage", MemoryUsage},
-      {"cur-size-active-mem-table", &Metrics::active_memtable_bytes},
-      {"cur-size-all-mem-tables", &Metrics::memtable_bytes},
       {"size-all-mem-tables", &Metrics::memtable_bytes},
       {"num-immutable-mem-table", SealedMemtables},
-      {"num-entries-active-mem-table", &Metrics::active_memtable_entries},
       {"num-entries-imm-mem-tables", SealedEntries},
-      {"mem-table-flush-pending", &Metrics::flush_pending},
-      {"num-running-flushes", &Metrics::running_flushes},
-      {"compaction-pending", &Metrics::compaction_pending},
-      {"num-running-compactions", &Metrics::running_compactions},
-      {"estimate-pending-compaction-bytes", &Metrics::pending_compaction_bytes},
-      {"background-errors", &Metrics::background_errors},
-      {"is-write-stopped", &Metrics::writes_stopped},
-      {"actual-delayed-write-rate", &Metrics::delayed_write_rate},
-      {"min-log-number-to-keep", &Metrics::min_log_number},
-      {"num-wal-files", &Metrics::wal_files},
-      {"wal-files-size", &Metrics::wal_file_bytes},
-      {"num-open-iterators", &Metrics::open_iterators},
-      {"num-snapshots", &Metrics::snapshots},
-      {"oldest-snapshot-sequence", &Metrics::oldest_snapshot_sequence},
   };
+  for (const MetricField<LevelMetrics>& field : kLevelFields) {
+    if (field.property == nullptr) continue;
+    properties.push_back({field.property, std::get<0>(field.member)});
+  }
+  for (const MetricField<Metrics>& field : kMetricFields) {
+    if (field.property == nullptr) continue;
+    if (const auto* flag = std::get_if<bool Metrics::*>(&field.member)) {
+      properties.push_back({field.property, *flag});
+    } else {
+      properties.push_back({field.property, std::get<0>(field.member)});
+    }
+  }
+  return properties;
+}
+
+const std::vector<Property>& Properties() {
+  // Never destroyed.
+  static const auto* properties = new std::vector<Property>(MakeProperties());
   return *properties;
 }
 
