@@ -1,5 +1,6 @@
 #include "db/transaction/transaction_impl.h"
 
+#include <algorithm>
 #include <atomic>
 #include <new>
 #include <optional>
@@ -180,6 +181,11 @@ class TransactionImpl final : public Transaction {
                             PinnedValue* value) override {
     return Read(options, &family, key, {.pinned = value}, true);
   }
+  void MultiGet(const ReadOptions& options,
+                std::span<const ColumnFamily> families,
+                std::span<const std::string_view> keys,
+                std::span<PinnedValue> values,
+                std::span<absl::Status> statuses) override;
   std::unique_ptr<Iterator> NewIterator(const ReadOptions& options) override {
     return NewIterator(options, core_->DefaultFamily());
   }
@@ -189,12 +195,25 @@ class TransactionImpl final : public Transaction {
   absl::Status SetSavePoint() override {
     return Run([this] {
       batch_.SetSavePoint();
+      const size_t below = batch_save_points_++;
+      save_points_.push_back(below);
       return absl::OkStatus();
     });
   }
   absl::Status RollbackToSavePoint() override {
-    return Run([this] { return batch_.RollbackToSavePoint(); });
+    return Run([this]() -> absl::Status {
+      LISSOM_ASSIGN_OR_RETURN(const size_t below, TakeSavePoint());
+      for (; batch_save_points_ > below; --batch_save_points_) {
+        LISSOM_RETURN_IF_ERROR(batch_.RollbackToSavePoint());
+      }
+      return absl::OkStatus();
+    });
   }
+  absl::Status PopSavePoint() override {
+    return Run([this] { return TakeSavePoint().status(); });
+  }
+  absl::Status SetSnapshot(
+      const std::shared_ptr<const Snapshot>& snapshot) override;
   absl::Status Commit(const WriteOptions& options) override {
     absl::Status status = Run([&] { return TryCommit(options); });
     if (status.ok() || !options_.read_latest) End();
@@ -210,7 +229,9 @@ class TransactionImpl final : public Transaction {
   bool takes_locks() const { return locks_.has_value(); }
   // Writes up to this sequence do not conflict with a key that is used now.
   SequenceNumber Since() const {
-    return options_.read_latest ? core_->reader().LatestSequence() : 0;
+    if (!options_.read_latest) return 0;
+    return set_snapshot_ != nullptr ? set_snapshot_->sequence()
+                                    : core_->reader().LatestSequence();
   }
 
   absl::Status Begin();
@@ -222,6 +243,7 @@ class TransactionImpl final : public Transaction {
   absl::Status NoteConflict(absl::Status conflict) const;
   void End();
   void Release();
+  absl::StatusOr<size_t> TakeSavePoint();
 
   absl::StatusOr<const Family*> Use(const ColumnFamily* handle);
   absl::Status CheckReadOptions(const ReadOptions& options) const;
@@ -230,6 +252,11 @@ class TransactionImpl final : public Transaction {
                     std::string_view key, ValueOut out, bool for_update);
   absl::Status LockKey(const Family& family, std::string_view key);
   absl::Status Lock(const Family& family, const KeySpan& span);
+  absl::Status CheckSpan(const Family& family, const KeySpan& span,
+                         const Snapshot& snapshot,
+                         std::unique_ptr<CheckedRange>& checked) const;
+  absl::Status CheckSetSnapshot(const Family& family,
+                                const KeySpan& span) const;
   absl::Status TryCommit(const WriteOptions& options);
   bool IsQuickToCheck() const;
   absl::Status CheckSince(SequenceNumber after, bool has_changes,
@@ -246,8 +273,13 @@ class TransactionImpl final : public Transaction {
   bool ended_ = false;
   bool has_read_ = false;  // Other than by GetForUpdate.
   // With read_latest only the checks need it, so it is null with locks.
-  std::unique_ptr<const Snapshot> snapshot_;
+  std::shared_ptr<const Snapshot> snapshot_;
+  std::shared_ptr<const Snapshot> set_snapshot_;  // Of SetSnapshot, or null.
   WriteBatch batch_;
+  // The batch keeps the save points that were popped. So each of the others
+  // notes how many the batch has below it.
+  size_t batch_save_points_ = 0;
+  std::vector<size_t> save_points_;
   // Optimistic, with read_latest: Since() for each change of the batch.
   std::vector<SequenceNumber> changed_since_;
   BatchIndex index_;
@@ -338,6 +370,7 @@ void TransactionImpl::Release() {
   if (!std::exchange(is_open_, false)) return;
   locks_.reset();
   snapshot_.reset();
+  set_snapshot_.reset();
   submitter_->open_transactions().fetch_sub(1, std::memory_order_relaxed);
   if (scans_ != nullptr) {
     scans_->ended = true;
@@ -352,6 +385,34 @@ void TransactionImpl::Release() {
   std::vector<SequenceNumber>().swap(changed_since_);
   families_.others.clear();
   charge_.Set(0);
+}
+
+absl::StatusOr<size_t> TransactionImpl::TakeSavePoint() {
+  if (save_points_.empty()) {
+    return absl::InvalidArgumentError("the transaction has no save point");
+  }
+  const size_t below = save_points_.back();
+  save_points_.pop_back();
+  return below;
+}
+
+absl::Status TransactionImpl::SetSnapshot(
+    const std::shared_ptr<const Snapshot>& snapshot) {
+  return Run([&]() -> absl::Status {
+    if (!options_.read_latest || snapshot == nullptr) {
+      return absl::InvalidArgumentError(
+          "SetSnapshot needs a snapshot, and a transaction with read_latest");
+    }
+    // This refuses a snapshot of another database.
+    LISSOM_RETURN_IF_ERROR(
+        core_->reader().TimeOfRead({.snapshot = snapshot.get()}).status());
+    set_snapshot_ = snapshot;
+    // An optimistic commit looks for no write before snapshot_.
+    if (!takes_locks() && snapshot->sequence() < snapshot_->sequence()) {
+      snapshot_ = snapshot;
+    }
+    return absl::OkStatus();
+  });
 }
 
 absl::StatusOr<const Family*> TransactionImpl::Use(const ColumnFamily* handle) {
@@ -429,6 +490,33 @@ absl::Status TransactionImpl::Read(const ReadOptions& options,
   return status;
 }
 
+void TransactionImpl::MultiGet(const ReadOptions& options,
+                               std::span<const ColumnFamily> families,
+                               std::span<const std::string_view> keys,
+                               std::span<PinnedValue> values,
+                               std::span<absl::Status> statuses) {
+  const absl::Status status = Run([&] {
+    if ((!families.empty() && families.size() != keys.size()) ||
+        values.size() != keys.size() || statuses.size() != keys.size()) {
+      return absl::InvalidArgumentError("MultiGet: the spans differ in length");
+    }
+    ReadOptions at_once = options;
+    std::unique_ptr<const Snapshot> now;
+    if (options_.read_latest && options.snapshot == nullptr) {
+      now = core_->reader().GetSnapshot();
+      if (now == nullptr) return ClosedError();
+      at_once.snapshot = now.get();
+    }
+    for (size_t i = 0; i < keys.size(); ++i) {
+      statuses[i] = Read(at_once, families.empty() ? nullptr : &families[i],
+                         keys[i], {.pinned = &values[i]}, false);
+      LISSOM_SYNC_POINT("Transaction:ReadOneOfSeveral");
+    }
+    return absl::OkStatus();
+  });
+  if (!status.ok()) std::fill(statuses.begin(), statuses.end(), status);
+}
+
 std::unique_ptr<Iterator> TransactionImpl::NewIterator(
     const ReadOptions& options, const ColumnFamily& handle) {
   std::unique_ptr<Iterator> iterator;
@@ -463,26 +551,43 @@ absl::Status TransactionImpl::LockKey(const Family& family,
   return absl::OkStatus();
 }
 
+// kAborted: a write after `snapshot` has changed a key of the span.
+absl::Status TransactionImpl::CheckSpan(
+    const Family& family, const KeySpan& span, const Snapshot& snapshot,
+    std::unique_ptr<CheckedRange>& checked) const {
+  if (core_->reader().LatestSequence() == snapshot.sequence()) {
+    return absl::OkStatus();
+  }
+  ConflictCheck check(families_, snapshot.sequence());
+  absl::Status status =
+      span.end_exclusive
+          ? check.OfLockedRange(family.id, span.begin, span.end, checked)
+          : check.OfKey(family.id, span.begin);
+  // After Close the tables may be gone.
+  return !status.ok() && core_->reader().closed() ? ClosedError() : status;
+}
+
+absl::Status TransactionImpl::CheckSetSnapshot(const Family& family,
+                                               const KeySpan& span) const {
+  if (set_snapshot_ == nullptr) return absl::OkStatus();
+  std::unique_ptr<CheckedRange> nothing;
+  absl::Status status = CheckSpan(family, span, *set_snapshot_, nothing);
+  return absl::IsAborted(status) ? NoteConflict(std::move(status)) : status;
+}
+
 // After OK the keys are as the transaction reads them, and stay so.
 absl::Status TransactionImpl::Lock(const Family& family, const KeySpan& span) {
+  // Also before the lock, which a transaction that continues would keep.
+  LISSOM_RETURN_IF_ERROR(CheckSetSnapshot(family, span));
   absl::Status status = submitter_->Lock(
       *locks_,
       {.family = family.id, .order = &family.keyspace().order(), .span = span},
       options_.lock_timeout);
-  if (options_.read_latest) return status;
+  if (options_.read_latest) {
+    return status.ok() ? CheckSetSnapshot(family, span) : status;
+  }
   if (absl::IsAborted(status)) return Fail(std::move(status));
-  if (!status.ok() ||
-      core_->reader().LatestSequence() == snapshot_->sequence()) {
-    return status;
-  }
-  {
-    ConflictCheck check(families_, snapshot_->sequence());
-    status = span.end_exclusive ? check.OfLockedRange(family.id, span.begin,
-                                                      span.end, checked_range_)
-                                : check.OfKey(family.id, span.begin);
-  }
-  if (status.ok()) return status;
-  if (core_->reader().closed()) return ClosedError();  // Tables may be gone.
+  if (status.ok()) status = CheckSpan(family, span, *snapshot_, checked_range_);
   if (!absl::IsAborted(status)) return status;
   if (!options_.move_snapshot || has_read_) {
     locks_->NoteConflict();
@@ -550,6 +655,24 @@ absl::Status TransactionImpl::TryCommit(const WriteOptions& options) {
 }
 
 }  // namespace
+
+// Defaults for the classes that users have derived before these calls existed.
+
+void Transaction::MultiGet(const ReadOptions&, std::span<const ColumnFamily>,
+                           std::span<const std::string_view>,
+                           std::span<PinnedValue>,
+                           std::span<absl::Status> statuses) {
+  std::fill(statuses.begin(), statuses.end(),
+            absl::UnimplementedError("this transaction has no MultiGet"));
+}
+
+absl::Status Transaction::PopSavePoint() {
+  return absl::UnimplementedError("this transaction has no PopSavePoint");
+}
+
+absl::Status Transaction::SetSnapshot(const std::shared_ptr<const Snapshot>&) {
+  return absl::UnimplementedError("this transaction has no SetSnapshot");
+}
 
 std::unique_ptr<Transaction> NewTransaction(
     std::shared_ptr<DbCore> core, const TransactionOptions& options) noexcept {

@@ -31,6 +31,7 @@
 #define LISSOM_TRANSACTION_H_
 
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -41,6 +42,7 @@
 #include "lissom/iterator.h"
 #include "lissom/options.h"
 #include "lissom/pinned_value.h"
+#include "lissom/snapshot.h"
 
 namespace lissom {
 
@@ -100,6 +102,22 @@ class LISSOM_EXPORT Transaction {
   virtual absl::Status Get(const ReadOptions& options,
                            const ColumnFamily& family, std::string_view key,
                            PinnedValue* value) = 0;
+  // Reads several keys as Get does, all from one state of the database.
+  // values[i] and statuses[i] are the answer for keys[i], which is in
+  // families[i]. If the spans differ in length nothing is read, and every
+  // status is kInvalidArgument; but `families` may be empty, for the default
+  // family.
+  virtual void MultiGet(const ReadOptions& options,
+                        std::span<const ColumnFamily> families,
+                        std::span<const std::string_view> keys,
+                        std::span<PinnedValue> values,
+                        std::span<absl::Status> statuses);
+  void MultiGet(const ReadOptions& options,
+                std::span<const std::string_view> keys,
+                std::span<PinnedValue> values,
+                std::span<absl::Status> statuses) {
+    MultiGet(options, {}, keys, values, statuses);
+  }
   // Returns an iterator that shows what Get would read now. It does not show
   // later changes of the transaction, and may outlive it. The result is never
   // null: an error is in its status().
@@ -133,6 +151,19 @@ class LISSOM_EXPORT Transaction {
   // Locks stay, and so do the reads that Commit checks.
   // kInvalidArgument: there is no save point.
   virtual absl::Status RollbackToSavePoint() = 0;
+  // Removes the last save point, and keeps the changes since then.
+  // kInvalidArgument: there is no save point.
+  virtual absl::Status PopSavePoint();
+
+  // Gives a transaction with read_latest a snapshot to check against: a key
+  // that it guards from now on conflicts with every write after `snapshot`.
+  // With kLocks the call that guards the key returns kAborted then, and the
+  // transaction can continue. Reads see the snapshot only through
+  // ReadOptions::snapshot.
+  // kInvalidArgument: read_latest is off, or the snapshot is null or of another
+  // database.
+  virtual absl::Status SetSnapshot(
+      const std::shared_ptr<const Snapshot>& snapshot);
 
   // Applies the changes as DB::Write does, and ends the transaction. It also
   // ends it if it fails, except with read_latest: then the transaction keeps

@@ -359,6 +359,80 @@ TEST(Transaction, WithReadLatestASecondReadHidesNoConflict) {
   Must(t->Rollback());
 }
 
+TEST(Transaction, APoppedSavePointLeavesItsChangesToTheOneBelow) {
+  SmallDb db;
+  const auto t = db->BeginTransaction();
+  Expect(Code::kInvalidArgument, t->PopSavePoint());
+  for (const char* key : {"a", "b", "c"}) {
+    Must(t->Put(key, ""));
+    Must(t->SetSavePoint());
+  }
+  Must(t->Put("d", ""));
+  Must(t->PopSavePoint());
+  Must(t->Get({}, "d", &scratch));
+  Must(t->RollbackToSavePoint());
+  Must(t->PopSavePoint());
+  Expect(Code::kInvalidArgument, t->RollbackToSavePoint());
+  Must(t->Commit());
+  Must(db->Get("b").status());
+  Expect(Code::kNotFound, db->Get("c").status());
+}
+
+TEST(Transaction, MultiGetReadsOneStateWithItsOwnChanges) {
+  SmallDb db;
+  const ColumnFamily plain = db->DefaultColumnFamily();
+  const ColumnFamily other = db->CreateColumnFamily({}, "other").value();
+  for (const auto& kind : {kWithLocks, kLatestWithLocks}) {
+    Must(db->Put({}, other, "k", "old"));
+    const auto t = db->BeginTransaction(kind);
+    Must(t->Put("k", "own"));
+    SyncPoints::Set("Transaction:ReadOneOfSeveral",
+                    [&] { Must(db->Put({}, other, "k", "new")); });
+    const std::string_view keys[] = {"k", "k", "absent"};
+    const ColumnFamily families[] = {plain, other, plain};
+    PinnedValue values[3];
+    absl::Status statuses[3];
+    t->MultiGet({}, families, keys, values, statuses);
+    EXPECT_EQ(values[0].view(), "own");
+    EXPECT_EQ(values[1].view(), "old");
+    Expect(Code::kNotFound, statuses[2]);
+    t->MultiGet({}, keys, values, statuses);
+    EXPECT_EQ(values[1].view(), "own");
+    t->MultiGet({}, keys, {}, statuses);
+    Expect(Code::kInvalidArgument, statuses[0]);
+    SyncPoints::ClearAll();
+  }
+}
+
+TEST(Transaction, AfterSetSnapshotEveryLaterWriteIsAConflict) {
+  SmallDb db;
+  Must(db->Put({}, "before", ""));
+  const std::shared_ptr<const Snapshot> snapshot = db->GetSnapshot();
+  Must(db->Delete({}, "k"));
+  Must(db->CompactRange({}, {}, {}));
+  Expect(Code::kInvalidArgument, db->BeginTransaction()->SetSnapshot(snapshot));
+  const auto locking = db->BeginTransaction(kLatestWithLocks);
+  const auto optimistic = db->BeginTransaction(kLatestOptimistically);
+  Expect(Code::kInvalidArgument, locking->SetSnapshot(nullptr));
+  Expect(Code::kInvalidArgument,
+         locking->SetSnapshot(SmallDb()->GetSnapshot()));
+  Must(locking->SetSnapshot(snapshot));
+  Must(optimistic->SetSnapshot(snapshot));
+  Must(db->Put({}, "later", ""));
+
+  Must(locking->Get({}, "later", &scratch));
+  Expect(Code::kNotFound,
+         locking->Get({.snapshot = snapshot.get()}, "later", &scratch));
+  Expect(ErrorKind::kConflict, locking->Put("k", ""));
+  Expect(ErrorKind::kConflict, locking->DeleteRange("l", "m"));
+  Must(db->Put({}, "later", "is not locked"));
+  Must(locking->Put("before", "again"));
+  Must(locking->Commit());
+
+  Must(optimistic->Put("k", ""));
+  Expect(ErrorKind::kConflict, optimistic->Commit());
+}
+
 // Counts the waits of threads, so that a test knows when one has begun.
 struct WaitCounter final : Executor {
   void Schedule(Priority priority, std::function<void()> task) override {
@@ -412,6 +486,13 @@ class TransactionThreads : public testing::Test {
       std::make_shared<WaitCounter>();
   SmallDb db_{With(executor_), /*threads=*/true};
 };
+
+TEST_F(TransactionThreads, AWriteDuringTheWaitConflictsWithASetSnapshot) {
+  const auto t = db_->BeginTransaction(kLatestWithLocks);
+  Must(t->SetSnapshot(db_->GetSnapshot()));
+  Overlap([&] { Must(db_->Put({}, "k", "")); },
+          {[&] { Expect(ErrorKind::kConflict, t->Put("k", "")); }});
+}
 
 // The first lock of a database waits for the queue, and later ones for a Pass.
 TEST_F(TransactionThreads, ALockWaitsForAWriteThatSawNone) {
