@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <variant>
 #include <vector>
 
@@ -50,6 +51,39 @@ std::string Stats(const PropertySource& s) { return StatsText(s.metrics); }
 std::string Stalls(const PropertySource& s) { return StallsText(s.metrics); }
 std::string ListProperties(const PropertySource&);
 
+template <typename Struct, size_t kCount>
+void AddMetricLines(const std::string& prefix, const Struct& values,
+                    const MetricField<Struct> (&fields)[kCount],
+                    std::string& text) {
+  for (const MetricField<Struct>& field : fields) {
+    const auto add = [&](auto member) {
+      absl::StrAppend(&text, prefix, field.name, " ",
+                      std::invoke(member, values), "\n");
+    };
+    std::visit(add, field.member);
+  }
+}
+
+// A line for each metric, with its name and its value, for programs.
+std::string AllMetrics(const PropertySource& s) {
+  std::string text;
+  AddMetricLines("", s.metrics, kMetricFields, text);
+  for (size_t i = 0; i < Metrics::kLevels; ++i) {
+    AddMetricLines(absl::StrCat("levels.", i, "."), s.metrics.levels[i],
+                   kLevelFields, text);
+  }
+  for (size_t i = 0; i < kStallCauses; ++i) {
+    const std::string_view cause = StallCauseName(static_cast<StallCause>(i));
+    AddMetricLines(absl::StrCat("stalls.", ToAbsl(cause), "."),
+                   s.metrics.stalls[i], kStallFields, text);
+  }
+  for (const TimedOperation& operation : kTimedOperations) {
+    AddMetricLines(absl::StrCat(operation.name, "."),
+                   s.metrics.*operation.member, kLatencyFields, text);
+  }
+  return text;
+}
+
 // As in RocksDB, -1 means that the level has no tables.
 std::string RatioOfLevel(const PropertySource& s, int level) {
   const LevelMetrics& metrics = s.metrics.levels[static_cast<size_t>(level)];
@@ -96,6 +130,7 @@ std::vector<Property> MakeProperties() {
        }},
       {"compression-ratio-at-level", RatioOfLevel},
       {"properties", ListProperties},
+      {"metrics", AllMetrics},
 
       {"total-sst-files-size", AllTableBytes},
       {"approximate-memory-usage", MemoryUsage},

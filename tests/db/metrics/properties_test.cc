@@ -120,6 +120,20 @@ TEST_F(PropertiesTest, TextsAreNoNumbers) {
   }
 }
 
+TEST_F(PropertiesTest, MetricsHasALineForEachValue) {
+  metrics_.keys_written = 12345678901;
+  metrics_.writes_stopped = true;
+  metrics_.levels[6].score = 0.5;
+  metrics_.stalls[1].count = 7;
+  metrics_.get_latency.p99 = 900;
+  const std::string text = "\n" + *Text("lissom.metrics");
+  for (const std::string line :
+       {"keys_written 12345678901", "writes_stopped 1", "levels.6.score 0.5",
+        "stalls.level0_files.count 7", "get_latency.p99 900"}) {
+    EXPECT_NE(text.find("\n" + line + "\n"), std::string::npos) << line;
+  }
+}
+
 TEST_F(PropertiesTest, TextsAreThoseOfTheirNames) {
   EXPECT_EQ(*Text("leveldb.stats"), StatsText(metrics_));
   EXPECT_EQ(*Text("rocksdb.cfstats"), StatsText(metrics_));
@@ -158,7 +172,7 @@ TEST_F(PropertiesTest, EveryNameInTheListIsAnswered) {
     EXPECT_TRUE(Text(name).ok()) << name;
     EXPECT_EQ(Int(name).ok(), kind == "number") << name;
   }
-  EXPECT_EQ(count, 50);
+  EXPECT_EQ(count, 51);
 }
 
 TEST_F(PropertiesTest, AnUnknownNameGetsTheNearest) {
