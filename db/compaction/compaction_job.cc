@@ -170,7 +170,11 @@ OutputOptions OutputOptionsOf(const CompactionInput& input) {
   // The base level has room for only a few tables. Smaller ones let compactions
   // take just its densest ranges. Deeper levels have enough tables for that.
   if (plan.start_level == 0 && plan.passed == 0) options.boundary_divisor = 6;
-  options.creation_time = OldestCreationTime(plan);
+  // In the last level, `ttl` counts from the last run of the filter.
+  const bool starts_anew = plan.output_level == Version::kLevels - 1 &&
+                           input.options.compaction_filter_factory != nullptr &&
+                           input.options.ttl > absl::ZeroDuration();
+  if (!starts_anew) options.creation_time = OldestCreationTime(plan);
   options.version = plan.version;
   options.replaces = ReplacedBy(plan);
   options.blobs.files = &plan.version->blobs();

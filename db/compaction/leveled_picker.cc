@@ -78,6 +78,12 @@ absl::Time OldFrom(const TableMetadata& table,
          absl::Seconds(1) + options.ttl;
 }
 
+// A filter must see old values again, also where they cannot go deeper.
+int LastLevelThatAges(const ColumnFamilyOptions& options) {
+  return options.compaction_filter_factory != nullptr ? kLastLevel
+                                                      : kLastLevel - 1;
+}
+
 class LeveledPicker {
  public:
   LeveledPicker(std::shared_ptr<const Version> version,
@@ -442,7 +448,7 @@ class LeveledPicker {
   std::optional<CompactionPlan> PickOld() const {
     if (options_.ttl <= absl::ZeroDuration()) return std::nullopt;
     std::vector<Found> found;
-    for (int n = 0; n < kLastLevel; ++n) {
+    for (int n = 0; n <= LastLevelThatAges(options_); ++n) {
       for (const auto& table : version_->level(n)) {
         if (OldFrom(table->meta(), options_) > context_.now) continue;
         found.push_back({.level = n, .table = table});
@@ -453,7 +459,10 @@ class LeveledPicker {
           return a.table->meta().creation_time < b.table->meta().creation_time;
         });
     for (const auto& [level, table] : found) {
-      std::optional<CompactionPlan> plan = Down(Reason::kAge, level, *table);
+      std::optional<CompactionPlan> plan =
+          level < kLastLevel
+              ? Down(Reason::kAge, level, *table)
+              : IfFree(maker_.Stay(Reason::kAge, level, {table}));
       if (plan.has_value()) return plan;
     }
     return std::nullopt;
@@ -512,7 +521,7 @@ PickAgain WhenToPickAgain(const Version& version,
         again.snapshot = std::min(again.snapshot, meta.largest_sequence);
       }
       again.time = std::min(again.time, WhenExpiryIsDue(meta, context));
-      if (n == kLastLevel) continue;
+      if (n > LastLevelThatAges(options)) continue;
       const absl::Time old_from = OldFrom(meta, options);
       if (old_from > context.now) again.time = std::min(again.time, old_from);
     }

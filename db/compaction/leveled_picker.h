@@ -30,7 +30,8 @@
 //      delete is enough.
 //   4. Age, if nothing is due by size. A table whose entries are older than
 //      `ttl` is compacted into the next level, until its entries are in the
-//      last level. The oldest table comes first.
+//      last level. With a compaction filter it is rewritten there, too, and is
+//      then new. The oldest table comes first.
 //   5. Small tables, if nothing is due by size. At least four neighbours of a
 //      level below 0 become one table if together they have at most a quarter
 //      of the target size of a table, and at least twice as many entries as the

@@ -314,6 +314,29 @@ TEST_F(FilteredDb, ARemovalIsNoConflictAndHidesNone) {
   Ok(after->Commit({}));
 }
 
+TEST_F(FilteredDb, GetsIdleValuesOfTheLastLevelOnceInEachTtl) {
+  Ok(db_->SetOptions({{"ttl", "100s"}}));
+  Put("a", "1");
+  Put("b", "2");
+  Compact();
+  EXPECT_EQ(Asked(), "a=1 b=2 ");
+  IdleUntil(90);
+  EXPECT_EQ(Asked(), "");
+  rules_->removes = "1";
+  IdleUntil(110);
+  EXPECT_EQ(Asked(), "a=1 b=2 ");
+  EXPECT_EQ(Scan(), "b=2 ");
+  IdleUntil(200);
+  EXPECT_EQ(Asked(), "");
+  IdleUntil(1000);
+  EXPECT_EQ(Asked(), "b=2 ");
+  time_->SetNow(At(0));  // A clock that goes back starts no endless rewrite.
+  Put("c", "3");
+  Compact();
+  IdleUntil(50);
+  EXPECT_EQ(Asked(), "b=2 c=3 ");
+}
+
 TEST_F(FilteredDb, OneThatThrowsChangesNothingAndStopsNoWrites) {
   Put("a", "junk");
   Flush();
