@@ -679,8 +679,8 @@ absl::Status RefuseOtherEngines(FileSystem& file_system,
   if (absl::IsDataLoss(body.status())) return absl::OkStatus();
   LISSOM_RETURN_IF_ERROR(body.status());
   if (!body->starts_with(kOthersCurrentPrefix)) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat(
-      directory, ": is not a lissom database (CURRENT is not lissom's)"));
+  return PathError(ErrorKind::kForeignFiles, directory,
+                   "is not a lissom database (CURRENT is not lissom's)");
 }
 
 }  // namespace lissom
