@@ -78,7 +78,7 @@ const std::vector<std::vector<std::string>> kLayers = {
     {"src/tools/formats/", "src/tools/import/", "src/tools/inspect/"},
     {"src/tools/report/"},
     {"src/tools/cli/", "src/demo/"},
-    {"src/demo/cluster/", "src/testing/"},
+    {"src/demo/cluster/", "src/testing/", "src/python/", "src/rocksdb/"},
 };
 
 // The folders of one layer do not include one another, with these exceptions.
@@ -150,6 +150,10 @@ std::optional<std::string> Complaint(const std::string& file,
     return start +
            "there is no such folder: if it is new, give it a layer in "
            "tests/layering_test.cc";
+  }
+  if (from == "src/python/" || from == "src/rocksdb/") {
+    if (to == "include/") return std::nullopt;
+    return start + "a binding uses only the public headers";
   }
   if (IsOfEngine(target) && file.starts_with("src/") &&
       !file.starts_with("src/tools/") && !file.starts_with("src/demo/")) {
@@ -367,6 +371,8 @@ TEST(LayeringRules, RefuseWhatPointsUpOrAside) {
            {"db/db.cc", "lissom/testing/b.h", "does not link"},
            {"include/lissom/a.h", "lissom/testing/b.h", "does not link"},
            {"src/testing/a.cc", "db/db_impl.h", "public headers only"},
+           {"src/python/a.cc", "util/b.h", "only the public headers"},
+           {"src/rocksdb/a.cc", "src/python/b.h", "only the public headers"},
            {"src/viewer/a.cc", "util/b.h", "unknown folder"},
            {"src/server/a.cc", "table/b.h", "public headers only"},
            {"src/cluster/store/a.cc", "db/db_impl.h", "public headers only"},

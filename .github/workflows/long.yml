@@ -40,7 +40,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0  # The stage "releases" builds earlier commits.
-      - if: startsWith(matrix.stage, 'conda-') || matrix.stage == 'workflows'
+      - if: startsWith(matrix.stage, 'conda-') || matrix.stage == 'workflows' || matrix.stage == 'packages'
         uses: mamba-org/setup-micromamba@v2
       - run: .ci/long "$STAGE"
         env:

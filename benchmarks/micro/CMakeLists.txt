@@ -3,7 +3,7 @@
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/benchmarks)
 add_executable(instruction_count instruction_count.cc)
 target_link_libraries(instruction_count PRIVATE
-  lissom::db lissom::util benchmark::benchmark lissom_flags)
+  lissom::rocksdb_parts lissom::util benchmark::benchmark lissom_flags)
 lissom_benchmark(memtable_bench DEPS lissom::memtable lissom::util absl::btree absl::str_format)
 lissom_benchmark(merge_bench DEPS lissom::output lissom::table)
 lissom_benchmark(block_bench DEPS lissom::table)

@@ -5,6 +5,8 @@
 // benchmarks/instructions.txt. Unlike a time, the count hardly varies.
 //
 // Keys of 16 bytes, values of 100, everything in memory.
+#include <rocksdb/c.h>
+
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -56,6 +58,9 @@ struct World {
   std::vector<std::string> present = RandomKeys(1, 0);
   std::vector<std::string> absent = RandomKeys(2, 1);
   std::string value = std::string(100, 'v');
+  rocksdb_t* c_db = nullptr;  // The same data, through RocksDB's C names.
+  rocksdb_readoptions_t* c_read = rocksdb_readoptions_create();
+  rocksdb_writeoptions_t* c_write = rocksdb_writeoptions_create();
 };
 
 }  // namespace
@@ -84,6 +89,14 @@ LISSOM_COUNTED counted_get_memtable(World& world) {
 LISSOM_COUNTED counted_get(World& world) { GetAll(world, world.present, true); }
 LISSOM_COUNTED counted_get_missing(World& world) {
   GetAll(world, world.absent, false);
+}
+
+// Like rocksdb_get, it gives the caller a new copy of each value.
+LISSOM_COUNTED counted_get_copy(World& world) {
+  for (const std::string& key : world.present) {
+    std::string value;
+    Check(world.db->Get({}, key, &value).ok(), "a get failed");
+  }
 }
 
 LISSOM_COUNTED counted_multi_get(World& world) {
@@ -132,6 +145,50 @@ LISSOM_COUNTED counted_prev(World& world) {
   Check(it->Valid(), "the scan ended too soon");
 }
 
+LISSOM_COUNTED counted_c_put(World& world) {
+  char* error = nullptr;
+  for (const std::string& key : world.present) {
+    rocksdb_put(world.c_db, world.c_write, key.data(), key.size(),
+                world.value.data(), world.value.size(), &error);
+    Check(error == nullptr, "a put in C failed");
+  }
+}
+
+static void GetAllInC(World& world) {
+  char* error = nullptr;
+  size_t size = 0;
+  for (const std::string& key : world.present) {
+    char* const value = rocksdb_get(world.c_db, world.c_read, key.data(),
+                                    key.size(), &size, &error);
+    Check(value != nullptr, "a get in C failed");
+    std::free(value);
+  }
+}
+
+LISSOM_COUNTED counted_c_get(World& world) { GetAllInC(world); }
+
+static void RunInC(World& world, const std::string& directory) {
+  char* error = nullptr;
+  rocksdb_options_t* const options = rocksdb_options_create();
+  rocksdb_options_set_create_if_missing(options, 1);
+  rocksdb_destroy_db(options, directory.c_str(), &error);
+  world.c_db = rocksdb_open(options, directory.c_str(), &error);
+  Check(error == nullptr, "the database does not open in C");
+  for (uint64_t i = 0; i < kKeys; ++i) {
+    const std::string key = Key(i * 7919 % kKeys * 2);
+    rocksdb_put(world.c_db, world.c_write, key.data(), key.size(),
+                world.value.data(), world.value.size(), &error);
+  }
+  counted_c_put(world);
+  rocksdb_compact_range(world.c_db, nullptr, 0, nullptr, 0);
+  for (int i = 0; i < 2; ++i) GetAllInC(world);
+  counted_c_get(world);
+  rocksdb_close(world.c_db);
+  rocksdb_options_destroy(options);
+  rocksdb_readoptions_destroy(world.c_read);
+  rocksdb_writeoptions_destroy(world.c_write);
+}
+
 static absl::Status Run(const std::string& directory) {
   lissom::Options options;
   options.create_if_missing = true;
@@ -154,13 +211,16 @@ static absl::Status Run(const std::string& directory) {
     GetAll(world, world.absent, false);
   }
   counted_get(world);
+  counted_get_copy(world);
   counted_get_missing(world);
   counted_multi_get(world);
   counted_seek(world);
   counted_next(world);
   counted_prev(world);
+  LISSOM_RETURN_IF_ERROR(world.db->Close());
+  RunInC(world, directory);
   std::printf("%llu\n", static_cast<unsigned long long>(kOperations));
-  return world.db->Close();
+  return absl::OkStatus();
 }
 
 int main(int argc, char** argv) {

@@ -1,0 +1,33 @@
+# The Python package: lissom/ and the module lissom._core. The tests link
+# lissom::python_parts into an interpreter of their own.
+lissom_library(python_parts
+  SRCS exceptions.cc interpreter.cc keys.cc management.cc module.cc scan.cc scope.cc store.cc
+    view.cc waiting.cc
+  DEPS lissom::db)
+target_include_directories(lissom_python_parts SYSTEM PUBLIC ${Python3_INCLUDE_DIRS})
+# With only this part of Python's API, one build serves version 3.11 and all later ones.
+target_compile_definitions(lissom_python_parts PRIVATE Py_LIMITED_API=0x030B0000)
+if(NOT LISSOM_BUILD_PYTHON)
+  return()
+endif()
+
+# The build directory gets the whole package, so PYTHONPATH can point there.
+set(package ${CMAKE_CURRENT_BINARY_DIR}/lissom)
+add_library(lissom_python MODULE $<TARGET_OBJECTS:lissom_python_parts>)
+target_link_libraries(lissom_python PRIVATE lissom::db lissom_flags)
+target_link_options(lissom_python PRIVATE
+  LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports.map)
+set_target_properties(lissom_python PROPERTIES PREFIX "" OUTPUT_NAME _core SUFFIX .abi3.so
+  LIBRARY_OUTPUT_DIRECTORY ${package} LINKER_LANGUAGE CXX)
+file(GLOB files CONFIGURE_DEPENDS lissom/*.py lissom/*.pyi lissom/py.typed)
+foreach(file ${files})
+  cmake_path(GET file FILENAME name)
+  configure_file(${file} ${package}/${name} COPYONLY)
+endforeach()
+
+set(LISSOM_PYTHON_DIR lib/python3/dist-packages CACHE STRING
+  "Where `cmake --install` puts the Python package, below the prefix")
+if(LISSOM_INSTALL)
+  install(TARGETS lissom_python DESTINATION ${LISSOM_PYTHON_DIR}/lissom COMPONENT python)
+  install(FILES ${files} DESTINATION ${LISSOM_PYTHON_DIR}/lissom COMPONENT python)
+endif()

@@ -1,0 +1,137 @@
+"""Makes the wheel: for pip (PEP 517), and for `./dev package`.
+
+    build_backend.py BUILD DIRECTORY [--auditwheel]
+
+CMake does all the compiling, so a general backend would only add a download.
+Without one, pip needs no index to install lissom from its repository.
+"""
+import base64
+import hashlib
+import os
+import re
+import subprocess
+import sys
+import sysconfig
+import tarfile
+import tempfile
+import zipfile
+from pathlib import Path
+
+import tomllib
+
+ROOT = Path(__file__).resolve().parents[2]
+VERSION = ".".join(re.findall(
+    r"#define LISSOM_VERSION_[A-Z]+ (\d+)\n",
+    (ROOT / "include/lissom/version.h").read_text(encoding="utf-8")))
+NAME = f"lissom-{VERSION}"
+INFO = f"{NAME}.dist-info"
+# The Debian packages whose libraries auditwheel adds.
+ADDED = {"abseil": "libabsl-dev", "xxhash": "libxxhash-dev",
+         "zstd": "libzstd-dev"}
+SOURCES = ["CMakeLists.txt", "LICENSE", "pyproject.toml", "docs/python.md",
+           "cmake", "include", "util", "table", "db", "src"]
+
+
+def metadata() -> bytes:
+    project = tomllib.loads(
+        (ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
+    return f"""Metadata-Version: 2.1
+Name: {project["name"]}
+Version: {VERSION}
+Summary: {project["description"]}
+License: {project["license"]}
+Requires-Python: {project["requires-python"]}
+Description-Content-Type: text/markdown
+
+""".encode() + (ROOT / str(project["readme"])).read_bytes()
+
+
+def compile_module(build: Path) -> None:
+    left_out = ["TESTS", "BENCHMARKS", "TOOLS", "EXAMPLES"]
+    subprocess.run(
+        ["cmake", "-S", ROOT, "-B", build, "-DCMAKE_BUILD_TYPE=Release",
+         "-DLISSOM_BUILD_PYTHON=ON", f"-DPython3_EXECUTABLE={sys.executable}",
+         *(f"-DLISSOM_BUILD_{part}=OFF" for part in left_out)], check=True)
+    jobs = os.environ.get("LISSOM_JOBS", str(len(os.sched_getaffinity(0))))
+    subprocess.run(["cmake", "--build", build, "--parallel", jobs, "--target",
+                    "lissom_python"], check=True)
+
+
+def installed_files(build: Path) -> dict[str, bytes]:
+    with tempfile.TemporaryDirectory() as prefix:
+        subprocess.run(["cmake", "--install", build, "--prefix", prefix,
+                        "--component", "python", "--strip"], check=True)
+        package = next(Path(prefix).rglob("_core.abi3.so")).parent
+        return {f"lissom/{file.name}": file.read_bytes()
+                for file in sorted(package.iterdir())}
+
+
+def licences_of_added_libraries() -> dict[str, bytes]:
+    """Debian's notices refer to its common texts, so these come along."""
+    licences = {}
+    for name, package in ADDED.items():
+        notice = Path("/usr/share/doc", package, "copyright").read_bytes()
+        licences[f"{INFO}/licenses/{name}"] = notice
+        for text in re.findall(rb"/usr/share/common-licenses/[\w.+-]*\w",
+                               notice):
+            file = Path(text.decode())
+            licences[f"{INFO}/licenses/{file.name}"] = file.read_bytes()
+    return licences
+
+
+def write_wheel(files: dict[str, bytes], directory: Path) -> Path:
+    tag = "cp311-abi3-" + re.sub(r"\W", "_", sysconfig.get_platform())
+    files = files | {
+        f"{INFO}/licenses/LICENSE": (ROOT / "LICENSE").read_bytes(),
+        f"{INFO}/METADATA": metadata(),
+        f"{INFO}/WHEEL": ("Wheel-Version: 1.0\nGenerator: lissom\n"
+                          f"Root-Is-Purelib: false\nTag: {tag}\n").encode()}
+    record = ""
+    for name, content in files.items():
+        digest = base64.urlsafe_b64encode(hashlib.sha256(content).digest())
+        record += f"{name},sha256={digest.decode()[:-1]},{len(content)}\n"
+    files[f"{INFO}/RECORD"] = f"{record}{INFO}/RECORD,,\n".encode()
+    path = directory / f"{NAME}-{tag}.whl"
+    with zipfile.ZipFile(path, "w") as wheel:
+        for name, content in files.items():
+            entry = zipfile.ZipInfo(name)
+            entry.external_attr = 0o100644 << 16
+            wheel.writestr(entry, content, zipfile.ZIP_DEFLATED)
+    return path
+
+
+def build_wheel(wheel_directory: str, config_settings: object = None,
+                metadata_directory: object = None) -> str:
+    build = ROOT / "build/python"
+    compile_module(build)
+    return write_wheel(installed_files(build), Path(wheel_directory)).name
+
+
+def build_sdist(sdist_directory: str, config_settings: object = None) -> str:
+    path = Path(sdist_directory, f"{NAME}.tar.gz")
+    with (tarfile.open(path, "w:gz", format=tarfile.PAX_FORMAT) as archive,
+          tempfile.TemporaryDirectory() as folder):
+        Path(folder, "PKG-INFO").write_bytes(metadata())
+        archive.add(Path(folder, "PKG-INFO"), f"{NAME}/PKG-INFO")
+        for name in SOURCES:
+            archive.add(ROOT / name, f"{NAME}/{name}")
+    return path.name
+
+
+def main(arguments: list[str]) -> None:
+    match arguments:
+        case [build, directory]:
+            write_wheel(installed_files(Path(build)), Path(directory))
+        case [build, directory, "--auditwheel"]:
+            files = installed_files(Path(build))
+            with tempfile.TemporaryDirectory() as folder:
+                plain = write_wheel(files | licences_of_added_libraries(),
+                                    Path(folder))
+                subprocess.run(["auditwheel", "repair", "--wheel-dir",
+                                directory, plain], check=True)
+        case _:
+            raise SystemExit(__doc__)
+
+
+if __name__ == "__main__":
+    main(sys.argv[1:])

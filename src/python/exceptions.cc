@@ -1,0 +1,124 @@
+// The classes of exceptions, and which status becomes which of them.
+#include <string>
+#include <string_view>
+
+#include "lissom/status.h"
+#include "src/python/interpreter.h"
+
+namespace lissom::python {
+namespace {
+
+// AddExceptions sets them. Their references are never released.
+struct ExceptionClasses {
+  PyObject* error;
+  PyObject* invalid_argument;
+  PyObject* conflict;
+  PyObject* timeout;
+  PyObject* damage;
+  PyObject* locked;
+  PyObject* forked;
+  PyObject* closed;
+} exception_classes;
+
+PyObject* ClassOf(absl::StatusCode code, ErrorKind kind) {
+  const ExceptionClasses& classes = exception_classes;
+  if (kind == ErrorKind::kLocked) return classes.locked;
+  if (kind == ErrorKind::kForked) return classes.forked;
+  switch (code) {
+    case absl::StatusCode::kInvalidArgument:
+      return classes.invalid_argument;
+    case absl::StatusCode::kAborted:
+      return classes.conflict;
+    case absl::StatusCode::kDeadlineExceeded:
+      return classes.timeout;
+    case absl::StatusCode::kDataLoss:
+      return classes.damage;
+    case absl::StatusCode::kCancelled:
+      return classes.closed;
+    default:
+      return classes.error;
+  }
+}
+
+std::string_view AdviceFor(ErrorKind kind) {
+  switch (kind) {
+    case ErrorKind::kForked:
+      return ". In a child process, open the database with read_only=True";
+    case ErrorKind::kForeignFiles:
+      return ". If it is a database of RocksDB or LevelDB, copy it with "
+             "`lissom import NEW OLD`";
+    default:
+      return "";
+  }
+}
+
+void SetAttribute(const Ref& object, const char* name, const Ref& value) {
+  if (Call(PyObject_SetAttrString, object.get(), name, value.get()) != 0) {
+    throw Raised();
+  }
+}
+
+}  // namespace
+
+void AddExceptions(PyObject* module) {
+  const auto add = [module](const std::string& name, PyObject* bases,
+                            const char* doc, PyObject* attributes = nullptr) {
+    Ref added = Own(PyErr_NewExceptionWithDoc(("lissom." + name).c_str(), doc,
+                                              bases, attributes));
+    if (PyModule_AddObjectRef(module, name.c_str(), added.get()) != 0) {
+      throw Raised();
+    }
+    return added.release();
+  };
+  // They hide those of OSError, which would replace the message in str(), and
+  // be lost in a pickle.
+  const Ref attributes =
+      Own(Py_BuildValue("{sOsOsOsO}", "errno", Py_None, "filename", Py_None,
+                        "offset", Py_None, "transient", Py_False));
+  PyObject* const error =
+      add("Error", PyExc_OSError,
+          "A call has failed. If `transient` is true, it may succeed later.",
+          attributes.get());
+  const Ref also_value_error = Own(PyTuple_Pack(2, error, PyExc_ValueError));
+  exception_classes = {
+      error,
+      add("InvalidArgument", also_value_error.get(),
+          "An argument or an option is wrong. Nothing was changed."),
+      add("Conflict", error, "The transaction cannot commit. Begin it again."),
+      add("Timeout", error, "The time to wait for a lock has passed."),
+      add("Damage", error, "The file `filename` is damaged or missing."),
+      add("Locked", error, "The database is open for writing elsewhere."),
+      add("Forked", error, "The database belongs to the parent process."),
+      add("Closed", error,
+          "The database, snapshot, batch or transaction has ended.")};
+}
+
+void Raise(const absl::Status& status) {
+  const ErrorDetail detail = DetailOf(status).value_or(ErrorDetail());
+  PyObject* const its_class = ClassOf(status.code(), detail.kind);
+  const Ref arguments = NewTuple(
+      NewText(std::string(status.message()).append(AdviceFor(detail.kind))));
+  const Ref exception =
+      Own(Call(PyObject_CallObject, its_class, arguments.get()));
+  if (detail.error_number != 0) {
+    SetAttribute(exception, "errno", Own(PyLong_FromLong(detail.error_number)));
+  }
+  if (!detail.file.empty()) {
+    SetAttribute(exception, "filename", NewText(detail.file));
+  }
+  if (detail.offset != ErrorDetail::kNoOffset) {
+    SetAttribute(exception, "offset", NewNumber(detail.offset));
+  }
+  if (IsTransient(status)) {
+    SetAttribute(exception, "transient", Ref(Py_NewRef(Py_True)));
+  }
+  Call(PyErr_SetObject, its_class, exception.get());
+  throw Raised();
+}
+
+void RaiseTypeError(const std::string& message) {
+  Call(PyErr_SetString, PyExc_TypeError, message.c_str());
+  throw Raised();
+}
+
+}  // namespace lissom::python

@@ -1,0 +1,264 @@
+"""A database and its column families."""
+from __future__ import annotations
+
+import os
+import random
+import time
+from collections.abc import Callable, Mapping
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
+
+from lissom import _core, _options
+from lissom._options import Options
+from lissom._views import Batch, ReaderWriter, Snapshot, Transaction
+
+if TYPE_CHECKING:
+    from _typeshed import StrOrBytesPath
+
+    from lissom._views import Data
+
+_T = TypeVar("_T")
+_random = random.SystemRandom()  # A program's own sequence stays as it is.
+
+
+class _Origin(NamedTuple):
+    """How a database was opened."""
+
+    path: bytes
+    read_only: bool
+    families: Mapping[str, Options]
+    options: Options
+
+
+def _reopen(origin: _Origin, name: str | None) -> Family:
+    database = Database(origin.path, read_only=True, families=origin.families,
+                        create=False, **origin.options)
+    return database if name is None else database.family(name)
+
+
+class Family(ReaderWriter):
+    """A column family: a sorted mapping from bytes to bytes on disk."""
+
+    _origin: _Origin
+    _is_database = False  # Then some calls are for all families.
+
+    def __init__(self, database: Family, name: str) -> None:
+        self._attach(database, _options.encode_name(name))
+        self._origin = database._origin
+
+    @property
+    def name(self) -> str:
+        """The name of the column family."""
+        return self._family_name()
+
+    def expiry(self, key: Data) -> float:
+        """Returns when a value expires, as time.time() counts, or math.inf."""
+        seconds = self._expiry(key)
+        if seconds is None:
+            raise KeyError(key)
+        return seconds
+
+    def clear(self) -> None:
+        """Deletes all keys of this family in one step, however many."""
+        with self.batch() as batch, self.snapshot() as now:
+            now._clear_through(batch)
+
+    def snapshot(self) -> Snapshot:
+        """Returns this family as it is now; `family` gives the others."""
+        snapshot = Snapshot.__new__(Snapshot)
+        snapshot._begin_snapshot(self)
+        return snapshot
+
+    def batch(self, *, sync: bool = False) -> Batch:
+        """Begins a batch. With `sync` its changes survive a power cut."""
+        batch = Batch.__new__(Batch)
+        batch._begin_batch(self)
+        batch._sync_at_end = sync
+        return batch
+
+    def transaction(self, *, sync: bool = False, optimistic: bool = False,
+                    track_reads: bool = False,
+                    lock_timeout: float = 1) -> Transaction:
+        """Begins a transaction. `transact` also repeats it after a conflict.
+
+        It locks the keys that it changes or reads for update, and waits
+        `lock_timeout` seconds for each lock. An `optimistic` one takes no
+        locks, and finds conflicts when it commits. With `track_reads`, a
+        change to anything that it has read is a conflict, too.
+        """
+        transaction = Transaction.__new__(Transaction)
+        transaction._begin_transaction(self, optimistic, track_reads,
+                                       lock_timeout)
+        transaction._sync_at_end = sync
+        return transaction
+
+    def transact(self, work: Callable[[Transaction], _T], *,
+                 attempts: int = 100, **options: Any) -> _T:
+        """Calls `work` with a transaction, commits it, and returns the result.
+
+        After a Conflict it begins again, so `work` must have no other effects.
+        The Conflict of the last attempt is raised. The options are those of
+        `transaction`.
+        """
+        attempt = 1
+        while True:
+            try:
+                with self.transaction(**options) as transaction:
+                    return work(transaction)
+            except _core.Conflict:
+                if attempt >= attempts:
+                    raise
+            # A random pause keeps two transactions from meeting every time.
+            time.sleep(_random.uniform(0, 1e-5 * 2 ** min(attempt, 12)))
+            attempt += 1
+
+    def flush(self) -> None:
+        """Writes the changes in memory to tables; a database's, for all."""
+        self._flush(self._is_database)
+
+    def compact(self, first: Data | None = None,
+                last: Data | None = None) -> None:
+        """Frees the space of deleted, expired and overwritten values.
+
+        It covers the keys of this family from `first` to `last`, both
+        included. Ctrl-C stops it.
+        """
+        self._compact(first, last)
+
+    def metrics(self) -> dict[str, float]:
+        """Returns the counters and gauges, as lissom/metrics.h names them."""
+        text = self._property("lissom.metrics", self._is_database)
+        return {name: int(value) if value.isdigit() else float(value)
+                for name, value in map(str.split, text.splitlines())}
+
+    def set_options(self, **options: object) -> None:
+        """Changes options of the open database, all of them or none."""
+        self._set_options(_options.flat(_options.values_of(options)))
+
+    def _enforce(self, options: Options) -> None:
+        """Sets the options that do not hold yet, or says that it cannot."""
+        given = _options.values_of(options)
+        if not given:
+            return
+        now = _options.from_text(self._options_text(""))
+        wanted = _options.from_text(
+            self._options_text(_options.to_text(options)))
+        changes = {name: wanted[name] for name in given
+                   if wanted.get(name) not in (now.get(name), "auto")}
+        if self._origin.read_only:  # Only these two change what it reads.
+            changes = {name: value for name, value in changes.items()
+                       if name in ("comparator", "merge_operator")}
+        if not changes:
+            return
+        try:
+            self._set_options(_options.flat(changes))
+        except _core.Error as error:
+            if not (isinstance(error, ValueError) or self._origin.read_only):
+                raise
+            differences = ", ".join(f"{name} = {now[name]}, not {value}"
+                                    for name, value in changes.items())
+            raise _core.InvalidArgument(
+                f"the family {self.name!r} has {differences}. Give its "
+                "options to lissom.open") from error
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        if not self._origin.read_only:
+            raise TypeError("only a database that was opened with "
+                            "read_only=True can be pickled or copied")
+        return _reopen, (self._origin,
+                         None if self._is_database else self.name)
+
+    def __repr__(self) -> str:
+        path = os.fsdecode(self._origin.path)
+        return f"<lissom.{type(self).__name__} {self.name!r} in {path!r}>"
+
+
+class Database(Family):
+    """An open database, which is also its column family "default".
+
+    Threads may share it. lissom.open has the arguments.
+    """
+
+    _is_database = True
+
+    def __init__(self, path: StrOrBytesPath, *, create: bool = False,
+                 read_only: bool = False,
+                 families: Mapping[str, Options] | None = None,
+                 **options: object) -> None:
+        families = dict(families or {})
+        name = os.fsencode(path)
+        self._open(name, read_only, _options.of_database(create, options),
+                   _options.of_families(families))
+        self._origin = _Origin(os.path.abspath(name), read_only, families,
+                               options)
+
+    def family(self, name: str, *, create: bool = False,
+               **options: object) -> Family:
+        """Returns a column family, which has a set of keys of its own.
+
+        With `create` it is made if it is missing. It keeps its options for
+        good, so later calls need not repeat them.
+        """
+        encoded = _options.encode_name(name)
+        if create and not self._has_family(encoded):
+            self._create_family(encoded, _options.to_text(
+                {**self._origin.families.get(name, {}), **options}))
+        family = Family(self, name)
+        family._enforce(options)
+        return family
+
+    def families(self) -> list[str]:
+        """Returns the names of all column families, "default" first."""
+        return self._family_names()
+
+    def drop_family(self, name: str) -> None:
+        """Removes a column family with all its keys."""
+        Family(self, name)._drop_family()
+
+    def sync(self) -> None:
+        """Makes all earlier writes survive a power cut."""
+        self._sync()
+
+    def catch_up(self) -> None:
+        """Lets a read-only database show what its writer has written since."""
+        self._catch_up()
+
+    def resume(self) -> None:
+        """Accepts writes again after an error whose cause you have removed."""
+        self._resume()
+
+    def verify(self) -> None:
+        """Reads all tables from the disk, and raises Damage if one has any."""
+        self._verify()
+
+    def checkpoint(self, path: StrOrBytesPath) -> None:
+        """Makes a second database at `path`, with hard links if it can."""
+        self._checkpoint(os.fsencode(path))
+
+    def backup(self, directory: StrOrBytesPath, *,
+               keep: int | None = None) -> int:
+        """Adds a backup to a directory of backups, and returns its number.
+
+        It copies only what the others lack. With `keep`, only so many of the
+        newest backups stay. Ctrl-C stops it.
+        """
+        if keep is not None and keep < 1:
+            raise _core.InvalidArgument("keep must be at least 1")
+        return self._backup(os.fsencode(directory), keep or 0)
+
+    @property
+    def closed(self) -> bool:
+        """Whether `close` has been called."""
+        return self._is_closed()
+
+    def close(self) -> None:
+        """Makes all writes durable, and lets others open the database.
+
+        Calls in other threads, and all later ones but `metrics`, raise Closed.
+        """
+        self._close()
+
+    def __enter__(self) -> Database:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()

@@ -1,0 +1,242 @@
+"""Reading and changing keys: in a snapshot, a batch or a transaction."""
+from __future__ import annotations
+
+import itertools
+from collections.abc import Iterable, Mapping, MutableMapping
+from typing import TYPE_CHECKING, Any, NoReturn, TypeAlias, TypeVar, overload
+
+from lissom import _core
+from lissom._options import encode_name
+
+if TYPE_CHECKING:
+    from _typeshed import ReadableBuffer, SupportsKeysAndGetItem
+
+    Data: TypeAlias = ReadableBuffer | str
+
+_T = TypeVar("_T")
+_View = TypeVar("_View", bound="_Part")
+_MISSING = object()
+
+
+class Reader(_core.Reader):
+    """The keys of one column family, as a read-only mapping in key order."""
+
+    def keys(self, start: Data | None = None, stop: Data | None = None, *,
+             prefix: Data | None = None,
+             reverse: bool = False) -> _core.Scan[bytes]:
+        """Returns an iterator over keys; see `items`."""
+        return self._scan(True, False, start, stop, prefix, reverse)
+
+    def values(self, start: Data | None = None, stop: Data | None = None, *,
+               prefix: Data | None = None,
+               reverse: bool = False) -> _core.Scan[bytes]:
+        """Returns an iterator over values; see `items`."""
+        return self._scan(False, True, start, stop, prefix, reverse)
+
+    def items(self, start: Data | None = None, stop: Data | None = None, *,
+              prefix: Data | None = None,
+              reverse: bool = False) -> _core.Scan[tuple[bytes, bytes]]:
+        """Returns an iterator over keys and values as they are now.
+
+        It has the keys from `start` on and before `stop` that begin with
+        `prefix`. With `reverse` it has the same keys, the last one first.
+        """
+        return self._scan(True, True, start, stop, prefix, reverse)
+
+    def get_many(self, keys: Iterable[Data]) -> list[bytes | None]:
+        """Returns the value of each key or None, all from the same moment."""
+        if isinstance(keys, (str, bytes)):
+            raise TypeError("get_many takes several keys, not one")
+        return self._get_many(tuple(keys))
+
+    def counter(self, key: Data) -> int:
+        """Returns a number in a family with merge="add". It begins at 0."""
+        value = self.get(key, bytes(8))
+        if len(value) != 8:
+            raise _core.InvalidArgument(f"the value of {key!r} is no counter")
+        return int.from_bytes(value, "little", signed=True)
+
+    def _keys(self, reverse: bool = False) -> _core.Scan[bytes]:
+        """Is `keys` for the methods here, because lissom.dbm replaces that."""
+        return self._scan(True, False, None, None, None, reverse)
+
+    def _clear_through(self, writer: _core.Writer) -> None:
+        first = next(self._keys(), None)
+        last = next(self._keys(reverse=True), None)
+        if first is not None and last is not None:
+            writer.delete_range(first, last)
+            writer.delete(last)
+
+    def __iter__(self) -> _core.Scan[bytes]:
+        return self._keys()
+
+    def __reversed__(self) -> _core.Scan[bytes]:
+        return self._keys(reverse=True)
+
+    def __len__(self) -> int:
+        """Counts the keys, and must scan all of them for that."""
+        return sum(1 for _ in self._keys())
+
+    def __bool__(self) -> bool:
+        return next(self._keys(), None) is not None
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        raise TypeError(f"a {type(self).__name__} cannot be pickled or copied")
+
+
+class ReaderWriter(Reader, _core.Writer):
+    """The keys of one column family, as a mapping that can be changed.
+
+    Outside of a transaction, the methods that read and then write are not
+    atomic.
+    """
+
+    def _read_to_change(self, key: Data) -> bytes | None:
+        return self.get(key)
+
+    @overload
+    def pop(self, key: Data) -> bytes: ...
+    @overload
+    def pop(self, key: Data, default: _T) -> bytes | _T: ...
+
+    def pop(self, key: Data, default: object = _MISSING) -> object:
+        """Deletes a key and returns its value, as a dict does."""
+        value = self._read_to_change(key)
+        if value is not None:
+            self.delete(key)
+            return value
+        if default is _MISSING:
+            raise KeyError(key)
+        return default
+
+    def popitem(self) -> tuple[bytes, bytes]:
+        """Deletes the first key, and returns it with its value."""
+        for key, value in self.items():
+            self.delete(key)
+            return key, value
+        raise KeyError("there is no key")
+
+    def setdefault(self, key: Data, default: Data | int) -> bytes:
+        """Sets the value of a key that has none, and returns the value."""
+        value = self._read_to_change(key)
+        if value is not None:
+            return value
+        self[key] = default
+        if isinstance(default, int):
+            return default.to_bytes(8, "little", signed=True)
+        return default.encode() if isinstance(default, str) else bytes(default)
+
+    def update(self, other: SupportsKeysAndGetItem[Any, Data | int]
+               | Iterable[tuple[Data, Data | int]] = (), /,
+               **more: Data | int) -> None:
+        """Puts keys one after the other. A batch would put all or none."""
+        pairs: Any = other
+        if hasattr(pairs, "items"):
+            pairs = pairs.items()
+        elif hasattr(pairs, "keys"):
+            pairs = zip(pairs.keys(), map(pairs.__getitem__, pairs.keys()))
+        for key, value in itertools.chain(pairs, more.items()):
+            self[key] = value
+
+
+Mapping.register(Reader)
+MutableMapping.register(ReaderWriter)
+
+
+class _Part(_core.View):
+    """A snapshot, batch or transaction, seen through one of its families."""
+
+    _sync_at_end = False
+    _is_first = True  # It is not the result of `family`.
+
+    def __init__(self) -> None:
+        raise TypeError("a database makes these objects")
+
+    def family(self: _View, family: _core.View | str) -> _View:
+        """Returns the same for another column family, or for its name."""
+        other = type(self).__new__(type(self))
+        other._attach(self, family if isinstance(family, _core.View)
+                      else encode_name(family))
+        other._sync_at_end = self._sync_at_end
+        other._is_first = False
+        return other
+
+    def __enter__(self: _View) -> _View:
+        if not self._is_first:
+            raise TypeError("`with` would end the whole "
+                            f"{type(self).__name__}, not only this family")
+        return self
+
+    def _end(self, has_failed: bool) -> None:
+        try:
+            if not has_failed and not self._has_ended():
+                self._commit(self._sync_at_end)
+        finally:
+            self._drop()
+
+
+class Snapshot(Reader, _Part):
+    """All column families as they were at one moment."""
+
+    def close(self) -> None:
+        """Lets compactions remove what only this snapshot sees."""
+        self._drop()
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+
+class Batch(_core.Writer, _Part):
+    """Changes that are written together: all of them, or none.
+
+    A `with` block writes them at its end, unless it raises an exception.
+    """
+
+    def write(self) -> None:
+        """Writes the changes, and ends the batch."""
+        self._commit(self._sync_at_end)
+
+    def discard(self) -> None:
+        """Ends the batch without writing it."""
+        self._drop()
+
+    def __exit__(self, kind: object, *exception: object) -> None:
+        self._end(kind is not None)
+
+    def __reduce__(self) -> NoReturn:
+        raise TypeError("a Batch cannot be pickled or copied")
+
+
+class Transaction(ReaderWriter, _Part):
+    """Reads and changes that act as one step.
+
+    A `with` block commits at its end, unless it raises an exception. Any call
+    may raise Conflict; then the transaction must begin again.
+    """
+
+    @overload
+    def get_for_update(self, key: Data) -> bytes | None: ...
+    @overload
+    def get_for_update(self, key: Data, default: _T) -> bytes | _T: ...
+
+    def get_for_update(self, key: Data, default: object = None) -> object:
+        """Reads a key, and keeps others from changing it unnoticed."""
+        return self._get_for_update(key, default)
+
+    def _read_to_change(self, key: Data) -> bytes | None:
+        return self.get_for_update(key)
+
+    def clear(self) -> None:
+        """Deletes all keys of the family that the transaction sees."""
+        self._clear_through(self)
+
+    def commit(self) -> None:
+        """Writes the changes, and ends the transaction."""
+        self._commit(self._sync_at_end)
+
+    def rollback(self) -> None:
+        """Ends the transaction without writing its changes."""
+        self._drop()
+
+    def __exit__(self, kind: object, *exception: object) -> None:
+        self._end(kind is not None)

@@ -1,0 +1,197 @@
+// The type of Python's iterators over keys, values or both.
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "src/python/view.h"
+
+namespace lissom::python {
+namespace {
+
+// It fetches entries in portions, so that it seldom releases the GIL. They
+// grow, so that a short scan reads little more than it needs.
+class Scanner {
+ public:
+  Scanner() = default;
+  Scanner(const Scanner&) = delete;
+  Scanner& operator=(const Scanner&) = delete;
+  ~Scanner() { End(); }
+
+  void Begin(std::shared_ptr<Scope> scope, std::unique_ptr<Iterator> iterator,
+             bool has_keys, bool has_values, bool forward) {
+    scope_ = std::move(scope);
+    iterator_ = std::move(iterator);
+    has_keys_ = has_keys;
+    has_values_ = has_values;
+    forward_ = forward;
+  }
+
+  // Returns null at the end. After an error it raises that again and again, so
+  // that no second loop takes a part for the whole.
+  Ref Next() {
+    if (is_busy_) RaiseBusy();
+    if (scope_ != nullptr && (has_lost_entry_ || scope_->store()->closed())) {
+      status_ = has_lost_entry_
+                    ? absl::ResourceExhaustedError("the scan has had no memory")
+                    : absl::CancelledError("the database is closed");
+      End();
+    }
+    if (next_ == ends_.size() && iterator_ != nullptr) Fetch();
+    if (next_ == ends_.size()) {
+      End();
+      Check(status_);
+      return nullptr;
+    }
+    return TakeEntry();
+  }
+
+  void Close() {
+    if (is_busy_) RaiseBusy();
+    End();
+  }
+
+ private:
+  static constexpr size_t kMaxPortionBytes = 256 << 10;
+  static constexpr size_t kMaxPortionEntries = 4096;
+
+  Ref TakeEntry() try {
+    Ref first = Take();
+    if (!has_keys_ || !has_values_) return first;
+    // Both are taken before the tuple is made, which may run Python code.
+    Ref second = Take();
+    Ref pair = Own(Call(PyTuple_New, Py_ssize_t{2}));
+    PyTuple_SetItem(pair.get(), 0, first.release());
+    PyTuple_SetItem(pair.get(), 1, second.release());
+    return pair;
+  } catch (const Raised&) {
+    has_lost_entry_ = true;
+    throw;
+  }
+
+  Ref Take() {
+    const size_t begin = next_ == 0 ? 0 : ends_[next_ - 1];
+    return NewBytes({bytes_.data() + begin, ends_[next_++] - begin});
+  }
+
+  void Fetch() {
+    const Exclusive exclusive(&is_busy_);
+    const Exclusive in_scope(scope_->flag_for_iterators());
+    next_ = 0;
+    scope_->store()->Read([this] {
+      try {
+        ReadPortion();
+      } catch (const std::bad_alloc&) {
+        has_lost_entry_ = true;
+      }
+    });
+    if (has_lost_entry_) throw std::bad_alloc();
+  }
+
+  // The iterator stays at the last entry of the portion.
+  void ReadPortion() {
+    ends_.clear();
+    bool is_first = entries_ == 0;
+    entries_ = std::clamp<size_t>(entries_ * 4, 1, kMaxPortionEntries);
+    Iterator& it = *iterator_;
+    size_t size = 0;
+    const auto add = [&](std::string_view bytes) {
+      if (bytes_.size() - size < bytes.size()) {
+        bytes_.resize(size + bytes.size() + std::min(size, kMaxPortionBytes));
+      }
+      std::copy_n(bytes.data(), bytes.size(), bytes_.data() + size);
+      ends_.push_back(size += bytes.size());
+    };
+    for (size_t i = 0; i < entries_ && size < kMaxPortionBytes; ++i) {
+      if (std::exchange(is_first, false)) {
+        forward_ ? it.SeekToFirst() : it.SeekToLast();
+      } else {
+        forward_ ? it.Next() : it.Prev();
+      }
+      if (!it.Valid()) {
+        status_ = it.status();
+        return iterator_.reset();
+      }
+      if (has_keys_) add(it.key());
+      if (has_values_) add(it.value());
+    }
+  }
+
+  void End() noexcept {
+    std::string().swap(bytes_);
+    std::vector<size_t>().swap(ends_);
+    next_ = 0;
+    if (iterator_ != nullptr) scope_->Retire(std::move(iterator_));
+    // Last, because the end of the database releases the GIL.
+    const std::shared_ptr<Scope> released = std::move(scope_);
+  }
+
+  std::shared_ptr<Scope> scope_;        // Null: the scan has ended.
+  std::unique_ptr<Iterator> iterator_;  // Null: this is the last portion.
+  absl::Status status_;                 // It comes after the last portion.
+  bool has_keys_ = false;
+  bool has_values_ = false;
+  bool forward_ = true;
+  bool is_busy_ = false;
+  bool has_lost_entry_ = false;  // For lack of memory.
+  size_t entries_ = 0;           // The limit of the last portion.
+  std::string bytes_;            // Begins with its keys and values.
+  std::vector<size_t> ends_;     // Where each of these ends.
+  size_t next_ = 0;              // In ends_.
+};
+
+PyTypeObject* scanner_type = nullptr;
+
+PyObject* NextEntry(PyObject* self) {
+  return Object<Scanner>::Of(self).Next().release();
+}
+
+Ref CloseScanner(Scanner& scanner, const Arguments& arguments) {
+  arguments.Exactly<0>();
+  scanner.Close();
+  return None();
+}
+
+}  // namespace
+
+Ref Scan(View& view, const Arguments& arguments) {
+  const auto [keys, values, start, stop, prefix, reverse] =
+      arguments.Exactly<6>();
+  const bool has_values = IsTrue(values);
+  const bool has_keys = IsTrue(keys) || !has_values;
+  const bool forward = !IsTrue(reverse);
+  const ReadOptions options = {.iterate_lower_bound = BoundOf(start),
+                               .iterate_upper_bound = BoundOf(stop),
+                               .prefix = BoundOf(prefix),
+                               .allow_unprepared_value = !has_values};
+  Ref scanner = Own(Object<Scanner>::New(scanner_type, nullptr, nullptr));
+  std::unique_ptr<Iterator> iterator =
+      Check(view.scope().NewIterator(view.family, options));
+  const absl::Status status = iterator->status();
+  Object<Scanner>::Of(scanner.get())
+      .Begin(view.shared_scope, std::move(iterator), has_keys, has_values,
+             forward);
+  Check(status);
+  return scanner;
+}
+
+void AddIteratorType(PyObject* module) {
+  static PyMethodDef methods[] = {
+      Method<CloseScanner>(
+          "close",
+          "close($self)\n--\n\n"
+          "Ends the scan early, and releases the memory and files it keeps."),
+      {}};
+  PyType_Slot slots[] = {Slot(Py_tp_dealloc, Object<Scanner>::Destroy),
+                         Slot(Py_tp_iter, PyObject_SelfIter),
+                         Slot(Py_tp_iternext, Entry<NextEntry>::Run),
+                         {Py_tp_methods, methods},
+                         {}};
+  scanner_type = AddType(
+      module,
+      {"lissom._core.Scan", sizeof(Object<Scanner>), 0,
+       Py_TPFLAGS_DISALLOW_INSTANTIATION | Py_TPFLAGS_IMMUTABLETYPE, slots},
+      nullptr);
+}
+
+}  // namespace lissom::python

@@ -1,0 +1,305 @@
+#include "src/python/scope.h"
+
+#include <new>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "lissom/transaction.h"
+
+namespace lissom::python {
+namespace {
+
+absl::Status Unsupported(const char* what) {
+  return absl::InvalidArgumentError(std::string("this object cannot ") + what);
+}
+
+absl::Status Ended(const char* what) {
+  return absl::CancelledError(std::string(what) + " has ended");
+}
+
+absl::Status SyncComesLater() {
+  return absl::InvalidArgumentError(
+      "sync is for a whole batch or transaction, not for one of its changes");
+}
+
+// `to` is a DB, a WriteBatch or a Transaction, and `first` are the arguments
+// that its functions take before the key.
+template <typename Target, typename... First>
+auto ApplyChange(const Change& change, Target& to, const First&... first) {
+  switch (change.kind) {
+    case Change::Kind::kMerge:
+      return to.Merge(first..., change.key, change.value);
+    case Change::Kind::kDelete:
+      return to.Delete(first..., change.key);
+    case Change::Kind::kDeleteRange:
+      return to.DeleteRange(first..., change.key, change.value);
+    case Change::Kind::kPut:
+      break;
+  }
+  return change.expires_at.has_value()
+             ? to.PutWithExpiry(first..., change.key, change.value,
+                                *change.expires_at)
+             : to.Put(first..., change.key, change.value);
+}
+
+// Reads the database as it is, or at a snapshot.
+class ReadingScope : public Scope {
+ public:
+  explicit ReadingScope(std::shared_ptr<Store> store,
+                        std::shared_ptr<const Snapshot> snapshot = nullptr)
+      : Scope(std::move(store)), snapshot_(std::move(snapshot)) {}
+
+  absl::Status Get(const ColumnFamily& family, std::string_view key,
+                   PinnedValue& value) override {
+    return store_->Get(Pin().get(), family, key, value);
+  }
+  absl::Status MultiGet(const ColumnFamily& family,
+                        std::span<const std::string_view> keys,
+                        std::span<PinnedValue> values,
+                        std::span<absl::Status> statuses) override {
+    const std::shared_ptr<const Snapshot> snapshot = Pin();
+    store_->Read([&] {
+      store_->db().MultiGet({.snapshot = snapshot.get()}, family, keys, values,
+                            statuses);
+    });
+    return absl::OkStatus();
+  }
+  absl::StatusOr<std::unique_ptr<Iterator>> NewIterator(
+      const ColumnFamily& family, const ReadOptions& given) override {
+    const std::shared_ptr<const Snapshot> snapshot = Pin();
+    ReadOptions options = given;
+    options.snapshot = snapshot.get();
+    return store_->db().NewIterator(options, family);
+  }
+  absl::Status Drop() override {
+    if (snapshot_ == nullptr && !has_ended_) return Scope::Drop();
+    snapshot_.reset();
+    has_ended_ = true;
+    return absl::OkStatus();
+  }
+
+ private:
+  // Another thread may end the snapshot during a call.
+  std::shared_ptr<const Snapshot> Pin() const {
+    if (has_ended_) Raise(Ended("the snapshot"));
+    return snapshot_;
+  }
+
+  std::shared_ptr<const Snapshot> snapshot_;
+};
+
+class DatabaseScope final : public ReadingScope {
+ public:
+  using ReadingScope::ReadingScope;
+
+  absl::Status Apply(const ColumnFamily& family,
+                     const Change& change) override {
+    DB& db = store_->db();
+    return store_->WriteBytes(
+        change.key.size() + change.value.size(), change.sync,
+        [&](const WriteOptions& options) {
+          return family.id() == 0 ? ApplyChange(change, db, options)
+                                  : ApplyChange(change, db, options, family);
+        });
+  }
+};
+
+class BatchScope final : public Scope {
+ public:
+  explicit BatchScope(std::shared_ptr<Store> store) : Scope(std::move(store)) {}
+
+  absl::Status Apply(const ColumnFamily& family,
+                     const Change& change) override {
+    const Exclusive exclusive(&is_busy_);
+    if (has_ended_) return Ended("the batch");
+    if (change.sync) return SyncComesLater();
+    ApplyChange(change, batch_, family);
+    return batch_.Validate();
+  }
+  absl::Status DeleteExisting(const ColumnFamily& family,
+                              std::string_view key) override {
+    return Apply(family, {Change::Kind::kDelete, key});
+  }
+  absl::Status Commit(bool sync) override {
+    const Exclusive exclusive(&is_busy_);
+    if (has_ended_) return Ended("the batch");
+    absl::Status status = store_->WriteBytes(
+        batch_.ByteSize(), sync, [&](const WriteOptions& options) {
+          return store_->db().Write(options, batch_);
+        });
+    if (status.ok()) End();
+    return status;
+  }
+  absl::Status Drop() override {
+    const Exclusive exclusive(&is_busy_);
+    End();
+    return absl::OkStatus();
+  }
+
+ private:
+  void End() {
+    has_ended_ = true;
+    const WriteBatch released = std::move(batch_);
+  }
+
+  WriteBatch batch_;
+  bool is_busy_ = false;
+};
+
+class TransactionScope final : public Scope {
+ public:
+  TransactionScope(std::shared_ptr<Store> store,
+                   const TransactionOptions& options)
+      : Scope(std::move(store)),
+        transaction_(store_->db().BeginTransaction(options)) {
+    if (transaction_ == nullptr) throw std::bad_alloc();
+  }
+
+  absl::Status Get(const ColumnFamily& family, std::string_view key,
+                   PinnedValue& value) override {
+    return Run([&] { return transaction_->Get({}, family, key, &value); });
+  }
+  absl::Status GetForUpdate(const ColumnFamily& family, std::string_view key,
+                            PinnedValue& value) override {
+    return Run(
+        [&] { return transaction_->GetForUpdate({}, family, key, &value); });
+  }
+  absl::Status MultiGet(const ColumnFamily& family,
+                        std::span<const std::string_view> keys,
+                        std::span<PinnedValue> values,
+                        std::span<absl::Status> statuses) override {
+    const std::vector<ColumnFamily> families(keys.size(), family);
+    return Run([&] {
+      transaction_->MultiGet({}, families, keys, values, statuses);
+      return absl::OkStatus();
+    });
+  }
+  absl::StatusOr<std::unique_ptr<Iterator>> NewIterator(
+      const ColumnFamily& family, const ReadOptions& given) override {
+    std::unique_ptr<Iterator> iterator;
+    absl::Status status = Run([&] {
+      iterator = transaction_->NewIterator(given, family);
+      return absl::OkStatus();
+    });
+    if (!status.ok()) return status;
+    return iterator;
+  }
+  absl::Status Apply(const ColumnFamily& family,
+                     const Change& change) override {
+    if (change.sync) return SyncComesLater();
+    return Run([&] { return ApplyChange(change, *transaction_, family); });
+  }
+  absl::Status DeleteExisting(const ColumnFamily& family,
+                              std::string_view key) override {
+    PinnedValue value;
+    absl::Status status = GetForUpdate(family, key, value);
+    return status.ok() ? Apply(family, {Change::Kind::kDelete, key}) : status;
+  }
+  absl::Status Commit(bool sync) override {
+    const Exclusive exclusive(&is_busy_);
+    if (std::exchange(has_ended_, true)) return Ended("the transaction");
+    return store_->Write([&] { return transaction_->Commit({.sync = sync}); });
+  }
+  absl::Status Drop() override {
+    const Exclusive exclusive(&is_busy_);
+    has_ended_ = true;
+    transaction_->Rollback()
+        .IgnoreError();  // Whatever has failed, it has ended.
+    return absl::OkStatus();
+  }
+
+  bool* flag_for_iterators() override { return &is_busy_; }
+  void Retire(std::unique_ptr<Iterator> iterator) noexcept override {
+    if (!is_busy_) return Scope::Retire(std::move(iterator));
+    try {
+      retired_.emplace_back().swap(iterator);
+    } catch (const std::bad_alloc&) {
+      std::ignore = iterator.release();  // A leak is better than a race.
+    }
+  }
+
+ private:
+  template <typename Work>
+  absl::Status Run(Work work) {
+    const Exclusive exclusive(&is_busy_);
+    return has_ended_ ? Ended("the transaction") : store_->Read(work);
+  }
+
+  const std::unique_ptr<Transaction> transaction_;
+  bool is_busy_ = false;
+  std::vector<std::unique_ptr<Iterator>> retired_;  // While it was busy.
+};
+
+}  // namespace
+
+void RaiseBusy() {
+  Raise(absl::FailedPreconditionError(
+      "another thread is using this iterator, batch or transaction"));
+}
+
+Exclusive::Exclusive(bool* is_busy) : is_busy_(is_busy) {
+  if (is_busy_ != nullptr && std::exchange(*is_busy_, true)) RaiseBusy();
+}
+
+Exclusive::~Exclusive() {
+  if (is_busy_ != nullptr) *is_busy_ = false;
+}
+
+absl::Status Scope::Get(const ColumnFamily&, std::string_view, PinnedValue&) {
+  return Unsupported("read");
+}
+absl::Status Scope::GetForUpdate(const ColumnFamily&, std::string_view,
+                                 PinnedValue&) {
+  return Unsupported("lock a key");
+}
+absl::Status Scope::MultiGet(const ColumnFamily&,
+                             std::span<const std::string_view>,
+                             std::span<PinnedValue>, std::span<absl::Status>) {
+  return Unsupported("read");
+}
+absl::StatusOr<std::unique_ptr<Iterator>> Scope::NewIterator(
+    const ColumnFamily&, const ReadOptions&) {
+  return Unsupported("read");
+}
+absl::Status Scope::Apply(const ColumnFamily&, const Change&) {
+  return Unsupported("write");
+}
+absl::Status Scope::Commit(bool) { return Unsupported("commit"); }
+absl::Status Scope::Drop() { return Unsupported("roll back"); }
+
+absl::Status Scope::DeleteExisting(const ColumnFamily& family,
+                                   std::string_view key) {
+  PinnedValue value;
+  absl::Status status = Get(family, key, value);
+  return status.ok() ? Apply(family, {Change::Kind::kDelete, key}) : status;
+}
+
+void Scope::Retire(std::unique_ptr<Iterator> iterator) noexcept {
+  iterator.reset();
+}
+
+std::shared_ptr<Scope> NewDatabaseScope(std::shared_ptr<Store> store) {
+  return std::make_shared<DatabaseScope>(std::move(store));
+}
+
+std::shared_ptr<Scope> NewSnapshotScope(std::shared_ptr<Store> store) {
+  std::shared_ptr<const Snapshot> snapshot = store->db().GetSnapshot();
+  if (snapshot == nullptr) {
+    // Any call says whether the database is closed or belongs to the parent.
+    Check(store->db().GetOptions());
+    throw std::bad_alloc();
+  }
+  return std::make_shared<ReadingScope>(std::move(store), std::move(snapshot));
+}
+
+std::shared_ptr<Scope> NewBatchScope(std::shared_ptr<Store> store) {
+  return std::make_shared<BatchScope>(std::move(store));
+}
+
+std::shared_ptr<Scope> NewTransactionScope(std::shared_ptr<Store> store,
+                                           const TransactionOptions& options) {
+  return std::make_shared<TransactionScope>(std::move(store), options);
+}
+
+}  // namespace lissom::python

@@ -1,0 +1,64 @@
+#include "src/python/store.h"
+
+#include <cstdio>
+#include <set>
+#include <string>
+#include <utility>
+
+namespace lissom::python {
+namespace {
+
+// Guarded by the GIL. It is never destroyed.
+std::set<Store*>& AllStores() {
+  static auto* const stores = new std::set<Store*>;
+  return *stores;
+}
+
+// A child leaves the database of its parent alone, and that is no failure.
+bool HasFailed(const absl::Status& closed) {
+  return !closed.ok() &&
+         DetailOf(closed).value_or(ErrorDetail()).kind != ErrorKind::kForked;
+}
+
+}  // namespace
+
+Store::Store(std::unique_ptr<DB> db, bool read_only)
+    : db_(std::move(db)), fork_(read_only ? Fork::kWaits : Fork::kMayHappen) {
+  AllStores().insert(this);
+}
+
+Store::~Store() {
+  AllStores().erase(this);
+  const Unlocked unlocked(fork_);
+  db_.reset();
+}
+
+// Not in Python's atexit: a shelf still writes when it is destroyed after that.
+void Store::CloseAll() {
+  for (Store* const store : AllStores()) {
+    if (store->closed_) continue;
+    const absl::Status status = store->db_->Close();
+    if (!HasFailed(status)) continue;
+    std::fprintf(stderr, "lissom: closing a database at exit has failed: %s\n",
+                 std::string(status.message()).c_str());
+  }
+}
+
+absl::Status Store::Close() {
+  const bool was_closed = std::exchange(closed_, true);
+  // A second call waits, too, so the lock is free when any of them returns.
+  absl::Status status = Write([&] { return db_->Close(); });
+  return !was_closed && HasFailed(status) ? status : absl::OkStatus();
+}
+
+absl::Status Store::Get(const Snapshot* snapshot, const ColumnFamily& family,
+                        std::string_view key, PinnedValue& value) {
+  ReadOptions options = {.snapshot = snapshot,
+                         .read_tier = ReadTier::kCacheOnly};
+  absl::Status status = db_->Get(options, family, key, &value);
+  if (!absl::IsUnavailable(status)) return status;
+  options.read_tier = ReadTier::kAll;
+  return Read([&] { return db_->Get(options, family, key, &value); });
+}
+
+}  // namespace lissom::python

@@ -1,0 +1,81 @@
+// Store is an open database. All Python objects that belong to it share it, so
+// closing it beside other threads is safe: the DB is deleted only with the last
+// of them.
+//
+// A thread that releases the GIL may wait 5 ms to get it back. So small reads
+// and writes first try whether they can do without waiting.
+//
+// Threads: its functions and its destructor need the GIL.
+#ifndef LISSOM_SRC_PYTHON_STORE_H_
+#define LISSOM_SRC_PYTHON_STORE_H_
+
+#include <memory>
+
+#include "lissom/db.h"
+#include "src/python/waiting.h"
+
+namespace lissom::python {
+
+class Store {
+ public:
+  Store(std::unique_ptr<DB> db, bool read_only);
+  Store(const Store&) = delete;
+  Store& operator=(const Store&) = delete;
+  ~Store();
+
+  // Closes the databases that are still open when the interpreter has ended.
+  static void CloseAll();
+
+  DB& db() const { return *db_; }
+  bool closed() const { return closed_; }
+  absl::Status Close();  // Only the first call can fail.
+
+  // Both run `work` without the GIL. The second is for all that may hold up the
+  // writes of other threads.
+  template <typename Work>
+  auto Read(Work work) {
+    return WithoutGil(fork_, work);
+  }
+  template <typename Work>
+  auto Write(Work work) {
+    const Writing writing(*this);
+    return WithoutGil(fork_, work);
+  }
+  // For work that Ctrl-C stops.
+  absl::Status Long(
+      absl::FunctionRef<absl::Status(const std::stop_token&)> work) {
+    const Writing writing(*this);
+    return Interruptibly(fork_, work);
+  }
+
+  absl::Status Get(const Snapshot* snapshot, const ColumnFamily& family,
+                   std::string_view key, PinnedValue& value);
+
+  // Calls write(WriteOptions), perhaps twice.
+  template <typename Work>
+  absl::Status WriteBytes(size_t bytes, bool sync, Work write) {
+    constexpr size_t kSmallBytes = 16 << 10;
+    // Behind another write, this one might wait for a sync.
+    if (!sync && bytes <= kSmallBytes && writes_ == 0) {
+      absl::Status status = write(WriteOptions{.no_slowdown = true});
+      if (!absl::IsUnavailable(status)) return status;
+    }
+    return Write([&] { return write(WriteOptions{.sync = sync}); });
+  }
+
+ private:
+  struct Writing {
+    explicit Writing(Store& its) : store(its) { ++store.writes_; }
+    ~Writing() { --store.writes_; }
+    Store& store;
+  };
+
+  std::unique_ptr<DB> db_;
+  const Fork fork_;
+  bool closed_ = false;
+  int writes_ = 0;  // Those that run without the GIL.
+};
+
+}  // namespace lissom::python
+
+#endif  // LISSOM_SRC_PYTHON_STORE_H_

@@ -1,0 +1,222 @@
+#include "src/python/view.h"
+
+#include <string>
+#include <utility>
+
+namespace lissom::python {
+namespace {
+
+PyTypeObject* view_type = nullptr;
+
+const View& ViewOf(PyObject* object) {
+  if (PyObject_TypeCheck(object, view_type) == 0) {
+    RaiseTypeError("the argument must be an object of lissom");
+  }
+  return Object<View>::Of(object);
+}
+
+// The texts are made of keywords, so the number of a line means nothing.
+Options ReadOptionsText(const std::string& text, const Options& base) {
+  absl::StatusOr<Options> options = Options::FromText(text, base);
+  if (options.ok()) return *std::move(options);
+  absl::string_view message = options.status().message();
+  if (message.substr(0, 14) == "options, line ") {
+    message.remove_prefix(message.find(": ") + 2);
+  }
+  Raise(absl::Status(options.status().code(), message));
+}
+
+Ref Attach(View& view, View content) {
+  if (view.shared_scope != nullptr) {
+    Raise(absl::InvalidArgumentError("this object is in use already"));
+  }
+  view = std::move(content);
+  return None();
+}
+
+View ViewOfFamily(std::shared_ptr<Scope> scope, const std::string& name) {
+  DB& db = scope->store()->db();
+  View view;
+  const ColumnFamilyOptions options =
+      Check(scope->store()->Read([&]() -> absl::StatusOr<ColumnFamilyOptions> {
+        const absl::StatusOr<ColumnFamily> family = db.GetColumnFamily(name);
+        if (!family.ok()) return family.status();
+        view.family = *family;
+        return db.GetOptions(*family);
+      }));
+  view.has_counters =
+      options.merge_operator != nullptr &&
+      options.merge_operator->Name() == MergeOperator::UInt64Add()->Name();
+  view.shared_scope = std::move(scope);
+  return view;
+}
+
+// Returns `base` with the texts applied. `families` has a name and a text for
+// each. With `adds_families` off, those that `base` lacks are left out.
+Options WithTexts(const Options& base, PyObject* text, PyObject* families,
+                  bool adds_families) {
+  Options options = WithText(base, text);
+  const std::vector<PyObject*> elements = ElementsOf(families);
+  for (size_t i = 0; i + 1 < elements.size(); i += 2) {
+    const std::string name = TextOf(elements[i]);
+    if (!adds_families && !options.column_families.contains(name)) continue;
+    ColumnFamilyOptions& family = options.column_families[name];
+    family = FamilyWithText(family, elements[i + 1]);
+  }
+  return options;
+}
+
+std::shared_ptr<Store> OpenStore(const Options& options,
+                                 const std::string& path, bool read_only) {
+  const auto open = read_only ? DB::OpenReadOnly : DB::Open;
+  return std::make_shared<Store>(
+      Check(WithoutGil(read_only ? Fork::kWaits : Fork::kMayHappen,
+                       [&] { return open(options, path); })),
+      read_only);
+}
+
+// The engine takes the saved value for an option that has its default, even if
+// the program has named it, as in expire_after=0. Then the database is opened
+// once with all options spelled out, which saves them.
+std::shared_ptr<Store> OpenWriter(const std::string& path, PyObject* text,
+                                  PyObject* families) {
+  Options given = OptionsOf(text, families);
+  std::shared_ptr<Store> store = OpenStore(given, path, false);
+  const Options now =
+      Check(store->Read([&] { return store->db().GetOptions(); }));
+  Options wanted = WithTexts(now, text, families, false);
+  if (!given.use_saved_options || wanted.ToText() == now.ToText()) return store;
+  Check(store->Close());
+  wanted.use_saved_options = false;
+  wanted.error_if_exists = false;
+  given.error_if_exists = false;
+  Check(OpenStore(wanted, path, false)->Close());
+  return OpenStore(given, path, false);
+}
+
+Ref Open(View& view, const Arguments& arguments) {
+  const auto [path, read_only, text, families] = arguments.Exactly<4>();
+  std::shared_ptr<Store> store =
+      IsTrue(read_only)
+          ? OpenStore(OptionsOf(text, families), TextOf(path), true)
+          : OpenWriter(TextOf(path), text, families);
+  return Attach(view,
+                ViewOfFamily(NewDatabaseScope(std::move(store)), "default"));
+}
+
+// `family` is a name or a view.
+Ref AttachToFamily(View& view, const Arguments& arguments) {
+  const auto [given_parent, family] = arguments.Exactly<2>();
+  const View& parent = ViewOf(given_parent);
+  const Store& store = parent.store();
+  if (PyObject_TypeCheck(family, view_type) == 0) {
+    return Attach(view, ViewOfFamily(parent.shared_scope, TextOf(family)));
+  }
+  const View& other = ViewOf(family);
+  if (&other.store() != &store) {
+    Raise(absl::InvalidArgumentError("the family is of another database"));
+  }
+  return Attach(view, {parent.shared_scope, other.family, other.has_counters});
+}
+
+template <auto kNewScope>
+Ref Begin(View& view, const Arguments& arguments) {
+  const View& parent = ViewOf(arguments.Exactly<1>()[0]);
+  return Attach(view, {kNewScope(parent.scope().store()), parent.family,
+                       parent.has_counters});
+}
+
+Ref BeginTransaction(View& view, const Arguments& arguments) {
+  // Ctrl-C does not end the wait for a lock.
+  constexpr double kMaxLockSeconds = 60;
+  const auto [given_parent, optimistic, track_reads, timeout] =
+      arguments.Exactly<4>();
+  const View& parent = ViewOf(given_parent);
+  const double seconds = NumberOf(timeout);
+  if (!(seconds >= 0 && seconds <= kMaxLockSeconds)) {
+    Raise(absl::InvalidArgumentError("lock_timeout must be 0 to 60 seconds"));
+  }
+  using Concurrency = TransactionOptions::Concurrency;
+  const TransactionOptions options = {
+      .concurrency =
+          IsTrue(optimistic) ? Concurrency::kOptimistic : Concurrency::kLocks,
+      .track_reads = IsTrue(track_reads),
+      .lock_timeout = absl::Seconds(seconds),
+      .move_snapshot = true};
+  return Attach(view, {NewTransactionScope(parent.scope().store(), options),
+                       parent.family, parent.has_counters});
+}
+
+Ref Commit(View& view, const Arguments& arguments) {
+  Check(view.scope().Commit(IsTrue(arguments.Exactly<1>()[0])));
+  return None();
+}
+
+Ref Drop(View& view, const Arguments&) {
+  Check(view.scope().Drop());
+  return None();
+}
+
+Ref HasEnded(View& view, const Arguments&) {
+  return Own(PyBool_FromLong(view.scope().has_ended()));
+}
+
+Ref FamilyName(View& view, const Arguments&) {
+  return NewText(view.family.name());
+}
+
+}  // namespace
+
+Scope& View::scope() const {
+  if (shared_scope == nullptr) {
+    Raise(absl::CancelledError("this object belongs to no database"));
+  }
+  return *shared_scope;
+}
+
+Options WithText(const Options& base, PyObject* text) {
+  return ReadOptionsText(TextOf(text), base);
+}
+
+ColumnFamilyOptions FamilyWithText(const ColumnFamilyOptions& base,
+                                   PyObject* text) {
+  // In a section, an option of the whole database is an error.
+  Options options;
+  options.column_families["family"] = base;
+  options.block_cache_size = base.block_cache_size;
+  return ReadOptionsText("[family \"family\"]\n" + TextOf(text), options)
+      .column_families["family"];
+}
+
+Options OptionsOf(PyObject* text, PyObject* families) {
+  return WithTexts({}, text, families, true);
+}
+
+PyTypeObject* AddViewType(PyObject* module) {
+  // Python keeps using the methods, so they are never destroyed.
+  static auto* const methods = [] {
+    auto* const all = new std::vector<PyMethodDef>(ManagementMethods());
+    all->insert(all->end(), {Method<Open>("_open"),
+                             Method<AttachToFamily>("_attach"),
+                             Method<Begin<NewSnapshotScope>>("_begin_snapshot"),
+                             Method<Begin<NewBatchScope>>("_begin_batch"),
+                             Method<BeginTransaction>("_begin_transaction"),
+                             Method<Commit>("_commit"),
+                             Method<Drop>("_drop"),
+                             Method<HasEnded>("_has_ended"),
+                             Method<FamilyName>("_family_name"),
+                             {}});
+    return all;
+  }();
+  PyType_Slot slots[] = {Slot(Py_tp_new, Object<View>::New),
+                         Slot(Py_tp_dealloc, Object<View>::Destroy),
+                         {Py_tp_methods, methods->data()},
+                         {}};
+  view_type = AddType(module,
+                      {"lissom._core.View", sizeof(Object<View>), 0,
+                       Py_TPFLAGS_BASETYPE | Py_TPFLAGS_IMMUTABLETYPE, slots},
+                      nullptr);
+  return view_type;
+}
+
+}  // namespace lissom::python

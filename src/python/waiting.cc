@@ -1,0 +1,98 @@
+#include "src/python/waiting.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <future>
+#include <memory>
+#include <thread>
+#include <tuple>
+
+namespace lissom::python {
+namespace {
+
+int forks_under_way = 0;  // Guarded by the GIL.
+// The calls that a fork waits for. It grows only under the GIL.
+std::atomic<int> counted_calls = 0;
+
+bool MustKeepGil(Fork fork) {
+  return fork == Fork::kWaits && forks_under_way > 0;
+}
+
+void BeginCall(Fork fork) {
+  if (fork == Fork::kWaits) ++counted_calls;
+}
+
+void EndCall(Fork fork) {
+  if (fork == Fork::kWaits && --counted_calls == 0) counted_calls.notify_all();
+}
+
+}  // namespace
+
+Unlocked::Unlocked(Fork fork) : fork_(fork) {
+  if (MustKeepGil(fork)) return;
+  BeginCall(fork);
+  thread_ = PyEval_SaveThread();
+}
+
+Unlocked::~Unlocked() {
+  if (thread_ == nullptr) return;
+  EndCall(fork_);
+  Call(PyEval_RestoreThread, thread_);
+}
+
+absl::Status Interruptibly(
+    Fork fork, absl::FunctionRef<absl::Status(const std::stop_token&)> work) {
+  if (MustKeepGil(fork)) return work({});
+  const pid_t process = getpid();
+  std::stop_source stop;
+  std::packaged_task<absl::Status()> task(
+      [&] { return work(stop.get_token()); });
+  std::future<absl::Status> result = task.get_future();
+  std::unique_ptr<std::thread> thread;
+  BeginCall(fork);
+  try {
+    thread = std::make_unique<std::thread>([&] {
+      task();
+      EndCall(fork);
+    });
+  } catch (...) {
+    EndCall(fork);
+    throw;
+  }
+  const auto has_ended = [&] {
+    return result.wait_for(std::chrono::milliseconds(20)) ==
+           std::future_status::ready;
+  };
+  while (!WithoutGil(Fork::kMayHappen, has_ended)) {
+    if (stop.stop_requested()) continue;
+    const bool has_raised = Call(PyErr_CheckSignals) != 0;
+    if (getpid() != process) {
+      // A handler has forked, and the child has no such thread.
+      std::ignore = thread.release();
+      if (has_raised) throw Raised();
+      return absl::CancelledError("the call goes on in the parent process");
+    }
+    if (has_raised) stop.request_stop();
+  }
+  thread->join();
+  if (stop.stop_requested()) throw Raised();
+  return result.get();
+}
+
+void BeforeFork() {
+  ++forks_under_way;
+  if (counted_calls == 0) return;
+  const Unlocked unlocked(Fork::kMayHappen);
+  for (int calls = counted_calls; calls != 0; calls = counted_calls) {
+    counted_calls.wait(calls);
+  }
+}
+
+void AfterForkInParent() { forks_under_way = std::max(forks_under_way - 1, 0); }
+
+void AfterForkInChild() { forks_under_way = 0; }
+
+}  // namespace lissom::python

@@ -1,0 +1,44 @@
+# RocksDB's C functions on lissom. The tests link lissom::rocksdb_parts; users get
+# liblissom-rocksdb.so, which contains the engine.
+
+# Generated now and not in the build, so that clang-tidy finds the headers, too.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS functions.txt generate.py)
+execute_process(COMMAND_ERROR_IS_FATAL ANY
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/generate.py ${CMAKE_CURRENT_BINARY_DIR})
+set(exported ${CMAKE_CURRENT_BINARY_DIR}/exported.cc)
+set_source_files_properties(${exported} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+
+lissom_library(rocksdb_parts
+  SRCS batch.cc batch_index.cc errors.cc iterator.cc iterator_layers.cc reads.cc transaction.cc
+    writes.cc callbacks.cc call_options.cc database.cc ${exported}
+  COLD backups.cc directories.cc feed.cc ingestion.cc live_files.cc log_notes.cc open.cc
+    options.cc options_text.cc resources.cc statistics.cc translate_options.cc upkeep.cc
+  DEPS lissom::db lissom::fake_file_systems absl::strings absl::str_format)
+target_include_directories(lissom_rocksdb_parts SYSTEM PUBLIC
+  ${CMAKE_CURRENT_BINARY_DIR}/include ${PROJECT_BINARY_DIR})
+if(NOT LISSOM_BUILD_ROCKSDB)
+  return()
+endif()
+
+add_library(lissom_rocksdb SHARED $<TARGET_OBJECTS:lissom_rocksdb_parts>)
+add_library(lissom::rocksdb ALIAS lissom_rocksdb)
+target_link_libraries(lissom_rocksdb PRIVATE lissom::db lissom::fake_file_systems lissom_flags)
+target_include_directories(lissom_rocksdb SYSTEM INTERFACE ${CMAKE_CURRENT_BINARY_DIR}/include)
+target_link_options(lissom_rocksdb PRIVATE
+  LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports.map LINKER:--no-undefined)
+set_target_properties(lissom_rocksdb PROPERTIES
+  OUTPUT_NAME lissom-rocksdb SOVERSION 1 LINKER_LANGUAGE CXX)
+if(NOT LISSOM_INSTALL)
+  return()
+endif()
+
+# Bindings link with -lrocksdb. That name and the header get directories of their own,
+# where no linker and no `lissom import` takes them for RocksDB's by chance.
+include(GNUInstallDirs)
+set(link ${CMAKE_CURRENT_BINARY_DIR}/installed/librocksdb.so)
+file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/installed)
+file(CREATE_LINK ../liblissom-rocksdb.so.1 ${link} SYMBOLIC)
+install(TARGETS lissom_rocksdb LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT rocksdb)
+install(FILES ${link} DESTINATION ${CMAKE_INSTALL_LIBDIR}/lissom-rocksdb COMPONENT rocksdb)
+install(DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/include/
+  DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/lissom-rocksdb COMPONENT rocksdb)

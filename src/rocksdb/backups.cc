@@ -1,0 +1,199 @@
+#include "src/rocksdb/backups.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "lissom/status.h"
+#include "src/rocksdb/database.h"
+#include "src/rocksdb/directories.h"
+#include "src/rocksdb/written.h"
+
+namespace lissom::rocksdb_c {
+namespace {
+
+// RocksDB puts its backups beside other files, and grocksdb even into the
+// directory of the database. lissom needs a directory of its own for them.
+std::unique_ptr<BackupEngine> OpenBackups(
+    const std::shared_ptr<FileSystem>& files, const std::string& path) {
+  const std::string inner = path + "/lissom-backups";
+  CreateParentsInMemory(*files, path);
+  if (!Exists(*files, inner)) {
+    auto opened = BackupEngine::Open({.file_system = files}, path);
+    const auto detail = DetailOf(opened.status());
+    if (!detail.has_value() || detail->kind != ErrorKind::kForeignFiles) {
+      return Check(std::move(opened));
+    }
+    if (Exists(*files, path + "/meta") && Exists(*files, path + "/private")) {
+      Reject(path +
+             " has backups of RocksDB. Restore one with RocksDB, and copy it "
+             "with `lissom import NEW OLD`");
+    }
+  }
+  return Check(BackupEngine::Open({.file_system = files}, inner));
+}
+
+// CURRENT goes first: after a crash the directory is a damaged database, which
+// the next restore replaces. The manifest goes last, so that nothing opens it.
+void MoveDatabase(FileSystem& files, const std::string& from,
+                  const std::string& to) {
+  const auto step_of = [](const std::string& name) {
+    return name == "CURRENT" ? 0 : name.starts_with("MANIFEST") ? 2 : 1;
+  };
+  const std::vector<std::string> names = Check(files.ListDirectory(from));
+  for (int step = 0; step < 3; ++step) {
+    for (const std::string& name : names) {
+      if (step_of(name) != step) continue;
+      Check(files.RenameFile(from + "/" += name, to + "/" += name, {}));
+    }
+    Check(files.SyncDirectory(to));
+  }
+  Check(files.RemoveDirectory(from));
+}
+
+// Removes the files that an interrupted restore has left, and their directory.
+void RemoveLeftovers(FileSystem& files, const std::string& path) {
+  if (!Exists(files, path)) return;
+  for (const std::string& name : Check(files.ListDirectory(path))) {
+    Check(files.RemoveFile(path + "/" += name, {}));
+  }
+  Check(files.RemoveDirectory(path));
+}
+
+// The old database stays until the whole backup has been copied and verified.
+void Restore(const rocksdb_backup_engine_t& handle, uint64_t id,
+             const std::string& path) {
+  Options options;
+  options.file_system = handle.database_files;
+  FileSystem& files = *options.file_system;
+  CreateParentsInMemory(files, path);
+  const absl::Status status =
+      handle.engine->RestoreBackup(id, path, options.file_system);
+  if (!absl::IsAlreadyExists(status)) return Check(status);
+  const bool has_database = HasDatabase(options, path);
+  const std::string copy = path + "/lissom-restoring";
+  RemoveLeftovers(files, copy);
+  Check(handle.engine->RestoreBackup(id, copy, options.file_system));
+  const absl::Status destroyed = DB::Destroy(options, path);
+  if (!destroyed.ok() &&
+      (has_database || !absl::IsInvalidArgument(destroyed))) {
+    RemoveLeftovers(files, copy);
+    Throw(destroyed);
+  }
+  MoveDatabase(files, copy, path);
+}
+
+const BackupInfo& At(const rocksdb_backup_engine_info_t* info, int index) {
+  return info->backups.at(static_cast<size_t>(index));
+}
+
+}  // namespace
+
+rocksdb_backup_engine_options_t* BackupEngineOptionsCreate(const char* path) {
+  return new rocksdb_backup_engine_options_t{{}, path, nullptr};
+}
+
+void BackupEngineOptionsSetBackupDir(rocksdb_backup_engine_options_t* options,
+                                     const char* path) {
+  options->directory = path;
+}
+
+void BackupEngineOptionsSetEnv(rocksdb_backup_engine_options_t* options,
+                               rocksdb_env_t* env) {
+  options->files = env == nullptr ? nullptr : env->files;
+}
+
+rocksdb_backup_engine_t* BackupEngineOpen(const rocksdb_options_t* options,
+                                          const char* path) {
+  return new rocksdb_backup_engine_t{
+      OpenBackups(options->files, path), options->files, {}};
+}
+
+rocksdb_backup_engine_t* BackupEngineOpenOpts(
+    const rocksdb_backup_engine_options_t* options, rocksdb_env_t* env) {
+  std::unique_ptr<BackupEngine> engine = OpenBackups(
+      options->files ? options->files : env->files, options->directory);
+  if (options->destroy_old_data != 0) Check(engine->PurgeOldBackups(0));
+  return new rocksdb_backup_engine_t{std::move(engine), env->files, {}};
+}
+
+void BackupEngineCreateNewBackup(rocksdb_backup_engine_t* handle,
+                                 rocksdb_t* database) {
+  handle->mark.Check();
+  Check(handle->engine->CreateBackup(*database->db));
+}
+
+void BackupEnginePurgeOldBackups(rocksdb_backup_engine_t* handle,
+                                 uint32_t keep) {
+  handle->mark.Check();
+  Check(handle->engine->PurgeOldBackups(keep));
+}
+
+void BackupEngineVerifyBackup(rocksdb_backup_engine_t* handle, uint32_t id) {
+  handle->mark.Check();
+  Check(handle->engine->VerifyBackup(id));
+}
+
+void BackupEngineRestoreDbFromBackup(rocksdb_backup_engine_t* handle,
+                                     const char* path, const char* /*wal_path*/,
+                                     const rocksdb_restore_options_t* options,
+                                     uint32_t id) {
+  handle->mark.Check();
+  CheckSettings(*options, kRestoreOptionsSettings);
+  Restore(*handle, id, path);
+}
+
+void BackupEngineRestoreDbFromLatestBackup(
+    rocksdb_backup_engine_t* handle, const char* path, const char* wal_path,
+    const rocksdb_restore_options_t* options) {
+  const std::vector<BackupInfo> all = Check(handle->engine->ListBackups());
+  if (all.empty()) throw Error("NotFound: there is no backup");
+  BackupEngineRestoreDbFromBackup(handle, path, wal_path, options,
+                                  static_cast<uint32_t>(all.back().id));
+}
+
+// If there is no list, the next call with an argument for errors says why.
+const rocksdb_backup_engine_info_t* BackupEngineGetBackupInfo(
+    rocksdb_backup_engine_t* handle) {
+  auto* const info = new rocksdb_backup_engine_info_t;
+  try {
+    info->backups = Check(handle->engine->ListBackups());
+  } catch (...) {
+    handle->mark.SetToException();
+  }
+  return info;
+}
+
+int BackupEngineInfoCount(const rocksdb_backup_engine_info_t* info) {
+  return static_cast<int>(info->backups.size());
+}
+int64_t BackupEngineInfoTimestamp(const rocksdb_backup_engine_info_t* info,
+                                  int index) {
+  return absl::ToUnixSeconds(At(info, index).time);
+}
+uint32_t BackupEngineInfoBackupId(const rocksdb_backup_engine_info_t* info,
+                                  int index) {
+  return static_cast<uint32_t>(At(info, index).id);
+}
+uint64_t BackupEngineInfoSize(const rocksdb_backup_engine_info_t* info,
+                              int index) {
+  return At(info, index).bytes;
+}
+// Each backup has a file of its own besides these.
+uint32_t BackupEngineInfoNumberFiles(const rocksdb_backup_engine_info_t* info,
+                                     int index) {
+  const BackupInfo& backup = At(info, index);
+  return static_cast<uint32_t>(backup.tables + backup.blob_files + 1);
+}
+
+rocksdb_checkpoint_t* CheckpointObjectCreate(rocksdb_t* database) {
+  return new rocksdb_checkpoint_t{database};
+}
+
+void CheckpointCreate(rocksdb_checkpoint_t* handle, const char* path,
+                      uint64_t /*log_bytes_for_flush*/) {
+  const rocksdb_t& database = *handle->database;
+  CreateParentsInMemory(*database.files, path);
+  Check(database.db->CreateCheckpoint({}, path));
+}
+
+}  // namespace lissom::rocksdb_c

@@ -1,0 +1,58 @@
+#include "src/rocksdb/directories.h"
+
+#include "lissom/db.h"
+#include "lissom/status.h"
+#include "src/rocksdb/errors.h"
+
+namespace lissom::rocksdb_c {
+namespace {
+
+bool IsForeign(const absl::Status& status) {
+  return DetailOf(status).value_or(ErrorDetail()).kind ==
+         ErrorKind::kForeignFiles;
+}
+
+bool HasCurrentFile(FileSystem& files, const std::string& path) {
+  return Check(files.GetFileInfo(path)).type == FileInfo::Type::kDirectory &&
+         Exists(files, path + "/CURRENT");
+}
+
+}  // namespace
+
+bool Exists(FileSystem& files, const std::string& path) {
+  return Check(files.GetFileInfo(path)).type != FileInfo::Type::kAbsent;
+}
+
+void CreateParentsInMemory(FileSystem& files, const std::string& path) {
+  if (&files == FileSystem::Posix().get()) return;
+  for (size_t end = path.find('/', 1); end != std::string::npos;
+       end = path.find('/', end + 1)) {
+    files.CreateDirectory(path.substr(0, end)).IgnoreError();  // It may exist.
+  }
+}
+
+void CreateDirectoryIfMissing(FileSystem& files, const std::string& path) {
+  CreateParentsInMemory(files, path);
+  if (Check(files.GetFileInfo(path)).type != FileInfo::Type::kDirectory) {
+    Check(files.CreateDirectory(path));
+  }
+}
+
+void CheckOpened(const absl::Status& status, FileSystem& files,
+                 const std::string& path) {
+  if (IsForeign(status) && HasCurrentFile(files, path)) {
+    throw Error(TextOf(status) +
+                ". If it is a database of RocksDB, copy it with `lissom import "
+                "NEW OLD`");
+  }
+  Check(status);
+}
+
+bool HasDatabase(const Options& options, const std::string& path) {
+  if (!HasCurrentFile(*options.file_system, path)) return false;
+  const absl::Status status = DB::ListColumnFamilies(options, path).status();
+  if (IsForeign(status)) CheckOpened(status, *options.file_system, path);
+  return true;
+}
+
+}  // namespace lissom::rocksdb_c

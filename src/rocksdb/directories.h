@@ -1,0 +1,32 @@
+// What this library does with directories besides opening databases in them.
+#ifndef LISSOM_SRC_ROCKSDB_DIRECTORIES_H_
+#define LISSOM_SRC_ROCKSDB_DIRECTORIES_H_
+
+#include <memory>
+#include <string>
+
+#include "absl/status/status.h"
+#include "lissom/file_system.h"
+#include "lissom/options.h"
+
+namespace lissom::rocksdb_c {
+
+bool Exists(FileSystem& files, const std::string& path);
+
+// RocksDB's file system in memory has no directories, so programs do not create
+// them. If `files` is in memory, this creates those above `path`.
+void CreateParentsInMemory(FileSystem& files, const std::string& path);
+void CreateDirectoryIfMissing(FileSystem& files, const std::string& path);
+
+// Throws if `status` is an error. If `path` may be a database of RocksDB, the
+// error says how to move its data.
+void CheckOpened(const absl::Status& status, FileSystem& files,
+                 const std::string& path);
+
+// Returns whether lissom's database is at `path`, even a damaged one. Throws if
+// RocksDB's is there.
+bool HasDatabase(const Options& options, const std::string& path);
+
+}  // namespace lissom::rocksdb_c
+
+#endif  // LISSOM_SRC_ROCKSDB_DIRECTORIES_H_

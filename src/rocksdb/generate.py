@@ -1,0 +1,397 @@
+"""Makes sources and a page of the manual from functions.txt.
+
+    generate.py DIRECTORY   writes include/rocksdb/c.h, settings.h, written.h
+                            and exported.cc there
+    generate.py --page      prints docs/rocksdb-functions.md
+
+README.md describes the table.
+"""
+import re
+import sys
+import textwrap
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from pathlib import Path
+
+TABLE = Path(__file__).with_name("functions.txt")
+NOTICE = "Generated from src/rocksdb/functions.txt of lissom. Do not edit."
+
+# The words of the table that are no handles, and what they mean in C.
+WORDS = {
+    "bytes": "const char*, size_t", "text": "const char*",
+    "flag": "unsigned char", "error": "char** errptr", "db": "rocksdb_t",
+    "family": "rocksdb_column_family_handle_t",
+    **{word: word for word in """bool char const double int int32_t int64_t
+        size_t uint32_t uint64_t unsigned void""".split()}}
+HOWS = ("", "written", "new", "delete", "nothing")  # All else is a function.
+SAME_TYPES = {"size_t": "uint64_t", "unsigned": "uint32_t"}
+
+
+def c_type(text: str) -> str:
+    return re.sub(r"\w+", lambda word: WORDS.get(
+        word[0], f"rocksdb_{word[0]}_t"), text.removeprefix("~"))
+
+
+def camel_case(name: str) -> str:
+    return name.title().replace("_", "")
+
+
+def split_arguments(text: str) -> list[str]:
+    """Splits at the commas that are not inside the type of a callback."""
+    return [part.strip() for part in re.findall(r"(?:\([^()]*\)|[^,])+", text)]
+
+
+@dataclass
+class Function:
+    group: str
+    use: str
+    result: str
+    name: str
+    arguments: list[str]
+    how: str  # What follows the equals sign.
+    old_arguments: list[str] | None = None
+
+    def is_written(self) -> bool:
+        return self.how == "written" or (self.use == "served" and not self.how)
+
+
+@dataclass
+class Setting:
+    use: str
+    name: str
+    type: str
+    getter_type: str
+    default: str
+    setter: str
+
+
+@dataclass
+class Settings:
+    prefix: str
+    handle: str
+    is_extended: bool
+    fields: list[Setting] = field(default_factory=list)
+
+    def struct(self) -> str:
+        return camel_case(self.prefix) + "Settings"
+
+
+@dataclass
+class Table:
+    empty_handles: list[str] = field(default_factory=list)
+    functions: dict[str, Function] = field(default_factory=dict)
+    settings: list[Settings] = field(default_factory=list)
+    enums: list[list[str]] = field(default_factory=list)
+
+
+def match(pattern: str, line: str) -> re.Match[str]:
+    found = re.fullmatch(pattern, line)
+    if found is None:
+        raise SystemExit(f"{TABLE}: this line is malformed: {line}")
+    return found
+
+
+def read_functions(group: str, lines: list[str], table: Table) -> None:
+    for line in lines:
+        found = match(r"(served|ignored|refused) ([\w *]+) (\w+)\((.*?)\)"
+                      r"(?: = (\w+))?(?: in version 7: \((.*)\))?", line)
+        table.functions[found[3]] = Function(
+            group, found[1], found[2], found[3], split_arguments(found[4]),
+            found[5] or "", split_arguments(found[6]) if found[6] else None)
+
+
+def read_settings(title: str, lines: list[str]) -> Settings:
+    found = match(r"(\w+)(?: of (\w+))?(, extended)?", title)
+    settings = Settings(found[1], found[2] or found[1], bool(found[3]))
+    for line in lines:
+        found = match(r"(served|ignored|refused) (\w+): (\w+)(?:/(\w+))?"
+                      r"(?: = ([^,]+))?(?:, set by (\w+))?", line)
+        settings.fields.append(Setting(
+            found[1], found[2], found[3], found[4] or found[3],
+            found[5] or "0", found[6] or f"{settings.prefix}_set_{found[2]}"))
+    return settings
+
+
+def read_table() -> Table:
+    table = Table()
+    text = re.sub(r"(?m)^#.*", "", TABLE.read_text(encoding="utf-8"))
+    text = re.sub(r"\n +", " ", text)  # An indented line continues the last.
+    for kind, title, body in re.findall(
+            r"\[([\w ]+)(?:: (.*))?\]\n([^[]*)", text):
+        lines = body.strip().splitlines()
+        if kind == "functions":
+            read_functions(title, lines, table)
+        elif kind == "settings":
+            table.settings.append(read_settings(title, lines))
+        elif kind == "constants":
+            table.enums = [line.split() for line in lines]
+        else:
+            table.empty_handles = body.split()
+    return table
+
+
+# --- rocksdb/c.h
+
+def declaration(result: str, name: str, arguments: list[str]) -> str:
+    listed = ", ".join(map(c_type, arguments)) or "void"
+    return f"ROCKSDB_LIBRARY_API {c_type(result)} rocksdb_{name}({listed});"
+
+
+def declarations(table: Table) -> Iterator[str]:
+    for function in table.functions.values():
+        now = declaration(function.result, function.name, function.arguments)
+        if function.old_arguments is None:
+            yield now
+            continue
+        old = declaration(function.result, function.name,
+                          function.old_arguments)
+        yield f"#ifdef LISSOM_ROCKSDB_7\n{old}\n#else\n{now}\n#endif"
+    for settings in table.settings:
+        handle = settings.handle + "*"
+        for setting in settings.fields:
+            yield declaration("void", setting.setter, [handle, setting.type])
+            yield declaration(setting.getter_type,
+                              f"{settings.prefix}_get_{setting.name}",
+                              [handle])
+
+
+def header(table: Table) -> Iterator[str]:
+    declared = "\n".join(declarations(table))
+    yield f"""/* {NOTICE}
+ *
+ * RocksDB's C functions, served by lissom: link with -llissom-rocksdb. A few
+ * had other arguments in RocksDB 7; define LISSOM_ROCKSDB_7 to get these. */
+#ifndef LISSOM_ROCKSDB_C_H_
+#define LISSOM_ROCKSDB_C_H_
+
+#include <stdarg.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#ifdef __cplusplus
+extern "C" {{
+#endif
+
+/* RocksDB's own header defines this macro and the constants. */
+#ifndef ROCKSDB_LIBRARY_API
+#define ROCKSDB_LIBRARY_API __attribute__((visibility("default")))"""
+    for names in table.enums:
+        yield "enum {"
+        yield ",\n".join("  rocksdb_" + name.replace("=", " = ")
+                         for name in names)
+        yield "};"
+    yield "#endif\n"
+    for handle in sorted(set(re.findall(r"\brocksdb_(?:\w+_)?t\b", declared))):
+        yield f"typedef struct {handle} {handle};"
+    yield "struct rocksdb_slice_t {\n  const char* data;\n  size_t size;\n};\n"
+    yield declared
+    yield "\n#ifdef __cplusplus\n}\n#endif\n\n#endif"
+
+
+# --- settings.h and written.h
+
+def settings_header(table: Table) -> Iterator[str]:
+    yield f'// {NOTICE}\n#pragma once\n#include "src/rocksdb/setting.h"'
+    for settings in table.settings:
+        struct = settings.struct()
+        yield f"namespace lissom::rocksdb_c {{\nstruct {struct} {{"
+        for setting in settings.fields:
+            yield (f"  {c_type(setting.type)} {setting.name} = "
+                   f"{setting.default};")
+        types = {SAME_TYPES.get(setting.type, setting.type)
+                 for setting in settings.fields}
+        yield (f"}};\ninline constexpr Setting<{struct}, "
+               f"{', '.join(map(c_type, sorted(types)))}> k{struct}[] = {{")
+        for setting in settings.fields:
+            yield (f'    {{"{setting.name}", Use::k{setting.use.title()}, '
+                   f"&{struct}::{setting.name}}},")
+        yield "};\n}"
+        if not settings.is_extended:
+            yield (f"struct {c_type(settings.handle)} : "
+                   f"lissom::rocksdb_c::{struct} {{}};")
+    for handle in table.empty_handles:
+        yield f"struct {c_type(handle)} {{}};"
+
+
+def written_header(table: Table) -> Iterator[str]:
+    yield f"""// {NOTICE}
+#pragma once
+#include <rocksdb/c.h>
+
+#include <string_view>
+
+namespace lissom::rocksdb_c {{"""
+    for function in table.functions.values():
+        if function.is_written():
+            listed = ", ".join(
+                "std::string_view" if argument == "bytes" else c_type(argument)
+                for argument in function.arguments
+                if argument not in ("error", "..."))
+            yield (f"{c_type(function.result)} "
+                   f"{camel_case(function.name)}({listed});")
+    yield "}"
+
+
+# --- exported.cc
+
+def values_for(function: Function, target: Function) -> list[str]:
+    """Passes the arguments on, and null for each one that only `target` has.
+    """
+    given = [(f"{{a{i}, n{i}}}" if argument == "bytes" else f"a{i}",
+              argument.replace("writebatch_wi", "writebatch"))
+             for i, argument in enumerate(function.arguments)
+             if argument not in ("error", "...") and argument[0] != "~"]
+    values: list[str] = []
+    for wanted in target.arguments:
+        if wanted in ("error", "..."):
+            continue
+        # The first argument may be a handle that derives from the wanted one.
+        fits = given and (not values or given[0][1] == wanted.replace(
+            "writebatch_wi", "writebatch"))
+        values.append(given.pop(0)[0] if fits else "nullptr")
+    if given:
+        raise SystemExit(f"{function.name} does not fit {target.name}")
+    return values
+
+
+def action(function: Function, table: Table) -> str:
+    """Returns the statements that do the work of a function."""
+    target = function
+    if function.how not in HOWS:
+        target = table.functions[function.how]
+    values = ", ".join(values_for(function, target))
+    if target.is_written():
+        return f"return {camel_case(target.name)}({values});"
+    if target.how == "new":
+        return f"return new {c_type(function.result).removesuffix('*')}();"
+    if target.how == "delete":
+        return f"delete {values};"
+    if target is not function:
+        raise SystemExit(f"{function.name} is forwarded to no written one")
+    statements = [f"*a{i} = 0;" for i, argument
+                  in enumerate(function.arguments) if argument == "size_t*"]
+    if function.use == "refused":
+        return " ".join([*statements, f'Refuse("rocksdb_{function.name}");'])
+    if function.arguments[:1] == ["options*"] and "_get_" not in function.name:
+        statements.append(f'a0->ignored_calls.insert("{function.name}");')
+    results = {"void": "", "char*": 'CopyText("")', "text": '""'}
+    statements.append(f"return {results.get(function.result, '{}')};")
+    return " ".join(statements)
+
+
+def on_exception(function: Function) -> str:
+    if "error" in function.arguments:
+        return "ReportException(errptr);"
+    if function.use == "refused" and not function.how:
+        return "a0->mark.SetToException();"
+    if function.arguments[:1] and function.arguments[0].endswith("*"):
+        return "MarkIfPossible(a0);"
+    return ""
+
+
+def parameter(index: int, argument: str) -> str:
+    if argument == "bytes":
+        return f"const char* a{index}, size_t n{index}"
+    if argument in ("error", "..."):
+        return c_type(argument)
+    return f"std::type_identity_t<{c_type(argument)}> a{index}"
+
+
+def exported(table: Table) -> Iterator[str]:
+    yield f"""// {NOTICE}
+#include "src/rocksdb/handles.h"
+
+#pragma GCC diagnostic ignored "-Wunused-parameter"
+using namespace lissom::rocksdb_c;
+"""
+    for function in table.functions.values():
+        listed = ", ".join(map(parameter, range(99), function.arguments))
+        failed = "" if function.result == "void" else " return {};"
+        yield f"""\
+{c_type(function.result)} rocksdb_{function.name}({listed}) try {{
+  {action(function, table)}
+}} catch (...) {{
+  {on_exception(function)}{failed}
+}}"""
+    for settings in table.settings:
+        handle = f"{c_type(settings.handle)}* settings"
+        for setting in settings.fields:
+            getter_type = c_type(setting.getter_type)
+            yield f"""\
+void rocksdb_{setting.setter}({handle}, {c_type(setting.type)} value) {{
+  settings->{setting.name} = value;
+  AfterChange(*settings);
+}}
+{getter_type} rocksdb_{settings.prefix}_get_{setting.name}({handle}) {{
+  return static_cast<{getter_type}>(settings->{setting.name});
+}}"""
+
+
+# --- The page
+
+def lists_by_use(title: str, named: list[tuple[str, str]]) -> Iterator[str]:
+    yield f"\n### {title}\n"
+    for use in ("served", "ignored", "refused"):
+        names = ", ".join(f"`{name}`" for its, name in named if its == use)
+        if names:
+            yield textwrap.fill(f"- **{use.title()}:** {names}.", 120,
+                                subsequent_indent="  ")
+
+
+def page(table: Table) -> Iterator[str]:
+    yield """# RocksDB's C functions in lissom
+
+This generated page lists all functions of \
+[`liblissom-rocksdb`](c-go-rust.md), without their prefix `rocksdb_`. A
+program that calls any other one does not link.
+
+- A *served* function or setting does what it does in RocksDB, apart from the
+  [differences](c-go-rust.md#what-differs).
+- An *ignored* one is accepted and has no effect, because RocksDB promises no \
+key or value that depends on it. An ignored
+  function returns zero or an empty text.
+- A *refused* one makes a call fail with `Not implemented` and its name. A \
+setting does so unless it has its default.
+
+## Functions"""
+    functions = table.functions.values()
+    for group in dict.fromkeys(function.group for function in functions):
+        yield from lists_by_use(group, [
+            (function.use, function.name) for function in functions
+            if function.group == group])
+    yield """
+## Settings
+
+Each setting has two functions, such as `options_set_ttl` and \
+`options_get_ttl`. The second returns what was set, even if
+the setting is ignored."""
+    for settings in table.settings:
+        yield from lists_by_use(settings.prefix, [
+            (setting.use, setting.name) for setting in settings.fields])
+
+
+def write_if_changed(path: Path, lines: Iterator[str]) -> None:
+    """Leaves an equal file alone, so that nothing is compiled again."""
+    text = "\n".join(lines) + "\n"
+    if not path.exists() or path.read_text(encoding="utf-8") != text:
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text, encoding="utf-8")
+
+
+def main(arguments: list[str]) -> None:
+    if len(arguments) != 1:
+        raise SystemExit(__doc__)
+    table = read_table()
+    if arguments == ["--page"]:
+        print("\n".join(page(table)))
+        return
+    directory = Path(arguments[0])
+    write_if_changed(directory / "include/rocksdb/c.h", header(table))
+    write_if_changed(directory / "settings.h", settings_header(table))
+    write_if_changed(directory / "written.h", written_header(table))
+    write_if_changed(directory / "exported.cc", exported(table))
+
+
+if __name__ == "__main__":
+    main(sys.argv[1:])

@@ -1,0 +1,78 @@
+#include "src/rocksdb/ingestion.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "src/rocksdb/database.h"
+#include "src/rocksdb/directories.h"
+#include "src/rocksdb/written.h"
+
+namespace lissom::rocksdb_c {
+namespace {
+
+SstFileWriter& FileOf(const rocksdb_sstfilewriter_t* handle) {
+  if (handle->file == nullptr) Reject("the writer has no open file");
+  if (const char* const text = *handle->refusal) throw Error(text);
+  return *handle->file;
+}
+
+}  // namespace
+
+rocksdb_sstfilewriter_t* SstfilewriterCreate(
+    const rocksdb_envoptions_t* /*env*/, const rocksdb_options_t* options) {
+  return new rocksdb_sstfilewriter_t{*options};
+}
+
+void SstfilewriterOpen(rocksdb_sstfilewriter_t* handle, const char* path) {
+  handle->file.reset();
+  Options options;
+  static_cast<ColumnFamilyOptions&>(options) =
+      TranslateFamily({"default", &handle->options}, handle->refusal);
+  options.file_system = handle->options.files;
+  FileSystem& files = *options.file_system;
+  CreateParentsInMemory(files, path);
+  // RocksDB replaces a file, and programs often create one to get its name.
+  if (Exists(files, path)) Check(files.RemoveFile(path, {}));
+  handle->file = Check(SstFileWriter::Create(options, path));
+}
+
+void SstfilewriterPut(rocksdb_sstfilewriter_t* handle, std::string_view key,
+                      std::string_view value) {
+  Check(FileOf(handle).Put(key, value));
+}
+
+void SstfilewriterDelete(rocksdb_sstfilewriter_t* handle,
+                         std::string_view key) {
+  Check(FileOf(handle).Delete(key));
+}
+
+void SstfilewriterDeleteRange(rocksdb_sstfilewriter_t* handle,
+                              std::string_view begin, std::string_view end) {
+  Check(FileOf(handle).DeleteRange(begin, end));
+}
+
+void SstfilewriterFinish(rocksdb_sstfilewriter_t* handle) {
+  Check(FileOf(handle).Finish());
+}
+
+void SstfilewriterFileSize(rocksdb_sstfilewriter_t* handle, uint64_t* size) {
+  *size = handle->file == nullptr ? 0 : handle->file->FileSize();
+}
+
+void IngestExternalFileCf(rocksdb_t* handle,
+                          rocksdb_column_family_handle_t* family,
+                          const char* const* paths, size_t count,
+                          const rocksdb_ingestexternalfileoptions_t* options) {
+  handle->CheckRefusal();
+  CheckSettings(*options, kIngestexternalfileoptionsSettings);
+  std::vector<std::pair<ColumnFamily, std::string>> files(count);
+  for (size_t i = 0; i < count; ++i) {
+    files[i] = {handle->HandleOf(family), paths[i]};
+  }
+  Check(handle->db->IngestExternalFiles(
+      {.move_files = options->move_files != 0, .apply_expire_after = true},
+      files));
+}
+
+}  // namespace lissom::rocksdb_c

@@ -1,0 +1,210 @@
+#include "src/rocksdb/iterator.h"
+
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "src/rocksdb/iterator_layers.h"
+#include "src/rocksdb/written.h"
+
+rocksdb_iterator_t::~rocksdb_iterator_t() {
+  // lissom takes an unread error for a mistake, and RocksDB does not.
+  if (iterator != nullptr) iterator->status().IgnoreError();
+}
+
+namespace lissom::rocksdb_c {
+namespace {
+
+ReadOptions WithBounds(const rocksdb_readoptions_t& given) {
+  ReadOptions options = given.Translate();
+  if (given.bounds == nullptr) return options;
+  const auto& [lower, upper] = *given.bounds;
+  if (lower.data() != nullptr) options.iterate_lower_bound = lower;
+  if (upper.data() != nullptr) options.iterate_upper_bound = upper;
+  return options;
+}
+
+// Gives the handle a new iterator, with the layers that its options ask for.
+void Begin(rocksdb_iterator_t& handle) {
+  DB& db = *handle.database->db;
+  std::unique_ptr<Iterator> iterator =
+      db.NewIterator(handle.options, handle.family->handle);
+  Check(iterator->status());
+  if (handle.is_tailing) iterator = WithLaterWrites(std::move(iterator), db);
+  if (handle.stays_in_prefix) {
+    iterator = WithinPrefix(std::move(iterator), handle.family, handle.options);
+  }
+  if (handle.iterator != nullptr) handle.iterator->status().IgnoreError();
+  handle.iterator = std::move(iterator);
+}
+
+// `moment` is for options without a snapshot. It may be null.
+std::unique_ptr<rocksdb_iterator_t> NewIterator(
+    const rocksdb_t& database, const rocksdb_readoptions_t& given,
+    const rocksdb_column_family_handle_t* family, const Snapshot* moment) {
+  auto handle = std::make_unique<rocksdb_iterator_t>();
+  handle->database = &database;
+  handle->family = database.FamilyOf(family);
+  try {
+    handle->options = WithBounds(given);
+    handle->given_bounds = given.bounds;
+    handle->is_tailing = given.tailing != 0;
+    const Snapshot*& snapshot = handle->options.snapshot;
+    if (snapshot == nullptr) snapshot = moment;
+    if (handle->is_tailing) snapshot = nullptr;
+    const rocksdb_options_t& options = handle->family->options;
+    if (given.prefix_same_as_start != 0 && options.may_lack_prefix_extractor) {
+      Refuse(
+          "prefix_same_as_start with options of rocksdb_load_latest_options, "
+          "unless the prefix extractor is set again");
+    }
+    handle->stays_in_prefix =
+        given.prefix_same_as_start != 0 && options.prefix_extractor != nullptr;
+    if (given.pin_data != 0) {
+      handle->pinned = std::make_unique<std::set<std::string, std::less<>>>();
+    }
+    Begin(*handle);
+  } catch (...) {
+    handle->mark.SetToException();
+  }
+  return handle;
+}
+
+// `options` has the bounds for the keys of the batch. It may be null.
+void AddBatch(rocksdb_iterator_t& handle, BatchIndex& index,
+              const rocksdb_readoptions_t* options) try {
+  if (handle.mark.is_set()) return;
+  handle.has_batch = true;
+  const ReadOptions bounds = options ? WithBounds(*options) : ReadOptions();
+  handle.iterator->status().IgnoreError();  // In case the next line throws.
+  handle.iterator =
+      WithBatch(std::move(handle.iterator), handle.family, bounds, index);
+} catch (...) {
+  handle.mark.SetToException();
+}
+
+// RocksDB's iterators follow later changes of their bounds. lissom's cannot,
+// because they would lose the moment that they show.
+bool MayMove(const rocksdb_iterator_t& handle) {
+  if (handle.mark.is_set()) return false;
+  const Bounds* const now = handle.given_bounds.get();
+  const auto differs = [](const std::optional<std::string>& copy,
+                          std::string_view bound) {
+    return copy.has_value() && bound.data() != nullptr && *copy != bound;
+  };
+  if (now != nullptr &&
+      (differs(handle.options.iterate_lower_bound, now->lower) ||
+       differs(handle.options.iterate_upper_bound, now->upper))) {
+    Refuse("new bounds for an iterator that exists");
+  }
+  return true;
+}
+
+rocksdb_slice_t Show(const rocksdb_iterator_t& handle, std::string_view bytes) {
+  if (handle.pinned != nullptr) bytes = *handle.pinned->emplace(bytes).first;
+  return {bytes.empty() ? "" : bytes.data(), bytes.size()};
+}
+
+}  // namespace
+
+rocksdb_iterator_t* CreateIteratorCf(rocksdb_t* database,
+                                     const rocksdb_readoptions_t* options,
+                                     rocksdb_column_family_handle_t* family) {
+  return NewIterator(*database, *options, family, nullptr).release();
+}
+
+void CreateIterators(rocksdb_t* database, rocksdb_readoptions_t* options,
+                     rocksdb_column_family_handle_t** families,
+                     rocksdb_iterator_t** iterators, size_t count) {
+  const std::unique_ptr<const Snapshot> moment = database->db->GetSnapshot();
+  if (moment == nullptr) throw std::bad_alloc();
+  std::vector<std::unique_ptr<rocksdb_iterator_t>> made(count);
+  for (size_t i = 0; i < count; ++i) {
+    made[i] = NewIterator(*database, *options, families[i], moment.get());
+    made[i]->mark.Check();
+  }
+  for (size_t i = 0; i < count; ++i) iterators[i] = made[i].release();
+}
+
+rocksdb_iterator_t* NewIteratorWithBatch(rocksdb_t& database,
+                                         const rocksdb_readoptions_t& options,
+                                         rocksdb_column_family_handle_t* family,
+                                         BatchIndex& index) {
+  auto handle = NewIterator(database, options, family, nullptr);
+  AddBatch(*handle, index, &options);
+  return handle.release();
+}
+
+// The result takes the place of `base`.
+rocksdb_iterator_t* WritebatchWiCreateIteratorWithBaseCfReadopts(
+    rocksdb_writebatch_wi_t* batch, rocksdb_iterator_t* base,
+    rocksdb_column_family_handle_t* family,
+    const rocksdb_readoptions_t* options) {
+  if (base->database->HandleOf(family).id() != base->family->handle.id()) {
+    base->mark.SetToRefusal("a base iterator of another column family");
+  }
+  AddBatch(*base, *batch->index, options);
+  return base;
+}
+
+void IterRefresh(const rocksdb_iterator_t* constant) {
+  auto& handle = const_cast<rocksdb_iterator_t&>(*constant);
+  handle.mark.Check();
+  if (handle.has_batch) Refuse("rocksdb_iter_refresh with a batch");
+  handle.options.snapshot = nullptr;
+  Begin(handle);
+}
+
+unsigned char IterValid(const rocksdb_iterator_t* handle) {
+  return handle->IsValid();
+}
+
+void IterSeekToFirst(rocksdb_iterator_t* handle) {
+  if (MayMove(*handle)) handle->iterator->SeekToFirst();
+}
+void IterSeekToLast(rocksdb_iterator_t* handle) {
+  if (MayMove(*handle)) handle->iterator->SeekToLast();
+}
+void IterSeek(rocksdb_iterator_t* handle, std::string_view key) {
+  if (MayMove(*handle)) handle->iterator->Seek(key);
+  handle->database->CheckRefusal();
+}
+void IterSeekForPrev(rocksdb_iterator_t* handle, std::string_view key) {
+  if (MayMove(*handle)) handle->iterator->SeekForPrev(key);
+  handle->database->CheckRefusal();
+}
+void IterNext(rocksdb_iterator_t* handle) {
+  if (handle->IsValid() && MayMove(*handle)) handle->iterator->Next();
+}
+void IterPrev(rocksdb_iterator_t* handle) {
+  if (handle->IsValid() && MayMove(*handle)) handle->iterator->Prev();
+}
+
+rocksdb_slice_t IterKeySlice(const rocksdb_iterator_t* handle) {
+  return Show(*handle, handle->IsValid() ? handle->iterator->key() : "");
+}
+rocksdb_slice_t IterValueSlice(const rocksdb_iterator_t* handle) {
+  return Show(*handle, handle->IsValid() ? handle->iterator->value() : "");
+}
+
+const char* IterKey(const rocksdb_iterator_t* handle, size_t* size) {
+  *size = 0;
+  const rocksdb_slice_t key = IterKeySlice(handle);
+  *size = key.size;
+  return key.data;
+}
+const char* IterValue(const rocksdb_iterator_t* handle, size_t* size) {
+  *size = 0;
+  const rocksdb_slice_t value = IterValueSlice(handle);
+  *size = value.size;
+  return value.data;
+}
+
+void IterGetError(const rocksdb_iterator_t* handle) {
+  handle->mark.Check();
+  Check(handle->iterator->status());
+  handle->database->CheckRefusal();
+}
+
+}  // namespace lissom::rocksdb_c

@@ -1,0 +1,36 @@
+// Iterators that give another one a behaviour of RocksDB. Each owns the
+// iterator below it. Their moves may throw; after that they may only be
+// destroyed.
+#ifndef LISSOM_SRC_ROCKSDB_ITERATOR_LAYERS_H_
+#define LISSOM_SRC_ROCKSDB_ITERATOR_LAYERS_H_
+
+#include <memory>
+
+#include "lissom/db.h"
+#include "src/rocksdb/batch_index.h"
+#include "src/rocksdb/database.h"
+
+namespace lissom::rocksdb_c {
+
+// For `tailing`: each move sees the latest state of `db`.
+std::unique_ptr<Iterator> WithLaterWrites(std::unique_ptr<Iterator> below,
+                                          const DB& db);
+
+// For `prefix_same_as_start`: it ends at the first key with another prefix than
+// the key of the last seek. SeekToFirst and SeekToLast take the prefix of their
+// bound in `options`, or else of the key that they find.
+std::unique_ptr<Iterator> WithinPrefix(std::unique_ptr<Iterator> below,
+                                       std::shared_ptr<const Family> family,
+                                       const ReadOptions& options);
+
+// Shows the changes of the batch of `index` that are within the bounds of
+// `options`. A seek sees those that were added later, too. `index` must outlive
+// the moves.
+std::unique_ptr<Iterator> WithBatch(std::unique_ptr<Iterator> below,
+                                    std::shared_ptr<const Family> family,
+                                    const ReadOptions& options,
+                                    BatchIndex& index);
+
+}  // namespace lissom::rocksdb_c
+
+#endif  // LISSOM_SRC_ROCKSDB_ITERATOR_LAYERS_H_

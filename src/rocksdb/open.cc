@@ -1,0 +1,255 @@
+// The functions that open, list, destroy or repair the database in a directory.
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_join.h"
+#include "lissom/repair.h"
+#include "src/rocksdb/database.h"
+#include "src/rocksdb/directories.h"
+#include "src/rocksdb/log_notes.h"
+#include "src/rocksdb/written.h"
+
+namespace lissom::rocksdb_c {
+namespace {
+
+struct OpenRequest {
+  const rocksdb_options_t* options = nullptr;
+  std::string path = {};
+  std::vector<FamilyRequest> families = {};
+  // Gets a handle for each of `families`. May be null.
+  rocksdb_column_family_handle_t** handles = nullptr;
+  bool read_only = false;
+};
+
+OpenRequest RequestOf(const rocksdb_options_t* options, const char* path,
+                      int ttl_seconds = 0) {
+  return {options, path, {{"default", options, ttl_seconds}}};
+}
+
+OpenRequest RequestOf(const rocksdb_options_t* options, const char* path,
+                      int count, const char* const* names,
+                      const rocksdb_options_t* const* family_options,
+                      rocksdb_column_family_handle_t** handles,
+                      const int* ttl_seconds = nullptr) {
+  OpenRequest request = {.options = options, .path = path, .handles = handles};
+  for (int i = 0; i < count; ++i) {
+    request.families.push_back({names[i], family_options[i],
+                                ttl_seconds == nullptr ? 0 : ttl_seconds[i]});
+  }
+  return request;
+}
+
+std::vector<std::string> StoredFamilies(const Options& options,
+                                        const std::string& path) {
+  auto names = DB::ListColumnFamilies(options, path);
+  CheckOpened(names.status(), *options.file_system, path);
+  return *std::move(names);
+}
+
+// lissom opens all families. RocksDB demands that a writer names them, and so
+// keeps it from using one with the options of another.
+void CheckFamilies(const OpenRequest& request, Options& options) {
+  std::set<std::string> unnamed = {"default"};
+  if (HasDatabase(options, request.path)) {
+    for (const std::string& name : StoredFamilies(options, request.path)) {
+      unnamed.insert(name);
+    }
+  }
+  const bool may_create = !request.read_only &&
+                          request.options->create_missing_column_families != 0;
+  std::set<std::string> named;
+  for (const FamilyRequest& family : request.families) {
+    if (!named.insert(family.name).second) continue;
+    if (unnamed.erase(family.name) == 0 && !may_create) {
+      Reject("Column family not found: " + family.name);
+    }
+  }
+  if (unnamed.contains("default") || (!unnamed.empty() && !request.read_only)) {
+    Reject("Column families not opened: " + absl::StrJoin(unnamed, ", "));
+  }
+  for (const std::string& name : unnamed) options.column_families[name] = {};
+}
+
+void AddFamilies(const OpenRequest& request, const Options& options,
+                 rocksdb_t& handle) {
+  std::vector<std::unique_ptr<rocksdb_column_family_handle_t>> handles;
+  for (const FamilyRequest& family : request.families) {
+    const auto found = handle.db->GetColumnFamily(family.name);
+    const bool is_default = family.name == "default";
+    const ColumnFamilyOptions& its =
+        is_default ? options : options.column_families.at(family.name);
+    handles.push_back(std::make_unique<rocksdb_column_family_handle_t>());
+    handles.back()->family =
+        found.ok()
+            ? handle.families.Add({*found, its.comparator, *family.options})
+            : CreateFamily(handle, family);
+    if (is_default) handle.default_family = handles.back()->family;
+  }
+  for (size_t i = 0; i < handles.size() && request.handles != nullptr; ++i) {
+    request.handles[i] = handles[i].release();
+  }
+}
+
+template <typename Handle = rocksdb_t>
+Handle* OpenDatabase(const OpenRequest& request, bool needs_empty_log = false) {
+  auto handle = std::make_unique<Handle>();
+  const rocksdb_options_t& given = *request.options;
+  Options options = TranslateDatabase(given, request.families, handle->refusal);
+  CheckFamilies(request, options);
+  CreateParentsInMemory(*given.files, request.path);
+  AddLogNotes(IgnoredOptions(given, request.families), options);
+  auto opened = request.read_only ? DB::OpenReadOnly(options, request.path)
+                                  : DB::Open(options, request.path);
+  CheckOpened(opened.status(), *given.files, request.path);
+  handle->db = *std::move(opened);
+  if (needs_empty_log && handle->db->GetMetrics().memtable_entries != 0) {
+    throw Error("Corruption: " + request.path +
+                " has changes in its log, and error_if_wal_file_exists is set");
+  }
+  handle->path = request.path;
+  handle->files = given.files;
+  const Options sized = Check(handle->db->GetOptions());
+  handle->max_memtable_bytes =
+      *sized.write_buffer_size *
+      static_cast<size_t>(*sized.max_write_buffer_number);
+  handle->statistics = given.statistics;
+  if (given.statistics != nullptr) given.statistics->Add(*handle->db);
+  AddFamilies(request, options, *handle);
+  return handle.release();
+}
+
+rocksdb_t* OpenReader(OpenRequest request, bool needs_empty_log) {
+  request.read_only = true;
+  return OpenDatabase(request, needs_empty_log);
+}
+
+rocksdb_transactiondb_t* OpenWithLocks(
+    const OpenRequest& request, const rocksdb_transactiondb_options_t& locks) {
+  auto* const handle = OpenDatabase<rocksdb_transactiondb_t>(request);
+  handle->lock_timeout = TimeoutOf(locks.default_lock_timeout);
+  handle->transaction_lock_timeout = TimeoutOf(locks.transaction_lock_timeout);
+  return handle;
+}
+
+Options OnlyFileSystem(const rocksdb_options_t& given) {
+  Options options;
+  options.file_system = given.files;
+  return options;
+}
+
+}  // namespace
+
+rocksdb_t* Open(const rocksdb_options_t* options, const char* path) {
+  return OpenDatabase(RequestOf(options, path));
+}
+
+rocksdb_t* OpenWithTtl(const rocksdb_options_t* options, const char* path,
+                       int ttl_seconds) {
+  return OpenDatabase(RequestOf(options, path, ttl_seconds));
+}
+
+rocksdb_t* OpenForReadOnly(const rocksdb_options_t* options, const char* path,
+                           unsigned char needs_empty_log) {
+  return OpenReader(RequestOf(options, path), needs_empty_log != 0);
+}
+
+rocksdb_t* OpenAsSecondary(const rocksdb_options_t* options, const char* path,
+                           const char* /*own_path*/) {
+  return OpenReader(RequestOf(options, path), false);
+}
+
+rocksdb_t* OpenColumnFamiliesWithTtl(
+    const rocksdb_options_t* options, const char* path, int count,
+    const char* const* names, const rocksdb_options_t* const* family_options,
+    rocksdb_column_family_handle_t** handles, const int* ttl_seconds) {
+  return OpenDatabase(RequestOf(options, path, count, names, family_options,
+                                handles, ttl_seconds));
+}
+
+rocksdb_t* OpenColumnFamilies(const rocksdb_options_t* options,
+                              const char* path, int count,
+                              const char* const* names,
+                              const rocksdb_options_t* const* family_options,
+                              rocksdb_column_family_handle_t** handles) {
+  return OpenDatabase(
+      RequestOf(options, path, count, names, family_options, handles));
+}
+
+rocksdb_t* OpenForReadOnlyColumnFamilies(
+    const rocksdb_options_t* options, const char* path, int count,
+    const char* const* names, const rocksdb_options_t* const* family_options,
+    rocksdb_column_family_handle_t** handles, unsigned char needs_empty_log) {
+  return OpenReader(
+      RequestOf(options, path, count, names, family_options, handles),
+      needs_empty_log != 0);
+}
+
+rocksdb_t* OpenAsSecondaryColumnFamilies(
+    const rocksdb_options_t* options, const char* path,
+    const char* /*own_path*/, int count, const char* const* names,
+    const rocksdb_options_t* const* family_options,
+    rocksdb_column_family_handle_t** handles) {
+  return OpenReader(
+      RequestOf(options, path, count, names, family_options, handles), false);
+}
+
+rocksdb_transactiondb_t* TransactiondbOpen(
+    const rocksdb_options_t* options,
+    const rocksdb_transactiondb_options_t* locks, const char* path) {
+  return OpenWithLocks(RequestOf(options, path), *locks);
+}
+
+rocksdb_transactiondb_t* TransactiondbOpenColumnFamilies(
+    const rocksdb_options_t* options,
+    const rocksdb_transactiondb_options_t* locks, const char* path, int count,
+    const char* const* names, const rocksdb_options_t* const* family_options,
+    rocksdb_column_family_handle_t** handles) {
+  return OpenWithLocks(
+      RequestOf(options, path, count, names, family_options, handles), *locks);
+}
+
+rocksdb_optimistictransactiondb_t* OptimistictransactiondbOpen(
+    const rocksdb_options_t* options, const char* path) {
+  return OpenDatabase<rocksdb_optimistictransactiondb_t>(
+      RequestOf(options, path));
+}
+
+rocksdb_optimistictransactiondb_t* OptimistictransactiondbOpenColumnFamilies(
+    const rocksdb_options_t* options, const char* path, int count,
+    const char* const* names, const rocksdb_options_t* const* family_options,
+    rocksdb_column_family_handle_t** handles) {
+  return OpenDatabase<rocksdb_optimistictransactiondb_t>(
+      RequestOf(options, path, count, names, family_options, handles));
+}
+
+char** ListColumnFamilies(const rocksdb_options_t* given, const char* path,
+                          size_t* count) {
+  *count = 0;
+  return CopyTexts(StoredFamilies(OnlyFileSystem(*given), path), count);
+}
+
+void ListColumnFamiliesDestroy(char** names, size_t count) {
+  std::for_each_n(names, count, Free);
+  Free(names);
+}
+
+void DestroyDb(const rocksdb_options_t* given, const char* path) {
+  const Options options = OnlyFileSystem(*given);
+  const bool has_database = HasDatabase(options, path);
+  const absl::Status status = DB::Destroy(options, path);
+  // In RocksDB it is no error if there are only other files.
+  if (has_database || !absl::IsInvalidArgument(status)) Check(status);
+}
+
+void RepairDb(const rocksdb_options_t* given, const char* path) {
+  const FamilyRequest families[] = {{"default", given}};
+  const Options options =
+      TranslateDatabase(*given, families, std::make_shared<Refusal>());
+  HasDatabase(options, path);  // It throws for a database of RocksDB.
+  Check(DB::Repair(options, path));
+}
+
+}  // namespace lissom::rocksdb_c

@@ -1,0 +1,50 @@
+// RocksDB's statistics, as far as lissom's metrics have them.
+#ifndef LISSOM_SRC_ROCKSDB_STATISTICS_H_
+#define LISSOM_SRC_ROCKSDB_STATISTICS_H_
+
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <vector>
+
+#include "lissom/db.h"
+#include "src/rocksdb/resources.h"
+
+namespace lissom::rocksdb_c {
+
+// Adds up the metrics of all databases that were opened with one handle of
+// options. Thread-safe.
+class Statistics {
+ public:
+  // `db` must live until it is removed.
+  void Add(const DB& db);
+  void Remove(const DB& db);
+  // Sets only the counters and latencies that RocksDB has a number for.
+  Metrics Sum() const;
+
+ private:
+  mutable std::mutex mu_;
+  std::set<const DB*> open_;  // Guarded by mu_.
+  Metrics of_closed_;         // Guarded by mu_.
+};
+
+}  // namespace lissom::rocksdb_c
+
+struct rocksdb_statistics_histogram_data_t {
+  lissom::LatencySummary nanos;
+};
+
+struct rocksdb_memory_consumers_t {
+  std::vector<const lissom::DB*> databases;
+  std::set<std::shared_ptr<lissom::rocksdb_c::Cache>> caches;
+  lissom::rocksdb_c::Mark mark;
+};
+
+struct rocksdb_memory_usage_t {
+  uint64_t memtable_bytes = 0;
+  uint64_t table_bytes = 0;
+  uint64_t cache_bytes = 0;
+};
+
+#endif  // LISSOM_SRC_ROCKSDB_STATISTICS_H_

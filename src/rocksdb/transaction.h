@@ -1,0 +1,42 @@
+// The handle of a transaction. lissom's Transaction, with `read_latest`, locks
+// the keys, reads them and commits. The handle also keeps the changes in a
+// Batch, which programs may ask for, and which their iterators show.
+//
+// A handle can be used again after a commit or a rollback, with the same
+// options and the same snapshot.
+// Threads: thread-compatible, but several threads may read at once.
+#ifndef LISSOM_SRC_ROCKSDB_TRANSACTION_H_
+#define LISSOM_SRC_ROCKSDB_TRANSACTION_H_
+
+#include <rocksdb/c.h>
+
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "lissom/transaction.h"
+#include "src/rocksdb/batch_index.h"
+#include "src/rocksdb/database.h"
+
+struct rocksdb_transaction_t {
+  // Returns lissom's transaction, and begins it if there is none.
+  lissom::Transaction& Current();
+  void End();  // Rolls it back unless it was committed.
+
+  rocksdb_t* database = nullptr;
+  lissom::TransactionOptions options;
+  lissom::WriteOptions write_options;
+  std::shared_ptr<const lissom::Snapshot> snapshot;  // May be null.
+  std::string name;
+  lissom::rocksdb_c::Mark mark;
+
+  std::unique_ptr<lissom::Transaction> current;
+  lissom::rocksdb_c::Batch batch;
+  lissom::rocksdb_c::BatchIndex index = lissom::rocksdb_c::BatchIndex(batch);
+  // The version of `batch` after the last change that `current` has, too.
+  uint64_t batch_version = 0;
+  std::mutex read_mu;  // A read may change `current`.
+};
+
+#endif  // LISSOM_SRC_ROCKSDB_TRANSACTION_H_

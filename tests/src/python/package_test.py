@@ -1,0 +1,350 @@
+"""The Python package, as a well-behaved program uses it."""
+import array
+import datetime
+import errno
+import math
+import os
+import pickle
+import shelve
+import sys
+import time
+import unittest
+from collections.abc import Mapping, MutableMapping
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from support import InDirectory, new_random, scaled
+
+import lissom
+import lissom.dbm
+
+
+class WithDatabase(InDirectory):
+    def setUp(self) -> None:
+        super().setUp()
+        self.db = lissom.open("db", create=True)
+        self.addCleanup(lambda: self.db.close())
+
+    def reopen(self, **options: object) -> None:
+        self.db.close()
+        self.db = lissom.open("db", **options)
+
+
+class KeysTest(WithDatabase):
+    def test_it_behaves_like_a_sorted_dict(self) -> None:
+        random = new_random()
+        model: dict[bytes, bytes] = {}
+
+        def key() -> bytes:
+            return bytes(random.choices(b"\0ab\xff", k=random.randrange(4)))
+
+        for step in range(scaled(3000)):
+            start, stop = sorted([key(), key()])
+            value = b"%d" % step * random.choice([0, 1, 1, 1, 30000])
+            match random.randrange(12):
+                case 0:
+                    self.assertEqual(self.db.pop(start, 7),
+                                     model.pop(start, 7))
+                case 1:
+                    self.assertEqual(self.db.setdefault(start, value),
+                                     model.setdefault(start, value))
+                case 2 if step % 5 == 0:
+                    self.db.delete_range(start, stop)
+                    model = {k: v for k, v in model.items()
+                             if not start <= k < stop}
+                case 3 if step % 20 == 0:
+                    self.db.flush()
+                case 4:
+                    prefix = key()[:1]
+                    wanted = sorted(
+                        (k, v) for k, v in model.items()
+                        if start <= k < stop and k.startswith(prefix))
+                    self.assertEqual(wanted[::-1], list(self.db.items(
+                        start, stop, prefix=prefix, reverse=True)))
+                case 5:
+                    self.assertEqual(self.db.get_many([start, stop]),
+                                     [model.get(start), model.get(stop)])
+                    self.assertEqual(start in self.db, start in model)
+                case _:
+                    self.db[stop] = model[stop] = value
+        self.assertEqual(list(self.db), sorted(model))
+        self.assertEqual(dict(self.db), model)
+        self.assertEqual(len(self.db), len(model))
+        self.db.clear()
+        self.assertFalse(self.db)
+
+    def test_any_buffer_or_text_is_a_key_or_a_value(self) -> None:
+        self.db["ü"] = array.array("B", b"ab")
+        self.db.put(value=memoryview(b"a-b")[::2], key=bytearray(b"k"))
+        self.assertEqual(list(self.db.items()),
+                         [(b"k", b"ab"), ("ü".encode(), b"ab")])
+        self.assertIsInstance(self.db, MutableMapping)
+        self.assertIsInstance(self.db.snapshot(), Mapping)
+        self.assertRaisesRegex(TypeError, "not int", self.db.put, "k", 1)
+        self.assertRaises(TypeError, self.db.put, "k", "v", synk=True)
+        self.assertRaises(lissom.InvalidArgument, self.db.get, bytes(2 << 20))
+
+    def test_a_missing_key(self) -> None:
+        self.assertEqual(self.db.get("k", default=3), 3)
+        self.db.delete("k")
+        for call in self.db.__getitem__, self.db.__delitem__, self.db.expiry:
+            self.assertRaises(KeyError, call, "k")
+
+    def test_a_long_scan_is_whole_and_of_one_moment(self) -> None:
+        keys = [b"%05d" % i for i in range(20000)]
+        self.db.update(zip(keys, keys))
+        scan = self.db.values()
+        self.db.clear()
+        self.assertEqual(list(scan), keys)
+        self.assertEqual(self.db.metrics()["open_iterators"], 0)
+
+    def test_expiry(self) -> None:
+        carts = self.db.family("carts", create=True, expire_after=3600)
+        before = time.time() - 1
+        carts["hour"] = ""
+        carts.put("minute", "", expire_after=datetime.timedelta(minutes=1))
+        carts.put("never", "", expire_after=math.inf)
+        carts.put("gone", "", expire_after=1e-9)
+        passed = time.time() + 1 - before
+        self.assertAlmostEqual(carts.expiry("hour") - before, 3600,
+                               delta=passed)
+        self.assertAlmostEqual(carts.expiry("minute") - before, 60,
+                               delta=passed)
+        self.assertEqual(carts.expiry("never"), math.inf)
+        self.assertNotIn("gone", carts)
+        self.assertRaises(ValueError, carts.put, "k", "", expire_after=0)
+
+    def test_counters_and_other_merges(self) -> None:
+        views = self.db.family("views", create=True, merge="add")
+        self.assertEqual(views.setdefault("k", 5), views["k"])
+        views.merge("k", -7)
+        self.assertEqual((views.counter("k"), views.counter("other")), (-2, 0))
+        self.assertRaises(lissom.InvalidArgument, views.merge, "k", "1")
+        self.assertRaises(OverflowError, views.merge, "k", 1 << 63)
+        lists = self.db.family("lists", create=True, merge="append:;")
+        lists.merge("k", "a")
+        lists.merge("k", "b")
+        self.assertEqual(lists["k"], b"a;b")
+        self.assertRaises(lissom.InvalidArgument, self.db.merge, "k", "1")
+
+
+class OptionsTest(WithDatabase):
+    def test_a_family_keeps_its_options(self) -> None:
+        self.db.family("f", create=True, expire_after=60, comparator="reverse")
+        self.reopen(expire_after=7, memory_budget=8 << 20)
+        family = self.db.family("f", create=True, expire_after=60)
+        family.update(a="", b="")
+        self.assertEqual(list(family), [b"b", b"a"])
+        self.assertGreater(family.expiry("a"), time.time() + 30)
+        family.clear()
+        self.assertFalse(family)
+        self.db.drop_family("f")
+        self.assertEqual(self.db.families(), ["default"])
+        self.assertRaises(lissom.Error, family.get, "a")
+
+    def test_no_option_is_dropped_without_a_word(self) -> None:
+        self.db.family("f", create=True, expire_after=60)
+        with self.assertRaisesRegex(lissom.InvalidArgument, "1m, not 2m"):
+            self.db.family("f", expire_after=120)
+        self.reopen(families={"f": {"expire_after": 120}}, block_size="8 KiB")
+        self.db.family("f", expire_after=120, min_blob_size=100)
+        self.reopen(block_size=4096)
+        saved = Path("db/OPTIONS").read_text()
+        self.assertIn("min_blob_size = 100\n", saved)
+        self.assertIn("block_size = 4 KiB\n", saved.partition("[")[0])
+
+    def test_an_option_returns_to_its_default_and_others_stay(self) -> None:
+        self.reopen(expire_after=3600.5)
+        self.db.family("users", create=True, merge="max")
+        for name in "carts", "sessions":
+            self.db.family(name, create=True, expire_after=60)
+        self.reopen(families={"carts": {"expire_after": None}})
+        self.reopen()
+        self.db.family("users").merge("k", "")
+        expire = []
+        for family in map(self.db.family, self.db.families()):
+            family["k"] = ""
+            if family.expiry("k") < math.inf:
+                expire.append(family.name)
+        self.assertEqual(expire, ["default", "sessions"])
+
+    def test_looking_up_a_family_changes_nothing(self) -> None:
+        self.reopen(families={"f": {"disable_auto_compactions": True}})
+        family = self.db.family("f", create=True)
+        self.assertEqual(self.db.metrics()["paused_families"], 1)
+        family.set_options(disable_auto_compactions=False)
+        self.db.family("f")
+        self.assertEqual(self.db.metrics()["paused_families"], 0)
+
+    def test_a_wrong_option_is_named(self) -> None:
+        for name, value in [("blocksize", 1), ("block_size", "large"),
+                            ("memory_budget", 1), ("merge", "sum"),
+                            ("nonsense", None)]:
+            with self.assertRaisesRegex(lissom.InvalidArgument, name):
+                lissom.open("other", create=True, **{name: value})
+        with self.assertRaises(lissom.InvalidArgument):
+            lissom.open("other", create=True, ttl="1\nexpire_after = 1")
+        with self.assertRaisesRegex(lissom.InvalidArgument, "memory_budget"):
+            self.db.family("f", create=True, memory_budget=1 << 30)
+        self.assertFalse(os.path.exists("other"))
+
+
+class ScopesTest(WithDatabase):
+    def test_a_batch_is_written_whole_or_not_at_all(self) -> None:
+        other = self.db.family("other", create=True)
+        with self.assertRaises(ZeroDivisionError), self.db.batch() as batch:
+            batch["lost"] = ""
+            raise ZeroDivisionError
+        with self.db.batch(sync=True) as batch:
+            batch["k"] = batch.family(other)["k"] = "v"
+            del batch.family("other")["absent"]
+            self.assertRaises(ValueError, batch.put, "k", "", sync=True)
+            self.assertRaises(TypeError, batch.family(other).__enter__)
+            self.assertFalse(self.db)
+        self.assertEqual([*self.db.items(), *other.items()],
+                         [(b"k", b"v")] * 2)
+        self.assertGreater(self.db.metrics()["wal_syncs"], 0)
+        self.assertRaises(lissom.Closed, batch.put, "late", "")
+
+    def test_a_snapshot_keeps_all_families(self) -> None:
+        other = self.db.family("other", create=True)
+        other["k"] = "old"
+        with self.db.snapshot() as before:
+            other["k"] = self.db["k"] = "new"
+            self.assertEqual(dict(before), {})
+            self.assertEqual(before.family(other).get_many(["k"]), [b"old"])
+        self.assertRaises(lissom.Closed, before.get, "k")
+        self.assertEqual(self.db.metrics()["snapshots"], 0)
+
+    def test_conflicts_and_timeouts(self) -> None:
+        with self.assertRaises(lissom.Conflict):
+            with self.db.transaction(track_reads=True) as transaction:
+                transaction["count"] = str(len(transaction))
+                self.db["k"] = ""
+        with self.db.transaction() as first:
+            del first["k"]
+            second = self.db.transaction(lock_timeout=0)
+            self.assertRaises(lissom.Timeout, second.get_for_update, "k")
+        self.assertFalse(self.db)
+
+    def test_transact_loses_no_increment_and_gives_up_in_the_end(self) -> None:
+        def add(transaction: lissom.Transaction) -> None:
+            count = int(transaction.get_for_update("n", b"0"))
+            transaction["n"] = str(count + 1)
+
+        def count(optimistic: bool) -> None:
+            for _ in range(100):
+                self.db.transact(add, optimistic=optimistic, lock_timeout=60)
+
+        with ThreadPoolExecutor(4) as pool:
+            list(pool.map(count, [False, False, True, True]))
+        self.assertEqual(self.db["n"], b"400")
+        calls = []
+
+        def lose(transaction: lissom.Transaction) -> None:
+            calls.append(add(transaction))
+            self.db["n"] = "0"
+
+        self.assertRaises(lissom.Conflict, self.db.transact, lose, attempts=3,
+                          optimistic=True)
+        self.assertEqual(len(calls), 3)
+
+    def test_a_thread_runs_while_another_waits_for_its_lock(self) -> None:
+        waiter = self.db.transaction(lock_timeout=60)
+        with ThreadPoolExecutor(1) as pool:
+            with self.db.transaction() as first:
+                first["k"] = "first"
+                # Only a call that releases the GIL lets this thread go on.
+                self.addCleanup(sys.setswitchinterval, sys.getswitchinterval())
+                sys.setswitchinterval(1000)
+                seen = pool.submit(waiter.get_for_update, "k")
+                with self.assertRaisesRegex(lissom.Error, "another thread"):
+                    waiter.rollback()
+            self.assertEqual(seen.result(), b"first")
+
+
+class FilesTest(WithDatabase):
+    def test_a_reader_catches_up_and_pickles(self) -> None:
+        self.db.family("f", create=True, merge="add").merge("k", 1)
+        with lissom.open("db", read_only=True) as reader:
+            self.db["k"] = "v"
+            self.assertNotIn("k", reader)
+            reader.catch_up()
+            self.assertIn("k", reader)
+            copy = pickle.loads(pickle.dumps(reader.family("f")))
+            self.assertEqual(copy.counter("k"), 1)
+            self.assertRaises(lissom.Error, reader.put, "k", "")
+            self.assertRaises(ValueError, reader.family, "f", merge="max")
+        self.assertRaises(TypeError, pickle.dumps, self.db)
+        self.assertRaises(lissom.Locked, lissom.open, "db")
+
+    def test_backups_and_checkpoints(self) -> None:
+        for value in "123":
+            self.db["k"] = value
+            self.db.backup("backups", keep=2)
+        self.assertEqual([b.number for b in lissom.backups("backups")], [2, 3])
+        lissom.restore("backups", "newest")
+        lissom.restore("backups", Path("older"), number=2)
+        self.db.checkpoint(b"copy")
+        for path, value in ("newest", b"3"), ("older", b"2"), ("copy", b"3"):
+            with lissom.open(path) as db:
+                self.assertEqual(db["k"], value)
+            lissom.destroy(path)
+            self.assertFalse(os.path.exists(path))
+
+    def test_damage_is_raised_again_and_again_and_repaired(self) -> None:
+        self.db.update((b"%05d" % i, bytes(100)) for i in range(1000))
+        self.db.flush()
+        table, = Path("db").glob("*.sst")
+        with table.open("r+b") as file:
+            file.seek(50000)
+            file.write(b"damage")
+        self.reopen()
+        scan = self.db.items()
+        for _ in range(2):
+            with self.assertRaises(lissom.Damage) as raised:
+                list(scan)
+        error = pickle.loads(pickle.dumps(raised.exception))
+        self.assertEqual(Path(error.filename).name, table.name)
+        self.assertAlmostEqual(error.offset, 50000, delta=5000)
+        self.assertRaises(lissom.Damage, self.db.verify)
+        self.db.close()
+        doubtful, = lissom.repair("db").ranges
+        self.reopen()
+        lost = {b"%05d" % i for i in range(1000)} - set(self.db)
+        self.assertTrue(doubtful.first <= min(lost) < max(lost)
+                        <= doubtful.last)
+
+    def test_an_error_of_the_system_has_its_number(self) -> None:
+        with self.assertRaises(lissom.Error) as raised:
+            lissom.open("x" * 300, create=True)
+        self.assertEqual(raised.exception.errno, errno.ENAMETOOLONG)
+        self.assertRaises(lissom.Error, lissom.open, "a\0b", create=True)
+        self.assertRaises(lissom.Error, self.db.backup, "a\0b")
+        self.assertFalse(os.path.exists("a"))
+
+    def test_a_directory_of_rocksdb_is_left_alone_with_advice(self) -> None:
+        files = {"CURRENT": "MANIFEST-000005\n", "MANIFEST-000005": "x",
+                 "IDENTITY": "x", "000004.log": "", "LOG": "x"}
+        os.mkdir("theirs")
+        for name, text in files.items():
+            Path("theirs", name).write_text(text)
+        for call in (lambda: lissom.open("theirs", create=True),
+                     lambda: lissom.open("theirs", read_only=True),
+                     lambda: lissom.dbm.open("theirs", "n"),
+                     lambda: lissom.repair("theirs")):
+            self.assertRaisesRegex(lissom.Error, "lissom import", call)
+        self.assertEqual(files, {path.name: path.read_text()
+                                 for path in Path("theirs").iterdir()})
+
+    def test_a_shelf_is_private_if_its_mode_says_so(self) -> None:
+        with shelve.Shelf(lissom.dbm.open("shelf", "c", 0o600)) as shelf:
+            shelf["k"] = [1]
+        self.assertRaises(ValueError, lissom.dbm.open, "shelf", "n", typo=1)
+        with shelve.Shelf(lissom.dbm.open("shelf")) as shelf:
+            self.assertEqual(dict(shelf), {"k": [1]})
+        self.assertEqual(os.stat("shelf").st_mode & 0o777, 0o700)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,36 @@
+"""What the tests of the Python package share."""
+import contextlib
+import os
+import random
+import subprocess
+import sys
+import tempfile
+import textwrap
+import unittest
+
+
+def scaled(full: int) -> int:
+    return max(1, full * int(os.environ.get("LISSOM_SCALE", "100")) // 100)
+
+
+def new_random() -> random.Random:
+    seed = int(os.environ.get("LISSOM_SEED") or random.getrandbits(63))
+    print(f"LISSOM_SEED={seed}", flush=True)
+    return random.Random(seed)
+
+
+class InDirectory(unittest.TestCase):
+    """Runs each test in an empty directory."""
+
+    def setUp(self) -> None:
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.enterContext(contextlib.chdir(folder))
+
+    def run_program(self, source: str) -> str:
+        """Runs a program that must succeed without a complaint."""
+        done = subprocess.run(
+            [sys.executable, "-W", "ignore::DeprecationWarning", "-c",
+             textwrap.dedent(source)],
+            capture_output=True, text=True, timeout=120)
+        self.assertEqual((done.returncode, done.stderr), (0, ""))
+        return done.stdout

@@ -1,0 +1,16 @@
+lissom_test(functions_test THREADS DEPS lissom::rocksdb_parts)
+lissom_test(no_memory_test THREADS ALONE DEPS lissom::rocksdb_parts)
+
+# The system's RocksDB is not built for the thread sanitizer, which would report its atomics.
+if(NOT "thread" IN_LIST LISSOM_SANITIZE)
+  find_library(LISSOM_SYSTEM_ROCKSDB rocksdb REQUIRED)
+  lissom_test(compare_test THREADS DEPS lissom::rocksdb_parts ${CMAKE_DL_LIBS})
+  target_compile_definitions(src_rocksdb_compare_test PRIVATE
+    LISSOM_SYSTEM_ROCKSDB="${LISSOM_SYSTEM_ROCKSDB}")
+endif()
+
+if(NOT LISSOM_SANITIZE)
+  add_test(NAME src/rocksdb/generate_test
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/generate_test.py)
+  set_tests_properties(src/rocksdb/generate_test PROPERTIES ENVIRONMENT CXX=${CMAKE_CXX_COMPILER})
+endif()

@@ -1,0 +1,557 @@
+// What a comparison with RocksDB cannot show: refusals, ownership, options,
+// and the features whose files differ.
+#include <atomic>
+#include <filesystem>
+#include <fstream>
+#include <functional>
+#include <map>
+#include <sstream>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "tests/src/rocksdb/c_helpers.h"
+#include "tests/support/temporary_directory.h"
+
+namespace lissom::functions_test {
+namespace {
+
+using c_helpers::ErrorOf;
+using c_helpers::Keep;
+using c_helpers::Name;
+using c_helpers::Owned;
+using c_helpers::ValueOf;
+using ::testing::AllOf;
+using ::testing::HasSubstr;
+using ::testing::StartsWith;
+
+std::string ReadFile(const std::string& path) {
+  std::ostringstream text;
+  text << std::ifstream(path).rdbuf();
+  return text.str();
+}
+
+auto Refuses(const std::string& what) {
+  return AllOf(StartsWith("Not implemented: "), HasSubstr(what));
+}
+
+class CFunctions : public testing::Test {
+ protected:
+  CFunctions() { rocksdb_options_set_create_if_missing(options_, 1); }
+  ~CFunctions() override {
+    Close();
+    rocksdb_writeoptions_destroy(write_);
+    rocksdb_readoptions_destroy(read_);
+    rocksdb_options_destroy(options_);
+  }
+
+  std::string Open() {
+    Close();
+    return ErrorOf(
+        [&](char** e) { db_ = rocksdb_open(options_, path_.c_str(), e); });
+  }
+  // Opens the database, and gives each of these keys itself as its value.
+  std::string OpenWith(const std::vector<std::string>& keys) {
+    std::string errors = Open();
+    for (const std::string& key : keys) errors += Put(key, key);
+    return errors;
+  }
+  void Close() { rocksdb_close(std::exchange(db_, nullptr)); }
+  std::string Put(const std::string& key, const std::string& value) {
+    return ErrorOf(rocksdb_put, db_, write_, key.data(), key.size(),
+                   value.data(), value.size());
+  }
+  std::string Get(const std::string& key) {
+    return ValueOf(rocksdb_get, db_, read_, key.data(), key.size());
+  }
+  auto NewIterator() {
+    return Owned(rocksdb_create_iterator(db_, read_), rocksdb_iter_destroy);
+  }
+  // Returns the keys from the current one on, and then the error.
+  static std::string Rest(rocksdb_iterator_t* it) {
+    std::string keys;
+    for (size_t size = 0; rocksdb_iter_valid(it) != 0; rocksdb_iter_next(it)) {
+      const char* const key = rocksdb_iter_key(it, &size);
+      keys.append(key, size);
+    }
+    return keys + ErrorOf(rocksdb_iter_get_error, it);
+  }
+  void Compact() { rocksdb_compact_range(db_, nullptr, 0, nullptr, 0); }
+
+  const TemporaryDirectory directory_{"functions_test"};
+  const std::string path_ = directory_.path() + "/db";
+  rocksdb_options_t* options_ = rocksdb_options_create();
+  rocksdb_readoptions_t* const read_ = rocksdb_readoptions_create();
+  rocksdb_writeoptions_t* const write_ = rocksdb_writeoptions_create();
+  rocksdb_t* db_ = nullptr;
+};
+
+TEST_F(CFunctions, AnErrorReplacesAnEarlierOneAndASuccessLeavesIt) {
+  ASSERT_EQ(Open(), "");
+  char* error = strdup("earlier");
+  rocksdb_put(db_, write_, "k", 1, "", 0, &error);
+  EXPECT_STREQ(error, "earlier");
+  EXPECT_EQ(rocksdb_open(options_, path_.c_str(), &error), nullptr);
+  EXPECT_THAT(error, StartsWith("IO error: "));
+  rocksdb_free(error);
+}
+
+TEST_F(CFunctions, OptionsThatChangeResultsKeepADatabaseFromOpening) {
+  const auto with = [&](const std::function<void()>& set) {
+    set();
+    std::string error = Open();
+    rocksdb_options_destroy(std::exchange(options_, rocksdb_options_create()));
+    rocksdb_options_set_create_if_missing(options_, 1);
+    return error;
+  };
+  EXPECT_THAT(with([&] {
+                rocksdb_options_set_compaction_style(options_,
+                                                     rocksdb_fifo_compaction);
+              }),
+              Refuses("FIFO"));
+  EXPECT_THAT(with([&] {
+                rocksdb_options_set_wal_recovery_mode(
+                    options_, rocksdb_skip_any_corrupted_records_recovery);
+              }),
+              Refuses("wal_recovery_mode"));
+  const auto order =
+      Owned(rocksdb_comparator_with_ts_create(nullptr, Keep, nullptr, nullptr,
+                                              nullptr, Name, 8),
+            rocksdb_comparator_destroy);
+  EXPECT_THAT(
+      with([&] { rocksdb_options_set_comparator(options_, order.get()); }),
+      Refuses("rocksdb_comparator_with_ts_create"));
+  rocksdb_options_set_uint64add_merge_operator(options_);
+  EXPECT_THAT(ErrorOf(rocksdb_open_with_ttl, options_, path_.c_str(), 60),
+              Refuses("TTL"));
+  EXPECT_FALSE(std::filesystem::exists(path_));
+}
+
+TEST_F(CFunctions, RefusedReadOptionsFailEveryKindOfRead) {
+  ASSERT_EQ(Open(), "");
+  rocksdb_readoptions_set_ignore_range_deletions(read_, 1);
+  EXPECT_THAT(Get("k"), Refuses("ignore_range_deletions"));
+  rocksdb_readoptions_set_ignore_range_deletions(read_, 0);
+  rocksdb_readoptions_set_read_tier(read_, 3);
+  EXPECT_THAT(Get("k"), Refuses("read_tier"));
+  rocksdb_readoptions_set_read_tier(read_, 0);
+  EXPECT_EQ(Get("k"), "absent");
+  rocksdb_readoptions_set_timestamp(read_, "12345678", 8);
+  const auto refused = Refuses("rocksdb_readoptions_set_timestamp");
+  EXPECT_THAT(Get("k"), refused);
+  const auto it = NewIterator();
+  rocksdb_iter_seek_to_first(it.get());
+  rocksdb_iter_prev(it.get());
+  EXPECT_THAT(Rest(it.get()), refused);
+  const char* const key = "k";
+  const size_t key_size = 1;
+  char* value = nullptr;
+  size_t size = 0;
+  EXPECT_THAT(
+      ErrorOf(rocksdb_multi_get, db_, read_, 1, &key, &key_size, &value, &size),
+      refused);
+}
+
+TEST_F(CFunctions, ABatchThatHasLostAChangeIsNotWritten) {
+  ASSERT_EQ(Open(), "");
+  const auto batch = Owned(rocksdb_writebatch_create_with_params(0, 30, 0, 0),
+                           rocksdb_writebatch_destroy);
+  const auto write = [&] {
+    return ErrorOf(rocksdb_write, db_, write_, batch.get());
+  };
+  rocksdb_writebatch_put(batch.get(), "k", 1, "", 0);
+  rocksdb_writebatch_delete_cf_with_ts(batch.get(), nullptr, "k", 1, "1", 1);
+  EXPECT_THAT(write(), Refuses("rocksdb_writebatch_delete_cf_with_ts"));
+  rocksdb_writebatch_clear(batch.get());
+  for (int i = 0; i < 5; ++i)
+    rocksdb_writebatch_put(batch.get(), "k", 1, "", 0);
+  EXPECT_THAT(write(), HasSubstr("max_bytes"));
+  size_t size = 0;
+  const char* const bytes = rocksdb_writebatch_data(batch.get(), &size);
+  for (size_t cut = 0; cut < size; ++cut) {
+    const auto part = Owned(rocksdb_writebatch_create_from(bytes, cut),
+                            rocksdb_writebatch_destroy);
+    EXPECT_THAT(ErrorOf(rocksdb_write, db_, write_, part.get()),
+                StartsWith("Corruption: "));
+  }
+  EXPECT_EQ(Get("k"), "absent");
+}
+
+TEST_F(CFunctions, AComparatorThatIgnoresCaseIsRefusedWhenThatShows) {
+  const auto compare = [](void*, const char* a, size_t, const char* b, size_t) {
+    return (*a | 0x20) - (*b | 0x20);
+  };
+  const auto order =
+      Owned(rocksdb_comparator_create(nullptr, Keep, compare, Name),
+            rocksdb_comparator_destroy);
+  rocksdb_options_set_comparator(options_, order.get());
+  ASSERT_EQ(Open(), "");
+  EXPECT_EQ(Put("a", "1") + Put("B", "2"), "");
+  Compact();
+  EXPECT_EQ(Get("B"), "2");
+  EXPECT_THAT(Get("b"), Refuses("comparator"));
+  EXPECT_THAT(Put("c", "3"), Refuses("comparator"));
+  Close();
+}
+
+TEST_F(CFunctions, AComparatorDecidesEvenUnderTheNameOfTheDefault) {
+  const auto reverse =
+      Owned(rocksdb_comparator_create(
+                nullptr, [](void*) {},
+                [](void*, const char* a, size_t, const char* b, size_t) {
+                  return *b - *a;
+                },
+                [](void*) { return "leveldb.BytewiseComparator"; }),
+            rocksdb_comparator_destroy);
+  rocksdb_options_set_comparator(options_, reverse.get());
+  ASSERT_EQ(OpenWith({"a", "b"}), "");
+  {
+    const auto it = NewIterator();
+    rocksdb_iter_seek_to_first(it.get());
+    EXPECT_EQ(Rest(it.get()), "ba");
+  }
+  Close();
+}
+
+TEST_F(CFunctions, ThreadsReadOneBatchAtOnce) {
+  const auto batch =
+      Owned(rocksdb_writebatch_wi_create(0, 1), rocksdb_writebatch_wi_destroy);
+  for (int i = 0; i < 20'000; ++i) {
+    const std::string key = std::to_string(i);
+    rocksdb_writebatch_wi_put(batch.get(), key.data(), key.size(), "v", 1);
+  }
+  std::vector<std::jthread> readers(4);
+  for (std::jthread& reader : readers) {
+    reader = std::jthread([&] {
+      EXPECT_EQ(ValueOf(rocksdb_writebatch_wi_get_from_batch, batch.get(),
+                        options_, "19999", size_t{5}),
+                "v");
+    });
+  }
+}
+
+TEST_F(CFunctions, IgnoredOptionsAreNamedInTheLog) {
+  rocksdb_options_set_bloom_locality(options_, 7);
+  rocksdb_options_set_wal_dir(options_, "elsewhere");
+  ASSERT_EQ(Open(), "");
+  Close();
+  EXPECT_THAT(ReadFile(path_ + "/LOG"),
+              AllOf(HasSubstr("ignored: bloom_locality: 7\n"),
+                    HasSubstr("ignored: options_set_wal_dir\n")));
+}
+
+TEST_F(CFunctions, ExtremeTuningIsClampedAndCanChangeLater) {
+  rocksdb_options_prepare_for_bulk_load(options_);
+  ASSERT_EQ(ErrorOf(rocksdb_get_options_from_string, options_,
+                    "write_buffer_size=1; max_open_files=1; compression=kZSTD;"
+                    "block_based_table_factory={block_size=1G;block_cache=1};"
+                    "max_bytes_for_level_multiplier=1.5;ttl=7200",
+                    options_),
+            "");
+  ASSERT_EQ(Open(), "");
+  EXPECT_THAT(ReadFile(path_ + "/OPTIONS"),
+              AllOf(HasSubstr("block_size = 1 MiB\n"), HasSubstr("ttl = 2h\n"),
+                    HasSubstr("compression = none, none, zstd:3\n")));
+  const auto set = [&](const char* name, const char* value) {
+    return ErrorOf(rocksdb_set_options, db_, 1, &name, &value);
+  };
+  EXPECT_EQ(set("write_buffer_size", "1T") + set("ttl", "60"), "");
+  EXPECT_THAT(ReadFile(path_ + "/OPTIONS"), HasSubstr("ttl = 1m\n"));
+  EXPECT_THAT(set("ttl", "-1"), StartsWith("Invalid argument: "));
+  EXPECT_THAT(set("no_such_option", "1"), HasSubstr("no_such_option"));
+  EXPECT_THAT(set("compaction_style", "kCompactionStyleFIFO"), Refuses("FIFO"));
+}
+
+TEST_F(CFunctions, DatabasesWithOneCacheShareItsMemory) {
+  const auto cache =
+      Owned(rocksdb_cache_create_lru(1 << 20), rocksdb_cache_destroy);
+  const auto table = Owned(rocksdb_block_based_options_create(),
+                           rocksdb_block_based_options_destroy);
+  rocksdb_block_based_options_set_block_cache(table.get(), cache.get());
+  rocksdb_options_set_block_based_table_factory(options_, table.get());
+  rocksdb_options_set_write_buffer_size(options_, 1 << 20);
+  ASSERT_EQ(Open(), "");
+  rocksdb_options_set_write_buffer_size(options_, 1 << 30);
+  const auto other = Owned(
+      rocksdb_open(options_, (path_ + "2").c_str(), nullptr), rocksdb_close);
+  ASSERT_NE(other, nullptr);
+  EXPECT_EQ(Put("k", std::string(3000, 'v')), "");
+  Compact();
+  EXPECT_EQ(Get("k").size(), 3000u);
+  uint64_t usage = 0;
+  ASSERT_EQ(
+      rocksdb_property_int(other.get(), "rocksdb.block-cache-usage", &usage),
+      0);
+  EXPECT_GT(usage, 3000u);
+  EXPECT_GT(rocksdb_cache_get_usage(cache.get()), 3000u);
+}
+
+TEST_F(CFunctions, CallbacksAreDestroyedOnceAfterTheirLastUser) {
+  std::atomic<int> destroyed = 0;
+  const auto count = [](void* its) { ++*static_cast<std::atomic<int>*>(its); };
+  const auto new_filter = [](void*, rocksdb_compactionfiltercontext_t*) {
+    const auto filter = [](void*, int, const char* key, size_t, const char*,
+                           size_t, char** value, size_t* size,
+                           unsigned char* is_changed) -> unsigned char {
+      *value = const_cast<char*>("changed");
+      *size = 7;
+      *is_changed = *key == 'c';
+      return *key == 'r';
+    };
+    return rocksdb_compactionfilter_create(nullptr, Keep, filter, Name);
+  };
+  rocksdb_options_set_compaction_filter_factory(
+      options_, rocksdb_compactionfilterfactory_create(&destroyed, count,
+                                                       new_filter, Name));
+  rocksdb_options_set_merge_operator(
+      options_,
+      rocksdb_mergeoperator_create(&destroyed, count, c_helpers::Append,
+                                   nullptr, nullptr, Name));
+  rocksdb_options_set_prefix_extractor(
+      options_,
+      rocksdb_slicetransform_create(&destroyed, count, nullptr, nullptr, Name));
+  ASSERT_EQ(Open(), "");
+  rocksdb_options_destroy(std::exchange(options_, nullptr));
+  EXPECT_EQ(Put("c", "") + Put("r", "") +
+                ErrorOf(rocksdb_merge, db_, write_, "m", 1, "!", 1),
+            "");
+  EXPECT_THAT(Get("m"), StartsWith("Corruption: "));
+  Compact();
+  EXPECT_EQ(Get("c") + Get("r"), "changedabsent");
+  EXPECT_EQ(destroyed, 0);
+  Close();
+  EXPECT_EQ(destroyed, 3);
+}
+
+TEST_F(CFunctions, AWriterMustNameAllFamilies) {
+  ASSERT_EQ(Open(), "");
+  rocksdb_column_family_handle_destroy(
+      rocksdb_create_column_family(db_, options_, "other", nullptr));
+  EXPECT_EQ(Open(), "Invalid argument: Column families not opened: other");
+  db_ = rocksdb_open_for_read_only(options_, path_.c_str(), 0, nullptr);
+  ASSERT_NE(db_, nullptr);
+  EXPECT_EQ(Get("k"), "absent");
+}
+
+TEST_F(CFunctions, IteratorsTailRefreshAndPin) {
+  ASSERT_EQ(OpenWith({"a", "c"}), "");
+  const auto plain = NewIterator();
+  rocksdb_readoptions_set_tailing(read_, 1);
+  rocksdb_readoptions_set_pin_data(read_, 1);
+  const auto tailing = NewIterator();
+  rocksdb_iter_seek_to_first(tailing.get());
+  size_t size = 0;
+  const char* const first = rocksdb_iter_key(tailing.get(), &size);
+  ASSERT_EQ(Put("b", "") + Put("d", ""), "");
+  EXPECT_EQ(Rest(tailing.get()), "abcd");
+  EXPECT_EQ(*first, 'a');
+  rocksdb_iter_seek_to_first(plain.get());
+  EXPECT_EQ(Rest(plain.get()), "ac");
+  EXPECT_EQ(ErrorOf(rocksdb_iter_refresh, plain.get()), "");
+  rocksdb_iter_seek_to_first(plain.get());
+  EXPECT_EQ(Rest(plain.get()), "abcd");
+}
+
+TEST_F(CFunctions, AnIteratorDoesNotOverlookThatItsBoundHasChanged) {
+  ASSERT_EQ(OpenWith({"a", "b"}), "");
+  char bound = 'a';
+  rocksdb_readoptions_set_iterate_upper_bound(read_, &bound, 1);
+  bound = 'b';
+  const auto it = NewIterator();
+  rocksdb_iter_seek_to_first(it.get());
+  EXPECT_EQ(Rest(it.get()), "a");
+  const auto moving = NewIterator();
+  rocksdb_iter_seek_to_first(moving.get());
+  bound = 'c';
+  rocksdb_iter_seek_to_first(it.get());
+  EXPECT_THAT(Rest(it.get()), Refuses("new bounds"));
+  EXPECT_THAT(Rest(moving.get()), HasSubstr("new bounds"));
+}
+
+TEST_F(CFunctions, ADirectoryOfRocksDbIsLeftAloneWithAdvice) {
+  ASSERT_EQ(Open(), "");
+  const auto backups =
+      Owned(rocksdb_backup_engine_open(options_, (path_ + ".backups").c_str(),
+                                       nullptr),
+            rocksdb_backup_engine_close);
+  ASSERT_EQ(
+      ErrorOf(rocksdb_backup_engine_create_new_backup, backups.get(), db_), "");
+  const TemporaryDirectory theirs("functions_test_rocksdb");
+  const std::map<std::string, std::string> files = {
+      {"CURRENT", "MANIFEST-000005\n"},
+      {"MANIFEST-000005", "x"},
+      {"IDENTITY", "x"},
+      {"000004.log", ""},
+      {"LOG", "x"}};
+  for (const auto& [name, bytes] : files) theirs.Write(name, bytes);
+  const char* const path = theirs.path().c_str();
+  const auto restore =
+      Owned(rocksdb_restore_options_create(), rocksdb_restore_options_destroy);
+  size_t count = 0;
+  for (const std::string& error :
+       {ErrorOf(rocksdb_open, options_, path),
+        ErrorOf(rocksdb_open_for_read_only, options_, path, 0),
+        ErrorOf(rocksdb_list_column_families, options_, path, &count),
+        ErrorOf(rocksdb_destroy_db, options_, path),
+        ErrorOf(rocksdb_repair_db, options_, path),
+        ErrorOf(rocksdb_backup_engine_restore_db_from_latest_backup,
+                backups.get(), path, path, restore.get())}) {
+    EXPECT_THAT(error, HasSubstr("lissom import"));
+  }
+  std::map<std::string, std::string> now;
+  for (const auto& entry : std::filesystem::directory_iterator(path)) {
+    now[entry.path().filename()] = ReadFile(entry.path());
+  }
+  EXPECT_EQ(now, files);
+}
+
+TEST_F(CFunctions, ARestoreReplacesADatabaseOnlyWithAnIntactBackup) {
+  ASSERT_EQ(OpenWith({"k"}), "");
+  // In the directory of the database, as grocksdb does it.
+  const auto backups =
+      Owned(rocksdb_backup_engine_open(options_, path_.c_str(), nullptr),
+            rocksdb_backup_engine_close);
+  ASSERT_EQ(
+      ErrorOf(rocksdb_backup_engine_create_new_backup, backups.get(), db_), "");
+  ASSERT_EQ(Put("k", "later"), "");
+  const auto given =
+      Owned(rocksdb_restore_options_create(), rocksdb_restore_options_destroy);
+  const auto restore = [&] {
+    return ErrorOf(rocksdb_backup_engine_restore_db_from_latest_backup,
+                   backups.get(), path_.c_str(), "", given.get());
+  };
+  EXPECT_THAT(restore(), StartsWith("IO error: "));  // It is open.
+  Close();
+  ASSERT_EQ(restore(), "");
+  ASSERT_EQ(Open(), "");
+  EXPECT_EQ(Get("k"), "k");
+  EXPECT_EQ(Put("k", "latest"), "");
+  Close();
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(
+           path_ + "/lissom-backups")) {
+    if (entry.path().extension() == ".sst")
+      std::filesystem::resize_file(entry, 10);
+  }
+  EXPECT_THAT(restore(), StartsWith("Corruption: "));
+  ASSERT_EQ(Open(), "");
+  EXPECT_EQ(Get("k"), "latest");
+}
+
+TEST_F(CFunctions, AFeedHasRocksDbsBatchesAndDoesNotHideAWriteWithoutLog) {
+  rocksdb_options_set_WAL_size_limit_MB(options_, 1);
+  ASSERT_EQ(OpenWith({"k"}), "");
+  const std::string file = directory_.Write("table", "is replaced");
+  const auto writer = Owned(rocksdb_sstfilewriter_create(nullptr, options_),
+                            rocksdb_sstfilewriter_destroy);
+  ASSERT_EQ(ErrorOf(rocksdb_sstfilewriter_open, writer.get(), file.c_str()),
+            "");
+  ASSERT_EQ(ErrorOf(rocksdb_sstfilewriter_put, writer.get(), "k", 1, "in", 2),
+            "");
+  ASSERT_EQ(ErrorOf(rocksdb_sstfilewriter_finish, writer.get()), "");
+  const auto how = Owned(rocksdb_ingestexternalfileoptions_create(),
+                         rocksdb_ingestexternalfileoptions_destroy);
+  const char* const name = file.c_str();
+  ASSERT_EQ(ErrorOf(rocksdb_ingest_external_file, db_, &name, 1, how.get()),
+            "");
+  EXPECT_EQ(Get("k"), "in");
+  rocksdb_ingestexternalfileoptions_set_ingest_behind(how.get(), 1);
+  EXPECT_THAT(ErrorOf(rocksdb_ingest_external_file, db_, &name, 1, how.get()),
+              Refuses("ingest_behind"));
+  std::string errors = Put("logged", "");
+  rocksdb_writeoptions_disable_WAL(write_, 1);
+  errors += Put("not logged", "");
+  rocksdb_writeoptions_disable_WAL(write_, 0);
+  ASSERT_EQ(errors + Put("after the gap", ""), "");
+
+  const auto feed = Owned(rocksdb_get_updates_since(db_, 0, nullptr, nullptr),
+                          rocksdb_wal_iter_destroy);
+  const auto batch = Owned(rocksdb_wal_iter_get_batch(feed.get(), nullptr),
+                           rocksdb_writebatch_destroy);
+  size_t size = 0;
+  const char* const bytes = rocksdb_writebatch_data(batch.get(), &size);
+  EXPECT_EQ(std::string(bytes, size),
+            std::string("\1\0\0\0\0\0\0\0\1\0\0\0\1\1k\1k", 17));
+  rocksdb_wal_iter_next(feed.get());
+  EXPECT_TRUE(rocksdb_wal_iter_valid(feed.get()));
+  rocksdb_wal_iter_next(feed.get());
+  EXPECT_THAT(ErrorOf(rocksdb_wal_iter_status, feed.get()), HasSubstr("Gap"));
+}
+
+TEST_F(CFunctions, ADatabaseInMemoryTouchesNoFile) {
+  const auto env = Owned(rocksdb_create_mem_env(), rocksdb_env_destroy);
+  rocksdb_options_set_env(options_, env.get());
+  ASSERT_EQ(OpenWith({"k"}), "");
+  ASSERT_EQ(Open(), "");
+  EXPECT_EQ(Get("k"), "k");
+  EXPECT_FALSE(std::filesystem::exists(path_));
+}
+
+TEST_F(CFunctions, StatisticsAddUpOverReopens) {
+  rocksdb_options_enable_statistics(options_);
+  for (int i = 0; i < 2; ++i) ASSERT_EQ(OpenWith({"k"}), "");
+  constexpr uint32_t kKeysWritten = 58;
+  EXPECT_EQ(rocksdb_options_statistics_get_ticker_count(options_, kKeysWritten),
+            2u);
+  const auto stats =
+      Owned(rocksdb_property_value(db_, "rocksdb.stats"), rocksdb_free);
+  EXPECT_THAT(stats.get(), HasSubstr("Cumulative writes: 1 writes, 1 keys"));
+}
+
+// The timeout for locks is zero, and a write must still wait for other writes.
+TEST_F(CFunctions, ThreadsCountInTransactionsBesidePlainWrites) {
+  const auto locks = Owned(rocksdb_transactiondb_options_create(),
+                           rocksdb_transactiondb_options_destroy);
+  rocksdb_transactiondb_options_set_default_lock_timeout(locks.get(), 0);
+  rocksdb_transactiondb_options_set_transaction_lock_timeout(locks.get(), -1);
+  auto* const database =
+      rocksdb_transactiondb_open(options_, locks.get(), path_.c_str(), nullptr);
+  db_ = rocksdb_transactiondb_get_base_db(database);
+  ASSERT_EQ(Put("count", ""), "");
+  const auto how = Owned(rocksdb_transaction_options_create(),
+                         rocksdb_transaction_options_destroy);
+  const auto count = [&] {
+    const auto t =
+        Owned(rocksdb_transaction_begin(database, write_, how.get(), nullptr),
+              rocksdb_transaction_destroy);
+    for (int i = 0; i < 200; ++i) {
+      const std::string more =
+          "+" + ValueOf([&](size_t* size, char** error) {
+            return rocksdb_transaction_get_for_update(t.get(), read_, "count",
+                                                      5, size, 1, error);
+          });
+      EXPECT_EQ(ErrorOf(rocksdb_transaction_put, t.get(), "count", 5,
+                        more.data(), more.size()),
+                "");
+      EXPECT_EQ(ErrorOf(rocksdb_transaction_commit, t.get()), "");
+      EXPECT_EQ(Put("other", more), "");
+    }
+  };
+  std::vector<std::thread> threads(3);
+  for (std::thread& thread : threads) thread = std::thread(count);
+  for (std::thread& thread : threads) thread.join();
+  EXPECT_EQ(Get("count"), std::string(600, '+'));
+}
+
+TEST_F(CFunctions, ATransactionDoesNotCommitLessThanItShows) {
+  auto* const database =
+      rocksdb_optimistictransactiondb_open(options_, path_.c_str(), nullptr);
+  db_ = rocksdb_optimistictransactiondb_get_base_db(database);
+  const auto how = Owned(rocksdb_optimistictransaction_options_create(),
+                         rocksdb_optimistictransaction_options_destroy);
+  const auto t = Owned(
+      rocksdb_optimistictransaction_begin(database, write_, how.get(), nullptr),
+      rocksdb_transaction_destroy);
+  const auto batch =
+      Owned(rocksdb_transaction_get_writebatch_wi(t.get()), rocksdb_free);
+  ASSERT_EQ(ErrorOf(rocksdb_transaction_put, t.get(), "j", 1, "", 0), "");
+  rocksdb_writebatch_wi_clear(batch.get());  // The size stays the same.
+  rocksdb_writebatch_wi_put(batch.get(), "k", 1, "", 0);
+  EXPECT_THAT(ErrorOf(rocksdb_transaction_commit, t.get()),
+              Refuses("rocksdb_transaction_get_writebatch_wi"));
+}
+
+}  // namespace
+}  // namespace lissom::functions_test
