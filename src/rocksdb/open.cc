@@ -100,7 +100,7 @@ Handle* OpenDatabase(const OpenRequest& request, bool needs_empty_log = false) {
   Options options = TranslateDatabase(given, request.families, handle->refusal);
   CheckFamilies(request, options);
   CreateParentsInMemory(*given.files, request.path);
-  AddLogNotes(IgnoredOptions(given, request.families), options);
+  AddLogNotes(NotesOnOptions(given, request.families), options);
   auto opened = request.read_only ? DB::OpenReadOnly(options, request.path)
                                   : DB::Open(options, request.path);
   CheckOpened(opened.status(), *given.files, request.path);

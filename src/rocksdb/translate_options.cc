@@ -274,7 +274,7 @@ void LimitMemtables(size_t max_bytes, ColumnFamilyOptions& options) {
                max_bytes / count);
 }
 
-std::vector<std::string> IgnoredOptions(
+std::vector<std::string> NotesOnOptions(
     const rocksdb_options_t& given, std::span<const FamilyRequest> families) {
   std::set<std::string> names;
   std::set<const rocksdb_options_t*> handles = {&given};
@@ -285,9 +285,17 @@ std::vector<std::string> IgnoredOptions(
   }
   for (const rocksdb_options_t* handle : handles) AddIgnored(*handle, names);
   std::vector<std::string> lines;
-  lines.reserve(names.size() + 1);
+  lines.reserve(names.size() + families.size() + 1);
   for (const std::string& name : names) {
     lines.push_back("This option of RocksDB is ignored: " + name);
+  }
+  // Several settings become this one. Its line ends as in RocksDB's LOG.
+  for (const FamilyRequest& family : families) {
+    const int64_t age = absl::ToInt64Seconds(AgeForCompaction(*family.options));
+    if (age == 0 && family.options->ttl == kDefaults.ttl) continue;
+    lines.push_back(
+        "The family " + family.name +
+        " compacts by age with Options.ttl: " + std::to_string(age));
   }
   if (has_ttl) {
     lines.emplace_back(

@@ -34,8 +34,9 @@ Options TranslateDatabase(const rocksdb_options_t& given,
 // Makes the memtables of the family no larger than `max_bytes` together.
 void LimitMemtables(size_t max_bytes, ColumnFamilyOptions& options);
 
-// Returns a line for each option that is set and has no effect.
-std::vector<std::string> IgnoredOptions(
+// Returns a line for each option that is set and has no effect, or another one
+// than in RocksDB.
+std::vector<std::string> NotesOnOptions(
     const rocksdb_options_t& given, std::span<const FamilyRequest> families);
 
 }  // namespace lissom::rocksdb_c

@@ -236,10 +236,13 @@ TEST_F(CFunctions, ThreadsReadOneBatchAtOnce) {
 TEST_F(CFunctions, IgnoredOptionsAreNamedInTheLog) {
   rocksdb_options_set_bloom_locality(options_, 7);
   rocksdb_options_set_wal_dir(options_, "elsewhere");
+  rocksdb_options_set_ttl(options_, 900);
+  rocksdb_options_set_periodic_compaction_seconds(options_, 600);
   ASSERT_EQ(Open(), "");
   Close();
   EXPECT_THAT(ReadFile(path_ + "/LOG"),
               AllOf(HasSubstr("ignored: bloom_locality: 7\n"),
+                    HasSubstr("Options.ttl: 600\n"),
                     HasSubstr("ignored: options_set_wal_dir\n")));
 }
 
