@@ -243,6 +243,11 @@ class TransactionImpl final : public Transaction {
   absl::Status NoteConflict(absl::Status conflict) const;
   void End();
   void Release();
+  // A commit looks only for writes after this sequence number.
+  SequenceNumber ChecksAfter() const {
+    return (older_snapshot_ != nullptr ? *older_snapshot_ : *snapshot_)
+        .sequence();
+  }
   absl::StatusOr<size_t> TakeSavePoint();
 
   absl::StatusOr<const Family*> Use(const ColumnFamily* handle);
@@ -273,8 +278,10 @@ class TransactionImpl final : public Transaction {
   bool ended_ = false;
   bool has_read_ = false;  // Other than by GetForUpdate.
   // With read_latest only the checks need it, so it is null with locks.
-  std::shared_ptr<const Snapshot> snapshot_;
+  std::unique_ptr<const Snapshot> snapshot_;
   std::shared_ptr<const Snapshot> set_snapshot_;  // Of SetSnapshot, or null.
+  // The oldest of SetSnapshot, if it is older than snapshot_. Otherwise null.
+  std::shared_ptr<const Snapshot> older_snapshot_;
   WriteBatch batch_;
   // The batch keeps the save points that were popped. So each of the others
   // notes how many the batch has below it.
@@ -371,6 +378,7 @@ void TransactionImpl::Release() {
   locks_.reset();
   snapshot_.reset();
   set_snapshot_.reset();
+  older_snapshot_.reset();
   submitter_->open_transactions().fetch_sub(1, std::memory_order_relaxed);
   if (scans_ != nullptr) {
     scans_->ended = true;
@@ -407,9 +415,8 @@ absl::Status TransactionImpl::SetSnapshot(
     LISSOM_RETURN_IF_ERROR(
         core_->reader().TimeOfRead({.snapshot = snapshot.get()}).status());
     set_snapshot_ = snapshot;
-    // An optimistic commit looks for no write before snapshot_.
-    if (!takes_locks() && snapshot->sequence() < snapshot_->sequence()) {
-      snapshot_ = snapshot;
+    if (!takes_locks() && snapshot->sequence() < ChecksAfter()) {
+      older_snapshot_ = snapshot;
     }
     return absl::OkStatus();
   });
@@ -621,8 +628,7 @@ bool TransactionImpl::IsQuickToCheck() const {
   return scans_ == nullptr &&
          (BatchAccess::FeaturesOf(batch_) & kRangeDeletes) == 0 &&
          batch_.Count() + claimed_.size() + reads_.size() <= kFewKeys &&
-         core_->reader().LatestSequence() - snapshot_->sequence() <=
-             kFewSequences;
+         core_->reader().LatestSequence() - ChecksAfter() <= kFewSequences;
 }
 
 absl::Status TransactionImpl::TryCommit(const WriteOptions& options) {
@@ -630,7 +636,7 @@ absl::Status TransactionImpl::TryCommit(const WriteOptions& options) {
   const bool has_changes = batch_.ByteSize() > kBatchHeaderBytes;
   const bool needs_check =
       !takes_locks() || reads_.size() != 0 || scans_ != nullptr;
-  SequenceNumber checked = needs_check ? snapshot_->sequence() : 0;
+  SequenceNumber checked = needs_check ? ChecksAfter() : 0;
   absl::Status status;
   if (needs_check && (!has_changes || !IsQuickToCheck())) {
     // Before the Views: these then have all writes up to this sequence.

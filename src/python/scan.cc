@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "src/python/view.h"
@@ -123,7 +124,7 @@ class Scanner {
     next_ = 0;
     if (iterator_ != nullptr) scope_->Retire(std::move(iterator_));
     // Last, because the end of the database releases the GIL.
-    const std::shared_ptr<Scope> released = std::move(scope_);
+    const std::shared_ptr<Scope> released = std::exchange(scope_, nullptr);
   }
 
   std::shared_ptr<Scope> scope_;        // Null: the scan has ended.

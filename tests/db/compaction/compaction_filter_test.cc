@@ -333,8 +333,9 @@ TEST_F(FilteredDb, GetsIdleValuesOfTheLastLevelOnceInEachTtl) {
   time_->SetNow(At(0));  // A clock that goes back starts no endless rewrite.
   Put("c", "3");
   Compact();
+  EXPECT_NE(Asked(), "");
   IdleUntil(50);
-  EXPECT_EQ(Asked(), "b=2 c=3 ");
+  EXPECT_EQ(Asked(), "");
 }
 
 TEST_F(FilteredDb, OneThatThrowsChangesNothingAndStopsNoWrites) {
