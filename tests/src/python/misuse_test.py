@@ -197,7 +197,7 @@ class ProcessTest(InDirectory):
                 sys.exit()
             assert os.wait()[1] == 0
             db["k"] = "the parent goes on"
-            """), "b'v' [b'k']\n" + "True\n" * 4)
+            """, python_leaks=True), "b'v' [b'k']\n" + "True\n" * 4)
 
     def test_the_exit_closes_what_is_open_after_the_last_write(self) -> None:
         self.run_program("""
@@ -237,7 +237,7 @@ class ProcessTest(InDirectory):
                     threading.Thread(target=repeat, args=[call],
                                      daemon=True).start()
                     ready.acquire()
-                """)
+                """, python_leaks=True)
 
     def test_ctrl_c_stops_a_compaction_and_a_backup(self) -> None:
         self.assertEqual(self.run_program("""

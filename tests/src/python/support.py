@@ -26,11 +26,16 @@ class InDirectory(unittest.TestCase):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         self.enterContext(contextlib.chdir(folder))
 
-    def run_program(self, source: str) -> str:
-        """Runs a program that must succeed without a complaint."""
+    def run_program(self, source: str, python_leaks: bool = False) -> str:
+        """Runs a program that must succeed without a complaint.
+
+        Python itself leaks its locks in a forked child, and the objects of a
+        daemon thread at the exit. There ASan checks all but leaks.
+        """
+        more = {"LSAN_OPTIONS": "detect_leaks=0"} if python_leaks else {}
         done = subprocess.run(
             [sys.executable, "-W", "ignore::DeprecationWarning", "-c",
              textwrap.dedent(source)],
-            capture_output=True, text=True, timeout=120)
+            capture_output=True, text=True, timeout=120, env=os.environ | more)
         self.assertEqual((done.returncode, done.stderr), (0, ""))
         return done.stdout
