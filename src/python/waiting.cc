@@ -45,8 +45,11 @@ Unlocked::~Unlocked() {
 
 absl::Status Interruptibly(
     Fork fork, absl::FunctionRef<absl::Status(const std::stop_token&)> work) {
-  if (MustKeepGil(fork)) return work({});
   const pid_t process = getpid();
+  // Python handles signals only in its main thread.
+  if (MustKeepGil(fork) || gettid() != process) {
+    return WithoutGil(fork, [&] { return work({}); });
+  }
   std::stop_source stop;
   std::packaged_task<absl::Status()> task(
       [&] { return work(stop.get_token()); });

@@ -37,5 +37,5 @@ class InDirectory(unittest.TestCase):
             [sys.executable, "-W", "ignore::DeprecationWarning", "-c",
              textwrap.dedent(source)],
             capture_output=True, text=True, timeout=120, env=os.environ | more)
-        self.assertEqual((done.returncode, done.stderr), (0, ""))
+        self.assertEqual((done.returncode, done.stderr), (0, ""), done.stderr)
         return done.stdout
